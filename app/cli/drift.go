@@ -154,16 +154,17 @@ func (h *Host) printDrift(env string, result drift.Result) {
 
 // printChanges prints a member's changes with their attributes.
 func (h *Host) printChanges(r report.Report, member string) {
-	partials := changes.PartialsOf(r.ChangeSet, r.Details)
-	for _, e := range r.ChangeSet.EntriesOf(member) {
-		if !changes.Changing(e) {
-			continue
+	own := &changeset.Document{Entries: r.ChangeSet.EntriesOf(member)}
+	renderer := changes.NewRenderer(own, map[string]report.Details{member: r.Details[member]})
+	renderer.Complete = true
+	for _, block := range renderer.Blocks(own.Entries) {
+		title := block.Title()
+		if len(block) == 1 {
+			title = changes.Title(block[0])
 		}
-		h.sayf("  %s", changes.Title(e))
-		for _, attribute := range e.Attributes {
-			for _, line := range partials.Attribute(e, attribute) {
-				h.sayf("      %s", line)
-			}
+		h.sayf("  %s", title)
+		for _, line := range renderer.Lines(block) {
+			h.sayf("      %s", line)
 		}
 	}
 	h.printDetails(r, member)

@@ -28,7 +28,7 @@ func (s *Server) output(r *http.Request, subject steplog.Subject, frame *web.Fra
 	for i, l := range slices.Backward(logs) {
 		steps[i] = web.StepOutput{
 			Title: l.Title, URL: fmt.Sprintf("%s/%d", subject.Path(), l.ID), Started: l.Started, Done: l.Done, Text: l.Tail,
-			Folded: l.Done,
+			Folded: l.Done && !r.URL.Query().Has("expand"),
 		}
 		if size += len(l.Tail); size > maxPageOutput {
 			steps[i].Text, steps[i].Partial = "", true

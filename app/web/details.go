@@ -20,7 +20,14 @@ func (p *Plan) Fill(doc *changeset.Document, details map[string]report.Details) 
 		p.Failed = p.Failed || m.Status == changeset.Failed
 		all.Entries = append(all.Entries, detailEntries(m.Member, details[m.Member])...)
 	}
-	p.Members, p.Found, p.Total = planOf(&all, changes.PartialsOf(doc, details), p.Query)
+	renderer := changes.NewRenderer(doc, details)
+	renderer.Complete = true
+	p.Members, p.Found, p.Total = planOf(&all, renderer, p.Query)
+	for _, e := range doc.Entries {
+		if renderer.UndoesDrift(e) {
+			p.Undone++
+		}
+	}
 	if p.Query == "" {
 		p.fillShared(doc)
 	}

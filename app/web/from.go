@@ -141,12 +141,12 @@ const maxChanges = 1000
 // PlanOf shows a change set by member, in document order. With a query only
 // changes whose name, type, action or attribute paths hold it, whatever the
 // case, and of the members only those with one. It returns how many changes match
-// and how many there are; the first 1000 that match are in members.
+// and how many there are; the first 1000 that match are in members, with any further destroys and replacements.
 func PlanOf(doc *changeset.Document, query string) (members []PlanMember, found, total int) {
-	return planOf(doc, changes.Partials{}, query)
+	return planOf(doc, changes.Renderer{}, query)
 }
 
-func planOf(doc *changeset.Document, partials changes.Partials, query string) (members []PlanMember, found, total int) {
+func planOf(doc *changeset.Document, renderer changes.Renderer, query string) (members []PlanMember, found, total int) {
 	if doc == nil {
 		return nil, 0, 0
 	}
@@ -168,19 +168,23 @@ func planOf(doc *changeset.Document, partials changes.Partials, query string) (m
 			members[i].SideEffects = append(members[i].SideEffects, Named{What: "triggers", Name: s.Address, Extra: s.Trigger})
 		}
 	}
+	var shown []changeset.Entry
 	for _, e := range doc.Entries {
-		i, ok := index[e.Member]
-		if !ok || !changes.Changing(e) {
+		if _, ok := index[e.Member]; !ok || !changes.Changing(e) {
 			continue
 		}
 		total++
 		if !matches(e, query) {
 			continue
 		}
-		if found++; found > maxChanges {
-			continue
+		found++
+		if found <= maxChanges || e.Action == changeset.Delete || e.Action == changeset.Replace {
+			shown = append(shown, e)
 		}
-		members[i].Changes = append(members[i].Changes, changeOf(e, partials))
+	}
+	for _, block := range renderer.Blocks(shown) {
+		i := index[block[0].Member]
+		members[i].Changes = append(members[i].Changes, changeOf(block, renderer))
 	}
 	if query != "" {
 		members = keepFound(members)
@@ -188,12 +192,12 @@ func planOf(doc *changeset.Document, partials changes.Partials, query string) (m
 	return members, found, total
 }
 
-func changeOf(e changeset.Entry, partials changes.Partials) Change {
-	c := Change{Action: string(e.Action), Symbol: changes.Symbol(e), Name: changes.Name(e), Import: e.Importing}
-	for _, a := range e.Attributes {
-		c.Lines = append(c.Lines, partials.Attribute(e, a)...)
+func changeOf(b changes.Block, renderer changes.Renderer) Change {
+	e := b[0]
+	return Change{
+		Action: string(e.Action), Symbol: changes.Symbol(e), Name: b.Name(), Import: e.Importing, Lines: renderer.Lines(b),
+		Others: len(b) - 1, UndoesDrift: renderer.UndoesDrift(e), Forcing: strings.Join(renderer.Forcing(e), ", "),
 	}
-	return c
 }
 
 func matches(e changeset.Entry, query string) bool {

@@ -282,6 +282,7 @@ type Plan struct {
 	Query              string // filter over names, types and attributes
 	Found              int    // changes that match
 	Total              int
+	Undone             int // changes that undo drift
 	Groups             []Group
 	Fallbacks          []Fallback
 	Members            []PlanMember
@@ -308,13 +309,21 @@ type SharedChange struct {
 func (p Plan) Shown() int {
 	n := 0
 	for _, m := range p.Members {
-		n += len(m.Changes)
+		for _, c := range m.Changes {
+			n += 1 + c.Others
+		}
 	}
 	return n
 }
 
 // Open reports whether the attributes stand open: a plan that is read in one go.
-func (p Plan) Open() bool { return p.Expanded || p.Shown() <= 5 }
+func (p Plan) Open() bool {
+	blocks := 0
+	for _, m := range p.Members {
+		blocks += len(m.Changes)
+	}
+	return p.Expanded || blocks <= 5
+}
 
 // PlanMember is one member's changes.
 type PlanMember struct {
@@ -334,6 +343,9 @@ type Change struct {
 	Action, Symbol, Name string
 	Import               bool
 	Lines                []changes.Line
+	Others               int // further resources with the same change
+	UndoesDrift          bool
+	Forcing              string // the paths that force a replacement
 }
 
 // Gates lists every gate that waits, over all repositories the user may read.

@@ -35,29 +35,38 @@ const (
 
 // Attribute shows what happens to one attribute. Objects, lists and JSON inside strings are
 // compared by structure, and other strings of several lines by line.
-func Attribute(a changeset.Attribute) []Line { return attributeLines(a, terraform.PartialValue{}) }
+func Attribute(a changeset.Attribute) []Line { return Partials{}.Attribute(changeset.Entry{}, a) }
 
-func attributeLines(a changeset.Attribute, partial terraform.PartialValue) []Line {
-	suffix := ""
+// attribute is a changing attribute, with as much of its values as may be shown.
+type attribute struct {
+	terraform.MaskedValue
+
+	path, remark string
+	sensitive    bool
+}
+
+func attributeOf(a changeset.Attribute, partial terraform.PartialValue) attribute {
+	shown := attribute{MaskedValue: terraform.MaskedValue{Before: a.Before, After: a.After, Unknown: digest.BoolOf(a.Unknown)}, path: a.Path, sensitive: a.Sensitive}
+	if a.Unknown && !a.Sensitive && !partial.After.IsNull() {
+		shown.After = partial.After
+		shown.Unknown = partial.Unknown
+	}
 	if a.ForcesReplacement {
-		suffix = "  (forces replacement)"
+		shown.remark = "  (forces replacement)"
 	}
+	return shown
+}
+
+func (a attribute) lines(limit int) []Line {
 	switch {
-	case a.Sensitive && a.Unknown:
-		return []Line{{Hidden, a.Path + ": " + sensitive + " " + knownLater + suffix}}
-	case a.Sensitive:
-		return []Line{{Hidden, a.Path + ": " + sensitive + suffix}}
-	case redact.SecretName(a.Path):
-		return []Line{{Hidden, a.Path + ": " + redact.Mark + suffix}}
+	case a.sensitive && isTrue(a.Unknown):
+		return []Line{{Hidden, a.path + ": " + sensitive + " " + knownLater + a.remark}}
+	case a.sensitive:
+		return []Line{{Hidden, a.path + ": " + sensitive + a.remark}}
+	case hiddenByName(a.path, a.Before), hiddenByName(a.path, a.After):
+		return []Line{{Hidden, a.path + ": " + redact.Mark + a.remark}}
 	}
-	after, unknown := a.After, digest.Value{}
-	switch {
-	case a.Unknown && partial.After.IsNull():
-		unknown = digest.BoolOf(true)
-	case a.Unknown:
-		after, unknown = partial.After, partial.Unknown
-	}
-	var p printer
-	p.attribute(place{label: a.Path + ": ", remark: suffix}, parse(a.Before, digest.Value{}), parse(after, unknown))
+	p := printer{limit: limit}
+	p.attribute(place{label: a.path + ": ", remark: a.remark}, parse(a.Before, digest.Value{}), parse(a.After, a.Unknown))
 	return p.result()
 }

@@ -58,20 +58,19 @@ func Title(e changeset.Entry) string {
 		return b.String()
 	}
 	const shown = 12
+	var paths []string
 	for i, a := range e.Attributes {
-		switch i {
-		case shown:
-			fmt.Fprintf(&b, " and %d more", len(e.Attributes)-shown)
-			return b.String()
-		case 0:
-			b.WriteString(": ")
-		default:
-			b.WriteString(", ")
-		}
-		b.WriteString(a.Path)
 		if a.ForcesReplacement {
-			b.WriteString(" (forces replacement)")
+			paths = append(paths, a.Path+" (forces replacement)")
+		} else if i < shown {
+			paths = append(paths, a.Path)
 		}
+	}
+	if len(paths) > 0 {
+		b.WriteString(": " + strings.Join(paths, ", "))
+	}
+	if more := len(e.Attributes) - len(paths); more > 0 {
+		fmt.Fprintf(&b, " and %d more", more)
 	}
 	return b.String()
 }

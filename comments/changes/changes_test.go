@@ -37,7 +37,8 @@ func TestOneChangedLineOfAYAMLListIsTheOnlyLineShownChanged(t *testing.T) {
 	after := digest.StringOf("rules:\n- a\n- b\n- c\n- d\n- E\n- f\n- g\n- h\n")
 	got := text(Attribute(changeset.Attribute{Path: "content", Before: before, After: after}))
 	want := `  content: <<-EOT
-    … 3 unchanged lines
+    rules:
+    … 2 unchanged lines
     - c
     - d
 -   - e

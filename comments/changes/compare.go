@@ -1,19 +1,20 @@
 package changes
 
 import (
+	"cmp"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
 const context = 2 // unchanged lines or short elements on each side of a change
 
 // Compare is the line difference of two texts: every changed line, and a few around it.
 func Compare(before, after []string) []Line {
-	var p printer
+	p := printer{limit: maxLines}
 	p.sequence(place{}, matchItems(lineNodes(before, before), lineNodes(after, after)), "line")
 	if p.omittedLines > 0 {
 		return append(p.lines, Line{Hidden, "… " + plural(p.omittedLines, "more line")})
@@ -91,18 +92,31 @@ func (p *printer) structure(at place, before, after *node) {
 		p.line(Hidden, at, opening+" … "+closing, 1)
 		return
 	}
-	p.line(Same, at, opening, 0)
-	if after.kind == object {
+	switch {
+	case after.kind == object:
+		p.line(Same, at, opening, 0)
 		p.fields(at, before, after)
-	} else {
+	case before.isBlock() && after.isBlock():
+		p.line(Same, at, opening+"{", 0)
+		closing = "}" + closing
+		// A large block has many defaults, and needs none of them to tell it from another element.
+		p.fields(place{depth: at.depth, inElement: len(after.items[0].keys) <= maxItems}, before.items[0], after.items[0])
+	default:
+		p.line(Same, at, opening, 0)
 		p.sequence(place{depth: at.depth + 1, inElement: true}, matchItems(before.items, after.items), after.itemNoun())
 	}
 	p.line(Same, place{depth: at.depth}, closing, 0)
 }
 
-// identifying matches the keys that say what an object is, or whom and what it allows.
-var identifying = regexp.MustCompile(`(?i)^(s?id|key|kind|type|effect|(not_?)?(action|principal|resource)s?|conditions?|verbs|roles?|members?|identifiers|` +
-	`protocol|direction|access|priority|hosts?|path|image|security_groups)$|(name|namespace|(^|_)ports?|(?-i:Ports?)|cidr_blocks?|ranges?|prefix(es)?)$`)
+// isBlock reports whether a value is a list of one object, as a nested block is in a plan.
+func (n *node) isBlock() bool {
+	return n.kind == list && len(n.items) == 1 && n.items[0].kind == object && !n.items[0].isJSON()
+}
+
+// identifies adds the names that are common in elements. A resource's own may be secret.
+func identifies(key string) bool {
+	return terraform.Identifies(key) || strings.EqualFold(key, "id") || strings.EqualFold(key, "key")
+}
 
 func (p *printer) fields(at place, before, after *node) {
 	keys := slices.Concat(before.keys, after.keys)
@@ -115,7 +129,7 @@ func (p *printer) fields(at place, before, after *node) {
 			p.change(at.field(key), was, is)
 		case is.isEmpty():
 			omitted++
-		case identifying.MatchString(key) && (at.inElement || len(after.keys) <= 3*maxItems):
+		case identifies(key) && (at.inElement || len(after.keys) <= 3*maxItems):
 			p.whole(Same, at.field(key), is)
 		case at.inElement && others < maxItems && is.isShort():
 			others++
@@ -142,8 +156,9 @@ func (p *printer) sequence(at place, edits []edit, noun string) {
 		}
 		skipped = skipped[:0]
 	}
+	parents := enclosing(edits)
 	for i, e := range edits {
-		near := slices.ContainsFunc(edits[max(0, i-context):min(len(edits), i+context+1)], edit.changes)
+		near := parents[i] || slices.ContainsFunc(edits[max(0, i-context):min(len(edits), i+context+1)], edit.changes)
 		if !e.changes() && (!near || !e.after.isShort()) {
 			skipped = append(skipped, e.after)
 			continue
@@ -159,4 +174,25 @@ func (p *printer) sequence(at place, edits []edit, noun string) {
 		}
 	}
 	flush()
+}
+
+// enclosing marks the lines under which a change is indented, such as its parent keys in YAML.
+func enclosing(edits []edit) []bool {
+	parents, depth := make([]bool, len(edits)), 0
+	for i, e := range slices.Backward(edits) {
+		line := cmp.Or(e.after, e.before).text
+		content := strings.TrimLeft(line, " \t")
+		indent := len(line) - len(content)
+		if strings.HasPrefix(content, "- ") { // a YAML list need not be indented
+			indent++
+		}
+		switch {
+		case e.changes():
+			depth = max(depth, indent)
+		case content != "" && content[0] != '#' && indent < depth:
+			parents[i] = true
+			depth = indent
+		}
+	}
+	return parents
 }

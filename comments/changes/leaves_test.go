@@ -2,6 +2,7 @@ package changes
 
 import (
 	"fmt"
+	"maps"
 	"regexp"
 	"strconv"
 	"strings"
@@ -9,7 +10,6 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 )
 
@@ -97,26 +97,56 @@ func (v *versions) value(depth int) (before, after digest.Value) {
 	return digest.ArrayOf(was...), digest.ArrayOf(is...)
 }
 
-func TestEveryChangedLeafIsShownOrCounted(t *testing.T) {
-	t.Parallel()
-	word, count := regexp.MustCompile(`<\d+>`), regexp.MustCompile(`with (\d+) changed value`)
-	rapid.Check(t, func(t *rapid.T) {
-		v := versions{t: t, changed: map[string]Op{}}
+// plan draws resources that change differently or alike. Some have a sensitive value beside their leaves.
+func (v *versions) plan() (plan string, addresses []string) {
+	var all []string
+	for range rapid.IntRange(1, 3).Draw(v.t, "changes") {
 		before, after := v.value(5)
-		lines := Attribute(changeset.Attribute{Path: "x", Before: before, After: after})
-		for _, line := range lines {
-			for _, w := range word.FindAllString(line.Text, -1) {
-				if v.changed[w] == line.Op {
-					delete(v.changed, w)
-				}
+		change := fmt.Sprintf(`{"actions":%[1]s, "before":{%[2]q:{"v":%[3]s,"s":1}}, "after":{%[2]q:{"v":%[4]s,"s":2}}, "after_sensitive":{%[2]q:{"s":%[5]t}}}`,
+			rapid.SampledFrom([]string{`["update"]`, `["delete","create"]`}).Draw(v.t, "action"),
+			rapid.SampledFrom([]string{"x", "tags"}).Draw(v.t, "attribute"), before, after, rapid.Bool().Draw(v.t, "sensitive"))
+		for range rapid.IntRange(1, manyResources).Draw(v.t, "copies") {
+			address := fmt.Sprintf("t.r[%d]", len(all))
+			addresses = append(addresses, address)
+			all = append(all, `{"address":"`+address+`","change":`+change+`}`)
+		}
+	}
+	return `{"resource_changes":[` + strings.Join(all, ",") + `]}`, addresses
+}
+
+// missing returns the changed leaves that a diff does not show with their signs, and how many it says that it omits.
+func (v *versions) missing(diff string) (leaves map[string]Op, omitted int) {
+	word, count := regexp.MustCompile(`<\d+>`), regexp.MustCompile(`with (\d+) changed value`)
+	leaves = maps.Clone(v.changed)
+	for line := range strings.Lines(diff) {
+		for _, w := range word.FindAllString(line, -1) {
+			if leaves[w] == Op(line[0]) {
+				delete(leaves, w)
 			}
 		}
-		omitted := 0
-		if m := count.FindStringSubmatch(lines[len(lines)-1].Text); m != nil {
-			omitted, _ = strconv.Atoi(m[1])
+		if m := count.FindStringSubmatch(line); m != nil {
+			n, _ := strconv.Atoi(m[1])
+			omitted += n
 		}
-		if len(v.changed) > omitted {
-			t.Fatalf("%v are missing from:\n%s", v.changed, text(lines))
+	}
+	return leaves, omitted
+}
+
+func TestEveryChangedLeafIsShownOrCounted(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(rt *rapid.T) {
+		v := versions{t: rt, changed: map[string]Op{}}
+		plan, addresses := v.plan()
+		for _, complete := range []bool{false, true} {
+			diff := rendered(t, plan, complete)
+			if missing, omitted := v.missing(diff); len(missing) > omitted || complete && omitted > 0 {
+				rt.Fatalf("%v are missing from:\n%s", missing, diff)
+			}
+			for _, address := range addresses {
+				if strings.Count(diff, address) != 1 {
+					rt.Fatalf("%s is not named once in:\n%s", address, diff)
+				}
+			}
 		}
 	})
 }

@@ -187,7 +187,7 @@ func similarity(a, b *node, ofA, ofB map[feature]bool) int {
 		}
 		shared++
 		score++
-		if identifying.MatchString(f.key) {
+		if identifies(f.key) {
 			score++
 		}
 	}

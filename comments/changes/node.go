@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/comments/internal/align"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
 type kind byte
@@ -93,6 +94,8 @@ func (in input) node() *node {
 	switch {
 	case isTrue(in.unknown):
 		return leaf(knownLater, "")
+	case terraform.IsPlaceholder(in.raw):
+		return leaf(sensitive, in.raw.String())
 	case in.raw.IsNull() && !in.inJSON:
 		return (&node{kind: unset, text: "null"}).hashed()
 	case in.raw.Kind() == digest.Object:
@@ -172,27 +175,6 @@ func embedded(text string) digest.Value {
 		return digest.Value{}
 	}
 	return v
-}
-
-// hides reports whether a member of an object stands under a secret name: its
-// own, or the one that a list of name and value pairs gives beside it. A name that
-// is not known yet may be secret.
-func hides(object, unknown digest.Value, key string) bool {
-	if object.Get(key).IsNull() {
-		return false
-	}
-	if redact.SecretName(key) {
-		return true
-	}
-	if key != "value" && key != "Value" {
-		return false
-	}
-	for _, label := range []string{"name", "Name", "key", "Key"} {
-		if name, ok := object.Get(label).Text(); ok && redact.SecretName(name) || isTrue(unknown.Get(label)) {
-			return true
-		}
-	}
-	return false
 }
 
 func isTrue(v digest.Value) bool {

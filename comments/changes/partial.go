@@ -49,7 +49,11 @@ func (p Partials) Has(e changeset.Entry, a changeset.Attribute) bool {
 
 // Attribute is like the function Attribute, with the known parts of an unknown value.
 func (p Partials) Attribute(e changeset.Entry, a changeset.Attribute) []Line {
-	return attributeLines(a, p.values[attributeKey{e.Member, e.Address, a.Path}])
+	return p.attribute(e, a).lines(maxLines)
+}
+
+func (p Partials) attribute(e changeset.Entry, a changeset.Attribute) attribute {
+	return attributeOf(a, p.values[attributeKey{e.Member, e.Address, a.Path}])
 }
 
 // Output shows what happens to an output of a member.

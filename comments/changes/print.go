@@ -36,16 +36,25 @@ func (at place) remarking(text string) place {
 
 func label(key string) string { return quoteJSON(redact.Text(key)) + ": " }
 
-// printer collects maxLines lines, and counts the rest.
+// labelled omits the colon before a list of references to secrets. Redacting the line again would take its bracket for a secret.
+func labelled(label, text string) string {
+	if strings.HasPrefix(text, "[") && text != "[]" && redact.SecretName(label) {
+		return strings.TrimSuffix(label, ": ") + " " + text
+	}
+	return label + text
+}
+
+// printer collects lines up to a limit, and counts the rest.
 type printer struct {
+	limit                       int
 	lines                       []Line
 	omittedLines, omittedValues int
 }
 
 // line adds a line that shows the given number of values.
 func (p *printer) line(op Op, at place, text string, values int) {
-	if len(p.lines) < maxLines {
-		p.lines = append(p.lines, Line{op, strings.Repeat("  ", at.depth) + at.label + text + at.remark})
+	if len(p.lines) < p.limit {
+		p.lines = append(p.lines, Line{op, strings.Repeat("  ", at.depth) + labelled(at.label, text) + at.remark})
 		return
 	}
 	p.omittedLines++
@@ -124,7 +133,7 @@ func (n *node) inline(width int) (string, bool) {
 		if !fits {
 			return "", false
 		}
-		parts = append(parts, prefix+text)
+		parts = append(parts, labelled(prefix, text))
 		width -= len(prefix) + len(text) + len(", ")
 	}
 	return opening + strings.Join(parts, ", ") + closing, true

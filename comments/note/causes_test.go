@@ -27,10 +27,10 @@ func TestWhatANoteSaysOfOneChange(t *testing.T) {
 		{imports + `"after": {"password": "hunter2"}}`, "its ID is hidden", "hunter2"},
 		{imports + `"after_sensitive": true}`, "its ID is hidden", "hunter2"},
 		{`"change": {"actions": ["no-op"], "importing": {"id": "unmarked"}}`, "its ID is hidden", "unmarked"},
-		{update(`{"a": {"x": 1, "y": "same"}, "b": "same"}`, `{"a": {"x": 2, "y": "same"}, "b": "same"}`, ""), `m: {"a": {"x": 2}}  (and 2 unchanged)`, `"same"`},
-		{update(`{"a": null, "b": "same"}`, `{"b": "same"}`, `, "after_unknown": {"m": {"a": true}}`), `{"a": (known after apply)}`, `"same"`},
+		{update(`{"a": {"x": 1, "y": "same"}, "b": "same"}`, `{"a": {"x": 2, "y": "same"}, "b": "same"}`, ""), `+         "x": 2`, `"same"`},
+		{update(`{"a": null, "b": "same"}`, `{"b": "same"}`, `, "after_unknown": {"m": {"a": true}}`), `"a": (known after apply)`, `"same"`},
 		{update(`{"name": "TOKEN", "value": "hunter1"}`, `{"name": "TOKEN", "value": "hunter2"}`, ""), "TOKEN", "hunter"},
-		{update(`{"a": 1, "password": "hunter1"}`, `{"a": 1, "password": "hunter2"}`, ""), `{"password": `, "hunter"},
+		{update(`{"a": 1, "password": "hunter1"}`, `{"a": 1, "password": "hunter2"}`, ""), `"password": (redacted)  (the hidden part changes)`, "hunter"},
 	} {
 		plan, err := digest.Decode([]byte(`{"resource_changes": [{"address": "t.x[\"k\"]", "mode": "managed", "type": "t", "name": "x", ` + c.change + `}]}`))
 		if err != nil {

@@ -1,15 +1,14 @@
 package note
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/comments/changes"
-	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changeset"
-	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -22,7 +21,7 @@ func nonEmpty(kinds ...namedKind) nameSet {
 	return slices.DeleteFunc(kinds, func(k namedKind) bool { return len(k.items) == 0 })
 }
 
-// riskNames are failed checks, volatile lists and the arguments of actions, which have the same priority as destroys.
+// riskNames are failed checks, volatile lists, the arguments of actions and undone drift, which have the same priority as destroys.
 func riskNames(r report.Report) nameSet {
 	checks := namedKind{verb: "check failed", noun: "failed checks"}
 	volatile := namedKind{verb: "volatile", noun: "volatile patterns"}
@@ -42,7 +41,7 @@ func riskNames(r report.Report) nameSet {
 			volatile.items = append(volatile.items, newNamed(m, pattern, " (the approval covers any value)"))
 		}
 	}
-	return nonEmpty(checks, volatile, actions)
+	return nonEmpty(checks, volatile, actions, driftNames(r))
 }
 
 // otherNames are the changes that the table's counts leave out. New outputs break no reader, so
@@ -68,25 +67,36 @@ func otherNames(r report.Report) nameSet {
 
 func importNames(r report.Report) namedKind {
 	imports := namedKind{verb: "import", noun: "to import"}
+	renderer := changes.NewRenderer(r.ChangeSet, r.Details)
 	if r.ChangeSet != nil {
 		for _, e := range r.ChangeSet.Entries {
 			if e.Importing {
-				imports.items = append(imports.items, newNamed(e.Member, changes.Name(e), importedFrom(e, r.Details[e.Member].Causes[e.Address])))
+				imports.items = append(imports.items, newNamed(e.Member, changes.Name(e), importedFrom(renderer.ImportID(e))))
 			}
 		}
 	}
 	return imports
 }
 
-// importedFrom gives the ID of an import, unless it shares text with a value that is hidden by its name.
-func importedFrom(e changeset.Entry, c terraform.Cause) string {
+func importedFrom(id string, hidden bool) string {
 	switch {
-	case c.SensitiveID || c.ImportID != "" && slices.ContainsFunc(append([]string{e.Type}, c.IDAttributes...), redact.SecretName):
+	case hidden:
 		return " (its ID is hidden)"
-	case c.ImportID == "":
+	case id == "":
 		return ""
 	}
-	return " (ID " + Inline(c.ImportID) + ")"
+	return " (ID " + Inline(id) + ")"
+}
+
+func driftNames(r report.Report) namedKind {
+	undone := namedKind{verb: "undo outside change", noun: "outside changes to undo"}
+	renderer := changes.NewRenderer(r.ChangeSet, r.Details)
+	for _, e := range cmp.Or(r.ChangeSet, &changeset.Document{}).Entries {
+		if renderer.UndoesDrift(e) {
+			undone.items = append(undone.items, newNamed(e.Member, changes.Name(e), ""))
+		}
+	}
+	return undone
 }
 
 // topStateChanges come before the plan. Any others are listed with the warnings.
@@ -154,6 +164,9 @@ func detailCounts(r report.Report) []string {
 		volatile += len(d.Volatile)
 	}
 	var parts []string
+	if n := len(driftNames(r).items); n > 0 {
+		parts = append(parts, "**undoes "+plural(n, "change")+" made outside Terraform**")
+	}
 	for _, c := range []struct {
 		n    int
 		noun string

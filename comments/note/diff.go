@@ -13,7 +13,7 @@ import (
 // Limits on what is shown unfolded.
 const (
 	diffResources = 30
-	diffLines     = 80
+	diffLines     = 120
 	diffRoom      = 8_000 // code points
 )
 
@@ -30,77 +30,70 @@ func diffOf(doc *changeset.Document, details map[string]report.Details, budget i
 	if doc == nil {
 		return diff{}
 	}
-	entries, n := map[string][]changeset.Entry{}, 0
+	var entries []changeset.Entry
 	for _, e := range doc.Entries {
-		if !changes.Changing(e) {
-			continue
+		if changes.Changing(e) {
+			entries = append(entries, e)
 		}
-		if n++; n > diffResources {
+		if len(entries) > diffLines {
 			return diff{}
 		}
-		entries[e.Member] = append(entries[e.Member], e)
 	}
-	partials := changes.PartialsOf(doc, details)
-	for _, values := range []bool{true, false} {
-		lines := map[string][]string{}
-		for member, list := range entries {
-			for _, e := range list {
-				lines[member] = append(lines[member], entryLines(e, partials, values)...)
-			}
-		}
-		for member, d := range details {
-			if values && len(d.Outputs) > 0 {
-				lines[member] = append(lines[member], "  outputs")
-				for _, o := range d.Outputs {
-					lines[member] = append(lines[member], indented(partials.Output(member, o))...)
-				}
-			}
-		}
-		d, total := diff{members: slices.Sorted(maps.Keys(lines)), values: values}, 0
-		for _, member := range d.members {
-			if total += len(lines[member]); total > diffLines {
-				break
-			}
-			fence := Fence("diff", strings.Join(lines[member], "\n"))
-			if strings.Count(fence, "\n") != len(lines[member])+2 { // masking one resource must not hide the next
-				return diff{}
-			}
-			d.text += Inline(member) + "\n\n" + fence + "\n"
-		}
-		if total <= diffLines && length(d.text) <= min(budget, diffRoom) {
-			return d
-		}
+	if d, fits := fenced(valueLines(doc, details), budget); fits {
+		d.values = true
+		return d
 	}
-	return diff{}
+	if len(entries) > diffResources {
+		return diff{}
+	}
+	titles := map[string][]string{}
+	for _, e := range entries {
+		titles[e.Member] = append(titles[e.Member], changes.Title(e))
+	}
+	d, _ := fenced(titles, budget)
+	return d
 }
 
-func entryLines(e changeset.Entry, partials changes.Partials, values bool) []string {
-	if !values {
-		return []string{changes.Title(e)}
+// valueLines returns the diff of each member, or nil if there are too many different changes.
+func valueLines(doc *changeset.Document, details map[string]report.Details) map[string][]string {
+	renderer := changes.NewRenderer(doc, details)
+	blocks := renderer.Blocks(doc.Entries)
+	if len(blocks) > diffResources {
+		return nil
 	}
-	bare := e
-	bare.Attributes = nil
-	lines := []string{changes.Title(bare)}
-	var computed []string // a new resource has dozens
-	for _, a := range e.Attributes {
-		if e.Action == changeset.Create && a.Unknown && !a.Sensitive && !partials.Has(e, a) {
-			computed = append(computed, a.Path)
-		} else {
-			lines = append(lines, indented(partials.Attribute(e, a))...)
+	lines := map[string][]string{}
+	for _, b := range blocks {
+		lines[b[0].Member] = append(lines[b[0].Member], renderer.Text(b)...)
+	}
+	partials := changes.PartialsOf(nil, details)
+	for member, d := range details {
+		if len(d.Outputs) > 0 {
+			lines[member] = append(lines[member], "  outputs")
 		}
-	}
-	for names := range slices.Chunk(computed, 6) {
-		lines = append(lines, "+     known after apply: "+strings.Join(names, ", "))
+		for _, o := range d.Outputs {
+			lines[member] = append(lines[member], changes.Indented(partials.Output(member, o))...)
+		}
 	}
 	return lines
 }
 
-func indented(attribute []changes.Line) (lines []string) {
-	for _, l := range attribute {
-		l.Text = "    " + l.Text
-		lines = append(lines, l.String())
+// fenced returns an empty diff if the lines do not fit.
+func fenced(lines map[string][]string, budget int) (d diff, fits bool) {
+	d.members = slices.Sorted(maps.Keys(lines))
+	total := 0
+	for _, member := range d.members {
+		total += len(lines[member])
+		if total > diffLines {
+			return diff{}, false
+		}
+		fence := Fence("diff", strings.Join(lines[member], "\n"))
+		d.text += Inline(member) + "\n\n" + fence + "\n"
+		complete := strings.Count(fence, "\n") == len(lines[member])+2 // masking one resource must not hide the next
+		if !complete || length(d.text) > min(budget, diffRoom) {
+			return diff{}, false
+		}
 	}
-	return lines
+	return d, lines != nil
 }
 
 // rest returns the folded parts of a plan that d does not show. list is the part with the resources' names.
@@ -112,4 +105,13 @@ func (d diff) rest(list []foldedPart, values ...foldedPart) []foldedPart {
 		return nil
 	}
 	return values
+}
+
+// textPlanLink leads to the plan as Terraform prints it, which is in the log.
+func textPlanLink(in Input) string {
+	printed := func(e changeset.Entry) bool { return e.Lexicon == "terraform" && changes.Changing(e) }
+	if doc := in.Report.ChangeSet; doc == nil || !slices.ContainsFunc(doc.Entries, printed) {
+		return ""
+	}
+	return " · " + link("Terraform's text", in.LogURL+"?expand")
 }

@@ -23,7 +23,7 @@ func updates(resources, attributes int) (entries []changeset.Entry) {
 	for i := range resources {
 		e := changeset.Entry{Member: "net", Address: fmt.Sprintf("t.r%d", i), Action: changeset.Update}
 		for j := range attributes {
-			e.Attributes = append(e.Attributes, changeset.Attribute{Path: fmt.Sprintf("a%d", j), Before: str("old"), After: str("new")})
+			e.Attributes = append(e.Attributes, changeset.Attribute{Path: fmt.Sprintf("a%d", j), Before: str(fmt.Sprint("old", i)), After: str("new")})
 		}
 		entries = append(entries, e)
 	}
@@ -40,7 +40,7 @@ func TestHowMuchIsUnfolded(t *testing.T) {
 	for _, tt := range []struct {
 		resources, attributes int
 		names, values         bool
-	}{{16, 2, true, true}, {17, 2, true, false}, {30, 0, true, false}, {31, 1, false, false}} {
+	}{{24, 2, true, true}, {25, 2, true, false}, {30, 0, true, false}, {31, 1, false, false}} {
 		got := Render(oneRoot(t, updates(tt.resources, tt.attributes)...), 65_536)
 		open, _, _ := strings.Cut(got, "<details>")
 		last := fmt.Sprintf("~ t.r%d", tt.resources-1)
@@ -69,5 +69,33 @@ func TestMaskingOneResourceDoesNotHideTheNext(t *testing.T) {
 	entries[1].Attributes[0].After = str("visible")
 	if got := Render(oneRoot(t, entries...), 65_536); !strings.Contains(got, `"visible"`) {
 		t.Errorf("the second resource is hidden:\n%s", got)
+	}
+}
+
+func TestUndoneDriftIsMarkedAndCounted(t *testing.T) {
+	t.Parallel()
+	in := planned(t, `{"resource_drift":[
+		{"address":"logs.audit","change":{"actions":["update"],"before":{"days":14},"after":{"days":365}}},
+		{"address":"topic.old","change":{"actions":["delete"],"before":{"name":"old"}}}],
+	"resource_changes":[
+		{"address":"logs.audit","change":{"actions":["update"],"before":{"name":"audit","days":365},"after":{"name":"audit","days":14}}},
+		{"address":"topic.old","change":{"actions":["create"],"after":{"name":"old"}}},
+		{"address":"topic.new","change":{"actions":["create"],"after":{"name":"new"}}}]}`)
+	in.LogURL = "https://chant.example/logs/1"
+	golden(t, "plan-undoes-drift", Render(in, 65_536))
+	if file, err := in.Report.JSON(); err != nil || strings.Contains(string(file), `"resources"`) {
+		t.Errorf("the report file has unchanged values: %v\n%s", err, file)
+	}
+}
+
+func TestManyIdenticalChangesAreUnfolded(t *testing.T) {
+	t.Parallel()
+	entries := updates(60, 1)
+	for i := range entries {
+		entries[i].Attributes = entries[0].Attributes
+	}
+	got := Render(oneRoot(t, entries...), 65_536)
+	if strings.Count(got, `"new"`) != 1 || strings.Count(got, "in t.r") != 60 || strings.Contains(got, "<details>") {
+		t.Error(got)
 	}
 }

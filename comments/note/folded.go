@@ -1,6 +1,7 @@
 package note
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -149,30 +150,35 @@ func whatChanges(title string, doc *changeset.Document) foldedPart {
 	}
 }
 
-// attributes shows each change that writes attributes, as line differences.
+// attributes shows the values of each change. Replacements come first, because the last blocks may not fit.
 func attributes(title string, doc *changeset.Document, details map[string]report.Details) foldedPart {
-	partials := changes.PartialsOf(doc, details)
-	var entries []changeset.Entry
-	if doc != nil {
-		for _, e := range doc.Entries {
-			if len(e.Attributes) > 0 && changes.Changing(e) {
-				entries = append(entries, e)
-			}
+	renderer := changes.NewRenderer(doc, details)
+	var replaced, others []changeset.Entry
+	for _, e := range cmp.Or(doc, &changeset.Document{}).Entries {
+		switch {
+		case !renderer.HasValues(e):
+		case e.Action == changeset.Replace:
+			replaced = append(replaced, e)
+		default:
+			others = append(others, e)
 		}
 	}
+	blocks := renderer.Blocks(slices.Concat(replaced, others))
 	return foldedPart{
-		summary: title + plural(len(entries), "change"),
+		summary: title + plural(len(replaced)+len(others), "change"),
 		noun:    "attribute detail",
-		n:       len(entries),
+		n:       len(blocks),
 		block: func(i int) string {
+			b := blocks[i]
 			var lines []string
-			for _, a := range entries[i].Attributes {
-				for _, l := range partials.Attribute(entries[i], a) {
-					lines = append(lines, l.String())
-				}
+			for _, l := range renderer.Lines(b) {
+				lines = append(lines, l.String())
 			}
-			head := fmt.Sprintf("%s %s in %s\n\n", actionWord(entries[i].Action), Inline(changes.Name(entries[i])), Inline(entries[i].Member))
-			return head + Fence("diff", strings.Join(lines, "\n"))
+			name := b.Name()
+			if len(b) == 1 {
+				name = Inline(name)
+			}
+			return fmt.Sprintf("%s %s in %s\n\n", actionWord(b[0].Action), name, Inline(b[0].Member)) + Fence("diff", strings.Join(lines, "\n"))
 		},
 	}
 }

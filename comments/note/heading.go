@@ -287,7 +287,7 @@ func placeLine(in Input) string {
 		b.WriteString(" · " + l)
 	}
 	if l := link("log", in.LogURL); l != "" {
-		b.WriteString(" · " + l)
+		b.WriteString(" · " + l + textPlanLink(in))
 	}
 	return b.String() + "\n\n"
 }

@@ -30,12 +30,8 @@ type namedKind struct {
 // what runs code.
 type nameSet []namedKind
 
-// replaceReasons are by Terraform's action_reason.
-var replaceReasons = map[string]string{
-	"replace_because_tainted": " (it is tainted, as after a failed create)",
-	"replace_by_triggers":     " (`replace_triggered_by` forces it)",
-	"replace_by_request":      " (requested)",
-}
+// maxForcing limits the paths of one replacement, so that they leave room for the names of the others.
+const maxForcing = 50
 
 func namesOf(r report.Report) nameSet { return slices.Concat(lossNames(r), codeNames(r), riskNames(r)) }
 
@@ -43,6 +39,7 @@ func lossNames(r report.Report) nameSet {
 	destroy := namedKind{verb: "destroy", noun: "to destroy"}
 	replace := namedKind{verb: "replace", noun: "to replace"}
 	forget := namedKind{verb: "forget", noun: "to forget"}
+	renderer := changes.NewRenderer(r.ChangeSet, r.Details)
 	if r.ChangeSet != nil {
 		for _, e := range r.ChangeSet.Entries {
 			switch e.Action {
@@ -51,9 +48,12 @@ func lossNames(r report.Report) nameSet {
 			case changeset.Forget:
 				forget.items = append(forget.items, newNamed(e.Member, changes.Name(e), ""))
 			case changeset.Replace:
-				why := replaceReasons[r.Details[e.Member].Causes[e.Address].Reason]
-				if paths := changes.Forcing(e); len(paths) > 0 {
-					why += " (" + nameList(paths, 4) + " forces it)"
+				why := renderer.Reason(e)
+				if why != "" {
+					why = " (" + why + ")"
+				}
+				if paths := renderer.Forcing(e); len(paths) > 0 {
+					why += " (" + nameList(paths, maxForcing) + " forces it)"
 				}
 				if e.Forgets() {
 					why += "; the old object is not destroyed, and is no longer managed"

@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -130,7 +131,11 @@ func partsOf(r report.Report, has func(Part) bool, shownWarnings []string) repor
 			r.RunsCode[root] = report.RunsCode{Provisioners: code.Provisioners}
 		}
 	}
-	r.Details = whole.Details
+	for root, d := range r.Details {
+		if !has(Part{Root: root}) {
+			r.Details[root] = report.Details{Details: terraform.Details{Partial: d.Partial, Causes: d.Causes, Resources: d.Resources}}
+		}
+	}
 	r.Warnings = slices.DeleteFunc(whole.Warnings, func(w string) bool { return slices.Contains(shownWarnings, w) })
 	r.Status, r.StateChanges, r.Digest = report.Planned, nil, report.Report{}.Digest
 	return r

@@ -309,7 +309,7 @@ func TestBlocksAreLeftOutFromTheEndAndCounted(t *testing.T) {
 	doc := *in.Report.ChangeSet
 	for i := range 400 {
 		doc.Entries = append(doc.Entries, changeset.Entry{Member: "net", Address: fmt.Sprintf("aws_route.r%d", i), Action: changeset.Update,
-			Attributes: []changeset.Attribute{{Path: "description", Before: str(strings.Repeat("a", 200)), After: str(strings.Repeat("b", 200))}}})
+			Attributes: []changeset.Attribute{{Path: "description", Before: str(fmt.Sprintf("%0200d", i)), After: str(strings.Repeat("b", 200))}}})
 	}
 	in.Report.ChangeSet = &doc
 	in.Earlier = []Earlier{{Digest: digestOf(t, "51"), Head: strings.Repeat("9d", 20)}}

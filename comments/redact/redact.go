@@ -13,6 +13,9 @@ import (
 // Mark stands where something was hidden.
 const Mark = "(redacted)"
 
+// ActionsClaim starts the condition keys of an AWS role that trusts GitHub Actions. It only looks like the name of a secret.
+const ActionsClaim = "token.actions.githubusercontent.com:"
+
 // token is the format of a credential that a fixed part tells apart from any
 // other text. The hint is that part: most text holds none of them, and looking
 // for it is far cheaper than matching.
@@ -111,7 +114,7 @@ func hideAssigned(s string) string {
 		switch {
 		case !SecretName(name) && !glued:
 			to = from
-		case !SecretName(name), value == "null" || value == "true" || value == "false" || strings.HasPrefix(value, "(") || progress.MatchString(s[from:]) || setting.MatchString(s[from:]):
+		case s[at[4]:from] == ActionsClaim, !SecretName(name), value == "null" || value == "true" || value == "false" || strings.HasPrefix(value, "(") || progress.MatchString(s[from:]) || setting.MatchString(s[from:]):
 			b.WriteString(value)
 		default:
 			b.WriteString(Mark)

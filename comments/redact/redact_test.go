@@ -59,6 +59,7 @@ func TestOrdinaryTextStays(t *testing.T) {
 		`aws_secretsmanager_secret.token["a"] will be destroyed`,
 		"secret_arn = arn:aws:secretsmanager:eu-west-1:1:secret:x",
 		"token_ttl = 300",
+		`{"token.actions.githubusercontent.com:sub": "repo:acme/*"}`,
 		"password = null",
 		"Error: no value for required variable \"password\"",
 		"https://chant.example/r/812#since",
