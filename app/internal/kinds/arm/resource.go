@@ -39,9 +39,9 @@ func (r *resource) plan(ctx context.Context) error {
 		return err
 	}
 	body, attributes, err := r.compare(ctx)
+	_, declared := dialect.Merge(r.want, value{})
 	if !r.live.Body.IsAbsent() && r.overwritten() {
-		_, all := dialect.Merge(r.want, value{})
-		for _, a := range all {
+		for _, a := range declared {
 			if !slices.ContainsFunc(attributes, func(listed changeset.Attribute) bool { return listed.Path == a.Path }) {
 				attributes = append(attributes, a)
 			}
@@ -52,7 +52,7 @@ func (r *resource) plan(ctx context.Context) error {
 	}
 	if err == nil {
 		r.change = &rest.Change{
-			Address: r.address(), Type: r.typ, Exists: !r.live.Body.IsAbsent(), Attributes: attributes, Write: r.write,
+			Address: r.address(), Type: r.typ, Exists: !r.live.Body.IsAbsent(), Attributes: attributes, Declared: declared, Write: r.write,
 			Concealed: r.concealed, Unmanaged: r.unmanaged(body),
 		}
 		r.changes = append(r.changes, *r.change)

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 
+	"github.com/chant-bot/chant/app/internal/kinds/identity"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -37,7 +38,8 @@ type diff struct {
 	readsSecrets   bool     // from the outputs of another stack
 	secrets        []string // whose names are not in their paths
 
-	entries []changeset.Entry // not redacted
+	entries    []changeset.Entry                // not redacted
+	identities map[string][]changeset.Attribute // by address, and not redacted
 	// replaced resources get a new identity, and uncertain ones may.
 	replaced, uncertain []string
 	moves               []string
@@ -48,6 +50,7 @@ func (d *diff) compareResources() {
 	before, after := d.before.section(resourcesKey), d.after.section(resourcesKey)
 	ids := append(keysOf(d.set.changes, nil), keysOf(after, nil)...)
 	slices.Sort(ids)
+	d.identities = map[string][]changeset.Attribute{}
 	for _, id := range slices.Compact(ids) {
 		change, listed := d.set.changes[id]
 		old, next := before[id], after[id]
@@ -71,7 +74,16 @@ func (d *diff) compareResources() {
 			d.uncertain = append(d.uncertain, id)
 		}
 		d.entries = append(d.entries, e)
+		d.identities[id] = identity.Beside(e.Attributes, leavesOf(next))
 	}
+}
+
+func leavesOf(resource value) []changeset.Attribute {
+	leaves := fields{}
+	for name, v := range settings(resource) {
+		flatten(leaves, name, v)
+	}
+	return identity.Leaves(leaves)
 }
 
 func actionOf(c types.ResourceChange) (action changeset.Action, disruption string) {
@@ -226,6 +238,8 @@ func redacted(e changeset.Entry, hideAll bool, secrets []string) changeset.Entry
 
 func isSecret(v value) bool {
 	secret := calls(v, fnSecret) || redact.Text(v.String()) != v.String()
+	// This is no secret, but the public digest depends on what is hidden, and must not change.
+	secret = secret || strings.Contains(v.String(), redact.ActionsClaim)
 	walk(v, func(v value) { secret = secret || redact.Text(text(v)) != text(v) })
 	return secret
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/kinds/identity"
 	"github.com/chant-bot/chant/app/internal/kinds/planfile"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine"
@@ -261,8 +262,11 @@ func (c *client) save(t engine.Target, d *diff) (p engine.Planned, err error) {
 	if !p.NoChanges {
 		p.Warnings = append(p.Warnings, c.source.warnings()...)
 	}
+	hideAll := len(t.Secrets) > 0 || d.inlinedSecrets
 	for _, e := range d.entries {
-		e = redacted(e, len(t.Secrets) > 0 || d.inlinedSecrets, d.secrets)
+		e = redacted(e, hideAll, d.secrets)
+		unchanged := redacted(changeset.Entry{Attributes: d.identities[e.Address]}, hideAll, d.secrets)
+		identity.Add(&p.Details, e, unchanged.Attributes)
 		e.Member, e.Planner, e.Lexicon, e.Region = t.Member, planner, lexicon, d.where.Region
 		p.Part.Entries = append(p.Part.Entries, e)
 		c.log(fmt.Sprintf("%s %s (%s)", e.Action, e.Address, e.Type))

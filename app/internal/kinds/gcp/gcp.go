@@ -129,8 +129,9 @@ func (d *deployment) Plan(ctx context.Context) (rest.Plan, error) {
 			changes = append(changes, changeset.Attribute{Path: "terminalCondition.state", Before: state, After: ready})
 		}
 		projects[o.project] = true
+		_, declared := dialect.Merge(o.body, digest.Value{})
 		p.Changes = append(p.Changes, rest.Change{
-			Address: o.address(), Type: o.kind, Exists: !o.live.IsAbsent(), Attributes: changes,
+			Address: o.address(), Type: o.kind, Exists: !o.live.IsAbsent(), Attributes: changes, Declared: declared,
 			Write: func(ctx context.Context) error { return o.failed("writing", d.write(ctx, o, patch)) },
 		})
 	}

@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/kinds/identity"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -18,6 +19,7 @@ type change struct {
 	object     object
 	action     changeset.Action
 	attributes []changeset.Attribute
+	identity   []changeset.Attribute
 	secrets    []string // whose names are not in their paths
 	rewrite    object   // absent if server-side apply makes the change
 }
@@ -53,6 +55,7 @@ func newChange(desired, live, dryRun object) change {
 	if ch.action == changeset.Update && len(ch.attributes) == 0 {
 		ch.action = changeset.NoOp
 	}
+	ch.identity = identity.Beside(ch.attributes, identity.Leaves(after))
 	return ch
 }
 
@@ -138,13 +141,18 @@ func (ch change) entry(member string, hideAll bool) changeset.Entry {
 	if ch.action == changeset.Delete {
 		e.Disruption = "destroy"
 	}
-	for _, a := range ch.attributes {
-		if hideAll || e.Type == "Secret" && secretField.MatchString(a.Path) || ch.looksSecret(a.Path, a.Before) || ch.looksSecret(a.Path, a.After) {
+	e.Attributes = ch.redacted(ch.attributes, hideAll)
+	return e
+}
+
+func (ch change) redacted(attributes []changeset.Attribute, hideAll bool) (shown []changeset.Attribute) {
+	for _, a := range attributes {
+		if hideAll || ch.object.typ() == "Secret" && secretField.MatchString(a.Path) || ch.looksSecret(a.Path, a.Before) || ch.looksSecret(a.Path, a.After) {
 			a = changeset.Attribute{Path: a.Path, Sensitive: true}
 		}
-		e.Attributes = append(e.Attributes, a)
+		shown = append(shown, a)
 	}
-	return e
+	return shown
 }
 
 // secretField includes annotations, because some tools copy a Secret's data there.

@@ -172,14 +172,28 @@ func TestNestedDifferences(t *testing.T) {
 		}
 	}
 	if diff := cmp.Diff([]string{
-		`- spec.containers[*].name: ["app", "proxy"]`,
-		`+ spec.containers[*].name: ["proxy", "app"]`,
+		`  spec.containers[*].name: [  (only the order changes)`,
+		`-   "app"`,
+		`    "proxy"`,
+		`+   "app"`,
+		`  ]`,
 		`! spec.containers[app].args: (sensitive value)`,
 		`! spec.containers[app].env[DB_PASSWORD].value: (sensitive value)`,
 		`- spec.containers[app].image: "v1"`,
 		`+ spec.containers[app].image: "v2"`,
 	}, got); diff != "" {
 		t.Error(diff)
+	}
+}
+
+func TestAChangedRuleKeepsItsPort(t *testing.T) {
+	t.Parallel()
+	const policy = "---\n{apiVersion: v1, kind: Policy, metadata: {name: a}, spec: {ingress: [{ports: [{port: 443}]}, {ports: [{port: 5432}], from: [{cidr: %s}]}]}}\n"
+	objects, err := render(t, fmt.Sprintf(policy+policy, "10.0.0.0/8", "0.0.0.0/0"))
+	check(t, err)
+	got := newChange(objects[1], objects[0], objects[1]).identity
+	if len(got) != 1 || got[0].Path != "spec.ingress[1].ports[0].port" || got[0].After.String() != "5432" {
+		t.Error(got)
 	}
 }
 

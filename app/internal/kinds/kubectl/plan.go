@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/kinds/identity"
 	"github.com/chant-bot/chant/app/internal/kinds/planfile"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine"
@@ -93,6 +94,7 @@ func (c *client) plan(ctx context.Context, t engine.Target, p *plan, src *source
 	for _, ch := range all {
 		e := ch.entry(t.Member, len(t.Secrets) > 0)
 		planned.Part.Entries = append(planned.Part.Entries, e)
+		identity.Add(&planned.Details, e, ch.redacted(ch.identity, len(t.Secrets) > 0))
 		c.log(string(e.Action) + " " + e.Address)
 		for _, a := range e.Attributes {
 			for _, line := range changes.Attribute(a) {

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/kinds/identity"
 	"github.com/chant-bot/chant/app/internal/kinds/planfile"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
@@ -107,6 +108,7 @@ func (d driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (en
 	for _, c := range p.Changes {
 		e := changeset.Entry{Member: t.Member, Planner: "chant", Lexicon: d.Lexicon, Address: s.mask(c.Address), Type: c.Type, Action: c.Action(), Attributes: s.shown(c)}
 		out.Part.Entries, out.NoChanges = append(out.Part.Entries, e), out.NoChanges && e.Action == changeset.NoOp
+		identity.Add(&out.Details, e, s.shown(Change{Attributes: identity.Beside(c.Attributes, c.Declared)}))
 		s.log(string(e.Action) + " " + c.Address)
 		if len(c.Unmanaged) > 0 {
 			s.log("  keeps " + strings.Join(c.Unmanaged, ", "))

@@ -56,6 +56,8 @@ type Change struct {
 	Address, Type string
 	Exists        bool
 	Attributes    []changeset.Attribute
+	// Declared has all fields that the source sets, changed or not.
+	Declared []changeset.Attribute
 	// Concealed has the paths under which any old value may be a secret.
 	Concealed []string
 	// Unmanaged has the paths of the fields that stay although the source does not set them.
