@@ -31,6 +31,7 @@ func bars() []bar {
 		{"compose", "composing a change set", composing},
 		{"derive", "what runs, in which order and together with what", derive},
 		{"cover", "which approval covers which member", covered},
+		{"diff", "the diff of lists with 1,000 and 10,000 elements", diffs},
 		{"init", "chant init on 100 and 1,000 roots", initRoots},
 		{"scale", "planning 1 changed root among 10 and 1,000", scale},
 		{"rules", "planning 1 changed root among 10 and 2,000 that a rule declares", scaleByRule},
