@@ -21,7 +21,6 @@ func (p *Plan) Fill(doc *changeset.Document, details map[string]report.Details) 
 		all.Entries = append(all.Entries, detailEntries(m.Member, details[m.Member])...)
 	}
 	renderer := changes.NewRenderer(doc, details)
-	renderer.Complete = true
 	p.Members, p.Found, p.Total = planOf(&all, renderer, p.Query)
 	for _, e := range doc.Entries {
 		if renderer.UndoesDrift(e) {

@@ -138,6 +138,9 @@ func NamedIn(doc *changeset.Document, runs map[string]report.RunsCode) []Named {
 // rest.
 const maxChanges = 1000
 
+// maxCompleteLines is the length from which a page shortens attributes as a note does.
+const maxCompleteLines = 20_000
+
 // PlanOf shows a change set by member, in document order. With a query only
 // changes whose name, type, action or attribute paths hold it, whatever the
 // case, and of the members only those with one. It returns how many changes match
@@ -182,9 +185,13 @@ func planOf(doc *changeset.Document, renderer changes.Renderer, query string) (m
 			shown = append(shown, e)
 		}
 	}
+	lines := 0
 	for _, block := range renderer.Blocks(shown) {
+		renderer.Complete = lines < maxCompleteLines
+		change := changeOf(block, renderer)
+		lines += len(change.Lines)
 		i := index[block[0].Member]
-		members[i].Changes = append(members[i].Changes, changeOf(block, renderer))
+		members[i].Changes = append(members[i].Changes, change)
 	}
 	if query != "" {
 		members = keepFound(members)
