@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -81,13 +82,29 @@ func (w *workdir) readMessages(stdout []byte) (log, errs string) {
 			w.warnings = append(w.warnings, one)
 		default:
 			all.WriteString(d.String())
-			if name := d.Range.Filename; name != "" && !filepath.IsAbs(name) && name[0] != '<' { // as in "<value for var.x>"
-				d.Range.Filename = filepath.Join(w.rel, name)
-			}
+			d.Range.Filename = w.checkoutPath(d.Range.Filename)
 			failed.WriteString(d.String())
 		}
 	}
 	return all.String(), failed.String()
+}
+
+// checkoutPath makes the file of a diagnostic relative to the checkout.
+func (w *workdir) checkoutPath(name string) string {
+	if name == "" || filepath.IsAbs(name) || name[0] == '<' { // as in "<value for var.x>"
+		return name
+	}
+	return filepath.Join(w.rel, name)
+}
+
+var diagnosticFile = regexp.MustCompile(`(?m)^(  on )(.+?)( line \d)`)
+
+// withCheckoutPaths applies checkoutPath to diagnostics that Terraform has rendered.
+func (w *workdir) withCheckoutPaths(text []byte) []byte {
+	return diagnosticFile.ReplaceAllFunc(text, func(line []byte) []byte {
+		parts := diagnosticFile.FindStringSubmatch(string(line))
+		return []byte(parts[1] + w.checkoutPath(parts[2]) + parts[3])
+	})
 }
 
 // render masks and sorts warnings. Instances of one block give one warning.

@@ -21,7 +21,7 @@ func TestErrorsNameTheRootAndWhatToDo(t *testing.T) {
 		change func(*engine.Target)
 		want   []string
 	}{
-		"a syntax error":      {main: "resource \"x\" {", want: []string{"root net", tf + " init exited with 1", "main.tf line"}},
+		"a syntax error":      {main: "resource \"x\" {", want: []string{"root net", tf + " init exited with 1", "on roots/net/main.tf line"}},
 		"a failing plan":      {main: backend + "output \"o\" {\n  value = file(\"absent\")\n}\n", want: []string{"root net", tf + " plan exited with 1", "absent"}},
 		"a path in its words": {main: backend + "output \"o\" {\n  value = file(\"${abspath(path.root)}/absent\")\n}\n", want: []string{"root net", "roots/net/absent"}},
 		"an unset variable":   {main: backend + "variable \"v\" {}\n", want: []string{"root net", "\"v\""}},

@@ -380,6 +380,9 @@ const readOnly = "read-only file system"
 // the checkout and the scratch directory are is nobody's business.
 func (w *workdir) failure(c call, res exec.Result) error {
 	res.Stderr = []byte(w.mask(string(withoutState(res.Stderr))))
+	if w.name(c) == w.d.planner+" init" {
+		res.Stderr = w.withCheckoutPaths(res.Stderr)
+	}
 	err := res.Err(w.name(c))
 	// Without who holds it, it is a backend that gives nobody the lock.
 	if text := err.Error(); says(text, "acquiring the state lock") && says(text, "lock info:") {
