@@ -80,6 +80,22 @@ type ChecksChanged struct {
 	// Pipeline: a GitLab pipeline changed; it may be a pull request's new head pipeline.
 	Pipeline bool `json:",omitempty"`
 	Number   int  `json:",omitempty"` // its pull request, 0 if the delivery names none
+	// Rerun is set if someone asked to run the check again, and it may be chant's.
+	Rerun Rerun `json:",omitzero"`
+}
+
+// DetailsCheck is the name of chant's check run, and PlanAgainAction identifies its button. No status has
+// that name, so a missing check run cannot block a rule that requires a status.
+const (
+	DetailsCheck    = "chant/details"
+	PlanAgainAction = "plan"
+)
+
+// Rerun is a press of a button on a check run or check suite. The forge has no record of it to read again.
+type Rerun struct {
+	App    string // slug of the app that owns the check
+	By     Actor
+	Number int // pull request, 0 if the webhook names none
 }
 
 // TagChanged: a tag was pushed or deleted; Name is without refs/tags/.

@@ -39,6 +39,8 @@ type checkRun struct {
 	origin    Origin
 	started   time.Time
 	completed time.Time
+	app       *App // nil for Actions
+	created   AppCheck
 }
 
 func (f *Forge) addStatus(r *Repo, sha string, s Status) (*status, *APIError) {

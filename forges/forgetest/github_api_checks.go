@@ -11,6 +11,7 @@ func (d github) checkRoutes() []route {
 		{method: "POST", path: "/statuses/{sha}", repo: true, needs: "statuses:write", handle: d.postStatus},
 		{method: "GET", path: "/commits/{ref}/statuses", repo: true, needs: "statuses:read", handle: d.listStatuses},
 		{method: "GET", path: "/commits/{ref}/status", repo: true, needs: "statuses:read", handle: d.combinedStatus},
+		{method: "POST", path: "/check-runs", repo: true, needs: "checks:write", handle: d.postCheck},
 		{method: "GET", path: "/commits/{ref}/check-runs", repo: true, needs: "checks:read", handle: d.listChecks},
 		{method: "GET", path: "/commits/{ref}/check-suites", repo: true, needs: "checks:read", handle: d.listSuites},
 		{method: "GET", path: "/actions/runs", repo: true, needs: "actions:read", handle: d.listWorkflowRuns},
@@ -108,7 +109,7 @@ func (d github) listSuites(c *call) (int, any, *APIError) {
 }
 
 func (d github) listWorkflowRuns(c *call) (int, any, *APIError) {
-	list := c.repo.suitesOf(c.r.URL.Query().Get("head_sha"))
+	list := slices.DeleteFunc(c.repo.suitesOf(c.r.URL.Query().Get("head_sha")), func(run *checkRun) bool { return run.app != nil })
 	return 200, object{"total_count": len(list), "workflow_runs": eachOf(c, list, func(run *checkRun) object {
 		name := cmp.Or(run.origin.Workflow, "ci")
 		return object{

@@ -31,7 +31,7 @@ type AppOptions struct {
 func DefaultPermissions() map[string]string {
 	return map[string]string{
 		"metadata": "read", "contents": "write", "pull_requests": "write", "issues": "write",
-		"statuses": "write", "checks": "read", "actions": "read", "merge_queues": "read", "members": "read",
+		"statuses": "write", "checks": "write", "actions": "read", "merge_queues": "read", "members": "read",
 	}
 }
 
@@ -183,6 +183,13 @@ func (in *Installation) Uninstall() {
 // serves says whether the installation may see a repository.
 func (in *Installation) serves(r *Repo) bool {
 	return in.account == r.owner && !in.suspended && (in.all || in.repos[r.ID])
+}
+
+// InstallationOn returns the app's installation that serves a repository, or nil.
+func (a *App) InstallationOn(r *Repo) *Installation {
+	a.f.mu.Lock()
+	defer a.f.mu.Unlock()
+	return a.installationOf(r)
 }
 
 // installationOf finds the app's installation that serves a repository.

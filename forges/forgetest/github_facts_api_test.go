@@ -141,7 +141,7 @@ func TestANarrowedTokenCannotExceedTheGrant(t *testing.T) {
 	path := fmt.Sprintf("app/installations/%d/access_tokens", w.in.ID)
 	for name, narrow := range map[string]any{
 		"permission": object{"permissions": object{"administration": "read"}},
-		"level":      object{"permissions": object{"checks": "write"}},
+		"level":      object{"permissions": object{"actions": "write"}},
 		"repository": object{"repository_ids": []int64{other.ID, foreign.ID}},
 	} {
 		if status, _, _ := w.ask(t, w.jwt(t, -time.Minute, time.Minute), "POST", path, narrow); status != 422 {

@@ -124,6 +124,11 @@ func TestAnswersFollowGitHubsDocument(t *testing.T) {
 		{token, "POST", repo + "/statuses/" + head, object{"state": "success", "context": "chant/plan", "description": "ok"}},
 		{token, "GET", repo + "/commits/" + head + "/statuses", nil},
 		{token, "GET", repo + "/commits/" + head + "/status", nil},
+		{token, "POST", repo + "/check-runs", object{
+			"name": "chant/details", "head_sha": head, "status": "completed", "conclusion": "failure", "external_id": "1",
+			"output":  object{"title": "a", "summary": "b", "annotations": []object{{"path": "a.tf", "start_line": 1, "end_line": 1, "annotation_level": "failure", "message": "c"}}},
+			"actions": []object{{"label": "Plan again", "description": "d", "identifier": "plan"}},
+		}},
 		{token, "GET", repo + "/commits/" + head + "/check-runs?filter=all", nil},
 		{token, "POST", repo + "/git/refs", object{"ref": "refs/tags/v2", "sha": head}},
 		{token, "PUT", fmt.Sprintf("%s/pulls/1/reviews/%d/dismissals", repo, review.ID), object{"message": "x"}},

@@ -231,10 +231,10 @@ func (r *Repo) headBranch(sha string) any {
 
 func (d github) renderCheck(r *Repo, run *checkRun, hook bool) object {
 	o := object{
-		"id": run.ID, "node_id": nodeID("CR", run.ID), "name": run.Name, "head_sha": run.sha, "external_id": "",
+		"id": run.ID, "node_id": nodeID("CR", run.ID), "name": run.Name, "head_sha": run.sha, "external_id": run.created.ExternalID,
 		"status": run.Status, "conclusion": textOrNull(run.Conclusion), "url": d.apiURL(r, fmt.Sprintf("/check-runs/%d", run.ID)),
 		"html_url": run.htmlURL(r), "details_url": run.htmlURL(r), "started_at": stamp(run.started), "completed_at": stamp(run.completed),
-		"check_suite": object{"id": run.suite}, "app": d.actionsApp(), "pull_requests": d.pullsWithHead(r, run.sha),
+		"check_suite": object{"id": run.suite}, "app": d.appOf(run), "pull_requests": d.pullsWithHead(r, run.sha),
 		"output": object{"title": nil, "summary": nil, "text": nil, "annotations_count": 0, "annotations_url": d.apiURL(r, fmt.Sprintf("/check-runs/%d/annotations", run.ID))},
 	}
 	if hook {
@@ -255,7 +255,7 @@ func (d github) actionsApp() object {
 func (d github) renderSuite(r *Repo, run *checkRun) object {
 	state, conclusion := "completed", "success"
 	nobody := object{"name": "", "email": ""}
-	latest := r.checksOf(run.sha, true)
+	latest := slices.DeleteFunc(r.checksOf(run.sha, true), func(c *checkRun) bool { return c.app != run.app })
 	for _, c := range latest {
 		switch {
 		case c.Status != "completed":
@@ -267,7 +267,7 @@ func (d github) renderSuite(r *Repo, run *checkRun) object {
 	o := object{
 		"id": run.suite, "node_id": nodeID("CS", run.suite), "head_branch": r.headBranch(run.sha), "head_sha": run.sha,
 		"status": state, "conclusion": nil, "url": d.apiURL(r, fmt.Sprintf("/check-suites/%d", run.suite)), "before": zeroSHA,
-		"after": run.sha, "pull_requests": d.pullsWithHead(r, run.sha), "app": d.actionsApp(),
+		"after": run.sha, "pull_requests": d.pullsWithHead(r, run.sha), "app": d.appOf(run),
 		"created_at": stamp(run.started), "updated_at": stamp(d.now()), "latest_check_runs_count": len(latest),
 		"check_runs_url": d.apiURL(r, fmt.Sprintf("/check-suites/%d/check-runs", run.suite)),
 		"head_commit":    object{"id": run.sha, "tree_id": zeroSHA, "message": "", "timestamp": run.started.Format(time.RFC3339), "author": nobody, "committer": nobody},

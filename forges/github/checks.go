@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -23,7 +24,7 @@ const maxCheckPages = 50
 // in a CI job, chant shares it with every other workflow.
 const ownPrefix = "chant/"
 
-// CheckRuns lists the check runs and commit statuses of a commit, older attempts too.
+// CheckRuns lists the check runs and commit statuses of a commit, older attempts too, without chant's own.
 func (c *Conn) CheckRuns(ctx context.Context, repo engine.Repo, sha string) ([]green.CheckRun, error) {
 	if err := checkSHA(sha); err != nil {
 		return nil, err
@@ -44,7 +45,7 @@ func (c *Conn) CheckRuns(ctx context.Context, repo engine.Repo, sha string) ([]g
 		if err := json.Unmarshal(data, &page); err != nil {
 			return err
 		}
-		listed = append(listed, page.CheckRuns...)
+		listed = append(listed, slices.DeleteFunc(page.CheckRuns, isOwnCheck)...)
 		return nil
 	})
 	if err != nil {

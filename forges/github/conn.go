@@ -29,6 +29,7 @@ type Conn struct {
 	mu     sync.Mutex
 	self   engine.Actor
 	access *gogithub.InstallationPermissions // of git tokens
+	checks checksGrant
 	git    map[int64]tokenSource
 
 	namesMu sync.Mutex

@@ -47,6 +47,9 @@ func (c *Conn) MissingAccess(ctx context.Context, repo engine.Repo) (missing []f
 	}
 	for _, p := range AppPermissions() {
 		level := g.Permissions[p.Name]
+		if p.Name == "checks" && p.Optional && level == "" { // reported at the required level
+			continue
+		}
 		if level != p.Level && level != "write" && (p.Name != "members" || g.TargetType != "User") {
 			missing = append(missing, forges.Access{Name: "the permission " + p.Name + " (" + p.Level + ")", UsedFor: p.UsedFor, Optional: p.Optional})
 		}

@@ -18,7 +18,7 @@ type AppPermission struct {
 	Optional             bool
 }
 
-// AppPermissions lists the app's permissions by their API names.
+// AppPermissions lists the app's permissions by their API names. A name is listed again if a higher level is optional.
 func AppPermissions() []AppPermission {
 	return []AppPermission{
 		{"metadata", "read", "approvers' permissions", false},
@@ -27,6 +27,7 @@ func AppPermissions() []AppPermission {
 		{"issues", "write", "comments", false},
 		{"statuses", "write", "chant/plan and chant/apply", false},
 		{"checks", "read", "green commits", false},
+		{"checks", "write", "the check run " + engine.DetailsCheck + ", with errors on their lines", true},
 		{"actions", "read", "the workflow and trigger of a check", true},
 		{"merge_queues", "read", "merge queues", true},
 		{"members", "read", "teams in approvers", true},

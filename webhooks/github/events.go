@@ -1,6 +1,7 @@
 package github
 
 import (
+	"strconv"
 	"strings"
 
 	"github.com/chant-bot/chant/engine"
@@ -130,7 +131,18 @@ func checks(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	if d.Event == "check_suite" && d.Action == "requested" {
 		return decode.Unused(d, "no check has run yet")
 	}
-	return engine.ChecksChanged{Repo: d.Repo, Commit: sha}, nil
+	changed := engine.ChecksChanged{Repo: d.Repo, Commit: sha}
+	own := p.CheckName == engine.DetailsCheck
+	pressed := d.Action == "rerequested" || d.Action == "requested_action" && p.RequestedAction == engine.PlanAgainAction
+	switch {
+	case p.CheckApp == "github-actions":
+	case pressed && (own || d.Event == "check_suite"):
+		number, _ := strconv.Atoi(p.ExternalID) // a suite has none
+		changed.Rerun = engine.Rerun{App: p.CheckApp, By: d.Sender, Number: max(number, 0)}
+	case own:
+		return decode.Unused(d, "chant's own check run")
+	}
+	return changed, nil
 }
 
 func mergeGroup(d webhooks.Delivery, p *payload) (engine.Event, error) {

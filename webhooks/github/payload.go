@@ -27,6 +27,9 @@ type payload struct {
 	WorkflowRun   string
 	MergeGroup    string
 
+	// Of a check run or suite.
+	CheckName, CheckApp, ExternalID, RequestedAction string
+
 	// What an edit changed, whatever the old value was.
 	BaseChanged          decode.Present
 	DefaultBranchChanged decode.Present
@@ -98,9 +101,11 @@ func (p *payload) member(name string) any {
 	case "comment":
 		return p.Comment.wanted()
 	case "check_run":
-		return decode.Wanted{"head_sha": &p.CheckRun}
+		return decode.Wanted{"head_sha": &p.CheckRun, "name": &p.CheckName, "external_id": &p.ExternalID, "app": decode.Wanted{"slug": &p.CheckApp}}
+	case "requested_action":
+		return decode.Wanted{"identifier": &p.RequestedAction}
 	case "check_suite":
-		return decode.Wanted{"head_sha": &p.CheckSuite}
+		return decode.Wanted{"head_sha": &p.CheckSuite, "app": decode.Wanted{"slug": &p.CheckApp}}
 	case "workflow_run":
 		return decode.Wanted{"head_sha": &p.WorkflowRun}
 	case "merge_group":

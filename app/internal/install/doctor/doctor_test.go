@@ -245,9 +245,12 @@ func TestOnGitHub(t *testing.T) {
 
 	w.app.Deliver("", "")
 	w.wait = time.Millisecond
-	w.installation.SetPermissions(forgetest.DefaultPermissions())
+	permissions = forgetest.DefaultPermissions()
+	permissions["checks"] = "read"
+	w.installation.SetPermissions(permissions)
 	w.protect("rulesets", "[]")
 	w.expect(
+		"permissions: warning…checks (write), for the check run",
 		"webhook: failed: no webhook points to", "webhook-delivery: failed…no webhook of the test push", "push-tag: failed",
 		"ledger-protection: failed…creation, update, deletion", "tag-protection: failed", "credentials: warning", "branch-review: warning…no active ruleset",
 	)
