@@ -67,6 +67,7 @@ func TestWhatTheForgeShowsLateStillCounts(t *testing.T) {
 	w.Forge.LagReads(0)
 	w.sweep()
 	line := w.approveLineOf(second, "green-"+merge[:12])
+	w.awaitText("**Resolved:** applies no longer wait")
 	w.holds("app", "service", "serves 10.0.0.0/16")
 
 	// A freeze comes during the apply and is never readable. It stops the next step, until somebody asks.

@@ -31,6 +31,7 @@ done; exit 0`)
 	must(t)(nil, w.Repo.SetPushRules(forgetest.PushRules{}))
 	w.awaitText("the forge refused a push with this plan")
 	w.awaitText("is not stored")
+	w.awaitText("**Resolved:** chant has now processed it")
 	w.merge(flagged)
 
 	merge := forgetest.Must(other.Merge("squash", w.Alice))

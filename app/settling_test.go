@@ -248,6 +248,7 @@ func TestTheOnlyApproverIsCalledOnce(t *testing.T) {
 	w.await("the call", func() bool { return strings.Contains(w.notes(), "@alice: plan") })
 	must(t)(w.Forge.As(w.Alice).Comment(pr, w.approveLineOf(pr, "pr-1")))
 	w.await("the approval in the note", func() bool { return strings.Contains(w.notes(), "Approved by") })
+	w.awaitText("**Resolved:** this approval was given")
 	if n := strings.Count(w.notes(), "@alice: plan"); n != 1 {
 		t.Errorf("called %d times", n)
 	}

@@ -229,6 +229,10 @@ func (g *gathering) handle(ctx context.Context, d store.Delivery) (string, store
 	}
 	receiver := reconciling.Receiver{Subjects: g, Commands: g, Heads: g.jobs.Reconciler}
 	outcome, err := receiver.Receive(ctx, from.site.Forge, event)
+	if e, ok := event.(engine.ChecksChanged); ok && err == nil && e.Rerun.App != "" {
+		g.insert(rerunArgs{RepoKey: from.site.Repo.Key(), Commit: e.Commit, Rerun: e.Rerun, Delivery: d.GUID})
+		outcome = "plans again if the check is chant's, and " + outcome
+	}
 	from.err = err // the next one of this repository would find the same
 	return outcome, store.DeliveryDone, err
 }

@@ -81,7 +81,22 @@ func (j *Jobs) editUnread(ctx context.Context, repo engine.Repo, edit func(unrea
 	if err != nil || len(released) == 0 {
 		return err
 	}
-	return j.raiseHeld(ctx, repo, slices.ContainsFunc(released, func(i unread.Item) bool { return i.Overdue(j.Stage.Now()) }))
+	shown := released.Where(func(i unread.Item) bool { return i.Overdue(j.Stage.Now()) })
+	err = j.raiseHeld(ctx, repo, len(shown) > 0)
+	j.resolveHolds(ctx, repo, shown)
+	return err
+}
+
+// resolveHolds resolves the comments about holds that have ended. Cancelled applies still wait.
+func (j *Jobs) resolveHolds(ctx context.Context, repo engine.Repo, ended unread.List) {
+	for _, item := range ended.Where(func(i unread.Item) bool { return !i.Cancels() }) {
+		site, err := j.Sites.Open(ctx, repo.Key())
+		if err != nil {
+			j.Log.WarnContext(ctx, "the comment about a hold is not resolved", "error", err)
+			return
+		}
+		reconciling.ResolveUnread(ctx, j.Reconciler, site, item)
+	}
 }
 
 // raiseHeld reconciles the branches after a hold has changed, and the pull requests if it is one that they show.

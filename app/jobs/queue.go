@@ -130,6 +130,7 @@ func (j *Jobs) Open(c Config) error {
 	river.AddWorker(workers, &sweepWorker{Jobs: j})
 	river.AddWorker(workers, &sweepRepoWorker{Jobs: j})
 	river.AddWorker(workers, &unreadWorker{Jobs: j})
+	river.AddWorker(workers, &rerunWorker{Jobs: j})
 	river.AddWorker(workers, &reviewsWorker{Jobs: j})
 	river.AddWorker(workers, &waitingWorker{Jobs: j})
 	river.AddWorker(workers, &driftWorker{Jobs: j})

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"sync"
 	"time"
+
+	"github.com/chant-bot/chant/engine"
 )
 
 // quietAfter is how long after a change a fingerprint can be trusted. GitLab moves a merge
@@ -100,3 +102,6 @@ func (m *sweepMemory) invalidate(repoKey string) {
 func newSweepMemory() *sweepMemory {
 	return &sweepMemory{byName: map[string]*visits{}, invalid: map[string]bool{}}
 }
+
+// Revisit implements reconciling.Revisiter.
+func (j *Jobs) Revisit(repo engine.Repo) { j.swept.invalidate(repo.Key()) }

@@ -381,6 +381,9 @@ func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) e
 	if result == reconciling.Gone {
 		return w.later(w.missing(ctx, site, a.Ref, a.Delivery))
 	}
+	if len(job.Errors) > 0 {
+		reconciling.CommentRetried(ctx, w.Reconciler, site, a.Ref)
+	}
 	return w.decided(ctx, site, job, result)
 }
 

@@ -58,6 +58,18 @@ func Stopped(in Input, stops []Stop, author, noteURL string) string {
 	return b.String() + "The note has the details and the next step.\n"
 }
 
+// Resolved rewrites a comment with a new marker and a verdict in Markdown. The original text is folded
+// below, unless the result would exceed limit code points.
+func Resolved(body, marker, verdict string, limit int) string {
+	_, original, _ := strings.Cut(body, "\n")
+	short := marker + "\n" + verdict + "\n"
+	full := short + "\n<details><summary>Original comment</summary>\n\n" + strings.TrimSpace(original) + "\n\n</details>\n"
+	if length(full) > limit {
+		return short
+	}
+	return full
+}
+
 // whoCanOpen returns who to mention at the gate of some roots, and what it waits for: the missing owners, the
 // listed approvers, or else the pull request's reviewers. Failing that, the author has to find someone.
 func (in Input) whoCanOpen(roots []string, author string) (who []string, what string) {

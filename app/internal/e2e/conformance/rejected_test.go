@@ -55,6 +55,9 @@ func rejectedPushes() []conform {
 			})
 			protect("")
 			w.noted(pr, "Approved by")
+			w.eventually("the reply to be resolved", func() bool {
+				return slices.ContainsFunc(w.repo.Comments(pr.Number), func(c forgetest.Comment) bool { return strings.Contains(c.Body, "**Resolved:**") })
+			})
 
 			protect("refs/heads/chant/")
 			sha := must(pr.Merge("merge", w.alice))(w.t)

@@ -11,8 +11,16 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/rules/alerts"
 	"github.com/chant-bot/chant/app/internal/server/notify"
 	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+// These precede the text of a comment that has ended.
+const (
+	foldedOriginal = "\n\n<details><summary>Original comment</summary>\n\n"
+	sinceReplaced  = string(alerts.Replaced) + foldedOriginal
+	sinceApplied   = string(alerts.Applied) + foldedOriginal
 )
 
 // told waits until the comments that mention people about an apply are exactly these.
@@ -84,13 +92,13 @@ func TestPeopleAreToldOnce(t *testing.T) {
 		w.merge(readme)
 		line := w.line(p, "prod", "green-"+forgetest.Must(w.repo.Head("main"))[:7])
 		w.say(p, remark{"alice", line, counted("")})
-		w.told(p, waits, failed)
+		w.told(p, sinceReplaced+waits, failed)
 		w.told(readme)
 
 		repair()
 		w.say(p, remark{"alice", "chant apply", counted("Resuming")})
 		w.status(p, "chant/apply", "success", "applied")
-		w.told(p, waits, failed)
+		w.told(p, sinceReplaced+waits, sinceApplied+failed)
 		if want := []string{"applied[a] [1]", "failed[a] [1]", "waiting[a] [1]"}; host == "server" {
 			w.watch.Busy = true // Slack never answers
 			w.await(fmt.Sprint("the events ", want), func() bool { return slices.Equal(received(), want) })
@@ -118,7 +126,7 @@ func TestNotesByRoot(t *testing.T) {
 		line := w.line(a, "prod", "green-")
 		repair := w.failApplies("a")
 		w.say(a, remark{"alice", line, counted("")})
-		w.told(a, "@bob: the apply of `a` for `prod` waits", "@bob: the apply of `a` for `prod` failed")
+		w.told(a, sinceReplaced+"@bob: the apply of `a` for `prod` waits", "@bob: the apply of `a` for `prod` failed")
 		w.noted(open, "prod", "**Blocked:** `a` failed to apply. Unless")
 		w.noted(b, "prod", "To approve `b`, comment")
 		w.told(b, "@bob: the apply of `b` for `prod` waits")
@@ -176,4 +184,5 @@ func TestALaterFixSupersedesAFailedChange(t *testing.T) {
 	w.merge(fix)
 	w.noted(fix, "prod", "1 updated in 1 root")
 	w.noted(first, "prod", ": superseded")
+	w.told(first, string(alerts.Superseded))
 }

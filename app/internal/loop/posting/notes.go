@@ -43,7 +43,7 @@ func (p *Poster) Note(ctx context.Context, client *repository.Client, number int
 // Once writes the comment with a marker once in the repository. Several pull requests may try at
 // the same time, so one claims it, and finishes it after a crash.
 func (p *Poster) Once(ctx context.Context, client *repository.Client, number int, marker, body string) error {
-	target := "once:" + marker
+	target := onceTarget(marker)
 	last, found, err := p.Posts.Post(ctx, client.Repo, target)
 	if err != nil || found && !last.unanswered() {
 		return err

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/rules/alerts"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
@@ -208,5 +209,16 @@ func (r *Reconciler) replyRetrying(ctx context.Context, client *repository.Clien
 	case err != nil || len(parsed.Commands) == 0 || repository.ByMachine(q.comment):
 		return err
 	}
-	return q.respond(ctx, forges.Seen, fmt.Sprintf("%s%s:%s-%d -->", repository.CommentMarker, kind, ref.Kind, ref.ID), reply)
+	return q.respond(ctx, forges.Seen, retryingMarker(kind, ref), reply)
+}
+
+func retryingMarker(kind string, ref engine.CommentRef) string {
+	return fmt.Sprintf("%s%s:%s-%d -->", repository.CommentMarker, kind, ref.Kind, ref.ID)
+}
+
+// CommentRetried resolves the replies of CommentFailed and CommentRejected.
+func CommentRetried(ctx context.Context, r *Reconciler, client *repository.Client, ref engine.CommentRef) {
+	for _, kind := range []string{"trouble", "rejected"} {
+		r.resolveOwn(ctx, client, ref.Number, retryingMarker(kind, ref), alerts.Handled)
+	}
 }

@@ -3,9 +3,9 @@ package reconciling
 import "regexp"
 
 var (
-	pullTarget = regexp.MustCompile(`^(?:(?:note|history|state|planning|untouched|current|inherited|reviews|reviewed|objectors|ci-merged|unapplied|closed):` +
-		`|(?:once:)?<!-- chant-(?:(?:job-note|review|stopped|checks|unread):|(?:owners|call):pr-))(\d+)\b`)
-	commitTarget = regexp.MustCompile(`^(?:status|tick|claims):`)
+	pullTarget = regexp.MustCompile(`^(?:(?:note|history|state|planning|untouched|current|inherited|reviews|reviewed|objectors|ci-merged|unapplied|closed|alerts|check):` +
+		`|(?:once:)?<!-- chant-(?:(?:job-note|review|stopped|checks|unread|rerun):|(?:owners|call):pr-))(\d+)\b`)
+	commitTarget = regexp.MustCompile(`^(?:status|tick|claims|queue-check):`)
 )
 
 // Expires reports whether an old post may be deleted, and the pull request that it belongs to, if any.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/alerts"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
@@ -112,10 +113,10 @@ func (r *Reconciler) publishMerged(ctx context.Context, client *repository.Clien
 	}
 	v.note.At, v.note.RunURL, v.note.Warnings, v.note.Story.Final = whole.note.At, whole.note.RunURL, whole.note.Warnings, v.final
 	err = errors.Join(recordErr, r.publishNote(ctx, client, number, v.note), r.callPeople(ctx, client, change, v))
-	if change.Head == whole.note.Report.Head { // it gets the status of the whole apply
-		return err
+	if change.Head != whole.note.Report.Head { // that commit gets the status of the whole apply
+		err = errors.Join(err, r.showStatuses(ctx, client, change, v))
 	}
-	return errors.Join(err, r.showStatuses(ctx, client, change, v))
+	return errors.Join(err, r.resolveAlerts(ctx, client, number, alerts.Pull{Places: []alerts.Place{v.alertPlace(number)}}))
 }
 
 func mergeRecord(ctx context.Context, client *repository.Client, change engine.Change, v view) (*record.Merge, error) {

@@ -54,8 +54,12 @@ func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, 
 		err = errors.Join(err, r.Queue.QueueRecord(ctx, client.Repo, change.BaseBranch, tip))
 	}
 	err = errors.Join(err, r.takeLateReviews(ctx, client, change, tip, views))
-	if err != nil || !slices.ContainsFunc(views, func(v view) bool { return !v.done }) {
-		return err != nil, err
+	if err != nil {
+		return true, err
+	}
+	again := r.resolveShown(ctx, client, change, views)
+	if !slices.ContainsFunc(views, func(v view) bool { return !v.done }) {
+		return again, nil
 	}
 	return true, r.raise(ctx, client.Repo, BranchOf(change.BaseBranch))
 }

@@ -58,7 +58,8 @@ func (r *Reconciler) Pull(ctx context.Context, client *repository.Client, number
 		return r.openPull(ctx, client, read)
 	}
 	views, err := r.closedViews(ctx, client, change)
-	return false, errors.Join(r.show(ctx, client, change, views, err), r.retirePlans(ctx, client.Repo, number, views))
+	err = errors.Join(r.show(ctx, client, change, views, err), r.retirePlans(ctx, client.Repo, number, views))
+	return err == nil && r.resolveShown(ctx, client, change, views), err
 }
 
 // openPull has the head planned, or shows its plans and their gates.
@@ -87,7 +88,10 @@ func (r *Reconciler) openPull(ctx context.Context, client *repository.Client, re
 	if err := r.show(ctx, client, change, views, err); err != nil {
 		return true, err
 	}
-	return true, errors.Join(r.takeReviews(ctx, client, change, views), r.hintAtReview(ctx, client, change, views), r.replan(ctx, client, change, plans[len(plans)-1], views))
+	err = errors.Join(r.takeReviews(ctx, client, change, views), r.hintAtReview(ctx, client, change, views), r.replan(ctx, client, change, plans[len(plans)-1], views))
+	r.showCheck(ctx, client, change, views)
+	r.resolveShown(ctx, client, change, views)
+	return true, err
 }
 
 // openViews derives the state of a planned head. With an error, it returns the views that it could derive.
@@ -185,8 +189,9 @@ func (r *Reconciler) planNote(repo engine.Repo, change engine.Change, policy gat
 	in := note.Input{
 		Report: plan.Report, Marker: project.NoteMarker(plan.Env, plan.Member), At: plan.PlannedAt, Forge: repo.Instance,
 		RunURL: r.pageURL("plans", plan.ID), LogURL: r.logURL(steplog.OfPlan(repo, change.Number, plan.Head)),
-		BaseBranch: change.BaseBranch, BaseTip: plan.BaseTip, NothingDue: plan.NothingDue, NotIsolated: r.NotIsolated, ApplyOnMerge: env.ApplyOnMerge,
-		Ask: note.Ask{MinApprovals: env.MinApprovals, Approvers: approvers.Common(), Deadlock: approvers.Deadlock() != "", Review: policy.ReviewRules, Unenforced: policy.Refuse, SignFlags: gating.PullSignFlags(policy)},
+		BaseBranch: change.BaseBranch, BaseTip: plan.BaseTip, NothingDue: plan.NothingDue, NotIsolated: r.NotIsolated,
+		ApplyOnMerge: env.ApplyOnMerge || env.Name == "", // without a policy, the note must not say that it is off
+		Ask:          note.Ask{MinApprovals: env.MinApprovals, Approvers: approvers.Common(), Deadlock: approvers.Deadlock() != "", Review: policy.ReviewRules, Unenforced: policy.Refuse, SignFlags: gating.PullSignFlags(policy)},
 	}
 	in.Report.Sources = plan.Shown.Hash() // a report of an earlier release lacks it
 	switch {

@@ -52,7 +52,11 @@ func (r *Reconciler) MergeQueue(ctx context.Context, client *repository.Client, 
 		}
 	}
 	landed := slices.ContainsFunc(changes, func(c engine.Change) bool { return c.State == engine.Merged })
-	return errors.Join(r.setStatuses(ctx, client, sha, places, queued), r.passQueuedApplies(ctx, client, sha, places, landed))
+	err = errors.Join(r.setStatuses(ctx, client, sha, places, queued), r.passQueuedApplies(ctx, client, sha, places, landed))
+	if !landed {
+		r.showQueueCheck(ctx, client, sha)
+	}
+	return err
 }
 
 // passQueuedApplies sets the apply statuses, which succeed on an open pull request too, so a team may require

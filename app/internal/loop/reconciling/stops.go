@@ -3,12 +3,11 @@ package reconciling
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/alerts"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -127,53 +126,43 @@ func (rs Reasons) Since(earlier Reasons) Reasons {
 // callPeople posts a comment if an apply needs a person for a new reason, because editing the note notifies
 // nobody. The markers of these comments say what was told, so that every host agrees without a database.
 func (r *Reconciler) callPeople(ctx context.Context, client *repository.Client, change engine.Change, v view) error {
-	if v.ended == nil {
+	if v.ended == nil || v.done {
 		return nil
 	}
 	reasons, included := ReasonsOf(v.ended), applying.RangeOf(v.ended)
-	maps.DeleteFunc(reasons, func(root string, _ Reason) bool { return !slices.Contains(included.Pulls(root), change.Number) })
-	if len(reasons) == 0 {
-		return nil
+	own := map[string]string{}
+	for root, reason := range reasons {
+		if slices.Contains(included.Pulls(root), change.Number) {
+			own[root] = reason.stored()
+		}
 	}
-	prefix := fmt.Sprintf("%sstopped:%d:%s:%s ", repository.CommentMarker, change.Number, v.at.Env.Name, v.at.Member)
-	if cached, err := posting.Load[Reasons](ctx, r.Poster.Posts, client.Repo, prefix); err != nil || maps.Equal(cached, reasons) {
+	prefix := alerts.StopPrefix(change.Number, v.at.Env.Name, v.at.Member)
+	known, err := r.loadAlerts(ctx, client.Repo, change.Number)
+	if _, fresh := known.Set.NextStop(prefix, own); err != nil || len(fresh) == 0 {
 		return err
 	}
 	comments, err := client.Forge.RecentComments(ctx, client.Repo, change.Number)
 	if err != nil {
 		return err
 	}
-	calls, err := recording.TrustedWith(ctx, client, comments, prefix)
-	if err != nil {
+	if _, err := known.add(ctx, client, comments); err != nil {
 		return err
 	}
-	told := map[string]string{}
-	for _, c := range calls {
-		marker, _, _ := strings.Cut(c.Body, "\n")
-		for word := range strings.FieldsSeq(marker) {
-			root, reason, _ := strings.Cut(word, "=")
-			told[root] = reason
-		}
-	}
-	marker, fresh := fmt.Sprint(prefix, len(calls)+1), Reasons{}
-	for _, name := range slices.Sorted(maps.Keys(reasons)) {
-		if root, reason := posting.Hash(name)[:8], posting.Hash(reasons[name].stored())[:4]; told[root] != reason {
-			marker, fresh[name] = marker+" "+root+"="+reason, reasons[name]
-		}
-	}
-	if len(fresh) > 0 {
+	if marker, fresh := known.Set.NextStop(prefix, own); len(fresh) > 0 {
+		maps.DeleteFunc(reasons, func(root string, _ Reason) bool { return !slices.Contains(fresh, root) })
 		posted, err := recording.NoteAmong(ctx, client, comments, v.at.Env.Name, v.at.Member)
-		if _, waiting := fresh.Split(); err == nil && len(waiting) > 0 && len(v.note.Ask.Approvers) == 0 {
+		if _, waiting := reasons.Split(); err == nil && len(waiting) > 0 && len(v.note.Ask.Approvers) == 0 {
 			v.note.Ask.Reviewers, err = reviewersWith(ctx, client, change.Number, forges.Approved)
 		}
 		if err == nil {
-			err = r.Poster.Once(ctx, client, change.Number, marker+" -->", note.Stopped(v.note, fresh.stops(), responsible(change), posted.URL))
+			err = r.Poster.Once(ctx, client, change.Number, marker, note.Stopped(v.note, reasons.stops(), responsible(change), posted.URL))
 		}
 		if err != nil {
 			return err
 		}
+		known.Set[marker] = true
 	}
-	return posting.Save(ctx, r.Poster.Posts, client.Repo, prefix, reasons)
+	return posting.Save(ctx, r.Poster.Posts, client.Repo, alertsTarget(change.Number), known)
 }
 
 // stops groups roots by what has to be done about them.

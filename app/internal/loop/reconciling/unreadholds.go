@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/alerts"
 	"github.com/chant-bot/chant/app/internal/rules/unread"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -131,8 +132,16 @@ func (r *Reconciler) ReportUnread(ctx context.Context, client *repository.Client
 	if item.Ref.Number == 0 { // the statuses and the notes of the merges say it
 		return nil
 	}
-	marker := fmt.Sprintf("%sunread:%d:%d-%d -->", repository.CommentMarker, item.Ref.Number, item.Ref.ID, item.Received.UnixMilli())
-	return r.Poster.Once(ctx, client, item.Ref.Number, marker, text)
+	return r.Poster.Once(ctx, client, item.Ref.Number, unreadMarker(item), text)
+}
+
+func unreadMarker(item unread.Item) string {
+	return fmt.Sprintf("%sunread:%d:%d-%d -->", repository.CommentMarker, item.Ref.Number, item.Ref.ID, item.Received.UnixMilli())
+}
+
+// ResolveUnread resolves the comment of ReportUnread when the item's hold has ended.
+func ResolveUnread(ctx context.Context, r *Reconciler, client *repository.Client, item unread.Item) {
+	r.resolveOwn(ctx, client, item.Ref.Number, unreadMarker(item), alerts.NotHeld)
 }
 
 // releaseAndApply is `chant apply`: it ends the holds of unreadable items, and then resumes as usual.

@@ -244,17 +244,28 @@ func (r *Reconciler) setStatus(ctx context.Context, client *repository.Client, s
 
 // callApprover mentions an environment's only approver once for each plan of a pull request, because editing the note notifies nobody.
 func (r *Reconciler) callApprover(ctx context.Context, client *repository.Client, number int, in note.Input) error {
-	line, _ := note.AskedLine(in)
-	if call := note.CallOwners(in); call != "" {
-		marker := fmt.Sprintf("%sowners:%s:%s:%.8s -->", repository.CommentMarker, line.Op, in.Report.Env, posting.Hash(call))
-		return r.Poster.Once(ctx, client, number, marker, call)
-	}
-	who, ok := onlyApprover(client.Repo.Instance, in)
-	if !ok || line.Digest.IsZero() || in.Report.Stage != report.Plan {
+	marker, text := approverCall(client.Repo.Instance, in)
+	if marker == "" {
 		return nil
 	}
-	marker := fmt.Sprintf("%scall:%s:%s:%s:%s -->", repository.CommentMarker, line.Op, line.Gate, in.Report.Env, line.Digest.Hex())
-	return r.Poster.Once(ctx, client, number, marker, note.ActNow(in, who, in.RunURL))
+	return r.alert(ctx, client, number, marker, text)
+}
+
+// approverCall returns the comment that mentions the missing owners or the only approver of a plan, or "".
+func approverCall(forge engine.Instance, in note.Input) (marker, text string) {
+	if in.Report.Stage != report.Plan || in.Progress != "" {
+		return "", ""
+	}
+	line, _ := note.AskedLine(in)
+	if call := note.CallOwners(in); call != "" {
+		return fmt.Sprintf("%sowners:%s:%s:%.8s -->", repository.CommentMarker, line.Op, in.Report.Env, posting.Hash(call)), call
+	}
+	who, ok := onlyApprover(forge, in)
+	if !ok || line.Digest.IsZero() {
+		return "", ""
+	}
+	marker = fmt.Sprintf("%scall:%s:%s:%s:%s -->", repository.CommentMarker, line.Op, line.Gate, in.Report.Env, line.Digest.Hex())
+	return marker, note.ActNow(in, who, in.RunURL)
 }
 
 // onlyApprover returns the login or org/team that alone can give the approval that a note asks for.

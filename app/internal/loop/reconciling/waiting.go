@@ -114,7 +114,7 @@ func (r *Reconciler) saveWaits(ctx context.Context, client *repository.Client, c
 func (r *Reconciler) tellOfWait(ctx context.Context, client *repository.Client, change engine.Change, v view, u Unapplied) error {
 	if u.Reason == waiting.ChecksFailed || u.Reason == waiting.ChecksMissing {
 		marker := fmt.Sprintf("%schecks:%d:%s -->", repository.CommentMarker, change.Number, u.Reason)
-		return r.Poster.Once(ctx, client, change.Number, marker, note.Mention(responsible(change))+": this change is not applied. "+v.wait.Details)
+		return r.alert(ctx, client, change.Number, marker, note.Mention(responsible(change))+": this change is not applied. "+v.wait.Details)
 	}
 	if u.Reason != waiting.Unknown {
 		return nil

@@ -1,0 +1,203 @@
+package reconciling
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/alerts"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
+)
+
+// knownAlerts is stored so that a server lists a pull request's comments only when it has one to post or resolve.
+type knownAlerts struct {
+	Set alerts.Set `json:"set"`
+	// Complete reports that the comments were listed after the pull request finished. That finds the
+	// alerts of earlier releases and of other hosts.
+	Complete bool `json:"complete,omitempty"`
+}
+
+func alertsTarget(number int) string { return fmt.Sprintf("alerts:%d", number) }
+
+func (r *Reconciler) loadAlerts(ctx context.Context, repo engine.Repo, number int) (knownAlerts, error) {
+	known, err := posting.Load[knownAlerts](ctx, r.Poster.Posts, repo, alertsTarget(number))
+	if known.Set == nil {
+		known.Set = alerts.Set{}
+	}
+	return known, err
+}
+
+// add adds the alerts among some comments, and returns the open ones by marker.
+func (known knownAlerts) add(ctx context.Context, client *repository.Client, comments []forges.Comment) (map[string]forges.Note, error) {
+	comments = slices.DeleteFunc(slices.Clone(comments), func(c forges.Comment) bool { return c.Ref.Kind != engine.IssueComment || !alerts.IsAlert(c.Body) })
+	trusted, err := recording.TrustedWith(ctx, client, comments, repository.CommentMarker)
+	posted := map[string]forges.Note{}
+	for _, c := range trusted {
+		marker, open := alerts.Parse(c.Body)
+		if open {
+			posted[marker] = forges.Note{ID: c.Ref.ID, Body: c.Body}
+		}
+		known.Set[marker] = known.Set[marker] || open
+	}
+	return posted, err
+}
+
+// alert posts a comment that resolveAlerts later resolves.
+func (r *Reconciler) alert(ctx context.Context, client *repository.Client, number int, marker, text string) error {
+	known, err := r.loadAlerts(ctx, client.Repo, number)
+	if err == nil && !known.Set[marker] {
+		known.Set[marker] = true
+		err = posting.Save(ctx, r.Poster.Posts, client.Repo, alertsTarget(number), known)
+	}
+	if err != nil {
+		return err
+	}
+	return r.Poster.Once(ctx, client, number, marker, text)
+}
+
+// resolveAlerts edits the alerts that have ended.
+func (r *Reconciler) resolveAlerts(ctx context.Context, client *repository.Client, number int, pull alerts.Pull) error {
+	known, err := r.loadAlerts(ctx, client.Repo, number)
+	mayHaveOthers := r.Job != nil || pull.Finished && !known.Complete
+	if err != nil || !mayHaveOthers && len(known.Set.Ended(pull)) == 0 {
+		return err
+	}
+	comments, err := client.Forge.RecentComments(ctx, client.Repo, number)
+	if err != nil {
+		return err
+	}
+	posted, err := known.add(ctx, client, comments)
+	if err != nil {
+		return err
+	}
+	ended := known.Set.Ended(pull)
+	for _, marker := range slices.Sorted(maps.Keys(ended)) {
+		editErr := posting.Resolve(ctx, r.Poster, client, number, marker, posted[marker], ended[marker])
+		known.Set[marker] = editErr != nil
+		err = errors.Join(err, editErr)
+	}
+	known.Complete = pull.Finished
+	return errors.Join(err, posting.Save(ctx, r.Poster.Posts, client.Repo, alertsTarget(number), known))
+}
+
+// resolveShown resolves the alerts that a server's complete views have ended, and reports whether to try again.
+func (r *Reconciler) resolveShown(ctx context.Context, client *repository.Client, change engine.Change, views []view) (again bool) {
+	pull := alertFacts(client.Repo.Instance, change, views)
+	items, err := r.Unread(ctx, client.Repo)
+	for _, item := range items {
+		if len(item.Stops) > 0 {
+			pull.Current = append(pull.Current, unreadMarker(item))
+		}
+	}
+	if err == nil {
+		err = r.resolveAlerts(ctx, client, change.Number, pull)
+	}
+	return r.leaveToSweep(ctx, client.Repo, fmt.Sprintf("resolving comments on #%d", change.Number), err)
+}
+
+func alertFacts(forge engine.Instance, change engine.Change, views []view) alerts.Pull {
+	merged := change.State == engine.Merged && len(views) > 0
+	pull := alerts.Pull{Planned: change.State == engine.Open, Closed: change.State != engine.Open, PastChecks: merged, Finished: merged}
+	for _, v := range views {
+		if marker, _ := approverCall(forge, v.note); marker != "" {
+			pull.Current = append(pull.Current, marker)
+		}
+		if merged {
+			pull.Places = append(pull.Places, v.alertPlace(change.Number))
+		}
+		pull.Planned = pull.Planned && v.note.Report.Status != report.PlanFailed
+		pull.PastChecks = pull.PastChecks && (v.done || v.wait.Reason == "" || v.wait.Reason == waiting.InJob)
+		pull.Finished = pull.Finished && v.done
+	}
+	return pull
+}
+
+func (v view) alertPlace(number int) alerts.Place {
+	at := alerts.Place{Stops: alerts.StopPrefix(number, v.at.Env.Name, v.at.Member), Lease: project.LeaseKey(v.at.Env.Name, v.at.Member)}
+	switch {
+	case v.done && v.superseded:
+		at.Outcome = alerts.Superseded
+	case v.done && v.showsApplied():
+		at.Outcome = alerts.Applied
+	case v.done:
+		at.Outcome = alerts.NotApplied
+	case v.ended != nil:
+		reasons := ReasonsOf(v.ended)
+		for _, m := range v.note.Report.Members {
+			if _, stopped := reasons[m.Member]; !stopped && m.Status == report.MemberApplied {
+				at.Applied = append(at.Applied, m.Member)
+			}
+		}
+	}
+	return at
+}
+
+func (v view) showsApplied() bool {
+	if len(v.statuses) == 0 || v.statuses[0].state != note.Success {
+		return false
+	}
+	description := v.statuses[0].description
+	return strings.HasPrefix(description, "applied") || description == nothingToApply
+}
+
+// resolveOwn resolves the comment with a marker, if chant has posted one. A failure is only logged.
+func (r *Reconciler) resolveOwn(ctx context.Context, client *repository.Client, number int, marker string, why alerts.Ending) {
+	if number == 0 { // comments on commits are not edited
+		return
+	}
+	err := posting.Resolve(ctx, r.Poster, client, number, marker, forges.Note{}, why)
+	posting.Warn(ctx, r.Poster, fmt.Sprintf("resolving a comment on #%d", number), err)
+}
+
+// resolveRetried resolves the comment that Once posted about a failed attempt. Without one, it makes no request.
+func (r *Reconciler) resolveRetried(ctx context.Context, client *repository.Client, number int, marker string) error {
+	posted, err := posting.Posted(ctx, r.Poster, client.Repo, marker)
+	if posted {
+		r.resolveOwn(ctx, client, number, marker, alerts.Handled)
+	}
+	return err
+}
+
+// postNewest posts one of a series of comments, and marks the others as outdated. Their markers differ in the last word.
+func (r *Reconciler) postNewest(ctx context.Context, client *repository.Client, number int, marker, text string) error {
+	if err := r.Poster.Once(ctx, client, number, marker, text); err != nil {
+		return err
+	}
+	series := marker[:strings.LastIndex(strings.TrimSuffix(marker, " -->"), " ")+1]
+	comments, err := client.Forge.RecentComments(ctx, client.Repo, number)
+	posting.Warn(ctx, r.Poster, fmt.Sprintf("resolving comments on #%d", number), err)
+	for _, c := range comments {
+		if earlier, open := alerts.Parse(c.Body); open && earlier != marker && strings.HasPrefix(earlier, series) {
+			r.resolveOwn(ctx, client, number, earlier, alerts.Replaced)
+		}
+	}
+	return nil
+}
+
+// Revisiter is a Queue whose sweep skips what has not changed.
+type Revisiter interface {
+	// Revisit makes the next sweep reconcile everything that is open in a repository.
+	Revisit(repo engine.Repo)
+}
+
+// leaveToSweep logs the error of a write that nothing depends on, and reports whether the next sweep
+// should try again. Returning the error would fail the job, and in time the pull request's statuses.
+func (r *Reconciler) leaveToSweep(ctx context.Context, repo engine.Repo, what string, err error) (again bool) {
+	posting.Warn(ctx, r.Poster, what, err)
+	again = err != nil && !posting.IsRejection(err)
+	if sweep, can := r.Queue.(Revisiter); can && again {
+		sweep.Revisit(repo)
+	}
+	return again
+}

@@ -1,0 +1,59 @@
+package reconciling
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
+)
+
+func TestOnlyFilesThatWerePlannedAsInTheHeadAreAnnotated(t *testing.T) {
+	t.Parallel()
+	remote := gittest.Bare(t)
+	write := func(branch, from, file, text string) string {
+		return gittest.Write(t, remote, gittest.Commit{Branch: branch, From: from, Files: map[string][]byte{file: []byte(text)}})
+	}
+	start := write("main", "", "shifted.tf", "a\n")
+	head := write("topic", start, "own.tf", "b\n")
+	tip := write("main", "", "shifted.tf", "new\na\n")
+	client := cloned(t, remote)
+	for _, branch := range []string{"main", "topic"} {
+		if err := client.FetchBranch(t.Context(), branch); err != nil {
+			t.Fatal(err)
+		}
+	}
+	text := "terraform plan exited with 1: "
+	for line := range 60 {
+		for _, file := range []string{"shifted.tf", "generated.tf", "own.tf"} {
+			text += fmt.Sprintf("Error: Bad\n  on %s line %d\n\n", file, line+1)
+		}
+	}
+	plan := Plan{BaseTip: tip, Report: report.Report{Members: []report.Member{{Error: text}}}}
+	got, err := annotationsOf(t.Context(), client, engine.Change{Number: 1, Head: head}, []view{{plan: plan}})
+	if err != nil || len(got) != 50 || slices.ContainsFunc(got, func(a forges.Annotation) bool { return a.Path != "own.tf" }) {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
+func TestRerunIgnoresBotsAndOtherApps(t *testing.T) {
+	t.Parallel()
+	client := &repository.Client{Forge: appForge{}}
+	for _, asked := range []engine.Rerun{{App: "other", Number: 1}, {App: "chant", Number: 1, By: engine.Actor{Bot: true}}} {
+		if err := Rerun(t.Context(), &Reconciler{}, client, "abc", asked, ""); err != nil {
+			t.Error(err)
+		}
+	}
+}
+
+// appForge panics on any request but Self.
+type appForge struct{ forges.Forge }
+
+func (appForge) Self(context.Context) (engine.Actor, error) {
+	return engine.Actor{Login: "chant[bot]"}, nil
+}
