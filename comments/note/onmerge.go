@@ -1,0 +1,17 @@
+package note
+
+import "github.com/chant-bot/chant/engine/report"
+
+// releaseNotice says that a plan does not apply on merge, and what applies it. A pull request that
+// changes the rules gets none, because it may turn applyOnMerge on.
+func (in Input) releaseNotice() []string {
+	r := in.Report
+	if in.ApplyOnMerge || in.NothingDue || len(in.TrustChanged) > 0 || r.Stage != report.Plan || r.Status != report.Planned {
+		return nil
+	}
+	command := "chant components promote --release --to " + r.Env
+	if r.Member != "" {
+		command += " --member " + r.Member
+	}
+	return []string{"**Merging applies nothing**, because `applyOnMerge` is off. To apply merged changes, run " + Inline(command) + "."}
+}
