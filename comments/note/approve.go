@@ -154,11 +154,16 @@ func (in Input) toApprove(what string, line report.Line) string {
 	if in.Ask.Review && in.Report.Stage == report.Plan {
 		how = "first give an approving review, then comment"
 	}
-	comment := in.alsoApproved(line) + "To approve " + what + ", " + how + ":\n\n" + Fence("", line.Comment()) + "\n"
-	if in.ByReview {
-		return who + then + "\n" + in.needsList(line.Comment()) + "\n<details><summary>Approve by comment</summary>\n\n" + comment + "</details>\n\n"
+	comment := "To approve " + what + ", " + how + ":\n\n" + Fence("", line.Comment()) + "\n"
+	warning := in.alsoApproved(line)
+	rules := who + then + "\n" + in.needsList(line.Comment())
+	switch {
+	case in.hasButtons():
+		return warning + in.reviewLink(line.Gate) + " " + what + ". " + rules + "\n" + foldedComment(comment)
+	case in.ByReview:
+		return warning + rules + "\n" + foldedComment(comment)
 	}
-	return comment + who + then + "\n" + in.needsList(line.Comment())
+	return warning + comment + rules
 }
 
 // placeholder shows the form of an account on the note's forge.

@@ -50,6 +50,8 @@ func nextLine(in Input) string {
 		next = "Change the plan, or have the denial waived as shown below."
 	case len(in.Objectors) > 0:
 		next = "Resolve the changes that " + nameList(handles(in.Objectors), 5) + " requested."
+	case asks && in.hasButtons():
+		next = in.reviewStep()
 	case asks && in.ByReview:
 		next = "Press **Approve**."
 	case asks:
@@ -148,7 +150,7 @@ func refusedVerdict(in Input) string {
 	r := in.Report
 	switch r.Refusal {
 	case report.NotApproved:
-		return wanted(in) + " at " + Inline(r.Op)
+		return wanted(in) + in.atGate(r.Op)
 	case report.PlanChanged:
 		return "the plan changed after review, " + wanted(in)
 	case report.NotAReviewer:
@@ -166,7 +168,7 @@ func waitsAt(in Input) string {
 	if a, ok := waitingAt(in.Report); a.round.Roots {
 		return wanted(in) + " for " + nameList(in.deniedOr(waitingRoots(in.Report)), 3)
 	} else if ok {
-		return a.name + " " + wanted(in) + " at " + Inline(a.line.Gate)
+		return a.name + " " + wanted(in) + in.atGate(a.line.Gate)
 	}
 	if lost := rootsWith(in.Report, record.Unreachable); len(lost) > 0 {
 		return nameList(lost, 3) + " may still be applying on a lost machine"

@@ -28,6 +28,8 @@ type Input struct {
 	At     time.Time // when it was planned or applied; zero leaves it out
 	RunURL string    // run page; "" when there is none
 	LogURL string    // log of the run; "" when there is none
+	// ReviewURL is the page with the buttons of an apply's gates. It is "" unless people can sign in there.
+	ReviewURL string
 
 	// Progress replaces the report's verdict, as in "plan is running". Such a note asks for
 	// no approval, and its report may be empty but for the stage, environment and member.
@@ -71,6 +73,8 @@ type Input struct {
 	Story Story
 	// Objectors have requested changes in a review.
 	Objectors []string
+	// ApprovedBy has the approvers of each root, where they are known.
+	ApprovedBy map[string][]string
 
 	whole  *report.Report // with the inherited changes
 	byJob  bool           // a later job may replace the approval

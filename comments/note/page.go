@@ -24,4 +24,10 @@ func Highlights(r report.Report) (all []Highlight) {
 // Notices returns what a note says above its plan, as plain text.
 func Notices(in Input) string { return unmarked(strings.Join(notices(in.local()), " ")) }
 
+// Cancelled reports whether a run ended because of a cancel, as its note says.
+func Cancelled(r report.Report) bool { return cancellation(r) != "" }
+
+// MemberCancelled reports whether a cancel stopped a member.
+func MemberCancelled(r report.Report, m report.Member) bool { return wasCancelled(r, m) }
+
 var unmarked = strings.NewReplacer("`", "", "**", "").Replace

@@ -87,6 +87,8 @@ type Refused struct {
 	Lines    []command.Near
 	Resumed  []Resumed
 	Ref      string
+	// ByReview reports that a new approving review would count.
+	ByReview bool
 }
 
 // Problem is one thing wrong in a declaration.
@@ -278,7 +280,7 @@ func (r Refused) explainPerson() (what, next string) {
 		return "Not planned: pull requests from forks are not planned here.", "Push the branch to this repository."
 	}
 	if reason := reviewReasons[r.Kind]; reason != "" {
-		return "Not counted: " + reason, "Read the plan, and if it is right, comment:"
+		return "Not counted: " + reason, r.afterReview()
 	}
 	return "", ""
 }

@@ -1,5 +1,7 @@
 package note
 
+import "github.com/chant-bot/chant/engine"
+
 // The reasons why an approving review approves no plan.
 const (
 	ReviewOnly        Kind = "review-only"         // approveOnReview is off
@@ -24,4 +26,16 @@ var reviewReasons = map[Kind]string{
 // ReviewRefusal is the reply to an approving review that did not approve an environment's plan.
 func ReviewRefusal(login, env string, r Refused) string {
 	return "Review by " + Inline("@"+login) + ", for " + Inline(env) + ". " + Refusal(r)
+}
+
+// afterReview is the next step after a review that did not count.
+func (r Refused) afterReview() string {
+	const read = "Read the plan, and if it is right, "
+	switch {
+	case !r.ByReview:
+		return read + "comment:"
+	case r.Forge.Kind == engine.GitLab: // its button is a toggle
+		return read + "revoke your approval and press **Approve** again. Or comment:"
+	}
+	return read + "press **Approve** again. Or comment:"
 }

@@ -79,16 +79,23 @@ func stopsBlock(in Input) string {
 	for _, words := range stops.words {
 		lines = append(lines, capital(subjects(stops.names[words]))+words+".")
 	}
-	return bullets(lines) + mayExistBlock(in.Report) + hotfixBlock(in.Report)
+	return bullets(lines) + mayExistBlock(in.Report) + hotfixBlock(in)
 }
 
 // hotfixBlock offers the lines that end a wait for earlier environments.
-func hotfixBlock(r report.Report) string {
+func hotfixBlock(in Input) string {
+	r := in.Report
 	if r.Green == nil || len(r.Green.Hotfixes) == 0 {
 		return ""
 	}
 	var b strings.Builder
-	b.WriteString("<details><summary>Apply a hotfix without waiting</summary>\n\nReplace `WHY` with the reason. Each line needs the same approvers as the gate.\n\n")
+	b.WriteString("<details><summary>Apply a hotfix without waiting</summary>\n\n")
+	for _, h := range r.Green.Hotfixes {
+		if in.hasButtons() && !h.Sign {
+			b.WriteString(in.reviewLink(h.Gate) + " the hotfix of " + Inline(h.Component) + ", or comment its line.\n\n")
+		}
+	}
+	b.WriteString("Replace `WHY` with the reason. Each line needs the same approvers as the gate.\n\n")
 	for _, h := range r.Green.Hotfixes {
 		line := h.Comment()
 		if h.Sign {
@@ -173,7 +180,7 @@ func rootsBlock(in Input) string {
 		}
 		b.WriteString(ask + "\n")
 	}
-	const room = 16_000 // for about 60 lines
+	const room = 16_000 // for about 60 lines, or 35 with links
 	start := b.Len()
 	for i, gate := range each {
 		if !all.Roots && b.Len()-start <= room {
@@ -196,7 +203,12 @@ func rootsBlock(in Input) string {
 			b.WriteString(" too few approvers are left without its authors.\n\n")
 			continue
 		}
-		if b.WriteString("\n\n" + line + "\n" + closedLine(gate)); len(one.Ask.Excluded) > len(in.Ask.Excluded) {
+		line += "\n"
+		if in.hasButtons() {
+			b.WriteString(" " + in.reviewLink(gate.Gate))
+			line = foldedComment(line)
+		}
+		if b.WriteString("\n\n" + line + closedLine(gate)); len(one.Ask.Excluded) > len(in.Ask.Excluded) {
 			b.WriteString(needs(one.Ask) + "\n\n")
 		}
 	}

@@ -93,6 +93,9 @@ func memberRows(in Input, alike shared) (set rowSet, folded []foldedPart) {
 		if waved {
 			cells = slices.Insert(cells, 0, number)
 		}
+		if apply {
+			remark = cmp.Or(remark, "–")
+		}
 		if remarked {
 			cells = append(cells, remark)
 		}
@@ -234,16 +237,28 @@ func remarks(in Input, m report.Member) string {
 // else the coverage.
 func decidedRemark(in Input, m report.Member) string {
 	r := in.Report
-	if later, asked := r.LaterOf(m); asked {
-		if later.Status == report.WaveWaiting {
-			return "waits at " + Inline(later.Gate)
-		}
-		return strings.TrimSuffix(later.Name+", "+nameList(people(later.ApprovedBy), 3), ", ")
-	}
-	if c, ok := coverOf(r, m); ok {
+	later, asked := r.LaterOf(m)
+	c, compared := coverOf(r, m)
+	switch {
+	case later.Status == report.WaveWaiting:
+		return "waits for an approval"
+	case len(later.ApprovedBy) > 0:
+		return nameList(people(later.ApprovedBy), 3)
+	case compared && (!asked || c.Status == report.Covered):
 		return coverRemark(in, c)
+	case asked || m.Status == report.MemberApplied:
+		return in.approversOf(m.Member)
 	}
 	return ""
+}
+
+// approversOf names who approved a root, or else the report as a whole.
+func (in Input) approversOf(root string) string {
+	who := in.here(in.ApprovedBy[root])
+	if len(who) == 0 {
+		who = in.Report.Approval.ApprovedBy
+	}
+	return cmp.Or(nameList(people(who), 3), "approver not recorded")
 }
 
 func coverOf(r report.Report, m report.Member) (report.Cover, bool) {
@@ -264,12 +279,8 @@ func coverRemark(in Input, c report.Cover) string {
 		return "nothing to apply"
 	case c.Status == report.Uncovered:
 		return "not covered: " + uncoveredReason(c)
-	case c.By == nil && len(r.Approval.ApprovedBy) > 0:
-		return Inline(r.Op) + ", " + nameList(people(r.Approval.ApprovedBy), 3)
-	case c.By == nil:
-		return "covered"
-	case c.By.Op != "":
-		return Inline(c.By.Op)
+	case c.By == nil || c.By.Op != "":
+		return in.approversOf(c.Member)
 	}
 	for _, m := range r.Green.Merges {
 		if m.PR != nil && *m.PR == c.By.PR && len(m.ApprovedBy) > 0 {

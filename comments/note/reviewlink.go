@@ -1,0 +1,44 @@
+package note
+
+import (
+	"net/url"
+	"strings"
+)
+
+// GateURL returns the address at which a page of an apply shows one gate. It is a query, because a
+// fragment would not survive signing in.
+func GateURL(page, gate string) string { return page + "?gate=" + url.QueryEscape(gate) }
+
+// hasButtons reports whether the gates can be approved on a page. A button cannot sign.
+func (in Input) hasButtons() bool { return safeURL(in.ReviewURL) != "" && in.Ask.SignFlags == "" }
+
+func (in Input) reviewLink(gate string) string {
+	return "**" + link("Review and approve", GateURL(in.ReviewURL, gate)) + "**"
+}
+
+// reviewStep links to each gate whose plan the note leads with.
+func (in Input) reviewStep() string {
+	gates := offeredRootGates(in.Report)
+	first, _ := in.waiting()
+	if !first.round.Roots {
+		return in.reviewLink(first.line.Gate) + "."
+	}
+	links := make([]string, len(gates))
+	for i, gate := range gates {
+		links[i] = in.reviewLink(gate.Gate) + " " + nameList(rootsOf(gate), 3)
+	}
+	return strings.Join(links, "; ") + "."
+}
+
+// atGate names the gate for people who have to find its line.
+func (in Input) atGate(name string) string {
+	if in.hasButtons() {
+		return ""
+	}
+	return " at " + Inline(name)
+}
+
+// foldedComment folds a block that has an approve line.
+func foldedComment(block string) string {
+	return "<details><summary>Approve by comment</summary>\n\n" + block + "</details>\n\n"
+}
