@@ -172,6 +172,11 @@ func (s *Server) wireJobs(where *sites, kept *facts.Facts, st *stage.Stage, notI
 		Stage: st, Store: kept, Queue: j, Requests: j, Poster: &posting.Poster{Posts: kept, Warn: s.notTaken}, Audit: loggedAudit{kept, s.log},
 		Pages: strings.TrimSuffix(s.config.ExternalURL, "/"), NotIsolated: notIsolated, Cache: &reconciling.Cache{},
 	}
+	for _, f := range s.config.Forges() {
+		if f.SignIn() {
+			j.Reconciler.SignIn = append(j.Reconciler.SignIn, f.Instance)
+		}
+	}
 	kept.Started = j.Reconciler.ApplyStarted
 	return j, j.Open(jobs.Config{
 		Settles: 8, Plans: jobs.Places(s.config.Workers), Applies: jobs.Places(s.config.Workers),

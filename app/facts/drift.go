@@ -29,6 +29,8 @@ type Drift struct {
 	CorrectedAt time.Time `json:"correctedAt,omitzero"`
 	// Due reports that a later apply has superseded the correction of Roots.
 	Due bool `json:"due,omitempty"`
+	// Unscheduled reports that the server had no schedule, so a person asked for the check.
+	Unscheduled bool `json:"unscheduled,omitempty"`
 	// Components are those of Roots.
 	Components []string `json:"components"`
 	// Error says why the check is incomplete. Roots may be set too.
@@ -37,7 +39,7 @@ type Drift struct {
 	RunID int64 `json:"-"`
 }
 
-// Drift returns the latest check of each environment of a repository. There are none without a schedule.
+// Drift returns the latest check of each environment of a repository.
 func (f *Facts) Drift(ctx context.Context, repoKey string) ([]Drift, error) {
 	rows, err := store.NewDriftChecks(f.DB).List(ctx, repoKey)
 	if err != nil {

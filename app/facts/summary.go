@@ -12,6 +12,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -24,11 +25,55 @@ type RunSummary struct {
 	// only an approval is missing.
 	Status  string `json:"status"`
 	Verdict string `json:"verdict"`
-	// Waits tells that it ended at gates that somebody may open.
+	// Waits tells that it waits at gates that somebody may open.
 	Waits bool `json:"waits"`
 	// Pulls are the pull requests that change its environment, as in "#13 #12". A string keeps the struct comparable.
 	Pulls      string `json:"pulls"`
 	Correction bool   `json:"correction,omitempty"`
+
+	// Earlier versions did not store the following fields.
+
+	// Roots has a line for each root with something to apply.
+	Roots string `json:"roots,omitempty"`
+	// Reason says why it ran, unless a merge or a drift check is the only reason.
+	Reason string `json:"reason,omitempty"`
+	// StartedAt is the timestamp of its changes on the ledger.
+	StartedAt string `json:"startedAt,omitempty"`
+	Cancelled bool   `json:"cancelled,omitempty"`
+}
+
+// RootNames returns the names in Roots.
+func (s RunSummary) RootNames() []string {
+	return strings.FieldsFunc(s.Roots, func(r rune) bool { return r == '\n' })
+}
+
+// ChangedRoots returns the members of a report, without those that had nothing to apply.
+func ChangedRoots(r report.Report) (names []string) {
+	idle := map[string]bool{}
+	for _, c := range cmp.Or(r.Green, &report.Green{}).Cover {
+		idle[c.Member] = c.Status == report.NothingDue
+	}
+	for _, round := range r.Rounds { // a new plan may have changes
+		for _, m := range round.Members {
+			delete(idle, m.Member)
+		}
+	}
+	for _, m := range r.Members {
+		if !idle[m.Member] {
+			names = append(names, m.Member)
+		}
+	}
+	return names
+}
+
+func reasonOf(a *applying.Apply) string {
+	switch {
+	case a.Retry:
+		return "retried"
+	case len(applying.PassedGates(a)) > 0:
+		return "after an approval"
+	}
+	return ""
 }
 
 // Numbers returns the numbers in Pulls.
@@ -47,6 +92,10 @@ const running = "running"
 func Summary(k reconciling.Run) RunSummary {
 	rep := k.Apply.Report
 	s := RunSummary{Branch: k.Apply.Branch, Status: string(rep.Status), Verdict: k.Verdict(), Correction: k.Apply.Correction != nil}
+	s.Roots = strings.Join(ChangedRoots(rep), "\n")
+	s.Reason = reasonOf(k.Apply)
+	s.StartedAt = k.Apply.StartedAt
+	s.Cancelled = note.Cancelled(rep)
 	for _, n := range slices.Concat(applying.Pulls(k.Apply)) {
 		if slices.ContainsFunc(rep.Green.Merges, func(m report.Merge) bool { return m.PR != nil && *m.PR == n && !applying.Untouched(k.Apply, m.Commit) }) {
 			s.Pulls = strings.TrimSpace(s.Pulls + " #" + strconv.Itoa(n))
@@ -55,6 +104,7 @@ func Summary(k reconciling.Run) RunSummary {
 	switch {
 	case k.Status == reconciling.RunRunning:
 		s.Status = running
+		s.Waits = len(applying.ClosedGates(k.Apply)) > 0
 		return s
 	case rep.Refusal == report.NotApproved:
 		s.Status = "waiting"
@@ -81,6 +131,12 @@ func (f *Facts) ListRuns(ctx context.Context, before int64, limit int) ([]Listed
 // NewestRuns are the newest apply of each repository, env and project.
 func (f *Facts) NewestRuns(ctx context.Context, limit int) ([]ListedRun, error) {
 	rows, err := f.Runs.NewestOfEach(ctx, limit)
+	return f.summed(ctx, rows, err)
+}
+
+// RecentRuns are the newest applies of one repository, env and project.
+func (f *Facts) RecentRuns(ctx context.Context, t store.RunTarget) ([]ListedRun, error) {
+	rows, err := f.Runs.Recent(ctx, t)
 	return f.summed(ctx, rows, err)
 }
 

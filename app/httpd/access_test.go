@@ -78,7 +78,7 @@ func TestEveryRouteShowsOnlyWhatTheViewerMayRead(t *testing.T) {
 	operator.token = operatorToken
 	fill := strings.NewReplacer("{id}", "1", "{pass}", "0", "{key:[0-9a-f]+}", steplog.OfPlan(repo, 1, strings.Repeat("a", 40)).Key,
 		"{action:(?:cancel|retry)}", "retry", "{action:(?:cancel|retry|approve|waive|freeze|unfreeze)}", "approve",
-		"{action:(?:approve|waive)}", "approve", "{action:(?:freeze|unfreeze)}", "freeze", "*", "chant.css")
+		"{action:(?:approve|waive)}", "approve", "{action:(?:freeze|unfreeze|drift)}", "drift", "/repairs/{place}/{id}", s.waitingRepair(repo, time.Now()), "*", "chant.css")
 	withoutData := map[string]bool{
 		"/healthz": true, "/readyz": true, "/metrics": true, "/assets/*": true, "/auth/sign-in": true, "/auth/callback": true,
 	}

@@ -45,7 +45,7 @@ func (s *Server) pressOnPlan(w http.ResponseWriter, r *http.Request) {
 
 // confirm confirms a press that is on the ledger, and updates the page until its gate no longer waits.
 func confirm(r *http.Request, frame *web.Frame, waits bool) {
-	if !slices.Contains([]string{actionApprove, actionWaive, actionFreeze, actionUnfreeze}, r.URL.Query().Get("requested")) {
+	if !slices.Contains([]string{actionApprove, actionWaive, actionFreeze, actionUnfreeze, actionDrift}, r.URL.Query().Get("requested")) {
 		return
 	}
 	if frame.Notice = requested(r); waits {

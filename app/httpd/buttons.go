@@ -14,6 +14,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/command"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -26,6 +28,7 @@ const (
 	actionWaive    = "waive"
 	actionFreeze   = "freeze"
 	actionUnfreeze = "unfreeze"
+	actionDrift    = "drift"
 )
 
 // button returns a button that posts to path/action, or none if the viewer may not write.
@@ -46,6 +49,8 @@ func (s *Server) pressOnRun(w http.ResponseWriter, r *http.Request) {
 	p := reconciling.Press{Run: run, URL: runURL(row.ID)}
 	if action := chi.URLParam(r, "action"); action == actionFreeze || action == actionUnfreeze {
 		p.Freeze = postedFreeze(r, row.Env, "")
+	} else if gate := r.PostFormValue("gate"); gate != "" && action == actionWaive { // its approval is still to come
+		p.URL = note.GateURL(p.URL, gate)
 	}
 	s.press(w, r, repo, p)
 }
@@ -94,10 +99,21 @@ func (s *Server) press(w http.ResponseWriter, r *http.Request, repo store.Repo, 
 
 // readForm completes a press, or says what its form lacks. An incomplete press would be another button's.
 func readForm(r *http.Request, action string, p *reconciling.Press) (problem string) {
+	const noEnv = "The form does not name an environment. Reload the page and try again."
 	valid := true
 	switch action {
 	case actionApprove:
 		p.Approve, valid = postedLine(r)
+		if project.IsHotfixGate(p.Approve.Gate) {
+			p.Reason = strings.Join(strings.Fields(r.PostFormValue("reason")), " ")
+			if p.Reason == "" {
+				return "A hotfix needs a reason."
+			}
+		}
+	case actionDrift:
+		if p.Drift.Env == "" {
+			return noEnv
+		}
 	case actionWaive:
 		p.Approve, valid = postedLine(r)
 		if p.Finding = r.PostFormValue("finding"); !command.IsFinding(p.Finding) {
@@ -105,7 +121,7 @@ func readForm(r *http.Request, action string, p *reconciling.Press) (problem str
 		}
 	case actionFreeze, actionUnfreeze:
 		if p.Freeze.Env == "" {
-			return "The form does not name an environment. Reload the page and try again."
+			return noEnv
 		} else if p.Freeze.Reason == "" && !p.Freeze.Ends {
 			return "A freeze needs a reason."
 		}
@@ -129,6 +145,8 @@ func requested(r *http.Request) string {
 		return "The freeze was recorded. It does not interrupt a root that is applying."
 	case actionUnfreeze:
 		return "The unfreeze was recorded."
+	case actionDrift:
+		return "Drift check requested for the whole environment. It starts once no apply is running, and its result appears here."
 	case actionRetry:
 		return "Retry requested. Nothing is applied without its approvals."
 	}

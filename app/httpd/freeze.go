@@ -40,6 +40,7 @@ func postedFreeze(r *http.Request, env, root string) reconciling.Freeze {
 }
 
 // pressOnRoots freezes or unfreezes the root that the address names, or else its environment.
+// A drift check is always of the environment.
 func (s *Server) pressOnRoots(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
 	repo, err := s.Repos.Get(r.Context(), q.Get("repo"))
@@ -52,5 +53,11 @@ func (s *Server) pressOnRoots(w http.ResponseWriter, r *http.Request) {
 	if root != "" {
 		page = "/root?" + rootQuery(at, root)
 	}
-	s.press(w, r, repo, reconciling.Press{Freeze: postedFreeze(r, q.Get("env"), root), URL: page})
+	p := reconciling.Press{URL: page}
+	if chi.URLParam(r, "action") == actionDrift {
+		p.Drift = reconciling.DriftCheck{Env: q.Get("env"), Member: q.Get("member")}
+	} else {
+		p.Freeze = postedFreeze(r, q.Get("env"), root)
+	}
+	s.press(w, r, repo, p)
 }

@@ -100,6 +100,8 @@ func (s *Server) pageRoutes(r chi.Router) {
 	get("/roots", s.filtered, s.page(s.roots))
 	get("/graph", s.filtered, s.page(s.roots))
 	get("/root", s.readerOf(repoOfQuery), s.page(s.root))
+	get("/repairs/{place}/{id}", s.readerOf(repoOfRepair), s.page(s.repair))
+	get("/repairs/{place}/{id}/plans/{pass}", s.readerOf(repoOfRepair), s.page(s.repairPlan))
 	get("/runs", s.filtered, s.page(s.runs))
 	get("/runs/{id}", run, s.page(s.run))
 	get("/runs/{id}/events", run, s.follow(run, s.ofRun))
@@ -124,7 +126,8 @@ func (s *Server) pageRoutes(r chi.Router) {
 	r.Post("/auth/sign-out", s.allow(anyViewer, s.signOut))
 	r.Post("/plans/{id}/{action:(?:approve|waive)}", s.allow(s.readerOf(s.repoOfPlan), s.pressOnPlan))
 	r.Post("/runs/{id}/{action:(?:cancel|retry|approve|waive|freeze|unfreeze)}", s.allow(run, s.pressOnRun))
-	r.Post("/roots/{action:(?:freeze|unfreeze)}", s.allow(s.readerOf(repoOfQuery), s.pressOnRoots))
+	r.Post("/roots/{action:(?:freeze|unfreeze|drift)}", s.allow(s.readerOf(repoOfQuery), s.pressOnRoots))
+	r.Post("/repairs/{place}/{id}/{action:(?:approve|waive)}", s.allow(s.readerOf(repoOfRepair), s.pressOnRepair))
 	r.Post("/pulls/{id}/{action:(?:cancel|retry)}", s.allow(s.readerOf(repoOfForm), s.pressOnPull))
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
+	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -55,20 +56,31 @@ func (s *Server) plan(r *http.Request) (web.Page, error) {
 	return page, err
 }
 
+// askedPass returns the planned pass that a request names. a may be nil.
+func askedPass(r *http.Request, a *applying.Apply) (int, *applying.Pass, error) {
+	if a == nil {
+		return 0, nil, store.ErrNotFound
+	}
+	passes := append([]*applying.Pass{&a.Pass}, a.Further()...)
+	n, err := strconv.Atoi(chi.URLParam(r, "pass"))
+	if err != nil || n < 0 || n >= len(passes) || passes[n].Set == nil {
+		return 0, nil, store.ErrNotFound
+	}
+	return n, passes[n], nil
+}
+
 // passPlan is the plan of one pass of a run: 0 the main one, the others in order.
 func (s *Server) passPlan(r *http.Request) (web.Page, error) {
 	row, kept, repo, err := s.askedRun(r)
 	if err != nil {
 		return nil, err
 	}
-	passes := append([]*applying.Pass{&kept.Apply.Pass}, kept.Apply.Further()...)
-	n, err := strconv.Atoi(chi.URLParam(r, "pass"))
-	if err != nil || n < 0 || n >= len(passes) || passes[n].Set == nil {
-		return nil, store.ErrNotFound
+	n, p, err := askedPass(r, kept.Apply)
+	if err != nil {
+		return nil, err
 	}
-	p := passes[n]
 	page := web.Plan{
-		Frame: s.frame(r, fmt.Sprintf("Plan of the apply of %s", row.Commit[:min(12, len(row.Commit))]), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL, Env: row.Env,
+		Frame: s.frame(r, runTitle(facts.Summary(kept), row.Commit)+": plan", "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL, Env: row.Env,
 		Head:   row.Commit,
 		Digest: p.State.Digest.String(), RunURL: fmt.Sprintf("/runs/%d", row.ID),
 	}

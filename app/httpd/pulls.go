@@ -39,7 +39,7 @@ func (s *Server) openPulls(r *http.Request, repos []store.Repo) (pulls []web.Pul
 			states = slices.DeleteFunc(states, func(state reconciling.PullState) bool { return state.Closed || state.Former })
 			if len(states) > 0 {
 				pull := pullOf(r, repo, number, states)
-				pulls, gates = append(pulls, pull), append(gates, pullGates(repo, pull, states)...)
+				pulls, gates = append(pulls, pull), append(gates, s.pullGates(repo, pull, states)...)
 			}
 		}
 	}
@@ -69,19 +69,23 @@ func pullOf(r *http.Request, repo store.Repo, number int, states []reconciling.P
 	return pull
 }
 
-func pullGates(repo store.Repo, pull web.Pull, states []reconciling.PullState) []web.Gate {
+func (s *Server) pullGates(repo store.Repo, pull web.Pull, states []reconciling.PullState) []web.Gate {
 	var gates []web.Gate
 	for i, state := range states {
 		if state.Gate.Approve != "" {
-			g := wording(repo.Instance).pullGate(state.Gate)
+			g := wording(repo.Instance).pullGate(pull.Number, state.Gate)
 			g.Repo, g.RepoURL, g.Env, g.PlanURL = repo.FullName(), repo.HTMLURL, state.Env, pull.Plans[i].URL
 			g.Pulls = []*web.PullLink{{Number: pull.Number, URL: pull.URL, Title: pull.Title, Author: pull.Author}}
+			if s.hasSignIn(repo) && state.PlanID != 0 && g.SignFlags == "" {
+				g.ReviewURL = g.PlanURL
+			}
 			gates = append(gates, g)
 		}
 	}
 	return gates
 }
 
-func (w wording) pullGate(g reconciling.PullGate) web.Gate {
-	return web.Gate{Op: g.Op, Name: g.Name, Digest: g.Digest, Status: "waiting", Approve: g.Approve, SignFlags: g.SignFlags, Notices: w.text(g.Notices)}
+func (w wording) pullGate(number int, g reconciling.PullGate) web.Gate {
+	title := "#" + strconv.Itoa(number) + ": before the merge"
+	return web.Gate{Title: title, Op: g.Op, Name: g.Name, Digest: g.Digest, Status: "waiting", Approve: g.Approve, SignFlags: g.SignFlags, Notices: w.text(g.Notices)}
 }

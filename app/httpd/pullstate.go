@@ -22,7 +22,7 @@ func (s *Server) addPullState(ctx context.Context, page *web.Plan, repo engine.R
 	words := wording(repo.Instance)
 	page.State = web.PullState{Verdict: words.text(state.Verdict), Status: words.text(state.Status), Replaced: state.PlanID != plan.ID}
 	if page.PRTitle, page.PRAuthor = state.Title, state.Author; state.PlanID == plan.ID && state.Gate.Approve != "" && !state.Closed {
-		page.Asks = []web.Gate{words.pullGate(state.Gate)}
+		page.Asks = []web.Gate{words.pullGate(page.PR, state.Gate)}
 		plan.Report.ChangeSet = plan.Document
 		page.Asks[0].Named = web.NamedOf(plan.Report)
 	}

@@ -82,6 +82,9 @@ func (s *Server) reportedLines(r *http.Request) ([]web.RunLine, error) {
 			URL: fmt.Sprintf("/reports/%d", row.ID), Repo: b.Run.Repo, Env: b.Run.Env, Stage: b.Run.Stage,
 			Status: b.Status(), What: b.Run.Commit[:min(12, len(b.Run.Commit))], Verdict: b.Run.Op, At: row.Received,
 		}
+		if note.Cancelled(b.SoFar()) {
+			line.Status = cancelled
+		}
 		if filterOf(r).matchesRun(line) {
 			lines = append(lines, line)
 		}
@@ -114,6 +117,7 @@ func (s *Server) reported(r *http.Request) (web.Page, error) {
 		}
 	}
 	page.LogLeftOut = max(0, len(b.Events)-batch)
+	markCancelled(&page, rep)
 	repos, err := s.reposByKey(r.Context())
 	wording(repos[repoNamed(slices.Collect(maps.Values(repos)), row.Repo)].Instance).run(&page)
 	return page, err

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/stages/auditing"
@@ -44,7 +45,20 @@ func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, in
 	page := web.Root{Frame: s.frame(r, name+" in "+env.Env, "roots"), Group: group, Row: group.Roots[index], Scope: scopeOf(r)}
 	at := "?" + rootQuery(placeQuery(repo.stored.Key(), env.Env, env.Member), name)
 	page.Freeze = s.offers(r, &page.Frame, repo.stored, "/roots", inEnv(env.Env)).freeze(name, env.Roots[index].State == rootstate.Frozen, at)
+	if check := button(r, repo.stored.Key(), "/roots", actionDrift, "Check for drift"); check.URL != "" && !group.InCI {
+		check.URL += at
+		page.CheckDrift = check
+	}
 	confirm(r, &page.Frame, false)
+	if r.URL.Query().Get("requested") == actionDrift { // not as often as a log, because the page fetches the repository
+		page.Refresh = lookAgain
+		page.Every = lookAgain
+	}
+	runs, err := s.Facts.RecentRuns(ctx, store.RunTarget{RepoKey: repo.stored.Key(), Env: env.Env, Member: env.Member})
+	if err != nil {
+		return nil, err
+	}
+	page.Runs = runsOfRoot(repo.stored, name, runs, links)
 	if page.Row.RunURL != "" {
 		run, err := s.Facts.Run(ctx, repo.runs[env.Place].ID)
 		if err != nil {
@@ -66,8 +80,31 @@ func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, in
 		at, _ := time.Parse(time.RFC3339Nano, c.Timestamp) // checked when the record was parsed
 		page.History = append(page.History, web.AppliedChange{
 			At: at, Address: c.Address, Action: c.Action, Attributes: c.Attributes, Approvers: words.names(c.Approvers), Remark: words.text(c.Remark),
-			Merge: web.Merge{Commit: c.Commit, Pulls: links.to(repo.stored, c.Pulls...)},
+			Merge: web.Merge{Commit: c.Commit, Pulls: links.to(repo.stored, c.Pulls...)}, RunURL: runOfChange(c, runs),
 		})
 	}
 	return page, links.fill(ctx, s.Facts)
+}
+
+// runsOfRoot lists the newest runs of an environment that had something to apply in a root.
+func runsOfRoot(repo store.Repo, root string, runs []facts.ListedRun, links pullLinks) (lines []web.RunLine) {
+	const shown = 10
+	for _, run := range runs {
+		if len(lines) < shown && slices.Contains(run.RootNames(), root) {
+			run.RepoName = repo.FullName()
+			run.Verdict = wording(repo.Instance).text(run.Verdict)
+			lines = append(lines, lineOf(run, runs[0].ID, links.to(repo, run.Numbers()...)))
+		}
+	}
+	return lines
+}
+
+// runOfChange returns the page of the run that made a change, or "". A commit can have several runs.
+func runOfChange(c auditing.Change, runs []facts.ListedRun) string {
+	for _, run := range runs {
+		if run.Commit == c.Commit && run.StartedAt == c.Timestamp {
+			return runURL(run.ID)
+		}
+	}
+	return ""
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -120,6 +121,9 @@ func (repo repoRoots) view(env inventory.Env, links pullLinks) web.RootGroup {
 		}
 		if slices.Contains([]rootstate.State{rootstate.Failed, rootstate.Waiting, rootstate.Applying}, root.State) {
 			row.RunURL = g.RunURL
+		}
+		if root.Reason == (record.Stop{Cause: record.Cancelled}).String() {
+			row.Status = cancelled
 		}
 		if row.Drift == "drifted" {
 			row.CorrectionURL = g.Drift.RunURL

@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/report"
@@ -19,6 +21,8 @@ type shownRun struct {
 	rep   report.Report
 	url   string
 	pulls []*web.PullLink
+	// hasButtons reports that the viewer can sign in and approve at url.
+	hasButtons bool
 }
 
 // gate is the apply's own, as it waits.
@@ -33,6 +37,7 @@ func (s shownRun) gate() web.Gate {
 		g.Approve = s.rep.Green.Approve
 	}
 	g.Needs = s.needs(g.Name)
+	g.Title = gateTitle(s.titlePulls(g.Pulls), facts.ChangedRoots(s.a.Report), s.reason(gates.Gate{Kind: gates.Main}))
 	g.SignFlags = applying.SignFlags(s.a, s.a.Policy)
 	if names := s.a.Policy.Refuse; len(names) > 0 {
 		g.Shut = report.NotEnforcedMessage(names)
@@ -56,6 +61,9 @@ func (s shownRun) plan(pass int) string {
 	if s.a.Set == nil {
 		return ""
 	}
+	if c := s.a.Correction; c != nil && c.Repair != nil {
+		return fmt.Sprintf("%s/plans/%d", reconciling.RepairPath(s.repo.Key(), s.row.Member, *c.Repair), pass)
+	}
 	return fmt.Sprintf("/runs/%d/plans/%d", s.row.ID, pass)
 }
 
@@ -63,12 +71,16 @@ func (s shownRun) plan(pass int) string {
 func (s shownRun) changesAt(g web.Gate) *web.Plan {
 	for i, p := range append([]*applying.Pass{&s.a.Pass}, s.a.Further()...) {
 		if g.PlanURL == s.plan(i) && p.Set != nil && p.Set.Document != nil {
-			plan := &web.Plan{Warnings: p.Set.Warnings}
-			plan.Fill(p.Set.Document, p.Set.Details())
-			return plan
+			return changesIn(p)
 		}
 	}
 	return nil
+}
+
+func changesIn(p *applying.Pass) *web.Plan {
+	plan := &web.Plan{Warnings: p.Set.Warnings}
+	plan.Fill(p.Set.Document, p.Set.Details())
+	return plan
 }
 
 func namedIn(p *applying.Pass) []web.Named {
@@ -82,12 +94,18 @@ func (s shownRun) later(name, digest, approve string) web.Gate {
 	for _, at := range applying.Gates(s.a) {
 		if at.Name == name && at.Digest.String() == digest && at.Plan != nil {
 			g.PlanURL = s.plan(1 + slices.Index(s.a.Further(), at.Pass))
-			g.Weight = new(web.WeightOf(at.Plan.Document))
-			g.Named = namedIn(at.Pass)
-			g.Pulls = s.pullsOf(at.Pass)
+			s.describe(&g, at.Gate, at.Pass)
 		}
 	}
 	return g
+}
+
+// describe sets what depends on the plan at a gate.
+func (s shownRun) describe(g *web.Gate, at gates.Gate, p *applying.Pass) {
+	g.Weight = new(web.WeightOf(p.Set.Document))
+	g.Named = namedIn(p)
+	g.Pulls = s.pullsOf(p)
+	g.Title = gateTitle(s.titlePulls(g.Pulls), rootsIn(p.Set), s.reason(at))
 }
 
 // pullsOf returns the pull requests that concern the roots of a pass, or all if none is known to.
@@ -133,7 +151,7 @@ func roundOf(r report.Round, g web.Gate) web.Round {
 	return round
 }
 
-// waits are the gates that an apply which ended waits at.
+// waits are the gates that an apply waits at.
 func (s shownRun) waits() []web.Gate {
 	var out []web.Gate
 	for _, round := range s.rounds(false) {
@@ -145,6 +163,7 @@ func (s shownRun) waits() []web.Gate {
 	if g := s.gate(); g.Approve != "" && s.rep.Status == report.Refused {
 		out = append(out, g)
 	}
+	s.addReview(out)
 	return out
 }
 

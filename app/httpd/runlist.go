@@ -45,8 +45,9 @@ func (s *Server) runLines(r *http.Request, limit int) (lines []web.RunLine, olde
 
 func lineOf(run facts.ListedRun, newest int64, pulls []*web.PullLink) web.RunLine {
 	line := web.RunLine{
-		URL: runURL(run.ID), Repo: cmp.Or(run.RepoName, run.RepoKey), Env: run.Env, Member: run.Member, Stage: "apply", Status: run.RunSummary.Status,
-		What: project.Short(run.Commit), Verdict: run.Verdict, At: run.Created, Merge: &web.Merge{Commit: run.Commit, Pulls: pulls},
+		URL: runURL(run.ID), Repo: cmp.Or(run.RepoName, run.RepoKey), Env: run.Env, Member: run.Member, Stage: "apply", Status: statusOf(run.RunSummary),
+		Title: runTitle(run.RunSummary, run.Commit),
+		What:  project.Short(run.Commit), Verdict: run.Verdict, At: run.Created, Merge: &web.Merge{Commit: run.Commit, Pulls: pulls},
 	}
 	if line.Status == "waiting" && newest > run.ID {
 		line.Status = "superseded"
@@ -56,5 +57,5 @@ func lineOf(run facts.ListedRun, newest int64, pulls []*web.PullLink) web.RunLin
 
 func (f filter) matchesRun(l web.RunLine) bool {
 	merge := cmp.Or(l.Merge, &web.Merge{Commit: l.What})
-	return f.matches(merge.Pulls, merge.Commit, l.Repo, l.Env, l.Member, l.Status, l.Verdict)
+	return f.matches(merge.Pulls, merge.Commit, l.Title, l.Repo, l.Env, l.Member, l.Status, l.Verdict)
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -125,7 +126,7 @@ func runURL(id int64) string { return fmt.Sprintf("/runs/%d", id) }
 
 // envOf is an environment by its newest run and the last one that applied.
 func envOf(n facts.ListedRun, applied store.Run) web.Env {
-	e := web.Env{Name: n.Env, Member: n.Member, Branch: n.Branch, Green: n.Commit, Status: n.RunSummary.Status, RunURL: runURL(n.ID)}
+	e := web.Env{Name: n.Env, Member: n.Member, Branch: n.Branch, Green: n.Commit, Status: statusOf(n.RunSummary), RunURL: runURL(n.ID)}
 	if e.Status == string(report.Applied) {
 		applied = n.Run // it may have been stored without a summary
 	}
@@ -136,9 +137,9 @@ func envOf(n facts.ListedRun, applied store.Run) web.Env {
 	return e
 }
 
-// waiting are the gates that the newest runs wait at. Those runs alone are read whole.
-func (s *Server) waiting(r *http.Request, runs []facts.ListedRun) ([]web.Gate, error) {
-	runs = slices.DeleteFunc(slices.Clone(runs), func(n facts.ListedRun) bool { return !n.Waits })
+// waiting are the gates that the newest runs and repairs wait at. Those runs alone are read whole.
+func (s *Server) waiting(r *http.Request, newest []facts.ListedRun) ([]web.Gate, error) {
+	runs := slices.DeleteFunc(slices.Clone(newest), func(n facts.ListedRun) bool { return !n.Waits })
 	repos, err := s.reposByKey(r.Context())
 	if err != nil {
 		return nil, err
@@ -153,9 +154,20 @@ func (s *Server) waiting(r *http.Request, runs []facts.ListedRun) ([]web.Gate, e
 	}
 	err = s.Facts.EachRun(r.Context(), ids, func(run reconciling.Run) {
 		i := slices.Index(ids, run.ID)
-		gates[i] = shownRun{row: runs[i].Run, repo: repos[runs[i].RepoKey], a: run.Apply, rep: run.Apply.Report, url: runURL(run.ID), pulls: pulls[run.ID]}.waits()
+		shown := shownRun{row: runs[i].Run, repo: repos[runs[i].RepoKey], a: run.Apply, rep: reportOf(run), url: runURL(run.ID), pulls: pulls[run.ID]}
+		shown.hasButtons = s.hasSignIn(shown.repo)
+		gates[i] = shown.waits()
 	})
-	return slices.Concat(gates...), err
+	repairs, repairsErr := s.waitingRepairs(r.Context(), repos, newest)
+	return append(slices.Concat(gates...), repairs...), errors.Join(err, repairsErr)
+}
+
+// reportOf returns all that a run has done so far.
+func reportOf(run reconciling.Run) report.Report {
+	if run.Status == reconciling.RunRunning {
+		return run.Apply.SoFar()
+	}
+	return run.Apply.Total()
 }
 
 func (s *Server) gates(r *http.Request) (web.Page, error) {
@@ -173,7 +185,7 @@ func (s *Server) gates(r *http.Request) (web.Page, error) {
 	}
 	page.Gates, err = s.waiting(r, newest)
 	words := filterOf(r)
-	other := func(g web.Gate) bool { return !words.matches(g.Pulls, g.Repo, g.Env, g.Op, g.Name, g.Digest) }
+	other := func(g web.Gate) bool { return !words.matches(g.Pulls, g.Title, g.Repo, g.Env, g.Op, g.Name, g.Digest) }
 	page.Gates, page.PullGates = slices.DeleteFunc(page.Gates, other), slices.DeleteFunc(page.PullGates, other)
 	return page, err
 }
@@ -222,14 +234,12 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 		return nil, err
 	}
 	a := kept.Apply
-	rep := a.Total()
-	if kept.Status == reconciling.RunRunning {
-		rep = a.SoFar()
-	}
+	rep := reportOf(kept)
+	summary := facts.Summary(kept)
 	markRunning(rep, a.Passes())
 	page := web.Run{
-		Frame: s.frame(r, "Apply of "+repo.FullName(), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL,
-		Env: row.Env, Member: row.Member, Stage: "apply", Status: facts.Summary(kept).Status, Verdict: kept.Verdict(),
+		Frame: s.frame(r, runTitle(summary, row.Commit), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL,
+		Env: row.Env, Member: row.Member, Stage: "apply", Status: statusOf(summary), Verdict: kept.Verdict(),
 		Head: rep.Head, Base: rep.Base, Digest: rep.Digest.String(), Started: row.Created, Message: kept.Message(),
 		Weight: web.WeightOf(rep.ChangeSet), Named: web.NamedOf(rep), Members: web.MembersOf(rep),
 		WaveRows: web.WaveRowsOf(rep), Groups: web.GroupsOf(rep), Fallbacks: web.FallbacksOf(rep),
@@ -253,9 +263,8 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 	if err := s.runGates(r, &page, shown, kept); err != nil {
 		return nil, err
 	}
-	confirm(r, &page.Frame, len(page.Asks) > 0)
+	confirm(r, &page.Frame, len(page.Asks)+len(page.Hotfixes) > 0)
 	if a.Correction != nil {
-		page.Title = "Drift correction of " + repo.FullName()
 		if len(page.Asks) == 0 {
 			page.Drifted = shown.changesAt(shown.gate())
 		}
@@ -269,6 +278,8 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 	if kept.Status == reconciling.RunRunning {
 		page.Follow = fmt.Sprintf("/runs/%d/events?after=%d", row.ID, last)
 	}
+	markCancelled(&page, rep)
+	shown.nameApprovers(page.Members)
 	wording(repo.Instance).run(&page)
 	return page, err
 }
@@ -350,6 +361,8 @@ func (s *Server) runGates(r *http.Request, page *web.Run, shown shownRun, kept r
 	}
 	if !decided {
 		s.addActions(r, page, shown, kept)
+	} else if page.LaterURL != "" && askedGate(r) != "" {
+		page.LaterURL = note.GateURL(page.LaterURL, askedGate(r))
 	}
 	return nil
 }
@@ -363,6 +376,8 @@ func (s *Server) addActions(r *http.Request, page *web.Run, shown shownRun, kept
 	about.Run = kept
 	offers := s.offers(r, &page.Frame, shown.repo, runURL(kept.ID), about)
 	shown.addPlans(page, offers)
+	s.addHotfixes(r, page, shown, kept)
+	focus(r, page, kept.ID)
 	page.Freeze = offers.freezeEnv(shown.row.Env, "")
 	// The verdict and the gate say the rest.
 	if rep := shown.rep; rep.Green != nil && rep.Green.Approve != "" && rep.Refusal == report.NotApproved {

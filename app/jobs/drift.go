@@ -22,6 +22,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/drift"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -32,6 +33,17 @@ const queueDrift = "drift"
 // driftArgs checks the environments of a repository whose last check is too old.
 type driftArgs struct {
 	RepoKey string `json:"repo"`
+	// Env and Member name one that a person has asked to check now.
+	Env    string `json:"env,omitempty"`
+	Member string `json:"member,omitempty"`
+}
+
+// driftRetry is how long a requested check waits for a running apply before it looks again.
+const driftRetry = 15 * time.Second
+
+// RequestDrift implements reconciling.DriftChecker.
+func (j *Jobs) RequestDrift(ctx context.Context, repo engine.Repo, env, member string) error {
+	return j.insert(ctx, driftArgs{RepoKey: repo.Key(), Env: env, Member: member})
 }
 
 // Kind implements river.JobArgs.
@@ -41,7 +53,7 @@ func (driftArgs) Kind() string { return "drift" }
 func (driftArgs) InsertOpts() river.InsertOpts { return once(queueDrift) }
 
 func (j *Jobs) driftIsOld(d facts.Drift) bool {
-	return d.Due || j.Stage.Now().Sub(d.CheckedAt) >= j.config.DriftInterval
+	return d.Due || j.config.DriftInterval > 0 && j.Stage.Now().Sub(d.CheckedAt) >= j.config.DriftInterval
 }
 
 // visitDrift queues a check if one is due, or if changed refs may have added an environment.
@@ -51,12 +63,12 @@ func (s *repoSweep) visitDrift(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case s.config.DriftInterval == 0:
+	case s.config.DriftInterval == 0 && !slices.ContainsFunc(checks, func(d facts.Drift) bool { return d.Unscheduled }):
 		return s.deleteDrift(ctx, key, checks)
 	case slices.ContainsFunc(checks, s.driftIsOld):
 		return s.insert(ctx, driftArgs{RepoKey: key})
 	}
-	return s.visit(item{name: "drift", fingerprint: s.refsFingerprint(), period: s.config.DriftInterval}, func() (bool, error) {
+	return s.visit(item{name: "drift", fingerprint: s.refsFingerprint(), period: cmp.Or(s.config.DriftInterval, 24*time.Hour)}, func() (bool, error) {
 		return false, s.insert(ctx, driftArgs{RepoKey: key})
 	})
 }
@@ -83,7 +95,7 @@ func (*driftWorker) Timeout(*river.Job[driftArgs]) time.Duration { return applyT
 // Work checks the due environments in turn, and deletes the checks of removed ones.
 func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error {
 	site, err := w.Sites.Open(ctx, job.Args.RepoKey)
-	if err != nil || w.config.DriftInterval == 0 {
+	if err != nil {
 		return w.later(err)
 	}
 	stored, err := w.Facts.Drift(ctx, job.Args.RepoKey)
@@ -109,27 +121,34 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 				continue
 			}
 			i := slices.IndexFunc(stored, func(d facts.Drift) bool { return d.Env == at.Env.Name && d.Member == at.Member })
-			due := i < 0 || w.driftIsOld(stored[i])
+			due := w.config.DriftInterval > 0
 			if i >= 0 {
+				due = w.driftIsOld(stored[i])
 				stored = slices.Delete(stored, i, i+1)
 			}
-			if due {
-				if err := w.check(ctx, site, branch, at); err != nil {
-					return w.later(err)
-				}
+			requested := job.Args.Env == at.Env.Name && job.Args.Member == at.Member
+			if !due && !requested {
+				continue
+			}
+			switch err := w.check(ctx, site, branch, at, requested); {
+			case errors.Is(err, drift.ErrOverlapped) && requested:
+				return river.JobSnooze(driftRetry)
+			case errors.Is(err, drift.ErrOverlapped): // a later sweep checks again
+			case err != nil:
+				return w.later(err)
 			}
 		}
 	}
 	return w.deleteDrift(ctx, job.Args.RepoKey, stored)
 }
 
-// check stores one environment's result and queues its correction. It stores nothing while an apply
-// runs, so that a later sweep checks again.
-func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch string, at repository.StatusPlace) error {
+// check stores one environment's result and queues its correction. While an apply runs, it stores
+// nothing and returns drift.ErrOverlapped.
+func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch string, at repository.StatusPlace, requested bool) error {
 	last, _, lastErr := w.Facts.NewestRun(ctx, site.Repo, at.Env.Name, at.Member)
 	running, err := w.Facts.RunningIDs(ctx, site.Repo.Key(), at.Env.Name, at.Member)
 	if err := errors.Join(lastErr, err); err != nil || len(running) > 0 {
-		return err
+		return cmp.Or(err, drift.ErrOverlapped)
 	}
 	dir := filepath.Join(w.RunsDir, "plan-"+w.Stage.NewID())
 	defer os.RemoveAll(dir)
@@ -139,18 +158,24 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 		})
 		return &result, err
 	})
-	if errors.Is(err, drift.ErrNotApplied) || errors.Is(err, drift.ErrOverlapped) {
+	if errors.Is(err, drift.ErrOverlapped) {
+		return err
+	}
+	if errors.Is(err, drift.ErrNotApplied) && !requested {
 		return nil
 	}
 	if _, early := waits(err); early || ctx.Err() != nil {
 		return errors.Join(err, ctx.Err())
 	}
-	d := facts.Drift{Env: at.Env.Name, Member: at.Member, CheckedAt: w.Stage.Now()}
+	d := facts.Drift{Env: at.Env.Name, Member: at.Member, CheckedAt: w.Stage.Now(), Unscheduled: w.config.DriftInterval == 0}
 	correctable := at.Env.ApplyOnMerge
 	var changes []notify.Change
-	if err != nil {
+	switch {
+	case errors.Is(err, drift.ErrNotApplied):
+		d.Error = drift.ErrNotApplied.Error()
+	case err != nil:
 		d.Error = w.Stage.Words(ctx, err)
-	} else {
+	default:
 		summarize(&d, *result)
 		correctable, changes = correctable && !result.Partial, driftChanges(*result)
 	}

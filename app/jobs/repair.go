@@ -19,7 +19,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// repair runs the repairs that are due. They are stored on the ledger only, so the newest run stays the
+// repair runs the repairs that are due. They are not stored as runs, so the newest run stays the
 // one whose gates and status people see.
 func (w *applyWorker) repair(ctx context.Context, in applying.ApplyInput, a ApplyArgs) error {
 	for runctl.Cancelled(ctx) == nil {
@@ -55,7 +55,7 @@ func (w *applyWorker) announceRepair(ctx context.Context, client *repository.Cli
 		err := w.Facts.AuditTx(ctx, tx, client.Repo, row)
 		for _, e := range events {
 			if err == nil {
-				e.Env, e.Member, e.Replace, e.Correction, e.URL = r.Env, member, r.Replace, r.Drift, w.Reconciler.Pages+"/"
+				e.Env, e.Member, e.Replace, e.Correction, e.URL = r.Env, member, r.Replace, r.Drift, w.Reconciler.RepairURL(client.Repo, member, r.Repair)
 				err = w.notifyTx(ctx, tx, client.Repo, e)
 			}
 		}

@@ -49,6 +49,17 @@ type Resources struct {
 // Resource is the progress of one planned change.
 type Resource struct{ Member, Address, Action, Status, Took string }
 
+// Repair is the page of a request to replace resources, correct drift or release a lock.
+type Repair struct {
+	Frame
+
+	Repo, Status, By string
+	Pulls            []*PullLink // the one with the request and its results
+	Asks             []Gate
+}
+
+func (Repair) template() string { return "repair" }
+
 // Drift is the latest drift check of an environment.
 type Drift struct {
 	Commit      string

@@ -58,7 +58,7 @@ type RootRow struct {
 func (g RootGroup) Sorted() []RootRow {
 	rank := func(r RootRow) int {
 		switch {
-		case r.Status == "failed":
+		case r.Status == "failed" || r.Status == "cancelled":
 			return 0
 		case r.Reason != "" && r.Status != "blocked":
 			return 1
@@ -98,6 +98,9 @@ type Root struct {
 	History  []AppliedChange
 	Total    int // changes that match the filter
 	Freeze   Freeze
+	// Runs are the newest that had something to apply in the root.
+	Runs       []RunLine
+	CheckDrift Button
 }
 
 func (Root) template() string { return "root" }
@@ -119,4 +122,5 @@ type AppliedChange struct {
 	Address, Action, Remark string
 	Attributes, Approvers   []string
 	Merge                   Merge
+	RunURL                  string // "" if the server does not have the run
 }

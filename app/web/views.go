@@ -92,6 +92,7 @@ type RunLine struct {
 	Verdict                string
 	At                     time.Time
 	Merge                  *Merge // nil for an external run
+	Title                  string // replaces Stage and What
 }
 
 // Run is one plan or apply, from its start on.
@@ -129,6 +130,8 @@ type Run struct {
 	OtherSteps     bool  // some members are not roots
 	Freeze         Freeze
 	RootsURL       string
+	Hotfixes       []Link // to the gates at which components can go ahead of earlier environments
+	AllGatesURL    string // set if Asks leaves some out
 }
 
 // Noun is what the page calls a member.
@@ -224,8 +227,11 @@ type Gate struct {
 	Notices            string // what the note says above the plan
 	Button             Button // approves Op, Name, Digest and Sources
 	Needs              []Need
-	Instead            string // why the viewer has no Button
-	Review             Link   // where the viewer has to review first
+	Instead            string  // why the viewer has no Button
+	Review             Link    // where the viewer has to review first
+	Title              string  // its pull requests, roots and reason
+	ReviewURL          string  // in a list, the page with its button
+	AlsoApproves       []Merge // whose code lacks an approval, and gets one here
 }
 
 // Need is an owner's approval or a waiver that a plan lacks.
@@ -239,6 +245,9 @@ type Need struct {
 
 // Drift reports whether the gate belongs to a drift correction.
 func (g Gate) Drift() bool { return project.DriftOf(g.Name) > 0 }
+
+// Hotfix reports whether an approval needs a reason.
+func (g Gate) Hotfix() bool { return project.IsHotfixGate(g.Name) }
 
 // Round is a set of members held back because what they read moved.
 type Round struct {

@@ -109,9 +109,9 @@ func (p *Pages) funcs() template.FuncMap {
 // tone is the class of a status word: what colour it has, never what it says.
 func tone(status string) string {
 	switch status {
-	case "applied", "covered", "approved", "nothing", "no-changes", "handled", "counted", "up-to-date", "in-sync":
+	case "applied", "covered", "approved", "nothing", "no-changes", "done", "handled", "counted", "up-to-date", "in-sync":
 		return "good"
-	case "waiting", "held", "pending", "blocked", "uncovered", "changed", "queued", "frozen", "drifted":
+	case "waiting", "held", "pending", "blocked", "uncovered", "changed", "queued", "frozen", "drifted", "cancelled":
 		return "wait"
 	case "failed", "plan-failed", "refused", "unknown", "revoked", "partial", "rejected":
 		return "bad"
@@ -131,6 +131,9 @@ func spoken(status string) string {
 
 // after returns a verdict without the status that is already shown before it.
 func after(status, verdict string) string {
+	if by, found := strings.CutPrefix(verdict, status+" by "); found {
+		verdict = "by " + by
+	}
 	return note.Plain(strings.TrimPrefix(verdict, status+": "))
 }
 

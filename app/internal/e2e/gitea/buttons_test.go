@@ -61,7 +61,8 @@ func TestAPlanIsReadAndApprovedOnThePages(t *testing.T) {
 	u.shows("Plan of #1")
 
 	u.Open(u.pages + "/gates?q=%231")
-	u.shows(u.line(p, p.op()), "review the plan")
+	u.Click(".by-comment summary")
+	u.shows(u.line(p, p.op()), "Review and approve")
 	u.Look("gates")
 	u.Follow(`.gate a[href^="/plans/"]`)
 	u.press(".approve button", "Your approval was recorded")
@@ -158,12 +159,14 @@ func TestDriftIsCorrectedOnThePages(t *testing.T) {
 	writeFile(t, u.example.State, "app.tfstate", strings.ReplaceAll(state, "serves", "sleeps in"))
 	u.sweep()
 	u.Open(u.pages)
+	u.Click(".by-comment summary")
 	u.shows("This plan corrects drift. To approve exactly this plan, comment on #1")
 
 	// The correction outlasts an unrelated merge.
 	sha := u.merge(u.propose("notes", "Add notes", map[string]string{"NOTES.md": "notes"}), "squash")
 	u.green(sha)
 	u.Open(u.pages)
+	u.Click(".by-comment summary")
 	u.shows("chant approve green-" + sha[:12] + " pr-apply-drift-1")
 	u.Look("overview-drift")
 	u.openLatestRun()

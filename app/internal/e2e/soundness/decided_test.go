@@ -38,7 +38,7 @@ func TestWithTheReviewRuleAnAuthorOpensNoRound(t *testing.T) {
 	w.awaitReaction(w.approveRoundAs(w.Alice, pr, merge, "pr-apply-round-2"), "+1")
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	w.holds("app", "reads two")
-	w.awaitNote(pr, "| round 2, `") // who let it apply, in its row
+	w.awaitNote(pr, "| `alice` |") // who let it apply, in its row
 }
 
 // Revoking the first wave's approval stops later waves, even those with their own approval.

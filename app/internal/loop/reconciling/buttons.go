@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/reconcile"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
@@ -20,12 +21,15 @@ import (
 // Press is a press of a button on a page.
 type Press struct {
 	Login string
-	// Approve is the line that the page displayed. Without it, Freeze and Cancel, the button retries.
+	// Approve is the line that the page displayed. Without it, Freeze, Drift and Cancel, the button retries.
 	Approve report.Line
 	// Finding makes Approve a waiver.
 	Finding string
-	Freeze  Freeze
-	Cancel  bool
+	// Reason says why a hotfix cannot wait.
+	Reason string
+	Freeze Freeze
+	Drift  DriftCheck
+	Cancel bool
 	// Number is the pull request whose plan is meant. If it is 0, Run is the apply that is meant.
 	Number int
 	Run    Run
@@ -42,7 +46,7 @@ type Freeze struct {
 func (p Press) command() command.Command {
 	switch line, f := p.Approve, p.Freeze; {
 	case line != report.Line{}:
-		c := command.Command{Verb: command.Approve, Op: line.Op, Gate: line.Gate, Digest: line.Digest, Sources: line.Sources, Finding: p.Finding}
+		c := command.Command{Verb: command.Approve, Op: line.Op, Gate: line.Gate, Digest: line.Digest, Sources: line.Sources, Finding: p.Finding, Reason: p.Reason}
 		if p.Finding != "" {
 			c.Verb = command.Waive
 		}
@@ -53,6 +57,14 @@ func (p Press) command() command.Command {
 		return command.Command{Verb: command.Freeze, Env: f.Env, Args: f.Root, Reason: f.Reason}
 	}
 	return command.Command{}
+}
+
+// ifSignIn returns the address of a page if the repository's users can press its buttons, and otherwise "".
+func (r *Reconciler) ifSignIn(repo engine.Repo, pageURL string) string {
+	if !slices.Contains(r.SignIn, repo.Instance) {
+		return ""
+	}
+	return pageURL
 }
 
 func (r *Reconciler) requestOf(client *repository.Client, p Press) *request {
@@ -80,6 +92,8 @@ func (r *Reconciler) Press(ctx context.Context, client *repository.Client, p Pre
 	action := cmp.Or(string(q.cmd.Verb), "retry")
 	if p.Cancel {
 		action = "cancel"
+	} else if p.Drift.Env != "" {
+		action = "drift"
 	}
 	return strings.TrimSpace(refused), q.audit(ctx, "button "+action, a)
 }
@@ -94,6 +108,8 @@ func (q *request) press(ctx context.Context, p Press) (answer, error) {
 		return answer{rule: string(note.NoPermission), reply: "Refused: this requires write permission on the repository, which your account does not have."}, err
 	case q.cmd.Verb != "":
 		return q.pressCommand(ctx, p)
+	case p.Drift.Env != "":
+		return q.checkDrift(ctx, p.Drift)
 	case p.Number == 0:
 		return q.pressOnRun(ctx, p)
 	case p.Cancel:
@@ -117,7 +133,7 @@ func (q *request) pressCommand(ctx context.Context, p Press) (answer, error) {
 	// The ledger takes one approval for each URL, and one freeze for each Ref.
 	id := q.NewID()
 	q.comment.URL, q.comment.Ref.Kind, q.comment.CreatedAt = q.Pages+p.URL+"#"+string(q.cmd.Verb)+"-"+id, engine.CommentKind("button-"+id), q.Now()
-	if p.Run.Apply != nil {
+	if p.Run.Apply != nil && project.RepairOf(q.cmd.Op) == 0 {
 		defer q.ApplyStarted(ctx, q.client.Repo, p.Run.Apply) // its notes count the approvals
 	}
 	return q.run(ctx, command.Parsed{})

@@ -36,6 +36,7 @@ type GateOffer struct {
 }
 
 // Offers makes the checks of the buttons about p's pull request or run, and about the environment of p.Freeze. It writes nothing.
+// The gates of a repair or a hotfix are found only if p.Approve names them.
 func (r *Reconciler) Offers(ctx context.Context, client *repository.Client, p Press) (o Offers, err error) {
 	q := r.requestOf(client, p)
 	if own, err := q.byChant(ctx); err != nil || own {
@@ -128,6 +129,9 @@ func (q *request) pullProgress(ctx context.Context) (map[report.Line]gateProgres
 // The gates of single roots do not repeat its needs.
 func (q *request) runProgress(ctx context.Context, a *applying.Apply) (map[report.Line]gateProgress, error) {
 	closed := applying.ClosedGates(a)
+	if hotfix, found := applying.HotfixGate(a, q.cmd.Gate); found {
+		closed = []applying.GatedPlan{hotfix}
+	}
 	if len(closed) == 0 {
 		return nil, nil
 	}

@@ -37,6 +37,8 @@ type Reconciler struct {
 	Audit Audit
 	// Pages is the address of the server's pages, or "".
 	Pages string
+	// SignIn has the forges whose users can sign in to the pages.
+	SignIn []engine.Instance
 	// NotIsolated adds a warning to every note.
 	NotIsolated bool
 	Cache       *Cache

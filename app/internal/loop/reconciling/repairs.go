@@ -128,5 +128,12 @@ func (r *Reconciler) PublishRepair(ctx context.Context, client *repository.Clien
 	limit := note.Limit(client.Repo.Instance.Kind) - len(marker) - 8
 	state := posting.Hash(note.Repair(in, shown, limit))
 	in.RunURL = runURL
-	return r.Poster.Once(ctx, client, result.PR, fmt.Sprintf(marker, state), note.Repair(in, shown, limit))
+	var storeErr error
+	if r.Job == nil {
+		storeErr = r.storeRepair(ctx, client.Repo, member, result)
+	}
+	if storeErr == nil { // otherwise the comment still has the line
+		in.ReviewURL = r.ifSignIn(client.Repo, r.RepairURL(client.Repo, member, result.Repair))
+	}
+	return errors.Join(storeErr, r.Poster.Once(ctx, client, result.PR, fmt.Sprintf(marker, state), note.Repair(in, shown, limit)))
 }

@@ -66,7 +66,7 @@ func (r *Reconciler) takeReview(ctx context.Context, client *repository.Client, 
 		if slices.Contains(h.Handled, review.ID) {
 			continue
 		}
-		reply, err := r.reviewAt(ctx, client, change, v, review, h.refuses(v, review))
+		reply, err := r.reviewAt(ctx, client, change, v, review, &h)
 		if rejected, ok := git.Forbidden(err); ok {
 			return errors.Join(err, r.reviewRejected(ctx, client, change.Number, review, rejected))
 		} else if err != nil {
@@ -100,8 +100,7 @@ func (r *Reconciler) reviewRejected(ctx context.Context, client *repository.Clie
 }
 
 // reviewAt decides and audits a review at one gate, like a comment with the note's approve line.
-// reason is the history's objection, if any.
-func (r *Reconciler) reviewAt(ctx context.Context, client *repository.Client, change engine.Change, v view, review forges.Review, reason note.Kind) (reply string, err error) {
+func (r *Reconciler) reviewAt(ctx context.Context, client *repository.Client, change engine.Change, v view, review forges.Review, h *history) (reply string, err error) {
 	lines, err := gateLines(ctx, client, v.plan.Member, v.plan.Report.Op)
 	if err != nil || slices.ContainsFunc(lines, func(l gate.Record) bool {
 		return l.Environment == v.plan.Env && (l.Note == repository.ReviewNote(review) || l.URL == review.URL)
@@ -112,6 +111,7 @@ func (r *Reconciler) reviewAt(ctx context.Context, client *repository.Client, ch
 		Reconciler: r, client: client, change: change, branch: change.BaseBranch, cmd: command.Command{Digest: v.plan.Report.Digest},
 		comment: forges.Comment{Author: review.Author, URL: review.URL, CreatedAt: review.At},
 	}
+	reason := h.refuses(v, review)
 	a := v.refusal(reason)
 	if reason == "" {
 		if a, err = q.approveByReview(ctx, v, review); err != nil {
@@ -122,9 +122,16 @@ func (r *Reconciler) reviewAt(ctx context.Context, client *repository.Client, ch
 	if v.plan.NothingDue && reason == "" { // nobody has to approve it, so the reviewer need not be an approver
 		a.reply = ""
 	} else if a.refused != nil && v.note.Report.Approval.Status != report.Approved {
+		a.refused.Forge = client.Repo.Instance
+		a.refused.ByReview = change.State == engine.Open && h.doubt(v) == "" && isMistimed(a.refused.Kind)
 		a.reply = note.ReviewRefusal(review.Author.Login, v.plan.Env, *a.refused)
 	}
 	return a.reply, q.audit(ctx, "review approve", a)
+}
+
+// isMistimed reports whether a review was refused only for when it was given.
+func isMistimed(kind note.Kind) bool {
+	return kind == note.ReviewTooEarly || kind == note.ReviewOtherCommit || kind == note.ReviewRevoked
 }
 
 func (q *request) approveByReview(ctx context.Context, v view, review forges.Review) (answer, error) {

@@ -140,6 +140,8 @@ func (r *Reconciler) reportView(repo engine.Repo, at place, policy gating.Policy
 		RunURL: r.pageURL("runs", run.ID), LogURL: r.logURL(steplog.OfApply(repo, at.Env.Name, at.Member, a.Report.Head)),
 		BaseBranch: a.Branch, ApplyOnMerge: true, NotIsolated: r.NotIsolated, Ask: a.Ask(policy), Asked: a.Asked(), Then: then,
 	}}
+	v.note.ReviewURL = r.ifSignIn(repo, v.note.RunURL)
+	v.note.ApprovedBy = applying.ApproversByRoot(a)
 	v.note.Held.Holds = record.Holds{Holds: a.Holds.Holds, Stopped: a.Stops}
 	v.statuses = []status{run.statusOf(v.note, retry)}
 	if v.note.Report.Message = run.withRetry(a.NoteMessage(), retry); run.Status == RunRunning {

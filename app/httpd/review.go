@@ -1,0 +1,122 @@
+package httpd
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/server/signin"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// hasSignIn reports whether a repository's users can press buttons.
+func (s *Server) hasSignIn(repo store.Repo) bool {
+	return s.SignIn != nil && slices.ContainsFunc(s.SignIn.Providers, func(p signin.Provider) bool { return p.Instance == repo.Instance })
+}
+
+func rootsIn(plan *planning.PlanSet) (names []string) {
+	for _, m := range plan.Document.Members {
+		names = append(names, m.Member)
+	}
+	return names
+}
+
+// addReview adds to waiting gates what an approver must know, and in a list the link to the button.
+func (s shownRun) addReview(waiting []web.Gate) {
+	closed := applying.ClosedGates(s.a)
+	for i := range waiting {
+		g := &waiting[i]
+		if s.hasButtons && g.SignFlags == "" && g.Shut == "" {
+			g.ReviewURL = note.GateURL(s.url, g.Name)
+		}
+		if at := slices.IndexFunc(closed, func(c applying.GatedPlan) bool { return c.Name == g.Name }); at >= 0 {
+			s.addWarnings(g, closed[at])
+		}
+	}
+}
+
+// addWarnings says whose code a gate approves.
+func (s shownRun) addWarnings(g *web.Gate, at applying.GatedPlan) {
+	if s.a.Correction != nil || at.Plan == nil {
+		return
+	}
+	for _, m := range applying.StoryRun(s.a, false).UnapprovedIn(rootsIn(at.Plan)) {
+		merge := web.Merge{Commit: m.Commit}
+		if m.PR != nil {
+			merge.Pulls = []*web.PullLink{s.pull(*m.PR)}
+		}
+		g.AlsoApproves = append(g.AlsoApproves, merge)
+	}
+}
+
+func (s shownRun) pull(number int) *web.PullLink {
+	for _, pull := range s.pulls {
+		if pull.Number == number {
+			return pull
+		}
+	}
+	return &web.PullLink{Number: number, URL: pullURL(s.repo, number)}
+}
+
+// askedGate is the gate that a link leads to, or "".
+func askedGate(r *http.Request) string { return r.URL.Query().Get("gate") }
+
+// focus leaves only the gate that a link leads to. If that no longer waits, all stay.
+func focus(r *http.Request, page *web.Run, id int64) {
+	i := slices.IndexFunc(page.Asks, func(g web.Gate) bool { return g.Name == askedGate(r) })
+	if i >= 0 && len(page.Asks) > 1 {
+		page.Asks = page.Asks[i : i+1]
+		page.AllGatesURL = runURL(id)
+	}
+}
+
+// addHotfixes links to the hotfixes that a run offers. A hotfix is an exception, so only the one that was asked for has a button.
+func (s *Server) addHotfixes(r *http.Request, page *web.Run, shown shownRun, run reconciling.Run) {
+	for _, h := range cmp.Or(shown.rep.Green, &report.Green{}).Hotfixes {
+		if h.Gate != askedGate(r) {
+			page.Hotfixes = append(page.Hotfixes, web.Link{Text: h.Component, URL: note.GateURL(runURL(run.ID), h.Gate)})
+		} else if at, found := applying.HotfixGate(shown.a, h.Gate); found {
+			g := shown.hotfix(h, at)
+			about := reconciling.Press{Run: run, Approve: report.Line{Op: h.Op, Gate: h.Gate, Digest: h.Digest}}
+			s.offers(r, &page.Frame, shown.repo, runURL(run.ID), about).gate(&g, "")
+			page.Asks = append(page.Asks, g)
+		}
+	}
+}
+
+func (s shownRun) hotfix(h report.Hotfix, at applying.GatedPlan) web.Gate {
+	g := s.later(h.Gate, h.Digest.String(), h.Comment())
+	pass := &applying.Pass{Set: at.Plan}
+	s.describe(&g, at.Gate, pass)
+	g.Plan = changesIn(pass)
+	g.SignFlags = ""
+	if h.Sign {
+		g.SignFlags = report.SignFlags("")
+	}
+	s.addWarnings(&g, at)
+	return g
+}
+
+// nameApprovers replaces the gate that covers a root with the people who approved there.
+func (s shownRun) nameApprovers(rows []web.Member) {
+	approvers := applying.ApproversByRoot(s.a)
+	ops := map[string]string{}
+	for _, c := range cmp.Or(s.rep.Green, &report.Green{}).Cover {
+		if c.By != nil {
+			ops[c.Member] = c.By.Op
+		}
+	}
+	for i, row := range rows {
+		if op := ops[row.Name]; op != "" {
+			who := cmp.Or(few(approvers[row.Name]), few(s.rep.Approval.ApprovedBy), "an earlier approval")
+			rows[i].Remark = strings.Replace(row.Remark, "the approval at "+op, who, 1)
+		}
+	}
+}

@@ -1,0 +1,64 @@
+package reconciling
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/repairing"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// StoredRepair is a repair after its last run on a server. Only pages read it; a press asks the ledger.
+type StoredRepair struct {
+	Request record.Repair `json:"request"`
+	// Apply is nil once the repair has ended.
+	Apply *applying.Apply `json:"apply,omitempty"`
+}
+
+// RepairsTarget is the post that stores the recent repairs of an environment and project.
+func RepairsTarget(env, member string) string { return "repairs:" + env + ":" + member }
+
+// RepairPath returns the path of a repair's page. The place is encoded, because its parts may contain slashes.
+func RepairPath(repoKey, member string, r record.Repair) string {
+	at := base64.RawURLEncoding.EncodeToString([]byte(repoKey + "\n" + r.Env + "\n" + member))
+	return fmt.Sprintf("/repairs/%s/%d", at, r.Number)
+}
+
+// ParseRepairPlace decodes the place in a RepairPath. An invalid one names no repository.
+func ParseRepairPlace(encoded string) (repoKey, env, member string) {
+	text, err := base64.RawURLEncoding.DecodeString(encoded)
+	parts := strings.Split(string(text), "\n")
+	if err != nil || len(parts) != 3 {
+		return "", "", ""
+	}
+	return parts[0], parts[1], parts[2]
+}
+
+// RepairURL returns the address of a repair's page, or "".
+func (r *Reconciler) RepairURL(repo engine.Repo, member string, repair record.Repair) string {
+	if r.Pages == "" {
+		return ""
+	}
+	return r.Pages + RepairPath(repo.Key(), member, repair)
+}
+
+// storeRepair saves a result for its page, and drops the expired ones.
+func (r *Reconciler) storeRepair(ctx context.Context, repo engine.Repo, member string, result repairing.Result) error {
+	target := RepairsTarget(result.Env, member)
+	all, err := posting.Load[[]StoredRepair](ctx, r.Poster.Posts, repo, target)
+	if err != nil {
+		return err
+	}
+	all = slices.DeleteFunc(all, func(s StoredRepair) bool { return s.Request.Number == result.Number || s.Request.Expired(r.Now()) })
+	stored := StoredRepair{Request: result.Repair}
+	if result.Open() {
+		stored.Apply = result.Apply
+	}
+	return posting.Save(ctx, r.Poster.Posts, repo, target, append(all, stored))
+}

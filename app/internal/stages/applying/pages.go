@@ -1,0 +1,32 @@
+package applying
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/util/lists"
+)
+
+// HotfixGate returns a hotfix gate that an apply offers, with its plan.
+func HotfixGate(a *Apply, name string) (_ GatedPlan, found bool) {
+	for _, g := range offered(a) {
+		if g.Name == name {
+			g.Plan = a.hotfixWith(g.Digest)
+			return g, g.Plan != nil
+		}
+	}
+	return GatedPlan{}, false
+}
+
+// ApproversByRoot returns who approved the plans that cover each member. It is never nil.
+func ApproversByRoot(a *Apply) map[string][]string {
+	all := map[string][]string{}
+	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
+		for _, key := range slices.Sorted(maps.Keys(p.Covering)) {
+			for _, member := range p.Covering[key] {
+				all[member] = lists.Union(all[member], a.Approvers[key])
+			}
+		}
+	}
+	return all
+}
