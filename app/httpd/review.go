@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/server/signin"
@@ -102,21 +101,4 @@ func (s shownRun) hotfix(h report.Hotfix, at applying.GatedPlan) web.Gate {
 	}
 	s.addWarnings(&g, at)
 	return g
-}
-
-// nameApprovers replaces the gate that covers a root with the people who approved there.
-func (s shownRun) nameApprovers(rows []web.Member) {
-	approvers := applying.ApproversByRoot(s.a)
-	ops := map[string]string{}
-	for _, c := range cmp.Or(s.rep.Green, &report.Green{}).Cover {
-		if c.By != nil {
-			ops[c.Member] = c.By.Op
-		}
-	}
-	for i, row := range rows {
-		if op := ops[row.Name]; op != "" {
-			who := cmp.Or(few(approvers[row.Name]), few(s.rep.Approval.ApprovedBy), "an earlier approval")
-			rows[i].Remark = strings.Replace(row.Remark, "the approval at "+op, who, 1)
-		}
-	}
 }

@@ -91,7 +91,6 @@ func runsOfRoot(repo store.Repo, root string, runs []facts.ListedRun, links pull
 	const shown = 10
 	for _, run := range runs {
 		if len(lines) < shown && slices.Contains(run.RootNames(), root) {
-			run.RepoName = repo.FullName()
 			run.Verdict = wording(repo.Instance).text(run.Verdict)
 			lines = append(lines, lineOf(run, runs[0].ID, links.to(repo, run.Numbers()...)))
 		}

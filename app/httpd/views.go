@@ -241,7 +241,7 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 		Frame: s.frame(r, runTitle(summary, row.Commit), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL,
 		Env: row.Env, Member: row.Member, Stage: "apply", Status: statusOf(summary), Verdict: kept.Verdict(),
 		Head: rep.Head, Base: rep.Base, Digest: rep.Digest.String(), Started: row.Created, Message: kept.Message(),
-		Weight: web.WeightOf(rep.ChangeSet), Named: web.NamedOf(rep), Members: web.MembersOf(rep),
+		Weight: web.WeightOf(rep.ChangeSet), Named: web.NamedOf(rep), Members: web.MembersWith(rep, applying.ApproversByRoot(a)),
 		WaveRows: web.WaveRowsOf(rep), Groups: web.GroupsOf(rep), Fallbacks: web.FallbacksOf(rep),
 		Approvals: web.ApprovalsOf(rep, func(pr int) string { return pullURL(repo, pr) }),
 	}
@@ -279,7 +279,6 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 		page.Follow = fmt.Sprintf("/runs/%d/events?after=%d", row.ID, last)
 	}
 	markCancelled(&page, rep)
-	shown.nameApprovers(page.Members)
 	wording(repo.Instance).run(&page)
 	return page, err
 }

@@ -19,7 +19,10 @@ func WeightOf(doc *changeset.Document) Weight {
 }
 
 // MembersOf are the rows of a report's members, by wave and name.
-func MembersOf(r report.Report) []Member {
+func MembersOf(r report.Report) []Member { return MembersWith(r, nil) }
+
+// MembersWith is MembersOf with the approvers of each member.
+func MembersWith(r report.Report, approvers map[string][]string) []Member {
 	wave := map[string]int{}
 	for i, components := range r.Selection.Waves {
 		for _, c := range components {
@@ -30,7 +33,7 @@ func MembersOf(r report.Report) []Member {
 	for _, m := range r.Members {
 		row := Member{Wave: wave[m.Component], Name: m.Member, Component: m.Component, Status: string(m.Status), Unknown: m.IsHole(),
 			Create: m.Counts.Create, Update: m.Counts.Update, Replace: m.Counts.Replace, Delete: m.Counts.Delete, Error: m.Error}
-		row.Remark = remark(r, m)
+		row.Remark = remark(r, m, approvers[m.Member])
 		rows = append(rows, row)
 	}
 	slices.SortStableFunc(rows, func(a, b Member) int {
@@ -50,16 +53,16 @@ func by(status, root string) string {
 	return status + " by " + root
 }
 
-func remark(r report.Report, m report.Member) string {
+func remark(r report.Report, m report.Member, approvers []string) string {
 	var parts []string
 	later, asked := r.LaterOf(m)
 	switch {
 	case asked && later.Status == report.WaveWaiting:
-		parts = append(parts, "waits at "+later.Gate)
+		parts = append(parts, "waits for an approval")
 	case asked:
 		parts = append(parts, later.Name+", approved by "+strings.Join(later.ApprovedBy, ", "))
 	default:
-		parts = append(parts, covered(r, m)...)
+		parts = append(parts, covered(r, m, approvers)...)
 	}
 	if m.BlockedBy != "" && (!asked || m.Status != report.MemberHeld) {
 		parts = append(parts, by(string(m.Status), m.BlockedBy))
@@ -76,7 +79,7 @@ func remark(r report.Report, m report.Member) string {
 }
 
 // covered says which approval covers a member, or why none does.
-func covered(r report.Report, m report.Member) []string {
+func covered(r report.Report, m report.Member, approvers []string) []string {
 	if r.Green == nil {
 		return nil
 	}
@@ -88,7 +91,7 @@ func covered(r report.Report, m report.Member) []string {
 		case c.Status == report.NothingDue:
 			return []string{"nothing to apply"}
 		case c.By != nil && c.By.Op != "":
-			return []string{"covered by the approval at " + c.By.Op}
+			return []string{"covered by " + cmp.Or(strings.Join(approvers, ", "), strings.Join(r.Approval.ApprovedBy, ", "), "an earlier approval")}
 		case c.By != nil:
 			return []string{fmt.Sprintf("covered by #%d", c.By.PR)}
 		}

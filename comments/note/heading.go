@@ -308,7 +308,7 @@ func pastStage(r report.Report) string {
 // notices are sentences that change how the rest is to be read, one each.
 func notices(in Input) []string {
 	r := in.Report
-	out := append(in.inheritedLosses(), stateNotices(r)...)
+	out := slices.Concat(in.inheritedLosses(), stateNotices(r), in.releaseNotice())
 	// A refusal for want of approval says nothing that the verdict, the table
 	// and the line to copy do not, nor one for a rule that is not enforced.
 	if r.Message != "" && r.Refusal != report.NotApproved && r.Message != report.NotEnforcedMessage(in.Ask.Unenforced) {

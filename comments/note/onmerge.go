@@ -13,5 +13,9 @@ func (in Input) releaseNotice() []string {
 	if r.Member != "" {
 		command += " --member " + r.Member
 	}
-	return []string{"**Merging applies nothing**, because `applyOnMerge` is off. To apply merged changes, run " + Inline(command) + "."}
+	why := "because `applyOnMerge` is off"
+	if in.byJob { // it does not know the other jobs of its pipeline
+		why = "unless your pipeline runs `pr-apply`"
+	}
+	return []string{"**Merging applies nothing**, " + why + ". To apply merged changes, run " + Inline(command) + "."}
 }

@@ -353,6 +353,69 @@ func (q *Queries) NewestRuns(ctx context.Context, db DBTX, count int32) ([]Newes
 	return items, nil
 }
 
+const recentRuns = `-- name: RecentRuns :many
+SELECT r.id, r.repo_key, r.env, r.member, r.commit_sha, r.status, r.created_at, r.updated_at, r.summary, p.owner, p.name
+FROM runs r LEFT JOIN repos p ON p.key = r.repo_key
+WHERE r.repo_key = $1 AND r.env = $2 AND r.member = $3
+ORDER BY r.id DESC
+LIMIT 1000
+`
+
+type RecentRunsParams struct {
+	RepoKey string
+	Env     string
+	Member  string
+}
+
+type RecentRunsRow struct {
+	ID        int64
+	RepoKey   string
+	Env       string
+	Member    string
+	CommitSha string
+	Status    string
+	CreatedAt int64
+	UpdatedAt int64
+	Summary   string
+	Owner     sql.NullString
+	Name      sql.NullString
+}
+
+func (q *Queries) RecentRuns(ctx context.Context, db DBTX, arg RecentRunsParams) ([]RecentRunsRow, error) {
+	rows, err := db.QueryContext(ctx, recentRuns, arg.RepoKey, arg.Env, arg.Member)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	var items []RecentRunsRow
+	for rows.Next() {
+		var i RecentRunsRow
+		if err := rows.Scan(
+			&i.ID,
+			&i.RepoKey,
+			&i.Env,
+			&i.Member,
+			&i.CommitSha,
+			&i.Status,
+			&i.CreatedAt,
+			&i.UpdatedAt,
+			&i.Summary,
+			&i.Owner,
+			&i.Name,
+		); err != nil {
+			return nil, err
+		}
+		items = append(items, i)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
 const runEvents = `-- name: RunEvents :many
 SELECT run_id, seq, at, event FROM run_events WHERE run_id = $1 AND seq > $2 ORDER BY seq LIMIT $3
 `

@@ -22,6 +22,13 @@ WHERE r.id < sqlc.arg(before)
 ORDER BY r.id DESC
 LIMIT sqlc.arg(count);
 
+-- name: RecentRuns :many
+SELECT r.id, r.repo_key, r.env, r.member, r.commit_sha, r.status, r.created_at, r.updated_at, r.summary, p.owner, p.name
+FROM runs r LEFT JOIN repos p ON p.key = r.repo_key
+WHERE r.repo_key = $1 AND r.env = $2 AND r.member = $3
+ORDER BY r.id DESC
+LIMIT 1000;
+
 -- name: NewestRuns :many
 SELECT r.id, r.repo_key, r.env, r.member, r.commit_sha, r.status, r.created_at, r.updated_at, r.summary, p.owner, p.name
 FROM runs r LEFT JOIN repos p ON p.key = r.repo_key

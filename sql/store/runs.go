@@ -123,6 +123,16 @@ func (s Runs) List(ctx context.Context, before int64, limit int) ([]ListedRun, e
 	return listed(rows, err)
 }
 
+// Recent lists the newest 1,000 runs of a target, newest first.
+func (s Runs) Recent(ctx context.Context, t RunTarget) ([]ListedRun, error) {
+	recent, err := new(db.Queries).RecentRuns(ctx, s.db.Read, db.RecentRunsParams(t))
+	rows := make([]db.ListRunsRow, len(recent))
+	for i, row := range recent {
+		rows[i] = db.ListRunsRow(row)
+	}
+	return listed(rows, err)
+}
+
 // NewestOfEach lists the newest run of every target, newest first.
 func (s Runs) NewestOfEach(ctx context.Context, limit int) ([]ListedRun, error) {
 	newest, err := new(db.Queries).NewestRuns(ctx, s.db.Read, clampLimit(limit))

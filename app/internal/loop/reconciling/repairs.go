@@ -135,5 +135,5 @@ func (r *Reconciler) PublishRepair(ctx context.Context, client *repository.Clien
 	if storeErr == nil { // otherwise the comment still has the line
 		in.ReviewURL = r.ifSignIn(client.Repo, r.RepairURL(client.Repo, member, result.Repair))
 	}
-	return errors.Join(storeErr, r.Poster.Once(ctx, client, result.PR, fmt.Sprintf(marker, state), note.Repair(in, shown, limit)))
+	return errors.Join(storeErr, r.postNewest(ctx, client, result.PR, fmt.Sprintf(marker, state), note.Repair(in, shown, limit)))
 }

@@ -89,12 +89,19 @@ func (r *Reconciler) takeReview(ctx context.Context, client *repository.Client, 
 			return err
 		}
 	}
-	return nil
+	if len(handled) == 0 {
+		return nil
+	}
+	return r.resolveRetried(ctx, client, change.Number, rejectedReviewMarker(change.Number, review))
+}
+
+func rejectedReviewMarker(number int, review forges.Review) string {
+	return fmt.Sprintf(repository.CommentMarker+"review:%d:%s:rejected -->", number, review.ID)
 }
 
 // reviewRejected says once that a review's approval could not be pushed. The review stays unhandled, so it is tried again.
 func (r *Reconciler) reviewRejected(ctx context.Context, client *repository.Client, number int, review forges.Review, rejected *git.Rejected) error {
-	marker := fmt.Sprintf(repository.CommentMarker+"review:%d:%s:rejected -->", number, review.ID)
+	marker := rejectedReviewMarker(number, review)
 	text := "**The review by " + note.Inline(review.Author.Login) + " is not recorded yet.** " + blockedByPush(rejectionOf(rejected)).Details
 	return r.Poster.Once(ctx, client, number, marker, text)
 }
