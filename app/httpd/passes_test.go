@@ -63,7 +63,7 @@ func TestTheRunPageShowsThePlanThatARoundAsksFor(t *testing.T) {
 	html := f.page()
 	for _, want := range []string{
 		"<h3>Round 2</h3>", `<code>&#34;a&#34;</code>`, `<code>&#34;b&#34;</code>`, `<strong class="lost">destroy</strong> <code>db.main</code> in app`,
-		"1 to destroy, 0 to replace", "chant approve green-1 pr-apply-round-2 --plan " + d.String(), `<td class="words">waits at pr-apply-round-2</td>`,
+		"1 to destroy, 0 to replace", "chant approve green-1 pr-apply-round-2 --plan " + d.String(), `<td class="words">waits for an approval</td>`,
 		fmt.Sprintf(`<a href="/runs/%d/plans/1">`, f.journal.ID()),
 	} {
 		if !strings.Contains(html, want) {

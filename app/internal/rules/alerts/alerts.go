@@ -64,7 +64,7 @@ const (
 	Superseded   Ending = "**Resolved:** a later merge replaced this change."
 	NotApplied   Ending = "**Outdated:** chant no longer tries to apply this. See the note."
 	Replaced     Ending = "**Outdated:** a later comment has the current state."
-	ChecksPassed Ending = "**Resolved:** this change no longer waits for checks."
+	ChecksEnded  Ending = "**Resolved:** this change no longer waits for checks."
 	NotAsked     Ending = "**Resolved:** this approval was given, or is no longer needed."
 	NotOpen      Ending = "**Outdated:** this pull request is no longer open."
 	NotHeld      Ending = "**Resolved:** applies no longer wait for chant to read this."
@@ -127,7 +127,7 @@ func (s Set) ending(marker string, p Pull) Ending {
 	case beforeMerge && p.Planned, isCall && p.Finished:
 		return NotAsked
 	case kind == checks && p.PastChecks:
-		return ChecksPassed
+		return ChecksEnded
 	case kind == unread && p.Finished:
 		return NotHeld
 	case kind == stopped && p.Finished: // its environment was removed or renamed

@@ -66,7 +66,7 @@ func TestEnded(t *testing.T) {
 		{"<!-- chant-call:green-ab:pr-apply:prod:ab -->", Pull{Closed: true}, ""},
 		{"<!-- chant-call:green-ab:pr-apply:prod:ab -->", Pull{Closed: true, Finished: true}, NotAsked},
 		{"<!-- chant-checks:7:checks-failed -->", Pull{Closed: true}, ""},
-		{"<!-- chant-checks:7:checks-failed -->", Pull{PastChecks: true}, ChecksPassed},
+		{"<!-- chant-checks:7:checks-failed -->", Pull{PastChecks: true}, ChecksEnded},
 		{hold, Pull{Finished: true, Current: []string{hold}}, ""},
 		{hold, Pull{Finished: true}, NotHeld},
 		{"<!-- chant-postponed ci-apply/prod ab  -->", applied, Applied},
