@@ -7,6 +7,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
 )
 
 // Grouper plans several members as one and applies them as one, so that a value
@@ -143,4 +144,6 @@ type MemberOutcome struct {
 	Status  report.OutcomeStatus `json:"status"`
 	Error   string               `json:"error"` // for people; empty when it ended well
 	Outputs map[string]Output    `json:"-"`     // that stand after it; secrets may be among them
+	// Progress is as in Outcome.
+	Progress run.Progress `json:"progress,omitzero"`
 }

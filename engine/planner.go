@@ -7,6 +7,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/run"
 )
 
 // Target is what one member is planned from and applied to.
@@ -199,6 +200,8 @@ type Outcome struct {
 	Outputs map[string]Output
 	// Created has, by address, the terraform.ObjectHash of the objects that the apply is known to have made.
 	Created map[string]string `json:",omitempty"`
+	// Progress says how far an apply with an Error got.
+	Progress run.Progress `json:",omitzero"`
 	// Fault is what stands behind Error and is not for people, nil for nothing.
 	Fault error `json:"-"`
 }

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -12,8 +11,11 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/run"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -21,40 +23,28 @@ import (
 // maxResources is how many resources a run's page lists.
 const maxResources = 300
 
-// progressLine matches what Terraform and OpenTofu print about a resource during an apply.
-var progressLine = regexp.MustCompile(`(?m)^(.+?)(?: \(deposed object \w+\))?: ` +
-	`(?:(Creating|Modifying|Destroying)\.\.\.|Still (\w+)\.\.\. \[(?:.*, )?(\w+) elapsed\]|(Creation|Modifications|Destruction) complete after (\w+))`)
-
-// operation is one create, update or delete of the resource "MEMBER: ADDRESS". A replacement has two.
-type operation struct {
-	resource string
-	action   changeset.Action
-}
-
-type progressOf struct {
-	done bool
-	took string
-}
-
-// applyLog is what the logs of one run say about its resources.
+// applyLog is what the logs of one run say about the resources of each member.
 type applyLog struct {
-	operations map[operation]progressOf
-	complete   bool // no output is missing
+	progress map[string]run.Progress
 }
 
-// read adds the output of a step. prefix names its member; the lines of a group already do.
-func (l *applyLog) read(prefix, text string) {
-	for _, m := range progressLine.FindAllStringSubmatch(text, -1) {
-		op := operation{resource: prefix + m[1]}
-		switch verb := strings.ToLower(m[2] + m[3] + m[5]); verb {
-		case "creating", "creation":
-			op.action = changeset.Create
-		case "modifying", "modifications":
-			op.action = changeset.Update
-		case "destroying", "destruction":
-			op.action = changeset.Delete
+// read adds the output of a step. The lines of a group start with the names of its members.
+func (l *applyLog) read(passes run.Passes, name, text string, complete bool) {
+	for _, m := range passes.Members() {
+		prefix := ""
+		if m.Member != name {
+			prefix = m.Member + ": "
+			if m.Group == "" || passes.Member(name) != nil {
+				continue
+			}
 		}
-		l.operations[op] = progressOf{done: m[5] != "", took: m[4] + m[6]}
+		p := terraform.ReadProgress(text, prefix)
+		if !complete || m.Status == run.Unknown {
+			p.LoseOutput()
+		}
+		if len(p.Resources) > 0 || m.Member == name && l.progress[name].Rest == "" {
+			l.progress[m.Member] = p
+		}
 	}
 }
 
@@ -71,52 +61,53 @@ func (s *Server) readApplyLog(ctx context.Context, key string, row store.Run, pa
 	if err != nil {
 		return applyLog{}, err
 	}
-	l := applyLog{operations: map[operation]progressOf{}, complete: len(steps) < maxSteps}
+	l := applyLog{progress: map[string]run.Progress{}}
+	for _, m := range passes.Members() {
+		if m.Started == 0 || m.Moved {
+			l.progress[m.Member] = run.Progress{Rest: record.OutcomeNotStarted}
+		}
+	}
 	var own []store.StepLog
-	prefixes := map[int64]string{}
+	names := map[int64]string{}
 	for _, step := range steps {
 		name, applies := appliedBy(row, step.Title, step.Started)
 		if !applies {
 			continue
 		}
-		if m := passes.Member(name); m != nil {
-			if prefixes[step.ID] = name + ": "; m.Status == run.Applied {
-				step.HeadSize = 0 // its status says what the head would
-			}
+		if m := passes.Member(name); m != nil && m.Status == run.Applied {
+			step.HeadSize = 0 // its status says what the head would
 		}
-		own, l.complete = append(own, step), l.complete && step.Done && step.Omitted == 0
+		names[step.ID] = name
+		own = append(own, step)
 	}
-	l.complete = l.complete && len(own) > 0
-	return l, stored.EachHead(ctx, own, func(step store.StepLog, head string) { l.read(prefixes[step.ID], head+step.Tail) })
+	return l, stored.EachHead(ctx, own, func(step store.StepLog, head string) {
+		l.read(passes, names[step.ID], head+step.Tail, step.Done && step.Omitted == 0)
+	})
 }
 
-// status combines the log with the member's status, which is the authority once it has applied.
-func (l *applyLog) status(e changeset.Entry, member run.Status) (status, took string) {
-	actions := []changeset.Action{e.Action}
-	if e.Action == changeset.Replace {
-		actions = []changeset.Action{changeset.Delete, changeset.Create}
-	}
-	started, done := false, true
-	for _, action := range actions {
-		p, seen := l.operations[operation{e.Member + ": " + e.Address, action}]
-		started, done, took = started || seen, done && p.done, cmp.Or(p.took, took)
+// status returns the recorded result of a change. The log has it while the member runs, and for runs of earlier releases.
+func (l *applyLog) status(e changeset.Entry, member run.Status, recorded executor.Results) (status, took string) {
+	p := l.progress[e.Member]
+	operations := p.Resources[record.ChangeName(e.Address, e.Deposed)]
+	took = cmp.Or(operations[changeset.Create].Took, operations[changeset.Update].Took, operations[changeset.Delete].Took)
+	result := p.ResultOf(e)
+	if len(recorded) > 0 {
+		result = recorded.Of(e)
 	}
 	logged := e.Planner == "terraform" || e.Planner == "tofu"
 	switch {
-	case done, member == run.Applied, member == run.NoChanges:
+	case result.Outcome == record.OutcomeApplied, member == run.Applied, member == run.NoChanges:
 		return "applied", took
-	case member == run.Running && (started || !logged):
+	case member == run.Running && (len(operations) > 0 || !logged):
 		return "applying", took
 	case member == run.Running, member == run.Pending:
 		return "pending", ""
 	case member == run.Held, member == run.Blocked:
 		return string(member), ""
-	case member == run.Unknown, !logged, !l.complete, e.Action == changeset.Forget:
-		return "unknown", ""
-	case started:
-		return "failed", ""
+	case result.Partly == record.PartlyDestroyed, result.Partly == record.PartlyCreated:
+		return "partial", ""
 	}
-	return "not-started", ""
+	return string(result.Outcome), ""
 }
 
 // plannedEntries returns the changes of each member, from the last pass that planned it.
@@ -146,6 +137,10 @@ func plannedEntries(a *applying.Apply) []changeset.Entry {
 func (l *applyLog) resources(a *applying.Apply) web.Resources {
 	var out web.Resources
 	passes, begun := a.Passes(), false
+	recorded := map[string]executor.Results{}
+	for _, m := range passes.Members() {
+		recorded[m.Member] = executor.ResultsOf(m)
+	}
 	for _, e := range plannedEntries(a) {
 		member := run.Pending
 		if m := passes.Member(e.Member); m != nil {
@@ -153,7 +148,8 @@ func (l *applyLog) resources(a *applying.Apply) web.Resources {
 		}
 		begun = begun || member != run.Pending
 		row := web.Resource{Member: e.Member, Address: e.Address, Action: string(e.Action)}
-		if row.Status, row.Took = l.status(e, member); row.Status == "applied" {
+		row.Status, row.Took = l.status(e, member, recorded[e.Member])
+		if row.Status == "applied" {
 			out.Done++
 		}
 		out.Rows = append(out.Rows, row)
@@ -162,7 +158,7 @@ func (l *applyLog) resources(a *applying.Apply) web.Resources {
 		return web.Resources{}
 	}
 	if out.Total = len(out.Rows); out.Total > maxResources {
-		rank := map[string]int{"applying": -2, "failed": -2, "applied": 1}
+		rank := map[string]int{"applying": -2, "failed": -2, "partial": -2, "applied": 1}
 		slices.SortStableFunc(out.Rows, func(a, b web.Resource) int { return cmp.Compare(rank[a.Status], rank[b.Status]) })
 		out.Rows = out.Rows[:maxResources]
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
 
@@ -178,6 +179,7 @@ type crewJournal struct {
 	seat     *seat
 	repo     engine.Repo
 	reserved int
+	passed   []int
 }
 
 // Save implements applying.Journal. When an apply has finished a root that another may wait for, the branch is reconciled.
@@ -190,6 +192,7 @@ func (j *crewJournal) Save(ctx context.Context, a *applying.Apply) error {
 			return err
 		}
 	}
+	j.raisePassed(ctx, a)
 	j.seat.mu.Lock()
 	overlapped := j.seat.crew.overlapped
 	j.seat.mu.Unlock()
@@ -201,4 +204,17 @@ func (j *crewJournal) Save(ctx context.Context, a *applying.Apply) error {
 		return nil
 	}
 	return j.worker.Raise(ctx, j.repo, reconciling.BranchOf(a.Branch))
+}
+
+// raisePassed reconciles each pull request whose own roots have just ended. A failure must not stop the apply.
+func (j *crewJournal) raisePassed(ctx context.Context, a *applying.Apply) {
+	for _, number := range applying.Passed(a) {
+		if slices.Contains(j.passed, number) {
+			continue
+		}
+		j.passed = append(j.passed, number)
+		if err := j.worker.Raise(ctx, j.repo, reconciling.PullOf(number)); err != nil && ctx.Err() == nil {
+			j.worker.Reconciler.Fault(ctx, fmt.Errorf("updating the note of #%d during an apply: %w", number, err))
+		}
+	}
 }

@@ -275,7 +275,7 @@ func (s Story) mergesIn(root string) (merges []report.Merge) {
 	return slices.CompactFunc(merges, func(a, b report.Merge) bool { return a.Commit == b.Commit })
 }
 
-// storyRows lists the own changes that other merges have a share in, and those that no plan has any more.
+// storyRows lists the own changes that other merges have a share in, and what has become of each.
 func storyRows(in Input) rowSet {
 	set := rowSet{noun: "change", runURL: in.RunURL}
 	for _, e := range cmp.Or(in.Report.ChangeSet, &changeset.Document{}).Entries {
@@ -283,9 +283,7 @@ func storyRows(in Input) rowSet {
 			set.rows = append(set.rows, fmt.Sprintf("- **Shared with %s:** the diff of %s in %s is the sum of your changes and theirs\n", in.mergeNames(from), Inline(changes.Name(e)), Inline(e.Member)))
 		}
 	}
-	for _, c := range in.Story.Settled {
-		set.rows = append(set.rows, fmt.Sprintf("- **%s:** %s %s in %s\n", Text(c.Fate), actionWord(c.Action), Inline(changes.Name(c.Entry)), Inline(c.Member)))
-	}
+	set.rows = append(outcomeRows(in), set.rows...)
 	return set
 }
 

@@ -26,14 +26,15 @@ const (
 	ForRelease     = "release"
 )
 
-// Outcome says whether a root's plan was applied.
+// Outcome says whether a root's plan, or one change in it, was applied.
 type Outcome string
 
-// The outcomes. After the last two, any part of the plan may have been applied.
+// The outcomes. Only a single change can be OutcomeNotStarted.
 const (
-	OutcomeApplied Outcome = "applied"
-	OutcomeFailed  Outcome = "failed"
-	OutcomeUnknown Outcome = "unknown"
+	OutcomeApplied    Outcome = "applied"
+	OutcomeFailed     Outcome = "failed"
+	OutcomeUnknown    Outcome = "unknown"
+	OutcomeNotStarted Outcome = "not-started"
 )
 
 // RootChanges is one plan of one root.
@@ -55,6 +56,9 @@ type ResourceChange struct {
 	Attributes []string `json:"attributes,omitempty"`
 	Pulls      []int    `json:"pullRequests,omitempty"`
 	Approvers  []string `json:"approvers,omitempty"`
+
+	// Result is set in a root that did not apply in full. Read it with [RootChanges.ResultOf].
+	Result
 }
 
 // ChangesPath returns the ledger path of a run's changes.

@@ -67,6 +67,7 @@ func (r *Report) Take(p run.Passes) {
 			continue
 		}
 		row.Error, row.BlockedBy, row.Moved = m.Error, m.BlockedBy, m.Moved
+		row.Resources = m.Resources
 		switch m.Status {
 		case run.Applied, run.NoChanges:
 			row.Status = MemberApplied

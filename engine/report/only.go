@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // Only returns the part of a report that has some members, and some of their entries. It is for display,
@@ -14,6 +15,9 @@ import (
 func (r Report) Only(member func(name string) bool, entry func(changeset.Entry) bool) Report {
 	all := r.Members
 	r.Members = kept(r.Members, func(m Member) bool { return member(m.Member) })
+	for i, m := range r.Members {
+		r.Members[i].Resources = kept(m.Resources, func(c record.ResourceChange) bool { return entry(c.Entry(m.Member)) })
+	}
 	r.Groups = kept(r.Groups, func(g Group) bool { return slices.ContainsFunc(g.Members, member) })
 	r.NoState = kept(r.NoState, member)
 	r.Adopted = kept(r.Adopted, func(s RootState) bool { return member(s.Root) })
@@ -79,6 +83,6 @@ func isAbout(warning, root string) bool {
 	return strings.HasPrefix(warning, root+": ") || strings.Contains(warning, "root "+root+" ")
 }
 
-func kept[T Member | Group | RootState | Cover | changeset.Member | changeset.Entry | changeset.SideEffect | Provisioner | string](all []T, keep func(T) bool) []T {
+func kept[T Member | Group | RootState | Cover | changeset.Member | changeset.Entry | changeset.SideEffect | Provisioner | record.ResourceChange | string](all []T, keep func(T) bool) []T {
 	return slices.DeleteFunc(slices.Clone(all), func(v T) bool { return !keep(v) })
 }

@@ -187,6 +187,8 @@ type Member struct {
 	Reason string       `json:"reason,omitempty"`
 	// MayExist has the resources that a lost step was to create or replace. They may exist outside the state.
 	MayExist []string `json:"mayExist,omitempty"`
+	// Resources has the result of each planned change, if the member failed in this run.
+	Resources []record.ResourceChange `json:"resources,omitempty"`
 }
 
 // Counts are entries by action; a replacement counts once, under Replace.

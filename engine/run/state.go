@@ -11,6 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // Status is where one member stands.
@@ -84,6 +85,8 @@ type MemberState struct {
 	Ended     int         `json:"ended,omitempty"`
 	// Links is set in an Independent state.
 	Links Links `json:"links,omitzero"`
+	// Resources has the result of each planned change, if the step ran and did not succeed.
+	Resources []record.ResourceChange `json:"resources,omitempty"`
 }
 
 // Links is what ties a member to others.

@@ -316,3 +316,6 @@ func AwaitRecovered(ctx context.Context, dir string) (Status, error) {
 		}
 	}
 }
+
+// SavedOutput returns the standard output that a command's supervisor has saved so far.
+func SavedOutput(dir string) ([]byte, error) { return os.ReadFile(filepath.Join(dir, stdoutFile)) }

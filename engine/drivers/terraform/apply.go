@@ -18,6 +18,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/composed"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/run"
 )
 
 // Apply applies exactly the saved plan, under a supervisor that outlives this
@@ -110,15 +112,15 @@ func (w *workdir) apply(ctx context.Context, supervised string, sink engine.Sink
 
 // supervise runs the saved plan in the scratch directory to its end. Unless it
 // was started nothing was changed. The error is that of Supervised.Wait.
-func (w *workdir) supervise(ctx context.Context, supervised, hold string, sink engine.Sink) (started bool, res exec.Result, err error) {
+func (w *workdir) supervise(ctx context.Context, supervised, hold string, sink engine.Sink) (started bool, res applyResult, err error) {
 	again, err := w.variablesAgain()
 	if err != nil {
-		return false, exec.Result{}, err
+		return false, res, err
 	}
 	args := append([]string{"apply", "-input=false", "-no-color", "-lock=true", w.lockTimeout()}, again...)
 	cmd, err := w.command(call{args: append(args, filepath.Join(w.scratch, savedPlan)), sink: sink, detached: true, proxies: w.savedProxies(ctx, w.types, sink)})
 	if err != nil {
-		return false, exec.Result{}, err
+		return false, res, err
 	}
 	cmd.Grace, cmd.Hold = w.d.cfg.ApplyGrace, hold
 	if show := cmd.OnLine; show != nil {
@@ -139,14 +141,14 @@ func (w *workdir) supervise(ctx context.Context, supervised, hold string, sink e
 		if s, err = exec.StartSupervised(ctx, supervised, cmd); err != nil {
 			return err
 		}
-		res, err = s.Wait(ctx)
+		res.Result, err = s.Wait(ctx)
 		return err
 	})
 	if errors.Is(err, exec.ErrRunning) && s != nil {
 		w.scratch = "" // still in use
 	}
 	if res.ExitCode != 0 {
-		w.learnAppliedSecrets(ctx)
+		res.state = w.learnAppliedSecrets(ctx)
 	}
 	w.log(sink, string(res.Stderr))
 	return s != nil && !errors.Is(err, exec.ErrNotStarted), res, err
@@ -155,6 +157,7 @@ func (w *workdir) supervise(ctx context.Context, supervised, hold string, sink e
 // unknown is the outcome of an apply whose end nobody saw. The tool may have come to it.
 func (d *Driver) unknown(ctx context.Context, t engine.Target) engine.Outcome {
 	out := engine.Outcome{Unknown: true, Error: fmt.Sprintf("root %s: the outcome of the apply is unknown; plan again", t.Root.Name)}
+	out.Progress = unseenProgress(t.RunDir, "")
 	d.keepErrored(ctx, t, false, &out)
 	return out
 }
@@ -165,10 +168,11 @@ func unread(err error) engine.Outcome {
 	if says(err.Error(), syscall.ENOSPC.Error()) {
 		return engine.Outcome{} // a step that needs them reads them again
 	}
+	all := run.Progress{Rest: record.OutcomeApplied}
 	if told, ok := errors.AsType[*engine.Told](err); ok {
-		return engine.Outcome{Error: what + ": " + told.Error()}
+		return engine.Outcome{Error: what + ": " + told.Error(), Progress: all}
 	}
-	return engine.Outcome{Error: what, Fault: err}
+	return engine.Outcome{Error: what, Fault: err, Progress: all}
 }
 
 // outputsTimeout bounds reading outputs after an apply whose context ended.
@@ -176,15 +180,16 @@ const outputsTimeout = 5 * time.Minute
 
 // settle turns the observed end of an apply into its outcome. What applied
 // stays applied, so outputs are read even when ctx has ended meanwhile.
-func (w *workdir) settle(ctx context.Context, res exec.Result, interrupted error) engine.Outcome {
+func (w *workdir) settle(ctx context.Context, res applyResult, interrupted error) engine.Outcome {
 	if res.ExitCode != 0 {
-		text := w.failure(call{args: []string{"apply"}}, res).Error()
+		text := w.failure(call{args: []string{"apply"}}, res.Result).Error()
 		if interrupted != nil {
 			text = fmt.Sprintf("interrupted (%v): %s", interrupted, text)
 		}
-		out := engine.Outcome{Error: text, Moved: w.targetMoved(res)}
+		out := engine.Outcome{Error: text, Moved: w.targetMoved(res.Result)}
 		// A killed tool has not written down what it was creating. An interrupt ends it so only before it begins.
 		out.Unknown = res.ExitCode == killedCode+int(syscall.SIGKILL) || res.ExitCode > killedCode && interrupted == nil
+		out.Progress = res.progress("", out.Unknown)
 		if w.d.keepErrored(ctx, w.t, isPrinted(res.Stderr), &out); out.Fault == nil {
 			w.d.seenToEnd(w.t)
 		}
@@ -228,12 +233,13 @@ func (d *Driver) Recover(ctx context.Context, p engine.Planned) (engine.Outcome,
 		return engine.Outcome{}, true, err
 	}
 	defer w.close()
-	if err := w.initAsPlanned(ctx, nil); st.Result.ExitCode != 0 {
-		w.learnAppliedSecrets(ctx)
+	res := applyResult{Result: st.Result}
+	if err := w.initAsPlanned(ctx, nil); res.ExitCode != 0 {
+		res.state = w.learnAppliedSecrets(ctx)
 	} else if err != nil {
 		return unread(err), true, nil
 	}
-	return w.withLeftLock(ctx, p, w.settle(ctx, st.Result, nil)), true, nil
+	return w.withLeftLock(ctx, p, w.settle(ctx, res, nil)), true, nil
 }
 
 // holdFile is the lock that an apply of the member holds while anything of it

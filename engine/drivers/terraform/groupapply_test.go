@@ -12,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
@@ -170,6 +171,11 @@ func TestAGroupThatFailsHalfWayGivesEveryMemberWhatApplied(t *testing.T) {
 	out := s.applyGroup(g, s.planGroup(g, target))
 	if statuses(out) != "net applied, app partial, last not-started" || !strings.Contains(out.Error, "why") || out.Unknown {
 		t.Errorf("%s: %+v", statuses(out), out)
+	}
+	for name, want := range map[string]string{"app": "applied", "fails": "failed, leaving a tainted object", "net": "not started"} {
+		if got := out.Members[1].Progress.ResultOf(changeset.Entry{Address: "terraform_data." + name, Action: changeset.Create}).Describe(); got != want {
+			t.Errorf("%s in app: got %q, want %q", name, got, want)
+		}
 	}
 	if strings.Contains(out.Error, "module.m") || strings.Contains(out.Error, s.checkout) {
 		t.Errorf("the error is %q", out.Error)

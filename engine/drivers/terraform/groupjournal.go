@@ -20,6 +20,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/sealed"
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
+	"github.com/chant-bot/chant/engine/run"
 )
 
 // journaled is what has to be known to give every member of a group its state,
@@ -54,6 +55,8 @@ type ended struct {
 	Seen     bool   `json:"seen"`
 	ExitCode int    `json:"exitCode"`
 	Said     string `json:"said"` // of a failure, for people
+	// Progress is by member ID.
+	Progress map[string]run.Progress `json:"progress,omitempty"`
 }
 
 func (j journaled) joinable() []states.Member {

@@ -15,11 +15,12 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
 )
 
 // ending is how an apply ended, as far as it was seen.
 type ending struct {
-	res         *exec.Result // nil: nobody saw it
+	res         *applyResult // nil: nobody saw it
 	interrupted error        // why it was asked to end
 	// errored is the joined state where it could not be written to its place, and unread
 	// why that can't be told.
@@ -41,6 +42,7 @@ func (grp *group) settle(ctx context.Context, p engine.PlannedGroup, j journaled
 			return engine.GroupOutcome{}, grp.unreadable(err)
 		}
 		j.Ended = grp.ended(end)
+		j.Ended.Progress = grp.progress(end)
 		for _, secret := range secretsOf(j.Joined) { // one that the apply made was masked by nobody
 			j.Ended.Said = strings.ReplaceAll(j.Ended.Said, secret, "***")
 		}
@@ -77,6 +79,7 @@ func (grp *group) unseen(p engine.PlannedGroup) engine.GroupOutcome {
 	for i := range out.Members {
 		if out.Members[i].Status == report.OutcomeNotStarted {
 			out.Members[i].Status, out.Members[i].Error = report.OutcomePartial, "its outcome is unknown"
+			out.Members[i].Progress = unseenProgress(grp.t.RunDir, grp.members[i].addressPrefix())
 		}
 	}
 	return out
@@ -93,12 +96,26 @@ func (grp *group) ended(end ending) ended {
 	// 20 seconds only.
 	e := ended{Seen: end.res.ExitCode < killedCode, ExitCode: end.res.ExitCode}
 	if e.ExitCode != 0 {
-		e.Said = grp.root.failure(call{args: []string{"apply"}}, *end.res).Error()
+		e.Said = grp.root.failure(call{args: []string{"apply"}}, end.res.Result).Error()
 		if end.interrupted != nil {
 			e.Said = fmt.Sprintf("interrupted (%v): %s", end.interrupted, e.Said)
 		}
 	}
 	return e
+}
+
+func (m *member) addressPrefix() string { return "module." + m.id + "." }
+
+func (grp *group) progress(end ending) map[string]run.Progress {
+	all := map[string]run.Progress{}
+	for _, m := range grp.members {
+		if end.res == nil {
+			all[m.id] = unseenProgress(grp.t.RunDir, m.addressPrefix())
+		} else {
+			all[m.id] = end.res.progress(m.addressPrefix(), end.res.ExitCode >= killedCode)
+		}
+	}
+	return all
 }
 
 // readState is the joined state as the tool left it.
@@ -136,7 +153,7 @@ func (grp *group) split(ctx context.Context, p engine.PlannedGroup, j journaled)
 		part := parts[m.id]
 		one := engine.MemberOutcome{
 			Member: m.Target.Member, Status: memberStatus(p.Members[i], j.Ended, m.id, j.Members[i].State, part),
-			Outputs: outputsOf(part),
+			Outputs: outputsOf(part), Progress: j.Ended.Progress[m.id],
 		}
 		if one.Status == report.OutcomeFailed || one.Status == report.OutcomePartial {
 			one.Error = said
@@ -326,9 +343,9 @@ func (g *Grouper) RecoverGroup(ctx context.Context, p engine.PlannedGroup) (engi
 		return engine.GroupOutcome{}, true, errors.Join(err, unheld(held))
 	}
 	if st.State == exec.Exited {
-		end.res = &st.Result
+		end.res = &applyResult{Result: st.Result}
 		if st.Result.ExitCode != 0 && grp.restoreRoot() == nil && grp.root.initAsPlanned(ctx, nil) == nil {
-			grp.root.learnAppliedSecrets(ctx)
+			end.res.state = grp.root.learnAppliedSecrets(ctx)
 		}
 	}
 	out, err := grp.settle(ctx, p, j, end)

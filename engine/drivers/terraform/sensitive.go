@@ -45,26 +45,28 @@ func (w *workdir) log(sink engine.Sink, text string) {
 }
 
 // learnSecrets masks the sensitive values of a plan or state file, or by default of the
-// stored state. It only improves the report of another failure, so its own is ignored.
-func (w *workdir) learnSecrets(ctx context.Context, file ...string) {
+// stored state, and returns its JSON. It only improves the report of another failure, so its own is ignored.
+func (w *workdir) learnSecrets(ctx context.Context, file ...string) digest.Value {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
 	c := call{args: append([]string{"show", "-json"}, file...), exact: true}
 	if len(file) > 0 && within(w.t.RunDir, file[0]) {
 		c.reads = file
 	}
-	if doc, err := w.document(ctx, c); err == nil {
-		w.addSecrets(sensitiveIn(doc))
+	doc, err := w.document(ctx, c)
+	if err != nil {
+		return digest.Value{}
 	}
+	w.addSecrets(sensitiveIn(doc))
+	return doc
 }
 
-// learnAppliedSecrets masks the values that a failed apply generated, such as passwords.
-func (w *workdir) learnAppliedSecrets(ctx context.Context) {
+// learnAppliedSecrets masks the values that a failed apply generated, such as passwords, and returns the state that it left.
+func (w *workdir) learnAppliedSecrets(ctx context.Context) digest.Value {
 	if _, err := w.tree.Lstat(filepath.Join(w.rel, erroredFile)); err == nil {
-		w.learnSecrets(ctx, erroredFile)
-	} else {
-		w.learnSecrets(ctx)
+		return w.learnSecrets(ctx, erroredFile)
 	}
+	return w.learnSecrets(ctx)
 }
 
 // sensitiveIn lists the strings and numbers that a JSON plan or state marks sensitive.

@@ -15,6 +15,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/kinds/planfile"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/run"
 )
 
 // Apply implements kinds.Driver. It executes a new change set, if that matches the plan.
@@ -81,8 +83,9 @@ func wasExecuted(s types.ChangeSetSummary) bool {
 
 func (c *client) execute(ctx context.Context, set *changeSet) engine.Outcome {
 	c.log("Executing change set " + set.name)
+	nothing := run.Progress{Rest: record.OutcomeNotStarted}
 	if ctx.Err() != nil {
-		return engine.Outcome{Error: "the apply was cancelled before stack " + c.Stack + " changed"}
+		return engine.Outcome{Error: "the apply was cancelled before stack " + c.Stack + " changed", Progress: nothing}
 	}
 	whole, cancel := detached(ctx)
 	defer cancel()
@@ -96,7 +99,7 @@ func (c *client) execute(ctx context.Context, set *changeSet) engine.Outcome {
 			return engine.Outcome{Moved: true, Error: errMoved.Error()}
 		case unread == nil && says(err, "AccessDenied", "ValidationError", "InsufficientCapabilities"):
 			set.executed = false
-			return engine.Outcome{Error: c.explain(whole, err).Error()}
+			return engine.Outcome{Error: c.explain(whole, err).Error(), Progress: nothing}
 		default:
 			return c.unobserved(whole, err)
 		}
@@ -116,10 +119,12 @@ func (c *client) unobserved(ctx context.Context, err error) engine.Outcome {
 func (c *client) follow(ctx context.Context, id string) engine.Outcome {
 	var s stack
 	var failures []string
+	var events []types.StackEvent
 	seen := map[string]bool{}
 	err := poll(ctx, func() (done bool, err error) {
 		s, err = c.describe(ctx, id)
 		for _, e := range slices.Backward(c.newEvents(ctx, id, seen)) {
+			events = append(events, e)
 			line := strings.TrimSpace(fmt.Sprintf("%s %s %s", aws.ToString(e.LogicalResourceId), e.ResourceStatus, aws.ToString(e.ResourceStatusReason)))
 			if c.log(line); strings.HasSuffix(string(e.ResourceStatus), "_FAILED") || strings.HasSuffix(string(e.ResourceStatus), "ROLLBACK_IN_PROGRESS") {
 				failures = append(failures, line)
@@ -134,7 +139,7 @@ func (c *client) follow(ctx context.Context, id string) engine.Outcome {
 		return c.unobserved(ctx, err)
 	case !complete || strings.Contains(why, "could not be deleted"):
 		head := strings.TrimSpace(fmt.Sprintf("stack %s ended in %s. %s", c.Stack, s.StackStatus, why))
-		return engine.Outcome{Error: c.mask(strings.Join(append([]string{head}, failures[:min(len(failures), 5)]...), "\n"))}
+		return engine.Outcome{Error: c.mask(strings.Join(append([]string{head}, failures[:min(len(failures), 5)]...), "\n")), Progress: progressOf(s.StackStatus, events)}
 	case !s.from(c.ChangeSet) && !c.completed(ctx):
 		return c.unobserved(ctx, errors.New("another update followed this one"))
 	}
@@ -172,7 +177,7 @@ func (c *client) cancel(ctx context.Context) engine.Outcome {
 	s, err := c.describe(ctx, c.Stack)
 	if s.from(c.ChangeSet) && s.StackStatus == types.StackStatusUpdateInProgress {
 		if _, err = c.api.CancelUpdateStack(ctx, &cf.CancelUpdateStackInput{StackName: s.StackId}); err == nil {
-			return engine.Outcome{Error: "the update of stack " + c.Stack + " was cancelled, and CloudFormation is rolling it back; plan again"}
+			return engine.Outcome{Error: "the update of stack " + c.Stack + " was cancelled, and CloudFormation is rolling it back; plan again", Progress: run.Progress{Rest: record.OutcomeFailed}}
 		}
 	}
 	return c.unobserved(ctx, cmp.Or(err, errors.New("the apply was cancelled, but CloudFormation cannot stop this operation")))

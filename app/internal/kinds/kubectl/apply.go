@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // Apply implements kinds.Driver.
@@ -27,7 +28,15 @@ func (d driver) Apply(ctx context.Context, planned engine.Planned, sink engine.S
 		if moved || err != nil {
 			return err
 		}
-		out, err = planfile.Apply(planned, func() engine.Outcome { return outcome(ctx, p.masked(c.execute(ctx, p, all))) })
+		out, err = planfile.Apply(planned, func() engine.Outcome {
+			c.progress.Rest = record.OutcomeNotStarted
+			ended := outcome(ctx, p.masked(c.execute(ctx, p, all)))
+			if ctx.Err() != nil {
+				c.progress.LoseProcess()
+			}
+			ended.Progress = c.progress
+			return ended
+		})
 		return err
 	})
 	return out, p.masked(err)
@@ -96,7 +105,9 @@ func (c *client) execute(ctx context.Context, p *plan, all []change) error {
 	if err := c.applyInOrder(ctx, p.step, rest, rewrites); err != nil || len(deletes) == 0 {
 		return err
 	}
-	return c.report(c.run(ctx, deletes, "delete", "--filename=-", "--ignore-not-found", "--wait=false"))
+	res, err := c.run(ctx, deletes, "delete", "--filename=-", "--ignore-not-found", "--wait=false")
+	c.track(deletes, string(res.Stdout), err)
+	return c.report(res, err)
 }
 
 func (c *client) applyInOrder(ctx context.Context, s step, objects []object, rewrites map[string]object) error {
@@ -104,16 +115,24 @@ func (c *client) applyInOrder(ctx context.Context, s step, objects []object, rew
 	next := 0
 	for i, o := range objects {
 		if whole := rewrites[o.address()]; !whole.IsAbsent() {
-			if err := c.report(c.apply(ctx, s, objects[next:i])); err != nil {
+			if err := c.applyBatch(ctx, s, objects[next:i]); err != nil {
 				return err
 			}
-			if err := c.rewrite(ctx, whole); err != nil {
+			err := c.rewrite(ctx, whole)
+			c.track([]object{o}, "", err)
+			if err != nil {
 				return err
 			}
 			next = i + 1
 		}
 	}
-	return c.report(c.apply(ctx, s, objects[next:]))
+	return c.applyBatch(ctx, s, objects[next:])
+}
+
+func (c *client) applyBatch(ctx context.Context, s step, objects []object) error {
+	res, err := c.apply(ctx, s, objects)
+	c.track(objects, string(res.Stdout), err)
+	return c.report(res, err)
 }
 
 // report logs what kubectl did, even if it then failed.
@@ -134,6 +153,8 @@ func (d driver) Recover(ctx context.Context, planned engine.Planned) (engine.Out
 			all, err := c.compare(ctx, p)
 			if err == nil && unchanged(all) {
 				out = engine.Outcome{}
+			} else if err == nil {
+				out.Progress = progressBefore(all)
 			}
 			return err
 		}))

@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/run"
 )
 
 // client runs kubectl in the sandbox for one plan or apply.
@@ -28,6 +29,7 @@ type client struct {
 	secrets           []string // masked in kubectl's diagnostics
 	upstream          []string // sensitive outputs, masked everywhere
 	warnings          []string
+	progress          run.Progress
 }
 
 // connect calls f with a client, in one slot of the pool.

@@ -18,6 +18,8 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/run"
 )
 
 type driver struct{ Spec }
@@ -201,9 +203,10 @@ func (d driver) Apply(ctx context.Context, planned engine.Planned, sink engine.S
 	if err != nil {
 		return engine.Outcome{}, err
 	}
+	progress := run.Progress{Rest: record.OutcomeNotStarted}
 	s, p, sum, err := d.plan(ctx, planned.Target, saved.Source, sink)
 	if err != nil {
-		return engine.Outcome{Error: err.Error()}, nil //nolint:nilerr // a failed apply is an outcome
+		return engine.Outcome{Error: err.Error(), Progress: progress}, nil //nolint:nilerr // a failed apply is an outcome
 	}
 	if !digest.Same(sum, saved.Digest) {
 		return engine.Outcome{Moved: true, Error: "the resources changed after the plan, or the apply credentials name another target; nothing was applied"}, nil
@@ -215,12 +218,17 @@ func (d driver) Apply(ctx context.Context, planned engine.Planned, sink engine.S
 			}
 			s.log(string(c.Action()) + " " + c.Address)
 			if err := c.Write(ctx); err != nil {
-				return engine.Outcome{Error: s.mask(err.Error())}
+				progress.End(s.mask(c.Address), record.OutcomeFailed)
+				if ctx.Err() != nil { // the cloud may still finish it
+					progress.LoseProcess()
+				}
+				return engine.Outcome{Error: s.mask(err.Error()), Progress: progress}
 			}
+			progress.End(s.mask(c.Address), record.OutcomeApplied)
 		}
 		outputs, err := s.Outputs(ctx)
 		if err != nil {
-			return engine.Outcome{Error: s.mask("applied, but its outputs cannot be read: " + err.Error())}
+			return engine.Outcome{Error: s.mask("applied, but its outputs cannot be read: " + err.Error()), Progress: progress}
 		}
 		return engine.Outcome{Outputs: outputs}
 	})

@@ -35,9 +35,13 @@ func (r *Reconciler) runStory(ctx context.Context, client *repository.Client, at
 	if err != nil {
 		return view{}, err
 	}
-	s := story.Tell(past, applying.StoryRun(a, run.Status == RunRunning))
+	told, err := readStoryRun(ctx, client, run)
+	if err != nil {
+		return view{}, err
+	}
+	s := story.Tell(past, told)
 	if s.Finished && r.superseded(ctx, client, at, past, a.Report.Head) {
-		return supersededView(at, a.Report.Head), nil
+		return supersededStory(at, past, a.Report.Head), nil
 	}
 	if run.Apply = applying.AsTold(a, s); !s.Applying {
 		run.Status = RunEnded
@@ -68,7 +72,7 @@ func (r *Reconciler) appliedStory(ctx context.Context, client *repository.Client
 		return view{}, err
 	}
 	if r.superseded(ctx, client, at, past, commit) {
-		return supersededView(at, commit), nil
+		return supersededStory(at, past, commit), nil
 	}
 	s := past.Result(commit)
 	if len(s.Report.Members) == 0 { // an earlier release did not list its changes, or they are not to resources
@@ -77,6 +81,22 @@ func (r *Reconciler) appliedStory(ctx context.Context, client *repository.Client
 	v.note.Progress, v.note.Report, v.note.Story, v.note.Forge = "", s.Report, noteStory(s), client.Repo.Instance
 	v.statuses[0].state, v.statuses[0].description = note.StatusOf(v.note, false)
 	return v, nil
+}
+
+// supersededStory lists what a failed run had done before the merge was undone, because a revert restores no data.
+func supersededStory(at place, past story.Past, commit string) view {
+	v := supersededView(at, commit)
+	v.note.Story.Settled = noteStory(story.Story{Settled: past.DoneBefore(commit)}).Settled
+	return v
+}
+
+func readStoryRun(ctx context.Context, client *repository.Client, run Run) (story.Run, error) {
+	told := applying.StoryRun(run.Apply, run.Status == RunRunning)
+	snap, err := client.Ledger.Fetched(ctx)
+	if err == nil {
+		told.Earlier, err = applying.EarlierRuns(snap, run.Apply)
+	}
+	return told, err
 }
 
 // readPast reads the records from a merge up to a later commit.

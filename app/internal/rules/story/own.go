@@ -11,6 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -40,6 +41,14 @@ func (o Others) share(part Part, merges []record.Merge) {
 	}
 }
 
+// Sharing returns the merges that have a share in some change.
+func (o Others) Sharing() (merges []record.Merge) {
+	for _, from := range o.onlyShares() {
+		merges = join(merges, from)
+	}
+	return merges
+}
+
 // onlyShares leaves out what is wholly inherited.
 func (o Others) onlyShares() Others {
 	shares := maps.Clone(o)
@@ -55,24 +64,39 @@ type Plan struct {
 	Changed []string
 	// Base has the merges below the plan, and how far each root has applied them.
 	Base rootstate.Range
+	// Runs are the applies at the commits of Base, and Approved has the approved plans of its merges by commit.
+	// They matter only if some change is shared without them.
+	Runs     []record.Changes
+	Approved map[string]cover.Side
 }
 
 // Split returns the plan's own changes, as a merge record stores them, and the inherited ones.
 func (p Plan) Split() (own record.OwnChanges, others Others) {
 	own, others = record.OwnChanges{}, Others{}
 	planned, inherited := map[Part]bool{}, map[string][]record.Merge{}
+	remaining := Remaining(p.Base, p.Runs)
+	started := startedParts(p.Runs)
 	for _, e := range p.Doc.Entries {
 		if !changing(e) || e.Member == project.RulesMember {
 			continue
 		}
 		part, effect := report.PartOf(e), effectOf(e, p.Sources[e.Member])
 		planned[part] = true
-		if from := p.inheritedFrom(part, effect); len(from) > 0 {
-			others[part], inherited[e.Member] = from, join(inherited[e.Member], from)
-		} else {
-			own.Set(part.Root, part.Name, effect)
-			others.share(part, listing(p.Base, part))
+		from := p.inheritedFrom(part, effect)
+		if len(from) == 0 {
+			sharing := listing(remaining, part)
+			others.share(part, sharing)
+			if len(sharing) > 0 && started[part] && p.resumes(e, sharing[0]) {
+				from = sharing
+				others.share(Part{Root: part.Root}, sharing) // see Reviewed.isApproved
+			}
 		}
+		if len(from) == 0 {
+			own.Set(part.Root, part.Name, effect)
+			continue
+		}
+		others[part] = from
+		inherited[e.Member] = join(inherited[e.Member], from)
 	}
 	for root, from := range inherited {
 		if own[root] == nil && !slices.Contains(p.Changed, root) {

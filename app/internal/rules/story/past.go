@@ -23,12 +23,10 @@ type Past struct {
 // Fate is what has become of a change that no plan has any more.
 type Fate string
 
-// The fates.
+// The fates. A change that did not finish has the words of its record.Result instead.
 const (
 	Applied    Fate = "applied"
 	Superseded Fate = "superseded"
-	// Uncertain is for a change whose apply failed, in a root that a later merge has edited.
-	Uncertain Fate = "applied by a failed run, or superseded"
 )
 
 // Settled is a change with its fate. Its entry has no attributes.
@@ -36,6 +34,17 @@ type Settled struct {
 	changeset.Entry
 
 	Fate Fate
+	// effect is what it counts as, or "".
+	effect changeset.Action
+}
+
+// Sum returns what two changes to a resource count as together. earlier may be "".
+func Sum(earlier, later changeset.Action) changeset.Action {
+	destroyed := earlier == changeset.Delete || earlier == changeset.Replace
+	if destroyed && (later == changeset.Create || later == changeset.Update) {
+		return changeset.Replace
+	}
+	return later
 }
 
 // finishedAt returns the commit of the first run that applied a root with the merge, or "".
@@ -57,6 +66,14 @@ func (p Past) AppliedBefore(commit string) bool {
 	})
 }
 
+// DoneBefore returns the merge's changes that runs at other commits have made, or may have, in full or in part.
+func (p Past) DoneBefore(commit string) []Settled {
+	p.Runs = slices.DeleteFunc(slices.Clone(p.Runs), func(run record.Changes) bool { return run.Commit == commit })
+	return slices.DeleteFunc(p.settled(nothingPending), func(c Settled) bool { return c.Fate == Superseded })
+}
+
+func nothingPending(Part) bool { return false }
+
 func (p Past) isOwn(c record.ResourceChange) bool {
 	return p.Merge.PR != nil && slices.Contains(c.Pulls, *p.Merge.PR)
 }
@@ -74,14 +91,14 @@ func (p Past) editedSince(commit, root string) bool {
 	return false
 }
 
-// settled returns the merge's own changes that are no longer pending, sorted.
+// settled returns the merge's own changes that have had an effect or are no longer pending, sorted.
 func (p Past) settled(pending func(Part) bool) []Settled {
 	all := map[Part]Settled{}
 	for root, own := range p.Merge.Own {
 		for name, effect := range own {
 			action, _, _ := strings.Cut(effect, " ")
 			if part := (Part{Root: root, Name: name}); effect != record.Undone && action != string(changeset.Read) && !pending(part) && p.editedSince(p.Merge.Commit, root) {
-				all[part] = Settled{changeset.Entry{Member: root, Address: name, Action: changeset.Action(action)}, Superseded}
+				all[part] = Settled{Entry: changeset.Entry{Member: root, Address: name, Action: changeset.Action(action)}, Fate: Superseded}
 			}
 		}
 	}
@@ -95,24 +112,35 @@ func (p Past) settled(pending func(Part) bool) []Settled {
 
 func (p Past) addRun(all map[Part]Settled, commit string, root record.RootChanges, pending func(Part) bool) {
 	for _, c := range root.Resources {
-		e := changeset.Entry{Member: root.Root, Address: c.Address, Deposed: c.Deposed, Action: changeset.Action(c.Action)}
-		part, fate := report.PartOf(e), Applied
-		switch {
-		case !p.isOwn(c) || c.From != "":
+		if !p.isOwn(c) || c.From != "" {
 			continue
-		case all[part].Fate == Applied && !all[part].Importing: // a later run has it for another merge
-			continue
-		case root.Outcome == record.OutcomeApplied:
-		case pending(part):
-			continue
-		case p.editedSince(commit, root.Root):
-			fate = Uncertain
 		}
-		if e.Importing = all[part].Importing; c.Action == "import" {
-			e.Action, e.Importing = changeset.NoOp, true
+		e := c.Entry(root.Root)
+		part := report.PartOf(e)
+		result := root.ResultOf(c)
+		if result.Outcome == record.OutcomeUnknown && !pending(part) && !p.editedSince(commit, root.Root) {
+			result = record.Result{Outcome: record.OutcomeApplied} // a later plan of the same code no longer has it
 		}
-		all[part] = Settled{e, fate}
+		if next, changed := all[part].after(e, result); changed && (next.effect != "" || !pending(part)) {
+			all[part] = next
+		}
 	}
+}
+
+// after adds one more attempt at a change. s is zero before the first.
+func (s Settled) after(e changeset.Entry, result record.Result) (_ Settled, changed bool) {
+	effect := result.Effect(e.Action)
+	switch {
+	case s.Fate == Applied && s.Action != changeset.NoOp: // a later run has it for another merge
+		return s, false
+	case result.Outcome == record.OutcomeNotStarted:
+		return s, false
+	case effect == "" && (s.effect != "" || s.Fate == Superseded && result.Outcome == record.OutcomeFailed):
+		return s, false
+	}
+	e.Importing = e.Importing || s.Importing
+	e.Action = Sum(s.effect, e.Action)
+	return Settled{Entry: e, Fate: Fate(result.Describe()), effect: Sum(s.effect, effect)}, true
 }
 
 // approvers returns who approved the merge's applied changes. The approvers of a later pull request, whose
@@ -140,24 +168,34 @@ func (p Past) approvers() (who []string) {
 // Result returns the story of a merge that an apply at a commit has finished, from the ledger alone.
 func (p Past) Result(commit string) Story {
 	r := report.Report{Stage: report.Apply, Env: p.Merge.Env, Member: p.Merge.Member, Head: commit, ChangeSet: &changeset.Document{}}
-	return p.finish(r, false)
+	return p.finish(r, false, nothingPending)
 }
 
 // finish completes the report of a merge's own changes with those of earlier runs. ran reports that the
 // report's run applied one of its roots.
-func (p Past) finish(r report.Report, ran bool) Story {
+func (p Past) finish(r report.Report, ran bool, pending func(Part) bool) Story {
 	s := Story{Finished: true}
-	shown := map[Part]bool{}
-	for _, e := range r.ChangeSet.Entries {
-		shown[report.PartOf(e)] = changing(e)
+	shown := map[Part]int{}
+	for i, e := range r.ChangeSet.Entries {
+		if changing(e) {
+			shown[report.PartOf(e)] = i
+		}
 	}
-	for _, c := range p.settled(func(Part) bool { return false }) {
-		switch {
-		case shown[report.PartOf(c.Entry)]:
-		case c.Fate == Applied:
-			r, ran = withApplied(r, c.Entry), true
-		default:
-			s.Settled, ran = append(s.Settled, c), ran || c.Fate == Uncertain
+	for _, c := range p.settled(pending) {
+		if i, found := shown[report.PartOf(c.Entry)]; found {
+			e := &r.ChangeSet.Entries[i]
+			addCount(r, *e, -1)
+			e.Action = Sum(c.effect, e.Action)
+			addCount(r, *e, 1)
+			continue
+		}
+		ran = ran || c.Fate != Superseded
+		if c.Fate != Applied {
+			s.Settled = append(s.Settled, c)
+		}
+		if c.effect != "" {
+			c.Action = c.effect
+			r = withApplied(r, c.Entry)
 		}
 	}
 	if r.Status = report.Nothing; ran || slices.ContainsFunc(p.Merge.Changed, func(root string) bool { return p.finishedAt(root) != "" }) {
@@ -173,23 +211,30 @@ func (p Past) finish(r report.Report, ran bool) Story {
 // withApplied adds a change to a report whose members and change set are not shared.
 func withApplied(r report.Report, e changeset.Entry) report.Report {
 	r.ChangeSet.Entries = append(r.ChangeSet.Entries, e)
-	i := slices.IndexFunc(r.Members, func(m report.Member) bool { return m.Member == e.Member })
-	if i < 0 {
-		i, r.Members = len(r.Members), append(r.Members, report.Member{Member: e.Member, Status: report.MemberApplied})
+	if !slices.ContainsFunc(r.Members, func(m report.Member) bool { return m.Member == e.Member }) {
+		r.Members = append(r.Members, report.Member{Member: e.Member, Status: report.MemberApplied})
 	}
 	if r.Green != nil { // that it had nothing left is not its result
 		r.Green.Cover = slices.DeleteFunc(r.Green.Cover, func(c report.Cover) bool { return c.Member == e.Member && c.Status == report.NothingDue })
 	}
+	addCount(r, e, 1)
+	return r
+}
+
+func addCount(r report.Report, e changeset.Entry, n int) {
+	i := slices.IndexFunc(r.Members, func(m report.Member) bool { return m.Member == e.Member })
+	if i < 0 {
+		return
+	}
 	switch counts := &r.Members[i].Counts; e.Action {
 	case changeset.Create:
-		counts.Create++
+		counts.Create += n
 	case changeset.Update:
-		counts.Update++
+		counts.Update += n
 	case changeset.Replace:
-		counts.Replace++
+		counts.Replace += n
 	case changeset.Delete:
-		counts.Delete++
+		counts.Delete += n
 	default:
 	}
-	return r
 }

@@ -94,8 +94,12 @@ func Unapproved(a report.Approval) (commits []string) {
 
 func isUnapproved(m report.Merge) bool { return m.Approved == nil || len(m.Authors) > 0 }
 
-// isApproved reports whether a part is inherited from merges that all have a valid approval.
+// isApproved reports whether a part is inherited from merges that all have a valid approval. The rest of
+// a half-applied change is marked as shared too, because it differs from what was approved.
 func (now Reviewed) isApproved(part Part) bool {
+	if len(now.Inherited[part.Share()]) > 0 {
+		return false
+	}
 	from := now.Inherited[part]
 	return len(from) > 0 && !slices.ContainsFunc(from, func(m report.Merge) bool {
 		i := slices.IndexFunc(now.Includes, func(row report.Merge) bool { return row.Commit == m.Commit })

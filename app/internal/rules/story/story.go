@@ -21,6 +21,15 @@ type Run struct {
 	Stops map[string]record.Stop
 	// ByRoot is false if any stopped root stops all.
 	ByRoot, Running bool
+	// Reserved has the roots that a running apply by root may still change.
+	Reserved []string
+	// Earlier are the runs at the other commits of the range.
+	Earlier []record.Changes
+}
+
+// HasPassed reports whether the run continues only with roots that a merge cannot affect.
+func (r Run) HasPassed(m record.Merge) bool {
+	return len(r.Reserved) > 0 && !r.Carries(m, r.Reserved...)
 }
 
 // Story is a run as it concerns one merged pull request.
@@ -55,6 +64,7 @@ type teller struct {
 
 	run    Run
 	others Others
+	passed bool
 	// planned has the changes of the run's plans by root.
 	planned map[string][]changeset.Entry
 }
@@ -65,6 +75,8 @@ func Tell(past Past, run Run) Story {
 	if i := slices.IndexFunc(run.Merges, func(m record.Merge) bool { return m.Commit == past.Merge.Commit }); i >= 0 {
 		t.Merge = run.Merges[i] // with the present names of its roots
 	}
+	t.run.Range = Remaining(run.Range, run.Earlier)
+	t.passed = run.HasPassed(t.Merge)
 	for _, doc := range append([]*changeset.Document{run.Report.ChangeSet}, run.Later...) {
 		for _, e := range doc.Entries {
 			if changing(e) {
@@ -80,6 +92,8 @@ func Tell(past Past, run Run) Story {
 		case !t.isFinished(m):
 			left = append(left, m)
 		case m.Status == report.MemberApplied && t.coverOf(m.Member) != report.NothingDue:
+			ran = true
+		case t.passed && slices.Contains(t.Merge.Changed, m.Member): // the ledger does not have its result yet
 			ran = true
 		}
 	}
@@ -181,8 +195,10 @@ func (t teller) isFinished(m report.Member) bool {
 	switch status := t.run.Report.Status; {
 	case status == report.Applied || status == report.Nothing:
 		return true
-	case t.run.Running || t.stopOf(m).Cause != "" || t.run.Stops[m.Member].Cause != "":
-		return false // a running apply has not recorded its result
+	case t.stopOf(m).Cause != "" || t.run.Stops[m.Member].Cause != "":
+		return false
+	case t.run.Running:
+		return t.passed && m.Status == report.MemberApplied && !slices.Contains(t.run.Reserved, m.Member)
 	}
 	idle := m.Status == report.MemberPlanned && t.coverOf(m.Member) == report.NothingDue
 	return m.Status == report.MemberApplied || idle && (t.finishedAt(m.Member) != "" || !slices.Contains(t.Merge.Changed, m.Member))
@@ -221,7 +237,7 @@ func (t teller) finished(ran bool) Story {
 		r.Green.Hotfixes = nil
 	}
 	r.Warnings = slices.DeleteFunc(r.Warnings, isAdvice)
-	s := t.finish(r, ran)
+	s := t.finish(r, ran, func(part Part) bool { return t.run.Running && t.isPlanned(part) })
 	s.Others = t.others.onlyShares()
 	return s
 }
@@ -253,7 +269,9 @@ func (t teller) unfinished(left []report.Member) Story {
 	if status := t.statusOf(left, s); status != r.Status {
 		r.Status, r.Message, r.Cancelled = status, "", ""
 	}
-	s.Settled = slices.DeleteFunc(t.settled(t.isPending), func(c Settled) bool { return t.isPlanned(report.PartOf(c.Entry)) && !t.others.Has(c.Entry) })
+	s.Settled = slices.DeleteFunc(t.settled(t.isPending), func(c Settled) bool {
+		return c.Fate == Applied && t.isPlanned(report.PartOf(c.Entry)) && !t.others.Has(c.Entry)
+	})
 	return s
 }
 

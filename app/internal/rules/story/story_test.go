@@ -165,7 +165,7 @@ func TestTell(t *testing.T) {
 		},
 		"a failed run, then an edit of its root": {
 			[]string{"app: app.x=1 app.y=1", "app: app.y=2"}, "app.y=2", nil, tried(record.OutcomeFailed),
-			[]string{"applied, y, x " + string(Uncertain), "applied, y"},
+			[]string{"applied, y, x outcome unknown", "applied, y"},
 		},
 		"a failed run, then an edit of another root": {
 			[]string{"app: app.x=1", "net: net.dns=1"}, "net.dns=1", nil, tried(record.OutcomeFailed),

@@ -11,3 +11,15 @@ func ReadRunChanges(snap *ledger.Snapshot, prefix, env, commit, token string) (r
 	changes, _ := record.ParseChanges(data) // the audit reports an invalid one
 	return changes, err
 }
+
+// ReadChangesAt is ReadChanges for several commits.
+func ReadChangesAt(snap *ledger.Snapshot, prefix, env string, commits []string) (all []record.Changes, _ error) {
+	for _, commit := range commits {
+		runs, err := ReadChanges(snap, prefix, env, commit)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, runs...)
+	}
+	return all, nil
+}

@@ -5,8 +5,9 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -32,19 +33,24 @@ func (a *attempt) readAttempted(ctx context.Context, client *repository.Client) 
 	return err
 }
 
+// EarlierRuns returns the runs at the other commits of an apply's range, if any of them may have left a root half applied.
+func EarlierRuns(snap *ledger.Snapshot, a *Apply) ([]record.Changes, error) {
+	r := RangeOf(a)
+	if len(r.Merges) < 2 || !slices.ContainsFunc(a.Members, func(root string) bool { return r.StartedAt(root) != "" }) {
+		return nil, nil
+	}
+	return repository.ReadChangesAt(snap, a.Prefix, a.Policy.Env.Name, lists.Without(r.Commits, []string{restore(a).commit}))
+}
+
 func appliedPlanOf(root record.RootChanges) AppliedPlan {
 	p := AppliedPlan{Member: root.Root}
-	for _, r := range root.Resources {
-		e := changeset.Entry{Member: root.Root, Address: r.Address, Deposed: r.Deposed, Action: changeset.Action(r.Action)}
-		if r.Action == importAction {
-			e.Action, e.Importing = changeset.NoOp, true
-		}
-		if e.Action != changes.Move {
-			p.Entries = append(p.Entries, e)
-		}
-	}
 	if root.Outcome != record.OutcomeApplied {
-		p.Entries, p.Tried = nil, p.Entries
+		p.Tried = []changeset.Entry{}
+	}
+	for _, r := range root.Resources {
+		if r.Action != record.ActionMove {
+			p.add(r.Entry(root.Root), root.ResultOf(r))
+		}
 	}
 	p.Cover = &report.Cover{Member: root.Root, Status: report.Covered, By: &report.CoverBy{Op: root.Op}}
 	if number, _, ofPull := project.PullOf(root.Op); ofPull {

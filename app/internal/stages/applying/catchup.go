@@ -60,6 +60,9 @@ func (a *Apply) adopt(root record.RootChanges) {
 	if !a.Passes().Adopt(root.Root, outcome) {
 		return
 	}
+	if root.Outcome == record.OutcomeFailed {
+		a.Passes().Member(root.Root).Resources = root.Resources
+	}
 	if stored := a.lastPlan(root.Root).Planned.Stored; stored != nil {
 		stored.Created = map[string]string{}
 		for _, r := range root.Resources {
@@ -96,7 +99,7 @@ func (a *attempt) noteConfirmed(snap *ledger.Snapshot) error {
 	for i, p := range slices.Backward(a.Before.Plans) {
 		if at := slices.Index(roots, p.Member); at >= 0 && p.Tried != nil {
 			roots = slices.Delete(roots, at, at+1)
-			a.Before.Plans[i] = AppliedPlan{Member: p.Member, Entries: p.Tried, Details: a.Set.Details()[p.Member], Cover: p.Cover, ConfirmedBy: a.Token}
+			a.Before.Plans[i] = AppliedPlan{Member: p.Member, Entries: sumOf(p.Entries, p.Tried), Details: a.Set.Details()[p.Member], Cover: p.Cover, ConfirmedBy: a.Token}
 		}
 	}
 	return err

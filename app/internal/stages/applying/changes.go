@@ -5,9 +5,10 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/util/lists"
-	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -38,12 +39,19 @@ func (a *attempt) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.
 	if err != nil || a.StartedAt == "" { // an earlier version started it
 		return nil, err
 	}
+	earlier, err := EarlierRuns(snap, a.Apply)
+	if err != nil {
+		return nil, err
+	}
 	included := a.span()
+	remaining := story.Remaining(included.Range, earlier)
 	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
 		for _, name := range p.State.Order {
 			if outcome := a.outcomeOf(p.State.Members[name], at != starting); outcome != "" {
 				own := origins.Only(func(m record.Merge) bool { return included.Affects(m, name, a.changes) })
-				c.Roots = append(c.Roots, record.RootChanges{Root: name, Op: a.coveringOp(name), Outcome: outcome, Resources: a.resourceChanges(p, name, own)})
+				resources := a.resourceChanges(p, name, own, remaining)
+				executor.ResultsOf(p.State.Members[name]).AddTo(resources)
+				c.Roots = append(c.Roots, record.RootChanges{Root: name, Op: a.coveringOp(name), Outcome: outcome, Resources: resources})
 			}
 		}
 	}
@@ -79,10 +87,9 @@ func (a *Apply) outcomeOf(m *run.MemberState, idle bool) record.Outcome {
 	return ""
 }
 
-func (a *attempt) resourceChanges(p *Pass, member string, origins history.Origins) (all []record.ResourceChange) {
-	included := a.span()
+func (a *attempt) resourceChanges(p *Pass, member string, origins history.Origins, included rootstate.Range) (all []record.ResourceChange) {
 	add := func(c record.ResourceChange, e changeset.Entry) {
-		pulls, listed := story.Pulls(included.Range, report.PartOf(e))
+		pulls, listed := story.Pulls(included, report.PartOf(e))
 		if !listed { // only the approved plans can tell
 			pulls = origins.Pulls(e)
 		}
@@ -94,7 +101,7 @@ func (a *attempt) resourceChanges(p *Pass, member string, origins history.Origin
 		all = append(all, c)
 	}
 	for _, m := range p.Set.Members[member].Planned.Details.Moved {
-		add(record.ResourceChange{Address: redact.Text(m.To), Action: string(changes.Move), From: redact.Text(m.From)}, changeset.Entry{Member: member, Address: m.To})
+		add(record.ResourceChange{Address: redact.Text(m.To), Action: record.ActionMove, From: redact.Text(m.From)}, changeset.Entry{Member: member, Address: m.To})
 	}
 	for _, e := range p.Set.Document.EntriesOf(member) {
 		for _, c := range ChangesOf(e) {
@@ -128,11 +135,9 @@ func (a *attempt) approversOfResource(p *Pass, member string, others []string) [
 	return a.approvers() // a round that the apply's approvals cover, or a release
 }
 
-const importAction = "import"
-
 // ChangesOf returns what an entry does to its resource: an import, another action, both or nothing.
 func ChangesOf(e changeset.Entry) (all []record.ResourceChange) {
-	c := record.ResourceChange{Address: redact.Text(e.Address), Deposed: e.Deposed, Action: importAction}
+	c := record.ResourceChange{Address: redact.Text(e.Address), Deposed: e.Deposed, Action: record.ActionImport}
 	if e.Importing {
 		all = append(all, c)
 	}

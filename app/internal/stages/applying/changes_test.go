@@ -24,7 +24,7 @@ func TestAChangeNamesItsOwnApproversBesideThoseThatCoverIt(t *testing.T) {
 			Members:  map[string]*planning.PlannedMember{"app": {}},
 			Document: &changeset.Document{Entries: []changeset.Entry{{Member: "app", Address: "a", Action: changeset.Delete}}},
 		}
-		if got := restore(a).resourceChanges(&a.Pass, "app", nil); len(got) != 1 || fmt.Sprint(got[0].Approvers) != want {
+		if got := restore(a).resourceChanges(&a.Pass, "app", nil, RangeOf(a)); len(got) != 1 || fmt.Sprint(got[0].Approvers) != want {
 			t.Errorf("got %+v, want %s", got, want)
 		}
 	}

@@ -11,11 +11,14 @@ import (
 // StoryRun returns what a merge's story needs to know of an apply.
 func StoryRun(a *Apply, running bool) story.Run {
 	run := story.Run{Range: RangeOf(a), Report: a.Total(), Stops: a.Stops, ByRoot: a.byRoot(), Running: running}
-	if running && len(a.Stops) > 0 { // some merges already know why they wait
+	if running && Admits(a) {
+		run.Reserved = Reserved(a)
+	}
+	if running && len(a.Stops)+len(run.Reserved) > 0 { // some merges may have applied, or know why they wait
 		now := *a
 		now.Report = a.SoFar()
 		now.reportStops()
-		run.Report = now.Report
+		run.Report = now.withFinishedPlans()
 	}
 	for _, p := range a.Later {
 		if p.Set != nil && p.Set.Document != nil {
@@ -23,6 +26,20 @@ func StoryRun(a *Apply, running bool) story.Run {
 		}
 	}
 	return run
+}
+
+// Passed returns the pull requests for which a running apply has nothing left to do, while it continues for others.
+func Passed(a *Apply) (pulls []int) {
+	if !Admits(a) || len(a.Merges) < 2 {
+		return nil
+	}
+	run := story.Run{Range: RangeOf(a), Reserved: Reserved(a)}
+	for _, m := range run.Merges {
+		if m.PR != nil && run.HasPassed(m) {
+			pulls = append(pulls, *m.PR)
+		}
+	}
+	return pulls
 }
 
 // Untouched reports whether one of an apply's merges is recorded as changing nothing in its environment.

@@ -5,8 +5,11 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -17,10 +20,43 @@ type AppliedPlan struct {
 	Entries []changeset.Entry `json:"entries,omitempty"`
 	Details report.Details    `json:"details"`
 	Cover   *report.Cover     `json:"cover,omitempty"`
-	// Tried replaces Entries for a member that did not finish. Its next plan shows which of them are left.
-	Tried []changeset.Entry `json:"tried,omitempty"`
+	// Tried has the changes whose outcome is unknown. The next plan shows which of them are left.
+	// It is nil only if the member finished.
+	Tried []changeset.Entry `json:"tried,omitzero"`
 	// ConfirmedBy is the token of the apply whose plan showed that an unknown outcome was a success.
 	ConfirmedBy string `json:"confirmedBy,omitempty"`
+}
+
+func (p *AppliedPlan) add(e changeset.Entry, result record.Result) {
+	if result.Outcome == record.OutcomeUnknown && e.Action != changeset.Read {
+		p.Tried = append(p.Tried, e)
+	}
+	effect := result.Effect(e.Action)
+	if effect == "" {
+		return
+	}
+	if effect != e.Action {
+		e.Action = effect
+		e.Attributes = nil
+	}
+	p.Entries = append(p.Entries, e)
+}
+
+// sumOf returns what two attempts did together, with one entry for each resource.
+func sumOf(earlier, later []changeset.Entry) (sum []changeset.Entry) {
+	index := map[string]int{}
+	for _, e := range slices.Concat(earlier, later) {
+		i, found := index[changes.Name(e)]
+		if !found {
+			index[changes.Name(e)] = len(sum)
+			sum = append(sum, e)
+			continue
+		}
+		e.Action = story.Sum(sum[i].Action, e.Action)
+		e.Importing = e.Importing || sum[i].Importing
+		sum[i] = e
+	}
+	return sum
 }
 
 // appliedPlans lists what this run applied or tried to, each member from the pass that started it.
@@ -38,8 +74,13 @@ func (a *Apply) appliedPlans() []AppliedPlan {
 			}
 			entries := slices.DeleteFunc(p.Set.Document.EntriesOf(name), func(e changeset.Entry) bool { return !changes.Changing(e) })
 			if m.Status != run.Applied {
-				if len(entries) > 0 {
-					out = append(out, AppliedPlan{Member: name, Tried: entries, Cover: memberCover(a.Report.Green, name)})
+				part := AppliedPlan{Member: name, Tried: []changeset.Entry{}, Cover: memberCover(a.Report.Green, name)}
+				results := executor.ResultsOf(m)
+				for _, e := range entries {
+					part.add(e, results.Of(e))
+				}
+				if len(part.Entries)+len(part.Tried) > 0 {
+					out = append(out, part)
 				}
 				continue
 			}
@@ -67,8 +108,15 @@ func memberCover(g *report.Green, member string) *report.Cover {
 // own digest is returned as it is.
 func (a *Apply) Total() report.Report {
 	r := a.Report
-	started := r.Status == report.Applied || r.Status == report.Failed || r.Status == report.Waiting
-	if !started || r.ChangeSet == nil || len(a.Before.Plans)+len(a.Later) == 0 {
+	if r.Status != report.Applied && r.Status != report.Failed && r.Status != report.Waiting {
+		return r
+	}
+	return a.withFinishedPlans()
+}
+
+func (a *Apply) withFinishedPlans() report.Report {
+	r := a.Report
+	if r.ChangeSet == nil || len(a.Before.Plans)+len(a.Later) == 0 {
 		return r
 	}
 	plans, _ := a.finishedPlans()
@@ -90,8 +138,8 @@ func (a *Apply) Total() report.Report {
 	return r
 }
 
-// finishedPlans returns one plan for each member that has nothing left to apply: its last, or an earlier one
-// of which that was the rest. A sum of other plans would have counts that nobody saw, so omits reports them.
+// finishedPlans returns what each member that has nothing left to apply has applied at this commit.
+// omits reports changes with an unknown outcome that the later plans do not explain.
 func (a *Apply) finishedPlans() (plans []AppliedPlan, omits bool) {
 	now := cmp.Or(a.Report.ChangeSet, &changeset.Document{})
 	plans = slices.DeleteFunc(a.appliedPlans(), func(p AppliedPlan) bool { return p.Tried != nil })
@@ -100,21 +148,22 @@ func (a *Apply) finishedPlans() (plans []AppliedPlan, omits bool) {
 		m, planned := now.Member(p.Member)
 		switch {
 		case i >= 0:
-			earlier, last := slices.Concat(p.Entries, p.Tried), plans[i].Entries
-			done := withoutChanges(earlier, last)
+			last := plans[i].Entries
+			done := withoutChanges(p.Tried, last)
 			if p.Tried == nil {
 				plans[i].Cover = cmp.Or(p.Cover, plans[i].Cover)
 			}
-			if len(withoutChanges(last, earlier)) == 0 {
+			if len(withoutChanges(last, p.Tried)) == 0 {
 				plans[i].Entries = slices.Concat(done, last)
 			} else if len(done) > 0 {
 				omits = true
 			}
+			plans[i].Entries = sumOf(p.Entries, plans[i].Entries)
 		case slices.ContainsFunc(now.EntriesOf(p.Member), changes.Changing):
 		case p.Tried == nil:
 			plans = append(plans, p)
 		case planned && m.Status != changeset.Failed && len(m.Holes) == 0:
-			plans = append(plans, AppliedPlan{Member: p.Member, Entries: p.Tried, Details: a.Report.Details[p.Member], Cover: p.Cover})
+			plans = append(plans, AppliedPlan{Member: p.Member, Entries: sumOf(p.Entries, p.Tried), Details: a.Report.Details[p.Member], Cover: p.Cover})
 		}
 	}
 	slices.SortFunc(plans, func(p, q AppliedPlan) int { return cmp.Compare(p.Member, q.Member) })
@@ -156,7 +205,7 @@ func (p AppliedPlan) addTo(r *report.Report) {
 }
 
 // Uncounted reports whether Total leaves out an attempt that changed members which this apply finished. One at
-// an earlier commit is never counted, because a later plan cannot tell an applied change from a reverted one.
+// an earlier commit is counted only in the notes of its own pull requests.
 func Uncounted(a *Apply) bool {
 	r := RangeOf(a)
 	earlier := func(commit string) bool { return commit != "" && commit != a.Report.Head }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -76,5 +77,24 @@ func TestATotalKeepsTheResourcesThatWereLeftAlone(t *testing.T) {
 	a.Report = report.Report{Status: report.Applied, Green: &report.Green{}, ChangeSet: a.Set.Document, Members: []report.Member{{Member: "net"}}}
 	if got := a.Total().ChangeSet.Entries; len(got) != 2 || got[0].Address != "thing.old" || got[1].Action != changeset.Create {
 		t.Errorf("entries %+v, want thing.old unchanged and thing.n0 created", got)
+	}
+}
+
+func TestATotalCountsWhatAFailedAttemptDid(t *testing.T) {
+	t.Parallel()
+	failed := record.RootChanges{Root: "net", Outcome: record.OutcomeFailed, Resources: []record.ResourceChange{
+		{Address: "thing.n0", Action: "replace", Result: record.Result{Outcome: record.OutcomeFailed, Partly: record.PartlyDestroyed}},
+		{Address: "thing.gone", Action: "delete", Result: record.Result{Outcome: record.OutcomeApplied}},
+		{Address: "thing.late", Action: "update", Result: record.Result{Outcome: record.OutcomeNotStarted}},
+	}}
+	a := kept(t)
+	a.Before.Plans = []AppliedPlan{appliedPlanOf(failed)}
+	entries, _ := planOf("cc")
+	a.Set.Document = &changeset.Document{Members: []changeset.Member{{Member: "net", Status: changeset.Planned}}, Entries: entries}
+	a.Report = report.Report{Status: report.Applied, Green: &report.Green{}, ChangeSet: a.Set.Document, Members: []report.Member{{Member: "net"}}}
+	stagetest.Must(t, a.State.Start("net"))
+	stagetest.Must(t, a.State.Settle("net", run.Outcome{}))
+	if got := a.Total().Members[0].Counts; got != (report.Counts{Create: 1, Replace: 1, Delete: 1}) || Uncounted(a) {
+		t.Errorf("counts %+v, uncounted %t", got, Uncounted(a))
 	}
 }

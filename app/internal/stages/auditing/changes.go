@@ -30,14 +30,13 @@ type History struct {
 type Change struct {
 	record.ResourceChange
 
-	Env       string         `json:"env"`
-	Member    string         `json:"member,omitempty"`
-	Root      string         `json:"root"`
-	Commit    string         `json:"commit"`
-	Timestamp string         `json:"timestamp"`
-	Outcome   record.Outcome `json:"outcome"`
-	Cause     string         `json:"cause,omitempty"`
-	// Remark puts From, Deposed, Cause and Outcome into words.
+	Env       string `json:"env"`
+	Member    string `json:"member,omitempty"`
+	Root      string `json:"root"`
+	Commit    string `json:"commit"`
+	Timestamp string `json:"timestamp"`
+	Cause     string `json:"cause,omitempty"`
+	// Remark puts From, Deposed, Cause and Result into words.
 	Remark string `json:"-"`
 }
 
@@ -109,9 +108,12 @@ func (f Filter) selectFrom(member string, runs []record.Changes) (all []Change) 
 				if !f.selects(r.Address) && !f.selects(r.From) && !former[key{root.Root, r.Address}] {
 					continue
 				}
+				r.Result = resultOf(r, root, retry)
+				if r.Outcome == record.OutcomeNotStarted {
+					continue
+				}
 				former[key{root.Root, r.From}], r.Created = true, ""
 				c := Change{ResourceChange: r, Env: run.Env, Member: member, Root: root.Root, Commit: run.Commit, Timestamp: run.Timestamp, Cause: run.Cause}
-				c.Outcome = outcomeOf(r, root.Outcome, retry)
 				c.Remark = c.remark()
 				all = append(all, c)
 			}
@@ -125,13 +127,14 @@ func (f Filter) selects(address string) bool {
 	return f.Address == "" || found && (rest == "" || rest[0] == '.' || rest[0] == '[')
 }
 
-// outcomeOf takes a change as applied if a retry of the same commit did not plan it again.
-func outcomeOf(r record.ResourceChange, ofRoot record.Outcome, retry *record.RootChanges) record.Outcome {
-	if ofRoot == record.OutcomeApplied || retry == nil || retry.Outcome == record.OutcomeUnknown ||
+// resultOf takes an unknown outcome as applied if a retry of the same commit did not plan the change again.
+func resultOf(r record.ResourceChange, root record.RootChanges, retry *record.RootChanges) record.Result {
+	result := root.ResultOf(r)
+	if result.Outcome != record.OutcomeUnknown || retry == nil || retry.Outcome == record.OutcomeUnknown ||
 		slices.ContainsFunc(retry.Resources, func(again record.ResourceChange) bool { return again.Address == r.Address }) {
-		return ofRoot
+		return result
 	}
-	return record.OutcomeApplied
+	return record.Result{Outcome: record.OutcomeApplied}
 }
 
 func (c Change) remark() string {
@@ -145,12 +148,8 @@ func (c Change) remark() string {
 	if c.Cause != "" {
 		parts = append(parts, c.Cause)
 	}
-	switch c.Outcome {
-	case record.OutcomeApplied:
-	case record.OutcomeFailed:
-		parts = append(parts, "the root's apply failed, so this may not have happened")
-	default:
-		parts = append(parts, "the apply is running or was interrupted, so this may not have happened")
+	if c.Outcome != record.OutcomeApplied {
+		parts = append(parts, c.Describe())
 	}
 	return strings.Join(parts, "; ")
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -69,7 +68,7 @@ func (l *auditLog) start(ctx context.Context, t *executor.Task) {
 
 func changesOf(t *executor.Task) (all []record.ResourceChange) {
 	for _, m := range t.Set.Members[t.Member()].Planned.Details.Moved {
-		all = append(all, record.ResourceChange{Address: redact.Text(m.To), Action: string(changes.Move), From: redact.Text(m.From)})
+		all = append(all, record.ResourceChange{Address: redact.Text(m.To), Action: record.ActionMove, From: redact.Text(m.From)})
 	}
 	for _, e := range t.Set.Document.EntriesOf(t.Member()) {
 		all = append(all, applying.ChangesOf(e)...)
@@ -90,6 +89,7 @@ func (l *auditLog) end(step planning.StepRef, state *run.MemberState) {
 	for _, s := range l.steps {
 		if s.ref == step && s.outcome == record.OutcomeUnknown {
 			s.outcome = outcomeOf(state)
+			executor.ResultsOf(state).AddTo(s.resources)
 		}
 	}
 }

@@ -205,6 +205,7 @@ func (ex *Executor) finish(ctx context.Context, unit []string, ends map[string]s
 			if !t.IsGate() && (t.Read == nil || end.Error != "") {
 				ex.Session.Progress(end.describe(t))
 			}
+			ex.State.Members[name].Resources = end.resources(t)
 			err = errors.Join(err, ex.State.Settle(name, end.Outcome))
 		}
 		return err

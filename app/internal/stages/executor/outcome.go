@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -15,9 +16,10 @@ import (
 // stepEnd is how one step ended.
 type stepEnd struct {
 	run.Outcome
-	status  report.OutcomeStatus     // within its group
-	outputs map[string]engine.Output // nil if they have to be read
-	created map[string]string        // see engine.Outcome
+	status   report.OutcomeStatus     // within its group
+	outputs  map[string]engine.Output // nil if they have to be read
+	created  map[string]string        // see engine.Outcome
+	progress run.Progress
 }
 
 func (e stepEnd) describe(t *Task) string {
@@ -38,6 +40,9 @@ func sameEnd(unit []string, o run.Outcome) map[string]stepEnd {
 	end, ends := stepEnd{Outcome: o, status: report.OutcomeFailed}, map[string]stepEnd{}
 	if o.NoChanges {
 		end.status = report.OutcomeNoChanges
+	}
+	if !o.Unknown {
+		end.progress.Rest = record.OutcomeNotStarted
 	}
 	for _, name := range unit {
 		ends[name] = end
@@ -72,6 +77,7 @@ func (ex *Executor) message(ctx context.Context, text string, fault error) strin
 func (ex *Executor) stepEnds(ctx context.Context, name string, o engine.Outcome) map[string]stepEnd {
 	end := newEnd(run.Outcome{Moved: o.Moved, Unknown: o.Unknown, Error: ex.message(ctx, o.Error, o.Fault)}, "", o.Outputs)
 	end.created = o.Created
+	end.progress = o.Progress
 	return map[string]stepEnd{name: end}
 }
 
@@ -80,7 +86,12 @@ func (ex *Executor) memberEnds(ctx context.Context, g *planning.GroupPlan, o eng
 	o.Members = everyMember(g, o)
 	ends := map[string]stepEnd{}
 	for _, m := range o.Members {
-		ends[m.Member] = newEnd(groupEnd(o, m), m.Status, m.Outputs)
+		end := newEnd(groupEnd(o, m), m.Status, m.Outputs)
+		end.progress = m.Progress
+		if m.Status == report.OutcomeNotStarted {
+			end.progress.Rest = cmp.Or(end.progress.Rest, record.OutcomeNotStarted)
+		}
+		ends[m.Member] = end
 	}
 	return ends
 }

@@ -5,7 +5,9 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -16,7 +18,32 @@ func Split(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) (record.O
 	base, err := q.base(ctx, snap)
 	plan := story.Plan{Doc: q.Plan.Document, Sources: q.Plan.Shown.Sources, Changed: planning.OriginOf(q.Plan.Shown).Changed, Base: base.Range}
 	own, others := plan.Split()
+	if sharing := others.Sharing(); err == nil && len(sharing) > 0 {
+		err = q.readAttempts(snap, &plan, sharing)
+		own, others = plan.Split()
+	}
 	return own, others, err
+}
+
+// readAttempts adds what tells a change that is shared with some merges from the rest of their partial apply.
+func (q PullQuestion) readAttempts(snap *ledger.Snapshot, plan *story.Plan, merges []record.Merge) (err error) {
+	prefix := q.prefix()
+	plan.Runs, err = repository.ReadChangesAt(snap, prefix, q.Policy.Env.Name, plan.Base.Commits)
+	if err != nil || len(plan.Runs) == 0 {
+		return err
+	}
+	plan.Approved = map[string]cover.Side{}
+	for _, m := range merges {
+		if m.Approved == nil {
+			continue
+		}
+		side, err := gating.ApprovedSide(snap, prefix, *m.Approved, m.Evidence)
+		if err != nil {
+			return err
+		}
+		plan.Approved[m.Commit] = side
+	}
+	return nil
 }
 
 // maxOwnChanges keeps merge records small, because every apply reads them.

@@ -1,0 +1,148 @@
+package story
+
+import (
+	"testing"
+
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// failedRun is a run at c1 with one change of #1, to app.x.
+func failedRun(action string, outcome record.Outcome, partly record.Partly) []record.Changes {
+	c := record.ResourceChange{Address: "x", Action: action, Pulls: []int{1}, Result: record.Result{Outcome: outcome, Partly: partly}}
+	return []record.Changes{{Commit: "c1", Roots: []record.RootChanges{{Root: "app", Outcome: record.OutcomeFailed, Resources: []record.ResourceChange{c}}}}}
+}
+
+func TestAStoryCountsWhatAFailedRunDid(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		runs       []record.Changes
+		plan, want string
+		counts     report.Counts
+	}{
+		{failedRun("delete", record.OutcomeApplied, ""), "", "applied, x", report.Counts{Delete: 1}},
+		{failedRun("delete", record.OutcomeFailed, ""), "", "nothing, x superseded", report.Counts{}},
+		{failedRun("delete", record.OutcomeNotStarted, ""), "", "nothing, x superseded", report.Counts{}},
+		{failedRun("delete", record.OutcomeUnknown, ""), "", "applied, x outcome unknown", report.Counts{}},
+		{failedRun("create", record.OutcomeFailed, record.PartlyTainted), "", "applied, x, x failed, leaving a tainted object", report.Counts{Create: 1}},
+		{failedRun("replace", record.OutcomeFailed, record.PartlyDestroyed), "", "applied, x, x failed after destroying the old object", report.Counts{Delete: 1}},
+		{failedRun("replace", record.OutcomeFailed, record.PartlyDestroyed), "app.x=1", "applied, x", report.Counts{Replace: 1}},
+	} {
+		r := history("app: app.x=1", "app: "+tt.plan)
+		past := Past{Merge: r.Merges[1], Later: r.Merges[:1], Runs: tt.runs}
+		s := Tell(past, runOf(t, r, tt.plan, nil))
+		if got := describe(s); got != tt.want || s.Report.Members[0].Counts != tt.counts {
+			t.Errorf("%+v: got %q, %+v", tt, got, s.Report.Members)
+		}
+		if done := past.DoneBefore("c2"); (len(done) > 0) != (s.Report.Status == report.Applied) {
+			t.Errorf("%+v: done before a revert: %v", tt, done)
+		}
+	}
+}
+
+func TestTheRestOfAPartialApplyIsInherited(t *testing.T) {
+	t.Parallel()
+	entry := func(action changeset.Action, value string) changeset.Entry {
+		after, _ := digest.Decode([]byte(value))
+		return changeset.Entry{Member: "app", Address: "x", Action: action, Attributes: []changeset.Attribute{{Path: "input", After: after, Unknown: value == ""}}}
+	}
+	const create, replace = changeset.Create, changeset.Replace
+	failed := failedRun("create", record.OutcomeFailed, "")
+	known, _ := digest.Decode([]byte("[443, null]"))
+	unknown, _ := digest.Decode([]byte("[false, true]"))
+	evidence := &terraform.Evidence{Resources: []terraform.ResourceEvidence{{Address: "x", Values: []terraform.ValueEvidence{{Path: "input", After: known, Unknown: unknown}}}}}
+	for name, tt := range map[string]struct {
+		then, now changeset.Entry
+		runs      []record.Changes
+		want      string
+	}{
+		"a value has become known": {entry(create, ""), entry(create, "[443, 7]"), failed, "inherited"},
+		"its known part is edited": {entry(create, ""), entry(create, "[22, 7]"), failed, "shared"},
+		"nothing has started":      {entry(create, ""), entry(create, "[443, 7]"), nil, "shared"},
+		"tainted":                  {entry(create, "1"), entry(replace, "1"), failed, "inherited"},
+		"half replaced":            {entry(replace, "1"), entry(create, "1"), failed, "inherited"},
+		"another value":            {entry(create, "1"), entry(create, "2"), failed, "shared"},
+		"removed":                  {entry(create, "1"), entry(changeset.Delete, "1"), failed, "shared"},
+		"edited after it applied":  {entry(create, "1"), entry(changeset.Update, "2"), failedRun("create", record.OutcomeApplied, ""), "own"},
+	} {
+		approved := cover.Side{Doc: &changeset.Document{Entries: []changeset.Entry{tt.then}}}
+		if tt.then.Attributes[0].Unknown {
+			approved.Evidence = map[string]*terraform.Evidence{"app": evidence}
+		}
+		own, others := Plan{
+			Doc: &changeset.Document{Entries: []changeset.Entry{tt.now}}, Changed: []string{"app"}, Base: history("app: app.x=0"),
+			Runs: tt.runs, Approved: map[string]cover.Side{"c1": approved},
+		}.Split()
+		got := "own"
+		if others.Has(tt.now) && len(own) == 0 {
+			got = "inherited"
+		} else if len(others.Sharing()) > 0 {
+			got = "shared"
+		}
+		if got != tt.want {
+			t.Errorf("%s: got %s", name, got)
+		}
+	}
+}
+
+func TestAnEarlierReviewDoesNotCoverTheRestOfAPartialApply(t *testing.T) {
+	t.Parallel()
+	sources := map[string]string{"app": "s", "net": "s"}
+	includes := []report.Merge{{Commit: "c1", Approved: &digest.Digest{}}}
+	for plan, want := range map[string]bool{"net.dns=1 app.x=1": true, "net.dns=1 app.x=2": false} {
+		_, others := Plan{Doc: document(plan), Changed: []string{"net"}, Base: history("app: app.x=1"), Runs: failedRun("update", record.OutcomeFailed, "")}.Split()
+		now := Reviewed{Side: cover.Side{Doc: document(plan), Sources: sources}, Includes: includes, Inherited: map[Part][]report.Merge{}}
+		for part := range others {
+			now.Inherited[part] = includes
+		}
+		if got := now.IsCoveredBy(cover.Side{Doc: document("net.dns=1"), Sources: sources}); got != want || !others.HasRoot("app") {
+			t.Errorf("%s: got %t with %v", plan, got, others)
+		}
+	}
+}
+
+func TestAnAppliedChangeIsNotShared(t *testing.T) {
+	t.Parallel()
+	r := history("app: app.x=1", "app: app.x=2")
+	for outcome, want := range map[record.Outcome]int{record.OutcomeApplied: 0, record.OutcomeNotStarted: 1} {
+		run := runOf(t, r, "app.x=2", nil)
+		run.Earlier = failedRun("update", outcome, "")
+		if got := Tell(Past{Merge: r.Merges[0]}, run).Others.Sharing(); len(got) != want {
+			t.Errorf("%s: shared with %v", outcome, got)
+		}
+	}
+}
+
+func TestAMergeFinishesWithItsOwnRoots(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		reserved, upstream []string
+		status             report.MemberStatus
+		want               bool
+	}{
+		"an unrelated root runs":  {[]string{"app"}, nil, report.MemberApplied, true},
+		"a dependent runs":        {[]string{"app"}, []string{"net"}, report.MemberApplied, false},
+		"it may be planned again": {[]string{"app", "net"}, nil, report.MemberApplied, false},
+		"it has failed":           {[]string{"app"}, nil, report.MemberFailed, false},
+		"only the record remains": {nil, nil, report.MemberApplied, false},
+	} {
+		r := history("net: net.dns=1", "app: app.x=1")
+		r.Upstream["app"] = tt.upstream
+		run := runOf(t, r, "net.dns=1 app.x=1", nil)
+		run.Running = true
+		run.Reserved = tt.reserved
+		run.Report.Status = report.Planned
+		run.Report.Members[0].Status = report.MemberPlanned
+		run.Report.Members[1].Status = tt.status
+		if s := Tell(Past{Merge: r.Merges[1]}, run); s.Finished != tt.want || tt.want && describe(s) != "applied, dns" {
+			t.Errorf("%s: got %q, finished %t", name, describe(s), s.Finished)
+		}
+		if s := Tell(Past{Merge: r.Merges[0]}, run); !s.Applying {
+			t.Errorf("%s: the other merge is %q", name, describe(s))
+		}
+	}
+}
