@@ -13,8 +13,10 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // waitingRoot's apply says that it runs and waits to be let go on.
@@ -187,6 +189,11 @@ func TestAFailedApplyIsRecoveredAsFailed(t *testing.T) {
 	again, found, err := d.Recover(context.Background(), p)
 	if err != nil || !found || again.Error != out.Error || again.Unknown {
 		t.Errorf("recovered %+v, %v, %v", again, found, err)
+	}
+	for _, o := range []engine.Outcome{out, again} {
+		if got := o.Progress.ResultOf(changeset.Entry{Address: "terraform_data.d", Action: changeset.Create}); got.Partly != record.PartlyTainted {
+			t.Errorf("the resource is %+v in %+v", got, o.Progress)
+		}
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 const unitConfig = "roots/net/terragrunt.hcl"
@@ -172,6 +173,8 @@ func TestAnInterruptedUnitStoresItsState(t *testing.T) {
 	go func() { await(t, ready); cancel() }()
 	if out, err := d.Apply(ctx, p, nil); err != nil || out.Unknown || !strings.Contains(out.Error, "interrupted") {
 		t.Errorf("got %+v, %v", out, err)
+	} else if p := out.Progress; len(p.Resources) == 0 || len(p.State) == 0 || p.Rest != record.OutcomeNotStarted {
+		t.Errorf("its progress is %+v", p)
 	}
 	if state, err := os.ReadFile(s.statePath("net")); err != nil || !strings.Contains(string(state), "tainted") {
 		t.Errorf("the state is %q, %v", state, err)
