@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
@@ -47,6 +48,7 @@ func (r *Reconciler) runStory(ctx context.Context, client *repository.Client, at
 		run.Status = RunEnded
 	}
 	v := r.reportView(client.Repo, at, policy, run, s.Report, noteStory(s))
+	maps.Copy(v.note.ApprovedBy, past.ApproversByRoot())
 	for _, g := range applying.ClosedGates(run.Apply) { // without the gate of all roots, several are offered
 		if g.Kind == gates.Root && len(g.Missing) > 0 && !slices.ContainsFunc(v.note.Ask.Missing, func(n gate.Need) bool { return n.Member == g.Missing[0].Member }) {
 			v.note.Ask.Missing = slices.Concat(v.note.Ask.Missing, g.Missing)
@@ -79,6 +81,7 @@ func (r *Reconciler) appliedStory(ctx context.Context, client *repository.Client
 		return v, nil
 	}
 	v.note.Progress, v.note.Report, v.note.Story, v.note.Forge = "", s.Report, noteStory(s), client.Repo.Instance
+	v.note.ApprovedBy = past.ApproversByRoot()
 	v.statuses[0].state, v.statuses[0].description = note.StatusOf(v.note, false)
 	return v, nil
 }
