@@ -183,6 +183,9 @@ var declared = levels{
 			"TestLibraryBuildsForWebAssembly",
 		},
 		"app": {
+			"TestAHotfixIsApprovedWithAReasonOnItsPage",
+			"TestAnEarlyReviewerIsToldToApproveAgain",
+			"TestPlanTimeoutNamesItsSetting",
 			"TestADeliveryWorkedOffAgainDoesNothingTwice",
 			"TestALedgerThatWentBackIsSaidEverywhereUntilItIsAccepted",
 			"TestAPlanThatFailsForAMomentIsNotRecordedAsFailed",
@@ -331,6 +334,7 @@ var declared = levels{
 			"TestCluster/takeover",
 		},
 		"app/usecase": {
+			"TestTheLedgerHasEachOutcomeOfAFailedApply",
 			// Variants of rules that the guard table, a scenario or another test checks in CI.
 			"TestACheckIsRenamedWithItsComponent",
 			"TestAComponentGateNeedsItsOwnApprovalAfterTheMerge",
@@ -418,6 +422,8 @@ var declared = levels{
 			"TestScripts/wave_jobs",
 		},
 		"engine/drivers/terraform": {
+			"TestALostSupervisorLeavesWhatHadCompleted",
+			"TestTheStateShowsMovesImportsAndForgets",
 			"TestABackendWithANamedProfile",
 			"TestAGroupDestroysWhatARootNoLongerHas",
 			"TestAGroupIsAppliedBehindEveryWall",
