@@ -45,8 +45,8 @@ func outcomeRows(in Input) []string {
 	return slices.Concat(losses, others, notStarted)
 }
 
-// partialCounts continues a status with what its failed roots have changed, or is "".
-func partialCounts(r report.Report) string {
+// PartialCounts continues a status with what its failed roots have changed, or is "".
+func PartialCounts(r report.Report) string {
 	var done changeset.Document
 	for _, m := range r.Members {
 		for _, c := range m.Resources {

@@ -113,7 +113,7 @@ func PendingStatus(verb string, awaited []string) (state, description string) {
 
 func decide(r report.Report) (state, description string) {
 	if words := cancellation(r); words != "" {
-		return Failure, words + partialCounts(r)
+		return Failure, words + PartialCounts(r)
 	}
 	switch r.Status {
 	case report.Planned:
@@ -183,7 +183,7 @@ func failedNames(r report.Report, how string, statuses ...report.MemberStatus) s
 	if n := count(r, report.MemberBlocked); n > 0 {
 		s += fmt.Sprintf("; %d blocked", n)
 	}
-	return s + partialCounts(r) + planSuffix(r)
+	return s + PartialCounts(r) + planSuffix(r)
 }
 
 func refusedStatus(r report.Report) (state, description string) {

@@ -95,7 +95,7 @@ func (run Run) statusOf(in note.Input, retry string) status {
 	state, description := note.StatusOf(in, false)
 	switch {
 	case run.Status == RunRunning && a.Report.Status == report.Planned:
-		state, description = note.Pending, "applying "+project.Short(a.Report.Head)
+		state, description = note.Pending, "applying "+project.Short(a.Report.Head)+stoppedSoFar(in.Story.Own(in.Report))
 		if len(a.Stops) > 0 && len(a.Covering) == 0 {
 			description = "checking " + project.Short(a.Report.Head) + "; no root can apply yet"
 		}
@@ -103,7 +103,7 @@ func (run Run) statusOf(in note.Input, retry string) status {
 		state, description = note.Failure, "not applied: an earlier group apply was interrupted, or a state was not pushed; see the note"
 	case run.failed():
 		if hint = note.Retry(a.Report, retry); a.Cancelled != "" {
-			description = a.Cancelled
+			description = a.Cancelled + note.PartialCounts(in.Story.Own(in.Report))
 		}
 	case state == note.Pending && len(a.Policy.Refuse) > 0:
 		hint = closedHint
@@ -117,6 +117,20 @@ func (run Run) statusOf(in note.Input, retry string) status {
 		description = note.WithHint(description, hint)
 	}
 	return status{project.StageApply, state, note.Description(description)}
+}
+
+// stoppedSoFar continues the status of a running apply with its failed roots. The ledger has them only when the run ends.
+func stoppedSoFar(r report.Report) string {
+	var roots []string
+	for _, m := range r.Members {
+		if m.Status == report.MemberFailed && m.Cause == "" && !m.Moved {
+			roots = append(roots, m.Member)
+		}
+	}
+	if len(roots) == 0 {
+		return ""
+	}
+	return "; " + strings.Join(roots, ", ") + " stopped with an error, and can be retried when this run ends"
 }
 
 // runView is the note and status of a whole apply, on every host.
