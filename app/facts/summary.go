@@ -35,6 +35,8 @@ type RunSummary struct {
 
 	// Roots has a line for each root with something to apply.
 	Roots string `json:"roots,omitempty"`
+	// Applied has a line for each root that it applied.
+	Applied string `json:"applied,omitempty"`
 	// Reason says why it ran, unless a merge or a drift check is the only reason.
 	Reason string `json:"reason,omitempty"`
 	// StartedAt is the timestamp of its changes on the ledger.
@@ -60,6 +62,15 @@ func ChangedRoots(r report.Report) (names []string) {
 	}
 	for _, m := range r.Members {
 		if !idle[m.Member] {
+			names = append(names, m.Member)
+		}
+	}
+	return names
+}
+
+func appliedRoots(r report.Report) (names []string) {
+	for _, m := range r.Members {
+		if m.Status == report.MemberApplied {
 			names = append(names, m.Member)
 		}
 	}
@@ -93,6 +104,7 @@ func Summary(k reconciling.Run) RunSummary {
 	rep := k.Apply.Report
 	s := RunSummary{Branch: k.Apply.Branch, Status: string(rep.Status), Verdict: k.Verdict(), Correction: k.Apply.Correction != nil}
 	s.Roots = strings.Join(ChangedRoots(rep), "\n")
+	s.Applied = strings.Join(appliedRoots(rep), "\n")
 	s.Reason = reasonOf(k.Apply)
 	s.StartedAt = k.Apply.StartedAt
 	s.Cancelled = note.Cancelled(rep)

@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/sql/store"
 )
 
 // waitingRepair stores a repair with the plan of prod's newest run, and returns its path.
@@ -86,5 +87,15 @@ func TestTheDriftButtonNeedsAWriterAndTheCSRFToken(t *testing.T) {
 	alice.do(http.MethodPost, action, form).want(t, http.StatusOK, "Drift check requested")
 	if p := s.presses; len(p) != 1 || p[0].Drift.Env != "prod" || p[0].Freeze.Env != "" {
 		t.Errorf("presses: %+v", p)
+	}
+}
+
+func TestARootsRunsHaveItsOwnResult(t *testing.T) {
+	t.Parallel()
+	runs := []facts.ListedRun{{RunSummary: facts.RunSummary{Status: "failed", Roots: "app\ndb", Applied: "app"}}}
+	for root, want := range map[string]string{"app": "applied", "db": "failed"} {
+		if got := runsOfRoot(store.Repo{}, root, runs, pullLinks{}); len(got) != 1 || got[0].Status != want {
+			t.Errorf("%s: %+v", root, got)
+		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/stages/auditing"
 	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -92,7 +93,12 @@ func runsOfRoot(repo store.Repo, root string, runs []facts.ListedRun, links pull
 	for _, run := range runs {
 		if len(lines) < shown && slices.Contains(run.RootNames(), root) {
 			run.Verdict = wording(repo.Instance).text(run.Verdict)
-			lines = append(lines, lineOf(run, runs[0].ID, links.to(repo, run.Numbers()...)))
+			line := lineOf(run, runs[0].ID, links.to(repo, run.Numbers()...))
+			if line.Status != string(report.Applied) && slices.Contains(strings.Split(run.Applied, "\n"), root) {
+				line.Status = string(report.Applied)
+				line.Verdict = "other roots of this run did not finish"
+			}
+			lines = append(lines, line)
 		}
 	}
 	return lines

@@ -131,6 +131,9 @@ func spoken(status string) string {
 
 // after returns a verdict without the status that is already shown before it.
 func after(status, verdict string) string {
+	if verdict == status {
+		return ""
+	}
 	if by, found := strings.CutPrefix(verdict, status+" by "); found {
 		verdict = "by " + by
 	}

@@ -107,10 +107,11 @@ func (d diff) rest(list []foldedPart, values ...foldedPart) []foldedPart {
 	return values
 }
 
-// textPlanLink leads to the plan as Terraform prints it, which is in the log.
+// textPlanLink leads a reviewer to the plan as Terraform prints it, which is in the log.
 func textPlanLink(in Input) string {
 	printed := func(e changeset.Entry) bool { return e.Lexicon == "terraform" && changes.Changing(e) }
-	if doc := in.Report.ChangeSet; doc == nil || !slices.ContainsFunc(doc.Entries, printed) {
+	_, asks := AskedLine(in)
+	if doc := in.Report.ChangeSet; !asks || doc == nil || !slices.ContainsFunc(doc.Entries, printed) {
 		return ""
 	}
 	return " · " + link("Terraform's text", in.LogURL+"?expand")

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
 func TestNoSecretReachesAPartialValue(t *testing.T) {
@@ -19,10 +20,11 @@ func TestNoSecretReachesAPartialValue(t *testing.T) {
 	for name, tt := range map[string]struct {
 		marks, outputMarks, more string
 		readsSecrets, shown      bool
+		inDiff                   bool // only beside a placeholder, and not in a report
 	}{
 		"not secret":        {shown: true},
 		"marked leaf":       {marks: `,"after_sensitive":{"block":[{"v":true}]}`, outputMarks: `,"after_sensitive":{"v":true}`},
-		"marked sibling":    {marks: `,"after_sensitive":{"block":[{"id":true}]}`, outputMarks: `,"after_sensitive":{"id":true}`},
+		"marked sibling":    {marks: `,"after_sensitive":{"block":[{"id":true}]}`, outputMarks: `,"after_sensitive":{"id":true}`, inDiff: true},
 		"marked before":     {marks: `,"before_sensitive":{"block":true}`, outputMarks: `,"before_sensitive":true`},
 		"marked whole":      {marks: `,"after_sensitive":true`, outputMarks: `,"after_sensitive":true`},
 		"copied unmarked":   {more: source},
@@ -45,6 +47,13 @@ func TestNoSecretReachesAPartialValue(t *testing.T) {
 		grouped, err := new(member).describe(new(Driver), plan, &engine.PlannedGroup{}, tt.readsSecrets)
 		if err != nil {
 			t.Fatal(err)
+		}
+		for _, d := range []*plans.Details{&alone.Details, &grouped.Details} {
+			masked, _ := json.Marshal(d.Resources)
+			if strings.Contains(string(masked), secret) != tt.inDiff {
+				t.Errorf("%s: the diff has %s", name, masked)
+			}
+			d.Resources = nil
 		}
 		details, err := json.Marshal([]any{alone.Details, grouped.Details})
 		if n := strings.Count(string(details), secret); err != nil || n != map[bool]int{true: 4}[tt.shown] {
