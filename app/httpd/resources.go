@@ -104,7 +104,7 @@ func (l *applyLog) status(e changeset.Entry, member run.Status, recorded executo
 		return "pending", ""
 	case member == run.Held, member == run.Blocked:
 		return string(member), ""
-	case result.Partly == record.PartlyDestroyed, result.Partly == record.PartlyCreated:
+	case result.Partly == record.PartlyDestroyed, result.Partly == record.PartlyCreated, result.Partly == record.PartlyReplaced:
 		return "partial", ""
 	}
 	return string(result.Outcome), ""

@@ -283,6 +283,11 @@ func storyRows(in Input) rowSet {
 			set.rows = append(set.rows, fmt.Sprintf("- **Shared with %s:** the diff of %s in %s is the sum of your changes and theirs\n", in.mergeNames(from), Inline(changes.Name(e)), Inline(e.Member)))
 		}
 	}
+	for _, root := range detailedMembers(in.Report) {
+		if from := in.Story.Inherited[report.OutputsOf(root).Share()]; len(from) > 0 {
+			set.rows = append(set.rows, fmt.Sprintf("- The output changes of %s may be from %s, in the same apply\n", Inline(root), in.mergeNames(from)))
+		}
+	}
 	set.rows = append(outcomeRows(in), set.rows...)
 	return set
 }

@@ -26,6 +26,7 @@ const (
 	PartlyDestroyed Partly = "destroyed"
 	PartlyCreated   Partly = "created"
 	PartlyTainted   Partly = "tainted"
+	PartlyReplaced  Partly = "replaced" // by a tainted object
 )
 
 // ResultOf returns how one of the root's changes ended. Earlier releases recorded only the root's outcome.
@@ -43,10 +44,18 @@ func (r Result) Effect(planned changeset.Action) changeset.Action {
 		return planned
 	case r.Partly == PartlyDestroyed:
 		return changeset.Delete
+	case r.Partly == PartlyReplaced:
+		return changeset.Replace
 	case r.Partly != "":
 		return changeset.Create
 	}
 	return ""
+}
+
+// MayHaveApplied reports whether only a later plan can tell that the change was made. A cloud can finish one
+// after Terraform has stopped waiting for it.
+func (r Result) MayHaveApplied() bool {
+	return r.Outcome == OutcomeUnknown || r.Outcome == OutcomeFailed && r.Partly == ""
 }
 
 // Describe returns the result in words.
@@ -63,6 +72,8 @@ func (r Result) Describe() string {
 		words += " after destroying the old object"
 	case PartlyCreated:
 		words += " after creating the new object"
+	case PartlyReplaced:
+		words += " after destroying the old object, leaving a tainted new one"
 	case PartlyTainted:
 		words += ", leaving a tainted object"
 	}

@@ -20,3 +20,6 @@ func PartOf(e changeset.Entry) Part {
 
 // Share returns the part with Shared set.
 func (p Part) Share() Part { return Part{Root: p.Root, Name: p.Name, Shared: true} }
+
+// OutputsOf returns the part for all outputs of a root. Merges do not list theirs, so it can only be shared.
+func OutputsOf(root string) Part { return Part{Root: root, Name: "outputs"} }

@@ -125,6 +125,8 @@ func (p *Progress) replacement(name string) record.Result {
 	switch {
 	case created.Outcome == destroyed:
 		return created
+	case destroyed == record.OutcomeApplied && created.Partly == record.PartlyTainted:
+		result.Partly = record.PartlyReplaced
 	case destroyed == record.OutcomeApplied:
 		result.Partly = record.PartlyDestroyed
 	case created.Outcome == record.OutcomeApplied:

@@ -184,5 +184,6 @@ func TestALaterFixSupersedesAFailedChange(t *testing.T) {
 	w.merge(fix)
 	w.noted(fix, "prod", "1 updated in 1 root")
 	w.noted(first, "prod", ": superseded")
+	w.lacks(w.noted(first, "prod", "**failed:** update"), "To revoke")
 	w.told(first, string(alerts.Superseded))
 }

@@ -50,7 +50,7 @@ apply)
 	paused "$(state).apply"
 	{ read -r from; read -r to; } <"$last"
 	echo "$to" >>"$(state).applies"
-	if [ -e "$(state).fail" ]; then echo 'Error: quota exceeded' >&2; exit 1; fi
+	if [ -e "$(state).fail" ]; then echo 'terraform_data.service: Modifying...'; echo 'Error: quota exceeded' >&2; exit 1; fi
 	if [ "$(cat "$(state)")" != "$from" ]; then echo 'Error: Saved plan is stale' >&2; exit 1; fi
 	printf '%s' "$to" >"$(state)"
 	;;

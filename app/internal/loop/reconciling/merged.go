@@ -419,6 +419,9 @@ func (m *merge) storedRunView(ctx context.Context) (v view, err error) {
 
 // addPlan keeps the pull request's plan in the note until a run replaces it.
 func (m *merge) addPlan(ctx context.Context, v view) (view, error) {
+	if len(v.note.Story.Settled) > 0 { // a run has tried that plan
+		return v, nil
+	}
 	plans, err := m.Store.Planned(ctx, m.client.Repo, m.change.Number, m.change.Head, m.change.BaseBranch)
 	plan, found := planAt(plans, m.at)
 	if err != nil || !found {

@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -123,7 +124,26 @@ func readPast(ctx context.Context, client *repository.Client, at place, m record
 		}
 		past.Runs = append(slices.DeleteFunc(runs, func(run record.Changes) bool { return run.Cause != "" }), past.Runs...)
 	}
+	if len(past.Runs) > 1 {
+		past.Approved = approvedEntries(snap, prefix, m)
+	}
 	return past, err
+}
+
+// approvedEntries returns nothing if the plan cannot be read, because a note is still true without its values.
+func approvedEntries(snap *ledger.Snapshot, prefix string, m record.Merge) map[report.Part]changeset.Entry {
+	if m.Approved == nil {
+		return nil
+	}
+	side, err := gating.ApprovedSide(snap, prefix, *m.Approved, m.Evidence)
+	if err != nil || side.Doc == nil {
+		return nil
+	}
+	entries := map[report.Part]changeset.Entry{}
+	for _, e := range side.Doc.Entries {
+		entries[report.PartOf(e)] = e
+	}
+	return entries
 }
 
 func noteStory(s story.Story) note.Story {

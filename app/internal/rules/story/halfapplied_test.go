@@ -1,6 +1,7 @@
 package story
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/chant-bot/chant/engine/changeset"
@@ -25,7 +26,8 @@ func TestAStoryCountsWhatAFailedRunDid(t *testing.T) {
 		counts     report.Counts
 	}{
 		{failedRun("delete", record.OutcomeApplied, ""), "", "applied, x", report.Counts{Delete: 1}},
-		{failedRun("delete", record.OutcomeFailed, ""), "", "nothing, x superseded", report.Counts{}},
+		{failedRun("delete", record.OutcomeFailed, ""), "", "applied, x failed", report.Counts{}},
+		{failedRun("create", record.OutcomeFailed, ""), "", "nothing, x superseded", report.Counts{}},
 		{failedRun("delete", record.OutcomeNotStarted, ""), "", "nothing, x superseded", report.Counts{}},
 		{failedRun("delete", record.OutcomeUnknown, ""), "", "applied, x outcome unknown", report.Counts{}},
 		{failedRun("create", record.OutcomeFailed, record.PartlyTainted), "", "applied, x, x failed, leaving a tainted object", report.Counts{Create: 1}},
@@ -143,6 +145,41 @@ func TestAMergeFinishesWithItsOwnRoots(t *testing.T) {
 		}
 		if s := Tell(Past{Merge: r.Merges[0]}, run); !s.Applying {
 			t.Errorf("%s: the other merge is %q", name, describe(s))
+		}
+	}
+}
+
+func TestOnlyTheRevertDestroysATaintedObject(t *testing.T) {
+	t.Parallel()
+	r := history("app: app.x=1", "app: app.x=2")
+	r.Merges[1].Own.Set("app", "x", "create 1")
+	r.Merges[0].Own.Set("app", "x", "delete 2")
+	if pulls, _ := Pulls(r, Part{Root: "app", Name: "x"}); !slices.Equal(pulls, []int{2}) {
+		t.Errorf("the destroy is credited to %v", pulls)
+	}
+	r.Merges = r.Merges[1:]
+	doc := &changeset.Document{Entries: []changeset.Entry{{Member: "app", Address: "x", Action: changeset.Delete}}}
+	if _, others := (Plan{Doc: doc, Changed: []string{"app"}, Base: r}).Split(); len(others) > 0 {
+		t.Errorf("the revert shares it: %v", others)
+	}
+}
+
+func TestAFinalNoteHasItsOwnValues(t *testing.T) {
+	t.Parallel()
+	r := history("app: app.x=1", "app: app.x=2")
+	approved := document("app.x=1").Entries[0]
+	for op, values := range map[string]int{"pr-1": 1, "green-c1": 0} {
+		past := Past{Merge: r.Merges[1], Later: r.Merges[:1], Runs: failedRun("update", record.OutcomeApplied, ""), Approved: map[Part]changeset.Entry{report.PartOf(approved): approved}}
+		past.Runs[0].Roots[0].Op = op
+		run := runOf(t, r, "app.x=2", nil)
+		run.Earlier = past.Runs
+		run.Report.Details = map[string]report.Details{"app": {Details: terraform.Details{Outputs: []terraform.OutputChange{{Name: "x"}}}}}
+		s := Tell(past, run)
+		if got := s.Report.ChangeSet.Entries[0].Attributes; len(got) != values || values > 0 && !got[0].After.Equal(approved.Attributes[0].After) {
+			t.Errorf("%s: %v", op, got)
+		}
+		if len(s.Others[report.OutputsOf("app").Share()]) != 1 {
+			t.Errorf("%s: the outputs are not marked as shared", op)
 		}
 	}
 }

@@ -84,7 +84,7 @@ func (p Plan) Split() (own record.OwnChanges, others Others) {
 		planned[part] = true
 		from := p.inheritedFrom(part, effect)
 		if len(from) == 0 {
-			sharing := listing(remaining, part)
+			sharing := slices.DeleteFunc(listing(remaining, part), func(m record.Merge) bool { return takesBack(effect, m.Own[part.Root][part.Name]) })
 			others.share(part, sharing)
 			if len(sharing) > 0 && started[part] && p.resumes(e, sharing[0]) {
 				from = sharing
@@ -202,7 +202,7 @@ func listing(r rootstate.Range, part Part) (from []record.Merge) {
 		effect, listed := m.Own[part.Root][part.Name]
 		switch same := slices.IndexFunc(from, func(newer record.Merge) bool { return newer.Own[part.Root][part.Name] == effect }); {
 		case !listed || r.HasApplied(part.Root, m.Commit):
-		case effect == record.Undone:
+		case effect == record.Undone, len(from) > 0 && takesBack(from[len(from)-1].Own[part.Root][part.Name], effect):
 			return from
 		case same >= 0 && same == len(from)-1: // the newer one only repeats it
 			from[same] = m
@@ -213,6 +213,11 @@ func listing(r rootstate.Range, part Part) (from []record.Merge) {
 		}
 	}
 	return from
+}
+
+// takesBack reports whether an effect destroys the object that an earlier, failed create has left.
+func takesBack(effect, earlier string) bool {
+	return strings.HasPrefix(effect, string(changeset.Delete)) && strings.HasPrefix(earlier, string(changeset.Create))
 }
 
 // unlisted returns the unapplied merges that changed a root, and whose records list no changes.

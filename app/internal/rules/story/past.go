@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -14,7 +15,9 @@ import (
 
 // Past is what the ledger says about a merged pull request.
 type Past struct {
-	Merge record.Merge
+	// Approved has the entries of the merge's approved plan, if they were read. The records of runs have no values.
+	Approved map[Part]changeset.Entry
+	Merge    record.Merge
 	// Later are the merges after it. Runs are the applies of its commit and of theirs, oldest first.
 	Later []record.Merge
 	Runs  []record.Changes
@@ -118,13 +121,22 @@ func (p Past) addRun(all map[Part]Settled, commit string, root record.RootChange
 		e := c.Entry(root.Root)
 		part := report.PartOf(e)
 		result := root.ResultOf(c)
-		if result.Outcome == record.OutcomeUnknown && !pending(part) && !p.editedSince(commit, root.Root) {
+		if result.MayHaveApplied() && !pending(part) && !p.editedSince(commit, root.Root) {
 			result = record.Result{Outcome: record.OutcomeApplied} // a later plan of the same code no longer has it
+		}
+		if result.Outcome == record.OutcomeApplied && p.isAsApproved(root, c) && p.Approved[part].Action == e.Action {
+			e.Attributes = p.Approved[part].Attributes
 		}
 		if next, changed := all[part].after(e, result); changed && (next.effect != "" || !pending(part)) {
 			all[part] = next
 		}
 	}
+}
+
+// isAsApproved reports whether an own change ran under the merge's approval, and for no other merge.
+func (p Past) isAsApproved(root record.RootChanges, c record.ResourceChange) bool {
+	number, _, ofPull := project.PullOf(root.Op)
+	return ofPull && slices.Equal(c.Pulls, []int{number})
 }
 
 // after adds one more attempt at a change. s is zero before the first.
@@ -135,7 +147,7 @@ func (s Settled) after(e changeset.Entry, result record.Result) (_ Settled, chan
 		return s, false
 	case result.Outcome == record.OutcomeNotStarted:
 		return s, false
-	case effect == "" && (s.effect != "" || s.Fate == Superseded && result.Outcome == record.OutcomeFailed):
+	case effect == "" && (s.effect != "" || s.Fate == Superseded && result.Outcome == record.OutcomeFailed && e.Action == changeset.Create):
 		return s, false
 	}
 	e.Importing = e.Importing || s.Importing
@@ -217,8 +229,21 @@ func withApplied(r report.Report, e changeset.Entry) report.Report {
 	if r.Green != nil { // that it had nothing left is not its result
 		r.Green.Cover = slices.DeleteFunc(r.Green.Cover, func(c report.Cover) bool { return c.Member == e.Member && c.Status == report.NothingDue })
 	}
+	if d, found := r.Details[e.Member]; found {
+		r.Details[e.Member] = withoutResource(d, e.Address)
+	}
 	addCount(r, e, 1)
 	return r
+}
+
+// withoutResource removes the details of a later change to the same resource.
+func withoutResource(d report.Details, address string) report.Details {
+	d.Resources = maps.Clone(d.Resources)
+	d.Causes = maps.Clone(d.Causes)
+	delete(d.Resources, address)
+	delete(d.Causes, address)
+	d.Partial = slices.DeleteFunc(slices.Clone(d.Partial), func(v terraform.PartialValue) bool { return v.Address == address })
+	return d
 }
 
 func addCount(r report.Report, e changeset.Entry, n int) {

@@ -137,6 +137,8 @@ func (t teller) attribute(m report.Member) (own bool) {
 			from = closest(t.run.Range, root)
 		}
 		t.others[Part{Root: root}] = t.without(from)
+	} else if len(t.run.Report.Details[root].Outputs) > 0 {
+		t.others.share(report.OutputsOf(root), t.without(closest(t.run.Range, root)))
 	}
 	return own
 }

@@ -20,7 +20,7 @@ type AppliedPlan struct {
 	Entries []changeset.Entry `json:"entries,omitempty"`
 	Details report.Details    `json:"details"`
 	Cover   *report.Cover     `json:"cover,omitempty"`
-	// Tried has the changes whose outcome is unknown. The next plan shows which of them are left.
+	// Tried has the changes that may have applied. The next plan shows which of them are left.
 	// It is nil only if the member finished.
 	Tried []changeset.Entry `json:"tried,omitzero"`
 	// ConfirmedBy is the token of the apply whose plan showed that an unknown outcome was a success.
@@ -28,7 +28,7 @@ type AppliedPlan struct {
 }
 
 func (p *AppliedPlan) add(e changeset.Entry, result record.Result) {
-	if result.Outcome == record.OutcomeUnknown && e.Action != changeset.Read {
+	if result.MayHaveApplied() && e.Action != changeset.Read {
 		p.Tried = append(p.Tried, e)
 	}
 	effect := result.Effect(e.Action)

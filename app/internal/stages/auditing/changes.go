@@ -127,10 +127,10 @@ func (f Filter) selects(address string) bool {
 	return f.Address == "" || found && (rest == "" || rest[0] == '.' || rest[0] == '[')
 }
 
-// resultOf takes an unknown outcome as applied if a retry of the same commit did not plan the change again.
+// resultOf takes a failed or unknown outcome as applied if a retry of the same commit did not plan the change again.
 func resultOf(r record.ResourceChange, root record.RootChanges, retry *record.RootChanges) record.Result {
 	result := root.ResultOf(r)
-	if result.Outcome != record.OutcomeUnknown || retry == nil || retry.Outcome == record.OutcomeUnknown ||
+	if !result.MayHaveApplied() || retry == nil || retry.Outcome == record.OutcomeUnknown ||
 		slices.ContainsFunc(retry.Resources, func(again record.ResourceChange) bool { return again.Address == r.Address }) {
 		return result
 	}

@@ -22,7 +22,7 @@ func TestSelectChanges(t *testing.T) {
 		{"a", "1 net failed a b, 2 net applied b", "a unknown"}, // the next commit may have reverted it
 		{"", "1 net failed a=applied b=failed c=not-started", "b failed, a applied"},
 		{"", "1 net unknown a=applied b=unknown", "b unknown, a applied"},
-		{"a", "1 net failed a=failed b=failed, 1 net applied b", "a failed"},
+		{"a", "1 net failed a=failed b=failed, 1 net applied b", "a applied"},
 	} {
 		var runs []record.Changes
 		for i, text := range strings.Split(tt.runs, ", ") {
