@@ -1,7 +1,6 @@
 package terraform
 
 import (
-	"bytes"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -32,7 +31,7 @@ var verbActions = map[string]changeset.Action{
 func ReadProgress(output, prefix string) run.Progress {
 	r := progressReader{Progress: run.Progress{Rest: record.OutcomeNotStarted, Unread: true}, destroys: map[string]destroys{}}
 	incomplete := false
-	for line := range strings.Lines(output) {
+	for line := range strings.Lines(withoutReturns(output)) {
 		if line == "Outputs:\n" { // their values can be any text
 			incomplete = true
 			break
@@ -54,6 +53,9 @@ func ReadProgress(output, prefix string) run.Progress {
 	}
 	return r.Progress
 }
+
+// withoutReturns removes the carriage return that Terragrunt prints on an interrupt, anywhere in Terraform's output.
+func withoutReturns(output string) string { return strings.ReplaceAll(output, "\r", "") }
 
 type progressReader struct {
 	run.Progress
@@ -151,9 +153,10 @@ var resourceError = regexp.MustCompile(`(?m)^  with [\w-]+\.`)
 
 // lacksOutput detects output that a limit or a full disk has cut, or that a flag such as -json or -concise has replaced.
 func (res applyResult) lacksOutput() bool {
-	cut := int64(len(res.Stdout)) >= exec.DefaultMaxOutput || len(res.Stdout) > 0 && !bytes.HasSuffix(res.Stdout, []byte("\n"))
+	output := withoutReturns(string(res.Stdout))
+	cut := int64(len(res.Stdout)) >= exec.DefaultMaxOutput || output != "" && !strings.HasSuffix(output, "\n")
 	noError := len(res.Stderr) == 0 && res.ExitCode < killedCode
-	noProgress := resourceError.Match(res.Stderr) && !bytes.Contains(res.Stdout, []byte("ing..."))
+	noProgress := resourceError.Match(res.Stderr) && !strings.Contains(output, "ing...")
 	return cut || noError || noProgress
 }
 

@@ -26,6 +26,8 @@ func TestResultsInTheOutputOfAnApply(t *testing.T) {
 	}{
 		{changeset.Create, created, "applied", "applied"},
 		{changeset.Create, creating, "failed", "outcome unknown"},
+		{changeset.Create, creating + "\r", "failed", "outcome unknown"},
+		{changeset.Create, creating + "\ra.x: Creation complete after 1s\n", "applied", "applied"},
 		{changeset.Create, "", "not started", "not started"},
 		{changeset.Create, "a.y (local-exec): a.x: Creation complete after 1s\n", "not started", "not started"},
 		{changeset.Create, creating + "a.x (local-exec): Creation complete after 1s\n", "failed", "outcome unknown"},
