@@ -5,6 +5,8 @@
 // which parent the branch was at, so the records of chant decide.
 package mainline
 
+import "cmp"
+
 // Mark is the evidence that a branch was at a commit.
 type Mark int64
 
@@ -26,11 +28,18 @@ type Run struct {
 	Len int
 }
 
-// Find returns the path from tip that passes the most evidence, as runs of first parents, newest first.
+// Records is what the ledger says about a branch.
+type Records struct {
+	Marks map[string]Mark
+	// Timestamp returns when a marked commit was recorded. It is called only where no path passes every mark.
+	Timestamp func(commit string) string
+}
+
+// Find returns the path from tip that passes the best evidence, as runs of first parents, newest first.
 // Where paths are equal, it takes the first parent. The path ends above a commit that parents lacks,
 // and below is that commit, or "".
-func Find(tip string, parents map[string][]string, marks map[string]Mark) (runs []Run, below string) {
-	f := finder{parents: parents, marks: marks, best: make(map[string]Mark, len(parents))}
+func Find(tip string, parents map[string][]string, records Records) (runs []Run, below string) {
+	f := finder{Records: records, parents: parents, best: make(map[string]*trail, len(parents))}
 	at, turned := tip, true
 	for {
 		own, inside := parents[at]
@@ -47,28 +56,80 @@ func Find(tip string, parents map[string][]string, marks map[string]Mark) (runs 
 }
 
 type finder struct {
+	Records
+
 	parents map[string][]string
-	marks   map[string]Mark
-	best    map[string]Mark
+	best    map[string]*trail
+}
+
+// trail lists the marked commits of a path, newest first. Paths that meet share the rest of their trails.
+type trail struct {
+	commit string
+	below  *trail
+	length int
+}
+
+func (t *trail) len() int {
+	if t == nil {
+		return 0
+	}
+	return t.length
 }
 
 // next returns the parent that the path continues with, or "".
 func (f finder) next(commit string) (parent string) {
 	for _, p := range f.parents[commit] {
-		if parent == "" || f.evidence(p) > f.evidence(parent) {
+		if parent == "" || f.compare(f.trailOf(p), f.trailOf(parent)) > 0 {
 			parent = p
 		}
 	}
 	return parent
 }
 
-// evidence sums the marks on the best path from a commit.
-func (f finder) evidence(commit string) Mark {
-	sum, found := f.best[commit]
+// trailOf returns the trail of the best path from a commit.
+func (f finder) trailOf(commit string) *trail {
+	t, found := f.best[commit]
 	if found || commit == "" {
-		return sum
+		return t
 	}
-	sum = f.marks[commit] + f.evidence(f.next(commit))
-	f.best[commit] = sum
-	return sum
+	t = f.trailOf(f.next(commit))
+	if f.Marks[commit] != 0 {
+		t = &trail{commit: commit, below: t, length: t.len() + 1}
+	}
+	f.best[commit] = t
+	return t
+}
+
+// compare weighs the marks that two trails do not share. Both have some if a pull request brings back the
+// commits that a force push removed. However many those are, the branch was on the other side more recently.
+func (f finder) compare(a, b *trail) int {
+	var onlyA, onlyB evidence
+	for a != b {
+		if a.len() > b.len() {
+			onlyA.add(a.commit, f.Marks[a.commit])
+			a = a.below
+		} else {
+			onlyB.add(b.commit, f.Marks[b.commit])
+			b = b.below
+		}
+	}
+	bySum := cmp.Compare(onlyA.sum, onlyB.sum)
+	if mark := onlyA.strongest; mark != onlyB.strongest || mark != Recorded && mark != Applied {
+		return bySum
+	}
+	return cmp.Or(cmp.Compare(f.Timestamp(onlyA.newest), f.Timestamp(onlyB.newest)), bySum)
+}
+
+type evidence struct {
+	sum, strongest Mark
+	// newest is the first commit with the strongest mark.
+	newest string
+}
+
+func (e *evidence) add(commit string, mark Mark) {
+	e.sum += mark
+	if mark > e.strongest {
+		e.strongest = mark
+		e.newest = commit
+	}
 }

@@ -23,8 +23,9 @@ func graph(text string) map[string][]string {
 }
 
 // line returns the commits of the path that Find chooses, and the one below them if there is one.
+// Commits were recorded in the order of their names.
 func line(tip string, parents map[string][]string, marks map[string]mainline.Mark) (commits []string) {
-	runs, below := mainline.Find(tip, parents, marks)
+	runs, below := mainline.Find(tip, parents, mainline.Records{Marks: marks, Timestamp: func(commit string) string { return fmt.Sprintf("%9s", commit) }})
 	for _, run := range runs {
 		commits = append(commits, run.Top)
 		for range run.Len - 1 {
@@ -55,6 +56,9 @@ func TestFind(t *testing.T) {
 		"three parents":                 {"u:f,g,m f:a g:a m:a a:", marks{"m": recorded}, "u m a"},
 		"records on both sides":         {"u:g,m g:f f:a m:a a:", marks{"g": recorded, "f": recorded, "m": applied}, "u m a"},
 		"applies on both sides":         {"u:g,m g:f f:a m:a a:", marks{"g": applied, "f": applied, "m": mainline.Deployed}, "u m a"},
+		"removed records return":        {"u:m,g g:f f:a m:a a:", marks{"g": recorded, "f": recorded, "m": recorded}, "u m a"},
+		"removed applies return":        {"u:g,m g:f f:a m:a a:", marks{"g": applied, "f": applied, "m": applied}, "u m a"},
+		"an apply before a record":      {"u:m,f f:a m:a a:", marks{"f": applied, "m": recorded}, "u f a"},
 		"an end outside the graph":      {"u:f,m f:a", marks{"a": mainline.Deployed, "m": mainline.End}, "u m"},
 	} {
 		if got := strings.Join(line("u", graph(tt.graph), tt.marks), " "); got != tt.want {
@@ -63,7 +67,7 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// Branches start anywhere, merge each other, and land by a merge commit or a fast-forward.
+// Branches start anywhere, merge each other, and land by a merge commit or a fast-forward. Force pushes replace commits.
 func TestTheLinePassesEveryTipAndNeverChanges(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -77,13 +81,16 @@ func TestTheLinePassesEveryTipAndNeverChanges(t *testing.T) {
 		before := []string{"0"}
 		for range 20 {
 			head, tip := commit(pick()), before[0]
-			switch rapid.IntRange(0, 3).Draw(t, "style") {
+			switch rapid.IntRange(0, 4).Draw(t, "style") {
 			case 0:
 				head = commit(tip, head)
 			case 1:
 				head = commit(head, tip)
 			case 2:
 				head = commit(commit(head, commit(pick(), tip)))
+			case 3:
+				before = before[rapid.IntRange(0, len(before)-1).Draw(t, "removed"):]
+				head = commit(before[0])
 			default: // it stays open
 				continue
 			}

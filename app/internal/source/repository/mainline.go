@@ -170,7 +170,7 @@ func (m Mainline) findRoute(ctx context.Context, tip, stop string) (route, error
 	for _, c := range commits {
 		parents[c.SHA] = c.Parents
 	}
-	runs, below := mainline.Find(tip, parents, marks)
+	runs, below := mainline.Find(tip, parents, mainline.Records{Marks: marks, Timestamp: m.recordedAt})
 	for i, run := range runs { // otherwise the cache would retain the whole log
 		runs[i].Top = strings.Clone(run.Top)
 	}
@@ -214,6 +214,22 @@ func (m Mainline) marks() (map[string]mainline.Mark, error) {
 	}
 	return marks, nil
 }
+
+// recordedAt returns the timestamp of a commit's newest merge record.
+func (m Mainline) recordedAt(commit string) (timestamp string) {
+	for _, member := range m.members {
+		for _, env := range m.envs {
+			merge, _ := ReadMerge(m.snap, project.LedgerPrefix(member), env, commit) // whatever needs an invalid record reports it
+			timestamp = max(timestamp, cmp.Or(merge, &record.Merge{}).Timestamp)
+		}
+	}
+	if timestamp == "" && slices.Contains(m.tips, commit) {
+		return afterEveryRecord
+	}
+	return timestamp
+}
+
+const afterEveryRecord = "9999-12-31T00:00:00.000Z"
 
 // commitsWith lists the commits that have a record of one kind.
 func commitsWith(snap *ledger.Snapshot, pathOf func(prefix, env, sha string) string, prefix, env string) (commits []string, _ error) {
