@@ -96,7 +96,7 @@ func Recover(p engine.Planned) (out engine.Outcome, found bool, err error) {
 		return out, false, err
 	}
 	if !json.Valid(data) {
-		return engine.Outcome{Unknown: true, Error: "the apply of " + p.Target.Member + " was interrupted and may be incomplete; plan again"}, true, nil
+		return engine.Outcome{Unknown: true, Error: "the apply of " + p.Target.Member + " was interrupted and may be incomplete; plan again", Progress: lostProgress(p)}, true, nil
 	}
 	err = json.Unmarshal(data, &out) //nolint:musttag // only Apply writes it
 	return out, true, err

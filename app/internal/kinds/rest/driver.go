@@ -216,6 +216,9 @@ func (d driver) Apply(ctx context.Context, planned engine.Planned, sink engine.S
 			if c.Action() == changeset.NoOp {
 				continue
 			}
+			if err := planfile.BeginWrite(planned, s.mask(c.Address)); err != nil {
+				return engine.Outcome{Error: "the apply stopped, because its progress cannot be stored", Fault: err, Progress: progress}
+			}
 			s.log(string(c.Action()) + " " + c.Address)
 			if err := c.Write(ctx); err != nil {
 				progress.End(s.mask(c.Address), record.OutcomeFailed)
