@@ -9,7 +9,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/drift"
-	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -139,7 +138,7 @@ func (h *Host) printDrift(env string, result drift.Result) {
 		case drift.InSync:
 		case drift.Drifted:
 			h.sayf("%s has drifted; a correction would:", m.Member)
-			h.printChanges(result.Report, m.Member)
+			h.printChanges(result.Report, m.Member, "  ")
 		case drift.Unknown, drift.Failed:
 			h.sayf("%s was not checked: %s", m.Member, m.Reason)
 		}
@@ -150,24 +149,6 @@ func (h *Host) printDrift(env string, result drift.Result) {
 	}
 	h.sayf("%s at %s: %d drifted, %d in sync, %d not checked", env, at,
 		len(result.With(drift.Drifted)), len(result.With(drift.InSync)), len(result.With(drift.Unknown))+len(result.With(drift.Failed)))
-}
-
-// printChanges prints a member's changes with their attributes.
-func (h *Host) printChanges(r report.Report, member string) {
-	own := &changeset.Document{Entries: r.ChangeSet.EntriesOf(member)}
-	renderer := changes.NewRenderer(own, map[string]report.Details{member: r.Details[member]})
-	renderer.Complete = true
-	for _, block := range renderer.Blocks(own.Entries) {
-		title := block.Title()
-		if len(block) == 1 {
-			title = changes.Title(block[0])
-		}
-		h.sayf("  %s", title)
-		for _, line := range renderer.Lines(block) {
-			h.sayf("      %s", line)
-		}
-	}
-	h.printDetails(r, member)
 }
 
 func (h *Host) printCorrection(a *applying.Apply) {
@@ -181,7 +162,7 @@ func (h *Host) printCorrection(a *applying.Apply) {
 		plans := report.Report{ChangeSet: g.Plan.Document, Details: g.Plan.Details()}
 		for _, m := range plans.ChangeSet.Members {
 			h.sayf("%s:", m.Member)
-			h.printChanges(plans, m.Member)
+			h.printChanges(plans, m.Member, "  ")
 		}
 		if len(a.Policy.Refuse) == 0 {
 			h.sayf("to approve it: %s", applying.LineAt(a, g).Command())

@@ -13,7 +13,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
-	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/gate"
@@ -172,10 +171,10 @@ func (h *Host) summary(out outcome, dir string) {
 	for _, m := range counted.Members {
 		h.sayf("  %s: %s", m.Member, memberLine(m))
 		if r.Stage == report.Plan || r.Status == report.Refused {
-			h.printDetails(r, m.Member)
+			h.printChanges(r, m.Member, "    ")
 		}
 	}
-	h.passes(r, dir, out.note.Ask)
+	h.passes(r, dir, out.note.Ask, out.note.Asked)
 	h.sayGroups(r.Groups, r.Fallbacks)
 	if r.Green != nil && r.Status == report.Refused {
 		h.sayUncovered(r.Green.Cover)
@@ -230,36 +229,6 @@ func (h *Host) sayUncovered(rows []report.Cover) {
 		if row.Status == report.Uncovered {
 			h.sayf("  %s is not covered: %s", row.Member, strings.TrimSpace(row.Reason+" "+row.Diff))
 		}
-	}
-}
-
-// printDetails names the changes that a member's counts leave out.
-func (h *Host) printDetails(r report.Report, member string) {
-	for _, e := range r.ChangeSet.EntriesOf(member) {
-		if e.Importing {
-			h.sayf("    import %s", e.Address)
-		} else if e.Forgets() {
-			h.sayf("    forget %s", e.Address)
-		}
-	}
-	for _, action := range r.ChangeSet.SideEffectsOf(member) {
-		h.sayf("    run %q", action.Address)
-	}
-	if slices.Contains(r.NoState, member) {
-		h.sayf("    this root has no state yet")
-	}
-	d := r.Details[member]
-	for _, action := range d.Actions {
-		h.sayf("    arguments of %s: %s", action.Address, changes.Arguments(action))
-	}
-	for _, move := range d.Moved {
-		h.sayf("    move %s to %s", move.From, move.To)
-	}
-	for _, o := range d.Outputs {
-		h.sayf("    %s output %s", o.Action, o.Name)
-	}
-	if len(d.Volatile) > 0 {
-		h.sayf("    volatile: %s", strings.Join(d.Volatile, ", "))
 	}
 }
 

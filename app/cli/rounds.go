@@ -48,7 +48,7 @@ func (h *Host) keepPass(output string, a *applying.Apply) error {
 
 // passes prints which rounds and waves an apply came to, and what opens the one that
 // waits, unless nothing does, which the report's message says.
-func (h *Host) passes(r report.Report, dir string, ask note.Ask) {
+func (h *Host) passes(r report.Report, dir string, ask note.Ask, asked []note.Asked) {
 	for _, round := range r.Rounds {
 		h.sayf("%s, %s:", round.Name(), round.Status)
 		from := roundDir(dir, round.Round)
@@ -60,6 +60,7 @@ func (h *Host) passes(r report.Report, dir string, ask note.Ask) {
 			for _, read := range m.Reads {
 				h.sayf("    reads %s.%s: planned with %s, now %s", read.From, read.Output, read.Planned, read.Now)
 			}
+			h.printChanges(planAt(asked, round.Gate, round.Status), m.Member, "    ")
 		}
 		if round.Status == report.WaveWaiting && len(ask.Unenforced) == 0 {
 			h.sayf("  to approve it: %s", changeLine(round.Line(), from, ask.SignFlags))
@@ -71,6 +72,11 @@ func (h *Host) passes(r report.Report, dir string, ask note.Ask) {
 			under = ", under the " + string(w.Via)
 		}
 		h.sayf("wave %d, %s%s", w.Wave, w.Status, under)
+		plan := planAt(asked, w.Gate, w.Status)
+		for _, m := range plan.ChangeSet.Members {
+			h.sayf("  %s", m.Member)
+			h.printChanges(plan, m.Member, "    ")
+		}
 		if w.Status == report.WaveWaiting && len(ask.Unenforced) == 0 {
 			h.sayf("  to approve it: %s", changeLine(w.Line(), waveDir(dir, w.Wave), ask.SignFlags))
 		}

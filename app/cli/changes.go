@@ -1,0 +1,68 @@
+package cli
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// printChanges prints a member's changes with their attributes.
+func (h *Host) printChanges(r report.Report, member, indent string) {
+	own := &changeset.Document{Entries: r.ChangeSet.EntriesOf(member)}
+	renderer := changes.NewRenderer(own, map[string]report.Details{member: r.Details[member]})
+	renderer.Complete = true
+	for _, block := range renderer.Blocks(own.Entries) {
+		title := block.Title()
+		if len(block) == 1 {
+			title = changes.Title(block[0])
+		}
+		h.sayf("%s%s", indent, title)
+		for _, line := range renderer.Lines(block) {
+			h.sayf("%s    %s", indent, line)
+		}
+	}
+	h.printDetails(r, member)
+}
+
+// planAt returns the plan at the gate of a round or a wave. It is empty unless the gate waits.
+func planAt(asked []note.Asked, gate string, status report.WaveStatus) report.Report {
+	i := slices.IndexFunc(asked, func(a note.Asked) bool { return a.Gate == gate })
+	if i < 0 || status != report.WaveWaiting {
+		return report.Report{ChangeSet: &changeset.Document{}}
+	}
+	return report.Report{ChangeSet: asked[i].Document, Details: asked[i].Details}
+}
+
+// printDetails names the changes that a member's counts leave out.
+func (h *Host) printDetails(r report.Report, member string) {
+	for _, e := range r.ChangeSet.EntriesOf(member) {
+		if e.Importing {
+			h.sayf("    import %s", e.Address)
+		} else if e.Forgets() {
+			h.sayf("    forget %s", e.Address)
+		}
+	}
+	for _, action := range r.ChangeSet.SideEffectsOf(member) {
+		h.sayf("    run %q", action.Address)
+	}
+	if slices.Contains(r.NoState, member) {
+		h.sayf("    this root has no state yet")
+	}
+	d := r.Details[member]
+	for _, action := range d.Actions {
+		h.sayf("    arguments of %s: %s", action.Address, changes.Arguments(action))
+	}
+	for _, move := range d.Moved {
+		h.sayf("    move %s to %s", move.From, move.To)
+	}
+	for _, o := range d.Outputs {
+		h.sayf("    %s output %s", o.Action, o.Name)
+	}
+	if len(d.Volatile) > 0 {
+		h.sayf("    volatile: %s", strings.Join(d.Volatile, ", "))
+	}
+}
