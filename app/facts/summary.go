@@ -108,7 +108,9 @@ func Summary(k reconciling.Run) RunSummary {
 	s.Reason = reasonOf(k.Apply)
 	s.StartedAt = k.Apply.StartedAt
 	s.Cancelled = note.Cancelled(rep)
-	for _, n := range slices.Concat(applying.Pulls(k.Apply)) {
+	pulls := slices.Concat(applying.Pulls(k.Apply))
+	slices.Sort(pulls)
+	for _, n := range slices.Backward(pulls) {
 		if slices.ContainsFunc(rep.Green.Merges, func(m report.Merge) bool { return m.PR != nil && *m.PR == n && !applying.Untouched(k.Apply, m.Commit) }) {
 			s.Pulls = strings.TrimSpace(s.Pulls + " #" + strconv.Itoa(n))
 		}

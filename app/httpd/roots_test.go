@@ -25,6 +25,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -109,6 +110,20 @@ func TestRunsMarkARevertedPullRequest(t *testing.T) {
 	const states = `[{"env":"dev","status":"applied"},{"env":"prod","status":"superseded: reverted or overwritten, so the apply of abc had none of it"}]`
 	must(t, s.server.Facts.SavePost(t.Context(), repo, "state:2", posting.Post{Hash: states}))
 	s.operator().get("/runs").want(t, http.StatusOK, "(superseded in prod)")
+}
+
+func TestAnApplyingRootLinksToItsOwnRun(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, engine.GitHub)
+	repo := s.seed(1, "infra", report.Failed)
+	s.declare(map[string]record.Stop{"net": {Cause: record.Applying}}, "net")
+	s.waitingRun(repo, "prod", 2, func(a *applying.Apply) {
+		a.Report.Status = report.Planned
+		a.Report.Refusal = ""
+		a.State = run.State{Order: []string{"net"}, Members: map[string]*run.MemberState{"net": {Member: "net", Status: run.Running}}}
+	})
+	s.waitingRun(repo, "prod", 3, nil)
+	s.operator().get("/roots").want(t, http.StatusOK, `href="/runs/2">open the run`)
 }
 
 func TestTwoClicksFindWhatBlocksAndWhy(t *testing.T) {
