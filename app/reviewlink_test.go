@@ -170,6 +170,22 @@ func TestAHotfixIsApprovedWithAReasonOnItsPage(t *testing.T) {
 	w.holds("app", "service", "serves 10.0.0.0/16")
 }
 
+func TestTheGateOfOneRootShowsWhoHasApproved(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.edit("chant.workspace.json", `"applyOnMerge"`, `"applyBy": "root", "minApprovals": 2, "applyOnMerge"`)
+	defer w.serveSignedIn()()
+	pr := w.propose("wider", "app", "listens in", "serves")
+	must(t)(w.Repo.Commit("wider", map[string]string{"roots/net/new.tf": `resource "terraform_data" "new" {}`}, w.Bob))
+	w.green(w.merge(pr))
+	w.approveLineOf(pr, "green-")
+	link := w.firstMatch(w.visit("alice", "/gates", nil), `href="([^"]+root-net[^"]*)">Review and approve`)
+	w.approveAt(link)
+	link = w.firstMatch(w.visit("alice", "/gates", nil), `href="([^"]+root-net[^"]*)">Review and approve`)
+	w.visit("alice", link, nil, "You have approved this plan")
+	w.visit("bob", link, nil, "<button>Approve this plan")
+}
+
 func TestAnEarlyReviewerIsToldToApproveAgain(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -125,8 +125,8 @@ func (q *request) pullProgress(ctx context.Context) (map[report.Line]gateProgres
 	return all, unlessGone(err)
 }
 
-// runProgress decides the first gate again, because a waiver that leaves it closed starts no run.
-// The gates of single roots do not repeat its needs.
+// runProgress decides the gates again, because a waiver or an approval that leaves one closed starts no run.
+// The gates of single roots do not repeat the needs of the first.
 func (q *request) runProgress(ctx context.Context, a *applying.Apply) (map[report.Line]gateProgress, error) {
 	closed := applying.ClosedGates(a)
 	if hotfix, found := applying.HotfixGate(a, q.cmd.Gate); found {
@@ -139,16 +139,19 @@ func (q *request) runProgress(ctx context.Context, a *applying.Apply) (map[repor
 	if err != nil {
 		return nil, err
 	}
-	now, err := applying.VerdictNow(ctx, q.Stage, q.client, snap, a, closed[0])
 	all := map[report.Line]gateProgress{}
 	for i, g := range closed {
-		progress := gateProgress{gate.Names(now.Partial), now.Missing}
+		now, err := applying.VerdictNow(ctx, q.Stage, q.client, snap, a, g)
+		if err != nil {
+			return nil, err
+		}
+		progress := gateProgress{gate.Names(slices.Concat(now.Partial, now.Counted)), now.Missing}
 		if i > 0 {
-			progress = gateProgress{missing: OwnNeeds(closed, i)}
+			progress.missing = OwnNeeds(closed, i)
 		}
 		all[report.Line{Env: a.Report.Env, Op: a.Report.Op, Gate: g.Name, Digest: g.Digest}] = progress
 	}
-	return all, err
+	return all, nil
 }
 
 // OwnNeeds returns what closed[i] lacked when its run ended, unless the first gate asks for it too.
