@@ -45,10 +45,13 @@ func outcomeRows(in Input) []string {
 	return slices.Concat(losses, others, notStarted)
 }
 
-// PartialCounts continues a status with what its failed roots have changed, or is "".
+// PartialCounts continues a status with what an unfinished run has changed, or is "".
 func PartialCounts(r report.Report) string {
 	var done changeset.Document
 	for _, m := range r.Members {
+		if m.Status == report.MemberApplied && r.ChangeSet != nil {
+			done.Entries = append(done.Entries, r.ChangeSet.EntriesOf(m.Member)...)
+		}
 		for _, c := range m.Resources {
 			done.Entries = append(done.Entries, changeset.Entry{Action: c.Effect(changeset.Action(c.Action))})
 		}

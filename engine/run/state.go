@@ -85,6 +85,8 @@ type MemberState struct {
 	Ended     int         `json:"ended,omitempty"`
 	// Links is set in an Independent state.
 	Links Links `json:"links,omitzero"`
+	// Cancelled reports that the step failed because someone cancelled it or its run.
+	Cancelled bool `json:"cancelled,omitempty"`
 	// Resources has the result of each planned change, if the step ran and did not succeed.
 	Resources []record.ResourceChange `json:"resources,omitempty"`
 }

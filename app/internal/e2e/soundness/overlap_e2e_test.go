@@ -131,6 +131,7 @@ func TestACancelSparesTheApplyOfAnotherPullRequest(t *testing.T) {
 	s.awaitEvent("start db-2")
 	s.awaitEvent("start web-2")
 	must(s.Forge.As(s.Alice).Comment(hotfix.Pull, "chant cancel"))(t)
+	s.awaitPull(hotfix, "failure", "cancelled")
 	s.release("db-2")
 	s.awaitPull(slow, "success", "applied")
 	s.awaitPull(hotfix, "failure", "cancelled")
@@ -138,6 +139,36 @@ func TestACancelSparesTheApplyOfAnotherPullRequest(t *testing.T) {
 	s.watch.Busy = false
 	s.retry(hotfix, hotfix)
 	s.finish(hotfix, "db-1", "web-1", "web-1", "db-2", "web-2", "web-2")
+}
+
+func TestAFailureIsRetriedBesideASlowRootOfItsRun(t *testing.T) {
+	t.Parallel()
+	s := newSteps(t)
+	s.set("hold", "web-1")
+	s.set("fail", "db-1")
+	first := s.open("web-1")
+	s.approved(first)
+	must(s.Forge.As(s.Alice).Comment(first, "chant freeze prod --reason test"))(t) // puts all three in one apply
+	slow := s.land(first)
+	failed := s.ship("db-1")
+	blocked := s.ship("app-1")
+	s.awaitPull(blocked, "pending", "frozen")
+	must(s.Forge.As(s.Alice).Comment(first, "chant unfreeze prod"))(t)
+
+	s.awaitPull(failed, "failure", "comment `chant apply`")
+	s.awaitNote(failed.Pull, "out of quota")
+	s.awaitPull(blocked, "pending", "waits for another change in db")
+	s.awaitPull(slow, "pending", "applying")
+	s.retry(failed, blocked)
+	s.awaitPull(failed, "success", "applied")
+	s.awaitPull(blocked, "success", "applied")
+	s.awaitPull(slow, "pending", "applying")
+
+	s.release("web-1")
+	s.finish(blocked, "web-1", "db-1", "db-1", "app-1")
+	for _, c := range []change{slow, failed, blocked} {
+		s.awaitPull(c, "success", "applied")
+	}
 }
 
 // retry approves the replacement of a change's tainted resource, at the commit of the last change.

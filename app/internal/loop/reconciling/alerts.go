@@ -13,7 +13,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
-	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
@@ -128,7 +127,7 @@ func (v view) alertPlace(number int) alerts.Place {
 	switch {
 	case v.done && v.superseded:
 		at.Outcome = alerts.Superseded
-	case v.done && v.showsApplied():
+	case v.done && v.upToDate:
 		at.Outcome = alerts.Applied
 	case v.done:
 		at.Outcome = alerts.NotApplied
@@ -141,14 +140,6 @@ func (v view) alertPlace(number int) alerts.Place {
 		}
 	}
 	return at
-}
-
-func (v view) showsApplied() bool {
-	if len(v.statuses) == 0 || v.statuses[0].state != note.Success {
-		return false
-	}
-	description := v.statuses[0].description
-	return strings.HasPrefix(description, "applied") || description == nothingToApply
 }
 
 // resolveOwn resolves the comment with a marker, if chant has posted one. A failure is only logged.

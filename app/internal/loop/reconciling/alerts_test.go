@@ -82,7 +82,7 @@ func TestAlertsAreResolvedOnceAndCanReturn(t *testing.T) {
 	forge.expect(t, 1, 0)
 
 	forge.bodies = append(forge.bodies, "<!-- chant-stopped:7:prod: 1 ca978112=ca97 -->\nfrom an earlier release")
-	applied := finalView(prod, "applied with abc")
+	applied := upToDateView(prod, "applied with abc")
 	forge.editErr = errors.New("502")
 	if !show(applied) {
 		t.Error("a failed edit is not tried again")
@@ -96,6 +96,9 @@ func TestAlertsAreResolvedOnceAndCanReturn(t *testing.T) {
 	r.Poster.Posts = memoryPosts{}
 	show(applied)
 	forge.expect(t, 1, 1, 1)
+	if !strings.Contains(forge.bodies[2], "the apply has finished") {
+		t.Error(forge.bodies[2])
+	}
 }
 
 func TestARepairsNewestCommentOutdatesItsOthers(t *testing.T) {

@@ -303,7 +303,7 @@ func (m *merge) render(ctx context.Context) (v view, err error) {
 	case reconcile.OutsideHistory:
 		description = "not recorded: the merge is outside the recorded history"
 	case reconcile.NothingToApply:
-		description = nothingToApply
+		return upToDateView(m.at, nothingToApply), nil
 	case reconcile.RecordedOnly:
 		if description = "recorded; this environment does not apply on merge"; m.facts.ByJob {
 			description = "a CI job records the merge; this environment does not apply on merge"

@@ -26,8 +26,14 @@ func finalView(at place, description string) view {
 	return v
 }
 
+func upToDateView(at place, description string) view {
+	v := finalView(at, description)
+	v.upToDate = true
+	return v
+}
+
 func untouchedView(at place) view {
-	v := finalView(at, nothingToApply)
+	v := upToDateView(at, nothingToApply)
 	v.note.Report.Status = report.Nothing
 	return v
 }

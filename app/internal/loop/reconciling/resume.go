@@ -105,7 +105,11 @@ func (q *request) resumption(ctx context.Context, at place, t applying.Target, a
 	switch {
 	case t.Commit == "" || t.Refusal != "":
 	case !t.Done && (q.Job != nil || t.Policy.Env.ApplyOnMerge):
-		return applying.Resumption(t, ask)
+		running, err := q.runningHere(ctx, at)
+		if err != nil {
+			return rootstate.Resumption{}, err
+		}
+		return applying.Resumption(t, ask, Applies(running))
 	case t.Done && !q.byJob(at):
 		run, found, err := q.Store.NewestRun(ctx, q.client.Repo, at.Env.Name, at.Member)
 		if err != nil || !found || !run.CanRetry() || !applying.OpenCorrection(run.Apply) {
@@ -118,6 +122,14 @@ func (q *request) resumption(ctx context.Context, at place, t applying.Target, a
 		return rootstate.ResumeCorrection(roots, ask), nil
 	}
 	return rootstate.Resumption{}, nil
+}
+
+// runningHere returns nothing for a place whose applies are jobs, because those are not stored.
+func (q *request) runningHere(ctx context.Context, at place) ([]Run, error) {
+	if q.byJob(at) {
+		return nil, nil
+	}
+	return q.running(ctx, q.client.Repo, at.Env.Name, at.Member)
 }
 
 // resume asks for the apply of a place. A job gets a function that does so, to call once it has replied.

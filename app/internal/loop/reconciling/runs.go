@@ -130,7 +130,7 @@ func stoppedSoFar(r report.Report) string {
 	if len(roots) == 0 {
 		return ""
 	}
-	return "; " + strings.Join(roots, ", ") + " stopped with an error, and can be retried when this run ends"
+	return "; " + strings.Join(roots, ", ") + " stopped with an error"
 }
 
 // runView is the note and status of a whole apply, on every host.
@@ -154,6 +154,7 @@ func (r *Reconciler) reportView(repo engine.Repo, at place, policy gating.Policy
 		RunURL: r.pageURL("runs", run.ID), LogURL: r.logURL(steplog.OfApply(repo, at.Env.Name, at.Member, a.Report.Head)),
 		BaseBranch: a.Branch, ApplyOnMerge: true, NotIsolated: r.NotIsolated, Ask: a.Ask(policy), Asked: a.Asked(), Then: then,
 	}}
+	v.upToDate = v.done
 	v.note.ReviewURL = r.ifSignIn(repo, v.note.RunURL)
 	v.note.ApprovedBy = applying.ApproversByRoot(a)
 	v.note.Held.Holds = record.Holds{Holds: a.Holds.Holds, Stopped: a.Stops}

@@ -63,7 +63,7 @@ func (r *Reconciler) runStory(ctx context.Context, client *repository.Client, at
 
 // appliedStory is the view of a merge that the apply of a commit has finished, where that run is not at hand.
 func (r *Reconciler) appliedStory(ctx context.Context, client *repository.Client, at place, commit string, m *record.Merge) (view, error) {
-	v := finalView(at, "applied with "+project.Short(commit))
+	v := upToDateView(at, "applied with "+project.Short(commit))
 	switch {
 	case m == nil:
 		return v, nil

@@ -44,6 +44,7 @@ type view struct {
 	declined bool            // its head is not planned
 	wait     waiting.Wait    // why its merge waits, unless a run says so
 
+	upToDate   bool // it has applied, or had nothing to apply
 	final      bool // each of its changes is applied or superseded
 	frozen     bool // it was shown as final before, and is not shown again
 	superseded bool // later merges undid it before it applied

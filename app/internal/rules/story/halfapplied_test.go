@@ -149,6 +149,33 @@ func TestAMergeFinishesWithItsOwnRoots(t *testing.T) {
 	}
 }
 
+func TestAMergeFailsWithItsOwnRoots(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		reserved []string
+		moved    bool
+		want     report.Status
+	}{
+		"an unrelated root runs":   {[]string{"app"}, false, report.Failed},
+		"it is planned again":      {[]string{"app"}, true, report.Planned},
+		"its process may continue": {[]string{"app", "net"}, false, report.Planned},
+		"no apply can join":        {nil, false, report.Planned},
+	} {
+		r := history("net: net.dns=1", "app: app.x=1")
+		r.Upstream["app"] = nil
+		run := runOf(t, r, "net.dns=1 app.x=1", nil)
+		run.Running = true
+		run.Reserved = tt.reserved
+		run.Report.Status = report.Planned
+		run.Report.Members[0].Status = report.MemberPlanned
+		run.Report.Members[1].Status = report.MemberFailed
+		run.Report.Members[1].Moved = tt.moved
+		if s := Tell(Past{Merge: r.Merges[1]}, run); s.Report.Status != tt.want || s.Applying != (tt.want == report.Planned) {
+			t.Errorf("%s: got %q, applying %t", name, describe(s), s.Applying)
+		}
+	}
+}
+
 func TestOnlyTheRevertDestroysATaintedObject(t *testing.T) {
 	t.Parallel()
 	r := history("app: app.x=1", "app: app.x=2")

@@ -1,6 +1,7 @@
 package story
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -218,7 +219,7 @@ func (t teller) stopOf(m report.Member) record.Stop {
 	case m.Status == report.MemberPlanFailed:
 		return record.Stop{Cause: record.PlanFailed}
 	case m.Status == report.MemberFailed:
-		return record.Stop{Cause: record.Failed}
+		return record.Stop{Cause: cmp.Or(m.Cause, record.Failed)}
 	case later.Status == report.WaveWaiting, r.Status == report.Refused && t.coverOf(m.Member) == report.Uncovered:
 		return record.Stop{Cause: record.NotApproved}
 	}
@@ -252,7 +253,7 @@ func isAdvice(warning string) bool {
 
 func (t teller) unfinished(left []report.Member) Story {
 	s := Story{Report: t.run.Report, Others: t.others, Gated: names(left), Blockers: t.blockers(left)}
-	s.Applying = t.run.Running && slices.ContainsFunc(left, func(m report.Member) bool { return t.run.Stops[m.Member].Cause == "" })
+	s.Applying = t.run.Running && slices.ContainsFunc(left, t.mayStillRun)
 	s.OnlyBlocked = !s.Applying && len(s.Blockers) > 0 && !slices.ContainsFunc(left, func(m report.Member) bool { return t.stopOf(m).Cause != "" })
 	for _, b := range s.Blockers {
 		if !t.run.ByRoot || !slices.ContainsFunc(b.Merges, func(m record.Merge) bool { return m.PR != nil }) { // no other note has its gate
@@ -275,6 +276,14 @@ func (t teller) unfinished(left []report.Member) Story {
 		return c.Fate == Applied && t.isPlanned(report.PartOf(c.Entry)) && !t.others.Has(c.Entry)
 	})
 	return s
+}
+
+// mayStillRun reports whether a running apply may yet change the result of an unfinished root.
+func (t teller) mayStillRun(m report.Member) bool {
+	failed := m.Status == report.MemberFailed && !m.Moved // one that has moved is planned again
+	blocked := m.Status == report.MemberBlocked && m.BlockedBy != ""
+	ended := t.passed && (failed || blocked) && !slices.Contains(t.run.Reserved, m.Member)
+	return !ended && t.run.Stops[m.Member].Cause == ""
 }
 
 func (s Story) isBlockedBy(root string) bool {

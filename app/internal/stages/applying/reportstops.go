@@ -54,6 +54,23 @@ func (a *Apply) reportCancelledSteps(recorded map[string]record.Stop) {
 	}
 }
 
+// failedSteps returns the stops of the steps that have failed in a running apply. The ledger has them only once
+// the apply ends or hands over.
+func (a *Apply) failedSteps() map[string]record.Stop {
+	stops := map[string]record.Stop{}
+	for _, m := range a.Passes().Members() {
+		if m.Status != run.Failed || m.Moved || a.Stops[m.Member].Cause != "" {
+			continue
+		}
+		stop := record.Stop{Cause: record.Failed, Upstream: a.Upstream[m.Member]}
+		if m.Cancelled {
+			stop.Cause = record.Cancelled
+		}
+		stops[m.Member] = stop
+	}
+	return stops
+}
+
 // notStarted is the message of a whole that a stop has ended.
 func (a *Apply) notStarted() string {
 	for _, stop := range a.Stops {

@@ -2,19 +2,39 @@ package applying
 
 import (
 	"context"
+	"maps"
 
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Resumption decides what a person's request resumes of a target's apply.
-func Resumption(t Target, ask rootstate.Request) (rootstate.Resumption, error) {
+// Resumption decides what a person's request resumes of a target's apply. running are the environment's applies.
+func Resumption(t Target, ask rootstate.Request, running []*Apply) (rootstate.Resumption, error) {
+	t.records.Holds.Stopped = stoppedNow(t.records, running)
 	scope, err := ScopeOf(t.snap, t)
 	if err != nil {
 		return rootstate.Resumption{}, err
 	}
 	return t.records.Resume(scope.Range, t.Policy.Env.ByRoot, ask), nil
+}
+
+// stoppedNow adds to the recorded stops the failures that running applies have yet to record.
+func stoppedNow(env rootstate.Env, running []*Apply) rootstate.Stops {
+	stops := rootstate.Stops{}
+	maps.Copy(stops, env.Holds.Stopped)
+	for _, a := range running {
+		if !Admits(a) || !env.CanHandOver(a.Token) {
+			continue
+		}
+		own := env.Own(restore(a).facts(), a.Token)
+		for root, stop := range a.failedSteps() {
+			if own(root) {
+				stops[root] = stop
+			}
+		}
+	}
+	return stops
 }
 
 // EndHolds ends the holds after a cancel, a failure or a lost step, because a person has asked for an apply.

@@ -166,6 +166,7 @@ func (ex *Executor) applySaved(ctx context.Context, unit []string) (map[string]s
 		end.Error += ex.onFailure(ctx, name, end.Outcome)
 		ends[name] = end
 	}
+	markCancelled(ends, interrupted)
 	return ends, nil
 }
 

@@ -114,6 +114,7 @@ func (ex *Executor) runUnit(ctx context.Context, unit []string) error {
 	}
 	if problem != nil {
 		ends = sameEnd(unit, run.Outcome{Error: ex.Session.Words(ctx, problem)})
+		markCancelled(ends, problem)
 	}
 	return ex.finish(ctx, unit, ends)
 }
@@ -206,6 +207,7 @@ func (ex *Executor) finish(ctx context.Context, unit []string, ends map[string]s
 				ex.Session.Progress(end.describe(t))
 			}
 			ex.State.Members[name].Resources = end.resources(t)
+			ex.State.Members[name].Cancelled = end.cancelled
 			err = errors.Join(err, ex.State.Settle(name, end.Outcome))
 		}
 		return err

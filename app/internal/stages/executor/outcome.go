@@ -3,9 +3,11 @@ package executor
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/record"
@@ -16,10 +18,11 @@ import (
 // stepEnd is how one step ended.
 type stepEnd struct {
 	run.Outcome
-	status   report.OutcomeStatus     // within its group
-	outputs  map[string]engine.Output // nil if they have to be read
-	created  map[string]string        // see engine.Outcome
-	progress run.Progress
+	status    report.OutcomeStatus     // within its group
+	outputs   map[string]engine.Output // nil if they have to be read
+	created   map[string]string        // see engine.Outcome
+	progress  run.Progress
+	cancelled bool
 }
 
 func (e stepEnd) describe(t *Task) string {
@@ -48,6 +51,14 @@ func sameEnd(unit []string, o run.Outcome) map[string]stepEnd {
 		ends[name] = end
 	}
 	return ends
+}
+
+// markCancelled marks the steps that have failed, if what stopped them is a cancel.
+func markCancelled(ends map[string]stepEnd, stopped error) {
+	for name, end := range ends {
+		end.cancelled = end.Error != "" && errors.Is(stopped, runctl.ErrCancelled)
+		ends[name] = end
+	}
 }
 
 // newEnd makes sure that every failure has a message, and only a success has outputs.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -35,6 +36,7 @@ func (ex *Executor) recoverUnit(ctx context.Context, unit []string) error {
 		if ends, found, err := plan.recover(ctx); err != nil {
 			return err
 		} else if found {
+			markCancelled(ends, runctl.Cancelled(ctx))
 			return ex.finish(ctx, unit, ends)
 		}
 	}
