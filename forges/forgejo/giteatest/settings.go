@@ -3,6 +3,7 @@ package giteatest
 // appINI takes the directory and the port. Immediate queues do their work in the request that
 // causes it, so a test need not wait for a branch to be known or a webhook to be sent. The other
 // queues must not be immediate: Gitea fills some while it holds a lock that their work needs.
+// A channel queue can list an item as queued after it was taken, and the check for conflicts then never ends.
 const appINI = `WORK_PATH = %[1]s
 [server]
 HTTP_ADDR = 127.0.0.1
@@ -19,6 +20,8 @@ INSTALL_LOCK = true
 PASSWORD_HASH_ALGO = pbkdf2$1$16
 [queue]
 TYPE = channel
+[queue.pr_patch_checker]
+TYPE = level
 [queue.push_update]
 TYPE = immediate
 [queue.webhook_sender]
