@@ -300,6 +300,8 @@ var declared = levels{
 			"TestANewerCommitLeavesAloneWhatALostStepReads",
 			"TestAPullRequestIsToldOfAnApplyThatWasKilledAtItsEnd",
 			"TestAPullRequestOfUnitsAppliesNoMock",
+			"TestAPullRequestThatUndoesAResetKeepsItsOwnChanges",
+			"TestTheOpenerOfARestoredMergeCannotApproveIt",
 			"TestAQueuedRootStartsWhenItsOwnApplyEnds",
 			"TestARecordOfOpenGroupsThatIsBrokenIsNamed",
 			"TestARestoredDatabaseCatchesUpWithTheLedger",

@@ -26,13 +26,16 @@ func rewriteNotice(ctx context.Context, client *repository.Client, snap *ledger.
 		return "", nil //nolint:nilerr // an apply reports an invalid record
 	}
 	missing, err := missingOn(ctx, client, snap, at, branch, env)
-	if r := rootstate.Unapproved(&env.States); r != nil && missing == "" {
-		missing = r.Replaced
-	}
-	if err != nil || missing == "" {
+	if err != nil {
 		return "", err
 	}
-	return waiting.RewriteNotice(branch, at.Env.Name, missing), nil
+	if r := rootstate.Unapproved(&env.States); r != nil {
+		return waiting.RewriteNotice(branch, at.Env.Name, cmp.Or(missing, r.Replaced)), nil
+	}
+	if missing == "" {
+		return "", nil
+	}
+	return waiting.RewriteNotice(branch, at.Env.Name, missing) + " But if the next merge brings that commit back, the earlier approvals count again.", nil
 }
 
 // missingOn returns a deployed commit that a branch lacks, or "".

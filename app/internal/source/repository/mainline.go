@@ -116,6 +116,28 @@ func (m Mainline) Missing(ctx context.Context, tip string, envs ...rootstate.Env
 	return missing, nil
 }
 
+// Unclaimed returns the commits right below a merge that the ledger names only as its parts, or not at all.
+func (m Mainline) Unclaimed(ctx context.Context, merge git.Commit) ([]git.Commit, error) {
+	m, err := m.withSnapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	marks, marksErr := m.marks()
+	line, err := m.Walk(ctx, merge.Parent, git.Walk{})
+	end := slices.IndexFunc(line, func(c git.Commit) bool {
+		isPart := func(r record.Merge) bool { return r.PartOf == merge.SHA }
+		return marks[c.SHA] != 0 && !slices.ContainsFunc(m.recordsOf(c.SHA), isPart)
+	})
+	return line[:max(end, 0)], errors.Join(marksErr, err)
+}
+
+func (m Mainline) withSnapshot(ctx context.Context) (_ Mainline, err error) {
+	if m.snap == nil {
+		m.snap, err = m.client.Snapshot(ctx)
+	}
+	return m, err
+}
+
 // route is a result of [mainline.Find]. The zero value follows the first parents.
 type route struct {
 	runs  []mainline.Run
@@ -134,12 +156,9 @@ func (r route) parentOf(run int) string {
 var knownRoutes, _ = lru.New[string, route](128)
 
 func (m Mainline) route(ctx context.Context, tip, stop string) (route, error) {
-	if m.snap == nil {
-		snap, err := m.client.Snapshot(ctx)
-		if err != nil {
-			return route{}, err
-		}
-		m.snap = snap
+	m, err := m.withSnapshot(ctx)
+	if err != nil {
+		return route{}, err
 	}
 	key := fmt.Sprintf("%q %q %q %q %q %q %t", m.snap.Tip(), m.envs, m.members, m.tips, tip, stop, m.client.Clone.Shallow())
 	if known, found := knownRoutes.Get(key); found {
@@ -215,13 +234,22 @@ func (m Mainline) marks() (map[string]mainline.Mark, error) {
 	return marks, nil
 }
 
-// recordedAt returns the timestamp of a commit's newest merge record.
-func (m Mainline) recordedAt(commit string) (timestamp string) {
+// recordsOf returns the valid merge records of a commit. Whatever needs an invalid one reports it.
+func (m Mainline) recordsOf(commit string) (all []record.Merge) {
 	for _, member := range m.members {
 		for _, env := range m.envs {
-			merge, _ := ReadMerge(m.snap, project.LedgerPrefix(member), env, commit) // whatever needs an invalid record reports it
-			timestamp = max(timestamp, cmp.Or(merge, &record.Merge{}).Timestamp)
+			if merge, err := ReadMerge(m.snap, project.LedgerPrefix(member), env, commit); err == nil && merge != nil {
+				all = append(all, *merge)
+			}
 		}
+	}
+	return all
+}
+
+// recordedAt returns the timestamp of a commit's newest merge record.
+func (m Mainline) recordedAt(commit string) (timestamp string) {
+	for _, merge := range m.recordsOf(commit) {
+		timestamp = max(timestamp, merge.Timestamp)
 	}
 	if timestamp == "" && slices.Contains(m.tips, commit) {
 		return afterEveryRecord

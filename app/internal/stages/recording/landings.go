@@ -234,7 +234,7 @@ func awaitLink(ctx context.Context, s *repository.Site, sha, branch string) (eng
 // the last one, and do not say which method was used.
 func rebasedWith(ctx context.Context, s *repository.Site, mainline repository.Mainline, l landing) ([]git.Commit, error) {
 	if len(l.commit.Parents) > 1 && l.commit.SHA != l.change.Head {
-		return nil, nil
+		return aboveRestored(ctx, s, mainline, l)
 	}
 	base, err := s.Clone.Resolve(ctx, cmp.Or(l.change.ForkPoint, l.commit.Parent))
 	if err != nil { // the branch was rewritten since

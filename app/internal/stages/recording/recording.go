@@ -170,6 +170,9 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 	if err == nil {
 		err = r.readPeople(ctx, reviewed || p.ReviewRules)
 	}
+	if err == nil && (reviewed || p.ReviewRules) {
+		err = r.addRestoredAuthors(ctx, snap, b)
+	}
 	if err == nil && r.rewrite != nil {
 		return r, r.draftRewrite(ctx, b, reviewed || p.ReviewRules)
 	}
