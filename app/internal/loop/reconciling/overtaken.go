@@ -68,7 +68,7 @@ func (r *Reconciler) trackPending(ctx context.Context, client *repository.Client
 	return posting.Save(ctx, r.Poster.Posts, client.Repo, pendingTarget(at), lists.Union(tracked, []string{sha}))
 }
 
-// endOvertaken tracks the commits whose status is pending, and updates it once a later commit has a run.
+// endOvertaken tracks the commits whose status is pending or failed, and updates it once a later commit has a run.
 // shown has the statuses that were just posted.
 func (r *Reconciler) endOvertaken(ctx context.Context, client *repository.Client, at place, run Run, shown map[string]status) error {
 	target, head := pendingTarget(at), run.Apply.Report.Head
@@ -106,5 +106,5 @@ func overtaken(tracked []string, shown map[string]status, head string, line []gi
 			pending = append(pending, commit)
 		}
 	}
-	return updates, append(pending, slices.DeleteFunc(current, func(commit string) bool { return shown[commit].state != note.Pending })...)
+	return updates, append(pending, slices.DeleteFunc(current, func(commit string) bool { return shown[commit].state == note.Success })...)
 }

@@ -17,7 +17,7 @@ func TestARunEndsOnlyTheStatusesOfOlderCommits(t *testing.T) {
 	}{
 		note.Success: {status{state: note.Success, description: "included in the apply of head"}, []string{"newer"}},
 		note.Pending: {status{state: note.Pending, description: continued}, []string{"older", "newer", "head"}},
-		note.Failure: {status{state: note.Pending, description: continued}, []string{"older", "newer"}},
+		note.Failure: {status{state: note.Pending, description: continued}, []string{"older", "newer", "head"}},
 	} {
 		updates, pending := overtaken([]string{"older", "head", "newer", "rewritten"}, map[string]status{"head": {state: state}}, "head", line)
 		if got := updates["older"]; len(updates) != 1 || got.state != want.older.state || got.description != want.older.description {
