@@ -12,7 +12,6 @@ import (
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
-	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/record"
@@ -26,8 +25,8 @@ type repoRoots struct {
 	stored store.Repo
 	runs   map[inventory.Place]facts.ListedRun
 	drift  []facts.Drift
-	// applyingIn has the run that is applying each root. It may be older than the newest.
-	applyingIn map[inventory.Place]map[string]int64
+	// running has the applies that are in progress, oldest first.
+	running map[inventory.Place][]runningApply
 }
 
 func placeQuery(repoKey, env, member string) string {
@@ -69,7 +68,7 @@ func (s *Server) readRoots(r *http.Request) ([]repoRoots, error) {
 			all[i].Envs = slices.DeleteFunc(all[i].Envs, func(e inventory.Env) bool {
 				return q.Has("env") && (e.Env != q.Get("env") || e.Member != q.Get("member"))
 			})
-			return errors.Join(ctx.Err(), s.readApplying(ctx, &all[i]))
+			return errors.Join(ctx.Err(), s.readRunning(ctx, &all[i]))
 		})
 	}
 	return all, reading.Wait()
@@ -90,27 +89,6 @@ func (s *Server) rootsOf(ctx context.Context, repo store.Repo, branches []string
 		out.Problems = append(out.Problems, "Cannot read the repository. The server log has the reason.")
 	}
 	return out
-}
-
-func (s *Server) readApplying(ctx context.Context, repo *repoRoots) error {
-	repo.applyingIn = map[inventory.Place]map[string]int64{}
-	for _, env := range repo.Envs {
-		if !slices.ContainsFunc(env.Roots, func(root inventory.Root) bool { return root.State == rootstate.Applying }) {
-			continue
-		}
-		running, err := s.Facts.Running(ctx, repo.stored.Repo, env.Env, env.Member)
-		if err != nil {
-			return err
-		}
-		byRoot := map[string]int64{}
-		for _, run := range running {
-			for _, root := range applying.Reserved(run.Apply) {
-				byRoot[root] = run.ID
-			}
-		}
-		repo.applyingIn[env.Place] = byRoot
-	}
-	return nil
 }
 
 func (repo repoRoots) view(env inventory.Env, links pullLinks) web.RootGroup {
@@ -146,8 +124,8 @@ func (repo repoRoots) view(env inventory.Env, links pullLinks) web.RootGroup {
 		if slices.Contains([]rootstate.State{rootstate.Failed, rootstate.Waiting, rootstate.Applying}, root.State) {
 			row.RunURL = g.RunURL
 		}
-		if id, found := repo.applyingIn[env.Place][root.Name]; found && root.State == rootstate.Applying {
-			row.RunURL = runURL(id)
+		if root.State == rootstate.Applying {
+			showProgress(&row, repo.running[env.Place], wording(repo.stored.Instance))
 		}
 		if root.Reason == (record.Stop{Cause: record.Cancelled}).String() {
 			row.Status = cancelled

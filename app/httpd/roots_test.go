@@ -112,18 +112,30 @@ func TestRunsMarkARevertedPullRequest(t *testing.T) {
 	s.operator().get("/runs").want(t, http.StatusOK, "(superseded in prod)")
 }
 
-func TestAnApplyingRootLinksToItsOwnRun(t *testing.T) {
+func TestRootsShowHowFarTheirOwnRunIs(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, engine.GitHub)
 	repo := s.seed(1, "infra", report.Failed)
-	s.declare(map[string]record.Stop{"net": {Cause: record.Applying}}, "net")
+	state := run.State{Order: []string{"net", "db", "app", "dns"}, Members: map[string]*run.MemberState{
+		"net": {Member: "net", Status: run.Running},
+		"db":  {Member: "db", Status: run.Failed},
+		"app": {Member: "app", Status: run.Failed, Cancelled: true},
+		"dns": {Member: "dns", Status: run.Applied},
+	}}
+	busy := record.Stop{Cause: record.Applying}
+	s.declare(map[string]record.Stop{"net": busy, "db": busy, "app": busy, "dns": busy}, state.Order...)
 	s.waitingRun(repo, "prod", 2, func(a *applying.Apply) {
 		a.Report.Status = report.Planned
 		a.Report.Refusal = ""
-		a.State = run.State{Order: []string{"net"}, Members: map[string]*run.MemberState{"net": {Member: "net", Status: run.Running}}}
+		a.State = state
 	})
 	s.waitingRun(repo, "prod", 3, nil)
-	s.operator().get("/roots").want(t, http.StatusOK, `href="/runs/2">open the run`)
+	list := s.operator().get("/roots")
+	for root, status := range map[string]string{"net": "applying", "db": "failed", "app": "cancelled", "dns": "applied"} {
+		if list.find(`(>`+root+`<.*>`+status+`<.*href="/runs/2")`) == "" {
+			t.Errorf("%s is not %s in run 2:\n%s", root, status, list.body)
+		}
+	}
 }
 
 func TestTwoClicksFindWhatBlocksAndWhy(t *testing.T) {

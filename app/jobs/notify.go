@@ -97,42 +97,77 @@ func (j *Jobs) notifyDrift(ctx context.Context, repo engine.Repo, d facts.Drift,
 }
 
 // notifyApply returns a write that queues the events of an apply. A root that is stuck for the same reason
-// as before has none, unless a person asked for the apply.
+// as before has none, unless a person asked to retry it.
 func (j *Jobs) notifyApply(ctx context.Context, site *repository.Client, a *applying.Apply, asked bool) (func(tx *sql.Tx, runID int64) error, error) {
-	rep := a.Report
-	if rep.Status == report.Planned || j.Notifier.SlackURL+j.Notifier.WebhookURL == "" {
+	if a.Report.Status == report.Planned || j.Notifier.SlackURL+j.Notifier.WebhookURL == "" {
 		return func(*sql.Tx, int64) error { return nil }, nil
 	}
 	if announced, err := j.Reconciler.WasAnnounced(ctx, site, a); err != nil || announced {
 		return func(*sql.Tx, int64) error { return nil }, err
 	}
-	target, reasons := "notified:"+rep.Env+":"+a.Member, reconciling.ReasonsOf(a)
-	told, err := posting.Load[reconciling.Reasons](ctx, j.Facts, site.Repo, target)
+	told, err := posting.Load[reconciling.Reasons](ctx, j.Facts, site.Repo, notifiedTarget(a))
 	if err != nil {
 		return nil, err
 	}
+	reasons := reconciling.ReasonsOf(a)
+	maps.DeleteFunc(reasons, func(root string, _ reconciling.Reason) bool { return applying.LeftToOthers(a, root) })
 	failed, waiting := reasons.Since(told).Split()
 	if asked {
-		failed, _ = reasons.Split()
+		again, _ := reasons.Split()
+		failed = slices.DeleteFunc(again, func(root string) bool { return a.Stops[root].Cause == record.Failed && told[root] == reasons[root] })
 	}
 	events := applyEvents(a, failed, waiting, applying.RangeOf(a).Pulls)
 	if applying.HandedOver(a) { // a newer apply has told of the other roots
 		maps.DeleteFunc(told, func(root string, _ reconciling.Reason) bool { return reasons[root].Cause != "" })
 		maps.Copy(reasons, told)
 	}
-	stored, err := json.Marshal(reasons)
-	err = errors.Join(err, j.addPulls(ctx, site.Repo, events))
+	return j.notifyRun(ctx, site.Repo, a, events, reasons)
+}
+
+// notifyFailures queues an event for the roots that have failed in an apply which continues with others.
+func (j *Jobs) notifyFailures(ctx context.Context, site *repository.Client, a *applying.Apply, runID int64) error {
+	if len(j.Notifier.Channels(notify.Failed)) == 0 {
+		return nil
+	}
+	stops, stopsErr := applying.UnrecordedStops(ctx, site, a)
+	told, err := posting.Load[reconciling.Reasons](ctx, j.Facts, site.Repo, notifiedTarget(a))
+	reasons := reconciling.Reasons{}
+	maps.Copy(reasons, told)
+	for root, stop := range stops {
+		if stop.Cause == record.Failed {
+			reasons[root] = reconciling.Reason{Cause: record.Failed}
+		}
+	}
+	failed, _ := reasons.Since(told).Split()
+	if err := errors.Join(stopsErr, err); err != nil || len(failed) == 0 {
+		return err
+	}
+	events := slices.DeleteFunc(applyEvents(a, failed, nil, applying.RangeOf(a).Pulls), func(e notify.Event) bool { return e.Type != notify.Failed })
+	events[0].ID = eventID(a.Token, notify.Failed+" "+failed[0]) // the run may have more such events
+	write, err := j.notifyRun(ctx, site.Repo, a, events, reasons)
+	if err != nil {
+		return err
+	}
+	return j.DB.InTx(ctx, func(tx *sql.Tx) error { return write(tx, runID) })
+}
+
+func notifiedTarget(a *applying.Apply) string { return "notified:" + a.Report.Env + ":" + a.Member }
+
+// notifyRun returns a write that queues some events of an apply, and stores the reasons that have been told.
+func (j *Jobs) notifyRun(ctx context.Context, repo engine.Repo, a *applying.Apply, events []notify.Event, told reconciling.Reasons) (func(tx *sql.Tx, runID int64) error, error) {
+	stored, err := json.Marshal(told)
+	err = errors.Join(err, j.addPulls(ctx, repo, events))
 	return func(tx *sql.Tx, runID int64) error {
 		for _, e := range events {
-			e.Env, e.Member, e.Correction, e.URL = rep.Env, a.Member, a.Correction != nil, j.Reconciler.RunURL(runID)
-			if err := j.notifyTx(ctx, tx, site.Repo, e); err != nil {
+			e.Env, e.Member, e.Correction, e.URL = a.Report.Env, a.Member, a.Correction != nil, j.Reconciler.RunURL(runID)
+			if err := j.notifyTx(ctx, tx, repo, e); err != nil {
 				return err
 			}
 		}
 		if a.Fresh { // the next run says what is stuck
 			return nil
 		}
-		return j.Facts.Said.Put(ctx, tx, site.Repo.Key(), target, store.Post{Hash: string(stored), PostedAt: j.Stage.Now()})
+		return j.Facts.Said.Put(ctx, tx, repo.Key(), notifiedTarget(a), store.Post{Hash: string(stored), PostedAt: j.Stage.Now()})
 	}, err
 }
 

@@ -168,7 +168,7 @@ func (w *applyWorker) join(ctx context.Context, in applying.ApplyInput, o applyi
 }
 
 func (w *applyWorker) journal(j *facts.Journal, s *seat, site *repository.Client) *crewJournal {
-	return &crewJournal{Journal: j, worker: w, seat: s, repo: site.Repo}
+	return &crewJournal{Journal: j, worker: w, seat: s, site: site}
 }
 
 // crewJournal stores the run of a job in a crew.
@@ -177,7 +177,7 @@ type crewJournal struct {
 
 	worker   *applyWorker
 	seat     *seat
-	repo     engine.Repo
+	site     *repository.Client
 	reserved int
 	passed   []int
 }
@@ -203,18 +203,19 @@ func (j *crewJournal) Save(ctx context.Context, a *applying.Apply) error {
 	if j.reserved = len(applying.Reserved(a)); j.reserved == before || j.reserved == 0 { // its end does that too
 		return nil
 	}
-	return j.worker.Raise(ctx, j.repo, reconciling.BranchOf(a.Branch))
+	return j.worker.Raise(ctx, j.site.Repo, reconciling.BranchOf(a.Branch))
 }
 
-// raisePassed reconciles each pull request whose own roots have just ended. A failure must not stop the apply.
+// raisePassed reports on each pull request whose own roots have just ended. A failure must not stop the apply.
 func (j *crewJournal) raisePassed(ctx context.Context, a *applying.Apply) {
 	for _, number := range applying.Passed(a) {
 		if slices.Contains(j.passed, number) {
 			continue
 		}
 		j.passed = append(j.passed, number)
-		if err := j.worker.Raise(ctx, j.repo, reconciling.PullOf(number)); err != nil && ctx.Err() == nil {
-			j.worker.Reconciler.Fault(ctx, fmt.Errorf("updating the note of #%d during an apply: %w", number, err))
+		err := errors.Join(j.worker.notifyFailures(ctx, j.site, a, j.ID()), j.worker.Raise(ctx, j.site.Repo, reconciling.PullOf(number)))
+		if err != nil && ctx.Err() == nil {
+			j.worker.Reconciler.Fault(ctx, fmt.Errorf("reporting on #%d during an apply: %w", number, err))
 		}
 	}
 }

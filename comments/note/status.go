@@ -171,8 +171,11 @@ func planSuffix(r report.Report) string {
 
 func failedNames(r report.Report, how string, statuses ...report.MemberStatus) string {
 	var names []string
+	cancelled := 0
 	for _, m := range r.Members {
-		if slices.Contains(statuses, m.Status) {
+		if m.Cause == record.Cancelled {
+			cancelled++
+		} else if slices.Contains(statuses, m.Status) {
 			names = append(names, m.Member)
 		}
 	}
@@ -182,6 +185,9 @@ func failedNames(r report.Report, how string, statuses ...report.MemberStatus) s
 	s := fmt.Sprintf("failed: %d of %s %s: %s", len(names), plural(len(r.Members), unit(r.ChangeSet)), how, strings.Join(names, ", "))
 	if n := count(r, report.MemberBlocked); n > 0 {
 		s += fmt.Sprintf("; %d blocked", n)
+	}
+	if cancelled > 0 {
+		s += fmt.Sprintf("; %d cancelled", cancelled)
 	}
 	return s + PartialCounts(r) + planSuffix(r)
 }

@@ -159,6 +159,7 @@ func TestAFailureIsRetriedBesideASlowRootOfItsRun(t *testing.T) {
 	s.awaitNote(failed.Pull, "out of quota")
 	s.awaitPull(blocked, "pending", "waits for another change in db")
 	s.awaitPull(slow, "pending", "applying")
+	s.await("the notification", func() bool { return len(s.failures()) > 0 })
 	s.retry(failed, blocked)
 	s.awaitPull(failed, "success", "applied")
 	s.awaitPull(blocked, "success", "applied")
@@ -168,6 +169,9 @@ func TestAFailureIsRetriedBesideASlowRootOfItsRun(t *testing.T) {
 	s.finish(blocked, "web-1", "db-1", "db-1", "app-1")
 	for _, c := range []change{slow, failed, blocked} {
 		s.awaitPull(c, "success", "applied")
+	}
+	if got := s.failures(); !slices.Equal(got, []string{"failed[db] [2]"}) {
+		t.Errorf("notified of %v", got)
 	}
 }
 

@@ -20,7 +20,8 @@ import (
 type steps struct {
 	*world
 
-	dir string
+	dir  string
+	told *receiver
 }
 
 // stepsUpstream has the roots that each one depends on, directly or not.
@@ -31,13 +32,13 @@ func stepsUpstream() map[string][]string {
 func newSteps(t *testing.T) *steps {
 	t.Helper()
 	const empty = "terraform {\n  backend \"local\" {}\n}\n"
-	s := &steps{dir: t.TempDir()}
+	s := &steps{dir: t.TempDir(), told: newReceiver(t)}
 	s.world = newWorld(t, project{
 		envs: []object{{"name": "prod", "branch": "main", "applyOnMerge": true, "applyBy": "root"}},
 		roots: []root{
 			{name: "net", tf: empty}, {name: "db", tf: empty, after: []string{"net"}}, {name: "app", tf: empty, after: []string{"db"}}, {name: "web", tf: empty},
 		},
-	}, settings{})
+	}, s.told.settings)
 	t.Cleanup(func() { _ = os.RemoveAll(s.dir) }) // ends the held steps
 	s.start()
 	s.begin()
@@ -100,6 +101,13 @@ func (s *steps) events() []string {
 func (s *steps) awaitEvent(event string) {
 	s.t.Helper()
 	s.await(event, func() bool { return slices.Contains(s.events(), event) })
+}
+
+// failures returns the failed events that have arrived.
+func (s *steps) failures() []string {
+	s.told.mu.Lock()
+	defer s.told.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(s.told.events), func(e string) bool { return !strings.HasPrefix(e, "failed") })
 }
 
 func (s *steps) awaitPull(c change, state, text string) {

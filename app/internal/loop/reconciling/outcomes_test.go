@@ -18,10 +18,13 @@ func TestAStatusSaysWhatAFailedRootDid(t *testing.T) {
 	two := &applying.Apply{Report: cancelled.Report, Cancelled: cancelled.Cancelled}
 	two.Report.Members = []report.Member{members[0], {Member: "net", Status: report.MemberApplied}}
 	two.Report.ChangeSet = &changeset.Document{Entries: []changeset.Entry{{Member: "net", Action: changeset.Replace}, {Member: "db", Action: changeset.Create}}}
+	mixed := &applying.Apply{Report: report.Report{Status: report.Failed}}
+	mixed.Report.Members = []report.Member{{Member: "app", Status: report.MemberFailed}, {Member: "db", Status: report.MemberFailed, Cause: record.Cancelled}}
 	for want, run := range map[string]Run{
 		"applying abc; db stopped with an error":               {Status: RunRunning, Apply: running},
 		"cancelled by bob; 0 changed, 1 destroyed or replaced": {Status: RunEnded, Apply: cancelled},
 		"cancelled by bob; 1 changed, 2 destroyed or replaced": {Status: RunEnded, Apply: two},
+		"failed: 1 of 2 roots failed: app; 1 cancelled":        {Status: RunEnded, Apply: mixed},
 	} {
 		if got := run.Verdict(); got != want {
 			t.Errorf("got %q, want %q", got, want)

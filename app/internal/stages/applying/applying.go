@@ -132,6 +132,8 @@ type Apply struct {
 
 	// These are the results of CaughtUp and HandedOver.
 	caughtUp, handedOver bool
+	// lastReserved are the members that it still had when it ended, after a handover.
+	lastReserved []string
 }
 
 // Journal stores an apply across restarts. Save returns only when it is durable.

@@ -99,6 +99,7 @@ func HandOver(ctx context.Context, site *repository.Site, stored *Apply, now tim
 // endBeside records the end of an apply that has handed over. A newer one asks for the approvals that it lacked.
 func (a *attempt) endBeside(snap *ledger.Snapshot, env *rootstate.Env, end rootstate.End) ([]ledger.File, error) {
 	a.RootGates, a.handedOver = slices.DeleteFunc(a.RootGates, (*Pass).waits), true
+	a.lastReserved = env.ReservedBy(a.Token)
 	if !env.CanHandOver(a.Token) { // it is recorded already
 		return nil, nil
 	}
@@ -107,6 +108,11 @@ func (a *attempt) endBeside(snap *ledger.Snapshot, env *rootstate.Env, end roots
 
 // HandedOver reports whether an apply that has just ended was followed by a newer one.
 func HandedOver(a *Apply) bool { return a.handedOver }
+
+// LeftToOthers reports whether an apply that has just ended had handed one of its members over to a newer one.
+func LeftToOthers(a *Apply, member string) bool {
+	return a.handedOver && slices.Contains(a.Members, member) && !slices.Contains(a.lastReserved, member)
+}
 
 // DueBeside reports whether another apply of a target could get further than the newest one, which is of the same
 // commit. running may include that.

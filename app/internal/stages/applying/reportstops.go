@@ -47,28 +47,18 @@ func (a *Apply) reportStops() string {
 func (a *Apply) reportCancelledSteps(recorded map[string]record.Stop) {
 	for i, m := range a.Report.Members {
 		state := a.Passes().Member(m.Member)
-		if stop := recorded[m.Member]; stop.Cause == record.Cancelled && state != nil && state.Status == run.Failed {
+		if state == nil || state.Status != run.Failed {
+			continue
+		}
+		stop := recorded[m.Member]
+		if state.Cancelled && stop.Cause != record.Cancelled { // not recorded yet, or resumed since
+			stop = record.Stop{Cause: record.Cancelled}
+		}
+		if stop.Cause == record.Cancelled {
 			a.Report.Members[i].Cause = stop.Cause
 			a.Report.Members[i].Reason = stop.String()
 		}
 	}
-}
-
-// failedSteps returns the stops of the steps that have failed in a running apply. The ledger has them only once
-// the apply ends or hands over.
-func (a *Apply) failedSteps() map[string]record.Stop {
-	stops := map[string]record.Stop{}
-	for _, m := range a.Passes().Members() {
-		if m.Status != run.Failed || m.Moved || a.Stops[m.Member].Cause != "" {
-			continue
-		}
-		stop := record.Stop{Cause: record.Failed, Upstream: a.Upstream[m.Member]}
-		if m.Cancelled {
-			stop.Cause = record.Cancelled
-		}
-		stops[m.Member] = stop
-	}
-	return stops
 }
 
 // notStarted is the message of a whole that a stop has ended.

@@ -2,7 +2,6 @@ package applying
 
 import (
 	"context"
-	"maps"
 
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -17,24 +16,6 @@ func Resumption(t Target, ask rootstate.Request, running []*Apply) (rootstate.Re
 		return rootstate.Resumption{}, err
 	}
 	return t.records.Resume(scope.Range, t.Policy.Env.ByRoot, ask), nil
-}
-
-// stoppedNow adds to the recorded stops the failures that running applies have yet to record.
-func stoppedNow(env rootstate.Env, running []*Apply) rootstate.Stops {
-	stops := rootstate.Stops{}
-	maps.Copy(stops, env.Holds.Stopped)
-	for _, a := range running {
-		if !Admits(a) || !env.CanHandOver(a.Token) {
-			continue
-		}
-		own := env.Own(restore(a).facts(), a.Token)
-		for root, stop := range a.failedSteps() {
-			if own(root) {
-				stops[root] = stop
-			}
-		}
-	}
-	return stops
 }
 
 // EndHolds ends the holds after a cancel, a failure or a lost step, because a person has asked for an apply.

@@ -18,7 +18,7 @@ func StoryRun(a *Apply, running bool) story.Run {
 		now := *a
 		now.Report = a.SoFar()
 		now.reportStops()
-		now.reportCancelledSteps(a.failedSteps())
+		now.reportCancelledSteps(nil)
 		run.Report = now.withFinishedPlans()
 	}
 	for _, p := range a.Later {

@@ -1,0 +1,65 @@
+package applying
+
+import (
+	"context"
+	"maps"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// The ledger has the stops of a running apply only once it ends or hands over.
+
+// StopsSoFar returns the roots that a running apply has not started, and those that have failed in it or wait for a failed one.
+func StopsSoFar(a *Apply) rootstate.Stops {
+	stops := rootstate.Stops{}
+	for _, m := range a.Passes().Members() {
+		stop := record.Stop{Upstream: a.Upstream[m.Member]}
+		switch {
+		case m.Status == run.Blocked:
+			stop.Cause = record.Dependency
+			stop.By = m.BlockedBy
+		case m.Status != run.Failed || m.Moved:
+			continue
+		case m.Cancelled:
+			stop.Cause = record.Cancelled
+		default:
+			stop.Cause = record.Failed
+		}
+		stops[m.Member] = stop
+	}
+	maps.Copy(stops, a.Stops)
+	return stops
+}
+
+// UnrecordedStops is StopsSoFar without the roots that a newer apply may have retried.
+func UnrecordedStops(ctx context.Context, site *repository.Site, a *Apply) (rootstate.Stops, error) {
+	snap, err := site.Ledger.Fetched(ctx) // a handover is pushed from the same clone
+	if err != nil {
+		return nil, err
+	}
+	env, err := repository.ReadEnv(snap, a.Prefix, a.Policy.Env.Name)
+	return unrecordedStops(env, a), err
+}
+
+func unrecordedStops(env rootstate.Env, a *Apply) rootstate.Stops {
+	if !Admits(a) || !env.CanHandOver(a.Token) {
+		return nil
+	}
+	own := env.Own(restore(a).facts(), a.Token)
+	stops := StopsSoFar(a)
+	maps.DeleteFunc(stops, func(root string, _ record.Stop) bool { return !own(root) || a.Stops[root].Cause != "" })
+	return stops
+}
+
+// stoppedNow adds to the recorded stops those of the running applies.
+func stoppedNow(env rootstate.Env, running []*Apply) rootstate.Stops {
+	stops := rootstate.Stops{}
+	maps.Copy(stops, env.Holds.Stopped)
+	for _, a := range running {
+		maps.Copy(stops, unrecordedStops(env, a))
+	}
+	return stops
+}
