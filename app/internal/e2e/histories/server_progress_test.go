@@ -96,7 +96,7 @@ func (w *serverWorld) mergedProgress(p *serverPull) *fault {
 	switch number, _ := strconv.Atoi(next.behind); {
 	case next == advice{}:
 		return &fault{noNextStep, fmt.Sprintf("%s says %q", applyStatus, status)}
-	case next.commit != "" && w.judge.isGreen(p.request):
+	case next.commit != "" && w.judge.isPastChecks(p.request):
 		return &fault{untrue, fmt.Sprintf("it is green, and %s says %q", applyStatus, status)}
 	case next.propose == edits && !w.judge.isReset():
 		return &fault{untrue, fmt.Sprintf("the branch has a new commit, and %s says %q", applyStatus, status)}
@@ -199,4 +199,12 @@ func (w *serverWorld) finished() *fault {
 		}
 	}
 	return faultIf(w.failing != "", keepsBusy, w.failing)
+}
+
+// isPastChecks reports whether a merge has no checks to wait for. One that a reset has removed waits for the tip's.
+func (j *serverJudge) isPastChecks(r *request) bool {
+	if r.dropped {
+		return j.green[j.tip().commit]
+	}
+	return j.isGreen(r)
 }
