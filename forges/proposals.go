@@ -1,0 +1,23 @@
+package forges
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/engine"
+)
+
+// Proposal is a pull request that chant opens. Both branches are in one repository, and Body is Markdown.
+type Proposal struct {
+	Branch, Base string
+	Title, Body  string
+}
+
+// Proposer is a forge on which chant can open pull requests.
+type Proposer interface {
+	// OpenChange opens a pull request from a branch that was just pushed.
+	// It returns *Rejected if the branch already has an open one.
+	OpenChange(ctx context.Context, repo engine.Repo, p Proposal) (engine.Change, error)
+	// ChangesFrom lists the pull requests from one of the repository's own branches, in any state, newest first.
+	// The branch may have been deleted.
+	ChangesFrom(ctx context.Context, repo engine.Repo, branch string) ([]engine.Change, error)
+}
