@@ -32,9 +32,14 @@ func (c *Conn) Change(ctx context.Context, repo engine.Repo, number int) (engine
 // OpenChanges lists the open pull requests, oldest first: one that closes while
 // the list is read then moves no later page forward.
 func (c *Conn) OpenChanges(ctx context.Context, repo engine.Repo) ([]engine.Change, error) {
-	r := request{"listing the open pull requests of " + repo.FullName(), needsRepository}
+	pulls, err := c.pulls(ctx, repo, gitea.StateOpen, "listing the open pull requests of "+repo.FullName())
+	return c.changes(pulls), err
+}
+
+func (c *Conn) pulls(ctx context.Context, repo engine.Repo, state gitea.StateType, what string) ([]*gitea.PullRequest, error) {
+	r := request{what, needsRepository}
 	pulls, err := every(ctx, c, repo, r, func(client *gitea.Client, owner, name string, at gitea.ListOptions) ([]*gitea.PullRequest, *gitea.Response, error) {
-		pulls, resp, err := client.ListRepoPullRequests(owner, name, gitea.ListPullRequestsOptions{ListOptions: at, State: gitea.StateOpen, Sort: "oldest"})
+		pulls, resp, err := client.ListRepoPullRequests(owner, name, gitea.ListPullRequestsOptions{ListOptions: at, State: state, Sort: "oldest"})
 		return pulls, resp, ofRepo(repo, err, pulls...)
 	})
 	if errors.Is(err, forges.ErrNotFound) {
@@ -43,10 +48,7 @@ func (c *Conn) OpenChanges(ctx context.Context, repo engine.Repo) ([]engine.Chan
 			return nil, nil
 		}
 	}
-	if err != nil {
-		return nil, err
-	}
-	return c.changes(pulls), nil
+	return pulls, err
 }
 
 // ChangesOfCommit lists the pull request that was merged as a commit: the

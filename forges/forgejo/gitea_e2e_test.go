@@ -85,6 +85,7 @@ func (s server) pullRequest(t *testing.T) {
 	t.Run("people", w.people)
 	t.Run("the merge", w.merge)
 	t.Run("apply jobs", w.applyJobs)
+	t.Run("proposals", w.proposals)
 	t.Run("a rename", w.rename)
 }
 
@@ -107,6 +108,26 @@ func (w journey) empty(t *testing.T) {
 		t.Fatalf("%+v", open)
 	}
 	w.server.Do(t, "boss", "DELETE", "repos/acme/new", nil, nil)
+}
+
+func (w journey) proposals(t *testing.T) {
+	p := forges.Proposal{Branch: "chant/configure", Base: "main", Title: "Configure", Body: "Text"}
+	head := w.commit(t, "chant", "main", p.Branch, "first.tf")
+	first := must(w.conn.OpenChange(t.Context(), w.repo, p))(t)
+	if first.Head != head || first.Author.Login != "chant" || first.Fork {
+		t.Fatalf("%+v", first)
+	}
+	if _, err := w.conn.OpenChange(t.Context(), w.repo, p); !errors.As(err, new(*forges.Rejected)) {
+		t.Fatalf("a second pull request: %v", err)
+	}
+	w.Do(t, "erin", "POST", "repos/erin/infra/contents/fork.tf", object{"branch": "main", "new_branch": p.Branch, "content": "eAo="}, nil)
+	w.open(t, "erin", "erin:"+p.Branch, "From a fork")
+	w.Do(t, "alice", "PATCH", fmt.Sprintf("repos/acme/infra/pulls/%d", first.Number), object{"state": "closed"}, nil)
+	w.Do(t, "alice", "DELETE", "repos/acme/infra/branches/"+p.Branch, nil, nil)
+	got := must(w.conn.ChangesFrom(t.Context(), w.repo, p.Branch))(t)
+	if len(got) != 1 || got[0].Number != first.Number || got[0].State != engine.Closed {
+		t.Fatalf("%+v", got)
+	}
 }
 
 func (w journey) change(t *testing.T) {

@@ -10,6 +10,7 @@ func (d forgejo) pullRoutes() []route {
 	const needs = "repository"
 	return []route{
 		{method: "GET", path: "/pulls", repo: true, needs: needs, handle: d.listPulls},
+		{method: "POST", path: "/pulls", repo: true, needs: needs, handle: d.createPull},
 		{method: "GET", path: "/pulls/{number}", repo: true, needs: needs, handle: d.getPull},
 		{method: "GET", path: "/pulls/{number}/commits", repo: true, needs: needs, handle: d.pullCommits},
 		{method: "GET", path: "/pulls/{number}/reviews", repo: true, needs: needs, handle: d.listReviews},

@@ -18,6 +18,7 @@ func (d github) pullRoutes() []route {
 	const read = "pull_requests:read"
 	return []route{
 		{method: "GET", path: "/pulls", repo: true, needs: read, handle: d.listPulls},
+		{method: "POST", path: "/pulls", repo: true, needs: "pull_requests:write", handle: d.createPull},
 		{method: "GET", path: "/pulls/{number}", repo: true, needs: read, handle: d.getPull},
 		{method: "GET", path: "/pulls/{number}/commits", repo: true, needs: read, handle: d.pullCommits},
 		{method: "GET", path: "/pulls/{number}/files", repo: true, needs: read, handle: d.pullFiles},
@@ -36,6 +37,10 @@ func (d github) listPulls(c *call) (int, any, *APIError) {
 	for n := 1; n <= c.repo.lastNumber; n++ {
 		p := c.repo.pulls[n]
 		if p == nil || base != "" && p.base.branch != base {
+			continue
+		}
+		// GitHub ignores a head without an owner.
+		if head := query.Get("head"); strings.Contains(head, ":") && p.headLabel() != head {
 			continue
 		}
 		if state == "all" || state == p.state || state == "" && p.state == "open" {

@@ -10,6 +10,7 @@ import (
 func (d gitlab) mergeRequestRoutes() []route {
 	return []route{
 		{method: "GET", path: "/merge_requests", repo: true, handle: d.listMergeRequests},
+		{method: "POST", path: "/merge_requests", repo: true, needs: "write", handle: d.createMergeRequest},
 		{method: "GET", path: "/merge_requests/{number}", repo: true, handle: d.getMergeRequest},
 		{method: "GET", path: "/merge_requests/{number}/commits", repo: true, handle: d.mergeRequestCommits},
 		{method: "GET", path: "/merge_requests/{number}/approvals", repo: true, handle: d.approvals},
@@ -43,6 +44,9 @@ func sortedPulls(r *Repo) []*Pull {
 func (d gitlab) listMergeRequests(c *call) (int, any, *APIError) {
 	query := c.r.URL.Query()
 	list := d.pulls(c.repo, func(p *Pull) bool { return query.Get("state") == "" || query.Get("state") == d.pullState(p) })
+	if branch := query.Get("source_branch"); branch != "" {
+		list = slices.DeleteFunc(list, func(p *Pull) bool { return p.head.branch != branch })
+	}
 	if query.Get("sort") != "asc" {
 		slices.Reverse(list)
 	}

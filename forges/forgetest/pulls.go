@@ -65,7 +65,14 @@ func (r *Repo) OpenFromFork(by *User, fork *Repo, head, base, title string) (*Pu
 func (r *Repo) openPull(by *User, from *Repo, head, base, title string, draft bool) (*Pull, error) {
 	r.f.mu.Lock()
 	defer r.f.mu.Unlock()
+	return r.addPull(by, from, proposal{Head: head, Base: base, Title: title, Draft: draft})
+}
+
+// addPull opens a pull request and sends its webhook. The caller holds the lock.
+func (r *Repo) addPull(by *User, from *Repo, ask proposal) (*Pull, error) {
 	ctx := r.f.life
+	head := ask.Head
+	base := ask.Base
 	headTip, headOK := from.refs["refs/heads/"+head]
 	baseTip, baseOK := r.refs["refs/heads/"+base]
 	if !headOK {
@@ -82,7 +89,7 @@ func (r *Repo) openPull(by *User, from *Repo, head, base, title string, draft bo
 	}
 	r.lastNumber++
 	p := &Pull{
-		Number: r.lastNumber, Repo: r, f: r.f, id: r.f.nextID(), title: title, author: by, draft: draft, state: "open",
+		Number: r.lastNumber, Repo: r, f: r.f, id: r.f.nextID(), title: ask.Title, body: ask.Body, author: by, draft: ask.Draft, state: "open",
 		head: branchRef{from, head, headTip.commit}, base: branchRef{r, base, baseTip.commit},
 		created: r.f.now(), updated: r.f.now(),
 	}

@@ -1,0 +1,54 @@
+package gitlab
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+
+	gogitlab "gitlab.com/gitlab-org/api/client-go"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+)
+
+var _ forges.Proposer = (*Conn)(nil)
+
+// OpenChange opens a merge request. GitLab runs a line of the body that starts with a slash as a quick action.
+func (c *Conn) OpenChange(ctx context.Context, repo engine.Repo, p forges.Proposal) (engine.Change, error) {
+	pid, err := c.project(ctx, repo)
+	if err != nil {
+		return engine.Change{}, err
+	}
+	what := fmt.Sprintf("opening a merge request from %s in %s", p.Branch, repo.FullName())
+	mr, _, err := c.client.MergeRequests.CreateMergeRequest(pid, &gogitlab.CreateMergeRequestOptions{
+		SourceBranch: &p.Branch, TargetBranch: &p.Base, Title: &p.Title, Description: &p.Body,
+	}, with(ctx))
+	if refused, ok := errors.AsType[*gogitlab.ErrorResponse](err); ok && refused.HasStatusCode(http.StatusConflict) {
+		return engine.Change{}, &forges.Rejected{Call: what, Message: refused.Message}
+	}
+	if err != nil {
+		return engine.Change{}, typed(what, "the scope api and the role Developer", err)
+	}
+	return c.change(repo, &mr.BasicMergeRequest), written(what, mr.IID)
+}
+
+// ChangesFrom lists the merge requests from a branch, newest first.
+func (c *Conn) ChangesFrom(ctx context.Context, repo engine.Repo, branch string) ([]engine.Change, error) {
+	pid, err := c.project(ctx, repo)
+	if err != nil {
+		return nil, err
+	}
+	found, err := list(fmt.Sprintf("listing the merge requests from %s in %s", branch, repo.FullName()), needsRead,
+		func(o gogitlab.ListOptions) ([]*gogitlab.BasicMergeRequest, *gogitlab.Response, error) {
+			return c.client.MergeRequests.ListProjectMergeRequests(pid, &gogitlab.ListProjectMergeRequestsOptions{
+				ListOptions: o, SourceBranch: &branch, OrderBy: new("created_at"), Sort: new("desc"), Scope: new("all"),
+			}, with(ctx))
+		})
+	// The filter also matches the branches of forks.
+	found = slices.DeleteFunc(found, func(mr *gogitlab.BasicMergeRequest) bool {
+		return mr.SourceProjectID != pid || mr.SourceBranch != branch
+	})
+	return c.changes(repo, found), err
+}
