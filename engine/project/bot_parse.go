@@ -1,6 +1,7 @@
 package project
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -22,7 +23,7 @@ func (r *reader) bot(n *Node, green *Green) *Bot {
 	if n == nil {
 		return nil
 	}
-	o, ok := r.object(n, "x-bot", false, "envs", "tick", "plan", "components", "greenOnMerge", "gitlabTagPipelines", "greenTagRetention", "owners", "policies", "authors")
+	o, ok := r.object(n, "x-bot", false, "defaults", "envs", "tick", "plan", "components", "greenOnMerge", "gitlabTagPipelines", "greenTagRetention", "owners", "policies", "authors")
 	if !ok {
 		return nil
 	}
@@ -36,16 +37,8 @@ func (r *reader) bot(n *Node, green *Green) *Bot {
 		o.nonEmpty("components", "list the globs of component files or leave the field out")
 		b.Components = o.words("components", badGlob)
 	}
-	for i, item := range o.fewer("envs", maxEnvs) {
-		field := fmt.Sprintf("x-bot.envs[%d]", i)
-		e, ok := r.env(item, field, green)
-		if !ok {
-			continue
-		}
-		r.distinct(b.Envs, e, field)
-		b.Envs = append(b.Envs, e)
-	}
-	r.checkOrder(b.Envs)
+	b.HasDefaults = o.has("defaults")
+	b.Envs = r.envs(o, green)
 	b.Rules = r.rules(o, b.Envs)
 	b.Authors = r.authors(o)
 	return b
@@ -78,36 +71,45 @@ func badLogin(login string) string {
 	return "write one account's login without a prefix, such as renovate[bot]"
 }
 
-func (r *reader) env(n *Node, field string, green *Green) (Env, bool) {
+func (r *reader) envs(bot object, green *Green) (envs []Env) {
+	defaults := r.defaults(bot, green)
+	items := bot.fewer("envs", maxEnvs)
+	for i, item := range items {
+		field := fmt.Sprintf("x-bot.envs[%d]", i)
+		e, ok := r.env(item, field, defaults, green)
+		if !ok {
+			continue
+		}
+		if bot.has("defaults") {
+			e.derive(len(items) == 1)
+		}
+		e.Gate = cmp.Or(e.Gate, DefaultGate)
+		r.distinct(envs, e, field)
+		envs = append(envs, e)
+	}
+	r.checkOrder(envs)
+	if bot.has("defaults") && len(envs) == len(items) {
+		r.checkEarlierApply(envs, items)
+	}
+	return envs
+}
+
+func (r *reader) env(n *Node, field string, defaults Env, green *Green) (Env, bool) {
 	o, ok := r.object(n, field, false, "name", "branch", "applyOnMerge", "waveGate", "gate", "requireReview",
 		"execution", "blockMerge", "approveOnReview", "approvers", "minApprovals", "vars", "components", "applyBy", "after", "wait")
 	if !ok {
 		return Env{}, false
 	}
-	e := Env{Line: n.Line}
-	e.Name = o.requiredName("name", envPattern, envWords)
-	if preEnvPattern.MatchString(e.Name) {
-		o.fail("name", "choose another name", "%q is reserved for a pull request's own environment", e.Name)
+	name := o.requiredName("name", envPattern, envWords)
+	if preEnvPattern.MatchString(name) {
+		o.fail("name", "choose another name", "%q is reserved for a pull request's own environment", name)
 	}
-	e.Branch = r.branch(o)
-	if e.Branch == "" && green != nil {
-		e.Branch = green.Branch
-	}
-	e.ApplyOnMerge = o.boolean("applyOnMerge", false)
+	e := r.override(defaults, o)
+	e.Name = name
+	e.Line = n.Line
 	e.WaveGate = o.name("waveGate", gatePattern, gateWords)
-	if e.Gate = o.name("gate", gatePattern, gateWords); e.Gate == "" {
-		e.Gate = DefaultGate
-	}
-	e.RequireReview = o.boolean("requireReview", false)
-	e.Execution = o.oneOf("execution", "server", "ci")
-	e.BlockMerge = o.boolean("blockMerge", false)
-	e.ApproveOnReview = o.boolean("approveOnReview", false)
-	o.nonEmpty("approvers", "list who may approve or leave the field out")
-	e.Approvers = r.principals(o, "approvers")
-	e.MinApprovals = o.count("minApprovals", 1, 0)
-	e.MergeApproves = e.MinApprovals == 0
+	e.Gate = o.name("gate", gatePattern, gateWords)
 	o.order(&e)
-	e.Vars = r.vars(o)
 	o.nonEmpty("components", "list component names or leave the field out")
 	e.Components = o.words("components", badComponentGlob)
 	r.judged(o, e, green)

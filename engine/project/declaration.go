@@ -87,6 +87,8 @@ type Bot struct {
 	Rules []Rule
 	// Authors maps lower-case commit addresses to a principal or ToolAuthor.
 	Authors map[string]string
+	// HasDefaults reports that x-bot.defaults is declared. Envs have its values already.
+	HasDefaults bool
 }
 
 // PlanPolicy says which pull requests are planned without being asked.

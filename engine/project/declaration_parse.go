@@ -52,6 +52,7 @@ func ParseDeclaration(n *Node) (*Declaration, error) {
 	d.ReviewRules = r.security(o)
 	d.Bot = r.bot(o.node.Get("x-bot"), d.Green)
 	r.checkMergeApproves(d)
+	r.checkDerivedGates(d, n.Get("identity"))
 	if err := r.problems.Err(); err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package project
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -29,12 +30,13 @@ func (r *reader) impliedGreen(bot *Node) *Green {
 	if list := bot.Get("envs"); list != nil {
 		envs = list.Items
 	}
-	if i := slices.IndexFunc(envs, func(env *Node) bool { return isTrue(env.Get("applyOnMerge")) }); i >= 0 {
+	setting := func(env *Node, name string) *Node { return cmp.Or(env.Get(name), bot.Get("defaults").Get(name)) }
+	if i := slices.IndexFunc(envs, func(env *Node) bool { return isTrue(setting(env, "applyOnMerge")) }); i >= 0 {
 		envs = envs[i : i+1]
 	}
 	branches := make([]string, len(envs))
 	for i, env := range envs {
-		if branch := env.Get("branch"); branch != nil {
+		if branch := setting(env, "branch"); branch != nil {
 			branches[i] = branch.Text
 		}
 	}

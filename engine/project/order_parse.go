@@ -8,7 +8,6 @@ import (
 
 // order reads the fields that say when an environment's roots apply.
 func (o object) order(e *Env) {
-	e.ByRoot = o.oneOf("applyBy", "environment", "root") == "root"
 	e.After = o.name("after", envPattern, envWords)
 	wait := o.text("wait")
 	if wait == "" {

@@ -78,6 +78,7 @@ func (p Project) EnvProblems(d *Declaration) (ps Problems) {
 	}
 	for _, c := range p.Components {
 		if c.Env == "" {
+			ps = append(ps, d.ambiguousEnv(c)...)
 			continue
 		}
 		for _, name := range c.Roots() {
@@ -89,7 +90,7 @@ func (p Project) EnvProblems(d *Declaration) (ps Problems) {
 				continue
 			case !slices.ContainsFunc(envs, func(e Env) bool { return e.Name == root.Env }):
 				problem.Message = fmt.Sprintf("root %s in %s has the environment %q, which is not declared", name, root.Dir, root.Env)
-				problem.Next = "add it to x-bot.envs in " + d.File + ", or correct the name, or list the path in terraform.exclude"
+				problem.Next = "add it to x-bot.envs in " + d.File + " (chant init does), or correct the name, or list the path in terraform.exclude"
 			case root.Env != c.Env:
 				problem.Message, problem.Next = fmt.Sprintf("component %s has roots of the environments %s and %s", c.Name, c.Env, root.Env), "give each its own component"
 			case listing >= 0:
@@ -102,4 +103,16 @@ func (p Project) EnvProblems(d *Declaration) (ps Problems) {
 		}
 	}
 	return ps
+}
+
+var undeclaredEnv = regexp.MustCompile(`has the environment "([^"]+)", which is not declared$`)
+
+// UndeclaredEnvs returns the environments that EnvProblems found missing.
+func (ps Problems) UndeclaredEnvs() (names []string) {
+	for _, p := range ps {
+		if m := undeclaredEnv.FindStringSubmatch(p.Message); m != nil && !slices.Contains(names, m[1]) {
+			names = append(names, m[1])
+		}
+	}
+	return names
 }

@@ -131,9 +131,13 @@ func readPolicy(o object, rule *Rule) {
 
 // checkMergeApproves refuses minApprovals 0 beside a rule that only a person can meet.
 func (r *reader) checkMergeApproves(d *Declaration) {
+	next := "use 1, or drop that rule for this environment"
+	if d.ReviewRules {
+		next = `use 1, or replace "security" with "requireReview": true in each other environment`
+	}
 	for i, e := range d.Envs("") {
 		if e.MergeApproves && (e.RequireReview || e.Rule(d.Identity, e.Gate).Signed()) {
-			r.fail(e.Line, fmt.Sprintf("x-bot.envs[%d].minApprovals", i), "use 1, or drop that rule for this environment", "0 cannot be combined with the review rule or with signed approvals")
+			r.fail(e.Line, fmt.Sprintf("x-bot.envs[%d].minApprovals", i), next, "0 cannot be combined with the review rule or with signed approvals")
 		}
 	}
 }
