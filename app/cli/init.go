@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -76,6 +77,7 @@ func Init(ctx context.Context, h *Host, o InitOptions) error {
 
 func (h *Host) sayInferred(r *scaffold.Result, dryRun bool) {
 	h.sayRoots(r)
+	h.sayEnvs(r)
 	switch {
 	case r.GreenOnMerge:
 		h.sayf("\nChecks: none is required, so every commit on %s may apply (greenOnMerge).", r.Branch)
@@ -148,6 +150,33 @@ func (h *Host) sayRoots(r *scaffold.Result) {
 	}
 	for line := range strings.Lines(table.String()) {
 		h.sayf("%s", strings.TrimRight(line, " \n"))
+	}
+}
+
+func (h *Host) sayEnvs(r *scaffold.Result) {
+	if len(r.Envs) > 0 {
+		h.sayf("\n" + `Environments ("after" orders them, and "approvers" says who may approve):`)
+	}
+	for _, env := range r.Envs {
+		when := "applies on merge"
+		if !env.ApplyOnMerge {
+			when = "only plans"
+		}
+		if env.After != "" {
+			when += "; comes after " + env.After
+		}
+		h.sayf("  %s: %s; %s may approve", env.Name, when, cmp.Or(strings.Join(env.Approvers, ", "), "anyone with write access"))
+	}
+	if len(r.Appliers) == 0 {
+		return
+	}
+	var tools []string
+	for _, f := range r.Appliers {
+		tools = append(tools, f.What+" ("+f.Why+")")
+	}
+	h.sayf("\nThese seem to apply today: %s", someOf(tools, 8))
+	if slices.ContainsFunc(r.Envs, func(env scaffold.Env) bool { return !env.ApplyOnMerge }) {
+		h.sayf(`To switch to chant, turn them off and set "applyOnMerge" and "blockMerge" to true: in x-bot.defaults, or in one environment at a time, earliest first.`)
 	}
 }
 

@@ -37,7 +37,7 @@ func (e *estate) initialise(env, bot string, files map[string][]byte) {
 	e.check(result.Write(dir))
 	written, err := os.ReadFile(filepath.Join(dir, workspaceFile))
 	e.check(err)
-	text := strings.NewReplacer(`"applyBy"`, env+`"applyBy"`, `"envs": [`, cmp.Or(bot, `"envs": [`)).Replace(string(written))
+	text := strings.NewReplacer(`"name": "prod"`, env+`"name": "prod"`, `"envs": [`, cmp.Or(bot, `"envs": [`)).Replace(string(written))
 	all := map[string][]byte{workspaceFile: []byte(text)}
 	maps.Copy(all, files)
 	e.tip = gittest.Write(e.t, e.remote, gittest.Commit{Branch: "main", Files: all})

@@ -100,11 +100,11 @@ func (a actions) checks(n *project.Node, w *Workflow, depth int) (checks []Check
 	called := map[string][]Check{}
 	for _, job := range jobs {
 		unfit[job.Name], needs[job.Name] = a.unfit(job.Value), looseyaml.Texts(job.Value.Get("needs"))
-		if appliesIn(job.Value) {
+		if (&follower{repo: a.repo}).job(job.Value) {
 			unfit[job.Name], w.Applies = unfitApplies, append(w.Applies, job.Name)
 		}
 		uses := looseyaml.Text(job.Value.Get("uses"))
-		if file, local := strings.CutPrefix(uses, "./"); local && a.forge == GitHub && depth < 3 {
+		if file, local := strings.CutPrefix(uses, "./"); local && a.forge == GitHub && depth < 3 && w.spend(callCost) {
 			if callee, _, err := parse(a.repo, file); err == nil {
 				called[job.Name] = a.checks(callee, w, depth+1)
 			}
@@ -129,18 +129,6 @@ func (a actions) checks(n *project.Node, w *Workflow, depth int) (checks []Check
 		}
 	}
 	return checks
-}
-
-func appliesIn(job *project.Node) bool {
-	return slices.ContainsFunc(looseyaml.List(job.Get("steps")), func(step *project.Node) bool {
-		uses := looseyaml.Text(step.Get("uses"))
-		if applyCommand.MatchString(looseyaml.Text(step.Get("run")) + "\n" + uses) {
-			return true
-		}
-		return strings.Contains(uses, "terra") && slices.ContainsFunc(looseyaml.Texts(step.Get("with")), func(input string) bool {
-			return applyCommand.MatchString("terraform " + input)
-		})
-	})
 }
 
 var (

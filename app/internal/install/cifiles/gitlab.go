@@ -54,7 +54,11 @@ func (p *pipeline) include(file string) {
 		local := strings.TrimPrefix(cmp.Or(looseyaml.Text(item), looseyaml.Text(item.Get("local"))), "/")
 		files, _ := fs.Glob(p.repo, local)
 		if local == "" || len(files) == 0 || item.Get("rules") != nil || item.Get("inputs") != nil {
-			p.Unread = append(p.Unread, cmp.Or(local, strings.Join(looseyaml.Texts(item), " ")))
+			name := cmp.Or(local, strings.Join(looseyaml.Texts(item), " "))
+			p.Unread = append(p.Unread, name)
+			if mayApply(name) {
+				p.Applies = append(p.Applies, name)
+			}
 			continue
 		}
 		for _, included := range slices.Backward(files) {
@@ -66,7 +70,7 @@ func (p *pipeline) include(file string) {
 // resolve applies extends. It reports false if a parent is not in the repository.
 func (p *pipeline) resolve(name string, depth int) (*project.Node, bool) {
 	own := p.top.Get(name)
-	job, complete := &project.Node{Kind: project.Object}, own != nil && depth < 11
+	job, complete := &project.Node{Kind: project.Object}, own != nil && depth < 11 && p.spend(1)
 	if !complete {
 		return job, false
 	}
@@ -84,7 +88,7 @@ func (p *pipeline) resolve(name string, depth int) (*project.Node, bool) {
 // items flattens a list and follows !reference. An item that cannot be found is nil.
 func (p *pipeline) items(n *project.Node, depth int) (all []*project.Node) {
 	switch {
-	case n == nil || depth > 10:
+	case n == nil || depth > 10 || !p.spend(1):
 		return []*project.Node{nil}
 	case n.Kind != project.Array:
 		return []*project.Node{n}
@@ -234,7 +238,7 @@ func (p *pipeline) unfit(job *project.Node, complete bool) string {
 	}
 	script, known := strings.Join(lines, "\n"), p.push(p.branch, "")
 	switch {
-	case applyCommand.MatchString(script):
+	case (&follower{repo: p.repo}).script(".", script):
 		return unfitApplies
 	case chantCommand.MatchString(script):
 		return unfitChant

@@ -3,6 +3,7 @@ package scaffold
 import (
 	"cmp"
 	"fmt"
+	"io/fs"
 	"os"
 	"path"
 	"path/filepath"
@@ -68,7 +69,12 @@ func (s *scanner) readServerFile() (*project.Node, error) {
 	if file == "" && !s.has("repos.yaml") {
 		return nil, nil
 	}
-	data, err := os.ReadFile(cmp.Or(file, filepath.Join(s.Dir, "repos.yaml")))
+	dir, name := s.fsys, "repos.yaml"
+	if file != "" {
+		dir = smallFiles{os.DirFS(filepath.Dir(file))}
+		name = filepath.Base(file)
+	}
+	data, err := fs.ReadFile(dir, name)
 	var server *project.Node
 	if err == nil {
 		server, err = looseyaml.Parse(data, cmp.Or(file, "repos.yaml"))

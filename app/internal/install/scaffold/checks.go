@@ -2,6 +2,7 @@ package scaffold
 
 import (
 	"cmp"
+	"maps"
 	"regexp"
 	"slices"
 	"strings"
@@ -68,7 +69,7 @@ func (s *scanner) readChecks() {
 	if s.existing.workspace != nil {
 		s.keepDeclaredChecks()
 	}
-	for _, file := range []string{".circleci/config.yml", "Jenkinsfile", ".drone.yml", ".woodpecker.yml", ".woodpecker.yaml", "azure-pipelines.yml", ".buildkite/pipeline.yml", ".travis.yml"} {
+	for _, file := range slices.Sorted(maps.Keys(otherCI)) {
 		if s.has(file) {
 			s.warn("ci-unread", "These CI files were not read. Add the checks that every push reports to ci.green.", file)
 		}
@@ -86,6 +87,7 @@ func (s *scanner) warnAboutWorkflow(w cifiles.Workflow) {
 		s.warn("ci-on-tags", "These workflows would run again for each ci/* tag that chant pushes. Give on.push a branches filter, or tags-ignore: ['ci/**'].", w.File)
 	}
 	for _, job := range w.Applies {
+		s.addApplier("CI job "+job, w.File)
 		s.warn("ci-applies", "These jobs already apply Terraform, without chant's approvals. Remove them when chant takes over.", w.File+": "+job)
 	}
 }

@@ -24,11 +24,12 @@ type existing struct {
 	// present has the content of those two files, if they exist.
 	present map[string][]byte
 
-	workspace *project.Workspace // nil if there is none, or with Force
-	project   project.Project
-	byDir     map[string][]project.Root
-	claims    map[string]string
-	exclude   []string
+	workspace  *project.Workspace // nil if there is none, or with Force
+	project    project.Project
+	byDir      map[string][]project.Root
+	claims     map[string]string
+	components map[string]*project.Component
+	exclude    []string
 }
 
 func configNames() []string {
@@ -48,19 +49,17 @@ func (s *scanner) readExisting() error {
 		return names[0]
 	}
 	e.workspaceFile, e.configFile = find("chant.workspace.json", "chant.workspace.jsonc"), find(configNames()...)
+	for _, name := range []string{"chant.workspace.yaml", "chant.workspace.yml"} {
+		if s.has(name) {
+			return fmt.Errorf("%s would be ignored, because the workspace file must be JSON; move its settings to chant.workspace.jsonc, and delete it", name)
+		}
+	}
 	if s.Force {
 		return nil
 	}
-	w, err := tfscan.Load(s.Dir, declare.Options{})
-	if errors.Is(err, project.ErrNoDeclaration) { // roots and components may exist without it
-		w, err = tfscan.Load(s.Dir, declare.Options{Pending: map[string][]byte{e.workspaceFile: []byte(`{"name": "new", "schema": 1}`)}})
-	} else if err == nil {
-		e.workspace = w
-		n, _ := declare.Parse(e.present[e.workspaceFile], e.workspaceFile) // it has just loaded
-		e.exclude = looseyaml.Texts(n.Get(initField).Get("exclude"))
-	}
+	w, err := s.loadExisting()
 	if err != nil {
-		return fmt.Errorf("the existing declaration does not load; correct it, or replace it with --force\n%w", err)
+		return fmt.Errorf("the existing declaration does not load; correct it, or discard all its settings with --force\n%w", err)
 	}
 	if i := slices.IndexFunc(w.Projects, func(p project.Project) bool { return p.Dir == "." }); i >= 0 {
 		e.project = w.Projects[i]
@@ -69,11 +68,59 @@ func (s *scanner) readExisting() error {
 		e.exclude = append(e.exclude, c.Terraform.Exclude...)
 	}
 	e.claims = e.project.Claims()
+	e.components = map[string]*project.Component{}
+	for _, c := range e.project.Components {
+		e.components[c.Name] = c
+	}
 	for _, name := range slices.Sorted(maps.Keys(e.project.Roots)) {
 		root := e.project.Roots[name]
 		e.byDir[root.Dir] = append(e.byDir[root.Dir], root)
 	}
 	return nil
+}
+
+// loadExisting also loads roots and components that have no workspace file, or whose environments it lacks.
+func (s *scanner) loadExisting() (*project.Workspace, error) {
+	e := s.existing
+	doc := &document{name: e.workspaceFile, text: string(e.present[e.workspaceFile])}
+	load := func() (*project.Workspace, error) {
+		return tfscan.Load(s.Dir, declare.Options{Pending: map[string][]byte{doc.name: []byte(doc.text)}})
+	}
+	w, err := tfscan.Load(s.Dir, declare.Options{})
+	isNew := errors.Is(err, project.ErrNoDeclaration)
+	if isNew {
+		doc.text = `{"name": "new", "schema": 1}`
+		w, err = load()
+	}
+	for err != nil { // one load reports a limited number of problems
+		problems, _ := errors.AsType[project.Problems](err)
+		missing := problems.UndeclaredEnvs()
+		for _, name := range missing {
+			own := &envSettings{Branch: s.branchOfFile(), ApplyBy: "root"}
+			doc.addAt([]string{"x-bot", "envs"}, "[]", encode(envEntry{Name: name, envSettings: own, Gate: project.DefaultGate + "-" + name}))
+		}
+		if len(missing) == 0 || doc.err != nil {
+			return nil, cmp.Or(doc.err, err)
+		}
+		w, err = load()
+	}
+	if isNew {
+		return w, nil
+	}
+	n, _ := declare.Parse(e.present[e.workspaceFile], e.workspaceFile) // it has just loaded
+	e.workspace = w
+	e.exclude = looseyaml.Texts(n.Get(initField).Get("exclude"))
+	w.Declaration, err = project.ParseDeclaration(n) // without the additions
+	return w, err
+}
+
+// branchOfFile returns the branch whose commits the workspace file makes green, or "".
+func (s *scanner) branchOfFile() string {
+	n, _ := declare.Parse(s.existing.present[s.existing.workspaceFile], s.existing.workspaceFile)
+	if d, err := project.ParseDeclaration(n); err == nil && d.Green != nil {
+		return d.Green.Branch
+	}
+	return ""
 }
 
 func (s *scanner) ofAnotherProject(dir string) bool {
@@ -109,11 +156,25 @@ func (e *existing) envs() []project.Env {
 	return e.workspace.Declaration.Bot.Envs
 }
 
-// envOf returns the first declared environment that has a component.
+func (e *existing) hasEnv(name string) bool {
+	return slices.ContainsFunc(e.envs(), func(env project.Env) bool { return env.Name == name })
+}
+
+// inherits reports whether the workspace file has x-bot.defaults, or is about to be written with it.
+func (e *existing) inherits() bool {
+	return e.workspace == nil || len(e.envs()) > 0 && e.workspace.Declaration.Bot.HasDefaults
+}
+
+// hasOnlyEnv reports whether one environment has every component until another is added.
+func (e *existing) hasOnlyEnv() bool {
+	return e.inherits() && len(e.envs()) == 1 && e.envs()[0].Components == nil
+}
+
+// envOf returns the environment that a component names, or else the first that has it.
 func (e *existing) envOf(component string) string {
-	c := &project.Component{Name: component}
-	if i := slices.IndexFunc(e.project.Components, func(c *project.Component) bool { return c.Name == component }); i >= 0 {
-		c = e.project.Components[i]
+	c := cmp.Or(e.components[component], &project.Component{Name: component})
+	if c.Env != "" {
+		return c.Env
 	}
 	for _, env := range e.envs() {
 		if env.Deploys(c) {
@@ -177,6 +238,8 @@ func (s *scanner) placeInEnvs() {
 			r.Env = e.envOf(e.claims[r.Name])
 		case e.workspace != nil && len(e.envs()) == 0:
 			r.Env = "" // the server's default environment
+		case e.hasOnlyEnv() && s.namesEnvs, e.inherits() && e.hasEnv(inferred):
+			r.Env = cmp.Or(renamed[inferred], inferred, unnamed)
 		default:
 			r.Env = cmp.Or(e.envOf(r.Name), renamed[inferred], inferred, unnamed)
 		}
@@ -199,9 +262,9 @@ func (s *scanner) guessEnv(r *Root, mark bool) {
 	}
 }
 
-// envField is the "env" of a new root. It is not needed while one environment has every root.
+// envField is the "env" of a new root. With defaults, it keeps the root in place when environments are added.
 func (s *scanner) envField(r *Root) string {
-	if envs := s.existing.envs(); s.namesEnvs && len(envs) == 0 || len(envs) > 0 && s.existing.envOf(r.Name) != r.Env {
+	if s.existing.inherits() || s.existing.envOf(r.Name) != r.Env {
 		return r.Env
 	}
 	return ""

@@ -3,7 +3,6 @@ package scaffold
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,19 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/engine/drivers/declare"
-	"github.com/chant-bot/chant/engine/project"
 )
-
-// envEntry is an item of x-bot.envs.
-type envEntry struct {
-	Name            string   `json:"name"`
-	Branch          string   `json:"branch"`
-	ApplyOnMerge    bool     `json:"applyOnMerge"`
-	ApproveOnReview bool     `json:"approveOnReview,omitempty"`
-	ApplyBy         string   `json:"applyBy"`
-	Gate            string   `json:"gate,omitempty"`
-	Components      []string `json:"components,omitempty"`
-}
 
 // rootEntry is an item of terraform.roots.
 type rootEntry struct {
@@ -48,7 +35,7 @@ func (s *scanner) render() error {
 	if err != nil {
 		return fmt.Errorf("nothing was written, because the inferred declaration does not load\n%w", err)
 	}
-	s.result.ReviewRules = w.Declaration.ReviewRules
+	s.describeRules(w.Declaration)
 	claims := map[string]string{}
 	for _, p := range w.Projects {
 		if p.Dir == "." {
@@ -83,44 +70,6 @@ func block(brackets, indent string, items ...string) string {
 
 func member(name, value string) string { return encode(name) + ": " + value }
 
-// newEnvs returns the environments to add. New roots name theirs, so the glob is for later components.
-func (s *scanner) newEnvs() (envs []envEntry) {
-	byEnv := map[string][]string{}
-	for _, r := range s.result.Roots {
-		if name := s.component(r); name != "" && r.Env != "" && r.Declared {
-			byEnv[r.Env] = append(byEnv[r.Env], name)
-		} else if name != "" && r.Env != "" {
-			byEnv[r.Env] = append(byEnv[r.Env], r.Env+"-*")
-		}
-	}
-	declared := s.existing.envs()
-	for _, name := range slices.Sorted(maps.Keys(byEnv)) {
-		if slices.ContainsFunc(declared, func(e project.Env) bool { return e.Name == name }) {
-			continue
-		}
-		env := envEntry{Name: name, Branch: s.result.Branch, ApplyBy: "root", ApplyOnMerge: s.existing.workspace == nil || s.existing.workspace.Declaration.Green != nil}
-		// A new environment is no easier to approve than the declared ones.
-		env.ApproveOnReview = !slices.ContainsFunc(declared, func(e project.Env) bool { return !e.ApproveOnReview })
-		several := len(byEnv)+len(declared) > 1
-		if several {
-			env.Gate = project.DefaultGate + "-" + name
-		}
-		if several || s.namesEnvs {
-			env.Components = s.componentGlobs(name, byEnv[name])
-		}
-		envs = append(envs, env)
-	}
-	return envs
-}
-
-func (s *scanner) componentGlobs(env string, components []string) []string {
-	prefixed := func(name string) bool { return strings.HasPrefix(name, env+"-") }
-	if slices.ContainsFunc(s.result.Roots, func(r *Root) bool { return r.Env != env && r.Declared && prefixed(s.component(r)) }) || !slices.ContainsFunc(components, prefixed) {
-		return sortedSet(components)
-	}
-	return append([]string{env + "-*"}, sortedSet(slices.DeleteFunc(components, prefixed))...)
-}
-
 func (s *scanner) renderWorkspace() error {
 	policies, err := s.newPolicies()
 	if err != nil {
@@ -136,9 +85,9 @@ func (s *scanner) renderWorkspace() error {
 	_, name := s.remote()
 	top := []string{
 		member("name", encode(cmp.Or(slug(name, 40), slug(filepath.Base(s.Dir), 40), "infra"))),
-		member("schema", "1"), member("minReader", `"0.108.0"`), member("security", `["review-rules"]`),
+		member("schema", "1"), member("security", `["review-rules"]`),
 	}
-	bot := []string{member("envs", block("[]", "    ", envs...))}
+	bot := []string{member("defaults", encode(s.newDefaults())), member("envs", block("[]", "    ", envs...))}
 	if len(policies) > 0 {
 		bot = append(bot, member("policies", block("[]", "    ", policies...)))
 	}
@@ -156,10 +105,7 @@ func (s *scanner) renderWorkspace() error {
 func (s *scanner) extendWorkspace(policies []string) error {
 	e := s.existing
 	doc := &document{name: e.workspaceFile, text: string(e.present[e.workspaceFile])}
-	for _, env := range s.newEnvs() {
-		doc.add(func(top *project.Node) *project.Node { return top.Get("x-bot").Get("envs") }, encode(env))
-		s.warn("new-environment", `Anyone with write access may approve in these new environments. Set their "approvers" to narrow that.`, env.Name)
-	}
+	s.addEnvs(doc)
 	if len(policies) > 0 {
 		doc.addAt([]string{"x-bot", "policies"}, "[]", policies...)
 	}

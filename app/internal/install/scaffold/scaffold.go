@@ -44,6 +44,18 @@ type Result struct {
 	NotCarried   []Finding    `json:"notCarried"` // settings of atlantis.yaml
 	Warnings     []Warning    `json:"warnings"`
 	Files        []File       `json:"files"`
+	// Appliers are the tools and jobs that apply today. Why is the file that shows it.
+	Appliers []Finding `json:"appliers"`
+	// Envs are all environments of the resulting declaration.
+	Envs []Env `json:"envs"`
+}
+
+// Env is an environment with its inherited settings. Without Approvers, any writer may approve.
+type Env struct {
+	Name         string   `json:"name"`
+	After        string   `json:"after,omitempty"`
+	Approvers    []string `json:"approvers,omitempty"`
+	ApplyOnMerge bool     `json:"applyOnMerge"`
 }
 
 // OtherCheck is a check that cannot be required. Another file may have one of the same name that can.
@@ -75,6 +87,8 @@ type Root struct {
 	labelFile string
 	tenant    bool
 	namedEnv  string // what its path or label names, or ""
+	// workspaceInferred says that its own files leave the workspace in doubt.
+	workspaceInferred bool
 }
 
 // Entry is a root as chant.config.json has it.
@@ -127,6 +141,7 @@ type scanner struct {
 	settings map[string][]string // see assigned
 	existing *existing
 	policies atlantisPolicies
+	wrappers map[string]wrapping // by the directory that they serve
 
 	// rules and exclude are new entries of the config. unlistedStacks have units that cannot be told.
 	rules          []ruleEntry
@@ -138,16 +153,26 @@ type scanner struct {
 }
 
 // Infer scans a checkout and writes nothing. The files of the result are known to load.
+// The checkout may be untrusted: Infer executes nothing, and reads nothing outside it but AtlantisRepos.
 func Infer(o Options) (*Result, error) {
-	s := &scanner{Options: o, fsys: os.DirFS(o.Dir), settings: map[string][]string{}, result: &Result{
-		Roots: []*Root{}, Required: []string{}, OtherChecks: []OtherCheck{},
+	root, err := os.OpenRoot(o.Dir)
+	if err != nil {
+		return nil, err
+	}
+	defer root.Close()
+	s := &scanner{Options: o, fsys: smallFiles{root.FS()}, settings: map[string][]string{}, result: &Result{
+		Roots: []*Root{}, Required: []string{}, OtherChecks: []OtherCheck{}, Appliers: []Finding{}, Envs: []Env{},
 		Skipped: []Finding{}, Unparsed: []Finding{}, NotCarried: []Finding{}, Warnings: []Warning{}, Files: []File{},
 	}}
-	s.tree = tfscan.NewTree(s.fsys)
-	for _, step := range []func() error{s.readExisting, s.chooseBranch, s.scanDirs, s.checkGlobs, s.findRoots} {
+	s.tree = tfscan.NewTree(root.FS()) // it has its own limits
+	for _, step := range []func() error{s.readExisting, s.chooseBranch, s.scanDirs, s.checkGlobs} {
 		if err := step(); err != nil {
 			return nil, err
 		}
+	}
+	s.findTools()
+	if err := s.findRoots(); err != nil {
+		return nil, err
 	}
 	if len(s.result.Roots) == 0 && s.existing.workspace == nil {
 		return s.result, ErrNoRoots
@@ -157,9 +182,10 @@ func Infer(o Options) (*Result, error) {
 	s.keepExcludedAsDeclared()
 	s.assignNames()
 	s.exclude = lists.Without(s.Exclude, s.existing.exclude)
+	s.readChecks()
+	s.guessStates()
 	s.proposeRules()
 	s.link()
-	s.readChecks()
 	s.warnAboutRoots()
 	s.warnAboutUnused()
 	if err := s.render(); err != nil {
@@ -170,8 +196,8 @@ func Infer(o Options) (*Result, error) {
 
 func (s *scanner) chooseBranch() error {
 	declared := ""
-	if w := s.existing.workspace; w != nil && w.Declaration.Green != nil {
-		declared = w.Declaration.Green.Branch
+	if s.existing.workspace != nil {
+		declared = s.branchOfFile()
 	}
 	if s.Branch != "" && declared != "" && s.Branch != declared {
 		return fmt.Errorf("%s deploys branch %s; edit it there, or start again with --force", s.existing.workspaceFile, declared)

@@ -54,9 +54,9 @@ func describe(r *Result) string {
 	for _, f := range r.Files {
 		fmt.Fprintf(&b, "%s %s\n%s", f.Action, f.Name, f.Content)
 	}
-	for i, findings := range [][]Finding{r.Skipped, r.Unparsed, r.NotCarried} {
+	for i, findings := range [][]Finding{r.Skipped, r.Unparsed, r.NotCarried, r.Appliers} {
 		for _, f := range findings {
-			fmt.Fprintf(&b, "%s %s: %s\n", []string{"skipped", "unparsed", "lost"}[i], f.What, f.Why)
+			fmt.Fprintf(&b, "%s %s: %s\n", []string{"skipped", "unparsed", "lost", "applier"}[i], f.What, f.Why)
 		}
 	}
 	for _, w := range r.Warnings {
@@ -122,6 +122,7 @@ func TestASecondRunKeepsTheLayoutOfTheConfig(t *testing.T) {
 		write(t, dir, "a/main.tf", plainCode)
 		write(t, dir, "b/main.tf", plainCode)
 		write(t, dir, name, before)
+		write(t, dir, "chant.workspace.json", `{"name": "x", "schema": 1}`)
 		_, err := run(t, Options{Dir: dir})
 		got, readErr := os.ReadFile(filepath.Join(dir, name))
 		if want := strings.NewReplacer("«", "", "»", "").Replace(tt.text); string(got) != want || cmp.Or(err, readErr) != nil {
@@ -135,6 +136,7 @@ func TestBadInputChangesNothing(t *testing.T) {
 	for _, tt := range []struct{ name, text, want string }{
 		{"chant.workspace.json", `{"name": `, "--force"},
 		{"chant.config.yaml", "terraform: {roots: 1}", "--force"},
+		{"chant.workspace.yaml", "name: x", "must be JSON"},
 		{"atlantis.yaml", "projects: [", "atlantis.yaml"},
 		{"atlantis.yaml", "projects: {dir: a}", "must be a list"},
 	} {

@@ -258,7 +258,8 @@ func (s *scanner) variants(d *directory) ([]*Root, error) {
 	unusedVars := labels[0] == "" && slices.ContainsFunc(slices.Collect(maps.Keys(sets.folders)), func(label string) bool { return sets.vars[label] != nil })
 	for _, r := range roots {
 		if !inDefault || d.Unit == nil && (d.UsesWorkspace || unusedVars || r.tenant && !byBackend) {
-			r.Guess = append(r.Guess, "workspace")
+			r.guess("workspace")
+			r.workspaceInferred = true
 		}
 		if len(r.outline.Needs.Variables) > 0 {
 			r.Guess = append(r.Guess, "envVars")

@@ -30,13 +30,13 @@ func (s *scanner) warnAboutRoots() {
 		case !o.State.Resolved():
 			s.warn("partial-backend", partialBackend, r.Name)
 		}
-		if slices.Contains(r.Guess, "workspace") && r.Workspace != "" {
+		if r.workspaceInferred && r.Workspace != "" {
 			s.warn("assumed-workspace", `The workspaces of these roots are guesses. Compare them with the backends: run chant roots --check. If their states are separated in another way, correct "workspace" and "backendConfig".`, r.Name)
-		} else if slices.Contains(r.Guess, "workspace") {
+		} else if r.workspaceInferred {
 			s.warn("workspace", `These roots read terraform.workspace or have var files that may belong to workspaces, and init cannot tell which workspaces exist. They use "default"; chant roots --check lists the others.`, r.Name)
 		}
-		if slices.Contains(r.Guess, "backendFiles") || slices.Contains(r.Guess, "varFiles") {
-			s.warn("assumed-files", "These roots get files from outside their directories. Check that they are the files that you pass today.", r.Name)
+		if r.project == nil && (slices.Contains(r.Guess, "backendFiles") || slices.Contains(r.Guess, "varFiles")) {
+			s.warn("assumed-files", "These roots get files from outside their directories, or files that override their backends. Check that they are the files that you pass today.", r.Name)
 		}
 		s.warnAboutObstacles(r)
 		if len(o.Unset) > 0 && !r.Terragrunt && !r.Hooks.Any() {

@@ -20,6 +20,7 @@ import (
 const (
 	maxNodes = 2_000_000
 	maxDepth = 100
+	maxKeys  = 10_000 // of one mapping, since they are compared in pairs
 )
 
 // Parse returns the last mapping of a file, with aliases and merge keys expanded. Every
@@ -37,7 +38,7 @@ func Parse(data []byte, file string) (*project.Node, error) {
 		c := converter{file: file}
 		switch n := c.node(doc.Content[0], 0); {
 		case c.count > maxNodes:
-			return nil, fmt.Errorf("%s: its aliases expand to too many values", file)
+			return nil, fmt.Errorf("%s: it has too many keys, or its aliases expand to too many values", file)
 		case n.Kind == project.Object:
 			top = n
 		case n.Kind != project.Null:
@@ -53,7 +54,7 @@ type converter struct {
 
 func (c *converter) node(y *yaml.Node, depth int) *project.Node {
 	n := &project.Node{File: c.file, Line: y.Line}
-	if c.count++; c.count > maxNodes || depth > maxDepth {
+	if c.count++; c.count > maxNodes || depth > maxDepth || y.Kind == yaml.MappingNode && len(y.Content) > 2*maxKeys {
 		c.count = maxNodes + 1
 		return n
 	}

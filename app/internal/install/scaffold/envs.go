@@ -1,0 +1,155 @@
+package scaffold
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// envSettings is x-bot.defaults. In a file without that, each environment has them.
+type envSettings struct {
+	Branch          string `json:"branch,omitempty"`
+	ApplyOnMerge    bool   `json:"applyOnMerge"`
+	BlockMerge      bool   `json:"blockMerge"`
+	ApproveOnReview bool   `json:"approveOnReview,omitempty"`
+	RequireReview   bool   `json:"requireReview,omitempty"`
+	ApplyBy         string `json:"applyBy"`
+}
+
+// envEntry is an item of x-bot.envs.
+type envEntry struct {
+	Name string `json:"name"`
+	*envSettings
+	After      string   `json:"after,omitempty"`
+	Gate       string   `json:"gate,omitempty"`
+	Components []string `json:"components,omitempty"`
+}
+
+// newDefaults only plans while another tool applies. That tool may need every status to pass, so none stays pending.
+func (s *scanner) newDefaults() envSettings {
+	alone := len(s.result.Appliers) == 0
+	defaults := envSettings{ApplyOnMerge: alone, BlockMerge: alone, ApproveOnReview: true, ApplyBy: "root"}
+	if s.result.GreenOnMerge { // otherwise ci.green names it
+		defaults.Branch = s.result.Branch
+	}
+	return defaults
+}
+
+// ownSettings are for a new environment that inherits nothing. It is no easier to approve than the declared ones.
+func (s *scanner) ownSettings() *envSettings {
+	some := func(is func(project.Env) bool) bool { return slices.ContainsFunc(s.existing.envs(), is) }
+	takenOver := len(s.result.Appliers) == 0 || some(func(e project.Env) bool { return e.ApplyOnMerge })
+	return &envSettings{
+		Branch:          s.result.Branch,
+		ApplyOnMerge:    takenOver && s.existing.workspace.Declaration.Green != nil,
+		BlockMerge:      some(func(e project.Env) bool { return e.BlockMerge }),
+		ApproveOnReview: !some(func(e project.Env) bool { return !e.ApproveOnReview }),
+		RequireReview:   some(func(e project.Env) bool { return e.RequireReview }),
+		ApplyBy:         "root",
+	}
+}
+
+// undeclaredEnvs returns the environments to add, each with its components that name no environment themselves.
+func (s *scanner) undeclaredEnvs() map[string][]string {
+	envs := map[string][]string{}
+	roots := s.existing.project.Roots
+	for name, root := range roots {
+		if s.existing.claims[name] != "" && (root.Origin.Rule == "" || !s.matchesExclude(root.Origin.Path)) {
+			envs[root.Env] = nil
+		}
+	}
+	for _, r := range s.added() {
+		envs[r.Env] = nil
+	}
+	for _, r := range s.result.Roots {
+		if name := s.component(r); r.Declared && name != "" && roots[r.Name].Env == "" {
+			envs[r.Env] = append(envs[r.Env], name)
+		}
+	}
+	maps.DeleteFunc(envs, func(name string, _ []string) bool { return name == "" || s.existing.hasEnv(name) })
+	return envs
+}
+
+func (s *scanner) newEnvs() (envs []envEntry) {
+	components := s.undeclaredEnvs()
+	names := slices.SortedFunc(maps.Keys(components), byStage)
+	alone := len(names)+len(s.existing.envs()) == 1
+	after := s.envOrder(names)
+	for _, name := range names {
+		env := envEntry{Name: name, After: after[name], Components: s.componentGlobs(name, components[name])}
+		if !s.existing.inherits() {
+			env.envSettings = s.ownSettings()
+			env.Gate = project.DefaultGate + "-" + name
+		} else if alone || slices.Equal(env.Components, []string{name + "-*"}) {
+			env.Components = nil
+		}
+		envs = append(envs, env)
+	}
+	return envs
+}
+
+// componentGlobs adds a glob for later components, unless that would take one of another environment.
+func (s *scanner) componentGlobs(env string, components []string) []string {
+	prefixed := func(name string) bool { return strings.HasPrefix(name, env+"-") }
+	takes := func(r *Root) bool {
+		return r.Env != env && r.Declared && prefixed(s.component(r)) && s.existing.project.Roots[r.Name].Env == ""
+	}
+	if !slices.ContainsFunc(s.result.Roots, takes) {
+		return append([]string{env + "-*"}, sortedSet(slices.DeleteFunc(components, prefixed))...)
+	}
+	for _, r := range s.result.Roots {
+		if r.Env == env && s.component(r) != "" {
+			components = append(components, s.component(r))
+		}
+	}
+	return sortedSet(components)
+}
+
+// addEnvs extends an existing file.
+func (s *scanner) addEnvs(doc *document) {
+	envs := s.newEnvs()
+	if len(envs) > 0 && s.existing.hasOnlyEnv() {
+		s.keepComponents(doc)
+	}
+	for _, env := range envs {
+		doc.addAt([]string{"x-bot", "envs"}, "[]", encode(env))
+	}
+}
+
+// keepComponents lists the components that an environment has only because there is no other.
+func (s *scanner) keepComponents(doc *document) {
+	var names []string
+	for _, c := range s.existing.project.Components {
+		if c.Env == "" {
+			names = append(names, c.Name)
+		}
+	}
+	if globs := s.componentGlobs(s.existing.envs()[0].Name, names); len(globs) > 1 {
+		doc.add(func(top *project.Node) *project.Node { return top.Get("x-bot").Get("envs").Items[0] }, member("components", encode(globs)))
+	}
+}
+
+// describeRules reports what the resulting declaration says about approving and applying.
+func (s *scanner) describeRules(d *project.Declaration) {
+	s.result.ReviewRules = d.ReviewRules
+	if !d.HasEnvs() {
+		return
+	}
+	for _, e := range d.Bot.Envs {
+		s.result.Envs = append(s.result.Envs, Env{Name: e.Name, After: e.After, Approvers: e.Approvers, ApplyOnMerge: e.ApplyOnMerge})
+		if s.existing.workspace != nil && !s.existing.hasEnv(e.Name) && e.Approvers == nil {
+			s.warn("new-environment", `Anyone with write access may approve in these new environments. Set their "approvers" to narrow that.`, e.Name)
+		}
+	}
+	if slices.ContainsFunc(d.Bot.Rules, func(r project.Rule) bool { return r.CodeOwners != nil }) {
+		return
+	}
+	for _, dir := range []string{".github/", ".gitlab/", ".gitea/", ".forgejo/", "", "docs/"} {
+		if file := dir + "CODEOWNERS"; s.has(file) {
+			s.warn("codeowners", `chant does not use this file yet. To have owners approve the plans of their roots, add "owners": [{"name": "teams", "codeowners": "`+file+`"}] to x-bot.`, file)
+			return
+		}
+	}
+}

@@ -1,0 +1,116 @@
+package scaffold
+
+import (
+	"cmp"
+	"io/fs"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/install/cifiles"
+)
+
+// toolFiles has the tools that apply, by their settings file without its extension.
+var toolFiles = map[string]string{
+	"atlantis": "Atlantis", "digger": "Digger", ".terrateam/config": "Terrateam", ".spacelift/config": "Spacelift", "env0": "env0",
+}
+
+// otherCI has the CI systems whose jobs init cannot list, by their file.
+var otherCI = map[string]string{
+	".circleci/config.yml": "CircleCI", "Jenkinsfile": "Jenkins", ".drone.yml": "Drone", ".woodpecker.yml": "Woodpecker", ".woodpecker.yaml": "Woodpecker",
+	"azure-pipelines.yml": "Azure Pipelines", ".buildkite/pipeline.yml": "Buildkite", ".travis.yml": "Travis CI", "buildspec.yml": "CodeBuild", "cloudbuild.yaml": "Cloud Build",
+}
+
+// taskRunners is by the lower-case name or extension of a file.
+var taskRunners = map[string]string{
+	"makefile": "make", "gnumakefile": "make", ".mk": "make", "justfile": "just", "taskfile.yml": "task", "taskfile.yaml": "task",
+}
+
+var (
+	wrapperFile = regexp.MustCompile(`\.(sh|bash|ps1|envrc)$|(^|/)(bin|scripts?)/[^./]+$|(^|/)(tf|tfw|run|deploy)$|^\.(github|gitea|forgejo|gitlab).*\.ya?ml$`)
+	commentLine = regexp.MustCompile(`(?m)^\s*#.*`)
+	// engineUse matches a call of a program, or a variable that is set to it.
+	engineUse       = regexp.MustCompile(`(?m)\b(terraform|tofu)(?: +-\S+)* +(?:init|plan|apply|"?\$)|= *"?(terraform|tofu)"?\s*$`)
+	workspaceChoice = regexp.MustCompile(`workspace +(select|new)\b|TF_WORKSPACE`)
+	backendChoice   = regexp.MustCompile(`backend[-_]config|TF_HTTP_ADDRESS|TF_STATE_NAME`)
+)
+
+// wrapping is what the scripts, task files and CI files of a directory do.
+type wrapping struct {
+	terraform, tofu bool
+	// workspace and backend name a file that chooses them, or are empty.
+	workspace, backend string
+}
+
+// findTools reads the files that show how Terraform is run today.
+func (s *scanner) findTools() {
+	s.wrappers = map[string]wrapping{}
+	served := map[string]bool{".": true}
+	for dir := range s.dirs {
+		for ; !served[dir]; dir = path.Dir(dir) {
+			served[dir] = true
+		}
+	}
+	for _, file := range s.Survey.Files {
+		name := strings.ToLower(path.Base(file))
+		ext := path.Ext(name)
+		if tool := toolFiles[strings.TrimSuffix(file, ext)]; tool != "" && (ext == ".yml" || ext == ".yaml") {
+			s.addApplier(tool, file)
+		}
+		runner := otherCI[file] + taskRunners[name] + taskRunners[ext]
+		dir := path.Dir(file)
+		if runner == "" && !wrapperFile.MatchString(file) || cacheDir.MatchString(file) || s.isSample(dir) || s.matchesExclude(dir) {
+			continue
+		}
+		for !served[dir] {
+			dir = path.Dir(dir)
+		}
+		s.readWrapper(dir, file, runner)
+	}
+}
+
+func (s *scanner) readWrapper(dir, file, runner string) {
+	data, err := fs.ReadFile(s.fsys, file)
+	if err != nil || cifiles.IsGenerated(data) { // a large file is a program
+		return
+	}
+	text := commentLine.ReplaceAllString(string(data), "")
+	if runner != "" && cifiles.RunsApply(text) {
+		s.addApplier(runner, file)
+	}
+	w := s.wrappers[dir]
+	for _, m := range engineUse.FindAllStringSubmatch(text, -1) {
+		w.tofu = w.tofu || m[1]+m[2] == "tofu"
+		w.terraform = w.terraform || m[1]+m[2] == "terraform"
+	}
+	if workspaceChoice.MatchString(text) {
+		w.workspace = file
+	}
+	if backendChoice.MatchString(text) {
+		w.backend = file
+	}
+	s.wrappers[dir] = w
+}
+
+func (s *scanner) addApplier(what, file string) {
+	if f := (Finding{what, file}); !slices.Contains(s.result.Appliers, f) {
+		s.result.Appliers = append(s.result.Appliers, f)
+	}
+}
+
+// wrappingOf combines the wrappers at and above a directory. The nearest that runs a program decides which.
+func (s *scanner) wrappingOf(dir string) wrapping {
+	w := s.wrappers[dir]
+	if dir == path.Dir(dir) {
+		return w
+	}
+	above := s.wrappingOf(path.Dir(dir))
+	if !w.tofu && !w.terraform {
+		w.tofu = above.tofu
+		w.terraform = above.terraform
+	}
+	w.workspace = cmp.Or(w.workspace, above.workspace)
+	w.backend = cmp.Or(w.backend, above.backend)
+	return w
+}
