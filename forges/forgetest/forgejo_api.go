@@ -15,6 +15,7 @@ func (d forgejo) repoRoutes() []route {
 		}},
 		{method: "GET", path: "/commits/{ref}/statuses", repo: true, needs: "repository", handle: d.listStatuses},
 		{method: "POST", path: "/statuses/{sha}", repo: true, needs: "repository:write", handle: d.postStatus},
+		{method: "GET", path: "/git/trees/{ref}", repo: true, needs: "repository", handle: forgejoTree},
 		{method: "GET", path: "/actions/runs", repo: true, needs: "repository", handle: listDispatched},
 		{method: "POST", path: "/actions/workflows/{workflow}/dispatches", repo: true, needs: "repository:write", handle: dispatchWorkflow},
 	}

@@ -13,6 +13,7 @@ func (d gitlab) pipelineRoutes() []route {
 		{method: "GET", path: "/repository/commits/{sha}/statuses", repo: true, needs: "read", handle: d.listStatuses},
 		{method: "POST", path: "/statuses/{sha}", repo: true, needs: "write", handle: d.postStatus},
 		{method: "GET", path: "/repository/commits/{sha}/refs", repo: true, needs: "read", handle: d.listBranchesWith},
+		{method: "GET", path: "/repository/tree", repo: true, needs: "read", handle: gitlabTree},
 		{method: "GET", path: "/pipelines", repo: true, needs: "read", handle: d.listPipelines},
 		{method: "POST", path: "/pipeline", repo: true, needs: "write", handle: d.createPipeline},
 		{method: "GET", path: "/pipelines/{pipeline}/jobs", repo: true, needs: "read", handle: d.listJobs(false)},

@@ -1,0 +1,31 @@
+package repository
+
+import (
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/forges"
+)
+
+// IsDeclaration reports whether a file at the top of a repository is its declaration.
+func IsDeclaration(name string) bool {
+	return name == "chant.workspace.json" || name == "chant.workspace.jsonc"
+}
+
+// Declared reports whether a commit has a declaration, valid or not.
+func Declared(ctx context.Context, clone *git.Clone, commit string) (bool, error) {
+	entries, err := clone.ListTree(ctx, commit, "")
+	return slices.ContainsFunc(entries, func(e git.TreeEntry) bool { return IsDeclaration(e.Path) }), err
+}
+
+// DeclaredOnForge is Declared for a commit that is not fetched. An empty sha means the default branch.
+func DeclaredOnForge(ctx context.Context, forge forges.Forge, repo engine.Repo, sha string) (bool, error) {
+	lister, ok := forge.(forges.FileLister)
+	if !ok {
+		return false, forges.ErrNotSupported
+	}
+	names, err := lister.TopFiles(ctx, repo, sha)
+	return slices.ContainsFunc(names, IsDeclaration), err
+}
