@@ -32,6 +32,15 @@ func (c *Conn) RequireReview(ctx context.Context, repo engine.Repo, branch, stat
 	})
 }
 
+// RequiresStatus reports whether a branch's rule has a pattern that matches a status.
+func (c *Conn) RequiresStatus(ctx context.Context, repo engine.Repo, branch, status string) (bool, error) {
+	rule, err := c.branchRule(ctx, repo, branch)
+	if err != nil || rule == nil || !rule.EnableStatusCheck {
+		return false, err
+	}
+	return slices.ContainsFunc(rule.StatusCheckContexts, func(pattern string) bool { return refglob.ForgejoTag(pattern, status) }), nil
+}
+
 func (c *Conn) addBranchRule(ctx context.Context, repo engine.Repo, rule gitea.CreateBranchProtectionOption) error {
 	if old, err := c.branchRule(ctx, repo, rule.RuleName); err != nil || old != nil {
 		return cmp.Or(err, forges.ErrRuleExists)

@@ -30,6 +30,9 @@ func pullOf(c engine.Change) reconcile.Pull {
 
 // planHeld returns why the code of a head may not run, or "" if it may.
 func (r *Reconciler) planHeld(ctx context.Context, client *repository.Client, change engine.Change, base repository.Bound) (why string, err error) {
+	if own, err := isOnboarding(ctx, client, change, base); own || err != nil {
+		return "", err
+	}
 	pull := pullOf(change)
 	newcomer, member := pull, pull
 	newcomer.FirstTimer, member.FirstTimer = true, false
@@ -96,6 +99,14 @@ func (r *Reconciler) awaitPlan(ctx context.Context, client *repository.Client, r
 	base, err := client.Bound(ctx, tip)
 	if err != nil {
 		return err
+	}
+	outside, err := r.outsideChant(ctx, client, change, tip)
+	if err != nil {
+		return err
+	}
+	if outside {
+		views, err := r.outsideViews(ctx, client, change)
+		return r.show(ctx, client, change, views, err)
 	}
 	planned, fetched := len(r.stored(base.Places(change.BaseBranch, r.DefaultEnv))) > 0, make(chan struct{})
 	return together(

@@ -39,8 +39,8 @@ func (r *Reconciler) MergeQueue(ctx context.Context, client *repository.Client, 
 		return r.setStatuses(ctx, client, sha, []place{at}, queued)
 	}
 	// The forge does not say which branch the queue merges into.
-	b, _, err := client.BoundNow(ctx, client.DefaultBranch)
-	if err != nil {
+	b, tip, err := client.BoundNow(ctx, client.DefaultBranch)
+	if err != nil || queueOutsideChant(ctx, client, tip, sha) {
 		return unlessGone(err)
 	}
 	places := b.Places(client.DefaultBranch, r.DefaultEnv)
