@@ -26,7 +26,7 @@ type Config struct {
 	StateDir       string          `yaml:"stateDir" help:"Directory for the database, clones, worktrees and plans. Nothing else may write there. If the default is not writable, chant uses ~/.local/state/chant."`
 	Database       string          `yaml:"database" help:"Path of an SQLite database, or the postgres:// URL of a PostgreSQL database, without its password. Empty: chant.db in the state directory."`
 	DBPassword     Secret          `yaml:"databasePassword" help:"Password of the PostgreSQL database's user."`
-	Repositories   []string        `yaml:"repositories" help:"Repositories served, as owner/name or host/owner/name. Required, here or on the setup page. Webhooks of other repositories are ignored."`
+	Repositories   []string        `yaml:"repositories" help:"Repositories served, as owner/name, host/owner/name, or a pattern such as acme/*. Required, here or on the setup page. Webhooks of other repositories are ignored."`
 	DefaultEnv     string          `yaml:"defaultEnv" help:"Environment of a repository that declares none."`
 	GitHub         Forge           `yaml:"github" help:"The connection to GitHub."`
 	GitLab         Forge           `yaml:"gitlab" help:"The connection to GitLab."`
@@ -46,8 +46,8 @@ type Config struct {
 	LogLevel       string          `yaml:"logLevel" help:"debug, info, warn or error."`
 	allowed        map[string]bool // of repositories, by foldRepo
 
-	SubmoduleRepositories []string `yaml:"submoduleRepositories" help:"Repositories, besides the served ones, that submodules and LFS content are fetched from with the forge token. Any pull request can read them."`
-	ModuleRepositories    []string `yaml:"moduleRepositories" help:"Private repositories that modules are fetched from with a read-only token of the GitHub App. Any pull request can read them."`
+	SubmoduleRepositories []string `yaml:"submoduleRepositories" help:"Repositories, besides those named in repositories, that submodules and LFS content are fetched from with the forge token. Any pull request of a named repository can read them."`
+	ModuleRepositories    []string `yaml:"moduleRepositories" help:"Private repositories that modules are fetched from with a read-only token of the GitHub App. Any pull request of a repository named in repositories can read them."`
 
 	TerraformDirs     []string `yaml:"terraformDirs" help:"Absolute paths of directories with further terraform and tofu versions, for roots that need one."`
 	TerraformDownload bool     `yaml:"terraformDownload" help:"Download and verify a version that a root needs and that is not installed."`
@@ -65,6 +65,8 @@ type Config struct {
 
 	SetupKey Secret `yaml:"setupKey" help:"Key of 64 hexadecimal digits that encrypts the settings saved by the setup page, and the OIDC signing keys. Replicas must share it. Empty: generated as setup.key in the state directory."`
 
+	withCredentials []string // names that repositories has only as a pattern
+
 	privateFiles []string
 	setupKeyFile string
 	stored       []string // keys
@@ -75,7 +77,7 @@ type Config struct {
 // Credentials are the two sets of one repository and environment. A plan runs
 // code of a pull request: its set should only be able to read.
 type Credentials struct {
-	Repository string         `yaml:"repository" help:"Repository, written as in repositories."`
+	Repository string         `yaml:"repository" help:"Name of one served repository, not a pattern."`
 	Env        string         `yaml:"env" help:"Environment."`
 	Plan       CredentialsSet `yaml:"plan" help:"For plans, which run unapproved code."`
 	Apply      CredentialsSet `yaml:"apply" help:"For applying an approved plan only."`
@@ -184,7 +186,7 @@ func (c *Config) databasePath() string {
 // Allows tells whether a repository is served here, by its present name.
 // Whoever knows it under an earlier name by its ID asks with that name too.
 func (c *Config) Allows(r engine.Repo) bool {
-	return c.allowed[foldRepo(r.Instance.Host+"/"+r.FullName())]
+	return c.Names(r) || c.OnlyMatches(r)
 }
 
 // CredentialsOf finds the default sets of a repository and environment; two empty sets

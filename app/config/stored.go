@@ -149,7 +149,8 @@ func (c *Config) addStoredCredentials(text, host string) (unused []string, err e
 			e.Repository = host + "/" + e.Repository
 		}
 		same := func(name string) bool { return strings.EqualFold(c.qualified(name), c.qualified(e.Repository)) }
-		if !slices.ContainsFunc(c.Repositories, same) || slices.ContainsFunc(inFile, func(f Credentials) bool { return same(f.Repository) && f.Env == e.Env && f.Name == "" }) {
+		served := slices.ContainsFunc(c.Repositories, same) || c.matchesName(e.Repository)
+		if !served || slices.ContainsFunc(inFile, func(f Credentials) bool { return same(f.Repository) && f.Env == e.Env && f.Name == "" }) {
 			unused = append(unused, key)
 			continue
 		}

@@ -9,8 +9,18 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// Readable finds the repository at a git address among repositories and submoduleRepositories.
+// Readable finds the repository at a git address among the names in repositories and submoduleRepositories.
 func (c *Config) Readable(address *url.URL) (engine.Repo, bool) {
+	for _, name := range slices.Concat(c.Repositories, c.SubmoduleRepositories) {
+		if repo, err := c.Named(name); err == nil && !IsPattern(name) && c.IsAt(repo, address) {
+			return repo, true
+		}
+	}
+	return engine.Repo{}, false
+}
+
+// IsAt reports whether a git address is that of a repository.
+func (c *Config) IsAt(repo engine.Repo, address *url.URL) bool {
 	for _, forge := range c.Forges() {
 		web, err := url.Parse(forge.WebURL)
 		if err != nil || !strings.EqualFold(web.Hostname(), address.Hostname()) {
@@ -24,13 +34,11 @@ func (c *Config) Readable(address *url.URL) (engine.Repo, bool) {
 			path = strings.TrimPrefix(path, web.Path)
 		}
 		path = strings.TrimSuffix(strings.Trim(path, "/"), ".git")
-		for _, name := range slices.Concat(c.Repositories, c.SubmoduleRepositories) {
-			if repo, err := c.Named(name); err == nil && repo.Instance == forge.Instance && strings.EqualFold(repo.FullName(), path) {
-				return repo, true
-			}
+		if repo.Instance == forge.Instance && strings.EqualFold(repo.FullName(), path) {
+			return true
 		}
 	}
-	return engine.Repo{}, false
+	return false
 }
 
 func (c *Config) submodules(v *validator) {

@@ -89,7 +89,8 @@ func (c *Config) repositories(v *validator) {
 	c.allowed = make(map[string]bool, len(c.Repositories))
 	for i, repo := range c.Repositories {
 		key := fmt.Sprintf("repositories[%d]", i)
-		if v.check(repoPattern.MatchString(repo), key, "want owner/name or host/owner/name, not %q", repo); !repoPattern.MatchString(repo) {
+		if !ownerPattern.MatchString(repo) {
+			v.check(false, key, "want owner/name or host/owner/name, not %q; only the name may have a *, as in acme/*", repo)
 			continue
 		}
 		if _, err := c.Named(repo); err != nil {
@@ -97,9 +98,11 @@ func (c *Config) repositories(v *validator) {
 			continue
 		}
 		folded := foldRepo(c.qualified(repo))
-		v.check(!c.allowed[folded], key, "%q is listed twice", repo)
-		c.allowed[folded] = true
+		_, twice := c.allowed[folded]
+		v.check(!twice, key, "%q is listed twice", repo)
+		c.allowed[folded] = !IsPattern(repo)
 	}
+	c.nameMatches()
 	v.check(envPattern.MatchString(c.DefaultEnv), "defaultEnv", "want letters, digits, dots, dashes and underscores")
 }
 
@@ -122,7 +125,8 @@ func (c *Config) credentials(v *validator) {
 	for i, set := range c.Credentials {
 		key := fmt.Sprintf("credentials[%d]", i)
 		folded := foldRepo(c.qualified(set.Repository))
-		v.check(c.allowed[folded], key+".repository", "%q is not among repositories", set.Repository)
+		v.check(!IsPattern(set.Repository), key+".repository", "a pattern gets no credentials; write an entry for each repository")
+		v.check(c.allowed[folded] || IsPattern(set.Repository), key+".repository", "%q is not among repositories", set.Repository)
 		v.check(envPattern.MatchString(set.Env), key+".env", "%q is not an environment's name; copy it from x-bot.envs or defaultEnv: at most 63 letters, digits, dots, dashes and underscores, starting with a letter or digit", set.Env)
 		v.check(!seen[folded+"\n"+set.Env+"\n"+set.Name], key, "%s has two entries for %s", set.Repository, set.Env)
 		seen[folded+"\n"+set.Env+"\n"+set.Name] = true

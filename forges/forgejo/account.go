@@ -46,3 +46,26 @@ func (c *Conn) AddAdministrator(ctx context.Context, repo engine.Repo, login str
 	})
 	return err
 }
+
+// AddAdministratorTeam makes an account an administrator of an organisation's present and future repositories,
+// through a new team of the same name. The error is forges.ErrNotFound if the owner is a user.
+func (c *Conn) AddAdministratorTeam(ctx context.Context, org, login string) error {
+	r := request{"creating the team " + login + " in " + org, "an owner of the organisation, with the scope write:organization"}
+	team, err := call(ctx, c, r, func(client *gitea.Client) (*gitea.Team, *gitea.Response, error) {
+		return client.CreateTeam(org, gitea.CreateTeamOption{
+			Name: login, Permission: gitea.AccessModeAdmin, IncludesAllRepositories: true,
+			Units: []gitea.RepoUnitType{gitea.RepoUnitCode, gitea.RepoUnitIssues, gitea.RepoUnitPulls},
+		})
+	})
+	if err != nil {
+		return err
+	}
+	_, err = call(ctx, c, r, func(client *gitea.Client) (struct{}, *gitea.Response, error) {
+		resp, err := client.AddTeamMember(team.ID, login)
+		if err == nil {
+			resp.StatusCode = http.StatusOK // call reports 204 as not found
+		}
+		return struct{}{}, resp, err
+	})
+	return err
+}

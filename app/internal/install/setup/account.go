@@ -4,8 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/forges/forgejo"
 )
@@ -34,15 +37,43 @@ func (f *Forge) asAdmin() Forge {
 }
 
 // admitAccount gives a new account its repositories, and forgets the administrator's token.
-func (f *Forge) admitAccount(ctx context.Context, c *config.Config) error {
+func (f *Forge) admitAccount(ctx context.Context, c *config.Config, done *doneView) error {
 	conn, err := dial(f.asAdmin())
 	admin, ok := conn.(*forgejo.Conn)
 	if err != nil || !ok || f.AdminToken == "" {
 		return err
 	}
-	for _, repo := range f.served(c) {
+	others, err := f.admitToOwners(ctx, admin, c, done)
+	for _, repo := range slices.Concat(f.served(c), others) {
 		err = errors.Join(err, admin.AddAdministrator(ctx, repo, f.Account))
 	}
 	f.AdminToken, f.Account = "", ""
 	return err
+}
+
+// admitToOwners gives the account a team in each organisation that is served whole. It returns the matches that no team covers.
+func (f *Forge) admitToOwners(ctx context.Context, admin *forgejo.Conn, c *config.Config, done *doneView) ([]engine.Repo, error) {
+	var uncovered []string
+	for _, pattern := range c.Patterns() {
+		if pattern.Instance != f.instance() {
+			continue
+		}
+		advice := fmt.Sprintf("make %s an administrator of each repository that you add to %s", f.Account, pattern.FullName())
+		if strings.Trim(pattern.Name, "*") == "" {
+			err := admin.AddAdministratorTeam(ctx, pattern.Owner, f.Account)
+			if err == nil {
+				continue
+			}
+			if !errors.Is(err, forges.ErrNotFound) {
+				advice += ", or add it to a team that administers them all (" + err.Error() + ")"
+			}
+		}
+		done.Notes = append(done.Notes, advice)
+		uncovered = append(uncovered, pattern.Owner)
+	}
+	if len(uncovered) == 0 {
+		return nil, nil
+	}
+	repos, err := admin.Installed(ctx)
+	return slices.DeleteFunc(repos, func(repo engine.Repo) bool { return !c.OnlyMatches(repo) || !hasName(uncovered, repo.Owner) }), err
 }

@@ -12,6 +12,7 @@ import (
 // Only a browser enforces the content security policy and the cookie's rules on the way to GitHub and back.
 func TestManifestFlowInABrowser(t *testing.T) {
 	f, s, b := newForge(t, forgetest.NewGitHub), newServer(t, ""), browsertest.Start(t)
+	f.addRoots(f.infra)
 	b.Open(s.link())
 	b.Follow("button")
 	b.Fill("#webUrl", f.URL())
@@ -25,7 +26,8 @@ func TestManifestFlowInABrowser(t *testing.T) {
 	b.Look("setup-install")
 	b.Follow("a.primary")
 	b.Follow("button")
-	b.WaitText("It now serves acme/apps, acme/infra.")
+	b.WaitText("It now serves acme/infra.")
+	b.WaitText("the pull request that configures acme/infra")
 	s.awaitLog(serving, 1)
 	f.delivers(t, f.infra)
 }

@@ -127,9 +127,9 @@ func (f *Forge) instance() engine.Instance {
 	return engine.Instance{Kind: f.Kind, Host: u.Host}
 }
 
-// served lists the configured repositories that are on this forge.
+// served lists the named repositories that are on this forge.
 func (f *Forge) served(c *config.Config) (repos []engine.Repo) {
-	for _, name := range c.Repositories {
+	for _, name := range c.NamedRepositories() {
 		if repo, err := c.Named(name); err == nil && repo.Instance == f.instance() {
 			repos = append(repos, repo)
 		}

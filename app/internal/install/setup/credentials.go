@@ -58,8 +58,9 @@ func (s *set) empty() bool { return s.roles == roles{} && len(s.Env) == 0 }
 // entryView has the names of the variables, and never their values.
 type entryView struct {
 	ID, Repository, Env, AWSAccount string
-	Saved                           bool
-	Sets                            []setView
+	// Found marks an empty entry for an environment that the scan found.
+	Saved, Found, Open bool
+	Sets               []setView
 }
 
 type setView struct {
@@ -71,16 +72,39 @@ type setView struct {
 
 func entryID(i int) string { return "c" + strconv.Itoa(i) }
 
-// entryViews ends with an empty entry to fill in.
-func entryViews(entries []entry, defaultEnv string) (views []entryView) {
+// entryViews adds an empty entry for each scanned environment without one, and a last one for any other.
+func entryViews(entries []entry, found scans, selected []string, defaultEnv string) (views []entryView) {
 	show := func(id, title string, s set) setView {
 		return setView{id, title, s.fields(), s.roles != roles{}, slices.Sorted(maps.Keys(s.Env))}
 	}
-	for i, e := range append(slices.Clone(entries), entry{Env: defaultEnv}) {
+	all := slices.Concat(entries, missingEntries(entries, found, selected), []entry{{Env: defaultEnv}})
+	for i, e := range all {
 		id := entryID(i)
-		views = append(views, entryView{id, e.Repository, e.Env, e.AWSAccount, i < len(entries), []setView{show(id+"plan", "Plan", e.Plan), show(id+"apply", "Apply", e.Apply)}})
+		saved := i < len(entries)
+		views = append(views, entryView{
+			ID: id, Repository: e.Repository, Env: e.Env, AWSAccount: e.AWSAccount,
+			Saved: saved, Found: !saved && e.Repository != "", Open: saved || len(all) == 1 || hasName(selected, e.Repository),
+			Sets: []setView{show(id+"plan", "Plan", e.Plan), show(id+"apply", "Apply", e.Apply)},
+		})
 	}
 	return views
+}
+
+// missingEntries starts with the selected repositories.
+func missingEntries(entries []entry, found scans, selected []string) []entry {
+	var first, others []entry
+	for _, name := range slices.Sorted(maps.Keys(found)) {
+		for _, env := range found[name].Envs {
+			switch {
+			case slices.ContainsFunc(entries, func(e entry) bool { return strings.EqualFold(e.Repository, name) && e.Env == env }):
+			case hasName(selected, name):
+				first = append(first, entry{Repository: name, Env: env})
+			default:
+				others = append(others, entry{Repository: name, Env: env})
+			}
+		}
+	}
+	return append(first, others...)
 }
 
 // readCredentials puts the form into the draft even if it has mistakes, so that secrets need not be entered again.
@@ -92,7 +116,11 @@ func (v *session) readCredentials(r *http.Request) error {
 	v.Revision++
 	var errs []error
 	var entries []entry
-	for i, e := range append(v.Draft.Credentials, entry{}) {
+	shown := slices.Clone(v.Draft.Credentials)
+	for r.PostForm.Has(entryID(len(shown)) + "env") {
+		shown = append(shown, entry{})
+	}
+	for i, e := range shown {
 		id := entryID(i)
 		if r.PostForm.Has(id + "remove") {
 			continue
@@ -134,7 +162,7 @@ func (s *set) read(r *http.Request, id, what string) error {
 // checkServed refuses credentials that nothing would use.
 func checkServed(entries []entry, served []string) (err error) {
 	for _, e := range entries {
-		if !slices.ContainsFunc(served, func(name string) bool { return strings.EqualFold(name, e.Repository) }) {
+		if !hasName(served, e.Repository) {
 			err = errors.Join(err, fmt.Errorf("the credentials of %s are for %q, which is not selected; select it, or change or remove them", e.Env, e.Repository))
 		}
 	}

@@ -35,6 +35,10 @@ type session struct {
 	Revision int `json:"revision"`
 	// Pending is the forge that the user chose. It replaces the draft's once it has credentials.
 	Pending Forge `json:"pending"`
+	// Again reports that an earlier setup has finished.
+	Again bool `json:"again,omitempty"`
+	// Scans are those that the page showed last.
+	Scans scans `json:"scans,omitempty"`
 }
 
 // Link opens the pages and returns the path of a one-time link. It reuses an unused link, so
@@ -50,6 +54,7 @@ func (s Store) Link(ctx context.Context, now time.Time) (string, error) {
 	}
 	if !found {
 		v.Draft = stored
+		v.Again = stored.Forge.connected()
 	}
 	if v.Link == "" || !now.Before(v.LinkExpires) {
 		v.Link = rand.Text()

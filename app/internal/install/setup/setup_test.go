@@ -48,6 +48,7 @@ func TestGitHubAppFromManifest(t *testing.T) {
 			if org == "" {
 				f.infra = must(f.CreateRepo(forgetest.SignedIn, "infra"))
 			}
+			f.declare(f.infra)
 			b := newBrowser(t).open(s.link()).shows(ok, `value="`+s.url+`"`).submit("externalUrl", s.url+"/", "forge", "github")
 			b.submit("webUrl", f.URL(), "organisation", org).shows(ok, `"callback_urls":["`+s.url+`/auth/callback"]`, `"actions":"read"`)
 			newBrowser(t).open(s.url+"/setup/github?code=x&state="+b.find(`state=(\w+)`)).shows(http.StatusForbidden, "no setup session")

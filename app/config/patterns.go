@@ -1,0 +1,75 @@
+package config
+
+import (
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine"
+)
+
+// ownerPattern has a wildcard only in its last element, so that it never matches another owner's repositories.
+var ownerPattern = regexp.MustCompile(`^(?:[A-Za-z0-9.-]+(?::\d+)?/)?(?:[A-Za-z0-9_.-]+/)+[A-Za-z0-9_.*-]+$`)
+
+// IsPattern reports whether an entry of repositories is a pattern, such as acme/*.
+func IsPattern(name string) bool { return strings.Contains(name, "*") }
+
+// NamedRepositories lists the repositories that the operator names, under repositories or credentials.
+func (c *Config) NamedRepositories() []string {
+	return append(slices.DeleteFunc(slices.Clone(c.Repositories), IsPattern), c.withCredentials...)
+}
+
+// Names reports whether a repository's name is among NamedRepositories.
+func (c *Config) Names(r engine.Repo) bool {
+	return c.allowed[foldRepo(r.Instance.Host+"/"+r.FullName())]
+}
+
+// Lists reports whether repositories has the name itself. Only then may its code read other private repositories.
+func (c *Config) Lists(r engine.Repo) bool {
+	name := r.Instance.Host + "/" + r.FullName()
+	return c.Names(r) && !slices.ContainsFunc(c.withCredentials, func(other string) bool { return strings.EqualFold(c.qualified(other), name) })
+}
+
+// OnlyMatches reports whether a name is served through a pattern alone.
+func (c *Config) OnlyMatches(r engine.Repo) bool {
+	return !c.Names(r) && slices.ContainsFunc(c.Patterns(), func(pattern engine.Repo) bool { return matches(pattern, r) })
+}
+
+// Patterns returns the patterns among repositories. The Name of each is a glob.
+func (c *Config) Patterns() (patterns []engine.Repo) {
+	for _, name := range c.Repositories {
+		if !IsPattern(name) {
+			continue
+		}
+		if pattern, err := c.Named(name); err == nil {
+			patterns = append(patterns, pattern)
+		}
+	}
+	return patterns
+}
+
+// matches ignores case, as the forges do. The name ** includes GitLab's subgroups.
+func matches(pattern, r engine.Repo) bool {
+	inSubgroup := pattern.Name == "**" && strings.HasPrefix(foldRepo(r.Owner), foldRepo(pattern.Owner)+"/")
+	sameName, _ := path.Match(foldRepo(pattern.Name), foldRepo(r.Name)) // it has no other wildcard than *
+	return pattern.Instance == r.Instance && sameName && !IsPattern(r.Name) && (inSubgroup || strings.EqualFold(pattern.Owner, r.Owner))
+}
+
+// matchesName is OnlyMatches for a name of the configuration.
+func (c *Config) matchesName(name string) bool {
+	repo, err := c.Named(name)
+	return err == nil && repoPattern.MatchString(name) && c.OnlyMatches(repo)
+}
+
+// nameMatches adds the matches that have credentials to the named repositories. A name follows
+// its repository through a rename, so that another one cannot get the credentials by taking it.
+func (c *Config) nameMatches() {
+	c.withCredentials = nil
+	for _, entry := range c.Credentials {
+		if c.matchesName(entry.Repository) {
+			c.allowed[foldRepo(c.qualified(entry.Repository))] = true
+			c.withCredentials = append(c.withCredentials, entry.Repository)
+		}
+	}
+}

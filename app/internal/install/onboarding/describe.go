@@ -1,0 +1,169 @@
+package onboarding
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/install/scaffold"
+	"github.com/chant-bot/chant/comments/note"
+)
+
+// credentialsWarning is the code of init's warning that lists "ENV (PROVIDERS)".
+const credentialsWarning = "credentials"
+
+// description is the Markdown of the pull request. Text from the repository never starts a line, and is inert.
+type description struct {
+	strings.Builder
+
+	scan *scaffold.Result
+	most int // items of a list
+}
+
+// describe shortens the lists until the text has at most limit bytes.
+func describe(scan *scaffold.Result, withCredentials []string, limit int) string {
+	for most := 40; ; most /= 2 {
+		d := &description{scan: scan, most: most}
+		d.linef("This pull request declares the repository's Terraform roots, so that chant plans pull requests and applies what was approved.")
+		d.linef("\nchant plans it like any other. For existing infrastructure, the plans should show no changes. " +
+			"**If a plan creates resources that exist already, do not approve it:** that root points to the wrong state.")
+		d.appliers()
+		d.credentials(withCredentials)
+		d.roots()
+		d.envs()
+		d.warnings()
+		d.findings("Roots that do not parse, and are not declared", scan.Unparsed)
+		d.findings("Settings that are not carried over", scan.NotCarried)
+		d.findings("Directories that are not roots", scan.Skipped)
+		d.linef("\n---\n\nTo change anything, push to `%s`. chant does not update that branch or this description. "+
+			"If you close this pull request, chant does not open another.", Branch)
+		if d.Len() <= limit || most == 0 {
+			return d.String()
+		}
+	}
+}
+
+func (d *description) linef(format string, args ...any) { fmt.Fprintf(d, format+"\n", args...) }
+
+func (d *description) lines(all []string) {
+	for _, line := range all[:min(len(all), d.most)] {
+		d.linef("%s", line)
+	}
+	if len(all) > d.most {
+		d.linef("\n%d more are not shown. `chant init --dry-run` lists them on the default branch.", len(all)-d.most)
+	}
+}
+
+func (d *description) names(all []string) string {
+	var shown []string
+	for _, name := range all[:min(len(all), d.most)] {
+		shown = append(shown, note.Inline(name))
+	}
+	if len(all) > d.most {
+		shown = append(shown, fmt.Sprintf("%d more", len(all)-d.most))
+	}
+	return strings.Join(shown, ", ")
+}
+
+func (d *description) appliers() {
+	var items []string
+	for _, f := range d.scan.Appliers {
+		items = append(items, "- "+note.Inline(f.What)+", in "+note.Inline(f.Why))
+	}
+	if len(items) == 0 {
+		return
+	}
+	d.linef("\n### Another tool seems to apply today\n")
+	d.lines(items)
+	d.linef("\nSo chant only plans for now. To switch, turn that tool off, and set `applyOnMerge` and `blockMerge` to `true` in `x-bot.defaults`.")
+}
+
+func (d *description) credentials(given []string) {
+	var missing []string
+	for _, w := range d.scan.Warnings {
+		if w.Code == credentialsWarning {
+			missing = append(missing, w.About...)
+		}
+	}
+	missing = slices.DeleteFunc(missing, func(need string) bool {
+		env, _, _ := strings.Cut(need, " ")
+		return slices.Contains(given, env)
+	})
+	if len(missing) == 0 {
+		return
+	}
+	d.linef("\n### Missing credentials\n\nThe server has no credentials for %s, so these plans will probably fail.", d.names(missing))
+	d.linef("Ask its operator to add them, with `chant setup` or in its configuration. Then comment `chant plan` here.")
+}
+
+func (d *description) roots() {
+	var guessed, certain []string
+	for _, r := range d.scan.Roots {
+		row := fmt.Sprintf("| %s | %s | %s | %s | %s |", note.Inline(r.Name), note.Inline(r.Env), note.Inline(r.Dir), note.Inline(cmp.Or(r.Workspace, "default")), d.names(r.Guess))
+		if len(r.Guess) > 0 {
+			guessed = append(guessed, row)
+		} else {
+			certain = append(certain, row)
+		}
+	}
+	d.linef("\n### Roots\n\n| Root | Environment | Directory | Workspace | Guessed |\n|---|---|---|---|---|")
+	d.lines(slices.Concat(guessed, certain))
+	if len(guessed) > 0 {
+		d.linef("\nCheck each guessed setting in `chant.config.json`. Leave its `guess` there, unless the root is new: it stops a plan against an empty state.")
+	}
+}
+
+func (d *description) envs() {
+	var rows []string
+	for _, env := range d.scan.Envs {
+		when := "after the merge"
+		if !env.ApplyOnMerge {
+			when = "not yet"
+		} else if env.After != "" {
+			when = "after " + note.Inline(env.After)
+		}
+		rows = append(rows, fmt.Sprintf("| %s | %s | %s |", note.Inline(env.Name), when, cmp.Or(d.names(env.Approvers), "anyone with write access")))
+	}
+	d.linef("\n### Environments\n\n| Environment | Applies | Who may approve |\n|---|---|---|")
+	d.lines(rows)
+	d.linef("\nTo limit who may approve, set an environment's `approvers` in `chant.workspace.json`.")
+	if d.scan.ReviewRules {
+		d.linef("Authors cannot approve their own changes.")
+	}
+	if len(d.scan.Required) == 0 {
+		d.linef("A merge waits for no CI check.")
+	} else {
+		d.linef("A merge applies once these checks pass: %s.", d.names(d.scan.Required))
+	}
+}
+
+func (d *description) warnings() {
+	var items []string
+	for _, w := range d.scan.Warnings {
+		if w.Code != credentialsWarning {
+			items = append(items, strings.TrimSpace("- [ ] "+note.Text(w.Message)+" "+d.names(w.About)))
+		}
+	}
+	if len(items) > 0 {
+		d.linef("\n### Before you merge\n")
+		d.lines(items)
+	}
+}
+
+// findings has one item for each reason.
+func (d *description) findings(title string, all []scaffold.Finding) {
+	things := map[string][]string{}
+	for _, f := range all {
+		things[f.Why] = append(things[f.Why], f.What)
+	}
+	var items []string
+	for _, why := range slices.Sorted(maps.Keys(things)) {
+		items = append(items, "- "+d.names(things[why])+": "+note.Text(why))
+	}
+	if len(items) > 0 {
+		d.linef("\n### %s\n", title)
+		d.lines(items)
+	}
+}

@@ -1,0 +1,121 @@
+package onboarding
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/install/scaffold"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/forges"
+)
+
+const (
+	// Branch is outside chant/, which a rule may reserve for chant, because people edit it.
+	Branch = "chant-onboarding"
+	// Title is that of the pull request and its commit.
+	Title = "Configure chant"
+)
+
+var errDeclared = errors.New("it has a declaration")
+
+// propose returns the open onboarding pull request. The forge is the only record of an earlier one.
+func (r *Repository) propose(ctx context.Context) (pull engine.Change, _ error) {
+	if declared, err := r.declared(ctx); declared || err != nil {
+		return pull, cmp.Or(err, errDeclared)
+	}
+	proposer, ok := r.Forge.(forges.Proposer)
+	if !ok {
+		return pull, forges.ErrNotSupported
+	}
+	earlier, err := proposer.ChangesFrom(ctx, r.Repo, Branch)
+	if err != nil {
+		return pull, err
+	}
+	if len(earlier) > 0 {
+		return stillOpen(earlier)
+	}
+	err = r.withScan(ctx, func(s scan) error {
+		err := r.push(ctx, s)
+		if err == nil {
+			body := describe(s.Result, r.withCredentials(s.Envs), note.Limit(r.Repo.Instance.Kind))
+			pull, err = proposer.OpenChange(ctx, r.Repo, forges.Proposal{Branch: Branch, Base: r.Info.DefaultBranch, Title: Title, Body: body})
+		}
+		return err
+	})
+	return pull, err
+}
+
+// stillOpen takes the earlier onboarding pull requests, newest first.
+func stillOpen(earlier []engine.Change) (engine.Change, error) {
+	if i := slices.IndexFunc(earlier, func(c engine.Change) bool { return c.State == engine.Open }); i >= 0 {
+		return earlier[i], nil
+	}
+	last := earlier[0]
+	if last.State == engine.Merged {
+		return engine.Change{}, fmt.Errorf("#%d was merged, and its declaration is gone; restore it, or run chant init in a checkout", last.Number)
+	}
+	return engine.Change{}, fmt.Errorf("#%d was closed, and chant does not ask again; reopen it, or run chant init in a checkout", last.Number)
+}
+
+// withCredentials lists the environments that have an entry on the server.
+func (r *Repository) withCredentials(envs []scaffold.Env) (names []string) {
+	for _, env := range envs {
+		if len(r.Config.EntriesOf(r.Listed, env.Name)) > 0 {
+			names = append(names, env.Name)
+		}
+	}
+	return names
+}
+
+// push creates the branch, and never moves it. One with the same files is left from an interrupted try.
+func (r *Repository) push(ctx context.Context, s scan) error {
+	commit, tree, err := r.commit(ctx, s)
+	if err != nil {
+		return err
+	}
+	err = s.clone.PushRef(ctx, commit, "refs/heads/"+Branch, "")
+	if rejected, ok := errors.AsType[*git.Rejected](err); !ok || !rejected.Stale {
+		return err
+	}
+	existing, err := s.clone.FetchOnlyTip(ctx, Branch)
+	if err != nil {
+		return err
+	}
+	if existingTree, err := s.clone.TreeOf(ctx, existing); err != nil || existingTree == tree {
+		return err
+	}
+	return fmt.Errorf("the branch %s exists, and chant does not overwrite it; open its pull request yourself, or delete it and ask again", Branch)
+}
+
+// commit uses the address of chant's account, because nobody can approve the change of an unknown author.
+func (r *Repository) commit(ctx context.Context, s scan) (commit, tree string, _ error) {
+	account, ok := r.Forge.(forges.Committers)
+	if !ok {
+		return "", "", forges.ErrNotSupported
+	}
+	name, email, err := account.Committer(ctx)
+	if err != nil {
+		return "", "", err
+	}
+	base, err := s.clone.TreeOf(ctx, s.tip)
+	if err != nil {
+		return "", "", err
+	}
+	files := map[string][]byte{}
+	for _, f := range s.Files {
+		files[f.Name] = []byte(f.Content)
+	}
+	tree, err = s.clone.WriteTree(ctx, base, files)
+	if err != nil {
+		return "", "", err
+	}
+	by := git.Signature{Person: git.Person{Name: name, Email: email}, At: time.Now()}
+	commit, err = s.clone.WriteCommit(git.CommitSpec{Tree: tree, Parents: []string{s.tip}, Author: by, Committer: by, Message: Title + "\n"})
+	return commit, tree, err
+}

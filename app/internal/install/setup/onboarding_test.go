@@ -1,0 +1,52 @@
+package setup_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+func (f forge) addRoots(repo *forgetest.Repo) {
+	files := map[string]string{}
+	for _, env := range []string{"dev", "prod"} {
+		files["envs/"+env+"/app/main.tf"] = "terraform {\n backend \"gcs\" { bucket = \"" + env + "\" }\n}\nresource \"terraform_data\" \"x\" {}\n"
+	}
+	must(repo.Commit("main", files, f.User("alice")))
+}
+
+func (f forge) declare(repo *forgetest.Repo) {
+	must(repo.Commit("main", map[string]string{"chant.workspace.json": `{"name": "x", "schema": 1}`}, f.User("alice")))
+}
+
+func TestSetupScansAndOpensThePullRequest(t *testing.T) {
+	t.Parallel()
+	f, s := newForge(t, forgetest.NewGitLab), newServer(t, "")
+	f.addRoots(f.infra)
+	b := s.connect(s.link(), "gitlab", f, f.Token(f.User("chant"))).
+		shows(ok, `"acme/infra" checked`, `"acme/apps">`, `"acme/*">`, "roots: 2", "acme/infra in dev", "acme/infra in prod", `"onboard" checked`)
+	b.submit("repository", "acme/infra", "repository", "acme/apps", "onboard", "on", "c1planvars", "A=1", "c2repository", "acme/infra", "c2env", "production", "c2planvars", "A=2").
+		shows(ok, "the pull request that configures acme/infra", "acme/apps: no pull request was opened", "credentials for production, but its environments are dev, prod")
+	if body := must(f.infra.Pull(1)).Body(); !strings.Contains(body, "no credentials for `dev (gcs backend)`,") {
+		t.Errorf("only dev lacks credentials:\n%s", body)
+	}
+	await(t, "the server to find the pull request", func() bool { return len(f.infra.Comments(1)) > 0 })
+}
+
+func TestAMatchWithADeclarationGetsItsWebhook(t *testing.T) {
+	t.Parallel()
+	for name, file := range map[string]string{"from the page": "", "from the file": "repositories: [acme/*]"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			f, s := newForge(t, forgetest.NewGitLab), newServer(t, file)
+			f.declare(f.infra)
+			f.addRoots(f.apps)
+			s.connect(s.link(), "gitlab", f, f.Token(f.User("chant"))).shows(ok, "acme/apps in dev").submit("repository", "acme/*", "onboard", "on").shows(ok, "chant is connected")
+			await(t, "the webhook", func() bool { return len(f.infra.WebhookURLs()) > 0 })
+			f.delivers(t, f.infra)
+			if _, err := f.apps.Pull(1); err == nil || len(f.apps.WebhookURLs()) > 0 {
+				t.Error("a match without a declaration was changed")
+			}
+		})
+	}
+}
