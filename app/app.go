@@ -156,6 +156,7 @@ func (s *Server) wireSites(ctx context.Context) (*sites, error) {
 		holder: holder, now: time.Now, open: map[string]*opened{}, served: map[string]string{}, asked: map[string]error{},
 		conflicts: map[string]string{}, log: s.log,
 	}
+	where.matches = where.newFinder()
 	return where, where.recall(ctx)
 }
 

@@ -36,6 +36,8 @@ type connection struct {
 	moved  func(repo engine.Repo)
 	me     int64 // our own account, 0 where the forge is to be asked
 	token  *rotating
+	// installed lists the repositories that chant has access to.
+	installed func(ctx context.Context) ([]engine.Repo, error)
 }
 
 // connections are the configured forges.
@@ -82,6 +84,7 @@ func connectTo(f config.Connection, network http.RoundTripper) (*connection, err
 		one, err = forgejo.New(forgejo.Config{Instance: f.Instance, APIURL: orUsual(f, "/api/v1/"), Token: token, Transport: network})
 	}
 	c.reach = func(context.Context, engine.Repo) (forges.Forge, error) { return one, nil }
+	c.installed = func(ctx context.Context) ([]engine.Repo, error) { return one.Installed(ctx) }
 	return c, err
 }
 
@@ -107,6 +110,7 @@ func (c *connection) toGitHub(f config.Connection, network http.RoundTripper) er
 	}}
 	c.decoder = hooksgithub.New(f.Instance, f.Secrets())
 	c.reach = func(ctx context.Context, repo engine.Repo) (forges.Forge, error) { return all.Load().For(ctx, repo) }
+	c.installed = func(ctx context.Context) ([]engine.Repo, error) { return all.Load().Installed(ctx) }
 	c.forget = func(installation int64) { all.Load().Forget(installation) }
 	c.moved = func(repo engine.Repo) { all.Load().Moved(repo) }
 	return open()

@@ -12,11 +12,12 @@ import (
 	"github.com/chant-bot/chant/app/internal/install/doctor"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
+	"github.com/chant-bot/chant/sql/store"
 )
 
 // DoctorOptions are the inputs of Doctor.
 type DoctorOptions struct {
-	// Repositories limits the checks. Empty means every served repository.
+	// Repositories limits the checks. Empty means the named ones, and the matches with a declaration.
 	Repositories []string
 	// Branch has the files to check. Empty means the default branch.
 	Branch string
@@ -35,18 +36,15 @@ func Doctor(ctx context.Context, c *config.Config, o DoctorOptions) (report Doct
 			return report, fmt.Errorf("%s is not a served repository; chant config print lists them", name)
 		}
 	}
-	if len(o.Repositories) == 0 {
-		o.Repositories = c.Repositories
-	}
 	connections, err := connect(c, direct)
 	if err != nil {
 		return report, &config.Invalid{What: "connecting to the forge", Err: err}
 	}
-	where, planners := &sites{config: c, forges: connections, now: time.Now}, newDrivers(c, nil)
+	where, planners := &sites{config: c, forges: connections, now: time.Now, served: map[string]string{}}, newDrivers(c, nil)
 	readers := &modules.Tokens{Listed: c.Modules(), Forge: connections.For, Now: time.Now}
 	load := func(ctx context.Context, a stage.Access) ([]string, error) {
 		pairs, err := credentials{config: c}.withoutTokens(ctx, a)
-		if err == nil {
+		if err == nil && c.Lists(a.Repo) {
 			_, err = readers.Add(ctx, pairs) // every step needs them, but they are not the set's own
 		}
 		return pairs, err
@@ -61,6 +59,15 @@ func Doctor(ctx context.Context, c *config.Config, o DoctorOptions) (report Doct
 	}
 	if d.DB, d.DBErr = openExisting(ctx, c); d.DBErr == nil {
 		defer func() { err = errors.Join(err, d.DB.Close()) }()
+		where.settings = store.NewSettings(d.DB)
+		_ = where.recall(ctx) // it only adds renamed repositories, and a check reports the database
+	}
+	if len(o.Repositories) == 0 {
+		matches, err := where.declaredMatches(ctx)
+		if err != nil {
+			return report, fmt.Errorf("finding the repositories that match a pattern: %w; name a repository to check it", err)
+		}
+		o.Repositories = append(c.NamedRepositories(), matches...)
 	}
 	return d.Run(ctx, o.Repositories), nil
 }

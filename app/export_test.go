@@ -1,11 +1,14 @@
 package app
 
 import (
+	"cmp"
 	"context"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/install/onboarding"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/forges"
 )
 
 // Press presses a button in the server's only repository.
@@ -41,3 +44,16 @@ func (s *Server) StoredRun(ctx context.Context, id int64) (reconciling.Run, erro
 
 // SetReadLag must be called before Run.
 func (s *Server) SetReadLag(d time.Duration) { s.jobs.ReadLag = d }
+
+// Onboard presses the overview's button, if it lists the repository.
+func (s *Server) Onboard(ctx context.Context, name, login string) (onboarding.Result, error) {
+	where, _ := s.jobs.Sites.(*sites)
+	o := &onboarder{sites: where, jobs: s.jobs}
+	repos, err := o.Undeclared(ctx)
+	for _, repo := range repos {
+		if repo.FullName() == name {
+			return o.Start(ctx, repo, login, onboarding.Request{Pull: true})
+		}
+	}
+	return onboarding.Result{}, cmp.Or(err, forges.ErrNotFound)
+}

@@ -32,7 +32,7 @@ func (s *sites) keeper(ctx context.Context, name, claimant engine.Repo) (_ store
 		return store.Repo{}, false, fmt.Errorf("checking the repository that was listed as %s: %w", name.FullName(), err)
 	}
 	listed, served := s.listedAs(old.Repo)
-	moved := served && s.config.Allows(old.Repo) && listing(listed) == listing(old.Repo) && listing(listed) != listing(name)
+	moved := served && s.config.Names(old.Repo) && listing(listed) == listing(old.Repo) && listing(listed) != listing(name)
 	return old, !moved, nil
 }
 
@@ -41,11 +41,16 @@ func (s *sites) askByKey(ctx context.Context, key string) (store.Repo, error) {
 	if err != nil {
 		return store.Repo{}, err
 	}
-	forge, err := s.forges.For(ctx, stored.Repo)
+	return s.lookUp(ctx, stored.Repo)
+}
+
+// lookUp reads a repository from its forge.
+func (s *sites) lookUp(ctx context.Context, repo engine.Repo) (store.Repo, error) {
+	forge, err := s.forges.For(ctx, repo)
 	if err != nil {
-		return store.Repo{}, err
+		return store.Repo{}, fmt.Errorf("connecting to %s: %w", repo.FullName(), err)
 	}
-	return s.ask(ctx, forge, stored.Repo)
+	return s.ask(ctx, forge, repo)
 }
 
 // nameTaken tells the operator how to decide between a renamed repository and the one that has its old name.

@@ -38,8 +38,8 @@ func AWSTrust(ctx context.Context, src config.ServerSource, repository, env, ent
 	if err != nil {
 		return "", err
 	}
-	if repository == "" && len(c.Repositories) == 1 {
-		repository = c.Repositories[0]
+	if named := c.NamedRepositories(); repository == "" && len(named) == 1 {
+		repository = named[0]
 	}
 	repo, err := c.Named(repository)
 	if err != nil || !c.Allows(repo) {

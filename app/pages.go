@@ -28,7 +28,8 @@ func (s *Server) wireHTTP(where *sites, kept *facts.Facts, planners *drivers, no
 		PagesToken: s.config.Pages.Token.Value(), Loopback: s.config.OnLoopback(), NotIsolated: notIsolated,
 		Ready: s.ready, Log: s.log, Metrics: s.measured(where, planners), Ticks: httpd.EverySecond,
 		ReportsToken: s.config.Reports.Token.Value(), Reports: store.NewReports(s.db), Closing: closing,
-		Roots: &inventory.Reader{Stage: s.jobs.Reconciler.Stage, Open: where.Open},
+		Roots:      &inventory.Reader{Stage: s.jobs.Reconciler.Stage, Open: where.Open},
+		Onboarding: &onboarder{sites: where, jobs: s.jobs},
 	}
 	s.wireSignIn(server, where)
 	served := &http.Server{

@@ -38,7 +38,7 @@ func (c rootCredentials) Open(ctx context.Context, a stage.Access) ([]string, fu
 	a.Repo, _ = c.listedAs(a.Repo)
 	set := c.setOf(a)
 	pairs, err := c.load(ctx, set, a)
-	if err == nil {
+	if err == nil && c.config.Lists(a.Repo) {
 		pairs, err = c.modules.Add(ctx, pairs)
 	}
 	if err != nil || !set.HasRole() {
@@ -54,7 +54,7 @@ func (c rootCredentials) StoredForApply(ctx context.Context, a stage.Access) []s
 		return nil
 	}
 	pairs, err := c.withoutTokens(ctx, a)
-	if err == nil { // the apply reports a failure
+	if err == nil && c.config.Lists(a.Repo) { // the apply reports a failure
 		pairs, _ = c.modules.Add(ctx, pairs) // as the plan's set has them
 	}
 	return pairs

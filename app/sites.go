@@ -15,6 +15,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/httpd"
+	"github.com/chant-bot/chant/app/internal/server/matching"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -35,6 +36,7 @@ type sites struct {
 	holder   string
 	now      func() time.Time
 	log      *slog.Logger
+	matches  *matching.Finder
 
 	mu     sync.Mutex // held for no longer than a look at what it guards
 	open   map[string]*opened
@@ -42,6 +44,8 @@ type sites struct {
 	asked  map[string]error  // what came of asking the forge last and of the sweep after it, by the name listed
 	// conflicts has what the operator must decide about a name that another repository has taken, keyed like served.
 	conflicts map[string]string
+	// matched has the keys of the repositories that the last sweep served through a pattern, by name.
+	matched map[string]string
 	// ledgers are those of all that is open: a clone that is being made holds up
 	// nobody who counts.
 	ledgers []*ledger.Ledger
@@ -154,7 +158,7 @@ func (s *sites) learn(ctx context.Context, forge forges.Forge, repo engine.Repo)
 	if err != nil {
 		return store.Repo{}, err
 	}
-	if !s.config.Allows(repo) {
+	if !s.config.Names(repo) {
 		return known, s.db.InTx(ctx, func(tx *sql.Tx) error { return s.repos.Upsert(ctx, tx, known) })
 	}
 	keeper, kept, err := s.keeper(ctx, repo, known.Repo)
@@ -195,7 +199,7 @@ func listing(repo engine.Repo) string {
 // process, or in another one. A name that was taken from the list serves nothing
 // any more.
 func (s *sites) recall(ctx context.Context) error {
-	for _, name := range s.config.Repositories {
+	for _, name := range s.config.NamedRepositories() {
 		repo, err := s.config.Named(name)
 		if err != nil {
 			return err
@@ -216,7 +220,7 @@ func (s *sites) recall(ctx context.Context) error {
 }
 
 // Listed implements jobs.Sites.
-func (s *sites) Listed() []string { return s.config.Repositories }
+func (s *sites) Listed() []string { return s.config.NamedRepositories() }
 
 // Discover implements jobs.Sites.
 func (s *sites) Discover(ctx context.Context, name string) (store.Repo, error) {
@@ -253,7 +257,7 @@ func (s *sites) reached() []httpd.Listed {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out := make([]httpd.Listed, 0, len(s.config.Repositories))
-	for _, name := range s.config.Repositories {
+	for _, name := range s.config.NamedRepositories() {
 		err, asked := s.asked[name]
 		listed := httpd.Listed{Name: name, Asked: asked, Err: err}
 		if repo, err := s.config.Named(name); err == nil {
@@ -262,25 +266,29 @@ func (s *sites) reached() []httpd.Listed {
 		}
 		out = append(out, listed)
 	}
+	for name, key := range s.matched {
+		err, asked := s.asked[name]
+		out = append(out, httpd.Listed{Name: name, Key: key, Asked: asked, Err: err})
+	}
 	return out
 }
 
 // serves tells whether the allow-list names a repository now, or did by a name
-// the forge still leads on from (cases, MeshWeaver 1852).
+// the forge still leads on from, or has a pattern that matches it.
 func (s *sites) serves(repo engine.Repo) bool {
-	_, served := s.listedAs(repo)
-	return served
+	_, named := s.listedAs(repo)
+	return named || s.config.OnlyMatches(repo)
 }
 
 // listedAs is a repository by the name that the configuration has for it. One that
-// is not served has no name, so that it matches no credentials.
+// it does not name gets none, so that it matches no credentials.
 func (s *sites) listedAs(repo engine.Repo) (listed engine.Repo, served bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if key := s.served[listing(repo)]; s.config.Allows(repo) && (key == "" || key == repo.Key()) {
+	if key := s.served[listing(repo)]; s.config.Names(repo) && (key == "" || key == repo.Key()) {
 		return repo, true
 	}
-	for _, name := range s.config.Repositories {
+	for _, name := range s.config.NamedRepositories() {
 		if named, err := s.config.Named(name); err == nil && s.served[listing(named)] == repo.Key() {
 			return named, true
 		}

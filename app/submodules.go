@@ -2,7 +2,6 @@ package app
 
 import (
 	"context"
-	"fmt"
 	"net/url"
 
 	"github.com/chant-bot/chant/engine"
@@ -12,7 +11,10 @@ import (
 
 // gitAuth returns the forge's git credentials for one repository.
 func (s *sites) gitAuth(repo engine.Repo) git.Auth {
-	return git.Auth{Allowed: s.allowedSource, Header: func(ctx context.Context) (string, error) {
+	allowed := func(ctx context.Context, address *url.URL) (git.Source, bool, error) {
+		return s.allowedSource(ctx, repo, address)
+	}
+	return git.Auth{Allowed: allowed, Header: func(ctx context.Context) (string, error) {
 		forge, err := s.forges.For(ctx, repo)
 		if err != nil {
 			return "", err
@@ -31,18 +33,28 @@ func (s *sites) gitAuth(repo engine.Repo) git.Auth {
 	}}
 }
 
-// allowedSource maps an address from a pull request to the forge's own URL of a configured repository.
-func (s *sites) allowedSource(ctx context.Context, address *url.URL) (git.Source, bool, error) {
+// allowedSource maps an address in reader's files to the forge's own URL of a repository that it may read.
+// One that is served through a pattern may read only itself.
+func (s *sites) allowedSource(ctx context.Context, reader engine.Repo, address *url.URL) (git.Source, bool, error) {
+	listed, _ := s.listedAs(reader)
+	if !s.config.Lists(listed) {
+		return s.ownSource(ctx, reader, address)
+	}
 	repo, ok := s.config.Readable(address)
 	if !ok {
 		return git.Source{}, false, nil
 	}
-	forge, err := s.forges.For(ctx, repo)
+	known, err := s.lookUp(ctx, repo)
 	if err != nil {
-		return git.Source{}, false, fmt.Errorf("connecting to %s: %w", repo.FullName(), err)
+		return git.Source{}, false, err
 	}
-	known, err := s.ask(ctx, forge, repo)
-	if err != nil {
+	return git.Source{URL: known.CloneURL, Auth: s.gitAuth(known.Repo)}, true, nil
+}
+
+// ownSource asks for the repository's name, because it may have changed since its clone was opened.
+func (s *sites) ownSource(ctx context.Context, repo engine.Repo, address *url.URL) (git.Source, bool, error) {
+	known, err := s.lookUp(ctx, repo)
+	if err != nil || !s.config.IsAt(known.Repo, address) {
 		return git.Source{}, false, err
 	}
 	return git.Source{URL: known.CloneURL, Auth: s.gitAuth(known.Repo)}, true, nil

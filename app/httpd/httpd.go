@@ -61,6 +61,8 @@ type Server struct {
 	Press func(ctx context.Context, repoKey string, p reconciling.Press) (refused string, err error)
 	// Offers says which buttons would work for a person. If it is nil, pages offer none that need a check.
 	Offers func(ctx context.Context, repoKey string, about reconciling.Press) (reconciling.Offers, error)
+	// Onboarding may be nil.
+	Onboarding Onboarding
 }
 
 // Listed is one repository of the configuration, and what came of asking the
@@ -124,6 +126,7 @@ func (s *Server) pageRoutes(r chi.Router) {
 	// Browsers reuse a password for the directory that asked for it, so this is at the top level.
 	r.Get("/operator", s.signInOperator)
 	r.Post("/auth/sign-out", s.allow(anyViewer, s.signOut))
+	r.Post("/onboard", s.allow(anyViewer, s.pressOnboard))
 	r.Post("/plans/{id}/{action:(?:approve|waive)}", s.allow(s.readerOf(s.repoOfPlan), s.pressOnPlan))
 	r.Post("/runs/{id}/{action:(?:cancel|retry|approve|waive|freeze|unfreeze)}", s.allow(run, s.pressOnRun))
 	r.Post("/roots/{action:(?:freeze|unfreeze|drift)}", s.allow(s.readerOf(repoOfQuery), s.pressOnRoots))

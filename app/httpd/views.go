@@ -74,6 +74,7 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 	if page.Unapplied, err = s.unapplied(r.Context(), repos); err != nil {
 		return nil, err
 	}
+	s.addUndeclared(r, &page)
 	page.Gates, err = s.waiting(r, newest)
 	return page, err
 }

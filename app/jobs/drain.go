@@ -214,6 +214,9 @@ func (g *gathering) handle(ctx context.Context, d store.Delivery) (string, store
 	if d.Repo.ID == 0 {
 		return "belongs to no repository", store.DeliveryIgnored, nil
 	}
+	if ignored, err := g.jobs.ignores(ctx, d.Repo, event); ignored || err != nil {
+		return "the repository has no declaration", store.DeliveryIgnored, err
+	}
 	from := g.from(ctx, d.Repo)
 	switch {
 	case from.err != nil:

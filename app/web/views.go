@@ -42,6 +42,9 @@ type Home struct {
 	Reading bool
 	// Unapplied is oldest first.
 	Unapplied []Unapplied
+	// Undeclared are the repositories without a declaration. FindUndeclared reports that there are too many to list.
+	Undeclared     []Undeclared
+	FindUndeclared bool
 }
 
 // Unapplied is a merged pull request that waits in an environment.

@@ -184,6 +184,9 @@ var declared = levels{
 		},
 		"app": {
 			"TestAHotfixIsApprovedWithAReasonOnItsPage",
+			"TestAMatchIsServedWhileItHasADeclaration",
+			"TestAMatchIsSilentUntilItIsOnboarded",
+			"TestAMatchReadsNothingElse",
 			"TestAnEarlyReviewerIsToldToApproveAgain",
 			"TestPlanTimeoutNamesItsSetting",
 			"TestTheGateOfOneRootShowsWhoHasApproved",
@@ -226,6 +229,7 @@ var declared = levels{
 			"TestAnApplyIsCancelledAndRetriedOnThePages",
 			"TestDriftIsCorrectedOnThePages",
 			"TestFromTheArchiveToAnApplyInTenActions",
+			"TestOnboardingTakesSixActionsAndThenThree",
 			"TestOnlyTeamsThatReadCodeSeeThePages",
 			"TestOnlyTeamsThatWriteCodeApprove",
 			"TestPollingAppliesTwoMergesTogether",

@@ -17,7 +17,7 @@ import (
 var notActions = []string{
 	// Filling in the two setup pages. Submitting each is an action.
 	"opening ", "clicking [value=forgejo]", "filling in #webUrl", "filling in #token", "filling in #account",
-	"clicking [name=review]", "filling in #c0awsAccount", "filling in #c0planvars", "filling in #c0applyvars",
+	"clicking [name=onboard]", "filling in #c0awsAccount", "filling in #c0planvars", "filling in #c0applyvars",
 	// Preparing tofu apply and chant init.
 	"copying ", "cat > chant.tf", "tofu init", "copying ",
 	// Making the branch of any pull request.
@@ -28,27 +28,28 @@ var notActions = []string{
 }
 
 // watch records every shell command, browser input and HTTP request that changes something. It returns
-// a function that lists the actions among them. It must be the only test of its process.
-func watch(t *testing.T, history string, b *browsertest.Browser) (actions func() []string) {
+// a function that lists those that no start in excused matches. It must be the only test of its process.
+func watch(t *testing.T, history string, b *browsertest.Browser) (actions func(excused []string) []string) {
 	t.Helper()
 	if err := os.Truncate(history, 0); err != nil {
 		t.Fatal(err)
 	}
 	var requests writeLog
 	http.DefaultClient.Transport = &requests
-	return func() []string {
+	b.Steps = nil
+	return func(excused []string) []string {
 		t.Helper()
 		http.DefaultClient.Transport = nil
-		commands := strings.Split(strings.TrimSpace(string(must(os.ReadFile(history))(t))), "\n")
-		steps := slices.Concat([]string{"allowing webhooks to a private address in Gitea's app.ini"}, requests, commands, b.Steps)
-		for _, start := range notActions {
+		commands := strings.FieldsFunc(string(must(os.ReadFile(history))(t)), func(r rune) bool { return r == '\n' })
+		steps := slices.Concat([]string(requests), commands, b.Steps)
+		for _, start := range excused {
 			i := slices.IndexFunc(steps, func(step string) bool { return strings.HasPrefix(step, start) })
 			if i < 0 {
 				t.Fatalf("the step %q was not recorded: %q", start, steps)
 			}
 			steps = slices.Delete(steps, i, i+1)
 		}
-		t.Logf("%d other steps, and these actions:\n%s", len(notActions), strings.Join(steps, "\n"))
+		t.Logf("%d other steps, and these actions:\n%s", len(excused), strings.Join(steps, "\n"))
 		return steps
 	}
 }

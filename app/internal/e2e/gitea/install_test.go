@@ -29,11 +29,12 @@ type machine struct {
 	t    *testing.T
 	home string
 	user *syscall.Credential
+	env []string
 }
 
 func newMachine(t *testing.T) machine {
 	t.Helper()
-	m := machine{t, must(os.MkdirTemp("", "chant-home-"))(t), must(testenv.Unprivileged())(t)} //nolint:usetesting // other users cannot enter t.TempDir
+	m := machine{t, must(os.MkdirTemp("", "chant-home-"))(t), must(testenv.Unprivileged())(t), nil} //nolint:usetesting // other users cannot enter t.TempDir
 	t.Cleanup(func() { _ = os.RemoveAll(m.home) })
 	giteatest.Output(t, exec.Command("install", "-D", testenv.Program(t, "tofu"), filepath.Join(m.home, "bin", "tofu")))
 	// As in a container, bubblewrap does not work.
@@ -51,6 +52,7 @@ func (m machine) command(script string) *exec.Cmd {
 	cmd.Dir, cmd.SysProcAttr = m.home, &syscall.SysProcAttr{Credential: m.user}
 	// A user would keep port 8080, and download providers.
 	cmd.Env = []string{"HOME=" + m.home, "PATH=" + m.home + "/bin:/usr/bin:/bin", "CHANT_LISTEN=127.0.0.1:0", "CHANT_PROVIDER_MIRROR=" + os.Getenv(mirrorVar), "CHECKPOINT_DISABLE=1"}
+	cmd.Env = append(cmd.Env, m.env...)
 	return cmd
 }
 
@@ -150,7 +152,7 @@ func TestFromTheArchiveToAnApplyInTenActions(t *testing.T) {
 	b.Look("setup-start")
 	connect(token, "chant")
 
-	b.Click("[name=review]")
+	b.Click("[name=onboard]") // this user runs chant init
 	b.Fill("#c0awsAccount", "123456789012")
 	b.Fill("#c0planvars", aws.endpoints)
 	b.Fill("#c0applyvars", aws.endpoints)
@@ -199,7 +201,7 @@ func TestFromTheArchiveToAnApplyInTenActions(t *testing.T) {
 
 	w.merge(p, "merge")
 	w.status(p.head, "chant/apply", "success", "applied")
-	if done := actions(); len(done) > 10 {
+	if done := append(actions(notActions), "allowing webhooks to a private address in Gitea's app.ini"); len(done) > 10 {
 		t.Errorf("the first apply took %d actions:\n%s", len(done), strings.Join(done, "\n"))
 	}
 	_, state := aws.S3(t, http.MethodGet, "state/network", "")

@@ -1,0 +1,123 @@
+package httpd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/chant-bot/chant/app/internal/install/onboarding"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+)
+
+// Onboarding opens the pull request with a repository's declaration.
+type Onboarding interface {
+	// Undeclared lists the served repositories without one. With an error, it returns those that it knows.
+	Undeclared(ctx context.Context) ([]engine.Repo, error)
+	// Start checks that login is an administrator of the repository.
+	Start(ctx context.Context, repo engine.Repo, login string, request onboarding.Request) (onboarding.Result, error)
+}
+
+// mostUndeclared limits the list, because each row costs a request for the viewer's permission.
+const mostUndeclared = 20
+
+// addUndeclared lists the repositories that the viewer could onboard. The overview works without them.
+func (s *Server) addUndeclared(r *http.Request, page *web.Home) {
+	if s.Onboarding == nil {
+		return
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), listTimeout)
+	defer cancel()
+	repos, err := s.Onboarding.Undeclared(ctx)
+	if err != nil {
+		s.Log.Warn("cannot list the repositories without a declaration", "error", err)
+	}
+	page.FindUndeclared = len(repos) > mostUndeclared
+	wanted := r.URL.Query().Get("repository")
+	repos = withName(repos, wanted)
+	repos = repos[:min(len(repos), mostUndeclared)]
+	v := viewerOf(r)
+	administers := s.administers(ctx, v, repos)
+	for i, repo := range repos {
+		row := web.Undeclared{Name: repo.FullName(), Forge: string(repo.Instance.Kind)}
+		if administers[i] {
+			row.Button = web.Button{Label: "Open onboarding pull request", URL: "/onboard", Repo: repo.Key(), CSRF: v.user.CSRF}
+		}
+		if at := slices.IndexFunc(page.Pulls, func(p web.Pull) bool { return p.Repo == row.Name && p.Title == onboarding.Title }); at >= 0 {
+			row.PullURL = page.Pulls[at].URL
+		}
+		if administers[i] || v.reads(repo.Key()) {
+			page.Undeclared = append(page.Undeclared, row)
+		}
+	}
+}
+
+// withName keeps the names that contain a text. The shortest come first, so that a full name is always listed.
+func withName(repos []engine.Repo, text string) []engine.Repo {
+	text = strings.ToLower(strings.TrimSpace(text))
+	if text == "" {
+		return repos
+	}
+	repos = slices.DeleteFunc(repos, func(repo engine.Repo) bool { return !strings.Contains(strings.ToLower(repo.FullName()), text) })
+	slices.SortStableFunc(repos, func(a, b engine.Repo) int { return len(a.FullName()) - len(b.FullName()) })
+	return repos
+}
+
+func (s *Server) administers(ctx context.Context, v *viewer, repos []engine.Repo) []bool {
+	administers := make([]bool, len(repos))
+	if v.user == nil {
+		return administers
+	}
+	var asking errgroup.Group
+	asking.SetLimit(8)
+	for i, repo := range repos {
+		asking.Go(func() error {
+			permission, err := s.Permissions.Of(ctx, v.user, repo)
+			administers[i] = permission == forges.Admin
+			return err
+		})
+	}
+	if err := asking.Wait(); err != nil {
+		s.Log.Warn("cannot check a user's permission", "user", v.user.Login, "error", err)
+	}
+	return administers
+}
+
+func (s *Server) pressOnboard(w http.ResponseWriter, r *http.Request) {
+	result, err := s.onboard(r)
+	switch {
+	case errors.Is(err, onboarding.ErrNotAdministrator), errors.Is(err, forges.ErrNotFound):
+		const text = "Only an administrator of the repository can ask for this, and only while it has no declaration."
+		s.render(w, r, http.StatusForbidden, web.Message{Frame: s.frame(r, "Nothing was done", ""), Text: text, Back: "/"})
+	case err != nil:
+		s.fail(w, r, err)
+	case !result.InUse():
+		s.render(w, r, http.StatusConflict, web.Message{Frame: s.frame(r, "No pull request was opened", ""), Text: strings.Join(result.Notes, "\n"), Back: "/"})
+	default:
+		s.render(w, r, http.StatusOK, web.Onboarded{Frame: s.frame(r, result.Name, "home"), PullURL: result.URL, Protected: result.Protected, Notes: result.Notes})
+	}
+}
+
+// onboard gives the same refusal for an unknown repository, so that it reveals none.
+func (s *Server) onboard(r *http.Request) (onboarding.Result, error) {
+	if s.Onboarding == nil {
+		return onboarding.Result{}, onboarding.ErrNotAdministrator
+	}
+	user := viewerOf(r).user
+	repos, err := s.Onboarding.Undeclared(r.Context())
+	at := slices.IndexFunc(repos, func(repo engine.Repo) bool {
+		return repo.Key() == r.PostFormValue("repo") && repo.Instance == user.Instance
+	})
+	if at < 0 {
+		return onboarding.Result{}, cmp.Or(err, onboarding.ErrNotAdministrator)
+	}
+	protect := r.PostForm.Has("protect")
+	// It finishes even if the browser leaves.
+	return s.Onboarding.Start(context.WithoutCancel(r.Context()), repos[at], user.Login, onboarding.Request{Pull: true, Refs: protect, Review: r.PostForm.Has("review")})
+}

@@ -1,0 +1,145 @@
+package app_test
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/install/onboarding"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+// matchingWorld serves acme/* on a forge. GitHub has an app, and the others a token and one webhook for all repositories.
+type matchingWorld struct {
+	*world
+
+	bot *forgetest.User
+}
+
+func newMatchingWorld(t *testing.T, kind engine.ForgeKind) matchingWorld {
+	t.Helper()
+	w := matchingWorld{world: newWorld(t)}
+	w.Repo.Delete()
+	connection := ""
+	if start := map[engine.ForgeKind]func(forgetest.Options) (*forgetest.Forge, error){engine.GitLab: forgetest.NewGitLab, engine.Forgejo: forgetest.NewGitea}[kind]; start != nil {
+		must(t)(nil, w.Forge.Close())
+		w.Forge = forgetest.Must(start(forgetest.Options{Dir: filepath.Join(w.Dir, string(kind))}))
+		w.watch.Deliver = w.Forge.Quiesce
+		w.Alice = w.Forge.User("alice")
+		w.Bob = w.Forge.User("bob")
+		w.bot = w.Forge.User("chant")
+		connection = fmt.Sprintf("%s: {webUrl: %q, token: %q, webhookSecrets: [%q]}\n", kind, w.Forge.URL(), w.Forge.Token(w.bot), w.Secret)
+	}
+	stop := w.serveTuned(tuning{text: func(text string) string {
+		if connection != "" {
+			text = regexp.MustCompile(`(?m)^github:.*\n( .*\n)*`).ReplaceAllLiteralString(text, connection)
+		}
+		return regexp.MustCompile(`(?m)^repositories:.*\n( .*\n)*`).ReplaceAllString(text, "repositories: [acme/*]\n")
+	}})
+	t.Cleanup(stop)
+	if w.bot != nil {
+		w.Forge.Deliver("http://"+w.addr+"/webhooks/"+string(kind), w.Secret)
+	}
+	return w
+}
+
+// create makes the repository that the world's other methods use.
+func (w matchingWorld) create(owner, name string) {
+	w.Repo = forgetest.Must(w.Forge.CreateRepo(owner, name))
+	w.Repo.SetPermission(w.Alice, "admin")
+	w.Repo.SetPermission(w.Bob, "write")
+	if w.bot != nil {
+		w.Repo.SetPermission(w.bot, "admin")
+	}
+	backend := fmt.Sprintf("terraform {\n backend \"local\" { path = %q }\n}\n", w.StateFile(name))
+	must(w.t)(w.Repo.Commit("main", map[string]string{"app/main.tf": backend + `resource "terraform_data" "first" {}`}, w.Alice))
+}
+
+func (w matchingWorld) open(branch string, files map[string]string) *forgetest.Pull {
+	must(w.t)(w.Repo.Commit(branch, files, w.Bob))
+	return forgetest.Must(w.Repo.OpenPullRequest(w.Bob, branch, "main", branch))
+}
+
+func (w matchingWorld) wantSilence(pull *forgetest.Pull) {
+	w.t.Helper()
+	w.sweep()
+	w.idle()
+	if statuses, comments := w.Repo.Statuses(pull.Head()), w.Repo.Comments(pull.Number); len(statuses)+len(comments) > 0 {
+		w.t.Fatalf("#%d has %+v and %+v", pull.Number, statuses, comments)
+	}
+}
+
+func TestAMatchIsSilentUntilItIsOnboarded(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []engine.ForgeKind{engine.GitHub, engine.GitLab, engine.Forgejo} {
+		t.Run(string(kind), func(t *testing.T) {
+			t.Parallel()
+			w := newMatchingWorld(t, kind)
+			w.create("other", "shop")
+			w.create("acme", "shop")
+			earlier := w.open("earlier", map[string]string{"app/second.tf": `resource "terraform_data" "second" {}`})
+			w.wantSilence(earlier)
+			if clones := forgetest.Must(os.ReadDir(filepath.Join(w.Dir, "server", "clones"))); len(clones) > 0 {
+				t.Errorf("cloned without a declaration: %v", clones)
+			}
+			if _, err := w.server.Onboard(w.ctx, "other/shop", w.Alice.Login); !errors.Is(err, forges.ErrNotFound) {
+				t.Errorf("another owner's repository: %v", err)
+			}
+			if _, err := w.server.Onboard(w.ctx, "acme/shop", w.Bob.Login); !errors.Is(err, onboarding.ErrNotAdministrator) {
+				t.Errorf("a writer's request: %v", err)
+			}
+
+			result := forgetest.Must(w.server.Onboard(w.ctx, "acme/shop", w.Alice.Login))
+			pull := forgetest.Must(w.Repo.Pull(result.Number))
+			ship := func(pull *forgetest.Pull, resource string) {
+				w.await("the plan of "+resource, func() bool { return strings.Contains(w.notes(), "terraform_data."+resource) })
+				w.idle()
+				w.Forge.Pass(2 * time.Second)
+				must(t)(w.Forge.As(w.Alice).Review(pull, "APPROVE", ""))
+				w.awaitStatus(pull.Head(), "chant/plan", "success", "")
+				must(t)(pull.Merge("merge", w.Alice))
+				w.awaitStatus(pull.Head(), "chant/apply", "success", "applied")
+				if state := forgetest.Must(os.ReadFile(w.StateFile("shop"))); !strings.Contains(string(state), resource) {
+					t.Errorf("%s was not applied", resource)
+				}
+			}
+			w.await("a note without a sweep", func() bool { return len(w.Repo.Comments(pull.Number)) > 0 })
+			w.wantSilence(earlier)
+			ship(pull, "first")
+			ship(earlier, "second")
+			if _, err := w.server.Onboard(w.ctx, "acme/shop", w.Alice.Login); !errors.Is(err, forges.ErrNotFound) {
+				t.Errorf("it is still offered: %v", err)
+			}
+		})
+	}
+}
+
+func TestAMatchIsServedWhileItHasADeclaration(t *testing.T) {
+	t.Parallel()
+	w := newMatchingWorld(t, engine.GitHub)
+	w.create("acme", "shop")
+	pull := w.open("declare", map[string]string{"chant.workspace.json": `{"name": "shop", "schema": 1}`})
+	w.awaitStatus(pull.Head(), "chant/plan", "success", "")
+	other := w.open("other", map[string]string{"README.md": "hello"})
+	unrelated := forgetest.Must(w.Repo.QueueGroup(w.Alice, other))
+	w.idle()
+	w.awaitStatus(forgetest.Must(w.Repo.QueueGroup(w.Alice, pull)), "chant/plan", "success", "merge queue")
+	if statuses := w.Repo.Statuses(unrelated); len(statuses) > 0 {
+		t.Errorf("a queued commit without a declaration has %+v", statuses)
+	}
+	must(t)(pull.Merge("merge", w.Alice))
+
+	w.Repo.Rename("store")
+	w.awaitStatus(w.open("renamed", map[string]string{"a": "a"}).Head(), "chant/plan", "success", "")
+
+	must(t)(w.Repo.Commit("late", map[string]string{"b": "b"}, w.Bob))
+	must(t)(w.Repo.Remove("main", w.Alice, "chant.workspace.json"))
+	w.wantSilence(w.open("late", map[string]string{"c": "c"}))
+}

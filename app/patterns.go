@@ -1,0 +1,148 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/install/onboarding"
+	"github.com/chant-bot/chant/app/internal/server/matching"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/jobs"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+var _ jobs.Matches = (*sites)(nil)
+
+func (s *sites) newFinder() *matching.Finder {
+	return &matching.Finder{List: s.installedMatches, Declared: s.declared, Now: s.now}
+}
+
+// onlyMatches is false for a named repository that was renamed to a match.
+func (s *sites) onlyMatches(repo engine.Repo) bool {
+	if !s.config.OnlyMatches(repo) {
+		return false
+	}
+	_, named := s.listedAs(repo)
+	return !named
+}
+
+// installedMatches asks each forge that has a pattern. With an error, it returns the matches of the other forges.
+func (s *sites) installedMatches(ctx context.Context) (matches []engine.Repo, _ error) {
+	var errs []error
+	for _, c := range s.forges {
+		if !slices.ContainsFunc(s.config.Patterns(), func(pattern engine.Repo) bool { return pattern.Instance == c.instance }) {
+			continue
+		}
+		repos, err := c.installed(ctx)
+		errs = append(errs, err)
+		matches = append(matches, repos...)
+	}
+	return slices.DeleteFunc(matches, func(repo engine.Repo) bool { return !s.onlyMatches(repo) }), errors.Join(errs...)
+}
+
+// declared is false for a repository that is empty or that chant cannot see.
+func (s *sites) declared(ctx context.Context, repo engine.Repo, sha string) (found bool, err error) {
+	forge, err := s.forges.For(ctx, repo)
+	if err == nil {
+		found, err = repository.DeclaredOnForge(ctx, forge, repo, sha)
+	}
+	if errors.Is(err, forges.ErrNotFound) {
+		return false, nil
+	}
+	return found, err
+}
+
+// Ignores implements jobs.Matches. A match is stored once it has shown a declaration.
+func (s *sites) Ignores(ctx context.Context, repo engine.Repo, event engine.Event) (bool, error) {
+	if !s.onlyMatches(repo) {
+		return false, nil
+	}
+	if _, err := s.repos.Get(ctx, repo.Key()); !errors.Is(err, store.ErrNotFound) {
+		return false, err
+	}
+	declared, err := s.matches.Reveals(ctx, repo, event)
+	return !declared, err
+}
+
+// Matched implements jobs.Matches. It reads the stored repositories, so they are swept even if the forge's list fails.
+func (s *sites) Matched(ctx context.Context) ([]string, error) {
+	if len(s.config.Patterns()) == 0 {
+		return nil, nil
+	}
+	findErr := s.findMatches(ctx)
+	stored, err := s.repos.List(ctx)
+	if err != nil {
+		return nil, err
+	}
+	matched := map[string]string{}
+	for _, repo := range stored {
+		if s.onlyMatches(repo.Repo) {
+			matched[repo.Instance.Host+"/"+repo.FullName()] = repo.Key()
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.matched = matched
+	return slices.Sorted(maps.Keys(matched)), findErr
+}
+
+// findTimeout leaves a sweep enough time for its other work.
+const findTimeout = 2 * time.Minute
+
+// findMatches stores the matches that have gained a declaration, and the new names of the stored ones.
+func (s *sites) findMatches(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, findTimeout)
+	defer cancel()
+	matches, err := s.matches.Refresh(ctx)
+	errs := []error{err}
+	var unused []engine.Repo
+	for _, repo := range matches {
+		if _, err := s.repos.Get(ctx, repo.Key()); errors.Is(err, store.ErrNotFound) {
+			unused = append(unused, repo)
+		} else {
+			errs = append(errs, s.Know(ctx, repo))
+		}
+	}
+	err = s.matches.EachDeclared(ctx, unused, func(repo engine.Repo) error {
+		return errors.Join(s.Know(ctx, repo), s.addWebhook(ctx, repo))
+	})
+	return errors.Join(append(errs, err)...)
+}
+
+// addWebhook does for a match what the setup page does for a named repository. An operator who
+// configures the forge in a file manages its webhooks, and an app has one for all repositories.
+func (s *sites) addWebhook(ctx context.Context, repo engine.Repo) error {
+	kind := repo.Instance.Kind
+	c, err := s.forges.of(repo.Instance)
+	if err != nil || kind == engine.GitHub || !c.first || !slices.Contains(s.config.StoredKeys(), string(kind)+".webhookSecrets") {
+		return err
+	}
+	forge, err := c.reach(ctx, repo)
+	if err != nil {
+		return err
+	}
+	return under(repo.FullName(), onboarding.EnsureWebhook(ctx, forge, repo, s.config))
+}
+
+// declaredMatches lists the matches with a declaration on their default branch.
+func (s *sites) declaredMatches(ctx context.Context) (names []string, _ error) {
+	matches, err := s.installedMatches(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, repo := range matches {
+		declared, err := s.declared(ctx, repo, "")
+		if err != nil {
+			return nil, err
+		}
+		if declared {
+			names = append(names, repo.Instance.Host+"/"+repo.FullName())
+		}
+	}
+	return names, nil
+}
