@@ -1,12 +1,15 @@
 package app
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
 	"errors"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/install/onboarding"
 	"github.com/chant-bot/chant/app/internal/server/matching"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -94,39 +97,49 @@ func (s *sites) Matched(ctx context.Context) ([]string, error) {
 // findTimeout leaves a sweep enough time for its other work.
 const findTimeout = 2 * time.Minute
 
-// findMatches stores the matches that have gained a declaration, and the new names of the stored ones.
+// findMatches stores the matches that have gained a declaration, and updates the names and webhooks of the stored ones.
 func (s *sites) findMatches(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, findTimeout)
 	defer cancel()
 	matches, err := s.matches.Refresh(ctx)
 	errs := []error{err}
+	serve := func(repo engine.Repo) error { return errors.Join(s.Know(ctx, repo), s.addWebhook(ctx, repo)) }
 	var unused []engine.Repo
 	for _, repo := range matches {
 		if _, err := s.repos.Get(ctx, repo.Key()); errors.Is(err, store.ErrNotFound) {
 			unused = append(unused, repo)
 		} else {
-			errs = append(errs, s.Know(ctx, repo))
+			errs = append(errs, serve(repo))
 		}
 	}
-	err = s.matches.EachDeclared(ctx, unused, func(repo engine.Repo) error {
-		return errors.Join(s.Know(ctx, repo), s.addWebhook(ctx, repo))
-	})
+	err = s.matches.EachDeclared(ctx, unused, serve)
 	return errors.Join(append(errs, err)...)
 }
 
 // addWebhook does for a match what the setup page does for a named repository. An operator who
 // configures the forge in a file manages its webhooks, and an app has one for all repositories.
 func (s *sites) addWebhook(ctx context.Context, repo engine.Repo) error {
-	kind := repo.Instance.Kind
-	c, err := s.forges.of(repo.Instance)
-	if err != nil || kind == engine.GitHub || !c.first || !slices.Contains(s.config.StoredKeys(), string(kind)+".webhookSecrets") {
-		return err
+	all := s.config.Forges()
+	at := slices.IndexFunc(all, func(f config.Connection) bool {
+		return f.Instance == repo.Instance && f.AppID == 0 && slices.Contains(s.config.StoredKeys(), f.Key+".webhookSecrets")
+	})
+	if at < 0 || !s.onlyMatches(repo) {
+		return nil
 	}
-	forge, err := c.reach(ctx, repo)
+	// The forge does not reveal the secret, so a checksum tells whether a later setup has outdated the webhook.
+	row := "webhook " + repo.Key()
+	want := sha256.Sum256(append([]byte(s.config.ExternalURL+" "), all[at].Secrets()[0]...))
+	if stored, err := s.settings.Get(ctx, row); err == nil && bytes.Equal(stored, want[:]) {
+		return nil
+	}
+	forge, err := s.forges.For(ctx, repo)
+	if err == nil {
+		err = onboarding.EnsureWebhook(ctx, forge, repo, s.config)
+	}
 	if err != nil {
-		return err
+		return under(repo.FullName(), err)
 	}
-	return under(repo.FullName(), onboarding.EnsureWebhook(ctx, forge, repo, s.config))
+	return s.settings.Put(ctx, s.db.Write, row, want[:], s.now())
 }
 
 // declaredMatches lists the matches with a declaration on their default branch.

@@ -49,9 +49,6 @@ func (s *Server) addUndeclared(r *http.Request, page *web.Home) {
 		if administers[i] {
 			row.Button = web.Button{Label: "Open onboarding pull request", URL: "/onboard", Repo: repo.Key(), CSRF: v.user.CSRF}
 		}
-		if at := slices.IndexFunc(page.Pulls, func(p web.Pull) bool { return p.Repo == row.Name && p.Title == onboarding.Title }); at >= 0 {
-			row.PullURL = page.Pulls[at].URL
-		}
 		if administers[i] || v.reads(repo.Key()) {
 			page.Undeclared = append(page.Undeclared, row)
 		}
@@ -117,7 +114,7 @@ func (s *Server) onboard(r *http.Request) (onboarding.Result, error) {
 	if at < 0 {
 		return onboarding.Result{}, cmp.Or(err, onboarding.ErrNotAdministrator)
 	}
-	protect := r.PostForm.Has("protect")
+	request := onboarding.Request{Pull: true, Refs: r.PostForm.Has("protect"), Review: r.PostForm.Has("review")}
 	// It finishes even if the browser leaves.
-	return s.Onboarding.Start(context.WithoutCancel(r.Context()), repos[at], user.Login, onboarding.Request{Pull: true, Refs: protect, Review: r.PostForm.Has("review")})
+	return s.Onboarding.Start(context.WithoutCancel(r.Context()), repos[at], user.Login, request)
 }

@@ -4,10 +4,8 @@ package web
 type Undeclared struct {
 	Name string
 	// Forge is the kind of its forge, which decides what chant can protect.
-	Forge string
-	// PullURL is the address of its open onboarding pull request, or "".
-	PullURL string
-	Button  Button
+	Forge  string
+	Button Button
 }
 
 // Onboarded is the result of asking for an onboarding pull request.

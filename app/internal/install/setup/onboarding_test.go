@@ -1,6 +1,7 @@
 package setup_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -47,6 +48,10 @@ func TestAMatchWithADeclarationGetsItsWebhook(t *testing.T) {
 			if _, err := f.apps.Pull(1); err == nil || len(f.apps.WebhookURLs()) > 0 {
 				t.Error("a match without a declaration was changed")
 			}
+
+			moved := strings.Replace(s.url, "127.0.0.1", "localhost", 1)
+			newBrowser(t).open(s.newLink(false)).submit("externalUrl", moved, "forge", "keep").submit("repository", "acme/*").shows(ok, "chant is connected")
+			await(t, "a webhook for the new address", func() bool { return slices.Contains(f.infra.WebhookURLs(), moved+"/webhooks/gitlab") })
 		})
 	}
 }
