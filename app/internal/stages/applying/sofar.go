@@ -7,29 +7,13 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/engine/run"
 )
 
 // The ledger has the stops of a running apply only once it ends or hands over.
 
 // StopsSoFar returns the roots that a running apply has not started, and those that have failed in it or wait for a failed one.
 func StopsSoFar(a *Apply) rootstate.Stops {
-	stops := rootstate.Stops{}
-	for _, m := range a.Passes().Members() {
-		stop := record.Stop{Upstream: a.Upstream[m.Member]}
-		switch {
-		case m.Status == run.Blocked:
-			stop.Cause = record.Dependency
-			stop.By = m.BlockedBy
-		case m.Status != run.Failed || m.Moved:
-			continue
-		case m.Cancelled:
-			stop.Cause = record.Cancelled
-		default:
-			stop.Cause = record.Failed
-		}
-		stops[m.Member] = stop
-	}
+	stops := rootstate.FailedSoFar(a.Passes().Members(), a.Upstream)
 	maps.Copy(stops, a.Stops)
 	return stops
 }
