@@ -65,7 +65,7 @@ func (o *onboarder) Start(ctx context.Context, repo engine.Repo, login string, r
 	}
 	if _, err := target.CheckAccess(ctx); err != nil {
 		result.Notes = []string{err.Error()}
-		return result, nil //nolint:nilerr // the administrator can correct it
+		return result, nil
 	}
 	o.turn.Lock()
 	defer o.turn.Unlock()

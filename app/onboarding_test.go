@@ -8,7 +8,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chant-bot/chant/app/internal/install/onboarding"
 	"github.com/chant-bot/chant/engine"
@@ -101,8 +100,8 @@ func TestAMatchIsSilentUntilItIsOnboarded(t *testing.T) {
 			ship := func(pull *forgetest.Pull, resource string) {
 				w.await("the plan of "+resource, func() bool { return strings.Contains(w.notes(), "terraform_data."+resource) })
 				w.idle()
-				w.Forge.Pass(2 * time.Second)
-				must(t)(w.Forge.As(w.Alice).Review(pull, "APPROVE", ""))
+				line := regexp.MustCompile(`(?m)^chant approve .*`).FindString(w.Repo.Comments(pull.Number)[0].Body)
+				must(t)(w.Forge.As(w.Alice).Review(pull, "APPROVE", line))
 				w.awaitStatus(pull.Head(), "chant/plan", "success", "")
 				must(t)(pull.Merge("merge", w.Alice))
 				w.awaitStatus(pull.Head(), "chant/apply", "success", "applied")
@@ -112,7 +111,8 @@ func TestAMatchIsSilentUntilItIsOnboarded(t *testing.T) {
 			}
 			w.await("a note without a sweep", func() bool { return len(w.Repo.Comments(pull.Number)) > 0 })
 			w.wantSilence(earlier)
-			ship(pull, "first")
+			must(t)(w.open("meanwhile", map[string]string{"app/third.tf": `resource "terraform_data" "third" {}`}).Merge("merge", w.Alice))
+			ship(pull, "third")
 			ship(earlier, "second")
 			if _, err := w.server.Onboard(w.ctx, "acme/shop", w.Alice.Login); !errors.Is(err, forges.ErrNotFound) {
 				t.Errorf("it is still offered: %v", err)

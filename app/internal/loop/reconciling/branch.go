@@ -29,8 +29,10 @@ func (r *Reconciler) Branch(ctx context.Context, client *repository.Client, bran
 	}
 	b, err := client.BoundAt(ctx, tip)
 	switch problem := failure.ForUser(err); {
-	case problem != nil && (branch != client.DefaultBranch || errors.Is(problem, project.ErrNoDeclaration)):
+	case problem != nil && branch != client.DefaultBranch:
 		return false, nil // nothing says that chant serves this branch
+	case errors.Is(problem, project.ErrNoDeclaration): // the plan of a pull request that adds one may be outdated
+		return false, r.raiseOpenPulls(ctx, client, nil, branch, tip, nil)
 	case problem != nil:
 		err = r.setStatuses(ctx, client, tip, repository.Undeclared().Places("", r.DefaultEnv), status{project.StageApply, note.Failure, invalidDescription(problem)})
 		return true, errors.Join(err, r.raiseDisplaced(ctx, client, branch, ""))

@@ -73,8 +73,10 @@ func (r *Reconciler) replan(ctx context.Context, client *repository.Client, chan
 	if !can || i < 0 {
 		return nil
 	}
-	if due, err := unrecorded(ctx, client, change.BaseBranch, views[i].policy.Env); err != nil || len(due) > 0 {
-		return err
+	if env := views[i].policy.Env; env.DeclaredAt != change.Head { // otherwise the base has no valid declaration, and nothing records it
+		if due, err := unrecorded(ctx, client, change.BaseBranch, env); err != nil || len(due) > 0 {
+			return err
+		}
 	}
 	return queue.QueueReplan(ctx, client.Repo, change, views[i].plan.ID)
 }

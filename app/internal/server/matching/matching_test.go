@@ -44,7 +44,7 @@ func TestSweepsTakeTurnsInALargeOrganisation(t *testing.T) {
 		t.Errorf("a round checked %d repositories", got)
 	}
 	asked = nil
-	repos = append(repos, engine.Repo{ID: 301})
+	repos[0].ID = 301
 	sweep()
 	if asked[0] != 301 {
 		t.Errorf("the new repository waits: %v", asked)
