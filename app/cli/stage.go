@@ -29,7 +29,7 @@ import (
 
 // RunOptions say how code of the repository is run.
 type RunOptions struct {
-	Isolation      string   `placeholder:"KIND" help:"Sandbox for Terraform: auto, bwrap, landlock, systemd, user or none. Default: auto, which in CI falls back to none if no sandbox is available."`
+	Isolation      string   `placeholder:"KIND" help:"Sandbox for Terraform: auto, bwrap, landlock, user or none. Default: auto, which in CI falls back to none if no sandbox is available."`
 	Terraform      string   `env:"CHANT_TERRAFORM" placeholder:"BINARY" help:"Name or path of the terraform or tofu binary. Overrides the project's setting."`
 	Writable       []string `env:"CHANT_WRITABLE" placeholder:"DIR" help:"Existing directory outside the checkout that Terraform may write, such as one with local state. May be repeated."`
 	ProviderMirror string   `env:"CHANT_PROVIDER_MIRROR" placeholder:"DIR" help:"Install providers only from this filesystem mirror. Default: their registries."`
@@ -52,9 +52,10 @@ type RunOptions struct {
 // own words.
 func (o RunOptions) check(h *Host) error {
 	switch o.Isolation {
-	case "", exec.WallAuto, exec.WallBwrap, exec.WallLandlock, exec.WallSystemd, exec.WallUser, exec.WallNone:
+	case "", exec.WallAuto, exec.WallBwrap, exec.WallLandlock, exec.WallUser, exec.WallNone:
+	case "systemd": // earlier releases accept it until a sandbox is needed
 	default:
-		return Misuse("--isolation %q is unknown; use auto, bwrap, landlock, systemd, user or none", o.Isolation)
+		return Misuse("--isolation %q is unknown; use auto, bwrap, landlock, user or none", o.Isolation)
 	}
 	for _, dir := range o.Writable {
 		if err := h.isDirectory("--writable", dir); err != nil {

@@ -33,7 +33,7 @@ type Config struct {
 	Forgejo        Forge           `yaml:"forgejo" help:"The connection to Forgejo or Gitea."`
 	OtherForges    OtherForges     `yaml:"otherForges" help:"Additional forge instances."`
 	Credentials    []Credentials   `yaml:"credentials" help:"Credentials for plans and applies, per repository and environment. Default: none."`
-	Isolation      string          `yaml:"isolation" help:"Sandbox for repository code: auto, bwrap, landlock, systemd, user or none. auto uses the first available sandbox and never falls back to none."`
+	Isolation      string          `yaml:"isolation" help:"Sandbox for repository code: auto, bwrap, landlock, user or none. auto uses the first available sandbox and never falls back to none."`
 	WritablePaths  []string        `yaml:"writablePaths" help:"Absolute paths outside the worktree that repository code may write, such as a local state directory. Never the state directory."`
 	ProviderMirror string          `yaml:"providerMirror" help:"Absolute path of a Terraform filesystem mirror, used as the only source of providers. Empty: their registries."`
 	GroupKey       Secret          `yaml:"groupKey" help:"Key of 64 hexadecimal digits that encrypts the recovery journal of group applies. Empty: generated in the state directory."`

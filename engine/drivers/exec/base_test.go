@@ -141,7 +141,7 @@ func TestOnlyAWallThatMountsTakesABase(t *testing.T) {
 	t.Parallel()
 	work, base := workDir(t), workDir(t)
 	view := View{ReadWrite: []string{work}, Base: Mount{From: base, At: work}}
-	for _, wall := range append(testWalls(t), noWall{}, newSystemd()) {
+	for _, wall := range append(testWalls(t), noWall{}) {
 		_, err := wall.Wrap(shell("exit 0"), view)
 		if mounts := wall.Name() == WallBwrap; (err == nil) != mounts || wall.Mounts() != mounts {
 			t.Errorf("%s: mounts %v, and gave %v", wall.Name(), wall.Mounts(), err)

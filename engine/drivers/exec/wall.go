@@ -14,7 +14,7 @@ import (
 // not its environment, state directory, clone or other runs.
 // The network stays open, since providers and backends need it.
 type Wall interface {
-	// Name is "bwrap", "landlock", "systemd", "user" or "none".
+	// Name is "bwrap", "landlock", "user" or "none".
 	Name() string
 	// Wrap returns the command behind the wall with the view's paths open to
 	// it. Paths are absolute and exist.
@@ -86,19 +86,23 @@ const (
 	WallAuto     = "auto"
 	WallBwrap    = "bwrap"
 	WallLandlock = "landlock"
-	WallSystemd  = "systemd"
 	WallUser     = "user"
 	WallNone     = "none"
 )
 
+// WallSystemd names no sandbox, and DetectWall refuses it.
+//
+// Deprecated: Use WallAuto.
+const WallSystemd = "systemd"
+
 const probeTimeout = 10 * time.Second
 
 // DetectWall returns the named wall after running a command behind it, or for
-// "auto" the first of bwrap, landlock, systemd and user that works. Only "none" is
+// "auto" the first of bwrap, landlock and user that works. Only "none" is
 // without isolation, and "auto" never chooses it: with no wall the error says
 // what each try failed of.
 func DetectWall(ctx context.Context, want string) (Wall, error) {
-	candidates := []Wall{newBwrap(), landlocked{}, newSystemd(), newUser()}
+	candidates := []Wall{newBwrap(), landlocked{}, newUser()}
 	switch want {
 	case WallNone:
 		return noWall{}, nil
@@ -126,7 +130,7 @@ func DetectWall(ctx context.Context, want string) (Wall, error) {
 			return w, nil
 		}
 	}
-	return nil, fmt.Errorf("isolation %q is unknown; use auto, bwrap, landlock, systemd, user or none", want)
+	return nil, fmt.Errorf("isolation %q is unknown; use auto, bwrap, landlock, user or none", want)
 }
 
 // probe runs a command behind the wall that proves both that it runs and that
