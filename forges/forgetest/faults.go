@@ -87,6 +87,13 @@ func (x *Faults) Fail(m Match, status, times int) {
 	}})
 }
 
+// Forbid answers 403 with a message of the forge.
+func (x *Faults) Forbid(m Match, message string, times int) {
+	x.add(&requestFault{Match: m, left: times, answer: func(w http.ResponseWriter, _ *http.Request) {
+		x.dialect.refuse(w, denied(message))
+	}})
+}
+
 // LoseAnswer carries the request out and answers 502, as when a proxy gives
 // up on a slow success.
 func (x *Faults) LoseAnswer(m Match, times int) {

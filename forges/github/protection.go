@@ -75,6 +75,9 @@ func (c *Conn) rulesets(ctx context.Context, repo engine.Repo, ref string, isDef
 	}
 	const needs = "metadata:read, and a paid plan for a private repository"
 	listed, err := list[ruleset](ctx, c, "listing rulesets", needs, path+"/rulesets", url.Values{"includes_parents": {"true"}})
+	if denied, ok := errors.AsType[*forges.Forbidden](err); ok && strings.HasPrefix(denied.Reason, "Upgrade to GitHub") {
+		return nil, fmt.Errorf("%w: %w", forges.ErrNeedsPaidPlan, err)
+	}
 	if err != nil {
 		return nil, err
 	}

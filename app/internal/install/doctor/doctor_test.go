@@ -214,6 +214,13 @@ func TestOnGitea(t *testing.T) {
 	)
 }
 
+func TestOnGitHubFree(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, engine.GitHub)
+	w.forge.Faults.Forbid(forgetest.Match{Path: "/rulesets"}, "Upgrade to GitHub Pro or make this repository public to enable this feature.", 0)
+	w.expect("ledger-protection: warning…forge an approval", "tag-protection: warning…paid plan", "branch-review: warning…paid plan", "push-ledger: ok")
+}
+
 func TestOnGitHub(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, engine.GitHub)

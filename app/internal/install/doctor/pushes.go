@@ -24,11 +24,16 @@ type rules struct {
 	forges.Protection
 
 	err error
+	// unavailable reports that the repository's plan has no rules.
+	unavailable bool
 }
 
 func (r *repository) rules(ctx context.Context, ref string) rules {
 	p, err := r.inspector.Protection(ctx, r.repo, ref)
-	return rules{p, err}
+	if errors.Is(err, forges.ErrNeedsPaidPlan) {
+		return rules{unavailable: true}
+	}
+	return rules{Protection: p, err: err}
 }
 
 // probe is a set of test refs. Their commit has no parent and no CI files, so that it starts
@@ -165,8 +170,12 @@ var protectTags = map[engine.ForgeKind]string{
 	engine.Forgejo: "under Settings, Tags, protect ci/** for only chant's account",
 }
 
+const upgradePlan = "move the repository to a paid plan and add rulesets; until then, give write access only to people who may deploy without an approval"
+
 func protection(target, harm string, r rules, fix string) finding {
 	switch {
+	case r.unavailable:
+		return warning("anyone with write access can %s through %s: %v", harm, target, forges.ErrNeedsPaidPlan).fixBy(upgradePlan)
 	case r.err != nil:
 		return unchecked("the rules for %s could not be read: %v", target, r.err).fixBy("check by hand: %s", fix)
 	case r.Open != "":

@@ -2,6 +2,7 @@ package doctor
 
 import (
 	"context"
+	"errors"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
@@ -26,6 +27,8 @@ func (r *repository) reviews(ctx context.Context) (out []finding) {
 		}
 		seen[env.Branch] = true
 		switch why, err := inspector.Unreviewed(ctx, r.repo, env.Branch); {
+		case errors.Is(err, forges.ErrNeedsPaidPlan):
+			out = append(out, warning("code and rules can reach %s without a review: %v", env.Branch, forges.ErrNeedsPaidPlan).fixBy(upgradePlan))
 		case err != nil:
 			out = append(out, unchecked("the rules for %s could not be read: %v", env.Branch, err).fixBy("check by hand: %s", fix))
 		case why != "":
