@@ -1,0 +1,56 @@
+package app
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/install/exercise"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// ExerciseOptions are the inputs of Exercise.
+type ExerciseOptions struct {
+	// Repository is a served repository with nothing but a README, or one that was exercised before.
+	Repository string
+	// Timeout limits each step, and is 10 minutes by default. Wait replaces it for the first webhook.
+	Wait, Timeout time.Duration
+	// Progress is told of each wait, including those for the operator. It is required.
+	Progress func(text string)
+}
+
+// ExerciseReport has the result of every step that ran.
+type ExerciseReport = exercise.Report
+
+// Exercise takes one change through a scratch repository. The server must be running.
+func Exercise(ctx context.Context, c *config.Config, o ExerciseOptions) (ExerciseReport, error) {
+	repo, err := c.Named(o.Repository)
+	if err != nil || strings.Contains(o.Repository, "*") || !c.Allows(repo) {
+		return ExerciseReport{}, fmt.Errorf("%s is not a served repository; name one as OWNER/NAME, and add it to the server's repositories", o.Repository)
+	}
+	if c.Terraform == "none" {
+		return ExerciseReport{}, errors.New("the exercise applies on the server, which has the setting terraform: none; install terraform or tofu, and remove that setting")
+	}
+	recorder := &exercise.Recorder{Next: direct(repo.Instance)}
+	connections, err := connect(c, func(engine.Instance) http.RoundTripper { return recorder })
+	if err != nil {
+		return ExerciseReport{}, &config.Invalid{What: "connecting to the forge", Err: err}
+	}
+	db, err := openExisting(ctx, c)
+	if err != nil {
+		return ExerciseReport{}, fmt.Errorf("the exercise needs a running server: %w", err)
+	}
+	where := &sites{config: c, forges: connections, now: time.Now}
+	e := exercise.Exercise{
+		Config: c, Forge: connections.For, GitAuth: where.gitAuth, Deliveries: store.NewDeliveries(db), Recorder: recorder,
+		Wait: o.Wait, Timeout: cmp.Or(o.Timeout, 10*time.Minute), Progress: o.Progress,
+	}
+	report, err := e.Run(ctx, o.Repository)
+	return report, errors.Join(err, db.Close())
+}
