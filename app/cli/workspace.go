@@ -18,7 +18,7 @@ import (
 
 // WorkspaceOptions are those of `chant workspace`.
 type WorkspaceOptions struct {
-	Action    string `arg:"" enum:"check,ls" help:"check validates the workspace and compares generated files with their commands' output; ls lists the members."`
+	Action    string `arg:"" enum:"check,ls" help:"check validates the workspace, warns of what can never deploy, and compares generated files with their commands' output; ls lists the members."`
 	Generated bool   `help:"With check, also run the declared generators other than chant build. They run without a sandbox."`
 	JSON      bool   `name:"json" help:"Print a JSON document."`
 }
@@ -50,11 +50,12 @@ func Workspace(ctx context.Context, h *Host, o WorkspaceOptions, parseBuild func
 	for _, warning := range declare.IdentityWarnings(w.dir, w.Workspace) {
 		c.findings = append(c.findings, finding{Check: "identity", Severity: "warning", Path: w.Declaration.File, Message: warning})
 	}
-	ofRoots, err := rootFindings(repository.Unpacked(w.dir, w.Workspace))
+	checkout := repository.Unpacked(w.dir, w.Workspace)
+	ofRoots, err := rootFindings(checkout)
 	if err != nil {
 		return err
 	}
-	c.findings = append(c.findings, ofRoots...)
+	c.findings = slices.Concat(c.findings, ofRoots, w.obstacles(ctx, checkout))
 	for _, env := range w.Declaration.Envs("") {
 		if env.QuorumUnreachable() {
 			message := fmt.Sprintf("env %s has minApprovals %d, but approvers lists only %d, so its gates cannot open; add approvers or lower minApprovals", env.Name, env.MinApprovals, len(env.Approvers))

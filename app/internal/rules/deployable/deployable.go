@@ -1,0 +1,97 @@
+// Package deployable decides which parts of a valid workspace can never deploy, and names each fix.
+package deployable
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// The names of the checks, as users write them under "checks".
+const (
+	notDeployed  = "not-deployed"
+	undeclared   = "undeclared"
+	localState   = "local-state"
+	cannotPlan   = "cannot-plan"
+	neverApplies = "never-applies"
+	neverGreen   = "never-green"
+	approval     = "approval"
+)
+
+// Facts are a declaration and what its working tree shows.
+type Facts struct {
+	Declaration *project.Declaration
+	Envs        []project.Env
+	Projects    []Project
+	// Unlisted are the directories with a chant.config file that no member names.
+	Unlisted []string
+	// Pipelines has the environments with a generated pipeline, and is true if it applies.
+	Pipelines map[string]bool
+	// Unreported says, by required check, why no push reports it.
+	Unreported map[string]string
+	// Branches is nil if they are not known.
+	Branches []string
+	// Forge is "github" or "gitlab" if the remote is that hosted service.
+	Forge string
+}
+
+// Project is a project and what its files show.
+type Project struct {
+	project.Project
+
+	Code map[string]Code // by root
+	// InOps has the roots that an Op plans or applies.
+	InOps map[string]bool
+	// Undeclared are the directories with a backend or a unit that are neither used nor excluded.
+	Undeclared []string
+	// BadSteps says, by component, why one of its steps cannot be planned.
+	BadSteps map[string]string
+}
+
+// Code is what a scan of one root found.
+type Code struct {
+	Inputs                              []string
+	OverLimit, SyntaxError, UnitProblem string
+	OutsideLinks, MissingModules        []string
+	BackendLacks                        []string
+	StateInCheckout, Terragrunt         bool
+}
+
+// Finding is one obstacle. Its message ends with the fix.
+type Finding struct {
+	Check, Member, File, Message string
+	// Info marks what is deliberate or has another way.
+	Info bool
+}
+
+// Check returns the findings in a stable order.
+func Check(f Facts) (all []Finding) {
+	for _, p := range f.Projects {
+		for _, found := range slices.Concat(p.unclaimed(), f.components(p), p.undeclared()) {
+			found.Member = p.Member
+			all = append(all, found)
+		}
+	}
+	for _, dir := range f.Unlisted {
+		all = append(all, f.warn(undeclared, `%s has a chant.config file, but is no member, so nothing in it deploys; add it to "members" with the kind chant, or other`, dir))
+	}
+	for _, env := range f.Envs {
+		all = append(all, f.applying(env)...)
+		all = append(all, f.approving(env)...)
+	}
+	return slices.Concat(all, f.owners(), f.green())
+}
+
+func warn(check, file, format string, args ...any) Finding {
+	return Finding{Check: check, File: file, Message: fmt.Sprintf(format, args...)}
+}
+
+func (f Facts) warn(check, format string, args ...any) Finding {
+	return warn(check, f.Declaration.File, format, args...)
+}
+
+func (f Finding) asInfo() Finding {
+	f.Info = true
+	return f
+}

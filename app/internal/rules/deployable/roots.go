@@ -1,0 +1,121 @@
+package deployable
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/project"
+)
+
+func (p Project) unclaimed() (all []Finding) {
+	claims := p.Claims()
+	for _, name := range slices.Sorted(maps.Keys(p.Roots)) {
+		switch root := p.Roots[name]; {
+		case claims[name] != "":
+		case p.InOps[name]:
+			all = append(all, p.obstacle(root)...)
+		default:
+			all = append(all, warn(notDeployed, root.File, `no component deploys root %s; set "plainRoots": true in the terraform block, or name the root in a component file`, name))
+		}
+	}
+	return all
+}
+
+func (p Project) undeclared() (all []Finding) {
+	file := path.Join(p.Dir, "chant.config.json")
+	if p.Config != nil {
+		file = p.Config.File
+	}
+	for _, dir := range p.Undeclared {
+		all = append(all, warn(undeclared, file, "%s has a backend or a Terragrunt unit, but is no root; declare it with a rule or a root, or list it in terraform.exclude", dir))
+	}
+	return all
+}
+
+func (f Facts) components(p Project) (all []Finding) {
+	for _, c := range p.Components {
+		envs := slices.DeleteFunc(slices.Clone(f.Envs), func(e project.Env) bool { return !e.Deploys(c) })
+		switch {
+		case c.Disabled:
+			all = append(all, warn(notDeployed, c.File, `%s is disabled; remove "enabled": false to deploy it`, c.Name).asInfo())
+		case len(envs) == 0:
+			all = append(all, warn(notDeployed, c.File, `%s belongs to no environment; give its root an "env", or add it to x-bot.envs[].components`, c.Name))
+		default:
+			all = append(all, contested(c, envs)...)
+			all = append(all, f.steps(p, c)...)
+		}
+	}
+	return all
+}
+
+// contested finds two environments of one branch that have the same root, unless both ask for it.
+func contested(c *project.Component, envs []project.Env) []Finding {
+	for i, one := range envs {
+		for _, other := range envs[i+1:] {
+			shared := one.Lists(c.Name) && other.Lists(c.Name)
+			if one.Branch == other.Branch && !shared && len(c.Roots()) > 0 {
+				return []Finding{warn(cannotPlan, c.File,
+					`environments %s and %s would both apply the state of %s; give its root an "env", or list each environment's components`, one.Name, other.Name, c.Name)}
+			}
+		}
+	}
+	return nil
+}
+
+func (f Facts) steps(p Project, c *project.Component) (all []Finding) {
+	if why := p.BadSteps[c.Name]; why != "" {
+		all = append(all, warn(cannotPlan, c.File, "%s", why))
+	}
+	for _, name := range c.Roots() {
+		all = append(all, p.obstacle(p.Roots[name])...)
+		if f.filtersOut(p.Code[name].Inputs) {
+			all = append(all, f.warn(cannotPlan, "x-bot.plan.paths matches no file of root %s, so changes to it get no plan to approve; add %q", name, path.Join(p.Dir, p.Roots[name].Dir, "**")))
+		}
+	}
+	return all
+}
+
+func (f Facts) filtersOut(files []string) bool {
+	bot := f.Declaration.Bot
+	if bot == nil || len(bot.Plan.Paths) == 0 || len(files) == 0 {
+		return false
+	}
+	return !slices.ContainsFunc(files, func(file string) bool {
+		return slices.ContainsFunc(bot.Plan.Paths, func(glob string) bool { return project.MatchGlob(glob, file) })
+	})
+}
+
+// obstacle returns only the first, because a file that cannot be read may hold the backend.
+func (p Project) obstacle(root project.Root) []Finding {
+	found := func(check, text string) []Finding {
+		return []Finding{warn(check, root.File, "root %s: %s", root.Name, text)}
+	}
+	switch code := p.Code[root.Name]; {
+	case code.OverLimit != "":
+		return found(cannotPlan, code.OverLimit)
+	case len(code.OutsideLinks) > 0:
+		return found(cannotPlan, code.OutsideLinks[0]+" is a link that leads outside the repository; commit the file itself")
+	case code.UnitProblem != "":
+		return found(cannotPlan, code.UnitProblem)
+	case root.Hooks.Any(): // they may write or replace any file
+		return nil
+	case code.SyntaxError != "":
+		return found(cannotPlan, code.SyntaxError+"; correct the file")
+	case len(code.Inputs) == 0:
+		return found(cannotPlan, root.Dir+` has no Terraform files; correct "dir"`)
+	case len(code.MissingModules) > 0:
+		return found(cannotPlan, "the module "+code.MissingModules[0]+" does not exist; correct its source, or check out its submodule")
+	case code.StateInCheckout && !p.keepsNoState(root):
+		return found(localState, "its state is in the checkout, which chant discards after each run; give it a remote backend")
+	case len(code.BackendLacks) > 0 && !code.Terragrunt:
+		return found(cannotPlan, "its backend has no "+strings.Join(code.BackendLacks, ", ")+`; add that to "backendConfig" or "backendFiles"`)
+	}
+	return nil
+}
+
+// keepsNoState reports whether the root may be a live one of choudoufu.
+func (p Project) keepsNoState(root project.Root) bool {
+	return root.Binary == "" && p.Config != nil && p.Config.Terraform != nil && p.Config.Terraform.Binary == "choudoufu"
+}
