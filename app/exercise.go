@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"strings"
 	"time"
 
 	"github.com/chant-bot/chant/app/config"
@@ -31,7 +30,7 @@ type ExerciseReport = exercise.Report
 // Exercise takes one change through a scratch repository. The server must be running.
 func Exercise(ctx context.Context, c *config.Config, o ExerciseOptions) (ExerciseReport, error) {
 	repo, err := c.Named(o.Repository)
-	if err != nil || strings.Contains(o.Repository, "*") || !c.Allows(repo) {
+	if err != nil || !c.Allows(repo) {
 		return ExerciseReport{}, fmt.Errorf("%s is not a served repository; name one as OWNER/NAME, and add it to the server's repositories", o.Repository)
 	}
 	if c.Terraform == "none" {
@@ -46,10 +45,10 @@ func Exercise(ctx context.Context, c *config.Config, o ExerciseOptions) (Exercis
 	if err != nil {
 		return ExerciseReport{}, fmt.Errorf("the exercise needs a running server: %w", err)
 	}
-	where := &sites{config: c, forges: connections, now: time.Now}
+	where := &sites{config: c, forges: connections, now: time.Now, db: db, settings: store.NewSettings(db)}
 	e := exercise.Exercise{
 		Config: c, Forge: connections.For, GitAuth: where.gitAuth, Deliveries: store.NewDeliveries(db), Recorder: recorder,
-		Wait: o.Wait, Timeout: cmp.Or(o.Timeout, 10*time.Minute), Progress: o.Progress,
+		Wait: o.Wait, Timeout: cmp.Or(o.Timeout, 10*time.Minute), Progress: o.Progress, AddWebhook: where.addWebhook,
 	}
 	report, err := e.Run(ctx, o.Repository)
 	return report, errors.Join(err, db.Close())

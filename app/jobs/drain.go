@@ -223,7 +223,7 @@ func (g *gathering) handle(ctx context.Context, d store.Delivery) (string, store
 		return "", "", from.err
 	case from.why != "":
 		return from.why, store.DeliveryIgnored, nil
-	case d.Sender.ID == from.self && ownAct(from.site, d):
+	case d.Sender.ID == from.self && ownAct(from.site, d, event):
 		return "caused by chant", store.DeliveryIgnored, nil
 	}
 	from.err = g.announced(ctx, from.site, d, event)
@@ -244,7 +244,11 @@ func (g *gathering) handle(ctx context.Context, d store.Delivery) (string, store
 // did. That is known here already, and a hint at it would only make every settle
 // cause another one. A person whose token we use does things too: then only
 // statuses are ours, and comments are told apart when they are read.
-func ownAct(site *repository.Client, d store.Delivery) bool {
+func ownAct(site *repository.Client, d store.Delivery, event engine.Event) bool {
+	switch event.(type) {
+	case engine.ChangeUpdated, engine.ChangeClosed: // chant's own pull requests are planned like any other
+		return false
+	}
 	if d.Event == "workflow_run" { // its sender only started the run
 		return false
 	}

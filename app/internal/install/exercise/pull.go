@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/install/doctor"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/comments/command"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
@@ -43,8 +44,7 @@ func (r *run) propose(ctx context.Context, files map[string][]byte, p forges.Pro
 }
 
 func (r *run) pullURL() string {
-	path := map[engine.ForgeKind]string{engine.GitHub: "/pull/", engine.GitLab: "/-/merge_requests/", engine.Forgejo: "/pulls/"}
-	return fmt.Sprint(r.info.HTMLURL, path[r.site.Repo.Instance.Kind], r.change.Number)
+	return r.info.HTMLURL + r.site.Repo.Instance.PullPath(r.change.Number)
 }
 
 // onPull reads the pull request again before each look, and ends the wait if it was closed.

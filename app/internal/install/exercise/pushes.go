@@ -62,6 +62,9 @@ func (r *run) pushBranch(ctx context.Context) (result, error) {
 	if err := r.skipEarlierWebhooks(ctx); err != nil {
 		return failed("%v", err).fixBy("run the exercise with the server's user and configuration"), nil
 	}
+	if err := r.AddWebhook(ctx, r.site.Repo); err != nil {
+		return failed("%v", err).fixBy("let chant's account manage the repository's webhooks"), nil
+	}
 	return passed("pushed a test branch"), r.create(ctx, r.testBranch(), "Test a push [skip ci]", nil)
 }
 

@@ -1,10 +1,13 @@
 package setup_test
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -49,9 +52,31 @@ func TestAMatchWithADeclarationGetsItsWebhook(t *testing.T) {
 				t.Error("a match without a declaration was changed")
 			}
 
+			scratch := must(f.CreateRepo("acme", "scratch"))
+			scratch.SetPermission(f.User("chant"), "admin")
+			must(scratch.Commit("main", map[string]string{"README.md": "scratch"}, f.User("alice")))
+			if got := s.firstRequestOfExercise("acme/scratch"); !strings.Contains(got, "to merge the declaration") {
+				t.Errorf("the exercise of a match ends with %q", got)
+			}
+
 			moved := strings.Replace(s.url, "127.0.0.1", "localhost", 1)
 			newBrowser(t).open(s.newLink(false)).submit("externalUrl", moved, "forge", "keep").submit("repository", "acme/*").shows(ok, "chant is connected")
 			await(t, "a webhook for the new address", func() bool { return slices.Contains(f.infra.WebhookURLs(), moved+"/webhooks/gitlab") })
 		})
 	}
+}
+
+// firstRequestOfExercise runs doctor's exercise until it needs a person.
+func (s *server) firstRequestOfExercise(name string) (last string) {
+	ctx, cancel := context.WithCancel(s.t.Context())
+	defer cancel()
+	c := s.config()
+	c.Terraform = "terraform"
+	must(app.Exercise(ctx, c, app.ExerciseOptions{Repository: name, Wait: time.Minute, Progress: func(text string) {
+		last = text
+		if strings.Contains(text, "for you") {
+			cancel()
+		}
+	}}))
+	return last
 }
