@@ -185,8 +185,8 @@ var declared = levels{
 		"app": {
 			"TestAHotfixIsApprovedWithAReasonOnItsPage",
 			"TestAMatchIsServedWhileItHasADeclaration",
-			"TestAMatchIsSilentUntilItIsOnboarded",
-			"TestAMatchReadsNothingElse",
+			"TestLinesOfTheLogNameWhatTheyConcern",
+			"TestTheFirstPageSaysWhatTheSweepMayNotRead",
 			"TestAnEarlyReviewerIsToldToApproveAgain",
 			"TestPlanTimeoutNamesItsSetting",
 			"TestTheGateOfOneRootShowsWhoHasApproved",
