@@ -19,6 +19,7 @@ type CodeOwners struct {
 	gitLab  bool   // a path without a leading slash matches at any depth
 	sum     string // of the content
 	entries []ownersEntry
+	index   map[string][]int // see indexEntries
 	// unusable are the lines that do not do what they seem to.
 	unusable Problems
 }
@@ -87,6 +88,7 @@ func (c *CodeOwners) ParseWith(text string, compile func(expr string) (matches f
 			c.entries = append(c.entries, e)
 		}
 	}
+	c.index = indexEntries(c.entries)
 	return r.problems.Err()
 }
 
@@ -192,7 +194,8 @@ func (c *CodeOwners) ofRoot(dir string) []ownersEntry { return c.of(path.Join(di
 // of returns the owners of a file: those of each section's last matching line or, with regular
 // expressions, of all matching lines together.
 func (c *CodeOwners) of(file string) (found []ownersEntry) {
-	for _, e := range c.entries {
+	for _, at := range c.candidates(file) {
+		e := c.entries[at]
 		if e.advisory || !c.matches(e, file) {
 			continue
 		}

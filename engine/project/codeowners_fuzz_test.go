@@ -2,6 +2,8 @@ package project
 
 import (
 	"errors"
+	"fmt"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -34,9 +36,36 @@ func FuzzCodeOwners(f *testing.F) {
 				t.Errorf("%+v is required", e)
 			}
 		}
+		for i, e := range c.entries {
+			if c.OnGitLab().matches(e, file) && !slices.Contains(c.candidates(file), i) {
+				t.Errorf("the index misses %q", e.pattern)
+			}
+		}
 		// A last line for all files gives every file an owner, unless a section or an exclusion says otherwise.
 		if all := (&CodeOwners{File: c.File}); !strings.ContainsAny(text, "[!\x00") && (all.Parse(text+"\n* @last") != nil || len(all.of(file)) != 1) {
 			t.Errorf("%q has the owners %+v", file, all.of(file))
 		}
 	})
+}
+
+// Ten times the roots should take about ten times as long.
+func BenchmarkALineForEachRoot(b *testing.B) {
+	for _, roots := range []int{300, 3000} {
+		c := &CodeOwners{File: "CODEOWNERS"}
+		set := RuleSet{Rules: []Rule{{Name: "teams", CodeOwners: c}}, Members: map[string]Location{}}
+		var text strings.Builder
+		for i := range roots {
+			fmt.Fprintf(&text, "/r/a%d/ @owner%[1]d\n", i)
+			set.Members[fmt.Sprint("a", i)] = Location{Dir: fmt.Sprint("r/a", i)}
+		}
+		if err := c.Parse(text.String()); err != nil {
+			b.Fatal(err)
+		}
+		b.Run(fmt.Sprint(roots), func(b *testing.B) {
+			for b.Loop() {
+				Rulebook{set}.For(set)
+				Rulebook{set}.Changes(set)
+			}
+		})
+	}
 }

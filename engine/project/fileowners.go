@@ -94,16 +94,24 @@ func (b Rulebook) restoresFile(unapproved Rule, member, file string, later RuleS
 	})
 }
 
+// rulesOf returns the expanded rules that select a member.
+func (s RuleSet) rulesOf(member string) []Rule {
+	only := map[string]Location{}
+	if at, found := s.Members[member]; found {
+		only[member] = at
+	}
+	return slices.DeleteFunc(s.expand(only), func(r Rule) bool { return !r.Selects(member) })
+}
+
 // fileChanges returns the owners of Inputs whom a later set no longer asks, once for each line.
 func (s RuleSet) fileChanges(later RuleSet, earlier Rulebook) (changes []RuleChange) {
-	ofRoots, ofLaterRoots, ofLaterFiles := s.expand(s.Members), later.expand(later.Members), later.fileRules()
+	ofLaterFiles := later.fileRules()
 	for _, r := range s.fileRules() {
 		if hasRule(ofLaterFiles, r) {
 			continue
 		}
 		for _, member := range slices.DeleteFunc(slices.Sorted(maps.Keys(s.Inputs)), func(name string) bool { return !r.files.Selects(name) }) {
-			others := func(other Rule) bool { return !other.Selects(member) }
-			asked := slices.DeleteFunc(slices.Concat(ofRoots, ofLaterRoots), others) // a root's owners are compared by themselves
+			asked := slices.Concat(s.rulesOf(member), later.rulesOf(member)) // a root's owners are compared by themselves
 			for _, file := range s.Inputs[member] {
 				now := FileOwners(ofLaterFiles, member, []string{file})
 				for _, entry := range r.files.CodeOwners.of(file) {

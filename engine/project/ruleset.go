@@ -117,12 +117,16 @@ func (s RuleSet) changes(later RuleSet, earlier Rulebook) (changes []RuleChange)
 	if later.Env != nil {
 		now = append(now, Rule{Name: "minApprovals", Approvers: later.Env.Approvers, MinApprovals: later.Env.MinApprovals})
 	}
+	named := map[string][]Rule{}
+	for _, r := range now {
+		named[r.Name] = append(named[r.Name], r)
+	}
 	for _, r := range slices.Concat(s.expand(s.Members), s.lostQuorum(later)) {
 		c := RuleChange{Old: r, Moved: slices.DeleteFunc(slices.Clone(moved), func(name string) bool { return r.Roots == nil || !r.Selects(name) })}
-		if i := slices.IndexFunc(now, func(n Rule) bool { return n.Name == r.Name }); i >= 0 {
-			c.New = &now[i]
+		if same := named[r.Name]; len(same) > 0 {
+			c.New = &same[0]
 		}
-		if len(c.Moved) > 0 || !hasRule(now, r) {
+		if len(c.Moved) > 0 || !hasRule(named[r.Name], r) {
 			changes = append(changes, c)
 		}
 	}
@@ -135,15 +139,18 @@ type Rulebook []RuleSet
 // For returns the rules for the plans of a commit. A rule whose root is gone also selects the
 // new and moved ones, because one of them may have its state.
 func (b Rulebook) For(planned RuleSet) (rules []Rule) {
+	byKey := map[string]int{}
 	for _, s := range b {
 		gone, added := s.moved(planned), planned.moved(s)
 		for _, r := range slices.Concat(s.expand(s.Members), s.expand(planned.Members), s.lostQuorum(b[0]), s.fileRules()) {
 			if own := cmp.Or(r.files, &r); own.Roots != nil && slices.ContainsFunc(gone, own.Selects) {
 				own.also = slices.Concat(own.also, added)
 			}
-			if i := slices.IndexFunc(rules, func(known Rule) bool { return hasRule([]Rule{known}, r) }); i >= 0 {
+			key := r.Name + r.Key()
+			if i, known := byKey[key]; known {
 				rules[i].also = slices.Concat(rules[i].also, r.also)
 			} else {
+				byKey[key] = len(rules)
 				rules = append(rules, r)
 			}
 		}

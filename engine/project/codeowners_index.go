@@ -1,0 +1,59 @@
+package project
+
+import (
+	"slices"
+	"strings"
+)
+
+// indexEntries files each entry under the rarest name that a matching path must contain, or under "" if there is none.
+func indexEntries(entries []ownersEntry) map[string][]int {
+	uses := map[string]int{}
+	for _, e := range entries {
+		for _, name := range e.fixedNames() {
+			uses[name]++
+		}
+	}
+	index := map[string][]int{}
+	for i, e := range entries {
+		rarest := ""
+		if names := e.fixedNames(); len(names) > 0 {
+			rarest = slices.MinFunc(names, func(a, b string) int { return uses[a] - uses[b] })
+		}
+		index[rarest] = append(index[rarest], i)
+	}
+	return index
+}
+
+// fixedNames returns path segments that every match of an entry has.
+func (e ownersEntry) fixedNames() []string {
+	pattern := e.pattern
+	if e.expression != nil {
+		if e.negated || strings.Contains(pattern, "|") {
+			return nil
+		}
+		pattern = fixedDir(strings.TrimPrefix(pattern, "^"))
+	}
+	// Any invalid byte matches any other, and counts as U+FFFD here too.
+	return slices.DeleteFunc(strings.Split(pattern, "/"), func(name string) bool { return name == "" || strings.ContainsAny(name, "*?\ufffd") })
+}
+
+// fixedDir returns the directories that a regular expression without alternatives starts with.
+func fixedDir(expression string) string {
+	if end := strings.IndexAny(expression, `\.+*?()[]{}^$`); end >= 0 {
+		if expression[end] != '.' && expression[end] != '[' { // what precedes it may be optional
+			end = max(end-1, 0)
+		}
+		expression = expression[:end]
+	}
+	return expression[:strings.LastIndex(expression, "/")+1]
+}
+
+// candidates returns the indexes of the entries that may match a file, in order.
+func (c *CodeOwners) candidates(file string) []int {
+	found := slices.Clone(c.index[""])
+	for name := range strings.SplitSeq(file, "/") {
+		found = append(found, c.index[name]...)
+	}
+	slices.Sort(found)
+	return slices.Compact(found)
+}
