@@ -118,7 +118,7 @@ func (s *scanner) expand(rule ruleEntry, tree project.Tree) (roots []project.Roo
 	return roots
 }
 
-// tryRule accepts a rule that declares at least two roots, and needs no more exclusions than that.
+// tryRule accepts a rule that declares enough roots, and needs no more exclusions than that.
 func (s *scanner) tryRule(rule ruleEntry, tree project.Tree) bool {
 	roots := s.expand(rule, tree)
 	for _, root := range roots {
@@ -139,7 +139,7 @@ func (s *scanner) tryRule(rule ruleEntry, tree project.Tree) bool {
 	nameTaken := func(r *Root) bool {
 		return covered[r] == "" && slices.ContainsFunc(roots, func(root project.Root) bool { return root.Name == r.Name })
 	}
-	if len(roots) < 2 || len(roots) < len(rule.Exclude) || len(covered) < len(roots) || covered[nil] != "" || slices.ContainsFunc(s.result.Roots, nameTaken) {
+	if len(roots) < fewestRoots(rule) || len(roots) < len(rule.Exclude) || len(covered) < len(roots) || covered[nil] != "" || slices.ContainsFunc(s.result.Roots, nameTaken) {
 		return false
 	}
 	for r, name := range covered {

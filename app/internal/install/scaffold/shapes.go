@@ -47,10 +47,14 @@ func (r *Root) anchor() string {
 
 func (s *scanner) shapeOf(r *Root) shape {
 	sh := shape{values: map[string]string{envPart: r.namedEnv, labelPart: withoutWord(r.label, r.namedEnv)}}
-	dirs, parts := strings.Split(r.Dir, "/"), []string{}
+	dirs, inStack := splitAtStack(r)
+	var parts []string
 	for i, name := range dirs {
 		part, rest := fmt.Sprintf("{%d}", i), withoutWord(name, r.namedEnv)
 		switch {
+		case inStack && i == len(dirs)-1:
+			sh.values[part] = name
+			parts = append(parts, part)
 		case container.MatchString(name) && (i < len(dirs)-1 || name == ".") || isEnvParent(name):
 			parts = append(parts, name)
 		case strings.Contains(name, rest):
@@ -180,5 +184,6 @@ func generalize(shapes []shape) candidate {
 	tidy := func(name string) string {
 		return strings.Trim(notInTemplate.ReplaceAllString(strings.ToLower(name), "-"), "-")
 	}
+	rule.Match = anyDepthInStack(rule.Match)
 	return candidate{rule, []string{tidy(cmp.Or(rule.Name, whole)), tidy(whole)}}
 }

@@ -3,8 +3,10 @@ package scaffold
 import (
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 const stackTemplate = "template of a Terragrunt stack"
@@ -44,4 +46,40 @@ func (s *scanner) addStackUnits() error {
 		}
 	}
 	return nil
+}
+
+// splitAtStack returns the segments of a root's directory. If inStack is true, the last one is the whole path within
+// the outermost stack of its environment, so that the units of nested stacks have one shape.
+func splitAtStack(r *Root) (segments []string, inStack bool) {
+	segments = strings.Split(r.Dir, "/")
+	if len(r.VarFiles)+len(r.BackendFiles) > 0 { // their paths depend on the depth
+		return segments, false
+	}
+	for i, name := range segments[:len(segments)-1] {
+		if name != project.StackDir {
+			continue
+		}
+		stack, unit := path.Join(segments[:i]...), path.Join(segments[i+1:]...)
+		if withoutWord(unit, r.namedEnv) == unit || withoutWord(stack, r.namedEnv) != stack {
+			return append(segments[:i+1], unit), true
+		}
+	}
+	return segments, false
+}
+
+// anyDepthInStack lets a pattern for the units of a stack match those of its nested stacks too.
+func anyDepthInStack(match string) string {
+	dir, last := path.Split(match)
+	if path.Base(dir) != project.StackDir || last == envPart || placeholder.FindString(last) != last {
+		return match
+	}
+	return strings.TrimSuffix(match, "}") + "...}"
+}
+
+// fewestRoots is how many roots are worth a rule. A stack needs one anyway, or a new unit would not be deployed.
+func fewestRoots(rule ruleEntry) int {
+	if strings.Contains(rule.Match, project.StackDir) {
+		return 1
+	}
+	return 2
 }
