@@ -176,7 +176,7 @@ func (p Project) terraform() *Terraform {
 // HasRootRules reports whether rules declare the project's roots.
 func (p Project) HasRootRules() bool { return len(p.terraform().Rules) > 0 }
 
-// RootRuleWarnings describes the rules that declare no root.
+// RootRuleWarnings describes the rules that declare no root, or that drop some.
 func (p Project) RootRuleWarnings() []string {
 	return cmp.Or(p.terraform().Expansion, &Expansion{}).warnings
 }
@@ -218,6 +218,9 @@ func (p Project) RulesRead(file string) bool {
 	if file == ".gitmodules" || t.Expansion.sources[file] || inside && (isSubmodule || path.Base(name) == "terragrunt.stack.hcl") {
 		return true
 	}
+	if t.Expansion.decideModules[path.Dir(file)] && configName.MatchString(file) {
+		return true
+	}
 	for source := range t.Expansion.sources {
 		if strings.HasPrefix(source, file+"/") { // a submodule
 			return true
@@ -231,7 +234,8 @@ func (p Project) RulesRead(file string) bool {
 	})
 }
 
-// RulesDropped reports whether a root of before, which p lacks, may be missing only because the rules were edited.
+// RulesDropped reports whether a root of before, which p lacks, may be missing only because the rules were edited,
+// or because they take it for a module.
 func (p Project) RulesDropped(before Project, root string) bool {
 	was, now := before.terraform(), p.terraform()
 	has := func(t *Terraform, text string) bool {
@@ -241,7 +245,7 @@ func (p Project) RulesDropped(before Project, root string) bool {
 	switch old := before.Roots[root]; {
 	case old.Origin.Rule == "": // a rule was meant to replace it
 		return addsRule
-	case !has(now, old.Origin.Text):
+	case !has(now, old.Origin.Text), p.ModuleUser(path.Join(before.Dir, old.Dir)) != "":
 		return true
 	default: // excluded, or replaced by another rule or an explicit root
 		return cmp.Or(now.Expansion, &Expansion{}).passedOver[old.Name] || excludes(now.Exclude, old.Dir) || excludes(now.Exclude, old.Origin.Path)

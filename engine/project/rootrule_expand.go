@@ -25,6 +25,8 @@ type Tree struct {
 	Sources []string
 	// Parse decodes a file of the workspace. It returns nil if there is none.
 	Parse func(file string) (*Node, error)
+	// Modules may be nil.
+	Modules ModuleFinder
 }
 
 // Expansion is what Expand found besides the roots.
@@ -34,6 +36,9 @@ type Expansion struct {
 	lists      map[string][]string // by root, the files that its rule repeats over
 	passedOver map[string]bool     // names of roots that something else replaces
 	warnings   []string
+	// modules is the result of Tree.Modules. decideModules has all directories that it names.
+	modules       map[string]string
+	decideModules map[string]bool
 }
 
 // Reaches reports whether a rule can match at or below a directory of the project.
@@ -56,23 +61,29 @@ type expander struct {
 	tokens  map[*Node][][]int // where the placeholders of a string are
 	// tried counts the combinations. own and shadowed count the roots of the present rule.
 	tried, own, shadowed int
-	expanded             int // bytes
+	expanded             int           // bytes
+	dropped              []droppedRoot // of the present rule
 }
 
 // Expand adds the roots of the rules to c. dir is the project's. components may declare further explicit roots.
-// The error is Problems, or one of tree.Parse.
+// The error is Problems, or one of tree.Parse or tree.Modules.
 func (c *Config) Expand(dir string, tree Tree, components []*Component) error {
 	t := c.Terraform
 	x := &expander{
 		reader: &reader{code: CodeConfigInvalid, file: c.File}, Terraform: t, dir: dir,
 		explicit: map[string][]Root{}, earlier: map[[2]string][]Root{}, parsed: map[string]*Node{}, tokens: map[*Node][][]int{},
 	}
-	t.Expansion = &Expansion{tree: tree, sources: map[string]bool{}, lists: map[string][]string{}, passedOver: map[string]bool{}}
+	t.Expansion = &Expansion{tree: tree, sources: map[string]bool{}, lists: map[string][]string{}, passedOver: map[string]bool{}, decideModules: map[string]bool{}}
 	for _, file := range tree.Sources {
 		t.Expansion.sources[file] = true
 	}
-	for _, root := range explicitRoots(c, components) {
+	explicit := explicitRoots(c, components)
+	for _, name := range slices.Sorted(maps.Keys(explicit)) {
+		root := explicit[name]
 		x.explicit[root.Dir] = append(x.explicit[root.Dir], root)
+	}
+	if err := x.findModules(); err != nil {
+		return err
 	}
 	for _, rule := range t.Rules {
 		if err := x.expandRule(rule); err != nil {
@@ -104,17 +115,17 @@ func (in instance) with(name string, b binding) instance {
 
 func (x *expander) expandRule(rule RootRule) error {
 	x.own, x.shadowed = 0, 0
+	x.dropped = nil
 	for _, in := range x.matches(rule) {
+		if x.isModule(rule, in) {
+			continue
+		}
 		if err := x.repeat(rule, in, rule.each); err != nil || len(x.problems) > 0 {
 			return err // the other matches would repeat the problem
 		}
 	}
-	why := "correct its pattern or its lists, or delete it"
-	if x.shadowed > 0 {
-		why = "an earlier rule declares each of its matches; move it before that one, or delete it"
-	}
-	if x.own == 0 && len(x.problems) == 0 {
-		x.Expansion.warnings = append(x.Expansion.warnings, fmt.Sprintf("%s:%d: %s declares no root; %s", x.file, rule.node.Line, rule.field, why))
+	if warning := x.warning(); warning != "" && len(x.problems) == 0 {
+		x.Expansion.warnings = append(x.Expansion.warnings, fmt.Sprintf("%s:%d: %s %s", x.file, rule.node.Line, rule.field, warning))
 	}
 	return nil
 }
@@ -287,7 +298,8 @@ func (x *expander) add(rule RootRule, in instance) {
 		others = others[:i]
 	}
 	if in.path != "" && slices.ContainsFunc(others, func(r Root) bool { return !repeated || r.replaces(root, true) }) {
-		x.Expansion.passedOver[root.Name], x.shadowed = true, x.shadowed+1
+		x.passOver(root, slices.Concat(others, x.explicit[root.Dir]))
+		x.shadowed++
 		return
 	}
 	if x.own++; rule.field != x.Rules[len(x.Rules)-1].field {
@@ -296,7 +308,7 @@ func (x *expander) add(rule RootRule, in instance) {
 	switch other, taken := x.Roots[root.Name]; {
 	case !x.count(rule):
 	case slices.ContainsFunc(x.explicit[root.Dir], func(e Root) bool { return e.replaces(root, repeated) }):
-		x.Expansion.passedOver[root.Name] = true
+		x.passOver(root, x.explicit[root.Dir])
 	case taken:
 		x.fail(rule.node.Line, rule.field, `use more placeholders in "name", or exclude one path`, "%s and %s are both named %q", other.describe(), root.describe(), root.Name)
 	default:
@@ -309,10 +321,8 @@ func (root Root) replaces(other Root, repeated bool) bool {
 	usesMatch := func(r Root) bool {
 		return slices.ContainsFunc(slices.Concat(r.VarFiles, r.BackendFiles), func(file string) bool { return path.Join(r.Dir, file) == other.Origin.Path })
 	}
-	sameState := root.Workspace == other.Workspace && slices.Equal(root.BackendFiles, other.BackendFiles) &&
-		maps.Equal(root.BackendConfig, other.BackendConfig) && maps.Equal(root.EnvVars, other.EnvVars)
 	switch {
-	case root.Name == other.Name || sameState:
+	case root.Name == other.Name || root.sameStateSettings(other):
 		return true
 	case repeated:
 		return false

@@ -44,7 +44,7 @@ func (l *loader) mergeBackendFiles(dir string, config *project.Config) error {
 
 func (l *loader) backendFile(root project.Root, file string) (map[string]string, error) {
 	if fs.ValidPath(file) {
-		if data, ok, err := l.read(file); err != nil {
+		if data, ok, err := l.readUpTo(file, maxBackendBytes); err != nil {
 			return nil, err
 		} else if ok {
 			return ParseBackendFile(data, file)

@@ -37,7 +37,7 @@ func TestALargeFileIsRefusedUnread(t *testing.T) {
 func TestAliasesCannotRepeatALongString(t *testing.T) {
 	t.Parallel()
 	text := []byte("a: &a " + strings.Repeat("x", 100_000) + "\nb: [" + strings.Repeat("*a, ", 1000) + "]\n")
-	_, declaration := parseYAML(text, "a.yaml")
+	_, declaration := parseYAML(text, "a.yaml", false)
 	_, settings := decodeConftestSettings(".yaml", text)
 	for _, err := range []error{declaration, settings} {
 		if err == nil || !strings.Contains(err.Error(), "limit of 64 MiB") {

@@ -21,14 +21,22 @@ const (
 	maxNodes = 100_000 // values in a file, YAML aliases expanded
 	maxKey   = 512     // bytes of a key; keys are joined to name fields
 	maxFiles = 20_000  // component files in a project
+
+	maxBackendBytes = 16 << 20 // as for any Terraform file
 )
 
 // Parse decodes the content of a file as JSON, JSONC or YAML by its extension. shown
 // is its name to people, relative to the checkout. The error is project.Problems with
 // the line of the fault.
-func Parse(data []byte, shown string) (*project.Node, error) {
+func Parse(data []byte, shown string) (*project.Node, error) { return parseFile(data, shown, false) }
+
+// ParseList is Parse for a file that a rule repeats over. Terraform may read it too, so its YAML can
+// have merge keys, keys that are not strings, and numbers that JSON lacks.
+func ParseList(data []byte, shown string) (*project.Node, error) { return parseFile(data, shown, true) }
+
+func parseFile(data []byte, shown string, listed bool) (*project.Node, error) {
 	if len(data) > maxBytes {
-		return nil, tooLarge(shown)
+		return nil, tooLarge(shown, maxBytes)
 	}
 	data = UTF8(data)
 	if at := invalidUTF8(data); at > 0 {
@@ -40,13 +48,13 @@ func Parse(data []byte, shown string) (*project.Node, error) {
 	case ".jsonc":
 		return parseJSON(data, shown, true)
 	case ".yaml", ".yml":
-		return parseYAML(data, shown)
+		return parseYAML(data, shown, listed)
 	}
 	return nil, unparseable(shown, 0, "use .json, .jsonc, .yaml or .yml", "has an unknown extension")
 }
 
-func tooLarge(shown string) error {
-	return unparseable(shown, 0, "split it or remove what does not belong in it", "is larger than %d KiB", maxBytes>>10)
+func tooLarge(shown string, limit int) error {
+	return unparseable(shown, 0, "split it or remove what does not belong in it", "is larger than %d KiB", limit>>10)
 }
 
 func unparseable(file string, line int, next, format string, args ...any) error {

@@ -124,11 +124,13 @@ type Options struct {
 	Files   map[string][]byte
 	// Stack reads the Terragrunt stack of a directory. Without it, a rule that reaches a stack is an error.
 	Stack func(dir string) (Stack, error)
+	// Modules is project.Tree.Modules. Without it, a rule takes every directory that it matches for a root.
+	Modules project.ModuleFinder
 }
 
 // Load is the function Load with these options.
 func (o Options) Load(dir string) (*project.Workspace, error) {
-	return (&loader{pending: o.Pending, dirs: o.Dirs, files: o.Files, stack: o.Stack}).load(dir, nil)
+	return (&loader{pending: o.Pending, dirs: o.Dirs, files: o.Files, stack: o.Stack, modules: o.Modules}).load(dir, nil)
 }
 
 func (l *loader) load(dir string, base *project.Declaration) (*project.Workspace, error) {
@@ -155,18 +157,21 @@ type loader struct {
 	pending  map[string][]byte // files at the top that are not written yet
 	problems project.Problems
 
-	dirs  map[string]map[string]fs.FileMode // see LoadKnown
-	files map[string][]byte
-	stack func(dir string) (Stack, error)
+	dirs    map[string]map[string]fs.FileMode // see LoadKnown
+	files   map[string][]byte
+	stack   func(dir string) (Stack, error)
+	modules project.ModuleFinder
 }
 
 // read gives a file's content; false when there is none. A link is followed
 // inside the checkout only.
-func (l *loader) read(name string) ([]byte, bool, error) {
+func (l *loader) read(name string) ([]byte, bool, error) { return l.readUpTo(name, maxBytes) }
+
+func (l *loader) readUpTo(name string, limit int) ([]byte, bool, error) {
 	if data, ok := l.pending[name]; ok {
 		return data, true, nil
 	}
-	if data, ok := l.files[name]; ok && len(data) <= maxBytes {
+	if data, ok := l.files[name]; ok && len(data) <= limit {
 		return slices.Clone(data), true, nil
 	}
 	f, err := l.root.Open(name)
@@ -187,17 +192,17 @@ func (l *loader) read(name string) ([]byte, bool, error) {
 	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
 		return nil, false, project.Problems{{Code: project.CodePlacement, File: name, Message: "is not a regular file", Next: "replace it with a file"}}
 	}
-	data, err := readBounded(f, name)
+	data, err := readBounded(f, name, limit)
 	return data, err == nil, err
 }
 
-func readBounded(r io.Reader, shown string) ([]byte, error) {
-	data, err := io.ReadAll(io.LimitReader(r, maxBytes+1))
+func readBounded(r io.Reader, shown string, limit int) ([]byte, error) {
+	data, err := io.ReadAll(io.LimitReader(r, int64(limit)+1))
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w", shown, err)
 	}
-	if len(data) > maxBytes {
-		return nil, tooLarge(shown)
+	if len(data) > limit {
+		return nil, tooLarge(shown, limit)
 	}
 	return data, nil
 }

@@ -180,7 +180,7 @@ func TestWhatLooksLikeAnotherTypeInYAMLIsText(t *testing.T) {
 
 func TestNoMoreOfAFileIsReadThanItsBound(t *testing.T) {
 	t.Parallel()
-	_, err := readBounded(strings.NewReader(strings.Repeat(" ", maxBytes+1)), "sub/x.json")
+	_, err := readBounded(strings.NewReader(strings.Repeat(" ", maxBytes+1)), "sub/x.json", maxBytes)
 	wantProblem(t, err, "sub/x.json", "larger than")
 }
 

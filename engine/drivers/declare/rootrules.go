@@ -30,7 +30,7 @@ func (l *loader) expandRules(d *project.Declaration, dir string, config *project
 	if len(config.Terraform.Rules) == 0 {
 		return nil
 	}
-	w := &ruleWalk{loader: l, d: d, config: config, top: dir, tree: project.Tree{Files: map[string]bool{}, Dirs: map[string]bool{}, Parse: l.parseList}}
+	w := &ruleWalk{loader: l, d: d, config: config, top: dir, tree: project.Tree{Files: map[string]bool{}, Dirs: map[string]bool{}, Parse: l.parseList, Modules: l.modules}}
 	if err := w.visit("."); err != nil {
 		return l.note(err, project.CodeConfigInvalid)
 	}
@@ -39,7 +39,7 @@ func (l *loader) expandRules(d *project.Declaration, dir string, config *project
 
 // initExclusions returns x-init.exclude, where earlier releases stored what terraform.exclude has now.
 func (l *loader) initExclusions(d *project.Declaration) (globs []string) {
-	n, _ := l.parseIfAny(d.File) // it has just loaded
+	n, _ := l.parse(d.File) // it has just loaded
 	if list := n.Get("x-init").Get("exclude"); list != nil {
 		for _, item := range list.Items {
 			if item.Text != "" {
@@ -50,15 +50,6 @@ func (l *loader) initExclusions(d *project.Declaration) (globs []string) {
 	return globs
 }
 
-// parseIfAny returns nil for a missing file.
-func (l *loader) parseIfAny(file string) (*project.Node, error) {
-	data, found, err := l.read(file)
-	if err != nil || !found {
-		return nil, err
-	}
-	return Parse(data, file)
-}
-
 // parseList refuses a link, because a change to its target would not be seen to add or remove a root.
 func (l *loader) parseList(file string) (*project.Node, error) {
 	for name := file; name != "."; name = path.Dir(name) {
@@ -66,7 +57,11 @@ func (l *loader) parseList(file string) (*project.Node, error) {
 			return nil, project.Problems{{Code: project.CodePlacement, File: name, Message: "is a symbolic link", Next: "name the file itself"}}
 		}
 	}
-	return l.parseIfAny(file)
+	data, found, err := l.read(file)
+	if err != nil || !found {
+		return nil, err
+	}
+	return ParseList(data, file)
 }
 
 // ruleWalk lists what a project's rules can match. It follows no link to a directory.

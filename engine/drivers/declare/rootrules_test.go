@@ -211,3 +211,51 @@ func TestAComponentHasTheOrderOfItsRoots(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestRulesNameTheRootsThatTheyDrop(t *testing.T) {
+	t.Parallel()
+	const all = `{match: "envs/prod/{a}", env: dev, workspace: dev}]`
+	for block, want := range map[string]string{
+		`rules: [{match: "envs/prod/{a}", env: prod}, ` + all:                                    "rules[1] drops dev-app, dev-db in favor of terraform.rules[0],",
+		`rules: [{match: "envs/prod/{a}", exclude: ["**/db"], name: "eu-{a}", env: dev}, ` + all: "drops dev-app in",
+		`roots: {own: {dir: envs/prod/db, env: prod}}, rules: [` + all:                           "drops dev-db in favor of terraform.roots.own,",
+		`rules: [{match: envs/prod/db, env: dev}, ` + all:                                        "",
+		`rules: [{match: envs/prod/db, env: prod, workspace: dev}, ` + all:                       "",
+	} {
+		p, err := loadRules(t, block)
+		if got := strings.Join(p.RootRuleWarnings(), ""); err != nil || !strings.Contains(got, want) || want == "" && got != "" {
+			t.Errorf("%s\n got %s, %v\nwant %s", block, got, err, want)
+		}
+	}
+}
+
+func TestAListedFileMayUseMoreOfYAML(t *testing.T) {
+	t.Parallel()
+	const rule = `rules: [{dir: api, each: {s: {file: sites.yaml}}, workspace: "{s.zone}"}]`
+	p, err := loadRules(t, rule, `sites.yaml=
+a: &a {zone: eu, ports: {443: https, true: 0x1f}, most: .inf, key: !!binary aGk}
+b: {<<: *a}
+c: &c {<<: *a, zone: us}
+d: {zone: us, <<: *a}
+e: {<<: [*c, *a]}
+007: {zone: 012345678901}`)
+	if got := describeRoots(p); err != nil || got != "007 api 012345678901; a api eu; b api eu; c api us; d api eu; e api us" {
+		t.Errorf("got %s, %v", got, err)
+	}
+	for text, want := range map[string]string{"a: {<<: b}": "cannot merge a string", "a: &a {<<: *a}": "contains itself", "{1: a, 1: b}": "appears twice"} {
+		if _, err := loadRules(t, rule, "sites.yaml="+text); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", text, err)
+		}
+	}
+}
+
+func TestABackendFileMayBeLargerThanADeclaration(t *testing.T) {
+	t.Parallel()
+	const root, file = `roots: {a: {dir: api, backendFiles: [big.hcl]}}`, "api/big.hcl=key = \"k\"\n#"
+	if p, err := loadRules(t, root, file+strings.Repeat(" ", maxBytes)); err != nil || p.Roots["a"].BackendConfig["key"] != "k" {
+		t.Errorf("got %v, %v", p.Roots, err)
+	}
+	if _, err := loadRules(t, root, file+strings.Repeat(" ", maxBackendBytes)); err == nil || !strings.Contains(err.Error(), "larger than 16384 KiB") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -29,6 +29,9 @@ func loadRuleFiles(d *project.Declaration, read, readLinked readFunc) error {
 		} else if err != nil {
 			return err
 		}
+		if utf16Order(text) != nil { // UTF-8 keeps its byte order mark, which is part of the rule's hash
+			text = UTF8(text)
+		}
 		if err := r.CodeOwners.ParseWith(string(text), compileOwnersPattern); err != nil {
 			return err
 		}

@@ -67,6 +67,9 @@ func TestCodeOwners(t *testing.T) {
 	for _, c := range [][3]string{
 		{"", "* @all\r\n/infra/db/ @Org/DBA # databases\r\n", "1 [@org/dba]"},
 		{"", "* @all\r/infra/db/ @dba\r", "1 [@dba]"},
+		{"", "\xff\xfe*\x00 \x00@\x00a\x00\r\x00\n\x00", "1 [@a]"},
+		{"", "\xfe\xff\x00*\x00 \x00@\x00a", "1 [@a]"},
+		{".gitea/", "other/.*|infra/.* @a\ninfra/d/?b/.* @b\n(?i)INFRA/.* @c\n^infra/db/main.tf @d", "1 [@a @b @c @d]"},
 		{"", "db/ @dba\n*.tf @all", "1 [@all]"},
 		{"", "* @all\ndb @dba", "1 [@dba]"},
 		{"", "* @all\n/db @dba\ninfra/* @top\ninfra/d @d", "1 [@all]"},
@@ -229,7 +232,7 @@ func TestUnusableCodeOwnersLines(t *testing.T) {
 		{"", "/my db/ @dba", `CODEOWNERS:1: nobody can approve as "db/"`},
 		{"", "@dba /db/", `CODEOWNERS:1: "@dba" is read as a path`},
 		{"", "./db/ @dba", `CODEOWNERS:1: "./db/" is read as a literal path`},
-		{"", "\xff\xfe*\x00 \x00", "CODEOWNERS: is not UTF-8"},
+		{"", "\xff\xfe*\x00 ", "CODEOWNERS: is not UTF-8"},
 		{".github/", "* @all\n!/db/", "CODEOWNERS:2: GitHub has no exclusions"},
 		{".gitea/", "db/ @dba", `CODEOWNERS:1: the regular expression "db/" matches no file`},
 		{".gitea/", "db/.*", `CODEOWNERS:1: "db/.*" has no owner`},

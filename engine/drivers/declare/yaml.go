@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -16,8 +17,8 @@ import (
 )
 
 // parseYAML reads one YAML document of JSON's kinds. Aliases expand within
-// bounds; duplicate keys, merge keys, own tags and a second document are refused.
-func parseYAML(data []byte, file string) (*project.Node, error) {
+// bounds; duplicate keys, own tags and a second document are refused.
+func parseYAML(data []byte, file string, listed bool) (*project.Node, error) {
 	dec := yaml.NewDecoder(bytes.NewReader(data))
 	var doc yaml.Node
 	if err := dec.Decode(&doc); err != nil {
@@ -35,7 +36,7 @@ func parseYAML(data []byte, file string) (*project.Node, error) {
 	if len(doc.Content) != 1 {
 		return nil, unparseable(file, 1, "", "is empty")
 	}
-	c := &converter{file: file, open: map[*yaml.Node]bool{}}
+	c := &converter{file: file, listed: listed, open: map[*yaml.Node]bool{}}
 	n, err := c.node(doc.Content[0], 0)
 	if err != nil {
 		return nil, err
@@ -74,9 +75,10 @@ func yamlFault(file string, data []byte, err error) error {
 }
 
 type converter struct {
-	file  string
-	nodes int
-	open  map[*yaml.Node]bool // aliases being expanded
+	file   string
+	listed bool // see ParseList
+	nodes  int
+	open   map[*yaml.Node]bool // aliases being expanded
 }
 
 func (c *converter) node(y *yaml.Node, depth int) (*project.Node, error) {
@@ -128,10 +130,18 @@ func (c *converter) mapping(n *project.Node, y *yaml.Node, depth int) error {
 	lines := map[string]int{}
 	for i := 0; i+1 < len(y.Content); i += 2 {
 		key := y.Content[i]
+		if c.listed && key.Alias != nil {
+			key = key.Alias
+		}
 		switch {
+		case key.ShortTag() == "!!merge" && c.listed:
+			if err := c.merge(n, y.Content[i+1], depth); err != nil {
+				return err
+			}
+			continue
 		case key.ShortTag() == "!!merge":
 			return unparseable(c.file, key.Line, "write the fields out", "merge keys (<<) are not supported")
-		case key.Kind != yaml.ScalarNode || key.ShortTag() != "!!str":
+		case key.Kind != yaml.ScalarNode || key.ShortTag() != "!!str" && !c.listed:
 			return unparseable(c.file, key.Line, "put the key in quotes", "a key must be a string")
 		}
 		if len(key.Value) > maxKey {
@@ -147,7 +157,43 @@ func (c *converter) mapping(n *project.Node, y *yaml.Node, depth int) error {
 		}
 		n.Fields = append(n.Fields, project.Field{Name: key.Value, Line: key.Line, Value: v})
 	}
+	if len(n.Fields) > len(lines) {
+		n.Fields = lastOfEach(n.Fields)
+	}
 	return nil
+}
+
+// merge appends the fields of a merge key's value. Of a list of mappings, the first wins.
+func (c *converter) merge(n *project.Node, y *yaml.Node, depth int) error {
+	value, err := c.node(y, depth+1)
+	if err != nil {
+		return err
+	}
+	sources := []*project.Node{value}
+	if value.Kind == project.Array {
+		sources = value.Items
+	}
+	for _, source := range slices.Backward(sources) {
+		if source.Kind != project.Object {
+			return unparseable(c.file, y.Line, "name a mapping, as in <<: *defaults", "cannot merge %s", source.Kind)
+		}
+		n.Fields = append(n.Fields, source.Fields...)
+	}
+	return nil
+}
+
+// lastOfEach lets a later field win, merged or not, as Terraform's yamldecode does.
+func lastOfEach(fields []project.Field) (unique []project.Field) {
+	at := map[string]int{}
+	for _, f := range fields {
+		if i, seen := at[f.Name]; seen {
+			unique[i] = f
+			continue
+		}
+		at[f.Name] = len(unique)
+		unique = append(unique, f)
+	}
+	return unique
 }
 
 func (c *converter) scalar(n *project.Node, y *yaml.Node) error {
@@ -162,9 +208,18 @@ func (c *converter) scalar(n *project.Node, y *yaml.Node) error {
 		n.Bool = strings.EqualFold(y.Value, "true")
 	case "!!int", "!!float":
 		// A number must mean the same in JSON: 0o17, 1_000 and .inf do not.
-		n.Kind = project.Number
-		if !json.Valid([]byte(y.Value)) {
+		switch {
+		case json.Valid([]byte(y.Value)):
+			n.Kind = project.Number
+		case c.listed: // an account ID keeps its leading zero
+			n.Kind = project.String
+		default:
 			return unparseable(c.file, y.Line, "write it as JSON would, or in quotes", "%q is not a JSON number", y.Value)
+		}
+	case "!!binary":
+		n.Kind = project.String
+		if !c.listed {
+			return c.tag(y)
 		}
 	default:
 		return c.tag(y)

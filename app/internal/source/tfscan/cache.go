@@ -103,10 +103,13 @@ func (t *Tree) slotOf(req Request) (s slot, ok bool) {
 	}
 	dir, _ := t.resolve(path.Join(req.ProjectDir, req.Root.Dir))
 	var own []read
-	for _, name := range slices.Sorted(maps.Keys(t.entries(dir))) {
+	for _, name := range t.commonNames(dir) {
 		if strings.Contains(name, ".tf") || strings.Contains(name, ".tofu") || name == unitName {
 			own = append(own, read{readText, path.Join(dir, name)})
 		}
+	}
+	for _, name := range slices.Concat(req.Root.VarFiles, req.Root.BackendFiles) {
+		own = append(own, read{readText, path.Join(dir, name)})
 	}
 	key := sha256.Sum256(append(request, t.fingerprint(own)+t.cache.build...))
 	name := sha256.Sum256(key[:])

@@ -37,10 +37,10 @@ func (c *codec) entry(e *entry) {
 		r.kind = readKind(c.number(int(r.kind))) //nolint:gosec // it was a readKind
 		c.text(&r.name)
 	})
-	c.text(&e.fingerprint, &r.BackendFile, &r.OverLimit, &r.backendTarget, &in.rootDir)
+	c.text(&e.fingerprint, &r.BackendFile, &r.OverLimit, &r.Unparsed, &r.backendTarget, &in.rootDir)
 	c.flag(&r.Empty, &r.UsesGit, &r.UsesName, &r.SelectsWorkspace, &r.computedState, &in.runsPrograms, &in.ownVarFiles)
 	c.location(&r.State)
-	for _, list := range []*[]string{&r.Outputs, &r.Sensitive, &r.Uses, &in.globs} {
+	for _, list := range []*[]string{&r.Outputs, &r.Sensitive, &r.Uses, &in.globs, &in.inertIn} {
 		codeList(c, list, func(s *string) { c.text(s) })
 	}
 	c.set(&in.files)

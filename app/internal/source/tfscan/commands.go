@@ -22,17 +22,23 @@ func (t *Tree) findCommands(root *Root) {
 		return
 	}
 	for file := range root.Inputs.files {
-		t.note(readText, file)
-		use, cached := t.commands[file]
-		if !cached && !isDoc(file) {
-			code := t.code(file)
-			use.asks = strings.Contains(code, "git") && gitQuestion.MatchString(code)
-			use.name, use.selects = use.asks && nameFromGit.MatchString(code), selection.MatchString(code)
-			t.commands[file] = use
-		}
+		use := t.commandsIn(file)
 		root.UsesGit, root.UsesName = root.UsesGit || use.asks, root.UsesName || use.name
 		root.SelectsWorkspace = root.SelectsWorkspace || use.selects
 	}
+}
+
+func (t *Tree) commandsIn(file string) commandUse {
+	t.note(readText, file)
+	use, cached := t.commands[file]
+	if !cached && !isDoc(file) {
+		code := t.code(file)
+		use.asks = strings.Contains(code, "git") && gitQuestion.MatchString(code)
+		use.name = use.asks && nameFromGit.MatchString(code)
+		use.selects = selection.MatchString(code)
+		t.commands[file] = use
+	}
+	return use
 }
 
 // noteName is called with a value that a function takes apart.

@@ -19,9 +19,10 @@ type config struct {
 	files    []string
 	unparsed []string
 	// overLimit is about the first file that is too large or too deep to parse.
-	overLimit string
-	blocks    map[string]*block // by kind and name
-	order     []*block
+	overLimit   string
+	syntaxError string            // of the first file in unparsed
+	blocks      map[string]*block // by kind and name
+	order       []*block
 
 	backend     hclsyntax.Expression // an object with the backend's type as its key
 	backendFile string
@@ -72,6 +73,9 @@ func (t *Tree) config(dir string) *config {
 		if body, diags := tffiles.Parse(file, t.text(file)); diags.HasErrors() || !c.addFile(file, body) {
 			c.unparsed, c.overLimit = append(c.unparsed, file), cmp.Or(c.overLimit, tffiles.OverLimit(diags))
 		}
+	}
+	if len(c.unparsed) > 0 {
+		c.syntaxError = cmp.Or(c.overLimit, t.syntaxError(c.unparsed[0]))
 	}
 	c.sort()
 	return c

@@ -89,7 +89,7 @@ func (m *module) eval(b *bindings, expr hclsyntax.Expression) value {
 		return m.binary(b, e)
 	case *hclsyntax.UnaryOpExpr:
 		v := m.eval(b, e.Val)
-		if m.knowsEnv() && negate(v) != nil {
+		if (m.exact || m.knowsEnv()) && negate(v) != nil {
 			return negate(v)
 		}
 		return m.opaque(v)
@@ -121,10 +121,14 @@ func (m *module) traverse(v value, steps hcl.Traversal) value {
 }
 
 func (m *module) object(b *bindings, items ...hclsyntax.ObjectConsItem) value {
-	t := &term{kind: mapTerm, items: map[string]value{}}
+	t := &term{kind: mapTerm, items: map[string]value{}, exactKeys: true}
 	for _, item := range items {
 		v := m.eval(b, item.ValueExpr)
-		for _, key := range m.eval(b, item.KeyExpr) {
+		keys := m.eval(b, item.KeyExpr)
+		if _, certain := keys.certain(); !certain {
+			t.exactKeys = false
+		}
+		for _, key := range keys {
 			if !key.known() {
 				key = m.opaque(value{key})[0]
 			}
@@ -158,7 +162,10 @@ func (m *module) conditional(b *bindings, e *hclsyntax.ConditionalExpr) value {
 func (m *module) binary(b *bindings, e *hclsyntax.BinaryOpExpr) value {
 	operands := m.evalAll(b, e.LHS, e.RHS)
 	left, right := operands[0], operands[1]
-	if v := decide(e, left, right); v != nil && m.knowsEnv() {
+	if v := decide(e, left, right); v != nil && (m.exact || m.knowsEnv()) {
+		return v
+	}
+	if v := m.compare(e, left, right); v != nil {
 		return v
 	}
 	if isName(left) && isName(right) && (e.Op == hclsyntax.OpEqual || e.Op == hclsyntax.OpNotEqual) {
@@ -186,6 +193,7 @@ func (m *module) loop(b *bindings, e *hclsyntax.ForExpr) value {
 		return listOf(m.eval(b, e.ValExpr))
 	}
 	result := m.object(b, hclsyntax.ObjectConsItem{KeyExpr: e.KeyExpr, ValueExpr: e.ValExpr})
+	result[0].exactKeys = false // the body may never run
 	if e.Group {
 		return m.opaque(result)
 	}

@@ -16,6 +16,9 @@ func (m *module) function(call *hclsyntax.FunctionCallExpr, args []value) value 
 	if name == "basename" || name == "split" || name == "regex" {
 		m.noteName(slices.Concat(args...))
 	}
+	if v := m.exactCall(call, name, args); v != nil {
+		return v
+	}
 	if m.unit != nil && !call.ExpandFinal {
 		if v := m.unitFunction(name, args); v != nil {
 			return v

@@ -27,7 +27,8 @@ type Inputs struct {
 	// beside them is an input if that text contains its name.
 	scripts map[string]string
 
-	files        map[string]bool // the inputs that exist
+	files        map[string]bool // the inputs that exist, apart from the inert ones of inertIn
+	inertIn      []string        // directories; see subtree
 	parsed       map[string]bool // evaluated, so not searched as text
 	outside      map[string]bool
 	runsPrograms bool
@@ -114,23 +115,11 @@ func (in *Inputs) watch(glob string) {
 	}
 	glob = path.Join(target, glob[len(dir):], "**")
 	in.globs = append(in.globs, glob)
-	in.walk(target, func(file string) {
+	in.tree.walk(target, func(file string) {
 		if project.MatchGlob(glob, file) {
 			in.add(file, withDocs)
 		}
 	})
-}
-
-// walk visits the files and links at or below name.
-func (in *Inputs) walk(name string, visit func(file string)) {
-	switch mode, exists := in.tree.stat(name); {
-	case mode.IsDir():
-		for _, entry := range slices.Sorted(maps.Keys(in.tree.list(name))) {
-			in.walk(path.Join(name, entry), visit)
-		}
-	case exists:
-		visit(name)
-	}
 }
 
 // expand finds the files of every path, and the paths that those files lead to.
@@ -138,9 +127,9 @@ func (in *Inputs) expand() {
 	for len(in.pending) > 0 {
 		top := in.pending[0]
 		in.pending = in.pending[1:]
-		in.walk(top, func(file string) {
+		for _, file := range in.open(top) {
 			if !in.reaches(top, file) {
-				return
+				continue
 			}
 			in.files[file] = true
 			if mode, _ := in.tree.stat(file); mode&fs.ModeSymlink != 0 {
@@ -148,14 +137,36 @@ func (in *Inputs) expand() {
 			} else {
 				in.search(top, file)
 			}
-		})
+		}
 	}
+}
+
+// open adds the inert files below a path, and returns the other files at or below it that may be inputs.
+func (in *Inputs) open(top string) []string {
+	switch mode, exists := in.tree.stat(top); {
+	case !exists:
+		return nil
+	case !mode.IsDir():
+		return []string{top}
+	}
+	below := in.tree.subtree(top)
+	if in.skipsVariants(top) {
+		return below.common
+	}
+	if len(below.inert) > 0 {
+		in.inertIn = append(in.inertIn, top)
+	}
+	return below.active
+}
+
+func (in *Inputs) skipsVariants(top string) bool {
+	return in.ownVarFiles && top == in.rootDir && in.paths[top] == withoutDocs && !in.runsPrograms
 }
 
 // reaches reports whether file, which is at or below top, is an input because top is.
 func (in *Inputs) reaches(top, file string) bool {
 	r := in.paths[top]
-	if in.ownVarFiles && top == in.rootDir && r == withoutDocs && !in.runsPrograms && IsVariantFile(file) {
+	if in.skipsVariants(top) && IsVariantFile(file) {
 		return false
 	}
 	return r != 0 && (top == file || r == withDocs || !project.IsDeclaration(file) && (in.runsPrograms || !isDoc(file)))
@@ -224,14 +235,24 @@ func (in *Inputs) matcher(questions int) func(file string) bool {
 }
 
 // Files lists the inputs that exist, sorted.
-func (in *Inputs) Files() []string { return slices.Sorted(maps.Keys(in.files)) }
+func (in *Inputs) Files() []string {
+	in.tree.mu.Lock()
+	defer in.tree.mu.Unlock()
+	files := slices.Collect(maps.Keys(in.files))
+	for _, dir := range in.inertIn {
+		files = append(files, in.tree.subtree(dir).inert...)
+	}
+	slices.Sort(files)
+	return slices.Compact(files)
+}
 
 // Hashes identifies the content of each of Files.
 func (in *Inputs) Hashes() (map[string]string, error) {
+	files := in.Files()
 	in.tree.mu.Lock()
 	defer in.tree.mu.Unlock()
-	hashes := make(map[string]string, len(in.files))
-	for file := range in.files {
+	hashes := make(map[string]string, len(files))
+	for _, file := range files {
 		sum, err := in.tree.hash(file)
 		if err != nil {
 			return nil, fmt.Errorf("hashing %s: %w", file, err)

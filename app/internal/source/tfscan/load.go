@@ -5,18 +5,19 @@ import (
 	"os"
 	"path"
 	"slices"
+	"sync"
 
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Load reads the workspace of a checkout, with the units of the stacks that its rules reach.
+// Load reads the workspace of a checkout, with the units of the stacks that its rules reach, and without
+// the modules that they match.
 func Load(dir string, o declare.Options) (*project.Workspace, error) {
-	var t *Tree
+	tree := sync.OnceValue(func() *Tree { return Known{Dirs: o.Dirs, Files: o.Files}.Tree(os.DirFS(dir)) })
+	o.Modules = func(dirs, roots []string) (map[string]string, error) { return tree().modulesAmong(dirs, roots) }
 	o.Stack = func(stackDir string) (declare.Stack, error) {
-		if t == nil {
-			t = Known{Dirs: o.Dirs, Files: o.Files}.Tree(os.DirFS(dir))
-		}
+		t := tree()
 		s := t.newScan(Request{ProjectDir: stackDir})
 		stack := s.stack(stackDir)
 		if stack.Template {
@@ -26,6 +27,20 @@ func Load(dir string, o declare.Options) (*project.Workspace, error) {
 		return declare.Stack{Units: stack.Units, Files: slices.Sorted(maps.Keys(s.inputs.paths)), Problem: stack.Problem}, t.err
 	}
 	return o.Load(dir)
+}
+
+// IsCode reports whether a file is named like Terraform configuration or a unit.
+func IsCode(file string) bool { return path.Base(file) == unitName || IsConfig(file) }
+
+// HasCode reports whether a directory has such a file, or a stack generates it.
+func (t *Tree) HasCode(dir string) (bool, error) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := t.newScan(Request{ProjectDir: dir})
+	if stack := s.stackOf(dir); stack != nil {
+		return slices.Contains(stack.Units, dir), t.err
+	}
+	return slices.ContainsFunc(t.commonNames(s.inputs.rootDir), IsCode), t.err
 }
 
 // Deployable returns the directories with a backend or a unit that a file is a direct part of, or generates.
@@ -39,7 +54,7 @@ func (t *Tree) Deployable(file string) ([]string, error) {
 		return stack.Units, nil
 	}
 	t.mu.Lock()
-	hasCode := slices.ContainsFunc(t.names(dir), func(name string) bool { return name == unitName || IsConfig(name) })
+	hasCode := slices.ContainsFunc(t.commonNames(dir), IsCode)
 	t.mu.Unlock()
 	if !hasCode || isDoc(file) || project.IsDeclaration(file) {
 		return nil, nil

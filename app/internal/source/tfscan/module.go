@@ -51,7 +51,7 @@ func (s *scan) rootModule() *module {
 			m.given[name] = text(v)
 		}
 	}
-	for _, name := range append(tffiles.VarFiles(s.tree.names(m.dir)), s.req.Root.VarFiles...) {
+	for _, name := range append(tffiles.VarFiles(s.tree.commonNames(m.dir)), s.req.Root.VarFiles...) {
 		file := path.Join(m.dir, name)
 		if s.inputs.parsed[s.inputs.require(file, withoutDocs)] = true; !s.tree.exists(file) {
 			continue

@@ -12,7 +12,7 @@ func (t *Tree) Paths(paths ...string) (*Inputs, error) {
 		in.require(name, withDocs)
 	}
 	for ; len(in.pending) > 0; in.pending = in.pending[1:] {
-		in.walk(in.pending[0], func(file string) {
+		t.walk(in.pending[0], func(file string) {
 			in.files[file] = true
 			if mode, _ := t.stat(file); mode&fs.ModeSymlink != 0 {
 				in.require(file, withDocs)

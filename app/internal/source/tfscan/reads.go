@@ -21,6 +21,7 @@ const (
 	readList
 	readLink
 	readText
+	readSubtree
 )
 
 // note records a read of the running scan. Whatever a Tree remembers must note its reads at every use.
@@ -62,6 +63,8 @@ func (t *Tree) answer(r read) [sha256.Size]byte {
 		data = []byte(t.link(r.name))
 	case readText:
 		data = t.text(r.name)
+	case readSubtree:
+		data = t.subtree(r.name).answer()
 	case readType:
 	}
 	t.answers[r] = sha256.Sum256(data)

@@ -10,9 +10,9 @@ import (
 var failed = &term{kind: nullTerm}
 
 // exactText evaluates the functions with which code takes its workspace's name apart. It returns nil for any other
-// call. Only the roots of rules get it, because stored approvals are bound to the inputs that other scans find.
+// call. Only exact scans and the roots of rules get it, because stored approvals are bound to the inputs that other scans find.
 func (m *module) exactText(name string, args []value) value {
-	if m.req.Root.Origin.Rule == "" || len(args) == 0 {
+	if m.req.Root.Origin.Rule == "" && !m.exact || len(args) == 0 {
 		return nil
 	}
 	if name == "try" {

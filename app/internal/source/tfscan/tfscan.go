@@ -54,6 +54,8 @@ type Root struct {
 	SelectsWorkspace bool
 	// OverLimit names a file that is too large or too deep to parse, and the limit. The root must not be planned.
 	OverLimit string
+	// Unparsed is the first syntax error in the Terraform files of its own directory, or "".
+	Unparsed string
 
 	// computedState says that any input can change State. Otherwise backendTarget, which is
 	// BackendFile without links, has literal settings.
@@ -64,6 +66,19 @@ type Root struct {
 // PlacesState reports whether a change of a file can give the root another state.
 func (r *Root) PlacesState(file string) bool {
 	return file == r.BackendFile || file == r.backendTarget || (r.computedState || tffiles.IsOverride(file)) && r.Inputs.Touched([]string{file})
+}
+
+// StateUnknown reports whether State is only the default, because a file that may have the backend does not parse.
+func (r *Root) StateUnknown() bool {
+	return r.Unparsed != "" && r.BackendFile == "" && r.State.InCheckout()
+}
+
+// ShownState is Location.Shown of State, or * if that is not known.
+func (r *Root) ShownState() string {
+	if r.StateUnknown() {
+		return "*"
+	}
+	return r.State.Shown()
 }
 
 // RemoteState is one terraform_remote_state block, with all of its instances.
@@ -132,8 +147,17 @@ func (t *Tree) newScan(req Request) *scan {
 
 func (t *Tree) scan(req Request) (*Root, *scan) {
 	s := t.newScan(req)
+	root := s.run()
+	if s.budget >= 0 {
+		t.narrowRemoteStates(req, root.RemoteStates)
+	}
+	return root, s
+}
+
+func (s *scan) run() *Root {
+	t, req := s.tree, s.req
 	in, top := s.inputs, s.rootModule()
-	root := &Root{Inputs: in, BackendFile: top.config.backendFile}
+	root := &Root{Inputs: in, BackendFile: top.config.backendFile, Unparsed: top.config.syntaxError}
 	modules := []*module{top}
 	if stack := s.stackOf(top.dir); stack != nil || t.exists(path.Join(top.dir, unitName)) {
 		modules = s.scanUnit(root, top, stack)
@@ -179,7 +203,7 @@ func (t *Tree) scan(req Request) (*Root, *scan) {
 	in.expand()
 	root.UsesName, root.OverLimit = s.usesName, s.overLimit
 	t.findCommands(root)
-	return root, s
+	return root
 }
 
 func (s *scan) uses() (dirs []string) {
@@ -212,6 +236,7 @@ type scan struct {
 	budget   int
 	depth    int
 	usesName bool
+	exact    bool // see narrowRemoteStates
 	consumed map[consumption]bool
 
 	overLimit string

@@ -29,6 +29,8 @@ type Tree struct {
 	dirs     map[string]map[string]fs.FileMode
 	configs  map[string]*config
 	mentions map[string][]mention
+	subtrees map[string]*subtree
+	common   map[string][]string // see commonNames
 	hashes   map[string]string
 	commands map[string]commandUse
 	reads    map[read]bool // of the running scan, if it will be cached
@@ -42,6 +44,7 @@ func NewTree(checkout fs.FS) *Tree {
 	return &Tree{
 		fsys: checkout, dirs: map[string]map[string]fs.FileMode{}, configs: map[string]*config{},
 		mentions: map[string][]mention{}, hashes: map[string]string{}, commands: map[string]commandUse{},
+		subtrees: map[string]*subtree{}, common: map[string][]string{},
 	}
 }
 

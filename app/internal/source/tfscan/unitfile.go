@@ -289,7 +289,7 @@ func (m *module) matching(pattern string) []string {
 	dir := locate(m.dir, path.Dir(known+"x"))
 	m.inputs.add(dir, withoutDocs)
 	var files []string
-	m.inputs.walk(dir, func(file string) {
+	m.tree.walk(dir, func(file string) {
 		if path.Ext(file) == ".hcl" && !strings.HasPrefix(path.Base(file), ".") && path.Base(file) != unitName && mayEqual(wild+pattern[len(known):], "/"+file) {
 			files = append(files, file)
 		}

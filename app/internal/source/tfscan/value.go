@@ -21,6 +21,8 @@ type term struct {
 	text  string
 	items map[string]value // of a list, by index; under wild, those whose key is not known
 	state *RemoteState
+	// exactKeys says that a map certainly has each key of items.
+	exactKeys bool
 }
 
 type termKind int
@@ -94,6 +96,7 @@ func fromDigest(v digest.Value) value {
 		}
 	case digest.Object:
 		t.kind = mapTerm
+		t.exactKeys = true
 		for _, key := range v.Keys() {
 			t.items[key] = fromDigest(v.Get(key))
 		}

@@ -13,7 +13,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// leftByRules reports whether a root of before that after lacks still has its files, and was dropped by an edit of the rules.
+// leftByRules reports whether a root of before that after lacks still has its files, and was dropped by an edit of the
+// rules or by becoming a module.
 func (in PlanInput) leftByRules(ctx context.Context, before, after *scanned, name string) (bool, error) {
 	clone := in.Site.Clone
 	parse := func(file string) (*project.Node, error) {
@@ -21,7 +22,7 @@ func (in PlanInput) leftByRules(ctx context.Context, before, after *scanned, nam
 		if err != nil || !found {
 			return nil, err
 		}
-		return declare.Parse(text, file)
+		return declare.ParseList(text, file)
 	}
 	if !after.project.RulesDropped(before.project, name) || before.project.LostItem(name, parse) {
 		return false, nil
@@ -49,6 +50,9 @@ func (s *scanned) homeOf(name string) string {
 // whyLeft says why a removed root of a rule is not destroyed, or returns "".
 func (in PlanInput) whyLeft(ctx context.Context, t trail) (string, error) {
 	const stays = "so its resources and its state stay in place; to destroy them, declare it again, and delete its files once that has applied"
+	if user := in.scope.project.ModuleUser(t.last.homeOf(t.name)); t.left && user != "" {
+		return fmt.Sprintf("root %s has no backend and %s uses it as a module, %s", t.name, user, stays), nil
+	}
 	if t.left {
 		in.scope.leftDirs = append(in.scope.leftDirs, t.last.homeOf(t.name))
 		return fmt.Sprintf("root %s was dropped by an edit of the rules and not by deleting its files, %s", t.name, stays), nil

@@ -1,0 +1,74 @@
+package project
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"slices"
+)
+
+// ModuleFinder returns those of some directories that have no backend and that one of the roots calls or links to,
+// each with a directory that does so. All paths are relative to the workspace.
+type ModuleFinder func(dirs, roots []string) (users map[string]string, err error)
+
+// findModules runs before any root is declared, because a module lacks the files and the environment that its rule expects.
+func (x *expander) findModules() (err error) {
+	find := x.Expansion.tree.Modules
+	if find == nil {
+		return nil
+	}
+	dirs, roots := map[string]bool{}, map[string]bool{}
+	for dir := range x.explicit {
+		roots[path.Join(x.dir, dir)] = true
+	}
+	for _, rule := range x.Rules {
+		for _, in := range x.matches(rule) {
+			dir := x.dirOf(rule, in)
+			roots[dir] = true
+			if x.skipsModules(rule) {
+				dirs[dir] = true
+			}
+		}
+	}
+	x.Expansion.modules, err = find(slices.Sorted(maps.Keys(dirs)), slices.Sorted(maps.Keys(roots)))
+	for module, user := range x.Expansion.modules {
+		x.Expansion.decideModules[module] = true
+		x.Expansion.decideModules[user] = true
+	}
+	return err
+}
+
+// skipsModules is false for a rule whose roots can be deployed without a backend block: a hook can write
+// one, and choudoufu has no state.
+func (x *expander) skipsModules(rule RootRule) bool {
+	binary := cmp.Or(rule.node.Get("binary"), &Node{Text: x.Binary}).Text
+	return rule.match != nil && rule.node.Get("hooks") == nil && (binary == "terraform" || binary == "tofu")
+}
+
+// dirOf returns the directory of a match in the workspace. It leaves the placeholders of "each" as they are.
+func (x *expander) dirOf(rule RootRule, in instance) string {
+	dir := rule.node.Get("dir")
+	if dir == nil {
+		return path.Join(x.dir, in.dir)
+	}
+	if !x.spend(rule, len(dir.Text)) {
+		return x.dir
+	}
+	return path.Join(x.dir, placeholder.ReplaceAllStringFunc(dir.Text, func(token string) string {
+		value := in.values[token[1:len(token)-1]].text
+		if value == "" || !x.spend(rule, len(value)) {
+			return token
+		}
+		return value
+	}))
+}
+
+func (x *expander) isModule(rule RootRule, in instance) bool {
+	return len(x.Expansion.modules) > 0 && x.skipsModules(rule) && x.Expansion.modules[x.dirOf(rule, in)] != ""
+}
+
+// ModuleUser returns a directory that calls or links to one that the rules leave out as a module, or "".
+// Both are relative to the workspace.
+func (p Project) ModuleUser(dir string) string {
+	return cmp.Or(p.terraform().Expansion, &Expansion{}).modules[dir]
+}
