@@ -11,7 +11,9 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -78,6 +80,8 @@ func Roots(ctx context.Context, h *Host, o RootsOptions) error {
 		if l.stage, _, err = h.stage(ctx, c, o.Run, defaultEnv); err != nil {
 			return err
 		}
+	} else {
+		c.site.Clone.SkipMissingContent(func(missing *git.ContentError) { l.warn("this list may be incomplete: " + missing.Error()) })
 	}
 	if l.in.Head, err = c.site.Clone.CommitWorkingTree(ctx, dir, h.Now()); err != nil {
 		return err
@@ -87,6 +91,9 @@ func Roots(ctx context.Context, h *Host, o RootsOptions) error {
 	}
 	checkout, release, err := repository.Borrow(ctx, c.site, l.in.Head, filepath.Join(dir, "tree"))
 	if err != nil {
+		for _, warning := range l.Warnings { // a root may be in a missing submodule
+			h.warnf("%s", warning)
+		}
 		return err
 	}
 	defer release()
@@ -103,6 +110,8 @@ func Roots(ctx context.Context, h *Host, o RootsOptions) error {
 	}
 	return h.printRoots(l.rootsResult, o)
 }
+
+func (l *rootsListing) warn(warning string) { l.Warnings = lists.Union(l.Warnings, []string{warning}) }
 
 func (l *rootsListing) baseOf(ctx context.Context, c *checkout) (string, error) {
 	if l.Base == "" {
@@ -203,6 +212,9 @@ func (l *rootsListing) describe(s *planning.Session, name string) listedRoot {
 	row := listedRoot{
 		Name: name, Dir: path.Join(p.Dir, root.Dir), Workspace: root.Workspace, EnvVars: root.EnvVars,
 		Rule: root.Origin.Rule, Guess: root.Guess, State: s.StateOf(name),
+	}
+	if problem := s.SyntaxErrorOf(name); problem != "" {
+		l.warn(problem + "; chant cannot read this file, so its root's state and dependencies may be missing")
 	}
 	row.Vars, _ = root.Vars.ToValue() // it has loaded
 	for _, file := range root.VarFiles {

@@ -37,7 +37,8 @@ type Clone struct {
 	listed  *remoteRefs
 	account atomic.Pointer[Person] // the result of auth.Account
 
-	submodules sync.Map // a *sync.Mutex for each cache directory
+	submodules sync.Map                            // a *sync.Mutex for each cache directory
+	missing    atomic.Pointer[func(*ContentError)] // see SkipMissingContent
 }
 
 // originRefspec keeps the remote's branches apart from ours: a mirror fetch

@@ -51,7 +51,10 @@ func (x *export) replacePointers(ctx context.Context, files []string) error {
 			}
 		}
 		if err != nil {
-			return contentError(ctx, "Git LFS file", file, err)
+			err = x.unlessSkipped(contentError(ctx, "Git LFS file", file, err))
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil

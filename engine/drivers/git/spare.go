@@ -60,7 +60,7 @@ func (c *Clone) Borrow(ctx context.Context, commit, dir string) (*Borrowed, erro
 			b.Files[at] = it.data
 		}
 	}
-	b.keep = len(x.files) >= minSpareFiles && x.size <= maxSpareSize
+	b.keep = len(x.files) >= minSpareFiles && x.size <= maxSpareSize && !x.incomplete
 	return b, nil
 }
 

@@ -28,6 +28,21 @@ func contentError(ctx context.Context, kind, path string, err error) error {
 	return &ContentError{Kind: kind, Path: path, Reason: withoutUserInfo(err.Error())}
 }
 
+// SkipMissingContent makes later worktrees call report instead of failing with a ContentError. The submodule is then an
+// empty directory, and the LFS file a pointer, so nothing may be planned in them.
+func (c *Clone) SkipMissingContent(report func(*ContentError)) { c.missing.Store(&report) }
+
+// unlessSkipped returns nil for a ContentError that SkipMissingContent allows.
+func (x *export) unlessSkipped(err error) error {
+	report := x.top.missing.Load()
+	if missing, ok := errors.AsType[*ContentError](err); ok && report != nil {
+		(*report)(missing)
+		x.incomplete = true
+		return nil
+	}
+	return err
+}
+
 // submodule is one entry of .gitmodules with the commit that the tree pins.
 type submodule struct{ name, path, url, commit string }
 
@@ -63,12 +78,13 @@ func (x *export) writeSubmodules(ctx context.Context) error {
 func (x *export) writeSubmodule(ctx context.Context, s submodule, at string) error {
 	clone, err := x.openSubmodule(ctx, s)
 	if err != nil {
-		return contentError(ctx, "submodule", at, err)
+		return x.unlessSkipped(contentError(ctx, "submodule", at, err))
 	}
 	defer clone.Close()
 	inner := &export{top: x.top, clone: clone, root: x.root, commit: s.commit, prefix: at}
 	err = inner.run(ctx)
 	x.links, x.size = append(x.links, inner.links...), x.size+inner.size
+	x.incomplete = x.incomplete || inner.incomplete
 	return err
 }
 

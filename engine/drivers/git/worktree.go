@@ -86,6 +86,8 @@ type export struct {
 	present inventory          // what root has already
 	listed  map[string][]entry // by directory; nil if nobody asks
 	size    int64              // bytes written
+	// incomplete says that content was skipped.
+	incomplete bool
 
 	submodules []TreeEntry
 	files      []TreeEntry

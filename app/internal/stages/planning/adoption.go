@@ -75,7 +75,7 @@ func (p *planner) readStates(ctx context.Context, roots []string) ([]report.Root
 
 func (p *planner) readState(ctx context.Context, name string, listWorkspaces bool) report.RootState {
 	root, location := p.in.Project.Roots[name], p.in.scope.roots[name].State
-	row := report.RootState{Root: name, State: location.Shown(), Guess: root.StateGuesses()}
+	row := report.RootState{Root: name, State: p.StateOf(name), Guess: root.StateGuesses()}
 	if location.Backend() == "remote" {
 		row.Problem = "not read, because init can create a workspace in this backend"
 		return row

@@ -19,7 +19,10 @@ func Survey(ctx context.Context, st *stage.Stage, in PlanInput) (*Session, error
 }
 
 // StateOf describes where a root's state is, as far as its files tell.
-func (s *Session) StateOf(root string) string { return s.in.scope.roots[root].State.Shown() }
+func (s *Session) StateOf(root string) string { return s.in.scope.roots[root].ShownState() }
+
+// SyntaxErrorOf returns the first one in a root's own Terraform files, or "".
+func (s *Session) SyntaxErrorOf(root string) string { return s.in.scope.roots[root].Unparsed }
 
 // Undeclared returns every directory of the project that has a backend or a unit and is neither a root nor
 // excluded, and warnings about the files that no root passes.
