@@ -51,6 +51,13 @@ func (e *estate) refused(number int, want string) {
 	}
 }
 
+func (e *estate) noStateChanges(number int) {
+	e.t.Helper()
+	if r := e.plan(number).Report; r.Status != report.Planned || len(r.StateChanges) > 0 {
+		e.t.Errorf("%s %s %q", r.Status, r.Message, r.StateChanges)
+	}
+}
+
 func (e *estate) deleteRoot(number int, name string) {
 	e.write(number, "roots/"+name+"/main.tf", "", "roots/"+name+"/text.tf", "")
 }
@@ -201,6 +208,41 @@ var ruleHistories = map[string]func(*estate){
 		e.edit(3, configFile, `"workspace"`, `"env"`)
 		e.approveAndMerge(3)
 		e.has(0, "1,1,1")
+	},
+	"a root that becomes a module is not destroyed": func(e *estate) {
+		e.write(1, "roots/c/b.tf", `module "b" { source = "../b" }`)
+		e.noStateChanges(1)
+		e.approveAndMerge(1)
+		e.has(0, "1,1,")
+		e.write(2, rootB, "resource a b {}\n# b = 1\n")
+		e.contains(e.stateChanges(2), "root b has no backend and roots/c uses it as a module, so its resources and its state stay")
+		e.approveAndMerge(2)
+		e.has(0, "1,1,")
+	},
+	"an older root is named while its state is empty": func(e *estate) {
+		const older = "root n is older than its declaration"
+		e.write(1, "old/n/main.tf", rootWith("n", 1), "old/m/README.md", "text")
+		e.merge(1)
+		e.write(2, configFile, configWith(`"rules": [{"match": "old/{name}"}, `+ruleOfRoots+`]`), "old/m/main.tf", rootWith("m", 1))
+		e.contains(e.stateChanges(2), older)
+		e.approveAndMerge(2)
+		e.write(3, "old/n/main.tf", rootWith("n", 2), "old/m/main.tf", rootWith("m", 2))
+		e.contains(e.stateChanges(3), older)
+		e.edit(3, configFile, "old/{name}", "old/{app}")
+		e.contains(e.stateChanges(3), older)
+		e.has(0, "1,1,1")
+		e.noStateChanges(3)
+	},
+	"a new item or var file of an older directory is a new root": func(e *estate) {
+		e.write(1, "old/main.tf", rootWith("n", 1))
+		e.merge(1)
+		e.write(2, configFile, configWith(`"rules": [{"dir": "old", "each": {"w": {"file": "w.json"}}, "workspace": "{w}"}, `+ruleOfRoots+`]`), "w.json", `["eu"]`)
+		e.merge(2)
+		e.write(3, "w.json", `["eu", "us"]`)
+		e.noStateChanges(3)
+		e.write(4, "old/qa.tfvars", "v = 1")
+		e.edit(4, configFile, `"rules"`, `"plainRoots": true, "roots": {"qa": {"dir": "old", "workspace": "qa", "varFiles": ["qa.tfvars"]}}, "rules"`)
+		e.noStateChanges(4)
 	},
 	"a guess stops neither a root with resources nor a newer one": func(e *estate) {
 		e.write(1, configFile, configWith(`"rules": [{"match": "roots/{name}", "guess": ["workspace"]}]`), rootB, rootWith("b", 2))

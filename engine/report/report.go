@@ -89,7 +89,7 @@ type Report struct {
 	// Details are by member. Warnings are about the change as a whole.
 	Details  map[string]Details `json:"details,omitempty"`
 	Warnings []string           `json:"warnings,omitempty"`
-	// StateChanges are those of Warnings about states that are destroyed or left behind.
+	// StateChanges are those of Warnings about states that are destroyed, left behind or unexpectedly empty.
 	StateChanges []string `json:"stateChanges,omitempty"`
 	// Cancelled says who cancelled the run, as in "cancelled by alice".
 	Cancelled string `json:"cancelled,omitempty"`

@@ -45,7 +45,7 @@ type PlanSet struct {
 	Fallbacks []report.Fallback `json:"fallbacks,omitempty"`
 	// Warnings are about the change as a whole; those of one plan are in its member.
 	Warnings []string `json:"warnings,omitempty"`
-	// StateChanges are those of Warnings about states that are destroyed or left behind.
+	// StateChanges are those of Warnings about states that are destroyed, left behind or unexpectedly empty.
 	StateChanges []string `json:"stateChanges,omitempty"`
 	// Trees is the directory of the plans' worktrees, or "" if it was deleted.
 	Trees string `json:"trees"`

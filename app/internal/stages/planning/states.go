@@ -26,7 +26,7 @@ type stateCheck struct {
 }
 
 // checkStates fails the members that would damage another root's state. It returns what reviewers must
-// know about states that are destroyed or left behind.
+// know about states that are destroyed, left behind or unexpectedly empty.
 func (p *planner) checkStates(ctx context.Context, members []*member) ([]string, error) {
 	if !p.in.tracksStates() || p.in.Only != nil {
 		return nil, nil
@@ -45,6 +45,7 @@ func (p *planner) checkStates(ctx context.Context, members []*member) ([]string,
 		return nil, err
 	}
 	earlier := map[string]*scanned{}
+	var empty []string
 	for _, m := range members {
 		base := cmp.Or(p.in.Onto, p.in.Ahead[m.name], p.in.Base)
 		if _, known := earlier[base]; !known {
@@ -52,12 +53,17 @@ func (p *planner) checkStates(ctx context.Context, members []*member) ([]string,
 				return nil, err
 			}
 		}
+		said := len(c.notices)
 		if problem := c.check(ctx, m, earlier[base], recorded.Roots[m.name]); problem != nil {
 			m.planned.Planned = engine.Planned{}
 			p.fail(ctx, m, problem)
 		}
+		if planned := m.planned.Planned; planned.Stored != nil && planned.Stored.Empty && !planned.NoChanges && len(c.notices) == said && p.in.scope.roots[m.name] != nil {
+			empty = append(empty, m.name)
+		}
 	}
-	return c.notices, ctx.Err()
+	older, err := p.olderRootNotices(ctx, empty)
+	return append(c.notices, older...), cmp.Or(err, ctx.Err())
 }
 
 // earlier returns the project at base, or nil if no member's state can have moved since. The changed
