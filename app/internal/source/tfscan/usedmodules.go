@@ -72,7 +72,7 @@ func (t *Tree) modulesOf(dir string) []*module {
 	if stack := s.stackOf(top.dir); stack != nil || t.exists(path.Join(top.dir, unitName)) {
 		s.scanUnit(&Root{}, top, stack)
 	}
-	for i := 0; i < len(s.modules); i++ { // a call adds to them
+	for i := 0; i < len(s.modules); i++ { //nolint:intrange // a call adds to them
 		for _, b := range s.modules[i].config.ofKind("module") {
 			s.modules[i].called(b)
 		}

@@ -175,7 +175,7 @@ func (a *ages) codeInCheckout(ctx context.Context, commit string) (map[string]bo
 	found := map[string]bool{}
 	err := a.in.Site.Clone.Worktree(ctx, commit, dir)
 	if failure.ForUser(err) != nil {
-		return found, nil //nolint:nilerr // an old submodule that is gone must not fail the plan
+		return found, nil // an old submodule that is gone must not fail the plan
 	}
 	tree := tfscan.NewTree(os.DirFS(dir))
 	for i := 0; i < len(a.roots) && err == nil; i++ {
