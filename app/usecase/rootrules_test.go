@@ -67,6 +67,16 @@ var ruleHistories = map[string]func(*estate){
 			e.t.Errorf("the state is %v", e.planner.state)
 		}
 	},
+	"removed roots go last, in reverse order": func(e *estate) {
+		e.write(1, configFile, configWith(`"rules": [{"match": "roots/app", "name": "app", "order": 2}, {"match": "roots/c", "name": "c", "order": 1}, `+ruleOfRoots+`]`))
+		e.merge(1)
+		e.has(0, "1,1,")
+		e.deleteRoot(2, "b")
+		e.deleteRoot(2, "c")
+		e.edit(2, estateTF, "x = 1", "x = 2")
+		e.approveAndMerge(2)
+		e.contains(fmt.Sprint(e.apply("211").State.Waves), "[[app] [c] [b]]")
+	},
 	"a new root needs an approval": func(e *estate) {
 		e.write(1, "roots/n/main.tf", rootWith("n", 1))
 		e.merge(1)

@@ -114,6 +114,9 @@ func (g *grouping) apartFrom(i int, beyond []bool) Refusal {
 		if g.kind[j] == g.kind[i] && !g.sameCredentials(i, j) {
 			return Refusal{report.FallbackConfig, "it has other credentials than " + g.components[j].Name}
 		}
+		if g.kind[j] == g.kind[i] && !g.sameOrder(i, j) {
+			return Refusal{report.FallbackConfig, "its order differs from that of " + g.components[j].Name}
+		}
 		if beyond[j] {
 			return g.apartBy(i, j)
 		}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -17,9 +18,10 @@ type grouping struct {
 	in         Input
 	components []*project.Component
 	number     map[string]int
-	deps       [][]int // what each follows
+	orders     graph.Order
+	deps       [][]int // what each follows within its order
 	followers  [][]int
-	reads      [][]int // the part of deps whose outputs it reads
+	reads      [][]int // those whose outputs it reads
 	readers    [][]int
 
 	kind []string // the step kind it can group by, "" for none
@@ -35,7 +37,7 @@ type grouping struct {
 func newGrouping(in Input) (*grouping, error) {
 	order := in.Selection.Order()
 	g := &grouping{
-		in: in, number: make(map[string]int, len(order)), components: make([]*project.Component, len(order)),
+		in: in, orders: graph.Orders(in.Components), number: make(map[string]int, len(order)), components: make([]*project.Component, len(order)),
 		deps: make([][]int, len(order)), followers: make([][]int, len(order)),
 		reads: make([][]int, len(order)), readers: make([][]int, len(order)),
 		kind: make([]string, len(order)), cluster: make([]int, len(order)),
@@ -65,7 +67,7 @@ func newGrouping(in Input) (*grouping, error) {
 // link enters what a component follows and reads.
 func (g *grouping) link(i int, c *project.Component) error {
 	for _, dep := range c.Dependencies() {
-		if j, selected := g.number[dep]; selected {
+		if j, selected := g.number[dep]; selected && g.sameOrder(i, j) {
 			if j >= i {
 				return fmt.Errorf("composing a run: component %q is to run after %q, which follows it", dep, c.Name)
 			}
@@ -98,7 +100,7 @@ func (g *grouping) groupKind(c *project.Component) string {
 // value. A split only ever makes groups smaller, so it ends; each look at the whole
 // graph takes linear time, and few are needed.
 func (g *grouping) settle() {
-	same := func(i, j int) bool { return g.kind[i] == g.kind[j] && g.sameCredentials(i, j) }
+	same := func(i, j int) bool { return g.kind[i] == g.kind[j] && g.sameCredentials(i, j) && g.sameOrder(i, j) }
 	g.connect(func(i int) bool { return g.kind[i] != "" }, same)
 	for {
 		if g.refine() || g.dropUnknown() {
@@ -109,6 +111,10 @@ func (g *grouping) settle() {
 		}
 		return
 	}
+}
+
+func (g *grouping) sameOrder(i, j int) bool {
+	return g.orders[g.components[i].Name] == g.orders[g.components[j].Name]
 }
 
 func (g *grouping) sameCredentials(i, j int) bool {

@@ -48,7 +48,7 @@ func (g *grouping) waves() [][]string {
 		add(wave)
 		ready = next
 	}
-	return waves
+	return g.orders.Split(waves)
 }
 
 // released are those that waited for members last.

@@ -45,7 +45,7 @@ func TestAPlanReachesWhatFollowsAndSaysWhatDoesNotRun(t *testing.T) {
 		Digest: p.Digest, Changed: []string{"dns", "net"}, Waves: [][]string{{"dns", "net"}, {"app", "edge"}, {"web"}}, Seeds: []string{},
 		Unclaimed: []string{"nobody"}, Skipped: []fanout.Skip{{Component: "db", Reason: fanout.Unaffected}},
 	}
-	if diff := cmp.Diff(want, p, cmp.FilterPath(func(p cmp.Path) bool { return p.String() == "dependsOn" }, cmp.Ignore())); diff != "" {
+	if diff := cmp.Diff(want, p, cmp.FilterPath(func(p cmp.Path) bool { return p.String() == "dependsOn" || p.String() == "orders" }, cmp.Ignore())); diff != "" {
 		t.Error(diff)
 	}
 	if p.Digest.IsZero() {

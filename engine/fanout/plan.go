@@ -44,6 +44,7 @@ type Plan struct {
 	Skipped   []Skip        `json:"skipped"`
 
 	dependsOn map[string][]string // within the plan
+	orders    graph.Order
 }
 
 // Derive makes the plan of a selection. inputs names what each component is made
@@ -55,7 +56,7 @@ func Derive(components []*project.Component, s graph.Selection, inputs map[strin
 	}
 	p := Plan{
 		Digest: d, Changed: s.Changed, Waves: s.Waves, Seeds: graph.Seeds(components, s), Unclaimed: s.Unclaimed,
-		Skipped: []Skip{}, dependsOn: map[string][]string{},
+		Skipped: []Skip{}, dependsOn: map[string][]string{}, orders: graph.Orders(components),
 	}
 	selected, unsure := setOf(s.Order()), setOf(s.Indeterminate)
 	for _, c := range components {

@@ -83,6 +83,9 @@ func (r *Run) Settle(component string, end Status, outputs map[string]digest.Val
 		return
 	}
 	for _, name := range r.Plan.Order() { // dependencies stand before what follows them
+		if r.blocked[name] == "" && r.Plan.orders[name] > r.Plan.orders[component] {
+			r.blocked[name] = component
+		}
 		for _, dep := range r.Plan.dependsOn[name] {
 			if r.blocked[name] != "" {
 				break

@@ -119,7 +119,14 @@ func (g *index) closure(start []bool) []bool {
 // canGoFirst refuses a canary that would run before, or beside, a selected
 // component it follows.
 func (g *index) canGoFirst(selected []bool, canary map[int]bool) error {
+	orders := Orders(g.components)
 	for _, i := range slices.Sorted(maps.Keys(canary)) {
+		name := g.components[i].Name
+		for j, other := range g.components {
+			if selected[i] && selected[j] && orders[other.Name] < orders[name] {
+				return fmt.Errorf("canary component %q has a higher order than %q, which is selected too; choose a canary of the lowest order", name, other.Name)
+			}
+		}
 		for _, dep := range g.deps[i] {
 			if selected[i] && selected[dep] {
 				return fmt.Errorf("canary component %q depends on %q, which is selected too; name %q alone as canary",
@@ -132,8 +139,10 @@ func (g *index) canGoFirst(selected []bool, canary map[int]bool) error {
 
 // waves layers the selected components: each wave holds those whose selected
 // dependencies are all in earlier waves. Canary components form the first wave
-// and dependencies on them count as met.
+// and dependencies on them count as met. Each order is layered separately.
 func (g *index) waves(selected []bool, canary map[int]bool) [][]string {
+	orders := Orders(g.components)
+	sameOrder := func(i, j int) bool { return orders[g.components[i].Name] == orders[g.components[j].Name] }
 	waves := [][]string{}
 	waiting := make([]int, len(g.components))
 	var wave, first []int
@@ -146,7 +155,7 @@ func (g *index) waves(selected []bool, canary map[int]bool) [][]string {
 			continue
 		}
 		for _, dep := range g.deps[i] {
-			if selected[dep] && !canary[dep] {
+			if selected[dep] && !canary[dep] && sameOrder(i, dep) {
 				waiting[i]++
 			}
 		}
@@ -162,7 +171,7 @@ func (g *index) waves(selected []bool, canary map[int]bool) [][]string {
 		var next []int
 		for _, i := range wave {
 			for _, r := range g.readers[i] {
-				if !selected[r] || canary[r] {
+				if !selected[r] || canary[r] || !sameOrder(i, r) {
 					continue
 				}
 				if waiting[r]--; waiting[r] == 0 {
@@ -173,7 +182,7 @@ func (g *index) waves(selected []bool, canary map[int]bool) [][]string {
 		slices.Sort(next)
 		wave = next
 	}
-	return waves
+	return orders.Split(waves)
 }
 
 func (g *index) names(ids []int) []string {

@@ -60,11 +60,12 @@ func (p Project) RootsChangedSince(before Project) []string {
 	})
 }
 
-// effective returns a root with what it inherits, and without its place in a file.
+// effective returns a root with what it inherits, and without its place in a file or a run.
 func (p Project) effective(name string) Root {
 	root := p.Roots[name]
 	root.Dir, root.File, root.Line = path.Join(p.Dir, root.Dir), "", 0
 	root.Vars, root.Origin = nil, Origin{}
+	root.Order = 0
 	if root.Binary == "" && p.Config != nil && p.Config.Terraform != nil {
 		root.Binary = p.Config.Terraform.Binary
 	}

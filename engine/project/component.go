@@ -23,6 +23,8 @@ type Component struct {
 	Plain bool
 	// Env is that of its roots, or "".
 	Env string
+	// Order is that of its roots. A dependency can raise it; see graph.Orders.
+	Order int
 
 	refs []Read
 }

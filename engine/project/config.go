@@ -50,6 +50,8 @@ type Root struct {
 	BackendFiles []string `json:"backendFiles,omitempty"`
 	// DependsOn lists the components that a plain root applies after.
 	DependsOn []string `json:"dependsOn,omitempty"`
+	// Order makes the root wait for those of a lower order in the same run. It selects nothing.
+	Order int `json:"order,omitempty"`
 	// Hooks prepare the root's files. Each call of a driver then needs a fresh worktree.
 	Hooks Hooks `json:"hooks,omitzero"`
 	// Plain says that the root's component is implied by PlainRoots.

@@ -82,7 +82,7 @@ const maxRootRules = 200
 
 var rootFields = []string{
 	"dir", "workspace", "varFiles", "backendConfig", "delete", "estate", "binary", "version", "watch", "volatile",
-	"backendFiles", "dependsOn", "hooks", "env", "vars", "envVars", "guess",
+	"backendFiles", "dependsOn", "order", "hooks", "env", "vars", "envVars", "guess",
 }
 
 func (r *reader) root(f Field, field, binary string) (Root, bool) {
@@ -105,6 +105,7 @@ func (r *reader) root(f Field, field, binary string) (Root, bool) {
 	root.VarFiles = o.words("varFiles", badRootFile)
 	root.BackendFiles = o.words("backendFiles", badRootFile)
 	root.DependsOn = o.words("dependsOn", badDependency(f.Name))
+	root.Order = o.rootOrder()
 	root.BackendConfig = r.settings(o, "backendConfig")
 	root.Env, root.EnvVars, root.Guess = o.name("env", envPattern, envWords), r.envVars(o), o.words("guess", badGuess)
 	if vars := f.Value.Get("vars"); r.is(vars, Object, o.field("vars")) {

@@ -334,6 +334,8 @@ func (x *expander) entry(rule RootRule, in instance) *Node {
 		case "match", "each", "exclude", "name":
 			continue
 		case "hooks":
+		case "order":
+			f.Value = asNumber(x.fill(rule, in, f.Value))
 		case "vars":
 			f.Value = x.fillValues(rule, in, f.Value)
 		default:

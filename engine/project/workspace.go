@@ -32,6 +32,7 @@ func NewProject(member, dir string, config *Config, components []*Component) Pro
 	p := Project{Member: member, Dir: dir, Config: config, Components: slices.Clone(components), Roots: explicitRoots(config, components)}
 	p.addPlainComponents()
 	p.placeComponents()
+	p.orderComponents()
 	return p
 }
 
@@ -101,7 +102,7 @@ func (p Project) usesConfig(c *Component) bool {
 // names is declared once, claimed once and inside the checkout. The error is
 // Problems.
 func (p Project) Validate() error {
-	ps := append(p.plainProblems(), dependencyProblems(p.Components)...)
+	ps := slices.Concat(p.plainProblems(), p.orderProblems(), dependencyProblems(p.Components))
 	claimed := map[string]Step{}
 	owners := map[string]string{}
 	for _, c := range p.Components {

@@ -137,9 +137,11 @@ func (p Passes) Spread() {
 // of them, in order.
 func (p Passes) Dependents(members []string) []string {
 	var out []string
+	found := map[string]bool{}
+	follows := func(b *MemberState) bool { return found[b.Member] }
 	for _, name := range p.order() {
-		follows := func(b *MemberState) bool { return slices.Contains(out, b.Member) }
 		if slices.Contains(members, name) || slices.ContainsFunc(p[0].before(p[0].Members[name]), follows) {
+			found[name] = true
 			out = append(out, name)
 		}
 	}

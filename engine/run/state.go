@@ -68,6 +68,8 @@ type MemberState struct {
 	Phase     string `json:"phase"`
 	Step      string `json:"step"` // capability, "terraform-apply"
 	Wave      int    `json:"wave"` // 1-based
+	// Order is that of its Unit.
+	Order int `json:"order,omitempty"`
 	// Position is empty in a state that an earlier release stored; such steps run in order.
 	Position project.Position `json:"position,omitempty"`
 	// Group is what it is planned and applied with, as one; "" for nothing.
@@ -110,6 +112,8 @@ type Unit struct {
 	// Group names those that are planned and applied as one; "" for none. Each is the
 	// only unit of its component, and all stand in one wave.
 	Group string `json:"group,omitempty"`
+	// Order makes it wait for every unit of a lower order. Those must be in earlier waves.
+	Order int `json:"order,omitempty"`
 }
 
 // Config is what an apply is made of.
@@ -187,14 +191,14 @@ func (s *State) add(units []Unit, component string, wave int) error {
 		}
 		s.Order = append(s.Order, u.Member)
 		s.Members[u.Member] = &MemberState{
-			Member: u.Member, Component: component, Phase: u.Phase, Step: u.Step, Wave: wave, Group: u.Group, Status: Pending,
+			Member: u.Member, Component: component, Phase: u.Phase, Step: u.Step, Wave: wave, Group: u.Group, Order: u.Order, Status: Pending,
 		}
 	}
 	return nil
 }
 
 // before are the members a member waits for: the earlier steps of its component, unless a
-// parallel phase has both, and every member of the components that one depends on.
+// parallel phase has both, every member of the components that one depends on, and those of a lower order.
 func (s *State) before(m *MemberState) []*MemberState {
 	var out []*MemberState
 	earlier := true
@@ -203,35 +207,36 @@ func (s *State) before(m *MemberState) []*MemberState {
 		if other == m {
 			earlier = false
 		}
-		if earlier && other.Component == m.Component && !m.Position.Concurrent(other.Position) || slices.Contains(s.DependsOn[m.Component], other.Component) {
+		isEarlierStep := earlier && other.Component == m.Component && !m.Position.Concurrent(other.Position)
+		if isEarlierStep || other.Order < m.Order || slices.Contains(s.DependsOn[m.Component], other.Component) {
 			out = append(out, other)
 		}
 	}
 	return out
 }
 
-// current is the first wave with an open member, 0 when all are final.
-func (s *State) current() int {
+// firstOpen is the first member that is not final, or nil.
+func (s *State) firstOpen() *MemberState {
 	for _, name := range s.Order {
 		if m := s.Members[name]; !m.Status.Final() {
-			return m.Wave // Order goes wave by wave
+			return m // Order goes wave by wave
 		}
 	}
-	return 0
+	return nil
 }
 
 // Next are the members that may start now, in order: those of the current wave
 // whose dependencies all ended well. A wave is current once every member of the
 // waves before it is final. In an Independent state, only a member's own upstream has to be.
 func (s *State) Next() []string {
-	if s.Halted != "" {
+	first := s.firstOpen()
+	if s.Halted != "" || first == nil {
 		return nil
 	}
 	var out []string
-	wave := s.current()
 	for _, name := range s.Order {
 		m := s.Members[name]
-		if m.Status != Pending || m.Wave != wave && !s.mayPass(m) {
+		if m.Status != Pending || m.Order > first.Order || m.Wave != first.Wave && !s.mayPass(m) {
 			continue
 		}
 		if s.ready(m) {

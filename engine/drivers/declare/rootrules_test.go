@@ -142,6 +142,8 @@ func TestBadRulesAreRefusedByName(t *testing.T) {
 		`match: "envs/{e}/app", hooks: {beforeInit: ["{e}"]}`: "would put a file's name into a shell command",
 		`match: "envs/{e}/app", each: {e: [a]}`:               `{e} is also a part of "match"`,
 		`match: "envs/{e}/app", vars: {v: "${e}"}`:            "${e} is not a placeholder; write {e}, or ${{e}} for this very text",
+		`match: api, order: 1.5`:                              `terraform.rules[0].order: "1.5" is not allowed`,
+		`match: "envs/dev/{a}", order: "{a}"`:                 `"app" is not allowed (for envs/dev/app); use a whole number`,
 		`match: api, guess: [state]`:                          "use one of env, varFiles, workspace",
 
 		`dir: api, each: {t: {file: ../t.json}}`:                                `terraform.rules[0].each.t: "../t.json" is outside the repository`,
@@ -194,5 +196,18 @@ func TestFilesThatCanRemoveARoot(t *testing.T) {
 		if got := p.RulesRead(file); got != want {
 			t.Errorf("%s: got %t", file, got)
 		}
+	}
+}
+
+func TestAComponentHasTheOrderOfItsRoots(t *testing.T) {
+	t.Parallel()
+	const rule, net, app = `rules: [{match: "layers/{n}-{a}", name: "{a}", order: "{n}"}]`, "layers/010-net/main.tf", "layers/2-app/main.tf"
+	if p, err := loadRules(t, rule, net); err != nil || p.Components[0].Order != 10 {
+		t.Errorf("got %v, %v", p.Roots, err)
+	}
+	_, err := loadRules(t, rule, net, app, `both.component.json={"name": "both", "dependsOn": [], "deploy": [{"phase": "Apply", "steps": [
+		{"kind": "terraform-apply", "root": "net"}, {"kind": "terraform-apply", "root": "app"}]}]}`)
+	if err == nil || !strings.Contains(err.Error(), "component both has roots of the orders 10 and 2") {
+		t.Errorf("got %v", err)
 	}
 }

@@ -1,6 +1,9 @@
 package scenarios_test
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
 
 func TestAHotfixPassesAWaitingRoot(t *testing.T) {
 	onHosts(t, "server", func(t *testing.T, host string) {
@@ -25,5 +28,32 @@ func TestAHotfixPassesAWaitingRoot(t *testing.T) {
 		w.status(waiting, "chant/apply", "success", "applied")
 		w.holds("a", "second")
 		w.lacks(w.noted(hotfix, "prod", ": applied, approved by `alice`"), "`a`")
+	})
+}
+
+func TestAHigherOrderWaitsForALowerOne(t *testing.T) {
+	onHosts(t, "server", func(t *testing.T, host string) {
+		t.Helper()
+		w := newWorld(t, host, []string{`"prod", "applyBy": "root"`}, func(_ *world, files map[string]string) {
+			files["chant.config.json"] = strings.Replace(files["chant.config.json"], `"roots/a"`, `"roots/a", "order": 1`, 1)
+		})
+		w.react = hosts[host](w)
+		lower, higher := w.propose("b", "second"), w.propose("a", "second")
+		w.lacks(w.noted(lower, "prod", "pr-1"), "`a`")
+		w.say(higher, remark{"alice", w.line(higher, "prod", "pr-2"), counted("")})
+		repair := w.failApplies("b")
+		w.merge(lower, higher)
+		w.noted(higher, "prod", "waits for")
+		w.holds("a", "first")
+
+		w.say(lower, remark{"alice", w.line(lower, "prod", "green-"), counted("")})
+		w.status(lower, "chant/apply", "failure", "")
+		w.holds("a", "first")
+
+		repair()
+		w.say(lower, remark{"alice", "chant apply", counted("")})
+		w.status(higher, "chant/apply", "success", "applied")
+		w.holds("a", "second")
+		w.holds("b", "second")
 	})
 }

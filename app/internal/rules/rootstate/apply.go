@@ -51,6 +51,8 @@ type Plan struct {
 	Source string
 	Wave   int
 	Group  []string
+	// Order makes it wait for the planned roots of a lower order.
+	Order int
 	// Locks reports that its backend has a lock which excludes other machines.
 	Locks bool
 	// Hotfix reports that an approval lets this plan go ahead of the earlier environments.

@@ -3,6 +3,7 @@ package rootstate
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/util/lists"
@@ -24,12 +25,14 @@ func Reserved(passes run.Passes, stops Stops) (roots []string) {
 		m := main.Members[name]
 		return m != nil && stops[name].Cause == "" && (components[m.Component] || mayChange(main, m, passes.Member(name).Status))
 	}
+	lowest := math.MaxInt // order of a reserved root
 	for grown := true; grown; {
 		grown = false
 		for _, name := range lists.Without(main.Order, roots) {
 			m := main.Members[name]
-			// A reader is planned again if what it read changes later in the run.
-			if isOpen(name) || stops[name].Cause == "" && slices.ContainsFunc(m.Links.Upstream, isOpen) {
+			// A reader is planned again if what it read changes later in the run, and so are the higher orders.
+			if isOpen(name) || stops[name].Cause == "" && (m.Order > lowest || slices.ContainsFunc(m.Links.Upstream, isOpen)) {
+				lowest = min(lowest, m.Order)
 				roots, components[m.Component], grown = append(roots, name), true, true
 			}
 		}
@@ -115,6 +118,8 @@ type Estate struct {
 	// Selected are those that the apply would plan. Upstream has what each of them depends on or reads.
 	Selected []string
 	Upstream map[string][]string
+	// Orders has the order of each selected root.
+	Orders map[string]int
 }
 
 // Busy returns the selected roots that an apply has to leave alone while others are running, which are given by
@@ -148,12 +153,12 @@ func (e Env) Busy(running map[string]*run.State, at Estate) Stops {
 	return queueDependents(busy, queue, at, identities)
 }
 
-// queueDependents adds the roots that depend on one in the queue, or share its component.
+// queueDependents adds the roots that depend on one in the queue, have a higher order, or share its component.
 func queueDependents(busy Stops, queue []string, at Estate, identities map[string]Identity) Stops {
 	for ; len(queue) > 0; queue = queue[1:] {
 		root := queue[0]
 		for _, other := range at.Selected {
-			if !busy[other].Busy() && (slices.Contains(at.Upstream[other], root) || identities[other].Component == identities[root].Component) {
+			if !busy[other].Busy() && (at.Orders[other] > at.Orders[root] || slices.Contains(at.Upstream[other], root) || identities[other].Component == identities[root].Component) {
 				busy[other], queue = record.Stop{Cause: record.Queued, By: cmp.Or(busy[root].By, root)}, append(queue, other)
 			}
 		}

@@ -141,3 +141,16 @@ func TestAnApplyThatHasHandedOverStartsOnlyItsOwnRoots(t *testing.T) {
 		t.Errorf("db may still start after a takeover: %v", err)
 	}
 }
+
+func TestAHigherOrderQueuesBehindARunningRoot(t *testing.T) {
+	t.Parallel()
+	env := Env{Attempt: &record.Attempt{Beside: map[string]record.Reservation{"old": {Commit: "c1", Members: []string{"db"}}}}}
+	at := Estate{Selected: []string{"db", "higher", "lower", "same"}, Orders: map[string]int{"higher": 1, "lower": -1}}
+	for _, name := range at.Selected {
+		at.Roots = append(at.Roots, Identity{Name: name, Component: name, State: name})
+	}
+	busy := env.Busy(map[string]*run.State{"old": runningAt(run.MemberState{Member: "db", Status: run.Running})}, at)
+	if stop := busy["higher"]; len(busy) != 2 || stop.Cause != record.Queued || stop.By != "db" {
+		t.Errorf("got %v", busy)
+	}
+}

@@ -1,6 +1,7 @@
 package rootstate
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -34,7 +35,7 @@ func (a Apply) Decide(covered cover.Report, now time.Time) Stops {
 		}
 	}
 	if a.ByRoot {
-		return a.stopDependents(a.stopUpstreamOfLost(stops))
+		return a.stopHigherOrders(a.stopDependents(a.stopUpstreamOfLost(stops)))
 	}
 	return a.stopAll(stops)
 }
@@ -90,6 +91,22 @@ func (a Apply) stopDependents(stops Stops) Stops {
 	for root, p := range a.Plans {
 		if first := lists.Among(stopped, slices.Concat(a.Upstream[root], p.Group)); len(first) > 0 && stops[root].Cause == "" {
 			stops[root] = record.Stop{Cause: record.Dependency, By: first[0]}
+		}
+	}
+	return stops
+}
+
+// stopHigherOrders adds the roots whose order is higher than that of a stopped one.
+func (a Apply) stopHigherOrders(stops Stops) Stops {
+	if len(stops) == 0 {
+		return stops
+	}
+	lowest := slices.MinFunc(slices.Collect(maps.Keys(stops)), func(x, y string) int {
+		return cmp.Or(cmp.Compare(a.Plans[x].Order, a.Plans[y].Order), cmp.Compare(a.Plans[x].Wave, a.Plans[y].Wave), cmp.Compare(x, y))
+	})
+	for root, p := range a.Plans {
+		if p.Order > a.Plans[lowest].Order && stops[root].Cause == "" {
+			stops[root] = record.Stop{Cause: record.Dependency, By: lowest}
 		}
 	}
 	return stops

@@ -71,6 +71,8 @@ func (e Env) Resume(r Range, byRoot bool, ask Request) Resumption {
 		stop := e.Holds.Stopped[root]
 		if held := lists.Among(out.Held, stop.Upstream); len(held) > 0 {
 			out.Waits[root] = record.Stop{Cause: record.Dependency, By: held[0]}
+		} else if stop.Cause == record.Dependency && slices.Contains(out.Held, stop.By) { // of a lower order
+			out.Waits[root] = stop
 		} else if freeze := e.Holds.Freeze(root); freeze != nil {
 			out.Waits[root] = record.Stop{Cause: record.Frozen, By: freeze.By}
 		} else if stop.Cause == record.After || stop.Cause == record.Reverted || StateOf(stop.Cause) == Waiting && !stop.Cause.Lost() {

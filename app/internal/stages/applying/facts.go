@@ -60,11 +60,15 @@ func (a *attempt) facts() rootstate.Apply {
 	}
 	f.Plans = make(map[string]rootstate.Plan, len(a.Set.Members))
 	nothing, notRun, once := a.Set.Nothing(), a.Set.NotRun(), onceOnly(a.Set)
+	orders := make(map[string]int, len(a.Set.Units))
+	for _, u := range a.Set.Units {
+		orders[u.Member] = u.Order
+	}
 	for name, m := range a.Set.Members {
 		f.Plans[name] = rootstate.Plan{
 			Empty: nothing[name], Runs: !notRun[name], Failed: m.Error != "", Hole: m.IsHole(), Source: a.Set.Sources[name],
 			Wave: cmp.Or(a.State.Members[name], &run.MemberState{}).Wave, Group: a.Set.WithGroups([]string{name}), Hotfix: a.hotfixes[name] != nil,
-			Locks: m.Planned.Stored != nil && m.Planned.Stored.Locks, Once: once[name],
+			Locks: m.Planned.Stored != nil && m.Planned.Stored.Locks, Once: once[name], Order: orders[name],
 		}
 	}
 	return f

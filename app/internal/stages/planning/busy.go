@@ -11,16 +11,19 @@ import (
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/record"
 )
 
 // Estate returns the members that a session would plan, and how they are related.
 func Estate(ctx context.Context, s *Session) (rootstate.Estate, error) {
 	selection, _, err := s.in.selectComponents(ctx)
-	at := rootstate.Estate{Roots: s.Identities(), Upstream: map[string][]string{}}
+	at := rootstate.Estate{Roots: s.Identities(), Upstream: map[string][]string{}, Orders: map[string]int{}}
+	orders := graph.Orders(s.in.Project.Components)
 	for _, name := range selection.Order() {
 		for _, ref := range MembersOf(s.components[name]) {
 			at.Selected, at.Upstream[ref.Member()] = append(at.Selected, ref.Member()), s.upstreamOf(name, ref.Index)
+			at.Orders[ref.Member()] = orders[name]
 		}
 	}
 	return at, err

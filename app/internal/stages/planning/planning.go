@@ -247,9 +247,11 @@ func (p *planner) fail(ctx context.Context, m *member, err error) {
 func (p *planner) compose(members []*member) (*PlanSet, error) {
 	set := &PlanSet{Members: map[string]*PlannedMember{}, DependsOn: map[string][]string{}, Positions: map[string]project.Position{}, dir: p.in.RunDir}
 	set.renamed = p.in.scope.renamed
+	orders := graph.Orders(p.in.Project.Components)
 	parts := make([]changeset.Part, 0, len(members))
 	for _, m := range members {
 		unit := m.Unit()
+		unit.Order = orders[m.Component.Name]
 		unit.Group = m.planned.Group
 		m.planned.Planned.Evidence = m.planned.Planned.Evidence.Masked(gating.LooksSecret, redact.Replace)
 		set.Members[m.name], set.Positions[m.name] = m.planned, m.Position()

@@ -17,6 +17,7 @@ import (
 // removal is a root that is no longer declared. A component of its own destroys its resources,
 // with the code of an earlier commit.
 type removal struct {
+	order     int // as it was declared
 	component string
 	old       *Session
 	step      StepRef // in old
@@ -201,6 +202,7 @@ func (s *Session) addRemoval(r *removal, root project.Root, old *project.Compone
 	if err != nil {
 		return err
 	}
+	r.order = root.Order
 	now, p := s.in.scope, &s.in.Project
 	now.removals[root.Name], now.secretReaders[root.Name], s.components[c.Name] = r, r.old.in.scope.secretReaders[root.Name], c
 	p.Components, p.Roots = append(p.Components, c), maps.Clone(p.Roots)
@@ -265,6 +267,7 @@ func (in PlanInput) orderRemovals(selected []string) {
 			}
 		}
 	}
+	s.destroyLast(selected)
 	for i, c := range in.Project.Components {
 		in.Project.Components[i] = s.components[c.Name]
 	}

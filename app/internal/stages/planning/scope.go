@@ -204,6 +204,7 @@ func (in *PlanInput) resolve(ctx context.Context) error {
 	s.linkRemoteStates()
 	s.linkUnits()
 	s.linkImports()
+	s.warnAboutOrders()
 	s.markSecretReaders(s.secretReaders)
 	in.scope, in.Project.Components = s, slices.Clone(in.Project.Components)
 	for i, c := range in.Project.Components {

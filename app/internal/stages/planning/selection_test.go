@@ -52,6 +52,7 @@ func edits(dirs ...string) layout {
 
 const (
 	devAndProd = `{"name":"dev","gate":"dev","components":["a*"]},{"name":"prod","components":["b*"]}`
+	aAfterB    = `"a":{"dir":"a"},"b":{"dir":"b","order":-1}`
 	unlisted   = `{"name":"dev","gate":"dev"},{"name":"prod"}`
 )
 
@@ -69,6 +70,11 @@ var selectionCases = map[string]struct {
 	"a disabled dependent":    {base: layout{}.component("a", "a", `"enabled":false,"dependsOn":["b"],`), change: edits("b"), want: "[[b]]", says: "component a is disabled"},
 	"disabled and untouched":  {base: layout{}.component("a", "a", `"enabled":false,`), change: edits("b"), want: "[[b]]"},
 	"a field without effect":  {change: layout{}.component("a", "a", `"environments":[{"name":"x"}],`), want: "[[a]]", says: `"environments" has no effect`},
+
+	"an order selects nothing": {base: layout{}.roots(aAfterB), change: edits("b"), want: "[[b]]"},
+	"two orders":               {base: layout{}.roots(aAfterB), change: edits("a", "b"), want: "[[b] [a]]"},
+	"an edit of an order":      {change: layout{}.roots(aAfterB), want: "[]"},
+	"a read against the order": {base: layout{}.roots(aAfterB).reads("b", `"a"`), change: edits("a"), want: "[[a] [b]]", says: "b has order -1 but depends on a"},
 
 	"a remote state reader":  {base: layout{}.reads("a", `"b"`), change: edits("b"), want: "[[b] [a]]"},
 	"someone else's state":   {base: layout{}.reads("a", `"c"`), change: edits("b"), want: "[[b]]"},
