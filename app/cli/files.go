@@ -99,7 +99,7 @@ func (h *Host) finishPlan(ctx context.Context, c *checkout, o PlanOptions, p pla
 	out.note.RunURL = c.job.url
 	out.note.Warnings = append(out.note.Warnings, h.variableWarnings(o.Run.PassEnv)...)
 	if p.plan.Policy.Env.ApproveOnReview {
-		out.note.Warnings = append(out.note.Warnings, "approveOnReview has no effect on plans that a job makes. Use the approve command.")
+		out.note.Warnings = append(out.note.Warnings, "A job made this plan, so a review alone does not approve it (approveOnReview). Use the approve command.")
 	}
 	if err := h.write(o.Output, out); err != nil {
 		return err

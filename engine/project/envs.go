@@ -48,7 +48,8 @@ func (d *Declaration) envs(defaultEnv string) []Env {
 // Unenforced returns the settings that bind a gate and that a query without a Rule does not
 // enforce. Such a query must refuse them.
 func (e Env) Unenforced(d *Declaration, gate string) []string {
-	names, rule := e.Unsupported(), e.Rule(d.Identity, gate)
+	var names []string
+	rule := e.Rule(d.Identity, gate)
 	if rule.Identified() {
 		names = append(names, "identity.attribution: identified")
 	}
@@ -65,13 +66,14 @@ func (e Env) Unenforced(d *Declaration, gate string) []string {
 	return names
 }
 
-// Unsupported returns the combinations of settings that keep the environment's gates closed.
-func (e Env) Unsupported() []string {
-	if e.InCI() && e.ApproveOnReview { // the server cannot tell which plan a reviewer saw
-		return []string{"approveOnReview with execution: ci"}
-	}
-	return nil
-}
+// Unsupported returns nil.
+//
+// Deprecated: No combination of settings keeps an environment's gates closed.
+func (Env) Unsupported() []string { return nil }
+
+// ReviewApproves reports whether an approving review approves a plan. The server cannot tell which
+// of a CI job's plans a reviewer saw, so those need an approve command.
+func (e Env) ReviewApproves() bool { return e.ApproveOnReview && !e.InCI() }
 
 // InCI reports whether a generated pipeline plans, records and applies instead of the server.
 func (e Env) InCI() bool { return e.Execution == "ci" }

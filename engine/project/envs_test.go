@@ -66,7 +66,7 @@ func TestUnenforcedSettingsAreNamedNeverIgnored(t *testing.T) {
 		want   []string
 	}{
 		"plain":                        {env: `{"name":"p","applyOnMerge":false,"blockMerge":true,"requireReview":true,"approvers":["github:a"]}`},
-		"every one":                    {env: `{"name":"p","minApprovals":2,"waveGate":"rel","execution":"ci","approveOnReview":true}`, want: []string{"approveOnReview with execution: ci", "minApprovals: 2"}},
+		"every one":                    {env: `{"name":"p","minApprovals":2,"waveGate":"rel","execution":"ci","approveOnReview":true}`, want: []string{"minApprovals: 2"}},
 		"identity of its gate":         {env: `{"name":"p"}`, fields: identity(`{"pr-apply":{}}`), want: []string{"identity.gates.pr-apply"}},
 		"identity of a round":          {env: `{"name":"p"}`, fields: identity(`{"pr-apply-round-2":{}}`), want: []string{"identity.gates.pr-apply-round-2"}},
 		"identity of its own gate":     {env: `{"name":"p","gate":"mine"}`, fields: identity(`{"mine":{"class":"human"},"pr-apply":{}}`), want: []string{"identity.gates.mine"}},

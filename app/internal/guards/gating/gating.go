@@ -64,7 +64,6 @@ func PolicyOf(d *project.Declaration, env project.Env) Policy {
 	return Policy{
 		Env:         env,
 		ReviewRules: d.ReviewRules || env.RequireReview,
-		Refuse:      env.Unsupported(),
 		Identity:    d.Identity,
 		OnlyEnv:     same <= 1,
 		Paths:       paths,

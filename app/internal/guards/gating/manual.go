@@ -23,10 +23,10 @@ type ManualGates struct {
 // Question applies the environment's approvers, and every rule declared for the gate.
 func (m ManualGates) Question(op, name string, d digest.Digest, description string) Question {
 	p := m.Policy
-	p.Refuse, p.Identity = p.Env.Unsupported(), m.Binds.Identity
+	p.Identity = m.Binds.Identity
 	rule := p.Rule(op, name)
 	if m.Authors.Unknown != "" {
-		p.Refuse = append(p.Refuse, "requireReview")
+		p.Refuse = []string{"requireReview"}
 	}
 	p.Env.Gate, p.Env.WaveGate = name, ""
 	q := Query(m.Stage, p, op, d)

@@ -53,7 +53,7 @@ func (v view) approvable() bool {
 
 // showing identifies what a review would approve now, "" for nothing.
 func (v view) showing() string {
-	if !v.approvable() || !v.policy.Env.ApproveOnReview {
+	if !v.approvable() || !v.policy.Env.ReviewApproves() {
 		return ""
 	}
 	return posting.Hash(v.plan.Head, v.note.BaseBranch, v.plan.Report.Digest.Hex(), v.plan.Shown.Hash())
@@ -150,7 +150,7 @@ func (r *Reconciler) beforeNote(ctx context.Context, client *repository.Client, 
 	number := change.Number
 	h, err := posting.Load[history](ctx, r.Poster.Posts, client.Repo, historyTarget(number, v))
 	first := h.Digests == nil
-	if err != nil || change.State == engine.Merged || first && !v.policy.Env.ApproveOnReview {
+	if err != nil || change.State == engine.Merged || first && !v.policy.Env.ReviewApproves() {
 		return h, err
 	}
 	if first {

@@ -153,3 +153,12 @@ func TestAReviewCountsOnlyAfterAnUnapprovedMergeIsNamed(t *testing.T) {
 		}
 	}
 }
+
+func TestAReviewApprovesNoPlanOfAnEnvironmentInCI(t *testing.T) {
+	t.Parallel()
+	v := plannedView(t, "one", "a", "x")
+	v.policy.Env.Execution = "ci"
+	if v.showing() != "" {
+		t.Error("a review would approve the plan")
+	}
+}

@@ -20,7 +20,7 @@ type MergedReviews struct{ *Reconciler }
 
 // ReadPull implements recording.CommentReader.
 func (m MergedReviews) ReadPull(ctx context.Context, _ *stage.Stage, in recording.RecordInput, env project.Env, member string, change engine.Change) error {
-	if !env.ApproveOnReview {
+	if !env.ReviewApproves() {
 		return nil
 	}
 	return m.takeMergedReviews(ctx, in.Site, change, place{Env: env, Member: member})
@@ -30,7 +30,7 @@ func (m MergedReviews) ReadPull(ctx context.Context, _ *stage.Stage, in recordin
 // approval, and has that record written again.
 func (r *Reconciler) takeLateReviews(ctx context.Context, client *repository.Client, change engine.Change, tip string, views []view) (err error) {
 	for _, v := range views {
-		if !v.done && v.at.Env.ApproveOnReview && !r.byJob(v.at) {
+		if !v.done && v.at.Env.ReviewApproves() && !r.byJob(v.at) {
 			err = errors.Join(err, r.takeLateReviewsAt(ctx, client, change, tip, v.at))
 		}
 	}

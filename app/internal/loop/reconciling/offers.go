@@ -162,7 +162,7 @@ func OwnNeeds(closed []applying.GatedPlan, i int) []gate.Need {
 // offerGate checks the person as record does.
 func (q *request) offerGate(ctx context.Context, g openGate, progress gateProgress) (GateOffer, error) {
 	o := GateOffer{
-		Line: g.line, Given: slices.Contains(progress.given, q.principal()), ByReview: q.aboutPull() && g.policy.Env.ApproveOnReview, Missing: progress.missing,
+		Line: g.line, Given: slices.Contains(progress.given, q.principal()), ByReview: q.aboutPull() && g.policy.Env.ReviewApproves(), Missing: progress.missing,
 	}
 	rule, err := g.rule(ctx)
 	if err != nil {

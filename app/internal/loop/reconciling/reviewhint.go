@@ -29,7 +29,7 @@ func (r *Reconciler) hintAtReview(ctx context.Context, client *repository.Client
 	}
 	waiting := slices.DeleteFunc(slices.Clone(views), func(v view) bool {
 		_, _, _, asks := note.AskedFor(v.note)
-		return !asks || v.note.Ask.SignFlags != "" || v.policy.Env.ApproveOnReview
+		return !asks || v.note.Ask.SignFlags != "" || v.policy.Env.ReviewApproves()
 	})
 	if err := posting.Save(ctx, r.Poster.Posts, client.Repo, reviewedTarget(change.Number), false); err != nil || len(waiting) == 0 {
 		return err

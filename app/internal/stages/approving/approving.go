@@ -219,9 +219,6 @@ func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Appro
 			continue
 		}
 		e := in.policy(a).Env
-		if names := e.Unsupported(); len(names) > 0 {
-			return &failure.Refusal{Message: report.NotEnforcedMessage(names)}
-		}
 		if in.policy(a).Rule(a.Op, a.Gate).Signed() && in.Sign == nil && !a.Agent {
 			return failure.Refusef("not recorded: %s counts only signed approvals (identity.gates); add --sign", a.Gate)
 		}
