@@ -183,7 +183,7 @@ func (h *Host) sayEnvs(r *scaffold.Result) {
 func (h *Host) sayLeftOut(r *scaffold.Result) {
 	h.sayFindings("Not roots (--include DIR declares one)", r.Skipped, 5)
 	h.sayFindings("Could not parse", r.Unparsed, len(r.Unparsed))
-	h.sayFindings("Not carried over from atlantis.yaml", r.NotCarried, len(r.NotCarried))
+	h.sayFindings("Not carried over", r.NotCarried, len(r.NotCarried))
 }
 
 // sayFindings prints one line for each reason, with at most n of the things that have it.

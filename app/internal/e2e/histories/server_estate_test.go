@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -85,20 +86,36 @@ type declaredEnv struct {
 
 // revision reads a commit of the deployed branch.
 func (c checkout) revision(commit string) (revision, error) {
-	var declared struct {
-		Bot struct{ Envs []declaredEnv } `json:"x-bot"`
-	}
 	r := revision{commit: commit, declaration: c[workspaceFile], envs: map[string]declaredEnv{}}
-	err := json.Unmarshal([]byte(r.declaration), &declared)
+	envs, err := declaredEnvs(r.declaration)
 	for i, file := range c.inputs() {
 		r.inputs = append(r.inputs, i)
-		for _, e := range declared.Bot.Envs {
-			if slices.Contains(e.Components, envOfFile(file)+"-*") {
+		for _, e := range envs {
+			if e.Name == envOfFile(file) || slices.Contains(e.Components, envOfFile(file)+"-*") {
 				r.envs[i.root()] = e
 			}
 		}
 	}
 	return r, err
+}
+
+// declaredEnvs returns the environments with what they inherit.
+func declaredEnvs(text string) (envs []declaredEnv, err error) {
+	var declared struct {
+		CI  struct{ Green struct{ Branch string } }
+		Bot struct {
+			Defaults declaredEnv
+			Envs     []json.RawMessage
+		} `json:"x-bot"`
+	}
+	err = json.Unmarshal([]byte(text), &declared)
+	for _, own := range declared.Bot.Envs {
+		e := declared.Bot.Defaults
+		e.Branch = cmp.Or(e.Branch, declared.CI.Green.Branch)
+		err = cmp.Or(err, json.Unmarshal(own, &e))
+		envs = append(envs, e)
+	}
+	return envs, err
 }
 
 func envOfFile(file string) string {
@@ -123,11 +140,12 @@ func (c checkout) after(m move, world, branch string, version int) checkout {
 	case addsEnv:
 		if !strings.Contains(c[workspaceFile], `"test"`) {
 			maps.Copy(next, newRoot(world, "test-app", version))
-			replace(workspaceFile, "}\n    ]", fmt.Sprintf(`},
-      {"name": "test", "branch": %q, "applyOnMerge": true, "approveOnReview": true, "applyBy": "root", "gate": "pr-apply-test", "components": ["test-*"]}
-    ]`, branch))
+			replace(workspaceFile, "}\n    ]", "},\n      {\"name\": \"test\"}\n    ]")
 		}
 	case renamesEnv:
+		if !strings.Contains(c[workspaceFile], `"components"`) { // its roots keep their names
+			replace(workspaceFile, `"name": "prod"`, `"name": "prod", "components": ["prod-*"]`, `"name": "live"`, `"name": "live", "components": ["live-*"]`)
+		}
 		replace(workspaceFile, `"name": "prod"`, `"name": "live"`, `"name": "live"`, `"name": "prod"`)
 		replace(configFile, `, "env": "{env}"`, "")
 	case movesEnv:

@@ -56,7 +56,9 @@ func (w *serverWorld) openProgress(p *serverPull) *fault {
 		denied := slices.ContainsFunc(w.notes(p), func(s sight) bool { return len(s.waiveLines()) > 0 })
 		return faultIf(!denied && !strings.Contains(plan.Description, "does not merge"), failed, plan.Description)
 	case !w.isBranchGone():
-		return faultIf(plan.State == "pending", silent, plan.Description)
+		// blockMerge holds the status while a note asks for an approval.
+		asks := strings.Contains(plan.Description, "waits for approval") && slices.ContainsFunc(w.notes(p), func(s sight) bool { return s.line() != "" })
+		return faultIf(plan.State == "pending" && !asks, silent, plan.Description)
 	case strings.Contains(w.files(p.name)[workspaceFile], `"main"`):
 		return faultIf(!told && w.isMergeable(p), silent, "it does not say that the declared branch is gone")
 	}

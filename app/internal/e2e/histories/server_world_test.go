@@ -102,8 +102,7 @@ func (w *serverWorld) adopt(s *serverSuite) {
 	files[configFile] = string(w.read("infra/" + configFile))
 	files[workspaceFile] = string(w.read("infra/" + workspaceFile))
 	if w.history.has(manually) {
-		const prodIs = `"name": "prod", "branch": "main", "applyOnMerge": `
-		files[workspaceFile] = strings.Replace(files[workspaceFile], prodIs+"true", prodIs+"false", 1)
+		files[workspaceFile] = strings.Replace(files[workspaceFile], `"name": "prod"`, `"name": "prod", "applyOnMerge": false`, 1)
 	}
 	files.addGuards(w.history, w.dir, "github@"+strings.TrimPrefix(w.forge.URL(), "http://")+":")
 	first := forgetest.Must(w.repo.Commit(w.branch, files, w.forge.User(admin)))

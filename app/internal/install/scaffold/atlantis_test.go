@@ -19,7 +19,7 @@ func importText(t *testing.T, text string, declared ...project.Root) *Result {
 		"app/gen.sh": {Data: []byte("./nested")}, "app/init.sh": {Data: []byte("terraform init")},
 		"app/a.tfvars": {}, "app/b.tfvars": {}, "app/env/blue.tfvars": {}, "unit/terragrunt.hcl": {}, "unit/main.tf": {Data: []byte(plainCode)},
 	}
-	s := &scanner{fsys: files, tree: tfscan.NewTree(files), result: &Result{Branch: "main"}, existing: &existing{byDir: map[string][]project.Root{"app": declared}}}
+	s := &scanner{warned: map[[2]string]bool{}, fsys: files, tree: tfscan.NewTree(files), result: &Result{Branch: "main"}, existing: &existing{byDir: map[string][]project.Root{"app": declared}}}
 	s.Survey.Files = slices.Sorted(maps.Keys(files))
 	for _, step := range []func() error{s.scanDirs, s.findRoots} {
 		if err := step(); err != nil {

@@ -3,11 +3,13 @@ package scaffold
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"maps"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/engine/project"
@@ -27,6 +29,8 @@ type directory struct {
 	// as its source, and included that a unit includes its terragrunt.hcl.
 	called, sourced, included bool
 	copied                    bool // by a stack
+	linked                    bool // another directory has a link to one of its .tf files
+	usesTofu                  func() bool
 }
 
 var (
@@ -74,8 +78,10 @@ func (s *scanner) scanDirs() error {
 		if d.Outline, err = s.tree.Outline(tfscan.Request{Root: project.Root{Dir: d.path}}); err != nil {
 			return err
 		}
+		d.usesTofu = sync.OnceValue(func() bool { return s.usesTofu(d.path) })
 		s.markUsed(d)
 	}
+	s.markLinked()
 	maps.DeleteFunc(s.dirs, func(_ string, d *directory) bool { return s.onlySettings(d) })
 	s.indexFamilies()
 	s.indexLooseFiles()
@@ -103,6 +109,25 @@ func (s *scanner) markUsed(user *directory) {
 			d.included = true
 		}
 	}
+}
+
+func (s *scanner) markLinked() {
+	for _, file := range s.Survey.Files {
+		from := path.Dir(file)
+		if !tfscan.IsConfig(file) || s.dirs[from] == nil {
+			continue
+		}
+		target, err := fs.ReadLink(s.fsys, file)
+		if d := s.dirs[path.Join(from, path.Dir(target))]; err == nil && !path.IsAbs(target) && d != nil && d.path != from {
+			d.linked = true
+		}
+	}
+}
+
+// onlyShares reports whether a directory's files are linked to, and name no state where they are.
+func (s *scanner) onlyShares(d *directory) bool {
+	stateless := d.State.InCheckout() || len(d.BackendLacks) > 0
+	return d.linked && (d.Backend == "" || stateless && len(s.loose[d.path]) == 0 && envOfLabel(path.Base(d.path)) == "")
 }
 
 func below(dir, top string) bool { return top == "." || strings.HasPrefix(dir+"/", top+"/") }
@@ -200,6 +225,8 @@ func (s *scanner) notRoot(d *directory) string {
 		return ""
 	case d.sourced, d.called && d.Backend == "", modulesDir.MatchString(d.path) && !s.deployable(d):
 		return "module"
+	case s.onlyShares(d):
+		return "module: other directories link to its files"
 	case d.Problem != "":
 		return ""
 	case !d.Declares:

@@ -190,15 +190,21 @@ func (e *existing) envOf(component string) string {
 func (s *scanner) matchDeclared() {
 	matched := map[string]bool{}
 	s.matchProjects(matched)
-	for _, r := range s.result.Roots {
-		declared := s.existing.byDir[r.Dir]
-		if i := slices.IndexFunc(declared, func(d project.Root) bool { return !matched[d.Name] && r.is(d) }); i >= 0 && !r.Declared {
-			r.Name, r.Declared, matched[declared[i].Name] = declared[i].Name, true, true
+	unmatched := map[string][]project.Root{}
+	for dir, declared := range s.existing.byDir {
+		unmatched[dir] = slices.DeleteFunc(slices.Clone(declared), func(d project.Root) bool { return matched[d.Name] })
+	}
+	for _, r := range s.added() {
+		declared := unmatched[r.Dir]
+		if i := slices.IndexFunc(declared, r.is); i >= 0 {
+			r.Name = declared[i].Name
+			r.Declared = true
+			copy(declared[1:], declared[:i]) // both lists are sorted, so i is usually 0
+			unmatched[r.Dir] = declared[1:]
 		}
 	}
 	s.result.Roots = slices.DeleteFunc(s.result.Roots, func(r *Root) bool {
-		rearranged := slices.ContainsFunc(s.existing.byDir[r.Dir], func(d project.Root) bool { return !matched[d.Name] })
-		return s.drops(r, !r.Declared && rearranged, "its directory has a declared root that matches no project; correct that root, or declare this one by hand")
+		return s.drops(r, !r.Declared && len(unmatched[r.Dir]) > 0, "its directory has a declared root that matches no project; correct that root, or declare this one by hand")
 	})
 }
 
@@ -227,7 +233,7 @@ func (s *scanner) placeInEnvs() {
 		unnamed = sharedEnv
 	}
 	for _, r := range s.result.Roots {
-		if r.Declared {
+		if r.Declared && !r.numbered {
 			renamed[r.Env] = cmp.Or(renamed[r.Env], e.envOf(e.claims[r.Name]))
 		}
 	}

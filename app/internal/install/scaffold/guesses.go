@@ -11,6 +11,9 @@ func (s *scanner) guessStates() {
 		}
 		s.guessBecause(r, "workspace", w.workspace)
 		s.guessBecause(r, "backendConfig", w.backend)
+		if len(r.outline.Needs.Variables) > 0 {
+			r.guess("envVars")
+		}
 		// The code names a state by itself, so the files may not be in use.
 		if own := s.dirs[r.Dir].State; r.project == nil && len(r.BackendFiles) > 0 && own.Exact() && !own.InCheckout() {
 			r.guess("backendFiles")

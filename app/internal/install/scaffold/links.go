@@ -14,7 +14,7 @@ func (s *scanner) link() {
 		}
 		byDir[r.Dir] = append(byDir[r.Dir], r)
 	}
-	after := s.atlantisOrder()
+	after := s.importedOrder()
 	for _, r := range s.result.Roots {
 		for _, other := range s.statesRead(r, byState) {
 			if r.Follows = append(r.Follows, other.Name); other.Env == r.Env {

@@ -18,12 +18,12 @@ const (
 
 const maxEnvs = 100
 
-const envWords = `(?:(?:non|pre)[-_]?prod(?:uction)?|production|prod|prd|development|develop|devel|dev|staging|stage|stg|testing|test|tst|qa|uat|sit|sandbox|sbx|integration|preview|demo|perf)\d?`
+const envWords = `(?:(?:non|pre)[-_]?prod(?:uction)?|production|prod|prd|development|develop|devel|dev|staging|stage|stg|testing|test|tst|qa|uat|sit|sandbox|sbx|integration|preview|demo|perf)\d{0,3}`
 
 var (
 	envName     = regexp.MustCompile(`(?i)^` + envWords + `$`)
 	certainEnv  = regexp.MustCompile(`(?i)^(production|prod|prd|development|dev|staging|stage|stg|qa|uat)$`)
-	production  = regexp.MustCompile(`^(production|prod|prd)\d?$`)
+	production  = regexp.MustCompile(`^(production|prod|prd)\d{0,3}$`)
 	envWord     = regexp.MustCompile(`(?i)(?:^|[-_.])(` + envWords + `)(?:[-_.]|$)`)
 	envParent   = regexp.MustCompile(`(?i)^(envs?|environments?|stages|workspaces)$`)
 	container   = regexp.MustCompile(`(?i)^(\.|\.terragrunt-stack|terraform|terragrunt|tf|tofu|opentofu|iac|infra|infrastructure|live|roots|stacks|components|deploy|deployments?|src)$`)
@@ -128,8 +128,27 @@ func (s *scanner) assignEnvs() {
 		if len(envs) > maxEnvs {
 			r.Env, r.tenant = "", true
 		}
+		s.placeNearProd(r, envs)
 		r.namedEnv = r.Env
 		s.namesEnvs = s.namesEnvs || r.Env != ""
+	}
+}
+
+// placeNearProd keeps a root with a name like production's from escaping prod's approvers unnoticed.
+func (s *scanner) placeNearProd(r *Root, envs map[string]bool) {
+	if s.existing.hasEnv(r.Env) || certainEnv.MatchString(r.Env) || !strings.HasPrefix(r.Env, "prod") && !strings.HasPrefix(r.Env, "prd") {
+		return
+	}
+	for _, prod := range []string{"prod", "production", "prd"} {
+		if !envs[prod] {
+			continue
+		}
+		r.guess("env")
+		if production.MatchString(r.Env) {
+			r.Env = prod
+			r.numbered = true
+		}
+		return
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 type ruleEntry struct {
 	Match        string   `json:"match"`
 	Exclude      []string `json:"exclude,omitempty"`
-	Name         string   `json:"name"`
+	Name         string   `json:"name,omitempty"`
 	Env          string   `json:"env,omitempty"`
 	Dir          string   `json:"dir,omitempty"`
 	Workspace    string   `json:"workspace,omitempty"`
@@ -25,6 +25,12 @@ type ruleEntry struct {
 	BackendFiles []string `json:"backendFiles,omitempty"`
 	Binary       string   `json:"binary,omitempty"`
 	Guess        []string `json:"guess,omitempty"`
+}
+
+// impliedName is what a rule without a name calls its roots.
+func (rule ruleEntry) impliedName() string {
+	others := slices.DeleteFunc(placeholder.FindAllString(rule.Match, -1), func(part string) bool { return strings.Contains(rule.Env, part) })
+	return rule.Env + "-" + strings.Join(others, "-")
 }
 
 // proposeRules replaces roots of one shape by a rule. It expands each rule as a load would, so that a rule
@@ -36,7 +42,7 @@ func (s *scanner) proposeRules() {
 	s.excludeNonRoots()
 	groups := map[string][]shape{}
 	for _, r := range s.added() {
-		if r.project == nil {
+		if r.project == nil && !r.numbered {
 			sh := s.shapeOf(r)
 			groups[encode(sh.rule)] = append(groups[encode(sh.rule)], sh)
 		}
@@ -110,10 +116,13 @@ func (s *scanner) expand(rule ruleEntry, tree project.Tree) (roots []project.Roo
 	if err != nil || config.Expand(".", tree, nil) != nil || slices.ContainsFunc(s.unlistedStacks, config.Terraform.Reaches) {
 		return nil
 	}
-	for _, name := range slices.Sorted(maps.Keys(config.Terraform.Roots)) {
-		if root := config.Terraform.Roots[name]; !slices.ContainsFunc(s.result.Roots, func(r *Root) bool { return r.Rule != "" && r.Name == name }) {
-			roots = append(roots, root)
+	for _, r := range s.result.Roots {
+		if r.Rule != "" {
+			delete(config.Terraform.Roots, r.Name)
 		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(config.Terraform.Roots)) {
+		roots = append(roots, config.Terraform.Roots[name])
 	}
 	return roots
 }
@@ -121,11 +130,12 @@ func (s *scanner) expand(rule ruleEntry, tree project.Tree) (roots []project.Roo
 // tryRule accepts a rule that declares at least two roots, and needs no more exclusions than that.
 func (s *scanner) tryRule(rule ruleEntry, tree project.Tree) bool {
 	roots := s.expand(rule, tree)
+	open := s.withoutRule()
 	for _, root := range roots {
 		if slices.ContainsFunc(s.result.Unparsed, func(f Finding) bool { return f.What == root.Dir }) {
 			return false // an exclusion would outlast the syntax error
 		}
-		if s.inferred(root) == nil {
+		if open[settingsKey(root)] == nil {
 			rule.Exclude = append(rule.Exclude, root.Origin.Path)
 		}
 	}
@@ -133,12 +143,12 @@ func (s *scanner) tryRule(rule ruleEntry, tree project.Tree) bool {
 		roots = s.expand(rule, tree)
 	}
 	covered := map[*Root]string{}
+	names := map[string]bool{}
 	for _, root := range roots {
-		covered[s.inferred(root)] = root.Name
+		covered[open[settingsKey(root)]] = root.Name
+		names[root.Name] = true
 	}
-	nameTaken := func(r *Root) bool {
-		return covered[r] == "" && slices.ContainsFunc(roots, func(root project.Root) bool { return root.Name == r.Name })
-	}
+	nameTaken := func(r *Root) bool { return covered[r] == "" && names[r.Name] }
 	if len(roots) < 2 || len(roots) < len(rule.Exclude) || len(covered) < len(roots) || covered[nil] != "" || slices.ContainsFunc(s.result.Roots, nameTaken) {
 		return false
 	}
@@ -146,19 +156,26 @@ func (s *scanner) tryRule(rule ruleEntry, tree project.Tree) bool {
 		r.Name, r.Rule, rule.Guess = name, rule.Match, lists.Union(rule.Guess, r.Guess)
 	}
 	slices.Sort(rule.Guess)
+	if rule.Name == rule.impliedName() {
+		rule.Name = ""
+	}
 	s.rules = append(s.rules, rule)
 	return true
 }
 
-// inferred returns the root that has the settings of a rule's root and no rule yet, or nil.
-func (s *scanner) inferred(root project.Root) *Root {
-	for _, r := range s.result.Roots {
-		if r.Dir == root.Dir && r.Rule == "" && r.project == nil && s.envField(r) == root.Env && r.Workspace == root.Workspace && r.Binary == root.Binary &&
-			slices.Equal(r.VarFiles, root.VarFiles) && slices.Equal(r.BackendFiles, root.BackendFiles) {
-			return r
+// withoutRule returns the roots that a rule may still declare, by settingsKey.
+func (s *scanner) withoutRule() map[string]*Root {
+	roots := map[string]*Root{}
+	for _, r := range slices.Backward(s.result.Roots) {
+		if r.Rule == "" && r.project == nil {
+			roots[settingsKey(project.Root{Dir: r.Dir, Env: s.envField(r), Workspace: r.Workspace, Binary: r.Binary, VarFiles: r.VarFiles, BackendFiles: r.BackendFiles})] = r
 		}
 	}
-	return nil
+	return roots
+}
+
+func settingsKey(r project.Root) string {
+	return strings.Join(slices.Concat([]string{r.Dir, r.Env, r.Workspace, r.Binary}, r.VarFiles, []string{""}, r.BackendFiles), "\x00")
 }
 
 // configText is a new chant.config.json.

@@ -41,7 +41,7 @@ type Result struct {
 	ReviewRules  bool         `json:"reviewRules"`
 	Skipped      []Finding    `json:"skipped"`    // directories that are not roots
 	Unparsed     []Finding    `json:"unparsed"`   // roots that could not be read
-	NotCarried   []Finding    `json:"notCarried"` // settings of atlantis.yaml
+	NotCarried   []Finding    `json:"notCarried"` // settings of atlantis.yaml and digger.yml
 	Warnings     []Warning    `json:"warnings"`
 	Files        []File       `json:"files"`
 	// Appliers are the tools and jobs that apply today. Why is the file that shows it.
@@ -80,7 +80,7 @@ type Root struct {
 	Guess []string `json:"guess,omitempty"`
 
 	label   string // tells it from the other roots of its directory
-	project *atlantisProject
+	project *importedProject
 	vars    map[string]string // of its step
 	outline *tfscan.Outline
 	// labelFile is the file that the label comes from, or "". tenant says that the label names no environment.
@@ -89,6 +89,8 @@ type Root struct {
 	namedEnv  string // what its path or label names, or ""
 	// workspaceInferred says that its own files leave the workspace in doubt.
 	workspaceInferred bool
+	// numbered says that it is in prod by a name such as prod02, which a rule cannot express.
+	numbered bool
 }
 
 // Entry is a root as chant.config.json has it.
@@ -102,6 +104,7 @@ type Entry struct {
 	Version       string            `json:"version,omitempty"`
 	Watch         []string          `json:"watch,omitempty"`
 	DependsOn     []string          `json:"dependsOn,omitempty"`
+	Order         int               `json:"order,omitempty"`
 	Hooks         project.Hooks     `json:"hooks,omitzero"`
 }
 
@@ -139,8 +142,11 @@ type scanner struct {
 	dirs     map[string]*directory
 	loose    map[string][]string // var and backend files, by the directory that may use them
 	settings map[string][]string // see assigned
+	peers    map[string]peers    // by directory and extension
 	existing *existing
 	policies atlantisPolicies
+	imported map[string]bool     // the directories of projects
+	warned   map[[2]string]bool  // by message and subject
 	wrappers map[string]wrapping // by the directory that they serve
 
 	// rules and exclude are new entries of the config. unlistedStacks have units that cannot be told.
@@ -160,7 +166,7 @@ func Infer(o Options) (*Result, error) {
 		return nil, err
 	}
 	defer root.Close()
-	s := &scanner{Options: o, fsys: smallFiles{root.FS()}, settings: map[string][]string{}, result: &Result{
+	s := &scanner{Options: o, fsys: smallFiles{root.FS()}, settings: map[string][]string{}, warned: map[[2]string]bool{}, result: &Result{
 		Roots: []*Root{}, Required: []string{}, OtherChecks: []OtherCheck{}, Appliers: []Finding{}, Envs: []Env{},
 		Skipped: []Finding{}, Unparsed: []Finding{}, NotCarried: []Finding{}, Warnings: []Warning{}, Files: []File{},
 	}}
@@ -187,6 +193,8 @@ func Infer(o Options) (*Result, error) {
 	s.proposeRules()
 	s.link()
 	s.warnAboutRoots()
+	s.warnAboutPins()
+	s.warnAboutBinaries()
 	s.warnAboutUnused()
 	if err := s.render(); err != nil {
 		return nil, err
@@ -217,23 +225,24 @@ func (s *scanner) chooseBranch() error {
 	return nil
 }
 
-// findRoots takes the projects of atlantis.yaml, and then the directories that it leaves open.
+// findRoots takes the projects of other tools, and then the directories that they leave open.
 func (s *scanner) findRoots() error {
-	imported, err := s.importAtlantis()
+	importers, err := s.importProjects()
 	if err != nil {
 		return err
 	}
 	for _, d := range s.sortedDirs() {
 		why := s.notRoot(d)
+		open := len(importers) == 0 || slices.ContainsFunc(importers, func(a *importer) bool { return !a.leavesOut(d.path) })
 		switch {
-		case imported.dirs[d.path]:
+		case s.imported[d.path]:
 		case why != "":
 			s.skip(d.path, why)
 			if s.excluded(d.path) == "" && d.Unit == nil && !d.called && d.State.Exact() && d.State.Backend() != "local" {
 				s.warn("skipped-state", "These directories name a state, but look like examples or have no resources, so they are left out. Declare a real one with --include.", d.path)
 			}
-		case !matchesDir(s.Include, d.path) && imported.leavesOut(d.path):
-			s.skip(d.path, "not a project of atlantis.yaml")
+		case !matchesDir(s.Include, d.path) && !open:
+			s.skip(d.path, "not a project of "+importers[0].top.File)
 		case s.parses(d.path, d.Problem):
 			roots, err := s.variants(d)
 			if err != nil {
@@ -260,16 +269,17 @@ func (s *scanner) skip(dir, why string) {
 
 // warn adds to an earlier warning with the same message.
 func (s *scanner) warn(code, message string, about ...string) {
-	all := s.result.Warnings
-	if i := slices.IndexFunc(all, func(w Warning) bool { return w.Message == message }); i >= 0 {
-		for _, name := range about {
-			if !slices.Contains(all[i].About, name) {
-				all[i].About = append(all[i].About, name)
-			}
-		}
-		return
+	i := slices.IndexFunc(s.result.Warnings, func(w Warning) bool { return w.Message == message })
+	if i < 0 {
+		i = len(s.result.Warnings)
+		s.result.Warnings = append(s.result.Warnings, Warning{Code: code, Message: message})
 	}
-	s.result.Warnings = append(s.result.Warnings, Warning{code, message, about})
+	for _, name := range about {
+		if key := [2]string{message, name}; !s.warned[key] {
+			s.warned[key] = true
+			s.result.Warnings[i].About = append(s.result.Warnings[i].About, name)
+		}
+	}
 }
 
 // added returns the roots that the declaration does not have yet.

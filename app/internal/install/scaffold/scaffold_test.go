@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -19,19 +20,19 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the want sections")
 
-func write(t *testing.T, dir, name, text string) {
-	t.Helper()
+func write(tb testing.TB, dir, name, text string) {
+	tb.Helper()
 	if err := os.MkdirAll(filepath.Dir(filepath.Join(dir, name)), 0o755); err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o644); err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 }
 
 // run infers and writes the declaration of a directory.
-func run(t *testing.T, o Options) (*Result, error) {
-	t.Helper()
+func run(tb testing.TB, o Options) (*Result, error) {
+	tb.Helper()
 	o.Survey = git.Survey{Branch: "main", Branches: []string{"main", "release"}, Remote: "git@github.com:acme/Infra.git"}
 	if err := fs.WalkDir(os.DirFS(o.Dir), ".", func(name string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
@@ -39,7 +40,7 @@ func run(t *testing.T, o Options) (*Result, error) {
 		}
 		return err
 	}); err != nil {
-		t.Fatal(err)
+		tb.Fatal(err)
 	}
 	slices.Sort(o.Survey.Files)
 	r, err := Infer(o)
@@ -100,6 +101,11 @@ func TestLayouts(t *testing.T) {
 
 const plainCode = `resource "terraform_data" "x" {}`
 
+// versionsOf returns a text without and with the parts between « and ».
+func versionsOf(text string) (before, after string) {
+	return regexp.MustCompile(`«[^»]*»`).ReplaceAllString(text, ""), strings.NewReplacer("«", "", "»", "").Replace(text)
+}
+
 func TestASecondRunKeepsTheLayoutOfTheConfig(t *testing.T) {
 	t.Parallel()
 	// The new entry goes between the two marks.
@@ -112,12 +118,7 @@ func TestASecondRunKeepsTheLayoutOfTheConfig(t *testing.T) {
 		{"yaml", "terraform:\n  roots:\n    x:\n      # why\n      dir: a«\n    \"b\": {\"dir\": \"b\"}»\n\n  # plain\n  plainRoots: true\n"},
 		{"yaml", "{note: été, terraform: {plainRoots: true, roots: {x: {dir: a}«, \"b\": {\"dir\": \"b\"}»}}}"},
 	} {
-		var before string
-		for i, part := range strings.Split(strings.ReplaceAll(tt.text, "»", "«"), "«") {
-			if i%2 == 0 {
-				before += part
-			}
-		}
+		before, want := versionsOf(tt.text)
 		dir, name := t.TempDir(), "chant.config."+tt.ext
 		write(t, dir, "a/main.tf", plainCode)
 		write(t, dir, "b/main.tf", plainCode)
@@ -125,7 +126,7 @@ func TestASecondRunKeepsTheLayoutOfTheConfig(t *testing.T) {
 		write(t, dir, "chant.workspace.json", `{"name": "x", "schema": 1}`)
 		_, err := run(t, Options{Dir: dir})
 		got, readErr := os.ReadFile(filepath.Join(dir, name))
-		if want := strings.NewReplacer("«", "", "»", "").Replace(tt.text); string(got) != want || cmp.Or(err, readErr) != nil {
+		if string(got) != want || cmp.Or(err, readErr) != nil {
 			t.Errorf("%v\ngot  %q\nwant %q", err, got, want)
 		}
 	}

@@ -23,10 +23,14 @@ const (
 
 // replaceWord replaces the last place where a word stands between separators.
 func replaceWord(text, word, by string) string {
-	if word == "" {
-		return text
+	const separators = "-_./"
+	for at := len(text) - len(word); at >= 0 && word != ""; at-- {
+		rest, found := strings.CutPrefix(text[at:], word)
+		if found && (at == 0 || strings.Contains(separators, text[at-1:at])) && (rest == "" || strings.Contains(separators, rest[:1])) {
+			return text[:at] + by + rest
+		}
 	}
-	return regexp.MustCompile(`^(.*[-_./]|)`+regexp.QuoteMeta(word)+`([-_./].*|)$`).ReplaceAllString(text, "${1}"+by+"${2}")
+	return text
 }
 
 // withoutWord also drops the separator beside the word.

@@ -32,6 +32,7 @@ var (
 // that ends in a slash. It never leaves a directory with roots, so no root gets a sibling's files.
 func (s *scanner) indexLooseFiles() {
 	s.loose = map[string][]string{}
+	s.peers = map[string]peers{}
 	owns, aboveRoots := map[string]bool{}, map[string]bool{".": true}
 	for dir, d := range s.dirs {
 		owns[dir] = d.Declares || d.Unit != nil || d.Problem != ""
@@ -167,19 +168,6 @@ func (s *scanner) addFile(sets fileSets, d *directory, file, rel string, own boo
 		slices.ContainsFunc(strings.Split(path.Dir(rel), "/"), isEnvParent) || sets.vars[label] != nil && sets.backends[label] != nil && !alternative
 }
 
-// hasAlternative reports whether a file beside this one sets most of the same names, so that they cannot be meant together.
-func (s *scanner) hasAlternative(file string) bool {
-	names := s.assigned(file)
-	return slices.ContainsFunc(s.filesIn(path.Dir(file)), func(other string) bool {
-		stem := labelOf(path.Base(other))
-		if other == file || path.Dir(other) != path.Dir(file) || path.Ext(other) != path.Ext(file) || stem == "" || envOfLabel(stem) != "" || sampleFile.MatchString(path.Base(other)) {
-			return false
-		}
-		theirs := s.assigned(other)
-		return 2*len(lists.Among(names, theirs)) > min(len(names), len(theirs))
-	})
-}
-
 // assigned lists the names that a file sets.
 func (s *scanner) assigned(file string) []string {
 	if _, known := s.settings[file]; !known {
@@ -193,13 +181,21 @@ func (s *scanner) assigned(file string) []string {
 func (sets fileSets) labels(s *scanner, d *directory) []string {
 	all := slices.Concat(slices.Collect(maps.Keys(sets.vars)), slices.Collect(maps.Keys(sets.backends)))
 	slices.Sort(all)
-	all = slices.DeleteFunc(slices.Compact(all), func(label string) bool {
-		return label == "" || slices.Contains(slices.Collect(maps.Values(sets.folders)), label)
-	})
+	shared := map[string]bool{"": true}
+	for _, folder := range sets.folders {
+		shared[folder] = true
+	}
+	all = slices.DeleteFunc(slices.Compact(all), func(label string) bool { return shared[label] })
+	partOfOthers := map[string]bool{}
+	for _, label := range all {
+		if env := envOfLabel(label); env != label {
+			partOfOthers[env] = true
+		}
+	}
 	someNamed := slices.ContainsFunc(all, func(label string) bool { return sets.named[label] })
 	return slices.DeleteFunc(slices.Clone(all), func(label string) bool {
 		if sets.vars[label] == nil { // a backend file may serve several var files
-			return slices.ContainsFunc(all, func(other string) bool { return other != label && envOfLabel(other) == label })
+			return partOfOthers[label]
 		}
 		var set []string
 		for _, file := range slices.Concat(sets.vars[""], sets.vars[label]) {
@@ -261,9 +257,6 @@ func (s *scanner) variants(d *directory) ([]*Root, error) {
 			r.guess("workspace")
 			r.workspaceInferred = true
 		}
-		if len(r.outline.Needs.Variables) > 0 {
-			r.Guess = append(r.Guess, "envVars")
-		}
 		if inDefault {
 			continue
 		}
@@ -301,13 +294,16 @@ func (s *scanner) scanRoot(r *Root) (err error) {
 		r.outline, err = s.tree.Outline(tfscan.Request{Vars: r.stepVars(), Root: project.Root{Dir: r.Dir, Workspace: r.Workspace, VarFiles: r.VarFiles, BackendConfig: backend, Hooks: r.Hooks}})
 	}
 	r.Terragrunt = d.Unit != nil
-	if r.Binary == "" && (d.Unit == nil || d.Unit.Binary == "") && s.usesTofu(r.Dir) {
+	if r.Binary == "" && (d.Unit == nil || d.Unit.Binary == "") && d.usesTofu() {
 		r.Binary = "tofu"
 	}
 	return err
 }
 
 func (s *scanner) usesTofu(dir string) bool {
+	if w := s.wrappingOf(dir); w.tofu && !w.terraform {
+		return true
+	}
 	return slices.ContainsFunc(s.filesIn(dir), func(file string) bool {
 		if path.Dir(file) != dir || !tfscan.IsConfig(file) && path.Base(file) != ".terraform.lock.hcl" {
 			return false

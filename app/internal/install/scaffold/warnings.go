@@ -58,26 +58,6 @@ func (s *scanner) warnAboutRoots() {
 	}
 }
 
-// warnAboutVersion does not look for the version, because the server is usually another machine.
-func (s *scanner) warnAboutVersion(r *Root) {
-	const message = "These pin a version. Install it on the server or set terraformDownload; `chant doctor --branch NAME` checks it before the merge."
-	if r.Version != "" {
-		s.warn("version", message, r.Name+" ("+r.Version+")")
-		return
-	}
-	for dir := r.Dir; ; dir = path.Dir(dir) {
-		for _, name := range []string{".terraform-version", ".opentofu-version"} {
-			if file := path.Join(dir, name); s.has(file) && (r.Binary != "tofu" || name == ".opentofu-version") {
-				s.warn("version", message, file)
-				return
-			}
-		}
-		if dir == path.Dir(dir) {
-			return
-		}
-	}
-}
-
 // warnAboutUnused names the var files that could belong to a new root, and that no root has.
 func (s *scanner) warnAboutUnused() {
 	used, owners := map[string]bool{}, map[string]bool{}

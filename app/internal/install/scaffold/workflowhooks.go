@@ -59,7 +59,7 @@ func (s *workflowStage) runStep(n *project.Node) {
 	case text("shell") != "" && text("shell") != "sh", n.Get("shellArgs") != nil, n.Get("output") != nil && text("output") != "show", strings.Contains(step.script, "<<"):
 		step.why = `it has its own shell, hidden output or a here-document; move it to a script, and add that to the root's "hooks"`
 	case runs(func(p string) bool { return path.IsAbs(p) && !strings.Contains(p, "/bin/") }):
-		step.why = `its program is on the Atlantis server; commit it, and add it to the root's "hooks"`
+		step.why = `its program is not in the repository; commit it, and add it to the root's "hooks"`
 	case hasSecret(step.script):
 		step.why = `it may contain a secret; move that to the credentials, and add the command to the root's "hooks"`
 	case step.missingVar() != "":

@@ -13,7 +13,7 @@ import (
 // leaveOut reports a project that gets no root. The warning keeps it from being overlooked among settings.
 func (s *scanner) leaveOut(shown, why string) {
 	s.lose(shown, why)
-	s.warn("project-left-out", "These projects of atlantis.yaml get no root, so chant does not deploy them. The list of what is not carried over says why.", shown)
+	s.warn("project-left-out", "These projects get no root, so chant does not deploy them. The list of what is not carried over says why.", shown)
 }
 
 // drops returns drop, and reports a dropped root that came from a project.
@@ -25,7 +25,7 @@ func (s *scanner) drops(r *Root, drop bool, why string) bool {
 }
 
 // checkAllRead looks for projects that a repeated key or a second document hides.
-func (a *atlantis) checkAllRead(data []byte, file string, read int) {
+func (a *importer) checkAllRead(data []byte, file string, read int) {
 	var strict struct {
 		Projects []map[string]yaml.Node `yaml:"projects"`
 	}
@@ -46,9 +46,9 @@ func (r *Root) sameSettings(d project.Root) bool {
 func (s *scanner) matchProjects(matched map[string]bool) {
 	sameName := func(r *Root, d project.Root) bool { return slug(r.project.name, 150) == d.Name }
 	for _, same := range []func(*Root, project.Root) bool{sameName, (*Root).sameSettings, (*Root).is} {
-		for _, r := range s.result.Roots {
+		for _, r := range slices.DeleteFunc(s.added(), func(r *Root) bool { return r.project == nil }) {
 			for _, d := range s.existing.byDir[r.Dir] {
-				if r.project == nil || r.Declared || matched[d.Name] || !same(r, d) {
+				if r.Declared || matched[d.Name] || !same(r, d) {
 					continue
 				}
 				r.Name, r.Declared, matched[d.Name] = d.Name, true, true

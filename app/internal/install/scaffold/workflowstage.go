@@ -14,7 +14,7 @@ import (
 
 // workflowStage follows the steps of one stage of a workflow for one project.
 type workflowStage struct {
-	*atlantis
+	*importer
 
 	root     *Root
 	name     string
@@ -72,7 +72,11 @@ func (s *workflowStage) step(name string, n *project.Node) {
 
 func (s *workflowStage) builtIn(name, extra string) {
 	args := s.env.arguments(slices.Concat(shellCommands(extra)...))
-	if name == "plan" { // only this step selects the workspace and passes its var file
+	if s.digger {
+		s.selected = cmp.Or(s.root.Workspace, "default")
+		// Its manual does not say whether Terragrunt gets the workspace.
+		s.unsure = s.unsure || s.selected != "default" && s.dirs[s.root.Dir].Unit != nil
+	} else if name == "plan" { // only this step selects the workspace and passes its var file
 		s.selected = cmp.Or(s.root.Workspace, "default")
 		if file := "env/" + s.selected + ".tfvars"; s.has(path.Join(s.root.Dir, file)) {
 			args = append(args, "-var-file="+file)
@@ -91,7 +95,7 @@ func (s *workflowStage) set(vars shellVars, name, value string) {
 		s.useBinary(path.Base(value))
 	default:
 		s.lose(s.what+": env "+name, "Terraform does not get it; if it needs it, set it in the environment's credentials")
-		if providerVar.MatchString(name) || s.scanner.dirs[s.root.Dir].Unit != nil { // a unit can read any variable
+		if providerVar.MatchString(name) || s.dirs[s.root.Dir].Unit != nil { // a unit can read any variable
 			s.missing = append(s.missing, name)
 		}
 	}
@@ -170,6 +174,7 @@ func (s *workflowStage) terraform(verb, source string, args []string, vars shell
 	}
 	if s.importFlags(source, args); verb == "plan" {
 		s.planned = cmp.Or(vars["TF_WORKSPACE"], s.selected, "default")
+		s.unsure = s.unsure || s.digger && source == "" && s.planned != "default" // its init step may not have selected it
 		s.importVars(vars)
 	}
 }

@@ -11,8 +11,12 @@ import (
 
 // importWorkflow gives a root the workspace, var files and backend settings that its project
 // was planned with, or says why it cannot be declared.
-func (a *atlantis) importWorkflow(r *Root, d *directory, name string) (why string) {
+func (a *importer) importWorkflow(r *Root, d *directory, name string) (why string) {
 	flow, named := a.top.Get("workflows").Get(name), cmp.Or(r.Workspace, "default")
+	if a.digger {
+		name = cmp.Or(name, "default")
+		flow = a.diggerWorkflow(name)
+	}
 	plan := a.follow(r, name, "plan", flow.Get("plan"))
 	// A script that plans out of sight probably uses the project's workspace.
 	workspace := cmp.Or(plan.planned, plan.env["TF_WORKSPACE"], plan.selected, named)
@@ -33,7 +37,7 @@ func (a *atlantis) importWorkflow(r *Root, d *directory, name string) (why strin
 		}
 	}
 	if flow == nil {
-		a.assumeServerWorkflow(r, d, name)
+		a.assumeWorkflow(r, d, name)
 		if d.Unit != nil { // built-in steps cannot run Terragrunt, and its usual workflow selects nothing
 			workspace, r.VarFiles = "default", nil
 		}
@@ -42,12 +46,16 @@ func (a *atlantis) importWorkflow(r *Root, d *directory, name string) (why strin
 		return `chant does not accept "` + workspace + `" as the name of a workspace`
 	}
 	plan.report(named, workspace, flow == nil)
+	plan.markGuesses(flow == nil || workspace != named)
 	r.useWorkspace(workspace)
 	return ""
 }
 
-func (a *atlantis) follow(r *Root, flow, name string, n *project.Node) *workflowStage {
-	s := &workflowStage{atlantis: a, root: r, name: name, what: "workflow " + flow + ": " + name, env: shellVars{"WORKSPACE": cmp.Or(r.Workspace, "default")}}
+func (a *importer) follow(r *Root, flow, name string, n *project.Node) *workflowStage {
+	s := &workflowStage{importer: a, root: r, name: name, what: "workflow " + flow + ": " + name, env: shellVars{"WORKSPACE": cmp.Or(r.Workspace, "default")}}
+	if a.digger { // it sets no such variable
+		delete(s.env, "WORKSPACE")
+	}
 	steps := n.Get("steps")
 	if steps == nil || steps.Kind == project.Null {
 		s.builtIn(name, "")
@@ -63,19 +71,35 @@ func (a *atlantis) follow(r *Root, flow, name string, n *project.Node) *workflow
 	return s
 }
 
-// report warns where the root may differ from what Atlantis ran.
+// markGuesses marks the settings by which the other tool may have reached another state.
+func (s *workflowStage) markGuesses(workspaceAssumed bool) {
+	if workspaceAssumed || s.unsure {
+		s.root.guess("workspace")
+	}
+	for _, value := range s.missing {
+		switch {
+		case strings.HasPrefix(value, "-backend-config"), strings.HasPrefix(value, "-state"):
+			s.root.guess("backendConfig")
+		case strings.HasPrefix(value, "-"):
+		case s.dirs[s.root.Dir].Unit != nil, !strings.HasPrefix(value, "TF_VAR_"):
+			s.root.guess("envVars")
+		}
+	}
+}
+
+// report warns where the root may differ from what the other tool ran.
 func (s *workflowStage) report(named, workspace string, onServer bool) {
 	name := cmp.Or(s.root.project.name, s.root.Dir)
 	switch about := name + " (" + workspace + ")"; {
 	case onServer && named != "default":
-		s.warn("assumed-workspace", `The Atlantis server defines the workflow of these projects, so their workspaces are assumed. Check that it selects them, or correct "workspace": a wrong one plans against an empty state.`, about)
+		s.warn("assumed-workspace", `The workflow of these projects is defined elsewhere, such as on the Atlantis server, so their workspaces are assumed. Check that it selects them, or correct "workspace": a wrong one plans against an empty state.`, about)
 	case s.unsure:
 		s.warn("assumed-workspace", `The workflows of these projects have commands or values that init cannot follow, so their workspaces are assumed. Check "workspace", "varFiles" and the backend settings: a wrong state plans to create everything.`, about)
 	case workspace != named:
-		s.warn("workspace", `The workflows of these projects do not select the "workspace" of atlantis.yaml, so the one shown is used. Check that the server or a Terragrunt hook selects no other.`, about)
+		s.warn("workspace", `The workflows of these projects do not select their "workspace", so the one shown is used. Check that the server or a Terragrunt hook selects no other.`, about)
 	}
 	if len(s.missing) > 0 {
-		s.warn("workflow-values", "Atlantis ran these projects with values that are not imported, so their plans may differ. Put them in a var file, the backend settings or the environment's credentials.", name+" ("+strings.Join(sortedSet(s.missing), ", ")+")")
+		s.warn("workflow-values", "These projects ran with values that are not imported, so their plans may differ. Put them in a var file, the backend settings or the environment's credentials.", name+" ("+strings.Join(sortedSet(s.missing), ", ")+")")
 	}
 }
 
@@ -92,10 +116,10 @@ func (r *Root) useWorkspace(workspace string) {
 	}
 }
 
-// assumeServerWorkflow passes the usual files, as a workflow on the server may.
-func (a *atlantis) assumeServerWorkflow(r *Root, d *directory, name string) {
+// assumeWorkflow passes the usual files, as a workflow that is defined elsewhere may.
+func (a *importer) assumeWorkflow(r *Root, d *directory, name string) {
 	if name != "" && name != "default" {
-		a.lose("workflow "+name, "it is defined on the Atlantis server; compare its workspace, variables, var files and backend settings with the roots")
+		a.lose("workflow "+name, "it is not defined in "+a.top.File+"; compare its workspace, variables, var files and backend settings with the roots")
 	}
 	if d.Unit != nil || len(r.VarFiles) > 0 {
 		return
@@ -105,6 +129,12 @@ func (a *atlantis) assumeServerWorkflow(r *Root, d *directory, name string) {
 	if label != "" && (sets.vars[label] != nil || sets.backends[label] != nil) {
 		usual := sets.root(r.Dir, label)
 		r.VarFiles, r.BackendFiles, r.label = usual.VarFiles, usual.BackendFiles, label
-		a.warn("assumed-files", "atlantis.yaml names no var or backend files for these projects, so those named after their environments are used.", cmp.Or(r.project.name, r.Dir))
+		if len(r.VarFiles) > 0 {
+			r.guess("varFiles")
+		}
+		if len(r.BackendFiles) > 0 {
+			r.guess("backendFiles")
+		}
+		a.warn("assumed-files", a.top.File+" names no var or backend files for these projects, so those named after their environments are used.", cmp.Or(r.project.name, r.Dir))
 	}
 }

@@ -28,7 +28,7 @@ func TestAtlantisRunStepsAreHooksOrListed(t *testing.T) {
 		{`[env: {name: TOKEN, value: hunter2}, run: gen $TOKEN, plan]`, "", "reads $TOKEN"},
 		{`[run: TOKEN=hunter2 gen, run: gen --api-key hunter2, plan]`, "", "a secret"},
 		{`[run: {command: gen, output: hide}, run: {command: gen, shell: bash}, plan]`, "", "own shell"},
-		{`[run: /home/atlantis/gen, plan]`, "", "Atlantis server"},
+		{`[run: /home/atlantis/gen, plan]`, "", "not in the repository"},
 	} {
 		r := importText(t, "projects: [{name: My_app, dir: app, workspace: blue, workflow: w}]\nworkflows: {w: {plan: {steps: "+tt.steps+"}}}")
 		got := strings.Join(slices.DeleteFunc(slices.Concat(r.Roots[0].Hooks.BeforeInit, r.Roots[0].VarFiles), func(s string) bool { return s == "env/blue.tfvars" }), " + ")

@@ -16,7 +16,7 @@ var notPlain = regexp.MustCompile(`^\s*[\[{@]`)
 
 // isStepVar reports whether an environment variable means the same in the vars of a step.
 func (s *workflowStage) isStepVar(name, value string) bool {
-	d := s.scanner.dirs[s.root.Dir]
+	d := s.dirs[s.root.Dir]
 	variable, ok := strings.CutPrefix(name, "TF_VAR_")
 	return ok && d.Unit == nil && slices.Contains(d.Variables, variable) &&
 		!isUnknown(value) && !notPlain.MatchString(value) && !secretName.MatchString(name) && !urlSecret.MatchString(value)

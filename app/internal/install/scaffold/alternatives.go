@@ -1,0 +1,50 @@
+package scaffold
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/util/lists"
+)
+
+// peers lists the files of one directory and extension under each name that they set.
+type peers map[string][]string
+
+func (s *scanner) peersOf(file string) peers {
+	dir, ext := path.Dir(file), path.Ext(file)
+	if known := s.peers[dir+"/"+ext]; known != nil {
+		return known
+	}
+	found := peers{}
+	alike := map[string]int{}
+	for _, other := range s.filesIn(dir) {
+		if path.Dir(other) != dir || path.Ext(other) != ext || sampleFile.MatchString(path.Base(other)) {
+			continue
+		}
+		if stem := labelOf(path.Base(other)); stem == "" || envOfLabel(stem) != "" {
+			continue
+		}
+		// Two files stand for all that set the same names.
+		key := strings.Join(s.assigned(other), " ")
+		if alike[key]++; alike[key] > 2 {
+			continue
+		}
+		for _, name := range s.assigned(other) {
+			found[name] = append(found[name], other)
+		}
+	}
+	s.peers[dir+"/"+ext] = found
+	return found
+}
+
+// hasAlternative reports whether a file beside this one sets most of the same names, so that they cannot be meant together.
+func (s *scanner) hasAlternative(file string) bool {
+	names, others := s.assigned(file), s.peersOf(file)
+	return slices.ContainsFunc(names, func(name string) bool {
+		return slices.ContainsFunc(others[name], func(other string) bool {
+			theirs := s.assigned(other)
+			return other != file && 2*len(lists.Among(names, theirs)) > min(len(names), len(theirs))
+		})
+	})
+}
