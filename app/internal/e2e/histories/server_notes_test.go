@@ -19,6 +19,7 @@ var (
 	askedEdit    = regexp.MustCompile(`approve and merge a pull request with any edit to`)
 	goneBranch   = regexp.MustCompile(`(?i)branch.* (is gone|no longer exists|does not exist)`)
 	askedMerge   = regexp.MustCompile(`(?i)(next|a new) (green commit|merge)`)
+	earlierEnv   = regexp.MustCompile(`waits for \x60(\w+)\x60 to apply`)
 	blockingPull = regexp.MustCompile(`\*\*Blocked:\*\*.* #(\d+)`)
 )
 
@@ -32,8 +33,15 @@ func (s sight) shown() (inputs []input) {
 
 func (s sight) says(words string) bool { return strings.Contains(string(s), words) }
 
-// line returns the first approve line, or "".
-func (s sight) line() string { return commentLine.FindString(string(s)) }
+// line returns the first approve line, or "". A hotfix does not count, because a wait must end without one.
+func (s sight) line() string {
+	for _, line := range commentLine.FindAllString(string(s), -1) {
+		if !strings.Contains(line, "-hotfix-") {
+			return line
+		}
+	}
+	return ""
+}
 
 func (s sight) waiveLines() []string { return slices.Compact(waiveLine.FindAllString(string(s), -1)) }
 
@@ -48,7 +56,10 @@ type advice struct {
 	commit  string // whose checks must pass
 	propose act    // open such a pull request, have it approved, and merge it
 	behind  string // the number of the pull request that has the step
+	earlier string // the environment that has the step
 }
+
+func (a advice) isElsewhere() bool { return a.behind+a.earlier != "" }
 
 func (s sight) advice() advice {
 	group := func(pattern *regexp.Regexp) string {
@@ -70,6 +81,8 @@ func (s sight) advice() advice {
 		return advice{commit: group(awaitedCheck)}
 	case askedMerge.MatchString(string(s)):
 		return advice{propose: edits}
+	case group(earlierEnv) != "":
+		return advice{earlier: group(earlierEnv)}
 	}
 	return advice{behind: group(blockingPull)}
 }

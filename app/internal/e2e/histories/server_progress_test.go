@@ -104,10 +104,18 @@ func (w *serverWorld) mergedProgress(p *serverPull) *fault {
 		return &fault{untrue, fmt.Sprintf("the branch has a new commit, and %s says %q", applyStatus, status)}
 	case next.propose == fixesBranch && !w.isBranchGone():
 		return &fault{untrue, "the declared branch exists"}
+	case next.earlier != "" && w.isFinishedIn(next.earlier):
+		return &fault{untrue, "it waits for " + next.earlier + ", which has finished every merge"}
 	case number > 0 && w.isFinished(w.pulls[number-1]):
 		return &fault{untrue, fmt.Sprintf("it waits for #%d, which is finished", number)}
 	}
 	return nil
+}
+
+func (w *serverWorld) isFinishedIn(env string) bool {
+	return !slices.ContainsFunc(w.pulls, func(p *serverPull) bool {
+		return p.merged && w.repo.Status(p.Head(), applyStatus+"@"+env).State != "success"
+	})
 }
 
 func (w *serverWorld) isSwitchUnapproved() bool {
@@ -129,7 +137,7 @@ func (w *serverWorld) isFinished(p *serverPull) bool {
 // the note still has the plan, and only the status counts.
 func (w *serverWorld) nextStep(p *serverPull) (source sight, next advice) {
 	for _, s := range w.sights(p, applyStatus) {
-		if a := s.advice(); a != (advice{}) && !s.says("### chant plan") && (next == advice{} || next.behind != "") {
+		if a := s.advice(); a != (advice{}) && !s.says("### chant plan") && (next == advice{} || next.isElsewhere()) {
 			source = s
 			next = a
 		}
@@ -155,7 +163,7 @@ func (w *serverWorld) follow() *fault {
 		}
 		i := slices.IndexFunc(unfinished, func(p *serverPull) bool {
 			_, next := w.nextStep(p)
-			return next.behind == "" && !slices.Contains(taken, next)
+			return !next.isElsewhere() && !slices.Contains(taken, next)
 		})
 		if i < 0 || len(taken) > 2*len(w.history.moves) {
 			return &fault{deadEnd, fmt.Sprintf("%s is not finished after %+v", unfinished[0].name, taken)}
