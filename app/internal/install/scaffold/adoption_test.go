@@ -48,6 +48,8 @@ func TestVisibleFactsAreUsedOrNamed(t *testing.T) {
 		want  string
 	}{
 		{"prod staging dev", nil, `[{dev  [] true} {staging dev [] true} {prod staging [] true}]`},
+		{"envs/dev/a envs/prod/a", nil, `{"match": "envs/{env}/{app}", "env": "{env}"}`},
+		{"envs/dev/a envs/prod/prod", nil, `"envs/`},
 		{"prod staging uat dev", nil, `{prod dev [] true}`},
 		{"prod dev", []string{"dev/read.tf", readsProd}, `{prod  [] true}`},
 		{"a", []string{".terrateam/config.yml", ""}, `"applyOnMerge": false, "blockMerge": false`},

@@ -85,6 +85,9 @@ func (s *scanner) newEnvs() (envs []envEntry) {
 		} else if alone || slices.Equal(env.Components, []string{name + "-*"}) {
 			env.Components = nil
 		}
+		if alone { // scripts that approve after init rely on this name
+			env.Gate = project.DefaultGate
+		}
 		envs = append(envs, env)
 	}
 	return envs

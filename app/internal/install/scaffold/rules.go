@@ -27,12 +27,6 @@ type ruleEntry struct {
 	Guess        []string `json:"guess,omitempty"`
 }
 
-// impliedName is what a rule without a name calls its roots.
-func (rule ruleEntry) impliedName() string {
-	others := slices.DeleteFunc(placeholder.FindAllString(rule.Match, -1), func(part string) bool { return strings.Contains(rule.Env, part) })
-	return rule.Env + "-" + strings.Join(others, "-")
-}
-
 // proposeRules replaces roots of one shape by a rule. It expands each rule as a load would, so that a rule
 // declares nothing but what was inferred. Later runs leave the rules to the user.
 func (s *scanner) proposeRules() {
@@ -152,13 +146,15 @@ func (s *scanner) tryRule(rule ruleEntry, tree project.Tree) bool {
 	if len(roots) < 2 || len(roots) < len(rule.Exclude) || len(covered) < len(roots) || covered[nil] != "" || slices.ContainsFunc(s.result.Roots, nameTaken) {
 		return false
 	}
+	unnamed := rule
+	unnamed.Name = ""
+	if slices.EqualFunc(roots, s.expand(unnamed, tree), func(a, b project.Root) bool { return a.Name == b.Name && a.Origin.Path == b.Origin.Path }) {
+		rule = unnamed
+	}
 	for r, name := range covered {
 		r.Name, r.Rule, rule.Guess = name, rule.Match, lists.Union(rule.Guess, r.Guess)
 	}
 	slices.Sort(rule.Guess)
-	if rule.Name == rule.impliedName() {
-		rule.Name = ""
-	}
 	s.rules = append(s.rules, rule)
 	return true
 }
