@@ -252,6 +252,7 @@ var declared = levels{
 			"TestGitLabWaves",
 		},
 		scenarios: {
+			"TestAHigherOrderWaitsForALowerOne",
 			// CI plays these on the server.
 			"TestAFailedVerifyStaysDue/job",
 			"TestAHotfixByComment/job",
