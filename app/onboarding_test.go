@@ -127,6 +127,7 @@ func TestAMatchIsServedWhileItHasADeclaration(t *testing.T) {
 	w.create("acme", "shop")
 	pull := w.open("declare", map[string]string{"chant.workspace.json": `{"name": "shop", "schema": 1}`})
 	w.awaitStatus(pull.Head(), "chant/plan", "success", "")
+	w.awaitStatus(w.open("yaml", map[string]string{"chant.workspace.yaml": "name: shop"}).Head(), "chant/plan", "failure", "chant.workspace.json")
 	other := w.open("other", map[string]string{"README.md": "hello"})
 	unrelated := forgetest.Must(w.Repo.QueueGroup(w.Alice, other))
 	w.idle()

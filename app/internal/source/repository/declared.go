@@ -9,15 +9,17 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// IsDeclaration reports whether a file at the top of a repository is its declaration.
-func IsDeclaration(name string) bool {
+// isDeclaration reports whether a file at the top of a repository is its declaration.
+func isDeclaration(name string) bool {
 	return name == "chant.workspace.json" || name == "chant.workspace.jsonc"
 }
 
-// Declared reports whether a commit has a declaration, valid or not.
+// Declared reports whether a commit has a declaration, valid or not. One in YAML counts, so that its plan names the right file.
 func Declared(ctx context.Context, clone *git.Clone, commit string) (bool, error) {
 	entries, err := clone.ListTree(ctx, commit, "")
-	return slices.ContainsFunc(entries, func(e git.TreeEntry) bool { return IsDeclaration(e.Path) }), err
+	return slices.ContainsFunc(entries, func(e git.TreeEntry) bool {
+		return isDeclaration(e.Path) || e.Path == "chant.workspace.yaml" || e.Path == "chant.workspace.yml"
+	}), err
 }
 
 // DeclaredOnForge is Declared for a commit that is not fetched. An empty sha means the default branch.
@@ -27,5 +29,5 @@ func DeclaredOnForge(ctx context.Context, forge forges.Forge, repo engine.Repo, 
 		return false, forges.ErrNotSupported
 	}
 	names, err := lister.TopFiles(ctx, repo, sha)
-	return slices.ContainsFunc(names, IsDeclaration), err
+	return slices.ContainsFunc(names, isDeclaration), err
 }
