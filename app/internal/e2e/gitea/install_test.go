@@ -29,7 +29,7 @@ type machine struct {
 	t    *testing.T
 	home string
 	user *syscall.Credential
-	env []string
+	env  []string
 }
 
 func newMachine(t *testing.T) machine {
