@@ -112,6 +112,9 @@ func TestAMatchIsSilentUntilItIsOnboarded(t *testing.T) {
 			w.await("a note without a sweep", func() bool { return len(w.Repo.Comments(pull.Number)) > 0 })
 			w.wantSilence(earlier)
 			must(t)(w.open("meanwhile", map[string]string{"app/third.tf": `resource "terraform_data" "third" {}`}).Merge("merge", w.Alice))
+			w.idle()
+			must(t)(w.Repo.Commit("main", map[string]string{"db/main.tf": "terraform {\n backend \"pg\" {}\n}\nresource \"terraform_data\" \"db\" {}\n"}, w.Alice))
+			w.await("a warning about the new root", func() bool { return regexp.MustCompile("no root is declared for `?db").MatchString(w.notes()) })
 			ship(pull, "third")
 			ship(earlier, "second")
 			if _, err := w.server.Onboard(w.ctx, "acme/shop", w.Alice.Login); !errors.Is(err, forges.ErrNotFound) {

@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -52,6 +53,12 @@ func (r *Reconciler) outdated(ctx context.Context, snap *ledger.Snapshot, q reco
 	}
 	if applied, err := recording.AppliedSince(snap, q, plan.PlannedAt, r.Now()); err != nil || applied || tip == plan.BaseTip {
 		return applied, err
+	}
+	if q.Policy.Env.DeclaredAt == plan.Head { // a first declaration may lack a root that was merged since
+		files, _ := q.Site.Clone.ChangedFiles(ctx, plan.BaseTip, tip) // it fails after a rewrite, which the next check covers
+		if slices.ContainsFunc(files, tfscan.IsCode) {
+			return true, nil
+		}
 	}
 	// The comparison needs a checkout, so its result is stored.
 	target, checked := fmt.Sprintf("current:%d:%s:%s", q.Number, plan.Env, plan.Member), fmt.Sprint(plan.ID, " ", tip)

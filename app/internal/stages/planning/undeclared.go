@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/project"
@@ -80,13 +81,34 @@ func (in PlanInput) checkUndeclared(ctx context.Context) (warnings []string, err
 	dirs, err := s.undeclared(files)
 	if len(dirs) > 0 && s.project.HasRootRules() && in.Onto != "" {
 		return nil, failure.Refusef("%s", undeclaredMessage(s.project, dirs))
-	} else if len(dirs) > 0 {
+	}
+	if err == nil && in.isFirstDeclaration(ctx) { // roots may have been merged since it was written
+		dirs, err = s.allUndeclared()
+	}
+	if len(dirs) > 0 {
 		warnings = append(warnings, undeclaredMessage(s.project, dirs))
 	}
 	if s.project.Config != nil && slices.Contains(files, s.project.Config.File) {
 		warnings = append(warnings, s.project.RootRuleWarnings()...)
 	}
 	return warnings, err
+}
+
+// isFirstDeclaration reports whether the plan is of a pull request into a branch that has none.
+func (in PlanInput) isFirstDeclaration(ctx context.Context) bool {
+	if in.Onto == "" {
+		return false
+	}
+	declared, err := repository.Declared(ctx, in.Site.Clone, in.Onto)
+	return err == nil && !declared
+}
+
+func (s *scanned) allUndeclared() ([]string, error) {
+	all, err := s.tree.Paths(s.project.Dir)
+	if err != nil {
+		return nil, err
+	}
+	return s.undeclared(all.Files())
 }
 
 func undeclaredMessage(p project.Project, dirs []string) string {
