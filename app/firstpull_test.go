@@ -28,4 +28,6 @@ func TestThePullRequestThatDeclaresTwoEnvironmentsKeepsBothNotes(t *testing.T) {
 	if notes := w.notes(); !strings.Contains(notes, "terraform_data.extra") || !strings.Contains(notes, "chant approve pr-1 pr-apply") {
 		t.Errorf("prod's plan is not in its note:\n%s", notes)
 	}
+	must(t)(pr.Merge("merge", w.Alice))
+	w.awaitStatus(pr.Head(), "chant/apply", "success", "see the status of each environment")
 }

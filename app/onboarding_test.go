@@ -143,7 +143,28 @@ func TestAMatchIsServedWhileItHasADeclaration(t *testing.T) {
 	w.Repo.Rename("store")
 	w.awaitStatus(w.open("renamed", map[string]string{"a": "a"}).Head(), "chant/plan", "success", "")
 
+	twoEnvs := map[string]string{
+		"chant.workspace.json": `{"name": "shop", "schema": 1, "x-bot": {"defaults": {"branch": "main", "blockMerge": true}, "envs": [{"name": "dev"}, {"name": "prod"}]}}`,
+		"chant.config.json":    `{"terraform": {"plainRoots": true, "roots": {"app": {"dir": "app", "env": "prod"}}}}`,
+	}
+	must(t)(w.Repo.Commit("main", twoEnvs, w.Alice))
+	planned := w.open("planned", map[string]string{"app/more.tf": `resource "terraform_data" "more" {}`})
+	w.awaitStatus(planned.Head(), "chant/plan@prod", "pending", "approval")
 	must(t)(w.Repo.Commit("late", map[string]string{"b": "b"}, w.Bob))
-	must(t)(w.Repo.Remove("main", w.Alice, "chant.workspace.json"))
-	w.wantSilence(w.open("late", map[string]string{"c": "c"}))
+	must(t)(w.Repo.Remove("revert", w.Bob, "chant.workspace.json"))
+	revert := w.open("revert", map[string]string{"d": "d"})
+	w.awaitStatus(revert.Head(), "chant/plan", "failure", "this removes chant.workspace.json")
+	must(t)(revert.Merge("merge", w.Alice))
+	w.awaitStatus(planned.Head(), "chant/plan@prod", "success", "not planned")
+	w.awaitStatus(planned.Head(), "chant/plan", "success", "")
+	if note := w.Repo.Comments(planned.Number)[0].Body; strings.Contains(note, "chant approve") {
+		t.Errorf("the note still asks for an approval:\n%s", note)
+	}
+	late := w.open("late", map[string]string{"c": "c"})
+	w.wantSilence(late)
+	must(t)(w.Forge.As(w.Bob).Comment(late, "chant plan"))
+	w.await("a reply", func() bool { _, err := w.Repo.CommentWith(late.Number, "missing on this branch"); return err == nil })
+
+	must(t)(w.Repo.Commit("main", twoEnvs, w.Alice))
+	w.awaitStatus(planned.Head(), "chant/plan@prod", "pending", "approval")
 }

@@ -161,6 +161,11 @@ func (q *request) onlyStored(kind note.Kind, run func() (answer, error)) (answer
 }
 
 func (q *request) plan(ctx context.Context) (answer, error) {
+	if q.Job == nil && q.change.State == engine.Open {
+		if outside, err := q.outsideChant(ctx, q.client, q.change, q.base); outside || err != nil {
+			return answer{}, cmp.Or(err, project.ErrNoDeclaration)
+		}
+	}
 	change := q.change
 	why := pullOf(change).AdmitPlan(q.base.Declaration, q.cmd.Head)
 	a := answer{rule: "plan on command"}

@@ -109,6 +109,10 @@ func hadOneEnv(ctx context.Context, client *repository.Client, change engine.Cha
 		return false
 	}
 	d, err := client.Declaration(ctx, change.ForkPoint)
+	if errors.Is(err, project.ErrNoDeclaration) { // the one that added it started under the default environment
+		added, _ := repository.Declared(ctx, client.Clone, change.Head)
+		return added
+	}
 	return err == nil && !project.SharedBranch(d.EnvsOf(change.BaseBranch, ""))
 }
 

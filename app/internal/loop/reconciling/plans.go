@@ -100,14 +100,6 @@ func (r *Reconciler) awaitPlan(ctx context.Context, client *repository.Client, r
 	if err != nil {
 		return err
 	}
-	outside, err := r.outsideChant(ctx, client, change, tip)
-	if err != nil {
-		return err
-	}
-	if outside {
-		views, err := r.outsideViews(ctx, client, change)
-		return r.show(ctx, client, change, views, err)
-	}
 	planned, fetched := len(r.stored(base.Places(change.BaseBranch, r.DefaultEnv))) > 0, make(chan struct{})
 	return together(
 		func() error {

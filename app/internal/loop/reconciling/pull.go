@@ -81,6 +81,11 @@ func (r *Reconciler) openPull(ctx context.Context, client *repository.Client, re
 	if err != nil {
 		return true, err
 	}
+	if outside, err := r.outsideChant(ctx, client, change, base); err != nil {
+		return true, err
+	} else if outside {
+		return true, r.showOutside(ctx, client, change, plans)
+	}
 	if len(plans) == 0 {
 		return true, r.awaitPlan(ctx, client, read, tip)
 	}

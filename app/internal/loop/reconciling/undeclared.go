@@ -13,8 +13,15 @@ import (
 
 // outsideChant reports whether no declaration concerns a pull request: its base branch has none, the default
 // branch does not deploy that branch, and it adds none. A fork cannot add one, because it would not be planned.
-func (r *Reconciler) outsideChant(ctx context.Context, client *repository.Client, change engine.Change, tip string) (bool, error) {
-	if declared, err := repository.Declared(ctx, client.Clone, tip); declared || err != nil {
+func (r *Reconciler) outsideChant(ctx context.Context, client *repository.Client, change engine.Change, base repository.Bound) (bool, error) {
+	if base.Commit != "" {
+		return false, nil
+	}
+	tip, err := client.TipOf(ctx, change.BaseBranch)
+	if err != nil {
+		return false, unlessGone(err)
+	}
+	if invalid, err := repository.Declared(ctx, client.Clone, tip); invalid || err != nil {
 		return false, err
 	}
 	main, _, err := client.BoundNow(ctx, client.DefaultBranch)
@@ -52,21 +59,44 @@ type statusRules interface {
 	RequiresStatus(ctx context.Context, repo engine.Repo, branch, status string) (bool, error)
 }
 
-// outsideViews is empty, unless the pull request could not be merged without a status.
-func (r *Reconciler) outsideViews(ctx context.Context, client *repository.Client, change engine.Change) ([]view, error) {
+// showOutside withdraws the plans and statuses that a pull request got while there was a declaration.
+// Otherwise it posts only a status without which the pull request could not be merged.
+func (r *Reconciler) showOutside(ctx context.Context, client *repository.Client, change engine.Change, plans []Plan) error {
+	states, err := PullStates(ctx, r.Poster.Posts, client.Repo, change.Number)
+	if err != nil {
+		return err
+	}
+	description := note.Description("not planned: no chant.workspace.json on " + change.BaseBranch)
+	var views, outdated []view
+	for _, state := range states {
+		if !state.Former && state.BaseBranch == change.BaseBranch {
+			views = append(views, progressView(state.place(), project.StagePlan, note.Success, description))
+		}
+	}
+	for _, plan := range plans {
+		outdated = append(outdated, view{at: place{Env: project.Env{Name: plan.Env}, Member: plan.Member}, plan: plan})
+	}
+	err = errors.Join(r.show(ctx, client, change, views, nil), r.retirePlans(ctx, client.Repo, change.Number, outdated))
+	if err != nil || len(views) > 0 {
+		return err
+	}
+	return r.passIfRequired(ctx, client, change, description)
+}
+
+func (r *Reconciler) passIfRequired(ctx context.Context, client *repository.Client, change engine.Change, description string) error {
 	rules, ok := client.Forge.(statusRules)
 	if !ok {
-		return nil, nil
+		return nil
 	}
-	at := place{Env: project.Env{Name: r.DefaultEnv}}
-	required, err := rules.RequiresStatus(ctx, client.Repo, change.BaseBranch, at.Context(project.StagePlan))
+	name := place{}.Context(project.StagePlan)
+	required, err := rules.RequiresStatus(ctx, client.Repo, change.BaseBranch, name)
 	if _, forbidden := errors.AsType[*forges.Forbidden](err); forbidden {
-		return nil, nil
+		return nil
 	}
 	if !required {
-		return nil, err
+		return err
 	}
-	return []view{progressView(at, project.StagePlan, note.Success, note.Description("not planned: no chant.workspace.json on "+change.BaseBranch))}, nil
+	return r.claimStatuses(ctx, client, change, []string{name}, map[string]claim{name: {State: note.Success, Description: description, Declined: true}})
 }
 
 // queueOutsideChant reports whether neither the default branch nor a merge queue's commit has a declaration.

@@ -150,6 +150,10 @@ func (in PullInput) wanted(envs []project.Env, projects []project.Project) []env
 func (in PullInput) trust(ctx context.Context, mergeResult string) (Trust, error) {
 	base, baseErr := in.Site.Declaration(ctx, in.BaseTip)
 	head, headErr := in.Site.Declaration(ctx, mergeResult)
+	if baseErr == nil && errors.Is(headErr, project.ErrNoDeclaration) {
+		// A success would let one reviewer remove every approval rule.
+		headErr = failure.Refusef("this removes %s, and with it the approval rules; to stop using chant, have an administrator merge it despite this status", base.File)
+	}
 	if headErr != nil {
 		return Trust{Declaration: base, commit: in.BaseTip}, headErr
 	}
