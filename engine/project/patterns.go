@@ -22,6 +22,7 @@ var (
 	durationPart     = regexp.MustCompile(`([0-9]+)(ms|s|m|h|d)`)
 	preEnvPattern    = regexp.MustCompile(`^pr-[0-9]+$`)
 	loginPattern     = regexp.MustCompile(`^[a-z0-9](?:[a-z0-9._-]*[a-z0-9_])?(?:\[bot\])?$`)
+	localHostPattern = regexp.MustCompile(`^(?:localhost|[a-z0-9][a-z0-9-]*:[0-9]{1,5})$`)
 	hostPattern      = regexp.MustCompile(`^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)+(?::[0-9]{1,5})?$`)
 	httpPattern      = regexp.MustCompile(`^https?://[^\s/]+`)
 )
@@ -108,8 +109,8 @@ func badPrincipal(p string) string {
 		if port, rest, more := strings.Cut(who, ":"); more {
 			host, who = host+":"+port, rest
 		}
-		if !hostPattern.MatchString(host) {
-			return "a host has at least one dot; " + want
+		if !hostPattern.MatchString(host) && !localHostPattern.MatchString(host) {
+			return "a host has a dot or a port; " + want
 		}
 		ok = ok && (kind == "github" || kind == "gitlab" || kind == "forgejo" || kind == "gitea")
 	} else if instance == "forgejo" || instance == "gitea" {
