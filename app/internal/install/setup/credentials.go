@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -162,7 +163,7 @@ func (s *set) read(r *http.Request, id, what string) error {
 // checkServed refuses credentials that nothing would use.
 func checkServed(entries []entry, served []string) (err error) {
 	for _, e := range entries {
-		if !hasName(served, e.Repository) {
+		if !hasName(served, e.Repository) && !hasName(served, path.Dir(e.Repository)+"/*") {
 			err = errors.Join(err, fmt.Errorf("the credentials of %s are for %q, which is not selected; select it, or change or remove them", e.Env, e.Repository))
 		}
 	}

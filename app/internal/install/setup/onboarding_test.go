@@ -60,7 +60,11 @@ func TestAMatchWithADeclarationGetsItsWebhook(t *testing.T) {
 			}
 
 			moved := strings.Replace(s.url, "127.0.0.1", "localhost", 1)
-			newBrowser(t).open(s.newLink(false)).submit("externalUrl", moved, "forge", "keep").submit("repository", "acme/*").shows(ok, "chant is connected")
+			newBrowser(t).open(s.newLink(false)).submit("externalUrl", moved, "forge", "keep").submit("repository", "acme/*", "c0planvars", "A=1").shows(ok, "chant is connected")
+			c := s.config()
+			if apps := must(c.Named("acme/apps")); len(c.EntriesOf(apps, "dev")) != 1 || c.Lists(apps) {
+				t.Errorf("want credentials for acme/apps, and nothing more:\n%s", c.Redacted())
+			}
 			await(t, "a webhook for the new address", func() bool { return slices.Contains(f.infra.WebhookURLs(), moved+"/webhooks/gitlab") })
 		})
 	}

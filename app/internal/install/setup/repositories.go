@@ -102,7 +102,10 @@ func selection(r *http.Request, v *session, c *config.Config) []string {
 	if r.Method == http.MethodPost {
 		return r.PostForm["repository"]
 	}
-	selected := slices.Clone(v.Draft.Repositories)
+	if len(v.Draft.Repositories) > 0 {
+		return v.Draft.Repositories
+	}
+	var selected []string
 	for _, set := range c.Credentials {
 		selected = append(selected, set.Repository)
 	}
