@@ -226,7 +226,11 @@ func earlier(in Input) foldedPart {
 			if !e.At.IsZero() {
 				head += ", " + e.At.UTC().Format("2006-01-02 15:04") + " UTC"
 			}
-			return head + "):\n\n" + sinceLines(e, in.wholeReport().ChangeSet)
+			now := in.wholeReport().ChangeSet
+			if in.Report.Status == report.PlanFailed { // it may have failed before it had any member
+				now = nil
+			}
+			return head + "):\n\n" + sinceLines(e, now)
 		},
 	}
 }

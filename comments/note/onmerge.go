@@ -17,5 +17,5 @@ func (in Input) releaseNotice() []string {
 	if in.byJob { // it does not know the other jobs of its pipeline
 		why = "unless your pipeline runs `pr-apply`"
 	}
-	return []string{"**Merging applies nothing**, " + why + ". To apply merged changes, run " + Inline(command) + "."}
+	return []string{"**Merging applies nothing**, " + why + ". If no other tool applies, run " + Inline(command) + "."}
 }

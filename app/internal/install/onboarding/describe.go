@@ -78,6 +78,7 @@ func (d *description) appliers() {
 	d.linef("\n### Another tool seems to apply today\n")
 	d.lines(items)
 	d.linef("\nSo chant only plans for now. To switch, turn that tool off, and set `applyOnMerge` and `blockMerge` to `true` in `x-bot.defaults`.")
+	d.linef("If a branch rule requires `chant/plan`, a plan that fails blocks its merge even before the switch. An administrator can remove that status from the rule.")
 }
 
 func (d *description) credentials(given []string) {

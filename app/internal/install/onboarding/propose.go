@@ -60,7 +60,7 @@ func stillOpen(earlier []engine.Change) (engine.Change, error) {
 	if last.State == engine.Merged {
 		return engine.Change{}, fmt.Errorf("#%d was merged, and its declaration is gone; restore it, or run chant init in a checkout", last.Number)
 	}
-	return engine.Change{}, fmt.Errorf("#%d was closed, and chant does not ask again; reopen it, or run chant init in a checkout", last.Number)
+	return engine.Change{}, fmt.Errorf("#%d was closed, and chant does not ask again; reopen it while its branch exists, or run chant init in a checkout", last.Number)
 }
 
 // withCredentials lists the environments that have an entry on the server.
