@@ -90,7 +90,11 @@ func (c *Config) repositories(v *validator) {
 	for i, repo := range c.Repositories {
 		key := fmt.Sprintf("repositories[%d]", i)
 		if !ownerPattern.MatchString(repo) {
-			v.check(false, key, "want owner/name or host/owner/name, not %q; only the name may have a *, as in acme/*", repo)
+			hint := ""
+			if IsPattern(repo) {
+				hint = "; only the name may have a *, as in acme/*"
+			}
+			v.check(false, key, "want owner/name or host/owner/name, not %q%s", repo, hint)
 			continue
 		}
 		if _, err := c.Named(repo); err != nil {

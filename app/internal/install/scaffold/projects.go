@@ -133,7 +133,7 @@ func (s *scanner) loseField(owner string, f project.Field) {
 		"delete_source_branch_on_merge": "use the forge's setting",
 		"parallel_plan":                 "chant runs independent roots in parallel, up to the server's limit",
 		"parallel_apply":                "chant runs independent roots in parallel, up to the server's limit",
-		"abort_on_execution_order_fail": "a failure blocks only the roots that depend on the failed one",
+		"abort_on_execution_order_fail": "a failure always blocks its dependents and the roots of a higher order",
 		"repo_locking":                  "pull requests lock nothing; a plan that changed needs a new approval",
 		"repo_locks":                    "pull requests lock nothing; a plan that changed needs a new approval",
 		"plan_requirements":             "plans need no approval; they run in a sandbox with plan credentials",
