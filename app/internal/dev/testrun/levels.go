@@ -350,6 +350,8 @@ var declared = levels{
 			"TestCluster/takeover",
 		},
 		"app/usecase": {
+			"TestRootRules/a_new_item_or_var_file_of_an_older_directory_is_a_new_root",
+			"TestRootRules/removed_roots_go_last,_in_reverse_order",
 			"TestTheLedgerHasEachOutcomeOfAFailedApply",
 			// Variants of rules that the guard table, a scenario or another test checks in CI.
 			"TestACheckIsRenamedWithItsComponent",
