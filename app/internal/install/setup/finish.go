@@ -80,7 +80,8 @@ func (p *Pages) save(ctx context.Context, s Settings, page view) (view, error) {
 	if err != nil {
 		return page.refuse(err), nil
 	}
-	if done.SignIn = s.Forge.ClientID != ""; done.SignIn && !renew {
+	done.SignIn = s.Forge.ClientID != ""
+	if done.SignIn && !renew {
 		done.PagesToken = ""
 	}
 	if err := p.Store.finish(ctx, s); err != nil {
