@@ -90,6 +90,25 @@ type Target struct {
 	ListWorkspaces bool `json:"-"`
 	// Checks run on each plan with changes. Each adds at least one finding to its details.
 	Checks []Check `json:"-"`
+	// Earlier has what a step other than a root has deployed, oldest first: its last applied version,
+	// and then each one whose apply has started since. Only a plan gets it.
+	Earlier []EarlierStep `json:"-"`
+	// Claimed returns the resources that other steps declare, as members by resource ID. It is slow, so
+	// a plan calls it only before it deletes something. It may be nil.
+	Claimed func(context.Context) (map[string]string, error) `json:"-"`
+	// Followed says that another environment comes after this one.
+	Followed bool `json:"-"`
+}
+
+// EarlierStep is a step with the fields and files of an earlier commit, and with today's credentials.
+type EarlierStep struct {
+	Target
+
+	Commit string
+	// Unfinished says that its apply started and did not succeed, so any part of it may be deployed.
+	Unfinished bool
+	// Same says that its fields and files are those of the step that is planned.
+	Same bool
 }
 
 // Check is a policy with its files.

@@ -37,7 +37,7 @@ func FileKind(dir string) kinds.Kind {
 
 func sourceOf(input map[string]digest.Value) (string, error) {
 	for name := range input {
-		if !slices.Contains([]string{"kind", "stack", "source", "value"}, name) {
+		if !slices.Contains([]string{"kind", "stack", "source", "value", "delete"}, name) {
 			return "", engine.Tell(fmt.Errorf("file-put has no field %q", name))
 		}
 	}
@@ -82,6 +82,15 @@ func (d fileDriver) Plan(ctx context.Context, t engine.Target, sink engine.Sink)
 		return engine.Planned{}, err
 	}
 	before, readErr := d.read(t)
+	if t.Destroy {
+		claims, err := kinds.Claims(ctx, t)
+		if err != nil {
+			return engine.Planned{}, err
+		}
+		if claims[d.path(t)] != "" {
+			after = before
+		}
+	}
 	sum, err := digest.Of("file-put", digest.ArrayOf(before, after))
 	if err := errors.Join(readErr, err, ctx.Err()); err != nil {
 		return engine.Planned{}, err
@@ -112,6 +121,11 @@ func (d fileDriver) Plan(ctx context.Context, t engine.Target, sink engine.Sink)
 	}
 	err = planfile.Save(&p, change)
 	return p, err
+}
+
+// Declared implements kinds.Lister.
+func (d fileDriver) Declared(_ context.Context, t engine.Target) ([]kinds.Resource, error) {
+	return []kinds.Resource{{ID: d.path(t), Address: "file/" + t.Member}}, nil
 }
 
 // Apply implements kinds.Driver.

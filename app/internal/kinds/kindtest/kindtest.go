@@ -31,6 +31,21 @@ type Fixture struct {
 	// Wire makes a target take the value to deploy from inside a field, and returns the path to it.
 	// It is for a kinds.Previewer, and adds the preview cases.
 	Wire func(t *testing.T, target engine.Target, value string) (path []string)
+	// Resource adds a second resource to the step, and Field an optional field to its first one. Both are
+	// required, unless the kind is ContentAddressed.
+	Resource, Field Addition
+	// Whole says that the service deploys a step as one unit, and itself deletes what leaves the files.
+	Whole bool
+}
+
+// Addition is something that a step may declare besides the value "one".
+type Addition struct {
+	// Name is a part of its address or path.
+	Name string
+	// Step is Fixture.Step with the value "one" and the addition.
+	Step func(member string) (input, files map[string]string)
+	// Exists reports whether it is deployed, without using the driver.
+	Exists func(t *testing.T, target engine.Target) bool
 }
 
 // Run checks that a kind follows the contract of package kinds.
@@ -40,6 +55,9 @@ func Run(t *testing.T, f Fixture) {
 		"inputs": (*suite).inputs, "unknown-field": (*suite).unknownField, "digest": (*suite).digest,
 		"lifecycle": (*suite).lifecycle, "moved": (*suite).moved, "not-started": (*suite).notStarted,
 		"cancel": (*suite).cancel, "crash": (*suite).crash, "secrets": (*suite).secrets, "instances": (*suite).instances,
+	}
+	if !f.ContentAddressed {
+		cases["removal"] = (*suite).removal
 	}
 	if f.Wire != nil {
 		cases["preview"] = func(s *suite) { s.preview(false) }
@@ -104,7 +122,11 @@ func (s *suite) driver() kinds.Driver {
 
 func (s *suite) target(value string) engine.Target {
 	s.Helper()
-	input, files := s.Step(s.member, value)
+	return s.targetOf(s.Step(s.member, value))
+}
+
+func (s *suite) targetOf(input, files map[string]string) engine.Target {
+	s.Helper()
 	target := Target(s.T, s.member, input, files)
 	target.Kind, target.Credentials = s.Kind.Name, s.Credentials
 	return target

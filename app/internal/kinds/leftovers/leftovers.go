@@ -1,0 +1,123 @@
+// Package leftovers names the resources that have left a step's files and that its plan does not delete.
+package leftovers
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// PlanFunc makes a plan or a preview.
+type PlanFunc func(context.Context, engine.Target, engine.Sink) (engine.Planned, error)
+
+// Step is a step to plan.
+type Step struct {
+	Driver kinds.Driver
+	Target engine.Target
+	// Pending is the step on a pull request's base branch, if that version has yet to apply.
+	Pending *engine.Target
+}
+
+// Plan calls plan, and returns notices about what stays. An earlier version that cannot be read any more
+// gets a notice too, because no later commit could correct it.
+func (s Step) Plan(ctx context.Context, plan PlanFunc, sink engine.Sink) (engine.Planned, []string, error) {
+	lister, lists := s.Driver.(kinds.Lister)
+	if !lists {
+		planned, err := plan(ctx, s.Target, sink)
+		return planned, nil, err
+	}
+	past, err := s.readPast(ctx, lister)
+	if err != nil {
+		return engine.Planned{}, nil, err
+	}
+	s.Target.Earlier = past.readable
+	planned, err := plan(ctx, s.Target, sink)
+	if err != nil || len(past.deployed)+len(past.pending) == 0 && !s.Target.Destroy {
+		return planned, past.notices, err
+	}
+	declared, err := lister.Declared(ctx, s.Target)
+	if err != nil {
+		return engine.Planned{}, nil, err
+	}
+	if s.Target.Destroy {
+		past.deployed = append(past.deployed, declared...)
+		declared = nil
+	}
+	staying := notDeleted(Without(past.deployed, declared), planned.Part)
+	pending := notDeleted(Without(past.pending, slices.Concat(declared, past.deployed)), planned.Part)
+	return planned, slices.Concat(past.notices, Describe(ctx, s.Target, staying), describePending(ctx, s.Target, pending)), nil
+}
+
+// past is what the other versions of a step declare.
+type past struct {
+	readable          []engine.EarlierStep
+	deployed, pending []kinds.Resource
+	notices           []string
+}
+
+func (s Step) readPast(ctx context.Context, lister kinds.Lister) (past, error) {
+	var p past
+	for _, version := range s.Target.Earlier {
+		if version.Same {
+			p.readable = append(p.readable, version)
+			continue
+		}
+		resources, err := lister.Declared(ctx, version.Target)
+		switch {
+		case Unusable(err):
+			p.notices = append(p.notices, fmt.Sprintf("step %s cannot be read as it was at %s, so anything that has left its files since may be left behind: %v",
+				s.Target.Member, project.Short(version.Commit), err))
+		case err != nil:
+			return p, err
+		default:
+			p.readable = append(p.readable, version)
+			p.deployed = append(p.deployed, resources...)
+		}
+	}
+	if s.Pending == nil {
+		return p, nil
+	}
+	pending, err := lister.Declared(ctx, *s.Pending)
+	if Unusable(err) { // it cannot apply either
+		return p, nil
+	}
+	p.pending = pending
+	return p, err
+}
+
+// Unusable reports whether an error of Declared is about the step's files or fields.
+func Unusable(err error) bool {
+	_, told := errors.AsType[*engine.Told](err)
+	return told && !errors.Is(err, kinds.ErrUnavailable)
+}
+
+// Without returns each resource of all that others lacks, once.
+func Without(all, others []kinds.Resource) (rest []kinds.Resource) {
+	seen := map[string]bool{}
+	for _, r := range others {
+		seen[r.ID] = true
+	}
+	for _, r := range all {
+		if !seen[r.ID] {
+			rest = append(rest, r)
+		}
+		seen[r.ID] = true
+	}
+	return rest
+}
+
+func notDeleted(resources []kinds.Resource, plan changeset.Part) []kinds.Resource {
+	deleted := map[string]bool{}
+	for _, e := range plan.Entries {
+		if e.Action == changeset.Delete {
+			deleted[e.Address] = true
+		}
+	}
+	return slices.DeleteFunc(resources, func(r kinds.Resource) bool { return deleted[r.Address] })
+}

@@ -1,0 +1,58 @@
+package kinds
+
+import (
+	"context"
+	"errors"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+)
+
+// Lister is a Driver that can tell which resources a step declares. Every kind that deploys resources is one.
+//
+// If a step prunes, its Plan deletes the resources that Target.Earlier declares for the same destination, and
+// that neither the step nor Claims has now. With Target.Destroy, that includes all of the step's own. Package
+// leftovers names whatever stays.
+type Lister interface {
+	// Declared reads the files, and asks the service only what it needs to name their resources. It ignores
+	// t.Destroy and writes nothing to t.RunDir. Fields of t.Input that wait for an upstream output are absent.
+	Declared(ctx context.Context, t engine.Target) ([]Resource, error)
+}
+
+// Resource is something that a step declares.
+type Resource struct {
+	// ID includes the destination, and is equal for every spelling of one resource. It is never shown.
+	ID string
+	// Address is that of its entry in a plan, with secrets masked.
+	Address string
+	// Exact says that the files name the destination, so that it is the same with any credentials.
+	Exact bool
+}
+
+// ErrUnavailable marks an error of Declared that a later call may not have, such as a failed request.
+// Any other *engine.Told means that the files or the fields are unusable.
+var ErrUnavailable = errors.New("the service could not be read")
+
+// ErrNeedsUpstream marks an error of Plan that another step's apply may end, such as a missing namespace.
+// The step becomes a hole if one of its upstreams has changes.
+var ErrNeedsUpstream = errors.New("create it in this step, or in a component that this one depends on")
+
+// Prunes reads a step's field "delete", which every Lister accepts.
+func Prunes(input map[string]digest.Value) (bool, error) {
+	value := input["delete"]
+	switch text, _ := value.Text(); {
+	case value.IsAbsent(), text == "never":
+		return false, nil
+	case text == "owned-only":
+		return true, nil
+	}
+	return false, engine.Tell(errors.New(`the field "delete" must be "never" or "owned-only"`))
+}
+
+// Claims returns the members of other steps, by the IDs of the resources that they declare.
+func Claims(ctx context.Context, t engine.Target) (map[string]string, error) {
+	if t.Claimed == nil {
+		return map[string]string{}, nil
+	}
+	return t.Claimed(ctx)
+}
