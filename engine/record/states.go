@@ -16,6 +16,15 @@ type States struct {
 	Left map[string]LeftState `json:"left,omitempty"`
 	// Missed has, by merge commit, the roots that were left out before they applied it.
 	Missed map[string][]string `json:"missed,omitempty"`
+	// Steps has what the members without a state have run since all roots last applied.
+	Steps map[string]StepRuns `json:"steps,omitempty"`
+}
+
+// StepRuns are the commits whose files say what a step without a state has deployed.
+type StepRuns struct {
+	// Applied is the last one that it finished, and Started has those that it has started since.
+	Applied string   `json:"applied,omitempty"`
+	Started []string `json:"started,omitempty"`
 }
 
 // LeftState is a state that stays in its environment although no root has it.
@@ -88,6 +97,12 @@ func ParseStates(data []byte) (s States, err error) {
 	}
 	for state, left := range s.Left {
 		err = errors.Join(err, sha("left."+state+".commit", left.Commit))
+	}
+	for member, runs := range s.Steps {
+		err = errors.Join(err, shas("steps."+member+".started", runs.Started))
+		if runs.Applied != "" {
+			err = errors.Join(err, sha("steps."+member+".applied", runs.Applied))
+		}
 	}
 	for root, idle := range s.Idle {
 		for _, m := range idle.Merges {

@@ -60,7 +60,8 @@ func (s *suite) claimed(target, other engine.Target) engine.Target {
 func (s *suite) review(target engine.Target) (_ engine.Planned, notices string) {
 	s.Helper()
 	driver := s.driver()
-	p, all, err := leftovers.Step{Driver: driver, Target: target}.Plan(s.Context(), driver.Plan, s.sink)
+	lister, _ := driver.(kinds.Lister)
+	p, all, err := leftovers.Step{Lister: lister, Target: target}.Plan(s.Context(), driver.Plan, s.sink)
 	s.check(err)
 	for _, version := range target.Earlier {
 		s.check(os.RemoveAll(version.ProjectDir))

@@ -4,13 +4,11 @@ package leftovers
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
-	"github.com/chant-bot/chant/engine/project"
 )
 
 // PlanFunc makes a plan or a preview.
@@ -18,7 +16,8 @@ type PlanFunc func(context.Context, engine.Target, engine.Sink) (engine.Planned,
 
 // Step is a step to plan.
 type Step struct {
-	Driver kinds.Driver
+	// Lister is nil for a kind that lists no resources.
+	Lister kinds.Lister
 	Target engine.Target
 	// Pending is the step on a pull request's base branch, if that version has yet to apply.
 	Pending *engine.Target
@@ -27,12 +26,11 @@ type Step struct {
 // Plan calls plan, and returns notices about what stays. An earlier version that cannot be read any more
 // gets a notice too, because no later commit could correct it.
 func (s Step) Plan(ctx context.Context, plan PlanFunc, sink engine.Sink) (engine.Planned, []string, error) {
-	lister, lists := s.Driver.(kinds.Lister)
-	if !lists {
+	if s.Lister == nil {
 		planned, err := plan(ctx, s.Target, sink)
 		return planned, nil, err
 	}
-	past, err := s.readPast(ctx, lister)
+	past, err := s.readPast(ctx)
 	if err != nil {
 		return engine.Planned{}, nil, err
 	}
@@ -41,7 +39,7 @@ func (s Step) Plan(ctx context.Context, plan PlanFunc, sink engine.Sink) (engine
 	if err != nil || len(past.deployed)+len(past.pending) == 0 && !s.Target.Destroy {
 		return planned, past.notices, err
 	}
-	declared, err := lister.Declared(ctx, s.Target)
+	declared, err := s.Lister.Declared(ctx, s.Target)
 	if err != nil {
 		return engine.Planned{}, nil, err
 	}
@@ -51,7 +49,7 @@ func (s Step) Plan(ctx context.Context, plan PlanFunc, sink engine.Sink) (engine
 	}
 	staying := notDeleted(Without(past.deployed, declared), planned.Part)
 	pending := notDeleted(Without(past.pending, slices.Concat(declared, past.deployed)), planned.Part)
-	return planned, slices.Concat(past.notices, Describe(ctx, s.Target, staying), describePending(ctx, s.Target, pending)), nil
+	return planned, slices.Concat(past.notices, Describe(ctx, s.Target, whyStaying(s.Target), staying), describePending(ctx, s.Target, pending)), nil
 }
 
 // past is what the other versions of a step declare.
@@ -61,18 +59,17 @@ type past struct {
 	notices           []string
 }
 
-func (s Step) readPast(ctx context.Context, lister kinds.Lister) (past, error) {
+func (s Step) readPast(ctx context.Context) (past, error) {
 	var p past
 	for _, version := range s.Target.Earlier {
 		if version.Same {
 			p.readable = append(p.readable, version)
 			continue
 		}
-		resources, err := lister.Declared(ctx, version.Target)
+		resources, err := s.Lister.Declared(ctx, version.Target)
 		switch {
-		case Unusable(err):
-			p.notices = append(p.notices, fmt.Sprintf("step %s cannot be read as it was at %s, so anything that has left its files since may be left behind: %v",
-				s.Target.Member, project.Short(version.Commit), err))
+		case unusable(err):
+			p.notices = append(p.notices, Unreadable(s.Target.Member, version.Commit, err.Error()))
 		case err != nil:
 			return p, err
 		default:
@@ -83,16 +80,16 @@ func (s Step) readPast(ctx context.Context, lister kinds.Lister) (past, error) {
 	if s.Pending == nil {
 		return p, nil
 	}
-	pending, err := lister.Declared(ctx, *s.Pending)
-	if Unusable(err) { // it cannot apply either
+	pending, err := s.Lister.Declared(ctx, *s.Pending)
+	if unusable(err) { // it cannot apply either
 		return p, nil
 	}
 	p.pending = pending
 	return p, err
 }
 
-// Unusable reports whether an error of Declared is about the step's files or fields.
-func Unusable(err error) bool {
+// unusable reports whether an error of Declared is about the step's files or fields.
+func unusable(err error) bool {
 	_, told := errors.AsType[*engine.Told](err)
 	return told && !errors.Is(err, kinds.ErrUnavailable)
 }

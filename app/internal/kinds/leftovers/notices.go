@@ -5,39 +5,60 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
 )
 
-// Describe says what becomes of resources that a step has stopped declaring and does not delete.
-func Describe(ctx context.Context, t engine.Target, staying []kinds.Resource) (notices []string) {
+// Unreadable is the notice about an earlier version that cannot be compared.
+func Unreadable(member, commit, why string) string {
+	return fmt.Sprintf("step %s cannot be compared with %s, so anything that has left its files may be left behind: %s", member, project.Short(commit), why)
+}
+
+// NoDelete is the usual reason why a step leaves something behind.
+const NoDelete = `does not have "delete": "owned-only"`
+
+// Describe names resources that a step has stopped declaring and does not delete. why follows the step's name.
+func Describe(ctx context.Context, t engine.Target, why string, staying []kinds.Resource) (notices []string) {
 	groups := byClaimant(ctx, t, staying)
 	for _, other := range slices.Sorted(maps.Keys(groups)) {
-		names := strings.Join(groups[other], ", ")
-		switch prunes, _ := kinds.Prunes(t.Input); {
-		case other != "":
-			notices = append(notices, fmt.Sprintf("step %s does not delete what step %s declares: %s", t.Member, other, names))
-		case prunes:
-			notices = append(notices, fmt.Sprintf("step %s does not delete these, so any that still exist are left behind: %s", t.Member, names))
-		default:
-			notices = append(notices, fmt.Sprintf(`step %s does not have "delete": "owned-only", so these are left behind: %s`, t.Member, names))
+		sentence := fmt.Sprintf("step %s %s, so these are left behind", t.Member, why)
+		if other != "" {
+			sentence = fmt.Sprintf("step %s does not delete what step %s declares", t.Member, other)
+		}
+		notices = append(notices, listed(sentence, groups[other])...)
+	}
+	return notices
+}
+
+func whyStaying(t engine.Target) string {
+	if prunes, _ := kinds.Prunes(t.Input); prunes {
+		return "cannot delete or no longer finds some of its resources"
+	}
+	return NoDelete
+}
+
+// listed repeats a sentence for a long list, because a note shortens each notice.
+func listed(sentence string, names []string) (notices []string) {
+	const longest = 480
+	for _, name := range names {
+		if last := len(notices) - 1; last >= 0 && len(notices[last])+len(name) < longest {
+			notices[last] += ", " + name
+		} else {
+			notices = append(notices, sentence+": "+name)
 		}
 	}
 	return notices
 }
 
 func describePending(ctx context.Context, t engine.Target, pending []kinds.Resource) []string {
-	names := byClaimant(ctx, t, pending)[""]
-	if len(names) == 0 {
-		return nil
-	}
 	result := "they are left behind"
 	if prunes, _ := kinds.Prunes(t.Input); prunes {
 		result = "deleting them needs another approval"
 	}
-	return []string{fmt.Sprintf("step %s loses resources of a merge that has not applied; if that applies first, %s: %s", t.Member, result, strings.Join(names, ", "))}
+	sentence := fmt.Sprintf("step %s loses resources of a merge that has not applied; if that applies first, %s", t.Member, result)
+	return listed(sentence, byClaimant(ctx, t, pending)[""])
 }
 
 // byClaimant groups addresses by the other step that declares them, or under "".

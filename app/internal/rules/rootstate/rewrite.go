@@ -36,6 +36,7 @@ func (e *Env) Restart(r record.Rewrite, line []string) {
 	e.Holds.Stopped = nil
 	r.Version = record.Version
 	e.States.Rewrite = &r
+	e.States.Steps = nil
 	for root, s := range e.States.Roots {
 		e.States.Roots[root] = record.State{Lineage: s.Lineage, Resources: s.Resources}
 	}

@@ -19,6 +19,8 @@ type StateUse struct {
 	RemovedAt string
 	// Planned reports a saved plan or a failed one, and Done a plan that applied or is empty.
 	Planned, Started, Done bool
+	// Stateless reports a saved plan without a state, such as that of a Kubernetes step.
+	Stateless bool
 }
 
 // recordStates records the state of each root that the apply reached.
@@ -32,10 +34,13 @@ func (e *Env) recordStates(a Apply, end End, own func(root string) bool) {
 		if slices.Contains(end.Reserved, use.Root) { // it can start at any time
 			use.Started, use.Done = true, false
 		}
+		if own(use.Root) && use.Stateless && use.RemovedAt == "" {
+			e.recordStep(use, a.Commit)
+		}
 		switch {
 		case !own(use.Root):
 			continue
-		case use.Read && use.Done:
+		case use.Done && (use.Read || use.RemovedAt != ""):
 			s = record.State{Lineage: use.Lineage, Resources: use.Resources, Started: code, Destroyed: use.RemovedAt != ""}
 		case use.RemovedAt != "", use.Read && use.Started:
 			s.Started, s.Destroyed = code, false
@@ -49,6 +54,7 @@ func (e *Env) recordStates(a Apply, end End, own func(root string) bool) {
 	if end.Record == nil {
 		return
 	}
+	e.States.Steps = nil
 	maps.DeleteFunc(roots, func(root string, s record.State) bool { return s.Resources == 0 || !slices.Contains(a.Roots, root) })
 	for root, s := range roots {
 		s.Started = ""

@@ -147,6 +147,7 @@ func (a *Apply) stateUses() []rootstate.StateUse {
 			ran := cmp.Or(p.State.Members[name], &run.MemberState{})
 			use := rootstate.StateUse{
 				Root: name, RemovedAt: m.RemovedAt, Planned: m.Error+m.Planned.File != "", Started: ran.Started > 0, Done: ran.Status == run.Applied || nothing[name],
+				Stateless: m.Planned.File != "" && m.Planned.Stored == nil,
 			}
 			if stored := m.Planned.Stored; stored != nil {
 				if use.Read, use.Resources = true, stored.After; !stored.Empty { // otherwise the apply chooses the lineage

@@ -16,7 +16,6 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	"github.com/chant-bot/chant/engine/plans/terraform"
-	"github.com/chant-bot/chant/engine/project"
 )
 
 // openRemovals opens a session for each removed root, so that they can run at the same time.
@@ -32,8 +31,8 @@ func (s *Session) openRemovals(ctx context.Context) (err error) {
 
 // owner returns the session that has a step's code, and the step as that session declares it.
 func (s *Session) owner(ref StepRef) (*Session, StepRef) {
-	root := ref.Step().RootOf()
-	r := s.in.scope.removals[root]
+	root := ref.Member()
+	r := s.in.scope.removalOf(ref)
 	if r == nil || r.err != nil {
 		return s, ref
 	}
@@ -50,7 +49,7 @@ func (p *planner) planRemoval(ctx context.Context, m *member, r *removal) error 
 		return p.cannotDestroy(ctx, m.name, r.err)
 	}
 	session, ref := p.owner(m.StepRef)
-	old, step := &planner{Session: session, outputs: session.Outputs()}, newMember(ref)
+	old, step := &planner{Session: session, outputs: session.Outputs(), present: p}, newMember(ref)
 	err := old.planStep(ctx, step)
 	switch unit := old.in.scope.unitOf(m.name); {
 	case err != nil:
@@ -60,6 +59,7 @@ func (p *planner) planRemoval(ctx context.Context, m *member, r *removal) error 
 		err = failure.Refusef("its Terragrunt configuration sets prevent_destroy; restore the unit, and remove that setting first")
 	default:
 		m.planned.Planned, m.part = step.planned.Planned, step.part
+		m.notices = step.notices
 		return nil
 	}
 	// Code that cannot be planned does not matter once the state is empty.
@@ -77,7 +77,7 @@ func (p *planner) destroyNothing(m *member) error {
 }
 
 func (p *planner) cannotDestroy(ctx context.Context, root string, cause error) error {
-	why := fmt.Sprintf("root %s is removed, but its resources cannot be destroyed (%s)", root, abandonHint(root))
+	why := fmt.Sprintf("%s %s is removed, but its resources cannot be destroyed (%s)", p.in.scope.removals[root].noun(), root, abandonHint(root))
 	switch _, told := errors.AsType[*engine.Told](cause); {
 	case told:
 		return engine.Tell(fmt.Errorf("%s: %w", why, cause))
@@ -126,10 +126,7 @@ func (c *stateCheck) checkRemoval(ctx context.Context, m *member, r *removal) er
 		return c.cannotDestroy(ctx, m.name, err)
 	}
 	c.denyTwins(m, before)
-	c.notices = append(c.notices, fmt.Sprintf("root %s is removed, so this plan destroys its resources with its code of %s; %s", m.name, project.Short(m.planned.RemovedAt), abandonHint(m.name)))
-	if r.unapplied != "" {
-		c.notices = append(c.notices, fmt.Sprintf("the changes to root %s up to %s have not applied, and the destroy does not use them", m.name, project.Short(r.unapplied)))
-	}
+	c.notices = append(c.notices, r.notices(m.name)...)
 	return nil
 }
 

@@ -50,6 +50,7 @@ func (p *planner) planSelection(ctx context.Context, selection graph.Selection) 
 		}
 		p.makeHoles(ctx, members, moved)
 		p.previewHoles(ctx, members)
+		p.awaitUpstreams(ctx, members)
 		p.refuseSharedStates(ctx, members)
 		return groups, members, ctx.Err()
 	}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -23,12 +24,13 @@ type progress struct {
 
 	tried  []string
 	states map[string]record.State
+	steps  map[string]record.StepRuns
 }
 
 // progress is given for an apply, so that it is the same after a restart.
 func (in PlanInput) progress(ctx context.Context) (progress, error) {
 	if in.States != nil {
-		return progress{record.Roots{Commit: in.Base, Ahead: in.Ahead}, in.Tried, in.States.Roots}, nil
+		return progress{record.Roots{Commit: in.Base, Ahead: in.Ahead}, in.Tried, in.States.Roots, in.States.Steps}, nil
 	}
 	snap, err := in.Site.Ledger.Snapshot(ctx)
 	in.scope.ledger = snap
@@ -39,7 +41,7 @@ func (in PlanInput) progress(ctx context.Context) (progress, error) {
 	if err != nil {
 		return progress{}, err
 	}
-	p := progress{Roots: env.Commits(), states: env.States.Roots}
+	p := progress{Roots: env.Commits(), states: env.States.Roots, steps: env.States.Steps}
 	if attempt := env.Attempt; attempt != nil && !attempt.Settled {
 		p.tried = slices.Concat(attempt.Started, []string{attempt.Commit})
 	}
@@ -53,6 +55,9 @@ func (in PlanInput) commitsOf(ctx context.Context, p progress) ([]string, error)
 	named := slices.Concat(p.tried, slices.Collect(maps.Values(p.Ahead)))
 	for _, s := range p.states {
 		named = append(named, s.Started)
+	}
+	for _, runs := range p.steps {
+		named = slices.Concat(named, runs.Started, []string{runs.Applied})
 	}
 	if named = lists.Without(named, []string{"", p.Commit}); len(named) == 0 {
 		return []string{p.Commit}, nil
@@ -73,11 +78,22 @@ func (in PlanInput) lineSince(ctx context.Context, commit string) ([]git.Commit,
 
 // mayHaveRun reports whether a root's state can come from the code of commits[i].
 func (p progress) mayHaveRun(root string, commits []string, i int) bool {
+	if runs := p.steps[root]; runs.Applied != "" || len(runs.Started) > 0 {
+		runs = p.deployed(root, commits)
+		return runs.Applied == commits[i] || slices.Contains(runs.Started, commits[i])
+	}
 	at := slices.Index(commits, p.At(root))
 	if at < 0 {
 		at = len(commits) - 1
 	}
 	return i == at || i < at && (slices.Contains(p.tried, commits[i]) || p.states[root].Started == commits[i])
+}
+
+// deployed returns those of commits whose files a step without a state may have deployed.
+func (p progress) deployed(member string, commits []string) record.StepRuns {
+	runs := p.steps[member]
+	started := slices.Concat(runs.Started, p.tried, []string{p.states[member].Started})
+	return rootstate.Deployed(commits, []string{p.At(member), runs.Applied}, started)
 }
 
 // scanIf returns the project at an earlier commit, without its files. It returns nil if that is invalid,

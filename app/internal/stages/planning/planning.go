@@ -160,6 +160,8 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 type planner struct {
 	*Session
 	outputs *Outputs
+	// present is set while an earlier commit plans the destroy of what this planner's commit has removed.
+	present *planner
 
 	alone  map[stepID]*member // planned outside a group
 	ending sync.Once

@@ -40,7 +40,12 @@ func (s *Session) findReaders(ctx context.Context, past progress, commits []stri
 func (s *Session) addReader(old *Session, member, component string) {
 	now, before := s.in.scope, old.in.scope
 	for name, r := range now.removals {
-		removed := before.project.Claims()[before.rootWith(name, r.old.in.scope.stateOf(name))]
+		var removed string
+		if r.kind != "" {
+			removed = r.step.Component.Name
+		} else {
+			removed = before.project.Claims()[before.rootWith(name, r.old.in.scope.stateOf(name))]
+		}
 		if removed != "" && removed != component && old.needs(component, removed) {
 			r.readers = lists.Union(r.readers, []string{s.componentNow(before.scanned, member)})
 		}

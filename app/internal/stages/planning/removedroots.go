@@ -14,11 +14,12 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// removal is a root that is no longer declared. A component of its own destroys its resources,
+// removal is a root or a step that is no longer declared. A component of its own destroys its resources,
 // with the code of an earlier commit.
 type removal struct {
 	order     int // as it was declared
 	component string
+	kind      string // of a step without a state
 	old       *Session
 	step      StepRef // in old
 	destroyed bool
@@ -26,6 +27,30 @@ type removal struct {
 	err       error  // why it cannot be planned
 	// readers are the components whose deployed code needs it.
 	readers []string
+}
+
+// removalOf returns nil for a step that is still declared.
+func (s *scope) removalOf(ref StepRef) *removal {
+	if r := s.removals[ref.Member()]; r != nil && !ref.IsGate() && r.component == ref.Component.Name {
+		return r
+	}
+	return nil
+}
+
+func (r *removal) noun() string {
+	if r.kind != "" {
+		return "step"
+	}
+	return "root"
+}
+
+// notices describe the destroy.
+func (r *removal) notices(name string) []string {
+	notices := []string{fmt.Sprintf("%s %s is removed, so this plan destroys its resources with its code of %s; %s", r.noun(), name, project.Short(r.old.in.Checkout.Commit), abandonHint(name))}
+	if r.unapplied != "" {
+		notices = append(notices, fmt.Sprintf("the changes to %s %s up to %s have not applied, and the destroy does not use them", r.noun(), name, project.Short(r.unapplied)))
+	}
+	return notices
 }
 
 func abandonHint(root string) string {
@@ -79,7 +104,8 @@ func (s *Session) findRemovals(ctx context.Context) (err error) {
 		if onto, err = in.scanIf(ctx, in.Onto, now.declares); onto == nil {
 			return err
 		}
-		if now.renamed = now.renamedSince(onto); len(now.dropped(onto)) == 0 {
+		now.renamed = now.renamedSince(onto)
+		if len(now.dropped(onto))+len(in.droppedSteps(onto)) == 0 {
 			return nil
 		}
 	}
@@ -108,6 +134,9 @@ func (s *Session) findRemovals(ctx context.Context) (err error) {
 				found = append(found, t)
 			}
 		}
+	}
+	if err := s.findRemovedSteps(ctx, past, commits, onto); err != nil {
+		return err
 	}
 	if onto == nil && len(now.removals) > 0 { // only an apply has an order
 		return s.findReaders(ctx, past, commits)
@@ -205,7 +234,12 @@ func (s *Session) addRemoval(r *removal, root project.Root, old *project.Compone
 	r.order = root.Order
 	now, p := s.in.scope, &s.in.Project
 	now.removals[root.Name], now.secretReaders[root.Name], s.components[c.Name] = r, r.old.in.scope.secretReaders[root.Name], c
-	p.Components, p.Roots = append(p.Components, c), maps.Clone(p.Roots)
+	p.Components = append(p.Components, c)
+	if r.kind != "" {
+		asStep(c, r.kind, root.Name)
+		return nil
+	}
+	p.Roots = maps.Clone(p.Roots)
 	p.Roots[root.Name] = root
 	return nil
 }

@@ -154,6 +154,9 @@ type scope struct {
 	// removals are by root. notices describe the removed roots that are not destroyed.
 	removals map[string]*removal
 	notices  []string
+	// leftSteps are the removed steps that are not destroyed.
+	leftSteps []leftStep
+	history   stepHistory
 	// leftDirs are the directories of the roots that an edit of the rules leaves in place.
 	leftDirs []string
 	// left has the states of those roots, and of the ones that moved out of the rules, by hash.

@@ -81,7 +81,9 @@ func (in PlanInput) selectChanged(ctx context.Context) (graph.Selection, []strin
 		warnings = append(warnings, fmt.Sprintf("x-bot.envs no longer has environment %s. Its states keep its approval rules until their move is approved; move them first, unless the environment that gets them has the same rules", s.env.Name))
 	}
 	for _, name := range s.removed {
-		warnings = append(warnings, fmt.Sprintf("no step deploys %s any more; what it deployed is not deleted", name))
+		if !in.tracksStates() { // otherwise see findRemovedSteps
+			warnings = append(warnings, fmt.Sprintf("no step deploys %s any more; what it deployed is not deleted", name))
+		}
 	}
 	return selection, warnings, nil
 }
@@ -90,6 +92,7 @@ func (in PlanInput) selectChanged(ctx context.Context) (graph.Selection, []strin
 func (s *Session) Select(ctx context.Context, base, head string, paths []string) (graph.Selection, []string, error) {
 	in := s.in
 	in.Base, in.Head, in.Paths = base, head, paths
+	in.scope.history.base = base
 	return in.selectComponents(ctx)
 }
 

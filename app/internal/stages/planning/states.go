@@ -25,13 +25,16 @@ type stateCheck struct {
 	notices []string
 }
 
+// hasStateNotices is false for a later pass, and for a run by hand.
+func (in PlanInput) hasStateNotices() bool { return in.tracksStates() && in.Only == nil }
+
 // checkStates fails the members that would damage another root's state. It returns what reviewers must
 // know about states that are destroyed, left behind or unexpectedly empty.
 func (p *planner) checkStates(ctx context.Context, members []*member) ([]string, error) {
-	if !p.in.tracksStates() || p.in.Only != nil {
+	if !p.in.hasStateNotices() {
 		return nil, nil
 	}
-	c := &stateCheck{planner: p, found: map[string]engine.Planned{}, notices: slices.Clone(p.in.scope.notices)}
+	c := &stateCheck{planner: p, found: map[string]engine.Planned{}, notices: slices.Concat(p.in.scope.notices, p.stepNotices(ctx, members))}
 	members = slices.DeleteFunc(slices.Clone(members), func(m *member) bool {
 		return m.planned.Error != "" || m.Step().RootOf() == "" || p.in.busy[m.name].Busy()
 	})

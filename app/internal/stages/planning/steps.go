@@ -11,7 +11,9 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
 	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -28,6 +30,9 @@ type member struct {
 	part     changeset.Part
 	made     func() // called after planning; idempotent
 	rejected bool   // the driver ran and failed
+	// lacking says that it failed for want of something that an upstream may create.
+	lacking bool
+	notices []string // see stepNotices
 }
 
 func newMember(ref StepRef) *member {
@@ -54,7 +59,7 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 		*m.planned, m.part = *u.member.planned, u.member.part
 		return nil
 	}
-	if r := p.in.scope.removals[m.Step().RootOf()]; r != nil {
+	if r := p.in.scope.removalOf(m.StepRef); r != nil {
 		return p.planRemoval(ctx, m, r)
 	}
 	u := p.outputs.forStep(ctx, m.StepRef)
@@ -100,19 +105,28 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 }
 
 // callDriver makes a plan or a preview, with a log and a timeout.
-func (p *planner) callDriver(ctx context.Context, m *member, u upstream, target engine.Target, plan func(context.Context, engine.Target, engine.Sink) (engine.Planned, error)) (engine.Planned, error) {
+func (p *planner) callDriver(ctx context.Context, m *member, u upstream, target engine.Target, plan leftovers.PlanFunc) (engine.Planned, error) {
 	kind, err := p.in.kindOf(m.Step())
 	if err := cmp.Or(err, p.in.scope.checkInputs(kind, m.StepRef, target.Input)); err != nil {
 		return engine.Planned{}, err
 	}
 	target.Secrets = p.in.scope.secrets(m.StepRef, u)
 	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
+	known, err := p.withEarlier(ctx, m, target)
+	if err != nil {
+		return engine.Planned{}, err
+	}
 	stepCtx, step := runctl.Begin(ctx, runctl.Plan, m.name)
 	var planned engine.Planned
-	err = runctl.Retry(stepCtx, func() (err error) { planned, err = plan(stepCtx, target, step.Line); return err })
+	var notices []string
+	err = runctl.Retry(stepCtx, func() (err error) {
+		planned, notices, err = known.Plan(stepCtx, plan, step.Line)
+		return err
+	})
 	if interrupted := step.End(); err != nil {
 		userErr, forUser := errors.AsType[*engine.Told](err)
 		m.rejected = forUser && interrupted == nil && !errors.Is(err, kinds.ErrNoPreview)
+		m.lacking = m.rejected && errors.Is(err, kinds.ErrNeedsUpstream)
 		if m.rejected && m.Step().RootOf() == "" {
 			err = failure.Refusef("%s:%d: %v", m.Step().File, m.Step().Line, userErr) // Terraform names its own files
 		}
@@ -120,6 +134,10 @@ func (p *planner) callDriver(ctx context.Context, m *member, u upstream, target 
 	}
 	if len(target.Checks) > 0 && !planned.NoChanges && len(planned.Details.Findings) == 0 {
 		return engine.Planned{}, failure.Refusef("the driver of root %s does not run policies", m.name)
+	}
+	m.notices = lists.Union(m.notices, notices)
+	if !cmp.Or(p.present, p).in.hasStateNotices() {
+		planned.Warnings = slices.Concat(m.notices, planned.Warnings)
 	}
 	redactFindings(&planned)
 	planned.Target = engine.Target{} // credentials and values are not stored with the plan
@@ -171,6 +189,9 @@ func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value) (eng
 		target.Instance, target.Apart, target.Destroy = in.Env.Name, in.instance.Protected, in.instance.Destroy
 	}
 	if step.RootOf() == "" {
+		if name == in.destroy && values != nil { // a merge that has not applied may have set it
+			values["delete"] = digest.StringOf("owned-only")
+		}
 		return target, nil
 	}
 	if values == nil {

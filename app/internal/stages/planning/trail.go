@@ -116,14 +116,19 @@ func (t *trail) advance(at *scanned, files []string) {
 }
 
 // protection matches the settings that keep a resource from being destroyed.
-var protection = regexp.MustCompile(`(?m)(prevent_destroy|skip_destroy|(deletion|termination)_protection\w*)"?\s*[=:]\s*true|\bdestroy"?\s*[=:]\s*false|^removed\s*\{`)
+var protection = regexp.MustCompile(`(?m)(prevent_destroy|skip_destroy|(deletion|termination)_protection\w*)"?\s*[=:]\s*true|\bdestroy"?\s*[=:]\s*false|^removed\s*\{|DeletionPolicy"?\s*:\s*["']?(Retain|Snapshot)|DeletionProtection\w*"?\s*:\s*["']?true|deletion-policy"?\s*:\s*["']?abandon`)
 
 // checkTrail refuses a destroy that would use the wrong state, or ignore a newer protection.
 func (in PlanInput) checkTrail(ctx context.Context, before *scanned, t trail) error {
-	const next = "remove the root only after that has applied, and restore it if it is removed already"
 	if t.state != before.stateOf(t.names[0]) {
-		return failure.Refusef("a merge that has not applied moves its state; %s", next)
+		return failure.Refusef("a merge that has not applied moves its state; %s", removeLater)
 	}
+	return in.checkProtection(ctx, before, t)
+}
+
+const removeLater = "remove it only after that has applied, and restore it if it is removed already"
+
+func (in PlanInput) checkProtection(ctx context.Context, before *scanned, t trail) error {
 	for _, file := range t.files {
 		then, _, thenErr := in.Site.Clone.ReadFile(ctx, before.checkout.Commit, file)
 		last, _, err := in.Site.Clone.ReadFile(ctx, t.at.checkout.Commit, file)
@@ -131,7 +136,7 @@ func (in PlanInput) checkTrail(ctx context.Context, before *scanned, t trail) er
 			return err
 		}
 		if len(protection.FindAll(last, -1)) > len(protection.FindAll(then, -1)) {
-			return failure.Refusef("a merge that has not applied protects or forgets a resource in %s; %s", file, next)
+			return failure.Refusef("a merge that has not applied protects or forgets a resource in %s; %s", file, removeLater)
 		}
 	}
 	return nil

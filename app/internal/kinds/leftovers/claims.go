@@ -1,0 +1,34 @@
+package leftovers
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/kinds"
+)
+
+// Other is what another step declares now, and what it declared at the planned step's last apply.
+type Other struct {
+	Member      string
+	SameEnv     bool
+	Now, Before []kinds.Resource
+}
+
+// Claims returns the resources that a step must not delete, as members by ID.
+//
+// Environments often have equal names in separate accounts, and a plan has the credentials of only one. So
+// a step of another environment claims a resource only if its files name the destination, or if it has just gained it.
+func Claims(others []Other) map[string]string {
+	claims := map[string]string{}
+	for _, other := range others {
+		claimed := other.Now
+		if !other.SameEnv {
+			unrelated := slices.DeleteFunc(slices.Clone(other.Before), func(r kinds.Resource) bool { return r.Exact })
+			claimed = Without(other.Now, unrelated)
+		}
+		for _, r := range claimed {
+			claims[r.ID] = cmp.Or(claims[r.ID], other.Member)
+		}
+	}
+	return claims
+}

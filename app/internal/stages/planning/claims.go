@@ -1,0 +1,149 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
+	"github.com/chant-bot/chant/app/internal/util/parallel"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// claimsBeside returns Target.Claimed for a step that last applied the commit since, which may be "".
+func (p *planner) claimsBeside(lister kinds.Lister, own engine.Target, since string) func(context.Context) (map[string]string, error) {
+	var mu sync.Mutex
+	var claims map[string]string
+	return func(ctx context.Context) (_ map[string]string, err error) {
+		mu.Lock()
+		defer mu.Unlock()
+		if claims == nil {
+			claims, err = claimReader{p, lister, own, since}.read(ctx)
+		}
+		return claims, err
+	}
+}
+
+// claimReader asks what the other steps of one kind declare, in every project and environment.
+type claimReader struct {
+	*planner
+
+	lister kinds.Lister
+	own    engine.Target
+	since  string
+}
+
+func (r claimReader) read(ctx context.Context) (map[string]string, error) {
+	type answer struct {
+		at    placedStep
+		other leftovers.Other
+		err   error
+	}
+	var answers []*answer
+	for _, at := range r.otherSteps() {
+		answers = append(answers, &answer{at: at})
+	}
+	const atOnce = 4
+	parallel.Each(atOnce, answers, func(a *answer) { a.other, a.err = r.ask(ctx, a.at) })
+	var others []leftovers.Other
+	for _, a := range answers {
+		if err := cmp.Or(ctx.Err(), a.err); err != nil {
+			return nil, err
+		}
+		others = append(others, a.other)
+	}
+	return leftovers.Claims(others), nil
+}
+
+func (r claimReader) otherSteps() (steps []placedStep) {
+	for _, p := range r.in.Checkout.Workspace.Projects {
+		for _, c := range p.Components {
+			for _, ref := range StepsOf(c) {
+				if ref.Step().Kind != r.own.Kind {
+					continue
+				}
+				for _, env := range r.envsOf(c) {
+					at := placedStep{ref, r.in.Checkout, p, env}
+					if !r.isHere(at) || p.Member != r.in.Project.Member || ref.Member() != r.own.Member {
+						steps = append(steps, at)
+					}
+				}
+			}
+		}
+	}
+	return steps
+}
+
+// envsOf returns this environment for a component that has none yet.
+func (r claimReader) envsOf(c *project.Component) (envs []project.Env) {
+	for _, env := range r.in.Checkout.Workspace.Declaration.Envs(r.in.Env.Name) {
+		if env.Name != r.in.Env.Name && env.Deploys(c) {
+			envs = append(envs, env)
+		}
+	}
+	if len(envs) == 0 || r.in.Env.Deploys(c) {
+		envs = append(envs, r.in.Env)
+	}
+	return envs
+}
+
+func (r claimReader) isHere(at placedStep) bool {
+	return at.env.Name == r.in.Env.Name && at.env.Deploys(at.Component)
+}
+
+// ask fails only for a step that this environment deploys. The credentials need not reach any other.
+func (r claimReader) ask(ctx context.Context, at placedStep) (leftovers.Other, error) {
+	other := leftovers.Other{Member: at.Member(), SameEnv: r.isHere(at)}
+	if at.env.Name != r.in.Env.Name {
+		other.Member += " of environment " + at.env.Name
+	}
+	var err error
+	other.Now, err = r.declared(ctx, at)
+	if err != nil && other.SameEnv && !at.Component.Disabled {
+		return other, engine.Tell(fmt.Errorf("nothing can be deleted while it is unknown what step %s declares; correct that step (%s:%d), or disable its component: %s",
+			at.Member(), at.Step().File, at.Step().Line, r.Words(ctx, err)))
+	}
+	if other.SameEnv || len(other.Now) == 0 {
+		return other, nil
+	}
+	if r.since == "" || r.since == r.in.Checkout.Commit {
+		other.Before = other.Now
+		return other, nil
+	}
+	checkout, _ := r.checkoutAt(ctx, r.since) // if the past is unreadable, everything counts as new
+	if before, found := stepsAt(checkout, at.project.Member, at.env)[at.Member()]; found && !r.isHere(before) {
+		other.Before, _ = r.declared(ctx, before)
+	}
+	return other, nil
+}
+
+// declared gives a field without a value that of the planned step, because the two may have one destination.
+func (r claimReader) declared(ctx context.Context, at placedStep) ([]kinds.Resource, error) {
+	target, missing, err := r.targetOf(ctx, at, r.own)
+	if err != nil {
+		return nil, err
+	}
+	for _, field := range missing {
+		if value, set := r.own.Input[field]; set {
+			target.Input[field] = value
+			target.Secrets = slices.Concat(target.Secrets, r.own.Secrets)
+		}
+	}
+	targets := []engine.Target{target}
+	if r.isHere(at) && at.project.Member == r.in.Project.Member && r.entryOf(at.Member()).Name != r.entryOf(r.own.Member).Name {
+		done, err := r.login(ctx, at.Member()+"-"+r.NewID(), targets)
+		defer done()
+		if err != nil {
+			return nil, err
+		}
+	}
+	resources, err := r.lister.Declared(ctx, targets[0])
+	for i := range resources {
+		resources[i].Exact = resources[i].Exact && len(missing) == 0
+	}
+	return resources, err
+}

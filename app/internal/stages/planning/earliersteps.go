@@ -1,0 +1,114 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// withEarlier gives a step without a state what it has deployed, and what other steps declare.
+func (p *planner) withEarlier(ctx context.Context, m *member, target engine.Target) (leftovers.Step, error) {
+	now := cmp.Or(p.present, p)
+	step := leftovers.Step{Target: target}
+	if !isStateless(m.StepRef) || p.in.instance != nil || p.in.scope.steps[m.id()] == nil {
+		return step, nil
+	}
+	step.Target.Followed = slices.ContainsFunc(now.in.Envs, func(env project.Env) bool { return env.After == now.in.Env.Name })
+	step.Lister = p.listerOf(m.Step())
+	if step.Lister == nil {
+		return step, nil
+	}
+	runs, err := now.in.deployedBy(ctx, m.name)
+	if err != nil {
+		return step, err
+	}
+	step.Target.Claimed = now.claimsBeside(step.Lister, target, runs.Applied)
+	commits := lists.Without(append([]string{runs.Applied}, runs.Started...), []string{""})
+	for _, commit := range commits {
+		version, err := p.versionAt(ctx, m, target, commit)
+		if err != nil {
+			return step, err
+		}
+		if version.problem != "" {
+			m.notices = lists.Union(m.notices, []string{leftovers.Unreadable(m.name, commit, version.problem)})
+		} else if version.found {
+			version.Unfinished = commit != runs.Applied
+			step.Target.Earlier = append(step.Target.Earlier, version.EarlierStep)
+		}
+	}
+	if now.in.Onto == "" || slices.Contains(commits, now.in.Onto) {
+		return step, nil
+	}
+	pending, err := p.versionAt(ctx, m, target, now.in.Onto)
+	if pending.found && !pending.Same {
+		step.Pending = &pending.Target
+	}
+	return step, err
+}
+
+// version is a step at another commit, or the reason why that cannot be used.
+type version struct {
+	engine.EarlierStep
+
+	found   bool
+	problem string
+}
+
+// versionAt checks a commit out only if the step may differ there.
+func (p *planner) versionAt(ctx context.Context, m *member, target engine.Target, commit string) (version, error) {
+	now := cmp.Or(p.present, p)
+	files, err := now.in.changedBetween(ctx, commit, p.in.Checkout.Commit)
+	if errors.Is(err, git.ErrUnknownRevision) {
+		return version{problem: "this clone does not have that commit"}, nil
+	} else if err != nil {
+		return version{}, err
+	}
+	target.Destroy = false
+	touched := p.in.scope.steps[m.id()].files.Touched(files)
+	if !touched && !slices.ContainsFunc(files, p.in.scope.declares) {
+		return version{EarlierStep: engine.EarlierStep{Target: target, Commit: commit, Same: true}, found: true}, nil
+	}
+	checkout, err := now.checkoutAt(ctx, commit)
+	at, found := stepsAt(checkout, now.in.Project.Member, now.in.Env)[m.name]
+	switch {
+	case failure.ForUser(err) != nil: // such as a submodule that is gone
+		return version{problem: failure.ForUser(err).Error()}, nil
+	case !found && touched && hasComponentStep(checkout, now.in.Project.Member, m.StepRef):
+		return version{problem: "it was not in environment " + now.in.Env.Name}, nil
+	case err != nil, !found, at.Step().Kind != target.Kind:
+		return version{}, err
+	case at.Component.Disabled:
+		return version{problem: "it was disabled"}, nil
+	}
+	then, missing, err := now.targetOf(ctx, at, target)
+	if err != nil || len(missing) > 0 {
+		return version{problem: "there is no value for its " + strings.Join(missing, " and ")}, err
+	}
+	same := !touched && at.project.Dir == p.in.Project.Dir && maps.EqualFunc(then.Input, target.Input, digest.Equal)
+	return version{EarlierStep: engine.EarlierStep{Target: then, Commit: commit, Same: same}, found: true}, nil
+}
+
+// hasComponentStep reports whether a checkout has a step in any environment. checkout may be nil.
+func hasComponentStep(checkout *repository.Checkout, projectName string, ref StepRef) bool {
+	if checkout == nil {
+		return false
+	}
+	p, _ := repository.FindProject(checkout.Workspace, projectName) // it may be new
+	return slices.ContainsFunc(p.Components, func(c *project.Component) bool {
+		return c.Name == ref.Component.Name && slices.ContainsFunc(MembersOf(c), func(its StepRef) bool {
+			return its.Member() == ref.Member() && its.Step().Kind == ref.Step().Kind
+		})
+	})
+}

@@ -1,0 +1,59 @@
+package planning
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+
+	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
+	"github.com/chant-bot/chant/engine"
+)
+
+// stepNotices returns what reviewers must know about the resources that steps without a state destroy or leave behind.
+func (p *planner) stepNotices(ctx context.Context, members []*member) (notices []string) {
+	for _, m := range members {
+		if r := p.in.scope.removalOf(m.StepRef); r != nil && r.kind != "" && m.planned.Error == "" && m.planned.RemovedAt != "" && !m.planned.Planned.NoChanges {
+			notices = append(notices, r.notices(m.name)...)
+		}
+		notices = append(notices, m.notices...)
+	}
+	for _, left := range p.in.scope.leftSteps {
+		named, err := p.describeLeft(ctx, left)
+		if err != nil || len(named) == 0 { // abandoning a step must work without its cluster
+			named = []string{fmt.Sprintf("step %s %s, so what it deployed is left behind", left.Member(), left.why)}
+		}
+		notices = append(notices, named...)
+	}
+	return notices
+}
+
+func (p *planner) describeLeft(ctx context.Context, left leftStep) (notices []string, err error) {
+	lister := p.listerOf(left.Step())
+	if lister == nil {
+		return nil, nil
+	}
+	commit := left.checkout.Commit
+	left.checkout, err = p.checkoutAt(ctx, commit) // a scan has no files
+	if err != nil || left.checkout == nil {
+		return nil, err
+	}
+	target, missing, err := p.targetOf(ctx, left.placedStep, engine.Target{RunDir: filepath.Join(p.in.RunDir, "left-"+p.NewID())})
+	if err != nil || len(missing) > 0 {
+		return nil, err
+	}
+	targets := []engine.Target{target}
+	done, err := p.login(ctx, target.Member, targets)
+	defer done()
+	if err != nil {
+		return nil, err
+	}
+	target = targets[0]
+	target.Claimed = p.claimsBeside(lister, target, commit)
+	err = runctl.Read(ctx, func(ctx context.Context) error {
+		resources, err := lister.Declared(ctx, target)
+		notices = leftovers.Describe(ctx, target, left.why, resources)
+		return err
+	})
+	return notices, err
+}
