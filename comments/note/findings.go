@@ -36,6 +36,11 @@ func findingRows(r report.Report, runURL string) rowSet {
 			set.rows = append(set.rows, row)
 		}
 	}
+	const inRow = 20
+	unchecked := slices.DeleteFunc(detailedMembers(r), func(m string) bool { return !r.Details[m].Unchecked })
+	for members := range slices.Chunk(unchecked, inRow) {
+		set.rows = append(set.rows, "- **no policy checked** "+nameList(members, inRow)+"\n")
+	}
 	return set
 }
 

@@ -34,7 +34,7 @@ func (r *reader) rules(bot object, envs []Env) (rules []Rule) {
 	}
 	for i, item := range bot.fewer("policies", maxRules) {
 		if o, ok := r.object(item, fmt.Sprintf("x-bot.policies[%d]", i), false,
-			"name", "envs", "roots", "minApprovals", "owners", "policy", "args", "command", "files", "timeout"); ok {
+			"name", "envs", "roots", "minApprovals", "owners", "policy", "args", "command", "files", "timeout", "input"); ok {
 			add(o, readPolicy)
 		}
 	}
@@ -125,6 +125,7 @@ func readPolicy(o object, rule *Rule) {
 	case o.has("timeout") && (!valid || timeout <= 0):
 		o.fail("timeout", "write it as 90s or 10m", "is not a duration")
 	}
+	c.ChangeSet = o.oneOf("input", "terraform", "change-set") == "change-set"
 	c.Timeout = cmp.Or(timeout, defaultCheckTimeout)
 	rule.Approvers, rule.Check = o.people("owners"), c
 }

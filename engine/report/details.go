@@ -36,7 +36,7 @@ func (d Details) Changes() bool { return len(d.Outputs)+len(d.Moved) > 0 }
 
 // Empty reports whether there is nothing to show.
 func (d Details) Empty() bool {
-	return !d.Changes() && len(d.Actions)+len(d.FailedChecks)+len(d.Partial)+len(d.Volatile)+len(d.Warnings)+len(d.Findings)+len(d.Causes)+len(d.Resources) == 0
+	return !d.Changes() && !d.Unchecked && len(d.Actions)+len(d.FailedChecks)+len(d.Partial)+len(d.Volatile)+len(d.Warnings)+len(d.Findings)+len(d.Causes)+len(d.Resources) == 0
 }
 
 // Problems returns the failed checks and warnings as plain text.

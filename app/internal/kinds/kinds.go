@@ -41,6 +41,8 @@ type Runtime struct {
 	Writable []string
 	// WithPrograms adds the operator's programs to an environment's PATH, and returns their files. It may be nil.
 	WithPrograms func(env []string) (_, readable []string)
+	// RunChecks adds the findings of t.Checks to a plan. Planning calls it, so drivers need not. It may be nil.
+	RunChecks func(ctx context.Context, t engine.Target, p *engine.Planned, sink engine.Sink) error
 	// Terraform drives the project's roots. It may be nil if there are none.
 	Terraform Driver
 }

@@ -10,6 +10,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/chant-bot/chant/engine"
@@ -20,16 +21,29 @@ import (
 
 var shellNotFound = regexp.MustCompile(`(?m)^\S+: (?:line )?\d+: \S+: (?:command )?not found$`)
 
+// RunChecks runs the policies of a step that is not a Terraform root, in the sandbox that a root's would have.
+// They must all read its change-set part.
+func (c Config) RunChecks(ctx context.Context, t engine.Target, p *engine.Planned, sink engine.Sink) error {
+	t.Root.Name = t.Member
+	w := workdir{d: &Driver{cfg: c}, t: t}
+	return w.runChecks(ctx, p, digest.Value{}, sink)
+}
+
 // runChecks adds the findings of the target's policies to a plan. A policy that cannot run fails the plan.
 func (w *workdir) runChecks(ctx context.Context, p *engine.Planned, plan digest.Value, sink engine.Sink) error {
 	if len(w.t.Checks) == 0 || p.NoChanges {
 		return nil
 	}
-	text, err := plan.MarshalJSON()
-	if err != nil {
-		return err
-	}
+	planText := sync.OnceValues(plan.MarshalJSON)
 	for _, c := range w.t.Checks {
+		input := planText
+		if c.Check.ChangeSet {
+			input = p.Part.MarshalJSON
+		}
+		text, err := input()
+		if err != nil {
+			return err
+		}
 		findings, err := w.runCheck(ctx, c, text)
 		switch {
 		case ctx.Err() != nil:
@@ -46,7 +60,11 @@ func (w *workdir) runChecks(ctx context.Context, p *engine.Planned, plan digest.
 				p.Details.Findings = append(p.Details.Findings, f)
 			}
 			o := plans.Objection{Rule: c.Name, Message: f.Message, Owners: c.Approvers, Count: c.MinApprovals}
-			if f.Level == plans.Denied && !slices.ContainsFunc(p.Evidence.Objections, o.Equal) {
+			if f.Level != plans.Denied {
+				continue
+			}
+			p.Evidence = cmp.Or(p.Evidence, &plans.Evidence{})
+			if !slices.ContainsFunc(p.Evidence.Objections, o.Equal) {
 				p.Evidence.Objections = append(p.Evidence.Objections, o)
 			}
 		}

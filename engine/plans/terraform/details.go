@@ -16,6 +16,8 @@ type Details struct {
 	Volatile  []string  `json:"volatile,omitempty"`
 	Unmatched []string  `json:"unmatchedVolatile,omitempty"`
 	Findings  []Finding `json:"findings,omitempty"`
+	// Unchecked says that the environment has policies, and that none of them checked the plan.
+	Unchecked bool `json:"unchecked,omitempty"`
 	// Causes and Resources are by address. They are stored for notes, and left out of report files.
 	Causes    map[string]Cause    `json:"causes,omitempty"`
 	Resources map[string]Resource `json:"resources,omitempty"`

@@ -60,5 +60,5 @@ func (p *Pool) For(repo engine.Repo, env, binary string, purpose stage.Credentia
 // Runtime gives the other step kinds the sandbox and the workers that Terraform has.
 func (p *Pool) Runtime(purpose stage.CredentialKind) kinds.Runtime {
 	s := p.Settings(engine.Repo{}, "", "", purpose)
-	return kinds.Runtime{Sandbox: s.Wall, Pool: s.Pool, Env: s.Env, Private: s.Private, Writable: s.Writable, WithPrograms: s.WithPrograms}
+	return kinds.Runtime{Sandbox: s.Wall, Pool: s.Pool, Env: s.Env, Private: s.Private, Writable: s.Writable, WithPrograms: s.WithPrograms, RunChecks: s.RunChecks}
 }

@@ -55,6 +55,7 @@ func Run(t *testing.T, f Fixture) {
 		"inputs": (*suite).inputs, "unknown-field": (*suite).unknownField, "digest": (*suite).digest,
 		"lifecycle": (*suite).lifecycle, "moved": (*suite).moved, "not-started": (*suite).notStarted,
 		"cancel": (*suite).cancel, "crash": (*suite).crash, "secrets": (*suite).secrets, "instances": (*suite).instances,
+		"policies": (*suite).policies,
 	}
 	if !f.ContentAddressed {
 		cases["removal"] = (*suite).removal

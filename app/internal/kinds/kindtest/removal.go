@@ -143,6 +143,9 @@ func (s *suite) destroy() {
 	s.wantLeft(s.claimed(removed(), s.target("one")), "successor")
 	p, notices := s.review(removed())
 	s.wantAction(p, changeset.Delete)
+	if !s.denies(p, `"delete"`) {
+		s.Error("a policy cannot deny the destroy")
+	}
 	s.wantDeployed(p.Target, "one")
 	if notices != "" {
 		s.Errorf("a deleted resource has a notice: %s", notices)

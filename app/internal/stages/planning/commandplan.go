@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/project"
@@ -19,8 +20,13 @@ func (p *planner) planCommand(ctx context.Context, m *member) error {
 		return err
 	}
 	c, _ := m.Step().Command() // see checkCommands
-	err := p.planComposition(m, c.Run)
+	if err := p.planComposition(m, c.Run); err != nil {
+		return err
+	}
 	m.part.SideEffects = []changeset.SideEffect{{Address: shownCommand(m.Step()), Type: project.CommandKind}}
+	m.planned.Planned.Part = m.part
+	err := p.checkPart(ctx, m, &m.planned.Planned, nil)
+	redactFindings(&m.planned.Planned)
 	return err
 }
 
@@ -53,7 +59,7 @@ func (p *planner) skipPassed(members []*member) error {
 		case p.in.Only != nil || due[name] || m.planned.Error != "" || !p.in.hasPassed(m):
 			due[name] = true
 		case m.Step().IsCommand():
-			m.planned.Planned.NoChanges = true
+			m.planned.Planned = engine.Planned{NoChanges: true}
 			if err := p.planComposition(m, ""); err != nil {
 				return err
 			}

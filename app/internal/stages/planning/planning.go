@@ -255,6 +255,7 @@ func (p *planner) compose(members []*member) (*PlanSet, error) {
 		unit := m.Unit()
 		unit.Order = orders[m.Component.Name]
 		unit.Group = m.planned.Group
+		m.planned.Planned.Details.Unchecked = p.unchecked(m)
 		m.planned.Planned.Evidence = m.planned.Planned.Evidence.Masked(gating.LooksSecret, redact.Replace)
 		set.Members[m.name], set.Positions[m.name] = m.planned, m.Position()
 		set.Units, parts = append(set.Units, unit), append(parts, m.part)

@@ -8,7 +8,9 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/declare"
@@ -113,6 +115,27 @@ func (in PlanInput) checksOf(root string) []engine.Check {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(in.scope.rules.checks), func(c engine.Check) bool { return !c.Selects(root) })
+}
+
+// checkPart runs the policies of a member that is not a root. Terraform's driver runs those of a root.
+func (s *Session) checkPart(ctx context.Context, m *member, planned *engine.Planned, sink engine.Sink) error {
+	checks := slices.DeleteFunc(s.in.checksOf(m.name), func(c engine.Check) bool { return !c.Check.ChangeSet })
+	if len(checks) == 0 || m.Step().RootOf() != "" {
+		return nil
+	}
+	run := s.Runtime(stage.ForPlan).RunChecks
+	if run == nil {
+		return failure.Refusef("policy %s needs a sandbox to check %s, and this program configured none; use the chant command or server", checks[0].Name, m.name)
+	}
+	return run(ctx, engine.Target{Member: m.name, Checks: checks}, planned, sink)
+}
+
+// unchecked reports whether the environment has policies, and none of them has seen a member's changes.
+func (s *Session) unchecked(m *member) bool {
+	plan := m.planned.Planned
+	planned := m.planned.Error == "" && !m.planned.IsHole() && !m.part.Member.ReadsUnknown()
+	selected := slices.ContainsFunc(s.in.checksOf(m.name), func(c engine.Check) bool { return c.Check.ChangeSet || m.Step().RootOf() != "" })
+	return len(s.in.scope.rules.checks) > 0 && planned && !plan.NoChanges && !selected
 }
 
 // redactFindings masks what looks like a secret. The driver has masked the known ones.

@@ -63,7 +63,7 @@ func (p *planner) preview(ctx context.Context, m *member) error {
 	}
 	p.Progress("previewed " + m.name)
 	m.part, m.planned.Previewed = shape.Part, true
-	m.planned.Planned = engine.Planned{Engine: planned.Engine, State: planned.State, Code: planned.Code, Details: planned.Details, Warnings: planned.Warnings}
+	m.planned.Planned = engine.Planned{Engine: planned.Engine, State: planned.State, Code: planned.Code, Details: planned.Details, Evidence: planned.Evidence, Warnings: planned.Warnings}
 	m.planned.Reads = slices.DeleteFunc(u.reads(m.StepRef), m.planned.AllowsAny)
 	return nil
 }

@@ -76,5 +76,9 @@ func ruleFields(r project.Rule) map[string]string {
 	} {
 		fields[name] = strings.Join(list, ", ")
 	}
+	fields["input"] = "terraform"
+	if r.Check.ChangeSet {
+		fields["input"] = "change-set"
+	}
 	return fields
 }

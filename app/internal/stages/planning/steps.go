@@ -123,6 +123,9 @@ func (p *planner) callDriver(ctx context.Context, m *member, u upstream, target 
 		planned, notices, err = known.Plan(stepCtx, plan, step.Line)
 		return err
 	})
+	if err == nil {
+		err = p.checkPart(stepCtx, m, &planned, step.Line)
+	}
 	if interrupted := step.End(); err != nil {
 		userErr, forUser := errors.AsType[*engine.Told](err)
 		m.rejected = forUser && interrupted == nil && !errors.Is(err, kinds.ErrNoPreview)
