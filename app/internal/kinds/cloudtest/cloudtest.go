@@ -19,7 +19,7 @@ import (
 )
 
 // Server serves both APIs. It throttles the first call, denies any path with "denied" in it, and fails
-// the operation of any resource with "broken" in its name.
+// the operation of any resource with "broken" in its name, and the deletion of one with "stuck".
 type Server struct {
 	*httptest.Server
 
@@ -122,7 +122,13 @@ func (s *Server) answer(header http.Header, r *http.Request, data []byte) reply 
 		answer, s.operations[at] = s.operations[at][0], s.operations[at][1:]
 	case r.Method == http.MethodGet && !s.resources[at].IsAbsent():
 		answer = reply{http.StatusOK, s.resources[at].String()}
+	case r.Method == http.MethodGet && path.Base(at) == "subscriptions":
+		answer = s.subscriptionsOf(path.Dir(at), r.URL.Query().Get("pageToken"))
 	case r.Method == http.MethodGet:
+	case r.Method == http.MethodDelete && strings.HasPrefix(at, "/subscriptions/"):
+		answer = s.deleteAzure(header, r)
+	case r.Method == http.MethodDelete:
+		answer = s.deleteGoogle(r)
 	case strings.HasPrefix(at, "/subscriptions/"):
 		answer = s.writeAzure(header, r, parse(string(data)))
 	default:
@@ -188,7 +194,7 @@ func (s *Server) writeGoogle(r *http.Request, body digest.Value) reply {
 	case !body.Get("topic").IsAbsent() && s.resources["/v1/"+rest.Text(body.Get("topic"))].IsAbsent():
 		return failure(http.StatusNotFound, "NOT_FOUND")
 	case storage:
-		body = patch(old, body)
+		body = withoutNulls(patch(old, body))
 		body = patch(body, parse(fmt.Sprintf(`{"location": %q, "metageneration": "%d"}`, strings.ToUpper(cmp.Or(rest.Text(body.Get("location")), "us")), s.calls)))
 	case r.Method == http.MethodPatch && strings.HasPrefix(at, "/v1/"):
 		fields := rest.Fields(old)
@@ -203,11 +209,16 @@ func (s *Server) writeGoogle(r *http.Request, body digest.Value) reply {
 	if !strings.HasPrefix(at, "/v2/") {
 		return stored
 	}
-	operation, end := fmt.Sprint("projects/proj/locations/l/operations/", s.calls), `{"done": true}`
+	end := `{"done": true}`
 	if strings.Contains(at, "broken") {
 		end = `{"done": true, "error": {"code": 8, "message": "No quota."}}`
 		s.resources[at] = patch(s.resources[at], parse(`{"terminalCondition": {"state": "CONDITION_FAILED"}}`))
 	}
+	return s.startOperation(end)
+}
+
+func (s *Server) startOperation(end string) reply {
+	operation := fmt.Sprint("projects/proj/locations/l/operations/", s.calls)
 	running := reply{http.StatusOK, fmt.Sprintf(`{"name": %q}`, operation)}
 	s.operations["/v2/"+operation] = []reply{running, {http.StatusOK, end}}
 	return running

@@ -25,13 +25,19 @@ import (
 // Kind returns the kind gcp-apply.
 func Kind() kinds.Kind {
 	return rest.Spec{
-		Name: "gcp-apply", Lexicon: "gcp", Required: []string{"manifest"}, Optional: []string{"project"}, Files: []string{"manifest"}, Open: open,
+		Name: "gcp-apply", Lexicon: "gcp", Required: []string{"manifest"}, Optional: []string{"project"}, Files: []string{"manifest"},
+		List: list, Check: checkKinds,
+		Open: func(ctx context.Context, src rest.Source, vars rest.Vars) (rest.Deployment, error) {
+			return read(ctx, src, vars)
+		},
 	}.Kind()
 }
 
 type deployment struct {
 	client      rest.Client
 	endpoint    string // "" for Google's
+	project     string // the step's, or ""
+	past        rest.Past
 	objects     []*object
 	warnings    []string
 	newAccounts []string // the addresses of those that this apply creates
@@ -40,8 +46,8 @@ type deployment struct {
 // order puts each kind after those that it can refer to.
 var order = []string{"IAMServiceAccount", "StorageBucket", "PubSubTopic", "PubSubSubscription", "SecretManagerSecret", "RunService"}
 
-func open(ctx context.Context, src rest.Source, vars rest.Vars) (_ rest.Deployment, err error) {
-	d := &deployment{}
+func read(ctx context.Context, src rest.Source, vars rest.Vars) (_ *deployment, err error) {
+	d := &deployment{project: src.Fields["project"], past: src.Past}
 	if d.endpoint, err = src.Endpoint(vars, "GCP_ENDPOINT_URL", ""); err != nil {
 		return nil, err
 	}
@@ -55,8 +61,11 @@ func open(ctx context.Context, src rest.Source, vars rest.Vars) (_ rest.Deployme
 	for _, o := range d.objects {
 		err = cmp.Or(err, d.convert(o))
 	}
-	if err != nil || len(d.objects) == 0 {
-		return nil, cmp.Or(err, fmt.Errorf(`%s has no objects; correct "manifest"`, src.Fields["manifest"]))
+	if err != nil {
+		return nil, err
+	}
+	if len(d.objects) == 0 {
+		d.warnings = append(d.warnings, src.Fields["manifest"]+" has no objects.")
 	}
 	slices.SortStableFunc(d.objects, func(a, b *object) int { return slices.Index(order, a.kind) - slices.Index(order, b.kind) })
 	d.client.Token, err = tokens(ctx, vars)
@@ -114,29 +123,60 @@ func (d *deployment) Plan(ctx context.Context) (rest.Plan, error) {
 		o.live = resp.Body
 		errs.Add(o.failed("reading", err))
 	})
-	p, projects := rest.Plan{Warnings: d.warnings}, map[string]bool{}
+	p := rest.Plan{Target: d.target(), Warnings: d.warnings}
 	for _, o := range d.objects {
-		merged, changes := dialect.Merge(o.body, o.live)
-		patch := map[string]digest.Value{}
-		for _, a := range changes {
-			top := a.Path[:strings.IndexAny(a.Path+".", ".[")]
-			if patch[top] = merged.Get(top); !o.live.IsAbsent() && slices.Contains(o.immutable, top) {
-				errs.Add(problem(o.node, fmt.Sprintf("%s of %s cannot be changed; restore it, or use a new name", a.Path, o.address())))
-			}
+		change, err := d.change(o)
+		errs.Add(err)
+		p.Changes = append(p.Changes, change)
+		if omitted := o.omitted(); len(omitted) > 0 && d.past.IsNew(o.id()) {
+			p.Warnings = append(p.Warnings, fmt.Sprintf("%s exists already, and keeps these fields that the manifest leaves out: %s.", o.address(), strings.Join(omitted, ", ")))
 		}
-		// Cloud Run stores the fields of a service that did not start.
-		if state, ready := o.live.Get("terminalCondition").Get("state"), digest.StringOf("CONDITION_SUCCEEDED"); !state.IsAbsent() && !state.Equal(ready) {
-			changes = append(changes, changeset.Attribute{Path: "terminalCondition.state", Before: state, After: ready})
-		}
-		projects[o.project] = true
-		_, declared := dialect.Merge(o.body, digest.Value{})
-		p.Changes = append(p.Changes, rest.Change{
-			Address: o.address(), Type: o.kind, Exists: !o.live.IsAbsent(), Attributes: changes, Declared: declared,
-			Write: func(ctx context.Context) error { return o.failed("writing", d.write(ctx, o, patch)) },
-		})
 	}
-	p.Target = strings.TrimSpace(strings.Join(slices.Sorted(maps.Keys(projects)), ",") + " " + d.endpoint)
 	return p, errs.First()
+}
+
+func (d *deployment) projects() []string {
+	projects := map[string]bool{d.project: true}
+	for _, o := range d.objects {
+		projects[o.project] = true
+	}
+	delete(projects, "")
+	return slices.Sorted(maps.Keys(projects))
+}
+
+func (d *deployment) target() string {
+	return cmp.Or(strings.TrimSpace(strings.Join(d.projects(), ",")+" "+d.endpoint), "no project")
+}
+
+// compare returns a live resource as the manifest wants it, with all differences.
+func (d *deployment) compare(o *object, live digest.Value) rest.Cleared {
+	merged, changes := dialect.Merge(o.body, live)
+	result := d.past.Clear(dialect, o.id(), o.body, merged, o.fate)
+	result.Attributes = append(changes, result.Attributes...)
+	return result
+}
+
+func (d *deployment) change(o *object) (rest.Change, error) {
+	result := d.compare(o, o.live)
+	patch := map[string]digest.Value{}
+	for _, a := range result.Attributes {
+		top := topField(a.Path)
+		if !o.live.IsAbsent() && slices.Contains(o.immutable, top) {
+			return rest.Change{}, problem(o.node, fmt.Sprintf("%s of %s cannot be changed; restore it, or use a new name", a.Path, o.address()))
+		}
+		patch[top] = result.Body.Get(top)
+	}
+	// Cloud Run stores the fields of a service that did not start.
+	ready := digest.StringOf("CONDITION_SUCCEEDED")
+	if state := o.live.Get("terminalCondition").Get("state"); !state.IsAbsent() && !state.Equal(ready) {
+		result.Attributes = append(result.Attributes, changeset.Attribute{Path: "terminalCondition.state", Before: state, After: ready})
+	}
+	_, declared := dialect.Merge(o.body, digest.Value{})
+	return rest.Change{
+		Address: o.address(), Type: o.kind, Exists: !o.live.IsAbsent(), Attributes: result.Attributes, Declared: declared,
+		Concealed: result.Concealed, Staying: result.Staying,
+		Write: func(ctx context.Context) error { return o.failed("writing", d.write(ctx, o, patch)) },
+	}, nil
 }
 
 // Outputs implements rest.Deployment. A manifest declares none.

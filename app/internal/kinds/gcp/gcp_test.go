@@ -31,6 +31,20 @@ func TestConformance(t *testing.T) {
 		Step: func(member, value string) (map[string]string, map[string]string) {
 			return s.Input, map[string]string{"gcp/m.yaml": strings.Replace(document("PubSubTopic", member, ""), "v: one", "v: "+value, 1)}
 		},
+		Resource: kindtest.Addition{
+			Name: "extra",
+			Step: func(member string) (map[string]string, map[string]string) {
+				return s.Input, map[string]string{"gcp/m.yaml": document("PubSubTopic", member, "") + document("PubSubTopic", "extra", "")}
+			},
+			Exists: func(*testing.T, engine.Target) bool { return !s.Get(topics + "extra").IsAbsent() },
+		},
+		Field: kindtest.Addition{
+			Name: "messageRetentionDuration",
+			Step: func(member string) (map[string]string, map[string]string) {
+				return s.Input, map[string]string{"gcp/m.yaml": document("PubSubTopic", member, "messageRetentionDuration: 600s")}
+			},
+			Exists: func(_ *testing.T, at engine.Target) bool { return rest.Contains(s.Get(topics+at.Member), "600s") },
+		},
 		Deployed: func(_ *testing.T, at engine.Target) string {
 			return rest.Text(s.Get(topics + at.Member).Get("labels").Get("v"))
 		},
@@ -113,7 +127,6 @@ func TestBadInput(t *testing.T) {
 		"invalid project, location or":     document("PubSubTopic", "a/b", ""),
 		"grant them this permission":       document("PubSubTopic", "denied", ""),
 		"declared twice":                   strings.Repeat(document("PubSubTopic", "a", ""), 2),
-		"has no objects":                   "# nothing\n",
 	} {
 		s.Refuses(manifest, want)
 	}

@@ -21,6 +21,7 @@ type object struct {
 	node                    *project.Node
 	kind, key               string // key is metadata.name
 	project, location, name string
+	exact                   bool // its ID does not depend on the credentials
 	body, live              digest.Value
 }
 
@@ -65,19 +66,39 @@ func documents(f rest.File) (nodes []*project.Node, err error) {
 
 const domain = "cnrm.cloud.google.com/"
 
+func checkKinds(f rest.File) error {
+	nodes, err := documents(f)
+	for _, n := range nodes {
+		err = cmp.Or(err, checkKind(n))
+	}
+	return err
+}
+
+func checkKind(n *project.Node) error {
+	kind := text(n.Get("kind"))
+	version := text(n.Get("apiVersion"))
+	if a, known := apis[kind]; known && strings.HasPrefix(version, a.host+"."+domain) {
+		return nil
+	}
+	return problem(n, fmt.Sprintf("kind %q of %q is not supported; gcp-apply deploys only %s. For any other kind, run Config Connector in a cluster and use a kubectl-apply step",
+		kind, version, strings.Join(order, ", ")))
+}
+
 // add reads an object's identity. step is the step's project, and fallback that of the credentials.
 func (d *deployment) add(n *project.Node, step, fallback string) error {
+	if err := checkKind(n); err != nil {
+		return err
+	}
 	meta, spec := n.Get("metadata"), n.Get("spec")
 	o := &object{node: n, kind: text(n.Get("kind")), key: text(meta.Get("name"))}
 	o.api, o.name = apis[o.kind], cmp.Or(text(spec.Get("resourceID")), o.key)
 	own := cmp.Or(strings.TrimPrefix(text(spec.Get("projectRef").Get("external")), "projects/"), text(meta.Get("annotations").Get(domain+"project-id")))
 	o.project = cmp.Or(step, own, fallback)
+	o.exact = step != "" || own != "" || o.host == "storage"
 	if o.kind == "RunService" {
 		o.location = cmp.Or(text(spec.Get("location")), "?")
 	}
 	switch {
-	case o.path == "" || !strings.HasPrefix(text(n.Get("apiVersion")), o.host+"."+domain):
-		return problem(n, fmt.Sprintf("kind %q of %q is not supported; use one of Config Connector's %s", o.kind, text(n.Get("apiVersion")), strings.Join(order, ", ")))
 	case spec != nil && spec.Kind != project.Object && spec.Kind != project.Null:
 		return problem(spec, "spec must be an object; check its indentation")
 	case own != "" && own != o.project:
@@ -95,7 +116,8 @@ func (d *deployment) add(n *project.Node, step, fallback string) error {
 		}
 	}
 	for _, f := range fields(meta.Get("annotations")) {
-		if strings.HasPrefix(f.Name, domain) && f.Name != domain+"project-id" {
+		honoured := f.Name == domain+"project-id" || f.Name == deletionPolicy && f.Value.Text == "abandon"
+		if strings.HasPrefix(f.Name, domain) && !honoured {
 			d.warnings = append(d.warnings, problem(f.Value, f.Name+" has no effect").Error())
 		}
 	}

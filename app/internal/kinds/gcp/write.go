@@ -34,6 +34,9 @@ func (d *deployment) update(o *object, patch map[string]digest.Value) rest.Reque
 	switch o.host {
 	case "storage":
 		r.URL += "?ifMetagenerationMatch=" + url.QueryEscape(rest.Text(o.live.Get("metageneration")))
+		for key, v := range patch {
+			r.Body = set(r.Body, []string{key}, nil, withNulls(v, o.live.Get(key)))
+		}
 		if !patch["iamConfiguration"].IsAbsent() { // the old name of the setting would contradict the new one
 			r.Body = set(r.Body, []string{"iamConfiguration", "bucketPolicyOnly"}, nil, digest.Value{})
 		}
@@ -62,6 +65,14 @@ func (d *deployment) write(ctx context.Context, o *object, patch map[string]dige
 	if errors.Is(err, rest.ErrRepeated) && d.arrived(ctx, o) {
 		return nil
 	}
+	if err != nil {
+		return err
+	}
+	return d.await(ctx, o, resp)
+}
+
+// await polls the operation with which Cloud Run answers.
+func (d *deployment) await(ctx context.Context, o *object, resp rest.Response) (err error) {
 	for try := 0; err == nil && o.host == "run"; try++ {
 		if message := rest.Message(resp.Body); message != "" {
 			return errors.New("the operation failed with code " + message)
@@ -96,7 +107,7 @@ func (d *deployment) arrived(ctx context.Context, o *object) bool {
 	for try := 0; ; try++ {
 		resp, err := d.client.Get(ctx, d.url(o, o.path))
 		if busy, _ := resp.Body.Get("reconciling").Bool(); !busy {
-			_, left := dialect.Merge(o.body, resp.Body)
+			left := d.compare(o, resp.Body).Attributes
 			state := rest.Text(resp.Body.Get("terminalCondition").Get("state"))
 			return err == nil && !resp.Body.IsAbsent() && len(left) == 0 && (state == "" || state == "CONDITION_SUCCEEDED")
 		}

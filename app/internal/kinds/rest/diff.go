@@ -61,11 +61,8 @@ func (d Dialect) merge(path string, want, live digest.Value) (digest.Value, []ch
 func (d Dialect) mergeObject(path string, want, live digest.Value) (_ digest.Value, all []changeset.Attribute) {
 	fields := Fields(live)
 	for _, key := range want.Keys() {
-		at, stored := fieldPath(path, key), key
-		if i := slices.IndexFunc(live.Keys(), func(k string) bool { return d.Fold && strings.EqualFold(k, key) }); i >= 0 && live.Get(key).IsAbsent() {
-			stored = live.Keys()[i]
-		}
-		merged, changes := d.merge(at, want.Get(key), live.Get(stored))
+		stored := d.keyIn(live, key)
+		merged, changes := d.merge(fieldPath(path, key), want.Get(key), live.Get(stored))
 		fields[stored], all = merged, append(all, changes...)
 	}
 	for _, key := range live.Keys() {
@@ -75,6 +72,14 @@ func (d Dialect) mergeObject(path string, want, live digest.Value) (_ digest.Val
 		}
 	}
 	return digest.ObjectOf(fields), all
+}
+
+// keyIn returns a key as an object spells it.
+func (d Dialect) keyIn(object digest.Value, key string) string {
+	if i := slices.IndexFunc(object.Keys(), func(k string) bool { return d.Fold && strings.EqualFold(k, key) }); i >= 0 && object.Get(key).IsAbsent() {
+		return object.Keys()[i]
+	}
+	return key
 }
 
 func fieldPath(path, key string) string {

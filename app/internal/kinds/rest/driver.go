@@ -25,8 +25,9 @@ import (
 type driver struct{ Spec }
 
 type savedPlan struct {
-	Source Source        `json:"source"`
-	Digest digest.Digest `json:"digest"`
+	Source  Source        `json:"source"`
+	History History       `json:"history"`
+	Digest  digest.Digest `json:"digest"`
 	// Salt keeps the hash of the file from confirming a guessed secret.
 	Salt string `json:"salt,omitempty"`
 }
@@ -37,23 +38,29 @@ type session struct {
 
 	target engine.Target
 	sink   engine.Sink
+	// listedSecrets are those of the versions that were listed.
+	listedSecrets []string
 }
 
-func (d driver) open(ctx context.Context, t engine.Target, src Source, sink engine.Sink) (session, error) {
+func varsOf(t engine.Target) Vars {
 	vars := Vars{}
 	for _, pair := range t.Credentials {
 		name, value, _ := strings.Cut(pair, "=")
 		vars[name] = value
 	}
-	deployment, err := d.Open(ctx, src, vars)
-	return session{deployment, t, sink}, err
+	return vars
 }
 
-func (s session) secrets() (texts []string) {
+func (s session) secrets() []string {
+	texts := slices.Clone(s.listedSecrets)
 	if s.Deployment != nil {
-		texts = slices.Clone(s.Secrets())
+		texts = append(texts, s.Secrets()...)
 	}
-	for _, v := range s.target.Secrets {
+	values := slices.Clone(s.target.Secrets)
+	for _, version := range s.target.Earlier {
+		values = append(values, version.Secrets...)
+	}
+	for _, v := range values {
 		texts = append(texts, Text(v))
 	}
 	return slices.DeleteFunc(texts, func(text string) bool { return text == "" })
@@ -67,20 +74,48 @@ func (s session) log(line string) {
 	}
 }
 
-func (s session) tell(ctx context.Context, err error) error {
-	return cmp.Or(ctx.Err(), engine.Tell(errors.New(s.mask(err.Error()))))
+// maskedError matches what its cause matches, and does not give the cause's text away.
+type maskedError struct {
+	text  string
+	cause error
 }
 
-func (d driver) plan(ctx context.Context, t engine.Target, src Source, sink engine.Sink) (s session, p Plan, sum digest.Digest, err error) {
-	if s, err = d.open(ctx, t, src, sink); err == nil {
-		p, err = s.Plan(ctx)
+func (e maskedError) Error() string        { return e.text }
+func (e maskedError) Is(target error) bool { return errors.Is(e.cause, target) }
+
+func (s session) tell(ctx context.Context, err error) error {
+	return cmp.Or(ctx.Err(), engine.Tell(maskedError{s.mask(err.Error()), err}))
+}
+
+// changes plans the writes and then the deletions. A destroy opens no deployment.
+func (d driver) changes(ctx context.Context, s *session, src Source, h History) (Plan, error) {
+	past, err := d.past(ctx, s, src, h)
+	if err != nil {
+		return Plan{}, err
 	}
+	p := Plan{Target: past.now.Target}
+	if !h.Destroy {
+		src.Past = past
+		s.Deployment, err = d.Open(ctx, src, varsOf(s.target))
+		if err == nil {
+			p, err = s.Plan(ctx)
+		}
+	}
+	if err == nil {
+		err = past.prune(ctx, &p)
+	}
+	return p, err
+}
+
+func (d driver) plan(ctx context.Context, t engine.Target, src Source, h History, sink engine.Sink) (s session, p Plan, sum digest.Digest, err error) {
+	s = session{target: t, sink: sink}
+	p, err = d.changes(ctx, &s, src, h)
 	if err != nil {
 		return s, p, sum, s.tell(ctx, err)
 	}
 	subject := []digest.Value{digest.StringOf(p.Target)}
-	for _, c := range p.Changes {
-		subject = append(subject, digest.StringOf(c.Address+" "+string(c.Action())))
+	for _, c := range p.listed() {
+		subject = append(subject, digest.StringOf(c.Address+" "+string(c.Action())+c.identity))
 		for _, a := range c.Attributes { // as text, which keeps large numbers exact
 			subject = append(subject, digest.ArrayOf(digest.StringOf(a.Path), digest.StringOf(a.Before.String()), digest.StringOf(a.After.String())))
 		}
@@ -98,7 +133,11 @@ func (d driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (en
 	if err != nil {
 		return engine.Planned{}, session{target: t}.tell(ctx, err)
 	}
-	s, p, sum, err := d.plan(ctx, t, src, sink)
+	h, err := d.history(t)
+	if err != nil {
+		return engine.Planned{}, session{target: t}.tell(ctx, err)
+	}
+	s, p, sum, err := d.plan(ctx, t, src, h, sink)
 	if err != nil {
 		return engine.Planned{}, err
 	}
@@ -107,7 +146,7 @@ func (d driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (en
 	if out.Engine != p.Target {
 		out.Engine += fmt.Sprintf(" %x", sha256.Sum256([]byte(p.Target)))
 	}
-	for _, c := range p.Changes {
+	for _, c := range p.listed() {
 		e := changeset.Entry{Member: t.Member, Planner: "chant", Lexicon: d.Lexicon, Address: s.mask(c.Address), Type: c.Type, Action: c.Action(), Attributes: s.shown(c)}
 		out.Part.Entries, out.NoChanges = append(out.Part.Entries, e), out.NoChanges && e.Action == changeset.NoOp
 		identity.Add(&out.Details, e, s.shown(Change{Attributes: identity.Beside(c.Attributes, c.Declared)}))
@@ -117,7 +156,7 @@ func (d driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (en
 		}
 	}
 	src.Denied = p.Denied
-	saved := savedPlan{Source: src, Digest: sum}
+	saved := savedPlan{Source: src, History: h, Digest: sum}
 	if p.private() {
 		public, err := d.publicDigest(src, out.Engine, out.Part.Entries)
 		if err != nil {
@@ -138,6 +177,9 @@ func (s session) warnings(p Plan) []string {
 			if a.Sensitive && c.Attributes[i].After.IsAbsent() {
 				all = append(all, c.Address+": "+a.Path+" is removed.")
 			}
+		}
+		if len(c.Staying) > 0 {
+			all = append(all, c.Address+": these fields have left the files, and keep their values because chant cannot reset them: "+strings.Join(c.Staying, ", ")+".")
 		}
 		for _, path := range c.Unmanaged {
 			unmanaged = append(unmanaged, path+" of "+c.Address)
@@ -204,7 +246,9 @@ func (d driver) Apply(ctx context.Context, planned engine.Planned, sink engine.S
 		return engine.Outcome{}, err
 	}
 	progress := run.Progress{Rest: record.OutcomeNotStarted}
-	s, p, sum, err := d.plan(ctx, planned.Target, saved.Source, sink)
+	target := planned.Target
+	target.Claimed = func(context.Context) (map[string]string, error) { return saved.History.Claims, nil }
+	s, p, sum, err := d.plan(ctx, target, saved.Source, saved.History, sink)
 	if err != nil {
 		return engine.Outcome{Error: err.Error(), Progress: progress}, nil //nolint:nilerr // a failed apply is an outcome
 	}
@@ -229,6 +273,9 @@ func (d driver) Apply(ctx context.Context, planned engine.Planned, sink engine.S
 			}
 			progress.End(s.mask(c.Address), record.OutcomeApplied)
 		}
+		if saved.History.Destroy {
+			return engine.Outcome{}
+		}
 		outputs, err := s.Outputs(ctx)
 		if err != nil {
 			return engine.Outcome{Error: s.mask("applied, but its outputs cannot be read: " + err.Error()), Progress: progress}
@@ -244,10 +291,10 @@ func (driver) Recover(_ context.Context, p engine.Planned) (engine.Outcome, bool
 
 // Outputs implements kinds.Driver.
 func (d driver) Outputs(ctx context.Context, t engine.Target) (outputs map[string]engine.Output, err error) {
-	var s session
+	s := session{target: t}
 	src, err := d.source(t)
 	if err == nil {
-		s, err = d.open(ctx, t, src, nil)
+		s.Deployment, err = d.Open(ctx, src, varsOf(t))
 	}
 	if err == nil {
 		outputs, err = s.Outputs(ctx)

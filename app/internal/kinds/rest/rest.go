@@ -28,6 +28,10 @@ type Spec struct {
 	Required, Optional, Files []string
 	// Open parses a source. It calls no API.
 	Open func(ctx context.Context, s Source, credentials Vars) (Deployment, error)
+	// List names a source's resources. Its result has the secrets even after an error.
+	List func(ctx context.Context, s Source, credentials Vars) (Inventory, error)
+	// Check refuses a file that no fields or credentials could make usable. It may be nil.
+	Check func(File) error
 }
 
 // Deployment is a step's resources. All its errors are for users.
@@ -62,13 +66,20 @@ type Change struct {
 	Concealed []string
 	// Unmanaged has the paths of the fields that stay although the source does not set them.
 	Unmanaged []string
+	// Staying has the paths of the fields that have left the source and cannot be removed.
+	Staying []string
 	// Write returns when the service has finished.
 	Write func(ctx context.Context) error
+
+	deletes  bool
+	identity string // of what is deleted
 }
 
 // Action returns what the change does.
 func (c Change) Action() changeset.Action {
 	switch {
+	case c.deletes:
+		return changeset.Delete
 	case !c.Exists:
 		return changeset.Create
 	case len(c.Attributes) > 0:
@@ -84,6 +95,8 @@ type Source struct {
 	// Denied has what the plan credentials could not read. The apply does not read it either, or
 	// its plan would differ.
 	Denied map[string]bool `json:"denied,omitempty"`
+	// Past is set for a plan.
+	Past Past `json:"-"`
 }
 
 // File is a file of the repository, as UTF-8.
@@ -109,22 +122,38 @@ func (s Source) Endpoint(credentials Vars, variable, standard string) (string, e
 func (s Spec) Kind() kinds.Kind {
 	return kinds.Kind{
 		Name: s.Name, Planner: "chant", Lexicon: s.Lexicon,
-		Open: func(kinds.Runtime) (kinds.Driver, error) { return driver{s}, nil },
-		Inputs: func(_ fs.FS, projectDir string, input map[string]digest.Value) (paths []string, err error) {
-			fields, err := s.fields(projectDir, input)
-			for _, field := range s.Files {
-				if fields[field] != "" {
-					paths = append(paths, fields[field])
-				}
-			}
-			return paths, err
-		},
+		Open:   func(kinds.Runtime) (kinds.Driver, error) { return driver{s}, nil },
+		Inputs: s.inputs,
 	}
+}
+
+func (s Spec) inputs(repo fs.FS, projectDir string, input map[string]digest.Value) (paths []string, err error) {
+	fields, err := s.fields(projectDir, input)
+	for _, field := range s.Files {
+		if name := fields[field]; name != "" {
+			paths = append(paths, name)
+			err = cmp.Or(err, s.check(repo, name))
+		}
+	}
+	return paths, err
+}
+
+func (s Spec) check(repo fs.FS, name string) error {
+	if s.Check == nil {
+		return nil
+	}
+	files, _ := readFiles(repo, name) // the plan reports a missing file
+	for _, f := range files {
+		if err := s.Check(f); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // fields checks the fields that are present, and makes paths relative to the repository.
 func (s Spec) fields(projectDir string, input map[string]digest.Value) (map[string]string, error) {
-	known, fields := slices.Concat(s.Required, s.Optional, []string{"endpoint", "stack"}), map[string]string{}
+	known, fields := slices.Concat(s.Required, s.Optional, []string{"delete", "endpoint", "stack"}), map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(input)) {
 		text := Text(input[name])
 		switch fields[name] = text; {
@@ -138,7 +167,8 @@ func (s Spec) fields(projectDir string, input map[string]digest.Value) (map[stri
 			}
 		}
 	}
-	return fields, nil
+	_, err := kinds.Prunes(input)
+	return fields, err
 }
 
 func (s Spec) source(t engine.Target) (src Source, err error) {
