@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 )
 
-// credentialsWarning is the code of init's warning that lists "ENV (PROVIDERS)".
+// credentialsWarning is the code of init's warning that the section on credentials replaces.
 const credentialsWarning = "credentials"
 
 // description is the Markdown of the pull request. Text from the repository never starts a line, and is inert.
@@ -83,15 +83,11 @@ func (d *description) appliers() {
 
 func (d *description) credentials(given []string) {
 	var missing []string
-	for _, w := range d.scan.Warnings {
-		if w.Code == credentialsWarning {
-			missing = append(missing, w.About...)
+	for _, env := range slices.Sorted(maps.Keys(d.scan.Credentials)) {
+		if !slices.Contains(given, env) {
+			missing = append(missing, strings.TrimSpace(env+" ("+strings.Join(d.scan.Credentials[env], ", ")+")"))
 		}
 	}
-	missing = slices.DeleteFunc(missing, func(need string) bool {
-		env, _, _ := strings.Cut(need, " ")
-		return slices.Contains(given, env)
-	})
 	if len(missing) == 0 {
 		return
 	}

@@ -14,8 +14,9 @@ func TestTheDescriptionIsInertAndFits(t *testing.T) {
 	finding := []scaffold.Finding{{What: hostile, Why: hostile}}
 	scan := &scaffold.Result{
 		Required: []string{hostile}, Appliers: finding, Skipped: finding, Unparsed: finding, NotCarried: finding,
-		Envs:     []scaffold.Env{{Name: hostile, After: hostile, Approvers: []string{hostile}, ApplyOnMerge: true}},
-		Warnings: []scaffold.Warning{{Message: hostile, About: []string{hostile}}, {Code: credentialsWarning, About: []string{hostile}}},
+		Envs:        []scaffold.Env{{Name: hostile, After: hostile, Approvers: []string{hostile}, ApplyOnMerge: true}},
+		Warnings:    []scaffold.Warning{{Message: hostile, About: []string{hostile}}},
+		Credentials: map[string][]string{hostile: {hostile}},
 	}
 	for range 3000 {
 		scan.Roots = append(scan.Roots, &scaffold.Root{Name: hostile, Env: hostile, Entry: scaffold.Entry{Dir: strings.Repeat("deep/", 400), Workspace: hostile}})

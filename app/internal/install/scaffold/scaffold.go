@@ -48,6 +48,8 @@ type Result struct {
 	Appliers []Finding `json:"appliers"`
 	// Envs are all environments of the resulting declaration.
 	Envs []Env `json:"envs"`
+	// Credentials has, by environment, the providers and backends that need some.
+	Credentials map[string][]string `json:"-"`
 }
 
 // Env is an environment with its inherited settings. Without Approvers, any writer may approve.

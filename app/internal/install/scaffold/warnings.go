@@ -51,8 +51,10 @@ func (s *scanner) warnAboutRoots() {
 		s.warnAboutVersion(r)
 		providers[r.Env] = append(providers[r.Env], r.needsCredentials()...)
 	}
+	s.result.Credentials = map[string][]string{}
 	for _, env := range slices.Sorted(maps.Keys(providers)) {
 		if names := sortedSet(providers[env]); len(names) > 0 {
+			s.result.Credentials[env] = names
 			s.warn("credentials", "These environments need plan and apply credentials on the server.", strings.TrimSpace(env+" ("+strings.Join(names, ", ")+")"))
 		}
 	}
