@@ -95,7 +95,7 @@ func (r claimReader) isHere(at placedStep) bool {
 	return at.env.Name == r.in.Env.Name && at.env.Deploys(at.Component)
 }
 
-// ask fails only for a step that this environment deploys. The credentials need not reach any other.
+// ask fails only for a step that this project deploys here. The credentials need not reach any other.
 func (r claimReader) ask(ctx context.Context, at placedStep) (leftovers.Other, error) {
 	other := leftovers.Other{Member: at.Member(), SameEnv: r.isHere(at)}
 	if at.env.Name != r.in.Env.Name {
@@ -103,7 +103,7 @@ func (r claimReader) ask(ctx context.Context, at placedStep) (leftovers.Other, e
 	}
 	var err error
 	other.Now, err = r.declared(ctx, at)
-	if err != nil && other.SameEnv && !at.Component.Disabled {
+	if err != nil && other.SameEnv && at.project.Member == r.in.Project.Member && !at.Component.Disabled {
 		return other, engine.Tell(fmt.Errorf("nothing can be deleted while it is unknown what step %s declares; correct that step (%s:%d), or disable its component: %s",
 			at.Member(), at.Step().File, at.Step().Line, r.Words(ctx, err)))
 	}

@@ -1,0 +1,193 @@
+package cli
+
+import (
+	"fmt"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/app/internal/kinds/cloudtest"
+	"github.com/chant-bot/chant/forges/forgetest"
+)
+
+// topicRepo is a polled repository whose steps deploy Pub/Sub topics.
+type topicRepo struct {
+	*hosted
+
+	cloud *cloudtest.Server
+	pulls int
+}
+
+type edits = map[string]string
+
+const prune = ", delete: owned-only"
+
+func topicStep(name, dependsOn, fields string) string {
+	return component(name, dependsOn, "{kind: gcp-apply, manifest: "+name+".yaml"+fields+"}")
+}
+
+func topics(names ...string) (manifest string) {
+	for _, name := range names {
+		manifest += "---\n{apiVersion: pubsub.cnrm.cloud.google.com/v1beta1, kind: PubSubTopic, metadata: {name: " + name + "}}\n"
+	}
+	return manifest
+}
+
+// newTopicRepo has applied shop, with the topics orders and carts, and store, with stock.
+func newTopicRepo(t *testing.T, applyBy, shopFields string) *topicRepo {
+	t.Helper()
+	r := &topicRepo{hosted: newHosted(t, "forgejo", `, "applyOnMerge": true, "applyBy": "`+applyBy+`"`, nil), cloud: cloudtest.Start()}
+	t.Cleanup(r.cloud.Close)
+	r.environ = append(r.environ, r.cloud.Credentials()...)
+	r.ship(Done, r.open(edits{
+		"shop.component.yaml": topicStep("shop", "", shopFields), "shop.yaml": topics("orders", "carts"),
+		"store.component.yaml": topicStep("store", "", prune), "store.yaml": topics("stock"),
+	}))
+	return r
+}
+
+// open opens a pull request and plans it, without applying anything.
+func (r *topicRepo) open(files edits, removed ...string) *forgetest.Pull {
+	r.t.Helper()
+	r.pulls++
+	branch, bob := fmt.Sprint("change-", r.pulls), r.forge.User("bob")
+	if len(files) > 0 {
+		forgetest.Must(r.repo.Commit(branch, files, bob))
+	}
+	if len(removed) > 0 {
+		forgetest.Must(r.repo.Remove(branch, bob, removed...))
+	}
+	p := forgetest.Must(r.repo.OpenPullRequest(bob, branch, "main", "Change"))
+	r.poll(Done, "")
+	return p
+}
+
+// ship approves, merges and applies.
+func (r *topicRepo) ship(want int, p *forgetest.Pull) {
+	r.t.Helper()
+	r.say("alice", p, r.approveLine(p))
+	r.land(want, p)
+}
+
+func (r *topicRepo) land(want int, p *forgetest.Pull) {
+	r.t.Helper()
+	r.merge(p)
+	r.poll(want, "--apply-on-merge")
+}
+
+func (r *topicRepo) hasTopics(want string) {
+	r.t.Helper()
+	all := slices.DeleteFunc([]string{"carts", "first", "orders", "second", "stock"}, func(name string) bool {
+		return r.cloud.Get("/v1/projects/proj/topics/" + name).IsAbsent()
+	})
+	if got := strings.Join(all, " "); got != want {
+		r.t.Fatalf("the topics are %q, want %q:\n%s%s", got, want, r.stdout, r.stderr)
+	}
+}
+
+func (r *topicRepo) notes(p *forgetest.Pull, pattern string) {
+	r.t.Helper()
+	if note := r.shows(p, "**State:**"); !regexp.MustCompile(pattern).MatchString(note) {
+		r.t.Fatalf("the note does not match %q:\n%s", pattern, note)
+	}
+}
+
+func (r *topicRepo) moveRenameAndRemove() {
+	p := r.open(edits{"shop.yaml": topics("orders"), "store.yaml": topics("stock", "carts")})
+	r.notes(p, "what step store declares: .*carts")
+	r.land(Done, p)
+	r.hasTopics("carts orders stock")
+
+	r.ship(Done, r.open(edits{"depot.component.yaml": topicStep("depot", "", prune), "depot.yaml": topics("carts")}, "store.component.yaml", "store.yaml"))
+	r.hasTopics("carts orders")
+
+	p = r.open(nil, "shop.component.yaml", "shop.yaml")
+	r.notes(p, "step shop is removed, so this plan destroys")
+	r.land(Refused, p)
+	r.hasTopics("carts orders")
+	r.say("alice", p, r.approveLine(p))
+	r.poll(Done, "--apply-on-merge")
+	r.hasTopics("carts")
+
+	p = r.open(edits{"chant.config.json": `{"terraform": {"abandon": ["depot"]}}`}, "depot.component.yaml", "depot.yaml")
+	r.notes(p, "abandon`, so these are left behind: .*carts")
+	r.land(Done, p)
+	r.hasTopics("carts")
+}
+
+func (r *topicRepo) withoutPruning() {
+	p := r.open(edits{"shop.yaml": topics("orders")})
+	r.notes(p, "left behind: .*carts")
+	r.land(Done, p)
+	p = r.open(nil, "shop.component.yaml", "shop.yaml")
+	r.notes(p, "is removed and does not have .* left behind: .*orders")
+	r.land(Done, p)
+	r.hasTopics("carts orders stock")
+}
+
+// revertOfTwoFailures deletes what each failed apply has created.
+func (r *topicRepo) revertOfTwoFailures() {
+	for _, name := range []string{"first", "second"} {
+		p := r.open(edits{"shop.yaml": topics("orders", "carts", name, "zzz")})
+		r.cloud.Inject(cloudtest.Fault{Method: http.MethodPut, Path: "/zzz", Status: http.StatusBadRequest})
+		r.ship(Failed, p)
+	}
+	r.hasTopics("carts first orders second stock")
+	r.ship(Done, r.open(edits{"shop.yaml": topics("orders", "carts")}))
+	r.hasTopics("carts orders stock")
+}
+
+// revertOfAnUnapprovedMerge does not delete a topic that the step has only declared.
+func (r *topicRepo) revertOfAnUnapprovedMerge() {
+	r.cloud.Set("/v1/projects/proj/topics/first", `{"name": "projects/proj/topics/first"}`)
+	r.land(Refused, r.open(edits{"shop.yaml": topics("orders", "carts", "first", "second")}))
+	r.ship(Refused, r.open(edits{"a.txt": "a2"}))
+	p := r.open(edits{"shop.yaml": topics("orders", "carts")})
+	r.notes(p, "a merge that has not applied; .*first")
+	r.land(Done, p)
+	r.hasTopics("carts first orders stock")
+}
+
+// overlappingMove has one pull request delete a topic that another one takes over.
+func (r *topicRepo) overlappingMove() {
+	removal := r.open(edits{"shop.yaml": topics("orders")})
+	r.say("alice", removal, r.approveLine(removal))
+	r.land(Done, r.open(edits{"store.yaml": topics("stock", "carts")}))
+	r.land(Done, removal)
+	r.hasTopics("carts orders stock")
+}
+
+// removalOfAFailedStep destroys a step that has never finished.
+func (r *topicRepo) removalOfAFailedStep() {
+	p := r.open(edits{"new.component.yaml": topicStep("new", "shop", prune), "new.yaml": topics("first", "zzz")})
+	r.cloud.Inject(cloudtest.Fault{Method: http.MethodPut, Path: "/zzz", Status: http.StatusBadRequest})
+	r.ship(Failed, p)
+	r.ship(Done, r.open(nil, "new.component.yaml", "new.yaml", "shop.component.yaml", "shop.yaml"))
+	r.hasTopics("stock")
+	if !regexp.MustCompile(`(?s)applying new.*applying shop`).MatchString(r.stderr) {
+		r.t.Errorf("new is not destroyed before its upstream:\n%s", r.stderr)
+	}
+}
+
+func TestStepsRemoveWhatTheyDeployed(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		applyBy, shop string
+		history       func(*topicRepo)
+	}{
+		"move, rename and remove":          {"root", prune, (*topicRepo).moveRenameAndRemove},
+		"without pruning":                  {"root", "", (*topicRepo).withoutPruning},
+		"revert of two failures":           {"root", prune, (*topicRepo).revertOfTwoFailures},
+		"revert of two failures, as whole": {"environment", prune, (*topicRepo).revertOfTwoFailures},
+		"revert of an unapproved merge":    {"root", prune, (*topicRepo).revertOfAnUnapprovedMerge},
+		"overlapping move":                 {"root", prune, (*topicRepo).overlappingMove},
+		"removal of a failed step":         {"root", prune, (*topicRepo).removalOfAFailedStep},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			tc.history(newTopicRepo(t, tc.applyBy, tc.shop))
+		})
+	}
+}
