@@ -2,6 +2,7 @@ package gcp
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"path"
 	"regexp"
@@ -39,7 +40,7 @@ func text(n *project.Node) string            { return cmp.Or(n, &project.Node{})
 func fields(n *project.Node) []project.Field { return cmp.Or(n, &project.Node{}).Fields }
 
 var (
-	separator = regexp.MustCompile(`(?m)^---[ \t]*(#.*)?\r?$`)
+	separator = regexp.MustCompile(`(?m)^---[ \t]*(#.*)?$`)
 	content   = regexp.MustCompile(`(?m)^\s*[^#\s]`)
 	// identifier keeps a name from changing the path of a request.
 	identifier = regexp.MustCompile(`^\w[\w.~-]*$`)
@@ -48,7 +49,9 @@ var (
 // documents parses a file with several YAML documents, or a JSON object or list.
 func documents(f rest.File) (nodes []*project.Node, err error) {
 	lines := 0
-	for _, part := range separator.Split(string(f.Data), -1) {
+	// With a lone CR, a leading comment would hide every object.
+	whole := strings.NewReplacer("\r\n", "\n", "\r", "\n").Replace(string(f.Data))
+	for _, part := range separator.Split(whole, -1) {
 		if content.MatchString(part) {
 			n, err := declare.Parse([]byte(strings.Repeat("\n", lines)+part), f.Name)
 			if err != nil {
@@ -66,6 +69,11 @@ func documents(f rest.File) (nodes []*project.Node, err error) {
 
 const domain = "cnrm.cloud.google.com/"
 
+// unsupportedError stands whatever values the step's fields get.
+type unsupportedError struct{ error }
+
+func (unsupportedError) Unwrap() error { return errors.ErrUnsupported }
+
 func checkKinds(f rest.File) error {
 	nodes, err := documents(f)
 	for _, n := range nodes {
@@ -80,8 +88,8 @@ func checkKind(n *project.Node) error {
 	if a, known := apis[kind]; known && strings.HasPrefix(version, a.host+"."+domain) {
 		return nil
 	}
-	return problem(n, fmt.Sprintf("kind %q of %q is not supported; gcp-apply deploys only %s. For any other kind, run Config Connector in a cluster and use a kubectl-apply step",
-		kind, version, strings.Join(order, ", ")))
+	return unsupportedError{problem(n, fmt.Sprintf("kind %q of %q is not supported; gcp-apply deploys only %s. For any other kind, run Config Connector in a cluster and use a kubectl-apply step",
+		kind, version, strings.Join(order, ", ")))}
 }
 
 // add reads an object's identity. step is the step's project, and fallback that of the credentials.

@@ -1,6 +1,7 @@
 package gcp
 
 import (
+	"errors"
 	"fmt"
 	"net/http"
 	"strings"
@@ -39,6 +40,7 @@ func TestWhatIsNotDeleted(t *testing.T) {
 	s.Claim(subscription)
 	s.Wrote(document("PubSubTopic", "new", ""), "new")
 	s.Warned("step other declares PubSubSubscription/proj/mail", "its deletion-policy is abandon")
+	s.Wrote(strings.ReplaceAll("# a comment\n"+document("PubSubTopic", "new", ""), "\n", "\r"), "")
 	s.Input["project"] = "elsewhere"
 	s.Wrote("", "")
 }
@@ -99,7 +101,7 @@ func TestAnotherKindIsRefusedWithoutAProject(t *testing.T) {
 	t.Parallel()
 	repo := fstest.MapFS{"gcp/m.yaml": {Data: []byte(document("PubSubTopic", "a", "") + document("SQLInstance", "b", ""))}}
 	_, err := Kind().Inputs(repo, ".", map[string]digest.Value{"manifest": digest.StringOf("gcp")})
-	if got := fmt.Sprint(err); !strings.Contains(got, `gcp/m.yaml:7: kind "SQLInstance"`) || !strings.Contains(got, "kubectl-apply") {
+	if got := fmt.Sprint(err); !errors.Is(err, errors.ErrUnsupported) || !strings.Contains(got, `gcp/m.yaml:7: kind "SQLInstance"`) || !strings.Contains(got, "kubectl-apply") {
 		t.Errorf("got %v", err)
 	}
 }
