@@ -5,20 +5,19 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"net/http"
 	"net/url"
+	"path"
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/kinds/rest"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/changeset"
-	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -26,50 +25,77 @@ import (
 func Kind() kinds.Kind {
 	return rest.Spec{
 		Name: "arm-deploy", Lexicon: "azure", Required: []string{"template", "resourceGroup"}, Optional: []string{"parameters", "location", "subscriptionId"},
-		Files: []string{"template", "parameters"}, Open: open,
+		Files: []string{"template", "parameters"}, List: list,
+		Open: func(_ context.Context, src rest.Source, vars rest.Vars) (rest.Deployment, error) {
+			d, err := newDeployment(src, vars)
+			if err != nil {
+				return nil, err
+			}
+			return d, nil
+		},
 	}.Kind()
 }
 
-const publicCloud, groupVersion = "https://management.azure.com", "2021-04-01"
+const publicCloud = "https://management.azure.com"
 
 type deployment struct {
-	client                                              rest.Client
-	endpoint, tenant, subscription, groupName, location string
-	template, parameters                                *project.Node
+	client                     rest.Client
+	endpoint, tenant, location string
+	namesSubscription          bool // the step does, so that it is the same with any credentials
+	root                       *template
+	parameters                 *project.Node
+	past                       rest.Past
 
-	group     value // what resourceGroup() returns
-	resources []*resource
-	loopNames map[string]bool
-	changes   []rest.Change
+	resources   []*resource // those that are deployed, of all modules
+	changes     []rest.Change
+	inventory   rest.Inventory
+	assumptions []assumption
+	memos       map[binding]memo
+	fetched     map[idVersion]value
 	// answers caches reads by URL, so that the apply uses the values that its plan did.
 	answers map[string]value
 	secrets map[string]bool
+	// secretNumbers cannot be hidden by their text, which is too common.
+	secretNumbers map[string]bool
 	// supplied has the parameters that come from the credentials, by lower-case name.
 	supplied map[string]string
 	denied   map[string]bool // the IDs of settings that cannot be listed
 	warnings []string
 
-	expanded, planning, written bool
-	secretReads, spent          int
+	operationsMu sync.Mutex
+	operations   map[string]map[string]bool // by provider
+
+	// modular tracks unknown and secret values inside objects. It is off for a template without modules or
+	// symbolic names, where it would change the digests of approved plans.
+	modular bool
+
+	expanded, planning, listing, written      bool
+	secretReads, liveReads, entryCount, spent int
 }
 
 var scopeName = regexp.MustCompile(`^[\pL\pN_().-]*[\pL\pN_()-]$`)
 
-func open(_ context.Context, src rest.Source, vars rest.Vars) (_ rest.Deployment, err error) {
-	d := &deployment{
-		tenant: variable(vars, "TENANT_ID"), subscription: cmp.Or(src.Fields["subscriptionId"], variable(vars, "SUBSCRIPTION_ID")),
-		groupName: src.Fields["resourceGroup"], location: region(src.Fields["location"]),
-		loopNames: map[string]bool{}, answers: map[string]value{}, secrets: map[string]bool{},
-		supplied: map[string]string{}, denied: map[string]bool{},
+func newDeployment(src rest.Source, vars rest.Vars) (_ *deployment, err error) {
+	file := path.Base(src.Fields["template"])
+	root := &template{
+		place: place{cmp.Or(src.Fields["subscriptionId"], variable(vars, "SUBSCRIPTION_ID")), src.Fields["resourceGroup"]},
+		name:  strings.TrimSuffix(file, path.Ext(file)), // as the Azure CLI names a deployment
 	}
+	d := &deployment{
+		tenant: variable(vars, "TENANT_ID"), location: region(src.Fields["location"]), namesSubscription: src.Fields["subscriptionId"] != "",
+		root: root, past: src.Past,
+		memos: map[binding]memo{}, fetched: map[idVersion]value{}, answers: map[string]value{}, secrets: map[string]bool{}, secretNumbers: map[string]bool{},
+		supplied: map[string]string{}, denied: map[string]bool{}, operations: map[string]map[string]bool{},
+	}
+	root.top = scope{deployment: d, in: root}
 	maps.Copy(d.denied, src.Denied)
 	if d.endpoint, err = src.Endpoint(vars, "ARM_ENDPOINT", publicCloud); err != nil {
 		return nil, err
 	}
 	switch {
-	case !scopeName.MatchString(d.subscription):
+	case !scopeName.MatchString(root.subscription):
 		return nil, errors.New(`there is no valid subscription; set the step's "subscriptionId", or ARM_SUBSCRIPTION_ID in the credentials`)
-	case !scopeName.MatchString(d.groupName):
+	case !scopeName.MatchString(root.groupName):
 		return nil, errors.New(`"resourceGroup" must be the group's name`)
 	}
 	d.client.Token, err = tokens(vars, d.endpoint, http.DefaultClient)
@@ -78,40 +104,26 @@ func open(_ context.Context, src rest.Source, vars rest.Vars) (_ rest.Deployment
 
 func region(name string) string { return strings.ToLower(strings.ReplaceAll(name, " ", "")) }
 
-func (d *deployment) groupID() string {
-	return "/subscriptions/" + d.subscription + "/resourceGroups/" + d.groupName
+func (d *deployment) target() string {
+	return strings.TrimPrefix(d.endpoint, publicCloud) + d.root.groupID()
+}
+
+func (d *deployment) warn(text string) {
+	if !slices.Contains(d.warnings, text) {
+		d.warnings = append(d.warnings, text)
+	}
 }
 
 func (d *deployment) url(id, version string) string {
 	return d.endpoint + (&url.URL{Path: id}).EscapedPath() + "?api-version=" + url.QueryEscape(version)
 }
 
-var errNoGroup = errors.New(`the resource group does not exist; create it, or set the step's "location"`)
-
 // load reads the resource group, and then every resource.
 func (d *deployment) load(ctx context.Context) error {
-	address := d.url(d.groupID(), groupVersion)
-	group, err := d.client.Get(ctx, address)
-	if err != nil {
-		return fmt.Errorf("reading resource group %s: %w", d.groupName, err)
+	if err := d.planGroup(ctx); err != nil {
+		return err
 	}
-	switch d.group = group.Body; {
-	case d.group.IsAbsent() && d.location == "":
-		return errNoGroup
-	case d.group.IsAbsent():
-		d.group = digest.ObjectOf(map[string]value{"id": str(d.groupID()), "name": str(d.groupName), "location": str(d.location)})
-		d.changes = append(d.changes, rest.Change{
-			Address: "Microsoft.Resources/resourceGroups/" + d.groupName, Type: "Microsoft.Resources/resourceGroups",
-			Attributes: []changeset.Attribute{{Path: "location", After: str(d.location)}},
-			Write: func(ctx context.Context) error {
-				_, err := d.put(ctx, rest.Request{URL: address, Body: digest.ObjectOf(map[string]value{"location": str(d.location)})}, true)
-				return err
-			},
-		})
-	case d.location != "" && d.location != region(rest.Text(d.group.Get("location"))):
-		return fmt.Errorf(`resource group %s is in %s; correct or remove "location"`, d.groupName, d.group.Get("location"))
-	}
-	if err := (scope{deployment: d}).expand(ctx, get(d.template, "resources"), nil); err != nil {
+	if err := d.root.top.expand(ctx, d.root); err != nil {
 		return err
 	}
 	var errs parallel.Errors
@@ -119,24 +131,25 @@ func (d *deployment) load(ctx context.Context) error {
 	for _, r := range d.resources {
 		d.answers[d.url(r.id, r.version)] = r.live.Body
 	}
-	d.expanded = true
+	d.setExpanded(true)
 	return errs.First()
 }
 
 // Plan implements rest.Deployment.
 func (d *deployment) Plan(ctx context.Context) (rest.Plan, error) {
 	d.planning = true
-	defer func() { d.planning, d.spent = false, 0 }()
+	defer d.forget()
+	defer func() { d.planning = false }()
 	err := d.load(ctx)
-	for i := 0; err == nil && i < len(d.resources); i++ {
-		err = d.resources[i].plan(ctx)
+	if err == nil {
+		err = visitAll(ctx, d.root.entries)
 	}
 	if err != nil {
 		return rest.Plan{}, err
 	}
-	p := rest.Plan{Target: strings.TrimPrefix(d.endpoint, publicCloud) + d.groupID(), Changes: d.changes, Warnings: d.warnings, Private: len(d.supplied) > 0, Denied: d.denied}
 	known, err := d.Outputs(ctx)
-	for _, f := range orEmpty(get(d.template, "outputs")).Fields {
+	p := rest.Plan{Target: d.target(), Changes: d.changes, Warnings: d.warnings, Private: len(d.supplied) > 0, Denied: d.denied}
+	for _, f := range orEmpty(get(d.root.node, "outputs")).Fields {
 		if _, stays := known[f.Name]; !stays {
 			p.Moves = append(p.Moves, f.Name)
 		}
@@ -148,36 +161,39 @@ func (d *deployment) Plan(ctx context.Context) (rest.Plan, error) {
 func (d *deployment) Outputs(ctx context.Context) (map[string]engine.Output, error) {
 	outputs := map[string]engine.Output{}
 	if !d.expanded {
-		if err := d.load(ctx); errors.Is(err, errNoGroup) {
+		if err := d.load(ctx); errors.Is(err, kinds.ErrNeedsUpstream) {
 			return outputs, nil
 		} else if err != nil {
 			return nil, err
 		}
 	}
-	for _, f := range orEmpty(get(d.template, "outputs")).Fields {
+	for _, f := range orEmpty(get(d.root.node, "outputs")).Fields {
 		before := d.secretReads
-		switch v, err := (scope{deployment: d}).output(ctx, f.Value); {
+		switch v, err := d.root.top.output(ctx, f.Value); {
 		case errors.Is(err, errNoProperty) && !d.planning && !d.written: // the apply may add it
 		case err != nil:
 			return nil, err
 		case !v.IsAbsent() && !rest.Contains(v, rest.Unknown):
-			outputs[f.Name] = engine.Output{Value: v, Sensitive: isSecure(f.Value) || d.secretReads > before}
+			outputs[f.Name] = engine.Output{Value: v, Sensitive: isSecure(f.Value) || d.secretReads > before || d.holdsSecret(v)}
 		}
 	}
 	return outputs, nil
 }
 
-func (s scope) output(ctx context.Context, n *project.Node) (value, error) {
-	if get(n, "condition") != nil {
-		if on, err := s.typed(ctx, n, "condition", "b"); !isTrue(on) {
-			return value{}, err
-		}
+func (s scope) output(ctx context.Context, n *project.Node) (v value, err error) {
+	switch on, err := s.enabled(ctx, n); {
+	case errors.Is(err, errTooEarly) && s.modular:
+		return str(rest.Unknown), nil
+	case !on:
+		return value{}, err
 	}
 	if loop := get(n, "copy"); loop != nil {
-		return s.list(ctx, loop)
+		v, err = s.list(ctx, loop)
+	} else {
+		v, err = s.eval(ctx, get(n, "value"))
 	}
-	return s.eval(ctx, get(n, "value"))
+	if s.modular {
+		v = s.secure(n, v)
+	}
+	return v, err
 }
-
-// Secrets implements rest.Deployment.
-func (d *deployment) Secrets() []string { return slices.Sorted(maps.Keys(d.secrets)) }

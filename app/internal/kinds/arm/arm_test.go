@@ -33,6 +33,24 @@ func TestConformance(t *testing.T) {
 		Step: func(member, value string) (map[string]string, map[string]string) {
 			return s.Input, map[string]string{"t.json": one(member, `"tags": {"value": "`+value+`"}`)}
 		},
+		Resource: kindtest.Addition{
+			Name: "extra",
+			Step: func(member string) (map[string]string, map[string]string) {
+				return s.Input, map[string]string{"t.json": one(member, `"tags": {"value": "one"}, `+child("slots", "extra", "{}"))}
+			},
+			Exists: func(_ *testing.T, at engine.Target) bool {
+				return !s.Get(providers + "Microsoft.Web/sites/" + at.Member + "/slots/extra").IsAbsent()
+			},
+		},
+		Field: kindtest.Addition{
+			Name: "identity",
+			Step: func(member string) (map[string]string, map[string]string) {
+				return s.Input, map[string]string{"t.json": one(member, `"tags": {"value": "one"}, "identity": {"type": "SystemAssigned"}`)}
+			},
+			Exists: func(_ *testing.T, at engine.Target) bool {
+				return rest.Contains(s.Get(providers+"Microsoft.Web/sites/"+at.Member), "SystemAssigned")
+			},
+		},
 		Deployed: func(_ *testing.T, at engine.Target) string {
 			return rest.Text(s.Get(providers + "Microsoft.Web/sites/" + at.Member).Get("tags").Get("value"))
 		},
@@ -98,7 +116,7 @@ func TestAFailedResourceIsWrittenAgain(t *testing.T) {
 
 func TestFunctions(t *testing.T) {
 	t.Parallel()
-	s := scope{deployment: &deployment{subscription: "sub", groupName: "rg", tenant: "ten"}}
+	s := scope{deployment: &deployment{tenant: "ten"}, in: &template{place: place{"sub", "rg"}}}
 	for text, want := range map[string]string{
 		// These are results that Azure is reported to give.
 		"[uniqueString('test')]":                   "rbgf3xv4ufgzg",
@@ -126,6 +144,21 @@ func TestFunctions(t *testing.T) {
 		"[createArray(min(3, 1), max(range(2, 3)))]":                                                   "[1,4]",
 		"[coalesce(tryGet(createObject(), 'a', 'b'), tryGet(createObject('a', range(7, 1)), 'A', 0))]": "7",
 		"[extensionResourceId(tenantResourceId('A.B/c', tenant().tenantId), 'D.E/f', 'y')]":            "/providers/A.B/c/ten/providers/D.E/f/y",
+
+		"[map(range(5, 2), lambda('x', 'i', mul(lambdaVariables('x'), lambdaVariables('i'))))]":        "[0,6]",
+		"[filter(range(1, 3), lambda('x', less(lambdaVariables('x'), 3)))]":                            "[1,2]",
+		"[reduce(range(1, 3), 10, lambda('a', 'b', sub(lambdaVariables('a'), lambdaVariables('b'))))]": "4",
+		"[sort(range(1, 3), lambda('a', 'b', greater(lambdaVariables('a'), lambdaVariables('b'))))]":   "[3,2,1]",
+		"[toObject(array('a'), lambda('x', lambdaVariables('x')), lambda('x', 1))]":                    `{"a":1}`,
+		"[groupBy(split('ab,b,ac', ','), lambda('x', first(lambdaVariables('x'))))]":                   `{"a":["ab","ac"],"b":["b"]}`,
+		"[items(mapValues(createObject('B', 1, 'a', 2), lambda('x', add(lambdaVariables('x'), 1))))]":  `[{"key":"a","value":3},{"key":"B","value":2}]`,
+		"[intersection(flatten(createArray(range(1, 2), range(2, 2))), range(2, 9))]":                  "[2,3]",
+		"[shallowMerge(json('[{\"a\": {\"b\": 1}}, {\"a\": {}}]'))]":                                   `{"a":{}}`,
+		"[createArray(indexFromEnd(range(1, 3), 1), tryIndexFromEnd(range(1, 3), 4))]":                 "[3,null]",
+		"[format('{0:D3}{1}-{0:00} {2}', 7, null(), uriComponent('a b/c'))]":                           "007-07 a%20b%2Fc",
+		"[cidrHost(cidrSubnet('10.144.0.0/20', 24, 3), 0)]":                                            "10.144.3.1",
+		"[cidrSubnet('fdad:3236:5555::/48', 52, 1)]":                                                   "fdad:3236:5555:1000::/52",
+		"[concat(parseCidr('10.144.0.0/20').netmask, ' ', parseCidr('10.144.0.0/20').lastUsable)]":     "255.255.240.0 10.144.15.254",
 	} {
 		if got, err := s.text(t.Context(), text); err != nil || rest.Scalar(got) != want {
 			t.Errorf("%s = %s, %v; want %s", text, got, err, want)
@@ -151,7 +184,7 @@ func TestBadInput(t *testing.T) {
 		"declared twice":                one("a", `"copy": {"name": "all", "count": 2}`),
 		"the step's resource group":     one("..", `"kind": "app"`),
 		"grant them this permission":    one("denied", `"kind": "app"`),
-		"a plan cannot show":            strings.Replace(one("a", `"properties": {}`), "Web/sites", "Resources/deployments", 1),
+		"a plan cannot show":            strings.Replace(one("a", `"properties": {}`), "Web/sites", "Resources/deploymentScripts", 1),
 		`t.json:2: the resource has no`: strings.Replace(one("a", `"kind": "app"`), `"apiVersion": "2023-01-01", `, "", 1),
 		"refers to itself":              with(`"variables": {"v": "[variables('v')]"}`, `"kind": "[variables('v')]"`),
 		"p has no value":                with(`"parameters": {"p": {"type": "int"}}`, `"kind": "[parameters('p')]"`),

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/kinds/rest"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/project"
@@ -17,7 +17,7 @@ import (
 // Bounds on the evaluation of a template, which runs in chant's own process.
 const (
 	maxBytes  = 64 << 20 // of all intermediate values
-	maxDepth  = 64       // of variables within variables
+	maxDepth  = 64       // of functions within functions
 	maxTokens = 5000
 	maxItems  = 10_000
 	maxCopies = 800 // Azure's own limit
@@ -25,7 +25,9 @@ const (
 
 var (
 	// errUnknown ends an expression that reads a resource which is about to change.
-	errUnknown    = errors.New("this value is needed before the apply; do not use reference or listKeys here")
+	errUnknown = errors.New("this value is known only during the apply")
+	// errTooEarly is for an unknown value in a place that decides what the plan contains.
+	errTooEarly   = errors.New("this value is needed before the apply, but reads a key or a resource that is not deployed yet; deploy that resource first, or use a value that does not read it")
 	errNoProperty = errors.New("is not a property or index of this value; correct the expression")
 )
 
@@ -33,8 +35,17 @@ var (
 type scope struct {
 	*deployment
 
+	in    *template      // whose parameters, variables and resources are visible
 	loops map[string]int // by name; "" is the resource's own
-	depth int
+	// arguments are those of the template's own function, and bound those of the lambdas around.
+	arguments, bound map[string]value
+	depth            int
+	// access has the keys that will be read from the value.
+	access []string
+	// static forbids reading resources, as in a variable.
+	static bool
+	// omitsNull leaves out a field whose expression is null, which is how a module leaves it unset.
+	omitsNull bool
 }
 
 type locatedError struct{ error }
@@ -93,9 +104,13 @@ func (s scope) eval(ctx context.Context, n *project.Node) (v value, err error) {
 
 // typed evaluates a field that must be known, and have a type of args.types.
 func (s scope) typed(ctx context.Context, parent *project.Node, field, types string) (value, error) {
+	liveReads := s.liveReads
 	v, err := s.eval(ctx, get(parent, field))
+	if err == nil && !s.expanded && !s.written && s.liveReads > liveReads && !hasUnknown(v) {
+		s.assumptions = append(s.assumptions, assumption{s, get(parent, field), v})
+	}
 	if rest.Contains(v, rest.Unknown) {
-		err = errors.New(errUnknown.Error()) // which no outer expression may take for an unknown value
+		err = errTooEarly
 	} else if err == nil && (args{v}).types() != types {
 		err = fmt.Errorf("%q must be %s", field, map[string]string{"s": "a string", "i": "an integer", "b": "true or false"}[types])
 	}
@@ -109,32 +124,27 @@ func (s scope) text(ctx context.Context, text string) (value, error) {
 	}
 	before := s.secretReads
 	v, err := s.expr(ctx, e)
-	switch secret := s.secretReads > before; {
-	case errors.Is(err, errUnknown) && secret:
-		return s.secret(str(rest.Unknown + " secret")), nil
-	case errors.Is(err, errUnknown):
-		return str(rest.Unknown), nil
-	case secret:
-		s.secret(v)
+	// A listing needs only the names of fields, and may lack the credentials for their values.
+	lenient := s.listing && s.expanded && ctx.Err() == nil && !errors.Is(err, kinds.ErrUnavailable)
+	if errors.Is(err, errUnknown) || err != nil && lenient {
+		v = str(rest.Unknown)
+		err = nil
+	}
+	if s.secretReads > before {
+		v = s.secret(v)
 	}
 	return v, err
-}
-
-// secret remembers the strings in a value that was derived from a secret.
-func (d *deployment) secret(v value) value {
-	d.secrets[rest.Text(v)] = true
-	for _, item := range rest.Items(v) {
-		d.secret(item)
-	}
-	return v
 }
 
 func (s scope) object(ctx context.Context, n *project.Node) (value, error) {
 	fields := map[string]value{}
 	for _, f := range n.Fields {
 		key, err := s.text(ctx, f.Name)
-		if rest.Contains(key, rest.Unknown) {
-			err = errUnknown
+		if hasUnknown(key) && s.modular {
+			return s.secret(key), nil // any of its fields may be a secret
+		}
+		if hasUnknown(key) {
+			err = errTooEarly
 		}
 		if strings.EqualFold(f.Name, "copy") && f.Value.Kind == project.Array {
 			for i := 0; err == nil && i < len(f.Value.Items); i++ {
@@ -145,6 +155,9 @@ func (s scope) object(ctx context.Context, n *project.Node) (value, error) {
 		}
 		if err != nil {
 			return value{}, err
+		}
+		if s.omitsNull && f.Value.Kind == project.String && fields[rest.Scalar(key)].IsNull() {
+			delete(fields, rest.Scalar(key))
 		}
 	}
 	return digest.ObjectOf(fields), nil
@@ -159,7 +172,8 @@ func (s scope) copies(ctx context.Context, loop *project.Node) ([]scope, error) 
 	}
 	scopes := make([]scope, count)
 	for i := range scopes {
-		scopes[i] = scope{s.deployment, map[string]int{"": i}, s.depth}
+		scopes[i] = s
+		scopes[i].loops = map[string]int{"": i}
 		maps.Copy(scopes[i].loops, s.loops)
 		scopes[i].loops[strings.ToLower(orEmpty(get(loop, "name")).Text)] = i
 	}
@@ -168,6 +182,9 @@ func (s scope) copies(ctx context.Context, loop *project.Node) ([]scope, error) 
 
 func (s scope) list(ctx context.Context, loop *project.Node) (value, error) {
 	scopes, err := s.copies(ctx, loop)
+	if errors.Is(err, errTooEarly) && s.modular {
+		return s.secret(str(rest.Unknown)), nil // any of its items may be a secret
+	}
 	items := make([]value, len(scopes))
 	for i, inner := range scopes {
 		if items[i], err = inner.eval(ctx, get(loop, "input")); err != nil || items[i].IsAbsent() {
@@ -175,46 +192,4 @@ func (s scope) list(ctx context.Context, loop *project.Node) (value, error) {
 		}
 	}
 	return digest.ArrayOf(items...), err
-}
-
-func (s scope) expr(ctx context.Context, e expr) (value, error) {
-	if !e.literal.IsAbsent() {
-		return e.literal, nil
-	}
-	operands := e.args
-	if e.name == "if" && len(operands) == 3 {
-		operands = operands[:1] // only the chosen branch is evaluated
-	}
-	a := make(args, len(operands))
-	var unknown error
-	for i, operand := range operands {
-		var err error
-		if a[i], err = s.expr(ctx, operand); errors.Is(err, errUnknown) || rest.Contains(a[i], rest.Unknown) {
-			unknown = errUnknown // the other operands may add dependencies and secrets
-		} else if err != nil {
-			return value{}, err
-		}
-	}
-	if unknown != nil {
-		return value{}, unknown
-	}
-	if e.name == "" {
-		if v := index(a[0], a[1]); !v.IsAbsent() {
-			return v, nil
-		}
-		if strings.EqualFold(rest.Text(a[1]), "tenantId") && rest.Text(a[0].Get("id")) == "/subscriptions/"+s.subscription {
-			return value{}, errors.New("subscription().tenantId is not known; set ARM_TENANT_ID in the credentials")
-		}
-		return value{}, fmt.Errorf("%s %w", a[1], errNoProperty)
-	}
-	types, _ := signature(e.name)
-	var v value
-	var err error
-	if valid, _ := regexp.MatchString("^(?:"+types+")$", a.types()); valid {
-		v, err = s.call(ctx, e, a)
-	}
-	if err == nil && v.IsAbsent() {
-		err = fmt.Errorf("the arguments of %s are invalid or not supported; check their number, types and values", e.name)
-	}
-	return s.spend(v, cmp.Or(err, ctx.Err()))
 }

@@ -12,9 +12,10 @@ import (
 
 // expr is a literal, a function call, or an index into its first argument.
 type expr struct {
-	literal digest.Value
-	name    string // of the function; "" for an index
-	args    []expr
+	literal  digest.Value
+	name     string // of the function; "" for an index
+	spelling string // of name, which is in lower case
+	args     []expr
 }
 
 var token = regexp.MustCompile(`'(?:[^']|'')*'|-?\d+\b|[\w$]+|\S`)
@@ -85,12 +86,15 @@ func (p *parser) primary() (expr, error) {
 	if len(tok) > 1 && tok[0] == '\'' {
 		return expr{literal: digest.StringOf(strings.ReplaceAll(tok[1:len(tok)-1], "''", "'"))}, nil
 	}
-	e := expr{name: strings.ToLower(tok)}
+	if p.take(".") { // a function of the template
+		tok += "." + p.next()
+	}
+	e := expr{name: strings.ToLower(tok), spelling: tok}
 	if !p.take("(") {
 		return e, errSyntax
 	}
 	if e.name == "newguid" || e.name == "utcnow" {
-		return e, fmt.Errorf(`the function %s differs in every plan, so it cannot be approved; give the parameter a value in the step's "parameters" file`, tok)
+		return e, fmt.Errorf(`the function %s differs in every plan, so it cannot be approved; give the parameter a value in the step's "parameters" file, or pass one to its module`, tok)
 	}
 	if _, known := signature(e.name); !known {
 		return e, fmt.Errorf("the function %s is not supported; replace it with a value", tok)

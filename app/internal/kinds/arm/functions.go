@@ -3,6 +3,7 @@ package arm
 import (
 	"cmp"
 	"encoding/base64"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -23,6 +24,9 @@ type (
 func (a args) text(i int) string {
 	if b, ok := a[i].Bool(); ok { // as .NET prints it
 		return map[bool]string{true: "True", false: "False"}[b]
+	}
+	if a[i].IsNull() {
+		return ""
 	}
 	return rest.Scalar(a[i])
 }
@@ -98,7 +102,7 @@ var functions = map[string]function{
 	"trim":            onText(strings.TrimSpace),
 	"base64":          onText(func(s string) string { return base64.StdEncoding.EncodeToString([]byte(s)) }),
 	"null":            {"", func(args) value { return digest.NullValue() }},
-	"length":          {"[sao]", func(a args) value { return integer(length(a[0])) }},
+	"length":          {"[nsao]", func(a args) value { return integer(length(a[0])) }},
 	"add":             {"ii", func(a args) value { return integer(a.number(0) + a.number(1)) }},
 	"sub":             {"ii", func(a args) value { return integer(a.number(0) - a.number(1)) }},
 	"mul":             {"ii", func(a args) value { return integer(a.number(0) * a.number(1)) }},
@@ -106,14 +110,14 @@ var functions = map[string]function{
 	"mod":             {"ii", func(a args) value { return when(a.number(1) != 0, integer(a.number(0)%cmp.Or(a.number(1), 1))) }},
 	"int":             {"[si]", func(a args) value { n, err := strconv.Atoi(a.text(0)); return when(err == nil, integer(n)) }},
 	"bool":            {"[sib]", func(a args) value { b, err := strconv.ParseBool(a.text(0)); return when(err == nil, digest.BoolOf(b)) }},
-	"string":          {"[^n]", func(a args) value { return str(a.text(0)) }},
+	"string":          {".", func(a args) value { return str(a.text(0)) }},
 	"json":            {"s", func(a args) value { return fromJSON(a[0]) }},
 	"array":           {".", array},
 	"createarray":     {".*", func(a args) value { return digest.ArrayOf(a...) }},
 	"createobject":    {"(s.)*", createObject},
 	"concat":          {"[sib]+|a+", concat},
 	"union":           {"oo+|aa+", union},
-	"format":          {"s[sib]*", format},
+	"format":          {"s[sibn]*", format},
 	"range":           {"ii", numbers},
 	"split":           {"s[sa]", split},
 	"replace":         {"sss", replace},
@@ -131,6 +135,18 @@ var functions = map[string]function{
 	"min":             extreme(slices.Min[[]int]),
 	"max":             extreme(slices.Max[[]int]),
 	"tryget":          {"[nao][si]+", tryGet},
+	"indexfromend":    {"ai", func(a args) value { return index(a[0], fromEnd(a)) }},
+	"tryindexfromend": {"[na]i[si]*", func(a args) value { return tryGet(append(args{a[0], fromEnd(a)}, a[2:]...)) }},
+	"items":           {"o", objectItems},
+	"objectkeys":      {"o", objectKeys},
+	"flatten":         {"a", flatten},
+	"distinct":        {"a", union},
+	"shallowmerge":    {"a", shallowMerge},
+	"intersection":    {"oo+|aa+", intersection},
+	"cidrsubnet":      {"sii", cidrSubnet},
+	"cidrhost":        {"si", cidrHost},
+	"parsecidr":       {"s", parseCIDR},
+	"uricomponent":    onText(func(s string) string { return strings.ReplaceAll(url.QueryEscape(s), "+", "%20") }),
 	"substring":       {"sii?", substring},
 	"coalesce":        {".+", func(a args) value { return append(slices.DeleteFunc(a, value.IsNull), digest.NullValue())[0] }},
 	"uniquestring":    {"s+", func(a args) value { return str(uniqueString(strings.Join(a.texts(), "-"))) }},
@@ -144,9 +160,18 @@ func signature(name string) (types string, known bool) {
 	if f, pure := functions[name]; pure {
 		return f.types, true
 	}
+	switch {
+	case takesLambda(name):
+		return higherOrders[name].types, true
+	case strings.Contains(name, "."):
+		return ".*", true
+	case strings.HasPrefix(name, "list"):
+		return "sso?", true
+	}
 	types, known = map[string]string{
 		"if": "b", "parameters": "s", "variables": "s", "copyindex": "s?i?", "resourcegroup": "", "subscription": "", "environment": "",
-		"resourceid": "ss+", "subscriptionresourceid": "ss+", "reference": "s{1,3}", "listkeys": "ss",
+		"resourceid": "ss+", "subscriptionresourceid": "ss+", "reference": "s{1,3}", "references": "ss?",
+		"deployment": "", "lambda": ".*", "lambdavariables": "s", "fail": "s",
 		"tenant": "", "tenantresourceid": "ss+", "extensionresourceid": "sss+",
 	}[name]
 	return types, known
@@ -245,12 +270,15 @@ func format(a args) value {
 		if match == "{{" || match == "}}" {
 			return match[1:]
 		}
-		i, err := strconv.Atoi(match[1 : len(match)-1])
+		position, style, _ := strings.Cut(match[1:len(match)-1], ":")
+		i, err := strconv.Atoi(position)
 		if valid = valid && err == nil && i >= 0 && i < len(a)-1 && size < maxBytes; !valid {
 			return ""
 		}
-		size += len(a.text(i + 1))
-		return a.text(i + 1)
+		text, known := styled(a[i+1], style)
+		valid = known
+		size += len(text)
+		return text
 	})
 	return when(valid, str(text))
 }

@@ -13,10 +13,11 @@ import (
 )
 
 func (r *resource) refresh(ctx context.Context) (err error) {
-	if r.skipped {
+	if r.unnamed {
 		return nil
 	}
-	if r.writeOnly = r.isSettings() || strings.EqualFold(r.typ, "Microsoft.KeyVault/vaults/accessPolicies"); !r.writeOnly {
+	r.writeOnly = r.isSettings() || r.isAccessPolicy()
+	if !r.writeOnly {
 		r.live, err = r.client.Get(ctx, r.url(r.id, r.version))
 		r.writeOnly = r.live.Status == http.StatusMethodNotAllowed && strings.Contains(r.name, "/")
 	}

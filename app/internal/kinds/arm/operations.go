@@ -32,10 +32,23 @@ func provisioned(resp rest.Response) bool {
 func (d *deployment) put(ctx context.Context, r rest.Request, readable bool) (rest.Response, error) {
 	r.Method = http.MethodPut
 	resp, err := d.client.Do(ctx, r)
-	operation, location := resp.Header.Get("Azure-AsyncOperation"), resp.Header.Get("Location")
-	immediate := operation == "" && provisioned(resp) && !resp.Body.Get("id").IsAbsent()
-	switch {
-	case err != nil:
+	immediate := resp.Header.Get("Azure-AsyncOperation") == "" && provisioned(resp) && !resp.Body.Get("id").IsAbsent()
+	if err == nil {
+		resp, err = d.await(ctx, resp)
+	}
+	if err == nil && !immediate && readable {
+		resp, err = d.poll(ctx, rest.Response{Header: http.Header{"Retry-After": {"0"}}}, r.URL, provisioned)
+	}
+	if state := provisioning(resp.Body); err == nil && failed(state) {
+		err = fmt.Errorf("its provisioning ended as %s; see its activity log", state)
+	}
+	return resp, err
+}
+
+// await follows the operation that an answer names, if any.
+func (d *deployment) await(ctx context.Context, resp rest.Response) (_ rest.Response, err error) {
+	operation := resp.Header.Get("Azure-AsyncOperation")
+	switch location := resp.Header.Get("Location"); {
 	case operation != "":
 		resp, err = d.poll(ctx, resp, operation, func(resp rest.Response) bool {
 			status := strings.ToLower(rest.Text(resp.Body.Get("status")))
@@ -46,12 +59,6 @@ func (d *deployment) put(ctx context.Context, r rest.Request, readable bool) (re
 		}
 	case location != "" && !provisioned(resp):
 		resp, err = d.poll(ctx, resp, location, func(resp rest.Response) bool { return resp.Status != http.StatusAccepted })
-	}
-	if err == nil && !immediate && readable {
-		resp, err = d.poll(ctx, rest.Response{Header: http.Header{"Retry-After": {"0"}}}, r.URL, provisioned)
-	}
-	if state := provisioning(resp.Body); err == nil && failed(state) {
-		err = fmt.Errorf("its provisioning ended as %s; see its activity log", state)
 	}
 	return resp, err
 }

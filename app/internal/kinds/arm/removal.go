@@ -12,8 +12,8 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 )
 
-// Azure does not say which fields are defaults or read-only, so leaving a field out removes it
-// only where it is known to be neither.
+// Azure does not say which fields are defaults or read-only, so a field that no version of the
+// template has set is removed only where it is known to be neither.
 var (
 	networkType = regexp.MustCompile(`(?i)^Microsoft\.Network/(networkInterfaces|virtualNetworks(/subnets)?)$`)
 	networkLink = regexp.MustCompile(`^(publicipaddress|networksecuritygroup|routetable|natgateway|serviceendpoints|delegations|applicationsecuritygroups|\w+backendaddresspools|loadbalancerinboundnatrules)$`)

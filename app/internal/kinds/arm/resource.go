@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/kinds/rest"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
 )
 
@@ -21,24 +22,15 @@ var dialect = rest.Dialect{Fold: true, Same: func(at string, want, live value) b
 	return live.IsNull() && empty || respelt && region(text) == region(rest.Text(live))
 }}
 
-// plan adds the resource's change, after those of its dependencies.
+// plan adds the resource's change.
 func (r *resource) plan(ctx context.Context) error {
-	switch {
-	case r.skipped || r.change != nil:
-		return nil
-	case r.visited:
-		return at(r.node, fmt.Errorf("%s depends on itself; remove the cycle", r.address()))
-	}
-	r.visited = true
-	defer func(reads int) { r.secretReads = reads }(r.secretReads) // its secrets are not its reader's
-	dependencies, err := r.dependencies(ctx)
-	for i := 0; err == nil && i < len(dependencies); i++ {
-		err = dependencies[i].plan(ctx)
-	}
-	if err != nil {
+	if err := r.planName(ctx); err != nil {
 		return err
 	}
 	body, attributes, err := r.compare(ctx)
+	if err != nil {
+		return err
+	}
 	_, declared := dialect.Merge(r.want, value{})
 	if !r.live.Body.IsAbsent() && r.overwritten() {
 		for _, a := range declared {
@@ -50,28 +42,21 @@ func (r *resource) plan(ctx context.Context) error {
 			attributes = []changeset.Attribute{{Path: "name", After: str(r.name)}}
 		}
 	}
-	if err == nil {
-		r.change = &rest.Change{
-			Address: r.address(), Type: r.typ, Exists: !r.live.Body.IsAbsent(), Attributes: attributes, Declared: declared, Write: r.write,
-			Concealed: r.concealed, Unmanaged: r.unmanaged(body),
-		}
-		r.changes = append(r.changes, *r.change)
+	r.change = &rest.Change{
+		Address: r.address(), Type: r.typ, Exists: !r.live.Body.IsAbsent(), Attributes: attributes, Declared: declared, Write: r.write,
+		Concealed: slices.Concat(r.concealed, r.dropped.Concealed), Unmanaged: lists.Without(r.unmanaged(body), r.dropped.Staying), Staying: r.dropped.Staying,
 	}
-	return at(r.node, err)
-}
-
-// settled reports whether a resource can be read as it will be when its reader is written.
-func (d *deployment) settled(ctx context.Context, r *resource) (bool, error) {
-	if !d.planning {
-		return !r.live.Body.IsAbsent(), nil
-	}
-	err := r.plan(ctx)
-	return err == nil && r.change.Action() == changeset.NoOp, err
+	r.changes = append(r.changes, *r.change)
+	r.warnOfDefaults()
+	r.warnOfAccess()
+	return nil
 }
 
 // compare returns the body to write, and how it differs from the live resource.
 func (r *resource) compare(ctx context.Context) (value, []changeset.Attribute, error) {
+	r.comparing = true
 	want, err := r.body(ctx)
+	r.comparing = false
 	if err != nil {
 		return value{}, nil, err
 	}
@@ -83,11 +68,16 @@ func (r *resource) compare(ctx context.Context) (value, []changeset.Attribute, e
 	removing := dialect
 	removing.Removes = r.removes
 	merged, attributes := removing.Merge(r.want, live)
+	r.dropped, err = r.withoutDropped(merged)
+	if err != nil {
+		return value{}, nil, err
+	}
+	attributes = append(attributes, r.dropped.Attributes...)
 	if !r.live.Body.IsAbsent() && live.Get("location").IsNull() { // a child resource has none
 		attributes = slices.DeleteFunc(attributes, func(a changeset.Attribute) bool { return a.Path == "location" })
 	}
 	for i, a := range attributes {
-		if a.Path == "location" && !a.Before.IsNull() {
+		if a.Path == "location" && !a.Before.IsNull() && !isUnknown(a.After) {
 			err = fmt.Errorf("%s is in %s and cannot move; restore its location, or use a new name", r.address(), a.Before)
 		}
 		attributes[i].Sensitive = a.Path == "properties.value" && strings.HasSuffix(strings.ToLower(r.typ), "/secrets")
@@ -98,11 +88,15 @@ func (r *resource) compare(ctx context.Context) (value, []changeset.Attribute, e
 	} else if busy.MatchString(state) && r.planning {
 		err = fmt.Errorf("%s is in state %s; plan again when that has finished", r.address(), state)
 	}
-	return merged, attributes, err
+	return r.dropped.Body, attributes, err
 }
 
 func (r *resource) write(ctx context.Context) error {
-	if r.written { // writing one resource changes the ETags of its relatives, and creates default children
+	if r.unnamed {
+		if err := r.nameLate(ctx); err != nil {
+			return err
+		}
+	} else if r.written { // writing one resource changes the ETags of its relatives, and creates default children
 		if err := r.refresh(ctx); err != nil {
 			return err
 		}
@@ -117,13 +111,16 @@ func (r *resource) write(ctx context.Context) error {
 		}
 	}
 	address := r.url(r.id, r.version)
-	if r.written = true; err == nil {
+	r.written = true
+	if err == nil {
 		err = r.send(ctx, address, body)
 	}
-	if r.answers[address] = r.live.Body; err != nil {
+	r.answers[address] = r.live.Body
+	r.forget()
+	if err != nil {
 		return at(r.node, fmt.Errorf("writing %s: %w", r.address(), err))
 	}
-	return nil
+	return r.checkAssumptions(ctx, r.id)
 }
 
 // send writes a body, and checks its result.
@@ -132,7 +129,7 @@ func (r *resource) send(ctx context.Context, address string, body value) error {
 	if err != nil {
 		return err
 	}
-	r.live, err = r.put(ctx, rest.Request{URL: address, Body: body, IfMatch: cmp.Or(r.live.Header.Get("ETag"), rest.Text(r.live.Body.Get("etag")))}, !r.writeOnly)
+	r.live, err = r.put(ctx, rest.Request{URL: address, Body: body, IfMatch: r.etag()}, !r.writeOnly)
 	switch {
 	case r.writeOnly: // the answer may hold secrets, which reference would expose
 		return cmp.Or(err, r.refresh(ctx))

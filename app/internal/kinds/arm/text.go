@@ -2,8 +2,10 @@ package arm
 
 import (
 	"encoding/base64"
+	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/kinds/rest"
@@ -101,4 +103,17 @@ func uri(a args) value {
 		return value{}
 	}
 	return str(base[1] + "/" + strings.TrimPrefix(base[2], "/") + a.text(1))
+}
+
+var digitsStyle = regexp.MustCompile(`^(?:[Dd](\d{1,2})|(0{1,99}))$`)
+
+// styled prints a value for format. Of .NET's styles, it knows those that pad an integer, such as D2 and 00.
+func styled(v value, style string) (text string, known bool) {
+	a := args{v}
+	match := digitsStyle.FindStringSubmatch(style)
+	if match == nil || a.types() != "i" {
+		return a.text(0), style == "" || a.types() == "s"
+	}
+	digits, _ := strconv.Atoi(match[1])
+	return fmt.Sprintf("%.*d", max(1, digits, len(match[2])), a.number(0)), true
 }

@@ -55,9 +55,6 @@ func (d driver) Declared(ctx context.Context, t engine.Target) ([]kinds.Resource
 
 // list also adds the version's secrets to the session.
 func (d driver) list(ctx context.Context, s *session, src Source) (Inventory, error) {
-	if d.List == nil {
-		return Inventory{}, nil
-	}
 	inventory, err := d.List(ctx, src, varsOf(s.target))
 	s.listedSecrets = append(s.listedSecrets, inventory.Secrets...)
 	return inventory, err

@@ -29,6 +29,8 @@ type Removal struct {
 // ErrNoDelete marks the answer of a service that does not delete a resource by itself.
 var ErrNoDelete = errors.New("the service refuses to delete it")
 
+const wayOut = `to leave the removed resource behind, apply the step once with "delete": "never"`
+
 type candidate struct {
 	Declaration
 	Removal
@@ -41,7 +43,7 @@ func (p Past) prune(ctx context.Context, plan *Plan) error {
 	}
 	existing, err := inspect(ctx, departed(p.earlier, p.now))
 	if err != nil {
-		return err
+		return fmt.Errorf("%w; %s", err, wayOut)
 	}
 	var free []*candidate
 	for _, c := range existing {
@@ -138,7 +140,7 @@ func (c *candidate) change(parentGoes bool) Change {
 		if err == nil || parentGoes && errors.Is(err, ErrNoDelete) {
 			return nil
 		}
-		return fmt.Errorf(`deleting %s: %w; to leave it behind, apply the step once with "delete": "never"`, c.Address, err)
+		return fmt.Errorf("deleting %s: %w; %s", c.Address, err, wayOut)
 	}}
 }
 

@@ -1,0 +1,82 @@
+package arm
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// assumption is a name, condition or count in a module that depends on a live resource, as the name of
+// a role assignment does on a principal ID. The plan takes today's value.
+type assumption struct {
+	scope scope
+	node  *project.Node
+	value value
+}
+
+// readEarly reads a resource while the template is expanded.
+func (s scope) readEarly(ctx context.Context, id string, q query) (value, error) {
+	live, err := s.fetch(ctx, id, q.version)
+	if err != nil || live.IsAbsent() {
+		return value{}, cmp.Or(err, errUnknown)
+	}
+	return q.part(live), nil
+}
+
+// checkAssumptions fails if the write of a resource has changed what else the template declares.
+func (d *deployment) checkAssumptions(ctx context.Context, id string) error {
+	count := len(d.fetched)
+	maps.DeleteFunc(d.fetched, func(key idVersion, _ value) bool { return strings.EqualFold(key.id, id) })
+	if len(d.fetched) == count {
+		return nil
+	}
+	d.setExpanded(false)
+	defer d.setExpanded(true)
+	for _, a := range d.assumptions {
+		now, err := a.scope.eval(ctx, a.node)
+		if err != nil || !now.Equal(a.value) {
+			return cmp.Or(err, at(a.node, fmt.Errorf("this value changed when %s was written; plan again", d.addressOf(id))))
+		}
+	}
+	return nil
+}
+
+func (d *deployment) setExpanded(expanded bool) {
+	d.expanded = expanded
+	d.forget()
+}
+
+// planName puts what the resource's name and condition read before it.
+func (r *resource) planName(ctx context.Context) error {
+	waits := r.parent != nil && r.parent.unnamed
+	for _, field := range []string{"condition", "scope", "name"} {
+		v, err := r.eval(ctx, get(r.node, field))
+		if err != nil {
+			return err
+		}
+		waits = waits || isUnknown(v)
+	}
+	if r.unnamed && !waits { // it reads a key, so no plan would ever find it
+		return errNotHere
+	}
+	return nil
+}
+
+// nameLate names a resource once those that its name reads exist. The plan showed it as new.
+func (r *resource) nameLate(ctx context.Context) error {
+	if err := r.locate(ctx); err != nil {
+		return at(r.node, err)
+	}
+	r.unnamed = false
+	if err := r.refresh(ctx); err != nil {
+		return err
+	}
+	if !r.live.Body.IsAbsent() && !r.writeOnly {
+		return at(r.node, fmt.Errorf("%s exists already; plan again to see its changes", r.address()))
+	}
+	return nil
+}
