@@ -2,6 +2,7 @@ package obstacles
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"path"
@@ -122,8 +123,11 @@ func (s Search) checkStep(p project.Project, c *project.Component, step project.
 	}
 	for _, env := range s.Envs {
 		values, unresolved, err := project.Resolve(step, project.Inputs{Env: env.Name, Vars: env.Vars})
-		if err == nil && len(unresolved) == 0 && env.Deploys(c) {
+		if err == nil && env.Deploys(c) {
 			_, err = kind.Inputs(os.DirFS(s.Checkout.Dir), p.Dir, values)
+			if len(unresolved) > 0 && !errors.Is(err, errors.ErrUnsupported) {
+				continue
+			}
 		}
 		if err != nil {
 			return fmt.Errorf("line %d: %w", step.Line, err)
