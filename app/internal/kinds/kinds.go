@@ -18,7 +18,8 @@ type Kind struct {
 	Planner, Lexicon string
 	// Inputs lists the files and directories that a step reads, relative to the repository.
 	// A change to one selects the step and changes its source hash. A step with no inputs
-	// is not planned. Fields of input that wait for an upstream output are absent.
+	// is not planned. Fields of input that wait for an upstream output are absent. While any
+	// do, only an error that wraps errors.ErrUnsupported counts.
 	Inputs func(repo fs.FS, projectDir string, input map[string]digest.Value) ([]string, error)
 	// Links returns what a step exports and imports by name. It may be nil, and leaves errors to Inputs.
 	Links func(repo fs.FS, projectDir, member string, input map[string]digest.Value) Links

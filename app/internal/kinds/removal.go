@@ -27,6 +27,8 @@ type Resource struct {
 	Address string
 	// Exact says that the files name the destination, so that it is the same with any credentials.
 	Exact bool
+	// Inline says that it is a field of its parent. It is claimed, but the driver shows its removal.
+	Inline bool
 }
 
 // ErrUnavailable marks an error of Declared that a later call may not have, such as a failed request.

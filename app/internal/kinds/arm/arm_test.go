@@ -36,7 +36,7 @@ func TestConformance(t *testing.T) {
 		Resource: kindtest.Addition{
 			Name: "extra",
 			Step: func(member string) (map[string]string, map[string]string) {
-				return s.Input, map[string]string{"t.json": one(member, `"tags": {"value": "one"}, `+child("slots", "extra", "{}"))}
+				return s.Input, map[string]string{"t.json": one(member, `"tags": {"value": "one"}, `+child("slots", "extra", `{"rules": [{"name": "inline"}]}`))}
 			},
 			Exists: func(_ *testing.T, at engine.Target) bool {
 				return !s.Get(providers + "Microsoft.Web/sites/" + at.Member + "/slots/extra").IsAbsent()

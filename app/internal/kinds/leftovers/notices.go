@@ -63,6 +63,7 @@ func describePending(ctx context.Context, t engine.Target, pending []kinds.Resou
 
 // byClaimant groups addresses by the other step that declares them, or under "".
 func byClaimant(ctx context.Context, t engine.Target, resources []kinds.Resource) map[string][]string {
+	resources = slices.DeleteFunc(slices.Clone(resources), func(r kinds.Resource) bool { return r.Inline })
 	if len(resources) == 0 {
 		return nil
 	}

@@ -64,7 +64,11 @@ func (v Inventory) all() (resources []kinds.Resource) {
 	for _, r := range v.Resources {
 		resources = append(resources, r.Resource)
 	}
-	return append(resources, v.Inline...)
+	for _, r := range v.Inline {
+		r.Inline = true
+		resources = append(resources, r)
+	}
+	return resources
 }
 
 // departed returns what earlier versions declare for today's destination and the step no longer

@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path"
@@ -89,10 +90,19 @@ func (in PlanInput) pathsOf(s *scanned, step project.Step) (paths []string, prob
 	if paths, err = s.listInputs(kind, step, values); err == nil {
 		return paths, nil
 	}
-	if len(unresolved) > 0 {
+	if len(unresolved) > 0 && !s.unsupported(kind, values) {
 		err = nil // checked again when the values are known
 	}
 	return []string{path.Clean(s.project.Dir)}, err
+}
+
+// unsupported reports whether a kind refuses a step whatever its missing values are.
+func (s *scanned) unsupported(kind kinds.Kind, values map[string]digest.Value) bool {
+	if kind.Inputs == nil {
+		return false
+	}
+	_, err := kind.Inputs(os.DirFS(s.checkout.Dir), s.project.Dir, values)
+	return errors.Is(err, errors.ErrUnsupported)
 }
 
 func (s *scanned) listInputs(kind kinds.Kind, step project.Step, values map[string]digest.Value) ([]string, error) {
