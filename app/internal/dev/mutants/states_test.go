@@ -10,5 +10,10 @@ var states = []mutant{
 	{name: "a root whose first apply failed is forgotten", function: "mayHaveRun", old: "p.states[root].Started == commits[i]", new: "false", killers: "./app/usecase", run: "TestRemovals/a_failed_first"},
 	{name: "a reverted removal approves the next", function: "addSource", old: `"removed" + s.in.unapplied`, new: `"removed"`, killers: "./app/usecase", run: "TestRemovals/a_reverted"},
 	{name: "each commit of a rebase merge is a landing", function: "Landings", old: "l.From = m.Base", new: "l.From = c.Parent", killers: "./app/usecase", run: "TestRemovals/a_rebase"},
+	{name: "a step deletes what another step declares", function: "otherSteps", old: `ref.Step().Kind != r.own.Kind`, new: `true`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed/overlapping_move"},
+	{name: "a removed step that does not prune is destroyed", function: "whyStepStays", old: `!last.prunes()`, new: `false`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed/without_pruning"},
+	{name: "a step forgets all but its last failed commit", function: "recordStep", old: `slices.Clone(runs.Started)`, new: `nil`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed/revert_of_two_failures"},
+	{name: "a step owns what an unapproved merge declares", function: "recordStep", old: `case use.Started:`, new: `case true:`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed/revert_of_an_unapproved"},
+	{name: "policies skip other kinds", function: "checkPart", old: `len(checks) == 0 ||`, new: `true ||`, killers: "./app/cli", run: "TestPoliciesAndHolesOfOtherKinds/a_step"},
 	{name: "any plan with the apply credentials applies", function: "CompareReplanned", old: "if covered {", new: "if covered || true {", killers: "./app/usecase", run: "TestPlansWithTheApplyCredentials/another"},
 }

@@ -202,6 +202,8 @@ var declared = levels{
 			"TestTheChangesOfACommitThatWaitsStayPartOfTheNext",
 		},
 		"app/cli": {
+			"TestAPreviewedStepResumesUnderTheFirstApproval",
+			"TestARMAndGCPHolesWaitForTheirRounds",
 			"TestAUnitOnMocksIsProvisionalAndNeedsARound",
 			"TestAnOpKeepsAComponentsGateAndNeverLeavesAStaleReader",
 			"TestStacksSplitATerraformGroup",
