@@ -48,7 +48,19 @@ var stacks = []mutant{
 	},
 	{
 		name: "stack: a nested stack is deployed unseen", function: "checkResource",
-		old: "typ == stackType || ", new: "", killers: cfnTests,
+		old: "isNested(resource) && t.children[id] == nil", new: "false", killers: cfnTests,
+	},
+	{
+		name: "stack: an apply's children are where plans write", function: "childKey",
+		old: "set.temporary()", new: "true", killers: cfnTests,
+	},
+	{
+		name: "stack: a child that changed since the plan is deleted", function: "recheckDestroy",
+		old: "live.versions() != c.Versions", new: "false", killers: cfnTests,
+	},
+	{
+		name: "stack: a deployed stack is created again", function: "creationFailed",
+		old: "\"ROLLBACK_\"", new: "\"\"", killers: cfnTests,
 	},
 	{
 		name: "stack: Parameter Store is not part of the source", function: "save",

@@ -37,10 +37,15 @@ func Parse(pairs []string) Vars {
 // regionName matters because a region becomes part of a host name.
 var regionName = regexp.MustCompile(`^[a-z]{2,4}(-[a-z]+)+-\d+$`)
 
+// Region returns a step's region or, if that is empty, the default.
+func (v Vars) Region(region string) string {
+	return cmp.Or(region, v["AWS_REGION"], v["AWS_DEFAULT_REGION"])
+}
+
 // Config returns the configuration for a service, named as in AWS_ENDPOINT_URL_S3. region may
 // be empty. Its errors are for users.
 func (v Vars) Config(service, region string) (aws.Config, error) {
-	c := aws.Config{Region: cmp.Or(region, v["AWS_REGION"], v["AWS_DEFAULT_REGION"]), BaseEndpoint: v.endpoint(service), RetryMaxAttempts: 8}
+	c := aws.Config{Region: v.Region(region), BaseEndpoint: v.endpoint(service), RetryMaxAttempts: 8}
 	if !regionName.MatchString(c.Region) {
 		return c, fmt.Errorf(`%q is not an AWS region; set the step's "region", or AWS_REGION in the credentials`, c.Region)
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -29,21 +28,46 @@ func (driver) Apply(ctx context.Context, planned engine.Planned, sink engine.Sin
 	if err != nil {
 		return engine.Outcome{}, err
 	}
+	if p.Destroy {
+		return c.applyDestroy(ctx, planned)
+	}
 	set := &changeSet{name: p.ChangeSet}
+	if p.Deletes != "" { // the failed stack still has the name
+		set.name = newName(planPrefix)
+	}
 	defer c.release(ctx, set)
 	d, err := c.recheck(ctx, set)
-	if errors.Is(err, errMoved) {
-		return engine.Outcome{Moved: true, Error: err.Error()}, nil
-	}
 	if err != nil {
-		return engine.Outcome{}, c.explain(ctx, err)
+		return c.notApplied(ctx, err)
 	}
 	return planfile.Apply(planned, func() engine.Outcome {
-		if len(d.entries) == 0 {
-			return engine.Outcome{Outputs: d.live.outputs(c.source)}
+		switch {
+		case p.Deletes != "":
+			return c.recreate(ctx)
+		case len(d.entries) == 0:
+			return c.succeeded(ctx, d.live.stack)
 		}
 		return c.execute(ctx, set)
 	})
+}
+
+// notApplied is the result of Apply after a failed check.
+func (c *client) notApplied(ctx context.Context, err error) (engine.Outcome, error) {
+	if errors.Is(err, errMoved) {
+		return engine.Outcome{Moved: true, Error: err.Error()}, nil
+	}
+	return engine.Outcome{}, c.explain(ctx, err)
+}
+
+func (c *client) succeeded(ctx context.Context, s stack) engine.Outcome {
+	if len(c.bundle.byHandle) == 0 {
+		return engine.Outcome{Outputs: emptyTree(s).outputs(secrecyOf(c.source))}
+	}
+	outputs, err := c.readOutputs(ctx, s)
+	if err != nil {
+		return c.unobserved(ctx, err)
+	}
+	return engine.Outcome{Outputs: outputs}
 }
 
 func (c *client) recheck(ctx context.Context, set *changeSet) (*diff, error) {
@@ -71,7 +95,9 @@ func (c *client) discardInterrupted(ctx context.Context) error {
 	sets, err := c.changeSets(ctx)
 	for _, s := range sets {
 		if aws.ToString(s.ChangeSetName) == c.ChangeSet && !wasExecuted(s) {
-			c.release(ctx, &changeSet{name: c.ChangeSet, stack: c.Stack, ownsStack: c.Version == "", uploaded: len(c.Body) > maxBody})
+			set := &changeSet{name: c.ChangeSet, stack: c.Stack, ownsStack: c.Version == "" || c.Deletes != ""}
+			set.uploads = c.possibleUploads(set)
+			c.release(ctx, set)
 		}
 	}
 	return err
@@ -118,56 +144,31 @@ func (c *client) unobserved(ctx context.Context, err error) engine.Outcome {
 // follow logs the events of the executed change set until the stack settles.
 func (c *client) follow(ctx context.Context, id string) engine.Outcome {
 	var s stack
-	var failures []string
-	var events []types.StackEvent
-	seen := map[string]bool{}
+	op := &operation{stackID: id, token: c.ChangeSet}
 	err := poll(ctx, func() (done bool, err error) {
 		s, err = c.describe(ctx, id)
-		for _, e := range slices.Backward(c.newEvents(ctx, id, seen)) {
-			events = append(events, e)
-			line := strings.TrimSpace(fmt.Sprintf("%s %s %s", aws.ToString(e.LogicalResourceId), e.ResourceStatus, aws.ToString(e.ResourceStatusReason)))
-			if c.log(line); strings.HasSuffix(string(e.ResourceStatus), "_FAILED") || strings.HasSuffix(string(e.ResourceStatus), "ROLLBACK_IN_PROGRESS") {
-				failures = append(failures, line)
-			}
-		}
+		c.readEvents(ctx, op)
 		// The first answers may still describe the previous operation.
 		return !s.busy() && s.version() != c.Version || s.StackStatus == types.StackStatusDeleteComplete, err
 	})
-	why := aws.ToString(s.StackStatusReason)
+	c.readChildEvents(ctx, op)
+	// A root does not report that a child's cleanup failed.
+	undeleted := strings.Contains(aws.ToString(s.StackStatusReason), "could not be deleted") || len(op.leftIn(types.ResourceStatusDeleteFailed)) > 0
 	switch complete := s.StackStatus == types.StackStatusCreateComplete || s.StackStatus == types.StackStatusUpdateComplete; {
 	case err != nil:
 		return c.unobserved(ctx, err)
-	case !complete || strings.Contains(why, "could not be deleted"):
-		head := strings.TrimSpace(fmt.Sprintf("stack %s ended in %s. %s", c.Stack, s.StackStatus, why))
-		return engine.Outcome{Error: c.mask(strings.Join(append([]string{head}, failures[:min(len(failures), 5)]...), "\n")), Progress: progressOf(s.StackStatus, events)}
+	case !complete || undeleted:
+		return engine.Outcome{Error: c.failure(s, op), Progress: progressOf(s.StackStatus, op.events)}
 	case !s.from(c.ChangeSet) && !c.completed(ctx):
 		return c.unobserved(ctx, errors.New("another update followed this one"))
 	}
-	return engine.Outcome{Outputs: s.outputs(c.source)}
+	return c.succeeded(ctx, s)
 }
 
 // completed asks the change set itself, for when the stack does not name it.
 func (c *client) completed(ctx context.Context) bool {
 	out, err := c.api.DescribeChangeSet(ctx, &cf.DescribeChangeSetInput{ChangeSetName: &c.ChangeSet, StackName: &c.Stack})
 	return err == nil && out.ExecutionStatus == types.ExecutionStatusExecuteComplete
-}
-
-// newEvents returns unseen events of this apply, newest first. The outcome does not depend on them.
-func (c *client) newEvents(ctx context.Context, id string, seen map[string]bool) (events []types.StackEvent) {
-	for pages := cf.NewDescribeStackEventsPaginator(c.api, &cf.DescribeStackEventsInput{StackName: &id}); pages.HasMorePages(); {
-		page, err := pages.NextPage(ctx)
-		if err != nil {
-			c.log("Cannot read events: " + c.explain(ctx, err).Error())
-			break
-		}
-		for _, e := range page.StackEvents {
-			if seen[aws.ToString(e.EventId)] || aws.ToString(e.ClientRequestToken) != c.ChangeSet {
-				return events
-			}
-			seen[aws.ToString(e.EventId)], events = true, append(events, e)
-		}
-	}
-	return events
 }
 
 // cancel stops this apply's update. CloudFormation cannot stop a creation.
@@ -194,7 +195,12 @@ func (driver) Recover(ctx context.Context, planned engine.Planned) (engine.Outco
 	if err == nil {
 		c, err = connect(planned.Target, p, nil)
 	}
-	if out.Fault = err; err == nil {
+	out.Fault = err
+	switch {
+	case err != nil, p.Destroy && !found:
+	case p.Destroy:
+		out = c.recoverDestroy(ctx, out)
+	default:
 		discardErr := c.discardInterrupted(ctx)
 		s, err := c.describe(ctx, c.Stack)
 		if s.from(c.ChangeSet) {

@@ -48,15 +48,6 @@ func TestAnotherUpdateMovesTheTarget(t *testing.T) {
 	}
 }
 
-func TestAFailedCreationNeedsADelete(t *testing.T) {
-	t.Parallel()
-	a := newAccount(t)
-	if out := a.apply(a.plan(item("Fail: quota"), "")); out.Unknown || !strings.Contains(out.Error, "Item CREATE_FAILED quota") {
-		t.Errorf("Apply = %+v", out)
-	}
-	a.refuses(item(""), "", "ROLLBACK_COMPLETE and cannot be updated; its creation failed, so run `aws cloudformation delete-stack --stack-name app --region us-east-1`")
-}
-
 func TestCancelAndRecover(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t)

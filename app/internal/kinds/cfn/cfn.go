@@ -42,6 +42,7 @@ type step struct {
 	Region    string `json:"region"`
 	Bucket    string `json:"bucket"`
 	OnReplace string `json:"onReplace"`
+	Role      string `json:"roleArn,omitempty"`
 	Inputs    fields `json:"inputs"`
 	// SecretInputs maps parameters to the names of credential variables.
 	SecretInputs fields `json:"secretInputs,omitempty"`
@@ -49,10 +50,10 @@ type step struct {
 
 func parseStep(input fields) (step, error) {
 	s := step{Inputs: fieldsOf(input["inputs"])}
-	texts := map[string]*string{"stack": &s.Stack, "template": &s.Template, "region": &s.Region, "templateBucket": &s.Bucket, "onReplace": &s.OnReplace}
+	texts := map[string]*string{"stack": &s.Stack, "template": &s.Template, "region": &s.Region, "templateBucket": &s.Bucket, "onReplace": &s.OnReplace, "roleArn": &s.Role}
 	for _, name := range slices.Sorted(maps.Keys(input)) {
 		switch v := input[name]; name {
-		case "kind", "noRollback":
+		case "kind", "noRollback", "delete":
 		case "inputs":
 			if v.Kind() != digest.Object {
 				return s, userError(`"inputs" must map parameter names to values`)
@@ -71,7 +72,7 @@ func parseStep(input fields) (step, error) {
 			return s, userError(`a step cannot set "endpoint"; ask the operator to set AWS_ENDPOINT_URL in the credentials`)
 		default:
 			if texts[name] == nil {
-				return s, userError("cfn-deploy has no field %q; use template, stack, inputs, secretInputs, imageRef, region, templateBucket or onReplace", name)
+				return s, userError("cfn-deploy has no field %q; use template, stack, inputs, secretInputs, imageRef, region, templateBucket, roleArn, onReplace or delete", name)
 			}
 			if *texts[name] = text(v); text(v) == "" {
 				return s, userError("the field %q of cfn-deploy must be a non-empty string", name)
@@ -81,7 +82,11 @@ func parseStep(input fields) (step, error) {
 	if !slices.Contains([]string{"", "allow", "block"}, s.OnReplace) {
 		return s, userError(`onReplace %q is not supported; use "allow" or "block", and UpdateReplacePolicy in the template for a snapshot`, s.OnReplace)
 	}
-	return s, nil
+	if s.Role != "" && !roleARN.MatchString(s.Role) {
+		return s, userError(`"roleArn" must be the ARN of an IAM role, such as arn:aws:iam::123456789012:role/deploy`)
+	}
+	_, err := kinds.Prunes(input)
+	return s, err
 }
 
 var stackName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9-]{0,127}$`)
@@ -117,8 +122,15 @@ func inputs(repo fs.FS, projectDir string, input fields) ([]string, error) {
 	if err != nil || s.Template == "" { // it may wait for an upstream output
 		return []string{path.Clean(projectDir)}, err
 	}
-	name, _, err := s.read(repo, projectDir)
-	return []string{name}, err
+	name, data, err := s.read(repo, projectDir)
+	if err != nil {
+		return nil, err
+	}
+	b := newBundle(repo, map[string]string{})
+	if _, err := b.load(name, string(data)); errors.Is(err, errUnreadable) { // the plan reports an error inside a file
+		return nil, err
+	}
+	return append([]string{name}, keysOf(b.files, nil)...), nil
 }
 
 func links(repo fs.FS, projectDir, member string, input fields) kinds.Links {
@@ -126,7 +138,7 @@ func links(repo fs.FS, projectDir, member string, input fields) kinds.Links {
 	maps.DeleteFunc(known, func(name string, v value) bool { return v.IsNull() && name != "imageRef" })
 	s, _ := parseStep(known)
 	name, data, _ := s.read(repo, projectDir)
-	t, err := parseTemplate(name, data)
+	t, err := newBundle(repo, map[string]string{}).load(name, string(data))
 	if err != nil {
 		return kinds.Links{}
 	}
@@ -140,18 +152,22 @@ func links(repo fs.FS, projectDir, member string, input fields) kinds.Links {
 	if input["stack"].Kind() == digest.Null {
 		delete(e.refs, refStackName)
 	}
-	l := kinds.Links{Scope: s.Region, Exports: map[string]string{}, Imports: e.imports(), Sensitive: t.sensitiveOutputs()}
-	for _, arg := range argsOf(e.used(), fnStackOutput) {
-		if name := outputLink(arg); name != "" && !slices.Contains(l.Imports, name) {
-			l.Imports = append(l.Imports, name)
-		}
-	}
-	for output, v := range e.section(outputsKey) {
+	l := kinds.Links{Scope: s.Region, Exports: map[string]string{}, Sensitive: secrecyOf(t).outputs()}
+	for output := range e.section(outputsKey) {
 		l.Exports[s.Stack+linkSeparator+output] = output
-		if name := text(exportOf(v)); name != "" {
-			l.Exports[name] = output
-		}
 	}
+	s.visitOffline(e, "", func(prefix string, e *evaluator) {
+		for _, name := range e.reads() {
+			if !slices.Contains(l.Imports, name) {
+				l.Imports = append(l.Imports, name)
+			}
+		}
+		for output, v := range e.section(outputsKey) {
+			if name := text(exportOf(v)); name != "" {
+				l.Exports[name] = prefix + output
+			}
+		}
+	})
 	return l
 }
 

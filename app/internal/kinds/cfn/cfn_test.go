@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -25,6 +26,17 @@ func TestConformance(t *testing.T) {
 	t.Parallel()
 	a := newAccount(t)
 	body := func(v string) string { return item("Type: String, Value: "+v) + "Outputs: {V: {Value: " + v + "}}" }
+	addition := func(name, body, resource, property string) kindtest.Addition {
+		return kindtest.Addition{
+			Name: name,
+			Step: func(string) (map[string]string, map[string]string) {
+				return map[string]string{"template": "t.yaml"}, map[string]string{"t.yaml": body}
+			},
+			Exists: func(_ *testing.T, target engine.Target) bool {
+				return a.Property(target.Member, resource, property) != ""
+			},
+		}
+	}
 	kindtest.Run(t, kindtest.Fixture{
 		Kind: Kind(), Credentials: a.Env(),
 		Step: func(_, v string) (map[string]string, map[string]string) {
@@ -34,6 +46,9 @@ func TestConformance(t *testing.T) {
 		Drift: func(_ *testing.T, target engine.Target, v string) {
 			a.With(func(s *cfntest.State) { s.Update(target.Member, body(v)) })
 		},
+		Whole:    true,
+		Resource: addition("Extra", item("Type: String, Value: one")+"  Extra: {Type: 'AWS::SQS::Queue', Properties: {Name: q}}", "Extra", "Name"),
+		Field:    addition("Tier", item("Type: String, Value: one, Tier: Advanced"), "Item", "Tier"),
 		Wire: func(t *testing.T, target engine.Target, v string) []string {
 			t.Helper()
 			check(t, os.WriteFile(filepath.Join(target.ProjectDir, "t.yaml"), []byte(parameter("Type: String")+body("!Ref P")), 0o600))
@@ -75,9 +90,32 @@ func parse(t *testing.T, body string) *template {
 	return parsed
 }
 
+// file starts another file in a body, after t.yaml.
+func file(name string) string { return "\n=== " + name + "\n" }
+
+func filesOf(body string) map[string]string {
+	files := map[string]string{}
+	for part := range strings.SplitSeq("t.yaml\n"+body, "\n=== ") {
+		name, content, _ := strings.Cut(part, "\n")
+		files[name] = content
+	}
+	return files
+}
+
+func contains(t *testing.T, got string, words ...string) {
+	t.Helper()
+	for _, want := range words {
+		if !strings.Contains(got, want) {
+			t.Errorf("no %q in: %s", want, got)
+		}
+	}
+}
+
+var hashes = regexp.MustCompile(handlePrefix + `\w{64}`)
+
 // target is the stack "app", with more fields of its step in YAML.
 func (a account) target(body, more string) engine.Target {
-	target := kindtest.Target(a.t, "app", nil, map[string]string{"t.yaml": body})
+	target := kindtest.Target(a.t, "app", nil, filesOf(body))
 	target.Input, target.Credentials = fieldsOf(parse(a.t, "{template: t.yaml, "+more+"}").typed), a.Env()
 	return target
 }
@@ -139,7 +177,7 @@ func (a account) shows(p engine.Planned, want string) {
 			words = append(words, fmt.Sprintf("%s:%s>%s%s", at.Path, literal(at.Before), literal(at.After), mark))
 		}
 	}
-	if got := fmt.Sprint(words, p.Moves); got != want {
+	if got := hashes.ReplaceAllString(fmt.Sprint(words, p.Moves), "#"); got != want {
 		a.t.Errorf("the plan is\n%s, want\n%s", got, want)
 	}
 }

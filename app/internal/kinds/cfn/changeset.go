@@ -10,16 +10,12 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	cf "github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go"
 )
 
 const (
 	planPrefix  = "chant-plan-"
 	applyPrefix = "chant-apply-"
-
-	maxBody   = 51200
-	maxUpload = 1 << 20
 )
 
 func newName(prefix string) string { return prefix + strings.ToLower(rand.Text()[:12]) }
@@ -27,8 +23,9 @@ func newName(prefix string) string { return prefix + strings.ToLower(rand.Text()
 // changeSet is a change set, and what has to be removed with it.
 type changeSet struct {
 	name, stack string
-	ownsStack   bool // creating it also creates an empty stack
-	uploaded    bool
+	ownsStack   bool              // creating it also creates an empty stack
+	uploads     []string          // keys
+	handles     map[string]string // of the uploaded children, by URL
 	executed    bool
 
 	id, stackID string
@@ -36,6 +33,9 @@ type changeSet struct {
 	parameters  []types.Parameter
 	changes     map[string]types.ResourceChange // by logical ID
 }
+
+// temporary reports whether the change set is only read.
+func (s *changeSet) temporary() bool { return strings.HasPrefix(s.name, planPrefix) }
 
 // detached is for a request that must finish even if ctx is cancelled.
 func detached(ctx context.Context) (context.Context, context.CancelFunc) {
@@ -45,13 +45,19 @@ func detached(ctx context.Context) (context.Context, context.CancelFunc) {
 // create makes the change set and reads it.
 func (c *client) create(ctx context.Context, set *changeSet, live stack, t *template) error {
 	in := &cf.CreateChangeSetInput{
-		ChangeSetName: &set.name, ClientToken: aws.String(rand.Text()), StackName: aws.String(c.Stack), ChangeSetType: types.ChangeSetTypeUpdate,
+		ChangeSetName: &set.name, StackName: aws.String(c.Stack), ChangeSetType: types.ChangeSetTypeUpdate,
 		Capabilities: []types.Capability{types.CapabilityCapabilityNamedIam, types.CapabilityCapabilityAutoExpand},
+	}
+	if len(c.bundle.byHandle) > 0 {
+		in.IncludeNestedStacks = aws.Bool(true)
+	}
+	if !set.temporary() { // so that the plan credentials need no iam:PassRole
+		in.RoleARN = c.role()
 	}
 	body := t.body
 	if !live.deployed() {
 		in.ChangeSetType, set.ownsStack = types.ChangeSetTypeCreate, live.StackId == nil
-		if strings.HasPrefix(set.name, planPrefix) {
+		if set.temporary() {
 			// A temporary name means that a plan never deletes a stack that an apply or another plan uses.
 			in.StackName, set.ownsStack, body = &set.name, true, t.named(c.Stack)
 		}
@@ -69,46 +75,34 @@ func (c *client) create(ctx context.Context, set *changeSet, live stack, t *temp
 		return err
 	}
 	set.stack, set.stackID = *in.StackName, aws.ToString(live.StackId)
-	whole, cancel := detached(ctx) // or the change set could appear after its removal
-	defer cancel()
-	out, err := c.api.CreateChangeSet(whole, in)
-	if err == nil {
-		set.id, set.stackID = aws.ToString(out.Id), aws.ToString(out.StackId)
-		err = c.read(ctx, set)
+	err := c.submit(ctx, set, in)
+	if says(err, "cannot be assumed") && set.id == "" && in.RoleARN == nil && c.Role != "" { // the stack's old role is gone
+		in.RoleARN = c.role()
+		err = c.submit(ctx, set, in)
 	}
-	if set.empty = live.deployed() && says(err, "didn't contain changes", "No updates are to be performed"); set.empty {
+	if needsSiblings(err) {
+		c.log(err.Error())
+		err = c.resubmitAlone(ctx, set, in)
+	}
+	set.empty = live.deployed() && isEmpty(err)
+	if set.empty {
 		set.parameters = live.Parameters
 		return nil
 	}
 	return err
 }
 
-// attach adds the template to a request, through S3 if it is large.
-func (c *client) attach(ctx context.Context, set *changeSet, in *cf.CreateChangeSetInput, body string) error {
-	switch {
-	case len(body) <= maxBody:
-		in.TemplateBody = &body
-		return nil
-	case len(body) > maxUpload:
-		return userError("%s is over CloudFormation's limit of 1 MB; split it into several stacks", c.File)
-	case c.Bucket == "":
-		return userError(`%s takes %d bytes, and CloudFormation accepts %d directly; set "templateBucket" to an S3 bucket in the stack's region`, c.File, len(body), maxBody)
-	}
-	store, err := c.vars.S3(c.Region)
+func (c *client) submit(ctx context.Context, set *changeSet, in *cf.CreateChangeSetInput) error {
+	whole, cancel := detached(ctx) // or the change set could appear after its removal
+	defer cancel()
+	in.ClientToken = aws.String(rand.Text())
+	out, err := c.api.CreateChangeSet(whole, in)
 	if err != nil {
 		return err
 	}
-	if _, err := store.PutObject(ctx, &s3.PutObjectInput{Bucket: &c.Bucket, Key: &set.name, Body: strings.NewReader(body)}); err != nil {
-		return err
-	}
-	set.uploaded = true
-	signed, err := s3.NewPresignClient(store).PresignGetObject(ctx, &s3.GetObjectInput{Bucket: &c.Bucket, Key: &set.name})
-	if err != nil {
-		return err
-	}
-	address, _, _ := strings.Cut(signed.URL, "?")
-	in.TemplateURL = &address
-	return nil
+	set.id = aws.ToString(out.Id)
+	set.stackID = aws.ToString(out.StackId)
+	return c.read(ctx, set)
 }
 
 // read waits for the change set and lists its changes. It asks twice, because the answer with
@@ -119,7 +113,9 @@ func (c *client) read(ctx context.Context, set *changeSet) error {
 		if err != nil || out.Status == types.ChangeSetStatusCreatePending || out.Status == types.ChangeSetStatusCreateInProgress {
 			return false, err
 		}
-		if set.parameters = out.Parameters; out.Status != types.ChangeSetStatusCreateComplete {
+		set.stackID = cmp.Or(set.stackID, aws.ToString(out.StackId))
+		set.parameters = out.Parameters
+		if out.Status != types.ChangeSetStatusCreateComplete {
 			return false, &smithy.GenericAPIError{Code: "ValidationError", Message: c.withCauses(ctx, set, cmp.Or(aws.ToString(out.StatusReason), string(out.Status)))}
 		}
 		return true, nil
@@ -160,7 +156,9 @@ func (c *client) changes(ctx context.Context, set *changeSet, values bool) (map[
 }
 
 // processed returns the template as its transforms expanded it.
-func (c *client) processed(ctx context.Context, set *changeSet, live stack, t *template) (*template, error) {
+func (c *client) processed(ctx context.Context, d *diff) (*template, error) {
+	t := d.next
+	set := d.set
 	if len(t.transforms()) == 0 {
 		return t, nil
 	}
@@ -169,14 +167,29 @@ func (c *client) processed(ctx context.Context, set *changeSet, live stack, t *t
 		return nil, err
 	}
 	body := aws.ToString(out.TemplateBody)
-	if !live.deployed() { // the plan and the apply use different stacks
-		body = strings.NewReplacer(set.stackID, "${AWS::StackId}", set.stack, c.Stack).Replace(body)
-	}
 	if strings.Contains(body, standInText) {
 		return nil, noPreview("a transform uses an unknown value")
 	}
 	if t, err = parseTemplate(t.file+" (expanded)", []byte(body)); err != nil {
 		return nil, err
 	}
+	t.restoreHandles(func(url string) string { return set.handles[url] })
+	if t, err = parseTemplate(t.file, []byte(c.stableNames(d).Replace(t.body))); err != nil {
+		return nil, err
+	}
+	c.bundle.adopt(t)
 	return t, t.check()
+}
+
+// stableNames replaces the names and IDs of new stacks, which differ between the plan and the apply.
+func (c *client) stableNames(d *diff) *strings.Replacer {
+	var pairs []string
+	for ; d != nil && !d.live.deployed(); d = d.parent {
+		name := c.Stack
+		if d.parent != nil {
+			name = "${AWS::StackName}"
+		}
+		pairs = append(pairs, d.set.stackID, "${AWS::StackId}", d.set.stack, name)
+	}
+	return strings.NewReplacer(pairs...)
 }

@@ -36,7 +36,7 @@ func (t *template) check() error {
 	}
 	err := t.checkFunctions(t.value, nil)
 	for i, id := range resources.Keys() {
-		if err == nil && !strings.HasPrefix(id, "Fn::ForEach::") {
+		if err == nil && !strings.HasPrefix(id, forEach) {
 			err = t.checkResource(id, resources.At(i))
 		}
 	}
@@ -52,6 +52,9 @@ func (t *template) checkFunctions(v value, path []string) error {
 				continue
 			}
 			name, isCall := strings.CutPrefix(keys[i], "Fn::")
+			if keys[i] == fnTransform && text(child.Get("Name")) == "AWS::Include" {
+				return userError("%s: the function Fn::Transform can include only a committed file that includes no other; set Location to its path, relative to this file", t.at(append(path, name)...))
+			}
 			if isCall && !knownFunction.MatchString(keys[i]) {
 				return userError("%s: the function %s is not supported; correct its name, or commit the expanded template", t.at(append(path, name)...), keys[i])
 			}
@@ -71,7 +74,10 @@ func (t *template) checkResource(id string, resource value) error {
 	switch {
 	case typ == "":
 		return userError("%s: the resource %s needs a Type that is a string; add one, or commit the expanded template", t.at(resourcesKey, id), id)
-	case typ == stackType || typ == "AWS::Serverless::Application" || strings.HasSuffix(typ, "::MODULE"):
+	case isNested(resource) && t.children[id] == nil:
+		return userError("%s: %s (%s) has a template outside the repository, which can change after an approval; commit it, and set %s to its path, relative to this file",
+			t.at(resourcesKey, id), id, typ, locationKey(resource))
+	case strings.HasSuffix(typ, "::MODULE"):
 		return userError("%s: %s (%s) is not supported, because its template can change after an approval; deploy that template as a component of its own", t.at(resourcesKey, id), id, typ)
 	}
 	properties := fieldsOf(t.Get("Globals").Get(strings.TrimPrefix(typ, "AWS::Serverless::")))
@@ -102,11 +108,27 @@ func (t *template) checkInputs(inputs fields, previous []string) error {
 	return nil
 }
 
+// checkArguments matches what a parent passes, at a place in its file, with the parameters.
+func (t *template) checkArguments(at string, arguments value) error {
+	if name, _ := function(arguments); name != "" {
+		return userError("%s: the plan cannot evaluate these Parameters; move %s into their values", at, name)
+	}
+	for _, name := range keysOf(fieldsOf(arguments), fieldsOf(t.parameters())) {
+		switch {
+		case t.parameters().Get(name).IsAbsent():
+			return userError("%s: %s has no parameter %s; declare it, or remove it from Parameters", at, t.file, name)
+		case t.given(arguments, name).IsAbsent():
+			return userError("%s: the parameter %s of %s has no value; add it to Parameters, or give it a Default", at, name, t.file)
+		}
+	}
+	return nil
+}
+
 // warnings name what the template takes from elsewhere during the apply.
-func (t *template) warnings() (all []string) {
+func (t *template) warnings(prefix string) (all []string) {
 	for _, id := range t.Get(resourcesKey).Keys() {
 		if found := dynamicReference.FindStringSubmatch(t.Get(resourcesKey).Get(id).String()); found != nil {
-			all = append(all, id+" has a dynamic reference to "+found[1]+". The approval covers the reference, not its value.")
+			all = append(all, prefix+id+" has a dynamic reference to "+found[1]+". The approval covers the reference, not its value.")
 		}
 	}
 	if cdkAssets.MatchString(t.body) {

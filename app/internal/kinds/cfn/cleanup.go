@@ -9,27 +9,15 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	cf "github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
 )
 
 // release removes what creating a change set added to the account.
 func (c *client) release(ctx context.Context, set *changeSet) {
 	ctx, cancel := detached(ctx)
 	defer cancel()
-	if err := errors.Join(c.deleteChangeSet(ctx, set), c.deleteUpload(ctx, set)); err != nil {
+	if err := errors.Join(c.deleteChangeSet(ctx, set), c.deleteUploads(ctx, set)); err != nil {
 		c.warn("Could not remove " + set.name + ": " + c.explain(ctx, err).Error())
 	}
-}
-
-func (c *client) deleteUpload(ctx context.Context, set *changeSet) error {
-	if !set.uploaded {
-		return nil
-	}
-	store, err := c.vars.S3(c.Region)
-	if err == nil {
-		_, err = store.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &c.Bucket, Key: &set.name})
-	}
-	return err
 }
 
 func (c *client) deleteChangeSet(ctx context.Context, set *changeSet) error {

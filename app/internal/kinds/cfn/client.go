@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -16,6 +17,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/retry"
 	cf "github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
@@ -33,6 +35,8 @@ type client struct {
 	credentials []string
 	vars        awsenv.Vars
 	sink        engine.Sink
+	store       func() (*s3.Client, error)
+	bundle      *bundle
 	source      *template
 	warnings    []string
 }
@@ -47,7 +51,9 @@ func connect(t engine.Target, p *plan, sink engine.Sink) (*client, error) {
 		// Throttling is routine while polling, and must not use up a retry quota.
 		o.Retryer = retry.NewStandard(func(o *retry.StandardOptions) { o.RateLimiter = ratelimit.None })
 	})
-	c.source, err = parseTemplate(p.File, []byte(p.Body))
+	c.store = sync.OnceValues(func() (*s3.Client, error) { return c.vars.S3(p.Region) })
+	c.bundle = newBundle(nil, p.Files)
+	c.source, err = c.bundle.load(p.File, p.Body)
 	return c, err
 }
 
@@ -174,17 +180,6 @@ func (c *client) settled(ctx context.Context) (s stack, err error) {
 		return !s.busy(), err
 	})
 	return s, err
-}
-
-func (c *client) deployedTemplate(ctx context.Context, s stack, stage types.TemplateStage) (*template, error) {
-	if !s.deployed() {
-		return &template{}, nil
-	}
-	out, err := c.api.GetTemplate(ctx, &cf.GetTemplateInput{StackName: s.StackId, TemplateStage: stage})
-	if err != nil {
-		return nil, err
-	}
-	return parseTemplate("the deployed template of "+c.Stack, []byte(aws.ToString(out.TemplateBody)))
 }
 
 func (c *client) exports(ctx context.Context) (fields, error) {

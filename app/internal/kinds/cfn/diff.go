@@ -20,6 +20,7 @@ import (
 
 const (
 	stackType  = "AWS::CloudFormation::Stack"
+	destroys   = "destroy"
 	inPlace    = "in-place"
 	mayReplace = "unknown"
 )
@@ -28,7 +29,9 @@ const (
 // truncates values, omits outputs, and cannot say where a stand-in or a secret went.
 type diff struct {
 	set            *changeSet
-	live           stack
+	live           *tree
+	secrecy        *secrecy  // of what is deployed
+	source         *template // next, before transforms and stand-ins
 	where          arn.ARN
 	previous, next *template
 	unknown        []string // parameters with stand-ins
@@ -42,40 +45,62 @@ type diff struct {
 	identities map[string][]changeset.Attribute // by address, and not redacted
 	// replaced resources get a new identity, and uncertain ones may.
 	replaced, uncertain []string
-	moves               []string
+	moves, certainMoves []string
 	exports             []exportChange
+
+	parent   *diff
+	children []*diff
+	prefix   string // of its addresses in the whole plan
+	// deferred parameters and resources depend on another stack of the tree, which the service does not evaluate.
+	deferred       []string
+	changedOutputs []reference // of children
+	deletedStacks  []string
 }
 
+func newDiff(set *changeSet, live *tree, source *template) *diff {
+	return &diff{
+		set: set, live: live, secrecy: secrecyOf(live.original), source: source, previous: live.processed, next: source,
+		identities: map[string][]changeset.Attribute{},
+	}
+}
+
+// compareResources is for a stack with no parent and no children.
 func (d *diff) compareResources() {
 	before, after := d.before.section(resourcesKey), d.after.section(resourcesKey)
 	ids := append(keysOf(d.set.changes, nil), keysOf(after, nil)...)
 	slices.Sort(ids)
-	d.identities = map[string][]changeset.Attribute{}
 	for _, id := range slices.Compact(ids) {
-		change, listed := d.set.changes[id]
-		old, next := before[id], after[id]
-		d.secrets = append(d.secrets, redact.Secrets(old, next)...)
-		e := changeset.Entry{Address: id, Name: id, Type: cmp.Or(aws.ToString(change.ResourceType), typeOf(next))}
-		if e.Action, e.Disruption = actionOf(change); e.Action == changeset.Create {
-			old, change = value{}, types.ResourceChange{}
-		}
-		if len(d.previous.noEcho()) == 0 { // an ID can be made from a parameter
-			e.ID = aws.ToString(change.PhysicalResourceId)
-		}
-		if change.Action != types.ChangeActionRemove {
-			e.Attributes = attributes(old, next, change)
-		}
-		switch {
-		case !listed && (old.IsAbsent() || len(e.Attributes) == 0):
-			continue
-		case e.Action == changeset.Replace && len(d.unknown) == 0:
-			d.replaced = append(d.replaced, id)
-		case e.Disruption != inPlace:
-			d.uncertain = append(d.uncertain, id)
-		}
-		d.entries = append(d.entries, e)
-		d.identities[id] = identity.Beside(e.Attributes, leavesOf(next))
+		d.compareResource(id, d.set.changes[id], before[id], after[id])
 	}
+	// Set only now, because a resource may hold an older value. An output has its deployed one to compare.
+	d.before.stackOutputs = d.after.stackOutputs
+}
+
+func (d *diff) compareResource(id string, change types.ResourceChange, old, next value) {
+	listed := change.Action != ""
+	d.secrets = append(d.secrets, redact.Secrets(old, next)...)
+	e := changeset.Entry{Address: id, Name: id, Type: cmp.Or(aws.ToString(change.ResourceType), typeOf(next), typeOf(old))}
+	e.Action, e.Disruption = actionOf(change)
+	if e.Action == changeset.Create {
+		old = value{}
+		change = types.ResourceChange{}
+	}
+	if len(d.previous.noEcho())+len(d.secrecy.secret) == 0 && (!d.inTree() || !calls(old, fnSecret)) { // an ID can be made from a parameter
+		e.ID = aws.ToString(change.PhysicalResourceId)
+	}
+	if change.Action != types.ChangeActionRemove {
+		e.Attributes = attributes(old, next, change)
+	}
+	switch {
+	case !listed && (old.IsAbsent() || next.IsAbsent() || len(e.Attributes) == 0):
+		return
+	case e.Action == changeset.Replace && len(d.unknown) == 0:
+		d.replaced = append(d.replaced, id)
+	case e.Disruption != inPlace:
+		d.uncertain = append(d.uncertain, id)
+	}
+	d.entries = append(d.entries, e)
+	d.identities[id] = identity.Beside(e.Attributes, leavesOf(next))
 }
 
 func leavesOf(resource value) []changeset.Attribute {
@@ -93,7 +118,7 @@ func actionOf(c types.ResourceChange) (action changeset.Action, disruption strin
 	case c.Action == types.ChangeActionRemove && c.PolicyAction == types.PolicyActionRetain:
 		return changeset.Forget, ""
 	case c.Action == types.ChangeActionRemove:
-		return changeset.Delete, "destroy"
+		return changeset.Delete, destroys
 	case c.Replacement == types.ReplacementTrue:
 		return changeset.Replace, "replace"
 	case c.Replacement == types.ReplacementFalse || c.Action == "":
@@ -129,14 +154,26 @@ func reasons(change types.ResourceChange) map[string]reason {
 		if detail.Target == nil {
 			continue
 		}
-		name := cmp.Or(aws.ToString(detail.Target.Name), "@"+string(detail.Target.Attribute))
-		if detail.Target.Attribute == types.ResourceAttributeTags {
-			name = "Tags"
-		}
-		cause, _, _ := strings.Cut(aws.ToString(detail.CausingEntity), ".")
-		all[name] = reason{true, all[name].replaces || detail.Target.RequiresRecreation == types.RequiresRecreationAlways, append(all[name].causes, cause)}
+		name := settingOf(detail)
+		all[name] = reason{true, all[name].replaces || detail.Target.RequiresRecreation == types.RequiresRecreationAlways, append(all[name].causes, causeOf(detail))}
 	}
 	return all
+}
+
+func settingOf(detail types.ResourceChangeDetail) string {
+	switch {
+	case detail.Target == nil:
+		return ""
+	case detail.Target.Attribute == types.ResourceAttributeTags:
+		return "Tags"
+	}
+	return cmp.Or(aws.ToString(detail.Target.Name), "@"+string(detail.Target.Attribute))
+}
+
+// causeOf returns the parameter or resource that changes a setting, or "".
+func causeOf(detail types.ResourceChangeDetail) string {
+	cause, _, _ := strings.Cut(aws.ToString(detail.CausingEntity), ".")
+	return cause
 }
 
 func attributes(old, next value, change types.ResourceChange) (all []changeset.Attribute) {

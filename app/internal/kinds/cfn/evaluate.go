@@ -15,19 +15,26 @@ type evaluator struct {
 	*template
 
 	refs, exports, stackOutputs, conditions fields
+	attributes                              map[reference]value // the outputs of nested stacks
 }
 
 func newEvaluator(t *template, parameters, pseudo map[string]string) *evaluator {
-	e := &evaluator{template: t, refs: fields{"AWS::NoValue": {}}, conditions: fields{}}
+	e := &evaluator{template: t, refs: fields{"AWS::NoValue": {}}, conditions: fields{}, attributes: map[reference]value{}}
 	for name, s := range pseudo {
 		e.refs[name] = digest.StringOf(s)
 	}
 	for name, s := range parameters {
-		if e.refs[name] = digest.StringOf(s); isList(t.parameters().Get(name)) {
-			e.refs[name] = mapChildren(listOf(strings.Split(s, ",")), func(v value) value { return digest.StringOf(strings.TrimSpace(text(v))) })
-		}
+		e.bind(name, digest.StringOf(s))
 	}
 	return e
+}
+
+// bind gives a parameter a value.
+func (e *evaluator) bind(name string, v value) {
+	if isText(v) && isList(e.parameters().Get(name)) {
+		v = mapChildren(listOf(strings.Split(text(v), ",")), func(v value) value { return digest.StringOf(strings.TrimSpace(text(v))) })
+	}
+	e.refs[name] = v
 }
 
 func pseudoParameters(partition, region, account, stack string) map[string]string {
@@ -48,7 +55,7 @@ func (s step) offline(t *template, parameters map[string]string) *evaluator {
 // mark replaces unknown and NoEcho parameters by markers.
 func (e *evaluator) mark(unknown, secret []string) *evaluator {
 	for _, name := range secret {
-		e.refs[name] = call(fnSecret, digest.StringOf(name))
+		e.refs[name] = secretMarker(name, false)
 	}
 	for _, name := range unknown {
 		if !slices.Contains(secret, name) {
@@ -62,12 +69,21 @@ func (e *evaluator) mark(unknown, secret []string) *evaluator {
 // section evaluates the resources or outputs whose condition is not known to be false.
 func (e *evaluator) section(key string) fields {
 	all := fields{}
-	for name, v := range fieldsOf(e.Get(key)) {
-		if !e.condition(text(v.Get(fnCondition))).Equal(digest.BoolOf(false)) {
-			all[name] = e.eval(v)
+	for _, name := range e.Get(key).Keys() {
+		if v := e.member(key, name); !v.IsAbsent() {
+			all[name] = v
 		}
 	}
 	return all
+}
+
+// member is one value of section.
+func (e *evaluator) member(key, name string) value {
+	v := e.Get(key).Get(name)
+	if e.condition(text(v.Get(fnCondition))).Equal(digest.BoolOf(false)) {
+		return value{}
+	}
+	return e.eval(v)
 }
 
 // used evaluates everything that is deployed.
@@ -80,6 +96,17 @@ func (e *evaluator) imports() (names []string) {
 	for _, arg := range argsOf(e.used(), fnImport) {
 		if isText(arg) && !slices.Contains(names, text(arg)) {
 			names = append(names, text(arg))
+		}
+	}
+	return names
+}
+
+// reads lists the imports and the outputs of other stacks, as kinds.Links names them.
+func (e *evaluator) reads() []string {
+	names := e.imports()
+	for _, arg := range argsOf(e.used(), fnStackOutput) {
+		if name := outputLink(arg); name != "" {
+			names = append(names, name)
 		}
 	}
 	return names
@@ -105,6 +132,10 @@ func (e *evaluator) eval(v value) value {
 		return mapChildren(v, e.eval)
 	case fnRef:
 		if known, ok := e.refs[text(arg)]; ok {
+			return known
+		}
+	case fnGetAtt:
+		if known, ok := e.attributes[referenceTo(arg)]; ok {
 			return known
 		}
 	case fnSub:

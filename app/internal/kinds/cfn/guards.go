@@ -3,6 +3,7 @@ package cfn
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine/changeset"
@@ -21,21 +22,57 @@ func (c *client) guardReplacements(d *diff) error {
 	case len(d.unknown) > 0:
 		return noPreview(`onReplace is "block", and the new values may replace ` + strings.Join(ids, ", "))
 	}
-	return userError(`%s: the change replaces or may replace %s; undo it, or set onReplace to "allow"`, c.source.at(resourcesKey, ids[0]), strings.Join(ids, ", "))
+	return userError(`%s: the change replaces or may replace %s; undo it, or set onReplace to "allow"`, d.at(ids[0]), strings.Join(ids, ", "))
+}
+
+// at returns the file and line of an entry's resource.
+func (d *diff) at(address string) string {
+	for _, child := range d.children {
+		if strings.HasPrefix(address, child.prefix) {
+			return child.at(address)
+		}
+	}
+	return d.source.at(resourcesKey, strings.TrimPrefix(address, d.prefix))
+}
+
+// guard checks a whole tree of stacks.
+func (c *client) guard(ctx context.Context, root *diff) error {
+	var deleted, exported []string
+	for _, d := range root.all() {
+		deleted = append(deleted, d.deletedStacks...)
+		for _, output := range d.exact.section(outputsKey) {
+			exported = append(exported, text(exportOf(output)))
+		}
+	}
+	for _, d := range root.all() {
+		for _, name := range d.exact.imports() {
+			if !root.inTree() || !slices.Contains(exported, name) {
+				return userError("%s: no stack exports %s; correct the name, or deploy its stack first", d.source.at(name), name)
+			}
+		}
+		if err := c.guardExports(ctx, d, deleted); err != nil {
+			return err
+		}
+	}
+	return c.guardReplacements(root)
 }
 
 // guardExports refuses now what CloudFormation would roll back after updating the resources.
-func (c *client) guardExports(ctx context.Context, d *diff) error {
+// Removed children are deleted last, so they may import only from each other.
+func (c *client) guardExports(ctx context.Context, d *diff, deleted []string) error {
 	for _, e := range d.exports {
 		stacks, err := c.importers(ctx, e.name)
 		if err != nil {
 			return err
 		}
+		if ofRemovedChild := strings.Contains(e.output, separator); ofRemovedChild {
+			stacks = slices.DeleteFunc(stacks, func(name string) bool { return slices.Contains(deleted, name) })
+		}
 		what := fmt.Sprintf("the export %s, which is imported by %s", e.name, strings.Join(stacks, ", "))
 		switch {
 		case len(stacks) == 0:
 		case e.likelihood == certainly:
-			return userError("%s: this changes or removes %s; keep the export until a separate change has removed those imports", c.source.at(outputsKey, e.output), what)
+			return userError("%s: this changes or removes %s; keep the export until a separate change has removed those imports", d.source.at(outputsKey, e.output), what)
 		default:
 			c.warn("This may change " + what + ". If it does, the apply fails.")
 		}

@@ -3,9 +3,9 @@ package cfn
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -30,21 +30,39 @@ func (s step) outputs(ctx context.Context, t engine.Target) (map[string]engine.O
 	if err != nil {
 		return nil, c.explain(ctx, err)
 	}
-	deployed, err := c.deployedTemplate(ctx, live, types.TemplateStageOriginal)
-	if err != nil {
-		return nil, c.explain(ctx, err)
-	}
-	return live.outputs(deployed), nil
+	outputs, err := c.readOutputs(ctx, live)
+	return outputs, c.explain(ctx, err)
 }
 
-func (s stack) outputs(t *template) map[string]engine.Output {
-	all, sensitive := map[string]engine.Output{}, t.sensitiveOutputs()
-	for _, o := range s.Outputs {
-		name := aws.ToString(o.OutputKey)
-		generated := t.Get(outputsKey).Get(name).IsAbsent()
-		all[name] = engine.Output{Value: digest.StringOf(aws.ToString(o.OutputValue)), Sensitive: slices.Contains(sensitive, name) || generated && len(sensitive) > 0}
+// readOutputs leaves out the children of another tool's stack, which the credentials may not be able to read.
+func (c *client) readOutputs(ctx context.Context, s stack) (map[string]engine.Output, error) {
+	live, err := c.readTemplates(ctx, s)
+	ours := func(resource value) bool { return strings.HasPrefix(text(locationOf(resource)), handlePrefix) }
+	if err == nil && slices.ContainsFunc(items(live.processed.Get(resourcesKey)), ours) {
+		err = c.readChildren(ctx, live)
 	}
+	if err != nil {
+		return nil, err
+	}
+	return live.outputs(secrecyOf(live.original)), nil
+}
+
+// outputs returns the stack's outputs, and those that its descendants export, so that an importer can wait for them.
+func (t *tree) outputs(s *secrecy) map[string]engine.Output {
+	all := map[string]engine.Output{}
+	t.addOutputs(all, s, "")
 	return all
+}
+
+func (t *tree) addOutputs(all map[string]engine.Output, s *secrecy, prefix string) {
+	for _, o := range t.Outputs {
+		if name := aws.ToString(o.OutputKey); prefix == "" || o.ExportName != nil {
+			all[prefix+name] = engine.Output{Value: digest.StringOf(aws.ToString(o.OutputValue)), Sensitive: s.hides(name)}
+		}
+	}
+	for id, child := range t.children {
+		child.addOutputs(all, s.child(id), prefix+id+separator)
+	}
 }
 
 // likelihood says whether a value changes.
@@ -61,12 +79,18 @@ type exportChange struct {
 	likelihood   likelihood
 }
 
+func (d *diff) stackEntry(name string) changeset.Entry {
+	e := changeset.Entry{Address: stackAddress(name), Name: name, Type: stackType, Action: changeset.Create}
+	if d.live.deployed() {
+		e.Action = changeset.Update
+		e.Disruption = inPlace
+	}
+	return e
+}
+
 // compareStack adds an entry for parameters and outputs, which a change set does not list.
 func (d *diff) compareStack(name string, source *template) {
-	e := changeset.Entry{Address: "stack/" + name, Name: name, Type: stackType, Action: changeset.Create}
-	if d.live.deployed() {
-		e.Action, e.Disruption = changeset.Update, inPlace
-	}
+	e := d.stackEntry(name)
 	for _, key := range keysOf(fieldsOf(d.previous.parameters()), fieldsOf(source.parameters())) {
 		if !slices.Contains(source.noEcho(), key) || !slices.Contains(d.previous.noEcho(), key) {
 			a := changeset.Attribute{Path: "Parameters." + key, Before: d.before.refs[key], After: d.after.refs[key]}
@@ -75,7 +99,9 @@ func (d *diff) compareStack(name string, source *template) {
 			}
 		}
 	}
-	if e.Attributes = append(e.Attributes, d.compareOutputs()...); len(e.Attributes) > 0 || !d.live.deployed() {
+	conceal(e.Attributes, append(source.feedsSecrets(), d.live.original.feedsSecrets()...))
+	e.Attributes = append(e.Attributes, d.compareOutputs()...)
+	if len(e.Attributes) > 0 || !d.live.deployed() {
 		d.entries = append(d.entries, e)
 	}
 }
@@ -96,6 +122,9 @@ func (d *diff) compareOutputs() (all []changeset.Attribute) {
 	}
 	for _, name := range keysOf(values, exact) {
 		secret := calls(before[name], fnSecret) || calls(after[name], fnSecret)
+		if change(name, name) == certainly {
+			d.certainMoves = append(d.certainMoves, name)
+		}
 		if change(name, name) != never {
 			next := valueOf(exact, name)
 			d.moves = append(d.moves, name)
@@ -125,16 +154,22 @@ func (d *diff) compareOutputs() (all []changeset.Attribute) {
 // changes compares a deployed value with its new expression. An update in place is assumed to
 // leave a resource's attributes as they are.
 func (d *diff) changes(deployed, before, after, exact value) likelihood {
+	// A secret or another stack's output can change while the expression stays.
+	reread := isText(exact) && (calls(after, fnSecret) || len(d.exact.stackOutputs) > 0)
 	switch {
 	case deployed.Equal(exact):
 		return never
+	case d.inTree() && !deployed.IsAbsent() && same(before, after) && !reread && !d.mayChange(after):
+		return never // the change set of a tree is never empty, so a doubt would be a change in every plan
+	case slices.ContainsFunc(referencesIn(exact), func(r reference) bool { return slices.Contains(d.changedOutputs, r) }):
+		return certainly
 	case deployed.IsAbsent() || exact.IsAbsent() || isText(exact) || refersTo(exact, d.replaced...):
 		return certainly
 	case calls(exact, fnUnknown):
 		return possibly
 	case !same(before, after) && !isText(before):
 		return certainly
-	case isText(before) || calls(after, fnSecret) || refersTo(exact, d.uncertain...):
+	case isText(before) || calls(after, fnSecret) || refersTo(exact, d.uncertain...) || d.parent != nil && d.mayChange(exact):
 		return possibly
 	}
 	return never

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 
@@ -37,6 +38,14 @@ type plan struct {
 	Digest    digest.Digest `json:"digest"`
 	// Salt keeps the hash of the file from confirming a guessed secret.
 	Salt string `json:"salt,omitempty"`
+	// Files has the nested and included files, by path.
+	Files map[string]string `json:"files,omitempty"`
+
+	Destroy bool `json:"destroy,omitempty"`
+	// Deletes is the ID of the stack to destroy, or of a failed creation to delete first.
+	Deletes  string            `json:"deletes,omitempty"`
+	Versions string            `json:"versions,omitempty"` // of the tree to destroy
+	Remains  []changeset.Entry `json:"remains,omitempty"`  // of the failed creation
 }
 
 var errMoved = engine.Tell(errors.New("the stack, its account or a value that it reads is not as it was planned, so nothing was applied; plan again"))
@@ -56,17 +65,27 @@ func (driver) Preview(ctx context.Context, t engine.Target, unknown []project.Re
 	if err != nil {
 		return engine.Planned{}, err
 	}
+	if p.Destroy {
+		planned, err := c.planDestroy(ctx, t)
+		return planned, c.explain(ctx, err)
+	}
 	planned, err := c.makePlan(ctx, t, unknown)
 	return planned, c.explain(ctx, err)
 }
 
 func newPlan(t engine.Target) (*plan, error) {
-	if t.Instance != "" || t.Destroy {
+	if t.Instance != "" {
 		return nil, userError("cfn-deploy does not support pull request environments")
 	}
 	s, err := stepOf(t)
 	if err != nil {
 		return nil, err
+	}
+	p := &plan{step: s, ChangeSet: newName(applyPrefix), Destroy: t.Destroy, Files: map[string]string{}}
+	p.addSecrets(digest.ArrayOf(t.Secrets...))
+	if t.Destroy { // the deployed templates decide what is deleted
+		p.Inputs = nil
+		return p, nil
 	}
 	projectDir, err := filepath.Rel(t.Worktree, t.ProjectDir)
 	if err != nil {
@@ -81,21 +100,27 @@ func newPlan(t engine.Target) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	source, err := parseTemplate(name, data)
+	b := newBundle(repo.FS(), p.Files)
+	source, err := b.load(name, string(data))
 	if err != nil {
 		return nil, err
 	}
-	p := &plan{step: s, File: name, Body: source.body, ChangeSet: newName(applyPrefix)}
-	secrets, e := []value{digest.ArrayOf(t.Secrets...)}, newEvaluator(source, source.parameterValues(s.Inputs), nil)
-	for _, name := range source.noEcho() {
-		secrets = append(secrets, e.refs[name])
-	}
-	walk(stringScalars(digest.ArrayOf(secrets...)), func(v value) {
+	p.File = name
+	p.Body = source.written
+	s.visitOffline(newEvaluator(source, source.parameterValues(s.Inputs), nil), "", func(_ string, e *evaluator) {
+		for _, name := range e.noEcho() {
+			p.addSecrets(e.refs[name])
+		}
+	})
+	return p, b.check()
+}
+
+func (p *plan) addSecrets(secrets value) {
+	walk(stringScalars(secrets), func(v value) {
 		if text(v) != "" {
 			p.Secrets = append(p.Secrets, text(v))
 		}
 	})
-	return p, source.check()
 }
 
 func (c *client) makePlan(ctx context.Context, t engine.Target, unknown []project.Read) (engine.Planned, error) {
@@ -112,14 +137,18 @@ func (c *client) makePlan(ctx context.Context, t engine.Target, unknown []projec
 	if err == nil {
 		err = c.sweep(ctx)
 	}
+	if err == nil {
+		err = c.planRecreation(ctx, live)
+	}
 	if err != nil {
 		return engine.Planned{}, err
 	}
+	c.Version = live.version()
 	set := &changeSet{name: newName(planPrefix)}
 	d, err := c.compare(ctx, set, live, unknown)
 	c.release(ctx, set)
 	// These can be due to a stand-in, or to something that the upstream has yet to create.
-	if len(unknown) > 0 && says(err, standInText, "EarlyValidation", "Fn::Select", "Fn::Cidr", "Unable to fetch parameters") {
+	if len(unknown) > 0 && says(err, standInText, nestedFailure, "EarlyValidation", "Fn::Select", "Fn::Cidr", "Unable to fetch parameters") {
 		err = noPreview("CloudFormation needs the real values: " + c.mask(err.Error()))
 	}
 	if err != nil {
@@ -130,8 +159,6 @@ func (c *client) makePlan(ctx context.Context, t engine.Target, unknown []projec
 
 func (c *client) checkStatus(s stack) error {
 	next := map[types.StackStatus]string{
-		types.StackStatusRollbackComplete:     "its creation failed, so run `aws cloudformation delete-stack",
-		types.StackStatusRollbackFailed:       "its creation failed, so run `aws cloudformation delete-stack",
 		types.StackStatusDeleteFailed:         "run `aws cloudformation delete-stack",
 		types.StackStatusUpdateRollbackFailed: "run `aws cloudformation continue-update-rollback",
 		types.StackStatusCreateFailed:         "run `aws cloudformation rollback-stack",
@@ -145,13 +172,20 @@ func (c *client) checkStatus(s stack) error {
 
 // compare creates a change set and works out what it would do. The caller releases the set.
 func (c *client) compare(ctx context.Context, set *changeSet, live stack, unknown []project.Read) (d *diff, err error) {
+	if c.Deletes != "" && aws.ToString(live.StackId) == c.Deletes {
+		live = stack{}
+	}
 	if err := cmp.Or(c.checkStatus(live), c.checkSecretInputs(), c.source.checkInputs(c.Inputs, c.previousSecrets(live))); err != nil {
 		return nil, err
 	}
-	d = &diff{set: set, live: live, next: c.source}
-	if d.previous, err = c.deployedTemplate(ctx, live, types.TemplateStageProcessed); err != nil {
+	deployed, err := c.readTemplates(ctx, live)
+	if err == nil && deployed.processed.nests() {
+		err = c.readChildren(ctx, deployed)
+	}
+	if err != nil {
 		return nil, err
 	}
+	d = newDiff(set, deployed, c.source)
 	if err := c.standIns(d, unknown); err != nil {
 		return nil, err
 	}
@@ -161,37 +195,45 @@ func (c *client) compare(ctx context.Context, set *changeSet, live stack, unknow
 	if d.where, err = arn.Parse(set.stackID); err != nil {
 		return nil, err
 	}
-	if now, err := c.describe(ctx, c.Stack); err != nil || now.version() != live.version() {
+	if now, err := c.describe(ctx, c.Stack); err != nil || now.version() != c.Version {
 		return nil, cmp.Or(err, errMoved)
 	}
-	if set.empty {
-		if len(d.next.transforms()) == 0 && !same(d.previous.value, d.next.value) {
-			c.warn(c.File + " differs from the deployed template, but CloudFormation finds nothing to update. The difference is deployed with the next change.")
+	if !set.empty {
+		if err := c.listChanges(ctx, d); err != nil {
+			return nil, err
 		}
-		return d, nil
 	}
-	if err := c.evaluate(ctx, d); err != nil {
-		return nil, err
+	if len(d.entries) == 0 && len(c.source.transforms()) == 0 && !same(d.previous.value, d.next.value) {
+		c.warn(c.File + " differs from the deployed template, but CloudFormation finds nothing to update. The difference is deployed with the next change.")
 	}
-	d.compareResources()
-	// Set only now, because a resource may hold an older value. An output has its deployed one to compare.
-	d.before.stackOutputs = d.after.stackOutputs
-	d.compareStack(c.Stack, c.source)
-	return d, cmp.Or(c.guardReplacements(d), c.guardExports(ctx, d))
+	c.compareRole(d)
+	d.entries = append(d.entries, c.Remains...)
+	return d, nil
 }
 
-// evaluate prepares the evaluators of both templates.
-func (c *client) evaluate(ctx context.Context, d *diff) (err error) {
-	if d.next, err = c.processed(ctx, d.set, d.live, d.next); err != nil {
+func (c *client) listChanges(ctx context.Context, d *diff) error {
+	if err := c.evaluate(ctx, d); err != nil {
 		return err
 	}
-	original := d.previous
-	if len(original.noEcho()) > 0 {
-		if original, err = c.deployedTemplate(ctx, d.live, types.TemplateStageOriginal); err != nil {
+	if d.inTree() {
+		d.markRotated()
+		if err := c.compareTree(ctx, d); err != nil {
 			return err
 		}
+	} else {
+		d.compareResources()
 	}
-	for _, t := range []*template{original, c.source} {
+	d.compareStack(c.Stack, c.source)
+	return c.guard(ctx, d)
+}
+
+// evaluate prepares the evaluators of the root's templates.
+func (c *client) evaluate(ctx context.Context, d *diff) (err error) {
+	d.next, err = c.processed(ctx, d)
+	if err != nil {
+		return err
+	}
+	for _, t := range []*template{d.live.original, c.source} {
 		d.inlinedSecrets = d.inlinedSecrets || t.inlinesParameters() && len(t.noEcho()) > 0
 	}
 	values, reported := c.parameterValues(d.next), resolved(d.set.parameters)
@@ -203,7 +245,13 @@ func (c *client) evaluate(ctx context.Context, d *diff) (err error) {
 	d.before = newEvaluator(d.previous, resolved(d.live.Parameters), pseudo).mark(nil, append(d.previous.noEcho(), d.next.noEcho()...))
 	d.after = newEvaluator(d.next, values, pseudo).mark(d.unknown, d.next.noEcho())
 	d.exact = newEvaluator(d.next, values, pseudo).mark(d.unknown, nil)
-	if d.exact.stackOutputs, err = c.readStackOutputs(ctx, d); err != nil {
+	return c.readShared(ctx, d)
+}
+
+// readShared gives the evaluators the exports and outputs of other stacks.
+func (c *client) readShared(ctx context.Context, d *diff) (err error) {
+	d.exact.stackOutputs, err = c.readStackOutputs(ctx, d)
+	if err != nil {
 		return err
 	}
 	d.after.stackOutputs = d.exact.stackOutputs
@@ -212,9 +260,6 @@ func (c *client) evaluate(ctx context.Context, d *diff) (err error) {
 	}
 	exports, err := c.exports(ctx)
 	d.before.exports, d.after.exports, d.exact.exports = exports, exports, exports
-	if missing := d.exact.imports(); err == nil && len(missing) > 0 {
-		return userError("%s: no stack exports %s; correct the name, or deploy its stack first", c.source.at(missing[0]), missing[0])
-	}
 	return err
 }
 
@@ -227,6 +272,11 @@ func (c *client) destination(d *diff) string {
 func (c *client) ssmHash(d *diff) string {
 	values := resolved(d.set.parameters)
 	maps.DeleteFunc(values, func(name, _ string) bool { return !isSSM(c.source.parameters().Get(name)) })
+	for _, child := range d.all()[1:] {
+		for name, stored := range child.storedValues() {
+			values[child.prefix+name] = stored
+		}
+	}
 	if len(values) == 0 {
 		return ""
 	}
@@ -247,20 +297,22 @@ func (c *client) digestWith(d *diff, all []changeset.Entry, secrets ...string) (
 	if err != nil {
 		return digest.Digest{}, err
 	}
-	return digest.Of(kindName, listOf(append([]string{c.destination(d), c.ssmHash(d), c.Body, digest.ObjectOf(c.Inputs).String(), string(entries)}, secrets...)))
+	// The body has the included files and the hashes of the children.
+	return digest.Of(kindName, listOf(append([]string{c.destination(d) + c.roleHash(), c.ssmHash(d), c.source.body, digest.ObjectOf(c.Inputs).String(), string(entries)}, secrets...)))
 }
 
 func (c *client) save(t engine.Target, d *diff) (p engine.Planned, err error) {
-	c.Version = d.live.version()
 	if c.Digest, err = c.digestOf(d); err != nil {
 		return p, err
 	}
 	p = engine.Planned{
 		Target: t, NoChanges: len(d.entries) == 0, Moves: d.moves, Warnings: c.warnings, State: c.destination(d),
-		Engine: c.destination(d) + " " + c.File + c.ssmHash(d),
+		Engine: c.destination(d) + " " + c.File + c.ssmHash(d) + c.roleHash(),
 	}
 	if !p.NoChanges {
-		p.Warnings = append(p.Warnings, c.source.warnings()...)
+		for _, s := range d.all() {
+			p.Warnings = append(p.Warnings, s.source.warnings(s.prefix)...)
+		}
 	}
 	hideAll := len(t.Secrets) > 0 || d.inlinedSecrets
 	for _, e := range d.entries {

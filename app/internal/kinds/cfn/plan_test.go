@@ -40,6 +40,7 @@ func TestBadInputIsNamed(t *testing.T) {
 	for more, want := range map[string]string{
 		"endpoint: '" + a.URL + "'": "ask the operator", "inputs: {Q: x}": "no parameter Q", "stack: a_b": "not a valid stack name",
 		"onReplace: snapshot-first": "UpdateReplacePolicy", "previewChangeset: false": "remove", "region: nowhere": "not an AWS region",
+		"roleArn: deploy": "ARN of an IAM role", "delete: all": "owned-only",
 	} {
 		a.refuses(item(""), more, want)
 	}

@@ -1,6 +1,7 @@
 package cfn
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -40,6 +41,11 @@ func progressOf(status types.StackStatus, events []types.StackEvent) run.Progres
 // afterFailedCleanup returns the progress of an update that could not delete some old resources.
 func afterFailedCleanup(events []types.StackEvent) run.Progress {
 	var p run.Progress // unknown unless the events name them
+	if slices.ContainsFunc(events, func(e types.StackEvent) bool {
+		return e.ResourceStatus == types.ResourceStatusDeleteFailed && aws.ToString(e.ResourceType) == stackType
+	}) {
+		return byLastEvent(events) // a removed child may have stopped before some of its resources
+	}
 	for _, e := range events {
 		switch id := aws.ToString(e.LogicalResourceId); e.ResourceStatus {
 		case types.ResourceStatusDeleteFailed:
@@ -48,6 +54,28 @@ func afterFailedCleanup(events []types.StackEvent) run.Progress {
 		case types.ResourceStatusDeleteComplete:
 			p.Set(id, changeset.Delete, run.Operation{Outcome: record.OutcomeApplied})
 		}
+	}
+	return p
+}
+
+// progressOfDeletion returns what is left of a stack that could not be deleted.
+func progressOfDeletion(stack string, events []types.StackEvent) run.Progress {
+	p := byLastEvent(events)
+	p.End(stackAddress(stack), record.OutcomeFailed)
+	if len(events) > 0 {
+		p.Rest = record.OutcomeNotStarted
+	}
+	return p
+}
+
+// byLastEvent is for an operation that does not roll back.
+func byLastEvent(events []types.StackEvent) (p run.Progress) {
+	for _, e := range events {
+		outcome := record.OutcomeFailed
+		if strings.HasSuffix(string(e.ResourceStatus), "_COMPLETE") || e.ResourceStatus == types.ResourceStatusDeleteSkipped {
+			outcome = record.OutcomeApplied
+		}
+		p.End(aws.ToString(e.LogicalResourceId), outcome)
 	}
 	return p
 }

@@ -65,7 +65,7 @@ func (c *client) checkSecretInputs() error {
 // publicDigest covers only what the plan shows if a secret is not in the repository. Otherwise a
 // reader of the ledger could test guesses against it.
 func (c *client) publicDigest(d *diff, shown []changeset.Entry) (digest.Digest, error) {
-	if len(c.SecretInputs) == 0 && len(c.previousSecrets(d.live)) == 0 && !d.readsSecrets {
+	if len(c.SecretInputs) == 0 && len(c.previousSecrets(d.live.stack)) == 0 && !d.readsSecrets {
 		return c.Digest, nil
 	}
 	c.Salt = rand.Text()

@@ -25,12 +25,23 @@ func (c *client) standIns(d *diff, reads []project.Read) error {
 		return noPreview("AWS::LanguageExtensions needs the real values")
 	}
 	current := resolved(d.live.Parameters)
-	imported := c.offline(d.previous, current).imports()
+	var imported, nested []string
+	for _, s := range d.live.all() {
+		imported = append(imported, c.offline(s.processed, resolved(s.Parameters)).imports()...)
+	}
+	c.visitOffline(c.offline(d.next, d.next.parameterValues(c.Inputs)), "", func(prefix string, e *evaluator) {
+		if prefix != "" {
+			nested = append(nested, e.reads()...)
+		}
+	})
 	for _, read := range reads {
 		name := read.Path[1]
 		if read.Path[0] == kinds.ImportPath {
 			if slices.Contains(imported, name) { // an export cannot change while it is imported
 				continue
+			}
+			if slices.Contains(nested, name) {
+				return noPreview("a nested stack imports " + name + ", which is not known yet")
 			}
 			name = "ChantImport" + strconv.Itoa(len(d.unknown))
 			d.next = c.offline(d.next, d.next.parameterValues(c.Inputs)).replaceImport(read.Path[1], name)
@@ -112,8 +123,9 @@ func (e *evaluator) replaceImport(export, parameter string) *template {
 	sections, parameters := fieldsOf(replace(e.typed)), fieldsOf(e.typed.Get(parametersKey))
 	parameters[parameter] = digest.ObjectOf(fields{"Type": digest.StringOf("String")})
 	sections[parametersKey] = digest.ObjectOf(parameters)
-	v := digest.ObjectOf(sections)
-	return &template{value: stringScalars(v), typed: v, file: e.file, body: v.String()}
+	replaced := *e.template
+	replaced.rewrite(digest.ObjectOf(sections))
+	return &replaced
 }
 
 // named returns a body that has the same resources under a temporary stack name as under the real one.

@@ -25,15 +25,18 @@ const (
 type template struct {
 	value
 
-	typed      value // with its numbers and booleans, for copies that the service reads
-	file, body string
-	duplicate  *yaml.Node // a repeated key
-	nodes      int
+	typed         value // with its numbers and booleans, for copies that the service reads
+	file          string
+	written, body string               // as in the file, and as it is sent
+	duplicate     *yaml.Node           // a repeated key
+	children      map[string]*template // by logical ID
+	// These count towards limits.
+	nodes, included, descendants int
 }
 
 func parseTemplate(file string, data []byte) (*template, error) {
 	data = declare.UTF8(data)
-	t := &template{file: file, body: string(data)}
+	t := &template{file: file, written: string(data), body: string(data)}
 	if v, err := digest.Decode(data); err == nil {
 		t.value, t.typed = stringScalars(v), v
 		return t, nil
@@ -52,6 +55,12 @@ func parseTemplate(file string, data []byte) (*template, error) {
 		return nil, userError("%s: %v; use fewer aliases", file, err)
 	}
 	return t, nil
+}
+
+func (t *template) rewrite(typed value) {
+	t.typed = typed
+	t.value = stringScalars(typed)
+	t.body = typed.String()
 }
 
 func stringScalars(v value) value {
@@ -133,13 +142,13 @@ func (t *template) at(words ...string) string {
 	for _, word := range words {
 		word = regexp.QuoteMeta(strings.ToValidUTF8(word, ""))
 		for _, pattern := range []string{`(?m)^["']?` + word + `["']?\s*:`, `\b` + word + `["']? *:[^:]`, `\b` + word + `\b`} {
-			if found := regexp.MustCompile(pattern).FindStringIndex(t.body[offset:]); found != nil {
+			if found := regexp.MustCompile(pattern).FindStringIndex(t.written[offset:]); found != nil {
 				offset += found[0]
 				break
 			}
 		}
 	}
-	return fmt.Sprintf("%s:%d", t.file, 1+strings.Count(t.body[:offset], "\n"))
+	return fmt.Sprintf("%s:%d", t.file, 1+strings.Count(t.written[:offset], "\n"))
 }
 
 func (t *template) parameters() value { return t.Get(parametersKey) }
@@ -169,12 +178,6 @@ func exportOf(output value) value { return output.Get("Export").Get("Name") }
 
 func (t *template) noEcho() []string {
 	return slices.DeleteFunc(slices.Clone(t.parameters().Keys()), func(name string) bool { return !isTrue(t.parameters().Get(name).Get("NoEcho")) })
-}
-
-// sensitiveOutputs lists the outputs that use a NoEcho parameter, which CloudFormation does not mask.
-func (t *template) sensitiveOutputs() []string {
-	outputs, secret := t.Get(outputsKey), t.noEcho()
-	return slices.DeleteFunc(slices.Clone(outputs.Keys()), func(name string) bool { return !refersTo(outputs.Get(name), secret...) })
 }
 
 // parameterValues returns the text of each parameter that has an input or a default.

@@ -14,7 +14,7 @@ import (
 // withCauses replaces the reason of a change set that failed validation, which only refers to its events.
 func (c *client) withCauses(ctx context.Context, set *changeSet, reason string) string {
 	if !strings.Contains(reason, "EarlyValidation") && !strings.Contains(reason, "DescribeEvents") {
-		return reason
+		return c.withChildCause(ctx, reason)
 	}
 	var causes []string
 	for pages := cf.NewDescribeEventsPaginator(c.api, &cf.DescribeEventsInput{ChangeSetName: &set.id, StackName: &set.stackID}); pages.HasMorePages(); {

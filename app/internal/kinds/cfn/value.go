@@ -63,6 +63,16 @@ func fieldsOf(v value) fields {
 	return all
 }
 
+// with returns an object with one member replaced.
+func with(object value, key string, v value) value {
+	if object.Get(key).Equal(v) {
+		return object
+	}
+	all := fieldsOf(object)
+	all[key] = v
+	return digest.ObjectOf(all)
+}
+
 func keysOf[T any](a, b map[string]T) []string {
 	keys := slices.AppendSeq(slices.Collect(maps.Keys(a)), maps.Keys(b))
 	slices.Sort(keys)
@@ -155,18 +165,43 @@ func subParts(arg value) []value {
 	return append(parts, digest.StringOf(s[end:]))
 }
 
-// references returns the parameters and resources that v names.
-func references(v value) (names []string) {
+// reference is a Ref or, with an attribute, an Fn::GetAtt.
+type reference struct{ name, attribute string }
+
+func (r reference) value() value {
+	if r.attribute == "" {
+		return call(fnRef, digest.StringOf(r.name))
+	}
+	return call(fnGetAtt, listOf([]string{r.name, r.attribute}))
+}
+
+func referenceTo(arg value) reference {
+	parts := []string{text(arg) + text(arg.At(0))}
+	for i := 1; i < arg.Len(); i++ {
+		parts = append(parts, literal(arg.At(i)))
+	}
+	name, attribute, _ := strings.Cut(strings.Join(parts, "."), ".")
+	return reference{name, attribute}
+}
+
+func referencesIn(v value) (all []reference) {
 	children := items(v)
 	switch name, arg := function(v); name {
 	case fnRef, fnGetAtt:
-		id, _, _ := strings.Cut(text(arg)+text(arg.At(0)), ".")
-		names = []string{id}
+		all = []reference{referenceTo(arg)}
 	case fnSub:
 		children = subParts(arg)
 	}
 	for _, child := range children {
-		names = append(names, references(child)...)
+		all = append(all, referencesIn(child)...)
+	}
+	return all
+}
+
+// references returns the parameters and resources that v names.
+func references(v value) (names []string) {
+	for _, r := range referencesIn(v) {
+		names = append(names, r.name)
 	}
 	return names
 }

@@ -19,7 +19,10 @@ const (
 type Stack struct {
 	deployment
 
-	Status                                 string
+	Status, Role                           string
+	Protected                              bool // from termination
+	parent                                 string
+	children                               map[string]*Stack
 	id, created, updated, changeSet, token string
 	sets                                   map[string]*changeSet
 	pending                                *deployment
@@ -29,8 +32,9 @@ type Stack struct {
 type changeSet struct {
 	deployment
 
-	id, created string
-	polled      bool
+	id, created, role string
+	stack             *Stack
+	polled            bool
 }
 
 func (s *State) arn(kind, name string) string {
@@ -48,10 +52,12 @@ func nameIn(id string) string {
 
 func (s *State) serve(action string, form url.Values) (result, failure string) {
 	name := nameIn(form.Get("StackName"))
-	st := s.Stacks[name]
+	st := cmp.Or(s.byID[form.Get("StackName")], s.Stacks[name])
 	switch {
 	case action == "CreateChangeSet":
 		return s.createChangeSet(name, form)
+	case s.childSets[form.Get("ChangeSetName")] != nil:
+		return s.childSets[form.Get("ChangeSetName")].read(action, form)
 	case name != "" && st == nil:
 		return "", invalid + "Stack with id " + name + " does not exist"
 	case form.Has("ChangeSetName"):
@@ -61,10 +67,17 @@ func (s *State) serve(action string, form url.Values) (result, failure string) {
 	}
 	switch action {
 	case "DescribeStacks":
-		result = list("Stacks", tags("StackId", st.id, "StackStatus", st.Status, "ChangeSetId", st.changeSet, "LastUpdatedTime", st.updated)+list("Parameters", st.parameters...)+list("Outputs", st.outputs...))
-		if st.pending != nil && !s.Paused {
-			st.finish()
+		result = list("Stacks", tags("StackId", st.id, "StackStatus", st.Status, "ChangeSetId", st.changeSet, "LastUpdatedTime", st.updated,
+			"RoleARN", st.Role, "ParentId", st.parent, "EnableTerminationProtection", strconv.FormatBool(st.Protected))+list("Parameters", st.parameters...)+list("Outputs", st.outputs...))
+		switch {
+		case s.Paused:
+		case st.pending != nil:
+			s.finish(st)
+		case st.Status == deleting:
+			s.finishDeletion(st)
 		}
+	case "ListStackResources":
+		result = page(form, "StackResourceSummaries", st.summaries())
 	case "GetTemplate":
 		result = st.template(form)
 	case "DescribeStackEvents":
@@ -76,7 +89,7 @@ func (s *State) serve(action string, form url.Values) (result, failure string) {
 		}
 		result = page(form, "Summaries", members)
 	case "DeleteStack":
-		delete(s.Stacks, name)
+		failure = s.deleteStack(st, form)
 	case "CancelUpdateStack":
 		st.pending, st.Status = nil, "UPDATE_ROLLBACK_COMPLETE"
 	default:
@@ -106,7 +119,7 @@ func (s *State) serveList(action string, form url.Values) (result, failure strin
 }
 
 func (s *State) createChangeSet(name string, form url.Values) (result, failure string) {
-	st := cmp.Or(s.Stacks[name], &Stack{id: s.arn("stack", name), Status: review, created: s.now(), sets: map[string]*changeSet{}})
+	st := cmp.Or(s.Stacks[name], s.newStack(name))
 	setName, given := form.Get("ChangeSetName"), map[string]string{}
 	for key := range form {
 		if prefix, ok := strings.CutSuffix(key, ".ParameterKey"); ok {
@@ -118,9 +131,9 @@ func (s *State) createChangeSet(name string, form url.Values) (result, failure s
 			}
 		}
 	}
-	d := s.evaluate(name, cmp.Or(form.Get("TemplateBody"), s.Objects[form.Get("TemplateURL")]), given)
+	d := s.evaluate(name, cmp.Or(form.Get("TemplateBody"), s.Objects[form.Get("TemplateURL")]), given, false)
 	switch {
-	case (form.Get("ChangeSetType") == "CREATE") != (st.Status == review) || st.pending != nil || st.Status == "ROLLBACK_COMPLETE":
+	case (form.Get("ChangeSetType") == "CREATE") != (st.Status == review) || !st.updatable():
 		return "", invalid + "Stack:" + st.id + " is in " + st.Status + " state and can not be updated."
 	case st.sets[setName] != nil:
 		return "", "AlreadyExistsException: ChangeSet " + setName + " already exists"
@@ -128,11 +141,44 @@ func (s *State) createChangeSet(name string, form url.Values) (result, failure s
 		return "", invalid + "Member must have length less than or equal to 51200"
 	case d.rejected != "":
 		return "", invalid + d.rejected
-	case d.failed == "" && len(d.changes(st.deployment, false)) == 0 && slices.Equal(d.outputs, st.outputs) && slices.Equal(d.parameters, st.parameters):
-		d.failed = "The submitted information didn't contain changes. Submit different information to create a change set."
+	case strings.HasSuffix(cmp.Or(form.Get("RoleARN"), st.Role), "/deleted"):
+		return "", invalid + "Role is invalid or cannot be assumed"
 	}
-	s.Stacks[name], st.sets[setName] = st, &changeSet{deployment: d, id: s.arn("changeSet", setName), created: s.now()}
-	return tags("Id", st.sets[setName].id, "StackId", st.id), ""
+	set := &changeSet{deployment: d, id: s.arn("changeSet", setName), created: s.now(), role: form.Get("RoleARN"), stack: st}
+	if set.role != "" {
+		s.Passed = append(s.Passed, set.role)
+	}
+	if form.Get("IncludeNestedStacks") == "true" {
+		s.nestSets(set)
+	}
+	if set.failed == "" && set.isEmpty() {
+		set.failed = noChanges
+	}
+	s.Stacks[name] = st
+	s.byID[st.id] = st
+	st.sets[setName] = set
+	return tags("Id", set.id, "StackId", st.id), ""
+}
+
+func (set *changeSet) isEmpty() bool {
+	return len(set.changes(set.stack.deployment, false)) == 0 && slices.Equal(set.outputs, set.stack.outputs) && slices.Equal(set.parameters, set.stack.parameters)
+}
+
+func (set *changeSet) read(action string, form url.Values) (result, failure string) {
+	about := tags("StackId", set.stack.id) + list("Parameters", set.parameters...)
+	switch {
+	case action == "DescribeEvents":
+		return page(form, "OperationEvents", append([]string{tags("EventType", "STACK_EVENT", "OperationStatus", "FAILED")}, set.validations...)), ""
+	case action == "GetTemplate":
+		return set.template(form), ""
+	case action != "DescribeChangeSet":
+		return "", "InvalidChangeSetStatus: Only executable from the root change set."
+	case !set.polled:
+		return tags("Status", "CREATE_IN_PROGRESS"), ""
+	case set.failed != "":
+		return about + tags("Status", "FAILED", "StatusReason", set.failed), ""
+	}
+	return about + tags("Status", "CREATE_COMPLETE") + page(form, "Changes", set.changes(set.stack.deployment, form.Get("IncludePropertyValues") == "true")), ""
 }
 
 func (s *State) serveChangeSet(action string, form url.Values) (result, failure string) {
@@ -142,17 +188,9 @@ func (s *State) serveChangeSet(action string, form url.Values) (result, failure 
 		if set == nil {
 			continue
 		}
-		switch describe := action == "DescribeChangeSet"; {
-		case describe && !set.polled:
-			result = tags("Status", "CREATE_IN_PROGRESS")
-		case describe && set.failed != "":
-			result = tags("Status", "FAILED", "StatusReason", set.failed)
-		case describe:
-			result = tags("Status", "CREATE_COMPLETE") + list("Parameters", set.parameters...) + page(form, "Changes", set.changes(st.deployment, form.Get("IncludePropertyValues") == "true"))
-		case action == "DescribeEvents":
-			result = page(form, "OperationEvents", append([]string{tags("EventType", "STACK_EVENT", "OperationStatus", "FAILED")}, set.validations...))
-		case action == "GetTemplate":
-			result = set.template(form)
+		switch {
+		case action != "DeleteChangeSet" && action != "ExecuteChangeSet":
+			result, failure = set.read(action, form)
 		case action == "DeleteChangeSet" && set.polled:
 			delete(st.sets, name)
 		case !set.polled || set.failed != "":
@@ -160,6 +198,7 @@ func (s *State) serveChangeSet(action string, form url.Values) (result, failure 
 		default:
 			st.Status = map[bool]string{true: "CREATE_IN_PROGRESS", false: "UPDATE_IN_PROGRESS"}[st.Status == review]
 			st.pending, st.changeSet, st.token, st.updated = &set.deployment, set.id, form.Get("ClientRequestToken"), s.now()
+			st.Role = cmp.Or(set.role, st.Role)
 			clear(st.sets)
 		}
 		set.polled = true
@@ -168,27 +207,9 @@ func (s *State) serveChangeSet(action string, form url.Values) (result, failure 
 	return "", "ChangeSetNotFound: ChangeSet [" + name + "] does not exist"
 }
 
-// finish ends an operation. A resource with the property Fail rolls it back.
-func (st *Stack) finish() {
-	next, operation := *st.pending, strings.TrimSuffix(st.Status, "IN_PROGRESS")
-	st.pending = nil
-	for _, id := range sorted(next.resources) {
-		status, reason := "COMPLETE", next.resources[id].properties["Fail"]
-		if reason != "" {
-			status = "FAILED"
-		}
-		st.events = slices.Insert(st.events, 0, tags("EventId", strconv.Itoa(len(st.events)), "ClientRequestToken", st.token, "LogicalResourceId", id, "ResourceStatus", operation+status, "ResourceStatusReason", reason))
-		if reason != "" {
-			st.Status = strings.TrimPrefix(operation+"ROLLBACK_COMPLETE", "CREATE_")
-			return
-		}
-	}
-	st.deployment, st.Status = next, operation+"COMPLETE"
-}
-
 // Update replaces a stack's template, as another tool would.
 func (s *State) Update(name, body string) {
 	st := s.Stacks[name]
-	st.deployment, st.Status, st.changeSet, st.updated = s.evaluate(name, body, nil), "UPDATE_COMPLETE", "", s.now()
+	st.deployment, st.Status, st.changeSet, st.updated = s.evaluate(name, body, nil, true), "UPDATE_COMPLETE", "", s.now()
 	clear(st.sets)
 }

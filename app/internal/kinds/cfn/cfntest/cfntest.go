@@ -40,14 +40,23 @@ type State struct {
 	Age time.Duration
 	// Paused stops updates from finishing.
 	Paused bool
+	// Undeletable has the reasons why resources cannot be deleted, by logical ID.
+	Undeletable map[string]string
+	// Written lists the URL of each upload, and Passed the role of each change set that has one.
+	Written, Passed []string
 
-	serial int
+	serial    int
+	executed  []string // URLs
+	byID      map[string]*Stack
+	childSets map[string]*changeSet
 }
 
 // Start runs a Server until the test ends.
 func Start(t testing.TB) *Server {
 	t.Helper()
 	s := &Server{state: State{Stacks: map[string]*Stack{}, SSM: map[string]string{}, Objects: map[string]string{}}}
+	s.state.byID = map[string]*Stack{}
+	s.state.childSets = map[string]*changeSet{}
 	server := httptest.NewServer(s)
 	t.Cleanup(server.Close)
 	s.URL = server.URL
@@ -76,10 +85,10 @@ func (s *Server) Property(stack, resource, name string) (value string) {
 	return value
 }
 
-// Leftovers lists change sets, empty stacks and uploads.
+// Leftovers lists change sets, empty stacks and the uploads that no executed change set has nested.
 func (s *Server) Leftovers() (names []string) {
 	s.With(func(state *State) {
-		names = sorted(state.Objects)
+		names = slices.DeleteFunc(sorted(state.Objects), func(url string) bool { return slices.Contains(state.executed, url) })
 		for name, st := range state.Stacks {
 			if names = append(names, sorted(st.sets)...); st.Status == review {
 				names = append(names, name)
@@ -97,6 +106,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if r.Method != http.MethodPost {
 		if delete(s.state.Objects, s.URL+r.URL.Path); r.Method == http.MethodPut {
 			s.state.Objects[s.URL+r.URL.Path] = string(body)
+			s.state.Written = append(s.state.Written, s.URL+r.URL.Path)
 		}
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"os"
 	"regexp"
+	"strconv"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
@@ -23,11 +24,15 @@ type deployment struct {
 	validations         []string          // as XML
 	imports             []string
 	rejected, failed    string // by CreateChangeSet, and later
+	url                 string
+	children            map[string]*deployment
+	childSets           map[string]string // IDs, by logical ID
 }
 
 type resource struct {
-	typ, policy string
-	properties  map[string]string
+	typ, policy, status string
+	reads               map[string][]string // the parameters and outputs in each property
+	properties          map[string]string
 }
 
 func (d *deployment) template(form url.Values) string {
@@ -52,14 +57,17 @@ func members(n *yaml.Node, path ...string) map[string]*yaml.Node {
 type evaluation struct {
 	deployment
 
-	state *State
-	root  *yaml.Node
-	refs  map[string]string
+	state     *State
+	root      *yaml.Node
+	refs      map[string]string
+	read      []string
+	executing bool
 }
 
-func (s *State) evaluate(stack, body string, given map[string]string) deployment {
-	e := evaluation{state: s, refs: map[string]string{"AWS::StackName": stack, "AWS::Region": "us-east-1"}}
+func (s *State) evaluate(stack, body string, given map[string]string, executing bool) deployment {
+	e := evaluation{state: s, executing: executing, refs: map[string]string{"AWS::StackName": stack, "AWS::Region": "us-east-1"}}
 	e.deployment = deployment{original: body, processed: body, resources: map[string]resource{}, exports: map[string]string{}, given: given, values: map[string]string{}}
+	e.children = map[string]*deployment{}
 	if s.Transform != nil {
 		e.processed = s.Transform(body)
 	}
@@ -80,10 +88,10 @@ func (s *State) evaluate(stack, body string, given map[string]string) deployment
 		e.parameters = append(e.parameters, tags("ParameterKey", name, "ParameterValue", value, "ResolvedValue", resolved))
 	}
 	for id, n := range members(e.root, "Resources") {
-		r := resource{e.text(members(n)["Type"]), e.text(members(n)["DeletionPolicy"]), map[string]string{}}
-		for name, property := range members(n, "Properties") {
-			r.properties[name] = e.text(property)
+		if !e.holds(e.text(members(n)["Condition"])) {
+			continue
 		}
+		r := e.resource(id, n)
 		if r.properties["Name"] == "taken" {
 			e.failed = "The following hook(s)/validation failed: [AWS::EarlyValidation::ResourceExistenceCheck]. To troubleshoot Early Validation errors, use the DescribeEvents API."
 			e.validations = append(e.validations, tags("EventType", "VALIDATION_ERROR", "LogicalResourceId", id, "ValidationFailureMode", "FAIL",
@@ -95,6 +103,9 @@ func (s *State) evaluate(stack, body string, given map[string]string) deployment
 	}
 	for _, name := range sorted(members(e.root, "Outputs")) {
 		o := members(e.root, "Outputs", name)
+		if !e.holds(e.text(o["Condition"])) {
+			continue
+		}
 		value, export := e.text(o["Value"]), e.text(members(o["Export"])["Name"])
 		e.values[name] = value
 		if e.outputs = append(e.outputs, tags("OutputKey", name, "OutputValue", value, "ExportName", export)); export != "" {
@@ -104,10 +115,31 @@ func (s *State) evaluate(stack, body string, given map[string]string) deployment
 	return e.deployment
 }
 
+func (e *evaluation) resource(id string, n *yaml.Node) resource {
+	r := resource{typ: e.text(members(n)["Type"]), policy: e.text(members(n)["DeletionPolicy"]), properties: map[string]string{}, reads: map[string][]string{}}
+	for name, property := range members(n, "Properties") {
+		e.read = nil
+		r.properties[name] = e.text(property)
+		r.reads[name] = e.read
+	}
+	if r.typ == stackType {
+		e.child(id)
+	}
+	return r
+}
+
+func (e *evaluation) holds(condition string) bool {
+	return condition == "" || e.text(members(e.root, "Conditions")[condition]) == "true"
+}
+
 func (e *evaluation) ref(name string) string {
+	if strings.Contains(name, ".") {
+		return e.attribute(name)
+	}
 	if r := members(e.root, "Resources")[name]; r != nil {
 		return cmp.Or(e.text(members(r, "Properties")["Name"]), name)
 	}
+	e.read = append(e.read, name)
 	return e.refs[name]
 }
 
@@ -116,6 +148,12 @@ var dynamic = regexp.MustCompile(`^\{\{resolve:ssm:(.*)\}\}$`)
 func (e *evaluation) text(n *yaml.Node) string {
 	if n == nil {
 		return ""
+	}
+	if branches := cmp.Or(members(n)["Fn::If"], n); (branches != n || n.Tag == "!If") && len(branches.Content) == 3 {
+		if e.holds(branches.Content[0].Value) {
+			return e.text(branches.Content[1])
+		}
+		return e.text(branches.Content[2])
 	}
 	var parts []string
 	for _, key := range sorted(members(n)) {
@@ -131,7 +169,26 @@ func (e *evaluation) text(n *yaml.Node) string {
 }
 
 func (e *evaluation) call(function, arg string) string {
+	first, rest, _ := strings.Cut(arg, ",")
 	switch function {
+	case "Condition":
+		if members(e.root, "Conditions")[arg] != nil {
+			return strconv.FormatBool(e.holds(arg))
+		}
+	case "Equals":
+		return strconv.FormatBool(first == rest)
+	case "Not":
+		return strconv.FormatBool(arg != "true")
+	case "And":
+		return strconv.FormatBool(!strings.Contains(arg, "false"))
+	case "Or":
+		return strconv.FormatBool(strings.Contains(arg, "true"))
+	case "Select":
+		if first != "0" && strings.Contains(rest, placeholder) {
+			e.failed = "Template error: Fn::Select cannot select nonexistent value at index " + first
+		}
+	case "GetAtt":
+		return e.attribute(arg)
 	case "Ref":
 		return e.ref(arg)
 	case "Sub":
@@ -172,18 +229,23 @@ func (d *deployment) changes(old deployment, values bool) (all []string) {
 		case maps.Equal(before.properties, after.properties) || values && after.properties["Opaque"] != "":
 			continue
 		default:
-			change = modification(before.properties, after.properties)
+			change = d.modification(old, id)
 		}
 		if values {
 			change += tags("BeforeContext", before.context(), "AfterContext", after.context())
 		}
-		all = append(all, wrap("ResourceChange", change+tags("LogicalResourceId", id, "ResourceType", ids[id].typ)))
+		all = append(all, wrap("ResourceChange", change+tags("LogicalResourceId", id, "ResourceType", ids[id].typ, "ChangeSetId", d.childSets[id])))
 	}
 	return all
 }
 
-func modification(before, after map[string]string) string {
+func (d *deployment) modification(old deployment, id string) string {
+	before := old.resources[id].properties
+	after := d.resources[id].properties
 	var details []string
+	if d.children[id] != nil {
+		details = append(details, wrap("Target", tags("Attribute", "Properties", "RequiresRecreation", "Never"))+tags("ChangeSource", "Automatic"))
+	}
 	replacement, names := "False", maps.Clone(before)
 	maps.Copy(names, after)
 	for _, name := range sorted(names) {
@@ -191,7 +253,13 @@ func modification(before, after map[string]string) string {
 			if name == "Name" {
 				replacement, recreation = "True", "Always"
 			}
-			details = append(details, wrap("Target", tags("Attribute", "Properties", "Name", name, "RequiresRecreation", recreation)))
+			target := wrap("Target", tags("Attribute", "Properties", "Name", name, "RequiresRecreation", recreation))
+			details = append(details, target)
+			for _, cause := range d.resources[id].reads[name] {
+				if strings.Contains(cause, ".") || d.given[cause] != old.given[cause] {
+					details = append(details, target+tags("CausingEntity", cause))
+				}
+			}
 		}
 	}
 	return tags("Action", "Modify", "Replacement", replacement, "PhysicalResourceId", before["Name"]) + list("Details", details...)

@@ -1,0 +1,86 @@
+package cfn
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// remainsPrefix starts the address of a resource that a failed creation could not roll back.
+const remainsPrefix = "failed-creation/"
+
+// creationFailed reports whether a stack was never deployed, and can only be deleted. An update's
+// rollback has other statuses. DELETE_FAILED can follow either, so the stack's history decides.
+func (c *client) creationFailed(ctx context.Context, s stack) (bool, error) {
+	if s.StackStatus != types.StackStatusDeleteFailed {
+		return s.StackStatus == types.StackStatusRollbackComplete || s.StackStatus == types.StackStatusRollbackFailed, nil
+	}
+	events, err := c.eventsWhile(ctx, *s.StackId, func(types.StackEvent) bool { return true })
+	return slices.ContainsFunc(events, func(e types.StackEvent) bool {
+		return aws.ToString(e.PhysicalResourceId) == *s.StackId && strings.HasPrefix(string(e.ResourceStatus), "ROLLBACK_")
+	}), err
+}
+
+// planRecreation makes the apply delete a stack whose creation failed.
+func (c *client) planRecreation(ctx context.Context, s stack) error {
+	failed, err := c.creationFailed(ctx, s)
+	if err != nil || !failed {
+		return err
+	}
+	c.Deletes = *s.StackId
+	// A reason may quote a secret that has changed since, which cannot be masked.
+	op := &operation{stackID: c.Deletes, withoutReasons: len(c.Secrets) > 0 || len(c.source.noEcho()) > 0 || slices.ContainsFunc(s.Parameters, isMasked)}
+	c.readEvents(ctx, op)
+	c.readChildEvents(ctx, op)
+	c.warn(strings.TrimSpace("The creation of stack " + c.Stack + " failed. The apply deletes that stack and creates it again. " + strings.Join(op.failures(), "; ")))
+	if kept := op.leftIn(types.ResourceStatusDeleteSkipped); len(kept) > 0 {
+		c.warn("The failed creation retained these, so they are left behind: " + strings.Join(kept, ", "))
+	}
+	if s.StackStatus != types.StackStatusRollbackComplete {
+		live, err := c.readTree(ctx, s)
+		if err != nil {
+			return err
+		}
+		c.Remains = removalOf(live, secrecyOf(live.original), remainsPrefix, false).entries
+	}
+	return c.checkDeletable(s)
+}
+
+func isMasked(p types.Parameter) bool {
+	return strings.HasPrefix(aws.ToString(p.ParameterValue), "****")
+}
+
+// recreate deletes the failed stack, which frees its name for the apply's change set.
+func (c *client) recreate(ctx context.Context) engine.Outcome {
+	if out := c.deleteStack(ctx); out.Error != "" {
+		deletion := out.Progress
+		out.Progress.Resources = nil
+		out.Progress.Rest = record.OutcomeNotStarted
+		for _, e := range c.Remains {
+			out.Progress.End(e.Address, deletion.ResultOf(changeset.Entry{Address: strings.TrimPrefix(e.Address, remainsPrefix), Action: e.Action}).Outcome)
+		}
+		return out
+	}
+	c.Version = ""
+	set := &changeSet{name: c.ChangeSet}
+	defer c.release(ctx, set)
+	var out engine.Outcome
+	if _, err := c.recheck(ctx, set); err != nil {
+		out = c.notStarted(ctx, err)
+	} else {
+		out = c.execute(ctx, set)
+	}
+	if out.Error != "" {
+		for _, e := range c.Remains {
+			out.Progress.End(e.Address, record.OutcomeApplied)
+		}
+	}
+	return out
+}
