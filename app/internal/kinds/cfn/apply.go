@@ -197,10 +197,9 @@ func (driver) Recover(ctx context.Context, planned engine.Planned) (engine.Outco
 	}
 	out.Fault = err
 	switch {
-	case err != nil, p.Destroy && !found:
-	case p.Destroy:
+	case err == nil && p.Destroy && found:
 		out = c.recoverDestroy(ctx, out)
-	default:
+	case err == nil && !p.Destroy:
 		discardErr := c.discardInterrupted(ctx)
 		s, err := c.describe(ctx, c.Stack)
 		if s.from(c.ChangeSet) {

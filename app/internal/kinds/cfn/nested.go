@@ -22,6 +22,9 @@ func (c *client) compareTree(ctx context.Context, d *diff) error {
 		next := d.after.member(resourcesKey, id)
 		change := d.reconcile(id, old, next)
 		d.compareResource(id, change, old, next)
+		if change.Replacement == types.ReplacementConditional && d.conditionChanges(old, next) {
+			c.warn("The condition of " + d.prefix + id + " depends on a value that changes during the apply. If it becomes false, the resource is removed.")
+		}
 		var err error
 		switch {
 		case change.Action == types.ChangeActionRemove:

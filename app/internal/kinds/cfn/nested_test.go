@@ -66,6 +66,7 @@ func TestAConditionOnASiblingsOutputIsNoChange(t *testing.T) {
 	a.deploy(siblings("Name: a", db), bucket)
 	a.shows(a.plan(siblings("Name: a", db), bucket), "[] []")
 	a.refuses(siblings("Name: b", db), bucket+", onReplace: block", "App/Db/IfA, App/Db/Item, Net/Item;")
+	contains(t, fmt.Sprint(a.plan(siblings("Name: b", db), bucket).Warnings), "The condition of App/Db/IfA")
 }
 
 func TestChildrenThatTheServiceCannotEvaluateAreStillShown(t *testing.T) {
@@ -234,4 +235,15 @@ func TestAChildsValueFromParameterStoreIsApproved(t *testing.T) {
 	if store("c"); !a.apply(p).Moved || a.plan(body, bucket).Engine == p.Engine {
 		t.Error("the value is not bound")
 	}
+}
+
+func TestAChildsOutputFollowsAnotherStack(t *testing.T) {
+	t.Parallel()
+	a := newAccount(t)
+	body := parent("", item("")+"Outputs: {O: {Value: !GetStackOutput {StackName: net, OutputName: Id}}}")
+	a.deploy(exporter("Name: a", "Id", "id"), "stack: net")
+	a.deploy(body, bucket)
+	a.shows(a.plan(body, bucket), "[] []")
+	a.deploy(exporter("Name: b", "Id", "id"), "stack: net")
+	a.shows(a.plan(body, bucket), "[update C Outputs.O:a>b] []")
 }

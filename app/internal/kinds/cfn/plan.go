@@ -172,7 +172,8 @@ func (c *client) checkStatus(s stack) error {
 
 // compare creates a change set and works out what it would do. The caller releases the set.
 func (c *client) compare(ctx context.Context, set *changeSet, live stack, unknown []project.Read) (d *diff, err error) {
-	if c.Deletes != "" && aws.ToString(live.StackId) == c.Deletes {
+	version := live.version()
+	if c.Deletes != "" && aws.ToString(live.StackId) == c.Deletes { // a failed creation
 		live = stack{}
 	}
 	if err := cmp.Or(c.checkStatus(live), c.checkSecretInputs(), c.source.checkInputs(c.Inputs, c.previousSecrets(live))); err != nil {
@@ -195,7 +196,7 @@ func (c *client) compare(ctx context.Context, set *changeSet, live stack, unknow
 	if d.where, err = arn.Parse(set.stackID); err != nil {
 		return nil, err
 	}
-	if now, err := c.describe(ctx, c.Stack); err != nil || now.version() != c.Version {
+	if now, err := c.describe(ctx, c.Stack); err != nil || now.version() != version {
 		return nil, cmp.Or(err, errMoved)
 	}
 	if !set.empty {
