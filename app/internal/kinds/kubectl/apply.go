@@ -3,11 +3,9 @@ package kubectl
 import (
 	"context"
 	"errors"
-	"slices"
 
 	"github.com/chant-bot/chant/app/internal/kinds/planfile"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/record"
@@ -19,7 +17,12 @@ func (d driver) Apply(ctx context.Context, planned engine.Planned, sink engine.S
 	if err != nil {
 		return out, err
 	}
-	err = d.connect(ctx, planned.Target, p, sink, func(c *client) error {
+	err = d.connect(planned.Target, p, sink, func(c *client) error {
+		release, err := takeSlot(ctx, c.rt.Pool)
+		if err != nil {
+			return err
+		}
+		defer release()
 		c.log("Checking the plan against " + c.server)
 		all, moved, err := c.recheck(ctx, p)
 		if moved {
@@ -30,7 +33,7 @@ func (d driver) Apply(ctx context.Context, planned engine.Planned, sink engine.S
 		}
 		out, err = planfile.Apply(planned, func() engine.Outcome {
 			c.progress.Rest = record.OutcomeNotStarted
-			ended := outcome(ctx, p.masked(c.execute(ctx, p, all)))
+			ended := outcome(ctx, p.masked(c.execute(ctx, p, all, release)))
 			if ctx.Err() != nil {
 				c.progress.LoseProcess()
 			}
@@ -40,6 +43,20 @@ func (d driver) Apply(ctx context.Context, planned engine.Planned, sink engine.S
 		return err
 	})
 	return out, p.masked(err)
+}
+
+// takeSlot holds a slot of the pool until release is first called.
+func takeSlot(ctx context.Context, pool *exec.Pool) (release func(), err error) {
+	ctx, release = context.WithCancel(ctx)
+	taken := make(chan error, 2)
+	go func() {
+		taken <- pool.Do(ctx, func() error {
+			taken <- nil
+			<-ctx.Done()
+			return nil
+		})
+	}()
+	return release, <-taken
 }
 
 // recheck plans again and reports whether the result differs from the saved plan.
@@ -52,6 +69,7 @@ func (c *client) recheck(ctx context.Context, p *plan) (all []change, moved bool
 	if err != nil {
 		return nil, false, err
 	}
+	all = p.withExpired(all)
 	now, err := digestOf(p, all)
 	return all, err == nil && !digest.Same(now, p.Digest), err
 }
@@ -62,6 +80,8 @@ func outcome(ctx context.Context, err error) engine.Outcome {
 	switch {
 	case err == nil:
 		return engine.Outcome{}
+	case errors.Is(err, errNotReady):
+		return engine.Outcome{Error: err.Error()}
 	case ctx.Err() != nil:
 		return engine.Outcome{Error: "kubectl was interrupted. " + partial, Fault: err}
 	case errors.As(err, &told):
@@ -70,78 +90,7 @@ func outcome(ctx context.Context, err error) engine.Outcome {
 	return engine.Outcome{Error: "kubectl could not be run. " + partial, Fault: err}
 }
 
-// execute applies prerequisites, then the other objects, then deletes. Each write is atomic,
-// so it is safe to interrupt at any point.
-func (c *client) execute(ctx context.Context, p *plan, all []change) error {
-	var namespaces, crds, access, rest, deletes []object
-	rewrites := map[string]object{}
-	for _, ch := range all {
-		rewrites[ch.object.address()] = ch.rewrite
-		switch o, typ := ch.object, ch.object.typ(); {
-		case ch.action == changeset.Delete:
-			deletes = append(deletes, o)
-		case typ == "Namespace":
-			namespaces = append(namespaces, o)
-		case typ == crdType:
-			crds = append(crds, o)
-		case typ == "ServiceAccount" || typ == "Role"+rbacGroup || typ == "ClusterRole"+rbacGroup:
-			access = append(access, o)
-		default:
-			rest = append(rest, o)
-		}
-	}
-	if err := c.applyInOrder(ctx, p.step, slices.Concat(namespaces, crds, access), rewrites); err != nil {
-		return err
-	}
-	if len(crds) > 0 {
-		if err := c.report(c.run(ctx, crds, "wait", "--filename=-", "--for=condition=Established", "--timeout=2m")); err != nil {
-			return err
-		}
-		// This refreshes kubectl's cached list of types.
-		if _, err := c.discover(ctx, rest); err != nil {
-			return err
-		}
-	}
-	if err := c.applyInOrder(ctx, p.step, rest, rewrites); err != nil || len(deletes) == 0 {
-		return err
-	}
-	res, err := c.run(ctx, deletes, "delete", "--filename=-", "--ignore-not-found", "--wait=false")
-	c.track(deletes, string(res.Stdout), err)
-	return c.report(res, err)
-}
-
-func (c *client) applyInOrder(ctx context.Context, s step, objects []object, rewrites map[string]object) error {
-	s.TakeOver = nil // the rewrites are the only takeovers that the plan listed
-	next := 0
-	for i, o := range objects {
-		if whole := rewrites[o.address()]; !whole.IsAbsent() {
-			if err := c.applyBatch(ctx, s, objects[next:i]); err != nil {
-				return err
-			}
-			err := c.rewrite(ctx, whole)
-			c.track([]object{o}, "", err)
-			if err != nil {
-				return err
-			}
-			next = i + 1
-		}
-	}
-	return c.applyBatch(ctx, s, objects[next:])
-}
-
-func (c *client) applyBatch(ctx context.Context, s step, objects []object) error {
-	res, err := c.apply(ctx, s, objects)
-	c.track(objects, string(res.Stdout), err)
-	return c.report(res, err)
-}
-
-// report logs what kubectl did, even if it then failed.
-func (c *client) report(res exec.Result, err error) error {
-	c.log(string(res.Stdout))
-	return err
-}
-
-// Recover implements kinds.Driver. An interrupted apply succeeded if nothing is left to change.
+// Recover implements kinds.Driver. An interrupted apply succeeded if nothing is left to change or to wait for.
 func (d driver) Recover(ctx context.Context, planned engine.Planned) (engine.Outcome, bool, error) {
 	out, found, err := planfile.Recover(planned)
 	if err != nil || !out.Unknown {
@@ -149,16 +98,28 @@ func (d driver) Recover(ctx context.Context, planned engine.Planned) (engine.Out
 	}
 	p, err := planfile.Read[*plan](planned)
 	if err == nil {
-		err = p.masked(d.connect(ctx, planned.Target, p, nil, func(c *client) error {
-			all, err := c.compare(ctx, p)
-			if err == nil && unchanged(all) {
-				out = engine.Outcome{}
-			} else if err == nil {
-				out.Progress = progressBefore(all)
+		err = p.masked(d.connect(planned.Target, p, nil, func(c *client) error {
+			all, err := c.compareInSlot(ctx, p)
+			if err == nil {
+				out = p.recovered(out, all)
 			}
 			return err
 		}))
 	}
 	out.Fault = err
 	return out, true, nil
+}
+
+func (p *plan) recovered(unknown engine.Outcome, left []change) engine.Outcome {
+	unknown.Progress = progressBefore(left)
+	if !unchanged(left) {
+		return unknown
+	}
+	for _, ch := range left {
+		if _, awaited := p.Awaited[ch.object.address()]; awaited && !readinessOf(ch.live).ready {
+			unknown.Error = exec.Mask("the wait for "+ch.object.address()+" was interrupted, and it is not ready; apply again", p.Upstream)
+			return unknown
+		}
+	}
+	return engine.Outcome{}
 }

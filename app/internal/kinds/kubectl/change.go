@@ -17,11 +17,17 @@ import (
 // change is what happens to one object. Its attributes still hold secrets.
 type change struct {
 	object     object
+	written    object // as in the manifest, without the managed-by label
+	live       object
 	action     changeset.Action
 	attributes []changeset.Attribute
 	identity   []changeset.Attribute
 	secrets    []string // whose names are not in their paths
 	rewrite    object   // absent if server-side apply makes the change
+	warnings   []string
+	// redundant is as in handover. inheritable says that the object leaves a stack that holds other fields.
+	redundant   []string
+	inheritable bool
 }
 
 func unchanged(all []change) bool {
@@ -138,7 +144,7 @@ func (ch change) entry(member string, hideAll bool) changeset.Entry {
 		Member: member, Planner: planner, Lexicon: lexicon,
 		Address: o.address(), Type: o.typ(), Name: o.meta("name"), Action: ch.action,
 	}
-	if ch.action == changeset.Delete {
+	if ch.action == changeset.Delete || ch.action == changeset.Replace {
 		e.Disruption = "destroy"
 	}
 	e.Attributes = ch.redacted(ch.attributes, hideAll)
@@ -148,7 +154,7 @@ func (ch change) entry(member string, hideAll bool) changeset.Entry {
 func (ch change) redacted(attributes []changeset.Attribute, hideAll bool) (shown []changeset.Attribute) {
 	for _, a := range attributes {
 		if hideAll || ch.object.typ() == "Secret" && secretField.MatchString(a.Path) || ch.looksSecret(a.Path, a.Before) || ch.looksSecret(a.Path, a.After) {
-			a = changeset.Attribute{Path: a.Path, Sensitive: true}
+			a = changeset.Attribute{Path: a.Path, Sensitive: true, ForcesReplacement: a.ForcesReplacement}
 		}
 		shown = append(shown, a)
 	}

@@ -3,6 +3,7 @@ package kubectl
 import (
 	"context"
 	"errors"
+	"net/url"
 	"os"
 	osexec "os/exec"
 	"path/filepath"
@@ -22,18 +23,21 @@ import (
 type client struct {
 	rt                kinds.Runtime
 	sink              engine.Sink
-	program, dir      string
+	dir               string
 	env               []string
 	files             kinds.SharedFiles
 	server, namespace string
-	secrets           []string // masked in kubectl's diagnostics
-	upstream          []string // sensitive outputs, masked everywhere
+	serverPath        string
+	types             map[string]resource // set by discover
+	secrets           []string            // masked in kubectl's diagnostics
+	upstream          []string            // sensitive outputs, masked everywhere
 	warnings          []string
 	progress          run.Progress
 }
 
-// connect calls f with a client, in one slot of the pool.
-func (d driver) connect(ctx context.Context, t engine.Target, p *plan, sink engine.Sink, f func(*client) error) error {
+// connect calls f with a client. f takes a slot of the pool for its heavy work only, so that
+// it can wait for a rollout or for other steps without blocking them.
+func (d driver) connect(t engine.Target, p *plan, sink engine.Sink, f func(*client) error) error {
 	dir, err := os.MkdirTemp("", "chant-kubectl-")
 	if err != nil {
 		return err
@@ -43,13 +47,15 @@ func (d driver) connect(ctx context.Context, t engine.Target, p *plan, sink engi
 	if err := c.configure(t.Credentials, p.Context); err != nil {
 		return err
 	}
-	if c.program, err = osexec.LookPath("kubectl"); err != nil {
-		return userError("kubectl-apply needs kubectl; install it on chant's PATH")
+	return f(c)
+}
+
+func findKubectl() (string, error) {
+	program, err := osexec.LookPath("kubectl")
+	if err != nil {
+		return "", userError("%w, because kubectl-apply needs kubectl; install it on chant's PATH", kinds.ErrUnavailable)
 	}
-	if c.program, err = filepath.EvalSymlinks(c.program); err != nil {
-		return err
-	}
-	return d.rt.Pool.Do(ctx, func() error { return f(c) })
+	return filepath.EvalSymlinks(program)
 }
 
 // write creates a file for kubectl. Call it before the first run, which may change the
@@ -101,14 +107,18 @@ func (c *client) run(ctx context.Context, objects []object, args ...string) (exe
 	if err := context.Cause(ctx); err != nil {
 		return exec.Result{}, err
 	}
+	program, err := findKubectl()
+	if err != nil {
+		return exec.Result{}, err
+	}
 	var input strings.Builder
 	for _, o := range objects {
 		input.WriteString(o.String() + "\n")
 		c.secrets = append(c.secrets, o.secrets()...)
 	}
 	cmd, err := c.rt.Sandbox.Wrap(
-		exec.Cmd{Args: append([]string{c.program}, args...), Dir: c.dir, Env: c.env, Stdin: strings.NewReader(input.String())},
-		exec.View{ReadWrite: []string{c.dir}, ReadOnly: append([]string{c.program}, c.files.Readable...), Limits: exec.DefaultLimits()})
+		exec.Cmd{Args: append([]string{program}, args...), Dir: c.dir, Env: c.env, Stdin: strings.NewReader(input.String())},
+		exec.View{ReadWrite: []string{c.dir}, ReadOnly: append([]string{program}, c.files.Readable...), Limits: exec.DefaultLimits()})
 	if err != nil {
 		return exec.Result{}, err
 	}
@@ -118,7 +128,8 @@ func (c *client) run(ctx context.Context, objects []object, args ...string) (exe
 	}
 	diagnostics := c.mask(withoutNoise(string(res.Stderr)))
 	if res.ExitCode != 0 {
-		return res, engine.Tell(exec.Result{ExitCode: res.ExitCode, Stderr: []byte(diagnostics)}.Err("kubectl " + args[0]))
+		failure := exec.Result{ExitCode: res.ExitCode, Stderr: []byte(diagnostics)}.Err("kubectl " + args[0])
+		return res, engine.Tell(commandError{failure, string(res.Stderr)})
 	}
 	for line := range strings.Lines(diagnostics) {
 		if warning, ok := strings.CutPrefix(line, "Warning: "); ok {
@@ -143,6 +154,38 @@ func (c *client) decode(res exec.Result, err error) (map[string]object, error) {
 	return found, err
 }
 
+// get reads the objects that exist, by address.
+func (c *client) get(ctx context.Context, objects ...object) (map[string]object, error) {
+	if len(objects) == 0 {
+		return map[string]object{}, nil
+	}
+	return c.decode(c.run(ctx, objects, "get", "--filename=-", "--ignore-not-found", "--output=json", "--show-managed-fields"))
+}
+
+// raw sends one request to a complete path. Only some versions of kubectl put the path of the server's URL
+// before it, so the cluster "origin" has none.
+func (c *client) raw(ctx context.Context, verb, uri string, body ...object) (exec.Result, error) {
+	args := []string{verb, "--cluster=origin", "--raw=" + uri}
+	if len(body) > 0 {
+		args = append(args, "--filename=-")
+	}
+	return c.run(ctx, body, args...)
+}
+
+// collection returns the complete path of an object's resource.
+func (c *client) collection(o object, resourceName string) string {
+	version := text(o.Value, "apiVersion")
+	uri := c.serverPath + "/api/" + version
+	if strings.Contains(version, "/") {
+		uri = c.serverPath + "/apis/" + version
+	}
+	if namespace := o.meta("namespace"); namespace != "" {
+		uri += "/namespaces/" + url.PathEscape(namespace)
+	}
+	plural, _, _ := strings.Cut(resourceName, ".")
+	return uri + "/" + plural
+}
+
 var (
 	conflict    = regexp.MustCompile(`conflicts? with "([^"]*)"`)
 	errConflict = errors.New("another field manager owns fields that the manifest changes")
@@ -162,8 +205,8 @@ func (c *client) apply(ctx context.Context, s step, objects []object, flags ...s
 	var foreign []string
 	for _, match := range conflicts {
 		switch owner := match[1]; {
-		case s.takesOver(owner):
-		case owner == "chant" || strings.HasPrefix(owner, "chant:"):
+		case s.takesOver(owner), owner == markManager:
+		case owner == "chant" || strings.HasPrefix(owner, stackManager):
 			c.warn("This step takes objects over from " + owner + ". Remove them from that stack's manifest.")
 		case !slices.Contains(foreign, strconv.Quote(owner)):
 			foreign = append(foreign, strconv.Quote(owner))
@@ -173,39 +216,4 @@ func (c *client) apply(ctx context.Context, s step, objects []object, flags ...s
 		return res, userError("%w; remove them from the manifest, or add %s to the step's \"takeOver\"\n%w", errConflict, strings.Join(foreign, ", "), err)
 	}
 	return c.run(ctx, objects, append(args, "--force-conflicts")...)
-}
-
-// resource describes a type of object.
-type resource struct {
-	name       string // "plural.group"; empty if the cluster does not serve it yet
-	namespaced bool
-	crd        string // address of its definition, if the manifest has it
-}
-
-// discover returns the types that the cluster serves or the manifest defines.
-func (c *client) discover(ctx context.Context, objects []object) (map[string]resource, error) {
-	// One unavailable API service fails the command, but the other groups are still listed.
-	res, err := c.run(ctx, nil, "api-resources", "--no-headers")
-	if err != nil && (len(res.Stdout) == 0 || ctx.Err() != nil) {
-		return nil, err
-	}
-	types := map[string]resource{}
-	for line := range strings.Lines(string(res.Stdout)) {
-		if columns := strings.Fields(line); len(columns) >= 4 {
-			last := columns[len(columns)-3:] // API version, namespaced, kind
-			types[qualify(last[2], last[0])] = resource{name: qualify(columns[0], last[0]), namespaced: last[1] == "true"}
-		}
-	}
-	for _, o := range objects {
-		if spec := o.Get("spec"); o.typ() == crdType {
-			typ := text(spec, "names", "kind") + "." + text(spec, "group")
-			types[typ] = resource{name: types[typ].name, namespaced: text(spec, "scope") == "Namespaced", crd: o.address()}
-		}
-	}
-	for _, o := range objects {
-		if _, ok := types[o.typ()]; !ok {
-			return nil, userError("%s: the cluster does not serve %s; correct apiVersion and kind, or install its CRD", o.address(), o.typ())
-		}
-	}
-	return types, nil
 }

@@ -40,17 +40,15 @@ func TestCluster(t *testing.T) {
 	for name, test := range map[string]func(cluster, *testing.T){
 		"conformance": cluster.conformance, "application": cluster.application, "prune": cluster.prune,
 		"ownership": cluster.ownership, "limited rights": cluster.limitedRights, "errors": cluster.errors,
-		"takeover": cluster.takeover, "recreate": cluster.recreate,
+		"takeover": cluster.takeover, "recreate": cluster.recreate, "removal": cluster.removal, "delete races": cluster.deleteRaces,
+		"move": cluster.move, "wait": cluster.waiting, "first rollout": cluster.firstRollout,
+		"job": cluster.job, "expiring job": cluster.expiringJob, "upstream": cluster.upstream,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			test(c, t)
 		})
 	}
-}
-
-func configMap(name, value string) string {
-	return fmt.Sprintf("---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: %s}\ndata: {a: %s}\n", name, value)
 }
 
 func (c cluster) target(t *testing.T, stack string, files texts) engine.Target {
@@ -104,6 +102,26 @@ func (c cluster) conformance(t *testing.T) {
 		Step: func(member, value string) (input, files texts) {
 			return texts{"manifest": "k8s"}, texts{"k8s/a.yaml": configMap(member, value)}
 		},
+		Resource: kindtest.Addition{
+			Name: "extra",
+			Step: func(member string) (input, files texts) {
+				return texts{"manifest": "k8s"}, texts{"k8s/a.yaml": configMap(member, "one") + limitRange(member+"-extra")}
+			},
+			Exists: func(t *testing.T, target engine.Target) bool {
+				t.Helper()
+				return c.field(t, "limitrange/"+target.Member+"-extra", ".metadata.uid") != ""
+			},
+		},
+		Field: kindtest.Addition{
+			Name: "optional",
+			Step: func(member string) (input, files texts) {
+				return texts{"manifest": "k8s"}, texts{"k8s/a.yaml": configMap(member, "one, optional: set")}
+			},
+			Exists: func(t *testing.T, target engine.Target) bool {
+				t.Helper()
+				return c.field(t, "configmap/"+target.Member, ".data.optional") != ""
+			},
+		},
 		Deployed: func(t *testing.T, target engine.Target) string {
 			t.Helper()
 			return c.Kubectl(t, "get", "configmap", target.Member, "--ignore-not-found", "-o=jsonpath={.data.a}")
@@ -141,8 +159,8 @@ func (c cluster) application(t *testing.T) {
 	if got := c.Kubectl(t, "get", "secret", "shop", "-o=jsonpath={.data}"); got != `{"login":"aHVudGVyMw=="}` {
 		t.Errorf("the Secret holds %s", got)
 	}
-	_, err = c.Plan(t.Context(), shop("shop:1", "shop:2"), nil)
-	wantError(t, err, "immutable")
+	_, err = c.Plan(t.Context(), shop("shop:1", "shop:2", "stringData", "type: other\nstringData"), nil)
+	wantError(t, err, `Secret "shop" is invalid`)
 }
 
 func (c cluster) prune(t *testing.T) {
@@ -233,6 +251,7 @@ func (c cluster) errors(t *testing.T) {
 	for want, files := range map[string]texts{
 		"does not serve Gadget":         {"a.yaml": "{apiVersion: v1, kind: Gadget, metadata: {name: a}}"},
 		"ConfigMap/default/a twice":     {"a.yaml": configMap("a", "b"), "b.yml": configMap("a, namespace: default", "b")},
+		"no Kubernetes objects":         {"a.yaml": "# nothing"},
 		"misspelt":                      {"a.yaml": configMap("a", "b") + "misspelt: 1"},
 		`namespaces "absent" not found`: {"a.yaml": configMap("a, namespace: absent", "b")},
 		".data.a":                       {"a.yaml": "{apiVersion: v1, kind: Secret, metadata: {name: a}, data: {a: [hunter2]}}"},

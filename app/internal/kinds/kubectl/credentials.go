@@ -98,6 +98,7 @@ func (c *client) useContext(config kubeconfig, name string) error {
 		return userError("the kubeconfig has no server URL for the context %q; add one to its cluster", name)
 	}
 	server.User = nil
+	c.serverPath = strings.TrimSuffix(server.EscapedPath(), "/")
 	c.server, c.namespace = strings.TrimSuffix(server.String(), "/"), cmp.Or(text(selected.Value, "namespace"), "default")
 	entry := config.entries["user/"+text(selected.Value, "user")]
 	user, err := c.shareFiles(entry, "client-certificate", "client-key", "tokenFile")
@@ -112,9 +113,14 @@ func (c *client) useContext(config kubeconfig, name string) error {
 		user = with(user, fields{"exec": plugin})
 	}
 	c.secrets = append(c.secrets, scalars(with(user, fields{"exec": user.Get("exec").Get("env"), "as": {}, "username": {}}))...)
+	origin := with(cluster, fields{"server": digest.StringOf(server.Scheme + "://" + server.Host)})
+	if c.serverPath == "" {
+		origin = cluster
+	}
 	path, err := c.write("kubeconfig", fmt.Appendf(nil, `{"apiVersion": "v1", "kind": "Config", "current-context": "chant",
 		"contexts": [{"name": "chant", "context": {"cluster": "chant", "user": "chant", "namespace": %s}}],
-		"clusters": [{"name": "chant", "cluster": %s}], "users": [{"name": "chant", "user": %s}]}`, digest.StringOf(c.namespace), cluster, user))
+		"clusters": [{"name": "chant", "cluster": %s}, {"name": "origin", "cluster": %s}],
+		"users": [{"name": "chant", "user": %s}]}`, digest.StringOf(c.namespace), cluster, origin, user))
 	c.env = append(c.env, "KUBECONFIG="+path)
 	return err
 }

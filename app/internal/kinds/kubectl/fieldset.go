@@ -31,6 +31,8 @@ func (s fieldSet) at(path ...string) (below fieldSet) {
 	return below
 }
 
+func (s fieldSet) contains(path []string) bool { return len(s.at(path...)) > 0 }
+
 func (s fieldSet) keys() (keys []string) {
 	for _, tree := range s {
 		keys = append(keys, tree.Keys()...)

@@ -3,18 +3,20 @@
 package kubectl
 
 import (
+	"cmp"
 	"context"
-	"fmt"
 	"io/fs"
 	"maps"
 	"path"
 	"regexp"
 	"slices"
+	"time"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 const (
@@ -70,13 +72,29 @@ type step struct {
 	Delete   string `json:"delete"`
 	// TakeOver names the field managers whose fields become the step's.
 	TakeOver []string `json:"takeOver,omitempty"`
+	// Wait is nil if the environment decides.
+	Wait    *bool  `json:"wait,omitempty"`
+	Timeout string `json:"timeout,omitempty"`
 }
 
-func (s step) manager() string { return "chant:" + s.Stack }
+func (s step) manager() string { return stackManager + s.Stack }
+
+func (s step) waits(followed bool) bool {
+	if s.Wait == nil {
+		return followed
+	}
+	return *s.Wait
+}
+
+// timeout is zero if the field is invalid.
+func (s step) timeout() time.Duration {
+	limit, _ := project.ParseDuration(cmp.Or(s.Timeout, "10m"))
+	return limit
+}
 
 func parseStep(input map[string]digest.Value) (step, error) {
 	s := step{Delete: "never"}
-	fields := map[string]*string{"manifest": &s.Manifest, "stack": &s.Stack, "context": &s.Context, "delete": &s.Delete}
+	fields := map[string]*string{"manifest": &s.Manifest, "stack": &s.Stack, "context": &s.Context, "delete": &s.Delete, "timeout": &s.Timeout}
 	for _, name := range slices.Sorted(maps.Keys(input)) {
 		switch field, value := fields[name], input[name]; {
 		case name == "kind" || name == "noRollback":
@@ -84,18 +102,24 @@ func parseStep(input map[string]digest.Value) (step, error) {
 			if s.TakeOver = scalars(value); !value.IsAbsent() && (value.Kind() != digest.Array || len(s.TakeOver) != value.Len()) {
 				return s, userError(`the field "takeOver" of kubectl-apply must be a list of field managers, such as [helm]`)
 			}
+		case name == "wait" && value.Kind() == digest.Bool:
+			s.Wait = new(value.Equal(digest.BoolOf(true)))
+		case name == "wait":
+			if !value.IsAbsent() {
+				return s, userError(`the field "wait" of kubectl-apply must be true or false, without quotes`)
+			}
+		case name == "timeout" && !value.IsAbsent() && (text(value) == "" || step{Timeout: text(value)}.timeout() == 0):
+			return s, userError(`the field "timeout" of kubectl-apply must be a duration above zero, such as "90s" or "15m"`)
 		case field == nil:
-			return s, userError("kubectl-apply has no field %q; use manifest, stack, context, delete or takeOver", name)
+			return s, userError("kubectl-apply has no field %q; use manifest, stack, context, delete, takeOver, wait or timeout", name)
 		case text(value) != "":
 			*field = text(value)
 		case !value.IsAbsent():
 			return s, userError("the field %q of kubectl-apply must be a non-empty string", name)
 		}
 	}
-	if s.Delete != "never" && s.Delete != "owned-only" {
-		return s, userError(`the field "delete" of kubectl-apply must be "never" or "owned-only"`)
-	}
-	return s, nil
+	_, err := kinds.Prunes(input)
+	return s, err
 }
 
 var labelValue = regexp.MustCompile(`^[A-Za-z0-9]([\w.-]{0,61}[A-Za-z0-9])?$`)
@@ -113,7 +137,7 @@ func stepOf(t engine.Target, repo fs.FS, projectDir string) (step, error) {
 		s.Stack = t.Member
 	}
 	switch {
-	case t.Instance != "" || t.Destroy:
+	case t.Instance != "":
 		return s, userError("kubectl-apply does not support pull request environments")
 	case s.Manifest == "":
 		return s, userError(`kubectl-apply needs "manifest": a file, a directory or a kustomization`)
@@ -140,5 +164,3 @@ func refuseDefaults(s step, repo fs.FS, projectDir string) error {
 	}
 	return nil
 }
-
-func userError(format string, args ...any) error { return engine.Tell(fmt.Errorf(format, args...)) }

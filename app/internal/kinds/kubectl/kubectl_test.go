@@ -71,7 +71,6 @@ func TestBadManifests(t *testing.T) {
 	t.Parallel()
 	const secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: a}\n"
 	for manifest, want := range (texts{
-		"# nothing":                                        "no Kubernetes objects",
 		secret + "---\nstringData: {a: hunter2}":           "a.yaml:5: apiVersion must be set",
 		secret + secret:                                    "already defined at line 1",
 		secret + "stringData: {a: 1}":                      "stringData.a must be a string",
@@ -141,6 +140,9 @@ func TestRefusedBeforeKubectlStarts(t *testing.T) {
 		{kubeconfig: "serverless", field: "context", value: "other", want: `no context "other"`},
 		{field: "delete", value: "always", want: "owned-only"},
 		{field: "takeOver", value: "helm", want: "list of field managers"},
+		{field: "wait", value: "true", want: "true or false"},
+		{field: "timeout", value: "300", want: "must be a duration"},
+		{field: "timeout", value: "0s", want: "above zero"},
 		{field: "stack", value: "a,b", want: "label value"},
 		{config: "k8s: {profiles: {prod: {context: a}}}", want: "k8s.profiles"},
 		{config: "ownership: {stack: a}", want: "ownership.stack"},

@@ -13,6 +13,7 @@ const (
 	stackLabel     = "chant.intentius.io/stack"
 	lastApplied    = "kubectl.kubernetes.io/last-applied-configuration"
 
+	jobType   = "Job.batch"
 	crdType   = "CustomResourceDefinition.apiextensions.k8s.io"
 	rbacGroup = ".rbac.authorization.k8s.io"
 )
@@ -43,6 +44,25 @@ func address(typ, namespace, name string) string {
 
 func (o object) withMeta(replace fields) object {
 	return object{with(o.Value, fields{"metadata": with(o.Get("metadata"), replace)})}
+}
+
+func (o object) stack() string { return text(o.Value, "metadata", "labels", stackLabel) }
+
+func (o object) terminating() bool { return o.meta("deletionTimestamp") != "" }
+
+// reference keeps only what names the object.
+func (o object) reference() object {
+	meta := o.Get("metadata")
+	named := object{digest.ObjectOf(fields{"apiVersion": o.Get("apiVersion"), "kind": o.Get("kind")})}
+	return named.withMeta(fields{"name": meta.Get("name"), "namespace": meta.Get("namespace")})
+}
+
+func byAddress(objects []object) map[string]object {
+	index := map[string]object{}
+	for _, o := range objects {
+		index[o.address()] = o
+	}
+	return index
 }
 
 // normalized drops the fields that the server generates.

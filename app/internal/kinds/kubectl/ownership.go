@@ -29,6 +29,8 @@ func (s step) ownersOf(o object) (all owners) {
 	return all
 }
 
+func (s step) owns(live object) bool { return live.stack() == s.Stack && live.appliedBy(s.manager()) }
+
 // labelled adds the managed-by label, unless the manifest or another tool has chosen its value.
 func (s step) labelled(o, live object) object {
 	labels := o.Get("metadata").Get("labels")
@@ -55,7 +57,7 @@ func (s step) clientSideManager(live object) string {
 var deployTool = regexp.MustCompile(`^(helm|kubectl|chant|before-first-apply)\b`)
 
 // checkShared reports the fields that are not in the manifest, and stay because of another manager.
-func (c *client) checkShared(s step, live, dryRun object) error {
+func (s step) checkShared(live, dryRun object) (warnings []string, err error) {
 	after := s.ownersOf(dryRun)
 	had, has := fieldsOwnedBy(s.ownersOf(live).own...), fieldsOwnedBy(after.own...)
 	for _, entry := range after.others {
@@ -65,15 +67,15 @@ func (c *client) checkShared(s step, live, dryRun object) error {
 			switch removed := len(had.at(path...)) > 0; {
 			case len(has.at(path...)) > 0:
 			case removed && tool:
-				return userError(`%s: %s would not be removed, because %w; add %q to the step's "takeOver"`, live.address(), fieldName(path), errConflict, manager)
+				return nil, userError(`%s: %s would not be removed, because %w; add %q to the step's "takeOver"`, live.address(), fieldName(path), errConflict, manager)
 			case removed:
-				c.warn(live.address() + ": " + fieldName(path) + " is not removed, because " + manager + " also owns it.")
+				warnings = append(warnings, live.address()+": "+fieldName(path)+" is not removed, because "+manager+" also owns it.")
 			case tool:
-				c.warn(live.address() + " keeps fields that " + manager + ` set and the manifest does not have. Add it to "takeOver" to remove them.`)
+				warnings = append(warnings, live.address()+" keeps fields that "+manager+` set and the manifest does not have. Add it to "takeOver" to remove them.`)
 			}
 		}
 	}
-	return nil
+	return slices.Compact(warnings), nil
 }
 
 // fieldName leaves out the keys of list items, which are values.

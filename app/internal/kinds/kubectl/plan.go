@@ -3,13 +3,12 @@ package kubectl
 import (
 	"cmp"
 	"context"
-	"errors"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/kinds/identity"
 	"github.com/chant-bot/chant/app/internal/kinds/planfile"
 	"github.com/chant-bot/chant/comments/changes"
@@ -29,26 +28,35 @@ type plan struct {
 	// Unlisted is each "namespace/resource" that the plan credentials could not list. The
 	// apply skips them too, or it would find deletions that no plan can show.
 	Unlisted []string `json:"unlisted"`
+	// Unreadable has the addresses of former objects that they could not get either.
+	Unreadable []string `json:"unreadable,omitempty"`
+	// Former has references to the objects that have left the manifest.
+	Former []object `json:"former,omitempty"`
+	// Claimed has the addresses that are not pruned, because another step declares them.
+	Claimed []string `json:"claimed,omitempty"`
+	// Inherited has the addresses of objects that come from another stack and lose fields on the way.
+	Inherited []string `json:"inherited,omitempty"`
+	// Expiring has, by address, what is planned for Jobs that may delete themselves at any time.
+	Expiring map[string]expiringJob `json:"expiring,omitempty"`
+	// Awaited has the workloads that must become ready, as their resource versions by address.
+	Awaited map[string]string `json:"awaited,omitempty"`
+	// Marked has references to the objects that markManager marks until the apply succeeds.
+	Marked []object `json:"marked,omitempty"`
 }
+
+func newPlan(t engine.Target) *plan { return &plan{Upstream: scalars(digest.ArrayOf(t.Secrets...))} }
 
 // Plan implements kinds.Driver.
 func (d driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (planned engine.Planned, err error) {
-	p := &plan{Upstream: scalars(digest.ArrayOf(t.Secrets...))}
+	p := newPlan(t)
 	src, err := p.read(t)
 	if err == nil {
-		err = d.connect(ctx, t, p, sink, func(c *client) error {
+		err = d.connect(t, p, sink, func(c *client) error {
 			planned, err = c.plan(ctx, t, p, src)
 			return err
 		})
 	}
 	return planned, p.masked(err)
-}
-
-func (p *plan) masked(err error) error {
-	if told := new(engine.Told); errors.As(err, &told) && exec.Mask(err.Error(), p.Upstream) != err.Error() {
-		return userError("%s", exec.Mask(err.Error(), p.Upstream))
-	}
-	return err
 }
 
 func (p *plan) read(t engine.Target) (*source, error) {
@@ -73,19 +81,83 @@ func (c *client) plan(ctx context.Context, t engine.Target, p *plan, src *source
 	for _, warning := range src.warnings {
 		c.warn(warning)
 	}
-	var err error
-	if p.Objects, err = c.render(ctx, src, p.Stack); err != nil {
-		return engine.Planned{}, err
-	}
-	all, err := c.compare(ctx, p)
+	past, err := c.readVersions(ctx, t, p, src)
 	if err != nil {
 		return engine.Planned{}, err
 	}
-	if p.Digest, err = digestOf(p, all); err != nil {
+	all, err := c.compareInSlot(ctx, p)
+	if err != nil {
 		return engine.Planned{}, err
 	}
+	if all, err = c.respectClaims(ctx, t, p, all); err != nil {
+		return engine.Planned{}, err
+	}
+	warnings := p.planExpiring(past, all)
+	warnings = append(warnings, p.planWait(past, all, t.Followed)...)
+	for _, ch := range all {
+		warnings = append(warnings, ch.warnings...)
+	}
+	for _, warning := range warnings {
+		c.warn(warning)
+	}
+	return c.save(t, p, src, all)
+}
+
+// readVersions sets the plan's present and former objects.
+func (c *client) readVersions(ctx context.Context, t engine.Target, p *plan, src *source) (history, error) {
+	var now declaration
+	err := c.rt.Pool.Do(ctx, func() (err error) {
+		now, err = c.declaration(ctx, p.step, src)
+		return err
+	})
+	if err != nil {
+		return history{}, err
+	}
+	if len(now.objects)+len(t.Earlier) == 0 && !t.Destroy {
+		return history{}, userError(`%s has no Kubernetes objects; correct "manifest" or remove the step`, src.path)
+	}
+	past, err := driver{c.rt}.readHistory(ctx, t.Earlier, now)
+	if t.Destroy {
+		past.unfinished = append(past.unfinished, byAddress(now.objects))
+	} else {
+		p.Objects = now.objects
+	}
+	p.Former = past.former(p.Objects)
+	return past, err
+}
+
+// respectClaims removes no object, and no field of another stack, that another step declares.
+func (c *client) respectClaims(ctx context.Context, t engine.Target, p *plan, all []change) ([]change, error) {
+	if !slices.ContainsFunc(all, func(ch change) bool { return ch.action == changeset.Delete || ch.inheritable }) {
+		return all, nil
+	}
+	claims, err := kinds.Claims(ctx, t)
+	if err != nil {
+		return nil, err
+	}
+	for _, ch := range all {
+		switch claimed := claims[resourceID(c.server, ch.object)] != ""; {
+		case claimed && ch.action == changeset.Delete:
+			p.Claimed = append(p.Claimed, ch.object.address())
+		case !claimed && ch.inheritable:
+			p.Inherited = append(p.Inherited, ch.object.address())
+		}
+	}
+	if len(p.Inherited) > 0 {
+		return c.compareInSlot(ctx, p)
+	}
+	return slices.DeleteFunc(all, func(ch change) bool { return slices.Contains(p.Claimed, ch.object.address()) }), nil
+}
+
+// save logs the changes, and stores the plan.
+func (c *client) save(t engine.Target, p *plan, src *source, all []change) (engine.Planned, error) {
+	sum, err := digestOf(p, all)
+	if err != nil {
+		return engine.Planned{}, err
+	}
+	p.Digest = sum
 	planned := engine.Planned{
-		Target: t, NoChanges: unchanged(all), Warnings: c.warnings,
+		Target: t, NoChanges: unchanged(all) && len(p.Awaited) == 0, Warnings: c.warnings,
 		// The manifest's path is included because an upstream output may choose it.
 		Engine: exec.Mask(strings.Join([]string{"kubectl", c.server, c.namespace, src.path}, " "), p.Upstream),
 		State:  strings.Join([]string{"kubectl", c.server, c.namespace, p.Stack}, " "),
@@ -104,57 +176,4 @@ func (c *client) plan(ctx context.Context, t engine.Target, p *plan, src *source
 	}
 	err = planfile.Save(&planned, p)
 	return planned, err
-}
-
-// render returns the manifest's objects in file order.
-func (c *client) render(ctx context.Context, src *source, stack string) ([]object, error) {
-	if src.kustomize {
-		rendered, err := c.kustomize(ctx, src)
-		if err != nil {
-			return nil, err
-		}
-		src = &source{path: src.path, files: map[string][]byte{src.path + " (rendered)": rendered}}
-	}
-	var objects []object
-	for _, name := range src.names() {
-		docs, err := parseDocuments(name, src.files[name])
-		if err != nil {
-			return nil, err
-		}
-		for _, doc := range docs {
-			o, err := newObject(doc, stack)
-			if err != nil {
-				return nil, err
-			}
-			switch hook := strings.ToLower(text(o.Value, "metadata", "annotations", "helm.sh/hook")); {
-			case strings.Contains(hook, "-install") || strings.Contains(hook, "-upgrade"):
-				c.warn(o.address() + " is a Helm hook (" + hook + "). It is applied as an ordinary object, and nothing waits for it.")
-			case hook != "":
-				return nil, userError("%s: %s is a Helm %s hook, and would run now; remove it, or render with helm template --no-hooks", doc.position, o.address(), hook)
-			}
-			objects = append(objects, o)
-		}
-	}
-	if len(objects) == 0 {
-		return nil, userError(`%s has no Kubernetes objects; correct "manifest" or remove the step`, src.path)
-	}
-	return objects, nil
-}
-
-// kustomize renders a copy of the inputs, so that it cannot use a file outside the source hash.
-func (c *client) kustomize(ctx context.Context, src *source) ([]byte, error) {
-	known := c.secrets
-	defer func() { c.secrets = known }()
-	c.secrets = slices.Concat(known, src.secrets)
-	for name, data := range src.files {
-		if _, err := c.write(path.Join("repo", name), data); err != nil {
-			return nil, err
-		}
-		docs, _ := parseDocuments(name, data) // a generator's file need not be YAML
-		for _, doc := range docs {
-			c.secrets = append(c.secrets, object{doc.Value}.secrets()...)
-		}
-	}
-	res, err := c.run(ctx, nil, "kustomize", filepath.Join(c.dir, "repo", src.path))
-	return res.Stdout, err
 }

@@ -13,7 +13,7 @@ import (
 
 func TestProgressOfAFailedCommand(t *testing.T) {
 	t.Parallel()
-	want := map[string]record.Outcome{"a/web": "applied", "a/old": "applied", "a/bad": "failed", "a/twin": "unknown", "b/twin": "unknown"}
+	want := map[string]record.Outcome{"a/web": "applied", "a/bad": "failed", "a/twin": "unknown", "b/twin": "unknown"}
 	var objects []object
 	for path := range want {
 		namespace, name, _ := strings.Cut(path, "/")
@@ -21,7 +21,7 @@ func TestProgressOfAFailedCommand(t *testing.T) {
 		objects = append(objects, object{v})
 	}
 	var c client
-	c.track(objects, "deployment.apps/web serverside-applied\ndeployment.apps/twin serverside-applied\ndeployment.apps \"old\" deleted\n", errors.New("denied"))
+	c.track(objects, "deployment.apps/web serverside-applied\ndeployment.apps/twin serverside-applied\n", errors.New("denied"))
 	for path, outcome := range want {
 		if got := c.progress.ResultOf(changeset.Entry{Address: "Deployment.apps/" + path}).Outcome; got != outcome {
 			t.Errorf("%s: got %s", path, got)

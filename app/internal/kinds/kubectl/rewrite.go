@@ -33,8 +33,11 @@ func (o object) withStrategy(strategy digest.Value) object {
 // planChange turns the dry run of an apply into a change, with a rewrite if it needs one.
 func (c *client) planChange(ctx context.Context, s step, o, live, dryRun object) (change, error) {
 	taken, recreate := s.ownersOf(live).taken, s.dropsRollingUpdate(o, live)
-	if err := c.checkShared(s, live, dryRun); err != nil || len(taken) == 0 && !recreate {
-		return newChange(o, live, dryRun), err
+	warnings, err := s.checkShared(live, dryRun)
+	if err != nil || len(taken) == 0 && !recreate {
+		ch := newChange(o, live, dryRun)
+		ch.warnings = warnings
+		return ch, err
 	}
 	after := s.ownersOf(dryRun)
 	remaining := slices.Concat(after.own, after.others)
@@ -55,6 +58,7 @@ func (c *client) planChange(ctx context.Context, s step, o, live, dryRun object)
 		return ch, userError("%s cannot get a new port or address while it is taken over; merge the takeover first", o.address())
 	}
 	ch.action, ch.rewrite = changeset.Update, whole
+	ch.warnings = warnings
 	var managers []string
 	for _, entry := range taken {
 		managers = append(managers, text(entry, "manager"))
