@@ -159,6 +159,16 @@ func (r *topicRepo) overlappingMove() {
 	r.hasTopics("carts orders stock")
 }
 
+// moveToAHole moves a topic to a step that waits for its project, and to one that waits for its manifest.
+func (r *topicRepo) moveToAHole() {
+	const output = "{stackOutput: {stack: c, name: content}}"
+	files := edits{"shop.yaml": topics("orders"), "new.yaml": topics("carts"), "c.component.yaml": component("c", "", "{kind: file-put, source: a.txt}")}
+	files["new.component.yaml"] = topicStep("new", "", ", project: "+output)
+	r.notes(r.open(files), "what step new declares: .*carts")
+	files["new.component.yaml"] = component("new", "", "{kind: gcp-apply, manifest: "+output+"}")
+	r.shows(r.open(files), "it is unknown what step new declares")
+}
+
 // removalOfAFailedStep destroys a step that has never finished.
 func (r *topicRepo) removalOfAFailedStep() {
 	p := r.open(edits{"new.component.yaml": topicStep("new", "shop", prune), "new.yaml": topics("first", "zzz")})
@@ -182,6 +192,7 @@ func TestStepsRemoveWhatTheyDeployed(t *testing.T) {
 		"revert of two failures":           {"root", prune, (*topicRepo).revertOfTwoFailures},
 		"revert of two failures, as whole": {"environment", prune, (*topicRepo).revertOfTwoFailures},
 		"revert of an unapproved merge":    {"root", prune, (*topicRepo).revertOfAnUnapprovedMerge},
+		"move to a hole":                   {"root", prune + ", project: proj", (*topicRepo).moveToAHole},
 		"overlapping move":                 {"root", prune, (*topicRepo).overlappingMove},
 		"removal of a failed step":         {"root", prune, (*topicRepo).removalOfAFailedStep},
 	} {

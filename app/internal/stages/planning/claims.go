@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
+	"os"
 	"slices"
 	"sync"
 
@@ -128,7 +130,7 @@ func (r claimReader) declared(ctx context.Context, at placedStep) ([]kinds.Resou
 		return nil, err
 	}
 	for _, field := range missing {
-		if value, set := r.own.Input[field]; set {
+		if value, set := r.own.Input[field]; set && !r.namesFiles(at.Step(), field) {
 			target.Input[field] = value
 			target.Secrets = slices.Concat(target.Secrets, r.own.Secrets)
 		}
@@ -146,4 +148,15 @@ func (r claimReader) declared(ctx context.Context, at placedStep) ([]kinds.Resou
 		resources[i].Exact = resources[i].Exact && len(missing) == 0
 	}
 	return resources, err
+}
+
+// namesFiles reports whether a field of the planned step chooses its inputs, as a manifest does.
+func (r claimReader) namesFiles(step project.Step, field string) bool {
+	kind, _ := r.in.kinds.Of(step) // it has a lister
+	others := maps.Clone(r.own.Input)
+	delete(others, field)
+	repo := os.DirFS(r.own.Worktree)
+	with, _ := kind.Inputs(repo, r.in.Project.Dir, r.own.Input)
+	without, _ := kind.Inputs(repo, r.in.Project.Dir, others)
+	return !slices.Equal(with, without)
 }
