@@ -347,6 +347,9 @@ var declared = levels{
 		},
 		"app/internal/kinds/kubectl": {
 			"TestCluster/application",
+			"TestCluster/delete_races",
+			"TestCluster/expiring_job",
+			"TestCluster/first_rollout",
 			"TestCluster/limited_rights",
 			"TestCluster/ownership",
 			"TestCluster/takeover",
