@@ -26,18 +26,9 @@ func stderrOf(err error) string {
 	return failure.stderr
 }
 
-// maskedError matches what its cause does. It does not unwrap, because the cause's text has secrets.
-type maskedError struct {
-	message string
-	cause   error
-}
-
-func (e maskedError) Error() string        { return e.message }
-func (e maskedError) Is(target error) bool { return errors.Is(e.cause, target) }
-
 func (p *plan) masked(err error) error {
 	if told := new(engine.Told); errors.As(err, &told) && exec.Mask(err.Error(), p.Upstream) != err.Error() {
-		return engine.Tell(maskedError{exec.Mask(err.Error(), p.Upstream), err})
+		return kinds.Masked(exec.Mask(err.Error(), p.Upstream), err)
 	}
 	return err
 }

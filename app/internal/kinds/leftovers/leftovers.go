@@ -4,11 +4,13 @@ package leftovers
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // PlanFunc makes a plan or a preview.
@@ -70,6 +72,9 @@ func (s Step) readPast(ctx context.Context) (past, error) {
 		switch {
 		case unusable(err):
 			p.notices = append(p.notices, Unreadable(s.Target.Member, version.Commit, err.Error()))
+		case errors.Is(err, kinds.ErrUnavailable):
+			return p, engine.Tell(fmt.Errorf("reading what the step deployed at %s: %w; if that destination is gone for good, disable the component, and enable it once that has applied",
+				project.Short(version.Commit), err))
 		case err != nil:
 			return p, err
 		default:

@@ -5,12 +5,12 @@ import (
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/kinds/identity"
 	"github.com/chant-bot/chant/app/internal/kinds/planfile"
 	"github.com/chant-bot/chant/comments/redact"
@@ -74,17 +74,8 @@ func (s session) log(line string) {
 	}
 }
 
-// maskedError matches what its cause matches, and does not give the cause's text away.
-type maskedError struct {
-	text  string
-	cause error
-}
-
-func (e maskedError) Error() string        { return e.text }
-func (e maskedError) Is(target error) bool { return errors.Is(e.cause, target) }
-
 func (s session) tell(ctx context.Context, err error) error {
-	return cmp.Or(ctx.Err(), engine.Tell(maskedError{s.mask(err.Error()), err}))
+	return cmp.Or(ctx.Err(), kinds.Masked(s.mask(err.Error()), err))
 }
 
 // changes plans the writes and then the deletions. A destroy opens no deployment.
