@@ -3,12 +3,15 @@ package cli
 import (
 	"fmt"
 	"net/http"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/kinds/cloudtest"
+	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -169,6 +172,17 @@ func (r *topicRepo) moveToAHole() {
 	r.shows(r.open(files), "it is unknown what step new declares")
 }
 
+// jobWithoutTheLedger compares with the base branch.
+func (r *topicRepo) jobWithoutTheLedger() {
+	head := forgetest.Must(r.repo.Commit("change", edits{"shop.yaml": topics("orders")}, r.forge.User("bob")))
+	gittest.Run(r.t, r.dir, "fetch", "-q")
+	gittest.Run(r.t, r.dir, "remote", "set-url", "origin", filepath.Join(r.targets, "missing"))
+	r.expect(Done, call(r.workspace, PlanPull, "--base origin/main --pr 9 --isolation none --head "+head))
+	if note, _ := os.ReadFile(filepath.Join(r.dir, ".chant", "pr", "pr-note.md")); !strings.Contains(string(note), "1 to destroy") {
+		r.t.Errorf("the note is:\n%s", note)
+	}
+}
+
 // removalOfAFailedStep destroys a step that has never finished.
 func (r *topicRepo) removalOfAFailedStep() {
 	p := r.open(edits{"new.component.yaml": topicStep("new", "shop", prune), "new.yaml": topics("first", "zzz")})
@@ -193,6 +207,7 @@ func TestStepsRemoveWhatTheyDeployed(t *testing.T) {
 		"revert of two failures, as whole": {"environment", prune, (*topicRepo).revertOfTwoFailures},
 		"revert of an unapproved merge":    {"root", prune, (*topicRepo).revertOfAnUnapprovedMerge},
 		"move to a hole":                   {"root", prune + ", project: proj", (*topicRepo).moveToAHole},
+		"job without the ledger":           {"root", prune, (*topicRepo).jobWithoutTheLedger},
 		"overlapping move":                 {"root", prune, (*topicRepo).overlappingMove},
 		"removal of a failed step":         {"root", prune, (*topicRepo).removalOfAFailedStep},
 	} {

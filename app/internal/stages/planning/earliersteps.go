@@ -84,7 +84,7 @@ func (p *planner) versionAt(ctx context.Context, m *member, target engine.Target
 	at, found := stepsAt(checkout, now.in.Project.Member, now.in.Env)[m.name]
 	switch {
 	case failure.ForUser(err) != nil: // such as a submodule that is gone
-		return version{problem: failure.ForUser(err).Error()}, nil
+		return version{problem: failure.ForUser(err).Error()}, nil //nolint:nilerr // no later commit can correct it
 	case !found && touched && hasComponentStep(checkout, now.in.Project.Member, m.StepRef):
 		return version{problem: "it was not in environment " + now.in.Env.Name}, nil
 	case err != nil, !found, at.Step().Kind != target.Kind:

@@ -48,7 +48,9 @@ func (in PlanInput) readStepHistory(ctx context.Context) (past progress, commits
 	if in.tracksStates() {
 		past, err = in.progress(ctx)
 	}
-	if err != nil {
+	if err != nil && in.Onto != "" && in.scope.ledger == nil { // a pull request's job may have no access; the apply checks again
+		return progress{Roots: record.Roots{Commit: in.Onto}}, []string{in.Onto}, ctx.Err()
+	} else if err != nil {
 		return past, nil, err
 	}
 	snap, err := in.Site.Ledger.Offline(ctx)
