@@ -12,6 +12,7 @@ import (
 
 // declaration is what one version of a step declares.
 type declaration struct {
+	step      step
 	server    string
 	objects   []object
 	resources []kinds.Resource
@@ -39,7 +40,7 @@ func (d driver) declaration(ctx context.Context, t engine.Target) (found declara
 }
 
 func (c *client) declaration(ctx context.Context, s step, src *source) (declaration, error) {
-	found := declaration{server: c.server}
+	found := declaration{step: s, server: c.server}
 	objects, err := c.render(ctx, src, s.Stack)
 	if err != nil {
 		return found, err

@@ -12,6 +12,7 @@ import (
 type history struct {
 	applied    map[string]object
 	unfinished []map[string]object // oldest first
+	steps      []step              // their fields
 }
 
 func (d driver) readHistory(ctx context.Context, earlier []engine.EarlierStep, now declaration) (h history, err error) {
@@ -22,6 +23,7 @@ func (d driver) readHistory(ctx context.Context, earlier []engine.EarlierStep, n
 				return h, err
 			}
 		}
+		h.steps = append(h.steps, then.step)
 		switch {
 		case clusterID(then.server) != clusterID(now.server):
 		case version.Unfinished:
@@ -70,4 +72,9 @@ func (h history) edited(o object) bool {
 // marked reports whether an unfinished apply has left its mark on a live object.
 func (h history) marked(live object) bool {
 	return len(h.unfinished) > 0 && live.appliedBy(markManager)
+}
+
+// unconfirmed reports whether an unfinished apply may have changed an object.
+func (h history) unconfirmed(ch change) bool {
+	return len(h.unfinished) > 0 && h.edited(ch.written) || h.marked(ch.live)
 }

@@ -42,6 +42,8 @@ type plan struct {
 	Awaited map[string]string `json:"awaited,omitempty"`
 	// Marked has references to the objects that markManager marks until the apply succeeds.
 	Marked []object `json:"marked,omitempty"`
+
+	givesUp bool // see planGivingUp
 }
 
 func newPlan(t engine.Target) *plan { return &plan{Upstream: scalars(digest.ArrayOf(t.Secrets...))} }
@@ -157,7 +159,7 @@ func (c *client) save(t engine.Target, p *plan, src *source, all []change) (engi
 	}
 	p.Digest = sum
 	planned := engine.Planned{
-		Target: t, NoChanges: unchanged(all) && len(p.Awaited) == 0, Warnings: c.warnings,
+		Target: t, NoChanges: unchanged(all) && len(p.Awaited) == 0 && !p.givesUp, Warnings: c.warnings,
 		// The manifest's path is included because an upstream output may choose it.
 		Engine: exec.Mask(strings.Join([]string{"kubectl", c.server, c.namespace, src.path}, " "), p.Upstream),
 		State:  strings.Join([]string{"kubectl", c.server, c.namespace, p.Stack}, " "),

@@ -32,9 +32,9 @@ func heldBack(written object) string {
 func (p *plan) planWait(past history, all []change, followed bool) (warnings []string) {
 	if !p.waits(followed) {
 		if p.Timeout != "" {
-			return []string{`"timeout" has no effect, because the step does not wait here. Set "wait" to true, or remove it.`}
+			warnings = []string{`"timeout" has no effect, because the step does not wait here. Set "wait" to true, or remove it.`}
 		}
-		return nil
+		return append(warnings, p.planGivingUp(past, all, followed)...)
 	}
 	p.Awaited = map[string]string{}
 	for _, ch := range all {
@@ -42,19 +42,32 @@ func (p *plan) planWait(past history, all []change, followed bool) (warnings []s
 		if !slices.Contains(workloadTypes, o.typ()) {
 			continue
 		}
-		unconfirmed := len(past.unfinished) > 0 && past.edited(o) || past.marked(ch.live)
 		switch now := readinessOf(ch.live); {
-		case ch.action == changeset.NoOp && (!unconfirmed || now.ready):
+		case ch.action == changeset.NoOp && (!past.unconfirmed(ch) || now.ready):
 			continue
 		case heldBack(o) != "":
 			warnings = append(warnings, "The step does not wait for "+o.address()+", because "+heldBack(o)+".")
 			continue
 		case ch.action == changeset.NoOp:
-			warnings = append(warnings, o.address()+" is not ready after an unfinished apply ("+now.reason+"). The step waits for it again.")
+			warnings = append(warnings, o.address()+" is not ready after an unfinished apply, so the step waits for it again: "+now.reason)
 		case !past.edited(o):
 			p.Marked = append(p.Marked, o.reference())
 		}
 		p.Awaited[o.address()] = ch.live.meta("resourceVersion")
+	}
+	return warnings
+}
+
+// planGivingUp makes turning a failed wait off a change that needs an approval, because it releases later environments.
+func (p *plan) planGivingUp(past history, all []change, followed bool) (warnings []string) {
+	if !slices.ContainsFunc(past.steps, func(s step) bool { return s.waits(followed) }) {
+		return nil
+	}
+	for _, ch := range all {
+		if slices.Contains(workloadTypes, ch.written.typ()) && past.unconfirmed(ch) && heldBack(ch.written) == "" && !readinessOf(ch.live).ready {
+			p.givesUp = true
+			warnings = append(warnings, ch.written.address()+" is not ready after an unfinished apply, and the step no longer waits for it. This plan lets dependents and later environments go ahead anyway.")
+		}
 	}
 	return warnings
 }

@@ -104,6 +104,30 @@ func TestWhichWorkloadsAreAwaited(t *testing.T) {
 	}
 }
 
+func TestTurningOffAFailedWaitIsAChange(t *testing.T) {
+	t.Parallel()
+	one, two := deployment("a", "v1"), deployment("a", "v2")
+	off, err := parseStep(fields{"wait": digest.BoolOf(false)})
+	check(t, err)
+	for name, c := range map[string]struct {
+		situation
+		before step
+		want   bool
+	}{
+		"unready":          {situation{two, two, []string{one, two}}, step{}, true},
+		"ready by now":     {situation{two, two + available, []string{one, two}}, step{}, false},
+		"it never waited":  {situation{two, two, []string{one, two}}, off, false},
+		"nothing is ahead": {situation{one, one, []string{one}}, step{}, false},
+	} {
+		p, past, all := c.compare(t)
+		p.Wait = off.Wait
+		past.steps = []step{c.before}
+		if warnings := p.planWait(past, all, true); p.givesUp != c.want || len(warnings) > 0 != c.want || len(p.Awaited) > 0 {
+			t.Errorf("%s: gives up: %t, %q", name, p.givesUp, warnings)
+		}
+	}
+}
+
 func TestWaitOverridesTheEnvironment(t *testing.T) {
 	t.Parallel()
 	for _, want := range []bool{true, false} {
