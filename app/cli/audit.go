@@ -60,7 +60,9 @@ func (h *Host) printAudit(report auditing.Report) {
 		if len(a.Members) > 0 {
 			what += " (" + strings.Join(a.Members, ", ") + ")"
 		}
-		if a.Partial {
+		if a.Partial && a.Via == record.ViaNothing {
+			what = "in part, " + what
+		} else if a.Partial {
 			what = "partly " + what
 		}
 		if a.Correction > 0 {

@@ -149,6 +149,9 @@ func reads(r report.Round) string {
 // was says what a value was in the first plan, and is. Of a sensitive one nothing
 // shows but that it is another.
 func was(read report.Read) string {
+	if read.Planned == run.NotKnown && read.Now == run.NotKnown { // it waited for resources, which have no value
+		return "it could not be planned before that had applied"
+	}
 	if read.Planned == read.Now && read.Now != "" {
 		return "planned with " + known(read.Planned) + ", now another"
 	}

@@ -80,7 +80,8 @@ func changedIn(entries []changeset.Entry) map[resource]bool {
 
 // isAbout reports whether a warning has a root as its subject.
 func isAbout(warning, root string) bool {
-	return strings.HasPrefix(warning, root+": ") || strings.Contains(warning, "root "+root+" ")
+	return strings.HasPrefix(warning, root+": ") || strings.Contains(warning, "root "+root+" ") ||
+		strings.HasPrefix(strings.TrimPrefix(warning, "the changes to "), "step "+root+" ")
 }
 
 func kept[T Member | Group | RootState | Cover | changeset.Member | changeset.Entry | changeset.SideEffect | Provisioner | record.ResourceChange | string](all []T, keep func(T) bool) []T {

@@ -53,7 +53,7 @@ func blameUpstream(err error, types map[string]resource) error {
 	}
 	definedElsewhere := func(typ string) bool { return !builtInType.MatchString(typ) && types[typ].crd == "" }
 	if missingObject.MatchString(stderr) || slices.ContainsFunc(outdated, definedElsewhere) {
-		return userError("%w\nIf the name is right, %w", err, kinds.ErrNeedsUpstream)
+		return userError("%w; if the name is right, %w", err, kinds.ErrNeedsUpstream)
 	}
 	return err
 }

@@ -78,3 +78,8 @@ func (h history) marked(live object) bool {
 func (h history) unconfirmed(ch change) bool {
 	return len(h.unfinished) > 0 && h.edited(ch.written) || h.marked(ch.live)
 }
+
+// has reports whether any version declares an object.
+func (h history) has(o object) bool {
+	return slices.ContainsFunc(h.versions(), func(version map[string]object) bool { return !version[o.address()].IsAbsent() })
+}

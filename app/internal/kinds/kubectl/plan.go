@@ -98,6 +98,9 @@ func (c *client) plan(ctx context.Context, t engine.Target, p *plan, src *source
 	warnings = append(warnings, p.planWait(past, all, t.Followed)...)
 	for _, ch := range all {
 		warnings = append(warnings, ch.warnings...)
+		if ch.action == changeset.Delete && past.applied != nil && !past.has(ch.object) {
+			warnings = append(warnings, ch.object.address()+" left the manifest before the last apply. It is pruned now, because the stack still owns it and no step declares it.")
+		}
 	}
 	for _, warning := range warnings {
 		c.warn(warning)

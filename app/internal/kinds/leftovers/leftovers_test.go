@@ -58,7 +58,7 @@ func TestWhatIsNotDeletedIsNamed(t *testing.T) {
 	_, got, err := planAfter(t.Context(), "declared deleted left", "declared left merged")
 	want := []string{
 		`step shop does not have "delete": "owned-only", so these are left behind: left`,
-		"step shop loses resources of a merge that has not applied; if that applies first, they are left behind: merged",
+		"step shop loses resources of a merge that has not applied; any that exist are left behind: merged",
 	}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("Plan = %q, %v", got, err)

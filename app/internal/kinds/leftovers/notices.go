@@ -19,11 +19,16 @@ func Unreadable(member, commit, why string) string {
 // NoDelete is the usual reason why a step leaves something behind.
 const NoDelete = `does not have "delete": "owned-only"`
 
+const notAll = "does not delete everything that has left its files"
+
 // Describe names resources that a step has stopped declaring and does not delete. why follows the step's name.
 func Describe(ctx context.Context, t engine.Target, why string, staying []kinds.Resource) (notices []string) {
 	groups := byClaimant(ctx, t, staying)
 	for _, other := range slices.Sorted(maps.Keys(groups)) {
 		sentence := fmt.Sprintf("step %s %s, so these are left behind", t.Member, why)
+		if why == notAll {
+			sentence += " if they still exist"
+		}
 		if other != "" {
 			sentence = fmt.Sprintf("step %s does not delete what step %s declares", t.Member, other)
 		}
@@ -34,7 +39,7 @@ func Describe(ctx context.Context, t engine.Target, why string, staying []kinds.
 
 func whyStaying(t engine.Target) string {
 	if prunes, _ := kinds.Prunes(t.Input); prunes {
-		return "cannot delete or no longer finds some of its resources"
+		return notAll
 	}
 	return NoDelete
 }
@@ -53,11 +58,11 @@ func listed(sentence string, names []string) (notices []string) {
 }
 
 func describePending(ctx context.Context, t engine.Target, pending []kinds.Resource) []string {
-	result := "they are left behind"
+	result := "any that exist are left behind"
 	if prunes, _ := kinds.Prunes(t.Input); prunes {
-		result = "deleting them needs another approval"
+		result = "deleting them needs another approval if it applies first, and otherwise " + result
 	}
-	sentence := fmt.Sprintf("step %s loses resources of a merge that has not applied; if that applies first, %s", t.Member, result)
+	sentence := fmt.Sprintf("step %s loses resources of a merge that has not applied; %s", t.Member, result)
 	return listed(sentence, byClaimant(ctx, t, pending)[""])
 }
 
