@@ -21,6 +21,7 @@ type topicRepo struct {
 
 	cloud *cloudtest.Server
 	pulls int
+	envs  []string
 }
 
 type edits = map[string]string
@@ -41,7 +42,7 @@ func topics(names ...string) (manifest string) {
 // newTopicRepo has applied shop, with the topics orders and carts, and store, with stock.
 func newTopicRepo(t *testing.T, applyBy, shopFields string) *topicRepo {
 	t.Helper()
-	r := &topicRepo{hosted: newHosted(t, "forgejo", `, "applyOnMerge": true, "applyBy": "`+applyBy+`"`, nil), cloud: cloudtest.Start()}
+	r := &topicRepo{hosted: newHosted(t, "forgejo", `, "applyOnMerge": true, "applyBy": "`+applyBy+`"`, nil), cloud: cloudtest.Start(), envs: []string{"prod"}}
 	t.Cleanup(r.cloud.Close)
 	r.environ = append(r.environ, r.cloud.Credentials()...)
 	r.ship(Done, r.open(edits{
@@ -63,7 +64,9 @@ func (r *topicRepo) open(files edits, removed ...string) *forgetest.Pull {
 		forgetest.Must(r.repo.Remove(branch, bob, removed...))
 	}
 	p := forgetest.Must(r.repo.OpenPullRequest(bob, branch, "main", "Change"))
-	r.poll(Done, "")
+	for _, env := range r.envs {
+		r.poll(Done, "--env "+env)
+	}
 	return p
 }
 
@@ -195,8 +198,41 @@ func (r *topicRepo) removalOfAFailedStep() {
 	}
 }
 
+// renamedAndRemovedInDev has a change fail in dev. Prod waits through the step's rename, and names the merge that removes it.
+func renamedAndRemovedInDev(t *testing.T) {
+	t.Parallel()
+	step := func(name string) string { return component(name, "", "{kind: file-put, source: a.txt"+prune+"}") }
+	r := &topicRepo{hosted: newHosted(t, "forgejo", "", edits{"b.component.yaml": step("b"), "chant.workspace.json": `{"name": "w", "schema": 1, "x-bot": {
+		"greenOnMerge": true, "defaults": {"branch": "main", "applyOnMerge": true, "applyBy": "root"},
+		"envs": [{"name": "dev", "gate": "dev", "components": ["b*"], "minApprovals": 0}, {"name": "prod", "components": ["a"], "after": "dev"}]}}`})}
+	r.write(filepath.Join(r.targets, "fail-b"), "")
+	r.write(filepath.Join(r.targets, "fail-b2"), "")
+	r.envs = []string{"dev", "prod"}
+	land := func(inDev int, p *forgetest.Pull) {
+		r.merge(p)
+		r.poll(inDev, "--env dev --apply-on-merge")
+		r.poll(Refused, "--env prod --apply-on-merge")
+	}
+	change := r.open(edits{"a.txt": "a2"})
+	r.say("alice", change, r.approveLine(change))
+	land(Failed, change)
+	land(Failed, r.open(edits{"b2.component.yaml": step("b2")}, "b.component.yaml"))
+	if note := r.shows(change, "<!-- chant-pr:prod -->"); !strings.Contains(note, "waits for `dev`") || strings.Contains(note, "disabled or removed") {
+		t.Fatalf("after the rename:\n%s", note)
+	}
+	removal := r.open(nil, "b2.component.yaml")
+	unrelated := r.open(edits{"b3.component.yaml": component("b3", "", "{kind: file-put, source: b.txt}")})
+	r.merge(removal)
+	land(Done, unrelated)
+	if note := r.shows(change, "<!-- chant-pr:prod -->"); !regexp.MustCompile("#3`? disabled or removed").MatchString(note) {
+		t.Errorf("after the removal:\n%s", note)
+	}
+	r.has("a", "a")
+}
+
 func TestStepsRemoveWhatTheyDeployed(t *testing.T) {
 	t.Parallel()
+	t.Run("renamed and removed in dev", renamedAndRemovedInDev)
 	for name, tc := range map[string]struct {
 		applyBy, shop string
 		history       func(*topicRepo)

@@ -74,7 +74,7 @@ func (d drop) find(ctx context.Context) (by record.Merge, how string) {
 	for _, member := range changed {
 		switch lost, isCommand := d.lost(ctx, d.env.Name, member, d.merge.Commit, head); {
 		case lost && !isCommand:
-			return d.lastToChange(ctx, head, nil), fmt.Sprintf("disabled or removed %s in %s", member, d.env.Name)
+			return d.lastToLose(ctx, head, member), fmt.Sprintf("disabled or removed %s in %s", member, d.env.Name)
 		case lost:
 			if by, skipped := d.skippedCheck(ctx, member); skipped {
 				return by, fmt.Sprintf("removed %s in %s, without an approval and before it had passed", member, d.env.Name)
@@ -161,6 +161,19 @@ func (d drop) lastToChange(ctx context.Context, upTo string, files []string) rec
 		}
 	}
 	return record.Merge{Commit: d.Planned.Commit}
+}
+
+// lastToLose is lastToChange for the merge that disabled or removed a member.
+func (d drop) lastToLose(ctx context.Context, upTo, member string) record.Merge {
+	for _, l := range d.landingsSince(upTo) {
+		if len(d.edits.Declarations(ctx, l)) == 0 {
+			continue
+		}
+		if lost, _ := d.lost(ctx, d.env.Name, member, d.merge.Commit, l.Base); !lost {
+			return l
+		}
+	}
+	return d.lastToChange(ctx, upTo, nil)
 }
 
 // lastToSet is lastToChange for some settings of a member.
