@@ -198,6 +198,18 @@ func (r *topicRepo) removalOfAFailedStep() {
 	}
 }
 
+// renameOfAFrozenStep also renames and edits the step's manifest.
+func (r *topicRepo) renameOfAFrozenStep() {
+	p := r.open(edits{"mall.component.yaml": topicStep("mall", "", prune), "mall.yaml": topics("orders", "first")}, "shop.component.yaml", "shop.yaml")
+	r.say("alice", p, `chant freeze prod shop --reason "sale"`)
+	r.poll(Done, "--apply-on-merge")
+	r.ship(Refused, p)
+	r.hasTopics("carts orders stock")
+	r.say("alice", p, "chant unfreeze prod shop mall")
+	r.poll(Done, "--apply-on-merge")
+	r.hasTopics("first orders stock")
+}
+
 // renamedAndRemovedInDev has a change fail in dev. Prod waits through the step's rename, and names the merge that removes it.
 func renamedAndRemovedInDev(t *testing.T) {
 	t.Parallel()
@@ -244,6 +256,7 @@ func TestStepsRemoveWhatTheyDeployed(t *testing.T) {
 		"revert of an unapproved merge":    {"root", prune, (*topicRepo).revertOfAnUnapprovedMerge},
 		"move to a hole":                   {"root", prune + ", project: proj", (*topicRepo).moveToAHole},
 		"job without the ledger":           {"root", prune, (*topicRepo).jobWithoutTheLedger},
+		"rename of a frozen step":          {"root", prune, (*topicRepo).renameOfAFrozenStep},
 		"overlapping move":                 {"root", prune, (*topicRepo).overlappingMove},
 		"removal of a failed step":         {"root", prune, (*topicRepo).removalOfAFailedStep},
 	} {

@@ -57,6 +57,7 @@ func (h *Holds) apply(act FreezeAct, before []Hold) {
 	for _, old := range before {
 		if old.By == hold.By && old.Timestamp == hold.Timestamp && slices.ContainsFunc(old.Members, func(name string) bool { return slices.Contains(act.Members, name) }) {
 			hold.States, hold.Covers = old.States, old.Covers
+			hold.Steps = old.Steps
 		}
 	}
 	switch {

@@ -81,6 +81,8 @@ type Hold struct {
 	Timestamp string `json:"timestamp"`
 	// States has a hash of each frozen root's state location, to recognise the root under a new name.
 	States map[string]string `json:"states,omitempty"`
+	// Steps has the kind of every member without a state while one of them is frozen, to recognise new names.
+	Steps map[string]string `json:"steps,omitempty"`
 	// Covers maps the other members of the frozen components to one of Members.
 	Covers map[string]string `json:"covers,omitempty"`
 	// Merge is the commit of a cancelled pull request. The hold stops only the applies that include it.

@@ -201,8 +201,8 @@ func TestIdleMerges(t *testing.T) {
 
 func TestRecordsFollowTheirState(t *testing.T) {
 	t.Parallel()
-	before := []Identity{{"db", "data", "s1"}, {"migrate", "data", ""}, {"app", "app", "s2"}}
-	after := []Identity{{"database", "data", "s1"}, {"migrate", "data", ""}, {"app", "app", "s2"}}
+	before := []Identity{{"db", "data", "s1", ""}, {"migrate", "data", "", "shell"}, {"app", "app", "s2", ""}}
+	after := []Identity{{"database", "data", "s1", ""}, {"migrate", "data", "", "shell"}, {"app", "app", "s2", ""}}
 	frozen := func(e Env) (names []string) {
 		for _, name := range []string{"db", "database", "migrate", "app"} {
 			if e.Root(name).Freeze != nil {

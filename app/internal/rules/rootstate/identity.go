@@ -13,6 +13,8 @@ type Identity struct {
 	Name, Component string
 	// State is a hash of its state's location. It is "" for a member without a state, such as a command.
 	State string
+	// Kind is set for a member without a state, unless it has been removed.
+	Kind string
 }
 
 // Follow brings the records up to date with the roots that a commit has. A record stays with a name, and
@@ -25,7 +27,7 @@ func (e *Env) Follow(roots []Identity) {
 		case len(hold.Members) == 0:
 			e.Holds.Holds[i].Except = withCommands(hold.Except, roots)
 		default:
-			e.Holds.Holds[i] = followFreeze(hold, roots)
+			e.Holds.Holds[i] = followFreeze(followSteps(hold, roots), roots)
 		}
 	}
 	e.Holds.Running = followRunning(e.Holds.Running, roots)
@@ -56,6 +58,34 @@ func withCommands(exempt []string, roots []Identity) []string {
 		}
 	}
 	return exempt
+}
+
+// followSteps extends the freeze of a step that has gone to the steps of its kind that appeared with that
+// change. Without a state, nothing tells a rename from a removal and an addition.
+func followSteps(hold record.Hold, roots []Identity) record.Hold {
+	before := hold.Steps
+	now := map[string]string{}
+	for _, root := range roots {
+		if root.Kind != "" {
+			now[root.Name] = root.Kind
+		}
+	}
+	var lostKinds []string
+	for _, name := range hold.Members {
+		if before[name] != "" && now[name] == "" {
+			lostKinds = append(lostKinds, before[name])
+		}
+	}
+	for _, root := range roots {
+		if before[root.Name] == "" && slices.Contains(lostKinds, root.Kind) {
+			hold.Members = lists.Union(slices.Clone(hold.Members), []string{root.Name})
+		}
+	}
+	hold.Steps = nil
+	if slices.ContainsFunc(hold.Members, func(name string) bool { return now[name] != "" }) {
+		hold.Steps = now
+	}
+	return hold
 }
 
 func followFreeze(hold record.Hold, roots []Identity) record.Hold {

@@ -13,11 +13,18 @@ func (s *Session) Identities() (all []rootstate.Identity) {
 	for _, name := range slices.Sorted(maps.Keys(s.components)) {
 		if c := s.components[name]; !c.Disabled {
 			for _, ref := range MembersOf(c) {
-				all = append(all, rootstate.Identity{Name: ref.Member(), Component: name, State: s.stateHash(ref)})
+				all = append(all, rootstate.Identity{Name: ref.Member(), Component: name, State: s.stateHash(ref), Kind: s.statelessKind(ref)})
 			}
 		}
 	}
 	return all
+}
+
+func (s *Session) statelessKind(ref StepRef) string {
+	if ref.Step().RootOf() != "" || s.in.scope.removalOf(ref) != nil {
+		return ""
+	}
+	return ref.Step().Kind
 }
 
 func (s *Session) stateHash(ref StepRef) string {

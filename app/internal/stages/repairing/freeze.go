@@ -134,7 +134,10 @@ func (e Env) deployed(ctx context.Context, member string) (roots []rootstate.Ide
 		if err != nil && failure.ForUser(err) == nil {
 			return nil, err
 		}
-		roots = append(roots, found...)
+		for _, root := range found {
+			root.Kind = "" // the tip does not declare it
+			roots = append(roots, root)
+		}
 	}
 	return roots, nil
 }
