@@ -14,6 +14,7 @@ var states = []mutant{
 	{name: "a removed step that does not prune is destroyed", function: "whyStepStays", old: `!last.prunes()`, new: `false`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed/without_pruning"},
 	{name: "a step forgets all but its last failed commit", function: "recordStep", old: `slices.Clone(runs.Started)`, new: `nil`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed/revert_of_two_failures"},
 	{name: "a step owns what an unapproved merge declares", function: "recordStep", old: `case use.Started:`, new: `case true:`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed/revert_of_an_unapproved"},
+	{name: "a renamed step is no longer frozen", function: "statelessKind", old: `s.in.scope.removalOf(ref) != nil`, new: `false`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed/rename_of_a_frozen"},
 	{name: "policies skip other kinds", function: "checkPart", old: `len(checks) == 0 ||`, new: `true ||`, killers: "./app/cli", run: "TestPoliciesAndHolesOfOtherKinds"},
 	{name: "any plan with the apply credentials applies", function: "CompareReplanned", old: "if covered {", new: "if covered || true {", killers: "./app/usecase", run: "TestPlansWithTheApplyCredentials/another"},
 }
