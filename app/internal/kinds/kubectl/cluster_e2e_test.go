@@ -97,8 +97,15 @@ func wantWarning(t *testing.T, p engine.Planned, want string) {
 
 func (c cluster) conformance(t *testing.T) {
 	t.Helper()
+	// The suite names objects after its cases, and other tests use the default namespace at the same time.
+	const namespace = "conformance"
+	c.Kubectl(t, "create", "namespace", namespace)
+	field := func(t *testing.T, name, jsonPath string) string {
+		t.Helper()
+		return c.Kubectl(t, "-n="+namespace, "get", name, "--ignore-not-found", "-o=jsonpath={"+jsonPath+"}")
+	}
 	kindtest.Run(t, kindtest.Fixture{
-		Kind: Kind(), Runtime: c.rt, Credentials: c.admin,
+		Kind: Kind(), Runtime: c.rt, Credentials: []string{"KUBECONFIG=" + c.Kubeconfig(t, "admin", namespace)},
 		Step: func(member, value string) (input, files texts) {
 			return texts{"manifest": "k8s"}, texts{"k8s/a.yaml": configMap(member, value)}
 		},
@@ -109,7 +116,7 @@ func (c cluster) conformance(t *testing.T) {
 			},
 			Exists: func(t *testing.T, target engine.Target) bool {
 				t.Helper()
-				return c.field(t, "limitrange/"+target.Member+"-extra", ".metadata.uid") != ""
+				return field(t, "limitrange/"+target.Member+"-extra", ".metadata.uid") != ""
 			},
 		},
 		Field: kindtest.Addition{
@@ -119,16 +126,16 @@ func (c cluster) conformance(t *testing.T) {
 			},
 			Exists: func(t *testing.T, target engine.Target) bool {
 				t.Helper()
-				return c.field(t, "configmap/"+target.Member, ".data.optional") != ""
+				return field(t, "configmap/"+target.Member, ".data.optional") != ""
 			},
 		},
 		Deployed: func(t *testing.T, target engine.Target) string {
 			t.Helper()
-			return c.Kubectl(t, "get", "configmap", target.Member, "--ignore-not-found", "-o=jsonpath={.data.a}")
+			return field(t, "configmap/"+target.Member, ".data.a")
 		},
 		Drift: func(t *testing.T, target engine.Target, value string) {
 			t.Helper()
-			c.Kubectl(t, "patch", "configmap", target.Member, "--field-manager=chant", "-p", `{"data": {"a": "`+value+`"}}`)
+			c.Kubectl(t, "-n="+namespace, "patch", "configmap", target.Member, "--field-manager=chant", "-p", `{"data": {"a": "`+value+`"}}`)
 		},
 	})
 }
