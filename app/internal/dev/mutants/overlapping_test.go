@@ -26,7 +26,7 @@ var overlapping = []mutant{
 	{name: "a hold is ignored", function: "judge", old: `why != ""`, new: "false", killers: "./engine/cover"},
 	{name: "an author approves an included merge", function: "objection", old: "!other.ApprovedBy(m.Approvers, m.Quorum)", new: "false", killers: "./engine/cover"},
 	{name: "a new name hides a root's merges", function: "WithNewNames", old: "len(present) > 0", new: "false", killers: "./app/usecase", run: "TestARename"},
-	{name: "a check keeps its old name", function: "renamedSince", old: "then != now &&", new: "false &&", killers: "./app/usecase", run: "TestACheckIsRenamed"},
+	{name: "a check keeps its old name", function: "renameCommands", old: "then == now ||", new: "true ||", killers: "./app/usecase", run: "TestACheckIsRenamed"},
 	{name: "a late push rides on the approval", function: "pushedLate", old: "lists.Among(files, differing)", new: "lists.Without(differing, differing)", killers: "./app/usecase", run: overlaps},
 	{name: "a plan vouches for files that it did not read", function: "vouches", old: "if len(files) > 0 {", new: "if false {", killers: "./app/usecase", run: overlaps},
 	{name: "a head alone vouches for unpinned modules", function: "onlyPinned", old: "terraform.OnlyPinned(all)", new: "all", killers: "./app/usecase", run: overlaps},
