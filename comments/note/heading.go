@@ -48,6 +48,9 @@ func nextLine(in Input) string {
 		next = "Identify the unknown author as shown below."
 	case asks && len(in.deniedOr(nil)) > 0:
 		next = "Change the plan, or have the denial waived as shown below."
+		if in.asksAgain(in.deniedOr(nil)) {
+			next = "Change the plan, or have the denial waived and the plan approved as shown below."
+		}
 	case len(in.Objectors) > 0:
 		next = "Resolve the changes that " + nameList(handles(in.Objectors), 5) + " requested."
 	case asks && in.hasButtons():

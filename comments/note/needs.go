@@ -44,8 +44,17 @@ func (in Input) deniedOr(others []string) (members []string) {
 }
 
 // hasQuorum reports that only owners and waivers are missing.
-func (in Input) hasQuorum() bool {
-	return in.Report.Approval.Code == gate.CodeNoOwner || in.Report.Approval.Code == gate.CodeDenied
+func (in Input) hasQuorum() bool { return lacksOnlyNeeds(in.Report.Approval.Code) }
+
+func lacksOnlyNeeds(code gate.Code) bool { return code == gate.CodeNoOwner || code == gate.CodeDenied }
+
+// asksAgain reports that, after the merge, some roots need an approval as well as their owners and waivers.
+func (in Input) asksAgain(roots []string) bool {
+	hasQuorum := func(root string) bool {
+		return slices.ContainsFunc(in.Report.Rounds, func(r report.Round) bool { return lacksOnlyNeeds(r.Code) && slices.Contains(rootsOf(r), root) })
+	}
+	inWave := slices.ContainsFunc(in.Report.Waves, func(w report.Wave) bool { return lacksOnlyNeeds(w.Code) })
+	return in.Report.Stage == report.Apply && !in.hasQuorum() && !inWave && slices.ContainsFunc(roots, func(root string) bool { return !hasQuorum(root) })
 }
 
 // wantedOwners is the heading's verdict if a policy denies the plan or only owners are missing, and otherwise "".

@@ -78,6 +78,9 @@ func (in Input) whoCanOpen(roots []string, author string) (who []string, what st
 	if len(policies) > 0 {
 		what = "waits for a waiver of policy " + nameList(policies, 3)
 	}
+	if in.asksAgain(in.deniedOr(nil)) {
+		what += " and an approval"
+	}
 	approvers := in.Ask.Approvers
 	if len(approvers) == 0 && len(owners) == 0 {
 		approvers = in.Ask.Reviewers

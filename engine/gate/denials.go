@@ -1,10 +1,12 @@
 package gate
 
 import (
+	"fmt"
 	"slices"
 
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 func (n Need) objection() terraform.Objection {
@@ -23,12 +25,24 @@ func (v Verdict) ForMerge() (lacks, unwaived map[string]string) {
 	unwaived = map[string]string{}
 	for _, n := range v.unmet {
 		if o := n.objection(); o.ByPolicy() {
-			unwaived[o.ID(n.Member)] = n.String()
+			unwaived[o.ID(n.Member)] = n.lackedByPull()
 		} else if lacks[n.Member] == "" {
-			lacks[n.Member] = n.String()
+			lacks[n.Member] = n.lackedByPull()
 		}
 	}
 	return lacks, unwaived
+}
+
+// lackedByPull says why a pull request's approval does not count. It asks for nothing, because the gate after
+// the merge may have that waiver or owner already.
+func (n Need) lackedByPull() string {
+	switch {
+	case n.Denied:
+		return fmt.Sprintf("the approval of its pull request does not count, because that has no valid waiver of policy %s: %s", n.Rule, n.Message)
+	case n.Finding != "", n.Rule == project.LostRulesName:
+		return n.String()
+	}
+	return fmt.Sprintf("its pull request lacks the approval of %s, by rule %s", n.who(), n.Rule)
 }
 
 // LacksWaiverFor reports whether the gate lacks the waiver of a denial that a fresh plan has too.

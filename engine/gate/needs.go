@@ -35,8 +35,8 @@ type Need struct {
 	NoForge bool `json:"noForge,omitempty"`
 }
 
-// String describes a need that is not met.
-func (n Need) String() string {
+// who names the people that a need asks for.
+func (n Need) who() string {
 	who := fmt.Sprintf("%d of %s", n.Count, cmp.Or(strings.Join(n.Owners, ", "), "the environment's approvers"))
 	if n.NotBy != "" {
 		who += " who did not write " + n.NotBy
@@ -47,6 +47,12 @@ func (n Need) String() string {
 	if n.NoForge {
 		who += " (a team counts only in a run with --forge)"
 	}
+	return who
+}
+
+// String describes a need that is not met.
+func (n Need) String() string {
+	who := n.who()
 	switch {
 	case n.Denied:
 		return fmt.Sprintf("policy %s denies %s: %s; %s can waive that with `chant waive %s` and the arguments of the approve line", n.Rule, n.Member, n.Message, who, n.Finding)

@@ -122,15 +122,21 @@ var ruleScenarios = []struct {
 	}},
 	{"a waiver outlasts other roots and commits", "server", `"applyBy": "root"`, noPublic, func(w *world) {
 		p, other := w.propose("a", "public"), w.propose("b", "public")
+		w.say(other, remark{"alice", w.line(other, "prod", "pr-2"), counted("")})
 		w.merge(p)
 		w.say(p, remark{"sec", w.waiver(p, "green-"), counted("")})
 		w.merge(other)
 		w.noted(other, "prod", ": denied by policy `private` for `b`\n")
+		w.noted(other, "prod", "have the denial waived and the plan approved")
 		line := w.line(p, "prod", "green-"+forgetest.Must(w.repo.Head("main"))[:12])
 		w.noted(p, "prod", "**denied and waived** in `a`")
 		w.say(p, remark{"alice", line, counted("")})
 		w.status(p, "chant/apply", "success", "applied")
 		w.holds("a", "public")
+		w.say(other, remark{"sec", w.waiver(other, "green-"), counted("")})
+		if note := w.noted(other, "prod", "the approval of its pull request does not count"); strings.Contains(note, "chant waive") {
+			w.t.Errorf("the note asks for the waiver again:\n%s", note)
+		}
 		w.holds("b", "first")
 		w.audited(`sec waived "a: `)
 	}},
@@ -157,6 +163,7 @@ var ruleScenarios = []struct {
 		w.merge(p)
 		w.say(p, remark{"alice", w.line(p, "prod", "green-"), counted("")})
 		w.noted(p, "prod", "\nchant waive ")
+		w.noted(p, "prod", "have the denial waived as shown")
 		w.holds("a", "first")
 	}},
 	{"an owner who approves after the merge is named", "server", `"applyBy": "root", "approvers": ["FORGE:alice"]`, byTeams, func(w *world) {
