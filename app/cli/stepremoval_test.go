@@ -133,6 +133,15 @@ func (r *topicRepo) withoutPruning() {
 	r.hasTopics("carts orders stock")
 }
 
+// leftBehindBeforeTheRest has the step finish in one run, and the rest of its pull request in a later one.
+func (r *topicRepo) leftBehindBeforeTheRest() {
+	p := r.open(edits{"shop.yaml": topics("orders"), "a.txt": "a2"})
+	r.land(Refused, p)
+	r.ship(Done, r.open(edits{"a.txt": "a3"}))
+	r.shows(p, ": applied")
+	r.notes(p, "left behind: .*carts")
+}
+
 // revertOfTwoFailures deletes what each failed apply has created.
 func (r *topicRepo) revertOfTwoFailures() {
 	for _, name := range []string{"first", "second"} {
@@ -251,6 +260,7 @@ func TestStepsRemoveWhatTheyDeployed(t *testing.T) {
 	}{
 		"move, rename and remove":          {"root", prune, (*topicRepo).moveRenameAndRemove},
 		"without pruning":                  {"root", "", (*topicRepo).withoutPruning},
+		"left behind before the rest":      {"root", "", (*topicRepo).leftBehindBeforeTheRest},
 		"revert of two failures":           {"root", prune, (*topicRepo).revertOfTwoFailures},
 		"revert of two failures, as whole": {"environment", prune, (*topicRepo).revertOfTwoFailures},
 		"revert of an unapproved merge":    {"root", prune, (*topicRepo).revertOfAnUnapprovedMerge},

@@ -17,6 +17,9 @@ type Changes struct {
 	Roots []RootChanges `json:"roots,omitempty"`
 	// Ended reports that the run is over. Earlier releases did not write it.
 	Ended bool `json:"ended,omitempty"`
+	// Notices has, for each member that the run has finished, what its plan said about destroyed or abandoned
+	// states and resources. Later plans no longer say it. Those about no member are under "".
+	Notices map[string][]string `json:"notices,omitempty"`
 }
 
 // The causes of a run.

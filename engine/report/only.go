@@ -13,7 +13,7 @@ import (
 // Only returns the part of a report that has some members, and some of their entries. It is for display,
 // because its change set no longer matches its digest.
 func (r Report) Only(member func(name string) bool, entry func(changeset.Entry) bool) Report {
-	all := r.Members
+	all := r
 	r.Members = kept(r.Members, func(m Member) bool { return member(m.Member) })
 	for i, m := range r.Members {
 		r.Members[i].Resources = kept(m.Resources, func(c record.ResourceChange) bool { return entry(c.Entry(m.Member)) })
@@ -25,8 +25,8 @@ func (r Report) Only(member func(name string) bool, entry func(changeset.Entry) 
 	maps.DeleteFunc(r.Details, func(name string, _ Details) bool { return !member(name) })
 	maps.DeleteFunc(r.RunsCode, func(name string, _ RunsCode) bool { return !member(name) })
 	wanted := func(warning string) bool {
-		i := slices.IndexFunc(all, func(m Member) bool { return isAbout(warning, m.Member) })
-		return i < 0 || member(all[i].Member)
+		subject := all.SubjectOf(warning)
+		return subject == "" || member(subject)
 	}
 	r.Warnings, r.StateChanges = kept(r.Warnings, wanted), kept(r.StateChanges, wanted)
 	if r.Green != nil {
@@ -76,6 +76,16 @@ func changedIn(entries []changeset.Entry) map[resource]bool {
 		}
 	}
 	return changed
+}
+
+// SubjectOf returns the member that a warning is about, or "".
+func (r Report) SubjectOf(warning string) string {
+	for _, m := range r.Members {
+		if isAbout(warning, m.Member) {
+			return m.Member
+		}
+	}
+	return ""
 }
 
 // isAbout reports whether a warning has a root as its subject.

@@ -216,7 +216,7 @@ func (p Past) finish(r report.Report, ran bool, pending func(Part) bool) Story {
 	if who := p.approvers(); len(who) > 0 {
 		r.Approval.ApprovedBy = who
 	}
-	s.Report = r
+	s.Report = p.withNotices(r)
 	return s
 }
 

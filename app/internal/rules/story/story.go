@@ -252,7 +252,7 @@ func isAdvice(warning string) bool {
 }
 
 func (t teller) unfinished(left []report.Member) Story {
-	s := Story{Report: t.run.Report, Others: t.others, Gated: names(left), Blockers: t.blockers(left)}
+	s := Story{Report: t.withNotices(t.run.Report), Others: t.others, Gated: names(left), Blockers: t.blockers(left)}
 	s.Applying = t.run.Running && slices.ContainsFunc(left, t.mayStillRun)
 	s.OnlyBlocked = !s.Applying && len(s.Blockers) > 0 && !slices.ContainsFunc(left, func(m report.Member) bool { return t.stopOf(m).Cause != "" })
 	for _, b := range s.Blockers {

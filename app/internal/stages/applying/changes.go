@@ -55,11 +55,32 @@ func (a *attempt) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.
 			}
 		}
 	}
+	c.Notices = a.finishedNotices()
 	file := ledger.File{Path: record.ChangesPath(a.Prefix, c.Env, c.Commit, a.Token), Content: c.JSON()}
-	if stored, found, err := snap.Read(file.Path); err != nil || !found && len(c.Roots) == 0 || slices.Equal(stored, file.Content) {
+	if stored, found, err := snap.Read(file.Path); err != nil || !found && len(c.Roots)+len(c.Notices) == 0 || slices.Equal(stored, file.Content) {
 		return nil, err
 	}
 	return []ledger.File{file}, nil
+}
+
+// finishedNotices returns Changes.Notices, or nil if no member has finished.
+func (a *Apply) finishedNotices() map[string][]string {
+	finished := map[string]bool{}
+	for _, m := range a.Passes().Members() {
+		if m.Status == run.Applied || m.Status == run.NoChanges && a.Stops[m.Member].Cause == "" {
+			finished[m.Member] = true
+		}
+	}
+	if len(finished) == 0 {
+		return nil
+	}
+	notices := map[string][]string{}
+	for _, text := range a.Report.StateChanges {
+		if member := a.Report.SubjectOf(text); member == "" || finished[member] {
+			notices[member] = append(notices[member], redact.Text(text))
+		}
+	}
+	return notices
 }
 
 func (a *Apply) cause() string {
