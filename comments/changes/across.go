@@ -1,6 +1,7 @@
 package changes
 
 import (
+	"path"
 	"slices"
 	"strings"
 
@@ -9,26 +10,56 @@ import (
 
 // Across lists how the plan of one environment differs from that of the first. Environments often have
 // separate roots, so members are paired by name, then by name apart from the environment's, and then by
-// the number of addresses that both change.
+// the number of resources that both change.
 func Across(first, own *changeset.Document, firstEnv, ownEnv string) []Difference {
-	paired, taken := map[string]string{}, map[string]bool{}
-	ours, theirs := index(own), index(first)
-	common := func(a, b string) (n int) {
-		for _, e := range first.EntriesOf(a) {
-			_, here := ours[key{b, e.Address, e.Deposed}]
-			if _, there := theirs[key{a, e.Address, e.Deposed}]; here && there {
-				n++
-			}
-		}
-		return n
-	}
+	theirs, ours := changesByMember(first), changesByMember(own)
+	counterparts := func(a, b string) map[string]string { return pairAddresses(theirs[a], ours[b], firstEnv, ownEnv) }
 	equal := func(a, b string) int {
 		if a == b {
 			return 1
 		}
 		return 0
 	}
-	for _, score := range []func(a, b string) int{equal, func(a, b string) int { return equal(strings.ReplaceAll(a, firstEnv, ownEnv), b) }, common} {
+	paired := pairMembers(first, own,
+		equal,
+		func(a, b string) int { return equal(strings.ReplaceAll(a, firstEnv, ownEnv), b) },
+		func(a, b string) int { return len(counterparts(a, b)) },
+	)
+	var renamed, present changeset.Document
+	for member, entries := range theirs {
+		addresses := counterparts(member, paired[member])
+		for _, e := range entries {
+			if paired[member] != "" {
+				e.Member = paired[member]
+			}
+			if address, found := addresses[e.Address]; found {
+				e.Address = address
+			}
+			renamed.Entries = append(renamed.Entries, e)
+		}
+	}
+	for _, entries := range ours {
+		present.Entries = append(present.Entries, entries...)
+	}
+	return Since(&renamed, &present)
+}
+
+// stackLabel has the name of a Kubernetes step, so it differs between environments.
+const stackLabel = `metadata.labels["chant.intentius.io/stack"]`
+
+func changesByMember(d *changeset.Document) map[string][]changeset.Entry {
+	all := map[string][]changeset.Entry{}
+	for _, e := range index(d) {
+		e.Attributes = slices.DeleteFunc(slices.Clone(e.Attributes), func(a changeset.Attribute) bool { return a.Path == stackLabel })
+		all[e.Member] = append(all[e.Member], e)
+	}
+	return all
+}
+
+// pairMembers gives each member of first the free member of own with the highest score. It tries the scores in order.
+func pairMembers(first, own *changeset.Document, scores ...func(a, b string) int) map[string]string {
+	paired, taken := map[string]string{}, map[string]bool{}
+	for _, score := range scores {
 		for _, a := range first.Members {
 			if paired[a.Member] != "" {
 				continue
@@ -45,11 +76,42 @@ func Across(first, own *changeset.Document, firstEnv, ownEnv string) []Differenc
 			paired[a.Member], taken[best] = best, true
 		}
 	}
-	renamed := &changeset.Document{Entries: slices.Clone(first.Entries)}
-	for i, e := range renamed.Entries {
-		if name := paired[e.Member]; name != "" {
-			renamed.Entries[i].Member = name
+	return paired
+}
+
+// pairAddresses returns the addresses in own by those in first. Outside Terraform, an address has real names,
+// such as that of a namespace. A resource there pairs with the only one that has its type and last name.
+func pairAddresses(first, own []changeset.Entry, firstEnv, ownEnv string) map[string]string {
+	namings := []func(changeset.Entry) string{
+		func(e changeset.Entry) string { return e.Address },
+		func(e changeset.Entry) string { return strings.ReplaceAll(e.Address, firstEnv, ownEnv) },
+		func(e changeset.Entry) string {
+			return e.Type + " " + strings.ReplaceAll(path.Base(e.Address), firstEnv, ownEnv)
+		},
+	}
+	if slices.ContainsFunc(first, func(e changeset.Entry) bool { return e.Lexicon == "terraform" }) {
+		namings = namings[:1]
+	}
+	paired, taken := map[string]string{}, map[string]bool{}
+	for _, name := range namings {
+		theirs := addressesBy(name, first, func(address string) bool { return paired[address] != "" })
+		ours := addressesBy(name, own, func(address string) bool { return taken[address] })
+		for shared, addresses := range theirs {
+			if len(addresses) == 1 && len(ours[shared]) == 1 {
+				paired[addresses[0]] = ours[shared][0]
+				taken[ours[shared][0]] = true
+			}
 		}
 	}
-	return Since(renamed, own)
+	return paired
+}
+
+func addressesBy(name func(changeset.Entry) string, entries []changeset.Entry, skip func(address string) bool) map[string][]string {
+	all := map[string][]string{}
+	for _, e := range entries {
+		if key := name(e); !skip(e.Address) && !slices.Contains(all[key], e.Address) { // a deposed object repeats its address
+			all[key] = append(all[key], e.Address)
+		}
+	}
+	return all
 }

@@ -1,0 +1,48 @@
+package changes
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+)
+
+// creating makes a plan of one member from creates such as "ConfigMap/shop/flags=2".
+func creating(lexicon, member, creates string) *changeset.Document {
+	doc := &changeset.Document{Members: []changeset.Member{{Member: member}}}
+	for create := range strings.FieldsSeq(creates) {
+		address, value, _ := strings.Cut(create, "=")
+		typ, _, _ := strings.Cut(address, "/")
+		doc.Entries = append(doc.Entries, changeset.Entry{
+			Member: member, Lexicon: lexicon, Address: address, Type: typ, Action: changeset.Create,
+			Attributes: []changeset.Attribute{{Path: "v", After: digest.StringOf(value)}, {Path: stackLabel, After: digest.StringOf(member)}},
+		})
+	}
+	return doc
+}
+
+func TestAcrossPairsResourcesWithOtherAddresses(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct{ lexicon, dev, prod, want string }{
+		"another namespace":      {"k8s", "Job/test/db=1", "Job/live/db=1", ""},
+		"another value":          {"k8s", "Job/test/db=1 Job/test/a=1", "Job/live/db=2 Job/live/a=1", "Job/live/db create create [v]"},
+		"the environment's name": {"gcp", "Topic/p1/dev-orders=1", "Topic/p2/prod-orders=1", ""},
+		"several namespaces":     {"k8s", "Job/a-dev/db=1 Job/b-dev/db=2", "Job/a-prod/db=1 Job/b-prod/db=2", ""},
+		"a name with dev in it":  {"k8s", "Job/test/devices=1", "Job/live/devices=1", ""},
+		"another type":           {"k8s", "Job/test/db=1", "Pod/live/db=1", "Job/test/db create  []; Pod/live/db  create []"},
+		"two candidates":         {"k8s", "Job/a/db=1", "Job/b/db=1 Job/c/db=1", "Job/a/db create  []; Job/b/db  create []; Job/c/db  create []"},
+		"Terraform":              {"terraform", "a.dev=1", "a.prod=1", "a.dev create  []; a.prod  create []"},
+	} {
+		var got []string
+		for _, d := range Across(creating(tc.lexicon, "trial", tc.dev), creating(tc.lexicon, "shop", tc.prod), "dev", "prod") {
+			got = append(got, fmt.Sprintf("%s %s %s %v", d.Name, d.Was, d.Now, d.Paths))
+		}
+		slices.Sort(got)
+		if strings.Join(got, "; ") != tc.want {
+			t.Errorf("%s: got %q, want %q", name, got, tc.want)
+		}
+	}
+}
