@@ -219,15 +219,19 @@ func (r *topicRepo) renameOfAFrozenStep() {
 	r.hasTopics("first orders stock")
 }
 
-// renamedAndRemovedInDev has a change fail in dev. Prod waits through the step's rename, and names the merge that removes it.
+// renamedAndRemovedInDev has a change fail in dev. Prod waits through the step's rename, a move of its file and an edit.
+// It names the merge that removes it.
 func renamedAndRemovedInDev(t *testing.T) {
 	t.Parallel()
-	step := func(name string) string { return component(name, "", "{kind: file-put, source: a.txt"+prune+"}") }
-	r := &topicRepo{hosted: newHosted(t, "forgejo", "", edits{"b.component.yaml": step("b"), "chant.workspace.json": `{"name": "w", "schema": 1, "x-bot": {
+	step := func(name, source string) string {
+		return component(name, "", "{kind: file-put, source: "+source+prune+"}")
+	}
+	r := &topicRepo{hosted: newHosted(t, "forgejo", "", edits{"b.component.yaml": step("b", "a.txt"), "chant.workspace.json": `{"name": "w", "schema": 1, "x-bot": {
 		"greenOnMerge": true, "defaults": {"branch": "main", "applyOnMerge": true, "applyBy": "root"},
 		"envs": [{"name": "dev", "gate": "dev", "components": ["b*"], "minApprovals": 0}, {"name": "prod", "components": ["a"], "after": "dev"}]}}`})}
-	r.write(filepath.Join(r.targets, "fail-b"), "")
-	r.write(filepath.Join(r.targets, "fail-b2"), "")
+	for _, name := range []string{"b", "b1", "b2"} {
+		r.write(filepath.Join(r.targets, "fail-"+name), "")
+	}
 	r.envs = []string{"dev", "prod"}
 	land := func(inDev int, p *forgetest.Pull) {
 		r.merge(p)
@@ -237,7 +241,9 @@ func renamedAndRemovedInDev(t *testing.T) {
 	change := r.open(edits{"a.txt": "a2"})
 	r.say("alice", change, r.approveLine(change))
 	land(Failed, change)
-	land(Failed, r.open(edits{"b2.component.yaml": step("b2")}, "b.component.yaml"))
+	land(Failed, r.open(edits{"b1.component.yaml": step("b1", "a.txt")}, "b.component.yaml"))
+	land(Failed, r.open(edits{"b2.component.yaml": step("b2", "moved.txt"), "moved.txt": "a2"}, "b1.component.yaml"))
+	land(Failed, r.open(edits{"moved.txt": "a3"}))
 	if note := r.shows(change, "<!-- chant-pr:prod -->"); !strings.Contains(note, "waits for `dev`") || strings.Contains(note, "disabled or removed") {
 		t.Fatalf("after the rename:\n%s", note)
 	}
@@ -245,7 +251,7 @@ func renamedAndRemovedInDev(t *testing.T) {
 	unrelated := r.open(edits{"b3.component.yaml": component("b3", "", "{kind: file-put, source: b.txt}")})
 	r.merge(removal)
 	land(Done, unrelated)
-	if note := r.shows(change, "<!-- chant-pr:prod -->"); !regexp.MustCompile("#3`? disabled or removed").MatchString(note) {
+	if note := r.shows(change, "<!-- chant-pr:prod -->"); !regexp.MustCompile("#5`? disabled or removed").MatchString(note) {
 		t.Errorf("after the removal:\n%s", note)
 	}
 	r.has("a", "a")

@@ -3,6 +3,7 @@ package planning
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 )
@@ -42,7 +43,7 @@ func (d Declared) InputsAt(ctx context.Context, env, commit string) (map[string]
 func (d Declared) Declares(file string) bool { return d.Session.in.scope.declares(file) }
 
 // Lost implements history.Project.
-func (d Declared) Lost(ctx context.Context, env, member, from, to string) (lost, isCommand bool, _ error) {
+func (d Declared) Lost(ctx context.Context, env, member, from, to string) (lost, isCommand bool, err error) {
 	in := d.Session.in
 	if _, found := in.scope.enabled(env, member); found && to == in.Checkout.Commit {
 		return false, false, nil
@@ -56,10 +57,51 @@ func (d Declared) Lost(ctx context.Context, env, member, from, to string) (lost,
 	if before.roots[member] != nil {
 		member = cmp.Or(after.rootWith(member, before.stateOf(member)), member)
 	} else if _, found := after.member(member); !found {
-		member = cmp.Or(after.renamedSince(before)[member], member)
+		member, err = d.laterName(ctx, member, before, after)
 	}
 	_, has := after.enabled(env, member)
-	return !has, ref.Step().IsCommand(), nil
+	return !has && err == nil, ref.Step().IsCommand(), err
+}
+
+// laterName follows a member without a state merge by merge, because one may move its files and another edit them.
+func (d Declared) laterName(ctx context.Context, member string, before, after *scanned) (string, error) {
+	in := d.Session.in
+	landings, err := in.landingsSince(ctx, before.checkout.Commit)
+	if err != nil {
+		return "", err
+	}
+	for _, l := range landings {
+		if l.base == after.checkout.Commit {
+			break
+		}
+		if !slices.ContainsFunc(l.files, in.scope.declares) {
+			continue
+		}
+		at, err := d.scan(ctx, l.commit)
+		if err != nil {
+			return "", err
+		}
+		if _, found := at.member(member); !found && at != nil {
+			member, err = d.nameAfter(ctx, member, l.base, at)
+		}
+		if err != nil {
+			return "", err
+		}
+		if _, found := at.member(member); found {
+			before = at
+		}
+	}
+	return d.nameAfter(ctx, member, before.checkout.Commit, after) // it may have been missing for a while
+}
+
+// nameAfter returns the name that after has for a member of an earlier commit.
+func (d Declared) nameAfter(ctx context.Context, member, commit string, after *scanned) (string, error) {
+	before, err := d.scan(ctx, commit)
+	if before == nil {
+		return member, err
+	}
+	renamed, err := d.Session.in.renames(ctx, before, after)
+	return cmp.Or(renamed[member], member), err
 }
 
 // scan returns nil for a commit without a valid project.

@@ -104,7 +104,10 @@ func (s *Session) findRemovals(ctx context.Context) (err error) {
 		if onto, err = in.scanIf(ctx, in.Onto, now.declares); onto == nil {
 			return err
 		}
-		now.renamed = now.renamedSince(onto)
+		now.renamed, err = in.renames(ctx, onto, now.scanned)
+		if err != nil {
+			return err
+		}
 		if len(now.dropped(onto))+len(in.droppedSteps(onto)) == 0 {
 			return nil
 		}

@@ -34,8 +34,8 @@ type trail struct {
 
 // landing is a merge or a pushed commit.
 type landing struct {
-	commit string
-	files  []string
+	base, commit string
+	files        []string
 }
 
 // landingsSince lists them oldest first.
@@ -56,7 +56,7 @@ func (in PlanInput) landingsSince(ctx context.Context, commit string) (all []lan
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, landing{l.To, files})
+		all = append(all, landing{l.From, l.To, files})
 	}
 	return all, nil
 }
