@@ -1,6 +1,7 @@
 package kinds
 
 import (
+	"cmp"
 	"context"
 	"errors"
 
@@ -29,7 +30,17 @@ type Resource struct {
 	Exact bool
 	// Inline says that it is a field of its parent. It is claimed, but the driver shows its removal.
 	Inline bool
+	// Alias is equal for one resource in two kinds. It has no destination, which they cannot compare.
+	Alias string
 }
+
+// Claimant returns the step that declares the resource, from the result of Claims, or "".
+func (r Resource) Claimant(claims map[string]string) string {
+	return cmp.Or(claims[r.ID], claims[r.Alias])
+}
+
+// ConnectorAlias is the Alias of a Google resource, which Config Connector deploys from a Kubernetes object.
+func ConnectorAlias(kind, name string) string { return "config-connector " + kind + "/" + name }
 
 // ErrUnavailable marks an error of Declared that a later call may not have, such as a failed request.
 // Any other *engine.Told means that the files or the fields are unusable.
@@ -51,7 +62,8 @@ func Prunes(input map[string]digest.Value) (bool, error) {
 	return false, engine.Tell(errors.New(`the field "delete" must be "never" or "owned-only"`))
 }
 
-// Claims returns the members of other steps, by the IDs of the resources that they declare.
+// Claims returns the members of other steps, by the IDs of the resources that they declare. Those of another
+// kind are under their aliases.
 func Claims(ctx context.Context, t engine.Target) (map[string]string, error) {
 	if t.Claimed == nil {
 		return map[string]string{}, nil

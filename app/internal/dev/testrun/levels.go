@@ -202,6 +202,7 @@ var declared = levels{
 			"TestTheChangesOfACommitThatWaitsStayPartOfTheNext",
 		},
 		"app/cli": {
+			"TestAMoveToConfigConnectorDeletesNothing",
 			"TestAPreviewedStepResumesUnderTheFirstApproval",
 			"TestARMAndGCPHolesWaitForTheirRounds",
 			"TestAUnitOnMocksIsProvisionalAndNeedsARound",
@@ -544,7 +545,7 @@ var declared = levels{
 		"app/internal/install/scaffold":   {e2e: []string{"cmd/chant", histories}},
 		"app/internal/install/setup":      {e2e: []string{"app", "app/internal/install/setup"}, moved: []string{gitea}},
 		"app/internal/kinds":              {e2e: []string{"app/cli", "app/internal/kinds/*"}},
-		"app/internal/kinds/kubectl":      {e2e: []string{"app/cli"}, moved: []string{"app/internal/kinds/kubectl"}},
+		"app/internal/kinds/kubectl":      {e2e: []string{"app/cli"}, moved: []string{"app/cli", "app/internal/kinds/kubectl"}},
 		"app/internal/loop":               {e2e: []string{"app", "app/cli", conformance, scenarios, histories}},
 		"app/internal/server":             {e2e: []string{"app", scenarios, gitea}},
 		"app/internal/stages":             {e2e: []string{"app/usecase", "app/cli", "cmd/chant", scenarios, soundness, histories}},

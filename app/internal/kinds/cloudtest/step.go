@@ -141,3 +141,6 @@ func (s *Step) Claim(text string) {
 		s.claims[r.ID] = "other"
 	}
 }
+
+// ClaimAlias makes a step of another kind declare one resource.
+func (s *Step) ClaimAlias(alias string) { s.claims = map[string]string{alias: "other"} }

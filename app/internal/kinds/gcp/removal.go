@@ -26,6 +26,10 @@ var losses = map[string]string{
 // id has no project for a bucket, whose name is global.
 func (o *object) id() string { return o.host + ".googleapis.com/" + o.fill(o.path) }
 
+func (o *object) resource() kinds.Resource {
+	return kinds.Resource{ID: o.id(), Address: o.address(), Exact: o.exact, Alias: kinds.ConnectorAlias(o.kind, o.name)}
+}
+
 func list(ctx context.Context, src rest.Source, vars rest.Vars) (rest.Inventory, error) {
 	d, err := read(ctx, src, vars)
 	if err != nil {
@@ -34,8 +38,7 @@ func list(ctx context.Context, src rest.Source, vars rest.Vars) (rest.Inventory,
 	inventory := rest.Inventory{Target: d.target(), Destinations: d.projects()}
 	for _, o := range d.objects {
 		inventory.Resources = append(inventory.Resources, rest.Declaration{
-			Resource: kinds.Resource{ID: o.id(), Address: o.address(), Exact: o.exact},
-			Type:     o.kind, Destination: o.project, Fields: o.body,
+			Resource: o.resource(), Type: o.kind, Destination: o.project, Fields: o.body,
 			Inspect: func(ctx context.Context) (rest.Removal, error) { return d.inspect(ctx, o) },
 		})
 	}
@@ -69,7 +72,7 @@ func (d *deployment) subscriptions(ctx context.Context, topic *object) (all []ki
 		for _, name := range rest.Items(resp.Body.Get("subscriptions")) {
 			o := object{api: apis["PubSubSubscription"], kind: "PubSubSubscription"}
 			o.project, o.name, _ = strings.Cut(strings.TrimPrefix(rest.Text(name), "projects/"), "/subscriptions/")
-			all = append(all, kinds.Resource{ID: o.id(), Address: o.address()})
+			all = append(all, o.resource())
 		}
 		page = rest.Text(resp.Body.Get("nextPageToken"))
 		if err != nil || page == "" {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/kinds/cloudtest"
 	"github.com/chant-bot/chant/engine/digest"
 )
@@ -43,6 +44,18 @@ func TestWhatIsNotDeleted(t *testing.T) {
 	s.Wrote(strings.ReplaceAll("# a comment\n"+document("PubSubTopic", "new", ""), "\n", "\r"), "")
 	s.Input["project"] = "elsewhere"
 	s.Wrote("", "")
+}
+
+func TestWhatConfigConnectorDeclaresIsNotDeleted(t *testing.T) {
+	t.Parallel()
+	s := pruningStep(t)
+	s.Next(document("PubSubTopic", "events", "") + document("PubSubSubscription", "mail", "topicRef: {name: events}") + document("StorageBucket", "mail", ""))
+	s.ClaimAlias(kinds.ConnectorAlias("PubSubSubscription", "mail"))
+	s.Wrote("# nothing\n", "-mail")
+	s.Warned("step other declares PubSubSubscription/proj/mail")
+	if s.Get("/v1/projects/proj/subscriptions/mail").IsAbsent() {
+		t.Error("the subscription is gone")
+	}
 }
 
 func TestADeleteFails(t *testing.T) {

@@ -1,6 +1,7 @@
 package kubectl
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -58,9 +59,18 @@ func (c *client) declaration(ctx context.Context, s step, src *source) (declarat
 		found.objects = append(found.objects, o)
 		found.resources = append(found.resources, kinds.Resource{
 			ID: resourceID(c.server, o), Address: exec.Mask(o.address(), c.upstream), Exact: s.Context != "" && !namespaceFromCredentials,
+			Alias: aliasOf(o),
 		})
 	}
 	return found, nil
+}
+
+// aliasOf returns "" unless Config Connector deploys the object.
+func aliasOf(o object) string {
+	if !strings.HasSuffix(o.typ(), ".cnrm.cloud.google.com") {
+		return ""
+	}
+	return kinds.ConnectorAlias(text(o.Value, "kind"), cmp.Or(text(o.Value, "spec", "resourceID"), o.meta("name")))
 }
 
 func clusterID(server string) string {

@@ -75,7 +75,8 @@ func byClaimant(ctx context.Context, t engine.Target, resources []kinds.Resource
 	claims, _ := kinds.Claims(ctx, t) // nothing is deleted, so an unreadable step only makes the notice less exact
 	groups := map[string][]string{}
 	for _, r := range resources {
-		groups[claims[r.ID]] = append(groups[claims[r.ID]], r.Address)
+		other := r.Claimant(claims)
+		groups[other] = append(groups[other], r.Address)
 	}
 	return groups
 }

@@ -92,7 +92,11 @@ func inspect(ctx context.Context, resources []Declaration) ([]*candidate, error)
 // holds reports whether a step needs the resource. There is no reason if it has only moved.
 func (p Past) holds(c *candidate) (held bool, reason string, err error) {
 	for _, r := range append([]kinds.Resource{c.Resource}, c.Takes...) {
-		switch member, itself, err := p.Holder(r.ID); {
+		member, itself, err := p.Holder(r.ID)
+		if member == "" && err == nil && r.Alias != "" {
+			member, itself, err = p.Holder(r.Alias)
+		}
+		switch {
 		case err != nil:
 			return false, "", err
 		case member == "":

@@ -24,6 +24,8 @@ import (
 // Spec describes a kind.
 type Spec struct {
 	Name, Lexicon string
+	// AlsoDeployedBy is as in kinds.Kind.
+	AlsoDeployedBy string
 	// Required and Optional are the step's fields, all strings. Those in Files name a file or a directory.
 	Required, Optional, Files []string
 	// Open parses a source. It calls no API.
@@ -121,7 +123,7 @@ func (s Source) Endpoint(credentials Vars, variable, standard string) (string, e
 // Kind returns the step kind.
 func (s Spec) Kind() kinds.Kind {
 	return kinds.Kind{
-		Name: s.Name, Planner: "chant", Lexicon: s.Lexicon,
+		Name: s.Name, Planner: "chant", Lexicon: s.Lexicon, AlsoDeployedBy: s.AlsoDeployedBy,
 		Open:   func(kinds.Runtime) (kinds.Driver, error) { return driver{s}, nil },
 		Inputs: s.inputs,
 	}

@@ -30,7 +30,7 @@ func (p *planner) claimsBeside(lister kinds.Lister, own engine.Target, since str
 	}
 }
 
-// claimReader asks what the other steps of one kind declare, in every project and environment.
+// claimReader asks what the other steps that can deploy one kind's resources declare, in every project and environment.
 type claimReader struct {
 	*planner
 
@@ -62,10 +62,11 @@ func (r claimReader) read(ctx context.Context) (map[string]string, error) {
 }
 
 func (r claimReader) otherSteps() (steps []placedStep) {
+	kind, _ := r.in.kinds.Of(project.Step{Kind: r.own.Kind}) // it has a lister
 	for _, p := range r.in.Checkout.Workspace.Projects {
 		for _, c := range p.Components {
 			for _, ref := range StepsOf(c) {
-				if ref.Step().Kind != r.own.Kind {
+				if ref.Step().Kind != kind.Name && (ref.Step().Kind != kind.AlsoDeployedBy || kind.AlsoDeployedBy == "") {
 					continue
 				}
 				for _, env := range r.envsOf(c) {
@@ -129,8 +130,9 @@ func (r claimReader) declared(ctx context.Context, at placedStep) ([]kinds.Resou
 	if err != nil {
 		return nil, err
 	}
+	sameKind := target.Kind == r.own.Kind
 	for _, field := range missing {
-		if value, set := r.own.Input[field]; set && !r.namesFiles(at.Step(), field) {
+		if value, set := r.own.Input[field]; set && sameKind && !r.namesFiles(at.Step(), field) {
 			target.Input[field] = value
 			target.Secrets = slices.Concat(target.Secrets, r.own.Secrets)
 		}
@@ -143,11 +145,29 @@ func (r claimReader) declared(ctx context.Context, at placedStep) ([]kinds.Resou
 			return nil, err
 		}
 	}
+	if !sameKind {
+		return r.aliases(ctx, at.Step(), targets[0])
+	}
 	resources, err := r.lister.Declared(ctx, targets[0])
 	for i := range resources {
 		resources[i].Exact = resources[i].Exact && len(missing) == 0
 	}
 	return resources, err
+}
+
+// aliases returns what a step of another kind declares of this one's resources.
+func (r claimReader) aliases(ctx context.Context, step project.Step, target engine.Target) (aliases []kinds.Resource, _ error) {
+	lister := r.listerOf(step)
+	if lister == nil {
+		return nil, nil
+	}
+	resources, err := lister.Declared(ctx, target)
+	for _, resource := range resources {
+		if resource.Alias != "" {
+			aliases = append(aliases, kinds.Resource{ID: resource.Alias})
+		}
+	}
+	return aliases, err
 }
 
 // namesFiles reports whether a field of the planned step chooses its inputs, as a manifest does.
