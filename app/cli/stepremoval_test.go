@@ -165,6 +165,21 @@ func (r *topicRepo) revertOfAnUnapprovedMerge() {
 	r.hasTopics("carts first orders stock")
 }
 
+// revertOfARun deletes what runs have deployed from merges that never applied.
+func (r *topicRepo) revertOfARun() {
+	run := func(files edits) {
+		r.merge(r.open(files))
+		gittest.Run(r.t, r.dir, "pull", "-q")
+		r.expect(Done, call(r.workspace, RunComponents, "--components all --env prod --isolation none"))
+	}
+	run(edits{"shop.yaml": topics("orders", "carts", "first")})
+	run(edits{"shop.yaml": topics("orders", "carts", "second")})
+	r.hasTopics("carts orders second stock")
+	run(edits{"new.component.yaml": topicStep("new", "", prune), "new.yaml": topics("first")})
+	r.ship(Done, r.open(edits{"shop.yaml": topics("orders", "carts")}, "new.component.yaml", "new.yaml"))
+	r.hasTopics("carts orders stock")
+}
+
 // overlappingMove has one pull request delete a topic that another one takes over.
 func (r *topicRepo) overlappingMove() {
 	removal := r.open(edits{"shop.yaml": topics("orders")})
@@ -270,6 +285,7 @@ func TestStepsRemoveWhatTheyDeployed(t *testing.T) {
 		"revert of two failures":           {"root", prune, (*topicRepo).revertOfTwoFailures},
 		"revert of two failures, as whole": {"environment", prune, (*topicRepo).revertOfTwoFailures},
 		"revert of an unapproved merge":    {"root", prune, (*topicRepo).revertOfAnUnapprovedMerge},
+		"revert of a run":                  {"root", prune, (*topicRepo).revertOfARun},
 		"move to a hole":                   {"root", prune + ", project: proj", (*topicRepo).moveToAHole},
 		"job without the ledger":           {"root", prune, (*topicRepo).jobWithoutTheLedger},
 		"rename of a frozen step":          {"root", prune, (*topicRepo).renameOfAFrozenStep},

@@ -25,6 +25,15 @@ func (e *Env) recordStep(use StateUse, commit string) {
 	e.States.Steps[use.Root] = runs
 }
 
+// StartByHand records that a fan-out or a run has started a step without a state. Its commit counts as unfinished
+// until an apply has checked the step. Once done, the step has dealt with what earlier starts left.
+func (e *Env) StartByHand(member, commit string, done bool) {
+	if runs := e.States.Steps[member]; done && len(runs.Started) > 0 {
+		e.States.Steps[member] = record.StepRuns{Applied: runs.Applied}
+	}
+	e.recordStep(StateUse{Root: member, Started: true}, commit)
+}
+
 // Deployed returns the commits whose files a step may have deployed: the newest of applied, and the newer
 // ones of started, oldest first. line is newest first, and ends with a commit that every step has applied.
 func Deployed(line, applied, started []string) record.StepRuns {

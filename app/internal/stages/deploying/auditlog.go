@@ -35,6 +35,7 @@ type loggedStep struct {
 	ref       planning.StepRef
 	gates     []record.DeployedGate
 	resources []record.ResourceChange
+	stateless bool
 	// outcome is empty if a guard stopped the step after all.
 	outcome record.Outcome
 }
@@ -60,8 +61,12 @@ func (l *auditLog) start(ctx context.Context, t *executor.Task) {
 	if t.Set.Nothing()[t.Member()] { // only others in its group have changes
 		return
 	}
+	planned := t.Set.Members[t.Member()].Planned
 	l.mu.Lock()
-	l.steps = append(l.steps, &loggedStep{ref: t.StepRef, gates: slices.Clone(l.passed[t.StepRef]), resources: changesOf(t), outcome: record.OutcomeUnknown})
+	l.steps = append(l.steps, &loggedStep{
+		ref: t.StepRef, gates: slices.Clone(l.passed[t.StepRef]), resources: changesOf(t), outcome: record.OutcomeUnknown,
+		stateless: planned.File != "" && planned.Stored == nil && !t.IsRollback(),
+	})
 	l.mu.Unlock()
 	l.write(ctx)
 }
@@ -125,8 +130,10 @@ func (l *auditLog) files(snap *ledger.Snapshot) (files []ledger.File, _ error) {
 	if len(l.steps) > 0 {
 		files = append(files, ledger.File{Path: record.DeploymentPath(prefix, in.Env, in.Commit, l.token), Content: l.record().JSON(), RemoteOnly: true})
 	}
-	if len(l.deployed) == 0 {
-		return files, nil
+	states, err := l.stepFiles(snap, prefix)
+	files = append(files, states...)
+	if err != nil || len(l.deployed) == 0 {
+		return files, err
 	}
 	env, envErr := repository.ReadDeployed(snap, prefix, in.Env)
 	last, lastErr := repository.ReadLastDeployments(snap, prefix, in.Env)
@@ -134,6 +141,20 @@ func (l *auditLog) files(snap *ledger.Snapshot) (files []ledger.File, _ error) {
 		last.Roots[root] = record.LastDeployment{Commit: in.Commit, Applied: env.Commits().At(root)}
 	}
 	return append(files, ledger.File{Path: record.LastDeploymentsPath(prefix, in.Env), Content: last.JSON(), RemoteOnly: true}), errors.Join(envErr, lastErr)
+}
+
+// stepFiles tells later plans that the steps without a state may have deployed this commit.
+func (l *auditLog) stepFiles(snap *ledger.Snapshot, prefix string) ([]ledger.File, error) {
+	in := l.d.in
+	started := slices.DeleteFunc(slices.Clone(l.steps), func(s *loggedStep) bool { return !s.stateless || s.outcome == "" })
+	if len(started) == 0 {
+		return nil, nil
+	}
+	env, err := repository.ReadStates(snap, prefix, in.Env)
+	for _, s := range started {
+		env.StartByHand(s.ref.Member(), in.Commit, s.outcome == record.OutcomeApplied)
+	}
+	return []ledger.File{{Path: record.StatesPath(prefix, in.Env), Content: env.States.JSON(), RemoteOnly: true}}, err
 }
 
 func (l *auditLog) record() record.Deployment {

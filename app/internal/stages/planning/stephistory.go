@@ -9,6 +9,7 @@ import (
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -21,9 +22,13 @@ type stepHistory struct {
 	commits   []string // see commitsOf
 	checkouts map[string]*repository.Checkout
 	changed   map[[2]string][]string
-	// base is the caller's, in a run by hand.
-	base string
+	// byHand is set for a fan-out or a run, and base is then the caller's.
+	byHand bool
+	base   string
 }
+
+// DeployByHand makes a session compare each step with all that it has started, on any branch.
+func DeployByHand(s *Session) { s.in.scope.history.byHand = true }
 
 // deployedBy returns the commits of a step. Applied is "" if none is known.
 func (in PlanInput) deployedBy(ctx context.Context, member string) (record.StepRuns, error) {
@@ -41,7 +46,11 @@ func (in PlanInput) deployedBy(ctx context.Context, member string) (record.StepR
 	if in.tracksStates() {
 		return h.past.deployed(member, h.commits), nil
 	}
-	return record.StepRuns{Applied: cmp.Or(h.past.At(member), h.base)}, nil
+	runs := record.StepRuns{Applied: cmp.Or(h.past.At(member), h.base)}
+	if h.byHand {
+		runs.Started = lists.Without(h.past.steps[member].Started, []string{runs.Applied})
+	}
+	return runs, nil
 }
 
 func (in PlanInput) readStepHistory(ctx context.Context) (past progress, commits []string, err error) {
@@ -59,7 +68,7 @@ func (in PlanInput) readStepHistory(ctx context.Context) (past progress, commits
 	}
 	env, err := repository.ReadEnv(snap, project.LedgerPrefix(in.Project.Member), in.Env.Name)
 	if err != nil || !in.tracksStates() {
-		return progress{Roots: env.Commits()}, nil, err
+		return progress{Roots: env.Commits(), steps: env.States.Steps}, nil, err
 	}
 	if env.Attempt != nil && !env.Attempt.Settled { // an apply's Tried leaves out its own commit
 		past.tried = append(slices.Clone(past.tried), env.Attempt.Commit)
