@@ -28,7 +28,7 @@ func AcceptLedger(ctx context.Context, c *config.Config, repository string) (tip
 	if err != nil {
 		return "", err
 	}
-	s := &sites{config: c, forges: connections, now: time.Now, open: map[string]*opened{}}
+	s := &sites{config: c, forges: connections, now: time.Now, clones: newClones(c.StateDir, "")}
 	known, err := s.ask(ctx, forge, repo)
 	if err != nil {
 		return "", err

@@ -153,7 +153,7 @@ func (s *Server) wireSites(ctx context.Context) (*sites, error) {
 	}
 	where := &sites{
 		config: s.config, forges: s.forges, db: s.db, repos: store.NewRepos(s.db), settings: store.NewSettings(s.db),
-		holder: holder, now: time.Now, open: map[string]*opened{}, served: map[string]string{}, asked: map[string]error{},
+		clones: newClones(s.config.StateDir, holder), now: time.Now, served: map[string]string{}, asked: map[string]error{},
 		conflicts: map[string]string{}, log: s.log,
 	}
 	where.matches = where.newFinder()

@@ -17,7 +17,7 @@ import (
 func (s *Server) measured(where *sites, planners *drivers) http.Handler {
 	look := func(ctx context.Context) (metrics.Now, error) {
 		now := metrics.Now{Pending: -1, Running: planners.running()}
-		now.Appended, now.Contended = where.ledgerCounts()
+		now.Appended, now.Contended = where.clones.ledgerCounts()
 		depths, err := queue.Depths(ctx, s.db)
 		for _, d := range depths {
 			now.Jobs = append(now.Jobs, metrics.Jobs{Kind: d.Kind, State: d.State, Count: d.Jobs})

@@ -6,9 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
-	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -18,46 +15,29 @@ import (
 	"github.com/chant-bot/chant/app/internal/server/matching"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/drivers/git"
-	"github.com/chant-bot/chant/engine/drivers/lease"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// sites opens repositories: one clone each, kept open, under the state
-// directory.
+// sites knows which repositories the allow-list serves, and opens them.
 type sites struct {
 	config   *config.Config
 	forges   connections
 	db       *store.DB
 	repos    store.Repos
 	settings store.Settings
-	holder   string
+	clones   *clones
 	now      func() time.Time
 	log      *slog.Logger
 	matches  *matching.Finder
 
-	mu     sync.Mutex // held for no longer than a look at what it guards
-	open   map[string]*opened
+	mu     sync.Mutex        // held for no longer than a look at what it guards
 	served map[string]string // keys the allow-list resolved to, by the name listed
 	asked  map[string]error  // what came of asking the forge last and of the sweep after it, by the name listed
 	// conflicts has what the operator must decide about a name that another repository has taken, keyed like served.
 	conflicts map[string]string
 	// matched has the keys of the repositories that the last sweep served through a pattern, by name.
 	matched map[string]string
-	// ledgers are those of all that is open: a clone that is being made holds up
-	// nobody who counts.
-	ledgers []*ledger.Ledger
-}
-
-// opened is the one clone of a repository, whatever it is called.
-type opened struct {
-	mu     sync.Mutex // while it is opened or its remote moves
-	url    string
-	clone  *git.Clone // nil until opened
-	ledger *ledger.Ledger
-	leases *lease.Leases
 }
 
 // Open implements jobs.Sites. A repository that is not known or no longer
@@ -103,40 +83,8 @@ func (s *sites) Open(ctx context.Context, key string) (*repository.Client, error
 }
 
 func (s *sites) openClone(ctx context.Context, repo store.Repo) (*opened, error) {
-	s.mu.Lock()
-	o := s.open[repo.Key()]
-	if o == nil {
-		o = &opened{}
-		s.open[repo.Key()] = o
-	}
-	s.mu.Unlock()
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	if o.clone != nil && o.url == repo.CloneURL {
-		return o, nil
-	}
-	if o.clone != nil {
-		if err := o.clone.MoveRemote(ctx, repo.CloneURL); err != nil {
-			return nil, err
-		}
-		o.url = repo.CloneURL
-		return o, nil
-	}
-	dir := filepath.Join(s.config.StateDir, "clones", dirName(repo.Key()))
-	clone, err := git.Open(ctx, dir, repo.CloneURL, s.gitAuth(repo.Repo))
-	if err != nil {
-		return nil, err
-	}
-	o.ledger, o.leases = ledger.Open(clone, s.now), lease.Open(clone, s.holder, lease.SystemClock())
-	o.url, o.clone = repo.CloneURL, clone
-	s.mu.Lock()
-	s.ledgers = append(s.ledgers, o.ledger)
-	s.mu.Unlock()
-	return o, nil
+	return s.clones.get(ctx, repo, s.gitAuth(repo.Repo))
 }
-
-// dirName keeps a repository's key a single path element.
-func dirName(key string) string { return strings.NewReplacer(":", "_", "/", "_").Replace(key) }
 
 // ask reads what the forge says a repository is called and where it is cloned
 // from.
@@ -314,17 +262,6 @@ func (s *sites) Know(ctx context.Context, repo engine.Repo) error {
 	return err
 }
 
-// ledgerCounts sums what the ledgers of all repositories count.
-func (s *sites) ledgerCounts() (appended, contended int64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, l := range s.ledgers {
-		a, c := l.Counts()
-		appended, contended = appended+a, contended+c
-	}
-	return appended, contended
-}
-
 // Forget implements jobs.Sites.
 func (s *sites) Forget(installation int64) { s.forges.Forget(installation) }
 
@@ -336,18 +273,4 @@ func (s *sites) Moved(repo engine.Repo) {
 }
 
 // Maintain implements jobs.Sites.
-func (s *sites) Maintain(ctx context.Context) error {
-	s.mu.Lock()
-	open := slices.Collect(maps.Values(s.open))
-	s.mu.Unlock()
-	var errs []error
-	for _, o := range open {
-		o.mu.Lock()
-		clone := o.clone
-		o.mu.Unlock()
-		if clone != nil {
-			errs = append(errs, clone.Maintain(ctx))
-		}
-	}
-	return errors.Join(errs...)
-}
+func (s *sites) Maintain(ctx context.Context) error { return s.clones.maintain(ctx) }

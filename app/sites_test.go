@@ -18,7 +18,7 @@ import (
 
 func TestARepositoryHasOneCloneUnderEveryName(t *testing.T) {
 	t.Parallel()
-	s := &sites{config: &config.Config{StateDir: t.TempDir()}, now: time.Now, open: map[string]*opened{}}
+	s := &sites{clones: newClones(t.TempDir(), "")}
 	repo := store.Repo{Repo: engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, ID: 42}}
 	open := func(url string) *opened {
 		t.Helper()
@@ -45,9 +45,10 @@ func TestWhatIsServedIsToldWhileACloneOpens(t *testing.T) {
 	opening.mu.Lock() // for as long as git takes
 	s := &sites{
 		config: &config.Config{StateDir: t.TempDir(), GitHub: config.Forge{WebURL: "https://github.com"}, Repositories: []string{"acme/infra"}},
-		open:   map[string]*opened{repo.Key(): opening},
+		clones: newClones(t.TempDir(), ""),
 		served: map[string]string{"listed github.com/acme/infra": repo.Key()},
 	}
+	s.clones.open[repo.Key()] = opening
 	started := make(chan struct{})
 	ended := make(chan error, 1)
 	go func() {

@@ -1,0 +1,107 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/lease"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// clones has one open clone of each repository, under the state directory.
+type clones struct {
+	stateDir string
+	holder   string // of leases
+	now      func() time.Time
+
+	mu   sync.Mutex // never held while git runs
+	open map[string]*opened
+	// ledgers are those of the open clones, so that counting does not wait for one that is being made.
+	ledgers []*ledger.Ledger
+}
+
+func newClones(stateDir, holder string) *clones {
+	return &clones{stateDir: stateDir, holder: holder, now: time.Now, open: map[string]*opened{}}
+}
+
+// opened is the one clone of a repository, whatever it is called.
+type opened struct {
+	mu     sync.Mutex // while it is opened or its remote moves
+	url    string
+	clone  *git.Clone // nil until opened
+	ledger *ledger.Ledger
+	leases *lease.Leases
+}
+
+func (c *clones) get(ctx context.Context, repo store.Repo, auth git.Auth) (*opened, error) {
+	c.mu.Lock()
+	o := c.open[repo.Key()]
+	if o == nil {
+		o = &opened{}
+		c.open[repo.Key()] = o
+	}
+	c.mu.Unlock()
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.clone != nil && o.url == repo.CloneURL {
+		return o, nil
+	}
+	if o.clone != nil {
+		if err := o.clone.MoveRemote(ctx, repo.CloneURL); err != nil {
+			return nil, err
+		}
+		o.url = repo.CloneURL
+		return o, nil
+	}
+	clone, err := git.Open(ctx, filepath.Join(c.stateDir, "clones", dirName(repo.Key())), repo.CloneURL, auth)
+	if err != nil {
+		return nil, err
+	}
+	o.ledger = ledger.Open(clone, c.now)
+	o.leases = lease.Open(clone, c.holder, lease.SystemClock())
+	o.url = repo.CloneURL
+	o.clone = clone
+	c.mu.Lock()
+	c.ledgers = append(c.ledgers, o.ledger)
+	c.mu.Unlock()
+	return o, nil
+}
+
+// dirName keeps a repository's key a single path element.
+func dirName(key string) string { return strings.NewReplacer(":", "_", "/", "_").Replace(key) }
+
+// ledgerCounts sums what the ledgers of all repositories count.
+func (c *clones) ledgerCounts() (appended, contended int64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, l := range c.ledgers {
+		writes, conflicts := l.Counts()
+		appended += writes
+		contended += conflicts
+	}
+	return appended, contended
+}
+
+func (c *clones) maintain(ctx context.Context) error {
+	c.mu.Lock()
+	open := slices.Collect(maps.Values(c.open))
+	c.mu.Unlock()
+	var errs []error
+	for _, o := range open {
+		o.mu.Lock()
+		clone := o.clone
+		o.mu.Unlock()
+		if clone != nil {
+			errs = append(errs, clone.Maintain(ctx))
+		}
+	}
+	return errors.Join(errs...)
+}
