@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
@@ -139,9 +140,18 @@ func (q *request) runProgress(ctx context.Context, a *applying.Apply) (map[repor
 	if err != nil {
 		return nil, err
 	}
+	lines, err := gating.GateLines(snap, a.Prefix, a.Report.Op)
+	if err != nil {
+		return nil, err
+	}
 	all := map[report.Line]gateProgress{}
 	for i, g := range closed {
-		now, err := applying.VerdictNow(ctx, q.Stage, q.client, snap, a, g)
+		var now gate.Verdict
+		// Each waiting root has a gate, and nobody has acted at most of them.
+		acted := slices.ContainsFunc(lines, func(l gate.Record) bool { return l.IsResolution() && l.Gate == g.Name })
+		if acted || i == 0 || g.Op != a.Report.Op {
+			now, err = applying.VerdictNow(ctx, q.Stage, q.client, snap, a, g)
+		}
 		if err != nil {
 			return nil, err
 		}
