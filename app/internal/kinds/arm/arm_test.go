@@ -124,6 +124,7 @@ func TestFunctions(t *testing.T) {
 		"[uniqueString('test', 'test2', 'test3')]": "bqgd334z2uj64",
 		"[uniqueString('asd', 'asdf', 'asdf')]":    "iizpqit7ih3cc",
 
+		"[float('1.5')]":                                      "1.5",
 		"[[literal]":                                          "[literal]",
 		"[format('{1}''s {{{0}}}', true(), 2)]":               "2's {True}",
 		"[if(empty(''), take('abc', 9), div(1, 0))]":          "abc",
@@ -176,6 +177,8 @@ func TestBadInput(t *testing.T) {
 		"pickZones is not supported":    one("a", `"kind": "[pickZones()]"`),
 		"set ARM_TENANT_ID":             one("a", `"kind": "[subscription().tenantId]"`),
 		"arguments of uri":              one("a", `"kind": "[uri('https://example.test/a/', '/b')]"`),
+		"give that parameter a value":   one("a", `"kind": "[deployment().properties.templateLink.uri]"`),
+		"no other scope":                with(`"$schema": "https://example.test/subscriptionDeploymentTemplate.json#"`, `"kind": "app"`),
 		"arguments of max":              one("a", `"kind": "[max(createArray())]"`),
 		"t.json:2: the expression":      one("a", `"kind": "[concat('a']"`),
 		"arguments of substring":        one("a", `"kind": "[substring('a', 0, 2)]"`),

@@ -140,6 +140,9 @@ func property(of, key value) (value, error) {
 	if strings.EqualFold(rest.Text(key), "tenantId") && rest.Text(of.Get("id")) == "/subscriptions/"+rest.Text(of.Get("subscriptionId")) {
 		return value{}, errors.New("subscription().tenantId is not known; set ARM_TENANT_ID in the credentials")
 	}
+	if strings.EqualFold(rest.Text(key), "templateLink") && !of.Get("template").IsAbsent() {
+		return value{}, errors.New("deployment() has no templateLink, because the template is a local file; if this is the default of a parameter such as _artifactsLocation, give that parameter a value")
+	}
 	return value{}, fmt.Errorf("%s %w", key, errNoProperty)
 }
 

@@ -109,6 +109,7 @@ var functions = map[string]function{
 	"div":             {"ii", func(a args) value { return when(a.number(1) != 0, integer(a.number(0)/cmp.Or(a.number(1), 1))) }},
 	"mod":             {"ii", func(a args) value { return when(a.number(1) != 0, integer(a.number(0)%cmp.Or(a.number(1), 1))) }},
 	"int":             {"[si]", func(a args) value { n, err := strconv.Atoi(a.text(0)); return when(err == nil, integer(n)) }},
+	"float":           {"[six]", func(a args) value { v := fromJSON(str(a.text(0))); return when(v.Kind() == digest.Number, v) }},
 	"bool":            {"[sib]", func(a args) value { b, err := strconv.ParseBool(a.text(0)); return when(err == nil, digest.BoolOf(b)) }},
 	"string":          {".", func(a args) value { return str(a.text(0)) }},
 	"json":            {"s", func(a args) value { return fromJSON(a[0]) }},

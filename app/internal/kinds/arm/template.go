@@ -40,7 +40,7 @@ func parseFile(field string, files []rest.File) (*project.Node, error) {
 func checkTemplate(n *project.Node) error {
 	switch schema := strings.ToLower(orEmpty(get(n, "$schema")).Text); {
 	case schema != "" && !strings.Contains(schema, "/deploymenttemplate.json"):
-		return at(n, errors.New(`only templates for a resource group are supported; check "$schema"`))
+		return at(n, errors.New(`"$schema" is not that of a resource group, and no other scope is supported; deploy this template with a command step, or use Terraform`))
 	case orEmpty(get(n, "resources")).Kind != project.Array && !isSymbolic(n):
 		return at(n, errors.New(`"resources" must be a list, or an object with "languageVersion": "2.0"`))
 	}

@@ -47,7 +47,7 @@ func (c *client) guard(ctx context.Context, root *diff) error {
 	for _, d := range root.all() {
 		for _, name := range d.exact.imports() {
 			if !root.inTree() || !slices.Contains(exported, name) {
-				return userError("%s: no stack exports %s; correct the name, or deploy its stack first", d.source.at(name), name)
+				return userError("%s: no stack exports %s; correct the name, or deploy its stack first", d.source.atImport(name), name)
 			}
 		}
 		if err := c.guardExports(ctx, d, deleted); err != nil {

@@ -125,6 +125,7 @@ func TestBadChildrenAreNamed(t *testing.T) {
 		"P of project/c.yaml has no value":     parent("", parameter("Type: String")+item("")),
 		"'taken' already exists":               siblings("", item("Name: taken")),
 		"c.yaml:4: no stack exports missing":   parent("", item("Value: !ImportValue missing")),
+		"c.yaml:6: no stack exports a:missing": parent("", parameter("Type: String, Default: a")+item("Value: {'Fn::ImportValue': !Sub '${P}:missing'}")),
 		`i.yaml:1: the key "Value" is also in`: item("Value: a, "+include) + file("i.yaml") + "Value: b",
 		"that includes no other":               item(include) + file("i.yaml") + include,
 	} {

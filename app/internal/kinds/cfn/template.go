@@ -151,6 +151,16 @@ func (t *template) at(words ...string) string {
 	return fmt.Sprintf("%s:%d", t.file, 1+strings.Count(t.written[:offset], "\n"))
 }
 
+var lastWord = regexp.MustCompile(`\w*$`)
+
+// atImport is at for an import. A computed name usually ends with a word that the template has.
+func (t *template) atImport(name string) string {
+	if strings.Contains(t.written, name) {
+		return t.at(name)
+	}
+	return t.at("ImportValue", lastWord.FindString(name))
+}
+
 func (t *template) parameters() value { return t.Get(parametersKey) }
 
 func (t *template) transforms() []value {
