@@ -26,8 +26,8 @@ type Kind struct {
 	// Instances reports that the driver honours Target.Instance and Target.Destroy, which
 	// pull request environments need.
 	Instances bool
-	// AlsoDeployedBy names another kind whose steps can declare this one's resources; see Resource.Alias.
-	AlsoDeployedBy string
+	// AlsoDeployedBy names the other kinds whose steps can declare this one's resources; see Resource.Alias.
+	AlsoDeployedBy []string
 	// Open returns a driver. It is called only when a step of the kind is planned or applied.
 	Open func(Runtime) (Driver, error)
 }

@@ -26,7 +26,7 @@ import (
 func Kind() kinds.Kind {
 	return rest.Spec{
 		Name: "gcp-apply", Lexicon: "gcp", Required: []string{"manifest"}, Optional: []string{"project"}, Files: []string{"manifest"},
-		List: list, Check: checkKinds, AlsoDeployedBy: "kubectl-apply",
+		List: list, Check: checkKinds, AlsoDeployedBy: []string{"kubectl-apply"},
 		Open: func(ctx context.Context, src rest.Source, vars rest.Vars) (rest.Deployment, error) {
 			return read(ctx, src, vars)
 		},

@@ -25,7 +25,7 @@ import (
 type Spec struct {
 	Name, Lexicon string
 	// AlsoDeployedBy is as in kinds.Kind.
-	AlsoDeployedBy string
+	AlsoDeployedBy []string
 	// Required and Optional are the step's fields, all strings. Those in Files name a file or a directory.
 	Required, Optional, Files []string
 	// Open parses a source. It calls no API.

@@ -63,10 +63,11 @@ func (r claimReader) read(ctx context.Context) (map[string]string, error) {
 
 func (r claimReader) otherSteps() (steps []placedStep) {
 	kind, _ := r.in.kinds.Of(project.Step{Kind: r.own.Kind}) // it has a lister
+	related := append([]string{kind.Name}, kind.AlsoDeployedBy...)
 	for _, p := range r.in.Checkout.Workspace.Projects {
 		for _, c := range p.Components {
 			for _, ref := range StepsOf(c) {
-				if ref.Step().Kind != kind.Name && (ref.Step().Kind != kind.AlsoDeployedBy || kind.AlsoDeployedBy == "") {
+				if !slices.Contains(related, ref.Step().Kind) {
 					continue
 				}
 				for _, env := range r.envsOf(c) {
