@@ -165,7 +165,7 @@ func (r *topicRepo) revertOfAnUnapprovedMerge() {
 	r.hasTopics("carts first orders stock")
 }
 
-// revertOfARun deletes what runs have deployed from merges that never applied.
+// revertOfARun deletes what runs have deployed from merges that never applied, except what one has left behind.
 func (r *topicRepo) revertOfARun() {
 	run := func(files edits) {
 		r.merge(r.open(files))
@@ -175,9 +175,11 @@ func (r *topicRepo) revertOfARun() {
 	run(edits{"shop.yaml": topics("orders", "carts", "first")})
 	run(edits{"shop.yaml": topics("orders", "carts", "second")})
 	r.hasTopics("carts orders second stock")
-	run(edits{"new.component.yaml": topicStep("new", "", prune), "new.yaml": topics("first")})
-	r.ship(Done, r.open(edits{"shop.yaml": topics("orders", "carts")}, "new.component.yaml", "new.yaml"))
-	r.hasTopics("carts orders stock")
+	run(edits{"shop.component.yaml": topicStep("shop", "", ""), "shop.yaml": topics("orders", "carts")})
+	run(edits{"shop.component.yaml": topicStep("shop", "", prune), "new.component.yaml": topicStep("new", "", prune), "new.yaml": topics("first")})
+	r.hasTopics("carts first orders second stock")
+	r.ship(Done, r.open(nil, "new.component.yaml", "new.yaml"))
+	r.hasTopics("carts orders second stock")
 }
 
 // overlappingMove has one pull request delete a topic that another one takes over.

@@ -29,13 +29,14 @@ type auditLog struct {
 	steps  []*loggedStep
 	// deployed are the roots that are now at the deployment's commit.
 	deployed []string
+	// unchanged are the steps without a state whose plans were empty.
+	unchanged []string
 }
 
 type loggedStep struct {
 	ref       planning.StepRef
 	gates     []record.DeployedGate
 	resources []record.ResourceChange
-	stateless bool
 	// outcome is empty if a guard stopped the step after all.
 	outcome record.Outcome
 }
@@ -61,12 +62,8 @@ func (l *auditLog) start(ctx context.Context, t *executor.Task) {
 	if t.Set.Nothing()[t.Member()] { // only others in its group have changes
 		return
 	}
-	planned := t.Set.Members[t.Member()].Planned
 	l.mu.Lock()
-	l.steps = append(l.steps, &loggedStep{
-		ref: t.StepRef, gates: slices.Clone(l.passed[t.StepRef]), resources: changesOf(t), outcome: record.OutcomeUnknown,
-		stateless: planned.File != "" && planned.Stored == nil && !t.IsRollback(),
-	})
+	l.steps = append(l.steps, &loggedStep{ref: t.StepRef, gates: slices.Clone(l.passed[t.StepRef]), resources: changesOf(t), outcome: record.OutcomeUnknown})
 	l.mu.Unlock()
 	l.write(ctx)
 }
@@ -89,6 +86,9 @@ func (l *auditLog) end(step planning.StepRef, state *run.MemberState) {
 	reached := state.Status == run.Applied || state.Status == run.NoChanges && len(l.passed[step]) > 0
 	if reached && !step.IsGate() {
 		l.deployed = append(l.deployed, step.Member())
+	}
+	if state.Status == run.NoChanges && planning.IsStateless(step) {
+		l.unchanged = append(l.unchanged, step.Member())
 	}
 	delete(l.passed, step)
 	for _, s := range l.steps {
@@ -116,7 +116,7 @@ func outcomeOf(state *run.MemberState) record.Outcome {
 func (l *auditLog) write(ctx context.Context) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.d.own != nil || len(l.steps)+len(l.deployed) == 0 {
+	if l.d.own != nil || len(l.steps)+len(l.deployed)+len(l.unchanged) == 0 {
 		return
 	}
 	if _, err := l.d.in.Site.Ledger.UpdateFetched(ctx, "Deployment record", l.files); err != nil {
@@ -130,7 +130,7 @@ func (l *auditLog) files(snap *ledger.Snapshot) (files []ledger.File, _ error) {
 	if len(l.steps) > 0 {
 		files = append(files, ledger.File{Path: record.DeploymentPath(prefix, in.Env, in.Commit, l.token), Content: l.record().JSON(), RemoteOnly: true})
 	}
-	states, err := l.stepFiles(snap, prefix)
+	states, err := l.stepRecords(snap, prefix)
 	files = append(files, states...)
 	if err != nil || len(l.deployed) == 0 {
 		return files, err
@@ -143,18 +143,28 @@ func (l *auditLog) files(snap *ledger.Snapshot) (files []ledger.File, _ error) {
 	return append(files, ledger.File{Path: record.LastDeploymentsPath(prefix, in.Env), Content: last.JSON(), RemoteOnly: true}), errors.Join(envErr, lastErr)
 }
 
-// stepFiles tells later plans that the steps without a state may have deployed this commit.
-func (l *auditLog) stepFiles(snap *ledger.Snapshot, prefix string) ([]ledger.File, error) {
+// stepRecords tells later plans that the steps without a state may have deployed this commit.
+func (l *auditLog) stepRecords(snap *ledger.Snapshot, prefix string) ([]ledger.File, error) {
 	in := l.d.in
-	started := slices.DeleteFunc(slices.Clone(l.steps), func(s *loggedStep) bool { return !s.stateless || s.outcome == "" })
-	if len(started) == 0 {
+	started := slices.DeleteFunc(slices.Clone(l.steps), func(s *loggedStep) bool { return !planning.IsStateless(s.ref) || s.outcome == "" })
+	if len(started)+len(l.unchanged) == 0 {
 		return nil, nil
 	}
 	env, err := repository.ReadStates(snap, prefix, in.Env)
+	before := env.States.JSON()
 	for _, s := range started {
 		env.StartByHand(s.ref.Member(), in.Commit, s.outcome == record.OutcomeApplied)
 	}
-	return []ledger.File{{Path: record.StatesPath(prefix, in.Env), Content: env.States.JSON(), RemoteOnly: true}}, err
+	for _, member := range l.unchanged {
+		if len(env.States.Steps[member].Started) > 0 { // what it has left behind must not be pruned later
+			env.StartByHand(member, in.Commit, true)
+		}
+	}
+	after := env.States.JSON()
+	if err != nil || slices.Equal(before, after) {
+		return nil, err
+	}
+	return []ledger.File{{Path: record.StatesPath(prefix, in.Env), Content: after, RemoteOnly: true}}, nil
 }
 
 func (l *auditLog) record() record.Deployment {

@@ -22,7 +22,7 @@ import (
 func (p *planner) withEarlier(ctx context.Context, m *member, target engine.Target) (leftovers.Step, error) {
 	now := cmp.Or(p.present, p)
 	step := leftovers.Step{Target: target}
-	if !isStateless(m.StepRef) || p.in.instance != nil || p.in.scope.steps[m.id()] == nil {
+	if !IsStateless(m.StepRef) || p.in.instance != nil || p.in.scope.steps[m.id()] == nil {
 		return step, nil
 	}
 	step.Target.Followed = slices.ContainsFunc(now.in.Envs, func(env project.Env) bool { return env.After == now.in.Env.Name })

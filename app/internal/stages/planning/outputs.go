@@ -68,7 +68,7 @@ func (o *Outputs) read(ctx context.Context, ref StepRef) (outputs, error) {
 	if _, err := s.in.kinds.Of(ref.Step()); err != nil || ref.Step().IsCommand() {
 		return nil, nil // gates, commands and unsupported steps have no outputs
 	}
-	if isStateless(ref) && s.in.scope.removalOf(ref) != nil {
+	if IsStateless(ref) && s.in.scope.removalOf(ref) != nil {
 		return nil, nil
 	}
 	if err := s.in.Open.Of(ref.Member()); err != nil {

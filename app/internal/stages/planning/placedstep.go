@@ -25,8 +25,8 @@ type placedStep struct {
 	env      project.Env
 }
 
-// isStateless reports whether a step has a driver and no Terraform root.
-func isStateless(ref StepRef) bool {
+// IsStateless reports whether a step has a driver and no Terraform root.
+func IsStateless(ref StepRef) bool {
 	return !ref.IsGate() && !ref.IsRollback() && !ref.Step().IsCommand() && ref.Step().RootOf() == ""
 }
 
@@ -56,7 +56,7 @@ func stepsAt(checkout *repository.Checkout, projectName string, env project.Env)
 	for _, c := range p.Components {
 		for _, ref := range StepsOf(c) {
 			_, taken := steps[ref.Member()]
-			if declared && env.Deploys(c) && isStateless(ref) && (!taken || !c.Disabled) {
+			if declared && env.Deploys(c) && IsStateless(ref) && (!taken || !c.Disabled) {
 				steps[ref.Member()] = placedStep{ref, checkout, p, env}
 			}
 		}

@@ -47,48 +47,71 @@ func (in PlanInput) renameSteps(ctx context.Context, renamed map[string]string, 
 	}
 	then := stepsAt(before.checkout, after.project.Member, env)
 	now := stepsAt(after.checkout, after.project.Member, env)
-	for old, at := range then {
-		if _, stays := after.member(old); stays {
-			continue
-		}
-		var inPlace, moved []placedStep
-		files := before.steps[at.id()].files.Files()
-		for name, candidate := range now {
-			if _, existed := then[name]; existed || candidate.Step().Kind != at.Step().Kind {
-				continue
-			}
-			its := after.steps[candidate.id()].files.Files()
-			was, wasErr := in.contents(ctx, before, files)
-			is, isErr := in.contents(ctx, after, its)
-			switch err := cmp.Or(wasErr, isErr); {
-			case err != nil:
-				return err
-			case slices.Equal(files, its):
-				inPlace = append(inPlace, candidate)
-			case slices.Equal(was, is):
-				moved = append(moved, candidate)
-			}
-		}
-		successors := inPlace
-		if len(inPlace) == 0 {
-			successors = moved
-		}
-		if len(successors) == 1 {
-			renamed[old] = successors[0].Member()
-			after.renameCommands(renamed, before, at.Component.Name, successors[0].Component.Name)
+	maps.DeleteFunc(now, func(name string, _ placedStep) bool { return then[name].Component != nil })
+	maps.DeleteFunc(then, func(name string, _ placedStep) bool {
+		_, stays := after.member(name)
+		return stays
+	})
+	if len(then) == 0 || len(now) == 0 {
+		return nil
+	}
+	lost, lostErr := in.withFiles(ctx, before, then)
+	added, addedErr := in.withFiles(ctx, after, now)
+	if err := cmp.Or(lostErr, addedErr); err != nil {
+		return err
+	}
+	for _, old := range lost {
+		if successor, found := old.successorAmong(added); found {
+			renamed[old.Member()] = successor.Member()
+			after.renameCommands(renamed, before, old.Component.Name, successor.Component.Name)
 		}
 	}
 	return nil
 }
 
-// contents identifies what some files have, wherever they are. A file in a submodule stands for itself.
-func (in PlanInput) contents(ctx context.Context, at *scanned, files []string) (all []string, _ error) {
-	ids, err := in.Site.Clone.ObjectIDs(ctx, at.checkout.Commit, files...)
-	for _, file := range files {
-		all = append(all, cmp.Or(ids[file], file))
+// stepFiles is a step with the paths of its inputs, and their contents in any order.
+type stepFiles struct {
+	placedStep
+
+	paths, contents []string
+}
+
+func (in PlanInput) withFiles(ctx context.Context, at *scanned, steps map[string]placedStep) (all []stepFiles, _ error) {
+	for _, step := range steps {
+		files := stepFiles{placedStep: step, paths: at.steps[step.id()].files.Files()}
+		ids, err := in.Site.Clone.ObjectIDs(ctx, at.checkout.Commit, files.paths...)
+		if err != nil {
+			return nil, err
+		}
+		for _, file := range files.paths {
+			files.contents = append(files.contents, cmp.Or(ids[file], file)) // a file of a submodule has no ID here
+		}
+		slices.Sort(files.contents)
+		all = append(all, files)
 	}
-	slices.Sort(all)
-	return all, err
+	return all, nil
+}
+
+// successorAmong prefers a step with the same paths to one whose files have moved.
+func (old stepFiles) successorAmong(added []stepFiles) (_ placedStep, found bool) {
+	var inPlace, moved []placedStep
+	for _, step := range added {
+		switch {
+		case step.Step().Kind != old.Step().Kind:
+		case slices.Equal(old.paths, step.paths):
+			inPlace = append(inPlace, step.placedStep)
+		case slices.Equal(old.contents, step.contents):
+			moved = append(moved, step.placedStep)
+		}
+	}
+	successors := inPlace
+	if len(inPlace) == 0 {
+		successors = moved
+	}
+	if len(successors) != 1 {
+		return placedStep{}, false
+	}
+	return successors[0], true
 }
 
 func (s *scanned) renameCommands(renamed map[string]string, before *scanned, then, now string) {
