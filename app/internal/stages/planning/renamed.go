@@ -69,25 +69,25 @@ func (in PlanInput) renameSteps(ctx context.Context, renamed map[string]string, 
 	return nil
 }
 
-// stepFiles is a step with the paths of its inputs, and their contents in any order.
+// stepFiles is a step with the object IDs of its inputs, by path. That of a file in a submodule is "".
 type stepFiles struct {
 	placedStep
 
-	paths, contents []string
+	files map[string]string
 }
 
 func (in PlanInput) withFiles(ctx context.Context, at *scanned, steps map[string]placedStep) (all []stepFiles, _ error) {
 	for _, step := range steps {
-		files := stepFiles{placedStep: step, paths: at.steps[step.id()].files.Files()}
-		ids, err := in.Site.Clone.ObjectIDs(ctx, at.checkout.Commit, files.paths...)
+		paths := at.steps[step.id()].files.Files()
+		ids, err := in.Site.Clone.ObjectIDs(ctx, at.checkout.Commit, paths...)
 		if err != nil {
 			return nil, err
 		}
-		for _, file := range files.paths {
-			files.contents = append(files.contents, cmp.Or(ids[file], file)) // a file of a submodule has no ID here
+		files := map[string]string{}
+		for _, file := range paths {
+			files[file] = ids[file]
 		}
-		slices.Sort(files.contents)
-		all = append(all, files)
+		all = append(all, stepFiles{step, files})
 	}
 	return all, nil
 }
@@ -98,9 +98,9 @@ func (old stepFiles) successorAmong(added []stepFiles) (_ placedStep, found bool
 	for _, step := range added {
 		switch {
 		case step.Step().Kind != old.Step().Kind:
-		case slices.Equal(old.paths, step.paths):
+		case maps.EqualFunc(old.files, step.files, func(_, _ string) bool { return true }):
 			inPlace = append(inPlace, step.placedStep)
-		case slices.Equal(old.contents, step.contents):
+		case hasMoved(old.files, step.files):
 			moved = append(moved, step.placedStep)
 		}
 	}
@@ -112,6 +112,28 @@ func (old stepFiles) successorAmong(added []stepFiles) (_ placedStep, found bool
 		return placedStep{}, false
 	}
 	return successors[0], true
+}
+
+// hasMoved reports whether at least half of the files that left their paths are unchanged at new ones. A move
+// often edits some, such as a kustomization. Files that stay, such as a shared base, say nothing.
+func hasMoved(before, after map[string]string) bool {
+	arrived := map[string]bool{}
+	for file, id := range after {
+		if _, stayed := before[file]; !stayed && id != "" {
+			arrived[id] = true
+		}
+	}
+	left, unchanged := 0, 0
+	for file, id := range before {
+		if _, stayed := after[file]; stayed {
+			continue
+		}
+		left++
+		if arrived[id] {
+			unchanged++
+		}
+	}
+	return left > 0 && 2*unchanged >= left
 }
 
 func (s *scanned) renameCommands(renamed map[string]string, before *scanned, then, now string) {
