@@ -49,7 +49,7 @@ func afterBlock(in Input) string {
 			fmt.Fprintf(&b, "- and %d more\n", len(diffs)-i)
 			break
 		}
-		what := "different values of " + nameList(d.Paths, 8)
+		what := "different old or new values of " + nameList(d.Paths, 8)
 		if d.Was != d.Now {
 			what = actionOrNone(d.Now) + " here, " + actionOrNone(d.Was) + " in " + env
 		}

@@ -137,7 +137,7 @@ func (in Input) toApprove(what string, line report.Line) string {
 	ask := in.Ask
 	ask.Review = ask.Review && !in.ByReview // the review is the approval
 	who := needs(ask)
-	if then += in.ownMerges() + notCounted(in.Report, line); in.hasQuorum() {
+	if then += in.ownMerges() + notCounted(in.Report, line); in.hasQuorumAt(line.Gate) {
 		who = "It needs only what is listed below."
 	}
 	if in.Ask.SignFlags != "" {

@@ -48,7 +48,7 @@ func nextLine(in Input) string {
 		next = "Identify the unknown author as shown below."
 	case asks && len(in.deniedOr(nil)) > 0:
 		next = "Change the plan, or have the denial waived as shown below."
-		if in.asksAgain(in.deniedOr(nil)) {
+		if in.asksAgain() {
 			next = "Change the plan, or have the denial waived and the plan approved as shown below."
 		}
 	case len(in.Objectors) > 0:

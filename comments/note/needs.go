@@ -48,13 +48,23 @@ func (in Input) hasQuorum() bool { return lacksOnlyNeeds(in.Report.Approval.Code
 
 func lacksOnlyNeeds(code gate.Code) bool { return code == gate.CodeNoOwner || code == gate.CodeDenied }
 
-// asksAgain reports that, after the merge, some roots need an approval as well as their owners and waivers.
-func (in Input) asksAgain(roots []string) bool {
-	hasQuorum := func(root string) bool {
-		return slices.ContainsFunc(in.Report.Rounds, func(r report.Round) bool { return lacksOnlyNeeds(r.Code) && slices.Contains(rootsOf(r), root) })
-	}
-	inWave := slices.ContainsFunc(in.Report.Waves, func(w report.Wave) bool { return lacksOnlyNeeds(w.Code) })
-	return in.Report.Stage == report.Apply && !in.hasQuorum() && !inWave && slices.ContainsFunc(roots, func(root string) bool { return !hasQuorum(root) })
+// hasQuorumAt is hasQuorum for one gate of an apply.
+func (in Input) hasQuorumAt(name string) bool {
+	return in.hasQuorum() ||
+		slices.ContainsFunc(in.Report.Rounds, func(r report.Round) bool { return r.Gate == name && lacksOnlyNeeds(r.Code) }) ||
+		slices.ContainsFunc(in.Report.Waves, func(w report.Wave) bool { return w.Gate == name && lacksOnlyNeeds(w.Code) })
+}
+
+// hasQuorumFor reports that a root has its approvals at some gate.
+func (in Input) hasQuorumFor(root string) bool {
+	first, _ := waitingAt(in.Report)
+	return (!first.round.Roots && in.hasQuorumAt(first.line.Gate)) ||
+		slices.ContainsFunc(in.Report.Rounds, func(r report.Round) bool { return lacksOnlyNeeds(r.Code) && slices.Contains(rootsOf(r), root) })
+}
+
+// asksAgain reports that, after the merge, a denied root needs an approval as well as its waiver.
+func (in Input) asksAgain() bool {
+	return in.Report.Stage == report.Apply && slices.ContainsFunc(in.deniedOr(nil), func(root string) bool { return !in.hasQuorumFor(root) })
 }
 
 // wantedOwners is the heading's verdict if a policy denies the plan or only owners are missing, and otherwise "".

@@ -62,7 +62,7 @@ func TestComparisonWithTheEarlierEnvironment(t *testing.T) {
 	in.Report.ChangeSet = plan(change("prod-app", "x.a", changeset.Update, "1"), change("prod-db", "x.a", changeset.Replace, "2"))
 	for want, first := range map[string]*changeset.Document{
 		"**The same resource changes as in `dev`**": plan(change("dev-db", "x.a", changeset.Replace, "2"), change("web", "x.a", changeset.Update, "1")),
-		"first:\n\n- `x.a` in `prod-db`: a replace here, an update in `dev`\n- `x.b` in `cache`: no change here, a create in `dev`\n- `x.a` in `prod-app`: different values of `size`\n": plan(
+		"first:\n\n- `x.a` in `prod-db`: a replace here, an update in `dev`\n- `x.b` in `cache`: no change here, a create in `dev`\n- `x.a` in `prod-app`: different old or new values of `size`\n": plan(
 			change("dev-app", "x.a", changeset.Update, "hunter2"), change("dev-db", "x.a", changeset.Update, "2"), change("cache", "x.b", changeset.Create, "1")),
 		"touches nothing there": plan(),
 		"was not available":     nil,

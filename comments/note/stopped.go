@@ -78,7 +78,7 @@ func (in Input) whoCanOpen(roots []string, author string) (who []string, what st
 	if len(policies) > 0 {
 		what = "waits for a waiver of policy " + nameList(policies, 3)
 	}
-	if in.asksAgain(in.deniedOr(nil)) {
+	if in.asksAgain() {
 		what += " and an approval"
 	}
 	approvers := in.Ask.Approvers

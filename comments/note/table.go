@@ -240,6 +240,8 @@ func decidedRemark(in Input, m report.Member) string {
 	later, asked := r.LaterOf(m)
 	c, compared := coverOf(r, m)
 	switch {
+	case later.Status == report.WaveWaiting && in.hasQuorumFor(m.Member):
+		return "waits for an owner or a waiver"
 	case later.Status == report.WaveWaiting:
 		return "waits for an approval"
 	case len(later.ApprovedBy) > 0:

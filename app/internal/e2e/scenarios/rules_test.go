@@ -164,6 +164,7 @@ var ruleScenarios = []struct {
 		w.say(p, remark{"alice", w.line(p, "prod", "green-"), counted("")})
 		w.noted(p, "prod", "\nchant waive ")
 		w.noted(p, "prod", "have the denial waived as shown")
+		w.noted(p, "prod", "It needs only what is listed below.")
 		w.holds("a", "first")
 	}},
 	{"an owner who approves after the merge is named", "server", `"applyBy": "root", "approvers": ["FORGE:alice"]`, byTeams, func(w *world) {

@@ -207,7 +207,7 @@ func (c *client) apply(ctx context.Context, s step, objects []object, flags ...s
 		switch owner := match[1]; {
 		case s.takesOver(owner), owner == markManager:
 		case owner == "chant" || strings.HasPrefix(owner, stackManager):
-			c.warn("This step takes objects over from " + owner + ". Remove them from that stack's manifest.")
+			c.warn("This step takes objects over from " + owner + ". If that stack still declares them, remove them from its manifest.")
 		case !slices.Contains(foreign, strconv.Quote(owner)):
 			foreign = append(foreign, strconv.Quote(owner))
 		}
