@@ -21,8 +21,9 @@ type Step struct {
 	// Lister is nil for a kind that lists no resources.
 	Lister kinds.Lister
 	Target engine.Target
-	// Pending is the step on a pull request's base branch, if that version has yet to apply.
-	Pending *engine.Target
+	// Pending has the versions of merges that the step has not applied. Merged says that it never will.
+	Pending []engine.Target
+	Merged  bool
 }
 
 // Plan calls plan, and returns notices about what stays. An earlier version that cannot be read any more
@@ -51,7 +52,7 @@ func (s Step) Plan(ctx context.Context, plan PlanFunc, sink engine.Sink) (engine
 	}
 	staying := notDeleted(Without(past.deployed, declared), planned.Part)
 	pending := notDeleted(Without(past.pending, slices.Concat(declared, past.deployed)), planned.Part)
-	return planned, slices.Concat(past.notices, Describe(ctx, s.Target, whyStaying(s.Target), staying), describePending(ctx, s.Target, pending)), nil
+	return planned, slices.Concat(past.notices, Describe(ctx, s.Target, whyStaying(s.Target), staying), s.describePending(ctx, pending)), nil
 }
 
 // past is what the other versions of a step declare.
@@ -82,15 +83,18 @@ func (s Step) readPast(ctx context.Context) (past, error) {
 			p.deployed = append(p.deployed, resources...)
 		}
 	}
-	if s.Pending == nil {
-		return p, nil
+	for _, version := range s.Pending {
+		resources, err := s.Lister.Declared(ctx, version)
+		switch {
+		case unusable(err): // it cannot apply either
+		case s.Merged && errors.Is(err, kinds.ErrUnavailable): // its destination may never have existed
+		case err != nil:
+			return p, err
+		default:
+			p.pending = append(p.pending, resources...)
+		}
 	}
-	pending, err := s.Lister.Declared(ctx, *s.Pending)
-	if unusable(err) { // it cannot apply either
-		return p, nil
-	}
-	p.pending = pending
-	return p, err
+	return p, nil
 }
 
 // unusable reports whether an error of Declared is about the step's files or fields.

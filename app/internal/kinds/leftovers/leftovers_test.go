@@ -45,7 +45,7 @@ func (wordLister) Declared(_ context.Context, t engine.Target) ([]kinds.Resource
 }
 
 func planAfter(ctx context.Context, earlier, pending string) (engine.Planned, []string, error) {
-	step := Step{Lister: wordLister{}, Pending: &engine.Target{ProjectDir: pending}, Target: engine.Target{
+	step := Step{Lister: wordLister{}, Pending: []engine.Target{{ProjectDir: pending}}, Target: engine.Target{
 		Member: "shop", ProjectDir: "declared", Earlier: []engine.EarlierStep{{Commit: "abc", Target: engine.Target{ProjectDir: earlier}}},
 	}}
 	return step.Plan(ctx, func(_ context.Context, t engine.Target, _ engine.Sink) (engine.Planned, error) {

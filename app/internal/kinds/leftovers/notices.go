@@ -57,9 +57,10 @@ func listed(sentence string, names []string) (notices []string) {
 	return notices
 }
 
-func describePending(ctx context.Context, t engine.Target, pending []kinds.Resource) []string {
+func (s Step) describePending(ctx context.Context, pending []kinds.Resource) []string {
+	t := s.Target
 	result := "any that exist are left behind"
-	if prunes, _ := kinds.Prunes(t.Input); prunes {
+	if prunes, _ := kinds.Prunes(t.Input); prunes && !s.Merged {
 		result = "deleting them needs another approval if it applies first, and otherwise " + result
 	}
 	sentence := fmt.Sprintf("step %s loses resources of a merge that has not applied; %s", t.Member, result)

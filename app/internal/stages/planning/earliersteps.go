@@ -48,14 +48,35 @@ func (p *planner) withEarlier(ctx context.Context, m *member, target engine.Targ
 			step.Target.Earlier = append(step.Target.Earlier, version.EarlierStep)
 		}
 	}
-	if now.in.Onto == "" || slices.Contains(commits, now.in.Onto) {
-		return step, nil
-	}
-	pending, err := p.versionAt(ctx, m, target, now.in.Onto)
-	if pending.found && !pending.Same {
-		step.Pending = &pending.Target
-	}
+	step.Merged = now.in.Onto == ""
+	step.Pending, err = p.unappliedVersions(ctx, m, target, runs.Applied, commits)
 	return step, err
+}
+
+// unappliedVersions returns a step as some merges had it that it never started. Another step may have
+// given it a resource there.
+func (p *planner) unappliedVersions(ctx context.Context, m *member, target engine.Target, applied string, started []string) (versions []engine.Target, _ error) {
+	in := cmp.Or(p.present, p).in
+	commits := []string{in.Onto}
+	if in.Onto == "" {
+		passed, err := in.passedSince(ctx, applied)
+		if err != nil {
+			return nil, err
+		}
+		commits = nil
+		for _, l := range passed {
+			if p.in.scope.steps[m.id()].files.Touched(l.files) || slices.ContainsFunc(l.files, in.scope.declares) {
+				commits = append(commits, l.commit)
+			}
+		}
+	}
+	for _, commit := range lists.Without(commits, started) {
+		// An error is ignored, because this commit may be the correction of that one.
+		if version, err := p.versionAt(ctx, m, target, commit); err == nil && version.found && !version.Same {
+			versions = append(versions, version.Target)
+		}
+	}
+	return versions, ctx.Err()
 }
 
 // version is a step at another commit, or the reason why that cannot be used.

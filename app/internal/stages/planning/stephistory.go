@@ -22,6 +22,7 @@ type stepHistory struct {
 	commits   []string // see commitsOf
 	checkouts map[string]*repository.Checkout
 	changed   map[[2]string][]string
+	landings  map[string][]landing
 	// byHand is set for a fan-out or a run, and base is then the caller's.
 	byHand bool
 	base   string
@@ -76,6 +77,26 @@ func (in PlanInput) readStepHistory(ctx context.Context) (past progress, commits
 	past.steps = env.StepRuns()
 	commits, err = in.commitsOf(ctx, past)
 	return past, commits, err
+}
+
+// passedSince returns the landings of an apply after a commit, if other members may have applied them already.
+// Call it after deployedBy.
+func (in PlanInput) passedSince(ctx context.Context, commit string) ([]landing, error) {
+	h := &in.scope.history
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if all, known := h.landings[commit]; known || commit == "" || in.States == nil || len(h.past.Ahead)+len(h.past.steps) == 0 {
+		return all, nil
+	}
+	all, err := in.landingsSince(ctx, commit)
+	if err != nil {
+		return nil, err
+	}
+	if h.landings == nil {
+		h.landings = map[string][]landing{}
+	}
+	h.landings[commit] = all
+	return all, nil
 }
 
 // checkoutAt returns nil for a commit that is missing or has no valid declaration.
