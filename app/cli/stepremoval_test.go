@@ -191,6 +191,20 @@ func (r *topicRepo) overlappingMove() {
 	r.hasTopics("carts orders stock")
 }
 
+// moveToAFrozenStep has a topic leave the files again before its new step has applied.
+func (r *topicRepo) moveToAFrozenStep() {
+	move := r.open(edits{"shop.yaml": topics("orders"), "store.yaml": topics("stock", "carts", "first")})
+	r.say("alice", move, `chant freeze prod store --reason "sale"`)
+	r.ship(Refused, move)
+	removal := r.open(edits{"store.yaml": topics("stock", "first")})
+	r.ship(Refused, removal)
+	r.say("alice", removal, "chant unfreeze prod store")
+	r.poll(Done, "--apply-on-merge")
+	r.shows(removal, "<!-- chant-final -->")
+	r.notes(removal, "has not applied; any that exist are left behind: .*carts")
+	r.hasTopics("carts first orders stock")
+}
+
 // moveToAHole moves a topic to a step that waits for its project, and to one that waits for its manifest.
 func (r *topicRepo) moveToAHole() {
 	const output = "{stackOutput: {stack: c, name: content}}"
@@ -221,6 +235,18 @@ func (r *topicRepo) removalOfAFailedStep() {
 	r.hasTopics("stock")
 	if !regexp.MustCompile(`(?s)applying new.*applying shop`).MatchString(r.stderr) {
 		r.t.Errorf("new is not destroyed before its upstream:\n%s", r.stderr)
+	}
+}
+
+// renameOfAFailedStep removes the old name without an error, which does not resolve the failure.
+func (r *topicRepo) renameOfAFailedStep() {
+	fault := cloudtest.Fault{Method: http.MethodPut, Path: "/zzz", Status: http.StatusBadRequest}
+	r.cloud.Inject(fault, fault)
+	p := r.open(edits{"shop.yaml": topics("orders", "carts", "zzz")})
+	r.ship(Failed, p)
+	r.ship(Failed, r.open(edits{"mall.component.yaml": component("mall", "", "{kind: gcp-apply, manifest: shop.yaml"+prune+"}")}, "shop.component.yaml"))
+	if alert := r.shows(p, "the apply of `shop`"); strings.Contains(alert, "Resolved") {
+		r.t.Errorf("the comment is:\n%s", alert)
 	}
 }
 
@@ -272,6 +298,9 @@ func renamedAndRemovedInDev(t *testing.T) {
 		t.Errorf("after the removal:\n%s", note)
 	}
 	r.has("a", "a")
+	if note := r.shows(change, "<!-- chant-pr:dev -->"); !strings.Contains(note, "`dev`: superseded") {
+		t.Errorf("in dev, where it only failed:\n%s", note)
+	}
 }
 
 func TestStepsRemoveWhatTheyDeployed(t *testing.T) {
@@ -288,6 +317,8 @@ func TestStepsRemoveWhatTheyDeployed(t *testing.T) {
 		"revert of two failures, as whole": {"environment", prune, (*topicRepo).revertOfTwoFailures},
 		"revert of an unapproved merge":    {"root", prune, (*topicRepo).revertOfAnUnapprovedMerge},
 		"revert of a run":                  {"root", prune, (*topicRepo).revertOfARun},
+		"move to a frozen step":            {"root", prune, (*topicRepo).moveToAFrozenStep},
+		"rename of a failed step":          {"root", prune, (*topicRepo).renameOfAFailedStep},
 		"move to a hole":                   {"root", prune + ", project: proj", (*topicRepo).moveToAHole},
 		"job without the ledger":           {"root", prune, (*topicRepo).jobWithoutTheLedger},
 		"rename of a frozen step":          {"root", prune, (*topicRepo).renameOfAFrozenStep},

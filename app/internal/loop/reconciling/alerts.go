@@ -134,7 +134,9 @@ func (v view) alertPlace(number int) alerts.Place {
 	case v.ended != nil:
 		reasons := ReasonsOf(v.ended)
 		for _, m := range v.note.Report.Members {
-			if _, stopped := reasons[m.Member]; !stopped && m.Status == report.MemberApplied {
+			_, stopped := reasons[m.Member]
+			_, inherited := v.note.Story.Inherited[report.Part{Root: m.Member}] // such as the removal of its old name
+			if !stopped && !inherited && m.Status == report.MemberApplied {
 				at.Applied = append(at.Applied, m.Member)
 			}
 		}

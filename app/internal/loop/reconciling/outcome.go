@@ -65,6 +65,9 @@ func (r *Reconciler) superseded(ctx context.Context, client *repository.Client, 
 	if m.Commit == commit || past.AppliedBefore(commit) {
 		return false
 	}
+	if past.FailedBefore(commit) && r.removed(ctx, client, at, past, commit) {
+		return true
+	}
 	files, filesErr := client.Clone.ChangedFiles(ctx, m.Base, m.Commit)
 	since, err := client.Clone.ChangedFiles(ctx, m.Commit, commit)
 	if errors.Join(filesErr, err) != nil || len(lists.Among(files, since)) == 0 {
@@ -76,13 +79,27 @@ func (r *Reconciler) superseded(ctx context.Context, client *repository.Client, 
 	return err == nil && undone(ctx, client.Clone, m, commit, files, since)
 }
 
+// removed reports whether a later commit has none of the members that a merge edited. Their files may remain.
+func (r *Reconciler) removed(ctx context.Context, client *repository.Client, at place, past story.Past, commit string) bool {
+	later, err := r.revisionsOf(client, at, past.PresentNames()).At(ctx, commit)
+	if err != nil || len(later.Sources) > 0 {
+		return false
+	}
+	merged, err := r.revisionsOf(client, at, past.Merge.Changed).At(ctx, past.Merge.Commit)
+	return err == nil && len(merged.Sources) == len(past.Merge.Changed) // otherwise the merge itself removes one
+}
+
+func (r *Reconciler) revisionsOf(client *repository.Client, at place, members []string) *planning.Revisions {
+	shown := gating.Shown{Sources: map[string]string{}}
+	for _, name := range members {
+		shown.Sources[name] = "unknown"
+	}
+	return planning.NewRevisions(r.Stage, client, at.Env, at.Member, shown)
+}
+
 // changedInputs returns the files of a merge that a place's members read.
 func (r *Reconciler) changedInputs(ctx context.Context, client *repository.Client, at place, m record.Merge) (files []string, _ error) {
-	members := gating.Shown{Sources: map[string]string{}}
-	for _, name := range m.Changed {
-		members.Sources[name] = "unknown"
-	}
-	revisions := planning.NewRevisions(r.Stage, client, at.Env, at.Member, members)
+	revisions := r.revisionsOf(client, at, m.Changed)
 	merged, err := revisions.At(ctx, m.Commit)
 	for i := 0; i < len(m.Changed) && err == nil; i++ {
 		var own []string

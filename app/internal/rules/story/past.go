@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/plans/terraform"
@@ -67,6 +68,21 @@ func (p Past) AppliedBefore(commit string) bool {
 			return r.Outcome == record.OutcomeApplied && slices.ContainsFunc(r.Resources, p.isOwn)
 		})
 	})
+}
+
+// FailedBefore reports whether a run at another commit started one of the merge's members and did not finish it.
+func (p Past) FailedBefore(commit string) bool {
+	return slices.ContainsFunc(p.Runs, func(run record.Changes) bool {
+		return run.Commit != commit && slices.ContainsFunc(run.Roots, func(r record.RootChanges) bool {
+			return r.Outcome != record.OutcomeApplied && slices.Contains(p.Merge.Changed, r.Root)
+		})
+	})
+}
+
+// PresentNames returns the merge's members as the later merges have renamed them.
+func (p Past) PresentNames() []string {
+	merges := rootstate.WithNewNames(append(slices.Clone(p.Later), p.Merge), nil, func(string, string) bool { return false })
+	return merges[len(p.Later)].Changed
 }
 
 // DoneBefore returns the merge's changes that runs at other commits have made, or may have, in full or in part.
