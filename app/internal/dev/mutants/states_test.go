@@ -15,7 +15,7 @@ var states = []mutant{
 	{name: "a step forgets all but its last failed commit", function: "recordStep", old: `slices.Clone(runs.Started)`, new: `nil`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed/revert_of_two_failures"},
 	{name: "a step owns what an unapproved merge declares", function: "recordStep", old: `case use.Started:`, new: `case true:`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed/revert_of_an_unapproved"},
 	{name: "a renamed step is no longer frozen", function: "statelessKind", old: `s.in.scope.removalOf(ref) != nil`, new: `false`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed/rename_of_a_frozen"},
-	{name: "a step forgets what a run deployed", function: "stepRecords", old: `slices.Equal(before, after)`, new: `len(before)+len(after) > 0`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed/revert_of_a_run"},
+	{name: "a step forgets what a run deployed", function: "stepRecords", old: `len(started)+len(l.unchanged) == 0`, new: `len(started) >= 0`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed/revert_of_a_run"},
 	{name: "a step whose files move counts as removed", function: "successorAmong", old: `hasMoved(old.files, step.files)`, new: `false`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed"},
 	{name: "policies skip other kinds", function: "checkPart", old: `len(checks) == 0 ||`, new: `true ||`, killers: "./app/cli", run: "TestPoliciesAndHolesOfOtherKinds"},
 	{name: "any plan with the apply credentials applies", function: "CompareReplanned", old: "if covered {", new: "if covered || true {", killers: "./app/usecase", run: "TestPlansWithTheApplyCredentials/another"},

@@ -63,26 +63,6 @@ func (a *attempt) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.
 	return []ledger.File{file}, nil
 }
 
-// finishedNotices returns Changes.Notices, or nil if no member has finished.
-func (a *Apply) finishedNotices() map[string][]string {
-	finished := map[string]bool{}
-	for _, m := range a.Passes().Members() {
-		if m.Status == run.Applied || m.Status == run.NoChanges && a.Stops[m.Member].Cause == "" {
-			finished[m.Member] = true
-		}
-	}
-	if len(finished) == 0 {
-		return nil
-	}
-	notices := map[string][]string{}
-	for _, text := range a.Report.StateChanges {
-		if member := a.Report.SubjectOf(text); member == "" || finished[member] {
-			notices[member] = append(notices[member], redact.Text(text))
-		}
-	}
-	return notices
-}
-
 func (a *Apply) cause() string {
 	switch {
 	case a.Correction.repair() != nil && !a.Correction.Repair.Drift:

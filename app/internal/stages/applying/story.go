@@ -5,28 +5,50 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
 )
 
 // StoryRun returns what a merge's story needs to know of an apply.
 func StoryRun(a *Apply, running bool) story.Run {
-	run := story.Run{Range: RangeOf(a), Report: a.Total(), Stops: a.Stops, ByRoot: a.byRoot(), Running: running}
+	told := story.Run{Range: RangeOf(a), Report: a.Total(), Stops: a.Stops, ByRoot: a.byRoot(), Running: running}
 	if running && Admits(a) {
-		run.Reserved = Reserved(a)
+		told.Reserved = Reserved(a)
 	}
-	if running && len(a.Stops)+len(run.Reserved) > 0 { // some merges may have applied, or know why they wait
+	if running && len(a.Stops)+len(told.Reserved) > 0 { // some merges may have applied, or know why they wait
 		now := *a
 		now.Report = a.SoFar()
 		now.reportStops()
 		now.reportCancelledSteps(nil)
-		run.Report = now.withFinishedPlans()
+		told.Report = now.withFinishedPlans()
 	}
 	for _, p := range a.Later {
 		if p.Set != nil && p.Set.Document != nil {
-			run.Later = append(run.Later, p.Set.Document)
+			told.Later = append(told.Later, p.Set.Document)
 		}
 	}
-	return run
+	return told
+}
+
+// finishedNotices returns what later stories repeat of this run, as Changes.Notices. It is nil if no member has finished.
+func (a *Apply) finishedNotices() map[string][]string {
+	finished := map[string]bool{}
+	for _, m := range a.Passes().Members() {
+		if m.Status == run.Applied || m.Status == run.NoChanges && a.Stops[m.Member].Cause == "" {
+			finished[m.Member] = true
+		}
+	}
+	if len(finished) == 0 {
+		return nil
+	}
+	notices := map[string][]string{}
+	for _, text := range a.Report.StateChanges {
+		if member := a.Report.SubjectOf(text); member == "" || finished[member] {
+			notices[member] = append(notices[member], redact.Text(text))
+		}
+	}
+	return notices
 }
 
 // Passed returns the pull requests for which a running apply has nothing left to do, while it continues for others.
@@ -34,9 +56,9 @@ func Passed(a *Apply) (pulls []int) {
 	if !Admits(a) || len(a.Merges) < 2 {
 		return nil
 	}
-	run := story.Run{Range: RangeOf(a), Reserved: Reserved(a)}
-	for _, m := range run.Merges {
-		if m.PR != nil && run.HasPassed(m) {
+	told := story.Run{Range: RangeOf(a), Reserved: Reserved(a)}
+	for _, m := range told.Merges {
+		if m.PR != nil && told.HasPassed(m) {
 			pulls = append(pulls, *m.PR)
 		}
 	}

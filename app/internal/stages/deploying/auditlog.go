@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
@@ -150,21 +151,21 @@ func (l *auditLog) stepRecords(snap *ledger.Snapshot, prefix string) ([]ledger.F
 	if len(started)+len(l.unchanged) == 0 {
 		return nil, nil
 	}
-	env, err := repository.ReadStates(snap, prefix, in.Env)
-	before := env.States.JSON()
-	for _, s := range started {
-		env.StartByHand(s.ref.Member(), in.Commit, s.outcome == record.OutcomeApplied)
-	}
-	for _, member := range l.unchanged {
-		if len(env.States.Steps[member].Started) > 0 { // what it has left behind must not be pruned later
-			env.StartByHand(member, in.Commit, true)
+	files, err := repository.EnvUpdate(prefix, in.Env, func(_ *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
+		for _, s := range started {
+			env.StartByHand(s.ref.Member(), in.Commit, s.outcome == record.OutcomeApplied)
 		}
+		for _, member := range l.unchanged {
+			if len(env.States.Steps[member].Started) > 0 { // what it has left behind must not be pruned later
+				env.StartByHand(member, in.Commit, true)
+			}
+		}
+		return nil, nil
+	})(snap)
+	for i := range files {
+		files[i].RemoteOnly = true
 	}
-	after := env.States.JSON()
-	if err != nil || slices.Equal(before, after) {
-		return nil, err
-	}
-	return []ledger.File{{Path: record.StatesPath(prefix, in.Env), Content: after, RemoteOnly: true}}, nil
+	return files, err
 }
 
 func (l *auditLog) record() record.Deployment {
