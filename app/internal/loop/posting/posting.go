@@ -142,6 +142,16 @@ func (p *Poster) Status(ctx context.Context, client *repository.Client, sha stri
 	return p.save(ctx, client.Repo, target, fmt.Sprintf("setting status %s on %s", s.Context, project.Short(sha)), last, Post{Hash: hash}, err)
 }
 
+// ForgetStatus makes the next call of Status write, because the status may have been set in another way.
+func ForgetStatus(ctx context.Context, p *Poster, client *repository.Client, sha, name string) error {
+	target := statusTarget(sha, name)
+	last, _, err := p.Posts.Post(ctx, client.Repo, target)
+	if err != nil || last.Hash == "" || last.rejected() {
+		return err
+	}
+	return p.Posts.SavePost(ctx, client.Repo, target, Post{})
+}
+
 // Refused reports whether the forge rejected the last status of a name.
 func (p *Poster) Refused(ctx context.Context, client *repository.Client, sha, name string) (bool, error) {
 	last, _, err := p.Posts.Post(ctx, client.Repo, statusTarget(sha, name))

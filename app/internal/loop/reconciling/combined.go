@@ -79,6 +79,9 @@ func (r *Reconciler) combine(ctx context.Context, client *repository.Client, cha
 		if !shared {
 			return r.showStatuses(ctx, client, change, view{at: combined, statuses: []status{want}, declined: declined})
 		}
+		if err := posting.ForgetStatus(ctx, r.Poster, client, sha, combined.Context(want.stage)); err != nil {
+			return err
+		}
 		if posted := read(combined); err != nil || posted == want {
 			return err
 		}
