@@ -80,6 +80,9 @@ func (m *merge) awaiting(ctx context.Context) (waiting.Wait, error) {
 	facts := waiting.Target{Merge: m.change.MergeCommit, ByJob: m.facts.ByJob}
 	t, err := applying.GreenTarget(ctx, m.Stage, applying.ApplyInput{Site: m.client, Branch: m.change.BaseBranch, Env: m.at.Env.Name, Member: m.at.Member})
 	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
+		if w, err := m.awaitingTip(ctx, t); err != nil || w.Reason != "" {
+			return w, err
+		}
 		facts.Refused = refusal.Message
 		return facts.Wait(), nil
 	} else if err != nil {
@@ -90,6 +93,24 @@ func (m *merge) awaiting(ctx context.Context) (waiting.Wait, error) {
 	facts.Includes = applying.Reaches(t, m.change.MergeCommit)
 	facts.NotOnMerge, err = m.whyNotOnMerge(ctx, m.client, m.at, t)
 	return facts.Wait(), err
+}
+
+// awaitingTip says why the branch's tip is not green, if the green commit is older than the merge's environment.
+func (m *merge) awaitingTip(ctx context.Context, t applying.Target) (waiting.Wait, error) {
+	if !applying.Predates(t) {
+		return waiting.Wait{}, nil
+	}
+	tip, err := m.client.TipOf(ctx, m.change.BaseBranch)
+	if err != nil {
+		return waiting.Wait{}, unlessGone(err)
+	}
+	newest := m.change
+	newest.MergeCommit = tip
+	w, err := m.whyBlocked(ctx, m.client, newest, m.checksAreLate)
+	if w.Reason != "" {
+		w.Details = "Only a later merge declares " + note.Inline(m.at.Env.Name) + ", so this change waits for that one. " + w.Details
+	}
+	return w, err
 }
 
 // blocked is whyBlocked, read once.

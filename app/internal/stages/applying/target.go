@@ -33,6 +33,8 @@ type Target struct {
 	Done         bool   // it is the commit last applied
 	// absent is set with the error that no commit is green yet, or only one that cannot be applied.
 	absent bool
+	// predates is set with the error that the commit is older than its environment.
+	predates bool
 	// tried are the commits whose apply started since the last that finished.
 	tried []string
 	// ahead has the members that have applied a newer commit than base.
@@ -51,6 +53,9 @@ type Target struct {
 func Reaches(t Target, merge string) bool {
 	return t.Commit == merge || repository.Older(t.line, merge, t.Commit)
 }
+
+// Predates reports whether a target was refused because only a newer commit declares its environment.
+func Predates(t Target) bool { return t.predates }
 
 // follows returns the token of the previous attempt, or "".
 func (t *Target) follows() string { return cmp.Or(t.records.Attempt, &record.Attempt{}).Token }
@@ -145,7 +150,9 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 	if t.Policy, declared, err = gating.WithContents(ctx, in.Site, t.Policy, t.Commit); err != nil || t.Done {
 		return err
 	}
-	if t.absent = !declared; t.absent {
+	if !declared {
+		t.absent = true
+		t.predates = true
 		return failure.Refusef("%s of %s does not declare environment %s in x-bot.envs; apply a newer green commit that does", declaration.File, project.Short(t.Commit), in.Env)
 	}
 	t.Refusal, err = recheckGreen(ctx, in.Site, t.Commit, declaration)
