@@ -14,7 +14,7 @@ var environments = []mutant{
 	},
 	{
 		name: "environment: it applies a commit that does not declare it", function: "measure",
-		old: "t.absent = !declared;", new: "t.absent = !declared && t.Done;", killers: "./app/usecase", run: "TestContentsComeFromTheAppliedCommit",
+		old: "if !declared {", new: "if !declared && t.Done {", killers: "./app/usecase", run: "TestContentsComeFromTheAppliedCommit",
 	},
 	{
 		name: "environment: a trial that was disabled before the merge is skipped", function: "lostSince",
