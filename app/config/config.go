@@ -65,7 +65,10 @@ type Config struct {
 
 	SetupKey Secret `yaml:"setupKey" help:"Key of 64 hexadecimal digits that encrypts the settings saved by the setup page, and the OIDC signing keys. Replicas must share it. Empty: generated as setup.key in the state directory."`
 
-	withCredentials []string // names that repositories has only as a pattern
+	Pools []Pool `yaml:"pools" help:"Pools of workers for some repositories and environments. The first entry that matches counts. All others are in the pool named default."`
+	Pool  string `yaml:"pool" help:"The pool whose jobs this process runs. It then serves no webhooks or pages. none: only webhooks and pages. Empty: those, and the default pool."`
+
+	pinned []string // names that repositories has only as a pattern
 
 	privateFiles []string
 	setupKeyFile string

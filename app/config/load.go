@@ -62,7 +62,9 @@ func load(src Source, server *ServerSource) (*Config, error) {
 		}
 	}
 	env := variables(src.Environ)
-	errs := slices.Concat(c.overlay(src.Set, env), c.resolve(filepath.Dir(src.Path), env), c.strangers(env))
+	dir := filepath.Dir(src.Path)
+	errs := slices.Concat(c.overlay(src.Set, env), resolve(c.serverSecrets, dir, env), c.strangers(env))
+	inFile := c.Credentials
 	c.adaptDefaults(env, Default())
 	if server != nil && server.Stored != nil && len(errs) > 0 && !slices.ContainsFunc(c.Forges(), isComplete) {
 		// The forge may be in the stored settings, and a mistake may hide where those are.
@@ -77,6 +79,9 @@ func load(src Source, server *ServerSource) (*Config, error) {
 			return nil, &Invalid{What: "stored settings", Err: err}
 		}
 	}
+	// The pools depend on the forge, which may be in the stored settings.
+	own := func(visit secretVisitor) { credentialSecrets(inFile, c.Uses, visit) }
+	errs = append(errs, resolve(own, dir, env)...)
 	awaitsSetup := server != nil && c.NeedsSetup()
 	for _, err := range c.mistakes() {
 		excused := awaitsSetup && server.AllowSetup && c.suppliedBySetup(err)
@@ -241,10 +246,12 @@ func sorted(errs []error) []error {
 	return errs
 }
 
-// resolve reads what secrets refer to.
-func (c *Config) resolve(dir string, env map[string]string) []error {
+type secretVisitor func(key string, s *Secret)
+
+// resolve reads what some secrets refer to.
+func resolve(secrets func(secretVisitor), dir string, env map[string]string) []error {
 	var errs []error
-	c.secrets(func(key string, s *Secret) {
+	secrets(func(key string, s *Secret) {
 		if err := s.resolve(dir, env); err != nil {
 			errs = append(errs, fmt.Errorf("%s: %w", key, err))
 		}
@@ -253,7 +260,12 @@ func (c *Config) resolve(dir string, env map[string]string) []error {
 }
 
 // secrets visits every secret by its key.
-func (c *Config) secrets(secret func(key string, s *Secret)) {
+func (c *Config) secrets(secret secretVisitor) {
+	c.serverSecrets(secret)
+	credentialSecrets(c.Credentials, func(Credentials) bool { return true }, secret)
+}
+
+func (c *Config) serverSecrets(secret secretVisitor) {
 	secret("pages.token", &c.Pages.Token)
 	secret("reports.token", &c.Reports.Token)
 	secret("databasePassword", &c.DBPassword)
@@ -270,8 +282,13 @@ func (c *Config) secrets(secret func(key string, s *Secret)) {
 			secret(fmt.Sprintf("%s.webhookSecrets[%d]", f.Key, i), &f.WebhookSecrets[i])
 		}
 	}
-	for i := range c.Credentials {
-		set := &c.Credentials[i]
+}
+
+func credentialSecrets(entries []Credentials, wanted func(Credentials) bool, secret secretVisitor) {
+	for i, set := range entries {
+		if !wanted(set) {
+			continue
+		}
 		for kind, pairs := range map[string]map[string]Secret{"plan": set.Plan.Env, "apply": set.Apply.Env} {
 			for name, s := range pairs {
 				secret(fmt.Sprintf("credentials[%d].%s.env.%s", i, kind, name), &s)

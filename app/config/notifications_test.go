@@ -21,7 +21,7 @@ func TestNotificationSettings(t *testing.T) {
 		`{slackUrl: "env:SLACK", events: [apply]}`:                     `"apply" is unknown; use applied, failed`,
 	} {
 		c, v := Default(), &validator{}
-		if err := errors.Join(yaml.Unmarshal([]byte(text), &c.Notifications), errors.Join(c.resolve("", map[string]string{"SLACK": "https://hooks.test/hunter2"})...)); err != nil {
+		if err := errors.Join(yaml.Unmarshal([]byte(text), &c.Notifications), errors.Join(resolve(c.secrets, "", map[string]string{"SLACK": "https://hooks.test/hunter2"})...)); err != nil {
 			t.Fatal(err)
 		}
 		c.Notifications.validate(v)

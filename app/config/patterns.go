@@ -15,9 +15,9 @@ var ownerPattern = regexp.MustCompile(`^(?:[A-Za-z0-9.-]+(?::\d+)?/)?(?:[A-Za-z0
 // IsPattern reports whether an entry of repositories is a pattern, such as acme/*.
 func IsPattern(name string) bool { return strings.Contains(name, "*") }
 
-// NamedRepositories lists the repositories that the operator names, under repositories or credentials.
+// NamedRepositories lists the repositories that the operator names, under repositories, credentials or pools.
 func (c *Config) NamedRepositories() []string {
-	return append(slices.DeleteFunc(slices.Clone(c.Repositories), IsPattern), c.withCredentials...)
+	return append(slices.DeleteFunc(slices.Clone(c.Repositories), IsPattern), c.pinned...)
 }
 
 // Names reports whether a repository's name is among NamedRepositories.
@@ -28,7 +28,7 @@ func (c *Config) Names(r engine.Repo) bool {
 // Lists reports whether repositories has the name itself. Only then may its code read other private repositories.
 func (c *Config) Lists(r engine.Repo) bool {
 	name := r.Instance.Host + "/" + r.FullName()
-	return c.Names(r) && !slices.ContainsFunc(c.withCredentials, func(other string) bool { return strings.EqualFold(c.qualified(other), name) })
+	return c.Names(r) && !slices.ContainsFunc(c.pinned, func(other string) bool { return strings.EqualFold(c.qualified(other), name) })
 }
 
 // OnlyMatches reports whether a name is served through a pattern alone.
@@ -62,14 +62,21 @@ func (c *Config) matchesName(name string) bool {
 	return err == nil && repoPattern.MatchString(name) && c.OnlyMatches(repo)
 }
 
-// nameMatches adds the matches that have credentials to the named repositories. A name follows
-// its repository through a rename, so that another one cannot get the credentials by taking it.
+// nameMatches adds the matches that have credentials or a pool to the named repositories. A name follows
+// its repository through a rename, so that another one cannot get those by taking it.
 func (c *Config) nameMatches() {
-	c.withCredentials = nil
+	c.pinned = nil
+	var names []string
 	for _, entry := range c.Credentials {
-		if c.matchesName(entry.Repository) {
-			c.allowed[foldRepo(c.qualified(entry.Repository))] = true
-			c.withCredentials = append(c.withCredentials, entry.Repository)
+		names = append(names, entry.Repository)
+	}
+	for _, entry := range c.Pools {
+		names = append(names, entry.Repositories...)
+	}
+	for _, name := range names {
+		if c.matchesName(name) {
+			c.allowed[foldRepo(c.qualified(name))] = true
+			c.pinned = append(c.pinned, name)
 		}
 	}
 }

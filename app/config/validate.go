@@ -33,6 +33,7 @@ func (c *Config) mistakes() []error {
 	c.walls(v)
 	c.terraformVersions(v)
 	c.credentials(v)
+	c.validatePools(v)
 	c.Notifications.validate(v)
 	return v.errs
 }

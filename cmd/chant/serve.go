@@ -2,7 +2,9 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/cli"
@@ -12,11 +14,20 @@ import (
 type Serve struct {
 	Config string            `help:"Configuration file." type:"existingfile" placeholder:"FILE" env:"CHANT_CONFIG"`
 	Set    map[string]string `help:"Override a setting, such as logLevel=debug. config print lists the settings. May be repeated." placeholder:"KEY=VALUE"`
+	Pool   string            `help:"Run only this pool's plans and applies, and serve no webhooks or pages. With none, serve only those. The same as --set pool=NAME." placeholder:"NAME"`
 }
 
 // Run implements the command. SIGTERM and SIGINT stop it gracefully.
 func (s *Serve) Run(ctx context.Context, h *cli.Host) error {
-	return app.Serve(ctx, app.ServeOptions{Source: h.Source(s.Config, s.Set), Version: h.Version, Output: h.Stderr})
+	set := map[string]string{}
+	maps.Copy(set, s.Set)
+	if other, given := set["pool"]; given && s.Pool != "" && other != s.Pool {
+		return errors.New("--pool and --set pool name different pools; give only one")
+	}
+	if s.Pool != "" {
+		set["pool"] = s.Pool
+	}
+	return app.Serve(ctx, app.ServeOptions{Source: h.Source(s.Config, set), Version: h.Version, Output: h.Stderr})
 }
 
 // setupCmd writes to the server's database, so it needs the server's configuration.

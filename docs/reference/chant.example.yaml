@@ -147,6 +147,18 @@ writablePaths:
 # Pull requests take turns, and a merge never waits for other work.
 workers: 2
 
+# Pools of workers for some repositories and environments; see pools.md. They need PostgreSQL.
+# The first entry that matches counts, and all other environments are in the pool named default.
+# pools:
+#   - name: prod
+#     repositories: [acme/infra]
+#     envs: [prod, prod-*]
+pools: []
+
+# The pool whose jobs this process runs. It then serves no webhooks or pages. none: only webhooks
+# and pages. Empty: those, and the default pool.
+pool: ""
+
 # terraform or tofu: a name on PATH, or an absolute path. none if every environment runs in CI.
 terraform: terraform
 

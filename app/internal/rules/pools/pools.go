@@ -1,0 +1,66 @@
+// Package pools says in which queue a job belongs, and which queues a process takes jobs from. It does no I/O.
+package pools
+
+import "strings"
+
+// Names with a meaning of their own.
+const (
+	// Default is the pool of the environments that the operator has not mapped.
+	Default = "default"
+	// None is the pool of a process that runs no repository code.
+	None = "none"
+)
+
+// Layout is what one process knows about the pools.
+type Layout struct {
+	// Names lists all pools. Without a mapping it has at most Default.
+	Names []string
+	// Mapped says that the operator maps environments to pools. Each job then has one environment.
+	Mapped bool
+	// Own is the process's setting: a pool, None, or "" for Default and the work of a server.
+	Own string
+}
+
+// Serves reports whether the process takes webhooks, shows pages and writes notes.
+func (l Layout) Serves() bool { return l.Own == "" || l.Own == None }
+
+// Works returns the pool whose jobs the process runs, or "".
+func (l Layout) Works() string {
+	switch l.Own {
+	case "":
+		return Default
+	case None:
+		return ""
+	}
+	return l.Own
+}
+
+// Queue returns a pool's queue for one kind of work. A job without a pool, and any job without
+// a mapping, is in the queue that is named after the work alone.
+func (l Layout) Queue(work, pool string) string {
+	if !l.Mapped || pool == "" {
+		return work
+	}
+	return work + "-" + pool
+}
+
+// Queues returns those of one kind of work that the process takes jobs from. With a mapping,
+// a server takes the jobs that have no pool yet, and only passes them on.
+func (l Layout) Queues(work string) (queues []string) {
+	if pool := l.Works(); pool != "" {
+		queues = append(queues, l.Queue(work, pool))
+	}
+	if l.Mapped && l.Serves() {
+		queues = append(queues, work)
+	}
+	return queues
+}
+
+// Split is the reverse of Queue.
+func (l Layout) Split(queue string) (work, pool string) {
+	work, pool, _ = strings.Cut(queue, "-")
+	if !l.Mapped && pool == "" {
+		return work, Default
+	}
+	return work, pool
+}
