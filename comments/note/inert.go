@@ -229,3 +229,6 @@ func link(title, u string) string {
 	}
 	return "[" + title + "](" + u + ")"
 }
+
+// Link is a Markdown link with a title that is already inert. It is "" if the address is empty or not safe.
+func Link(title, address string) string { return link(title, address) }

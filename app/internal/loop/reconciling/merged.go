@@ -172,10 +172,13 @@ func (m *merge) view(ctx context.Context) (view, error) {
 	if err == nil && v.runID == 0 && !m.facts.ByJob && v.note.Progress != "" {
 		v, err = m.addPlan(ctx, v)
 	}
-	if err != nil || v.done || displaced {
+	if err == nil && !v.done && !displaced {
+		v, err = m.withObstacles(ctx, v)
+	}
+	if err != nil {
 		return v, err
 	}
-	return m.withObstacles(ctx, v)
+	return m.withEarlierSteps(ctx, v)
 }
 
 // withObstacles replaces a pending state by a failed check, a rejected push, or the trouble of the job that it waits for.

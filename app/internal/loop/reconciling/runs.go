@@ -11,6 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -185,6 +186,10 @@ func (r *Reconciler) ApplyStarted(ctx context.Context, repo engine.Repo, a *appl
 		if m.PR != nil {
 			err = errors.Join(err, r.raise(ctx, repo, PullOf(*m.PR)))
 		}
+	}
+	// The notes of later environments say how far a direct push is here.
+	if queue, can := r.Queue.(UnappliedRaiser); can && slices.ContainsFunc(a.Merges, record.Merge.Direct) {
+		err = errors.Join(err, queue.RaiseUnapplied(ctx, repo, waiting.Earlier, waiting.Rewritten))
 	}
 	if err != nil && ctx.Err() == nil {
 		r.Fault(ctx, fmt.Errorf("announcing the apply of %s: %w", project.Short(a.Report.Head), err))
