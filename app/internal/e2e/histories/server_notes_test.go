@@ -19,6 +19,7 @@ var (
 	askedEdit    = regexp.MustCompile(`approve and merge a pull request with any edit to`)
 	goneBranch   = regexp.MustCompile(`(?i)branch.* (is gone|no longer exists|does not exist)`)
 	askedMerge   = regexp.MustCompile(`(?i)(next|a new) (green commit|merge)`)
+	askedReview  = regexp.MustCompile(`review it on \[its run page\]\(http://[^/]+(/runs/\d+)\), and post the approve line from there`)
 	earlierEnv   = regexp.MustCompile(`waits for \x60(\w+)\x60 to apply`)
 	blockingPull = regexp.MustCompile(`\*\*Blocked:\*\*.* #(\d+)`)
 )
@@ -55,6 +56,7 @@ type advice struct {
 	comment string
 	commit  string // whose checks must pass
 	propose act    // open such a pull request, have it approved, and merge it
+	page    string // the path of the run page whose approve line is to be posted
 	behind  string // the number of the pull request that has the step
 	earlier string // the environment that has the step
 }
@@ -81,6 +83,8 @@ func (s sight) advice() advice {
 		return advice{commit: group(awaitedCheck)}
 	case askedMerge.MatchString(string(s)):
 		return advice{propose: edits}
+	case group(askedReview) != "":
+		return advice{page: group(askedReview)}
 	case group(earlierEnv) != "":
 		return advice{earlier: group(earlierEnv)}
 	}

@@ -4,6 +4,7 @@ package histories
 
 import (
 	"fmt"
+	"html"
 	"io"
 	"net/http"
 	"os"
@@ -107,6 +108,25 @@ func (s *server) look() (w workload) {
 		w.sweeps = forgetest.Must(strconv.Atoi(string(match[1])))
 	}
 	return w
+}
+
+var (
+	blockTag = regexp.MustCompile(`</?(?:pre|p|div|tr|li|button)\b[^>]*>`)
+	anyTag   = regexp.MustCompile(`<[^>]*>`)
+)
+
+// page returns the text of one of the server's pages, or "" if it does not open.
+func (s *server) page(path string) sight {
+	response, err := metricsClient.Get("http://" + s.address + path)
+	if err != nil {
+		return ""
+	}
+	defer response.Body.Close()
+	markup, err := io.ReadAll(response.Body)
+	if err != nil || response.StatusCode != http.StatusOK {
+		return ""
+	}
+	return sight(html.UnescapeString(anyTag.ReplaceAllString(blockTag.ReplaceAllString(string(markup), "\n"), "")))
 }
 
 // idle waits until the server has no job to run and the forge no webhook to send, or for as long as

@@ -142,6 +142,10 @@ func (w *serverWorld) nextStep(p *serverPull) (source sight, next advice) {
 			next = a
 		}
 	}
+	if next.page != "" { // the approver sees only that page, and one without a line gives no step
+		source = w.server.page(next.page)
+		next = advice{comment: source.line()}
+	}
 	return source, next
 }
 
