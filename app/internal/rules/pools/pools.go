@@ -1,7 +1,10 @@
 // Package pools says in which queue a job belongs, and which queues a process takes jobs from. It does no I/O.
 package pools
 
-import "strings"
+import (
+	"path"
+	"strings"
+)
 
 // Names with a meaning of their own.
 const (
@@ -63,4 +66,10 @@ func (l Layout) Split(queue string) (work, pool string) {
 		return work, Default
 	}
 	return work, pool
+}
+
+// Matches reports whether a name of the mapping, in which * stands for any text, is that of an environment.
+func Matches(glob, env string) bool {
+	same, _ := path.Match(glob, env) // the settings allow no other wildcard
+	return same
 }

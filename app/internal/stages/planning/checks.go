@@ -132,6 +132,7 @@ func (p *planner) refuseSharedStates(ctx context.Context, members []*member) {
 		if m.planned.RemovedAt != "" { // see checkRemoval
 			continue
 		}
+		m.claimed = cmp.Or(m.planned.Planned.State, m.claimed)
 		other := taken.claim(m.name, m.planned.Planned.State)
 		if other == "" {
 			named[m.name] = m

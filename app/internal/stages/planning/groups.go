@@ -48,6 +48,9 @@ type groupPlans struct {
 
 	plans   []*GroupPlan
 	members map[string]*member // by change-set member
+	// refused and unknown are those of the compose.Input.
+	refused map[string]compose.Refusal
+	unknown map[report.UnknownInput]bool
 }
 
 // planGroups chooses the groups and plans the new ones.
@@ -56,7 +59,7 @@ func (p *planner) planGroups(ctx context.Context, in compose.Input, planned map[
 	if err != nil {
 		return nil, err
 	}
-	all := &groupPlans{Composition: c, members: map[string]*member{}}
+	all := &groupPlans{Composition: c, members: map[string]*member{}, refused: in.Refused, unknown: in.Unknown}
 	for _, one := range plans {
 		all.plans = append(all.plans, one.plan)
 		for _, m := range one.members {

@@ -20,6 +20,7 @@ import (
 // their group become holes, and their groups are replanned. It repeats until no more outputs
 // change.
 func (p *planner) planSelection(ctx context.Context, selection graph.Selection) (*groupPlans, []*member, error) {
+	p.readOutputs(ctx, selection.Order())
 	in := p.ComposeInput(selection)
 	in.Unknown = p.unknown(ctx, selection.Order())
 	valueless := in

@@ -3,7 +3,6 @@ package planning
 import (
 	"context"
 	"maps"
-	"slices"
 
 	"github.com/chant-bot/chant/engine/changeset"
 )
@@ -26,10 +25,7 @@ func Join(sets []*PlanSet, version string) (*PlanSet, error) {
 		maps.Copy(all.Members, set.Members)
 		maps.Copy(all.Sources, set.Sources)
 		for _, m := range set.Document.Members {
-			parts = append(parts, changeset.Part{
-				Member: m, Entries: set.Document.EntriesOf(m.Member), SideEffects: set.Document.SideEffectsOf(m.Member),
-				Inexact: slices.DeleteFunc(slices.Clone(set.Document.Inexact), func(n changeset.Inexact) bool { return n.Member != m.Member }),
-			})
+			parts = append(parts, partOf(set.Document, m))
 		}
 	}
 	var err error

@@ -75,6 +75,7 @@ type PlanInput struct {
 	keeper   engine.Keeper
 	kinds    kinds.Registry
 	instance *Instance
+	workers  Workers // see Shared
 	// KeepTrees preserves the worktrees in RunDir for the apply.
 	KeepTrees bool
 
@@ -112,14 +113,14 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 	p := &planner{Session: s, outputs: s.Outputs(), alone: map[stepID]*member{}}
 	in := s.in
 	selection.Waves = filterWaves(selection.Waves, p.planned)
-	if err := p.prepare(ctx, selection.Order()); err != nil {
+	if err := uniqueNames(p.newMembers(selection.Order())); err != nil {
 		return nil, err
 	}
 	fanOut, err := graph.FanOutDigest(in.Project.Components, selection, nil)
 	if err != nil {
 		return nil, err
 	}
-	groups, members, err := p.planSelection(ctx, selection)
+	groups, members, err := p.planShared(ctx, selection)
 	if err != nil {
 		return nil, err
 	}
@@ -167,20 +168,19 @@ type planner struct {
 	ending sync.Once
 }
 
-// prepare checks the members' names, and reads outputs before any plan uses their worktrees.
-func (p *planner) prepare(ctx context.Context, components []string) error {
-	var members []*member
+func (p *planner) newMembers(components []string) (members []*member) {
 	for _, name := range components {
 		for _, ref := range MembersOf(p.components[name]) {
 			members = append(members, newMember(ref))
 		}
 	}
-	if err := uniqueNames(members); err != nil {
-		return err
-	}
+	return members
+}
+
+// readOutputs reads what some components need, before any plan uses the worktrees.
+func (p *planner) readOutputs(ctx context.Context, components []string) {
 	p.outputs.of(ctx, readBy(p.components, components...)...)
-	parallel.Each(p.Parallel(), members, func(m *member) { p.outputs.forStep(ctx, m.StepRef) })
-	return nil
+	parallel.Each(p.Parallel(), p.newMembers(components), func(m *member) { p.outputs.forStep(ctx, m.StepRef) })
 }
 
 // planAll plans the remaining ungrouped steps concurrently. Only running steps have worktrees.
@@ -256,7 +256,11 @@ func (p *planner) compose(members []*member) (*PlanSet, error) {
 		unit.Order = orders[m.Component.Name]
 		unit.Group = m.planned.Group
 		m.planned.Planned.Details.Unchecked = p.unchecked(m)
-		m.planned.Planned.Evidence = m.planned.Planned.Evidence.Masked(gating.LooksSecret, redact.Replace)
+		if !m.elsewhere { // masking twice would hash the hashes
+			m.planned.Planned.Evidence = m.planned.Planned.Evidence.Masked(gating.LooksSecret, redact.Replace)
+		} else if set.started.IsZero() || m.started.Before(set.started) {
+			set.started = m.started
+		}
 		set.Members[m.name], set.Positions[m.name] = m.planned, m.Position()
 		set.Units, parts = append(set.Units, unit), append(parts, m.part)
 		set.DependsOn[m.Component.Name] = m.Component.Dependencies()

@@ -6,6 +6,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/guards/statelock"
@@ -50,6 +51,7 @@ type PlanSet struct {
 	// Trees is the directory of the plans' worktrees, or "" if it was deleted.
 	Trees string `json:"trees"`
 
+	started time.Time // of the first part that another worker has planned
 	origin  *gating.Origin
 	adopted []report.RootState
 	uses    map[string][]string // see gating.Origin

@@ -35,6 +35,8 @@ type PullInput struct {
 	Progress func(line string)
 	// Ending is called when the last plan only remains to be read. It may be nil and must not block.
 	Ending func()
+
+	workers Workers // see Shared
 }
 
 // PullPlan is the plan of one env and project.
@@ -167,18 +169,13 @@ func (in PullInput) trust(ctx context.Context, mergeResult string) (Trust, error
 }
 
 func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p gating.Policy, checkout *repository.Checkout, proj project.Project, mergeBase string) (PullPlan, error) {
-	if snap, err := in.Site.Snapshot(ctx); err == nil { // without it, the record and the apply still check
-		if p, err = gating.InForce(ctx, in.Site, snap, p, proj.Member); err != nil {
-			return PullPlan{}, err
-		}
+	p, err := in.inForce(ctx, p, proj.Member)
+	if err != nil {
+		return PullPlan{}, err
 	}
 	plan := PullPlan{Policy: p, Member: proj.Member}
 	started := st.Now()
-	set, err := PlanMembers(ctx, st, PlanInput{
-		Site: in.Site, Checkout: checkout, Project: proj, Env: p.Env, Envs: p.Envs,
-		Base: mergeBase, Head: in.Head, Onto: in.BaseTip, Paths: p.Paths, RunDir: filepath.Join(in.Dir, "runs", SafeName(p.Env.Name+"-"+proj.Member)),
-		Progress: in.Progress, Ending: in.Ending,
-	})
+	set, err := PlanMembers(ctx, st, in.planInput(p, checkout, proj, mergeBase))
 	if err != nil {
 		problem := failure.ForUser(err)
 		if problem == nil {
@@ -186,6 +183,9 @@ func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p gatin
 		}
 		plan.Report, err = in.FailedReport(p, proj.Member, mergeBase, problem)
 		return plan, err
+	}
+	if !set.started.IsZero() && set.started.Before(started) { // an earlier try of the job has had parts planned
+		started = set.started
 	}
 	set.SetOrigin(in.BaseTip, in.Head, started)
 	for _, c := range proj.Components {
@@ -201,6 +201,22 @@ func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p gatin
 	}
 	in.address(&plan.Report, p, proj.Member, mergeBase)
 	return plan, nil
+}
+
+func (in PullInput) inForce(ctx context.Context, p gating.Policy, member string) (gating.Policy, error) {
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return p, nil //nolint:nilerr // the record and the apply still check
+	}
+	return gating.InForce(ctx, in.Site, snap, p, member)
+}
+
+func (in PullInput) planInput(p gating.Policy, checkout *repository.Checkout, proj project.Project, mergeBase string) PlanInput {
+	return PlanInput{
+		Site: in.Site, Checkout: checkout, Project: proj, Env: p.Env, Envs: p.Envs,
+		Base: mergeBase, Head: in.Head, Onto: in.BaseTip, Paths: p.Paths, RunDir: filepath.Join(in.Dir, "runs", SafeName(p.Env.Name+"-"+proj.Member)),
+		Progress: in.Progress, Ending: in.Ending, workers: in.workers,
+	}
 }
 
 // address sets a report's pull request, environment and gate.
@@ -229,13 +245,9 @@ func (in PullInput) FailedReport(p gating.Policy, member, mergeBase string, prob
 // failedPlans returns a failed report per environment and project, so that each gets a status.
 // Without a declaration it uses the default environment.
 func (in PullInput) failedPlans(ctx context.Context, trust Trust, defaultEnv, mergeBase string, problem error) ([]PullPlan, Trust, error) {
-	b := repository.Undeclared()
-	if trust.Declaration != nil {
-		projects, err := in.Site.Projects(ctx, trust.commit, trust.Declaration)
-		if err != nil {
-			return nil, trust, err
-		}
-		b = repository.NewBound(trust.Declaration, projects)
+	b, err := in.bound(ctx, trust)
+	if err != nil {
+		return nil, trust, err
 	}
 	var plans []PullPlan
 	for _, at := range b.Places(in.BaseBranch, defaultEnv) {
@@ -250,6 +262,27 @@ func (in PullInput) failedPlans(ctx context.Context, trust Trust, defaultEnv, me
 		plans = append(plans, PullPlan{Policy: p, Member: at.Member, Report: r})
 	}
 	return plans, trust, nil
+}
+
+func (in PullInput) bound(ctx context.Context, trust Trust) (repository.Bound, error) {
+	if trust.Declaration == nil {
+		return repository.Undeclared(), nil
+	}
+	projects, err := in.Site.Projects(ctx, trust.commit, trust.Declaration)
+	return repository.NewBound(trust.Declaration, projects), err
+}
+
+// Bound returns the declaration whose environments PlanPull plans.
+func (in PullInput) Bound(ctx context.Context) (repository.Bound, error) {
+	commit, _, conflicts, err := in.Site.Clone.MergeResult(ctx, in.BaseTip, in.Head)
+	if err != nil {
+		return repository.Bound{}, err
+	}
+	trust, problem := in.trust(ctx, commit)
+	if len(conflicts) == 0 && problem != nil && failure.ForUser(problem) == nil {
+		return repository.Bound{}, problem
+	}
+	return in.bound(ctx, trust)
 }
 
 // Report converts the set to a report, without pull request, environment or gate.

@@ -97,7 +97,7 @@ func (c *stateCheck) check(ctx context.Context, m *member, before *scanned, last
 		err = c.checkRemoval(ctx, m, r)
 	} else if before != nil && (before.roots[m.name] == nil || before.stateOf(m.name) != now.stateOf(m.name) || c.mayHaveMoved(m.name)) {
 		if err = c.checkShared(ctx, m.name); err == nil && before.roots[m.name] != nil {
-			err = c.checkMove(ctx, m.name, before)
+			err = c.checkMove(ctx, m, before)
 		}
 	} else {
 		err = c.checkTwins(ctx, m.name)
@@ -163,7 +163,8 @@ func (s *scope) twinsOf(root string) (twins []string) {
 }
 
 // checkMove reads the state that a root had before the change.
-func (c *stateCheck) checkMove(ctx context.Context, root string, before *scanned) error {
+func (c *stateCheck) checkMove(ctx context.Context, m *member, before *scanned) error {
+	root := m.name
 	old, err := c.sessionAt(ctx, before)
 	if err == nil {
 		old, err = old.Open(ctx, stage.ForPlan)
@@ -172,6 +173,9 @@ func (c *stateCheck) checkMove(ctx context.Context, root string, before *scanned
 		return err
 	}
 	then, now := (&planner{Session: old, outputs: old.Outputs()}).inspect(ctx, root), c.stateOf(ctx, root)
+	if m.elsewhere && then.State != now.State { // its plan has no identities
+		now = c.inspect(ctx, root)
+	}
 	switch {
 	case then.State != "" && then.State == now.State, before.roots[root].State.InCheckout():
 	case then.Stored == nil:

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/kinds"
@@ -33,6 +34,10 @@ type member struct {
 	// lacking says that it failed for want of something that an upstream may create.
 	lacking bool
 	notices []string // see stepNotices
+	claimed string   // the state that its first plan had
+	// elsewhere says that another worker has planned it, at the time started. It then has only what partResult has.
+	elsewhere bool
+	started   time.Time
 }
 
 func newMember(ref StepRef) *member {

@@ -1,0 +1,99 @@
+package planning
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/graph"
+)
+
+// ErrOtherBasis means that this machine would not make the plan that a part belongs to.
+var ErrOtherBasis = errors.New("the version, the rules or the selection differ from those of the whole plan")
+
+// PartPlanner plans parts of one environment and project, one at a time.
+type PartPlanner struct {
+	session   *Session
+	outputs   *Outputs
+	selection graph.Selection
+	release   func()
+}
+
+// OpenParts checks out a pull request for the parts that have the basis of one. Call Close before removing in.Dir.
+func OpenParts(ctx context.Context, st *stage.Stage, in PullInput, like Part) (*PartPlanner, error) {
+	in.BaseTip, in.Env, in.Member, in.RootOnly = like.BaseTip, like.Env, like.Member, true
+	mergeBase, err := in.Site.Clone.MergeBase(ctx, in.BaseTip, in.Head)
+	if err != nil {
+		return nil, err
+	}
+	commit, _, conflicts, err := in.Site.Clone.MergeResult(ctx, in.BaseTip, in.Head)
+	if err != nil {
+		return nil, err
+	}
+	if len(conflicts) > 0 {
+		return nil, ErrOtherBasis
+	}
+	trust, err := in.trust(ctx, commit)
+	if err != nil {
+		return nil, err
+	}
+	checkout, release, err := repository.Borrow(ctx, in.Site, commit, filepath.Join(in.Dir, "tree"))
+	if err != nil {
+		return nil, err
+	}
+	parts := &PartPlanner{release: release}
+	err = ErrOtherBasis
+	if all := in.wanted(trust.Declaration.EnvsOf(in.BaseBranch, st.DefaultEnv), checkout.Workspace.Projects); len(all) == 1 {
+		err = parts.open(ctx, st, in, gating.PolicyOf(trust.Declaration, all[0].env), checkout, all[0], mergeBase)
+	}
+	if err == nil && parts.planner().basis(parts.selection) != like.Basis {
+		err = ErrOtherBasis
+	}
+	if err != nil {
+		release()
+		return nil, err
+	}
+	return parts, nil
+}
+
+func (pp *PartPlanner) open(ctx context.Context, st *stage.Stage, in PullInput, p gating.Policy, checkout *repository.Checkout, at envProject, mergeBase string) error {
+	p, err := in.inForce(ctx, p, at.project.Member)
+	if err != nil {
+		return err
+	}
+	s, err := NewSession(ctx, st, in.planInput(p, checkout, at.project, mergeBase), nil)
+	if err != nil {
+		return err
+	}
+	if pp.selection, _, err = s.in.selectComponents(ctx); err != nil {
+		return err
+	}
+	if pp.session, err = s.Open(ctx, stage.ForPlan); err != nil {
+		return err
+	}
+	pp.outputs = pp.session.Outputs()
+	pp.selection.Waves = filterWaves(pp.selection.Waves, pp.planner().planned)
+	return nil
+}
+
+func (pp *PartPlanner) planner() *planner {
+	return &planner{Session: pp.session, outputs: pp.outputs, alone: map[stepID]*member{}}
+}
+
+// Plan returns a part's result for Workers. After an error, plan no further part.
+func (pp *PartPlanner) Plan(ctx context.Context, part Part) ([]byte, error) {
+	p, selection, started := pp.planner(), pp.selection, pp.session.Now()
+	selection.Waves = filterWaves(selection.Waves, func(name string) bool { return slices.Contains(part.Components, name) })
+	groups, members, err := p.planSelection(ctx, selection)
+	if err != nil {
+		return nil, err
+	}
+	return p.encodePart(plannedPart{groups, members}, started)
+}
+
+// Close returns the checkout.
+func (pp *PartPlanner) Close() { pp.release() }

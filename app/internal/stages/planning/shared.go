@@ -1,0 +1,188 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/rules/pools"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/compose"
+	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Part is some components of a pull request's plan that neither read nor follow its other components.
+type Part struct {
+	Env        string   `json:"env"`
+	Member     string   `json:"member,omitempty"`
+	BaseTip    string   `json:"baseTip"`
+	Components []string `json:"components"`
+	// Basis identifies the commit, rules and selection, on which all who plan a part must agree.
+	Basis string `json:"basis"`
+}
+
+// Workers plan parts on other machines.
+type Workers interface {
+	// Plan returns what PartPlanner.Plan returned for each part. The caller plans those whose result is nil.
+	Plan(ctx context.Context, parts []Part) ([][]byte, error)
+}
+
+// Shared returns an input whose plans are divided among workers.
+func Shared(in PullInput, w Workers) PullInput {
+	in.workers = w
+	return in
+}
+
+// planShared is planSelection with the help of workers. The checks across components follow it, as on one machine.
+func (p *planner) planShared(ctx context.Context, selection graph.Selection) (*groupPlans, []*member, error) {
+	results, err := p.planParts(ctx, selection)
+	if err != nil {
+		return nil, nil, err
+	}
+	if len(results) == 0 {
+		return p.planSelection(ctx, selection)
+	}
+	done := map[string]bool{}
+	for _, result := range results {
+		for _, m := range result.members {
+			done[m.Component.Name] = true
+		}
+	}
+	rest := selection
+	rest.Waves = filterWaves(selection.Waves, func(name string) bool { return !done[name] })
+	groups, members, err := p.planSelection(ctx, rest)
+	if err != nil {
+		return nil, nil, err
+	}
+	groups, members, err = p.join(selection, append(results, plannedPart{groups, members}))
+	if err != nil {
+		return nil, nil, err
+	}
+	if groups == nil {
+		return p.planSelection(ctx, selection)
+	}
+	p.refuseSharedStates(ctx, members)
+	return groups, members, nil
+}
+
+// plannedPart is the result of planSelection for a part.
+type plannedPart struct {
+	groups  *groupPlans
+	members []*member
+}
+
+// planParts returns the parts that workers have planned.
+func (p *planner) planParts(ctx context.Context, selection graph.Selection) (planned []plannedPart, _ error) {
+	if p.in.workers == nil {
+		return nil, nil
+	}
+	var parts []Part
+	basis := p.basis(selection)
+	for _, components := range pools.Parts(selection.Order(), p.readsOrFollows) {
+		if !slices.ContainsFunc(components, p.needsIdentities) {
+			parts = append(parts, Part{Env: p.in.Env.Name, Member: p.in.Project.Member, BaseTip: p.in.Onto, Components: components, Basis: basis})
+		}
+	}
+	results, err := p.in.workers.Plan(ctx, parts)
+	if err != nil {
+		return nil, err
+	}
+	for i, result := range results {
+		if result == nil {
+			continue
+		}
+		part, err := p.decodePart(parts[i], result)
+		if err != nil {
+			return nil, fmt.Errorf("reading the plan of %s from another worker: %w", parts[i].Components[0], err)
+		}
+		planned = append(planned, part)
+	}
+	return planned, nil
+}
+
+func (p *planner) readsOrFollows(component string) []string {
+	return lists.Union(p.withDependencies([]string{component}), p.in.scope.unordered[component])
+}
+
+// needsIdentities reports whether checkRemoval compares a component's objects. Their identities may be
+// secret, so they do not leave the machine that has read them.
+func (p *planner) needsIdentities(component string) bool {
+	now := p.in.scope
+	for _, r := range now.removals {
+		if r.component == component {
+			return true
+		}
+		if r.kind != "" || r.old == nil {
+			continue
+		}
+		for _, root := range p.components[component].Roots() {
+			// Terragrunt can generate an import block.
+			if now.roots[root] == nil || !r.old.in.scope.hasState(now.stateOf(root)) || now.unitOf(root) != nil || now.imports(root) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+func (p *planner) basis(selection graph.Selection) string {
+	s := p.in.scope
+	facts := fmt.Appendf(nil, "%q %q %q %q %q", p.Version, p.in.Checkout.Commit, s.rules.key, selection.Waves, s.moves)
+	return fmt.Sprintf("%.16x", sha256.Sum256(facts))
+}
+
+// join puts parts in the order and the waves of the whole selection. It returns no groups if the whole would have
+// others, which happens when an output that two parts read appears between their plans.
+func (p *planner) join(selection graph.Selection, parts []plannedPart) (*groupPlans, []*member, error) {
+	in := p.ComposeInput(selection)
+	in.Unknown = map[report.UnknownInput]bool{}
+	byID, plans := map[stepID]*member{}, map[string]*GroupPlan{}
+	for _, part := range parts {
+		maps.Copy(in.Unknown, part.groups.unknown)
+		maps.Copy(in.Refused, part.groups.refused)
+		for _, m := range part.members {
+			byID[m.id()] = m
+		}
+		for _, g := range part.groups.plans {
+			plans[g.ID] = g
+		}
+	}
+	whole, err := compose.Of(in)
+	if err != nil || len(whole.Groups) != len(plans) {
+		return nil, nil, err
+	}
+	groups := &groupPlans{Composition: whole}
+	for _, g := range whole.Groups {
+		plan := plans[g.ID]
+		if plan == nil || !slices.EqualFunc(plan.Members, g.Members, func(member, component string) bool { return member == StepRef{p.components[component], 0}.Member() }) {
+			return nil, nil, nil
+		}
+		plan.Wave = g.Wave
+		groups.plans = append(groups.plans, plan)
+	}
+	var alone, grouped []*member
+	for _, name := range selection.Order() {
+		for _, ref := range MembersOf(p.components[name]) {
+			m := byID[ref.id()]
+			m.planned.Planned.State = m.state()
+			if m.planned.Group == "" {
+				alone = append(alone, m)
+			} else {
+				grouped = append(grouped, m)
+			}
+		}
+	}
+	return groups, append(alone, grouped...), nil
+}
+
+// state returns where a member's state is, even if its plan has since become a hole.
+func (m *member) state() string {
+	if m.planned.Error != "" {
+		return m.planned.Planned.State
+	}
+	return cmp.Or(m.planned.Planned.State, m.claimed)
+}
