@@ -72,9 +72,11 @@ func (r *Reconciler) Branch(ctx context.Context, client *repository.Client, bran
 // if that includes an environment's first recording.
 func (r *Reconciler) queueRecord(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, b repository.Bound, branch, tip string) (due map[string][]git.Commit, begun bool, err error) {
 	due, begun = map[string][]git.Commit{}, true
+	var behind []project.Env
 	for _, env := range slices.DeleteFunc(b.EnvsOf(branch, r.DefaultEnv), project.Env.InCI) {
 		commits, err := recording.RecordInput{Site: client, Branch: branch, Tip: tip}.Unrecorded(ctx, b, env)
 		if len(commits) > 0 {
+			behind = append(behind, env)
 			if due[env.Name] = commits; begun {
 				begun, err = recording.Begun(snap, b, env)
 			}
@@ -84,7 +86,7 @@ func (r *Reconciler) queueRecord(ctx context.Context, client *repository.Client,
 		}
 	}
 	if len(due) > 0 {
-		return due, begun, r.Queue.QueueRecord(ctx, client.Repo, branch, tip)
+		return due, begun, r.queueDueRecords(ctx, client, b, branch, tip, behind)
 	}
 	places, retried := b.Places(branch, r.DefaultEnv), ""
 	if slices.ContainsFunc(places, func(at place) bool { return recording.IsProvisional(snap, at, tip) }) {

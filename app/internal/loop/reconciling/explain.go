@@ -68,18 +68,25 @@ func (q *request) currentViews(ctx context.Context) ([]view, error) {
 		description, err := postedStatus(ctx, q.client, q.change.Head, q.places[0], project.StagePlan)
 		return progressViews(q.own(), project.StagePlan, "", cmp.Or(description, "the head is not planned yet")), err
 	}
-	plans, err := q.plansOf(ctx, q.client, q.change, tip)
+	plans, unplanned, err := q.plansOf(ctx, q.client, q.change, tip)
 	if err != nil {
 		return nil, err
 	}
-	if len(plans) > 0 {
+	if len(plans) > 0 && len(unplanned) == 0 {
 		return q.openViews(ctx, q.client, q.change, tip, plans)
 	}
 	why, err := q.planHeld(ctx, q.client, q.change, q.base)
 	if err != nil {
 		return nil, err
 	}
-	return q.unplannedViews(ctx, q.client, q.change, q.base, tip, why)
+	if len(plans) == 0 {
+		return q.unplannedViews(ctx, q.client, q.change, q.base, tip, why)
+	}
+	pending, err := q.pendingViews(ctx, q.client, q.change, unplanned, tip, why)
+	if err != nil {
+		return nil, err
+	}
+	return q.openViews(ctx, q.client, q.change, tip, plans, pending...)
 }
 
 // postedStatus returns the description of a status, which is all that a job knows of an earlier one. It is "" if there is none.

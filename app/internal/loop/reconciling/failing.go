@@ -23,7 +23,8 @@ const (
 	JobTick   = "tick"
 )
 
-// TroubleTarget is the key that a branch's job stores its trouble under. Only an apply has an env and a member.
+// TroubleTarget is the key that a branch's job stores its trouble under. Only an apply has a member,
+// and only the job of one environment has an env.
 func TroubleTarget(kind, branch, env, member string) string {
 	return "job:" + kind + ":" + branch + ":" + env + ":" + member
 }
@@ -32,6 +33,9 @@ func TroubleTarget(kind, branch, env, member string) string {
 func (m *merge) jobTrouble(ctx context.Context, reason waiting.Reason) (waiting.Wait, error) {
 	branch := m.change.BaseBranch
 	record, settle := TroubleTarget(StageRecord, branch, "", ""), TroubleTarget(JobSettle, branch, "", "")
+	if m.byEnv() != nil {
+		record = TroubleTarget(StageRecord, branch, m.at.Env.Name, "")
+	}
 	jobs := map[waiting.Reason][]string{
 		waiting.Recording: {record, settle},
 		waiting.Checks:    {TroubleTarget(JobTick, branch, "", ""), settle},

@@ -53,7 +53,7 @@ func (r *Reconciler) takeLateReviewsAt(ctx context.Context, client *repository.C
 	if snap, err = client.Snapshot(ctx); err != nil || !recording.ReviewedLate(snap, m) {
 		return err
 	}
-	return r.Queue.QueueRecord(ctx, client.Repo, change.BaseBranch, tip)
+	return r.queueRecords(ctx, client.Repo, change.BaseBranch, tip, at.Env.Name)
 }
 
 // takeMergedReviews decides the unhandled reviews from before a merge as if the pull request were still

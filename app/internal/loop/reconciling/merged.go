@@ -50,8 +50,10 @@ func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, 
 	if err == nil {
 		err = errors.Join(r.showFormerNames(ctx, client, change, views, before), r.showLanded(ctx, client, change, views))
 	}
-	if slices.ContainsFunc(views, func(v view) bool { return v.unlinked }) {
-		err = errors.Join(err, r.Queue.QueueRecord(ctx, client.Repo, change.BaseBranch, tip))
+	for _, v := range views {
+		if v.unlinked {
+			err = errors.Join(err, r.queueRecords(ctx, client.Repo, change.BaseBranch, tip, v.at.Env.Name))
+		}
 	}
 	err = errors.Join(err, r.takeLateReviews(ctx, client, change, tip, views))
 	if err != nil {
@@ -191,14 +193,17 @@ func (m *merge) withObstacles(ctx context.Context, v view) (view, error) {
 		v.note.Blocked = b.Details
 	}
 	held, err := m.heldUnread(ctx, m.client, m.at)
-	v.note.Blocked += held.Details
-	switch {
+	idle, only, idleErr := m.withoutWorker(ctx, v.reason())
+	v.note.Blocked += held.Details + idle.Details
+	switch err = errors.Join(err, idleErr); {
 	case err != nil || v.statuses[0].state != note.Pending:
 		return v, err
 	case b.Failure:
 		return v.withWait(b), nil
 	case held.Reason != "" && v.note.Progress != "": // a gate keeps its approve line
 		return v.withWait(held), nil
+	case only:
+		return v.withWait(idle), nil
 	}
 	trouble, err := m.jobTrouble(ctx, v.reason())
 	if trouble.Reason != "" {

@@ -1,6 +1,7 @@
 package reconciling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,9 +11,9 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -94,7 +95,7 @@ func (r *Reconciler) JobMayPlan(ctx context.Context, client *repository.Client, 
 }
 
 // awaitPlan queues the plan of a head that has none, if it may run. The plan starts before the statuses are set.
-func (r *Reconciler) awaitPlan(ctx context.Context, client *repository.Client, read reading, tip string) error {
+func (r *Reconciler) awaitPlan(ctx context.Context, client *repository.Client, read reading, tip string, unplanned []place) error {
 	change := read.change
 	base, err := client.Bound(ctx, tip)
 	if err != nil {
@@ -115,7 +116,7 @@ func (r *Reconciler) awaitPlan(ctx context.Context, client *repository.Client, r
 				<-fetched // heldStatus needs the head
 			} else if err == nil && planned {
 				r.Cache.toPlan.give(client.Repo, change.Number, toPlan{reading: read, head: fetched}, r.Now())
-				err = r.Queue.QueuePlan(ctx, client.Repo, change.Number, change.Head, change.BaseBranch)
+				err = r.queuePlans(ctx, client.Repo, change, unplanned)
 			}
 			if err != nil {
 				return err
@@ -137,15 +138,26 @@ func planningKey(change engine.Change) string { return change.Head + " " + chang
 // unplannedViews derives the state of a head without a stored plan. why is the result of planHeld.
 func (r *Reconciler) unplannedViews(ctx context.Context, client *repository.Client, change engine.Change, base repository.Bound, tip, why string) (views []view, err error) {
 	places := base.Places(change.BaseBranch, r.DefaultEnv)
+	views, err = r.pendingViews(ctx, client, change, r.stored(places), tip, why)
+	ofJobs, jobsErr := r.jobViews(ctx, client, change, tip, places)
+	return append(views, ofJobs...), errors.Join(err, jobsErr)
+}
+
+// pendingViews derives the state of the places that the server has yet to plan.
+func (r *Reconciler) pendingViews(ctx context.Context, client *repository.Client, change engine.Change, places []place, tip, why string) (views []view, err error) {
+	stranded, strandedErr := r.stranded(ctx, client.Repo)
 	running, err := posting.Load[string](ctx, r.Poster.Posts, client.Repo, planningTarget(change.Number))
 	s := status{stage: project.StagePlan}
 	s.state, s.description = note.PendingStatus(project.StagePlan, nil)
-	if err == nil && why != "" && len(r.stored(places)) > 0 {
+	if err == nil && why != "" && len(places) > 0 {
 		s, err = r.heldStatus(ctx, client, change, tip, why)
 	} else if running == planningKey(change) {
 		s.description = "plan is running"
 	}
-	for _, v := range progressViews(r.stored(places), s.stage, s.state, s.description) {
+	for _, v := range progressViews(places, s.stage, s.state, s.description) {
+		if pool := strandedPlan(stranded, change, v.at); pool != "" && why == "" {
+			v = progressView(v.at, s.stage, s.state, waiting.ForWorker(pool).Description)
+		}
 		v.declined = why != ""
 		if s.state == note.Success {
 			v = v.withApply(nothingToApply)
@@ -154,32 +166,7 @@ func (r *Reconciler) unplannedViews(ctx context.Context, client *repository.Clie
 		}
 		views = append(views, v)
 	}
-	ofJobs, jobsErr := r.jobViews(ctx, client, change, tip, places)
-	return append(views, ofJobs...), errors.Join(err, jobsErr)
-}
-
-// plansOf returns the stored plans of a head, or none if the pull request was closed since, or the base
-// branch has given the server an environment that they lack.
-func (r *Reconciler) plansOf(ctx context.Context, client *repository.Client, change engine.Change, tip string) ([]Plan, error) {
-	plans, err := r.Store.Planned(ctx, client.Repo, change.Number, change.Head, change.BaseBranch)
-	if err == nil && len(plans) > 0 {
-		plans, err = r.withoutRetired(ctx, client.Repo, change.Number, plans)
-	}
-	if err != nil || len(plans) == 0 {
-		return nil, err
-	}
-	base, err := client.BoundAt(ctx, tip)
-	if failure.ForUser(err) != nil {
-		return plans, nil //nolint:nilerr // the note reports it
-	} else if err != nil {
-		return nil, err
-	}
-	for _, env := range base.EnvsOf(change.BaseBranch, r.DefaultEnv) {
-		if !env.InCI() && !slices.ContainsFunc(plans, func(p Plan) bool { return p.BaseTip == tip || p.Env == env.Name }) {
-			return nil, nil
-		}
-	}
-	return plans, nil
+	return views, errors.Join(err, strandedErr)
 }
 
 // PlannedChange is the result of planning a pull request.
@@ -207,8 +194,13 @@ func (p PlanRequest) satisfiedBy(stored []Plan) bool {
 // PlanChange plans a pull request against the tip of its base branch. It is the last check before
 // the code runs, and returns nil if it may not or need not.
 func (r *Reconciler) PlanChange(ctx context.Context, client *repository.Client, request PlanRequest, dir string) (*PlannedChange, error) {
+	return r.PlanShared(ctx, client, request, dir, nil)
+}
+
+// PlanShared is PlanChange with the help of workers, which may be nil.
+func (r *Reconciler) PlanShared(ctx context.Context, client *repository.Client, request PlanRequest, dir string, workers planning.Workers) (*PlannedChange, error) {
 	return r.planChange(ctx, client, request, dir, func(in planning.PullInput) ([]planning.PullPlan, planning.Trust, error) {
-		return planning.PlanPull(ctx, r.Stage, in)
+		return planning.PlanPull(ctx, r.Stage, planning.Shared(in, workers))
 	})
 }
 
@@ -224,7 +216,7 @@ func (r *Reconciler) planChange(ctx context.Context, client *repository.Client, 
 	if err != nil {
 		return nil, unlessGone(err)
 	}
-	if stored, err := r.plansOf(ctx, client, change, tip); err != nil || request.satisfiedBy(stored) {
+	if needed, err := r.needsPlan(ctx, client, change, tip, request); err != nil || !needed {
 		return nil, err
 	}
 	if err := client.FetchHead(ctx, change.Number, change.Head); err != nil {
@@ -234,9 +226,12 @@ func (r *Reconciler) planChange(ctx context.Context, client *repository.Client, 
 	done := &PlannedChange{BaseTip: tip, prefetched: &prefetched{reading: read}}
 	in := planning.PullInput{
 		Site: client, Head: change.Head, BaseTip: tip, BaseBranch: change.BaseBranch, Number: change.Number, Dir: dir, ServerOnly: true,
-		Ending: func() {
+		Env: r.env,
+	}
+	if r.env == "" { // otherwise another process writes the note
+		in.Ending = func() {
 			r.prefetch(ctx, client, change, r.stored(base.Places(change.BaseBranch, r.DefaultEnv)), done.prefetched)
-		},
+		}
 	}
 	if done.Plans, done.Trust, err = plan(in); err == nil && len(done.Plans) == 0 {
 		done.Plans, err = r.emptyPlan(ctx, in, done.Trust.Declaration)
@@ -280,7 +275,7 @@ func (r *Reconciler) emptyPlan(ctx context.Context, in planning.PullInput, d *pr
 	if err != nil {
 		return nil, err
 	}
-	p := planning.PullPlan{Policy: gating.Policy{Env: project.Env{Name: r.DefaultEnv, Gate: project.DefaultGate}}}
+	p := planning.PullPlan{Policy: gating.Policy{Env: project.Env{Name: cmp.Or(r.env, r.DefaultEnv), Gate: project.DefaultGate}}}
 	p.Report, err = in.FailedReport(p.Policy, "", mergeBase, fmt.Errorf("no environment in chant.workspace.json uses the branch %s", in.BaseBranch))
 	if d != nil && slices.ContainsFunc(d.EnvsOf(in.BaseBranch, r.DefaultEnv), project.Env.InCI) {
 		p.Report.Message = "CI jobs plan the environments of " + in.BaseBranch

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
@@ -77,7 +78,7 @@ func (r *Reconciler) openPull(ctx context.Context, client *repository.Client, re
 	if views, err := r.branchGoneViews(ctx, client, change, base); err != nil || len(views) > 0 {
 		return true, r.show(ctx, client, change, views, err)
 	}
-	plans, err := r.plansOf(ctx, client, change, tip)
+	plans, unplanned, err := r.plansOf(ctx, client, change, tip)
 	if err != nil {
 		return true, err
 	}
@@ -87,22 +88,45 @@ func (r *Reconciler) openPull(ctx context.Context, client *repository.Client, re
 		return true, r.showOutside(ctx, client, change, plans)
 	}
 	if len(plans) == 0 {
-		return true, r.awaitPlan(ctx, client, read, tip)
+		return true, r.awaitPlan(ctx, client, read, tip, unplanned)
 	}
-	views, err := r.openViews(ctx, client, change, tip, plans)
+	pending, err := r.awaitOthers(ctx, client, change, base, tip, unplanned)
+	if err != nil {
+		return true, err
+	}
+	views, err := r.openViews(ctx, client, change, tip, plans, pending...)
 	if err := r.show(ctx, client, change, views, err); err != nil {
 		return true, err
 	}
-	err = errors.Join(r.takeReviews(ctx, client, change, views), r.hintAtReview(ctx, client, change, views), r.replan(ctx, client, change, plans[len(plans)-1], views))
-	r.showCheck(ctx, client, change, views)
+	err = errors.Join(r.takeReviews(ctx, client, change, views), r.hintAtReview(ctx, client, change, views), r.replan(ctx, client, change, plans, views))
+	if len(unplanned) == 0 {
+		r.showCheck(ctx, client, change, views)
+	}
 	r.resolveShown(ctx, client, change, views)
 	return true, err
 }
 
-// openViews derives the state of a planned head. With an error, it returns the views that it could derive.
-func (r *Reconciler) openViews(ctx context.Context, client *repository.Client, change engine.Change, tip string, plans []Plan) (views []view, err error) {
-	b, err := client.BoundFor(ctx, tip, change)
+// awaitOthers is awaitPlan for a head that has plans in other environments. It returns the views to show.
+func (r *Reconciler) awaitOthers(ctx context.Context, client *repository.Client, change engine.Change, base repository.Bound, tip string, unplanned []place) ([]view, error) {
+	if len(unplanned) == 0 {
+		return nil, nil
+	}
+	why, err := r.planHeld(ctx, client, change, base)
+	if err == nil && why == "" {
+		err = r.queuePlans(ctx, client.Repo, change, unplanned)
+	}
 	if err != nil {
+		return nil, err
+	}
+	return r.pendingViews(ctx, client, change, unplanned, tip, why)
+}
+
+// openViews derives the state of a planned head. pending are the views of the places that it lacks a plan in.
+// With an error, it returns the views that it could derive.
+func (r *Reconciler) openViews(ctx context.Context, client *repository.Client, change engine.Change, tip string, plans []Plan, pending ...view) (views []view, err error) {
+	stranded, strandedErr := r.stranded(ctx, client.Repo)
+	b, err := client.BoundFor(ctx, tip, change)
+	if err := errors.Join(strandedErr, err); err != nil {
 		return nil, err
 	}
 	snap, err := client.Snapshot(ctx)
@@ -135,12 +159,19 @@ func (r *Reconciler) openViews(ctx context.Context, client *repository.Client, c
 		if err == nil && len(earlier) > 0 {
 			below, err = recording.ApprovedPlans(snap, plan.question(client, change, policy, nil), in.Report.Approval.Includes)
 		}
+		if pool := strandedPlan(stranded, change, at); pool != "" {
+			in.Warnings = append(in.Warnings, "A new plan waits. "+strings.TrimSpace(waiting.ForWorker(pool).Details))
+		}
 		if errs = append(errs, err); err == nil {
 			v := planView(at, policy, plan, in).withReplanHint(change)
 			v.earlier = earlier
 			v.below = below
 			views = append(views, v)
 		}
+	}
+	for _, v := range pending {
+		shown[v.at.Context(project.StagePlan)] = true
+		views = append(views, v)
 	}
 	base, err := client.Bound(ctx, tip)
 	if err != nil {

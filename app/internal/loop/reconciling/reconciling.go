@@ -42,6 +42,8 @@ type Reconciler struct {
 	// NotIsolated adds a warning to every note.
 	NotIsolated bool
 	Cache       *Cache
+
+	env string // see In
 }
 
 // Plan is a stored plan of a pull request.
@@ -150,7 +152,7 @@ type place = repository.StatusPlace
 
 // stored returns the places whose plans and runs are in the Store.
 func (r *Reconciler) stored(places []place) []place {
-	return slices.DeleteFunc(slices.Clone(places), r.byJob)
+	return slices.DeleteFunc(slices.Clone(places), func(at place) bool { return r.byJob(at) || r.env != "" && at.Env.Name != r.env })
 }
 
 // ofJobs returns the other places, whose plans are in notes and on the ledger.

@@ -40,11 +40,10 @@ func (r *Reconciler) forgetShown(ctx context.Context, repo engine.Repo, number i
 	return posting.Save(ctx, r.Poster.Posts, repo, historyTarget(number, v), h)
 }
 
-// withoutRetired returns no plans if all are from before the pull request was closed.
+// withoutRetired leaves out the environments whose plans are all from before the pull request was closed.
 func (r *Reconciler) withoutRetired(ctx context.Context, repo engine.Repo, number int, plans []Plan) ([]Plan, error) {
 	retired, err := posting.Load[int64](ctx, r.Poster.Posts, repo, closedTarget(number))
-	if err != nil || !slices.ContainsFunc(plans, func(p Plan) bool { return p.ID > retired }) {
-		return nil, err
-	}
-	return plans, nil
+	return slices.DeleteFunc(slices.Clone(plans), func(old Plan) bool {
+		return !slices.ContainsFunc(plans, func(p Plan) bool { return p.Env == old.Env && p.ID > retired })
+	}), err
 }

@@ -71,21 +71,47 @@ func (r *Reconciler) outdated(ctx context.Context, snap *ledger.Snapshot, q reco
 	return false, r.Poster.Posts.SavePost(ctx, q.Site.Repo, target, posting.Post{Hash: checked})
 }
 
-// replan queues a new plan if one is outdated. It waits until the base branch is recorded,
-// because the records say whether the approval still counts.
-func (r *Reconciler) replan(ctx context.Context, client *repository.Client, change engine.Change, newest Plan, views []view) error {
+// replan queues a new plan for each job that made an outdated one. It waits until the base branch is
+// recorded, because the records say whether the approval still counts.
+func (r *Reconciler) replan(ctx context.Context, client *repository.Client, change engine.Change, plans []Plan, views []view) error {
 	queue, can := r.Queue.(Replanner)
-	// A plan on an older base is of a project that no longer exists, so nothing replaces it.
-	i := slices.IndexFunc(views, func(v view) bool { return v.note.BaseMoved != "" && v.plan.BaseTip == newest.BaseTip })
-	if !can || i < 0 {
+	if !can {
 		return nil
 	}
-	if env := views[i].policy.Env; env.DeclaredAt != change.Head { // otherwise the base has no valid declaration, and nothing records it
-		if due, err := unrecorded(ctx, client, change.BaseBranch, env); err != nil || len(due) > 0 {
+	pools := r.byEnv()
+	job := func(p Plan) string {
+		if pools == nil {
+			return ""
+		}
+		return p.Env
+	}
+	newest := map[string]string{}
+	for _, p := range plans {
+		newest[job(p)] = p.BaseTip
+	}
+	for _, v := range views {
+		// A plan on an older base is of a project that no longer exists, so nothing replaces it.
+		if v.note.BaseMoved == "" || v.plan.BaseTip != newest[job(v.plan)] {
+			continue
+		}
+		delete(newest, job(v.plan))
+		var due []git.Commit
+		var err error
+		if env := v.policy.Env; env.DeclaredAt != change.Head { // otherwise the base has no valid declaration, and nothing records it
+			due, err = unrecorded(ctx, client, change.BaseBranch, env)
+		}
+		switch {
+		case err != nil || len(due) > 0:
+		case pools == nil:
+			err = queue.QueueReplan(ctx, client.Repo, change, v.plan.ID)
+		default:
+			err = pools.QueuePlanIn(ctx, client.Repo, v.plan.Env, PlanRequest{Number: change.Number, Head: change.Head, BaseBranch: change.BaseBranch, Replaces: v.plan.ID})
+		}
+		if err != nil {
 			return err
 		}
 	}
-	return queue.QueueReplan(ctx, client.Repo, change, views[i].plan.ID)
+	return nil
 }
 
 // raiseOpenPulls reconciles the pull requests into a branch once for each new tip, apply and change of the holds.

@@ -24,3 +24,9 @@ func (t Trouble) Wait() Wait {
 	return Wait{JobFailing, true, "the server's " + t.Kind + " job keeps failing: " + t.Cause + ", ref " + t.Ref + "; retrying",
 		"The server's " + t.Kind + " job keeps failing: " + t.Cause + ". It is retried automatically. The operator finds the error in the log, as " + note.Inline(t.Ref) + ".\n"}
 }
+
+// ForWorker describes a job whose pool has no worker. An autoscaler may be about to start one.
+func ForWorker(pool string) Wait {
+	return Wait{NoWorker, false, "waits for the pool " + pool + ", which has no worker; chant's operator can start one",
+		"The pool " + note.Inline(pool) + " has no worker, and its jobs run nowhere else. They start when chant's operator runs " + note.Inline("chant serve --pool "+pool) + ".\n"}
+}

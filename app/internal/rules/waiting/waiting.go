@@ -29,12 +29,13 @@ const (
 	PushRejected  Reason = "push-rejected"
 	Lease         Reason = "lease"
 	JobFailing    Reason = "job-failing"
+	NoWorker      Reason = "no-worker"
 	Unknown       Reason = "unknown"
 )
 
 // NeedsOperator reports whether the people on a pull request cannot end a wait by themselves.
 func (r Reason) NeedsOperator() bool {
-	return slices.Contains([]Reason{Ledger, PushRejected, JobFailing, Unknown}, r)
+	return slices.Contains([]Reason{Ledger, PushRejected, JobFailing, NoWorker, Unknown}, r)
 }
 
 // Wait is a reason in words. The zero value means that nothing is known to block a merge.

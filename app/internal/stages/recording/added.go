@@ -104,9 +104,9 @@ func hasEnv(d *project.Declaration, branch, name string) bool {
 
 // recordingOrder puts the environments last that the commits to record may add, because acceptsAdded reads
 // the records of the others.
-func (in RecordInput) recordingOrder(ctx context.Context, b repository.Bound, envs []project.Env) ([]project.Env, error) {
+func (in RecordInput) recordingOrder(ctx context.Context, b repository.Bound, envs []project.Env) ([][]project.Env, error) {
 	if len(envs) < 2 {
-		return envs, nil
+		return [][]project.Env{envs}, nil
 	}
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
@@ -127,7 +127,18 @@ func (in RecordInput) recordingOrder(ctx context.Context, b repository.Bound, en
 			older = append(older, env)
 		}
 	}
-	return slices.Concat(older, unrecorded, added), nil
+	return [][]project.Env{older, unrecorded, added}, nil
+}
+
+// FirstToRecord returns those of the due environments that need no record of another, and so can be recorded at the same time.
+func FirstToRecord(ctx context.Context, in RecordInput, b repository.Bound, due []project.Env) (names []string, _ error) {
+	order, err := in.recordingOrder(ctx, b, due)
+	for i := 0; i < len(order) && len(names) == 0; i++ {
+		for _, env := range order[i] {
+			names = append(names, env.Name)
+		}
+	}
+	return names, err
 }
 
 // acceptsAdded reports whether the rules of a base stop holding in an environment that its merge adds. The pull

@@ -97,11 +97,11 @@ func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merg
 	}
 	var written []record.Merge
 	var unplanned error
-	envs, err := in.recordingOrder(ctx, b, b.EnvsOf(in.Branch, st.DefaultEnv))
+	order, err := in.recordingOrder(ctx, b, b.EnvsOf(in.Branch, st.DefaultEnv))
 	if err != nil {
 		return nil, err
 	}
-	for _, env := range envs {
+	for _, env := range slices.Concat(order...) {
 		if in.Env != "" && env.Name != in.Env || in.ServerOnly && env.InCI() {
 			continue
 		}
