@@ -165,7 +165,7 @@ func (s *Server) wireJobs(where *sites, kept *facts.Facts, st *stage.Stage, notI
 		DB: s.db, Facts: kept, Subjects: store.NewSubjects(s.db), Comments: store.NewComments(s.db),
 		Deliveries: store.NewDeliveries(s.db), Repos: where.repos, Sites: where,
 		Decode: s.forges.decode, SelfID: s.forges.self, RunsDir: st.Dir, Log: s.log, Metrics: s.metrics,
-		Retention: s.config.Deliveries.Retention.Std(),
+		Retention: s.config.Deliveries.Retention.Std(), Pools: jobs.Pools{Layout: layoutOf(s.config), Of: where.poolOf},
 	}
 	to := s.config.Notifications
 	j.Notifier = notify.Sender{SlackURL: string(to.SlackURL.Value()), WebhookURL: string(to.WebhookURL.Value()), WebhookSecret: to.WebhookSecret.Value(), Types: to.Events}
@@ -180,7 +180,7 @@ func (s *Server) wireJobs(where *sites, kept *facts.Facts, st *stage.Stage, notI
 	}
 	kept.Started = j.Reconciler.ApplyStarted
 	return j, j.Open(jobs.Config{
-		Settles: 8, Plans: jobs.Places(s.config.Workers), Applies: jobs.Places(s.config.Workers),
+		Settles: 8, Plans: jobs.Places(s.config.Workers), Applies: jobs.Places(s.config.Workers), Parts: s.config.Workers,
 		Sweep: s.config.SweepInterval.Std(), PlanTimeout: s.config.Timeouts.Plan.Std(), ApplyTimeout: s.config.Timeouts.Apply.Std(),
 		LogBytes: s.config.Logs.MaxBytes, LogRetention: s.config.Logs.Retention.Std(), DriftInterval: s.config.Drift.Interval.Std(),
 	})
@@ -214,10 +214,11 @@ func (s *Server) serve(ctx context.Context, listener net.Listener, listening fun
 		return err
 	}
 	endGroups := s.groups.start(ctx)
+	defer s.maintainClones(ctx)()
 	served := make(chan error, 1)
 	go func() { served <- s.http.Serve(listener) }()
 	s.log.Info("serving", "address", listener.Addr().String(), "repositories", s.config.Repositories,
-		"terraform", s.config.Terraform, "isolation", s.wall, "state", s.config.StateDir)
+		"terraform", s.config.Terraform, "isolation", s.wall, "state", s.config.StateDir, "pool", s.config.Pool)
 	listening(listener.Addr().String())
 	select {
 	case err = <-served:

@@ -26,10 +26,11 @@ func (s *Server) measured(where *sites, planners *drivers) http.Handler {
 		if pendingErr == nil {
 			now.Pending = pending
 		}
-		var driftErr, unappliedErr error
+		var driftErr, unappliedErr, poolsErr error
+		now.Queues, now.Workers, poolsErr = s.poolMetrics(ctx)
 		now.Drift, driftErr = s.driftMetrics(ctx)
 		now.Unapplied, unappliedErr = s.unappliedMetrics(ctx)
-		return now, errors.Join(err, pendingErr, driftErr, unappliedErr)
+		return now, errors.Join(err, pendingErr, driftErr, unappliedErr, poolsErr)
 	}
 	return s.metrics.Handler(look, func(ctx context.Context, err error) {
 		s.log.WarnContext(ctx, "cannot read the database metrics", "error", err)

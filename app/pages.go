@@ -32,8 +32,12 @@ func (s *Server) wireHTTP(where *sites, kept *facts.Facts, planners *drivers, no
 		Onboarding: &onboarder{sites: where, jobs: s.jobs},
 	}
 	s.wireSignIn(server, where)
+	handler := newIssuer(s.config, s.db, s.log).Serve(server.Handler())
+	if !layoutOf(s.config).Serves() {
+		handler = onlyProbes(handler)
+	}
 	served := &http.Server{
-		Addr: s.config.Listen, Handler: subpath.Handler(s.config.ExternalURL, newIssuer(s.config, s.db, s.log).Serve(server.Handler())),
+		Addr: s.config.Listen, Handler: subpath.Handler(s.config.ExternalURL, handler),
 		ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 2 * time.Minute,
 	}
 	served.RegisterOnShutdown(sync.OnceFunc(func() { close(closing) }))

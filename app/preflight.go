@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/host/issuing"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/pools"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
@@ -36,6 +37,9 @@ func preflight(ctx context.Context, c *config.Config, through via) (exec.Wall, c
 // prerequisites are those that can go away while the server runs. Nothing is run
 // to find out.
 func prerequisites(c *config.Config) error {
+	if c.Pool == pools.None { // it runs no repository code
+		return nil
+	}
 	var errs []error
 	if _, _, err := terraform.Find(c.Terraform); err != nil && c.Terraform != noTerraform {
 		errs = append(errs, fmt.Errorf("terraform: %w; install it, or set this to the name or path of a terraform or tofu, or to none if every environment has execution: ci", err))
@@ -50,6 +54,9 @@ func prerequisites(c *config.Config) error {
 		errs = append(errs, under("providerMirror", isDirectory(c.ProviderMirror)))
 	}
 	for i, set := range c.Credentials {
+		if !c.Uses(set) {
+			continue
+		}
 		errs = append(errs,
 			under(fmt.Sprintf("credentials[%d].plan", i), available(set.Plan, stage.ForPlan)),
 			under(fmt.Sprintf("credentials[%d].apply", i), available(set.Apply, stage.ForApply)))

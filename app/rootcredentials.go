@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/chant-bot/chant/app/internal/host/issuing"
 	"github.com/chant-bot/chant/app/internal/host/modules"
@@ -35,6 +36,9 @@ func (c rootCredentials) Entries(repo engine.Repo, env string) (entries []stage.
 
 // Open implements stage.RootCredentials.
 func (c rootCredentials) Open(ctx context.Context, a stage.Access) ([]string, func(), error) {
+	if !c.config.Runs(poolName(c.listedAs, a.Repo), a.Env) { // every step asks, even one without credentials
+		return nil, func() {}, fmt.Errorf("the environment %s is not in the pool of this process", a.Env)
+	}
 	a.Repo, _ = c.listedAs(a.Repo)
 	set := c.setOf(a)
 	pairs, err := c.load(ctx, set, a)

@@ -104,7 +104,7 @@ func (l *lifecycle) awaitSetup(ctx context.Context, c *config.Config) (next *con
 	}
 	defer listener.Close()
 	stored := setup.Store{DB: s.db, Config: c}
-	link, err := stored.Link(ctx, time.Now())
+	invitation, err := invite(ctx, stored, listener.Addr().String())
 	if err != nil {
 		return nil, err
 	}
@@ -114,7 +114,7 @@ func (l *lifecycle) awaitSetup(ctx context.Context, c *config.Config) (next *con
 	}
 	l.logNotes(c)
 	l.log.Info("waiting for setup", "address", listener.Addr().String(), "terraform", c.Terraform, "state", c.StateDir)
-	fmt.Fprintln(l.Output, "\n"+setup.Invitation(c.ExternalURL, listener.Addr().String(), link))
+	fmt.Fprintln(l.Output, "\n"+invitation)
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute}
 	return l.untilChanged(ctx, stored, func(ctx context.Context) error {
 		served := make(chan error, 1)
@@ -128,6 +128,15 @@ func (l *lifecycle) awaitSetup(ctx context.Context, c *config.Config) (next *con
 		defer cancel()
 		return server.Shutdown(grace)
 	})
+}
+
+// invite says where to open the setup pages.
+func invite(ctx context.Context, stored setup.Store, address string) (string, error) {
+	if !layoutOf(stored.Config).Serves() {
+		return "No forge is connected. This worker starts once the setup is finished on the server, which must have the same setupKey.\n", nil
+	}
+	link, err := stored.Link(ctx, time.Now())
+	return setup.Invitation(stored.Config.ExternalURL, address, link), err
 }
 
 // beforeSetup reports ready, because a load balancer must pass the setup pages on.
@@ -158,6 +167,9 @@ func (l *lifecycle) beforeSetup(s *Server, saved func(context.Context) (bool, er
 func (l *lifecycle) pages(ctx context.Context, stored setup.Store, next http.Handler) (http.Handler, error) {
 	if err := keyIsPrivate(ctx, stored.Config); err != nil {
 		return nil, err
+	}
+	if !layoutOf(stored.Config).Serves() {
+		return next, nil
 	}
 	pages := &setup.Pages{
 		Store: stored, Source: l.Source, Log: l.log, Now: time.Now,

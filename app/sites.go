@@ -44,6 +44,9 @@ type sites struct {
 // allowed is store.ErrNotFound.
 func (s *sites) Open(ctx context.Context, key string) (*repository.Client, error) {
 	repo, err := s.repos.Get(ctx, key)
+	if err == nil && !layoutOf(s.config).Serves() { // a worker resolves no names itself
+		err = s.recallUnknown(ctx, repo.Repo)
+	}
 	if err != nil {
 		return nil, err
 	}

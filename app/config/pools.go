@@ -3,7 +3,6 @@ package config
 import (
 	"cmp"
 	"fmt"
-	"path"
 	"regexp"
 	"slices"
 
@@ -36,10 +35,7 @@ func (c *Config) PoolOf(r engine.Repo, env string) string {
 }
 
 func (p Pool) hasEnv(env string) bool {
-	return len(p.Envs) == 0 || slices.ContainsFunc(p.Envs, func(glob string) bool {
-		same, _ := path.Match(glob, env) // it has no other wildcard than *
-		return same
-	})
+	return len(p.Envs) == 0 || slices.ContainsFunc(p.Envs, func(glob string) bool { return pools.Matches(glob, env) })
 }
 
 // selects reports whether a name or pattern stands for a repository.

@@ -15,7 +15,7 @@ import (
 )
 
 // Each kind of long work has its own queue, so that it cannot keep another kind or a note waiting.
-// The inbox is drained by one job at a time. A job runs in whichever queue it was stored.
+// The inbox is drained by one job at a time. Those of long work also exist once for each pool.
 const (
 	queueEvent  = "event"
 	queueSettle = river.QueueDefault
@@ -67,6 +67,8 @@ type PlanArgs struct {
 	Again bool `json:"again,omitempty"`
 	// Replaces is the ID of an outdated plan. Nobody is waiting for the new one.
 	Replaces int64 `json:"replaces,omitempty"`
+	// Env is the only environment to plan. Empty means all.
+	Env string `json:"env,omitempty"`
 }
 
 // Kind implements river.JobArgs.
@@ -85,6 +87,8 @@ type RecordArgs struct {
 	RepoKey string `json:"repo"`
 	Branch  string `json:"branch"`
 	Tip     string `json:"tip"`
+	// Env is the only environment to record. Empty means all.
+	Env string `json:"env,omitempty"`
 }
 
 // Kind implements river.JobArgs.

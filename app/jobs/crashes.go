@@ -54,7 +54,11 @@ func (g *crashGuard) Work(ctx context.Context, job *rivertype.JobRow, do func(co
 		}
 	}
 	if !isApply {
-		unlock, err := g.lock(ctx, "suspect")
+		key := []string{"suspect"}
+		if job.Kind == queuePart { // its plan may be a suspect too, and waits for it
+			key = append(key, job.Kind)
+		}
+		unlock, err := g.lock(ctx, key...)
 		if err != nil {
 			return err
 		}
@@ -101,7 +105,7 @@ func (g *crashGuard) setAside(ctx context.Context, job *rivertype.JobRow, before
 	}
 	g.Log.ErrorContext(ctx, "job set aside, because the server crashed repeatedly while it ran", "crashes", aside.Crashes)
 	var err error
-	if job.Kind == (PlanArgs{}).Kind() {
+	if job.Kind == (PlanArgs{}).Kind() || job.Kind == queuePart {
 		if err = do(context.WithValue(ctx, asideKey{}, aside)); err == nil {
 			return nil
 		}

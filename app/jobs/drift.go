@@ -36,6 +36,8 @@ type driftArgs struct {
 	// Env and Member name one that a person has asked to check now.
 	Env    string `json:"env,omitempty"`
 	Member string `json:"member,omitempty"`
+	// IfDue says that the check of Env is a scheduled one, which a server has passed on to its pool.
+	IfDue bool `json:"ifDue,omitempty"`
 }
 
 // driftRetry is how long a requested check waits for a running apply before it looks again.
@@ -126,11 +128,17 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 				due = w.driftIsOld(stored[i])
 				stored = slices.Delete(stored, i, i+1)
 			}
-			requested := job.Args.Env == at.Env.Name && job.Args.Member == at.Member
-			if !due && !requested {
-				continue
+			named := job.Args.Env == at.Env.Name && job.Args.Member == at.Member
+			requested := named && !job.Args.IfDue
+			var err error
+			switch {
+			case !due && !requested:
+			case named || !w.ByEnv():
+				err = w.check(ctx, site, branch, at, requested)
+			case job.Args.Env == "":
+				err = w.insert(ctx, driftArgs{RepoKey: job.Args.RepoKey, Env: at.Env.Name, Member: at.Member, IfDue: true})
 			}
-			switch err := w.check(ctx, site, branch, at, requested); {
+			switch {
 			case errors.Is(err, drift.ErrOverlapped) && requested:
 				return river.JobSnooze(driftRetry)
 			case errors.Is(err, drift.ErrOverlapped): // a later sweep checks again

@@ -45,7 +45,7 @@ func (l *logged) Work(ctx context.Context, job *rivertype.JobRow, do func(contex
 	case err != nil:
 		outcome = "failed"
 		if job.Attempt >= job.MaxAttempts { // only the sweep can queue it again
-			l.jobs.swept.invalidate(argsOf(job).repoKey())
+			l.jobs.gaveUp(ctx, argsOf(job))
 		}
 		l.jobs.Log.ErrorContext(ctx, "job failed", append(attrs, "error", err)...)
 	default:
@@ -55,6 +55,21 @@ func (l *logged) Work(ctx context.Context, job *rivertype.JobRow, do func(contex
 	return err
 }
 
+// gaveUp has the next sweep look for a job's work again. A worker has no sweep, so it reconciles the pull request.
+func (j *Jobs) gaveUp(ctx context.Context, a named) {
+	j.swept.invalidate(a.repoKey())
+	if j.Pools.Serves() || a.Number == 0 {
+		return
+	}
+	// Once this job has ended, or its successor would count as a duplicate.
+	ctx = context.WithoutCancel(ctx)
+	time.AfterFunc(time.Minute, func() {
+		if err := j.raisePulls(ctx, a.repoKey(), []int{a.Number}); err != nil {
+			j.Log.WarnContext(ctx, "a plan that failed is not queued again", "error", err)
+		}
+	})
+}
+
 // named are the arguments of the kinds of jobs that say what a job is about.
 type named struct {
 	Repo       json.RawMessage   `json:"repo"` // a key, or of deliveries that wait an id
@@ -62,6 +77,7 @@ type named struct {
 	Number     int               `json:"number"`
 	Head       string            `json:"head"`
 	BaseBranch string            `json:"baseBranch"`
+	Replaces   int64             `json:"replaces"`
 	Subject    store.SubjectKind `json:"subject"`
 	Name       string            `json:"name"`
 	Branch     string            `json:"branch"`

@@ -87,6 +87,7 @@ type Jobs struct {
 	Commander  *settle.Commander
 	// Inbox is set before Start: it wakes the queue and so comes after Open.
 	Inbox Inbox
+	Pools Pools
 
 	client  *river.Client[*sql.Tx]
 	replica *queue.Replica
@@ -97,6 +98,8 @@ type Jobs struct {
 	textPlans *steplog.TextPlans
 	running   atomic.Int64 // plan and apply jobs
 	stopLogs  func()
+	stopWatch func()
+	checkouts idleCheckouts
 	applies   applyJobs
 }
 
@@ -104,6 +107,8 @@ type Jobs struct {
 type Config struct {
 	Settles, Plans, Applies int
 	Sweep                   time.Duration
+	// Parts is how many parts of shared plans run at once. A plan with no more than that is not shared.
+	Parts int
 	// PlanTimeout and ApplyTimeout limit one step; zero is no limit.
 	PlanTimeout, ApplyTimeout time.Duration
 	LogBytes                  int           // stored of one step
@@ -114,6 +119,7 @@ type Config struct {
 // Open registers the workers. Nothing runs before Start.
 func (j *Jobs) Open(c Config) error {
 	j.swept, j.config, j.stopLogs = newSweepMemory(), c, func() {}
+	j.stopWatch = func() {}
 	if j.Reconciler == nil {
 		j.Reconciler = cmp.Or(j.Commander, &settle.Commander{Settler: j.Settler}).Reconciler()
 		j.Reconciler.Stage = builtin.With((*stage.Stage)(j.Stage))
@@ -123,6 +129,7 @@ func (j *Jobs) Open(c Config) error {
 	river.AddWorker(workers, &eventWorker{Jobs: j})
 	river.AddWorker(workers, &settleWorker{Jobs: j})
 	river.AddWorker(workers, &planWorker{Jobs: j})
+	river.AddWorker(workers, &partWorker{Jobs: j})
 	river.AddWorker(workers, &recordWorker{Jobs: j})
 	river.AddWorker(workers, &tickWorker{Jobs: j})
 	river.AddWorker(workers, &applyWorker{Jobs: j})
@@ -136,19 +143,10 @@ func (j *Jobs) Open(c Config) error {
 	river.AddWorker(workers, &driftWorker{Jobs: j})
 	river.AddWorker(workers, &notifyWorker{Jobs: j})
 	config := queue.Config(j.Log)
-	config.Middleware = []rivertype.Middleware{&logged{jobs: j}, &troubles{jobs: j}, &crashGuard{Jobs: j}, &sharing{}}
+	config.Middleware = []rivertype.Middleware{&routed{jobs: j}, &logged{jobs: j}, &troubles{jobs: j}, &crashGuard{Jobs: j}, &sharing{}}
 	config.Workers = workers
 	config.RetryPolicy = soon{}
-	config.Queues = map[string]river.QueueConfig{
-		queueEvent:  {MaxWorkers: 1},
-		queueSettle: {MaxWorkers: c.Settles},
-		queuePlan:   {MaxWorkers: c.Plans},
-		queueReplan: {MaxWorkers: max(1, c.Plans/jobsPerWorker)},
-		queueRecord: {MaxWorkers: c.Applies},
-		queueApply:  {MaxWorkers: c.Applies},
-		queueDrift:  {MaxWorkers: 1},
-		queueNotify: {MaxWorkers: 4},
-	}
+	config.Queues = j.queues(c)
 	config.PeriodicJobs = []*river.PeriodicJob{river.NewPeriodicJob(
 		river.PeriodicInterval(c.Sweep),
 		func() (river.JobArgs, *river.InsertOpts) { return SweepArgs{}, nil },
@@ -159,6 +157,7 @@ func (j *Jobs) Open(c Config) error {
 	if err != nil {
 		return err
 	}
+	replica.WorkFor(j.Pools.Works())
 	j.replica = replica
 	j.client, err = queue.New(replica, config)
 	return err
@@ -186,13 +185,21 @@ func (j *Jobs) Start(ctx context.Context) error {
 	if err := j.dropLeftovers(ctx); err != nil {
 		return err
 	}
+	if j.mayStrand() && j.Pools.Serves() { // only River's leader sweeps when it starts, and that may be a worker
+		if err := j.insert(ctx, SweepArgs{}); err != nil {
+			return err
+		}
+	}
 	j.stopLogs = j.startLogs(ctx)
+	j.stopWatch = j.watchPools(ctx)
 	return j.client.Start(ctx)
 }
 
 // Stop lets running jobs end, and cancels those that have not when ctx is done.
 func (j *Jobs) Stop(ctx context.Context) error {
 	defer j.stopLogs()
+	defer j.checkouts.closeAll()
+	j.stopWatch()
 	err := j.client.Stop(ctx)
 	hard, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
 	defer cancel()

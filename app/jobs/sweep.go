@@ -25,7 +25,7 @@ func (*sweepWorker) Timeout(*river.Job[SweepArgs]) time.Duration { return settle
 // repository served, each a job of its own: one that cannot be read holds up
 // none of the others.
 func (w *sweepWorker) Work(ctx context.Context, _ *river.Job[SweepArgs]) error {
-	return errors.Join(w.repositories(ctx), w.subjects(ctx), w.matches(ctx), w.Sites.Maintain(ctx), w.forget(ctx))
+	return errors.Join(w.repositories(ctx), w.subjects(ctx), w.reroute(ctx), w.matches(ctx), w.Sites.Maintain(ctx), w.forget(ctx))
 }
 
 // How long is kept what nobody decides by any more. Plans and runs are pages that

@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/riverqueue/river"
@@ -124,10 +125,25 @@ func (w *planWorker) Timeout(*river.Job[PlanArgs]) time.Duration {
 // Work plans the head if it still is the head, stores the plans and settles the
 // pull request.
 func (w *planWorker) Work(ctx context.Context, job *river.Job[PlanArgs]) error {
-	a := job.Args
-	site, err := w.Sites.Open(ctx, a.RepoKey)
+	site, err := w.Sites.Open(ctx, job.Args.RepoKey)
 	if err != nil {
 		return w.later(err)
+	}
+	if w.ByEnv() && job.Args.Env == "" {
+		return w.divide(ctx, site, job)
+	}
+	parts := &partJobs{Jobs: w.Jobs, plan: job}
+	if err := w.plan(ctx, site, job, parts.workers()); err != nil {
+		return err // the next attempt uses the parts
+	}
+	parts.end(ctx)
+	return nil
+}
+
+func (w *planWorker) plan(ctx context.Context, site *repository.Client, job *river.Job[PlanArgs], workers planning.Workers) error {
+	a := job.Args
+	if !w.ByEnv() { // it may be from before the operator removed the pools
+		a.Env = ""
 	}
 	ctx, control, err := w.control(ctx, job.JobRow)
 	if err != nil {
@@ -141,9 +157,9 @@ func (w *planWorker) Work(ctx context.Context, job *river.Job[PlanArgs]) error {
 	wish := reconciling.PlanRequest{Number: a.Number, Head: a.Head, BaseBranch: a.BaseBranch, Again: a.Again, Replaces: a.Replaces}
 	done, err := parallel.Catch(func() (*reconciling.PlannedChange, error) {
 		if aside, is := ctx.Value(asideKey{}).(reconciling.Aside); is {
-			return w.Reconciler.PlanSetAside(ctx, site, wish, aside)
+			return w.Reconciler.In(a.Env).PlanSetAside(ctx, site, wish, aside)
 		}
-		return w.Reconciler.PlanChange(ctx, site, wish, dir)
+		return w.Reconciler.In(a.Env).PlanShared(ctx, site, wish, dir, workers)
 	})
 	if done != nil {
 		defer done.Wait()
@@ -203,6 +219,7 @@ func (j *Jobs) broken(job *rivertype.JobRow, err error, tell func(reference stri
 
 // brokenAt is broken of a stage, which says so on a commit, where one is known.
 func (j *Jobs) brokenAt(ctx context.Context, site *repository.Client, job *rivertype.JobRow, sha, branch, stage string, err error) error {
+	own := j.Reconciler.In(argsOf(job).Env)
 	if rejected, ok := git.Forbidden(err); ok {
 		return errors.Join(err, j.Reconciler.PushRejected(ctx, site, sha, branch, stage, rejected))
 	}
@@ -211,9 +228,9 @@ func (j *Jobs) brokenAt(ctx context.Context, site *repository.Client, job *river
 			return nil
 		}
 		if errors.Is(err, planning.ErrApplyCredentials) {
-			return j.Reconciler.CredentialsFailed(ctx, site, sha, branch, reference)
+			return own.CredentialsFailed(ctx, site, sha, branch, reference)
 		}
-		return j.Reconciler.StageFailed(ctx, site, sha, branch, stage, reference)
+		return own.StageFailed(ctx, site, sha, branch, stage, reference)
 	})
 }
 
@@ -232,7 +249,7 @@ func (w *recordWorker) Timeout(*river.Job[RecordArgs]) time.Duration {
 // pull requests that were merged.
 func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) error {
 	a := job.Args
-	unlock, err := w.awaitLock(ctx, "record", a.RepoKey, a.Branch)
+	unlock, err := w.awaitLock(ctx, strings.TrimSpace("record "+a.Env), a.RepoKey, a.Branch)
 	if err != nil {
 		return err
 	}
@@ -241,12 +258,15 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 	if err != nil {
 		return w.later(err)
 	}
+	if w.ByEnv() && a.Env == "" {
+		return w.divide(ctx, site, job)
+	}
 	if err := w.awaitApprovals(ctx, site.Repo); err != nil {
 		return err
 	}
 	in := recording.RecordInput{
 		Comments: reconciling.MergedReviews{Reconciler: w.Reconciler},
-		Site:     site, Branch: a.Branch, Tip: a.Tip, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= doubtTime,
+		Site:     site, Branch: a.Branch, Tip: a.Tip, Env: a.Env, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= doubtTime,
 	}
 	records, err := parallel.Catch(func() ([]record.Merge, error) {
 		return recording.Record(runctl.With(ctx, w.timeouts()), w.Reconciler.Stage, in)

@@ -21,6 +21,9 @@ type Now struct {
 	Appended, Contended int64
 	Drift               []Drift
 	Unapplied           []Unapplied
+	Queues              []Queue
+	// Workers counts the live processes of each pool.
+	Workers map[string]int
 }
 
 // Jobs is how many jobs of a kind are in a state of the queue.
@@ -58,7 +61,8 @@ func describe(name, help string, labels ...string) *prometheus.Desc {
 // Describe implements prometheus.Collector.
 func (n Now) Describe(to chan<- *prometheus.Desc) {
 	roots, failed, checked := driftDescs()
-	for _, d := range []*prometheus.Desc{jobsDesc, pendingDesc, runningDesc, appendedDesc, contendedDesc, roots, failed, checked, unappliedDesc()} {
+	queues, workers := poolDescs()
+	for _, d := range []*prometheus.Desc{jobsDesc, pendingDesc, runningDesc, appendedDesc, contendedDesc, roots, failed, checked, unappliedDesc(), queues, workers} {
 		to <- d
 	}
 }
@@ -85,4 +89,5 @@ func (n Now) Collect(to chan<- prometheus.Metric) {
 	for _, u := range n.Unapplied {
 		u.collect(to)
 	}
+	n.collectPools(to)
 }

@@ -45,6 +45,7 @@ type Replica struct {
 	db      *store.DB
 	log     *slog.Logger
 	id      string
+	pool    string
 	lasting []string
 
 	mu     sync.Mutex
@@ -70,7 +71,7 @@ func NewReplica(d *store.DB, log *slog.Logger, lasting ...string) (*Replica, err
 		return nil, fmt.Errorf("naming this process: %w", err)
 	}
 	r := &Replica{
-		db: d, log: log, lasting: lasting, id: fmt.Sprintf("%.60s:%d:%s", host, os.Getpid(), hex.EncodeToString(own[:])),
+		db: d, log: log, lasting: lasting, pool: "default", id: fmt.Sprintf("%.60s:%d:%s", host, os.Getpid(), hex.EncodeToString(own[:])),
 		held: map[string]bool{}, owed: map[string]bool{}, jobs: map[int64]time.Time{},
 		silent: make(chan struct{}), stop: func() {}, stopped: make(chan struct{}),
 	}
@@ -171,7 +172,7 @@ func (r *Replica) once(ctx context.Context) error {
 const now = `(extract(epoch FROM clock_timestamp()) * 1000)::bigint`
 
 const (
-	sayAlive = `INSERT INTO replicas (id, seen_at) VALUES ($1, ` + now + `)
+	sayAlive = `INSERT INTO replicas (id, pool, seen_at) VALUES ($1, $2, ` + now + `)
 		ON CONFLICT (id) DO UPDATE SET seen_at = excluded.seen_at`
 	// living is a condition on a replica r; its argument is deadAfter.
 	living = `r.seen_at > ` + now + ` - $1`
@@ -179,7 +180,7 @@ const (
 
 // say writes that this process lives, and lets it work again when it was silent.
 func (r *Replica) say(ctx context.Context) error {
-	if _, err := r.db.Write.ExecContext(ctx, sayAlive, r.id); err != nil {
+	if _, err := r.db.Write.ExecContext(ctx, sayAlive, r.id, r.pool); err != nil {
 		return fmt.Errorf("writing this replica's heartbeat: %w", err)
 	}
 	r.mu.Lock()

@@ -115,6 +115,7 @@ func (r *repository) run(ctx context.Context) {
 	}
 	if r.workspace != nil {
 		r.add("issuer", r.issuer()...)
+		r.add("pools", r.pools(ctx)...)
 	}
 }
 

@@ -24,6 +24,9 @@ func (r *repository) planners(ctx context.Context) (out []finding) {
 	if len(r.serverEnvs()) == 0 {
 		return []finding{unchecked("every environment runs in CI, with the planners installed there")}
 	}
+	if !slices.ContainsFunc(r.serverEnvs(), func(env project.Env) bool { return r.Config.Runs(r.listed, env.Name) }) {
+		return []finding{r.elsewhere(r.serverEnvs()[0])}
+	}
 	engines := map[string]bool{}
 	for _, p := range r.workspace.Projects {
 		if len(p.Roots) > 0 && r.Config.Terraform == "none" {
@@ -64,6 +67,10 @@ func (r *repository) planners(ctx context.Context) (out []finding) {
 // credentials loads each set as a run would, which runs its command. It reports only their sizes.
 func (r *repository) credentials(ctx context.Context) (out []finding) {
 	for _, env := range r.serverEnvs() {
+		if !r.Config.Runs(r.listed, env.Name) {
+			out = append(out, r.elsewhere(env))
+			continue
+		}
 		out = append(out, r.credentialsEntry(ctx, env, "")...)
 		for _, e := range r.Config.EntriesOf(r.listed, env.Name) {
 			if e.Name != "" {

@@ -1,0 +1,62 @@
+package doctor
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/rules/pools"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/sql/queue"
+)
+
+// pools checks that each environment has a worker. It finds nothing on a server that runs every job.
+func (r *repository) pools(ctx context.Context) (out []finding) {
+	if len(r.Config.Pools) == 0 && r.Config.Pool == "" {
+		return nil
+	}
+	if r.DBErr != nil {
+		return []finding{unchecked("it needs the database")}
+	}
+	workers, err := queue.Workers(ctx, r.DB)
+	if err != nil {
+		return []finding{unchecked("%v", err)}
+	}
+	envs := map[string][]string{}
+	for _, env := range r.serverEnvs() {
+		pool := r.Config.PoolOf(r.listed, env.Name)
+		envs[pool] = append(envs[pool], env.Name)
+	}
+	for _, pool := range r.Config.PoolNames() {
+		switch names := strings.Join(envs[pool], ", "); {
+		case names == "":
+		case workers[pool] == 0:
+			out = append(out, failed("the pool %s has no worker, so the jobs of %s wait", pool, names).fixBy("start one with `chant serve --pool %s`, unless an autoscaler does that", pool))
+		default:
+			out = append(out, passed("the pool %s runs %s; workers: %d", pool, names, workers[pool]))
+		}
+	}
+	return append(out, r.unusedPoolEnvs()...)
+}
+
+// unusedPoolEnvs warns because the environment that a name was meant for runs in another pool.
+func (r *repository) unusedPoolEnvs() (out []finding) {
+	for _, entry := range r.Config.Pools {
+		repo, err := r.Config.Named(entry.Repositories[0])
+		if err != nil || len(entry.Repositories) > 1 || repo.Instance != r.listed.Instance || !strings.EqualFold(repo.FullName(), r.listed.FullName()) {
+			continue // another repository may have the environment
+		}
+		for _, glob := range entry.Envs {
+			if !slices.ContainsFunc(r.envs(), func(env project.Env) bool { return pools.Matches(glob, env.Name) }) {
+				out = append(out, warning("the pool %s gets no environment by %q", entry.Name, glob).fixBy("correct it in pools, or remove it"))
+			}
+		}
+	}
+	return out
+}
+
+// elsewhere says that a check of an environment needs a machine of its pool.
+func (r *repository) elsewhere(env project.Env) finding {
+	pool := r.Config.PoolOf(r.listed, env.Name)
+	return unchecked("%s runs in the pool %s; run `chant doctor --set pool=%[2]s` on one of its workers", env.Name, pool)
+}

@@ -1,0 +1,157 @@
+package jobs
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/rivertype"
+
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/rules/pools"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/sql/queue"
+)
+
+// Pools is the operator's mapping. The zero value is one server that runs every job.
+type Pools struct {
+	pools.Layout
+
+	// Of returns the pool of an environment. It is called only with a mapping.
+	Of func(ctx context.Context, repoKey, env string) (string, error)
+}
+
+var _ reconciling.Pools = (*Jobs)(nil)
+
+// pooled are the kinds of job that run repository code. Each has the name of its queue.
+func pooled() []string { return []string{queuePlan, queuePart, queueRecord, queueApply, queueDrift} }
+
+// PoolQueues lists the queues that each pool has, without the pool's name.
+func PoolQueues() []string { return append(pooled(), queueReplan) }
+
+// queues returns those that this process takes jobs from.
+func (j *Jobs) queues(c Config) map[string]river.QueueConfig {
+	sizes := map[string]int{
+		queuePlan: c.Plans, queueReplan: max(1, c.Plans/jobsPerWorker), queueRecord: c.Applies, queueApply: c.Applies, queueDrift: 1,
+	}
+	if j.DB.Postgres != nil {
+		sizes[queuePart] = max(1, c.Parts)
+	}
+	all := map[string]river.QueueConfig{}
+	for work, size := range sizes {
+		for _, name := range j.Pools.Queues(work) {
+			all[name] = river.QueueConfig{MaxWorkers: size}
+		}
+	}
+	if j.Pools.Serves() {
+		all[queueEvent] = river.QueueConfig{MaxWorkers: 1}
+		all[queueSettle] = river.QueueConfig{MaxWorkers: c.Settles}
+		all[queueNotify] = river.QueueConfig{MaxWorkers: 4}
+	}
+	return all
+}
+
+// queueOf returns the queue in which a job belongs. It depends on the operator's mapping now, not on where the job was stored.
+func (j *Jobs) queueOf(ctx context.Context, job *rivertype.JobRow) (string, error) {
+	if !slices.Contains(pooled(), job.Kind) {
+		return job.Queue, nil
+	}
+	a, work := argsOf(job), job.Kind
+	if a.Replaces != 0 {
+		work = queueReplan
+	}
+	return j.queueIn(ctx, work, a.repoKey(), a.Env)
+}
+
+func (j *Jobs) queueIn(ctx context.Context, work, repoKey, env string) (string, error) {
+	if !j.Pools.Mapped || env == "" {
+		return work, nil
+	}
+	pool, err := j.Pools.Of(ctx, repoKey, env)
+	return j.Pools.Queue(work, pool), err
+}
+
+// disagreeWait slows down a job that two processes with different mappings pass back and forth.
+const disagreeWait = 2 * time.Second
+
+// routed lets a job run only from the queue of its pool, and moves any other there.
+type routed struct {
+	river.MiddlewareDefaults
+
+	jobs *Jobs
+}
+
+// Work implements rivertype.WorkerMiddleware.
+func (m *routed) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
+	name, err := m.jobs.queueOf(ctx, job)
+	if err != nil {
+		return err
+	}
+	if name == job.Queue {
+		return do(ctx)
+	}
+	if err := queue.Requeue(ctx, m.jobs.DB, job.ID, name); err != nil {
+		return err
+	}
+	if slices.Contains(PoolQueues(), job.Queue) {
+		return river.JobSnooze(0)
+	}
+	return river.JobSnooze(disagreeWait)
+}
+
+// reroute moves the waiting jobs whose pool has changed, because their old queue may have no worker.
+func (j *Jobs) reroute(ctx context.Context) error {
+	waiting := []rivertype.JobState{rivertype.JobStateAvailable, rivertype.JobStateRetryable, rivertype.JobStateScheduled}
+	jobs, err := j.listJobs(ctx, river.NewJobListParams().Kinds(pooled()...).States(waiting...))
+	for _, job := range jobs {
+		name, moveErr := j.queueOf(ctx, job)
+		if moveErr == nil && name != job.Queue {
+			moveErr = queue.Requeue(ctx, j.DB, job.ID, name)
+		}
+		err = errors.Join(err, moveErr)
+	}
+	return err
+}
+
+// ByEnv implements reconciling.Pools.
+func (j *Jobs) ByEnv() bool { return j.Pools.Mapped }
+
+// QueuePlanIn implements reconciling.Pools.
+func (j *Jobs) QueuePlanIn(ctx context.Context, repo engine.Repo, env string, r reconciling.PlanRequest) error {
+	return j.insert(ctx, PlanArgs{RepoKey: repo.Key(), Number: r.Number, Head: r.Head, BaseBranch: r.BaseBranch, Again: r.Again, Replaces: r.Replaces, Env: env})
+}
+
+// QueueRecordIn implements reconciling.Pools.
+func (j *Jobs) QueueRecordIn(ctx context.Context, repo engine.Repo, env, branch, tip string) error {
+	return j.insert(ctx, RecordArgs{RepoKey: repo.Key(), Branch: branch, Tip: tip, Env: env})
+}
+
+// divide replaces a plan of all environments by one for each. Reconciling queues those that have none yet.
+func (w *planWorker) divide(ctx context.Context, site *repository.Client, job *river.Job[PlanArgs]) error {
+	a := job.Args
+	plans, err := w.Facts.Planned(ctx, site.Repo, a.Number, a.Head, a.BaseBranch)
+	if err != nil {
+		return err
+	}
+	return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
+		for i := 0; i < len(plans) && job.Args.Again; i++ {
+			a.Env = plans[i].Env
+			if _, err := w.client.InsertTx(ctx, tx, a, nil); err != nil {
+				return err
+			}
+		}
+		return w.raiseTx(ctx, tx, subjectOf(a.RepoKey, reconciling.PullOf(a.Number)))
+	})
+}
+
+// divide replaces a record of all environments. Reconciling queues one for each that needs it.
+func (w *recordWorker) divide(ctx context.Context, site *repository.Client, job *river.Job[RecordArgs]) error {
+	if err := w.RaiseUnapplied(ctx, site.Repo); err != nil {
+		return err
+	}
+	return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error { return w.recorded(ctx, tx, job.Args, nil) })
+}

@@ -1,0 +1,122 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/rivertype"
+
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/sql/queue"
+)
+
+// strandedPoll is how soon a pull request shows that its pool has lost its last worker, or has one again.
+const strandedPoll = 2 * time.Second
+
+// Stranded implements reconciling.Pools.
+func (j *Jobs) Stranded(ctx context.Context, repo engine.Repo) (stranded []reconciling.Stranded, _ error) {
+	jobs, err := j.strandedJobs(ctx)
+	for _, job := range jobs {
+		if a := argsOf(job); a.repoKey() == repo.Key() {
+			_, pool := j.Pools.Split(job.Queue)
+			stranded = append(stranded, reconciling.Stranded{Pool: pool, Kind: job.Kind, Branch: a.Branch, Env: a.Env, Member: a.Member, Number: a.Number, Head: a.Head})
+		}
+	}
+	return stranded, err
+}
+
+// mayStrand is false for a process that would itself run every job.
+func (j *Jobs) mayStrand() bool { return j.Pools.Mapped || j.Pools.Works() == "" }
+
+// strandedJobs lists the jobs that a pull request can wait for, in the pools without a worker.
+func (j *Jobs) strandedJobs(ctx context.Context) ([]*rivertype.JobRow, error) {
+	if !j.mayStrand() {
+		return nil, nil
+	}
+	workers, err := queue.Workers(ctx, j.DB)
+	var queues []string
+	for _, pool := range j.Pools.Names {
+		if workers[pool] > 0 {
+			continue
+		}
+		for _, work := range []string{queuePlan, queueReplan, queueRecord, queueApply} {
+			queues = append(queues, j.Pools.Queue(work, pool))
+		}
+	}
+	if err != nil || len(queues) == 0 {
+		return nil, err
+	}
+	return j.listJobs(ctx, river.NewJobListParams().Queues(queues...).States(while...))
+}
+
+// watchPools reconciles the pull requests of each job that loses or gets a worker, until stop is called.
+func (j *Jobs) watchPools(ctx context.Context) (stop func()) {
+	if !j.mayStrand() || !j.Pools.Serves() {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		tick := time.NewTicker(strandedPoll)
+		defer tick.Stop()
+		for shown := map[int64]named{}; ; {
+			select {
+			case <-ctx.Done():
+				return
+			case <-tick.C:
+			}
+			if now, err := j.showStranded(ctx, shown); err == nil {
+				shown = now
+			} else if ctx.Err() == nil {
+				j.Log.WarnContext(ctx, "cannot check which pools have workers", "error", err)
+			}
+		}
+	})
+	return func() { cancel(); running.Wait() }
+}
+
+func (j *Jobs) showStranded(ctx context.Context, before map[int64]named) (map[int64]named, error) {
+	jobs, err := j.strandedJobs(ctx)
+	if err != nil {
+		return nil, err
+	}
+	now, changed := map[int64]named{}, maps.Clone(before)
+	for _, job := range jobs {
+		now[job.ID] = argsOf(job)
+		if _, known := before[job.ID]; known {
+			delete(changed, job.ID)
+			continue
+		}
+		changed[job.ID] = now[job.ID]
+		j.Log.WarnContext(ctx, "a job waits for a pool that has no worker", "queue", job.Queue, "job", job.ID)
+	}
+	pulls := map[string][]int{} // by repository
+	for _, a := range changed {
+		if !slices.Contains(pulls[a.repoKey()], a.Number) {
+			pulls[a.repoKey()] = append(pulls[a.repoKey()], a.Number)
+		}
+	}
+	for repoKey, numbers := range pulls {
+		err = errors.Join(err, j.raisePulls(ctx, repoKey, numbers))
+	}
+	return now, err
+}
+
+// raisePulls reconciles some pull requests. The number 0 stands for all merges that wait.
+func (j *Jobs) raisePulls(ctx context.Context, repoKey string, numbers []int) error {
+	repo, err := j.Repos.Get(ctx, repoKey)
+	for i := 0; i < len(numbers) && err == nil; i++ {
+		if numbers[i] == 0 {
+			err = j.RaiseUnapplied(ctx, repo.Repo)
+		} else {
+			err = j.Raise(ctx, repo.Repo, reconciling.PullOf(numbers[i]))
+		}
+	}
+	return err
+}

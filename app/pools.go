@@ -1,0 +1,112 @@
+package app
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/rules/pools"
+	"github.com/chant-bot/chant/app/jobs"
+	"github.com/chant-bot/chant/app/metrics"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/sql/queue"
+)
+
+func layoutOf(c *config.Config) pools.Layout {
+	return pools.Layout{Names: c.PoolNames(), Mapped: len(c.Pools) > 0, Own: c.Pool}
+}
+
+// poolOf returns the pool of an environment.
+func (s *sites) poolOf(ctx context.Context, repoKey, env string) (string, error) {
+	repo, err := s.repos.Get(ctx, repoKey)
+	if err == nil {
+		err = s.recallUnknown(ctx, repo.Repo)
+	}
+	if err != nil {
+		return "", fmt.Errorf("finding the pool of %s: %w", env, err)
+	}
+	return s.config.PoolOf(poolName(s.listedAs, repo.Repo), env), nil
+}
+
+// poolName gives a repository the name that pools know it by. A listed name stays with it through a rename.
+func poolName(listedAs func(engine.Repo) (engine.Repo, bool), repo engine.Repo) engine.Repo {
+	if listed, named := listedAs(repo); named {
+		return listed
+	}
+	return repo
+}
+
+// recallUnknown reads the listed names again, unless a repository has its own. Another process may have resolved them.
+func (s *sites) recallUnknown(ctx context.Context, repo engine.Repo) error {
+	s.mu.Lock()
+	known := s.served[listing(repo)] == repo.Key()
+	s.mu.Unlock()
+	if known {
+		return nil
+	}
+	return s.recall(ctx)
+}
+
+// onlyProbes hides all but the health checks and the metrics, for a worker.
+func onlyProbes(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !slices.Contains([]string{"/healthz", "/readyz", "/metrics"}, r.URL.Path) {
+			http.Error(w, "this process is a worker, and has no webhooks or pages", http.StatusNotFound)
+			return
+		}
+		next.ServeHTTP(w, r)
+	})
+}
+
+// maintainClones does for a worker what the sweep does for a server, until stop is called.
+func (s *Server) maintainClones(ctx context.Context) (stop func()) {
+	if layoutOf(s.config).Serves() {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() {
+		tick := time.NewTicker(s.config.SweepInterval.Std())
+		defer tick.Stop()
+		for {
+			select {
+			case <-ctx.Done():
+				return
+			case <-tick.C:
+			}
+			if err := s.jobs.Sites.Maintain(ctx); err != nil && ctx.Err() == nil {
+				s.log.WarnContext(ctx, "cannot pack the clones", "error", err)
+			}
+		}
+	})
+	return func() { cancel(); running.Wait() }
+}
+
+// poolMetrics includes empty queues and pools without workers, because an autoscaler needs their zeros.
+func (s *Server) poolMetrics(ctx context.Context) (queues []metrics.Queue, workers map[string]int, _ error) {
+	loads, err := queue.Loads(ctx, s.db)
+	if err != nil {
+		return nil, nil, err
+	}
+	if workers, err = queue.Workers(ctx, s.db); err != nil {
+		return nil, nil, err
+	}
+	layout := layoutOf(s.config)
+	for _, pool := range layout.Names {
+		workers[pool] += 0
+		for _, work := range jobs.PoolQueues() {
+			name := layout.Queue(work, pool)
+			queues = append(queues, metrics.Queue{Name: name, Pool: pool, Waiting: loads[name].Waiting, Running: loads[name].Running})
+			delete(loads, name)
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(loads)) {
+		queues = append(queues, metrics.Queue{Name: name, Waiting: loads[name].Waiting, Running: loads[name].Running})
+	}
+	return queues, workers, nil
+}
