@@ -36,17 +36,30 @@ func NewProvider(f config.Connection, externalURL string) Provider {
 		ClientID: f.ClientID, ClientSecret: string(f.ClientSecret.Value()), RedirectURL: externalURL + CallbackPath,
 		Endpoint: oauth2.Endpoint{AuthURL: web + "/login/oauth/authorize", TokenURL: web + "/login/oauth/access_token", AuthStyle: oauth2.AuthStyleInParams},
 	}
-	var api string
 	switch f.Instance.Kind {
 	case engine.GitHub:
-		api = github.APIURL(web)
 	case engine.GitLab:
-		api, oauth.Scopes = web+"/api/v4", []string{"read_user"}
+		oauth.Scopes = []string{"read_user"}
 		oauth.Endpoint.AuthURL, oauth.Endpoint.TokenURL = web+"/oauth/authorize", web+"/oauth/token"
 	case engine.Forgejo:
-		api, oauth.Scopes = web+"/api/v1", []string{"read:user"}
+		oauth.Scopes = []string{"read:user"}
 	}
-	return Provider{Instance: f.Instance, oauth: oauth, userURL: strings.TrimRight(cmp.Or(f.APIURL, api), "/") + "/user"}
+	return Provider{Instance: f.Instance, oauth: oauth, userURL: apiURL(f) + "/user"}
+}
+
+// apiURL is the address of a forge's REST API, without a trailing slash.
+func apiURL(f config.Connection) string {
+	web := strings.TrimRight(f.WebURL, "/")
+	var usual string
+	switch f.Instance.Kind {
+	case engine.GitHub:
+		usual = github.APIURL(web)
+	case engine.GitLab:
+		usual = web + "/api/v4"
+	case engine.Forgejo:
+		usual = web + "/api/v1"
+	}
+	return strings.TrimRight(cmp.Or(f.APIURL, usual), "/")
 }
 
 // identify exchanges a code for the user's login. The access token is not stored.

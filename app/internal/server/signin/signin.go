@@ -1,4 +1,5 @@
-// Package signin signs users in with a forge through OAuth, and stores their sessions.
+// Package signin signs users in with a forge through OAuth, stores their sessions, and asks the forge
+// what a user or a token may read.
 package signin
 
 import (
