@@ -1,0 +1,168 @@
+package api
+
+import "time"
+
+// The comments of fields are in openapi.yaml. Fields may be added, but not renamed or removed.
+
+// RepositoryRef names a repository.
+type RepositoryRef struct {
+	ID    string `json:"id"`
+	Forge string `json:"forge"`
+	Name  string `json:"name"`
+}
+
+// Repository is a repository that the server knows.
+type Repository struct {
+	RepositoryRef
+
+	URL           string `json:"url,omitempty"`
+	DefaultBranch string `json:"defaultBranch,omitempty"`
+}
+
+// Place is an environment of a repository, or of a member of its workspace.
+type Place struct {
+	Repository RepositoryRef `json:"repository"`
+	Env        string        `json:"env"`
+	Member     string        `json:"member,omitempty"`
+}
+
+// Pull is a pull request.
+type Pull struct {
+	Number int    `json:"number"`
+	Title  string `json:"title,omitempty"`
+	Author string `json:"author,omitempty"`
+	URL    string `json:"url,omitempty"`
+}
+
+// Merge is a commit of an environment's branch.
+type Merge struct {
+	Commit string `json:"commit"`
+	Pull   Pull   `json:"pull,omitzero"`
+	Unsure bool   `json:"unsure,omitempty"`
+}
+
+// Root is a root, or another kind of step, in one environment.
+type Root struct {
+	Place
+
+	Name    string   `json:"name"`
+	Dir     string   `json:"dir,omitempty"`
+	Needs   []string `json:"needs"`
+	Status  string   `json:"status"`
+	Reason  string   `json:"reason,omitempty"`
+	Applied Merge    `json:"applied,omitzero"`
+	Pending []Merge  `json:"pending"`
+	Drift   string   `json:"drift,omitempty"`
+	URL     string   `json:"url"`
+	RunURL  string   `json:"runUrl,omitempty"`
+}
+
+// Problem says why the roots of a repository may be incomplete or outdated.
+type Problem struct {
+	Repository RepositoryRef `json:"repository"`
+	Message    string        `json:"message"`
+}
+
+// Roots is a page of roots.
+type Roots struct {
+	Page[Root]
+
+	Problems []Problem `json:"problems"`
+}
+
+// Run is an apply.
+type Run struct {
+	ID int64 `json:"id"`
+	Place
+
+	Branch     string    `json:"branch,omitempty"`
+	Commit     string    `json:"commit"`
+	Status     string    `json:"status"`
+	Verdict    string    `json:"verdict"`
+	Correction bool      `json:"correction"`
+	Roots      []string  `json:"roots"`
+	Pulls      []Pull    `json:"pulls"`
+	StartedAt  time.Time `json:"startedAt"`
+	EndedAt    time.Time `json:"endedAt,omitzero"`
+	URL        string    `json:"url"`
+}
+
+// RunDetail is a run with the result of each root.
+type RunDetail struct {
+	Run
+
+	Message string   `json:"message,omitempty"`
+	Results []Result `json:"results"`
+}
+
+// Result is what became of a root in a run.
+type Result struct {
+	Root    string   `json:"root"`
+	Status  string   `json:"status"`
+	Changes *Changes `json:"changes,omitempty"`
+	Remark  string   `json:"remark,omitempty"`
+	Error   string   `json:"error,omitempty"`
+}
+
+// Changes counts the resources of a plan by action.
+type Changes struct {
+	Create  int `json:"create"`
+	Update  int `json:"update"`
+	Replace int `json:"replace"`
+	Delete  int `json:"delete"`
+}
+
+// GateKind says what waits at a gate.
+type GateKind string
+
+// The kinds of gates.
+const (
+	PullGate   GateKind = "pull"
+	RunGate    GateKind = "run"
+	RepairGate GateKind = "repair"
+)
+
+// Gate is a gate that waits for an approval.
+type Gate struct {
+	Place
+
+	Kind    GateKind  `json:"kind"`
+	Op      string    `json:"op"`
+	Name    string    `json:"name"`
+	Title   string    `json:"title"`
+	Digest  string    `json:"digest"`
+	Approve string    `json:"approve,omitempty"`
+	Shut    string    `json:"shut,omitempty"`
+	Changes *Changes  `json:"changes,omitempty"`
+	Pulls   []Pull    `json:"pulls"`
+	RunID   int64     `json:"runId,omitempty"`
+	Since   time.Time `json:"since,omitzero"`
+	URL     string    `json:"url,omitempty"`
+}
+
+// Drift is the latest drift check of an environment.
+type Drift struct {
+	Place
+
+	Commit      string    `json:"commit,omitempty"`
+	CheckedAt   time.Time `json:"checkedAt"`
+	CorrectedAt time.Time `json:"correctedAt,omitzero"`
+	Drifted     []string  `json:"drifted"`
+	InSync      []string  `json:"inSync"`
+	Error       string    `json:"error,omitempty"`
+	RunID       int64     `json:"runId,omitempty"`
+}
+
+// Error is the body of every response that is not a success.
+type Error struct {
+	Code      string `json:"code"`
+	Message   string `json:"message"`
+	Parameter string `json:"parameter,omitempty"`
+}
+
+func (e *Error) Error() string { return e.Message }
+
+// BadParameter is the error of a request that must be changed.
+func BadParameter(name, problem string) *Error {
+	return &Error{Code: "bad-parameter", Message: name + ": " + problem, Parameter: name}
+}
