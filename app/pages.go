@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/httpd"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/server/signin"
 	"github.com/chant-bot/chant/app/internal/server/subpath"
@@ -30,6 +31,7 @@ func (s *Server) wireHTTP(where *sites, kept *facts.Facts, planners *drivers, no
 		ReportsToken: s.config.Reports.Token.Value(), Reports: store.NewReports(s.db), Closing: closing,
 		Roots:      &inventory.Reader{Stage: s.jobs.Reconciler.Stage, Open: where.Open},
 		Onboarding: &onboarder{sites: where, jobs: s.jobs},
+		API:        &api.Options{ExternalURL: s.config.ExternalURL, Tokens: signin.NewTokens(s.config.Forges(), time.Now)},
 	}
 	s.wireSignIn(server, where)
 	handler := newIssuer(s.config, s.db, s.log).Serve(server.Handler())

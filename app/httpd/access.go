@@ -19,10 +19,13 @@ import (
 
 // viewer is the client of one request. Handlers get it only from allow.
 type viewer struct {
-	operator    bool         // sent pages.token, or is on loopback of a server without sign-in
-	user        *signin.User // nil if not signed in
+	operator    bool          // sent pages.token, or is on loopback of a server without sign-in
+	user        *signin.User  // nil if not signed in
+	token       *signin.Token // nil unless a client of the API sent its forge token
 	permissions map[string]forges.Permission
-	unchecked   bool // the forge did not answer for some repository
+	unchecked   error // why the forge did not answer for some repository
+	// only has the repositories that a request to the API is about. It is nil for a page.
+	only map[string]bool
 }
 
 type viewerKey struct{}
@@ -34,7 +37,13 @@ func viewerOf(r *http.Request) *viewer {
 	return &viewer{}
 }
 
+// hasAccount reports whether the forge decides what the viewer may do.
+func (v *viewer) hasAccount() bool { return v.user != nil || v.token != nil }
+
 func (v *viewer) reads(repoKey string) bool {
+	if v.only != nil && !v.only[repoKey] {
+		return false
+	}
 	return v.operator || v.permissions[repoKey] == forges.Read || v.writes(repoKey)
 }
 
@@ -54,7 +63,7 @@ var (
 	errNoLogYet     = errors.New("no log yet")
 )
 
-// allow is the only way into a protected handler.
+// allow is the only way into a protected page. The API has allowCall.
 func (s *Server) allow(check rule, next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		v, err := s.authorize(r, check)
@@ -98,13 +107,18 @@ const listTimeout = 15 * time.Second
 
 // filtered is the rule of a list. Its handler must leave out what viewer.reads denies.
 func (s *Server) filtered(r *http.Request, v *viewer) error {
-	if v.user == nil {
+	if !v.hasAccount() {
 		return nil
 	}
 	repos, err := s.Repos.List(r.Context())
-	if err != nil {
-		return err
+	if err == nil {
+		s.askAbout(r, v, repos)
 	}
+	return err
+}
+
+// askAbout looks up the viewer's permissions. If one is missing, it sets v.unchecked.
+func (s *Server) askAbout(r *http.Request, v *viewer, repos []store.Repo) {
 	permissions, errs := make([]forges.Permission, len(repos)), make([]error, len(repos))
 	ctx, cancel := context.WithTimeout(r.Context(), listTimeout)
 	defer cancel()
@@ -112,24 +126,30 @@ func (s *Server) filtered(r *http.Request, v *viewer) error {
 	asking.SetLimit(8)
 	for i, repo := range repos {
 		asking.Go(func() error {
-			permissions[i], errs[i] = s.Permissions.Of(ctx, v.user, repo.Repo)
+			permissions[i], errs[i] = s.permission(ctx, v, repo)
 			return errs[i]
 		})
 	}
-	if err := asking.Wait(); err != nil {
-		s.Log.Warn("cannot check a user's permission", "user", v.user.Login, "error", err)
-		v.unchecked = true
+	v.unchecked = asking.Wait()
+	if v.unchecked != nil && v.user != nil {
+		s.Log.Warn("cannot check a user's permission", "user", v.user.Login, "error", v.unchecked)
 	}
 	for i, repo := range repos {
 		v.permissions[repo.Key()] = permissions[i]
 	}
-	return nil
+}
+
+func (s *Server) permission(ctx context.Context, v *viewer, repo store.Repo) (forges.Permission, error) {
+	if v.token != nil {
+		return v.token.Permission(ctx, repo.Repo)
+	}
+	return s.Permissions.Of(ctx, v.user, repo.Repo)
 }
 
 // readerOf is the rule of a route about one repository. Data of no known repository is for operators.
 func (s *Server) readerOf(repoKey func(*http.Request) (string, error)) rule {
 	return func(r *http.Request, v *viewer) error {
-		if v.user == nil {
+		if !v.hasAccount() {
 			return nil
 		}
 		err := s.lookUp(r, v, repoKey)
@@ -152,7 +172,7 @@ func (s *Server) lookUp(r *http.Request, v *viewer, repoKey func(*http.Request) 
 	if err != nil {
 		return err
 	}
-	if v.permissions[key], err = s.Permissions.Of(r.Context(), v.user, repo.Repo); err != nil {
+	if v.permissions[key], err = s.permission(r.Context(), v, repo); err != nil {
 		return fmt.Errorf("%w: %w", errUnchecked, err)
 	}
 	if !v.reads(key) {

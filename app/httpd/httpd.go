@@ -1,5 +1,5 @@
 // Package httpd serves what the outside reaches: the webhook endpoint, health,
-// and the pages. access.go decides who may see what.
+// the pages and the JSON API. access.go decides who may see what.
 package httpd
 
 import (
@@ -19,6 +19,7 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/server/signin"
 	"github.com/chant-bot/chant/app/web"
@@ -63,6 +64,8 @@ type Server struct {
 	Offers func(ctx context.Context, repoKey string, about reconciling.Press) (reconciling.Offers, error)
 	// Onboarding may be nil.
 	Onboarding Onboarding
+	// API enables the read-only JSON API. It may be nil.
+	API *api.Options
 }
 
 // Listed is one repository of the configuration, and what came of asking the
@@ -86,6 +89,9 @@ func (s *Server) Handler() http.Handler {
 	}
 	if len(s.ReportsToken) > 0 {
 		r.Post("/api/v1/reports", s.takeReport)
+	}
+	if s.API != nil {
+		r.Route(api.Prefix, s.apiRoutes)
 	}
 	if s.Pages != nil && (s.Loopback || len(s.PagesToken) > 0 || s.SignIn != nil) {
 		r.Group(s.pageRoutes)
@@ -240,7 +246,7 @@ func (s *Server) frame(r *http.Request, title, section string) web.Frame {
 	if v.user != nil {
 		frame.User, frame.SignOut = v.user.Login, web.Button{Label: "Sign out", URL: "/auth/sign-out", CSRF: v.user.CSRF}
 	}
-	if v.unchecked {
+	if v.unchecked != nil {
 		frame.Notice = "Some repositories may be missing, because the forge did not confirm your access. Try again in a minute."
 	}
 	return frame

@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/sql/store"
@@ -16,7 +17,7 @@ import (
 
 // openPulls returns the open pull requests of the viewer's repositories, highest number first,
 // and the gates that they wait at. It reads what reconciliation stored, not the forge.
-func (s *Server) openPulls(r *http.Request, repos []store.Repo) (pulls []web.Pull, gates []web.Gate, err error) {
+func (s *Server) openPulls(r *http.Request, repos []store.Repo) (pulls []web.Pull, gates []waitingGate, err error) {
 	subjects, err := store.NewSubjects(s.Facts.DB).ToSettle(r.Context())
 	if err != nil {
 		return nil, nil, err
@@ -69,8 +70,8 @@ func pullOf(r *http.Request, repo store.Repo, number int, states []reconciling.P
 	return pull
 }
 
-func (s *Server) pullGates(repo store.Repo, pull web.Pull, states []reconciling.PullState) []web.Gate {
-	var gates []web.Gate
+func (s *Server) pullGates(repo store.Repo, pull web.Pull, states []reconciling.PullState) []waitingGate {
+	var gates []waitingGate
 	for i, state := range states {
 		if state.Gate.Approve != "" {
 			g := wording(repo.Instance).pullGate(pull.Number, state.Gate)
@@ -79,7 +80,8 @@ func (s *Server) pullGates(repo store.Repo, pull web.Pull, states []reconciling.
 			if s.hasSignIn(repo) && state.PlanID != 0 && g.SignFlags == "" {
 				g.ReviewURL = g.PlanURL
 			}
-			gates = append(gates, g)
+			at := store.RunTarget{RepoKey: repo.Key(), Env: state.Env, Member: state.Member}
+			gates = append(gates, waitingGate{Gate: g, at: at, kind: api.PullGate})
 		}
 	}
 	return gates

@@ -9,6 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -119,7 +120,7 @@ func (s *Server) pressOnRepair(w http.ResponseWriter, r *http.Request) {
 }
 
 // waitingRepairs returns the gates of the repairs in the environments of some runs.
-func (s *Server) waitingRepairs(ctx context.Context, repos map[string]store.Repo, newest []facts.ListedRun) (gates []web.Gate, _ error) {
+func (s *Server) waitingRepairs(ctx context.Context, repos map[string]store.Repo, newest []facts.ListedRun) (gates []waitingGate, _ error) {
 	targets := make([]store.RunTarget, len(newest))
 	for i, run := range newest {
 		targets[i] = run.RunTarget
@@ -134,7 +135,7 @@ func (s *Server) waitingRepairs(ctx context.Context, repos map[string]store.Repo
 			if shown := s.showRepair(repos[at.RepoKey], at, stored, links); shown.a != nil {
 				shown.url = shown.pageURL()
 				shown.hasButtons = s.hasSignIn(shown.repo)
-				gates = append(gates, shown.waits()...)
+				gates = append(gates, shown.waitingAs(api.RepairGate)...)
 			}
 		}
 	}

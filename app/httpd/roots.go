@@ -27,6 +27,8 @@ type repoRoots struct {
 	drift  []facts.Drift
 	// running has the applies that are in progress, oldest first.
 	running map[inventory.Place][]runningApply
+	// err is why nothing could be read. Problems then has a line without its text.
+	err error
 }
 
 func placeQuery(repoKey, env, member string) string {
@@ -43,12 +45,23 @@ func repoOfQuery(r *http.Request) (string, error) { return r.URL.Query().Get("re
 
 // readRoots reads the viewer's repositories, or the one repository and place that the address names.
 func (s *Server) readRoots(r *http.Request) ([]repoRoots, error) {
-	ctx, q := r.Context(), r.URL.Query()
+	q := r.URL.Query()
 	repos, reposErr := s.readableRepos(r)
-	newest, runsErr := s.newestRuns(r)
+	newest, err := s.newestRuns(r)
+	if err := errors.Join(reposErr, err); err != nil {
+		return nil, err
+	}
+	repos = slices.DeleteFunc(repos, func(repo store.Repo) bool { return q.Has("repo") && q.Get("repo") != repo.Key() })
+	return s.readRootsOf(r.Context(), repos, newest, func(at inventory.Place) bool {
+		return !q.Has("env") || at.Env == q.Get("env") && at.Member == q.Get("member")
+	})
+}
+
+// readRootsOf reads the wanted places of some repositories, and returns those in the same order.
+func (s *Server) readRootsOf(ctx context.Context, repos []store.Repo, newest []facts.ListedRun, wanted func(inventory.Place) bool) ([]repoRoots, error) {
 	drift, driftErr := s.Facts.AllDrift(ctx, newest)
 	subjects, err := s.Facts.Subjects.ToSettle(ctx)
-	if err := errors.Join(reposErr, runsErr, driftErr, err); err != nil || s.Roots == nil {
+	if err := errors.Join(driftErr, err); err != nil || s.Roots == nil {
 		return nil, err
 	}
 	branches := map[string][]string{}
@@ -57,7 +70,6 @@ func (s *Server) readRoots(r *http.Request) ([]repoRoots, error) {
 			branches[subject.RepoKey] = append(branches[subject.RepoKey], subject.Name)
 		}
 	}
-	repos = slices.DeleteFunc(repos, func(repo store.Repo) bool { return q.Has("repo") && q.Get("repo") != repo.Key() })
 	all := make([]repoRoots, len(repos))
 	var reading errgroup.Group
 	reading.SetLimit(4)
@@ -65,9 +77,7 @@ func (s *Server) readRoots(r *http.Request) ([]repoRoots, error) {
 		reading.Go(func() error {
 			all[i] = s.rootsOf(ctx, repo, branches[repo.Key()], newest)
 			all[i].drift = drift[repo.Key()]
-			all[i].Envs = slices.DeleteFunc(all[i].Envs, func(e inventory.Env) bool {
-				return q.Has("env") && (e.Env != q.Get("env") || e.Member != q.Get("member"))
-			})
+			all[i].Envs = slices.DeleteFunc(all[i].Envs, func(e inventory.Env) bool { return !wanted(e.Place) })
 			return errors.Join(ctx.Err(), s.readRunning(ctx, &all[i]))
 		})
 	}
@@ -86,6 +96,7 @@ func (s *Server) rootsOf(ctx context.Context, repo store.Repo, branches []string
 	read, err := parallel.Catch(func() (inventory.Repo, error) { return s.Roots.Read(ctx, key, branches, runs) })
 	if out.Repo = read; err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrNotFound) { // not found: no longer served
 		s.Log.Error("reading roots", "repository", repo.FullName(), "error", err)
+		out.err = err
 		out.Problems = append(out.Problems, "Cannot read the repository. The server log has the reason.")
 	}
 	return out

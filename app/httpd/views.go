@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/note"
@@ -75,7 +76,8 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 		return nil, err
 	}
 	s.addUndeclared(r, &page)
-	page.Gates, err = s.waiting(r, newest)
+	gates, err := s.waiting(r, newest)
+	page.Gates = shownGates(gates)
 	return page, err
 }
 
@@ -139,7 +141,7 @@ func envOf(n facts.ListedRun, applied store.Run) web.Env {
 }
 
 // waiting are the gates that the newest runs and repairs wait at. Those runs alone are read whole.
-func (s *Server) waiting(r *http.Request, newest []facts.ListedRun) ([]web.Gate, error) {
+func (s *Server) waiting(r *http.Request, newest []facts.ListedRun) ([]waitingGate, error) {
 	runs := slices.DeleteFunc(slices.Clone(newest), func(n facts.ListedRun) bool { return !n.Waits })
 	repos, err := s.reposByKey(r.Context())
 	if err != nil {
@@ -149,7 +151,7 @@ func (s *Server) waiting(r *http.Request, newest []facts.ListedRun) ([]web.Gate,
 	if err != nil {
 		return nil, err
 	}
-	ids, gates := make([]int64, len(runs)), make([][]web.Gate, len(runs))
+	ids, gates := make([]int64, len(runs)), make([][]waitingGate, len(runs))
 	for i, n := range runs {
 		ids[i] = n.ID
 	}
@@ -157,7 +159,7 @@ func (s *Server) waiting(r *http.Request, newest []facts.ListedRun) ([]web.Gate,
 		i := slices.Index(ids, run.ID)
 		shown := shownRun{row: runs[i].Run, repo: repos[runs[i].RepoKey], a: run.Apply, rep: reportOf(run), url: runURL(run.ID), pulls: pulls[run.ID]}
 		shown.hasButtons = s.hasSignIn(shown.repo)
-		gates[i] = shown.waits()
+		gates[i] = shown.waitingAs(api.RunGate)
 	})
 	repairs, repairsErr := s.waitingRepairs(r.Context(), repos, newest)
 	return append(slices.Concat(gates...), repairs...), errors.Join(err, repairsErr)
@@ -180,11 +182,12 @@ func (s *Server) gates(r *http.Request) (web.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	page := web.Gates{Frame: s.frame(r, "Waiting gates", "gates")}
-	if _, page.PullGates, err = s.openPulls(r, repos); err != nil {
+	_, ofPulls, err := s.openPulls(r, repos)
+	if err != nil {
 		return nil, err
 	}
-	page.Gates, err = s.waiting(r, newest)
+	ofRuns, err := s.waiting(r, newest)
+	page := web.Gates{Frame: s.frame(r, "Waiting gates", "gates"), Gates: shownGates(ofRuns), PullGates: shownGates(ofPulls)}
 	words := filterOf(r)
 	other := func(g web.Gate) bool { return !words.matches(g.Pulls, g.Title, g.Repo, g.Env, g.Op, g.Name, g.Digest) }
 	page.Gates, page.PullGates = slices.DeleteFunc(page.Gates, other), slices.DeleteFunc(page.PullGates, other)

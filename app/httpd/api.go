@@ -1,0 +1,115 @@
+package httpd
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/go-chi/chi/v5"
+
+	"github.com/chant-bot/chant/app/internal/server/api"
+	"github.com/chant-bot/chant/app/internal/server/signin"
+	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+func (s *Server) apiRoutes(r chi.Router) {
+	r.Use(pageHeaders)
+	r.NotFound(func(w http.ResponseWriter, _ *http.Request) {
+		sendJSON(w, http.StatusNotFound, api.Error{Code: "not-found", Message: "no such route; see " + s.API.URL(api.Prefix+"/openapi.yaml")})
+	})
+	r.MethodNotAllowed(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Allow", http.MethodGet)
+		sendJSON(w, http.StatusMethodNotAllowed, api.Error{Code: "method-not-allowed", Message: "the API is read-only; use GET"})
+	})
+	list := func(filters ...string) []string {
+		return slices.Concat([]string{"forge", "repository"}, filters, []string{"limit", "cursor"})
+	}
+	r.Get("/openapi.yaml", s.apiDocument)
+	r.Get("/repositories", call(s, list(), s.selected, s.apiRepositories))
+	r.Get("/roots", call(s, list("env"), s.selected, s.apiRoots))
+	r.Get("/runs", call(s, list("env", "status"), s.selected, s.apiRuns))
+	r.Get("/runs/{id}", call(s, []string{"forge"}, s.selectedRun, s.apiRun))
+	r.Get("/gates", call(s, list("env"), s.selected, s.apiGates))
+	r.Get("/drift", call(s, list("env"), s.selected, s.apiDrift))
+}
+
+// call sends what view returns, if the parameters are valid and the rule allows it.
+func call[T any](s *Server, parameters []string, check func(*api.Query) rule, view func(*http.Request, *api.Query) (T, error)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		var body T
+		q, err := api.ParseQuery(r.URL, parameters)
+		if err == nil {
+			r, err = s.allowCall(r, &q, s.concealed(check(&q)))
+		}
+		if err == nil {
+			body, err = view(r, &q)
+		}
+		if err != nil {
+			s.failCall(w, r, err)
+			return
+		}
+		sendJSON(w, http.StatusOK, body)
+	}
+}
+
+func (s *Server) apiDocument(w http.ResponseWriter, r *http.Request) {
+	if _, err := api.ParseQuery(r.URL, nil); err != nil {
+		s.failCall(w, r, err)
+		return
+	}
+	w.Header().Set("Content-Type", "application/yaml")
+	fmt.Fprint(w, s.API.Document())
+}
+
+func sendJSON[T any](w http.ResponseWriter, status int, body T) {
+	text, err := json.Marshal(body)
+	if err != nil { // a stored time is out of range
+		status = http.StatusInternalServerError
+		text = []byte(`{"code":"internal","message":"cannot encode the response"}`)
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	fmt.Fprintf(w, "%s\n", text)
+}
+
+// failCall never sends the text of a fault, which may name a repository.
+func (s *Server) failCall(w http.ResponseWriter, r *http.Request, err error) {
+	send := func(status int, code, message string) {
+		if status == http.StatusUnauthorized {
+			w.Header().Set("WWW-Authenticate", `Bearer realm="chant"`)
+		}
+		sendJSON(w, status, api.Error{Code: code, Message: message})
+	}
+	bad, isBad := errors.AsType[*api.Error](err)
+	limited, isLimited := errors.AsType[*forges.RateLimited](err)
+	switch {
+	case isBad:
+		sendJSON(w, http.StatusBadRequest, bad)
+	case errors.Is(err, signin.ErrAnonymous):
+		send(http.StatusUnauthorized, "unauthenticated", "send your forge token or pages.token in the header Authorization: Bearer TOKEN")
+	case errors.Is(err, signin.ErrBadToken):
+		send(http.StatusUnauthorized, "unauthenticated", "the token is invalid, expired or revoked")
+	case errors.Is(err, signin.ErrScope):
+		send(http.StatusForbidden, "insufficient-scope", "the token needs the scope read_api on GitLab, or read:repository on Forgejo and Gitea")
+	case isLimited:
+		w.Header().Set("Retry-After", fmt.Sprint(int(max(1, math.Ceil(time.Until(limited.Until).Seconds())))))
+		send(http.StatusServiceUnavailable, "rate-limited", "the forge's rate limit is reached; try again after the seconds in Retry-After")
+	case errors.Is(err, errUnchecked):
+		s.Log.Warn("cannot check a token's access", "path", r.URL.Path, "error", err)
+		send(http.StatusServiceUnavailable, "unavailable", "the forge did not confirm the token's access; try again in a minute")
+	case errors.Is(err, errRootsUnread):
+		send(http.StatusServiceUnavailable, "unavailable", err.Error())
+	case errors.Is(err, errNoAccess), errors.Is(err, store.ErrNotFound):
+		send(http.StatusNotFound, "not-found", "it does not exist, or the token cannot read its repository")
+	default:
+		if r.Context().Err() == nil {
+			s.Log.Error("answering a request to the API", "path", r.URL.Path, "error", err)
+		}
+		send(http.StatusInternalServerError, "internal", "something went wrong; see the server log")
+	}
+}

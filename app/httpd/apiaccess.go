@@ -1,0 +1,118 @@
+package httpd
+
+import (
+	"context"
+	"crypto/subtle"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/server/api"
+	"github.com/chant-bot/chant/app/internal/server/signin"
+	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// allowCall is allow for the API. It returns the request with its viewer.
+func (s *Server) allowCall(r *http.Request, q *api.Query, check rule) (*http.Request, error) {
+	v := &viewer{permissions: map[string]forges.Permission{}}
+	if err := s.identify(r, q.Forge, v); err != nil {
+		return r, err
+	}
+	return r.WithContext(context.WithValue(r.Context(), viewerKey{}, v)), check(r, v)
+}
+
+// identify ignores sessions. A token counts even on loopback, where its sender could do without one.
+func (s *Server) identify(r *http.Request, host string, v *viewer) error {
+	header := r.Header.Get("Authorization")
+	scheme, secret, _ := strings.Cut(header, " ")
+	secret = strings.TrimSpace(secret)
+	is := func(token []byte) bool {
+		return len(token) > 0 && subtle.ConstantTimeCompare([]byte(secret), token) == 1
+	}
+	bearer := strings.EqualFold(scheme, "Bearer")
+	// chant's own tokens must not reach a forge.
+	switch {
+	case host != "" && !s.API.Tokens.Serves(host):
+		return api.BadParameter("forge", "want the host of a forge of this server, such as github.com")
+	case bearer && is(s.PagesToken), s.isOperator(r) && (header == "" || len(s.PagesToken) > 0):
+		v.operator = true
+		return nil
+	case !bearer || secret == "" || is(s.ReportsToken):
+		return signin.ErrAnonymous
+	}
+	token, err := s.API.Tokens.Check(r.Context(), host, secret)
+	if errors.Is(err, signin.ErrWhichForge) {
+		return api.BadParameter("forge", "this server has several forges; give the host of the one that issued the token")
+	}
+	if err != nil {
+		return fmt.Errorf("%w: %w", errUnchecked, err)
+	}
+	v.token = token
+	return nil
+}
+
+// narrow limits a viewer to the repositories that a query selects, and returns those.
+func (s *Server) narrow(r *http.Request, v *viewer, q *api.Query) ([]store.Repo, error) {
+	repos, err := s.Repos.List(r.Context())
+	repos = slices.DeleteFunc(repos, func(repo store.Repo) bool { return !q.HasRepository(repo.Repo) })
+	v.only = map[string]bool{}
+	for _, repo := range repos {
+		v.only[repo.Key()] = true
+	}
+	return repos, err
+}
+
+// selected is the rule of a list. Unlike filtered, it fails if the forge does not answer: a program would not notice a gap.
+func (s *Server) selected(q *api.Query) rule {
+	return func(r *http.Request, v *viewer) error {
+		repos, err := s.narrow(r, v, q)
+		if err != nil {
+			return err
+		}
+		if v.hasAccount() {
+			s.askAbout(r, v, repos)
+		}
+		if v.unchecked != nil {
+			return fmt.Errorf("%w: %w", errUnchecked, v.unchecked)
+		}
+		if q.Repository != "" && !slices.ContainsFunc(repos, func(repo store.Repo) bool { return v.reads(repo.Key()) }) {
+			return errNoAccess
+		}
+		return nil
+	}
+}
+
+func (s *Server) selectedRun(q *api.Query) rule {
+	return func(r *http.Request, v *viewer) error {
+		if _, err := pathID(r); err != nil {
+			return api.BadParameter("id", "want a positive number")
+		}
+		if _, err := s.narrow(r, v, q); err != nil {
+			return err
+		}
+		return s.readerOf(s.repoOfRun)(r, v)
+	}
+}
+
+// concealed makes a refusal the same for what is unknown and what is unreadable. Only the latter
+// makes a rule ask the forge, so an outage or a rate limit would tell them apart. Before either is
+// refused, the forge must therefore answer for every repository.
+func (s *Server) concealed(check rule) rule {
+	return func(r *http.Request, v *viewer) error {
+		err := check(r, v)
+		refused := errors.Is(err, store.ErrNotFound) || errors.Is(err, errNoAccess) || errors.Is(err, errUnchecked)
+		if !refused || !v.hasAccount() {
+			return err
+		}
+		if err := s.filtered(r, v); err != nil {
+			return err
+		}
+		if v.unchecked != nil {
+			return fmt.Errorf("%w: %w", errUnchecked, v.unchecked)
+		}
+		return check(r, v)
+	}
+}

@@ -1,0 +1,76 @@
+package httpd
+
+import (
+	"cmp"
+	"errors"
+	"net/http"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/server/api"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+func (s *Server) apiRepositories(r *http.Request, q *api.Query) (api.Page[api.Repository], error) {
+	repos, err := s.readableRepos(r)
+	items := make([]api.Repository, len(repos))
+	for i, repo := range repos {
+		items[i] = api.Repository{RepositoryRef: apiRef(repo), URL: repo.HTMLURL, DefaultBranch: note.Plain(repo.DefaultBranch)}
+	}
+	return api.PageOf(q, items), err
+}
+
+func (s *Server) apiDrift(r *http.Request, q *api.Query) (api.Page[api.Drift], error) {
+	repos, reposErr := s.readableRepos(r)
+	newest, runsErr := s.allNewestRuns(r)
+	checks, err := s.Facts.AllDrift(r.Context(), newest)
+	var items []api.Drift
+	for _, repo := range repos {
+		for _, d := range checks[repo.Key()] {
+			if q.HasEnv(d.Env) {
+				items = append(items, api.Drift{
+					Place: apiPlace(repo, d.Env, d.Member), Commit: d.Commit, CheckedAt: d.CheckedAt.UTC(), CorrectedAt: d.CorrectedAt.UTC(),
+					Drifted: apiNames(d.Roots), InSync: apiNames(d.InSync), Error: note.Plain(d.Error), RunID: d.RunID,
+				})
+			}
+		}
+	}
+	return api.PageOf(q, items), errors.Join(reposErr, runsErr, err)
+}
+
+func (s *Server) apiGates(r *http.Request, q *api.Query) (api.Page[api.Gate], error) {
+	repos, reposErr := s.readableRepos(r)
+	newest, runsErr := s.allNewestRuns(r)
+	_, ofPulls, pullsErr := s.openPulls(r, repos)
+	ofRuns, err := s.waiting(r, newest)
+	byRepo := map[string][]waitingGate{}
+	for _, g := range slices.Concat(ofPulls, ofRuns) {
+		if q.HasEnv(g.at.Env) {
+			byRepo[g.at.RepoKey] = append(byRepo[g.at.RepoKey], g)
+		}
+	}
+	var items []api.Gate
+	for _, repo := range repos {
+		for _, g := range byRepo[repo.Key()] {
+			items = append(items, s.apiGate(repo, g))
+		}
+	}
+	return api.PageOf(q, items), errors.Join(reposErr, runsErr, pullsErr, err)
+}
+
+func (s *Server) apiGate(repo store.Repo, g waitingGate) api.Gate {
+	out := api.Gate{
+		Place: apiPlace(repo, g.at.Env, g.at.Member), Kind: g.kind, Op: note.Plain(g.Op), Name: note.Plain(g.Name), Title: note.Plain(g.Title),
+		Digest: g.Digest, Shut: note.Plain(g.Shut), Pulls: apiPulls(g.Pulls), RunID: g.runID, Since: g.Since.UTC(), URL: s.API.URL(cmp.Or(g.RunURL, g.PlanURL)),
+	}
+	if g.Shut == "" {
+		out.Approve = note.Plain(g.Approve)
+	}
+	if out.Approve != "" && g.SignFlags != "" {
+		out.Approve += note.Plain(g.SignFlags) + " --approver <you>"
+	}
+	if w := g.Weight; w != nil {
+		out.Changes = &api.Changes{Create: w.Create, Update: w.Update, Replace: w.Replace, Delete: w.Destroy}
+	}
+	return out
+}

@@ -1,0 +1,30 @@
+package httpd
+
+import (
+	"github.com/chant-bot/chant/app/internal/server/api"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// waitingGate is a gate in a list, with what identifies it in the API.
+type waitingGate struct {
+	web.Gate
+
+	at    store.RunTarget
+	kind  api.GateKind
+	runID int64 // 0 unless a run waits
+}
+
+func (s shownRun) waitingAs(kind api.GateKind) (gates []waitingGate) {
+	for _, g := range s.waits() {
+		gates = append(gates, waitingGate{Gate: g, at: s.row.RunTarget, kind: kind, runID: s.row.ID})
+	}
+	return gates
+}
+
+func shownGates(waiting []waitingGate) (gates []web.Gate) {
+	for _, g := range waiting {
+		gates = append(gates, g.Gate)
+	}
+	return gates
+}
