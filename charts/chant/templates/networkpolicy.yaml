@@ -15,29 +15,5 @@ spec:
       from: {{- toYaml . | nindent 8 }}
       {{- end }}
   egress:
-    - ports:
-        - port: 53
-          protocol: UDP
-        - port: 53
-          protocol: TCP
-    # Forges, providers and clouds. Cloud metadata addresses are excluded, because
-    # repository code shares this network.
-    - ports:
-        - port: 443
-          protocol: TCP
-      to:
-        - ipBlock:
-            cidr: 0.0.0.0/0
-            except: [169.254.0.0/16]
-        - ipBlock:
-            cidr: ::/0
-            except: ["fd00:ec2::/32", "fe80::/10"]
-    {{- if .Values.database.url }}
-    - ports:
-        - port: {{ .Values.database.port }}
-          protocol: TCP
-    {{- end }}
-    {{- with .Values.networkPolicy.egress }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+    {{- include "chant.egress" . | nindent 4 }}
 {{- end }}
