@@ -7,19 +7,94 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
 	"go.yaml.in/yaml/v3"
 
 	"github.com/chant-bot/chant/app/config"
 )
 
-// secretFile is a key of the secret that the chart mounts.
-var secretFile = regexp.MustCompile(`/etc/chant/secrets/([\w.-]+)`)
+// secretFile is a key of a secret that the chart mounts.
+var secretFile = regexp.MustCompile(`(/etc/chant/(?:secrets|pools/[\w-]+))/[\w.-]+`)
+
+// manifest has the fields of the chart's objects that the tests read.
+type manifest struct {
+	Kind     string
+	Metadata struct{ Name string }
+	Data     map[string]string
+	Spec     struct {
+		Replicas    *int
+		Selector    map[string]any
+		PodSelector map[string]any `yaml:"podSelector"`
+		Template    struct {
+			Metadata struct{ Labels map[string]string }
+			Spec     struct {
+				Account    string `yaml:"serviceAccountName"`
+				Containers []container
+				Volumes    []struct {
+					Secret struct {
+						Name string `yaml:"secretName"`
+					}
+				}
+			}
+		}
+	}
+}
+
+type container struct {
+	Env    []struct{ Name, Value string }
+	Mounts []struct {
+		Path string `yaml:"mountPath"`
+	} `yaml:"volumeMounts"`
+}
+
+func (c container) variables() map[string]string {
+	vars := map[string]string{}
+	for _, v := range c.Env {
+		vars[v.Name] = v.Value
+	}
+	return vars
+}
+
+// mount moves a configuration's paths to a directory that has only the container's secrets.
+func (c container) mount(t *testing.T, text string) string {
+	t.Helper()
+	root := t.TempDir()
+	for _, file := range secretFile.FindAllStringSubmatch(text, -1) {
+		for _, mount := range c.Mounts {
+			if mount.Path != file[1] {
+				continue
+			}
+			if err := errors.Join(os.MkdirAll(root+file[1], 0o700), os.WriteFile(root+file[0], []byte("-----BEGIN SECRET-----"), 0o600)); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	return strings.NewReplacer("/etc/chant/", root+"/etc/chant/", "/var/lib/chant/", root+"/var/lib/chant/").Replace(text)
+}
+
+// selects reports whether an object's selector, if it has one, matches the pods of a workload.
+func (m manifest) selects(workload manifest) bool {
+	selector := m.Spec.Selector
+	if selector == nil {
+		selector = m.Spec.PodSelector
+	}
+	if labels, ok := selector["matchLabels"].(map[string]any); ok {
+		selector = labels
+	}
+	for label, value := range selector {
+		if workload.Spec.Template.Metadata.Labels[label] != value {
+			return false
+		}
+	}
+	return selector != nil
+}
 
 // What the chart renders, as recorded in charts/testdata, is a configuration that
-// the server starts with.
+// each pod starts with.
 func TestTheChartWritesAConfigurationThatLoads(t *testing.T) {
 	t.Parallel()
 	rendered, err := filepath.Glob("../../charts/testdata/*.golden.yaml")
@@ -27,32 +102,79 @@ func TestTheChartWritesAConfigurationThatLoads(t *testing.T) {
 		t.Fatalf("%d renderings, %v", len(rendered), err)
 	}
 	for _, path := range rendered {
-		t.Run(filepath.Base(path), func(t *testing.T) {
-			t.Parallel()
-			text := renderedConfig(t, path)
-			secrets := t.TempDir()
-			for _, key := range secretFile.FindAllStringSubmatch(text, -1) {
-				if err := os.WriteFile(filepath.Join(secrets, key[1]), []byte("-----BEGIN SECRET-----"), 0o600); err != nil {
-					t.Fatal(err)
+		name, _, _ := strings.Cut(filepath.Base(path), ".")
+		objects := manifests(t, path)
+		shared := renderedConfig(t, objects)
+		for _, workload := range workloads(t, objects) {
+			t.Run(name+"/"+workload.Metadata.Name, func(t *testing.T) {
+				t.Parallel()
+				pod := workload.Spec.Template.Spec.Containers[0]
+				text, vars := pod.mount(t, shared), pod.variables()
+				if name == "setup" {
+					awaitsSetup(t, text)
+					return
 				}
+				c, err := load(t, text, vars, nil)
+				if err != nil {
+					t.Fatalf("%v\n%s", err, text)
+				}
+				if c.OnLoopback() || c.Pages.Token.IsZero() {
+					t.Error("nobody reaches the server, or everybody reads its pages")
+				}
+				if (name == "sqlite") != c.DBPassword.IsZero() {
+					t.Errorf("database %q, its password is set: %v", c.Database, !c.DBPassword.IsZero())
+				}
+				if c.Pool != vars["CHANT_POOL"] {
+					t.Errorf("the pool is %q with the variables %v", c.Pool, vars)
+				}
+			})
+		}
+	}
+}
+
+func TestTheChartKeepsPoolsApart(t *testing.T) {
+	t.Parallel()
+	objects := manifests(t, "../../charts/testdata/pools.golden.yaml")
+	type pods struct {
+		Pool, Account       string
+		Replicas            any
+		Secrets, SelectedBy []string
+	}
+	got := map[string]pods{}
+	for _, workload := range workloads(t, objects) {
+		spec := workload.Spec.Template.Spec
+		p := pods{Pool: spec.Containers[0].variables()["CHANT_POOL"], Account: spec.Account}
+		if workload.Spec.Replicas != nil {
+			p.Replicas = *workload.Spec.Replicas
+		}
+		for _, volume := range spec.Volumes {
+			if volume.Secret.Name != "" {
+				p.Secrets = append(p.Secrets, volume.Secret.Name)
 			}
-			text = strings.ReplaceAll(text, "/etc/chant/secrets/", secrets+"/")
-			text = strings.ReplaceAll(text, "/var/lib/chant/", t.TempDir()+"/")
-			if strings.Contains(path, "setup") {
-				awaitsSetup(t, text)
-				return
+		}
+		for _, object := range objects {
+			if object.selects(workload) {
+				p.SelectedBy = append(p.SelectedBy, object.Kind+"/"+object.Metadata.Name)
 			}
-			c, err := load(t, text, nil, nil)
-			if err != nil {
-				t.Fatalf("%v\n%s", err, text)
-			}
-			if c.OnLoopback() || c.Pages.Token.IsZero() {
-				t.Error("nobody reaches the server, or everybody reads its pages")
-			}
-			if store := strings.Contains(path, "postgresql"); store == c.DBPassword.IsZero() {
-				t.Errorf("database %q, its password is set: %v", c.Database, !c.DBPassword.IsZero())
-			}
-		})
+		}
+		got[workload.Metadata.Name] = p
+	}
+	want := map[string]pods{
+		"chant": {
+			Pool: "none", Account: "chant", Replicas: 1, Secrets: []string{"chant"},
+			SelectedBy: []string{"NetworkPolicy/chant", "Service/chant", "StatefulSet/chant"},
+		},
+		"chant-pool-default": {
+			Pool: "default", Account: "chant-pool-default", Secrets: []string{"chant", "chant-dev"},
+			SelectedBy: []string{"NetworkPolicy/chant-pool-default", "Deployment/chant-pool-default"},
+		},
+		"chant-pool-prod": {
+			Pool: "prod", Account: "chant-pool-prod", Replicas: 0, Secrets: []string{"chant", "chant-prod"},
+			SelectedBy: []string{"NetworkPolicy/chant-pool-prod", "Deployment/chant-pool-prod"},
+		},
+	}
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Error(diff)
 	}
 }
 
@@ -77,21 +199,38 @@ func TestTheImageStartsWithTheSetupPage(t *testing.T) {
 	awaitsSetup(t, string(text))
 }
 
-func renderedConfig(t *testing.T, path string) string {
+func manifests(t *testing.T, path string) []manifest {
 	t.Helper()
 	data, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
+	var objects []manifest
 	for documents := yaml.NewDecoder(bytes.NewReader(data)); ; {
-		var d struct{ Data map[string]string }
-		if err := documents.Decode(&d); errors.Is(err, io.EOF) {
-			t.Fatalf("%s has no chant.yaml", path)
+		var m manifest
+		if err := documents.Decode(&m); errors.Is(err, io.EOF) {
+			return objects
 		} else if err != nil {
 			t.Fatal(err)
 		}
-		if text := d.Data["chant.yaml"]; text != "" {
-			return text
-		}
+		objects = append(objects, m)
 	}
+}
+
+func workloads(t *testing.T, objects []manifest) []manifest {
+	t.Helper()
+	found := slices.DeleteFunc(slices.Clone(objects), func(m manifest) bool { return len(m.Spec.Template.Spec.Containers) == 0 })
+	if len(found) == 0 {
+		t.Fatal("the chart renders no pod")
+	}
+	return found
+}
+
+func renderedConfig(t *testing.T, objects []manifest) string {
+	t.Helper()
+	i := slices.IndexFunc(objects, func(m manifest) bool { return m.Data["chant.yaml"] != "" })
+	if i < 0 {
+		t.Fatal("the chart renders no chant.yaml")
+	}
+	return objects[i].Data["chant.yaml"]
 }

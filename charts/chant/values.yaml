@@ -70,3 +70,31 @@ networkPolicy:
 nodeSelector: {}
 tolerations: []
 affinity: {}
+
+# Workers, by the name of their pool. Each pool gets a Deployment and a service account. Every name
+# in config.pools but default needs an entry. With an entry for default, the StatefulSet runs no plans
+# or applies. Pools need database.url and config.setupKey.
+pools: {}
+#  prod:
+#    # The pool's workers run elsewhere, and the chart creates nothing for it. Allows no other key.
+#    external: false
+#    # null: Kubernetes starts one, and upgrades leave the number to an autoscaler.
+#    replicas: null
+#    # An existing Secret that only this pool mounts. config refers to its keys as /etc/chant/pools/prod/KEY.
+#    secretName: ""
+#    serviceAccount:
+#      # The top-level annotations do not apply to a pool.
+#      annotations: {}
+#    podLabels: {}
+#    networkPolicy:
+#      # Who may reach /metrics, as NetworkPolicyPeers; empty: nobody.
+#      metricsFrom: []
+#      # Egress rules beside those of the top-level networkPolicy.
+#      egress: []
+#    # The volume of each worker, which is deleted with its pod. A missing key has the top-level value.
+#    storage: {size: 20Gi, className: ""}
+#    # Each of these replaces the top-level value, which applies if the key is missing.
+#    resources: {}
+#    nodeSelector: {}
+#    tolerations: []
+#    affinity: {}

@@ -9,6 +9,10 @@ app.kubernetes.io/instance: {{ .Release.Name }}
 
 {{- define "chant.labels" -}}
 {{ include "chant.selector" . }}
+{{ include "chant.origin" . }}
+{{- end }}
+
+{{- define "chant.origin" -}}
 app.kubernetes.io/managed-by: {{ .Release.Service }}
 helm.sh/chart: {{ .Chart.Name }}-{{ .Chart.Version }}
 {{- end }}
@@ -51,6 +55,7 @@ landlock
 {{- if and (not $forge) (gt (int .Values.replicas) 1) (not .Values.config.setupKey) }}
 {{- fail "set config.setupKey to a file: reference: replicas must share the key of the setup page's settings" }}
 {{- end }}
+{{- include "chant.validatePools" . }}
 {{- end }}
 
 {{- /* chant.yaml: what is configured, and what follows from how the pod is made. */ -}}

@@ -3,6 +3,9 @@ The spec of every pod, so that all have the same security context and sandbox. I
   root            the chart's context
   serviceAccount  its name
   own             the values with resources, nodeSelector, tolerations and affinity
+  pool            the setting pool, if any
+  poolSecret      the name of the pool's Secret, if any
+  storage         the size and class of the state volume, unless a StatefulSet adds it
 */ -}}
 {{- define "chant.podSpec" -}}
 {{- with .root -}}
@@ -30,6 +33,10 @@ containers:
     env:
       - name: CHANT_CONFIG # for chant replay and the like inside the container too
         value: /etc/chant/chant.yaml
+      {{- with $.pool }}
+      - name: CHANT_POOL
+        value: {{ quote . }}
+      {{- end }}
     ports:
       - name: http
         containerPort: 8080
@@ -74,7 +81,19 @@ containers:
         mountPath: /etc/chant/secrets
         readOnly: true
       {{- end }}
+      {{- if $.poolSecret }}
+      {{- /* The path has the pool's name, so that an environment in the wrong pool finds no keys. */}}
+      - name: pool-secrets
+        mountPath: /etc/chant/pools/{{ $.pool }}
+        readOnly: true
+      {{- end }}
 volumes:
+  {{- with $.storage }}
+  - name: state
+    ephemeral:
+      volumeClaimTemplate:
+        spec: {{- include "chant.claimSpec" . | nindent 10 }}
+  {{- end }}
   - name: tmp
     emptyDir: {}
   - name: config
@@ -84,6 +103,12 @@ volumes:
   - name: secrets
     secret:
       secretName: {{ .Values.secretName }}
+      defaultMode: 0440
+  {{- end }}
+  {{- with $.poolSecret }}
+  - name: pool-secrets
+    secret:
+      secretName: {{ quote . }}
       defaultMode: 0440
   {{- end }}
 {{- with $.own.nodeSelector }}

@@ -17,7 +17,8 @@ spec:
       annotations:
         checksum/config: {{ include "chant.config" . | sha256sum }}
     spec:
-      {{- include "chant.podSpec" (dict "root" . "serviceAccount" (include "chant.name" .) "own" .Values) | nindent 6 }}
+      {{- $pool := hasKey (.Values.pools | default dict) "default" | ternary "none" "" }}
+      {{- include "chant.podSpec" (dict "root" . "serviceAccount" (include "chant.name" .) "own" .Values "pool" $pool) | nindent 6 }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

@@ -72,6 +72,53 @@ func (n namespace) createPod() (string, error) {
 	return n.run(fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Pod","metadata":{"name":"chant-0"},"spec":%s}`, text), "kubectl", "create", "-f", "-")
 }
 
+// createWorker does the work of the Deployment controller.
+func (n namespace) createWorker(deployment string) (string, error) {
+	n.t.Helper()
+	spec := n.cluster.Kubectl(n.t, "-n", n.name, "get", "deployment", deployment, "-o", "jsonpath={.spec.template.spec}")
+	return n.run(fmt.Appendf(nil, `{"apiVersion":"v1","kind":"Pod","metadata":{"generateName":"worker-"},"spec":%s}`, spec), "kubectl", "create", "-f", "-")
+}
+
+// upgradesToPools adds pools to a release, and then scales one as an autoscaler does.
+func (n namespace) upgradesToPools() {
+	n.t.Helper()
+	expect := func(want string, args ...string) {
+		n.t.Helper()
+		if got := n.cluster.Kubectl(n.t, append([]string{"-n", n.name, "get"}, args...)...); strings.TrimSpace(got) != want {
+			n.t.Errorf("%v: got %q, want %q", args, got, want)
+		}
+	}
+	const pool = `jsonpath={.spec.template.spec.containers[0].env[?(@.name=="CHANT_POOL")].value}`
+	n.helm("install", "chant", charts+"chant", "-f", values+"sqlite.values.yaml", "--set", "storage.className=fast")
+	upgrade := []string{"upgrade", "chant", charts + "chant", "-f", values + "pools.values.yaml"}
+	n.helm(upgrade...)
+	expect("none", "statefulset", "chant", "-o", pool)
+	if out, err := n.createWorker("chant-pool-prod"); err != nil {
+		n.t.Errorf("creating a worker: %v\n%s", err, out)
+	}
+	n.cluster.Kubectl(n.t, "-n", n.name, "scale", "deployment", "chant-pool-default", "--replicas=5")
+	n.helm(slices.Concat(upgrade, []string{"--set", "image.tag=1.2.4"})...)
+	expect("5 0", "deployments", "-o", "jsonpath={.items[*].spec.replicas}")
+
+	n.helm("upgrade", "chant", charts+"chant", "-f", values+"sqlite.values.yaml", "--set", "storage.className=fast",
+		"--set", "database.url=postgres://chant@db/chant,config.setupKey=file:/etc/chant/secrets/setup-key",
+		"--set-json", `pools={"1":{}}`, "--set-json", `config.pools=[{"name":"1","repositories":["acme/infra"]}]`)
+	expect("", "statefulset", "chant", "-o", pool)
+	expect("chant-pool-1", "deployments", "-o", "jsonpath={.items[*].metadata.name}")
+}
+
+// shortensNames installs pools whose names differ only after the 63rd character.
+func (n namespace) shortensNames() {
+	n.t.Helper()
+	long := strings.Repeat("p", 31)
+	n.helm("install", strings.Repeat("r", 53), charts+"chant", "-f", values+"pools.values.yaml", "--set", fmt.Sprintf(
+		"pools.%[1]sa.replicas=1,pools.%[1]sb.replicas=1,config.pools[3].name=%[1]sa,config.pools[4].name=%[1]sb", long))
+	names := strings.Fields(n.cluster.Kubectl(n.t, "-n", n.name, "get", "deployments", "-o", "jsonpath={.items[*].metadata.name}"))
+	if len(names) != 4 || slices.ContainsFunc(names, func(name string) bool { return len(name) > 63 }) {
+		n.t.Errorf("deployments: %v", names)
+	}
+}
+
 // upgradesKeepTheSandbox leaves isolation out of the values after each change of it.
 func (n namespace) upgradesKeepTheSandbox() {
 	n.t.Helper()
@@ -118,7 +165,7 @@ func TestChart(t *testing.T) {
 			}
 		})
 	}
-	for _, name := range []string{"postgresql", "setup", "sqlite"} {
+	for _, name := range []string{"pools", "postgresql", "setup", "sqlite"} {
 		t.Run("known-fields-"+name, func(t *testing.T) {
 			t.Parallel()
 			n := newNamespace(t, cluster, "privileged")
@@ -131,6 +178,14 @@ func TestChart(t *testing.T) {
 	t.Run("sandbox", func(t *testing.T) {
 		t.Parallel()
 		newNamespace(t, cluster, "privileged").upgradesKeepTheSandbox()
+	})
+	t.Run("pools", func(t *testing.T) {
+		t.Parallel()
+		newNamespace(t, cluster, "restricted").upgradesToPools()
+	})
+	t.Run("long-names", func(t *testing.T) {
+		t.Parallel()
+		newNamespace(t, cluster, "restricted").shortensNames()
 	})
 	t.Run("upgrade", func(t *testing.T) {
 		t.Parallel()
