@@ -25,7 +25,7 @@ func TestOnlyCrashesCountAgainstRunningJobs(t *testing.T) {
 				execute(t, d, `UPDATE river_job SET attempted_by = '{gone}'`)
 			}
 			if step.crash {
-				execute(t, d, `INSERT INTO replicas VALUES ('gone', 0)`)
+				execute(t, d, `INSERT INTO replicas (id, seen_at) VALUES ('gone', 0)`)
 			}
 			r := replica(t, d)
 			if step.onTrial {

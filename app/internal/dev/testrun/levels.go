@@ -162,6 +162,8 @@ var declared = levels{
 			"TestAGroupWhoseServerIsKilledEndsOnce/between_the_states",
 			// PostgreSQL. The other tests of the server use SQLite.
 			"TestAnotherReplicaFinishesTheApplyOfOneThatStops",
+			"TestASharedPlanEqualsThatOfOneMachine",
+			"TestEachPoolRunsOnlyItsOwnJobs",
 		},
 		"app/internal/kinds/cfn": {
 			"TestAnArtifactAndAStackReachMoto",
@@ -323,10 +325,12 @@ var declared = levels{
 			"TestARoundIsOpenedByWhoMayWhenItApplies",
 			"TestARoundThatIsRevokedWhileItRunsStopsAndAsksAgain",
 			"TestARoundThatWasAskedIsAskedWithoutADatabase",
+			"TestARunTakenOverBetweenWavesStartsNoMoreOfItsPlan",
 			"TestASecretThatIsReadIsShownNowhere",
 			"TestAServerKilledBetweenPassesCarriesTheNextOneOn",
 			"TestAStateThatOnlyAnotherMachineHasIsNotMadeAgain",
 			"TestAStepOnALostMachineWaitsForAPerson",
+			"TestAStoppingServerRecordsAnApplyWhoseLastStepEnds",
 			"TestAWaveIsNotOpenedByWhoALaterMergeTookOffTheList",
 			"TestAnApplyOutlastsAServerThatWasToldToStop",
 			"TestAnApplyThatFailedIsCarriedOnUnderTheApprovalItHad",
