@@ -13,7 +13,7 @@ func (w *world) crashed(kind, queue, args string, before int) {
 	w.t.Helper()
 	db := must(w.t)(sql.Open("sqlite", "file:"+w.watch.Database)).(*sql.DB)
 	defer db.Close()
-	must(w.t)(db.ExecContext(w.ctx, `INSERT INTO replicas VALUES ('crashed', 0)`))
+	must(w.t)(db.ExecContext(w.ctx, `INSERT INTO replicas (id, seen_at) VALUES ('crashed', 0)`))
 	must(w.t)(db.ExecContext(w.ctx, `INSERT INTO river_job (kind, queue, state, attempt, max_attempts, args, metadata)
 		VALUES ($1, $2, 'running', 1, 25, jsonb_set($3, '$.repo', (SELECT repo_key FROM subjects LIMIT 1)), jsonb($4))`,
 		kind, queue, args, fmt.Sprintf(`{"crashes": %d, "onTrial": true}`, before)))
