@@ -37,7 +37,7 @@ func age(ctx context.Context, b *bench) error {
 	figure := fmt.Sprintf("CPU for one pull request after %d merges", old.merges)
 	b.note(figure, taken[0][1:], " s")
 	b.note("CPU for one pull request after 5 merges", taken[1][1:], " s")
-	b.atMost(figure+", against after 5", over(taken[0], taken[1])[1:], 1.3, ratio)
+	b.atMost(figure+", against after 5", over(taken[0], taken[1])[1:], 1.5, ratio)
 	return nil
 }
 

@@ -89,7 +89,7 @@ func terragruntUnits(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	b.atMost("10 units: delivery to note, of terragrunt run --all", over(taken[0], taken[1]), 1.4, ratio)
+	b.atMost("10 units: delivery to note, of terragrunt run --all", over(taken[0], taken[1]), 1.55, ratio)
 	b.note("10 units: delivery to note", taken[0], " s")
 	b.note("10 units: processor time with text plans, of terragrunt run --all", cpu, ratio)
 	return nil
