@@ -20,6 +20,8 @@ type crowd struct {
 // push is what a forge sends of one: the branch moved, the pull request with it.
 type push struct{ branch, pull letter }
 
+func (p push) letters() []letter { return []letter{p.branch, p.pull} }
+
 // newCrowd opens n pull requests, each over one root.
 func (w *world) newCrowd(ctx context.Context, n int) (*crowd, error) {
 	w.post.hold(all)

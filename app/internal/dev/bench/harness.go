@@ -47,6 +47,11 @@ func (b *bench) atMost(figure string, samples []float64, limit float64, unit str
 	b.add(row{figure: figure, samples: samples, unit: unit, limit: fmt.Sprintf("<= %g", limit), missed: !(median(samples) <= limit)})
 }
 
+// below adds a figure whose median must stay under a limit.
+func (b *bench) below(figure string, samples []float64, limit float64, unit string) {
+	b.add(row{figure: figure, samples: samples, unit: unit, limit: fmt.Sprintf("< %g", limit), missed: !(median(samples) < limit)})
+}
+
 // atLeast adds a figure whose median may not be below a limit.
 func (b *bench) atLeast(figure string, samples []float64, limit float64, unit string) {
 	b.add(row{figure: figure, samples: samples, unit: unit, limit: fmt.Sprintf(">= %g", limit), missed: !(median(samples) >= limit)})

@@ -29,6 +29,7 @@ type letter struct {
 }
 
 func (l letter) event() string { return l.header.Get("X-Github-Event") }
+func (l letter) guid() string  { return l.header.Get("X-Github-Delivery") }
 
 // again is the same letter as another delivery.
 func (l letter) again(guid string) letter {

@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 )
 
@@ -34,14 +33,21 @@ func pushes(ctx context.Context, b *bench) error {
 	}
 	b.say("pushing to all of them, planned by %s", who)
 	begin := time.Now()
-	took, err := w.storm(ctx, c.pushes)
-	if err != nil {
+	hit := &target{world: w, crowd: c}
+	if err := storm(ctx, pushRate, hit); err != nil {
 		return err
 	}
 	if err := w.quiet(ctx); err != nil {
 		return err
 	}
-	b.atMost(fmt.Sprintf("%d pushes at %d/s: p99 of acknowledgement", n, pushRate), []float64{quantile(took, 0.99) * 1000}, 50, " ms")
+	lost, err := hit.lost(ctx)
+	if err != nil {
+		return err
+	}
+	// The percentile depends on the machine, so it has no limit.
+	b.note(fmt.Sprintf("%d pushes at %d/s: p99 of acknowledgement", n, pushRate), []float64{hit.milliseconds(0.99)}, " ms")
+	b.below("slowest acknowledgement", []float64{hit.milliseconds(1)}, 1000, " ms")
+	b.atMost("webhooks lost", []float64{float64(lost)}, 0, "")
 	intervals, err := readRuns(ran)
 	if err != nil {
 		return err
@@ -76,35 +82,6 @@ func (b *bench) countedWorld(ctx context.Context) (w *world, ran string, err err
 
 // plannersLog is where a world's planners note their runs.
 const plannersLog = "planners.log"
-
-// storm hands over pushes at the rate, whatever the answers do, and returns how
-// long each acknowledgement took, in seconds.
-func (w *world) storm(ctx context.Context, all []push) ([]float64, error) {
-	ticker := time.NewTicker(time.Second / pushRate)
-	defer ticker.Stop()
-	took, errs := make([]float64, 2*len(all)), make([]error, 2*len(all))
-	var answered sync.WaitGroup
-	for i, p := range all {
-		for j, l := range []letter{p.branch, p.pull} {
-			answered.Go(func() {
-				one, err := w.post.hand(ctx, l)
-				took[2*i+j], errs[2*i+j] = one.Seconds(), err
-			})
-		}
-		select {
-		case <-ticker.C:
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
-		}
-	}
-	answered.Wait()
-	for _, err := range errs {
-		if err != nil {
-			return nil, err
-		}
-	}
-	return took, nil
-}
 
 // moment is the start (+1) or end (-1) of a planner.
 type moment struct {

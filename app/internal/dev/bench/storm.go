@@ -1,0 +1,83 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+	"sync"
+	"time"
+)
+
+// target is one server in a storm.
+type target struct {
+	world *world
+	crowd *crowd
+
+	mu   sync.Mutex
+	took []float64 // seconds to each acknowledgement
+	err  error     // of the first delivery that got none
+}
+
+// storm hands rate pushes a second to each target, whatever the answers do.
+// The targets' crowds must have the same size.
+func storm(ctx context.Context, rate int, targets ...*target) error {
+	ticker := time.NewTicker(time.Second / time.Duration(rate))
+	defer ticker.Stop()
+	var answered sync.WaitGroup
+	for i := range targets[0].crowd.pushes {
+		for j := range targets {
+			t := targets[(i+j)%len(targets)] // none is always first
+			for _, l := range t.crowd.pushes[i].letters() {
+				answered.Go(func() { t.deliver(ctx, l) })
+			}
+		}
+		select {
+		case <-ticker.C:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+	answered.Wait()
+	for _, t := range targets {
+		if t.err != nil {
+			return fmt.Errorf("%s lost a webhook: %w", t.world.program, t.err)
+		}
+	}
+	return nil
+}
+
+func (t *target) deliver(ctx context.Context, l letter) {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	took, err := t.world.post.hand(ctx, l)
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.took = append(t.took, took.Seconds())
+	t.err = cmp.Or(t.err, err)
+}
+
+// milliseconds returns a quantile of the times to acknowledge.
+func (t *target) milliseconds(q float64) float64 { return quantile(t.took, q) * 1000 }
+
+// lost counts the storm's deliveries that the server has not stored. It goes by
+// their IDs, because the server's own notes and statuses cause deliveries too.
+func (t *target) lost(ctx context.Context) (int, error) {
+	var list string
+	if err := t.world.ask(ctx, "SELECT coalesce(string_agg(guid, ' '), '') FROM deliveries", &list); err != nil {
+		return 0, err
+	}
+	stored := map[string]bool{}
+	for guid := range strings.FieldsSeq(list) {
+		stored[guid] = true
+	}
+	lost := 0
+	for _, p := range t.crowd.pushes {
+		for _, l := range p.letters() {
+			if !stored[l.guid()] {
+				lost++
+			}
+		}
+	}
+	return lost, nil
+}
