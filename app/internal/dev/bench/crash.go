@@ -13,7 +13,7 @@ func crash(ctx context.Context, b *bench) error {
 	var resumed []float64
 	lost, twice := 0, 0
 	for range b.of(3, 1) {
-		w, _, err := b.countedWorld(ctx)
+		w, _, err := b.countedWorld(ctx, b.chant)
 		if err != nil {
 			return err
 		}

@@ -22,12 +22,14 @@ type bar struct {
 // bench is one run over some bars.
 type bench struct {
 	chant, terraform, self string // programs
+	before                 string // an earlier build of chant; may be empty
 	dir                    string // for files, removed at the end
 	short, real            bool
 	progress               io.Writer
 
-	bar  string // being measured
-	rows []row
+	bar        string // being measured
+	rows       []row
+	unmeasured []string // bars that were left out, with the reason
 }
 
 // row is one line of the table.
@@ -66,6 +68,12 @@ func (b *bench) add(r row) {
 	r.bar = b.bar
 	b.rows = append(b.rows, r)
 	fmt.Fprintf(b.progress, "  %s %s\n", r.figure, r.text())
+}
+
+// skip records that the current bar was not measured.
+func (b *bench) skip(why string) {
+	b.unmeasured = append(b.unmeasured, fmt.Sprintf("%s: NOT MEASURED: %s", b.bar, why))
+	b.say("not measured: %s", why)
 }
 
 // say reports progress.
@@ -123,6 +131,9 @@ func (b *bench) print(out io.Writer) {
 			len(r.samples), number(slices.Min(r.samples)), number(slices.Max(r.samples)), verdict)
 	}
 	_ = w.Flush()
+	for _, line := range b.unmeasured {
+		fmt.Fprintln(out, line)
+	}
 }
 
 // missed names every figure beyond its limit.

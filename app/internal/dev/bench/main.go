@@ -4,7 +4,7 @@
 // drives the real program against a forge on loopback; it may not change what
 // it measures.
 //
-//	go run ./app/internal/dev/bench [-short] [-chant bin/chant] [BAR ...]
+//	go run ./app/internal/dev/bench [-short] [-chant bin/chant] [-before PATH] [BAR ...]
 package main
 
 import (
@@ -54,6 +54,7 @@ func bars() []bar {
 		{"terragrunt", "planning 10 Terragrunt units", terragruntUnits},
 		{"crash", "kill -9 with deliveries acknowledged", crash},
 		{"pushes", "a storm of pushes", pushes},
+		{beforeBar, "a note and a storm, against the earlier build that -before names", againstBefore},
 		{"github", "API use of 100 idle repositories on GitHub, and lost webhooks", apiUse(engine.GitHub)},
 		{"gitlab", "the same on GitLab", apiUse(engine.GitLab)},
 	}
@@ -86,6 +87,7 @@ func run(ctx context.Context, args []string, out, progress io.Writer) error {
 	short := flags.Bool("short", false, "small sizes and few rounds, to see that everything works; the figures mean little")
 	tool := flags.Bool("real", false, "plan the storm of pushes with terraform itself, which takes ten minutes and more; otherwise a stand-in plans it")
 	chant := flags.String("chant", "bin/chant", "the program to measure")
+	before := flags.String("before", "", "the `path` of an earlier build of chant, for the bar "+beforeBar)
 	flags.Usage = func() {
 		fmt.Fprintln(progress, "usage: bench [flags] [BAR ...]")
 		flags.PrintDefaults()
@@ -102,6 +104,9 @@ func run(ctx context.Context, args []string, out, progress io.Writer) error {
 	}
 	defer os.RemoveAll(b.dir)
 	b.short, b.real = *short, *tool
+	if b.before, err = findBefore(*before, flags.Args()); err != nil {
+		return err
+	}
 	chosen, err := choose(flags.Args())
 	if err != nil {
 		return err

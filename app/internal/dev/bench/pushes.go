@@ -16,7 +16,7 @@ const pushRate = 50
 // pushes makes pushes to a thousand pull requests and counts the planners that run
 // meanwhile.
 func pushes(ctx context.Context, b *bench) error {
-	w, ran, err := b.countedWorld(ctx)
+	w, ran, err := b.countedWorld(ctx, b.chant)
 	if err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func pushes(ctx context.Context, b *bench) error {
 
 // countedWorld is a world whose planner notes its runs in a file: terraform
 // itself, or a stand-in.
-func (b *bench) countedWorld(ctx context.Context) (w *world, ran string, err error) {
+func (b *bench) countedWorld(ctx context.Context, chant string) (w *world, ran string, err error) {
 	dir, err := b.tempDir("planner")
 	if err != nil {
 		return nil, "", err
@@ -70,7 +70,7 @@ func (b *bench) countedWorld(ctx context.Context) (w *world, ran string, err err
 	if err != nil {
 		return nil, "", err
 	}
-	s := settings{roots: 10, terraform: program, planEnv: map[string]string{}, logIn: planLog}
+	s := settings{program: chant, roots: 10, terraform: program, planEnv: map[string]string{}, logIn: planLog}
 	if b.real {
 		s.planEnv[planReal] = b.terraform
 	}

@@ -81,3 +81,18 @@ func (t *target) lost(ctx context.Context) (int, error) {
 	}
 	return lost, nil
 }
+
+// served waits for the storm's plans. It fails if any work was dropped, which would make a server look fast.
+func (t *target) served(ctx context.Context) error {
+	if err := t.world.quiet(ctx); err != nil {
+		return err
+	}
+	lost, err := t.lost(ctx)
+	if err != nil {
+		return err
+	}
+	if unplanned := t.crowd.unplanned(t.world); lost > 0 || unplanned > 0 {
+		return fmt.Errorf("%s lost %d webhooks and did not plan %d pushes", t.world.program, lost, unplanned)
+	}
+	return nil
+}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -36,6 +37,7 @@ const pool = 2
 
 // settings of a world.
 type settings struct {
+	program     string // empty for the one being measured
 	roots       int
 	terraform   string
 	planEnv     map[string]string // what plans find in their environment
@@ -81,7 +83,7 @@ func (w *world) build(ctx context.Context, b *bench, s settings) (err error) {
 	if err := w.populate(s.files); err != nil {
 		return err
 	}
-	if w.server, err = newServer(ctx, b.chant, filepath.Join(w.dir, "server")); err != nil {
+	if w.server, err = newServer(ctx, cmp.Or(s.program, b.chant), filepath.Join(w.dir, "server")); err != nil {
 		return err
 	}
 	w.server.path = s.path
