@@ -154,7 +154,7 @@ goldens: ## Write the golden files anew; look at the diff before you commit it
 
 .PHONY: bench
 bench: build ## Measure every promised number beside its floor (ARGS='-short digest'); needs a quiet machine
-	$(INSTALL) planner bwrap moto providers terragrunt conftest
+	$(INSTALL) planner bwrap postgresql moto providers terragrunt conftest
 	$(GO) run ./app/internal/dev/bench -chant bin/chant $(ARGS)
 
 .PHONY: microbench

@@ -66,8 +66,8 @@ func noteAgainstBefore(ctx context.Context, b *bench) error {
 }
 
 // stormAgainstBefore puts both builds in one storm, because a percentile from separate runs is noisy.
-// Each has its own forge, or it would find the other's notes. Each gets half the rate of pushes,
-// so the machine takes as many webhooks a second as it does there.
+// Each has its own forge, or it would find the other's notes. Each gets half the rate,
+// so the machine takes as many webhooks a second as in the bar pushes.
 func stormAgainstBefore(ctx context.Context, b *bench) error {
 	const rate = pushRate / 2
 	n := b.of(1000, 40)

@@ -45,6 +45,7 @@ func bars() []bar {
 		{"git", "pushes to the forge for one pull request", gitPushes},
 		{"hotfix", "merge to applied beside a blocked apply", hotfix},
 		{"small", "the note of 1 root beside two plans of 200", smallPlan},
+		{"shared", "the note of 100 slow roots on four replicas and on one", sharedPlan},
 		{"aws1", "1 root with the AWS provider: note, apply, memory, first plan and downloads", awsLoad{roots: 1, note: 0.15, applied: 0.30, memory: 0.55, cold: 1.1}.measure},
 		{"aws4", "4 roots with the AWS provider: note, apply and downloads", awsLoad{roots: 4, note: 0.15, applied: 0.30}.measure},
 		{"unlocked1", "1 AWS root without a lock file", awsLoad{roots: 1, noLock: true, note: 0.20}.measure},

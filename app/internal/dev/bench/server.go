@@ -18,7 +18,8 @@ import (
 	"syscall"
 	"time"
 
-	_ "modernc.org/sqlite" // reads what is left to do
+	_ "github.com/jackc/pgx/v5/stdlib" // the same on PostgreSQL
+	_ "modernc.org/sqlite"             // reads what is left to do
 
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
@@ -27,6 +28,7 @@ import (
 type server struct {
 	path                 []string // after systemPath
 	program, dir, listen string
+	database             string    // URL of PostgreSQL; empty for SQLite
 	reservation          io.Closer // of the port, until the benchmark exits
 
 	cmd   *osexec.Cmd
@@ -60,6 +62,9 @@ const readOnly = "?mode=ro&_pragma=busy_timeout(5000)&_pragma=query_only(1)"
 // state, and what more is given.
 func (s *server) configure(more map[string]any) error {
 	config := map[string]any{"listen": s.listen, "externalUrl": s.url(), "stateDir": s.stateDir()}
+	if s.database != "" {
+		config["database"] = s.database
+	}
 	maps.Copy(config, more)
 	text, err := json.Marshal(config)
 	if err != nil {
@@ -145,7 +150,7 @@ func (s *server) left(ctx context.Context) (n int, err error) {
 
 func (s *server) ask(ctx context.Context, query string, to ...any) error {
 	if s.db == nil {
-		db, err := sql.Open("sqlite", s.dbSource())
+		db, err := s.openDatabase()
 		if err != nil {
 			return err
 		}
@@ -153,6 +158,13 @@ func (s *server) ask(ctx context.Context, query string, to ...any) error {
 		s.db = db
 	}
 	return s.db.QueryRowContext(ctx, query).Scan(to...)
+}
+
+func (s *server) openDatabase() (*sql.DB, error) {
+	if s.database != "" {
+		return sql.Open("pgx", s.database)
+	}
+	return sql.Open("sqlite", s.dbSource())
 }
 
 // memory is the resident set in bytes.

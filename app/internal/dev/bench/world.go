@@ -20,6 +20,7 @@ import (
 // that serves it, and the post between them.
 type world struct {
 	*server
+	others     []*server // further replicas, which get no webhooks
 	dir, state string
 	roots      int
 	code       rootCode
@@ -42,10 +43,15 @@ type settings struct {
 	terraform   string
 	planEnv     map[string]string // what plans find in their environment
 	logIn       string            // variable that names a file where planners may write
+	replicaIn   string            // variable that tells plans the name of their replica
 	credentials []string          // KEY=VALUE for plans and applies
 	code        rootCode          // nil for one terraform_data
 	path        []string          // more directories for PATH
 	files       map[string]string // added to the first commit
+	state       string            // directory of the roots' states; empty for one of the world's own
+	mirror      string            // of providers
+	database    string            // URL of PostgreSQL; empty for SQLite
+	others      int               // replicas besides the first
 
 	noSchemaCache bool
 }
@@ -73,8 +79,8 @@ func (w *world) build(ctx context.Context, b *bench, s settings) (err error) {
 	if w.dir, err = b.tempDir("world"); err != nil {
 		return err
 	}
-	w.state = filepath.Join(w.dir, "state")
-	if err := os.Mkdir(w.state, 0o700); err != nil {
+	w.state = cmp.Or(s.state, filepath.Join(w.dir, "state"))
+	if err := os.MkdirAll(w.state, 0o700); err != nil {
 		return err
 	}
 	if w.forge, err = forgetest.NewGitHub(forgetest.Options{Dir: filepath.Join(w.dir, "forge")}); err != nil {
@@ -86,9 +92,13 @@ func (w *world) build(ctx context.Context, b *bench, s settings) (err error) {
 	if w.server, err = newServer(ctx, cmp.Or(s.program, b.chant), filepath.Join(w.dir, "server")); err != nil {
 		return err
 	}
+	w.server.database = s.database
 	w.server.path = s.path
 	if sandbox, err := osexec.LookPath("bwrap"); err == nil && !strings.Contains(systemPath, filepath.Dir(sandbox)) {
 		w.server.path = append(w.server.path, filepath.Dir(sandbox))
+	}
+	if err := w.addReplicas(ctx, s.others); err != nil {
+		return err
 	}
 	if err := w.configure(ctx, s); err != nil {
 		return err
@@ -100,12 +110,35 @@ func (w *world) build(ctx context.Context, b *bench, s settings) (err error) {
 	if w.firstStart, err = w.server.start(ctx); err != nil {
 		return err
 	}
+	for _, other := range w.others {
+		if _, err := other.start(ctx); err != nil {
+			return err
+		}
+	}
 	w.app.Deliver(address, secret)
 	if err := w.swept(ctx); err != nil {
 		return err
 	}
 	return w.quiet(ctx)
 }
+
+// addReplicas makes n more servers like the first, each with its own address and state directory.
+func (w *world) addReplicas(ctx context.Context, n int) error {
+	for i := range n {
+		other, err := newServer(ctx, w.program, filepath.Join(w.dir, fmt.Sprintf("server-%d", i+2)))
+		if err != nil {
+			return err
+		}
+		other.database = w.database
+		other.path = w.path
+		w.others = append(w.others, other)
+	}
+	return nil
+}
+
+func (w *world) replicas() []*server { return append([]*server{w.server}, w.others...) }
+
+func replicaName(i int) string { return fmt.Sprintf("bench-replica-%d", i+1) }
 
 // swept waits for the sweep a server starts with, which comes when it has found
 // that it is alone: later it would find what a measurement is about to tell.
@@ -119,6 +152,9 @@ func (w *world) swept(ctx context.Context) error {
 
 // close ends everything; what it says cannot change a figure any more.
 func (w *world) close() {
+	for _, other := range w.others {
+		_ = other.stop()
+	}
 	if w.server != nil {
 		_ = w.server.stop()
 	}
@@ -216,10 +252,18 @@ func (w *world) configure(ctx context.Context, s settings) error {
 	if s.noSchemaCache {
 		config["noSchemaCache"] = true
 	}
+	if s.mirror != "" {
+		config["providerMirror"] = s.mirror
+	}
+	if s.database != "" { // replicas must agree on these
+		config["externalUrl"] = w.url()
+		config["setupKey"] = strings.Repeat("5e", 32)
+		config["groupKey"] = strings.Repeat("6f", 32)
+	}
 	if s.logIn != "" {
 		s.planEnv[s.logIn] = logPrefix + filepath.Join(w.state, plannersLog)
 	}
-	if len(s.planEnv) > 0 {
+	if len(s.planEnv) > 0 || s.replicaIn != "" {
 		config["credentials"] = []any{map[string]any{"repository": "acme/infra", "env": "prod", "plan": map[string]any{"env": s.planEnv}}}
 	}
 	if s.credentials != nil {
@@ -233,7 +277,15 @@ func (w *world) configure(ctx context.Context, s settings) error {
 		}
 		config["credentials"] = []any{entry}
 	}
-	return w.server.configure(config)
+	for i, replica := range w.replicas() {
+		if s.replicaIn != "" {
+			s.planEnv[s.replicaIn] = replicaName(i) // config holds this map
+		}
+		if err := replica.configure(config); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // isolation is the wall a server takes by itself, or none where this machine
