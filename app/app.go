@@ -75,7 +75,7 @@ func New(ctx context.Context, c *config.Config, version string, log *slog.Logger
 		return nil, err
 	}
 	issuer := newIssuer(c, s.db, s.log)
-	if c.HasRoles() {
+	if needsIssuer(c) {
 		issuing.RemoveExpired()
 		if err := errors.Join(issuer.Prepare(ctx), keyIsPrivate(ctx, c)); err != nil {
 			return nil, err

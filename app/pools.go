@@ -21,6 +21,12 @@ func layoutOf(c *config.Config) pools.Layout {
 	return pools.Layout{Names: c.PoolNames(), Mapped: len(c.Pools) > 0, Own: c.Pool}
 }
 
+// needsIssuer is false for a worker whose own pool has no cloud role.
+func needsIssuer(c *config.Config) bool {
+	own := func(e config.Credentials) bool { return c.Uses(e) && (e.Plan.HasRole() || e.Apply.HasRole()) }
+	return layoutOf(c).Serves() && c.HasRoles() || slices.ContainsFunc(c.Credentials, own)
+}
+
 // poolOf returns the pool of an environment.
 func (s *sites) poolOf(ctx context.Context, repoKey, env string) (string, error) {
 	repo, err := s.repos.Get(ctx, repoKey)

@@ -122,7 +122,7 @@ func (p *partJobs) insertParts(ctx context.Context, parts []planning.Part) (map[
 		opts.MaxAttempts = partAttempts
 		opts.Priority = pools.Priority(i)
 		if a.Replaces != 0 { // nobody waits for it
-			opts.Priority = pools.Priority(len(parts) << 8)
+			opts.Priority = pools.Last
 		}
 		args := partArgs{Part: part, RepoKey: a.RepoKey, Number: a.Number, Head: a.Head, BaseBranch: a.BaseBranch, Plan: p.plan.ID, Created: p.plan.CreatedAt.UTC()}
 		jobs[i] = river.InsertManyParams{Args: args, InsertOpts: &opts}

@@ -37,11 +37,14 @@ func Parts(order []string, needs func(component string) []string) [][]string {
 	return parts
 }
 
-// Priority returns River's priority for the part with an index: 1 runs first, and 4 last. The first
+// Last is River's lowest priority.
+const Last = 4
+
+// Priority returns River's priority for the part with an index, of which 1 runs first. The first
 // parts of every plan go before the later ones of any, so a small plan does not wait for a large one.
 func Priority(index int) int {
 	priority := 1
-	for limit := 8; index >= limit && priority < 4; limit *= 4 {
+	for limit := 8; index >= limit && priority < Last; limit *= 4 {
 		priority++
 	}
 	return priority

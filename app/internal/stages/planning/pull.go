@@ -1,6 +1,7 @@
 package planning
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -115,7 +116,12 @@ func (in PullInput) Fail(ctx context.Context, st *stage.Stage, problem error) ([
 	if err != nil && failure.ForUser(err) == nil {
 		return nil, Trust{}, err
 	}
-	return in.failedPlans(ctx, Trust{Declaration: base, commit: in.BaseTip}, st.DefaultEnv, mergeBase, problem)
+	// Without a valid one, the environment that was asked for comes from the head.
+	defaultEnv := st.DefaultEnv
+	if base == nil {
+		defaultEnv = cmp.Or(in.Env, defaultEnv)
+	}
+	return in.failedPlans(ctx, Trust{Declaration: base, commit: in.BaseTip}, defaultEnv, mergeBase, problem)
 }
 
 // envProject is one env and project to plan.

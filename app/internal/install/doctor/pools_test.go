@@ -1,0 +1,19 @@
+package doctor_test
+
+import (
+	"testing"
+
+	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/engine"
+)
+
+func TestAPoolWithoutAWorkerFails(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, engine.Forgejo)
+	w.config.Pools = []config.Pool{{Name: "secure", Repositories: []string{"acme/infra"}, Envs: []string{"prod", "stagign"}}}
+	w.expect(
+		"planners: unchecked: prod runs in the pool secure", "credentials: unchecked: prod runs in the pool secure",
+		"pools: failed: the pool secure has no worker, so the jobs of prod wait", `pools: warning: the pool secure gets no environment by "stagign"`)
+	w.config.Pools = []config.Pool{{Name: "default", Repositories: []string{"acme/infra"}}}
+	w.expect("pools: ok: the pool default runs prod; workers: 1")
+}
