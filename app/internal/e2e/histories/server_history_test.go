@@ -75,7 +75,7 @@ const (
 
 var twists = []twist{lost, repeated, delayed, late, offline, hurried, checksFail, checksHang}
 
-// A trait is a way in which the first commit differs from the smallest one.
+// A trait is a way in which the first commit or the installation differs from the smallest one.
 type trait string
 
 const (
@@ -85,9 +85,10 @@ const (
 	withTenants trait = "tenants"
 	withOwners  trait = "owners" // prod-db and the list of tenants have code owners
 	withPolicy  trait = "policy" // it denies every change to deniedResource
+	withPools   trait = "pools"  // a worker for each of two pools, and a server that runs no repository code
 )
 
-var traits = []trait{withCI, withDev, manually, withTenants, withOwners, withPolicy}
+var traits = []trait{withCI, withDev, manually, withTenants, withOwners, withPolicy, withPools}
 
 // A move is a step of a server history. One that is not possible does nothing, so any can be dropped.
 type move struct {

@@ -94,6 +94,9 @@ func (w *serverWorld) settle() *fault {
 	if last.active != "" {
 		return &fault{keepsBusy, "the server stays busy with the job " + last.active}
 	}
+	if f := w.server.trespass(); f != nil {
+		return f
+	}
 	w.failing = last.failing
 	w.wasInformed = w.isInformed()
 	w.forge.LagReads(0)

@@ -10,24 +10,59 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strconv"
 	"syscall"
+	"testing"
 	"time"
 
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
+	"github.com/chant-bot/chant/sql/sqltest"
 )
 
 // patience ends a wait for a server that never becomes idle. Passing histories do not depend on it.
 const patience = 5 * time.Minute
 
-// A server is chant serve. It is watched through its metrics, as an operator would.
+// A server is chant serve, with its workers. It is watched through its metrics, as an operator would.
 type server struct {
 	machine
+	*process // that has the webhooks and pages
 
-	program, address string
-	forge            *forgetest.Forge
-	process          *exec.Cmd
-	exited           chan struct{}
+	program  string
+	forge    *forgetest.Forge
+	workers  []*process
+	settings string // that all processes add to the usual ones
+}
+
+// A process is one chant serve.
+type process struct {
+	name    string // of its state directory and its log
+	pool    string // "" without pools
+	address string
+	cmd     *exec.Cmd // nil while it is stopped
+	exited  chan struct{}
+}
+
+func newProcess(t *testing.T, name, pool string) *process {
+	t.Helper()
+	return &process{name: name, pool: pool, address: "127.0.0.1:" + testenv.Port(t)}
+}
+
+func (p *process) logFile() string { return p.name + ".log" }
+
+func (s *server) processes() []*process { return append([]*process{s.process}, s.workers...) }
+
+// usePools gives the server a PostgreSQL server and a worker for each pool. Call remove once they have stopped.
+func (s *server) usePools() (remove func()) {
+	testenv.Postgres(s.t)
+	database, err := sqltest.Start(s.t.Context())
+	s.check(err)
+	s.pool = noPool
+	s.workers = []*process{newProcess(s.t, "worker-"+prodPool, prodPool), newProcess(s.t, "worker-"+otherPool, otherPool)}
+	// Only the debug level logs a job that had nothing to do.
+	s.settings = fmt.Sprintf("database: %q\nlogLevel: debug\n%s", database.URL, poolSettings)
+	return func() { s.check(database.Remove()) }
 }
 
 // configure connects the server to the forge. It sweeps only when it starts or a history asks.
@@ -42,36 +77,70 @@ isolation: none
 terraform: %q
 sweepInterval: 24h
 github: {webUrl: %q, apiUrl: %q, appId: %d, privateKey: "file:app.pem", webhookSecrets: [%s]}
-`, s.address, s.path("server"), s.path("state"), planner, s.forge.URL(), s.forge.APIURL(), app.ID, secret)})
+`, s.address, s.path(s.name), s.path("state"), planner, s.forge.URL(), s.forge.APIURL(), app.ID, secret) + s.settings})
 	app.Deliver("http://"+s.address+"/webhooks/github", secret)
 }
 
-// start returns once the server has begun its first sweep.
+// start returns once every process answers and the server has begun its first sweep.
 func (s *server) start() {
-	log := forgetest.Must(os.OpenFile(s.path("server.log"), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600))
-	defer log.Close()
-	process := s.command(".", s.program, "serve", "--config", s.path("chant.yaml"))
-	exited := make(chan struct{})
-	process.Env = append(process.Env, "GOGC=400")
-	process.Stderr = log
-	s.check(process.Start())
-	s.process = process
-	s.exited = exited
-	go func() {
-		process.Wait()
-		close(exited)
-	}()
-	if !s.await(func() bool { return s.look().sweeps > 0 }) {
-		s.t.Fatalf("the server does not start:\n%s", s.read("server.log"))
+	for _, p := range s.processes() {
+		s.launch(p)
+	}
+	isSilent := func(p *process) bool { return !p.look().answered }
+	if !s.await(func() bool { return s.look().sweeps > 0 && !slices.ContainsFunc(s.workers, isSilent) }) {
+		s.t.Fatalf("the server does not start:\n%s", s.logs())
 	}
 }
 
-func (s *server) stop(signal syscall.Signal) {
-	if s.process != nil {
-		s.process.Process.Signal(signal)
-		<-s.exited
-		s.process = nil
+func (s *server) launch(p *process) {
+	log := forgetest.Must(os.OpenFile(s.path(p.logFile()), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600))
+	defer log.Close()
+	args := []string{"serve", "--config", s.path("chant.yaml")}
+	if p.pool != "" {
+		args = append(args, "--pool", p.pool, "--set", "listen="+p.address, "--set", "stateDir="+s.path(p.name))
 	}
+	cmd := s.command(".", s.program, args...)
+	exited := make(chan struct{})
+	cmd.Env = append(cmd.Env, "GOGC=400")
+	cmd.Stderr = log
+	s.check(cmd.Start())
+	p.cmd = cmd
+	p.exited = exited
+	go func() {
+		cmd.Wait()
+		close(exited)
+	}()
+}
+
+func (s *server) stop(signal syscall.Signal) {
+	running := slices.DeleteFunc(s.processes(), func(p *process) bool { return p.cmd == nil })
+	for _, p := range running {
+		p.cmd.Process.Signal(signal)
+	}
+	for _, p := range running {
+		<-p.exited
+		p.cmd = nil
+	}
+}
+
+func (s *server) logs() (text string) {
+	for _, p := range s.processes() {
+		text += string(s.read(p.logFile()))
+	}
+	return text
+}
+
+// trespass judges the log of each process that has a pool.
+func (s *server) trespass() *fault {
+	for _, p := range s.processes() {
+		if p.pool == "" {
+			continue
+		}
+		if f := trespass(p.pool, string(s.read(p.logFile()))); f != nil {
+			return f
+		}
+	}
+	return nil
 }
 
 // A workload is what the metrics say about the queue.
@@ -89,8 +158,8 @@ var (
 	metricsClient = http.Client{Timeout: patience, Transport: &http.Transport{DisableCompression: true}}
 )
 
-func (s *server) look() (w workload) {
-	response, err := metricsClient.Get("http://" + s.address + "/metrics")
+func (p *process) look() (w workload) {
+	response, err := metricsClient.Get("http://" + p.address + "/metrics")
 	if err != nil {
 		return w
 	}
@@ -148,10 +217,13 @@ func (s *server) idle() (last workload) {
 func (s *server) await(done func() bool) bool {
 	deadline := time.Now().Add(patience)
 	for pause := 30 * time.Millisecond; !done(); pause = min(pause*3/2, 300*time.Millisecond) {
-		select {
-		case <-s.exited:
-			s.t.Fatalf("the server has exited:\n%s", s.read("server.log"))
-		case <-time.After(pause):
+		time.Sleep(pause)
+		for _, p := range s.processes() {
+			select {
+			case <-p.exited:
+				s.t.Fatalf("%s has exited:\n%s", p.name, s.read(p.logFile()))
+			default:
+			}
 		}
 		if time.Now().After(deadline) {
 			return false

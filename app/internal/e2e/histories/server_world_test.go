@@ -11,7 +11,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -50,7 +49,10 @@ func (s *serverSuite) play(t *testing.T, h serverHistory) (*fault, string) {
 	w.check(os.CopyFS(w.dir, os.DirFS(s.template)))
 	w.forge = forgetest.Must(forgetest.NewGitHub(forgetest.Options{Dir: w.path("forge")}))
 	defer w.forge.Close()
-	w.server = &server{machine: w.machine, program: s.chant, address: "127.0.0.1:" + testenv.Port(t), forge: w.forge}
+	w.server = &server{machine: w.machine, process: newProcess(t, "server", ""), program: s.chant, forge: w.forge}
+	if h.has(withPools) {
+		defer w.server.usePools()()
+	}
 	defer w.server.stop(syscall.SIGKILL)
 	w.adopt(s)
 	f := w.run()
@@ -70,6 +72,9 @@ func (w *serverWorld) run() *fault {
 	}
 	if f := w.step(move{who: outsider, act: follows}); f != nil {
 		return f
+	}
+	if w.history.has(withPools) && len(without(w.judge.deployed, w.judge.revisions[0].inputs)) > 0 && !showsApply(w.server.logs()) {
+		return &fault{wrongPool, "a state has changed, and no log says who applied it"}
 	}
 	return w.finished()
 }
@@ -177,7 +182,7 @@ func (w *serverWorld) logPulls() {
 }
 
 func (w *serverWorld) complaints() (text string) {
-	for line := range strings.Lines(string(w.read("server.log"))) {
+	for line := range strings.Lines(w.server.logs()) {
 		if strings.Contains(line, "WARN") || strings.Contains(line, "ERROR") {
 			text += line
 		}
