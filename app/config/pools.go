@@ -26,12 +26,19 @@ const maxPoolName = 32
 
 // PoolOf returns the pool of an environment. r has the name by which the repository is listed.
 func (c *Config) PoolOf(r engine.Repo, env string) string {
-	for _, entry := range c.Pools {
-		if entry.hasEnv(env) && slices.ContainsFunc(entry.Repositories, func(name string) bool { return c.selects(name, r) }) {
+	for _, entry := range c.PoolsOf(r) {
+		if entry.hasEnv(env) {
 			return entry.Name
 		}
 	}
 	return pools.Default
+}
+
+// PoolsOf returns the entries that have a repository.
+func (c *Config) PoolsOf(r engine.Repo) []Pool {
+	return slices.DeleteFunc(slices.Clone(c.Pools), func(entry Pool) bool {
+		return !slices.ContainsFunc(entry.Repositories, func(name string) bool { return c.selects(name, r) })
+	})
 }
 
 func (p Pool) hasEnv(env string) bool {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/app/web"
@@ -27,6 +28,8 @@ type repoRoots struct {
 	drift  []facts.Drift
 	// running has the applies that are in progress, oldest first.
 	running map[inventory.Place][]runningApply
+	// noWorker says which places wait for a pool that has no worker.
+	noWorker map[inventory.Place]string
 	// err is why nothing could be read. Problems then has a line without its text.
 	err error
 }
@@ -60,8 +63,9 @@ func (s *Server) readRoots(r *http.Request) ([]repoRoots, error) {
 // readRootsOf reads the wanted places of some repositories, and returns those in the same order.
 func (s *Server) readRootsOf(ctx context.Context, repos []store.Repo, newest []facts.ListedRun, wanted func(inventory.Place) bool) ([]repoRoots, error) {
 	drift, driftErr := s.Facts.AllDrift(ctx, newest)
+	waits, waitsErr := facts.Unapplied(ctx, s.Facts.DB)
 	subjects, err := s.Facts.Subjects.ToSettle(ctx)
-	if err := errors.Join(driftErr, err); err != nil || s.Roots == nil {
+	if err := errors.Join(driftErr, waitsErr, err); err != nil || s.Roots == nil {
 		return nil, err
 	}
 	branches := map[string][]string{}
@@ -77,11 +81,23 @@ func (s *Server) readRootsOf(ctx context.Context, repos []store.Repo, newest []f
 		reading.Go(func() error {
 			all[i] = s.rootsOf(ctx, repo, branches[repo.Key()], newest)
 			all[i].drift = drift[repo.Key()]
+			all[i].noWorker = withoutWorker(waits, repo.Key())
 			all[i].Envs = slices.DeleteFunc(all[i].Envs, func(e inventory.Env) bool { return !wanted(e.Place) })
 			return errors.Join(ctx.Err(), s.readRunning(ctx, &all[i]))
 		})
 	}
 	return all, reading.Wait()
+}
+
+// withoutWorker returns a reason that git and the ledger cannot give.
+func withoutWorker(waits []facts.UnappliedMerge, repoKey string) map[inventory.Place]string {
+	reasons := map[inventory.Place]string{}
+	for _, w := range waits {
+		if w.RepoKey == repoKey && w.Reason == waiting.NoWorker {
+			reasons[inventory.Place{Env: w.Env, Member: w.Member}] = w.Status
+		}
+	}
+	return reasons
 }
 
 // rootsOf reports an error as a problem, so that the other repositories are still listed.
@@ -134,6 +150,9 @@ func (repo repoRoots) view(env inventory.Env, links pullLinks) web.RootGroup {
 		}
 		if slices.Contains([]rootstate.State{rootstate.Failed, rootstate.Waiting, rootstate.Applying}, root.State) {
 			row.RunURL = g.RunURL
+		}
+		if why := repo.noWorker[env.Place]; why != "" && (root.State == rootstate.Pending || root.State == rootstate.NotApplied) {
+			row.Reason = why
 		}
 		if root.State == rootstate.Applying {
 			showProgress(&row, repo.running[env.Place], wording(repo.stored.Instance))

@@ -3,6 +3,7 @@ package jobs
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -27,37 +28,44 @@ func Cancel(ctx context.Context, d *store.DB, repo engine.Repo, which reconcilin
 
 // Cancel implements reconciling.Canceller.
 func (j *Jobs) Cancel(ctx context.Context, repo engine.Repo, which reconciling.CancelFilter, by string) ([]string, error) {
-	list := river.NewJobListParams().Kinds(PlanArgs{}.Kind(), ApplyArgs{}.Kind()).States(while...)
-	return j.cancelJobs(ctx, list, store.CancelRequest{By: by}, func(job *rivertype.JobRow, a named) bool {
+	found, err := j.listJobs(ctx, river.NewJobListParams().Kinds(PlanArgs{}.Kind(), ApplyArgs{}.Kind()).States(while...))
+	if err != nil {
+		return nil, err
+	}
+	return j.cancelJobs(ctx, found, store.CancelRequest{By: by}, func(job *rivertype.JobRow, a named) bool {
 		return a.repoKey() == repo.Key() && a.Number == which.Number &&
 			(which.Branch == "" || a.Branch == which.Branch) && (which.Env == "" || a.Env == which.Env) &&
 			(which.Run == 0 || runOf(job) == which.Run) && (which.Member == nil || a.Member == *which.Member) && (which.Before.IsZero() || job.CreatedAt.Before(which.Before))
 	})
 }
 
-// CancelSuperseded implements reconciling.Canceller. Queued plans check the pull request themselves.
+// CancelSuperseded implements reconciling.Canceller. Queued plans check the pull request themselves,
+// unless they have no worker.
 func (j *Jobs) CancelSuperseded(ctx context.Context, repo engine.Repo, change engine.Change) error {
 	request := store.CancelRequest{By: "an update of the pull request", Superseded: true}
 	if change.State != engine.Open {
 		request.By = "closing the pull request"
 	}
-	list := river.NewJobListParams().Kinds(PlanArgs{}.Kind()).States(rivertype.JobStateRunning)
-	_, err := j.cancelJobs(ctx, list, request, func(_ *rivertype.JobRow, a named) bool {
+	running, runningErr := j.listJobs(ctx, river.NewJobListParams().Kinds(PlanArgs{}.Kind()).States(rivertype.JobStateRunning))
+	stranded, err := j.strandedJobs(ctx)
+	if err := errors.Join(runningErr, err); err != nil {
+		return err
+	}
+	_, err = j.cancelJobs(ctx, append(running, stranded...), request, func(_ *rivertype.JobRow, a named) bool {
 		return a.repoKey() == repo.Key() && a.Number == change.Number &&
 			(change.State != engine.Open || a.Head != change.Head || a.BaseBranch != change.BaseBranch)
 	})
 	return err
 }
 
-// cancelJobs stores the request for the listed jobs that match, and describes them.
-func (j *Jobs) cancelJobs(ctx context.Context, list *river.JobListParams, request store.CancelRequest, match func(*rivertype.JobRow, named) bool) ([]string, error) {
-	found, err := j.listJobs(ctx, list)
+// cancelJobs stores the request for those of some jobs that match, and describes them.
+func (j *Jobs) cancelJobs(ctx context.Context, found []*rivertype.JobRow, request store.CancelRequest, match func(*rivertype.JobRow, named) bool) ([]string, error) {
 	found = slices.DeleteFunc(found, func(job *rivertype.JobRow) bool { return !match(job, argsOf(job)) })
-	if err != nil || len(found) == 0 {
-		return nil, err
+	if len(found) == 0 {
+		return nil, nil
 	}
 	var names []string
-	err = j.DB.InTx(ctx, func(tx *sql.Tx) error {
+	err := j.DB.InTx(ctx, func(tx *sql.Tx) error {
 		for _, job := range found {
 			if err := store.NewCancels(j.DB).Add(ctx, tx, job.ID, job.CreatedAt, request); err != nil {
 				return err

@@ -41,23 +41,28 @@ func (j *Jobs) queues(c Config) map[string]river.QueueConfig {
 	if j.DB.Postgres != nil {
 		sizes[queuePart] = max(1, c.Parts)
 	}
+	// Each poll costs CPU time, and in these queues finds only what is retried or moved.
+	slow := map[string]time.Duration{queuePart: time.Second, queueDrift: time.Second, queueReplan: time.Second}
 	all := map[string]river.QueueConfig{}
 	for work, size := range sizes {
 		for _, name := range j.Pools.Queues(work) {
-			all[name] = river.QueueConfig{MaxWorkers: size}
+			all[name] = river.QueueConfig{MaxWorkers: size, FetchPollInterval: slow[work]}
 		}
 	}
 	if j.Pools.Serves() {
 		all[queueEvent] = river.QueueConfig{MaxWorkers: 1}
 		all[queueSettle] = river.QueueConfig{MaxWorkers: c.Settles}
 		all[queueNotify] = river.QueueConfig{MaxWorkers: 4}
+		if j.DB.Postgres != nil {
+			all[queueCancelled] = river.QueueConfig{MaxWorkers: 1, FetchPollInterval: time.Second}
+		}
 	}
 	return all
 }
 
 // queueOf returns the queue in which a job belongs. It depends on the operator's mapping now, not on where the job was stored.
 func (j *Jobs) queueOf(ctx context.Context, job *rivertype.JobRow) (string, error) {
-	if !slices.Contains(pooled(), job.Kind) {
+	if !slices.Contains(pooled(), job.Kind) || job.Queue == queueCancelled {
 		return job.Queue, nil
 	}
 	a, work := argsOf(job), job.Kind
@@ -133,19 +138,39 @@ func (j *Jobs) QueueRecordIn(ctx context.Context, repo engine.Repo, env, branch,
 // divide replaces a plan of all environments by one for each. Reconciling queues those that have none yet.
 func (w *planWorker) divide(ctx context.Context, site *repository.Client, job *river.Job[PlanArgs]) error {
 	a := job.Args
-	plans, err := w.Facts.Planned(ctx, site.Repo, a.Number, a.Head, a.BaseBranch)
+	var again []string
+	var err error
+	if a.Again {
+		again, err = w.begunEnvs(ctx, site.Repo, a)
+	}
 	if err != nil {
 		return err
 	}
 	return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
-		for i := 0; i < len(plans) && job.Args.Again; i++ {
-			a.Env = plans[i].Env
+		for _, env := range again {
+			a.Env = env
 			if _, err := w.client.InsertTx(ctx, tx, a, nil); err != nil {
 				return err
 			}
 		}
 		return w.raiseTx(ctx, tx, subjectOf(a.RepoKey, reconciling.PullOf(a.Number)))
 	})
+}
+
+// begunEnvs lists the environments in which a head has a plan, or a job that may be cancelled.
+// It reads the jobs first, because one that ends meanwhile leaves a plan.
+func (w *planWorker) begunEnvs(ctx context.Context, repo engine.Repo, head PlanArgs) (envs []string, _ error) {
+	jobs, jobsErr := w.listJobs(ctx, river.NewJobListParams().Kinds(head.Kind()).States(while...))
+	plans, err := w.Facts.Planned(ctx, repo, head.Number, head.Head, head.BaseBranch)
+	for _, job := range jobs {
+		if a := argsOf(job); a.Env != "" && a.repoKey() == head.RepoKey && a.Number == head.Number && a.Head == head.Head {
+			envs = append(envs, a.Env)
+		}
+	}
+	for _, plan := range plans {
+		envs = append(envs, plan.Env)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(envs))), errors.Join(jobsErr, err)
 }
 
 // divide replaces a record of all environments. Reconciling queues one for each that needs it.

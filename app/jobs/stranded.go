@@ -14,7 +14,11 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/queue"
+	"github.com/chant-bot/chant/sql/store"
 )
+
+// queueCancelled has the plans that were cancelled while their pool had no worker.
+const queueCancelled = "cancelled"
 
 // strandedPoll is how soon a pull request shows that its pool has lost its last worker, or has one again.
 const strandedPoll = 2 * time.Second
@@ -29,6 +33,19 @@ func (j *Jobs) Stranded(ctx context.Context, repo engine.Repo) (stranded []recon
 		}
 	}
 	return stranded, err
+}
+
+// IdlePool implements reconciling.Pools.
+func (j *Jobs) IdlePool(ctx context.Context, repo engine.Repo, env string) (string, error) {
+	if !j.mayStrand() {
+		return "", nil
+	}
+	name, queueErr := j.queueIn(ctx, queueApply, repo.Key(), env)
+	workers, err := queue.Workers(ctx, j.DB)
+	if _, pool := j.Pools.Split(name); workers[pool] == 0 {
+		return pool, errors.Join(queueErr, err)
+	}
+	return "", errors.Join(queueErr, err)
 }
 
 // mayStrand is false for a process that would itself run every job.
@@ -88,6 +105,11 @@ func (j *Jobs) showStranded(ctx context.Context, before map[int64]named) (map[in
 	}
 	now, changed := map[int64]named{}, maps.Clone(before)
 	for _, job := range jobs {
+		if moved, err := j.endCancelled(ctx, job); err != nil {
+			return nil, err
+		} else if moved {
+			continue
+		}
 		now[job.ID] = argsOf(job)
 		if _, known := before[job.ID]; known {
 			delete(changed, job.ID)
@@ -106,6 +128,21 @@ func (j *Jobs) showStranded(ctx context.Context, before map[int64]named) (map[in
 		err = errors.Join(err, j.raisePulls(ctx, repoKey, numbers))
 	}
 	return now, err
+}
+
+// endCancelled gives a cancelled plan to a server, which stores that result without running any code.
+func (j *Jobs) endCancelled(ctx context.Context, job *rivertype.JobRow) (moved bool, _ error) {
+	if job.Kind != queuePlan || job.State == rivertype.JobStateRunning {
+		return false, nil
+	}
+	_, err := store.NewCancels(j.DB).Get(ctx, job.ID, job.CreatedAt)
+	if errors.Is(err, store.ErrNotFound) {
+		return false, nil
+	}
+	if err == nil {
+		err = queue.Requeue(ctx, j.DB, job.ID, queueCancelled)
+	}
+	return err == nil, err
 }
 
 // raisePulls reconciles some pull requests. The number 0 stands for all merges that wait.

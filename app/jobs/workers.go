@@ -1,6 +1,7 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -158,6 +159,9 @@ func (w *planWorker) plan(ctx context.Context, site *repository.Client, job *riv
 	done, err := parallel.Catch(func() (*reconciling.PlannedChange, error) {
 		if aside, is := ctx.Value(asideKey{}).(reconciling.Aside); is {
 			return w.Reconciler.In(a.Env).PlanSetAside(ctx, site, wish, aside)
+		}
+		if job.Queue == queueCancelled {
+			return w.Reconciler.In(a.Env).FailPlan(ctx, site, wish, cmp.Or(runctl.Cancelled(ctx), runctl.ErrCancelled))
 		}
 		return w.Reconciler.In(a.Env).PlanShared(ctx, site, wish, dir, workers)
 	})

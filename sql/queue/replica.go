@@ -161,7 +161,7 @@ func (r *Replica) once(ctx context.Context) error {
 	if resumed > 0 {
 		r.log.Info("took over jobs of a dead replica", "jobs", resumed)
 	}
-	if err != nil { // others try too, and this one again
+	if err != nil && !errors.Is(ctx.Err(), context.Canceled) { // others try too, and this one again
 		r.log.Warn("taking over from dead replicas", "error", err)
 	}
 	r.pay(ctx)

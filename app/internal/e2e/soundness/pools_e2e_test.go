@@ -9,10 +9,12 @@ import (
 	"encoding/base64"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -127,7 +129,7 @@ credentials: [{repository: acme/infra, env: prod, apply: {env: {KEY: "env:PROD_K
 	f.processes["prod"].stop()
 	f.watch.Busy = true
 	pr := f.propose("two", map[string]string{"roots/sandbox/main.tf": plain("two"), "roots/shop/main.tf": plain("two")})
-	devLine := f.lineIn(pr, "dev", opOf(pr))
+	f.lineIn(pr, "dev", opOf(pr))
 	f.awaitStatus(pr.Head(), "chant/plan@prod", "pending", noWorker)
 	if s := f.Repo.Status(pr.Head(), "chant/plan"); s.State != "pending" {
 		t.Errorf("without a plan in prod, the combined status is %+v", s)
@@ -142,11 +144,21 @@ credentials: [{repository: acme/infra, env: prod, apply: {env: {KEY: "env:PROD_K
 		t.Errorf("a worker answers a request for a page with %d", status)
 	}
 
+	must(f.Forge.As(f.Alice).Comment(pr, "chant cancel"))(t)
+	f.awaitStatus(pr.Head(), "chant/plan@prod", "failure", "cancelled")
+	must(f.Repo.Commit("two", map[string]string{"README.md": "Changed.\n"}, f.Bob))(t)
+	f.awaitStatus(pr.Head(), "chant/plan@prod", "pending", noWorker)
+	must(f.Repo.Commit("two", map[string]string{"README.md": "Changed again.\n"}, f.Bob))(t)
+	f.awaitStatus(pr.Head(), "chant/plan@prod", "pending", noWorker)
+	f.await("only the newest head's plan in the queue", func() bool {
+		return cmp.Equal(f.texts(`SELECT args ->> 'head' FROM river_job WHERE kind = 'plan' AND finalized_at IS NULL`), []string{pr.Head()})
+	})
+
 	// A job for all environments, in the queue and the form of the releases without pools.
 	must(f.db.ExecContext(f.ctx, `UPDATE river_job SET queue = 'plan', args = args - 'env', unique_key = NULL WHERE queue = 'plan-prod' AND state = 'available'`))(t)
 	runProd()
 	f.watch.Busy = false
-	for _, line := range []string{devLine, f.lineIn(pr, "prod", opOf(pr))} {
+	for _, line := range []string{f.lineIn(pr, "dev", opOf(pr)), f.lineIn(pr, "prod", opOf(pr))} {
 		must(f.Forge.As(f.Alice).Comment(pr, line))(t)
 	}
 	f.awaitNote(pr, "Approved by")
@@ -160,6 +172,12 @@ credentials: [{repository: acme/infra, env: prod, apply: {env: {KEY: "env:PROD_K
 	f.awaitStatus(pr.Head(), "chant/apply@dev", "success", "applied")
 	f.awaitStatus(pr.Head(), "chant/apply@prod", "pending", noWorker)
 	f.awaitNote(pr, "chant serve --pool prod")
+	f.await("the pool in the list of roots", func() bool {
+		_, list := f.get("front", "/api/v1/roots?env=prod")
+		return strings.Contains(list, noWorker)
+	})
+	must(f.Forge.As(f.Alice).Comment(pr, "chant apply prod"))(t)
+	f.await("the pool in the reply", func() bool { return strings.Contains(f.shown(), "Nothing happens in `prod` yet") })
 
 	// A job of production that is in dev's queue, as after a change of the mapping.
 	must(f.db.ExecContext(f.ctx, `UPDATE river_job SET queue = 'record-dev' WHERE queue = 'record-prod' AND state = 'available'`))(t)
@@ -172,6 +190,7 @@ credentials: [{repository: acme/infra, env: prod, apply: {env: {KEY: "env:PROD_K
 	f.awaitStatus(pr.Head(), "chant/apply@prod", "success", "applied")
 	f.holds("shop", "two")
 
+	before := f.ran()
 	for _, s := range f.processes {
 		s.stop()
 	}
@@ -179,9 +198,13 @@ credentials: [{repository: acme/infra, env: prod, apply: {env: {KEY: "env:PROD_K
 		f.run(name, pool, "PROD_KEY=key", "CHANT_DRIFT_INTERVAL=24h")
 	}
 	f.idle()
-	want := map[string]int{"sandbox on dev": 3, "shop on prod": 3}
-	if diff := cmp.Diff(want, f.ran()); diff != "" {
-		t.Errorf("for a plan, an apply and a drift check, Terraform has run (-want +got):\n%s", diff)
+	if diff := cmp.Diff([]string{"sandbox on dev", "shop on prod"}, slices.Sorted(maps.Keys(f.ran()))); diff != "" {
+		t.Errorf("Terraform has run (-want +got):\n%s", diff)
+	}
+	for at, n := range f.ran() {
+		if n != before[at]+1 {
+			t.Errorf("the drift check has planned %s %d times", at, n-before[at])
+		}
 	}
 }
 

@@ -115,8 +115,8 @@ func (r *repository) run(ctx context.Context) {
 	}
 	if r.workspace != nil {
 		r.add("issuer", r.issuer()...)
-		r.add("pools", r.pools(ctx)...)
 	}
+	r.add("pools", r.pools(ctx)...)
 }
 
 // open finds the repository and checks out the branch.

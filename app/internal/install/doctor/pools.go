@@ -1,6 +1,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strings"
@@ -22,11 +23,7 @@ func (r *repository) pools(ctx context.Context) (out []finding) {
 	if err != nil {
 		return []finding{unchecked("%v", err)}
 	}
-	envs := map[string][]string{}
-	for _, env := range r.serverEnvs() {
-		pool := r.Config.PoolOf(r.listed, env.Name)
-		envs[pool] = append(envs[pool], env.Name)
-	}
+	envs := r.envsByPool()
 	for _, pool := range r.Config.PoolNames() {
 		switch names := strings.Join(envs[pool], ", "); {
 		case names == "":
@@ -36,7 +33,26 @@ func (r *repository) pools(ctx context.Context) (out []finding) {
 			out = append(out, passed("the pool %s runs %s; workers: %d", pool, names, workers[pool]))
 		}
 	}
+	if r.workspace == nil {
+		return append(out, unchecked("without a valid declaration, an environment may also be in the pool default"))
+	}
 	return append(out, r.unusedPoolEnvs()...)
+}
+
+// envsByPool takes the names from the mapping while there is no declaration, because the pull request that adds one needs the workers.
+func (r *repository) envsByPool() map[string][]string {
+	envs := map[string][]string{}
+	if r.workspace == nil {
+		for _, entry := range r.Config.PoolsOf(r.listed) {
+			envs[entry.Name] = append(envs[entry.Name], cmp.Or(strings.Join(entry.Envs, ", "), "its environments"))
+		}
+		return envs
+	}
+	for _, env := range r.serverEnvs() {
+		pool := r.Config.PoolOf(r.listed, env.Name)
+		envs[pool] = append(envs[pool], env.Name)
+	}
+	return envs
 }
 
 // unusedPoolEnvs warns because the environment that a name was meant for runs in another pool.

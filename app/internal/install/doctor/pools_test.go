@@ -14,6 +14,12 @@ func TestAPoolWithoutAWorkerFails(t *testing.T) {
 	w.expect(
 		"planners: unchecked: prod runs in the pool secure", "credentials: unchecked: prod runs in the pool secure",
 		"pools: failed: the pool secure has no worker, so the jobs of prod wait", `pools: warning: the pool secure gets no environment by "stagign"`)
+	mapped := w.config.Pools
 	w.config.Pools = []config.Pool{{Name: "default", Repositories: []string{"acme/infra"}}}
 	w.expect("pools: ok: the pool default runs prod; workers: 1")
+
+	w.config.Pools = mapped
+	w.commit(map[string]string{"chant.workspace.json": "{"})
+	w.expect("declaration: failed", "branch-review: unchecked", "ci-on-tags: unchecked", "check-names: unchecked", "planners: unchecked", "credentials: unchecked",
+		"pools: failed: the pool secure has no worker", "pools: unchecked: without a valid declaration")
 }

@@ -71,7 +71,7 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 	if err != nil || kind != "" {
 		return refusal(kind, offer), err
 	}
-	a := answer{reply: acceptedReply(q.comment.Ref.Kind, g), rule: "approval of the digest shown", digest: q.cmd.Digest}
+	a := answer{reply: acceptedReply(q.comment.Ref.Kind, g), env: g.policy.Env.Name, rule: "approval of the digest shown", digest: q.cmd.Digest}
 	if _, _, ofPull := project.PullOf(g.line.Op); ofPull && g.document != nil {
 		snap, err := q.client.Ledger.Offline(ctx)
 		if err != nil {

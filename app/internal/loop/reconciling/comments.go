@@ -56,6 +56,7 @@ type request struct {
 type answer struct {
 	refused *note.Refused // nil if it was accepted
 	reply   string
+	env     string // of an approval
 	rule    string // for the audit
 	digest  digest.Digest
 	// elsewhere reports that the command is for another job.
@@ -125,6 +126,9 @@ func HandleSince(ctx context.Context, r *Reconciler, client *repository.Client, 
 	q.delivery = delivery
 	for _, q.cmd = range commandsOf(parsed) {
 		a, err := q.run(ctx, parsed)
+		if err == nil {
+			a, err = q.withIdlePools(ctx, a)
+		}
 		if err == nil {
 			err = q.audit(ctx, "comment "+string(q.cmd.Verb), a)
 		}

@@ -48,14 +48,24 @@ func addOutlook(ctx context.Context, client *repository.Client, number int, env 
 	in.After.Env = env.After
 	first, stored := planAt(others, place{Env: project.Env{Name: env.After}, Member: plan.Member})
 	switch {
-	case stored && first.Report.Status == report.Nothing:
-		in.After.Document = &changeset.Document{}
 	case stored:
-		in.After.Document = first.Report.ChangeSet
+		in.After.Document = first.changes()
 	case client.Forge != nil:
 		in.After.Document, err = jobDocument(ctx, client, snap, number, env.After, plan)
 	}
 	return err
+}
+
+// changes returns what a plan is known to change, or nil.
+func (p Plan) changes() *changeset.Document {
+	switch p.Report.Status {
+	case report.Nothing:
+		return &changeset.Document{}
+	case report.PlanFailed:
+		return nil
+	default:
+		return p.Report.ChangeSet
+	}
 }
 
 // jobDocument returns the plan that another environment's job made of the same head. The ledger has it

@@ -1,13 +1,17 @@
 package reconciling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/comments/command"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/reconcile"
@@ -19,6 +23,8 @@ type Pools interface {
 	ByEnv() bool
 	QueuePlanIn(ctx context.Context, repo engine.Repo, env string, request PlanRequest) error
 	QueueRecordIn(ctx context.Context, repo engine.Repo, env, branch, tip string) error
+	// IdlePool returns an environment's pool if that has no worker, and otherwise "".
+	IdlePool(ctx context.Context, repo engine.Repo, env string) (string, error)
 	// Stranded lists a repository's jobs whose pool has no worker.
 	Stranded(ctx context.Context, repo engine.Repo) ([]Stranded, error)
 }
@@ -150,4 +156,35 @@ func (r *Reconciler) queueDueRecords(ctx context.Context, client *repository.Cli
 		return err
 	}
 	return r.queueRecords(ctx, client.Repo, branch, tip, first...)
+}
+
+// withIdlePools adds to the reply of a command that needs an apply job which pools have no worker.
+func (q *request) withIdlePools(ctx context.Context, a answer) (answer, error) {
+	pools, can := q.Queue.(Pools)
+	needsJob := false
+	switch q.cmd.Verb {
+	case command.Apply, command.Correct, command.Replace:
+		needsJob = true
+	case command.Approve, command.Waive, command.Cancel:
+		needsJob = !q.aboutPull() || project.RepairOf(q.cmd.Op) > 0
+	case command.Unlock:
+		needsJob = q.cmd.LockID != ""
+	default:
+	}
+	if !can || !needsJob || a.refused != nil {
+		return a, nil
+	}
+	for _, env := range envsOf(q.stored(q.places)) {
+		if only := cmp.Or(a.env, q.cmd.Env); only != "" && only != env {
+			continue
+		}
+		pool, err := pools.IdlePool(ctx, q.client.Repo, env)
+		if err != nil {
+			return a, err
+		}
+		if pool != "" {
+			a.reply = strings.TrimPrefix(a.reply+"\n", "\n") + "Nothing happens in " + note.Inline(env) + " yet. " + waiting.ForWorker(pool).Details
+		}
+	}
+	return a, nil
 }

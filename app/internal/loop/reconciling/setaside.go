@@ -45,6 +45,11 @@ func (a Aside) blocked() waiting.Wait {
 // PlanSetAside is PlanChange with a failed plan, for which it reads no root.
 func (r *Reconciler) PlanSetAside(ctx context.Context, client *repository.Client, request PlanRequest, a Aside) (*PlannedChange, error) {
 	problem := failure.Refusef("%s; comment `chant plan` or push to try again (%s in the server's log)", a.why(), a.Ref)
+	return r.FailPlan(ctx, client, request, problem)
+}
+
+// FailPlan is PlanChange for a plan that must not run. It reads no root and needs no credentials.
+func (r *Reconciler) FailPlan(ctx context.Context, client *repository.Client, request PlanRequest, problem error) (*PlannedChange, error) {
 	return r.planChange(ctx, client, request, "", func(in planning.PullInput) ([]planning.PullPlan, planning.Trust, error) {
 		return in.Fail(ctx, r.Stage, problem)
 	})
