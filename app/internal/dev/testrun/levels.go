@@ -297,6 +297,7 @@ var declared = levels{
 		soundness: {
 			"TestABranchPushedOverWhatWasAppliedSaysWhyItWaits",
 			"TestACancelSparesTheApplyOfAnotherPullRequest",
+			"TestAChainOfReadsTakesOneRoundALink",
 			"TestAChangeOfWhatIsReadIsApprovedOnce",
 			"TestAClosedPullRequestAppliesNothingAndEndsNothingOfAnother",
 			"TestACommitThatGoesGreenDuringAnApplyFollowsIt",
