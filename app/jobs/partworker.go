@@ -22,6 +22,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
+	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
 const (
@@ -86,7 +87,7 @@ func (w *partWorker) plan(ctx context.Context, a partArgs) ([]byte, error) {
 			return nil, err
 		}
 	}
-	result, err := parallel.Catch(func() ([]byte, error) { return c.planner.Plan(ctx, a.Part) })
+	result, err := parallel.Catch(func() ([]byte, error) { return c.planner.Plan(c.inShare(ctx), a.Part) })
 	if cancelled := runctl.Cancelled(ctx) != nil; err != nil || cancelled {
 		c.close()
 		return nil, err
@@ -110,14 +111,16 @@ func (w *partWorker) checkOut(ctx context.Context, site *repository.Client, a pa
 		_ = os.RemoveAll(dir) // what is left goes at the next start
 		return nil, err
 	}
-	return &checkout{key: a.checkoutKey(), dir: dir, planner: planner}, nil
+	return &checkout{key: a.checkoutKey(), dir: dir, planner: planner, inShare: exec.SameShare(ctx)}, nil
 }
 
 // checkout is a pull request that is checked out and scanned, which takes longer than many a part.
 type checkout struct {
 	key, dir string
 	planner  *planning.PartPlanner
-	expiry   *time.Timer
+	// inShare lets its next part start in the slot that the last one has kept.
+	inShare func(context.Context) context.Context
+	expiry  *time.Timer
 }
 
 func (c *checkout) close() {

@@ -68,6 +68,12 @@ func WithUrgentShare(ctx context.Context) context.Context {
 	return context.WithValue(ctx, shareKey{}, &share{urgent: true})
 }
 
+// SameShare returns a function that gives later contexts the share of ctx.
+func SameShare(ctx context.Context) func(context.Context) context.Context {
+	s := ctx.Value(shareKey{})
+	return func(later context.Context) context.Context { return context.WithValue(later, shareKey{}, s) }
+}
+
 // OnWait returns a context with which Do calls begin when it has to wait, and end afterwards.
 func OnWait(ctx context.Context, begin func() (end func())) context.Context {
 	return context.WithValue(ctx, waitKey{}, begin)

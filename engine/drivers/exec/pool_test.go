@@ -111,3 +111,12 @@ func TestUrgentSharesDoNotWaitForOthers(t *testing.T) {
 		block(WithShare(t.Context()), 5)
 	})
 }
+
+func TestALaterContextCanHaveTheSameShare(t *testing.T) {
+	t.Parallel()
+	first := WithShare(t.Context())
+	later := SameShare(first)(WithShare(t.Context()))
+	if later.Value(shareKey{}) != first.Value(shareKey{}) {
+		t.Error("the later context has a share of its own, so it would wait for the slot that the first has kept")
+	}
+}
