@@ -5,14 +5,9 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"io"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/google/uuid"
 	_ "github.com/jackc/pgx/v5/stdlib" // the driver "pgx"
@@ -86,53 +81,20 @@ type Server struct {
 	// URL of its database postgres.
 	URL string
 
-	dir  string // of everything it writes
-	port string
-	as   *syscall.Credential // who runs it: the server refuses root; nil for this process's own user
-	cmd  *exec.Cmd
-	hold io.Closer // closing it ends the server
-
-	reservation io.Closer // of the port
+	process *testenv.PostgresServer
 }
 
 // Start makes and starts a server, with the migrated template in it.
 func Start(ctx context.Context) (*Server, error) {
-	bin, err := testenv.FindPostgres(ctx)
+	process, err := testenv.StartPostgres(ctx)
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{}
-	if s.dir, err = os.MkdirTemp("", "chant-postgres-"); err != nil {
-		return nil, err
-	}
-	if err := s.make(ctx, bin); err != nil {
+	s := &Server{URL: process.URL, process: process}
+	if err := s.makeTemplate(ctx); err != nil {
 		return nil, errors.Join(err, s.Remove())
 	}
 	return s, nil
-}
-
-func (s *Server) make(ctx context.Context, bin string) (err error) {
-	if s.as, err = testenv.Unprivileged(); err != nil {
-		return err
-	}
-	if s.as != nil {
-		if err := os.Chown(s.dir, int(s.as.Uid), int(s.as.Gid)); err != nil {
-			return err
-		}
-	}
-	initdb := s.command(exec.CommandContext(ctx, filepath.Join(bin, "initdb"), "--no-sync", "--auth=trust", "--username=chant",
-		"--encoding=UTF8", "--locale=C", "-D", filepath.Join(s.dir, "data")))
-	if out, err := initdb.CombinedOutput(); err != nil {
-		return fmt.Errorf("initdb: %w: %s", err, out)
-	}
-	if s.port, s.reservation, err = testenv.ReservePort(ctx); err != nil {
-		return err
-	}
-	s.URL = fmt.Sprintf("postgres://chant@127.0.0.1:%s/postgres?sslmode=disable", s.port)
-	if err := s.Run(ctx); err != nil {
-		return err
-	}
-	return s.makeTemplate(ctx)
 }
 
 func (s *Server) makeTemplate(ctx context.Context) error {
@@ -150,84 +112,11 @@ func (s *Server) makeTemplate(ctx context.Context) error {
 	return errors.Join(err, admin.Close())
 }
 
-// command makes a command one of the server's user, in its directory.
-func (s *Server) command(cmd *exec.Cmd) *exec.Cmd {
-	cmd.Dir, cmd.Env = s.dir, []string{"PATH=" + os.Getenv("PATH"), "LC_ALL=C"}
-	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: s.as, Setpgid: true}
-	return cmd
-}
-
-// whileHeld ends the server when its standard input does: when the test process
-// closes it, and when that process is killed.
-const whileHeld = `"$@" </dev/null & server=$!; cat >/dev/null; kill -INT $server; wait $server`
-
-// Run starts the server, the first time or after Stop, and waits until it
-// answers.
-func (s *Server) Run(ctx context.Context) error {
-	bin, err := testenv.FindPostgres(ctx)
-	if err != nil {
-		return err
-	}
-	log, err := os.OpenFile(filepath.Join(s.dir, "log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = log.Close() }()
-	s.cmd = s.command(exec.CommandContext(context.WithoutCancel(ctx), "/bin/sh", "-c", whileHeld, "sh",
-		filepath.Join(bin, "postgres"), "-D", filepath.Join(s.dir, "data"), "-k", s.dir, "-p", s.port,
-		"-c", "listen_addresses=127.0.0.1", "-c", "fsync=off", "-c", "max_connections=400", "-c", "shared_buffers=32MB"))
-	s.cmd.Stdout, s.cmd.Stderr = log, log
-	if s.hold, err = s.cmd.StdinPipe(); err != nil {
-		return err
-	}
-	if err := s.cmd.Start(); err != nil {
-		return err
-	}
-	return s.answers(ctx)
-}
-
-// startTime is how long a server may take to start.
-const startTime = 2 * time.Minute
-
-func (s *Server) answers(ctx context.Context) error {
-	db, err := sql.Open("pgx", s.URL)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = db.Close() }()
-	ctx, cancel := context.WithTimeout(ctx, startTime)
-	defer cancel()
-	again := time.NewTicker(20 * time.Millisecond)
-	defer again.Stop()
-	for {
-		err := db.PingContext(ctx)
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-again.C:
-		case <-ctx.Done():
-			said, _ := os.ReadFile(filepath.Join(s.dir, "log"))
-			return fmt.Errorf("PostgreSQL does not answer: %w: %s", err, said)
-		}
-	}
-}
+// Run starts the server again after Stop, and waits until it answers.
+func (s *Server) Run(ctx context.Context) error { return s.process.Run(ctx) }
 
 // Stop ends the server, and every connection to it. What was committed stays.
-func (s *Server) Stop() error {
-	if s.hold == nil {
-		return nil
-	}
-	err := s.hold.Close()
-	s.hold = nil
-	return errors.Join(err, s.cmd.Wait())
-}
+func (s *Server) Stop() error { return s.process.Stop() }
 
 // Remove stops the server and removes its files.
-func (s *Server) Remove() error {
-	err := errors.Join(s.Stop(), os.RemoveAll(s.dir))
-	if s.reservation != nil {
-		_ = s.reservation.Close() // Remove may be called twice
-	}
-	return err
-}
+func (s *Server) Remove() error { return s.process.Remove() }

@@ -18,7 +18,6 @@ import (
 
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
-	"github.com/chant-bot/chant/sql/sqltest"
 )
 
 // patience ends a wait for a server that never becomes idle. Passing histories do not depend on it.
@@ -56,7 +55,7 @@ func (s *server) processes() []*process { return append([]*process{s.process}, s
 // usePools gives the server a PostgreSQL server and a worker for each pool. Call remove once they have stopped.
 func (s *server) usePools() (remove func()) {
 	testenv.Postgres(s.t)
-	database, err := sqltest.Start(s.t.Context())
+	database, err := testenv.StartPostgres(s.t.Context())
 	s.check(err)
 	s.pool = noPool
 	s.workers = []*process{newProcess(s.t, "worker-"+prodPool, prodPool), newProcess(s.t, "worker-"+otherPool, otherPool)}
