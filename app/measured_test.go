@@ -32,6 +32,8 @@ var series = []string{
 	"chant_ledger_appends_total ",
 	"chant_ledger_contended_total ",
 	"chant_plan_duration_seconds status",
+	"chant_pool_workers pool",
+	"chant_queue_jobs pool,queue,state",
 }
 
 var (
