@@ -41,12 +41,10 @@ func (j *Jobs) queues(c Config) map[string]river.QueueConfig {
 	if j.DB.Postgres != nil {
 		sizes[queuePart] = max(1, c.Parts)
 	}
-	// Each poll costs CPU time, and in these queues finds only what is retried or moved.
-	slow := map[string]time.Duration{queuePart: time.Second, queueDrift: time.Second, queueReplan: time.Second}
 	all := map[string]river.QueueConfig{}
 	for work, size := range sizes {
 		for _, name := range j.Pools.Queues(work) {
-			all[name] = river.QueueConfig{MaxWorkers: size, FetchPollInterval: slow[work]}
+			all[name] = river.QueueConfig{MaxWorkers: size}
 		}
 	}
 	if j.Pools.Serves() {
@@ -54,7 +52,7 @@ func (j *Jobs) queues(c Config) map[string]river.QueueConfig {
 		all[queueSettle] = river.QueueConfig{MaxWorkers: c.Settles}
 		all[queueNotify] = river.QueueConfig{MaxWorkers: 4}
 		if j.DB.Postgres != nil {
-			all[queueCancelled] = river.QueueConfig{MaxWorkers: 1, FetchPollInterval: time.Second}
+			all[queueCancelled] = river.QueueConfig{MaxWorkers: 1}
 		}
 	}
 	return all

@@ -26,7 +26,7 @@ import (
 const (
 	fetchCooldown  = 5 * time.Millisecond
 	pollInterval   = time.Second
-	sharedInterval = 100 * time.Millisecond
+	sharedInterval = 500 * time.Millisecond
 )
 
 // Config is a queue configuration: the caller adds queues, workers and periodic
