@@ -88,15 +88,16 @@ func stormAgainstBefore(ctx context.Context, b *bench) error {
 	if err := storm(ctx, rate, targets...); err != nil {
 		return err
 	}
-	for _, t := range targets {
-		if err := t.served(ctx); err != nil {
-			return err
-		}
-	}
 	ours := []float64{targets[0].milliseconds(0.99)}
 	earlier := []float64{targets[1].milliseconds(0.99)}
 	b.atMost(fmt.Sprintf("%d pushes at %d/s each: p99 of acknowledgement, of the earlier build", n, rate), over(ours, earlier), 1.25, ratio)
 	b.note("p99 of acknowledgement", ours, " ms")
 	b.note("p99 of acknowledgement, by the earlier build", earlier, " ms")
+	b.say("waiting until both have planned every push")
+	for _, t := range targets {
+		if err := t.served(ctx); err != nil {
+			return err
+		}
+	}
 	return nil
 }
