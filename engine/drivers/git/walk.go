@@ -37,6 +37,66 @@ func (c *Clone) walk(ctx context.Context, tip string, w Walk) (line []Commit, ok
 	return line, true
 }
 
+// Merged returns the commits that the merges of a line of first parents bring in, in no order.
+func (c *Clone) Merged(ctx context.Context, line []Commit) ([]string, error) {
+	if merged, ok := c.walkMerged(ctx, line); ok {
+		return merged, nil
+	}
+	all, err := c.log(ctx, nil, line[len(line)-1].Parent, line[0].SHA)
+	own := idsOf(line)
+	var merged []string
+	for _, commit := range all {
+		if !own[commit.SHA] {
+			merged = append(merged, commit.SHA)
+		}
+	}
+	return merged, err
+}
+
+// walkMerged is Merged without a process. It reports false if git log must answer:
+// too many commits are new, or a branch does not start on the line.
+func (c *Clone) walkMerged(ctx context.Context, line []Commit) (merged []string, ok bool) {
+	if len(line) == 0 {
+		return nil, true
+	}
+	if c.grafted() {
+		return nil, false
+	}
+	seen := idsOf(line)
+	seen[line[len(line)-1].Parent] = true
+	var next []string
+	for _, commit := range line {
+		next = append(next, commit.Parents...)
+	}
+	for reads := 0; len(next) > 0; {
+		at := next[0]
+		next = next[1:]
+		if seen[at] {
+			continue
+		}
+		seen[at] = true
+		commit, found := c.cat.parsed(at)
+		if !found && reads < nearby {
+			reads++
+			commit, found = c.readCommit(ctx, at)
+		}
+		if !found || commit.Parent == "" {
+			return nil, false
+		}
+		merged = append(merged, at)
+		next = append(next, commit.Parents...)
+	}
+	return merged, true
+}
+
+func idsOf(commits []Commit) map[string]bool {
+	ids := make(map[string]bool, len(commits))
+	for _, commit := range commits {
+		ids[commit.SHA] = true
+	}
+	return ids
+}
+
 // grafted reports whether git may see other parents than the commits name.
 func (c *Clone) grafted() bool {
 	_, err := os.Stat(filepath.Join(c.gitDir(), "info", "grafts"))

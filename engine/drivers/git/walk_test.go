@@ -2,6 +2,8 @@ package git
 
 import (
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -58,6 +60,40 @@ func TestALongHistoryNeedsGitLogOnce(t *testing.T) {
 	line[0].Parents[0] = "changed by the caller"
 	if got, walked := c.walk(t.Context(), grow(), Walk{}); !walked || len(got) != 3*nearby+2 || fmt.Sprint(got[1:]) != want {
 		t.Errorf("walked is %t, with %d commits", walked, len(got))
+	}
+}
+
+func TestMergedHasWhatTheMergesOfALineBringIn(t *testing.T) {
+	t.Parallel()
+	c := openClone(t, gittest.Bare(t))
+	by := Signature{Person: Person{Name: "A", Email: "a@b"}, At: time.Unix(1, 0)}
+	tree := must[string](t)(c.WriteTree(t.Context(), "", files("a", "1")))
+	ids, names := map[string]string{}, map[string]string{}
+	// The first parents are e, d, c, b and a. The branch of x and y starts at b, and that of z at a.
+	for text := range strings.FieldsSeq("a: b:a c:b x:b y:x d:c,y z:a w:d e:d,w,z") {
+		name, parents, _ := strings.Cut(text, ":")
+		spec := CommitSpec{Author: by, Committer: by, Tree: tree, Message: name}
+		for parent := range strings.FieldsFuncSeq(parents, func(r rune) bool { return r == ',' }) {
+			spec.Parents = append(spec.Parents, ids[parent])
+		}
+		ids[name] = must[string](t)(c.WriteCommit(spec))
+		names[ids[name]] = name
+	}
+	for _, tt := range []struct {
+		tip    string
+		max    int
+		want   string
+		walked bool
+	}{{"e", 0, "w x y z", true}, {"e", 1, "w z", false}, {"e", 3, "w x y z", false}, {"d", 2, "x y", true}, {"d", 1, "x y", false}, {"c", 0, "", true}} {
+		line := must[[]Commit](t)(c.FirstParents(t.Context(), ids[tt.tip], Walk{Max: tt.max}))
+		var got []string
+		for _, id := range must[[]string](t)(c.Merged(t.Context(), line)) {
+			got = append(got, names[id])
+		}
+		slices.Sort(got)
+		if _, walked := c.walkMerged(t.Context(), line); strings.Join(got, " ") != tt.want || walked != tt.walked {
+			t.Errorf("%+v: got %v, and walked is %t", tt, got, walked)
+		}
 	}
 }
 

@@ -98,10 +98,33 @@ func TestTheLinePassesEveryTipAndNeverChanges(t *testing.T) {
 			if len(after) <= len(before) || !slices.Equal(after[len(after)-len(before):], before) {
 				t.Fatalf("the line %v became %v", before, after)
 			}
+			checkTurns(t, after, parents, marks)
 			for _, c := range after {
 				marks[c] = mainline.Recorded
 			}
 			before = after
 		}
 	})
+}
+
+// checkTurns checks that a line leaves the first parents only at a merge that brings in a marked commit.
+// Callers rely on that to skip Find.
+func checkTurns(t *rapid.T, line []string, parents map[string][]string, marks map[string]mainline.Mark) {
+	var visit func(commit string, seen map[string]bool) (marked bool)
+	visit = func(commit string, seen map[string]bool) (marked bool) {
+		if seen[commit] {
+			return false
+		}
+		seen[commit] = true
+		for _, parent := range parents[commit] {
+			marked = visit(parent, seen) || marked
+		}
+		return marked || marks[commit] != 0
+	}
+	for i, next := range line[1:] {
+		first, seen := parents[line[i]][0], map[string]bool{}
+		if visit(first, seen); next != first && !visit(next, seen) {
+			t.Fatalf("the line %v turns to %s, which brings in no marked commit", line, next)
+		}
+	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/rules/mainline"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
@@ -77,7 +78,7 @@ func (m Mainline) Walk(ctx context.Context, tip string, w git.Walk) ([]git.Commi
 	if err != nil || len(m.envs) == 0 || !slices.ContainsFunc(line, func(c git.Commit) bool { return len(c.Parents) > 1 }) {
 		return line, err
 	}
-	found, err := m.route(ctx, line[0].SHA, w.Stop)
+	found, err := m.route(ctx, line, w.Stop)
 	if err != nil || found.runs == nil {
 		return line, err
 	}
@@ -155,20 +156,36 @@ func (r route) parentOf(run int) string {
 // knownRoutes saves listing the records and reading the history for each of a job's many walks.
 var knownRoutes, _ = lru.New[string, route](128)
 
-func (m Mainline) route(ctx context.Context, tip, stop string) (route, error) {
-	m, err := m.withSnapshot(ctx)
-	if err != nil {
-		return route{}, err
-	}
-	key := fmt.Sprintf("%q %q %q %q %q %q %t", m.snap.Tip(), m.envs, m.members, m.tips, tip, stop, m.client.Clone.Shallow())
+func cachedRoute(key string, find func() (route, error)) (route, error) {
 	if known, found := knownRoutes.Get(key); found {
 		return known, nil
 	}
-	found, err := m.findRoute(ctx, tip, stop)
+	found, err := find()
 	if err == nil {
 		knownRoutes.Add(key, found)
 	}
 	return found, err
+}
+
+// route returns the way down from the top of some first parents. It reads the whole history and all
+// records only if their merges bring in a marked commit, because nothing else can turn the mainline.
+func (m Mainline) route(ctx context.Context, line []git.Commit, stop string) (route, error) {
+	m, err := m.withSnapshot(ctx)
+	if err != nil {
+		return route{}, err
+	}
+	tip := line[0].SHA
+	key := fmt.Sprintf("%q %q %q %q %q %q %t", m.snap.Tip(), m.envs, m.members, m.tips, tip, stop, m.client.Clone.Shallow())
+	return cachedRoute(fmt.Sprintf("%s %d", key, len(line)), func() (route, error) {
+		merged, err := m.client.Clone.Merged(ctx, line)
+		if err != nil {
+			return route{}, err
+		}
+		if marked, err := m.marksAny(merged); err != nil || !marked && !slices.Contains(merged, stop) {
+			return route{}, err
+		}
+		return cachedRoute(key, func() (route, error) { return m.findRoute(ctx, tip, stop) })
+	})
 }
 
 func (m Mainline) findRoute(ctx context.Context, tip, stop string) (route, error) {
@@ -178,8 +195,6 @@ func (m Mainline) findRoute(ctx context.Context, tip, stop string) (route, error
 	}
 	if stop != "" {
 		marks[stop] = mainline.End
-	} else if all, err := m.firstParentsHave(ctx, tip, marks); err != nil || all {
-		return route{}, err
 	}
 	commits, err := m.client.Clone.Commits(ctx, stop, tip)
 	if err != nil {
@@ -196,16 +211,28 @@ func (m Mainline) findRoute(ctx context.Context, tip, stop string) (route, error
 	return route{runs, strings.Clone(below)}, nil
 }
 
-// firstParentsHave reports whether every marked commit is a first parent, which makes reading the others needless.
-func (m Mainline) firstParentsHave(ctx context.Context, tip string, marks map[string]mainline.Mark) (bool, error) {
-	line, err := m.client.Clone.FirstParents(ctx, tip, git.Walk{})
-	missing := len(marks)
-	for _, c := range line {
-		if marks[c.SHA] != 0 {
-			missing--
+// marksAny reports whether [Mainline.marks] has one of some commits, without listing the records.
+func (m Mainline) marksAny(commits []string) (bool, error) {
+	if len(lists.Among(m.tips, commits)) > 0 {
+		return true, nil
+	}
+	for _, member := range m.members {
+		prefix := project.LedgerPrefix(member)
+		for _, name := range m.envs {
+			env, _ := ReadEnv(m.snap, prefix, name) // whatever needs an invalid record reports it
+			if len(lists.Among(env.Deployments(), commits)) > 0 {
+				return true, nil
+			}
+			for _, commit := range commits {
+				_, recorded, recordedErr := m.snap.Read(record.MergePath(prefix, name, commit))
+				_, applied, err := m.snap.Read(record.AppliesPath(prefix, name, commit))
+				if err := errors.Join(recordedErr, err); err != nil || recorded || applied {
+					return true, err
+				}
+			}
 		}
 	}
-	return missing == 0, err
+	return false, nil
 }
 
 // marks returns the commits that the ledger names.

@@ -55,6 +55,9 @@ func TestEachEnvironmentHasTheMainlineOfItsRecords(t *testing.T) {
 	}{
 		"all":                     {"prod", git.Walk{}, whole},
 		"the newest":              {"prod", git.Walk{Max: 3}, "head>update update>second second>first"},
+		"above the turn":          {"prod", git.Walk{Max: 1}, "head>update"},
+		"ending at the turn":      {"prod", git.Walk{Max: 2}, "head>update update>second"},
+		"an unrecorded stop":      {"new", git.Walk{Stop: ids["second"]}, "head>update update>second"},
 		"down to a second parent": {"prod", git.Walk{Stop: ids["second"]}, "head>update update>second"},
 		"past a second parent":    {"prod", git.Walk{Stop: ids["start"]}, "head>update update>second second>first first>start"},
 		"another environment":     {"dev", git.Walk{}, "head>update update>own own>start start>"},
@@ -62,7 +65,9 @@ func TestEachEnvironmentHasTheMainlineOfItsRecords(t *testing.T) {
 		line, err := repository.MainlineOf(site, nil, tt.env, "").Walk(t.Context(), ids["head"], tt.walk)
 		check(name, tt.want, line, err)
 	}
-	_, line, err := site.History(t.Context(), "main")
+	line, err := repository.MainlineOf(site, nil, "new", "").Through(ids["first"]).Walk(t.Context(), ids["head"], git.Walk{})
+	check("through a commit without a record", whole, line, err)
+	_, line, err = site.History(t.Context(), "main")
 	check("the branch's", whole, line, err)
 	_, line, err = (&repository.Site{Clone: site.Clone}).History(t.Context(), "main")
 	check("without a ledger", "head>update update>own own>start start>", line, err)
