@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -66,6 +65,9 @@ func (c *Clone) outdated(ctx context.Context, refspecs []string) ([]string, erro
 	return slices.DeleteFunc(slices.Clone(refspecs), func(spec string) bool {
 		source, _, _ := strings.Cut(spec[1:], ":")
 		var lines strings.Builder
+		if strings.HasPrefix(source, "refs/tags/") {
+			lines.Grow(len(text)) // they are most of it
+		}
 		for line := range strings.Lines(text) {
 			if _, ref, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " "); matches(source, ref) {
 				lines.WriteString(line)
@@ -161,7 +163,7 @@ func (o outbox) write(id, kind string, data []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	if os.Link(filepath.Join(o.clone.objects, id[:2], id[2:]), path) == nil {
+	if os.Link(o.clone.loosePath(id), path) == nil {
 		return nil
 	}
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
@@ -171,8 +173,5 @@ func (o outbox) write(id, kind string, data []byte) error {
 	if err != nil {
 		return err
 	}
-	z, _ := zlib.NewWriterLevel(f, zlib.NoCompression) // the level is valid
-	_, headErr := io.WriteString(z, objectHeader(kind, data))
-	_, dataErr := z.Write(data)
-	return errors.Join(headErr, dataErr, z.Close(), f.Close())
+	return errors.Join(deflate(f, zlib.NoCompression, kind, data), f.Close())
 }

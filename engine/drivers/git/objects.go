@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 )
 
 // hashFormat is the repository's object format.
@@ -57,52 +58,93 @@ const largeTree = 64 << 10
 // format is git's simplest and has never changed; hash-object, mktree and
 // commit-tree would each be a process.
 func (c *Clone) writeObject(kind string, data []byte) (string, error) {
-	header, oid := objectHeader(kind, data), c.hash.id(kind, data)
-	path := filepath.Join(c.objects, oid[:2], oid[2:])
+	if kind == "tree" && len(data) >= largeTree {
+		return c.writeLargeTree(data)
+	}
+	oid := c.hash.id(kind, data)
+	path := c.loosePath(oid)
 	if _, err := os.Stat(path); err == nil {
 		return oid, nil
 	}
-	level := zlib.BestSpeed
-	if kind == "tree" && len(data) >= largeTree {
-		level = zlib.NoCompression
+	temp, err := writeTemp(filepath.Dir(path), zlib.BestSpeed, kind, data)
+	if err == nil {
+		err = publish(temp, path)
 	}
-	err := writeOnce(path, func(w io.Writer) error {
-		z, err := zlib.NewWriterLevel(w, level)
-		if err != nil {
-			return err
-		}
-		_, headErr := io.WriteString(z, header)
-		_, dataErr := z.Write(data)
-		return errors.Join(headErr, dataErr, z.Close())
-	})
 	if err != nil {
 		return "", fmt.Errorf("storing a %s: %w", kind, err)
 	}
 	return oid, nil
 }
 
-// writeOnce makes a read-only file appear whole or not at all, on disk before a
-// ref can name it. A leftover of a crash has the name that git's own cleaning
-// looks for.
-func writeOnce(path string, content func(io.Writer) error) (err error) {
-	dir := filepath.Dir(path)
-	if err := os.Mkdir(dir, 0o777); err != nil && !errors.Is(err, fs.ErrExist) { //nolint:gosec // the umask decides, as it does for git
-		return err
+// writeLargeTree hashes a tree while it is written, because each takes about as long. It is nearly always new.
+func (c *Clone) writeLargeTree(data []byte) (string, error) {
+	hashed := make(chan string, 1)
+	go func() { hashed <- c.hash.id("tree", data) }()
+	temp, err := writeTemp(c.objects, zlib.NoCompression, "tree", data)
+	oid := <-hashed
+	if err == nil {
+		err = publish(temp, c.loosePath(oid))
+	}
+	if err != nil {
+		return "", fmt.Errorf("storing a tree: %w", err)
+	}
+	return oid, nil
+}
+
+func (c *Clone) loosePath(oid string) string { return filepath.Join(c.objects, oid[:2], oid[2:]) }
+
+// writeTemp writes an object to a read-only file, on disk before a ref can name it.
+// A leftover of a crash has the name that git's own cleaning looks for.
+func writeTemp(dir string, level int, kind string, data []byte) (string, error) {
+	if err := ensureDir(dir); err != nil {
+		return "", err
 	}
 	f, err := os.CreateTemp(dir, "tmp_obj_*")
 	if err != nil {
-		return err
+		return "", err
 	}
-	defer func() {
-		if err != nil {
-			_ = os.Remove(f.Name())
-		}
-	}()
 	w := bufio.NewWriterSize(f, 64<<10)
-	if err := errors.Join(content(w), w.Flush(), f.Chmod(0o444), f.Sync(), f.Close()); err != nil {
-		return err
+	if err := errors.Join(deflate(w, level, kind, data), w.Flush(), f.Chmod(0o444), f.Sync(), f.Close()); err != nil {
+		_ = os.Remove(f.Name())
+		return "", err
 	}
-	return os.Rename(f.Name(), path)
+	return f.Name(), nil
+}
+
+// compressors holds unused writers by level. A new one allocates about a megabyte.
+var compressors [zlib.BestSpeed + 1]sync.Pool
+
+// deflate writes an object in the format of a loose file.
+func deflate(w io.Writer, level int, kind string, data []byte) error {
+	z, found := compressors[level].Get().(*zlib.Writer)
+	if !found {
+		z, _ = zlib.NewWriterLevel(w, level) // the level is valid
+	}
+	defer compressors[level].Put(z)
+	z.Reset(w)
+	_, headErr := io.WriteString(z, objectHeader(kind, data))
+	_, dataErr := z.Write(data)
+	return errors.Join(headErr, dataErr, z.Close())
+}
+
+// publish makes a temporary file appear at path, whole or not at all.
+func publish(temp, path string) error {
+	err := ensureDir(filepath.Dir(path))
+	if err == nil {
+		err = os.Rename(temp, path)
+	}
+	if err != nil {
+		_ = os.Remove(temp)
+	}
+	return err
+}
+
+func ensureDir(dir string) error {
+	err := os.Mkdir(dir, 0o777) //nolint:gosec // the umask decides, as it does for git
+	if errors.Is(err, fs.ErrExist) {
+		return nil
+	}
+	return err
 }
 
 // WriteBlob stores a blob and returns its object id.
