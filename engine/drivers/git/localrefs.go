@@ -91,6 +91,18 @@ func (c *Clone) packedRefs(prefix string, want func(string) bool, refs map[strin
 
 // validRef applies the rules of git-check-ref-format(1) to a name below refs/.
 func validRef(ref string) bool {
-	return !hasAny(ref+"/", "//", "/.", "..", "@{", ".lock/") && !strings.HasSuffix(ref, ".") &&
-		!strings.ContainsFunc(ref, func(r rune) bool { return r <= ' ' || r == 0x7f || strings.ContainsRune(`~^:?*[\`, r) })
+	for i := range len(ref) {
+		if notInRef[ref[i]] {
+			return false
+		}
+	}
+	return !hasAny(ref, "//", "/.", "..", "@{", ".lock/") && !strings.HasSuffix(ref, ".") && !strings.HasSuffix(ref, "/") && !strings.HasSuffix(ref, ".lock")
 }
+
+// notInRef is a table, because every listing checks thousands of tags.
+var notInRef = func() (table [256]bool) {
+	for b := range table {
+		table[b] = b <= ' ' || b == 0x7f || strings.ContainsRune(`~^:?*[\`, rune(b))
+	}
+	return table
+}()

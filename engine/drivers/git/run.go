@@ -55,6 +55,8 @@ func (c *Clone) runOnce(ctx context.Context, k call) (exec.Result, error) {
 			return exec.Result{}, err
 		}
 		cmd.Env, cmd.Scrub = env, secrets
+	} else {
+		cmd.Env = append([]string{"GIT_FLUSH=0"}, cmd.Env...) // otherwise git log writes each commit separately
 	}
 	if k.large {
 		cmd.MaxOutput = 1 << 30
