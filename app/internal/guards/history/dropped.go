@@ -128,8 +128,8 @@ func (d drop) alteredBy(m record.Merge) (by record.Merge, how string) {
 // inFiles is find for the input files of some members.
 func (d drop) inFiles(ctx context.Context, changed []string) (by record.Merge, how string) {
 	head := d.Planned.Commit
-	// What the root shares with that environment has changed for both.
-	files := lists.Without(d.edits.Files(ctx, d.merge, changed...), d.edits.Files(ctx, d.merge, append([]string{d.root}, lists.Among(d.Planned.Upstream[d.root], d.Planned.Roots)...)...))
+	rootAndUpstream := append([]string{d.root}, lists.Among(d.Planned.Upstream[d.root], d.Planned.Roots)...)
+	files := rootstate.TrialFiles(d.edits.Files(ctx, d.merge, changed...), d.edits.Files(ctx, d.merge, rootAndUpstream...), d.edits.Files(ctx, d.merge, d.Planned.Roots...))
 	if restored := d.edits.Restored(ctx, d.merge, head, files); len(restored) > 0 {
 		return d.lastToChange(ctx, head, restored), d.reverted()
 	}
