@@ -151,9 +151,7 @@ func (repo repoRoots) view(env inventory.Env, links pullLinks) web.RootGroup {
 		if slices.Contains([]rootstate.State{rootstate.Failed, rootstate.Waiting, rootstate.Applying}, root.State) {
 			row.RunURL = g.RunURL
 		}
-		if why := repo.noWorker[env.Place]; why != "" && (root.State == rootstate.Pending || root.State == rootstate.NotApplied) {
-			row.Reason = why
-		}
+		row.Reason = rootstate.ReasonWith(root.State, row.Reason, repo.noWorker[env.Place])
 		if root.State == rootstate.Applying {
 			showProgress(&row, repo.running[env.Place], wording(repo.stored.Instance))
 		}

@@ -35,17 +35,26 @@ func (j *Jobs) Stranded(ctx context.Context, repo engine.Repo) (stranded []recon
 	return stranded, err
 }
 
-// IdlePool implements reconciling.Pools.
-func (j *Jobs) IdlePool(ctx context.Context, repo engine.Repo, env string) (string, error) {
+// IdlePools implements reconciling.Pools.
+func (j *Jobs) IdlePools(ctx context.Context, repo engine.Repo, envs []string) (map[string]string, error) {
+	idle := map[string]string{}
 	if !j.mayStrand() {
-		return "", nil
+		return idle, nil
 	}
-	name, queueErr := j.queueIn(ctx, queueApply, repo.Key(), env)
 	workers, err := queue.Workers(ctx, j.DB)
-	if _, pool := j.Pools.Split(name); workers[pool] == 0 {
-		return pool, errors.Join(queueErr, err)
+	if err != nil {
+		return nil, err
 	}
-	return "", errors.Join(queueErr, err)
+	for _, env := range envs {
+		name, err := j.queueIn(ctx, queueApply, repo.Key(), env)
+		if err != nil {
+			return nil, err
+		}
+		if _, pool := j.Pools.Split(name); workers[pool] == 0 {
+			idle[env] = pool
+		}
+	}
+	return idle, nil
 }
 
 // mayStrand is false for a process that would itself run every job.

@@ -23,8 +23,8 @@ type Pools interface {
 	ByEnv() bool
 	QueuePlanIn(ctx context.Context, repo engine.Repo, env string, request PlanRequest) error
 	QueueRecordIn(ctx context.Context, repo engine.Repo, env, branch, tip string) error
-	// IdlePool returns an environment's pool if that has no worker, and otherwise "".
-	IdlePool(ctx context.Context, repo engine.Repo, env string) (string, error)
+	// IdlePools returns, by environment, the pools that have no worker.
+	IdlePools(ctx context.Context, repo engine.Repo, envs []string) (map[string]string, error)
 	// Stranded lists a repository's jobs whose pool has no worker.
 	Stranded(ctx context.Context, repo engine.Repo) ([]Stranded, error)
 }
@@ -174,17 +174,15 @@ func (q *request) withIdlePools(ctx context.Context, a answer) (answer, error) {
 	if !can || !needsJob || a.refused != nil {
 		return a, nil
 	}
-	for _, env := range envsOf(q.stored(q.places)) {
-		if only := cmp.Or(a.env, q.cmd.Env); only != "" && only != env {
-			continue
-		}
-		pool, err := pools.IdlePool(ctx, q.client.Repo, env)
-		if err != nil {
-			return a, err
-		}
-		if pool != "" {
+	envs := envsOf(q.stored(q.places))
+	if only := cmp.Or(a.env, q.cmd.Env); only != "" {
+		envs = slices.DeleteFunc(envs, func(env string) bool { return env != only })
+	}
+	idle, err := pools.IdlePools(ctx, q.client.Repo, envs)
+	for _, env := range envs {
+		if pool := idle[env]; pool != "" {
 			a.reply = strings.TrimPrefix(a.reply+"\n", "\n") + "Nothing happens in " + note.Inline(env) + " yet. " + waiting.ForWorker(pool).Details
 		}
 	}
-	return a, nil
+	return a, err
 }

@@ -42,6 +42,15 @@ func StateOf(cause record.Cause) State {
 	}
 }
 
+// ReasonWith returns the reason for a state. noWorker, unless it is "", says that the environment's pool has
+// no worker, which is the real reason for a root that only waits for its turn.
+func ReasonWith(state State, reason, noWorker string) string {
+	if noWorker != "" && (state == Pending || state == NotApplied) {
+		return noWorker
+	}
+	return reason
+}
+
 // Line is a branch's mainline, newest first.
 type Line struct {
 	IDs   []string
