@@ -52,7 +52,8 @@ func policies(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	taken, err := inTurn(b.of(9, 2), append(samples, byHand)...)
+	// The figure is a small difference between two times, so it needs many rounds.
+	taken, err := inTurn(b.of(25, 2), append(samples, byHand)...)
 	if err != nil {
 		return err
 	}
