@@ -178,10 +178,7 @@ func (m Mainline) route(ctx context.Context, line []git.Commit, stop string) (ro
 	key := fmt.Sprintf("%q %q %q %q %q %q %t", m.snap.Tip(), m.envs, m.members, m.tips, tip, stop, m.client.Clone.Shallow())
 	return cachedRoute(fmt.Sprintf("%s %d", key, len(line)), func() (route, error) {
 		merged, err := m.client.Clone.Merged(ctx, line)
-		if err != nil {
-			return route{}, err
-		}
-		if marked, err := m.marksAny(merged); err != nil || !marked && !slices.Contains(merged, stop) {
+		if err != nil || !slices.Contains(merged, stop) && !m.mayMark(merged) {
 			return route{}, err
 		}
 		return cachedRoute(key, func() (route, error) { return m.findRoute(ctx, tip, stop) })
@@ -211,28 +208,29 @@ func (m Mainline) findRoute(ctx context.Context, tip, stop string) (route, error
 	return route{runs, strings.Clone(below)}, nil
 }
 
-// marksAny reports whether [Mainline.marks] has one of some commits, without listing the records.
-func (m Mainline) marksAny(commits []string) (bool, error) {
+// mayMark reports whether [Mainline.marks] has one of some commits, without listing the records.
+// A record that cannot be read counts as one.
+func (m Mainline) mayMark(commits []string) bool {
 	if len(lists.Among(m.tips, commits)) > 0 {
-		return true, nil
+		return true
 	}
 	for _, member := range m.members {
 		prefix := project.LedgerPrefix(member)
 		for _, name := range m.envs {
 			env, _ := ReadEnv(m.snap, prefix, name) // whatever needs an invalid record reports it
 			if len(lists.Among(env.Deployments(), commits)) > 0 {
-				return true, nil
+				return true
 			}
 			for _, commit := range commits {
 				_, recorded, recordedErr := m.snap.Read(record.MergePath(prefix, name, commit))
 				_, applied, err := m.snap.Read(record.AppliesPath(prefix, name, commit))
-				if err := errors.Join(recordedErr, err); err != nil || recorded || applied {
-					return true, err
+				if recorded || applied || errors.Join(recordedErr, err) != nil {
+					return true
 				}
 			}
 		}
 	}
-	return false, nil
+	return false
 }
 
 // marks returns the commits that the ledger names.
