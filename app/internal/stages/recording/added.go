@@ -37,6 +37,10 @@ func (in RecordInput) sinceAdded(ctx context.Context, snap *ledger.Snapshot, b r
 			if hasEnv(b.Declaration, in.Branch, name) {
 				continue
 			}
+			if i := repository.IndexOf(line, base); i >= 0 {
+				count = max(count, i)
+				continue
+			}
 			unapplied, err := in.Site.Clone.FirstParents(ctx, in.Tip, git.Walk{Stop: base, Max: len(line)})
 			if err != nil && !errors.Is(err, git.ErrUnknownRevision) { // the branch was rewritten since
 				return nil, err

@@ -62,7 +62,7 @@ func (in RecordInput) landings(ctx context.Context, b repository.Bound, env proj
 		passed[forked] = true
 		through := mainline.Through(forked)
 		if !begun {
-			since, err := in.belowHidden(ctx, env.Name, through, forked, all[0].base())
+			since, err := in.belowHidden(ctx, snap, b, env, through, forked, all[0].base())
 			if err != nil {
 				return nil, err
 			}
@@ -76,20 +76,25 @@ func (in RecordInput) landings(ctx context.Context, b repository.Bound, env proj
 }
 
 // belowHidden returns the commit after which a first recording has to start, to include the merges that a fast-forward
-// has hidden between base and forked. It leaves out those from before the environment, and returns forked if none is left.
-func (in RecordInput) belowHidden(ctx context.Context, env string, mainline repository.Mainline, forked, base string) (string, error) {
+// has hidden between base and forked. It leaves out those from before the environment, unless one that it replaces has left
+// them unapplied. It returns forked if none is left.
+func (in RecordInput) belowHidden(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, env project.Env, mainline repository.Mainline, forked, base string) (string, error) {
 	line, err := mainline.Walk(ctx, in.Tip, git.Walk{Max: repository.FirstContact})
 	at := repository.IndexOf(line, forked)
 	if err != nil || at < 0 {
 		return forked, err
 	}
+	inherited, err := in.sinceAdded(ctx, snap, b, env, line)
+	if err != nil {
+		return "", err
+	}
 	for _, c := range line[at:] {
 		older, olderErr := in.Site.Clone.IsAncestor(ctx, c.SHA, base)
-		predates, err := repository.Predates(ctx, in.Site, c.SHA, env)
+		predates, err := repository.Predates(ctx, in.Site, c.SHA, env.Name)
 		if err := errors.Join(olderErr, err); err != nil {
 			return "", err
 		}
-		if older || predates {
+		if older || predates && repository.IndexOf(inherited, c.SHA) < 0 {
 			return c.SHA, nil
 		}
 	}
