@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
@@ -75,8 +76,29 @@ func (m Mainline) Of(ctx context.Context, branch string) ([]git.Commit, error) {
 // commit is the one that the branch was at.
 func (m Mainline) Walk(ctx context.Context, tip string, w git.Walk) ([]git.Commit, error) {
 	line, err := m.client.Clone.FirstParents(ctx, tip, w)
-	if err != nil || len(m.envs) == 0 || !slices.ContainsFunc(line, func(c git.Commit) bool { return len(c.Parents) > 1 }) {
-		return line, err
+	if err != nil {
+		return nil, err
+	}
+	return m.correct(ctx, line, w)
+}
+
+// Recent is [Mainline.Walk] for [SearchDepth] commits, but it may end where all the rest are from before a time.
+func (m Mainline) Recent(ctx context.Context, tip string, since time.Time) ([]git.Commit, error) {
+	w := git.Walk{Max: SearchDepth}
+	line, err := m.client.Clone.FirstParents(ctx, tip, w)
+	if err != nil {
+		return nil, err
+	}
+	for len(line) > 0 && line[len(line)-1].CommitterTime.Before(since) {
+		line = line[:len(line)-1]
+	}
+	return m.correct(ctx, line, w)
+}
+
+// correct returns some first parents, or the mainline for w if it turns away from them.
+func (m Mainline) correct(ctx context.Context, line []git.Commit, w git.Walk) ([]git.Commit, error) {
+	if len(m.envs) == 0 || mergesIn(line) == 0 {
+		return line, nil
 	}
 	found, err := m.route(ctx, line, w.Stop)
 	if err != nil || found.runs == nil {
@@ -177,21 +199,58 @@ func (m Mainline) route(ctx context.Context, line []git.Commit, stop string) (ro
 	tip := line[0].SHA
 	key := fmt.Sprintf("%q %q %q %q %q %q %t", m.snap.Tip(), m.envs, m.members, m.tips, tip, stop, m.client.Clone.Shallow())
 	return cachedRoute(fmt.Sprintf("%s %d", key, len(line)), func() (route, error) {
-		merged, err := m.client.Clone.Merged(ctx, line)
-		if err != nil || !slices.Contains(merged, stop) && !m.mayMark(merged) {
+		turns, err := m.mayTurn(ctx, line, stop)
+		if err != nil || !turns {
 			return route{}, err
 		}
 		return cachedRoute(key, func() (route, error) { return m.findRoute(ctx, tip, stop) })
 	})
 }
 
-func (m Mainline) findRoute(ctx context.Context, tip, stop string) (route, error) {
+// manyMerges is the number of directories that hold one kind of record. Looking up more commits
+// than that costs more than listing the records.
+const manyMerges = 256
+
+// mayTurn reports whether the merges of some first parents bring in stop or a marked commit.
+func (m Mainline) mayTurn(ctx context.Context, line []git.Commit, stop string) (bool, error) {
+	if mergesIn(line) < manyMerges {
+		merged, err := m.client.Clone.Merged(ctx, line)
+		return err == nil && (slices.Contains(merged, stop) || m.mayMark(merged)), err
+	}
+	elsewhere, err := m.marksTo(stop)
+	for _, c := range line {
+		delete(elsewhere, c.SHA)
+	}
+	delete(elsewhere, line[len(line)-1].Parent)
+	if err != nil || len(elsewhere) == 0 {
+		return false, err
+	}
+	merged, err := m.client.Clone.Merged(ctx, line)
+	return slices.ContainsFunc(merged, func(commit string) bool { return elsewhere[commit] != 0 }), err
+}
+
+func mergesIn(line []git.Commit) (n int) {
+	for _, c := range line {
+		if len(c.Parents) > 1 {
+			n++
+		}
+	}
+	return n
+}
+
+// marksTo is [Mainline.marks] for a line that must reach stop, unless that is empty.
+func (m Mainline) marksTo(stop string) (map[string]mainline.Mark, error) {
 	marks, err := m.marks()
+	if err == nil && stop != "" {
+		marks[stop] = mainline.End
+	}
+	return marks, err
+}
+
+func (m Mainline) findRoute(ctx context.Context, tip, stop string) (route, error) {
+	marks, err := m.marksTo(stop)
 	if err != nil {
 		return route{}, err
-	}
-	if stop != "" {
-		marks[stop] = mainline.End
 	}
 	commits, err := m.client.Clone.Commits(ctx, stop, tip)
 	if err != nil {

@@ -1,9 +1,12 @@
 package repository_test
 
 import (
+	"fmt"
+	"os/exec"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -29,12 +32,15 @@ func TestEachEnvironmentHasTheMainlineOfItsRecords(t *testing.T) {
 	commit("own", "start")
 	commit("update", "own", ids["second"])
 	commit("head", "update")
+	// Below many merges, the records are listed instead of looked up.
+	const many = 300
+	tips := map[int]string{0: ids["head"], many: addMerges(t, remote, ids["head"], many)}
 	gittest.Write(t, remote, gittest.Commit{Branch: ledger.Branch, Files: map[string][]byte{
 		record.MergePath("", "prod", ids["first"]): []byte("{}"),
 		record.AppliesPath("", "dev", ids["own"]):  []byte("{}"),
 	}})
 	site := stagetest.NewSite(t, remote)
-	stagetest.Must(t, repository.FetchWithLedger(t.Context(), site, "main"))
+	stagetest.Must(t, repository.FetchWithLedger(t.Context(), site, "main", "+refs/heads/long:refs/remotes/origin/long"))
 
 	check := func(what, want string, line []git.Commit, err error) {
 		t.Helper()
@@ -60,10 +66,28 @@ func TestEachEnvironmentHasTheMainlineOfItsRecords(t *testing.T) {
 		"an unrecorded stop":      {"new", git.Walk{Stop: ids["second"]}, "head>update update>second"},
 		"down to a second parent": {"prod", git.Walk{Stop: ids["second"]}, "head>update update>second"},
 		"past a second parent":    {"prod", git.Walk{Stop: ids["start"]}, "head>update update>second second>first first>start"},
+		"without records":         {"new", git.Walk{}, "head>update update>own own>start start>"},
 		"another environment":     {"dev", git.Walk{}, "head>update update>own own>start start>"},
 	} {
-		line, err := repository.MainlineOf(site, nil, tt.env, "").Walk(t.Context(), ids["head"], tt.walk)
-		check(name, tt.want, line, err)
+		for above, tip := range tips {
+			walk := tt.walk
+			if walk.Max > 0 {
+				walk.Max += above
+			}
+			line, err := repository.MainlineOf(site, nil, tt.env, "").Walk(t.Context(), tip, walk)
+			stagetest.Must(t, err)
+			check(fmt.Sprintf("%s, below %d merges", name, above), tt.want, line[above:], nil)
+		}
+	}
+	second, err := site.Clone.Commit(t.Context(), ids["second"])
+	stagetest.Must(t, err)
+	for after, want := range map[time.Duration]string{
+		0:               whole, // update is as old as second
+		time.Minute:     "head>update",
+		2 * time.Minute: "",
+	} {
+		line, err := repository.MainlineOf(site, nil, "prod", "").Recent(t.Context(), ids["head"], second.CommitterTime.Add(after))
+		check(fmt.Sprint("recent by ", after), want, line, err)
 	}
 	line, err := repository.MainlineOf(site, nil, "new", "").Through(ids["first"]).Walk(t.Context(), ids["head"], git.Walk{})
 	check("through a commit without a record", whole, line, err)
@@ -71,4 +95,21 @@ func TestEachEnvironmentHasTheMainlineOfItsRecords(t *testing.T) {
 	check("the branch's", whole, line, err)
 	_, line, err = (&repository.Site{Clone: site.Clone}).History(t.Context(), "main")
 	check("without a ledger", "head>update update>own own>start start>", line, err)
+}
+
+// addMerges adds n merges to a commit, on the branch "long", and returns the last.
+func addMerges(t *testing.T, remote, commit string, n int) string {
+	t.Helper()
+	const header = "commit refs/heads/long\nmark :%d\ncommitter a <a@example.com> 1800000000 +0000\ndata 0\nfrom %s\n"
+	var stream strings.Builder
+	for i := 1; i <= n; i++ {
+		fmt.Fprintf(&stream, header, 2*i-1, commit)
+		fmt.Fprintf(&stream, header+"merge :%d\n", 2*i, commit, 2*i-1)
+		commit = fmt.Sprint(":", 2*i)
+	}
+	cmd := exec.CommandContext(t.Context(), "git", "-C", remote, "fast-import", "--quiet")
+	cmd.Env = gittest.Env(remote)
+	cmd.Stdin = strings.NewReader(stream.String())
+	stagetest.Must(t, cmd.Run())
+	return gittest.Run(t, remote, "rev-parse", "long")
 }

@@ -267,7 +267,11 @@ func (in HandApproval) commitsSinceMerge(ctx context.Context, snap *ledger.Snaps
 			return nil, err
 		}
 	}
-	line, err := repository.MainlineOf(in.Site, snap, env, in.Member).Walk(ctx, tip, git.Walk{Max: repository.SearchDepth})
+	oldest := after
+	if change.MergeCommit != "" { // a fast-forward can be to a commit of any age
+		oldest = time.Time{}
+	}
+	line, err := repository.MainlineOf(in.Site, snap, env, in.Member).Recent(ctx, tip, oldest)
 	for i, c := range line {
 		if c.CommitterTime.Before(after) && c.SHA != change.MergeCommit {
 			continue
