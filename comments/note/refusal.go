@@ -268,7 +268,7 @@ func (r Refused) explainPerson() (what, next string) {
 		}
 		return "Not counted: the comment was edited or deleted before it was read.", next
 	case Revoked:
-		return "Not counted: the comment is older than the last revocation at this gate, or from the same second.", "If the plan is right after all, write a new comment:"
+		return "Not counted: the comment is older than the last revocation, or from the same second.", "If the plan is right after all, write a new comment:"
 	case RevokedByHand:
 		return "Not counted: the gate was revoked on the command line, and clock skew leaves it unclear whether this comment came later.",
 			"If the plan is right after all, approve it on a command line, or write a new comment after " + r.Since.UTC().Format("2006-01-02 15:04:05") + " UTC:"

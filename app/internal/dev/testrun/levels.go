@@ -261,6 +261,7 @@ var declared = levels{
 			// CI plays these on the server.
 			"TestAFailedVerifyStaysDue/job",
 			"TestAHotfixByComment/job",
+			"TestALostLineIsRefusedAfterARevocation",
 			"TestAPullRequestSaysThatItsRootIsLeftOut/job",
 			"TestAnApplyCommentStaysWithItsPullRequest/job",
 			"TestAnApplyCommentStaysWithItsPullRequest/poller",

@@ -6,21 +6,28 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges/forgetest"
 )
+
+// offerHotfix merges a change that waits in dev, and returns the line that applies it to prod first.
+func offerHotfix(t *testing.T, host string) (*world, *forgetest.Pull, string) {
+	t.Helper()
+	w := newWorld(t, host, []string{`"dev"`, `"prod"`}, func(_ *world, files map[string]string) {
+		files["chant.workspace.json"] = `{"name": "w", "schema": 1, "x-bot": {"greenOnMerge": true, "envs": [
+			{"name": "dev", "gate": "dev", "components": ["a"], "branch": "main", "applyOnMerge": true},
+			{"name": "prod", "after": "dev", "components": ["b"], "branch": "main", "applyOnMerge": true}]}}`
+	})
+	w.react = hosts[host](w)
+	p := w.proposeBoth()
+	w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")})
+	w.merge(p)
+	return w, p, regexp.MustCompile(`(?m)^chant approve .*-hotfix-.*`).FindString(w.noted(p, "prod", "Apply a hotfix"))
+}
 
 func TestAHotfixByComment(t *testing.T) {
 	onHosts(t, "server job", func(t *testing.T, host string) {
 		t.Helper()
-		w := newWorld(t, host, []string{`"dev"`, `"prod"`}, func(_ *world, files map[string]string) {
-			files["chant.workspace.json"] = `{"name": "w", "schema": 1, "x-bot": {"greenOnMerge": true, "envs": [
-				{"name": "dev", "gate": "dev", "components": ["a"], "branch": "main", "applyOnMerge": true},
-				{"name": "prod", "after": "dev", "components": ["b"], "branch": "main", "applyOnMerge": true}]}}`
-		})
-		w.react = hosts[host](w)
-		p := w.proposeBoth()
-		w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")})
-		w.merge(p)
-		offered := regexp.MustCompile(`(?m)^chant approve .*-hotfix-.*`).FindString(w.noted(p, "prod", "Apply a hotfix"))
+		w, p, offered := offerHotfix(t, host)
 		line := strings.Replace(offered, report.ReasonPlaceholder, "the shop is down", 1)
 		w.say(p, remark{"alice", offered, refused("needs a reason")}, remark{"reader", line, refused("")})
 		w.holds("b", "first")
@@ -30,6 +37,26 @@ func TestAHotfixByComment(t *testing.T) {
 		w.holds("b", "second")
 		w.holds("a", "first")
 		w.audited(`as a hotfix ("the shop is down")`)
+	})
+}
+
+// The revocation is not at the gate of the line, because a newer commit waits by then.
+func TestALostLineIsRefusedAfterARevocation(t *testing.T) {
+	onHosts(t, "only server", func(t *testing.T, host string) {
+		t.Helper()
+		w, p, offered := offerHotfix(t, host)
+		w.forge.Faults.DropDeliveries("issue_comment", 1)
+		lost := w.write("alice", p, strings.Replace(offered, report.ReasonPlaceholder, "the shop is down", 1))
+		w.merge(w.open(w.forge.User("bob"), "readme", map[string]string{"README.md": "text"}))
+		w.noted(p, "prod", "Apply a hotfix")
+		w.say(p, remark{"alice", "chant revoke", counted("")})
+
+		w.sweep()
+		w.await("the refusal of the lost line", func() bool {
+			_, reply := w.answer(p, lost)
+			return strings.Contains(reply, "older than the last revocation")
+		})
+		w.holds("b", "first")
 	})
 }
 

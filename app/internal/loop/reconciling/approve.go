@@ -117,7 +117,7 @@ func (q *request) record(ctx context.Context, g openGate, ledgerNote string, off
 		return replyTo(reason), err
 	}
 	err = approving.FromForge(ctx, q.Stage, q.client, approving.ForgeApproval{
-		Approval: act, Member: g.line.Member, Document: g.document, Shown: g.shown, ShownSources: g.line.Sources,
+		Approval: act, Member: g.line.Member, Document: g.document, Shown: g.shown, ShownSources: g.line.Sources, Scope: g.scope,
 	})
 	revoked, isRevoked := errors.AsType[*approving.RevokedError](err)
 	_, several := errors.AsType[*failure.Refusal](err)

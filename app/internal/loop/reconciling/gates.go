@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	gaterules "github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
@@ -33,7 +34,8 @@ type openGate struct {
 	shown    gating.Shown
 	rule     func(context.Context) (*gate.ReviewRule, error)
 	pageURL  string
-	needs    []gate.Need // from a job's note
+	needs    []gate.Need     // from a job's note
+	scope    gaterules.Scope // of an apply's gate
 }
 
 // aboutPull reports whether a comment is about its pull request's own gates. A job may read one
@@ -198,10 +200,12 @@ func (q *request) runGates(ctx context.Context) (gates []openGate, err error) {
 		if err != nil {
 			return nil, err
 		}
+		scope := applying.StoredScope(&a)
 		for _, g := range applying.ClosedGates(&a) {
 			line := report.Line{Op: a.Report.Op, Gate: g.Name, Digest: g.Digest, Sources: g.Plan.Shown().Hash(), Member: a.Member}
 			gates = append(gates, openGate{
 				line: line, policy: a.Policy, since: waitingSince(lines, line), document: g.Plan.Document, shown: g.Plan.Shown(), pageURL: q.pageURL("runs", run.ID),
+				scope: scope,
 				rule: func(ctx context.Context) (*gate.ReviewRule, error) {
 					return applying.RuleAt(ctx, q.client, &a, g.Name, g.Plan.Document)
 				},
@@ -225,11 +229,15 @@ func (q *request) ledgerGates(ctx context.Context, at place) (gates []openGate, 
 	if err != nil {
 		return nil, err
 	}
-	return pendingGates(snap, at.Member, t.Policy, lines, func(ctx context.Context, line report.Line) (*gate.ReviewRule, error) {
+	scope, err := applying.ScopeOf(snap, t)
+	if err != nil {
+		return nil, err
+	}
+	return pendingGates(snap, scope, t.Policy, lines, func(ctx context.Context, line report.Line) (*gate.ReviewRule, error) {
 		if q.Job != nil && q.Job.silent {
 			return nil, nil // the apply's report says why an approval does not count
 		}
-		return applying.RuleOnLedger(ctx, q.client, snap, t, line)
+		return applying.RuleOnLedger(ctx, q.client, snap, scope, line)
 	})
 }
 
@@ -248,27 +256,32 @@ func (q *request) hotfixGates(ctx context.Context) (gates []openGate, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		if line.Op != "" {
-			gates = append(gates, openGate{line: line, policy: t.Policy, rule: func(ctx context.Context) (*gate.ReviewRule, error) {
-				return applying.RuleOnLedger(ctx, q.client, snap, t, line)
-			}})
+		if line.Op == "" {
+			continue
 		}
+		scope, err := applying.ScopeOf(snap, t)
+		if err != nil {
+			return nil, err
+		}
+		gates = append(gates, openGate{line: line, policy: t.Policy, scope: scope, rule: func(ctx context.Context) (*gate.ReviewRule, error) {
+			return applying.RuleOnLedger(ctx, q.client, snap, scope, line)
+		}})
 	}
 	return gates, nil
 }
 
 // pendingGates returns each gate in an op's records, with its newest plan.
-func pendingGates(snap *ledger.Snapshot, member string, policy gating.Policy, lines []gate.Record, rule func(context.Context, report.Line) (*gate.ReviewRule, error)) (gates []openGate, _ error) {
+func pendingGates(snap *ledger.Snapshot, scope gaterules.Scope, policy gating.Policy, lines []gate.Record, rule func(context.Context, report.Line) (*gate.ReviewRule, error)) (gates []openGate, _ error) {
 	for _, l := range slices.Backward(lines) {
 		if l.IsResolution() || l.PlanDigest.IsZero() || slices.ContainsFunc(gates, func(g openGate) bool { return g.line.Gate == l.Gate }) {
 			continue
 		}
-		plan, err := gating.CurrentPlan(snap, project.LedgerPrefix(member), l)
+		plan, err := gating.CurrentPlan(snap, project.LedgerPrefix(scope.Member), l)
 		if err != nil {
 			return nil, err
 		}
-		line := report.Line{Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest, Sources: plan.Sources, Member: member}
-		gates = append(gates, openGate{line: line, policy: policy, since: waitingSince(lines, line), rule: func(ctx context.Context) (*gate.ReviewRule, error) {
+		line := report.Line{Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest, Sources: plan.Sources, Member: scope.Member}
+		gates = append(gates, openGate{line: line, policy: policy, scope: scope, since: waitingSince(lines, line), rule: func(ctx context.Context) (*gate.ReviewRule, error) {
 			return rule(ctx, line)
 		}})
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
@@ -42,7 +43,7 @@ func (q *request) repairGates(ctx context.Context) ([]openGate, error) {
 	if err != nil {
 		return nil, err
 	}
-	return pendingGates(snap, member, policy, lines, func(ctx context.Context, _ report.Line) (*gate.ReviewRule, error) {
+	return pendingGates(snap, gates.Scope{Member: member}, policy, lines, func(ctx context.Context, _ report.Line) (*gate.ReviewRule, error) {
 		if !policy.ReviewRules {
 			return nil, nil
 		}

@@ -1,6 +1,9 @@
 package gates
 
 import (
+	"cmp"
+	"time"
+
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/gate"
@@ -101,7 +104,20 @@ func (s Scope) RevokingOps(position int, approval gate.Record, doc *changeset.Do
 
 // Revokes reports whether a line of one of the RevokingOps ends an approval.
 func (s Scope) Revokes(line, approval gate.Record) bool {
-	if line.RevokedBy == "" || line.Timestamp <= approval.Timestamp {
+	return line.Timestamp > approval.Timestamp && s.reaches(line, approval)
+}
+
+// RevokesUnread reports whether a line of one of the Related ops ends an approval that is not on the ledger yet.
+// A comment can be read long after it was written, so the order of the ledger does not decide.
+func (s Scope) RevokesUnread(line gate.Record, approval gate.Act) bool {
+	nextSecond := gate.Timestamp(approval.At.Add(time.Second)) // forges give whole seconds
+	later := cmp.Or(line.ActedAt, line.Timestamp) >= nextSecond
+	return later && s.reaches(line, gate.Record{Op: approval.Op, Gate: approval.Gate, Environment: approval.Env})
+}
+
+// reaches reports whether a line is a revocation for the root and the environment of an approval.
+func (s Scope) reaches(line, approval gate.Record) bool {
+	if line.RevokedBy == "" {
 		return false
 	}
 	otherRoot := line.Op == approval.Op && line.Gate != approval.Gate && s.KindOf(line.Gate).SelectsRoots()

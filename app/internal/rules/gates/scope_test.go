@@ -102,3 +102,32 @@ func TestRevokingOps(t *testing.T) {
 		}
 	}
 }
+
+func TestRevokesUnread(t *testing.T) {
+	t.Parallel()
+	written := time.Date(2026, 1, 1, 12, 0, 0, 0, time.UTC)
+	after := func(d time.Duration) string { return gate.Timestamp(written.Add(d)) }
+	approval := gate.Act{Op: "green-c2", Gate: project.RootGate("ship", "net"), Env: "prod", At: written}
+	for name, tt := range map[string]struct {
+		edit func(*gate.Record)
+		want bool
+	}{
+		"a later comment":             {func(*gate.Record) {}, true},
+		"stored by a slow clock":      {func(l *gate.Record) { l.Timestamp = after(-time.Minute) }, true},
+		"an earlier comment":          {func(l *gate.Record) { l.ActedAt = after(-time.Second) }, false},
+		"read first in one second":    {func(l *gate.Record) { l.ActedAt = after(0) }, false},
+		"later on the command line":   {func(l *gate.Record) { l.ActedAt = "" }, true},
+		"earlier on the command line": {func(l *gate.Record) { l.ActedAt, l.Timestamp = "", after(-time.Second) }, false},
+		"every environment":           {func(l *gate.Record) { l.Environment = "" }, true},
+		"another environment":         {func(l *gate.Record) { l.Environment = "dev" }, false},
+		"the commit's main gate":      {func(l *gate.Record) { l.Op = "green-c2" }, true},
+		"another root":                {func(l *gate.Record) { l.Op, l.Gate = "green-c2", project.RootGate("ship", "app") }, false},
+		"not a revocation":            {func(l *gate.Record) { l.RevokedBy = "" }, false},
+	} {
+		line := gate.Record{Op: "pr-1", Gate: "ship", Environment: "prod", RevokedBy: "alice", ActedAt: after(time.Second), Timestamp: after(time.Minute)}
+		tt.edit(&line)
+		if got := twoMerges(true).RevokesUnread(line, approval); got != tt.want {
+			t.Errorf("%s: got %t, want %t", name, got, tt.want)
+		}
+	}
+}

@@ -135,7 +135,7 @@ func VerdictNow(ctx context.Context, st *stage.Stage, site *repository.Site, sna
 
 // RuleAt returns the review rule of one of the apply's gates. See [history.ReviewRule].
 func RuleAt(ctx context.Context, site *repository.Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
-	return history.ReviewRule(ctx, site, restore(a).scope(), gateName, doc)
+	return history.ReviewRule(ctx, site, StoredScope(a), gateName, doc)
 }
 
 // Opens reports whether a decision's approval was given for the sources of a pass.

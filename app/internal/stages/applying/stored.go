@@ -33,6 +33,9 @@ func restore(stored *Apply) *attempt {
 	return a
 }
 
+// StoredScope returns what the gates of a stored apply are about.
+func StoredScope(a *Apply) gates.Scope { return restore(a).scope() }
+
 // RangeOf returns the commits that an apply includes, and how far each member had got before it.
 func RangeOf(a *Apply) rootstate.Range { return restore(a).span().Range }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -76,6 +77,28 @@ type ForgeApproval struct {
 	Document     *changeset.Document
 	Shown        gating.Shown
 	ShownSources string
+	// Scope is zero unless the gate is that of an apply.
+	Scope gates.Scope
+}
+
+// checkRevocations returns a *RevokedError if the gate, or a merge that it is about, was revoked after the
+// approval was written. lines are those of its op.
+func (in ForgeApproval) checkRevocations(snap *ledger.Snapshot, lines []gate.Record) error {
+	if revoked := gate.RevokedSince(lines, in.Op, in.Gate, in.Env, in.At); revoked != nil {
+		return &RevokedError{*revoked}
+	}
+	for _, op := range in.Scope.Related(0).Ops {
+		related, err := gating.GateLines(snap, project.LedgerPrefix(in.Member), op)
+		if err != nil {
+			return err
+		}
+		for _, l := range related {
+			if in.Scope.RevokesUnread(l, in.Act) {
+				return &RevokedError{l}
+			}
+		}
+	}
+	return nil
 }
 
 // RevokedError refuses an approval that was written before a revocation.
@@ -94,8 +117,8 @@ func FromForge(ctx context.Context, st *stage.Stage, client *repository.Client, 
 		}) {
 			return nil, err
 		}
-		if revoked := gate.RevokedSince(lines, in.Op, in.Gate, in.Env, in.At); revoked != nil {
-			return nil, &RevokedError{*revoked}
+		if err := in.checkRevocations(snap, lines); err != nil {
+			return nil, err
 		}
 		e := &entry{approval: in.Shown.Bind(in.Approval), lines: lines}
 		if in.Document != nil {
