@@ -110,10 +110,11 @@ func (t teller) attribute(m report.Member) (own bool) {
 	at, done := t.finishedAt(root), t.run.HasApplied(root, t.Merge.Commit)
 	// The run may have it for a later merge.
 	earlier := at != "" && at != t.run.Report.Head || done && at == ""
+	unknown := t.mayHaveUnlisted(root)
 	var from []record.Merge
 	for _, e := range t.planned[root] {
 		authors := Authors(t.run.Range, report.PartOf(e))
-		if mine := includes(authors, t.Merge) || len(authors) == 0 && t.takesOrphans(); done && t.hasApplied(e) || !done && mine {
+		if mine := unknown || includes(authors, t.Merge) || len(authors) == 0 && t.takesOrphans(); done && t.hasApplied(e) || !done && mine {
 			own, earlier = true, earlier && (done || len(authors) > 1) // a root that it reads may have changed since
 			if part := report.PartOf(e); !done {
 				t.others.share(part, t.without(listing(t.run.Range, part)))
@@ -126,7 +127,7 @@ func (t teller) attribute(m report.Member) (own bool) {
 	case earlier:
 		own = false
 	case own || done:
-	case includes(near, t.Merge) && (len(t.planned[root]) == 0 || slices.Contains(t.Merge.Changed, root)):
+	case unknown, includes(near, t.Merge) && (len(t.planned[root]) == 0 || slices.Contains(t.Merge.Changed, root)):
 		own = true
 	case m.IsHole():
 		own = t.run.Carries(t.Merge, root) || len(near) == 0 && t.takesOrphans()
@@ -142,6 +143,13 @@ func (t teller) attribute(m report.Member) (own bool) {
 		t.others.share(report.OutputsOf(root), t.without(closest(t.run.Range, root)))
 	}
 	return own
+}
+
+// mayHaveUnlisted reports whether the merge may have changed a root, and its record does not say how. A later
+// merge then lists those changes as its own.
+func (t teller) mayHaveUnlisted(root string) bool {
+	roots, known := rootstate.ChangedRoots(t.Merge)
+	return t.Merge.Own == nil && (!known || slices.Contains(roots, root))
 }
 
 // without removes the pull request's own merge.

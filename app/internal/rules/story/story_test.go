@@ -187,6 +187,30 @@ func TestTell(t *testing.T) {
 	}
 }
 
+// The second merge lists the first one's change as its own, because the first record has no list.
+func TestAMergeWithoutAListWaitsForWhatItMayHaveChanged(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		first      record.Merge
+		plan, want string
+	}{
+		"not planned":                  {record.Merge{Status: string(report.PlanFailed)}, "app.x=1", "waiting, x"},
+		"not planned, and no resource": {record.Merge{Status: string(report.PlanFailed)}, "", "waiting"},
+		"only an approved plan":        {record.Merge{Sources: map[string]string{"app": "a"}}, "app.x=1", "waiting, x"},
+		"only a plan of another root":  {record.Merge{Sources: map[string]string{"dns": "a"}}, "app.x=1", "nothing"},
+		"an empty list":                {record.Merge{Own: record.OwnChanges{}}, "app.x=1", "nothing"},
+	} {
+		r := history("app:", "app: "+tt.plan)
+		tt.first.Commit = "c1"
+		r.Merges[1] = tt.first
+		run := runOf(t, r, tt.plan, map[string]record.Stop{"app": {Cause: record.NotApproved}})
+		s := Tell(Past{Merge: tt.first, Later: r.Merges[:1]}, run)
+		if got := describe(s); got != tt.want || s.Finished != (tt.want == "nothing") {
+			t.Errorf("%s: got %q, finished %t, want %q", name, got, s.Finished, tt.want)
+		}
+	}
+}
+
 func TestOnlyOwnGatesAreOffered(t *testing.T) {
 	t.Parallel()
 	r, waits := history("app: app.x=1", "net: net.dns=1 app.x=1"), record.Stop{Cause: record.NotApproved}
