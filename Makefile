@@ -98,7 +98,7 @@ histories: ## After a change to approvals or the executor: scenarios on every ho
 soak: ## Run the four parts below (SEED=N repeats a random run)
 soak-matrix: ## Run the moved integration tests, and repeat others on every host, forge and planner
 soak-random: ## Run the random tests for longer, with a new seed
-soak-fuzz: ## Run each fuzz target for FUZZTIME (30s)
+soak-fuzz: ## Run each fuzz target (FUZZTIME=100000x sets the number of inputs)
 soak-mutants: ## Check that removing a guard fails a test
 histories: export HISTORIES ?= 60
 histories soak soak-matrix soak-random soak-fuzz soak-mutants: runner

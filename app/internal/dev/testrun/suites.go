@@ -93,12 +93,19 @@ func (levels) soakRandom(all packages) []goTest {
 	return []goTest{soaking(goTest{env: []string{"RAPID_CHECKS=1000"}, flags: []string{"-tags=soak"}, packages: random})}
 }
 
+// Fuzzing ends after a number of inputs, because go test sometimes reports the end of a duration as a failure.
+const fuzzInputs = "500000x"
+
+// slowFuzzInputs has the targets for which fuzzInputs would take minutes.
+var slowFuzzInputs = map[string]string{"FuzzScan": "40000x", "FuzzRootRules": "60000x", "FuzzForeignTextIsInert": "80000x"}
+
 // soakFuzz runs each fuzz target by itself, as go test requires.
 func (levels) soakFuzz(all packages) (runs []goTest) {
 	for _, p := range all {
 		for _, name := range p.tests[""] {
 			if strings.HasPrefix(name, "Fuzz") {
-				flags := []string{"-run=^$", "-fuzz=^" + name + "$", "-fuzztime=" + cmp.Or(os.Getenv("FUZZTIME"), "30s"), "-fuzzminimizetime=20x"}
+				limit := cmp.Or(os.Getenv("FUZZTIME"), slowFuzzInputs[name], fuzzInputs)
+				flags := []string{"-run=^$", "-fuzz=^" + name + "$", "-fuzztime=" + limit, "-fuzzminimizetime=20x"}
 				runs = append(runs, goTest{flags: flags, packages: packages{p}})
 			}
 		}
