@@ -119,6 +119,12 @@ func TestCleanupNeverDeletesADeployedStack(t *testing.T) {
 	if out := a.apply(a.plan(item("Value: ours"), "")); !out.Moved || a.Property("app", "Item", "Value") != "theirs" {
 		t.Errorf("Apply = %+v, and the stack has %q", out, a.Property("app", "Item", "Value"))
 	}
+	// A stack still has its resources while it is being deleted.
+	a.With(func(s *cfntest.State) {
+		if status := s.Stacks["app"].Status; status != "UPDATE_COMPLETE" {
+			t.Errorf("the stack is in %s, want UPDATE_COMPLETE", status)
+		}
+	})
 }
 
 func TestConcurrentPreviewsAreIndependent(t *testing.T) {
