@@ -66,7 +66,11 @@ var environments = []mutant{
 	},
 	{
 		name: "environment: a new name forgets unapplied merges", function: "sinceAdded",
-		old: "max(count, len(unapplied))", new: "max(count, -len(unapplied))", killers: "./app/internal/e2e/scenarios", run: "TestEnvironmentsChange", slow: true,
+		old: "max(count, i)", new: "max(count, -i)", killers: "./app/internal/stages/recording",
+	},
+	{
+		name: "environment: a new name forgets them after a rewrite", function: "sinceAdded",
+		old: "max(count, len(unapplied))", new: "max(count, -len(unapplied))", killers: "./app/internal/stages/recording",
 	},
 	{
 		name: "environment: a fast-forward hides unrecorded merges", function: "mayHideMerges",
