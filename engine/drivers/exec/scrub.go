@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+
+	"github.com/chant-bot/chant/engine/drivers/internal/search"
 )
 
 const mask = "***"
@@ -16,21 +18,19 @@ const minLineSecret = 16
 // scrubber masks exact values in a stream, wherever its chunks are cut.
 // Overlapping values are masked as one.
 type scrubber struct {
-	secrets [][]byte
-	longest int
-	buf     []byte
-	flat    []byte // buf, unwrapped
+	finder *search.Finder
+	tokens bool // TokenStart is among the values
+	buf    []byte
 }
 
 func newScrubber(values []string) *scrubber {
-	s := &scrubber{}
+	var forms []string
 	for _, v := range values {
 		for _, form := range formsOf(v) {
-			s.secrets = append(s.secrets, unwrapped([]byte(form)))
-			s.longest = max(s.longest, len(form))
+			forms = append(forms, unwrapped(form))
 		}
 	}
-	return s
+	return &scrubber{finder: search.New(forms), tokens: slices.Contains(values, TokenStart)}
 }
 
 // Mask hides values in a text as Cmd.Scrub does in a stream.
@@ -44,9 +44,7 @@ func Masker(values []string) func(text string) string {
 
 // unwrapped turns line breaks into spaces, so that a value also matches where a tool
 // wrapped it. Positions stay the same.
-func unwrapped(b []byte) []byte { return bytes.ReplaceAll(b, []byte("\n"), []byte(" ")) }
-
-func (s *scrubber) skip(n int) { s.buf, s.flat = s.buf[n:], s.flat[n:] }
+func unwrapped(text string) string { return strings.ReplaceAll(text, "\n", " ") }
 
 // formsOf lists how a value may be printed: as it is, as a JSON string's
 // content with and without HTML escapes, and its long lines.
@@ -80,73 +78,56 @@ func (s *scrubber) pending() int { return len(s.buf) }
 
 // next takes a chunk and returns what is certain to hold no secret's part.
 func (s *scrubber) next(chunk []byte) []byte {
-	if s.longest == 0 {
+	if s.finder.Empty() {
 		return chunk
 	}
-	s.buf, s.flat = append(s.buf, chunk...), append(s.flat, unwrapped(chunk)...)
-	return s.drain(min(s.undecided(), openToken(s.flat)))
-}
-
-// undecided is the first position from which a value may have begun whose rest
-// is still to come.
-func (s *scrubber) undecided() int {
-	for i := max(len(s.buf)-s.longest+1, 0); i < len(s.buf); i++ {
-		for _, secret := range s.secrets {
-			if bytes.HasPrefix(secret, s.flat[i:]) {
-				return i
-			}
-		}
-	}
-	return len(s.buf)
+	s.buf = append(s.buf, chunk...)
+	matches, open := s.find()
+	return s.drain(matches, min(open, openToken(s.buf)))
 }
 
 // rest returns what was held back; the stream has ended.
-func (s *scrubber) rest() []byte { return s.drain(len(s.buf)) }
+func (s *scrubber) rest() []byte {
+	matches, _ := s.find()
+	return s.drain(matches, len(s.buf))
+}
+
+// find is Finder.Find for the buffer. A match of TokenStart extends to the end of its token.
+func (s *scrubber) find() (matches []search.Span, open int) {
+	matches, open = s.finder.Find(unwrapped(string(s.buf)))
+	if !s.tokens {
+		return matches, open
+	}
+	var joined []search.Span
+	end := 0
+	for _, m := range matches {
+		if m.To <= end { // inside a token
+			continue
+		}
+		end = m.To
+		if i := bytes.LastIndex(s.buf[m.From:m.To], []byte(TokenStart)); i >= 0 {
+			end = max(end, m.From+i+tokenLength(s.buf[m.From+i:]))
+		}
+		joined = search.Join(joined, search.Span{From: m.From, To: end})
+	}
+	return joined, open
+}
 
 // drain masks and returns the text before the position decided, from which on
 // a value may still be incomplete.
-func (s *scrubber) drain(decided int) []byte {
+func (s *scrubber) drain(matches []search.Span, decided int) []byte {
 	var out []byte
-	for decided > 0 {
-		from, to := s.match(s.flat)
-		switch {
-		case from < 0 || from >= decided:
-			out = append(out, s.buf[:decided]...)
-			s.skip(decided)
-			return out
-		case to > decided && decided < len(s.buf):
-			// The masked run may still grow: keep it whole.
-			out = append(out, s.buf[:from]...)
-			s.skip(from)
-			return out
+	done := 0
+	for _, m := range matches {
+		if m.To > decided { // it may still grow
+			decided = min(decided, m.From)
+			break
 		}
-		out = append(append(out, s.buf[:from]...), mask...)
-		s.skip(to)
-		decided -= to
+		out = append(out, s.buf[done:m.From]...)
+		out = append(out, mask...)
+		done = m.To
 	}
+	out = append(out, s.buf[done:decided]...)
+	s.buf = s.buf[decided:]
 	return out
-}
-
-// match finds the first run of overlapping values; from is -1 without one.
-func (s *scrubber) match(b []byte) (from, to int) {
-	from = -1
-	for _, secret := range s.secrets {
-		if i := bytes.Index(b, secret); i >= 0 && (from < 0 || i < from) {
-			from = i
-		}
-	}
-	if from < 0 {
-		return from, 0
-	}
-	to = from + 1
-	for i := from; i < to; i++ {
-		for _, secret := range s.secrets {
-			if bytes.HasPrefix(b[i:], secret) {
-				if to = max(to, i+len(secret)); string(secret) == TokenStart {
-					to = max(to, i+tokenLength(b[i:]))
-				}
-			}
-		}
-	}
-	return from, to
 }
