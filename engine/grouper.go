@@ -115,7 +115,8 @@ type PlannedMember struct {
 	State digest.Digest `json:"state"`
 	// Place names where that state is, as Planned.State does.
 	Place string `json:"-"`
-	// Stored, Details, Evidence and Warnings are as Planned's.
+	// Stored, Details, Evidence, Warnings and Unhidden are as Planned's.
+	Unhidden *Planned            `json:"-"`
 	Stored   *terraform.Stored   `json:"-"`
 	Evidence *terraform.Evidence `json:"-"`
 	Details  terraform.Details   `json:"-"`

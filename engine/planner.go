@@ -33,6 +33,8 @@ type Target struct {
 	// the planner's own code sees them as plain values: the part of a plan made with any
 	// shows no attribute, and no line of it or of its apply shows one of them.
 	Secrets []digest.Value `json:"-"`
+	// Repeats are the [Output.Repeats] of the outputs among the values of Vars. A plan hides only that text.
+	Repeats []string `json:"-"`
 	// Credentials are KEY=VALUE pairs of exactly one set, plan or apply, never
 	// both.
 	Credentials []string `json:"credentials"`
@@ -167,6 +169,9 @@ type Planned struct {
 	Stored *terraform.Stored `json:"stored,omitempty"`
 	// ChangedInputs are the files whose code owners the plan needs. No planner sets them.
 	ChangedInputs []string `json:"changedInputs,omitempty"`
+	// Unhidden has the Part and the Evidence from before copies of sensitive values were hidden, or is nil if there
+	// were none. It is for comparing with older approvals, and must never be stored or shown.
+	Unhidden *Planned `json:"-"`
 }
 
 // Output is one output value standing now.
@@ -175,6 +180,8 @@ type Output struct {
 	Sensitive bool
 	// Type is the value's Terraform type, if it is known.
 	Type digest.Value `json:"-"`
+	// Repeats are the sensitive values of its state that an unmarked output contains.
+	Repeats []string `json:"-"`
 }
 
 // Sink receives progress lines while a step runs, scrubbed of secrets.

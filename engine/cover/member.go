@@ -11,6 +11,14 @@ import (
 // otherEffects returns the first effect of the fresh plan that was not approved, or "". Effects
 // that a pending plan shows are left to that plan.
 func otherEffects(then, now memberPlan, pending []memberPlan) string {
+	reason := otherShownEffects(then, now, pending)
+	if reason != "" && now.unhidden != nil && otherShownEffects(then, now.beforeHiding(), pending) == "" {
+		return ""
+	}
+	return reason // never that of the unhidden plan, which could quote a secret
+}
+
+func otherShownEffects(then, now memberPlan, pending []memberPlan) string {
 	if sameDigest(then, now) {
 		// A digest rounds large numbers.
 		if exact, reason := exactlyEqual(then.Inexact, now.Inexact); exact || reason != "" {

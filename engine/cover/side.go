@@ -27,6 +27,8 @@ type Side struct {
 	Code map[string]terraform.RunsCode
 	// Attempted reports that an apply has started under this approval and has not finished.
 	Attempted bool
+
+	unhidden map[string]unhidden
 }
 
 // Hash identifies the sources and the evidence. An approval carries it beside the plan's digest.
@@ -51,7 +53,7 @@ func (s Side) Hash() string {
 func (s Side) Has(hash string) bool {
 	earlier := s.WithChangedInputs(nil)
 	return hash != "" && (hash == s.Hash() || hash == SourcesHash(s.Sources) || hash == SourcesHash(s.SourcesV1) ||
-		hash == earlier.Hash() || hash == earlier.withoutActions().Hash())
+		hash == earlier.Hash() || hash == earlier.withoutActions().Hash() || len(s.unhidden) > 0 && s.withUnhiddenEvidence().Has(hash))
 }
 
 // withoutActions returns the evidence as earlier releases had it.
@@ -117,6 +119,7 @@ type memberPlan struct {
 	evidence  *terraform.Evidence
 	code      *terraform.RunsCode
 	attempted bool
+	unhidden  *unhidden // nil if nothing is hidden
 }
 
 func (s Side) plan(member string) memberPlan {
@@ -124,6 +127,9 @@ func (s Side) plan(member string) memberPlan {
 	p.Part, _ = partOf(s.Doc, member)
 	if code, known := s.Code[member]; known {
 		p.code = &code
+	}
+	if u, hidden := s.unhidden[member]; hidden {
+		p.unhidden = &u
 	}
 	return p
 }

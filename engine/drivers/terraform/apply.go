@@ -96,6 +96,7 @@ func (w *workdir) apply(ctx context.Context, supervised string, sink engine.Sink
 	if len(w.t.Secrets) > 0 || w.handover.NewSecrets {
 		sink = withoutDerivedValues(sink, func(string) bool { return true })
 	}
+	sink = w.withoutSecretIDs(sink)
 	started, res, err := w.supervise(ctx, supervised, hold, sink)
 	stopped, interrupted := errors.AsType[*exec.StoppedError](err)
 	switch {
@@ -316,6 +317,10 @@ func (w *workdir) outputs(ctx context.Context) (map[string]engine.Output, error)
 		// A reader needs the real value even if a credential is part of it.
 		text := o.Get("value").String()
 		outputs[name] = engine.Output{Value: o.Get("value"), Sensitive: sensitive || exec.Mask(text, secrets) != text, Type: o.Get("type")}
+	}
+	if mayRepeatSecrets(outputs) && !w.live() {
+		state, _ := w.pull(ctx) // some credentials can read only the outputs
+		markRepeats(outputs, state)
 	}
 	return outputs, nil
 }

@@ -1,40 +1,85 @@
 package terraform
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
 // describe fills in what the plan JSON says.
-func (d *Driver) describe(p engine.Planned, plan digest.Value, downloads []plans.Download) (engine.Planned, error) {
+func (d *Driver) describe(p engine.Planned, made madePlan, downloads []plans.Download) (engine.Planned, error) {
 	t := p.Target
-	scope := t.Root.Estate
-	if scope == "" {
-		scope = t.Root.Workspace
-	}
-	if err := plans.Check(plan); err != nil {
+	unreadable := func(err error) (engine.Planned, error) {
 		return engine.Planned{}, engine.Tell(fmt.Errorf("reading the plan of root %s: %w", t.Root.Name, err))
 	}
-	plan = plans.Volatile(plan, t.Root.Volatile)
+	if err := plans.Check(made.json); err != nil {
+		return unreadable(err)
+	}
+	plan := plans.Volatile(made.json, t.Root.Volatile)
 	planDigest, err := plans.PlanDigest(plan)
-	shown := shownPlan(plan, len(t.Secrets) > 0)
-	if err == nil {
-		p.Part, err = plans.Part(t.Member, shown, plans.Options{Planner: d.planner, Scope: scope})
-	}
 	if err != nil {
-		return engine.Planned{}, engine.Tell(fmt.Errorf("reading the plan of root %s: %w", t.Root.Name, err))
+		return unreadable(err)
 	}
-	p.Part.Member.PlanDigest = &planDigest // also of what is not shown
-	p.Moves = plans.Moves(shown)
-	p.Details = plans.DetailsOf(shown, t.Root.Volatile)
-	if p.Evidence = plans.EvidenceOf(plan, shown, t.Root.Volatile, downloads); !p.NoChanges {
-		p.Warnings = unpinnedWarnings(p.Evidence)
+	r := planReader{
+		target: t, options: plans.Options{Planner: d.planner, Scope: cmp.Or(t.Root.Estate, t.Root.Workspace)},
+		digest: planDigest, downloads: downloads, secrets: made.secrets, hideAll: len(t.Secrets) > 0,
 	}
-	if p.Code, err = plans.Code(plan); err != nil {
-		return engine.Planned{}, engine.Tell(fmt.Errorf("reading the plan of root %s: %w", t.Root.Name, err))
+	if err := r.read(plan, &p); err != nil {
+		return unreadable(err)
 	}
 	return p, nil
+}
+
+// planReader reads what reviewers see of the plan of one root.
+type planReader struct {
+	target    engine.Target
+	options   plans.Options
+	digest    digest.Digest // also of what is not shown
+	downloads []plans.Download
+	secrets   []secrets.Secret
+	// hideAll is set if the root reads a sensitive output, from which any of its values may derive.
+	hideAll bool
+}
+
+// read fills in p from a plan whose volatile values are marked.
+func (r planReader) read(plan digest.Value, p *engine.Planned) (err error) {
+	unmarked := unmarkedSecrets(plan)
+	shown := withUnmarked(plan, unmarked)
+	if r.hideAll {
+		shown = plans.Hide(plan)
+	}
+	if err := r.readChanges(plan, shown, p); err != nil {
+		return err
+	}
+	p.Moves = plans.Moves(shown)
+	if hidden, changed := secrets.Hide(plan, r.allSecrets()); changed && !r.hideAll {
+		p.Unhidden = &engine.Planned{Part: p.Part, Evidence: p.Evidence}
+		shown = withUnmarked(hidden, unmarked) // what remains are numbers and short strings
+		if err := r.readChanges(hidden, shown, p); err != nil {
+			return err
+		}
+	}
+	p.Details = plans.DetailsOf(shown, r.target.Root.Volatile)
+	if !p.NoChanges {
+		p.Warnings = unpinnedWarnings(p.Evidence)
+	}
+	p.Code, err = plans.Code(plan)
+	return err
+}
+
+// readChanges sets the part and the evidence. shown is plan with chant's own marks.
+func (r planReader) readChanges(plan, shown digest.Value, p *engine.Planned) (err error) {
+	p.Part, err = plans.Part(r.target.Member, shown, r.options)
+	p.Part.Member.PlanDigest = &r.digest
+	p.Evidence = plans.EvidenceOf(plan, shown, r.target.Root.Volatile, r.downloads)
+	return err
+}
+
+func (r planReader) allSecrets() []secrets.Secret {
+	return slices.Concat(r.secrets, asSecrets("", repeatsFor(r.target)))
 }

@@ -111,7 +111,7 @@ func (grp *group) apply(ctx context.Context, p engine.PlannedGroup) (engine.Grou
 	}
 	grp.g.passed(stepBegun)
 	hide := func(line string) bool { return grp.root.handover.NewSecrets || grp.readsSecrets(line) }
-	started, res, err := grp.root.supervise(ctx, filepath.Join(p.Target.RunDir, applyDir), "", withoutDerivedValues(grp.sink, hide))
+	started, res, err := grp.root.supervise(ctx, filepath.Join(p.Target.RunDir, applyDir), "", grp.root.withoutSecretIDs(withoutDerivedValues(grp.sink, hide)))
 	stopped, interrupted := errors.AsType[*exec.StoppedError](err)
 	switch {
 	case !started:

@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/composed"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
 	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
@@ -253,11 +254,12 @@ func (grp *group) plan(ctx context.Context, p *engine.PlannedGroup, all []*surve
 		return whole(report.FallbackPlan, err)
 	}
 	p.NoChanges, p.Hash = made.noChanges, made.hash
-	_, newSecrets := unmarkedSecrets(made.json)
-	if err := w.afterPlan(before, handover{NewSecrets: newSecrets}); err != nil {
+	var h handover
+	h.noteGenerated(made.json)
+	if err := w.afterPlan(before, h); err != nil {
 		return nil, err
 	}
-	if err = grp.describe(p, made.json, all); err == nil {
+	if err = grp.describe(p, made, all); err == nil {
 		readsSecrets := slices.ContainsFunc(grp.members, func(m *member) bool { return grp.hides[m.Target.Member] })
 		w.offerText(ctx, made, readsSecrets, grp.names, grp.sink)
 	}
@@ -265,7 +267,8 @@ func (grp *group) plan(ctx context.Context, p *engine.PlannedGroup, all []*surve
 }
 
 // describe fills in what the plan JSON says of each member.
-func (grp *group) describe(p *engine.PlannedGroup, plan digest.Value, all []*surveyed) error {
+func (grp *group) describe(p *engine.PlannedGroup, made madePlan, all []*surveyed) error {
+	plan := made.json
 	ids := make([]string, len(grp.members))
 	for i, m := range grp.members {
 		ids[i] = m.id
@@ -283,8 +286,9 @@ func (grp *group) describe(p *engine.PlannedGroup, plan digest.Value, all []*sur
 		return engine.Tell(err)
 	}
 	grp.hides = grp.hidden(all)
+	known := grp.memberSecrets(made.secrets, own)
 	for i, m := range grp.members {
-		planned, err := m.describe(m.w.d, own[i], p, grp.hides[m.Target.Member])
+		planned, err := m.describe(m.w.d, own[i], p, known[i], grp.hides[m.Target.Member])
 		if err != nil {
 			return engine.Tell(fmt.Errorf("reading the plan of root %s: %w", m.w.t.Root.Name, err))
 		}
@@ -319,21 +323,39 @@ func (grp *group) hidden(all []*surveyed) map[string]bool {
 	return hidden
 }
 
-func (m *member) describe(d *Driver, plan digest.Value, p *engine.PlannedGroup, hide bool) (engine.PlannedMember, error) {
-	planned := engine.PlannedMember{Member: m.Target.Member, NoChanges: p.NoChanges || plans.Unchanged(plan)}
-	shown := shownPlan(plan, hide)
-	var err error
-	if planned.Part, err = plans.Part(m.Target.Member, shown, plans.Options{Planner: d.planner, Scope: m.Target.Root.Workspace}); err != nil {
-		return planned, err
+// memberSecrets divides those of the group's plan. Each member gets the ones that it would have by itself: its
+// own, and those in the outputs of the members that it reads.
+func (grp *group) memberSecrets(all []secrets.Secret, memberPlans []digest.Value) [][]secrets.Secret {
+	own := make([][]secrets.Secret, len(grp.members))
+	inOutputs := map[string][]string{}
+	for i, m := range grp.members { // each after those it reads
+		own[i] = secrets.InPlan(memberPlans[i])
+		for _, s := range all {
+			if address, isOwn := strings.CutPrefix(s.Address, "module."+m.id+"."); isOwn {
+				s.Address = address
+				own[i] = append(own[i], s)
+			}
+		}
+		inOutputs[m.Target.Member] = secrets.Copies(own[i])(memberPlans[i].Get("output_changes"))
+		for _, read := range m.Reads {
+			own[i] = append(own[i], asSecrets("", inOutputs[read.Member])...)
+		}
 	}
-	planned.Part.Member.PlanDigest = &p.Digest
-	planned.Moves = plans.Moves(shown)
-	planned.Details = plans.DetailsOf(shown, m.Target.Root.Volatile)
-	if planned.Evidence = plans.EvidenceOf(plan, shown, m.Target.Root.Volatile, m.downloads); !planned.NoChanges {
-		planned.Warnings = unpinnedWarnings(planned.Evidence)
+	return own
+}
+
+func (m *member) describe(d *Driver, plan digest.Value, p *engine.PlannedGroup, known []secrets.Secret, hideAll bool) (engine.PlannedMember, error) {
+	read := engine.Planned{NoChanges: p.NoChanges || plans.Unchanged(plan)}
+	r := planReader{
+		target: m.Target, options: plans.Options{Planner: d.planner, Scope: m.Target.Root.Workspace},
+		digest: p.Digest, downloads: m.downloads, secrets: known, hideAll: hideAll,
 	}
-	if planned.Code, err = plans.Code(plan); err != nil {
-		return planned, err
+	if err := r.read(plan, &read); err != nil {
+		return engine.PlannedMember{}, err
+	}
+	planned := engine.PlannedMember{
+		Member: m.Target.Member, NoChanges: read.NoChanges, Part: read.Part, Moves: read.Moves, Details: read.Details,
+		Evidence: read.Evidence, Warnings: read.Warnings, Code: read.Code, Unhidden: read.Unhidden,
 	}
 	for _, e := range planned.Part.Entries {
 		if e.Action != changeset.NoOp && e.Action != changeset.Read {

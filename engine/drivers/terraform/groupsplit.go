@@ -212,6 +212,7 @@ func outputsOf(state digest.Value) map[string]engine.Output {
 		sensitive, _ := own.At(i).Get("sensitive").Bool()
 		outputs[name] = engine.Output{Value: own.At(i).Get("value"), Sensitive: sensitive}
 	}
+	markRepeats(outputs, state)
 	return outputs
 }
 

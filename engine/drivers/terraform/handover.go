@@ -35,6 +35,10 @@ type handover struct {
 	Removed  []string `json:"removed"` // from the checkout
 	// NewSecrets says that the apply generates a secret which Terraform does not mask.
 	NewSecrets bool `json:"newSecrets,omitempty"`
+	// SecretIDs says that an ID may repeat a secret that is not known before the apply.
+	SecretIDs bool `json:"secretIds,omitempty"`
+	// Repeats is the plan's Target.Repeats.
+	Repeats []string `json:"repeats,omitempty"`
 	// NoOutputs spares the process that reads outputs.
 	NoOutputs bool `json:"noOutputs"`
 	// Download is the directory in which Terragrunt put the source together.
@@ -106,6 +110,7 @@ func (w *workdir) afterPlan(before listings, h handover) error {
 	temporary, _ := now.tmp.Since(before.tmp)
 	// The sandbox's mount point for the saved plan is not the plan's work.
 	temporary = slices.DeleteFunc(temporary, func(name string) bool { return within("/"+name, filepath.Join(w.t.RunDir, planFile)) })
+	h.Repeats = repeatsFor(w.t)
 	h.Lock, h.StepVars, h.Secrets, h.Removed = w.lockText, w.stepVars, w.secrets, slices.DeleteFunc(removed, protected)
 	h.Types = w.types
 	text, err := json.Marshal(h)
@@ -205,6 +210,7 @@ func (w *workdir) initAsPlanned(ctx context.Context, sink engine.Sink) error {
 	}
 	w.stepVars, w.types = w.handover.StepVars, w.handover.Types
 	w.addSecrets(w.handover.Secrets)
+	w.t.Repeats = w.handover.Repeats
 	if cached := w.d.cache().Allowed(w.pins); cached.Cover(w.pins) && w.handover.NewWorkspace == nil {
 		err = w.link(cached)
 	} else if err = w.tree.RemoveAll(filepath.Join(w.rel, dataDir, "terraform.tfstate")); err == nil {

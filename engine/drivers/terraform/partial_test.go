@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
@@ -40,11 +41,11 @@ func TestNoSecretReachesAPartialValue(t *testing.T) {
 		if tt.readsSecrets {
 			p.Target.Secrets = []digest.Value{digest.StringOf(secret)}
 		}
-		alone, err := new(Driver).describe(p, plan, nil)
+		alone, err := new(Driver).describe(p, madePlan{json: plan, secrets: secrets.InPlan(plan)}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		grouped, err := new(member).describe(new(Driver), plan, &engine.PlannedGroup{}, tt.readsSecrets)
+		grouped, err := new(member).describe(new(Driver), plan, &engine.PlannedGroup{}, secrets.InPlan(plan), tt.readsSecrets)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
@@ -77,7 +78,7 @@ func (d *Driver) planIn(ctx context.Context, t engine.Target, maySpare bool, sin
 		return engine.Planned{}, err
 	}
 	p.File, p.Hash, p.NoChanges = made.file, made.hash, made.noChanges
-	if p, err = w.d.describe(p, made.json, downloads); err != nil {
+	if p, err = w.d.describe(p, made, downloads); err != nil {
 		return engine.Planned{}, err
 	}
 	if err := w.checkLive(p.Part); err != nil {
@@ -93,7 +94,7 @@ func (d *Driver) planIn(ctx context.Context, t engine.Target, maySpare bool, sin
 	p.Warnings = append(w.render(append(w.variableWarnings(), w.warnings...)), p.Warnings...)
 	w.offerText(ctx, made, len(t.Secrets) > 0, strings.NewReplacer(), sink)
 	h := handover{NoOutputs: made.json.Get("output_changes").Len() == 0}
-	_, h.NewSecrets = unmarkedSecrets(made.json)
+	h.noteGenerated(made.json)
 	var tokenWarnings []string
 	if h.Tokens, tokenWarnings = judgeTokens(uses.Tokens, plans.Volatile(made.json, t.Root.Volatile)); !p.NoChanges {
 		p.Warnings = slices.Concat(identityWarnings(t, uses.Identities, made.json, made.json), p.Warnings, tokenWarnings)
@@ -109,7 +110,8 @@ type madePlan struct {
 	file, hash string
 	noChanges  bool // exit code 0 under -detailed-exitcode
 	json       digest.Value
-	failure    string // unmasked errors of a plan through proxies
+	secrets    []secrets.Secret // of the plan, and of the remote states that it reads
+	failure    string           // unmasked errors of a plan through proxies
 }
 
 // plan saves a plan under a name in the run directory. A proxy that lacks a type makes the plan
@@ -177,9 +179,7 @@ func (w *workdir) planThrough(ctx context.Context, through proxies, name string,
 		if !final { // its secrets are not known
 			return madePlan{failure: string(res.Stderr) + errs}, errors.Join(fmt.Errorf("the plan of root %s failed", w.t.Root.Name), context.Cause(ctx))
 		}
-		if _, err := w.private.Lstat(savedPlan); err == nil { // a partial plan
-			w.learnSecrets(ctx, out)
-		}
+		w.learnPlanFailure(ctx, out)
 		res.Stderr = append(res.Stderr, errs...)
 		return madePlan{}, w.failure(c, res)
 	}
@@ -191,7 +191,11 @@ func (w *workdir) planThrough(ctx context.Context, through proxies, name string,
 		w.t.Made()
 	}
 	made.json, err = w.document(ctx, call{args: []string{"show", "-json", made.file}, reads: []string{made.file}, json: true, proxies: through})
-	w.addSecrets(sensitiveIn(made.json))
+	made.secrets = secrets.InPlan(made.json)
+	if !made.noChanges {
+		made.secrets = append(made.secrets, w.remoteSecrets(ctx, made.json)...)
+	}
+	w.addSecrets(secrets.Texts(made.secrets))
 	return made, err
 }
 

@@ -61,3 +61,17 @@ func withoutDerivedValues(sink engine.Sink, readsSecrets func(line string) bool)
 		}
 	}
 }
+
+// withoutSecretIDs removes the IDs and the outputs from an apply's log if one may repeat a secret that the apply generates.
+func (w *workdir) withoutSecretIDs(sink engine.Sink) engine.Sink {
+	if sink == nil || !w.handover.SecretIDs {
+		return sink
+	}
+	sink = withoutDerivedValues(sink, func(string) bool { return false })
+	return func(line string) {
+		if resourceLine.MatchString(line) {
+			line = resourceID.ReplaceAllString(line, "")
+		}
+		sink(line)
+	}
+}

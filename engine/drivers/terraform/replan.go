@@ -37,7 +37,7 @@ func (w *workdir) replan(ctx context.Context, approved engine.Planned, sink engi
 	if err != nil {
 		return err
 	}
-	p, err := w.d.describe(engine.Planned{Target: approved.Target, File: made.file, Hash: made.hash}, made.json, nil)
+	p, err := w.d.describe(engine.Planned{Target: approved.Target, File: made.file, Hash: made.hash}, made, nil)
 	if err == nil && w.handover.Tokens {
 		err = w.runChecks(ctx, &p, made.json, sink)
 	}
@@ -47,8 +47,8 @@ func (w *workdir) replan(ctx context.Context, approved engine.Planned, sink engi
 	if approved.Evidence != nil {
 		p.Evidence.Downloads = approved.Evidence.Downloads
 	}
-	_, generates := unmarkedSecrets(made.json)
-	w.handover.NewSecrets, p.Stored = w.handover.NewSecrets || generates, plans.StoredBefore(made.json, lineageOf(made.file))
+	w.handover.noteGenerated(made.json)
+	p.Stored = plans.StoredBefore(made.json, lineageOf(made.file))
 	switch want := cmp.Or(w.handover.NewWorkspace, approved.Part.Member.PlanDigest); {
 	case w.handover.Tokens && w.t.Accept != nil:
 		err = cmp.Or(w.checkLive(p.Part), w.t.Accept(p))

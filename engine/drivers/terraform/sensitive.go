@@ -5,11 +5,13 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
 )
 
 // stateWords identify a printed state, so they must not be masked.
@@ -27,11 +29,29 @@ func (w *workdir) addSecrets(values []string) {
 }
 
 func (w *workdir) maskedValues() []string {
-	return slices.Concat(textSecrets(w.d.cfg.Env), textSecrets(w.t.Credentials), w.secrets)
+	values := slices.Concat(textSecrets(w.d.cfg.Env), textSecrets(w.t.Credentials), w.secrets)
+	for _, secret := range w.secrets {
+		values = append(values, secrets.Forms(secret)...)
+	}
+	return values
+}
+
+// masker is reused until there are more secrets, because thousands of them take long to prepare.
+type masker struct {
+	mu      sync.Mutex
+	secrets []string
+	mask    func(text string) string
 }
 
 func (w *workdir) mask(text string) string {
-	return exec.Mask(text, w.maskedValues())
+	m := &w.masker
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.mask == nil || !slices.Equal(m.secrets, w.secrets) {
+		m.secrets = slices.Clone(w.secrets)
+		m.mask = exec.Masker(w.maskedValues())
+	}
+	return m.mask(text)
 }
 
 // log sends text that was held back until its secrets were known.
@@ -57,8 +77,18 @@ func (w *workdir) learnSecrets(ctx context.Context, file ...string) digest.Value
 	if err != nil {
 		return digest.Value{}
 	}
-	w.addSecrets(sensitiveIn(doc))
+	w.addSecrets(secrets.Texts(secrets.InPlan(doc)))
 	return doc
+}
+
+// learnPlanFailure masks what the errors of a failed plan may quote. Terraform saves a partial plan after some errors.
+func (w *workdir) learnPlanFailure(ctx context.Context, file string) {
+	if _, err := w.private.Lstat(savedPlan); err == nil {
+		w.addSecrets(secrets.Texts(w.remoteSecrets(ctx, w.learnSecrets(ctx, file))))
+	} else if !w.live() {
+		state, _ := w.pull(ctx) // the plan's own error is the one to report
+		w.addSecrets(secrets.Texts(secrets.InState(state)))
+	}
 }
 
 // learnAppliedSecrets masks the values that a failed apply generated, such as passwords, and returns the state that it left.
@@ -67,62 +97,6 @@ func (w *workdir) learnAppliedSecrets(ctx context.Context) digest.Value {
 		return w.learnSecrets(ctx, erroredFile)
 	}
 	return w.learnSecrets(ctx)
-}
-
-// sensitiveIn lists the strings and numbers that a JSON plan or state marks sensitive.
-func sensitiveIn(doc digest.Value) []string {
-	var s sensitive
-	for _, values := range []digest.Value{doc.Get("values"), doc.Get("planned_values"), doc.Get("prior_state").Get("values")} {
-		s.module(values.Get("root_module"))
-		for _, o := range itemsOf(values.Get("outputs")) {
-			s.marked(o.Get("value"), o.Get("sensitive"))
-		}
-	}
-	for _, r := range slices.Concat(itemsOf(doc.Get("resource_changes")), itemsOf(doc.Get("resource_drift"))) {
-		change := r.Get("change")
-		s.marked(change.Get("before"), change.Get("before_sensitive"))
-		s.marked(change.Get("after"), change.Get("after_sensitive"))
-	}
-	s.variables(doc.Get("configuration").Get("root_module"), doc.Get("variables"), "value")
-	return s
-}
-
-type sensitive []string
-
-func (s *sensitive) module(m digest.Value) {
-	for _, r := range itemsOf(m.Get("resources")) {
-		s.marked(r.Get("values"), r.Get("sensitive_values"))
-	}
-	for _, child := range itemsOf(m.Get("child_modules")) {
-		s.module(child)
-	}
-}
-
-func (s *sensitive) variables(module, given digest.Value, field string) {
-	declared := module.Get("variables")
-	for i, name := range declared.Keys() {
-		v := declared.At(i)
-		s.marked(given.Get(name).Get(field), v.Get("sensitive"))
-		s.marked(v.Get("default"), v.Get("sensitive"))
-	}
-	for _, call := range itemsOf(module.Get("module_calls")) {
-		s.variables(call.Get("module"), call.Get("expressions"), "constant_value")
-	}
-}
-
-// marked walks a value beside its marks, which have the same shape down to a true.
-func (s *sensitive) marked(v, marks digest.Value) {
-	if all, _ := marks.Bool(); all {
-		*s = append(*s, scalarsIn(v)...)
-	}
-	for i, key := range marks.Keys() {
-		s.marked(v.Get(key), marks.At(i))
-	}
-	if marks.Kind() == digest.Array {
-		for i := range min(marks.Len(), v.Len()) {
-			s.marked(v.At(i), marks.At(i))
-		}
-	}
 }
 
 func scalarsIn(v digest.Value) []string {

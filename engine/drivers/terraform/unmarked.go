@@ -5,24 +5,38 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/internal/search"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
 // unmarkedSecrets returns the sensitive inputs of terraform_data resources. Terraform copies them
-// to "output" without their mark, so everything that uses one would show it. unknown reports
-// that the apply generates such a value.
-func unmarkedSecrets(plan digest.Value) (values []string, unknown bool) {
-	var s sensitive
+// to "output" without their mark, so everything that uses one would show it.
+func unmarkedSecrets(plan digest.Value) (values []string) {
 	for _, r := range itemsOf(plan.Get("resource_changes")) {
 		if kind, _ := r.Get("type").Text(); kind != "terraform_data" {
 			continue
 		}
 		input := func(side string) digest.Value { return r.Get("change").Get(side).Get("input") }
-		s.marked(input("before"), input("before_sensitive"))
-		s.marked(input("after"), input("after_sensitive"))
-		unknown = unknown || anyTrue(input("after_sensitive")) && anyTrue(input("after_unknown"))
+		for _, side := range []string{"before", "after"} {
+			values = append(values, secrets.Texts(secrets.InValue(input(side), input(side+"_sensitive")))...)
+		}
 	}
-	return slices.DeleteFunc(s, func(v string) bool { return len(v) < minTextSecret }), unknown
+	return slices.DeleteFunc(values, func(v string) bool { return len(v) < minTextSecret })
+}
+
+// noteGenerated notes the secrets that an apply generates. They cannot be masked while it runs.
+func (h *handover) noteGenerated(plan digest.Value) {
+	for _, r := range itemsOf(plan.Get("resource_changes")) {
+		kind, _ := r.Get("type").Text()
+		sensitive, unknown := r.Get("change").Get("after_sensitive"), r.Get("change").Get("after_unknown")
+		for _, name := range unknown.Keys() {
+			if anyTrue(sensitive.Get(name)) && anyTrue(unknown.Get(name)) {
+				h.SecretIDs = true
+				h.NewSecrets = h.NewSecrets || kind == "terraform_data" && name == "input"
+			}
+		}
+	}
 }
 
 func anyTrue(v digest.Value) bool {
@@ -30,17 +44,14 @@ func anyTrue(v digest.Value) bool {
 	return is || slices.ContainsFunc(itemsOf(v), anyTrue)
 }
 
-// shownPlan is a plan with the marks that decide what reviewers see. No digest is made of it.
-func shownPlan(plan digest.Value, readsSecrets bool) digest.Value {
-	if readsSecrets {
-		return plans.Hide(plan)
-	}
-	secrets, _ := unmarkedSecrets(plan)
-	if len(secrets) == 0 {
+// withUnmarked marks each attribute that contains one of some values.
+func withUnmarked(plan digest.Value, values []string) digest.Value {
+	if len(values) == 0 {
 		return plan
 	}
+	finder := search.New(values)
 	return plans.HideWhere(plan, func(v digest.Value) bool {
-		text := strings.Join(scalarsIn(v), "\n")
-		return slices.ContainsFunc(secrets, func(secret string) bool { return strings.Contains(text, secret) })
+		matches, _ := finder.Find(strings.Join(scalarsIn(v), "\n"))
+		return len(matches) > 0
 	})
 }

@@ -36,6 +36,7 @@ type workdir struct {
 	unlock  func()
 	more    []string // further directories that its runs may write to
 	secrets []string // further values masked in what its runs say
+	masker  masker
 
 	engine       string // name and version of the root's binary
 	config       rootconfig.Root
@@ -79,6 +80,7 @@ func (w *workdir) openFor(ctx context.Context, p engine.Planned, sink engine.Sin
 	for _, secret := range t.Secrets {
 		w.secrets = append(w.secrets, textsIn(secret)...)
 	}
+	w.addSecrets(repeatsFor(t))
 	if err := w.locate(); err != nil {
 		w.close()
 		return nil, err

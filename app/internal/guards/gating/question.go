@@ -125,6 +125,12 @@ func (q Question) decide(ctx context.Context, snap *ledger.Snapshot, out *Outcom
 		return nil, err
 	}
 	v := gate.Decide(q.Query, facts)
+	if !v.Open {
+		*out, err = q.beforeHiding(ctx, snap)
+		if err != nil || out.Open {
+			return nil, err
+		}
+	}
 	*out = Outcome{Verdict: v, Pending: v.ByDigest.Standing}
 	if v.Code == gate.CodeOtherDigest && q.Plan != nil {
 		out.Difference = explainMismatch(snap, prefix, v, *q.Plan)

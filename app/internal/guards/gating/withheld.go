@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -21,7 +22,7 @@ func Withheld(doc *changeset.Document) string {
 	}
 	for _, e := range doc.Entries {
 		for _, a := range e.Attributes {
-			if len(redact.Secrets(a.Before, a.After)) > 0 {
+			if slices.ContainsFunc(redact.Secrets(a.Before, a.After), func(text string) bool { return placeholder.ReplaceAllString(text, "") != "" }) {
 				return e.Address + ", " + a.Path
 			}
 		}
@@ -29,7 +30,7 @@ func Withheld(doc *changeset.Document) string {
 	// The summary counts by names such as random_password, which read as assignments.
 	values := *doc
 	values.Summary = changeset.Summary{}
-	if text := string(values.JSON()); redact.Text(text) == text {
+	if text := withoutPlaceholders(string(values.JSON())); redact.Text(text) == text {
 		return ""
 	}
 	for _, e := range doc.Entries {
@@ -43,6 +44,14 @@ func Withheld(doc *changeset.Document) string {
 		}
 	}
 	return "the plan"
+}
+
+// placeholder matches what a driver leaves of a sensitive value that a provider has copied.
+var placeholder = regexp.MustCompile(`\((old )?sensitive( \d+)?\)`)
+
+// withoutPlaceholders replaces those in a JSON text with what redaction leaves alone.
+func withoutPlaceholders(text string) string {
+	return strings.ReplaceAll(placeholder.ReplaceAllString(text, redact.Mark), `"`+redact.Mark+`"`, `""`)
 }
 
 // refusable returns a file of a plan. If the forge refuses it, the ledger gets a mark instead.
@@ -81,7 +90,11 @@ func isRedacted(part any) bool {
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
 	encoder.SetIndent("", "  ")
-	return encoder.Encode(part) == nil && redact.Text(text.String()) != text.String()
+	if encoder.Encode(part) != nil {
+		return false
+	}
+	prepared := withoutPlaceholders(text.String())
+	return redact.Text(prepared) != prepared
 }
 
 // LooksSecret reports whether redaction would hide a text under its key.

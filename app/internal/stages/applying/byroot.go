@@ -122,7 +122,7 @@ func (a *attempt) rootRequests(waiting []string, covered cover.Report) (requests
 
 // coverByGate covers the waiting members of a commit's open gate, and reports whether there was one.
 func coverByGate(covered cover.Report, waiting []string, commit string, g GatedPlan) (found bool) {
-	by := &cover.Merge{AtGate: true, Commit: commit, Op: g.Op, Gate: g.Name, Digest: g.Digest, Approvers: g.Approval.By, Side: g.Plan.Side()}
+	by := &cover.Merge{AtGate: true, Commit: commit, Op: g.Op, Gate: g.Name, Digest: g.Approval.Digest, Approvers: g.Approval.By, Side: sideWith(g.Plan, g.Approval.Digest)}
 	for i, v := range covered.Members {
 		if g.Plan.Members[v.Member] != nil && v.Status == cover.Uncovered && slices.Contains(waiting, v.Member) {
 			covered.Members[i] = cover.Verdict{Member: v.Member, Status: cover.Covered, By: by}

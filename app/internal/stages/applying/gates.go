@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -151,4 +152,14 @@ func (a *Apply) AllWaiting() iter.Seq2[Opened, *Pass] {
 			}
 		}
 	}
+}
+
+// sideWith returns a plan in the form that an approval of a digest names: as it is, or as it was before
+// copies of sensitive values were hidden.
+func sideWith(set *planning.PlanSet, approved digest.Digest) cover.Side {
+	side := set.Side()
+	if earlier, hidden := side.BeforeHiding(); hidden && digest.Same(earlier.Doc.Digest, approved) {
+		return earlier
+	}
+	return side
 }

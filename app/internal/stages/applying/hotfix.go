@@ -56,12 +56,13 @@ func (a *attempt) findHotfixes(approved []cover.Merge) error {
 			if err != nil {
 				return err
 			}
+			plan := sideWith(set, p.Digest)
 			lacks := slices.Collect(maps.Values(p.Lacks))
 			switch {
-			case !digest.Same(p.Digest, set.Document.Digest):
+			case !digest.Same(p.Digest, plan.Doc.Digest):
 			case p.Revoked || len(lacks) > 0:
 				a.Warnings = lists.Union(a.Warnings, []string{"the hotfix of " + component + " is not approved: " + cmp.Or(p.Invalid, strings.Join(slices.Sorted(slices.Values(lacks)), "; "))})
-			case p.Hash() == set.Side().Hash():
+			case p.Hash() == plan.Hash():
 				for name := range set.Members {
 					a.hotfixes[name] = &approved[i]
 				}

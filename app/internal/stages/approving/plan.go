@@ -63,6 +63,19 @@ func (in HandApproval) plan(snap *ledger.Snapshot, a gate.Approval) (p manualPla
 	return p, in.withCurrentLine(snap, a, err)
 }
 
+// renewed lets a line that an earlier release printed name the plan as it waits now. A signature is only for
+// the digest that its signer typed, because anyone who can push the ledger can write a renewal.
+func (in HandApproval) renewed(snap *ledger.Snapshot) (gate.Approval, error) {
+	a := in.Approval
+	if in.Sign != nil {
+		return a, nil
+	}
+	line, err := gating.Renewed(snap, project.LedgerPrefix(in.Member), report.Line{Op: a.Op, Gate: a.Gate, Digest: a.Digest, Sources: a.Sources})
+	a.Digest = line.Digest
+	a.Sources = line.Sources
+	return a, err
+}
+
 // withCurrentLine adds to a refusal the line that approves what waits at the approval's op.
 func (in HandApproval) withCurrentLine(snap *ledger.Snapshot, a gate.Approval, err error) error {
 	refusal, ok := errors.AsType[*failure.Refusal](err)

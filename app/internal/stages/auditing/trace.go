@@ -370,9 +370,12 @@ func (t *tracer) checkCoverage(merges []record.Merge, gated map[string]bool) err
 	}
 	approved = slices.Concat(t.earlier, approved)
 	slices.SortStableFunc(approved, func(a, b cover.Merge) int { return t.index[a.Commit] - t.index[b.Commit] })
+	var sides []cover.Side
 	for i := range approved {
 		approved[i].Attempted = true // the ledger has only the last attempt
+		sides = append(sides, approved[i].Side)
 	}
+	plan = plan.AssumingUnhidden(sides...)
 	for _, v := range t.cover(approved, plan) {
 		m, _ := plan.Doc.Member(v.Member)
 		if v.By == nil && !gated[v.Member] && !m.ReadsUnknown() && !m.Provisional && !cover.Nothing(plan.Doc, v.Member, true) {

@@ -47,6 +47,7 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 		if err == nil {
 			targets[i], err = p.in.bareTarget(m.StepRef, vars)
 			targets[i].Secrets = p.in.scope.secrets(m.StepRef, outside)
+			targets[i].Repeats = outside.repeats(m.StepRef)
 		}
 		if err != nil {
 			one.refused[name] = compose.Refusal{Kind: report.FallbackReads, Reason: p.Words(ctx, err)}
@@ -119,7 +120,7 @@ func (one *plannedGroup) take(planned engine.PlannedGroup, outside upstream, g c
 		}
 		m.planned.Planned = engine.Planned{
 			Part: own.Part, NoChanges: own.NoChanges, Code: own.Code, Moves: own.Moves, Engine: planned.Engine, File: planned.File, Hash: planned.Hash,
-			State: own.Place, Stored: own.Stored, Details: own.Details, Evidence: own.Evidence, Warnings: own.Warnings,
+			State: own.Place, Stored: own.Stored, Details: own.Details, Evidence: own.Evidence, Warnings: own.Warnings, Unhidden: own.Unhidden,
 		}
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/guards/statelock"
 	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
@@ -99,6 +100,9 @@ func (p *PlanSet) Side() cover.Side {
 		}
 		if len(m.Planned.ChangedInputs) > 0 {
 			changed[name] = m.Planned.ChangedInputs
+		}
+		if u := m.Planned.Unhidden; u != nil {
+			side = side.WithUnhidden(u.Part, u.Evidence.Masked(gating.LooksSecret, redact.Replace))
 		}
 	}
 	return side.WithChangedInputs(changed)

@@ -22,6 +22,7 @@ func (s *Session) CompareReplanned(ref StepRef, set *PlanSet, again engine.Plann
 	*m.planned, m.part = *set.Members[m.name], again.Part
 	shown := &m.planned.Planned
 	shown.Part, shown.Code, shown.Details, shown.Evidence, shown.Moves, shown.Stored = again.Part, again.Code, again.Details, again.Evidence, again.Moves, again.Stored
+	shown.Unhidden = again.Unhidden
 	fresh, err := (&planner{Session: s}).compose([]*member{m})
 	if err != nil {
 		return nil, err

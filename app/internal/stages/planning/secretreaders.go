@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/digest"
 )
 
@@ -81,4 +82,14 @@ func (s *scope) secrets(ref StepRef, u upstream) []digest.Value {
 		return []digest.Value{digest.NullValue()}
 	}
 	return secrets
+}
+
+// repeats returns the values for Target.Repeats.
+func (u upstream) repeats(ref StepRef) (repeats []string) {
+	for _, read := range ref.outputReads() {
+		for _, output := range u.values[read.Component] {
+			repeats = lists.Union(repeats, output.Repeats)
+		}
+	}
+	return repeats
 }

@@ -116,6 +116,7 @@ func (p *planner) callDriver(ctx context.Context, m *member, u upstream, target 
 		return engine.Planned{}, err
 	}
 	target.Secrets = p.in.scope.secrets(m.StepRef, u)
+	target.Repeats = u.repeats(m.StepRef)
 	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
 	known, err := p.withEarlier(ctx, m, target)
 	if err != nil {

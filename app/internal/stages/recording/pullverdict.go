@@ -126,7 +126,7 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 	if len(slices.DeleteFunc(own.Counted, gate.Record.HeadOnly)) < approval.Quorum {
 		approval.Side = approval.WithDownloads(onlyPinned)
 	}
-	fresh := q.Plan.side()
+	fresh := q.Plan.side().AssumingUnhidden(v.approved) // the apply compares the hidden text
 	// The apply does not know what was below this plan, so a waiver by one of those authors is refused here.
 	if q.beforePolicies && !slices.ContainsFunc(own.Missing, func(n gate.Need) bool { return n.Denied && n.NotBy != "" }) {
 		fresh = fresh.WithoutDenials()

@@ -1,0 +1,106 @@
+package terraform
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
+)
+
+// An output loses its marks on the way to another root, so only its own state says which parts are secret.
+
+func mayRepeatSecrets(outputs map[string]engine.Output) bool {
+	for _, o := range outputs {
+		if !o.Sensitive && secrets.MayRepeat(o.Value) {
+			return true
+		}
+	}
+	return false
+}
+
+// markRepeats sets the Repeats of a state's outputs.
+func markRepeats(outputs map[string]engine.Output, state digest.Value) {
+	copies := secrets.Copies(secrets.InState(state))
+	for name, o := range outputs {
+		if !o.Sensitive {
+			o.Repeats = copies(o.Value)
+			outputs[name] = o
+		}
+	}
+}
+
+// repeatsFor returns the secrets in the unmarked outputs that chant passes to a root.
+func repeatsFor(t engine.Target) (repeats []string) {
+	for _, outputs := range t.Upstream {
+		for _, o := range outputs {
+			repeats = append(repeats, o.Repeats...)
+		}
+	}
+	return append(repeats, t.Repeats...)
+}
+
+func asSecrets(address string, texts []string) []secrets.Secret {
+	all := make([]secrets.Secret, len(texts))
+	for i, text := range texts {
+		all[i] = secrets.Secret{Address: address, Text: text}
+	}
+	return all
+}
+
+// remoteSecrets returns the secrets in the outputs that a plan has read through terraform_remote_state.
+func (w *workdir) remoteSecrets(ctx context.Context, plan digest.Value) (found []secrets.Secret) {
+	bySource := map[string][]string{} // several modules may read one state
+	for _, r := range secrets.Resources(plan.Get("prior_state").Get("values").Get("root_module")) {
+		read := r.Get("values")
+		if kind, _ := r.Get("type").Text(); kind != "terraform_remote_state" || !secrets.MayRepeat(digest.ArrayOf(itemsOf(read.Get("outputs"))...)) {
+			continue
+		}
+		address, _ := r.Get("address").Text()
+		source := digest.ArrayOf(read.Get("backend"), read.Get("config"), read.Get("workspace")).String()
+		if _, known := bySource[source]; !known {
+			state, err := w.pullRemote(ctx, read)
+			if err != nil {
+				w.warnings = append(w.warnings, warning{address: address, text: "chant could not read which outputs of " + address + " are sensitive, so the plan may show them."})
+			}
+			bySource[source] = secrets.Copies(secrets.InState(state))(read.Get("outputs"))
+		}
+		found = append(found, asSecrets(address, bySource[source])...)
+	}
+	return found
+}
+
+// pullRemote reads the state behind a terraform_remote_state data source, in a directory that has only its backend.
+func (w *workdir) pullRemote(ctx context.Context, read digest.Value) (digest.Value, error) {
+	const dir = "remote-state"
+	backend, _ := read.Get("backend").Text()
+	workspace, _ := read.Get("workspace").Text()
+	config := w.withAbsoluteFiles(read.Get("config"))
+	for _, key := range []string{backend, "backend", "terraform"} {
+		config = digest.ObjectOf(map[string]digest.Value{key: config})
+	}
+	file := filepath.Join(dir, "backend.tf.json")
+	if err := errors.Join(w.private.RemoveAll(dir), w.private.Mkdir(dir, 0o755), w.private.WriteFile(file, []byte(config.String()), 0o644), ownAsAround(w.private, dir, file)); err != nil {
+		return digest.Value{}, err
+	}
+	at := filepath.Join(w.scratch, dir)
+	c := call{exact: true, env: []string{"TF_WORKSPACE=" + cmp.Or(workspace, "default")}}
+	// init fails once it has set up the backend, because it may not install the state's providers.
+	c.args = []string{"-chdir=" + at, "init", "-input=false", "-no-color", "-lock=false", "-plugin-dir=" + at}
+	if _, err := w.run(ctx, c); err != nil {
+		return digest.Value{}, err
+	}
+	c.args = []string{"-chdir=" + at, "state", "pull"}
+	res, err := w.run(ctx, c)
+	if err == nil && res.ExitCode != 0 {
+		err = fmt.Errorf("state pull exited with %d", res.ExitCode)
+	}
+	if err != nil {
+		return digest.Value{}, err
+	}
+	return digest.Decode(res.Stdout)
+}
