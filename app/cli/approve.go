@@ -236,7 +236,7 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 		h.warnf("%s has no change set for this plan, so the approval covers only an identical plan; pass the plan's report with --from", o.From)
 	}
 	if done.Next != "" {
-		h.sayf("a newer commit waits; if the next apply still does, read its plan and approve it: %s", done.Next)
+		h.sayf("a newer commit waits, and the next apply may still do so. %s", done.Next)
 	}
 	h.pushed(done.Written, c)
 	return nil

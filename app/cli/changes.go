@@ -37,6 +37,29 @@ func planAt(asked []note.Asked, gate string, status report.WaveStatus) report.Re
 	return report.Report{ChangeSet: asked[i].Document, Details: asked[i].Details}
 }
 
+const toApprove = "to approve it: "
+
+// sayOffer prints what a plan destroys and runs, and then the line that approves it.
+func (h *Host) sayOffer(indent, label string, o note.Offer) {
+	h.sayHighlights(indent, o)
+	h.sayf("%s%s%s", indent, label, o.Command())
+}
+
+func (h *Host) sayHighlights(indent string, o note.Offer) {
+	for _, line := range o.Text() {
+		h.sayf("%s! %s", indent, line)
+	}
+}
+
+// offerAt returns the offer of a line of an apply. There is none without its plan.
+func offerAt(asked []note.Asked, line report.Line) (_ note.Offer, known bool) {
+	i := slices.IndexFunc(asked, func(a note.Asked) bool { return a.Gate == line.Gate })
+	if i < 0 {
+		return note.Offer{}, false
+	}
+	return note.NewOffer(line, asked[i]), true
+}
+
 // printDetails names the changes that a member's counts leave out.
 func (h *Host) printDetails(r report.Report, member string) {
 	for _, e := range r.ChangeSet.EntriesOf(member) {

@@ -267,13 +267,13 @@ func approveLine(g gating.GateAnswer, from string) string {
 	if g.Shut {
 		return ""
 	}
-	return report.Line{Op: g.Op, Gate: g.Gate, Digest: g.Digest, Sources: g.Sources, Env: g.Env, Member: g.Member, From: from, Sign: g.SignFlags != ""}.Command()
+	return gating.Offer(g, from).Command()
 }
 
 // changeLine opens a gate of a green commit, with the plans that a directory holds.
-func changeLine(line report.Line, from, signFlags string) string {
+func changeLine(line report.Line, from, signFlags string) report.Line {
 	line.From, line.Sign = from, signFlags != ""
-	return line.Command()
+	return line
 }
 
 // keepWaiting leaves the plans of a wave or round that waits where whoever approves

@@ -165,7 +165,7 @@ func (h *Host) printCorrection(a *applying.Apply) {
 			h.printChanges(plans, m.Member, "  ")
 		}
 		if len(a.Policy.Refuse) == 0 {
-			h.sayf("to approve it: %s", applying.LineAt(a, g).Command())
+			h.sayOffer("", toApprove, applying.OfferAt(a, g))
 		}
 	}
 	if a.Report.Message != "" && (!waiting || a.Code != gate.CodeNotApproved || len(a.Missing) > 0) {

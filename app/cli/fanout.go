@@ -7,9 +7,11 @@ import (
 	"os"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/stages/deploying"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/reports"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/graph"
 )
@@ -204,14 +206,21 @@ func (h *Host) sayWaiting(out executor.Rollout, w waitingAt) {
 		what += "; waits until " + w.ExpiresAt
 	}
 	h.progress(what)
+	var offer []string
 	if w.Approve != "" {
-		h.progress("  " + w.Approve)
+		for _, line := range gating.Offer(w.GateAnswer, "").Text() {
+			offer = append(offer, "! "+line)
+		}
+		offer = append(offer, w.Approve)
+	}
+	for _, line := range offer {
+		h.progress("  " + line)
 	}
 	if w.Warning != "" {
 		h.warnf("%s", w.Warning)
 	}
 	if w.Approve != "" {
-		what += "\n\n```\n" + w.Approve + "\n```"
+		what += "\n\n" + strings.TrimSuffix(note.Fence("", strings.Join(offer, "\n")), "\n")
 	}
 	h.stepSummary(what)
 }

@@ -163,7 +163,13 @@ func (h *Host) summary(out outcome, dir string) {
 		h.sayf("applied before this plan was made: %s", strings.Join(r.Resumed.Applied, ", "))
 	}
 	for _, hotfix := range cmp.Or(r.Green, &report.Green{}).Hotfixes {
-		h.sayf("only if %s is a hotfix that cannot wait: %s", hotfix.Component, hotfix.Command(r.Env))
+		line := report.Line{Op: hotfix.Op, Gate: hotfix.Gate, Digest: hotfix.Digest, Sources: hotfix.Sources, Env: r.Env, Sign: hotfix.Sign}
+		if o, known := offerAt(out.note.Asked, line); known {
+			h.sayOffer("", "only if "+hotfix.Component+" is a hotfix that cannot wait: ", o)
+		}
+	}
+	if o, known := offerAt(out.note.Asked, r.Line()); known && r.Status == report.Refused { // the message has its line
+		h.sayHighlights("", o)
 	}
 	if message != "" {
 		h.sayf("%s", message)
@@ -211,7 +217,7 @@ func (h *Host) summary(out outcome, dir string) {
 			}
 			line := r.Line()
 			line.Env, line.Head, line.Base, line.Sign = out.env, r.Head, out.note.BaseTip, out.note.Ask.SignFlags != ""
-			h.sayf("to approve it: %s", line.Command())
+			h.sayOffer("", toApprove, note.NewOffer(line, note.PlanOf(out.note)))
 		}
 	}
 	h.sayf("report in %s", dir)

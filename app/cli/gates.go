@@ -10,6 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -36,6 +37,10 @@ type waitingGate struct {
 	Description string        `json:"description,omitempty"`
 	Approve     string        `json:"approve,omitempty"`
 	Missing     string        `json:"missing,omitempty"`
+	// Includes is what the plan destroys, replaces, forgets, imports and runs.
+	Includes []string `json:"includes,omitempty"`
+	// NotStored reports that the ledger lacks the plan, so Includes is not known.
+	NotStored bool `json:"notStored,omitempty"`
 }
 
 type waitingGates struct {
@@ -73,6 +78,12 @@ func Gates(ctx context.Context, h *Host, o GatesOptions) error {
 		h.sayf("  plan %s, waiting since %s, until %s", g.Digest, g.Since, g.ExpiresAt)
 		if g.Missing != "" {
 			h.sayf("  at the last run, %s", g.Missing)
+		}
+		for _, line := range g.Includes {
+			h.sayf("  ! %s", line)
+		}
+		if g.NotStored {
+			h.sayf("  %s", gating.NotOnLedger)
 		}
 		h.sayf("  %s", g.Approve)
 	}
@@ -118,10 +129,12 @@ func (h *Host) waitingUnder(snap *ledger.Snapshot, prefix, member string, all *w
 			if overtaken(snap, prefix, member, r) {
 				continue
 			}
+			plan, stored := gating.AskedOnLedger(snap, prefix, r.Environment, g.Line)
+			offer := note.NewOffer(h.approveLineOf(g.Line), plan)
 			all.Gates = append(all.Gates, waitingGate{
 				Op: r.Op, Gate: r.Gate, Env: r.Environment, Member: member, Digest: r.PlanDigest,
 				Since: r.Timestamp, ExpiresAt: r.ExpiresAt, Description: r.Description,
-				Approve: h.approveLineOf(g.Line), Missing: g.Unmet,
+				Approve: offer.Command(), Missing: g.Unmet, Includes: offer.Text(), NotStored: !stored,
 			})
 		}
 	}
@@ -184,7 +197,7 @@ func passedByRoot(snap *ledger.Snapshot, prefix, member string, holds record.Hol
 
 // approveLineOf opens a gate that waits. The op of a pull request or a green commit
 // says all there is to say; that of a deployment is the same in every env and member.
-func (h *Host) approveLineOf(line report.Line) string {
+func (h *Host) approveLineOf(line report.Line) report.Line {
 	line.From = h.planDir(line.Digest)
 	if project.OfChange(line.Op) {
 		if line.Env = ""; line.From == pullDir { // which approve takes by itself
@@ -193,7 +206,7 @@ func (h *Host) approveLineOf(line report.Line) string {
 	} else if line.From == "" && documented(line.Op, line.Gate) {
 		line.From = fanOutDir
 	}
-	return line.Command()
+	return line
 }
 
 // planDir is the directory in which a run left the plans of a digest, "" where none of

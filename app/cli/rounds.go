@@ -62,8 +62,8 @@ func (h *Host) passes(r report.Report, dir string, ask note.Ask, asked []note.As
 			}
 			h.printChanges(planAt(asked, round.Gate, round.Status), m.Member, "    ")
 		}
-		if round.Status == report.WaveWaiting && len(ask.Unenforced) == 0 {
-			h.sayf("  to approve it: %s", changeLine(round.Line(), from, ask.SignFlags))
+		if o, known := offerAt(asked, changeLine(round.Line(), from, ask.SignFlags)); known && round.Status == report.WaveWaiting && len(ask.Unenforced) == 0 {
+			h.sayOffer("  ", toApprove, o)
 		}
 	}
 	for _, w := range r.Waves {
@@ -77,8 +77,8 @@ func (h *Host) passes(r report.Report, dir string, ask note.Ask, asked []note.As
 			h.sayf("  %s", m.Member)
 			h.printChanges(plan, m.Member, "    ")
 		}
-		if w.Status == report.WaveWaiting && len(ask.Unenforced) == 0 {
-			h.sayf("  to approve it: %s", changeLine(w.Line(), waveDir(dir, w.Wave), ask.SignFlags))
+		if o, known := offerAt(asked, changeLine(w.Line(), waveDir(dir, w.Wave), ask.SignFlags)); known && w.Status == report.WaveWaiting && len(ask.Unenforced) == 0 {
+			h.sayOffer("  ", toApprove, o)
 		}
 	}
 }

@@ -18,7 +18,7 @@ func (s shownRun) addPlans(page *web.Run, o offered) {
 			continue
 		}
 		if g.PlanURL == s.plan(0) {
-			g.Named, page.Named = page.Named, nil
+			page.Named = nil // the gate has the same
 		}
 		o.gate(g, "")
 	}

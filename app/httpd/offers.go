@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -77,9 +78,12 @@ func (o offered) gate(g *web.Gate, pullURL string) {
 
 // insteadOfApproval says why a person gets no button to approve, or returns "".
 func (w wording) insteadOfApproval(o reconciling.GateOffer) string {
+	_, _, ofPull := project.PullOf(o.Line.Op)
 	switch code := o.Refusal.Code; {
 	case o.Given:
 		return "You have approved this plan."
+	case code == gate.CodeNoReview && !ofPull: // a merged pull request cannot be reviewed
+		return "This gate counts only people who approved the pull request before its merge."
 	case code == gate.CodeNoReview && o.ByReview:
 		return "Your approving review there also approves this plan."
 	case code == gate.CodeNoReview:

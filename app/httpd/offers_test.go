@@ -40,10 +40,10 @@ func TestAGateSaysWhyItHasNoButton(t *testing.T) {
 	t.Parallel()
 	s, _, line, alice := newWaitingSite(t)
 	for want, offer := range map[string]reconciling.GateOffer{
-		"someone else must approve it": {Refusal: gate.Reason{Code: gate.CodeAuthor}},
-		"Ask lead.":                    {Refusal: gate.Reason{Code: gate.CodeNotListed, Names: []string{s.instance.Principal("lead")}}},
-		"approving review first":       {Refusal: gate.Reason{Code: gate.CodeNoReview}},
-		"You have approved":            {Given: true},
+		"someone else must approve it":               {Refusal: gate.Reason{Code: gate.CodeAuthor}},
+		"Ask lead.":                                  {Refusal: gate.Reason{Code: gate.CodeNotListed, Names: []string{s.instance.Principal("lead")}}},
+		"approved the pull request before its merge": {Refusal: gate.Reason{Code: gate.CodeNoReview}},
+		"You have approved":                          {Given: true},
 	} {
 		offer.Line = line
 		s.offer(reconciling.Offers{Gates: []reconciling.GateOffer{offer}}, nil)

@@ -106,7 +106,7 @@ func (s *Server) passPlan(r *http.Request) (web.Page, error) {
 	page.Asks = slices.DeleteFunc(shown.waits(), func(g web.Gate) bool { return g.PlanURL != shown.plan(n) })
 	for i := range page.Asks {
 		g := &page.Asks[i]
-		page.Digest, g.PlanURL, g.Named = g.Digest, "", namedIn(p)
+		page.Digest, g.PlanURL = g.Digest, ""
 		s.offers(r, &page.Frame, repo, runURL(row.ID), reconciling.Press{Run: kept}).gate(g, "")
 	}
 	return page, nil

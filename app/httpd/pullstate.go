@@ -3,6 +3,7 @@ package httpd
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/web"
@@ -22,9 +23,14 @@ func (s *Server) addPullState(ctx context.Context, page *web.Plan, repo engine.R
 	words := wording(repo.Instance)
 	page.State = web.PullState{Verdict: words.text(state.Verdict), Status: words.text(state.Status), Replaced: state.PlanID != plan.ID}
 	if page.PRTitle, page.PRAuthor = state.Title, state.Author; state.PlanID == plan.ID && state.Gate.Approve != "" && !state.Closed {
-		page.Asks = []web.Gate{words.pullGate(page.PR, state.Gate)}
-		plan.Report.ChangeSet = plan.Document
-		page.Asks[0].Named = web.NamedOf(plan.Report)
+		asked, err := reconciling.PullPlan(ctx, s.Facts, repo, page.PR, plan)
+		if err != nil {
+			return err
+		}
+		state.Gate.Notices, _, _ = strings.Cut(state.Gate.Notices, "\n") // this page lists all that its summary has
+		g := words.pullGate(page.PR, state.Gate)
+		g.Named = namedIn(note.NewOffer(plan.Report.Line(), asked))
+		page.Asks = []web.Gate{g}
 	}
 	if state.PlanID != 0 {
 		page.State.PlanURL = planURL(state.PlanID)

@@ -83,7 +83,7 @@ func (s *Server) repair(r *http.Request) (web.Page, error) {
 	if shown.a != nil {
 		about := reconciling.Press{Run: reconciling.Run{Apply: shown.a}, Approve: report.Line{Op: shown.rep.Op}}
 		offers := s.offers(r, &page.Frame, shown.repo, shown.pageURL(), about)
-		run := web.Run{Asks: shown.waits(), Named: web.NamedOf(shown.rep)}
+		run := web.Run{Asks: shown.waits()}
 		shown.addPlans(&run, offers)
 		page.Asks = run.Asks
 	}

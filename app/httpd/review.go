@@ -91,10 +91,10 @@ func (s *Server) addHotfixes(r *http.Request, page *web.Run, shown shownRun, run
 }
 
 func (s shownRun) hotfix(h report.Hotfix, at applying.GatedPlan) web.Gate {
-	g := s.later(h.Gate, h.Digest.String(), h.Comment())
-	pass := &applying.Pass{Set: at.Plan}
-	s.describe(&g, at.Gate, pass)
-	g.Plan = changesIn(pass)
+	g := s.later(h.Gate, h.Digest.String(), "")
+	s.describe(&g, at)
+	s.offerLine(&g, report.Line{Op: h.Op, Gate: h.Gate, Digest: h.Digest, Sources: h.Sources}, at)
+	g.Plan = changesIn(&applying.Pass{Set: at.Plan})
 	g.SignFlags = ""
 	if h.Sign {
 		g.SignFlags = report.SignFlags("")

@@ -8,7 +8,10 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/comments/command"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -25,16 +28,13 @@ type shownRun struct {
 	hasButtons bool
 }
 
-// gate is the apply's own, as it waits.
+// gate is the apply's own, without its offer.
 func (s shownRun) gate() web.Gate {
 	weight := web.WeightOf(s.a.Report.ChangeSet)
 	g := web.Gate{
 		Repo: s.repo.FullName(), RepoURL: s.repo.HTMLURL, Env: s.row.Env, Op: s.rep.Op, Name: s.rep.Gate, Digest: s.rep.Digest.String(),
 		Status: "waiting", Missing: max(1, s.a.Policy.Env.MinApprovals), Since: s.row.Updated, Weight: &weight, RunURL: s.url, PlanURL: s.plan(0),
 		Pulls: s.pulls,
-	}
-	if s.rep.Green != nil {
-		g.Approve = s.rep.Green.Approve
 	}
 	g.Needs = s.needs(g.Name)
 	g.Title = gateTitle(s.titlePulls(g.Pulls), facts.ChangedRoots(s.a.Report), s.reason(gates.Gate{Kind: gates.Main}))
@@ -83,35 +83,53 @@ func changesIn(p *applying.Pass) *web.Plan {
 	return plan
 }
 
-func namedIn(p *applying.Pass) []web.Named {
-	return web.NamedOf(report.Report{ChangeSet: p.Set.Document, RunsCode: p.Set.RunsCode(), Details: p.Set.Details()})
+// offer gives a gate the line that its run has stored, if any, and what the plan at the gate destroys and runs.
+func (s shownRun) offer(g *web.Gate, stored string, at applying.GatedPlan) {
+	var line report.Line
+	for _, c := range command.Parse(stored, "").Commands {
+		line = report.Line{Op: c.Op, Gate: c.Gate, Digest: c.Digest, Sources: c.Sources}
+	}
+	s.offerLine(g, line, at)
+}
+
+func (s shownRun) offerLine(g *web.Gate, line report.Line, at applying.GatedPlan) {
+	o := note.NewOffer(line, applying.AskedAt(s.a, at))
+	g.Approve = o.Comment()
+	g.Named = namedIn(o)
+}
+
+func namedIn(o note.Offer) (all []web.Named) {
+	for _, h := range o.Highlights() {
+		all = append(all, web.Named(h))
+	}
+	return all
 }
 
 // later is the gate of a round or a wave, with the plan that it binds.
 func (s shownRun) later(name, digest, approve string) web.Gate {
 	g := s.gate()
-	g.Name, g.Digest, g.Approve, g.Weight, g.PlanURL, g.Needs = name, digest, approve, nil, "", s.needs(name)
+	g.Name, g.Digest, g.Weight, g.PlanURL, g.Needs = name, digest, nil, "", s.needs(name)
 	for _, at := range applying.Gates(s.a) {
 		if at.Name == name && at.Digest.String() == digest && at.Plan != nil {
 			g.PlanURL = s.plan(1 + slices.Index(s.a.Further(), at.Pass))
-			s.describe(&g, at.Gate, at.Pass)
+			s.describe(&g, at)
+			s.offer(&g, approve, at)
 		}
 	}
 	return g
 }
 
 // describe sets what depends on the plan at a gate.
-func (s shownRun) describe(g *web.Gate, at gates.Gate, p *applying.Pass) {
-	g.Weight = new(web.WeightOf(p.Set.Document))
-	g.Named = namedIn(p)
-	g.Pulls = s.pullsOf(p)
-	g.Title = gateTitle(s.titlePulls(g.Pulls), rootsIn(p.Set), s.reason(at))
+func (s shownRun) describe(g *web.Gate, at applying.GatedPlan) {
+	g.Weight = new(web.WeightOf(at.Plan.Document))
+	g.Pulls = s.pullsOf(at.Plan)
+	g.Title = gateTitle(s.titlePulls(g.Pulls), rootsIn(at.Plan), s.reason(at.Gate))
 }
 
-// pullsOf returns the pull requests that concern the roots of a pass, or all if none is known to.
-func (s shownRun) pullsOf(p *applying.Pass) []*web.PullLink {
+// pullsOf returns the pull requests that concern the roots of a plan, or all if none is known to.
+func (s shownRun) pullsOf(plan *planning.PlanSet) []*web.PullLink {
 	included, numbers := applying.RangeOf(s.a), []int{}
-	for root := range p.Set.Members {
+	for root := range plan.Members {
 		numbers = append(numbers, included.Pulls(root)...)
 	}
 	own := slices.DeleteFunc(slices.Clone(s.pulls), func(pull *web.PullLink) bool { return !slices.Contains(numbers, pull.Number) })
@@ -160,8 +178,12 @@ func (s shownRun) waits() []web.Gate {
 		}
 	}
 	out = append(out, s.waves()...)
-	if g := s.gate(); g.Approve != "" && s.rep.Status == report.Refused {
-		out = append(out, g)
+	for _, at := range applying.ClosedGates(s.a) {
+		if at.Kind == gates.Main && s.rep.Green != nil && s.rep.Green.Approve != "" {
+			g := s.gate()
+			s.offer(&g, s.rep.Green.Approve, at)
+			out = append(out, g)
+		}
 	}
 	s.addReview(out)
 	return out

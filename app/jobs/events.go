@@ -1,7 +1,6 @@
 package jobs
 
 import (
-	"cmp"
 	"slices"
 
 	"github.com/google/uuid"
@@ -11,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/drift"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -19,6 +19,7 @@ import (
 // applyEvents returns an event for each way in which some roots ended. The root "" is the apply as a whole.
 func applyEvents(a *applying.Apply, failed, waiting []string, pullsOf func(root string) []int) (events []notify.Event) {
 	total := a.Total().ChangeSet
+	offers := offersByRoot(a)
 	add := func(eventType string, roots []string) {
 		e := notify.Event{ID: eventID(a.Token, eventType), Type: eventType, Commit: a.Report.Head}
 		for _, root := range roots {
@@ -26,11 +27,12 @@ func applyEvents(a *applying.Apply, failed, waiting []string, pullsOf func(root 
 			if e.PullRequests = append(e.PullRequests, pulls...); root == "" {
 				continue
 			}
-			doc := total
-			if eventType == notify.Waiting {
-				doc = cmp.Or(waitingPlan(a, root), total)
+			change := rootChange(total, root, slices.Compact(pulls))
+			if offer, waits := offers[root]; waits && eventType == notify.Waiting {
+				change = offeredChange(offer, root, change.PullRequests)
 			}
-			e.Roots, e.Changes = append(e.Roots, root), append(e.Changes, rootChange(doc, root, slices.Compact(pulls)))
+			e.Roots = append(e.Roots, root)
+			e.Changes = append(e.Changes, change)
 		}
 		slices.Sort(e.PullRequests)
 		if e.PullRequests = slices.Compact(e.PullRequests); len(roots) > 0 {
@@ -67,14 +69,33 @@ func recordedEvent(token string, run record.Changes) notify.Event {
 	return e
 }
 
-// waitingPlan returns the plan that a root waits with, which in a later round is not its first one.
-func waitingPlan(a *applying.Apply, root string) *changeset.Document {
+// offersByRoot returns the smallest offer that each root waits at. In a later round, its plan is not the root's first one.
+func offersByRoot(a *applying.Apply) map[string]note.Offer {
+	offers := map[string]note.Offer{}
 	for _, g := range applying.ClosedGates(a) {
-		if g.Plan.Members[root] != nil {
-			return g.Plan.Document
+		offer := applying.OfferAt(a, g)
+		for root := range g.Plan.Members {
+			if known, found := offers[root]; !found || len(offer.Document().Members) < len(known.Document().Members) {
+				offers[root] = offer
+			}
 		}
 	}
-	return nil
+	return offers
+}
+
+// offeredChange counts a root's part of an offer. An event has no names, because they could hold a secret.
+func offeredChange(offer note.Offer, root string, pulls []int) notify.Change {
+	change := rootChange(offer.Document(), root, pulls)
+	for _, h := range offer.Highlights() {
+		switch {
+		case h.Member != root:
+		case h.What == "forget":
+			change.Forget++
+		case h.What == "runs code" || h.What == "triggers":
+			change.RunsCode++
+		}
+	}
+	return change
 }
 
 // rootChange counts a root's entries in doc, which is nil if nothing was planned.

@@ -41,13 +41,12 @@ func PushRefused(op, gate string) string {
 // writes. noteURL may be empty.
 func ActNow(in Input, who, noteURL string) string {
 	r := in.Report
-	what, doc := "plan "+Inline(r.Digest.Short()), r.ChangeSet
+	what, o := "plan "+Inline(r.Digest.Short()), in.mainOffer()
 	if a, ok := waitingAt(r); ok {
-		what, doc = a.name+", plan "+Inline(a.line.Digest.Short())+",", nil
-		if plan, known := in.askedAt(a.line.Gate, a.line.Digest); known {
-			doc = plan.ChangeSet
-		}
+		what = a.name + ", plan " + Inline(a.line.Digest.Short()) + ","
+		o = in.offerAt(a.line)
 	}
+	doc := o.Document()
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s for %s waits for your approval", Mention(who), what, Inline(r.Env))
 	if t := changes.Count(doc); doc != nil {
@@ -57,7 +56,7 @@ func ActNow(in Input, who, noteURL string) string {
 	if l := link("The note", noteURL); l != "" {
 		b.WriteString(" " + l + " has the plan and the line to copy.")
 	}
-	return b.String() + "\n"
+	return b.String() + "\n" + o.inComment(in.RunURL)
 }
 
 // Help lists the commands. app is the account that may be mentioned instead of
@@ -116,7 +115,7 @@ func Explain(in Input, member string) string {
 	}
 	fmt.Fprintf(&b, "- changed: %s\n- because they depend on these: %s\n", listOrNone(r.Selection.Changed), listOrNone(r.Selection.Dependents))
 	if _, _, _, asks := AskedFor(in); asks {
-		b.WriteString("- " + needs(in.Ask) + "\n" + whyWaiting(r))
+		b.WriteString("- " + in.needs(in.Ask) + "\n" + whyWaiting(r))
 	}
 	return b.String() + "\n" + unclaimed(r)
 }

@@ -65,7 +65,7 @@ func approveBlock(in Input) string {
 			holes = CoversNothing(holesOf(r))
 		}
 		open, end := in.approvalMarks()
-		if b.WriteString(open + in.toApprove(exactly, r.Line())); open == "" {
+		if b.WriteString(open + in.toApprove(exactly, in.mainOffer())); open == "" {
 			b.WriteString(holes)
 			holes = ""
 		}
@@ -96,7 +96,7 @@ func (in Input) optionalApproval() string {
 		why += " Press **Approve** to prevent that."
 		in.ByReview = false // the line is folded already
 	}
-	return "<details><summary>Optional: approve the code</summary>\n\n" + why + "\n\n" + in.toApprove(exactly, r.Line()) + "\n</details>\n"
+	return "<details><summary>Optional: approve the code</summary>\n\n" + why + "\n\n" + in.toApprove(exactly, in.mainOffer()) + "\n</details>\n"
 }
 
 func approvedLine(r report.Report) string {
@@ -113,13 +113,14 @@ func approvedLine(r report.Report) string {
 // exactly is what the line of the whole plan approves.
 const exactly = "exactly this plan"
 
-// toApprove is the line to copy, who may and what follows; nothing where nobody can.
-func (in Input) toApprove(what string, line report.Line) string {
+// toApprove is the line to copy, who may and what follows; nothing where nobody can. The offer's plan is shown above it.
+func (in Input) toApprove(what string, o Offer) string {
+	line := o.line
 	if in.Progress != "" {
 		return ""
 	}
 	if in.whyNobody() != "" {
-		return in.waiveRules(line)
+		return in.waiveRules(o)
 	}
 	then := ""
 	if in.Then != "" {
@@ -136,27 +137,21 @@ func (in Input) toApprove(what string, line report.Line) string {
 	}
 	ask := in.Ask
 	ask.Review = ask.Review && !in.ByReview // the review is the approval
-	who := needs(ask)
+	who := in.needs(ask)
 	if then += in.ownMerges() + notCounted(in.Report, line); in.hasQuorumAt(line.Gate) {
 		who = "It needs only what is listed below."
 	}
 	if in.Ask.SignFlags != "" {
-		if r := in.Report; r.Stage == report.Plan && in.BaseTip != "" {
-			line.Head, line.Base = r.Head, in.BaseTip
-		}
-		line.Env, line.Sign, line.Approver = in.Report.Env, true, in.placeholder()
-		if _, hash, given := strings.Cut(in.Ask.SignFlags, " --sources "); given {
-			line.Sources = hash
-		}
-		return in.alsoApproved(line) + "To approve " + what + ", sign it in a clone of the repository:\n\n" + Fence("", line.Command()) + "\n" + who + then + "\n" + in.needsList(line.Command())
+		command := in.signed(o).Command()
+		return in.alsoApproved(line) + "To approve " + what + ", sign it in a clone of the repository:\n\n" + Fence("", command) + "\n" + who + then + "\n" + in.needsList(command)
 	}
 	how := "comment"
 	if in.Ask.Review && in.Report.Stage == report.Plan {
 		how = "first give an approving review, then comment"
 	}
-	comment := "To approve " + what + ", " + how + ":\n\n" + Fence("", line.Comment()) + "\n"
+	comment := "To approve " + what + ", " + how + ":\n\n" + Fence("", o.Comment()) + "\n"
 	warning := in.alsoApproved(line)
-	rules := who + then + "\n" + in.needsList(line.Comment())
+	rules := who + then + "\n" + in.needsList(o.Comment())
 	switch {
 	case in.hasButtons():
 		return warning + in.reviewLink(line.Gate) + " " + what + ". " + rules + "\n" + foldedComment(comment)
@@ -164,6 +159,21 @@ func (in Input) toApprove(what string, line report.Line) string {
 		return warning + rules + "\n" + foldedComment(comment)
 	}
 	return warning + comment + rules
+}
+
+// signed adds to an offer's line what a signer's shell needs.
+func (in Input) signed(o Offer) Offer {
+	if r := in.Report; r.Stage == report.Plan && in.BaseTip != "" {
+		o.line.Head = r.Head
+		o.line.Base = in.BaseTip
+	}
+	o.line.Env = in.Report.Env
+	o.line.Sign = true
+	o.line.Approver = in.placeholder()
+	if _, hash, given := strings.Cut(in.Ask.SignFlags, " --sources "); given {
+		o.line.Sources = hash
+	}
+	return o
 }
 
 // placeholder shows the form of an account on the note's forge.
@@ -178,10 +188,10 @@ const deadlock = "No one can approve: `approvers` was changed without an approva
 	"Revert that change, or have an administrator waive it in a pull request with any edit to the declaration."
 
 // waiveRules returns the lines with which an administrator ends a deadlock, if the plan has the change to the rules.
-func (in Input) waiveRules(line report.Line) (lines string) {
+func (in Input) waiveRules(o Offer) (lines string) {
 	for _, n := range in.unmet() {
 		if in.Ask.Deadlock && n.Finding != "" && !n.Denied {
-			lines += "To waive the change to rule " + Inline(n.Rule) + ", an administrator comments:\n\n" + Fence("", strings.Replace(line.Comment(), "approve", "waive "+n.Finding, 1)) + "\n"
+			lines += "To waive the change to rule " + Inline(n.Rule) + ", an administrator comments:\n\n" + Fence("", waiver(o.Comment(), n.Finding)) + "\n"
 		}
 	}
 	return lines
@@ -230,7 +240,7 @@ func (a Ask) tooFew(others []string) bool {
 }
 
 // needs says who may approve and who may not.
-func needs(a Ask) string {
+func (in Input) needs(a Ask) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "Needs %d", max(1, a.MinApprovals))
 	switch {
@@ -241,7 +251,9 @@ func needs(a Ask) string {
 	default:
 		b.WriteString(" from anyone with write permission")
 	}
-	if a.Review {
+	if a.Review && in.Report.Stage == report.Apply { // a merged pull request cannot be reviewed
+		b.WriteString(", who approved the pull request before its merge")
+	} else if a.Review {
 		b.WriteString(", with an approving review")
 	}
 	if len(a.Excluded) > 0 {

@@ -57,6 +57,9 @@ func nextLine(in Input) string {
 		next = in.reviewStep()
 	case asks && in.ByReview:
 		next = "Press **Approve**."
+		if len(in.Unplanned) > 0 {
+			next += " A review does not cover " + nameList(in.Unplanned, 5) + " until that is planned too."
+		}
 	case asks:
 		next = "Review, then approve as shown below."
 	case r.Stage == report.Plan && r.Status == report.Planned && !in.NothingDue && !needsApproval(in):
@@ -311,7 +314,7 @@ func pastStage(r report.Report) string {
 // notices are sentences that change how the rest is to be read, one each.
 func notices(in Input) []string {
 	r := in.Report
-	out := slices.Concat(in.inheritedLosses(), stateNotices(r), in.releaseNotice())
+	out := slices.Concat(in.inheritedLosses(), stateNotices(r), in.releaseNotice(), uncoveredNotice(r))
 	// A refusal for want of approval says nothing that the verdict, the table
 	// and the line to copy do not, nor one for a rule that is not enforced.
 	if r.Message != "" && r.Refusal != report.NotApproved && r.Message != report.NotEnforcedMessage(in.Ask.Unenforced) {

@@ -46,11 +46,7 @@ func (in Input) wholeAskedAt(gate string) (report.Report, bool) {
 	if i < 0 {
 		return report.Report{}, false
 	}
-	r := report.Report{ChangeSet: in.Asked[i].Document, RunsCode: in.Asked[i].RunsCode, Details: in.Asked[i].Details}
-	for _, m := range r.ChangeSet.Members {
-		r.Members = append(r.Members, report.Member{Member: m.Member})
-	}
-	return r, true
+	return in.Asked[i].report(), true
 }
 
 // askedRoom bounds the unfolded diff of a round or a wave, in code points.
@@ -70,26 +66,27 @@ func (a asked) block(in Input) string {
 		why = "Component " + Inline(a.round.Component) + " has a gate of its own. The steps behind it need a separate approval."
 	}
 	var b strings.Builder
-	b.WriteString(strings.TrimRight(why, "\n") + "\n\n" + in.askedPlan(a.line))
-	if ask := in.toApprove(a.name, a.line); ask != "" {
+	b.WriteString(strings.TrimRight(why, "\n") + "\n\n")
+	o := in.offerAt(a.line)
+	b.WriteString(in.askedPlan(o))
+	if ask := in.toApprove(a.name, o); ask != "" {
 		b.WriteString(ask + "\n")
 	}
 	return b.String()
 }
 
-// askedPlan shows the plan that a line approves.
-func (in Input) askedPlan(line report.Line) string {
+// askedPlan shows the plan of an offer: the pull request's own part, and then that of other merges.
+func (in Input) askedPlan(o Offer) string {
 	const namesRoom = 4000
-	plan, ok := in.askedAt(line.Gate, line.Digest)
-	if !ok {
+	if o.Document() == nil {
 		return ""
 	}
-	if slices.ContainsFunc(in.Report.Rounds, func(r report.Round) bool { return r.Gate == line.Gate && r.Roots && r.Reason == "" }) {
+	plan := in.Story.Own(o.plan)
+	if slices.ContainsFunc(in.Report.Rounds, func(r report.Round) bool { return r.Gate == o.line.Gate && r.Roots && r.Reason == "" }) {
 		plan = withNeeds(plan, in.Ask.Missing)
 	}
-	whole, _ := in.wholeAskedAt(line.Gate)
-	inherited, _ := inheritedBlock(in.inheritedIn(whole), askedRoom, in.RunURL)
-	return namesOf(plan).render(namesRoom, in.RunURL) + diffOf(plan.ChangeSet, plan.Details, askedRoom).text + detailLists(plan, namesRoom, in.RunURL) + inherited
+	inherited, _ := inheritedBlock(in.inheritedIn(o.plan), askedRoom, in.RunURL)
+	return o.withOrigins(namesOf(plan)).render(namesRoom, in.RunURL) + diffOf(plan.ChangeSet, plan.Details, askedRoom).text + detailLists(plan, namesRoom, in.RunURL) + inherited
 }
 
 // rounds tells of those that are decided which members were held back, and why.

@@ -14,10 +14,27 @@ import (
 type named struct {
 	member, name, extra    string
 	plainMember, plainName string // for pages
+	// part is the change, or for code the block that runs it. from names its merges.
+	part Part
+	code bool
+	from string
+}
+
+func changeNamed(e changeset.Entry, extra string) named {
+	n := newNamed(e.Member, changes.Name(e), extra)
+	n.part = report.PartOf(e)
+	return n
+}
+
+func codeNamed(member, name, block, extra string) named {
+	n := newNamed(member, name, extra)
+	n.part.Name = report.BlockAddress(block)
+	n.code = true
+	return n
 }
 
 func newNamed(member, name, extra string) named {
-	return named{member: Inline(member), name: Inline(name), extra: extra, plainMember: member, plainName: name}
+	return named{member: Inline(member), name: Inline(name), extra: extra, plainMember: member, plainName: name, part: Part{Root: member}}
 }
 
 // namedKind is all of one kind; noun counts them when they do not fit.
@@ -44,9 +61,9 @@ func lossNames(r report.Report) nameSet {
 		for _, e := range r.ChangeSet.Entries {
 			switch e.Action {
 			case changeset.Delete:
-				destroy.items = append(destroy.items, newNamed(e.Member, changes.Name(e), ""))
+				destroy.items = append(destroy.items, changeNamed(e, ""))
 			case changeset.Forget:
-				forget.items = append(forget.items, newNamed(e.Member, changes.Name(e), ""))
+				forget.items = append(forget.items, changeNamed(e, ""))
 			case changeset.Replace:
 				why := renderer.Reason(e)
 				if why != "" {
@@ -58,7 +75,7 @@ func lossNames(r report.Report) nameSet {
 				if e.Forgets() {
 					why += "; the old object is not destroyed, and is no longer managed"
 				}
-				replace.items = append(replace.items, newNamed(e.Member, changes.Name(e), why))
+				replace.items = append(replace.items, changeNamed(e, why))
 			}
 		}
 	}
@@ -77,7 +94,7 @@ func codeNames(r report.Report) nameSet {
 	for _, m := range members {
 		c := r.RunsCode[m]
 		for _, p := range provisionersOf(r, m) {
-			runs.items = append(runs.items, newNamed(m, p.Address, " (provisioner "+Inline(p.Type)+")"))
+			runs.items = append(runs.items, codeNamed(m, p.Address, p.Address, " (provisioner "+Inline(p.Type)+")"))
 		}
 		for _, address := range c.External {
 			runs.items = append(runs.items, newNamed(m, address, " (external data source)"))
@@ -91,7 +108,7 @@ func codeNames(r report.Report) nameSet {
 	}
 	if r.ChangeSet != nil {
 		for _, s := range r.ChangeSet.SideEffects {
-			n := newNamed(s.Member, s.Address, "")
+			n := codeNamed(s.Member, s.Address, s.Trigger, "")
 			if s.Trigger != "" {
 				n.extra = " (by " + Inline(s.Trigger) + ")"
 			}
@@ -163,6 +180,9 @@ func (set nameSet) render(budget int, runURL string) string {
 	var full strings.Builder
 	for _, k := range set {
 		for _, n := range k.items {
+			if n.from != "" {
+				n.extra += ", " + n.from
+			}
 			fmt.Fprintf(&full, "- **%s** %s in %s%s\n", k.verb, n.name, n.member, n.extra)
 		}
 	}

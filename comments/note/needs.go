@@ -113,7 +113,7 @@ func (in Input) needsList(approve string) string {
 		switch {
 		case n.Denied:
 			rows = append(rows, fmt.Sprintf("**Denied** in %s by policy %s: %s\n\n%sChange the plan, or have %s waive this with:\n\n%s",
-				Inline(n.Member), Inline(n.Rule), shortenText(n.Message, 300), in.otherCause(n.Member), who, Fence("", strings.Replace(approve, "approve", "waive "+n.Finding, 1))))
+				Inline(n.Member), Inline(n.Rule), shortenText(n.Message, 300), in.otherCause(n.Member), who, Fence("", waiver(approve, n.Finding))))
 		case n.Finding != "":
 			rows = append(rows, fmt.Sprintf("**Missing:** %s for the change to rule %s. If no owner is left, an administrator can use the approve line with %s in place of `approve`.\n",
 				who, Inline(n.Rule), Inline("waive "+n.Finding)))

@@ -58,6 +58,8 @@ type Input struct {
 	Again string
 	// ByReview: an approving review given from now on approves the plan.
 	ByReview bool
+	// Unplanned are the other environments that such a review would approve if they were planned.
+	Unplanned []string
 	// ApplyOnMerge tells what follows the merge.
 	ApplyOnMerge bool
 
@@ -67,8 +69,7 @@ type Input struct {
 	Warnings     []string  // one sentence each
 	NotIsolated  bool      // plans run without a wall around them
 	Earlier      []Earlier // newest first
-	// Asked are the plans that rounds and waves ask for: the report has the whole
-	// apply's alone.
+	// Asked are the plans at the gates of an apply. Each is shown beside its line.
 	Asked []Asked
 	Story Story
 	// Objectors have requested changes in a review.
@@ -84,7 +85,7 @@ type Input struct {
 	earlierOwners bool
 }
 
-// Asked is the plan that the gate of a round or a wave binds.
+// Asked is the plan that a gate binds.
 type Asked struct {
 	Gate     string
 	Document *changeset.Document
@@ -94,6 +95,8 @@ type Asked struct {
 	Excluded []string
 	// Merges replaces Ask.Merges there.
 	Merges []cover.Included
+	// Origins are those of all its merges.
+	Origins Origins
 }
 
 // Ask is what the gate asks for.
@@ -196,17 +199,17 @@ func Short(in Input, limit int) string {
 	in = in.local().withShown()
 	r := in.Report
 	approve := ""
-	if a, _ := in.waiting(); !a.line.Digest.IsZero() {
+	if a, o := in.waitingOffer(); !a.line.Digest.IsZero() {
 		open, end := in.approvalMarks()
 		inherited := in.inheritedMain()
-		if plan, known := in.wholeAskedAt(a.line.Gate); known && !needsApproval(in) {
-			inherited = in.inheritedIn(plan)
+		if !needsApproval(in) {
+			inherited = in.inheritedIn(o.plan)
 		}
 		var lines []string
 		for _, p := range inherited {
 			lines = append(lines, p.line())
 		}
-		lines = append(lines, open+cmp.Or(in.toApprove(a.name, a.line), in.whyNobody()+"\n")+end)
+		lines = append(lines, open+cmp.Or(in.toApprove(a.name, o), in.whyNobody()+"\n")+end)
 		approve = "\n" + strings.Join(lines, "\n")
 	}
 	for _, body := range []string{

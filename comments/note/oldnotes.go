@@ -18,9 +18,9 @@ func restateUnmarked(body string, in Input) string {
 	from, to := "To approve "+exactly+", .*\n\n`+\n"+line+"(?: .*)?\n`+\n\n.*\n", approvedLine(r)
 	switch {
 	case len(r.Approval.Partial) > 0:
-		from, to = "(?:"+from+"|"+approvedBlock+")", in.toApprove(exactly, r.Line())
+		from, to = "(?:"+from+"|"+approvedBlock+")", in.toApprove(exactly, in.mainOffer())
 	case needsApproval(in):
-		from, to = approvedBlock, in.toApprove(exactly, r.Line())
+		from, to = approvedBlock, in.toApprove(exactly, in.mainOffer())
 	}
 	title, block := planHeading.FindStringIndex(body), regexp.MustCompile("(?m)^"+from).FindStringIndex(body)
 	if title == nil || block == nil || block[0] < title[1] {

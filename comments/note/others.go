@@ -92,14 +92,15 @@ type inheritedPlan struct {
 func (in Input) inheritedIn(r report.Report) (plans []inheritedPlan) {
 	const most = 5
 	from := map[Part]string{}
+	origins := in.origins()
 	for _, m := range r.Members {
 		if part := (Part{Root: m.Member}); in.Story.inheritsRoot(m.Member) {
-			from[part] = in.mergeNames(in.Story.Inherited[part])
+			from[part] = origins.describe(in.Story.Inherited[part])
 		}
 	}
 	for _, e := range cmp.Or(r.ChangeSet, &changeset.Document{}).Entries {
 		if part := report.PartOf(e); changes.Changing(e) && in.Story.inherits(e) && !in.Story.inheritsRoot(e.Member) {
-			from[part] = in.mergeNames(in.Story.Inherited[part])
+			from[part] = origins.describe(in.Story.Inherited[part])
 		}
 	}
 	labels := slices.Compact(slices.Sorted(maps.Values(from)))
@@ -148,15 +149,7 @@ func isEmpty(r report.Report) bool {
 const otherMerges = "other merges"
 
 func (in Input) mergeNames(merges []report.Merge) string {
-	const shown = 5
-	var names []string
-	for _, m := range slices.Backward(merges[:min(len(merges), shown)]) {
-		names = append(names, in.mergeName(m))
-	}
-	if len(merges) > shown {
-		names = append(names, "and "+otherMerges)
-	}
-	return cmp.Or(strings.Join(names, ", "), otherMerges)
+	return Origins{forge: in.Forge.Kind}.describe(merges)
 }
 
 // inheritedMain returns the inherited changes of the main plan, if the note offers its line or has offered it.

@@ -1,7 +1,6 @@
 package note
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine/report"
@@ -11,11 +10,16 @@ import (
 type Highlight struct{ What, Name, Member, Extra string }
 
 // Highlights lists what a plan destroys, replaces, imports and runs, as its note does.
-func Highlights(r report.Report) (all []Highlight) {
-	for _, kind := range slices.Concat(lossNames(r), codeNames(r), nameSet{importNames(r)}) {
+func Highlights(r report.Report) []Highlight { return Offer{plan: r}.Highlights() }
+
+func highlights(set nameSet) (all []Highlight) {
+	for _, kind := range set {
 		for _, n := range kind.items {
 			extra := strings.TrimSuffix(strings.TrimPrefix(unmarked(n.extra), " ("), ")")
-			all = append(all, Highlight{What: kind.verb, Name: n.plainName, Member: n.plainMember, Extra: extra})
+			if extra != "" && n.from != "" {
+				extra += "; "
+			}
+			all = append(all, Highlight{What: kind.verb, Name: n.plainName, Member: n.plainMember, Extra: extra + unmarked(n.from)})
 		}
 	}
 	return all

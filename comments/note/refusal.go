@@ -74,9 +74,11 @@ type Refused struct {
 	Kind     Kind
 	Op, Gate string
 	Given    digest.Digest // the digest the person named
-	Now      digest.Digest // the plan that stands; its approve line is the next step
+	Now      digest.Digest // the plan that waits
 	Sources  string        // hash of that plan's sources
-	Head     string        // full sha to plan, ForkNeedsHead
+	// Plan is shown beside its line. If it has no Document, the reply refers to the note instead.
+	Plan     *Asked
+	Head     string // full sha to plan, ForkNeedsHead
 	RunURL   string
 	Names    []string        // people, settings, commits: what the kind is about
 	Forge    engine.Instance // whose people they are
@@ -114,6 +116,10 @@ func Refusal(r Refused) string {
 	}
 	b.WriteString("\n")
 	b.WriteString(r.bullets())
+	if r.offersLine() && r.lacksPlan() {
+		next = strings.Replace(strings.TrimSuffix(next, ":"), "this line", "the line", 1) + ". The note has the line for the current plan."
+	}
+	b.WriteString(r.offer().inComment(r.RunURL))
 	if next != "" {
 		b.WriteString("\n" + next + "\n")
 	}
@@ -164,17 +170,38 @@ func (p Problem) bullet() string {
 
 // line is the one to copy, for the kinds whose next step is a command.
 func (r Refused) line() string {
-	approve := report.Line{Op: r.Op, Gate: r.Gate, Digest: r.Now, Sources: r.Sources}.Comment()
-	if reviewReasons[r.Kind] != "" {
-		return approve
-	}
-	switch r.Kind {
-	case OlderPlan, UnknownPlan, OtherSources, NotShown, NeedsReport, NoDigest, Ambiguous, NothingWaits, PlanMoved, TargetMoved, MergedAlready, Edited, Revoked, RevokedByHand, NoReview, ClockAhead:
-		return approve
-	case ForkNeedsHead, OtherHead:
+	if r.Kind == ForkNeedsHead || r.Kind == OtherHead {
 		return "chant plan " + r.Head
 	}
-	return ""
+	return r.offer().Comment()
+}
+
+// offersLine reports whether the next step is to approve the plan that waits.
+func (r Refused) offersLine() bool {
+	switch r.Kind {
+	case OlderPlan, UnknownPlan, OtherSources, NotShown, NeedsReport, NoDigest, Ambiguous, NothingWaits, PlanMoved, TargetMoved, MergedAlready, Edited, Revoked, RevokedByHand, ClockAhead:
+		return !r.Now.IsZero()
+	case NoReview:
+		return !r.Now.IsZero() && !r.afterMerge()
+	}
+	return reviewReasons[r.Kind] != "" && !r.Now.IsZero()
+}
+
+func (r Refused) lacksPlan() bool { return r.Plan != nil && r.Plan.Document == nil }
+
+func (r Refused) offer() Offer {
+	if !r.offersLine() || r.lacksPlan() {
+		return Offer{}
+	}
+	o := NewOffer(report.Line{Op: r.Op, Gate: r.Gate, Digest: r.Now, Sources: r.Sources}, *cmp.Or(r.Plan, &Asked{}))
+	o.origins.forge = r.Forge.Kind
+	return o
+}
+
+// afterMerge reports whether the gate is an apply's.
+func (r Refused) afterMerge() bool {
+	_, _, ofPull := project.PullOf(r.Op)
+	return r.Op != "" && !ofPull
 }
 
 // explain gives the first sentence and the next step.
@@ -238,6 +265,9 @@ func (r Refused) explain() (what, next string) {
 func (r Refused) explainPerson() (what, next string) {
 	switch r.Kind {
 	case NoReview:
+		if r.afterMerge() {
+			return "Not counted: this gate counts only people who approved the pull request before its merge.", r.askReviewer()
+		}
 		return "Not counted: this gate requires your current approving review on the pull request.", "Submit an approving review, with this line in its text:"
 	case WroteChange:
 		if project.RepairOf(r.Op) > 0 {
@@ -263,7 +293,7 @@ func (r Refused) explainPerson() (what, next string) {
 		return "Not counted: bots and apps cannot approve.", "Ask a person to comment."
 	case Edited:
 		next = "Write a new comment."
-		if r.line() != "" {
+		if r.offersLine() {
 			next = "Write a new comment:"
 		}
 		return "Not counted: the comment was edited or deleted before it was read.", next
@@ -327,6 +357,14 @@ func (r Refused) explainSystem() (what, next string) {
 		return "Not counted: the ledger has lines dated more than 5 minutes in the future, so a writer's clock is wrong.", "Correct the clock, then comment again:"
 	}
 	return "An internal error occurred, and chant will retry. Reference " + Inline(r.Ref) + ".", "Wait for the reply. If none comes, give an operator the reference."
+}
+
+// askReviewer names them, because a merged pull request cannot be reviewed.
+func (r Refused) askReviewer() string {
+	if len(r.Names) == 0 {
+		return "None of those reviews is valid any more. Open a pull request that changes the same roots, even by a comment, and have it approved and merged."
+	}
+	return "Ask " + nameList(handles(r.Names), 10) + " to post the line from the note."
 }
 
 func (r Refused) stillStopped() string {

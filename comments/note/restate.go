@@ -59,7 +59,7 @@ func Restate(body string, in Input) string {
 	}
 	approval := approvedLine(in.Report)
 	if needsApproval(in) {
-		approval = in.toApprove(exactly, in.Report.Line())
+		approval = in.toApprove(exactly, in.mainOffer())
 	}
 	_, rest, _ = strings.Cut(rest, "\n")
 	if above, old, found := strings.Cut(rest, nextStart); found {

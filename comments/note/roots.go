@@ -82,30 +82,6 @@ func stopsBlock(in Input) string {
 	return bullets(lines) + mayExistBlock(in.Report) + hotfixBlock(in)
 }
 
-// hotfixBlock offers the lines that end a wait for earlier environments.
-func hotfixBlock(in Input) string {
-	r := in.Report
-	if r.Green == nil || len(r.Green.Hotfixes) == 0 {
-		return ""
-	}
-	var b strings.Builder
-	b.WriteString("<details><summary>Apply a hotfix without waiting</summary>\n\n")
-	for _, h := range r.Green.Hotfixes {
-		if in.hasButtons() && !h.Sign {
-			b.WriteString(in.reviewLink(h.Gate) + " the hotfix of " + Inline(h.Component) + ", or comment its line.\n\n")
-		}
-	}
-	b.WriteString("Replace `WHY` with the reason. Each line needs the same approvers as the gate.\n\n")
-	for _, h := range r.Green.Hotfixes {
-		line := h.Comment()
-		if h.Sign {
-			line = h.Command(r.Env)
-		}
-		b.WriteString("Only " + Inline(h.Component) + ":\n\n" + Fence("", line) + "\n")
-	}
-	return b.String() + "</details>\n\n"
-}
-
 func waitsOutside(c record.Cause) bool {
 	return slices.Contains([]record.Cause{record.Frozen, record.After, record.Dependency, record.Unreachable, record.Interrupted, record.Applying, record.Queued, record.Reverted}, c)
 }
@@ -173,8 +149,9 @@ func rootsBlock(in Input) string {
 		} else if len(each) > 0 {
 			what = "all " + plural(len(all.Members), "waiting root")
 		}
-		b.WriteString(in.whyUncovered(rootsOf(gate)) + in.askedPlan(gate.Line()) + closedLine(gate))
-		ask := at.toApprove(what, gate.Line())
+		o := in.offerAt(gate.Line())
+		b.WriteString(in.whyUncovered(rootsOf(gate)) + in.askedPlan(o) + closedLine(gate))
+		ask := at.toApprove(what, o)
 		if ask == "" && all.Roots {
 			return b.String()
 		}
@@ -183,8 +160,9 @@ func rootsBlock(in Input) string {
 	const room = 16_000 // for about 60 lines, or 35 with links
 	start := b.Len()
 	for i, gate := range each {
-		if !all.Roots && b.Len()-start <= room {
-			b.WriteString(in.askedPlan(gate.Line()) + in.alsoApproved(gate.Line()))
+		o := in.offerAt(gate.Line())
+		if !all.Roots && b.Len()-start <= room { // else the plan of all roots is above
+			b.WriteString(in.askedPlan(o) + in.alsoApproved(gate.Line()))
 		}
 		if b.Len()-start > room {
 			fmt.Fprintf(&b, "The lines of %s more are on the run page and in the report.\n\n", plural(len(each)-i, "root"))
@@ -192,11 +170,9 @@ func rootsBlock(in Input) string {
 		}
 		one := in
 		one.Ask.Excluded = in.excludedFor(rootsOf(gate))
-		line := Fence("", gate.Line().Comment())
+		line := Fence("", o.Comment())
 		if in.Ask.SignFlags != "" {
-			signed := gate.Line()
-			signed.Env, signed.Sign, signed.Approver = in.Report.Env, true, in.placeholder()
-			line = Fence("", signed.Command())
+			line = Fence("", in.signed(o).Command())
 		}
 		b.WriteString("Only " + nameList(rootsOf(gate), 10) + ":")
 		if one.whyNobody() != "" {
@@ -209,7 +185,7 @@ func rootsBlock(in Input) string {
 			line = foldedComment(line)
 		}
 		if b.WriteString("\n\n" + line + closedLine(gate)); len(one.Ask.Excluded) > len(in.Ask.Excluded) {
-			b.WriteString(needs(one.Ask) + "\n\n")
+			b.WriteString(in.needs(one.Ask) + "\n\n")
 		}
 	}
 	return b.String()

@@ -75,6 +75,9 @@ func WithObstacles(in Input, state, description string) (newState, newDescriptio
 	case len(owners) > 0:
 		description = WithHint(description, unmarked("needs owner "+nameList(people(owners), 2)))
 	}
+	if len(uncoveredWaits(in.Report)) > 0 && state == Pending {
+		description = WithHint(description, "also needs an approval")
+	}
 	if len(in.Objectors) > 0 && open {
 		description = "changes requested by " + strings.Join(in.Objectors, ", ") + "; " + description
 	}

@@ -113,7 +113,7 @@ func CallOwners(in Input) string {
 	if len(policies) > 0 {
 		what = "your waiver of policy " + nameList(policies, 3)
 	}
-	return strings.Join(owners, " ") + ": the plan for " + Inline(in.Report.Env) + " waits only for " + what + ". The note has the details.\n"
+	return strings.Join(owners, " ") + ": the plan for " + Inline(in.Report.Env) + " waits only for " + what + ". The note has the details.\n" + in.mainOffer().inComment(in.RunURL)
 }
 
 // eligible returns the listed approvers and teams of this forge who did not write the change.

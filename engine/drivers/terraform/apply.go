@@ -203,6 +203,11 @@ func (w *workdir) settle(ctx context.Context, res applyResult, interrupted error
 	if err != nil {
 		return unread(err)
 	}
+	if w.handover.SecretIDs {
+		w.markRepeatsOfState(ctx, outputs)
+	} else { // the plan had every secret
+		markRepeats(outputs, asSecrets("", w.secrets))
+	}
 	return engine.Outcome{Outputs: outputs, Created: plans.Created(string(res.Stdout))}
 }
 
@@ -294,7 +299,9 @@ func (d *Driver) Outputs(ctx context.Context, t engine.Target) (map[string]engin
 	if err := w.init(ctx, nil); err != nil {
 		return nil, err
 	}
-	return w.outputs(ctx)
+	outputs, err := w.outputs(ctx)
+	w.markRepeatsOfState(ctx, outputs)
+	return outputs, err
 }
 
 // outputs reads them in an initialised directory.
@@ -317,10 +324,6 @@ func (w *workdir) outputs(ctx context.Context) (map[string]engine.Output, error)
 		// A reader needs the real value even if a credential is part of it.
 		text := o.Get("value").String()
 		outputs[name] = engine.Output{Value: o.Get("value"), Sensitive: sensitive || exec.Mask(text, secrets) != text, Type: o.Get("type")}
-	}
-	if mayRepeatSecrets(outputs) && !w.live() {
-		state, _ := w.pull(ctx) // some credentials can read only the outputs
-		markRepeats(outputs, state)
 	}
 	return outputs, nil
 }

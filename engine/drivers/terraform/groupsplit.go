@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
@@ -212,7 +213,7 @@ func outputsOf(state digest.Value) map[string]engine.Output {
 		sensitive, _ := own.At(i).Get("sensitive").Bool()
 		outputs[name] = engine.Output{Value: own.At(i).Get("value"), Sensitive: sensitive}
 	}
-	markRepeats(outputs, state)
+	markRepeats(outputs, secrets.InState(state))
 	return outputs
 }
 

@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
+	"slices"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
@@ -14,18 +16,19 @@ import (
 
 // An output loses its marks on the way to another root, so only its own state says which parts are secret.
 
-func mayRepeatSecrets(outputs map[string]engine.Output) bool {
-	for _, o := range outputs {
-		if !o.Sensitive && secrets.MayRepeat(o.Value) {
-			return true
-		}
+// markRepeatsOfState is markRepeats with the secrets of the stored state, which it reads only if it has to.
+func (w *workdir) markRepeatsOfState(ctx context.Context, outputs map[string]engine.Output) {
+	mayRepeat := func(o engine.Output) bool { return !o.Sensitive && secrets.MayRepeat(o.Value) }
+	if w.live() || !slices.ContainsFunc(slices.Collect(maps.Values(outputs)), mayRepeat) {
+		return
 	}
-	return false
+	state, _ := w.pull(ctx) // some credentials can read only the outputs
+	markRepeats(outputs, secrets.InState(state))
 }
 
-// markRepeats sets the Repeats of a state's outputs.
-func markRepeats(outputs map[string]engine.Output, state digest.Value) {
-	copies := secrets.Copies(secrets.InState(state))
+// markRepeats sets the Repeats of some outputs.
+func markRepeats(outputs map[string]engine.Output, known []secrets.Secret) {
+	copies := secrets.Copies(known)
 	for name, o := range outputs {
 		if !o.Sensitive {
 			o.Repeats = copies(o.Value)

@@ -6,9 +6,12 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // GateAnswer is the state of a deployment's gate.
@@ -35,6 +38,19 @@ type GateAnswer struct {
 	earlier   digest.Digest // the document approved, where it is another one
 	revokedBy string
 	passed    *record.DeployedGate
+	plan      *cover.Side // nil if the gate binds none
+}
+
+// WithPlan returns an answer with the plan at its gate.
+func WithPlan(a GateAnswer, plan cover.Side) GateAnswer {
+	a.plan = &plan
+	return a
+}
+
+// Offer returns that of a closed gate, for a shell. from is the directory that has its plan, or "".
+func Offer(a GateAnswer, from string) note.Offer {
+	line := report.Line{Op: a.Op, Gate: a.Gate, Digest: a.Digest, Sources: a.Sources, Env: a.Env, Member: a.Member, From: from, Sign: a.SignFlags != ""}
+	return note.NewOffer(line, AskedOf(*cmp.Or(a.plan, &cover.Side{})))
 }
 
 // Passed returns the record of a gate that an approval opened, or nil.
@@ -70,6 +86,7 @@ func AnswerOf(q Question, out Outcome) GateAnswer {
 	}
 	if q.Plan != nil {
 		a.Sources = q.Plan.Hash()
+		a = WithPlan(a, q.Plan.Side)
 	}
 	if out.Open {
 		a.passed = q.passed(out)

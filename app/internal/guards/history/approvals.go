@@ -3,6 +3,7 @@ package history
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
@@ -37,6 +38,11 @@ func KeyOf(m *cover.Merge) string {
 		return m.Op + " " + m.Gate + " " + m.Digest.String()
 	}
 	return m.Commit
+}
+
+// IsKeyOf reports whether a key is that of the plan with a digest at any gate of an op.
+func IsKeyOf(key, op string, d digest.Digest) bool {
+	return strings.HasPrefix(key, op+" ") && strings.HasSuffix(key, " "+d.String())
 }
 
 // Plans returns the input of the coverage test for a fresh plan, newest first.

@@ -90,6 +90,10 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 		kind, err = q.unknownOrEarlier(ctx, gates)
 	default:
 	}
+	if err == nil && kind != "" {
+		offer.Plan = new(note.Asked)
+		*offer.Plan, err = q.planAt(ctx, g)
+	}
 	if err != nil || kind != "" {
 		return refusal(kind, offer), err
 	}
@@ -135,6 +139,8 @@ func (q *request) record(ctx context.Context, g openGate, ledgerNote string, off
 	if reason, err := repository.CheckAct(ctx, q.client.Approvers(g.policy.Env, rule), g.line.Member, act, g.needs); err != nil || reason.Code != "" {
 		if offer.Names = reason.Names; reason.Code == gate.CodeDenied {
 			offer.Detail = reason.Message
+		} else if reason.Code == gate.CodeNoReview {
+			offer.Names = slices.DeleteFunc(slices.Clone(rule.Reviewers), rule.Wrote)
 		}
 		return replyTo(reason), err
 	}

@@ -1,12 +1,14 @@
 package reconciling
 
 import (
+	"context"
 	"strings"
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -20,6 +22,7 @@ func TestARefusedLineIsAnsweredWithOneThatCounts(t *testing.T) {
 	}
 	// The gate is another job's, so an accepted line is not written.
 	gates := []openGate{{line: report.Line{Op: "green-2", Gate: "pr-apply", Digest: d, Sources: hash("2")}}}
+	gates[0].plan = func(context.Context) (note.Asked, error) { return note.Asked{Document: &changeset.Document{}}, nil }
 	pick := func(line string) *note.Refused {
 		q := &request{Reconciler: ForJob(nil, Job{Env: "other"}), client: &repository.Client{}, cmd: command.Parse(line, "").Commands[0]}
 		a, err := q.approveAmong(t.Context(), gates, "")

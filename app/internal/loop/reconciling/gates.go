@@ -36,6 +36,8 @@ type openGate struct {
 	pageURL  string
 	needs    []gate.Need     // from a job's note
 	scope    gaterules.Scope // of an apply's gate
+	// plan reads the plan for a reply that offers its line. It is nil if only the ledger may have that.
+	plan func(context.Context) (note.Asked, error)
 }
 
 // aboutPull reports whether a comment is about its pull request's own gates. A job may read one
@@ -111,7 +113,14 @@ func (q *request) planGates(ctx context.Context) (gates []openGate, err error) {
 func (q *request) pullGate(policy gating.Policy, plan Plan) openGate {
 	line := plan.Report.Line()
 	line.Member, line.Sources = plan.Member, cmp.Or(plan.Shown.Hash(), plan.Report.Sources)
+	var asked func(context.Context) (note.Asked, error)
+	if plan.Document != nil {
+		asked = func(ctx context.Context) (note.Asked, error) {
+			return PullPlan(ctx, q.Poster.Posts, q.client.Repo, q.change.Number, plan)
+		}
+	}
 	return openGate{
+		plan: asked,
 		line: line, policy: policy, document: plan.Document, shown: plan.Shown, pageURL: q.pageURL("plans", plan.ID),
 		rule: func(ctx context.Context) (*gate.ReviewRule, error) {
 			if !policy.ReviewRules {
@@ -206,6 +215,7 @@ func (q *request) runGates(ctx context.Context) (gates []openGate, err error) {
 			gates = append(gates, openGate{
 				line: line, policy: a.Policy, since: waitingSince(lines, line), document: g.Plan.Document, shown: g.Plan.Shown(), pageURL: q.pageURL("runs", run.ID),
 				scope: scope,
+				plan:  func(context.Context) (note.Asked, error) { return applying.AskedAt(&a, g), nil },
 				rule: func(ctx context.Context) (*gate.ReviewRule, error) {
 					return applying.RuleAt(ctx, q.client, &a, g.Name, g.Plan.Document)
 				},
@@ -286,6 +296,21 @@ func pendingGates(snap *ledger.Snapshot, scope gaterules.Scope, policy gating.Po
 		}})
 	}
 	return gates, nil
+}
+
+// planAt returns the plan at a gate for a reply. It has no document if only a job's note shows it.
+func (q *request) planAt(ctx context.Context, g openGate) (note.Asked, error) {
+	if g.plan != nil {
+		return g.plan(ctx)
+	}
+	snap, err := q.client.Snapshot(ctx)
+	if err != nil {
+		return note.Asked{}, err
+	}
+	if plan, stored := gating.AskedOnLedger(snap, project.LedgerPrefix(g.line.Member), g.policy.Env.Name, g.line); stored {
+		return plan, nil
+	}
+	return note.Asked{}, nil
 }
 
 // greenLines returns the gate records of a green commit in one place.

@@ -59,6 +59,17 @@ func (v view) showing() string {
 	return posting.Hash(v.plan.Head, v.note.BaseBranch, v.plan.Report.Digest.Hex(), v.plan.Shown.Hash())
 }
 
+// unplannedIn returns the other environments that a review would approve, and that have no plan to approve yet.
+func unplannedIn(views []view, except place) (envs []string) {
+	for _, v := range views {
+		unplanned := v.note.Progress != "" || v.note.Report.Status == report.PlanFailed
+		if unplanned && !v.done && !v.declined && v.at.Env.ReviewApproves() && v.at.Env.Name != except.Env.Name {
+			envs = lists.Union(envs, []string{v.at.Env.Name})
+		}
+	}
+	return envs
+}
+
 // add records that the note is about to show the view, and reports whether h changed.
 func (h *history) add(v view) (changed bool) {
 	if h.Showing != "" && (h.Showing != v.showing() || h.omits(v)) {

@@ -401,12 +401,15 @@ func (m *merge) jobView(ctx context.Context) (view, error) {
 
 // storedRunView is runStory with what has happened since the run stopped.
 func (m *merge) storedRunView(ctx context.Context) (v view, err error) {
-	policy := m.policy
+	policy, run := m.policy, m.run
 	if m.run.stopped() {
 		policy, err = gating.InForce(ctx, m.client, m.snap, policy, m.at.Member)
 	}
+	if err == nil && m.run.stopped() && m.record != nil {
+		run.Apply, err = applying.WithoutLapsed(ctx, m.Stage, m.client, m.snap, run.Apply, *m.record)
+	}
 	if err == nil {
-		v, err = m.runStory(ctx, m.client, m.at, policy, m.run, m.record)
+		v, err = m.runStory(ctx, m.client, m.at, policy, run, m.record)
 	}
 	if err != nil || v.done || !m.run.stopped() {
 		return v, err

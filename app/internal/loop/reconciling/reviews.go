@@ -157,5 +157,5 @@ func (q *request) approveByReview(ctx context.Context, v view, review forges.Rev
 // refusal offers the view's approve line.
 func (v view) refusal(kind note.Kind) answer {
 	r := v.plan.Report
-	return refusal(kind, note.Refused{Op: r.Op, Gate: r.Gate, Now: r.Digest, Sources: v.plan.Shown.Hash()})
+	return refusal(kind, note.Refused{Op: r.Op, Gate: r.Gate, Now: r.Digest, Sources: v.plan.Shown.Hash(), Plan: new(note.PlanOf(v.note)), RunURL: v.note.RunURL})
 }

@@ -58,6 +58,11 @@ func (q *request) revoke(ctx context.Context) (answer, error) {
 	if err := q.raiseAffected(ctx); err != nil || q.Job != nil || q.change.State != engine.Merged {
 		return a, err
 	}
+	if queue, can := q.Queue.(UnappliedRaiser); can { // their offers name this merge
+		if err := queue.RaiseUnapplied(ctx, q.client.Repo); err != nil {
+			return a, err
+		}
+	}
 	return a, q.raisePullsInto(ctx, q.client, q.branch) // their approvals may rely on this one
 }
 

@@ -46,15 +46,20 @@ type PullGate struct {
 	Digest    string `json:"digest"`
 	Approve   string `json:"approve"`
 	SignFlags string `json:"signFlags,omitempty"` // follow Approve if approvals must be signed
-	Notices   string `json:"notices,omitempty"`
+	// Notices has the summary of the offer on a second line, for the lists that do not load the plan.
+	Notices string `json:"notices,omitempty"`
 }
 
 func askedGate(in note.Input) PullGate {
-	line, asked := note.AskedLine(in)
+	line, _ := note.AskedLine(in)
+	offer, asked := note.AskedOffer(in)
 	if !asked || line.Digest.IsZero() {
 		return PullGate{}
 	}
-	g := PullGate{Op: line.Op, Name: line.Gate, Digest: line.Digest.String(), Approve: line.Comment(), Notices: note.Notices(in)}
+	g := PullGate{Op: line.Op, Name: line.Gate, Digest: line.Digest.String(), Approve: offer.Comment(), Notices: note.Notices(in)}
+	if summary := offer.Summary(); summary != "" {
+		g.Notices += "\n" + summary
+	}
 	if in.Ask.SignFlags != "" {
 		g.SignFlags = " --env " + in.Report.Env + in.Ask.SignFlags
 		if in.BaseTip != "" {

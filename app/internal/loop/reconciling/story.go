@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -204,10 +205,21 @@ func (known inheritedBy) of(plan Plan) map[note.Part][]report.Merge {
 	return parts
 }
 
+func inheritedTarget(number int, plan Plan) string {
+	return fmt.Sprintf("inherited:%d:%s:%s", number, plan.Env, plan.Member)
+}
+
+// PullPlan returns a stored plan of a pull request for an offer, with the merges that it inherits from.
+func PullPlan(ctx context.Context, posts posting.Posts, repo engine.Repo, number int, plan Plan) (note.Asked, error) {
+	known, err := posting.Load[inheritedBy](ctx, posts, repo, inheritedTarget(number, plan))
+	r := plan.Report
+	return note.Asked{Gate: r.Gate, Document: plan.Document, RunsCode: r.RunsCode, Details: r.Details, Origins: note.Origins{Parts: known.of(plan)}}, err
+}
+
 // addInherited labels the changes of an open pull request's plan that are from unapplied merges. They are
 // stored, because the plan still has them after those merges have applied, until it is replaced.
 func (r *Reconciler) addInherited(ctx context.Context, snap *ledger.Snapshot, q recording.PullQuestion, plan Plan, in *note.Input) error {
-	target := fmt.Sprintf("inherited:%d:%s:%s", q.Number, plan.Env, plan.Member)
+	target := inheritedTarget(q.Number, plan)
 	known, err := posting.Load[inheritedBy](ctx, r.Poster.Posts, q.Site.Repo, target)
 	var others story.Others
 	if err == nil && len(in.Report.Approval.Includes) > 0 {

@@ -133,6 +133,7 @@ func (r *Reconciler) publish(ctx context.Context, client *repository.Client, cha
 		if v.frozen {
 			continue
 		}
+		v.note.Unplanned = unplannedIn(views, v.at)
 		// A place can have a second name for its statuses, but it has one note and one state.
 		if slices.ContainsFunc(views[:i], func(first view) bool { return first.isAt(v.at.Env.Name, v.at.Member) }) {
 			errs = append(errs, r.showStatuses(ctx, client, change, v))
@@ -182,7 +183,7 @@ func (r *Reconciler) showView(ctx context.Context, client *repository.Client, ch
 	if err != nil {
 		return err
 	}
-	v.note.ByReview = v.showing() != "" && h.doubt(v) == ""
+	v.note.ByReview = v.showing() != "" && h.doubt(v) == "" && v.note.Ask.SignFlags == "" // a review cannot be signed
 	v.note.Story.Final = v.final
 	// People wait for the note, so it goes first. It names the rejected statuses, so it may be written twice.
 	rejected, noteErr := r.showNote(ctx, client, change, v, nil)

@@ -1,6 +1,8 @@
 package story
 
 import (
+	"cmp"
+
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -20,6 +22,9 @@ func (t teller) alsoApproved(r report.Report) map[string][]record.Merge {
 			roots = append(roots, m.Member)
 		}
 		byGate[round.Gate] = t.unapprovedIn(roots)
+	}
+	for _, h := range cmp.Or(r.Green, &report.Green{}).Hotfixes {
+		byGate[h.Gate] = t.unapprovedIn(names(r.In([]string{h.Component})))
 	}
 	return byGate
 }

@@ -54,12 +54,16 @@ type Event struct {
 
 // Change counts the resources in one root's plan, and names the pull requests that concern the root.
 type Change struct {
-	Root         string `json:"root"`
-	Create       int    `json:"create"`
-	Update       int    `json:"update"`
-	Replace      int    `json:"replace"`
-	Destroy      int    `json:"destroy"`
-	PullRequests []int  `json:"pullRequests,omitempty"`
+	Root    string `json:"root"`
+	Create  int    `json:"create"`
+	Update  int    `json:"update"`
+	Replace int    `json:"replace"`
+	Destroy int    `json:"destroy"`
+	// Forget counts the objects that leave the state, and RunsCode the provisioners, programs and actions.
+	// Only a waiting event has them.
+	Forget       int   `json:"forget,omitempty"`
+	RunsCode     int   `json:"runsCode,omitempty"`
+	PullRequests []int `json:"pullRequests,omitempty"`
 }
 
 // Pull is a pull request. Title and Author are empty if the server has never read it.

@@ -58,6 +58,12 @@ func (e Event) rootLine(root string) string {
 			counts = append(counts, fmt.Sprint(n, " ", words[i]))
 		}
 	}
+	if c.Forget > 0 {
+		counts = append(counts, fmt.Sprint(c.Forget, " to forget"))
+	}
+	if c.RunsCode > 0 {
+		counts = append(counts, "runs code")
+	}
 	line := code(root)
 	if len(e.Roots) > 1 && len(c.PullRequests) > 0 {
 		line += list(" (", ", ", c.PullRequests, number) + ")"

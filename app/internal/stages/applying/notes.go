@@ -11,14 +11,17 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Asked returns the plans at the gates after the main one. The report has only the main plan.
+// Asked returns the plans at the gates that an approval can open or has opened. The report has only the main plan.
 func (a *Apply) Asked() (all []note.Asked) {
 	scope := a.shownScope()
 	for _, g := range Gates(a) {
-		if g.Kind == gates.Main || g.Pass == nil {
+		if g.Kind == gates.Hotfix {
+			g.Plan = a.hotfixWith(g.Digest)
+		}
+		if g.Plan == nil || g.Pass == nil && g.Kind != gates.Hotfix {
 			continue
 		}
-		asked := note.Asked{Gate: g.Name, Document: g.Plan.Document, RunsCode: g.Plan.RunsCode(), Details: g.Plan.Details()}
+		asked := AskedAt(a, g)
 		if scope.ReviewRules && g.Kind == gates.Root {
 			rule := scope.RootsRule(g.Plan.Document)
 			asked.Excluded = slices.Clone(rule.Authors)

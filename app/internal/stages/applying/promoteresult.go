@@ -37,10 +37,10 @@ func (a *Apply) ShutGates() (all []Shut) {
 			continue
 		}
 		reason := cmp.Or(g.Reason, fmt.Sprintf("%s %d is not approved yet", g.Kind, g.Number))
-		all = append(all, Shut{Set: g.Plan, GateAnswer: gating.GateAnswer{
+		all = append(all, Shut{Set: g.Plan, GateAnswer: gating.WithPlan(gating.GateAnswer{
 			Op: g.Op, Gate: g.Name, Env: a.Policy.Env.Name, Member: a.Member, Digest: g.Digest, Reason: reason, Code: g.Code,
 			Sources: g.Plan.Side().Hash(), SignFlags: gating.SignFlags(a.approvalRule(g.Op, g.Name)), Shut: g.Code == gate.CodeUnenforced,
-		}})
+		}, g.Plan.Side())})
 	}
 	return all
 }

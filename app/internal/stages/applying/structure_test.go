@@ -45,7 +45,7 @@ func TestNoDecisionReadsTheReport(t *testing.T) {
 	t.Parallel()
 	allowed := []string{
 		"report.go", "reportend.go", "reportgates.go", "reportstops.go", // write it
-		"notes.go", "promoteresult.go", "resumerecord.go", "story.go", "total.go", // make other output from it
+		"lapsed.go", "notes.go", "offers.go", "promoteresult.go", "resumerecord.go", "story.go", "total.go", // make other output from it
 		"earlier.go", "stored.go", // read a stored run
 	}
 	eachSelector(t, func(at token.Position, of, name string) {

@@ -55,7 +55,7 @@ type HandApproved struct {
 	WithDocument bool
 	// Withheld reports that the plan is known but not stored, because it seems to show a secret.
 	Withheld bool
-	// Next approves the gate of a newer green commit that waits. It is empty if none does.
+	// Next offers the gate of a newer green commit that waits. It is empty if none does.
 	Next string
 	// Holes are the members that read an output without a value. Members counts all members.
 	Holes   []string

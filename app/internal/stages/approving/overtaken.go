@@ -63,7 +63,7 @@ func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a g
 	if err != nil || line.Digest.IsZero() {
 		return "", err
 	}
-	return line.Command(), nil
+	return gating.OfferText(snap, prefix, a.Env, line), nil
 }
 
 // onlyForItsCommit reports whether the gate is a wave's or a component's. It is false for an undeclared name,

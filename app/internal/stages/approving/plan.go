@@ -89,7 +89,7 @@ func (in HandApproval) withCurrentLine(snap *ledger.Snapshot, a gate.Approval, e
 	case line.Digest.IsZero():
 		return failure.Refusef("%s; chant gates lists the gates that wait, and a pull request's note has its own line", refusal.Message)
 	}
-	return failure.Refusef("%s. Read the plan that waits now, and if it is right, approve it: %s", refusal.Message, line.Command())
+	return failure.Refusef("%s. %s", refusal.Message, gating.OfferText(snap, project.LedgerPrefix(in.Member), a.Env, line))
 }
 
 // bind refuses an approval that could not count for lack of a plan. For a pull request, the
@@ -163,8 +163,7 @@ func fromNote(a gate.Approval, shown note.ShownPlan) (gate.Approval, error) {
 	case a.Sources == "" || shown.Sources == "" || a.Sources == shown.Sources:
 		a.Head, a.Base, a.Sources = shown.Head, shown.Base, cmp.Or(a.Sources, shown.Sources)
 	case a.Head == "":
-		line := report.Line{Op: a.Op, Gate: a.Gate, Digest: a.Digest, Sources: shown.Sources, Env: a.Env, Head: shown.Head, Base: shown.Base}
-		return a, failure.Refusef("not recorded: the note shows this digest with other sources. Read that plan, and if it is right, approve it: %s", line.Command())
+		return a, failure.Refusef("not recorded: the note shows this digest with other sources. Read that plan, and if it is right, approve it with the line in the note")
 	}
 	return a, nil
 }

@@ -14,7 +14,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/digest"
-	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -323,17 +322,6 @@ func (p *PlanSet) Report(stage report.Stage) (report.Report, error) {
 }
 
 // codeRow describes the code that a plan executes, or returns nil.
-func codeRow(code terraform.RunsCode) *report.RunsCode {
-	if len(code.Provisioners) == 0 && len(code.External) == 0 && !code.HasDeferredReads {
-		return nil
-	}
-	row := &report.RunsCode{External: code.External, DeferredReads: code.HasDeferredReads}
-	for _, p := range code.Provisioners {
-		row.Provisioners = append(row.Provisioners, report.Provisioner{Address: p.Address, Type: p.Type})
-	}
-	return row
-}
-
 // PlanStatus returns the report status of a set that has not been applied.
 func PlanStatus(p *PlanSet) report.Status {
 	if len(p.Members) == 0 {

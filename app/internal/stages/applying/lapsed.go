@@ -1,0 +1,79 @@
+package applying
+
+import (
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// WithoutLapsed returns a stopped apply for display, without the approvals that have been revoked or dismissed since
+// it ran. Neither starts a run, so the stored one would go on promising an apply. It checks the merges that
+// share a root with one merge, and returns a itself if all are still valid.
+func WithoutLapsed(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, of record.Merge) (*Apply, error) {
+	if a.Report.Green == nil || a.Set == nil || a.Correction != nil {
+		return a, nil
+	}
+	shown := *a
+	shown.Report.Green = new(*a.Report.Green)
+	shown.Report.Green.Merges = slices.Clone(a.Report.Green.Merges)
+	now := restore(&shown)
+	approvals := asker{st, site, now}.approvals()
+	plans, err := approvals.Recheck(ctx, snap, now.countedFor(of))
+	if err != nil || !slices.ContainsFunc(plans, hasLapsed) {
+		return a, err
+	}
+	plans, err = approvals.Plans(ctx, snap, a.Set.Side())
+	if err != nil {
+		return a, err
+	}
+	var sides []cover.Side
+	for _, p := range plans {
+		sides = append(sides, p.Side)
+		if p.Revoked && !p.AtGate && p.LostReliance == "" {
+			now.setInvalid(*now.mergeAt(p.Commit), p.Invalid)
+		}
+	}
+	now.uncover(now.facts().Cover(plans, a.sideOf(a.Set).AssumingUnhidden(sides...), a.Set.NotRun()))
+	return &shown, nil
+}
+
+func hasLapsed(plan cover.Merge) bool { return plan.Revoked || len(plan.Lacks) > 0 }
+
+// countedFor selects the keys of the approved plans that the run found valid, and that concern a merge's roots.
+func (a *attempt) countedFor(of record.Merge) func(key string) bool {
+	included := a.span()
+	roots := slices.DeleteFunc(slices.Clone(a.Members), func(root string) bool { return !included.Carries(of, root) })
+	keys := map[string]bool{}
+	for _, m := range a.Merges {
+		_, valid := a.mergeApprovers[m.Commit]
+		keys[m.Commit] = valid && included.Carries(m, roots...)
+	}
+	return func(key string) bool {
+		if wanted, ofMerge := keys[key]; ofMerge {
+			return wanted
+		}
+		return slices.ContainsFunc(a.covered.Members, func(v cover.Verdict) bool {
+			return v.By != nil && v.By.AtGate && history.IsKeyOf(key, v.By.Op, v.By.Digest)
+		})
+	}
+}
+
+// uncover gives the members that were covered and have not applied their present verdict, if that is another.
+func (a *attempt) uncover(now cover.Report) {
+	rows := slices.Clone(a.Report.Green.Cover)
+	for _, row := range coverRows(now) {
+		i := slices.IndexFunc(rows, func(old report.Cover) bool { return old.Member == row.Member && old.Status == report.Covered })
+		applied := slices.ContainsFunc(a.Report.Members, func(m report.Member) bool { return m.Member == row.Member && m.Status == report.MemberApplied })
+		if i >= 0 && !applied && row.Status == report.Uncovered {
+			rows[i] = row
+		}
+	}
+	a.Report.Green.Cover = rows
+}

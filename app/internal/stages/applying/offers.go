@@ -1,0 +1,41 @@
+package applying
+
+import (
+	"cmp"
+
+	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/comments/changes"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// OfferAt returns the offer at one of an apply's gates, which must have its plan.
+func OfferAt(a *Apply, g GatedPlan) note.Offer { return note.NewOffer(LineAt(a, g), AskedAt(a, g)) }
+
+// AskedAt returns the plan at one of an apply's gates, with the merges that its highlights are from.
+func AskedAt(a *Apply, g GatedPlan) note.Asked {
+	asked := note.Asked{Gate: g.Name, Document: g.Plan.Document, RunsCode: g.Plan.RunsCode(), Details: g.Plan.Details()}
+	if a.Correction != nil || asked.Document == nil { // a correction is from no merge
+		return asked
+	}
+	included := RangeOf(a)
+	parts := map[note.Part][]report.Merge{}
+	add := func(part note.Part) {
+		for _, m := range story.Authors(included, part) {
+			parts[part] = append(parts[part], report.Merge{Commit: m.Commit, PR: m.PR})
+		}
+	}
+	for _, m := range asked.Document.Members {
+		add(note.Part{Root: m.Member})
+	}
+	for _, e := range asked.Document.Entries {
+		_, runsCode := asked.RunsCode[e.Member]
+		plain := !e.Importing && (e.Action == changeset.Create || e.Action == changeset.Update)
+		if changes.Changing(e) && (!plain || runsCode || len(asked.Document.SideEffects) > 0) {
+			add(report.PartOf(e))
+		}
+	}
+	asked.Origins = note.Origins{Parts: parts, Approvals: cmp.Or(a.Report.Green, &report.Green{}).Merges, Holds: a.Holds}
+	return asked
+}

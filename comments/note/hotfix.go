@@ -1,0 +1,51 @@
+package note
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// hotfixesRoom bounds the plans of all hotfixes in a note, in code points.
+const hotfixesRoom = 16_000
+
+// hotfixBlock offers the lines that end a wait for earlier environments. A line approves the whole plan of its
+// component, also the part that is from other merges.
+func hotfixBlock(in Input) string {
+	r := in.Report
+	if r.Green == nil || len(r.Green.Hotfixes) == 0 {
+		return ""
+	}
+	room := hotfixesRoom / len(r.Green.Hotfixes) / 2
+	var plans, lines strings.Builder
+	for _, h := range r.Green.Hotfixes {
+		o := in.offerAt(report.Line{Op: h.Op, Gate: h.Gate, Digest: h.Digest, Sources: h.Sources})
+		page := ""
+		if in.RunURL != "" {
+			page = GateURL(in.RunURL, h.Gate)
+		}
+		inherited := in.inheritedIn(o.plan)
+		if names := o.names(room, page); names != "" || len(inherited) > 0 {
+			fmt.Fprintf(&plans, "A hotfix of %s approves its whole plan: %s\n\n%s", Inline(h.Component), countsLine(o.plan), names)
+		}
+		others, _ := inheritedBlock(inherited, room, page)
+		lines.WriteString(in.hotfixLine(h, o, others))
+	}
+	return plans.String() + "<details><summary>Apply a hotfix without waiting</summary>\n\n" +
+		"Replace `WHY` with the reason. Each line needs the same approvers as the gate.\n\n" + lines.String() + "</details>\n\n"
+}
+
+// hotfixLine offers one hotfix, after the changes of other merges in it.
+func (in Input) hotfixLine(h report.Hotfix, o Offer, others string) string {
+	text := others + in.alsoApproved(o.line)
+	line := o.Comment()
+	if h.Sign {
+		o.line.Env = in.Report.Env
+		o.line.Sign = true
+		line = o.Command()
+	} else if in.hasButtons() {
+		text += in.reviewLink(h.Gate) + " the hotfix of " + Inline(h.Component) + ", or comment its line.\n\n"
+	}
+	return text + "Only " + Inline(h.Component) + ":\n\n" + Fence("", line) + "\n"
+}
