@@ -26,6 +26,7 @@ var releasedDatabases = []struct {
 	{"ec6d493", "testdata/released/ec6d493/chant.db.gz", 17},
 	{"7da1af66", "testdata/released/7da1af66/chant.db.gz", 17},
 	{"ff5245b1", "testdata/released/ff5245b1/chant.db.gz", 17},
+	{"fe3da051", "testdata/released/fe3da051/chant.db.gz", 18},
 }
 
 func noError(t *testing.T, err error) {
@@ -133,7 +134,7 @@ func findsOpenPlan(t *testing.T, file string) {
 	)
 	const query = `SELECT replace(instance, 'github:', ''), forge_id, number, head, env, digest, CAST(sources AS TEXT) -> 'shown'
 		FROM plans JOIN repos ON repos.key = plans.repo_key JOIN subjects s ON s.kind = 'pull' AND s.name = number
-		WHERE s.open ORDER BY plans.id DESC`
+		WHERE s.open AND digest != '' ORDER BY plans.id DESC`
 	noError(t, old.QueryRow(query).Scan(&repo.Instance.Host, &repo.ID, &number, &head, &env, &digest, &shown))
 
 	plan, found, err := f.PullPlan(t.Context(), repo, number, head, env, "")
