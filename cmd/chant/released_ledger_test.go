@@ -15,8 +15,8 @@ import (
 func TestReleasedRecordsAreReadWhole(t *testing.T) {
 	t.Parallel()
 	var ledgers []fs.FS
-	for _, snapshot := range []string{"killed", "later"} {
-		ledgers = append(ledgers, releasedLedger(t, "testdata/released/ff5245b1/"+snapshot+".bundle"))
+	for _, snapshot := range []string{"ff5245b1/killed", "ff5245b1/later", "fe3da051/rewritten", "fe3da051/deployed"} {
+		ledgers = append(ledgers, releasedLedger(t, "testdata/released/"+snapshot+".bundle"))
 	}
 	for _, kind := range []struct {
 		files string
@@ -24,13 +24,17 @@ func TestReleasedRecordsAreReadWhole(t *testing.T) {
 		// fields must be in some file, or the fixtures would not test them.
 		fields []string
 	}{
-		{"_merges/prod/*/*", readsWhole(record.ParseMerge), []string{"own", "renamed", "sameCode", "reviewed"}},
+		{"_merges/prod/*/*", readsWhole(record.ParseMerge), []string{"own", "renamed", "sameCode", "reviewed", "heldRules"}},
 		{"_applies/prod/*/*", readsWhole(record.ParseApply), []string{"rules"}},
 		{"_changes/prod/*/*", readsWhole(record.ParseChanges), []string{"ended", "created"}},
-		{"_green-applies/prod.attempt.json", readsWhole(record.ParseAttempt), []string{"token"}},
+		{"_green-applies/prod.attempt.json", readsWhole(record.ParseAttempt), []string{"token", "void"}},
+		{"_green-applies/prod.json", readsWhole(record.ParseApply), []string{"void"}},
 		{"_holds/prod.json", readsWhole(record.ParseHolds), []string{"running", "states", "keepsRoots"}},
 		{"_repairs/*", readsWhole(record.ParseRepair), []string{"drift"}},
-		{"_states/prod.json", readsWhole(record.ParseStates), []string{"idle", "unreviewed"}},
+		{"_states/prod.json", readsWhole(record.ParseStates), []string{"idle", "unreviewed", "rewrite"}},
+		{"_rewrites/prod/*/*", readsWhole(record.ParseRewrite), []string{"replaced", "rules"}},
+		{"_deployments/prod/*/*", readsWhole(record.ParseDeployment), []string{"rules", "resources", "gates", "authors", "merges"}},
+		{"_last-deployments/prod.json", readsWhole(record.ParseLastDeployments), []string{"commit"}},
 	} {
 		t.Run(kind.files, func(t *testing.T) {
 			t.Parallel()
@@ -68,7 +72,8 @@ func releasedLedger(t *testing.T, bundle string) fs.FS {
 }
 
 type ledgerRecord interface {
-	record.Merge | record.Apply | record.Changes | record.Attempt | record.Holds | record.Repair | record.States
+	record.Merge | record.Apply | record.Changes | record.Attempt | record.Holds | record.Repair | record.States |
+		record.Rewrite | record.Deployment | record.LastDeployments
 	JSON() []byte
 }
 
