@@ -49,6 +49,7 @@ func TestScripts(t *testing.T) {
 			"pulls":    pulls,
 			"reports":  reportsTo,
 			"backend":  backendIn,
+			"mirror":   mirror,
 		},
 	})
 }
@@ -99,6 +100,11 @@ func example(ts *testscript.TestScript, examples string, args []string) {
 		ts.Fatalf("usage: example name dir")
 	}
 	ts.Check(os.CopyFS(ts.MkAbs(args[1]), os.DirFS(filepath.Join(examples, args[0]))))
+}
+
+// mirror sets MIRROR to the filesystem mirror of the providers that tests use.
+func mirror(ts *testscript.TestScript, _ bool, _ []string) {
+	ts.Setenv("MIRROR", testenv.Providers(scriptTest(ts)))
 }
 
 // expand replaces $NAME by the script's variables in files: expand FILE...
