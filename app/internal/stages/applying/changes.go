@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/rules/changed"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/rules/story"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
@@ -61,6 +62,34 @@ func (a *attempt) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.
 		return nil, err
 	}
 	return []ledger.File{file}, nil
+}
+
+// Changed returns what a run itself has changed so far, without reading the ledger.
+func Changed(stored *Apply) changed.Roots {
+	a := restore(stored)
+	included := a.span().Range
+	all := changed.Roots{}
+	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
+		for _, name := range p.State.Order {
+			m := p.State.Members[name]
+			outcome := a.outcomeOf(m, true)
+			if outcome == "" {
+				continue
+			}
+			root := record.RootChanges{Root: name, Outcome: outcome}
+			if p.Set != nil && p.Set.Document != nil && p.Set.Members[name] != nil {
+				root.Resources = a.resourceChanges(p, name, nil, included)
+			}
+			executor.ResultsOf(m).AddTo(root.Resources)
+			for _, c := range changed.Of([]record.RootChanges{root}) {
+				if len(c.Approvers) == 0 { // it has no resources
+					c.Approvers = a.approversOf(p, name)
+				}
+				all = append(all, c)
+			}
+		}
+	}
+	return all
 }
 
 func (a *Apply) cause() string {
