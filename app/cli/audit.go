@@ -8,7 +8,9 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/rules/changed"
 	"github.com/chant-bot/chant/app/internal/stages/auditing"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -18,6 +20,7 @@ import (
 type AuditOptions struct {
 	JSON         bool `name:"json" help:"Print a JSON document."`
 	RequireGates bool `help:"Report a gap for each fan-out, run or Op that deployed without a gate."`
+	All          bool `help:"Also list the runs that changed nothing. The JSON document always has them."`
 }
 
 // Audit traces every applied commit to its approvals, and fails if there is a gap.
@@ -40,7 +43,7 @@ func Audit(ctx context.Context, h *Host, o AuditOptions) error {
 	if o.JSON {
 		err = h.json(report)
 	} else {
-		h.printAudit(report)
+		h.printAudit(report, o.All)
 	}
 	if err == nil && len(report.Gaps) > 0 {
 		return &ExitError{Code: Failed}
@@ -48,11 +51,26 @@ func Audit(ctx context.Context, h *Host, o AuditOptions) error {
 	return err
 }
 
-func (h *Host) printAudit(report auditing.Report) {
-	place := func(env, member, commit string) string {
-		return strings.TrimSpace(strings.TrimPrefix(member+"/"+env, "/") + " " + project.Short(commit))
+func (h *Host) printAudit(report auditing.Report, all bool) {
+	hidden := 0
+	hide := func(idle bool) bool {
+		if idle && !all {
+			hidden++
+		}
+		return idle && !all
 	}
+	unfinished := slices.Clone(report.Unfinished)
 	for _, a := range report.Applies {
+		unfinished = slices.DeleteFunc(unfinished, func(u auditing.Unfinished) bool {
+			earlier := u.Env == a.Env && u.Member == a.Member && u.Timestamp <= a.Timestamp
+			if earlier {
+				h.printUnfinished(u)
+			}
+			return earlier
+		})
+		if hide(a.Changed != nil && len(a.Changed)+len(a.Waivers) == 0) {
+			continue
+		}
 		what := "applied"
 		if a.Via == record.ViaNothing {
 			what = "nothing left to apply"
@@ -68,26 +86,39 @@ func (h *Host) printAudit(report auditing.Report) {
 		if a.Correction > 0 {
 			what = fmt.Sprintf("drift correction %d: %s", a.Correction, what)
 		}
-		h.sayf("%s: %s at %s", place(a.Env, a.Member, a.Commit), what, a.Timestamp)
+		h.sayf("%s: %s at %s", auditPlace(a.Env, a.Member, a.Commit), what, a.Timestamp)
+		h.printChanged(a.Changed)
 		h.printApprovals(slices.Concat(a.Approvals, a.Waivers))
 	}
+	for _, u := range unfinished {
+		h.printUnfinished(u)
+	}
 	for _, d := range report.Deployments {
+		if hide(len(d.Changed) == 0) {
+			continue
+		}
 		var roots []string
 		for _, r := range d.Roots {
 			roots = append(roots, r.Root+": "+string(r.Outcome))
 		}
-		h.sayf("%s: %s (%s) at %s", place(d.Env, d.Member, d.Commit), d.Command, strings.Join(roots, ", "), d.Timestamp)
+		h.sayf("%s: %s (%s) at %s", auditPlace(d.Env, d.Member, d.Commit), d.Command, strings.Join(roots, ", "), d.Timestamp)
+		h.printChanged(d.Changed)
 		h.printApprovals(slices.Concat(d.Approvals, d.Waivers))
 		if len(d.Ungated) > 0 {
 			h.sayf("  ungated: %s", strings.Join(d.Ungated, ", "))
 		}
 	}
 	for _, r := range report.Repairs {
+		releasedLock := r.LockID != "" && r.Status == record.RepairDone
+		if hide(len(r.Changed)+len(r.Passed) == 0 && !r.Replaced && !releasedLock) {
+			continue
+		}
 		status := string(r.Status)
 		if r.Replaced && r.Status != record.RepairDone {
 			status = "applied; its dependents: " + status
 		}
-		h.sayf("%s: %s asked at %s to %s: %s", place(r.Env, r.Member, ""), r.By, gate.Timestamp(r.At), r.Describe(strconv.Quote), status)
+		h.sayf("%s: %s asked at %s to %s: %s", auditPlace(r.Env, r.Member, ""), r.By, gate.Timestamp(r.At), r.Describe(strconv.Quote), status)
+		h.printChanged(r.Changed)
 		h.printApprovals(r.Approvals)
 	}
 	for _, f := range report.Freezes {
@@ -98,10 +129,10 @@ func (h *Host) printAudit(report auditing.Report) {
 		if f.Reason != "" {
 			reason = fmt.Sprintf(": %q", f.Reason)
 		}
-		h.sayf("%s: %s %s %s at %s%s", place(f.Env, f.Member, ""), f.By, what, roots, gate.Timestamp(f.At), reason)
+		h.sayf("%s: %s %s %s at %s%s", auditPlace(f.Env, f.Member, ""), f.By, what, roots, gate.Timestamp(f.At), reason)
 	}
 	for _, r := range report.Rewrites {
-		h.sayf("%s: the branch was rewritten and lost %s, at %s", place(r.Env, r.Member, r.Commit), project.Short(r.Replaced), r.Timestamp)
+		h.sayf("%s: the branch was rewritten and lost %s, at %s", auditPlace(r.Env, r.Member, r.Commit), project.Short(r.Replaced), r.Timestamp)
 		for _, commit := range r.Untraced {
 			h.sayf("  %s was applied before; its approvals cannot be checked", project.Short(commit))
 		}
@@ -113,13 +144,53 @@ func (h *Host) printAudit(report auditing.Report) {
 		}
 	}
 	for _, g := range report.Gaps {
-		h.sayf("gap: %s: %s (%s)", cmp.Or(place(g.Env, g.Member, g.Commit), "ledger"), g.Message, g.Code)
+		h.sayf("gap: %s: %s (%s)", cmp.Or(auditPlace(g.Env, g.Member, g.Commit), "ledger"), g.Message, g.Code)
 	}
+	h.sayf("%s", auditSummary(report, hidden))
+}
+
+func auditSummary(report auditing.Report, hidden int) string {
 	summary := fmt.Sprintf("audited: applies %d, gaps %d, ledger %s", len(report.Applies), len(report.Gaps), project.Short(report.Ledger))
+	if n := len(report.Unfinished); n > 0 {
+		summary += fmt.Sprintf("; unfinished runs %d", n)
+	}
 	if n := len(report.Deployments); n > 0 {
 		summary += fmt.Sprintf("; other deployments %d", n)
 	}
-	h.sayf("%s", summary)
+	if hidden > 0 {
+		summary += fmt.Sprintf("; --all lists %d more that changed nothing", hidden)
+	}
+	return summary
+}
+
+func auditPlace(env, member, commit string) string {
+	return strings.TrimSpace(strings.TrimPrefix(member+"/"+env, "/") + " " + project.Short(commit))
+}
+
+func (h *Host) printUnfinished(u auditing.Unfinished) {
+	var roots []string
+	for _, r := range u.Changed {
+		roots = append(roots, r.Root+": "+string(r.Outcome))
+	}
+	h.sayf("%s: unfinished %s (%s) at %s", auditPlace(u.Env, u.Member, u.Commit), cmp.Or(u.Cause, "apply"), strings.Join(roots, ", "), u.Timestamp)
+	h.printChanged(u.Changed)
+	h.printApprovals(slices.Concat(u.Approvals, u.Waivers))
+}
+
+// printChanged counts the changes, and names those that removed a resource or belong to a root that did not finish.
+func (h *Host) printChanged(roots changed.Roots) {
+	if len(roots) == 0 {
+		return
+	}
+	h.sayf("  %s", roots.Describe())
+	for _, root := range roots {
+		for _, r := range root.Resources {
+			action := changeset.Action(r.Action)
+			if root.Outcome != record.OutcomeApplied || action == changeset.Delete || action == changeset.Replace || action == changeset.Forget {
+				h.sayf("    %s: %s %s: %s", root.Root, r.Action, record.ChangeName(r.Address, r.Deposed), r.Describe())
+			}
+		}
+	}
 }
 
 func (h *Host) printApprovals(approvals []auditing.Approval) {

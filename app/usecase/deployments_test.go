@@ -173,6 +173,7 @@ func TestDeploymentsAreAudited(t *testing.T) {
 	}
 	command(c)
 	c.contains(fmt.Sprint(during.Deployments), "{c unknown}")
+	c.contains(during.Deployments[1].Changed.String(), "may have changed c (1 updated); approved by github:alice")
 	c.planner.before = nil
 	c.opensWith(command, "2")
 

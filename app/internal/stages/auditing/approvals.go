@@ -23,6 +23,7 @@ type gateFile struct {
 	all         []gate.Record            // approvals
 	approvals   map[string][]gate.Record // by digest
 	revocations []gate.Record
+	requests    []gate.Record
 }
 
 func (e *environment) gateFile(op string) (gateFile, error) {
@@ -33,10 +34,13 @@ func (e *environment) gateFile(op string) (gateFile, error) {
 	lines, err := gating.GateLines(e.snap, e.prefix, op)
 	file.approvals = map[string][]gate.Record{}
 	for _, r := range lines {
-		if r.IsResolution() {
+		switch {
+		case r.IsResolution():
 			file.all, file.approvals[r.PlanDigest.Hex()] = append(file.all, r), append(file.approvals[r.PlanDigest.Hex()], r)
-		} else if r.RevokedBy != "" {
+		case r.RevokedBy != "":
 			file.revocations = append(file.revocations, r)
+		default:
+			file.requests = append(file.requests, r)
 		}
 	}
 	e.gates[op] = file

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/rules/changed"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/digest"
@@ -28,6 +29,7 @@ type Report struct {
 	Freezes []Freeze `json:"freezes,omitempty"`
 	Repairs []Repair `json:"repairs,omitempty"`
 
+	Unfinished  []Unfinished `json:"unfinished,omitempty"`
 	Deployments []Deployment `json:"deployments,omitempty"`
 	Redactions  []Redaction  `json:"redactions,omitempty"`
 	Rewrites    []Rewrite    `json:"rewrites,omitempty"`
@@ -48,6 +50,8 @@ type Apply struct {
 	// Partial reports that other members did not finish. Members are those that applied or had no changes.
 	Partial bool     `json:"partial,omitempty"`
 	Members []string `json:"members,omitempty"`
+	// Changed is nil if the ledger does not say.
+	Changed changed.Roots `json:"changed,omitzero"`
 }
 
 // Approval is one that was valid at the time of an apply.
@@ -101,7 +105,11 @@ type auditor struct {
 // Run audits every apply on the clone's copy of the ledger. current gives the environments' branches.
 func Run(ctx context.Context, site *repository.Site, current *project.Declaration) (Report, error) {
 	a, err := eachEnvironment(ctx, site, current, func(e *environment) error {
-		return errors.Join(e.audit(ctx), e.listFreezes(ctx), e.checkRepairs(ctx), e.checkDeployments(ctx))
+		if err := e.readRuns(); err != nil {
+			return err
+		}
+		// checkUnfinished gets the changes that applies and repairs have not taken.
+		return errors.Join(e.audit(ctx), e.listFreezes(ctx), e.checkRepairs(ctx), e.checkUnfinished(ctx), e.checkDeployments(ctx))
 	})
 	if err != nil {
 		return Report{}, err
@@ -187,6 +195,12 @@ type environment struct {
 	// ahead has the members that a partial apply has brought past the last complete one.
 	ahead map[string]string
 	gates map[string]gateFile
+
+	runs   []*loggedRun            // oldest first
+	runsAt map[string][]*loggedRun // by commit
+	// traced are the apply records that are on the branch, oldest first.
+	traced   []record.Apply
+	rewrites rewrites
 }
 
 func (e *environment) gap(commit, code, message string) {
@@ -216,6 +230,7 @@ func (e *environment) audit(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	e.rewrites = rewrites
 	e.checkAhead(parts)
 	applies = slices.Concat(slices.DeleteFunc(parts, func(r record.Apply) bool { return len(r.Members) == 0 }), applies)
 	slices.SortStableFunc(applies, func(x, y record.Apply) int { return cmp.Compare(e.index[y.Commit], e.index[x.Commit]) })

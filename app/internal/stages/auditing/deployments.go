@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/changed"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/lists"
@@ -23,9 +24,10 @@ type Deployment struct {
 	Command   string         `json:"command"`
 	Roots     []DeployedRoot `json:"roots"`
 	// Ungated are the roots that passed no gate.
-	Ungated   []string   `json:"ungated,omitempty"`
-	Approvals []Approval `json:"approvals"`
-	Waivers   []Approval `json:"waivers,omitempty"`
+	Ungated   []string      `json:"ungated,omitempty"`
+	Approvals []Approval    `json:"approvals"`
+	Waivers   []Approval    `json:"waivers,omitempty"`
+	Changed   changed.Roots `json:"changed"`
 }
 
 // DeployedRoot says how one step of a deployment ended.
@@ -70,6 +72,7 @@ func (e *environment) checkDeployments(ctx context.Context) error {
 			return err
 		}
 		row := Deployment{Env: e.name, Member: e.member, Commit: d.Commit, Timestamp: d.Timestamp, Command: d.Command, Approvals: t.approvals, Waivers: t.waivers}
+		row.Changed = changed.Of(d.Changes().Roots)
 		for _, s := range d.Steps {
 			row.Roots = append(row.Roots, DeployedRoot{Root: s.Root, Outcome: s.Outcome})
 			if len(s.Gates) == 0 {

@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -53,32 +54,36 @@ func (e *environment) unlisted(recorded []record.Changes) ([]record.Apply, error
 }
 
 func (e *environment) changesOf(r record.Apply) (record.Changes, error) {
-	run := record.Changes{Env: r.Env, Commit: r.Commit, Timestamp: r.Timestamp}
-	if r.Correction > 0 {
-		run.Cause = record.ForDrift
-	} else if r.Via == record.ViaRelease {
-		run.Cause = record.ForRelease
-	}
+	run := record.Changes{Env: r.Env, Commit: r.Commit, Timestamp: r.Timestamp, Cause: causeOf(r)}
 	plan, err := gating.ApprovedSide(e.snap, e.prefix, r.Digest, "")
 	if err != nil || plan.Doc == nil {
 		e.gap(r.Commit, codeMissing, "the plan that was applied at "+project.Short(r.Commit)+" is not on the ledger, so its changes are missing")
 		return run, err
 	}
 	origins, err := e.originsOf(r)
-	for _, name := range gates.MembersOf(plan.Doc) {
+	run.Roots = plannedChanges(r, plan.Doc, origins)
+	return run, err
+}
+
+// plannedChanges takes the plan of an apply as its changes.
+func plannedChanges(r record.Apply, plan *changeset.Document, origins history.Origins) (roots []record.RootChanges) {
+	for _, name := range gates.MembersOf(plan) {
 		if isPart(r) && !slices.Contains(r.Members, name) {
 			continue
 		}
 		root := record.RootChanges{Root: name, Outcome: record.OutcomeApplied}
-		for _, entry := range plan.Doc.EntriesOf(name) {
+		for _, entry := range plan.EntriesOf(name) {
 			for _, c := range applying.ChangesOf(entry) {
-				c.Pulls, c.Approvers = origins.Pulls(entry), r.ApprovedBy
+				c.Pulls = origins.Pulls(entry)
+				c.Approvers = r.ApprovedBy
 				root.Resources = append(root.Resources, c)
 			}
 		}
-		run.Roots = append(run.Roots, root)
+		if len(root.Resources) > 0 {
+			roots = append(roots, root)
+		}
 	}
-	return run, err
+	return roots
 }
 
 func (e *environment) originsOf(r record.Apply) (history.Origins, error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/chant-bot/chant/app/internal/rules/changed"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -14,8 +15,9 @@ import (
 type Repair struct {
 	record.Repair
 
-	Member    string     `json:"member,omitempty"`
-	Approvals []Approval `json:"approvals"`
+	Member    string        `json:"member,omitempty"`
+	Approvals []Approval    `json:"approvals"`
+	Changed   changed.Roots `json:"changed,omitzero"`
 }
 
 // checkRepairs verifies each gate that a replacement passed, with its requester as the author.
@@ -34,11 +36,12 @@ func (e *environment) checkRepairs(ctx context.Context) error {
 				return err
 			}
 		}
+		roots := e.takeRepaired(i + 1)
 		replaced := len(r.Replace) > 0 && r.Status == record.RepairDone // a correction may find nothing to do
-		if len(r.Passed) == 0 && (replaced || r.Replaced || r.Status == record.RepairRunning) {
+		if len(r.Passed) == 0 && (replaced || len(roots) > 0 || r.Replaced || r.Status == record.RepairRunning) {
 			e.gap("", string(gate.CodeNotApproved), fmt.Sprintf("repair %d started without an approval", r.Number))
 		}
-		e.report.Repairs = append(e.report.Repairs, Repair{Repair: r, Member: e.member, Approvals: t.approvals})
+		e.report.Repairs = append(e.report.Repairs, Repair{Repair: r, Member: e.member, Approvals: t.approvals, Changed: roots})
 	}
 	return nil
 }

@@ -35,13 +35,16 @@ type tracer struct {
 	problems map[string]gate.Reason
 	// earlier are the plans approved at the gates of earlier commits of the range.
 	earlier []cover.Merge
+	// ops are those whose gates an unfinished run may have passed.
+	ops []string
 	// members are those that the apply finished. It is empty if all applied together.
 	members        []string
 	declaredByRoot bool
 }
 
-func (e *environment) trace(ctx context.Context, r record.Apply) (err error) {
-	t := &tracer{environment: e, record: r, approvals: []Approval{}, problems: map[string]gate.Reason{}}
+// newTracer loads the rules that were in force for an apply.
+func (e *environment) newTracer(ctx context.Context, r record.Apply) (t *tracer, err error) {
+	t = &tracer{environment: e, record: r, approvals: []Approval{}, problems: map[string]gate.Reason{}}
 	if d, err := e.site.Declaration(ctx, r.Commit); err == nil { // policyOf reports an error
 		t.declaredByRoot = slices.ContainsFunc(d.Envs(e.name), func(env project.Env) bool { return env.Name == e.name && env.ByRoot })
 	}
@@ -52,14 +55,25 @@ func (e *environment) trace(ctx context.Context, r record.Apply) (err error) {
 	if err == nil {
 		t.rules, _, err = repository.OwnerRules(ctx, e.site.Approvers(t.policy.Env, nil), e.snap, e.member)
 	}
+	return t, err
+}
+
+func (e *environment) trace(ctx context.Context, r record.Apply) error {
+	t, err := e.newTracer(ctx, r)
 	if err == nil {
 		err = t.check()
 	}
+	roots, rootsErr := e.takeApplied(r)
+	// The first release recorded no failed attempt, so this row may be the only trace of one.
+	if r.Via == record.ViaNothing && len(t.approvals) > 0 && !e.logsRunsAt(r.Timestamp) {
+		roots = nil
+	}
+	e.traced = append(e.traced, r)
 	e.report.Applies = append(e.report.Applies, Apply{
 		Env: e.name, Member: e.member, Commit: r.Commit, Base: r.Base, Timestamp: r.Timestamp, Via: r.Via, Approvals: t.approvals,
-		Correction: r.Correction, Partial: isPart(r), Members: t.members, Waivers: t.waivers,
+		Correction: r.Correction, Partial: isPart(r), Members: t.members, Waivers: t.waivers, Changed: roots,
 	})
-	return err
+	return cmp.Or(err, rootsErr)
 }
 
 // policyOf returns the policy that was in force for an apply.
@@ -117,8 +131,13 @@ func (t *tracer) check() error {
 	if err != nil || len(t.report.Gaps) > gaps {
 		return err
 	}
+	return t.checkApprovers(all)
+}
+
+// checkApprovers reports each approver whom the record names, and the ledger does not.
+func (t *tracer) checkApprovers(merges []record.Merge) error {
 	for _, who := range t.record.ApprovedBy {
-		if found, err := t.approvedAnywhere(who, all); err != nil {
+		if found, err := t.approvedAnywhere(who, merges); err != nil {
 			return err
 		} else if !found {
 			t.fail(string(gate.CodeNotApproved), "its record names "+who+" as an approver, but the ledger has no such approval")
@@ -135,7 +154,7 @@ func (t *tracer) opensApply(a Approval) bool {
 // approvedAnywhere also accepts an approver whom a later one replaced at the same gate, and one under
 // whose approval an unfinished attempt applied a part of the range.
 func (t *tracer) approvedAnywhere(who string, merges []record.Merge) (bool, error) {
-	var ops []string
+	ops := slices.Clone(t.ops)
 	for _, a := range t.approvals {
 		ops = append(ops, a.Op)
 	}

@@ -1,0 +1,308 @@
+package auditing
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/rules/changed"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// approvedPlan is a plan that an unfinished run may have relied on.
+type approvedPlan struct {
+	op string
+	// roots are those of the run that it is about.
+	roots []string
+	// doc is nil at a gate that approves a declaration, or whose plan seemed to show a secret.
+	doc *changeset.Document
+	// invalid is set if the approval did not count. lacks names, by root, a missing owner or waiver.
+	invalid gate.Reason
+	lacks   map[string]string
+}
+
+// checkChanges looks for each change of an unfinished run in a plan that had a valid approval. The ledger
+// lacks the run's own plan, so values are not compared.
+func (t *tracer) checkChanges(roots changed.Roots) error {
+	gaps := len(t.report.Gaps)
+	merges := t.readMerges()
+	plans, err := t.plansAtGates(roots, merges)
+	if err != nil {
+		return err
+	}
+	if t.record.Via == record.ViaRelease {
+		err = t.checkReleasedRoots(roots, plans, merges)
+	} else {
+		err = t.checkAppliedRoots(roots, plans, merges)
+	}
+	if err != nil || len(t.report.Gaps) > gaps {
+		return err
+	}
+	return t.checkApprovers(merges)
+}
+
+func (t *tracer) checkAppliedRoots(roots changed.Roots, plans []approvedPlan, merges []record.Merge) error {
+	ofMerges, err := t.plansOfMerges(roots, merges)
+	if err != nil {
+		return err
+	}
+	for _, root := range roots {
+		t.checkRoot(root, slices.Concat(plans, ofMerges), len(roots) > 1)
+	}
+	return nil
+}
+
+// checkReleasedRoots follows the rule for a finished release: it needs approved merges only if it passed no gate.
+func (t *tracer) checkReleasedRoots(roots changed.Roots, plans []approvedPlan, merges []record.Merge) error {
+	for _, root := range roots {
+		if slices.ContainsFunc(plans, func(p approvedPlan) bool { return slices.Contains(p.roots, root.Root) }) {
+			t.checkRoot(root, plans, len(roots) > 1)
+		}
+	}
+	finished := slices.ContainsFunc(t.traced, func(r record.Apply) bool { return r.Commit == t.record.Commit && r.Via == record.ViaRelease })
+	if finished || len(plans)+len(t.record.ApprovedBy) > 0 {
+		return nil
+	}
+	return t.checkUngatedRelease(merges)
+}
+
+// checkRoot reports a root with a change that no valid plan has. beside reports that the run has other roots.
+func (t *tracer) checkRoot(root changed.Root, plans []approvedPlan, beside bool) {
+	var code gate.Code
+	var why string
+	left := slices.Clone(root.Resources)
+	approved := false
+	for _, p := range slices.Backward(plans) {
+		switch {
+		case !slices.Contains(p.roots, root.Root):
+		case p.invalid.Code != "":
+			code = p.invalid.Code
+			why = p.op + ": " + p.invalid.Message
+		case p.lacks[root.Root] != "":
+			why = p.op + ": " + p.lacks[root.Root]
+		default:
+			approved = true
+			left = p.without(root.Root, left)
+		}
+	}
+	_, _, ofPull := project.PullOf(root.Op)
+	// An interrupted run also lists the readers that it would have held for a round.
+	mayBeHeld := beside && root.Outcome == record.OutcomeUnknown && len(t.approvals) > 0
+	switch {
+	case approved && len(left) == 0:
+		return
+	case why != "":
+	case !ofPull && (len(left) == 0 || mayBeHeld): // a check of a root without changes needs no approval
+		return
+	case len(left) > 0:
+		why = "no approved plan has the change " + left[0].Action + " " + left[0].Address
+	default:
+		why = "no approved plan has it"
+	}
+	t.fail(cmp.Or(string(code), codeUncovered), fmt.Sprintf("%s is not covered in the run of %s: %s", root.Root, t.record.Timestamp, why))
+}
+
+// without removes the changes that the plan has. If it could not plan the root, a later plan decided.
+func (p approvedPlan) without(root string, changes []changed.Resource) []changed.Resource {
+	if !cover.Shows(p.doc, root) {
+		return nil
+	}
+	planned := map[string][]changeset.Action{}
+	for _, e := range p.doc.EntriesOf(root) {
+		if e.Importing || e.Action != changeset.NoOp && e.Action != changeset.Read {
+			address := redact.Text(e.Address)
+			planned[address] = append(planned[address], e.Action)
+		}
+	}
+	return slices.DeleteFunc(changes, func(c changed.Resource) bool {
+		return c.Action == record.ActionMove || slices.ContainsFunc(planned[c.Address], func(approved changeset.Action) bool {
+			return permits(approved, changeset.Action(c.Action))
+		})
+	})
+}
+
+// permits allows for a retry, which finishes half a replacement or replaces a tainted object.
+func permits(approved, applied changeset.Action) bool {
+	switch applied {
+	case changeset.Delete:
+		return approved == changeset.Delete || approved == changeset.Replace
+	case changeset.Replace:
+		return approved == changeset.Replace || approved == changeset.Create
+	case changeset.Create:
+		return approved == changeset.Create || approved == changeset.Replace
+	case changeset.Forget:
+		return approved == changeset.Forget
+	}
+	return approved != changeset.Delete && approved != changeset.Forget
+}
+
+// rootsIn returns the roots that a plan made at a commit has, and that had not applied that commit before.
+func (t *tracer) rootsIn(doc *changeset.Document, commit string, roots changed.Roots) (names []string) {
+	members := gates.MembersOf(doc)
+	for _, root := range roots {
+		if slices.Contains(members, root.Root) && (commit == t.record.Commit || !t.hasApplied(root.Root, commit)) {
+			names = append(names, root.Root)
+		}
+	}
+	return names
+}
+
+func (t *tracer) plansOfMerges(roots changed.Roots, merges []record.Merge) (plans []approvedPlan, _ error) {
+	for _, m := range merges {
+		if m.Approved == nil {
+			continue
+		}
+		side, err := history.MergeSide(t.snap, t.prefix, t.policy, m)
+		if err != nil {
+			return nil, err
+		}
+		names := t.rootsIn(side.Doc, m.Commit, roots)
+		if len(names) == 0 {
+			continue
+		}
+		file, err := t.gateFile(m.Op)
+		if err != nil {
+			return nil, err
+		}
+		start := t.record.Timestamp
+		t.record.Timestamp = t.timeOf(file, record.Gate{Op: m.Op, Gate: m.Gate, Digest: *m.Approved})
+		merge, err := t.checkMerge(m)
+		t.record.Timestamp = start
+		if err != nil {
+			return nil, err
+		}
+		plans = append(plans, approvedPlan{op: m.Op, roots: names, doc: side.Doc, invalid: t.problems[m.Op], lacks: merge.Lacks})
+	}
+	return plans, nil
+}
+
+func (t *tracer) plansAtGates(roots changed.Roots, merges []record.Merge) (plans []approvedPlan, _ error) {
+	ops, err := t.gateOps()
+	if err != nil {
+		return nil, err
+	}
+	for _, at := range ops {
+		t.ops = append(t.ops, at.op)
+		file, err := t.gateFile(at.op)
+		if err != nil {
+			return nil, err
+		}
+		included := slices.DeleteFunc(slices.Clone(merges), func(m record.Merge) bool { return t.index[m.Commit] < t.index[at.commit] })
+		seen := map[record.Gate]bool{}
+		for _, line := range slices.Backward(file.all) {
+			g := record.Gate{Op: at.op, Gate: line.Gate, Digest: line.PlanDigest, Sources: line.Sources}
+			if seen[g] || !t.mayHaveUsed(line) {
+				continue
+			}
+			seen[g] = true
+			p := approvedPlan{op: g.Op + " " + g.Gate, doc: gating.ApprovedDocument(t.snap, t.prefix, line)}
+			p.roots = t.rootsIn(p.doc, at.commit, roots)
+			for _, root := range roots {
+				if p.doc == nil && (root.Op == g.Op || !project.OfChange(g.Op) && len(root.Approvers) > 0) {
+					p.roots = append(p.roots, root.Root)
+				}
+			}
+			if len(p.roots) == 0 || p.doc != nil && t.usedByRelease(g, line) {
+				continue
+			}
+			given, err := t.decidePlan(&p, file, g, included)
+			if err != nil {
+				return nil, err
+			}
+			// The gate of a component comes on top of the approval of a commit.
+			if given && (!project.OfChange(g.Op) || gates.KindOf(g.Gate, t.policy.Env.Gate) != gates.Component) {
+				plans = append(plans, p)
+			}
+		}
+	}
+	return plans, nil
+}
+
+// opAt is an op, and the commit that its plans were made at.
+type opAt struct{ op, commit string }
+
+// gateOps returns the ops whose gates the run may have passed.
+func (t *tracer) gateOps() (ops []opAt, _ error) {
+	if t.record.Via != record.ViaRelease {
+		commits := t.applied()
+		if len(commits) == 0 { // a correction
+			commits = []string{t.record.Commit}
+		}
+		for _, commit := range commits {
+			ops = append(ops, opAt{project.OpGreen(commit, t.member), commit})
+		}
+		return ops, nil
+	}
+	files, err := t.snap.List(t.prefix + "_gates")
+	for _, file := range files {
+		if op := strings.TrimSuffix(file, ".jsonl"); !project.OfChange(op) {
+			ops = append(ops, opAt{op, t.record.Commit})
+		}
+	}
+	return ops, err
+}
+
+// mayHaveUsed reports whether an approval can be one of the run's. All releases share their gate files.
+func (t *tracer) mayHaveUsed(line gate.Record) bool {
+	if cmp.Or(line.Environment, t.name) != t.name || project.DriftOf(line.Gate) != t.record.Correction {
+		return false
+	}
+	return t.record.Via != record.ViaRelease || len(t.record.ApprovedBy) == 0 || slices.Contains(t.record.ApprovedBy, line.ResolvedBy)
+}
+
+// timeOf returns when the run decided a gate. Its timestamp is from before its plan, so an approver whom
+// it names may have answered an open request later.
+func (t *tracer) timeOf(file gateFile, g record.Gate) string {
+	start := t.record.Timestamp
+	_, _, ofPull := project.PullOf(g.Op)
+	if !ofPull && !slices.ContainsFunc(file.requests, func(r gate.Record) bool {
+		return r.Gate == g.Gate && digest.Same(r.PlanDigest, g.Digest) && r.Timestamp <= start
+	}) {
+		return start
+	}
+	approvals := file.approvals[g.Digest.Hex()]
+	at := start
+	for _, who := range t.record.ApprovedBy {
+		if i := slices.IndexFunc(approvals, func(r gate.Record) bool { return r.Gate == g.Gate && r.ResolvedBy == who }); i >= 0 {
+			at = max(at, approvals[i].Timestamp)
+		}
+	}
+	return at
+}
+
+// usedByRelease reports whether an approval is older than a release that had finished before the run.
+func (t *tracer) usedByRelease(g record.Gate, line gate.Record) bool {
+	return !project.OfChange(g.Op) && slices.ContainsFunc(t.traced, func(r record.Apply) bool {
+		return r.Commit == t.record.Base && r.Via == record.ViaRelease && line.Timestamp < r.Timestamp
+	})
+}
+
+// decidePlan decides the gate of a plan, and lists its approvals if it was open. It reports whether an
+// approval had been given by then.
+func (t *tracer) decidePlan(p *approvedPlan, file gateFile, g record.Gate, merges []record.Merge) (given bool, _ error) {
+	start := t.record.Timestamp
+	defer func() { t.record.Timestamp = start }()
+	t.record.Timestamp = t.timeOf(file, g)
+	if !slices.ContainsFunc(file.approvals[g.Digest.Hex()], func(r gate.Record) bool { return r.Gate == g.Gate && r.Timestamp <= t.record.Timestamp }) {
+		return false, nil
+	}
+	q := gate.Query{Op: g.Op, Gate: g.Gate, Env: t.name, Digest: g.Digest, OnlyEnv: t.policy.OnlyEnv, Rule: t.policy.Rule(g.Op, g.Gate)}
+	v, err := t.decideAt(q, g, merges)
+	if v.Open {
+		t.count(q, v)
+		p.lacks = v.Lacks
+	} else {
+		p.invalid = v.Reason
+	}
+	return true, err
+}
