@@ -206,7 +206,7 @@ func stateOf(a *applying.Apply) (store.RunState, error) {
 	if err != nil {
 		return store.RunState{}, fmt.Errorf("storing the apply: %w", err)
 	}
-	summary, err := json.Marshal(Summary(reconciling.Run{Status: status, Apply: a}))
+	summary, err := json.Marshal(storedSummaryOf(reconciling.Run{Status: status, Apply: a}))
 	if err != nil {
 		return store.RunState{}, fmt.Errorf("storing the summary of the apply: %w", err)
 	}

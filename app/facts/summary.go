@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/rules/changed"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/report"
@@ -126,6 +127,24 @@ func Summary(k reconciling.Run) RunSummary {
 	s.Waits = rep.Status == report.Refused ||
 		slices.ContainsFunc(rep.Rounds, func(r report.Round) bool { return r.Status == report.WaveWaiting }) ||
 		slices.ContainsFunc(rep.Waves, func(w report.Wave) bool { return w.Status == report.WaveWaiting })
+	return s
+}
+
+// storedSummary adds the changes, which would keep RunSummary from being comparable.
+type storedSummary struct {
+	RunSummary
+	changed.Stored
+}
+
+func storedSummaryOf(run reconciling.Run) storedSummary {
+	s := storedSummary{RunSummary: Summary(run)}
+	if run.Status == reconciling.RunRunning { // it is saved after every step
+		return s
+	}
+	s.Changed = applying.Changed(run.Apply)
+	for i := range s.Changed {
+		s.Changed[i].Resources = nil
+	}
 	return s
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/santhosh-tekuri/jsonschema/v6"
 	"go.yaml.in/yaml/v3"
 
+	"github.com/chant-bot/chant/app/internal/rules/changed"
 	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/engine"
 )
@@ -141,7 +142,7 @@ func TestTheDocumentHasExactlyTheFieldsOfEachType(t *testing.T) {
 		reflect.TypeFor[api.Repository](), reflect.TypeFor[api.RepositoryRef](), reflect.TypeFor[api.Place](), reflect.TypeFor[api.Pull](),
 		reflect.TypeFor[api.Merge](), reflect.TypeFor[api.Root](), reflect.TypeFor[api.Roots](), reflect.TypeFor[api.Problem](),
 		reflect.TypeFor[api.Run](), reflect.TypeFor[api.RunDetail](), reflect.TypeFor[api.Result](), reflect.TypeFor[api.Changes](),
-		reflect.TypeFor[api.Gate](), reflect.TypeFor[api.Drift](), reflect.TypeFor[api.Error](),
+		reflect.TypeFor[api.Gate](), reflect.TypeFor[api.Drift](), reflect.TypeFor[api.Error](), reflect.TypeFor[api.Changed](), reflect.TypeFor[changed.Counts](),
 	} {
 		types[typ.Name()] = typ
 	}

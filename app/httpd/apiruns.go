@@ -82,14 +82,16 @@ func (s *Server) apiRunsOf(ctx context.Context, runs []facts.ListedRun, repos ma
 	for i, run := range runs {
 		lines[i] = lineOf(run, newest[run.RunTarget], links.to(repos[run.RepoKey], run.Numbers()...))
 	}
-	err := links.fill(ctx, s.Facts)
+	changes, err := s.changesOf(ctx, runs)
+	err = errors.Join(err, links.fill(ctx, s.Facts))
 	items := make([]api.Run, len(runs))
 	for i, run := range runs {
 		repo := repos[run.RepoKey]
+		words := wording(repo.Instance)
 		items[i] = api.Run{
 			ID: run.ID, Place: apiPlace(repo, run.Env, run.Member), Branch: note.Plain(run.Branch), Commit: run.Commit, Status: lines[i].Status,
-			Verdict: note.Plain(wording(repo.Instance).text(run.Verdict)), Correction: run.Correction, Roots: apiNames(run.RootNames()),
-			Pulls: apiPulls(lines[i].Merge.Pulls), StartedAt: run.Created.UTC(), URL: s.API.URL(lines[i].URL),
+			Verdict: note.Plain(withChanges(words.text(run.Verdict), run.RunSummary.Status, changes[run.ID], words)), Correction: run.Correction, Roots: apiNames(run.RootNames()),
+			Pulls: apiPulls(lines[i].Merge.Pulls), StartedAt: run.Created.UTC(), URL: s.API.URL(lines[i].URL), Changed: apiChanged(changes[run.ID], words),
 		}
 		if run.Run.Status != string(reconciling.RunRunning) {
 			items[i].EndedAt = run.Updated.UTC()

@@ -100,36 +100,3 @@ func bodyText(body []byte) (text string, leftOut int) {
 	text = text[:strings.LastIndexByte(text[:maxBody], '\n')+1]
 	return text, lines.Len() - len(text)
 }
-
-func (s *Server) audit(r *http.Request) (web.Page, error) {
-	repos, err := s.reposByKey(r.Context())
-	if err != nil {
-		return nil, err
-	}
-	name := func(key string) string {
-		if repo, found := repos[key]; found {
-			return repo.FullName()
-		}
-		return key
-	}
-	words := filterOf(r)
-	rows, older, err := readable(r, pageSize,
-		func(before int64, n int) ([]store.AuditEntry, error) {
-			return s.Facts.Trail.List(r.Context(), "", before, n)
-		},
-		func(e store.AuditEntry) (int64, string, bool) {
-			return e.ID, e.RepoKey, words.matches(nil, e.Actor, e.Action, e.Result, e.Rule, name(e.RepoKey), e.Digest, e.Detail, e.Delivery)
-		})
-	if err != nil {
-		return nil, err
-	}
-	page := web.Audit{Frame: s.frame(r, "Audit", "audit")}
-	for _, row := range rows {
-		page.Entries = append(page.Entries, web.AuditEntry{
-			At: row.At, Actor: wording(repos[row.RepoKey].Instance).name(row.Actor), Action: row.Action, Result: row.Result, Rule: row.Rule,
-			Repo: name(row.RepoKey), Digest: row.Digest, Detail: row.Detail, Delivery: row.Delivery,
-		})
-	}
-	page.Older = olderURL(r, older)
-	return page, nil
-}

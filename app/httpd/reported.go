@@ -80,7 +80,7 @@ func (s *Server) reportedLines(r *http.Request) ([]web.RunLine, error) {
 		}
 		line := web.RunLine{
 			URL: fmt.Sprintf("/reports/%d", row.ID), Repo: b.Run.Repo, Env: b.Run.Env, Stage: b.Run.Stage,
-			Status: b.Status(), What: b.Run.Commit[:min(12, len(b.Run.Commit))], Verdict: b.Run.Op, At: row.Received,
+			Status: b.Status(), What: b.Run.Commit[:min(12, len(b.Run.Commit))], Verdict: reportedVerdict(b), At: row.Received,
 		}
 		if note.Cancelled(b.SoFar()) {
 			line.Status = cancelled
@@ -101,7 +101,7 @@ func (s *Server) reported(r *http.Request) (web.Page, error) {
 	rep := b.SoFar()
 	page := web.Run{
 		Frame: s.frame(r, "Reported "+b.Run.Stage+" of "+b.Run.Repo, "runs"), Repo: b.Run.Repo, Env: b.Run.Env, Stage: b.Run.Stage,
-		Status: b.Status(), Verdict: b.Run.Op, Head: b.Run.Commit, Base: rep.Base, Digest: rep.Digest.String(), Message: rep.Message,
+		Status: b.Status(), Verdict: reportedVerdict(b), Head: b.Run.Commit, Base: rep.Base, Digest: rep.Digest.String(), Message: rep.Message,
 		Started: row.Received, Weight: web.WeightOf(rep.ChangeSet), Waves: web.WavesOf(rep, nil), Members: web.MembersOf(rep),
 		WaveRows: web.WaveRowsOf(rep), Groups: web.GroupsOf(rep), Fallbacks: web.FallbacksOf(rep), Rounds: reportedRounds(rep),
 	}

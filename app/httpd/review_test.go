@@ -92,10 +92,11 @@ func TestTheDriftButtonNeedsAWriterAndTheCSRFToken(t *testing.T) {
 
 func TestARootsRunsHaveItsOwnResult(t *testing.T) {
 	t.Parallel()
+	s := newSite(t, engine.GitHub)
 	runs := []facts.ListedRun{{RunSummary: facts.RunSummary{Status: "failed", Roots: "app\ndb", Applied: "app"}}}
 	for root, want := range map[string]string{"app": "applied", "db": "failed"} {
-		if got := runsOfRoot(store.Repo{}, root, runs, pullLinks{}); len(got) != 1 || got[0].Status != want {
-			t.Errorf("%s: %+v", root, got)
+		if got, err := s.server.runsOfRoot(t.Context(), store.Repo{}, root, runs, pullLinks{}); err != nil || len(got) != 1 || got[0].Status != want {
+			t.Errorf("%s: %+v, %v", root, got, err)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package httpd
 
 import (
+	"context"
 	"net/http"
 	"slices"
 	"strings"
@@ -59,7 +60,10 @@ func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, in
 	if err != nil {
 		return nil, err
 	}
-	page.Runs = runsOfRoot(repo.stored, name, runs, links)
+	page.Runs, err = s.runsOfRoot(ctx, repo.stored, name, runs, links)
+	if err != nil {
+		return nil, err
+	}
 	if page.Row.RunURL != "" {
 		run, err := s.Facts.Run(ctx, repo.runs[env.Place].ID)
 		if err != nil {
@@ -88,20 +92,22 @@ func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, in
 }
 
 // runsOfRoot lists the newest runs of an environment that had something to apply in a root.
-func runsOfRoot(repo store.Repo, root string, runs []facts.ListedRun, links pullLinks) (lines []web.RunLine) {
-	const shown = 10
-	for _, run := range runs {
-		if len(lines) < shown && slices.Contains(run.RootNames(), root) {
-			run.Verdict = wording(repo.Instance).text(run.Verdict)
-			line := lineOf(run, runs[0].ID, links.to(repo, run.Numbers()...))
-			if line.Status != string(report.Applied) && slices.Contains(strings.Split(run.Applied, "\n"), root) {
-				line.Status = string(report.Applied)
-				line.Verdict = "other roots of this run did not finish"
-			}
-			lines = append(lines, line)
+func (s *Server) runsOfRoot(ctx context.Context, repo store.Repo, root string, runs []facts.ListedRun, links pullLinks) (lines []web.RunLine, _ error) {
+	const most = 10
+	shown := slices.DeleteFunc(slices.Clone(runs), func(run facts.ListedRun) bool { return !slices.Contains(run.RootNames(), root) })
+	shown = shown[:min(most, len(shown))]
+	changes, err := s.changesOf(ctx, unfinished(shown))
+	words := wording(repo.Instance)
+	for _, run := range shown {
+		run.Verdict = withChanges(words.text(run.Verdict), run.RunSummary.Status, changes[run.ID], words)
+		line := lineOf(run, runs[0].ID, links.to(repo, run.Numbers()...))
+		if line.Status != string(report.Applied) && slices.Contains(strings.Split(run.Applied, "\n"), root) {
+			line.Status = string(report.Applied)
+			line.Verdict = "other roots of this run did not finish"
 		}
+		lines = append(lines, line)
 	}
-	return lines
+	return lines, err
 }
 
 // runOfChange returns the page of the run that made a change, or "". A commit can have several runs.

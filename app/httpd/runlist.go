@@ -23,9 +23,8 @@ func (s *Server) runLines(r *http.Request, limit int) (lines []web.RunLine, olde
 		newest[run.RunTarget] = run.ID
 	}
 	type row struct {
-		id      int64
-		repoKey string
-		line    web.RunLine
+		run  facts.ListedRun
+		line web.RunLine
 	}
 	words := filterOf(r)
 	rows, older, err := readable(r, limit, func(before int64, n int) ([]row, error) {
@@ -33,14 +32,20 @@ func (s *Server) runLines(r *http.Request, limit int) (lines []web.RunLine, olde
 		rows, links := make([]row, len(runs)), pullLinks{}
 		for i, run := range runs {
 			run.Verdict = wording(repos[run.RepoKey].Instance).text(run.Verdict)
-			rows[i] = row{run.ID, run.RepoKey, lineOf(run, newest[run.RunTarget], links.to(repos[run.RepoKey], run.Numbers()...))}
+			rows[i] = row{run, lineOf(run, newest[run.RunTarget], links.to(repos[run.RepoKey], run.Numbers()...))}
 		}
 		return rows, errors.Join(err, links.fill(r.Context(), s.Facts))
-	}, func(row row) (int64, string, bool) { return row.id, row.repoKey, words.matchesRun(row.line) })
+	}, func(row row) (int64, string, bool) { return row.run.ID, row.run.RepoKey, words.matchesRun(row.line) })
+	var shown []facts.ListedRun
 	for _, row := range rows {
+		shown = append(shown, row.run)
+	}
+	changes, changesErr := s.changesOf(r.Context(), unfinished(shown))
+	for _, row := range rows {
+		row.line.Verdict = withChanges(row.line.Verdict, row.run.RunSummary.Status, changes[row.run.ID], wording(repos[row.run.RepoKey].Instance))
 		lines = append(lines, row.line)
 	}
-	return lines, older, err
+	return lines, older, errors.Join(err, changesErr)
 }
 
 func lineOf(run facts.ListedRun, newest int64, pulls []*web.PullLink) web.RunLine {

@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/rules/changed"
 	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/web"
@@ -50,6 +51,10 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 	if err != nil {
 		return nil, err
 	}
+	changes, err := s.changesOf(r.Context(), unfinished(newest))
+	if err != nil {
+		return nil, err
+	}
 	page := web.Home{Frame: s.frame(r, "Overview", "home"), Runs: lines}
 	page.Notice = cmp.Or(requested(r), page.Notice)
 	var problems map[string]string
@@ -59,7 +64,7 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 		row := web.Repo{Name: repo.FullName(), URL: repo.HTMLURL, Problem: problems[repo.Key()]}
 		for _, run := range newest {
 			if run.RepoKey == repo.Key() {
-				row.Envs = append(row.Envs, envOf(run, applied[run.RunTarget]))
+				row.Envs = append(row.Envs, envOf(run, applied[run.RunTarget], changes[run.ID]))
 			}
 		}
 		row.Envs = addDrift(row.Envs, drift[repo.Key()])
@@ -128,11 +133,12 @@ func (s *Server) newestRuns(r *http.Request) ([]facts.ListedRun, error) {
 func runURL(id int64) string { return fmt.Sprintf("/runs/%d", id) }
 
 // envOf is an environment by its newest run and the last one that applied.
-func envOf(n facts.ListedRun, applied store.Run) web.Env {
+func envOf(n facts.ListedRun, applied store.Run, roots changed.Roots) web.Env {
 	e := web.Env{Name: n.Env, Member: n.Member, Branch: n.Branch, Green: n.Commit, Status: statusOf(n.RunSummary), RunURL: runURL(n.ID)}
 	if e.Status == string(report.Applied) {
 		applied = n.Run // it may have been stored without a summary
 	}
+	e.Status = statusWith(e.Status, roots)
 	e.Applied, e.AppliedAt = applied.Commit, applied.Updated
 	if applied.ID != 0 {
 		e.AppliedURL = runURL(applied.ID)
@@ -284,6 +290,7 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 	}
 	markCancelled(&page, rep)
 	wording(repo.Instance).run(&page)
+	page.Verdict = withChanges(page.Verdict, summary.Status, applying.Changed(a), wording(repo.Instance))
 	return page, err
 }
 

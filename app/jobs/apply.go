@@ -155,7 +155,7 @@ func (w *applyWorker) audit(ctx context.Context, tx *sql.Tx, site *repository.Cl
 	}
 	row := reconciling.AuditRow{
 		Actor: server, Action: "apply", Digest: rep.Digest, Rule: a.State.Via, Result: string(rep.Status),
-		Detail: fmt.Sprintf("%s to %s, run %d", rep.Head, rep.Env, j.ID()),
+		Detail: fmt.Sprintf("%s to %s, run %d: %s", rep.Head, rep.Env, j.ID(), applying.Changed(a)),
 	}
 	if rep.Refusal != "" {
 		row.Rule = string(rep.Refusal)

@@ -50,6 +50,13 @@ func (w *applyWorker) clearRepaired(ctx context.Context, a ApplyArgs, done *appl
 
 func (w *applyWorker) announceRepair(ctx context.Context, client *repository.Client, member string, r repairing.Result) error {
 	row := reconciling.AuditRow{Actor: r.By, Action: "repair", Result: string(r.Status), Detail: r.Env + ": " + r.Describe(strconv.Quote)}
+	switch {
+	case r.LockID != "":
+	case r.Apply != nil:
+		row.Detail += ": " + applying.Changed(r.Apply).String()
+	case len(r.Passed) > 0:
+		row.Detail += ": it had started, and may have changed something; see chant audit"
+	}
 	events := repairEvents(r)
 	return errors.Join(w.Reconciler.PublishRepair(ctx, client, member, "", r), w.addPulls(ctx, client.Repo, events), w.DB.InTx(ctx, func(tx *sql.Tx) error {
 		err := w.Facts.AuditTx(ctx, tx, client.Repo, row)

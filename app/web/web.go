@@ -108,6 +108,7 @@ func (p *Pages) funcs() template.FuncMap {
 
 // tone is the class of a status word: what colour it has, never what it says.
 func tone(status string) string {
+	status, _, _ = strings.Cut(status, ",") // as in "waiting, partly applied"
 	switch status {
 	case "applied", "covered", "approved", "nothing", "no-changes", "done", "handled", "counted", "up-to-date", "in-sync":
 		return "good"

@@ -380,7 +380,7 @@ components:
       allOf:
         - $ref: "#/components/schemas/Place"
       type: object
-      required: [id, commit, status, verdict, correction, roots, pulls, startedAt, url]
+      required: [id, commit, status, verdict, correction, roots, pulls, startedAt, url, changed]
       properties:
         id: {type: integer, format: int64}
         branch: {type: string}
@@ -393,6 +393,29 @@ components:
         startedAt: {type: string, format: date-time}
         endedAt: {type: string, format: date-time, description: "Absent while it runs."}
         url: {type: string, format: uri, description: "Its page."}
+        changed: {type: array, items: {$ref: "#/components/schemas/Changed"}, description: "The roots that it changed or may have changed, whatever its status."}
+
+    Changed:
+      type: object
+      required: [root, outcome, done, possible, approvers]
+      properties:
+        root: {type: string}
+        outcome: {type: string, enum: [applied, failed, unknown]}
+        done: {$ref: "#/components/schemas/Counts", description: "The changes that are known."}
+        possible: {$ref: "#/components/schemas/Counts", description: "Those that may have happened."}
+        approvers: {type: array, items: {type: string}}
+
+    Counts:
+      type: object
+      description: "Resources by action. A count of zero is left out."
+      properties:
+        create: {type: integer}
+        update: {type: integer}
+        replace: {type: integer}
+        delete: {type: integer}
+        forget: {type: integer}
+        import: {type: integer}
+        move: {type: integer}
 
     RunDetail:
       allOf:

@@ -1,6 +1,10 @@
 package api
 
-import "time"
+import (
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/rules/changed"
+)
 
 // The comments of fields are in openapi.yaml. Fields may be added, but not renamed or removed.
 
@@ -85,6 +89,16 @@ type Run struct {
 	StartedAt  time.Time `json:"startedAt"`
 	EndedAt    time.Time `json:"endedAt,omitzero"`
 	URL        string    `json:"url"`
+	Changed    []Changed `json:"changed"`
+}
+
+// Changed is what a run did to one root.
+type Changed struct {
+	Root      string         `json:"root"`
+	Outcome   string         `json:"outcome"`
+	Done      changed.Counts `json:"done"`
+	Possible  changed.Counts `json:"possible"`
+	Approvers []string       `json:"approvers"`
 }
 
 // RunDetail is a run with the result of each root.

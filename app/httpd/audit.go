@@ -1,0 +1,91 @@
+package httpd
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/rules/changed"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+func (s *Server) audit(r *http.Request) (web.Page, error) {
+	repos, err := s.reposByKey(r.Context())
+	if err != nil {
+		return nil, err
+	}
+	name := func(key string) string {
+		if repo, found := repos[key]; found {
+			return repo.FullName()
+		}
+		return key
+	}
+	words := filterOf(r)
+	// A filter searches every row.
+	hidden := func(e store.AuditEntry) bool { return len(words) == 0 && changedNothing(e) }
+	rows, older, err := readable(r, pageSize,
+		func(before int64, n int) ([]store.AuditEntry, error) {
+			return s.Facts.Trail.List(r.Context(), "", before, n)
+		},
+		func(e store.AuditEntry) (int64, string, bool) {
+			return e.ID, e.RepoKey, !hidden(e) && words.matches(nil, e.Actor, e.Action, e.Result, e.Rule, name(e.RepoKey), e.Digest, e.Detail, e.Delivery)
+		})
+	if err != nil {
+		return nil, err
+	}
+	if err := s.addOlderChanges(r.Context(), rows); err != nil {
+		return nil, err
+	}
+	page := web.Audit{Frame: s.frame(r, "Audit", "audit")}
+	for _, row := range slices.DeleteFunc(rows, hidden) {
+		forge := wording(repos[row.RepoKey].Instance)
+		if before, approvers, found := strings.Cut(row.Detail, changed.ApprovedBy); found {
+			row.Detail = before + changed.ApprovedBy + forge.text(approvers)
+		}
+		page.Entries = append(page.Entries, web.AuditEntry{
+			At: row.At, Actor: forge.name(row.Actor), Action: row.Action, Result: row.Result, Rule: row.Rule,
+			Repo: name(row.RepoKey), Digest: row.Digest, Detail: row.Detail, Delivery: row.Delivery,
+		})
+	}
+	page.Older = olderURL(r, older)
+	return page, nil
+}
+
+// changedNothing reports whether a row is that of a run without changes.
+func changedNothing(e store.AuditEntry) bool {
+	return (e.Action == "apply" || e.Action == "repair") && strings.HasSuffix(e.Detail, ": "+changed.Nothing)
+}
+
+// olderApply matches the details that earlier versions stored, which lack the changes.
+var olderApply = regexp.MustCompile(`, run (\d+)$`)
+
+// addOlderChanges completes such rows from their runs, which expire sooner.
+func (s *Server) addOlderChanges(ctx context.Context, rows []store.AuditEntry) error {
+	ids := map[int]int64{}
+	for i, row := range rows {
+		if match := olderApply.FindStringSubmatch(row.Detail); match != nil && row.Action == "apply" {
+			ids[i], _ = strconv.ParseInt(match[1], 10, 64) // an invalid ID finds no run
+		}
+	}
+	stored := map[int64]string{}
+	err := s.Facts.EachRun(ctx, slices.Collect(maps.Values(ids)), func(run reconciling.Run) { stored[run.ID] = applying.Changed(run.Apply).String() })
+	for i, id := range ids {
+		switch result := report.Status(rows[i].Result); {
+		case stored[id] != "":
+			rows[i].Detail += ": " + stored[id]
+		case result == report.Nothing || result == report.Refused:
+			rows[i].Detail += ": " + changed.Nothing
+		default:
+			rows[i].Detail += ": the run has expired, and may have changed something; see chant audit"
+		}
+	}
+	return err
+}
