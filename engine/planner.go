@@ -34,7 +34,7 @@ type Target struct {
 	// shows no attribute, and no line of it or of its apply shows one of them.
 	Secrets []digest.Value `json:"-"`
 	// Repeats are the [Output.Repeats] of the outputs among the values of Vars. A plan hides only that text.
-	Repeats []string `json:"-"`
+	Repeats []digest.Value `json:"-"`
 	// Credentials are KEY=VALUE pairs of exactly one set, plan or apply, never
 	// both.
 	Credentials []string `json:"credentials"`
@@ -180,8 +180,8 @@ type Output struct {
 	Sensitive bool
 	// Type is the value's Terraform type, if it is known.
 	Type digest.Value `json:"-"`
-	// Repeats are the sensitive values of its state that an unmarked output contains.
-	Repeats []string `json:"-"`
+	// Repeats is an array of the sensitive strings of its state that an unmarked output contains, or is absent.
+	Repeats digest.Value `json:"-"`
 }
 
 // Sink receives progress lines while a step runs, scrubbed of secrets.

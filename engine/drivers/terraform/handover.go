@@ -37,7 +37,7 @@ type handover struct {
 	NewSecrets bool `json:"newSecrets,omitempty"`
 	// SecretIDs says that an ID may repeat a secret that is not known before the apply.
 	SecretIDs bool `json:"secretIds,omitempty"`
-	// Repeats is the plan's Target.Repeats.
+	// Repeats are the secrets in the unmarked outputs that the plan was given.
 	Repeats []string `json:"repeats,omitempty"`
 	// NoOutputs spares the process that reads outputs.
 	NoOutputs bool `json:"noOutputs"`
@@ -210,7 +210,7 @@ func (w *workdir) initAsPlanned(ctx context.Context, sink engine.Sink) error {
 	}
 	w.stepVars, w.types = w.handover.StepVars, w.handover.Types
 	w.addSecrets(w.handover.Secrets)
-	w.t.Repeats = w.handover.Repeats
+	w.t.Repeats = []digest.Value{arrayOfTexts(w.handover.Repeats)}
 	if cached := w.d.cache().Allowed(w.pins); cached.Cover(w.pins) && w.handover.NewWorkspace == nil {
 		err = w.link(cached)
 	} else if err = w.tree.RemoveAll(filepath.Join(w.rel, dataDir, "terraform.tfstate")); err == nil {

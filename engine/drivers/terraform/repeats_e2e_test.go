@@ -106,7 +106,7 @@ func TestRepeatedSecretsOfRealProvidersStayHidden(t *testing.T) {
 	s.write(s.checkout, map[string]string{"roots/app/main.tf": backend + `variable "link" {}
 resource "terraform_data" "copy" { input = "open ${var.link} now" }`})
 	reader.Vars["link"] = outputs["link"].Value
-	reader.Repeats = outputs["link"].Repeats
+	reader.Repeats = []digest.Value{outputs["link"].Repeats}
 	shown(reader, `"after":"open (sensitive)`)
 
 	s.write(s.checkout, map[string]string{"roots/net/main.tf": fmt.Sprintf(repeating, 4, `resource "terraform_data" "fails" { input = tonumber(random_id.link.hex) }`)})

@@ -30,21 +30,39 @@ func (w *workdir) markRepeatsOfState(ctx context.Context, outputs map[string]eng
 func markRepeats(outputs map[string]engine.Output, known []secrets.Secret) {
 	copies := secrets.Copies(known)
 	for name, o := range outputs {
-		if !o.Sensitive {
-			o.Repeats = copies(o.Value)
+		if o.Sensitive {
+			continue
+		}
+		if texts := copies(o.Value); len(texts) > 0 {
+			o.Repeats = arrayOfTexts(texts)
 			outputs[name] = o
 		}
 	}
 }
 
+func arrayOfTexts(texts []string) digest.Value {
+	items := make([]digest.Value, len(texts))
+	for i, text := range texts {
+		items[i] = digest.StringOf(text)
+	}
+	return digest.ArrayOf(items...)
+}
+
 // repeatsFor returns the secrets in the unmarked outputs that chant passes to a root.
 func repeatsFor(t engine.Target) (repeats []string) {
+	arrays := slices.Clone(t.Repeats)
 	for _, outputs := range t.Upstream {
 		for _, o := range outputs {
-			repeats = append(repeats, o.Repeats...)
+			arrays = append(arrays, o.Repeats)
 		}
 	}
-	return append(repeats, t.Repeats...)
+	for _, array := range arrays {
+		for _, item := range itemsOf(array) {
+			text, _ := item.Text()
+			repeats = append(repeats, text)
+		}
+	}
+	return repeats
 }
 
 func asSecrets(address string, texts []string) []secrets.Secret {

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/digest"
 )
 
@@ -85,10 +84,12 @@ func (s *scope) secrets(ref StepRef, u upstream) []digest.Value {
 }
 
 // repeats returns the values for Target.Repeats.
-func (u upstream) repeats(ref StepRef) (repeats []string) {
+func (u upstream) repeats(ref StepRef) (repeats []digest.Value) {
 	for _, read := range ref.outputReads() {
 		for _, output := range u.values[read.Component] {
-			repeats = lists.Union(repeats, output.Repeats)
+			if !output.Repeats.IsAbsent() {
+				repeats = append(repeats, output.Repeats)
+			}
 		}
 	}
 	return repeats
