@@ -28,7 +28,7 @@ func (rn *runner) decideGate(ctx context.Context, covered cover.Report) error {
 		a.refuseAt(g.closure(), covered)
 		return nil
 	}
-	a.State, err = a.newState(a.Set, a.digest())
+	a.State, err = a.newState(a.Set, g.Approval.Digest) // the records name the digest that was approved
 	if err != nil {
 		return err
 	}
