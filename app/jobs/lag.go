@@ -17,6 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/sql/store"
+	"github.com/chant-bot/chant/app/facts"
 )
 
 // defaultReadLag is how long the forge is asked again for something that a webhook has announced.
@@ -84,6 +85,21 @@ func (j *Jobs) editUnread(ctx context.Context, repo engine.Repo, edit func(unrea
 	shown := released.Where(func(i unread.Item) bool { return i.Overdue(j.Stage.Now()) })
 	err = j.raiseHeld(ctx, repo, len(shown) > 0)
 	j.resolveHolds(ctx, repo, shown)
+	return errors.Join(err, j.raiseAfterDismissal(ctx, repo, released))
+}
+
+// raiseAfterDismissal reconciles the waiting merges once a review of one is withdrawn, because their notes rely on it.
+func (j *Jobs) raiseAfterDismissal(ctx context.Context, repo engine.Repo, read unread.List) error {
+	withdrawn := read.Where(func(i unread.Item) bool { return i.Kind == unread.Withdrawal })
+	if len(withdrawn) == 0 {
+		return nil
+	}
+	unapplied, err := facts.Unapplied(ctx, j.DB)
+	for _, u := range unapplied {
+		if u.RepoKey == repo.Key() && slices.ContainsFunc(withdrawn, func(i unread.Item) bool { return i.Ref.Number == u.Number }) {
+			return j.RaiseUnapplied(ctx, repo)
+		}
+	}
 	return err
 }
 

@@ -36,6 +36,15 @@ func (w *world) review(user string, p *forgetest.Pull, event string) {
 	w.react(commented, p)
 }
 
+func (w *world) approvedByReview(name, value string) *forgetest.Pull {
+	w.t.Helper()
+	p := w.propose(name, value)
+	w.noted(p, "prod", "Press **Approve**")
+	w.review("alice", p, "APPROVE")
+	w.noted(p, "prod", "Merge when ready")
+	return p
+}
+
 // lacks checks that a note has none of some texts.
 func (w *world) lacks(body string, texts ...string) {
 	w.t.Helper()
@@ -138,6 +147,34 @@ var stories = []scenario{
 		w.status(second, "chant/plan", "success", "changes requested by robot-admin")
 		w.review("robot-admin", second, "APPROVE")
 		w.noted(second, "prod", "Merge when ready")
+	}},
+	{"approvals that end during a freeze", "only server", []string{byRoot + `, "approveOnReview": true, "requireReview": true`}, nil, func(w *world) {
+		const lapsed = "also needs an approval"
+		earlier, revoked := w.approvedByReview("a", "second"), w.approvedByReview("b", "second")
+		w.say(revoked, remark{"alice", "chant freeze prod --reason release", counted("")})
+		w.merge(earlier, revoked)
+		w.noted(earlier, "prod", "is frozen by")
+
+		dismissed := w.propose("a", "third")
+		w.noted(dismissed, "prod", "Press **Approve**")
+		review := forgetest.Must(w.forge.As(w.forge.User("robot-admin")).Review(dismissed, "APPROVE", "Reviewed."))
+		w.noted(dismissed, "prod", ": approved by `robot-admin`")
+		w.merge(dismissed)
+		w.lacks(w.noted(dismissed, "prod", "is frozen by"), lapsed)
+
+		w.check(w.forge.As(w.forge.User("robot-admin")).Dismiss(review))
+		w.lacks(w.noted(dismissed, "prod", lapsed), "1 of 1 root")
+		w.noted(earlier, "prod", lapsed)
+		w.lacks(w.noted(revoked, "prod", "is frozen by"), lapsed)
+		w.say(revoked, remark{"alice", "chant revoke", counted("")})
+		w.lacks(w.noted(revoked, "prod", lapsed), "1 of 1 root")
+		w.status(revoked, "chant/apply", "pending", lapsed)
+
+		w.say(revoked, remark{"alice", "chant unfreeze prod", counted("")})
+		w.line(dismissed, "prod", "green-")
+		w.line(revoked, "prod", "green-")
+		w.holds("a", "first")
+		w.holds("b", "first")
 	}},
 	{"a denial and a pull request that inherits it", "server job", []string{byRoot}, func(w *world, files map[string]string) { bReadsA(w, files); denyAll(w, files) }, func(w *world) {
 		denied := w.propose("b", "second")
