@@ -90,7 +90,7 @@ func isRedacted(part any) bool {
 	encoder := json.NewEncoder(&text)
 	encoder.SetEscapeHTML(false)
 	encoder.SetIndent("", "  ")
-	if encoder.Encode(part) != nil {
+	if err := encoder.Encode(part); err != nil {
 		return false
 	}
 	prepared := withoutPlaceholders(text.String())

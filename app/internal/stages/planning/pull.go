@@ -321,7 +321,6 @@ func (p *PlanSet) Report(stage report.Stage) (report.Report, error) {
 	return r, nil
 }
 
-// codeRow describes the code that a plan executes, or returns nil.
 // PlanStatus returns the report status of a set that has not been applied.
 func PlanStatus(p *PlanSet) report.Status {
 	if len(p.Members) == 0 {

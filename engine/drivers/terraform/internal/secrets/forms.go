@@ -44,7 +44,7 @@ func inJSON(text string) (forms []string) {
 		var b bytes.Buffer
 		encoder := json.NewEncoder(&b)
 		encoder.SetEscapeHTML(escapeHTML)
-		if encoder.Encode(text) == nil {
+		if err := encoder.Encode(text); err == nil {
 			forms = append(forms, unquoted(strings.TrimSpace(b.String())))
 		}
 	}

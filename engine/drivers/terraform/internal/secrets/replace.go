@@ -111,19 +111,17 @@ func (p *placeholders) name(secret string, old bool) string {
 	if name, known := p.of[secret]; known {
 		return name
 	}
-	word, n := "sensitive", 0
+	count := &p.current
 	if old {
-		p.old++
-		n = p.old
-	} else {
-		p.current++
-		n = p.current
+		count = &p.old
 	}
+	*count++
+	word := "sensitive"
 	if old && p.current > 0 {
 		word = "old " + word
 	}
-	if n > 1 {
-		word += fmt.Sprint(" ", n)
+	if *count > 1 {
+		word += fmt.Sprint(" ", *count)
 	}
 	p.of[secret] = "(" + word + ")"
 	return p.of[secret]
