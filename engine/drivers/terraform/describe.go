@@ -57,7 +57,7 @@ func (r planReader) read(plan digest.Value, p *engine.Planned) (err error) {
 		return err
 	}
 	p.Moves = plans.Moves(shown)
-	if hidden, changed := secrets.Hide(plan, r.allSecrets()); changed && !r.hideAll {
+	if hidden, changed := secrets.Hide(plan, withFormer(plan, r.secrets, r.target)); changed && !r.hideAll {
 		p.Unhidden = &engine.Planned{Part: p.Part, Evidence: p.Evidence}
 		shown = withUnmarked(hidden, unmarked) // what remains are numbers and short strings
 		if err := r.readChanges(hidden, shown, p); err != nil {
@@ -80,6 +80,8 @@ func (r planReader) readChanges(plan, shown digest.Value, p *engine.Planned) (er
 	return err
 }
 
-func (r planReader) allSecrets() []secrets.Secret {
-	return slices.Concat(r.secrets, asSecrets("", repeatsFor(r.target)))
+// withFormer adds to a plan's secrets those in its target's inputs, and the older values of both.
+func withFormer(plan digest.Value, own []secrets.Secret, t engine.Target) []secrets.Secret {
+	known := slices.Concat(own, asSecrets("", repeatsFor(t)))
+	return append(known, secrets.Former(plan, known)...)
 }

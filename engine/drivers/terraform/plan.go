@@ -195,7 +195,7 @@ func (w *workdir) planThrough(ctx context.Context, through proxies, name string,
 	if !made.noChanges {
 		made.secrets = append(made.secrets, w.remoteSecrets(ctx, made.json)...)
 	}
-	w.addSecrets(secrets.Texts(made.secrets))
+	w.addSecrets(secrets.Texts(withFormer(made.json, made.secrets, w.t)))
 	return made, err
 }
 

@@ -68,7 +68,7 @@ func (o *Outputs) addVariables(ctx context.Context, call *command.Call, ref Step
 		call.Env = append(call.Env, name+"="+plainText(values["env"].Get(name)))
 	}
 	for _, read := range reads {
-		if value, sensitive := u.lookup(read.Component, read.Output); sensitive {
+		if value, sensitive := u.lookupAsText(read.Component, read.Output); sensitive {
 			for _, secret := range secretsIn(value, u.values) {
 				call.Secrets = slices.Concat(call.Secrets, textsOf(secret), []string{plainText(secret)})
 			}

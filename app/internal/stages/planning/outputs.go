@@ -175,6 +175,15 @@ func (u upstream) lookup(from, path string) (value digest.Value, sensitive bool)
 	return project.ValueAt(digest.ObjectOf(plainValues(outs)), path), outs[name].Sensitive
 }
 
+// lookupAsText is lookup for code that shows the value as it is. A value that repeats a secret is then sensitive too.
+func (u upstream) lookupAsText(from, path string) (value digest.Value, sensitive bool) {
+	value, sensitive = u.lookup(from, path)
+	for _, out := range u.values[from] {
+		sensitive = sensitive || !out.Repeats.IsAbsent() && containsSecret(value, []digest.Value{out.Repeats})
+	}
+	return value, sensitive
+}
+
 // resolve replaces a step's references by their values, and returns those that have none.
 func (u upstream) resolve(step project.Step, env project.Env) (map[string]digest.Value, []project.Read, error) {
 	in := project.Inputs{Outputs: map[string]map[string]digest.Value{}, Phases: map[string]digest.Value{}, Env: env.Name, Vars: env.Vars}
@@ -210,7 +219,7 @@ func plainValues(outs outputs) map[string]digest.Value {
 func (u upstream) reads(ref StepRef) []run.InputRead {
 	var out []run.InputRead
 	for _, read := range ref.outputReads() {
-		value, sensitive := u.lookup(read.Component, read.Output)
+		value, sensitive := u.lookupAsText(read.Component, read.Output)
 		switch {
 		case read.State == "":
 			out = append(out, run.PlannedRead(read.Component, read.Output, value, sensitive))
@@ -238,7 +247,7 @@ func (o *Outputs) Compare(ctx context.Context, ref StepRef, m *PlannedMember) (m
 		if err := u.errs[read.From]; err != nil {
 			return nil, nil, err
 		}
-		if now, changed := read.Moved(u.lookup(read.From, read.Output)); changed {
+		if now, changed := read.Moved(u.lookupAsText(read.From, read.Output)); changed {
 			moved = append(moved, now)
 		}
 	}
@@ -248,7 +257,7 @@ func (o *Outputs) Compare(ctx context.Context, ref StepRef, m *PlannedMember) (m
 // Public returns a component's outputs without those that are or contain a secret.
 func (o *Outputs) Public(ctx context.Context, component string) (map[string]digest.Value, error) {
 	u := o.of(ctx, component)
-	maps.DeleteFunc(u.values[component], func(_ string, out engine.Output) bool { return out.Sensitive })
+	maps.DeleteFunc(u.values[component], func(_ string, out engine.Output) bool { return out.Sensitive || !out.Repeats.IsAbsent() })
 	return plainValues(u.values[component]), u.errs[component]
 }
 

@@ -71,9 +71,13 @@ func (in PlanInput) mayDropStateRead(ctx context.Context, from string, roots, fi
 // secrets returns the values for Target.Secrets. Any entry hides the plan's attributes, so
 // a secret whose value is not known here is represented by null.
 func (s *scope) secrets(ref StepRef, u upstream) []digest.Value {
+	lookup := u.lookupAsText
+	if ref.Step().RootOf() != "" { // its driver hides only the text that repeats a secret
+		lookup = u.lookup
+	}
 	var secrets []digest.Value
 	for _, read := range ref.outputReads() {
-		if value, sensitive := u.lookup(read.Component, read.Output); sensitive {
+		if value, sensitive := lookup(read.Component, read.Output); sensitive {
 			secrets = append(secrets, secretsIn(value, u.values)...)
 		}
 	}

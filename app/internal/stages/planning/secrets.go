@@ -162,6 +162,8 @@ func secretsIn(value digest.Value, outputs map[string]outputs) []digest.Value {
 		for _, o := range outs {
 			if o.Sensitive && containsSecret(value, []digest.Value{o.Value}) {
 				secrets = append(secrets, o.Value)
+			} else if !o.Repeats.IsAbsent() && containsSecret(value, []digest.Value{o.Repeats}) {
+				secrets = append(secrets, o.Repeats)
 			}
 		}
 	}

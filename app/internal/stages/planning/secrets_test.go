@@ -125,3 +125,21 @@ func TestIndirectUpstreamSecretsAreRead(t *testing.T) {
 		}
 	}
 }
+
+func TestAnOutputThatRepeatsASecretIsNotShownAsARead(t *testing.T) {
+	t.Parallel()
+	db := output(`"db://u:open-sesame-7@h"`, false)
+	db["plain"] = engine.Output{Value: db["plain"].Value, Repeats: digest.ArrayOf(digest.StringOf("open-sesame-7"))}
+	u := upstream{values: map[string]outputs{"db": db}}
+	app := StepsOf(pathsOf(t, map[string][]string{"db": nil, "app": {"db.other", "db.plain"}}).components["app"])[0]
+	var shown []string
+	for _, read := range u.reads(app) {
+		shown = append(shown, read.Planned)
+	}
+	if want := []string{`"nothing of it"`, "(sensitive)"}; !slices.Equal(shown, want) {
+		t.Errorf("the reads are %q, want %q", shown, want)
+	}
+	if secrets := new(scope).secrets(app, u); len(secrets) > 0 {
+		t.Errorf("the whole plan of a root is hidden for %v", secrets)
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -34,7 +35,25 @@ func Forms(secret string) []string {
 		}
 		forms = append(forms, inBase64(text)...)
 	}
+	for _, text := range indented(strings.TrimSpace(secret)) {
+		forms = slices.Concat(forms, []string{text}, inJSON(text), inBase64(text))
+	}
 	slices.Sort(forms)
+	return slices.Compact(forms)
+}
+
+var startOfLine = regexp.MustCompile(`\n(.)`)
+
+// indented returns a text of several lines as it is in a YAML block, or after Terraform's indent function.
+func indented(text string) (forms []string) {
+	const deepest = 12
+	if !isLong(text) || !strings.Contains(text, "\n") {
+		return nil
+	}
+	for indent := "  "; len(indent) <= deepest; indent += "  " {
+		inYAML := startOfLine.ReplaceAllString(text, "\n"+indent+"$1") // it leaves blank lines empty
+		forms = append(forms, strings.ReplaceAll(text, "\n", "\n"+indent), inYAML)
+	}
 	return slices.Compact(forms)
 }
 

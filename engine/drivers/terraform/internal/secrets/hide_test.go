@@ -39,7 +39,8 @@ type stored struct {
 
 func storedOf(t fataler, plan digest.Value) (s stored, text string) {
 	t.Helper()
-	plan, _ = Hide(plan, InPlan(plan))
+	known := InPlan(plan)
+	plan, _ = Hide(plan, append(known, Former(plan, known)...))
 	part, err := plans.Part("net", plan, plans.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -54,10 +55,16 @@ func storedOf(t fataler, plan digest.Value) (s stored, text string) {
 
 func TestOnlyTheCopyIsReplaced(t *testing.T) {
 	t.Parallel()
-	const marked = `["123456789012", "210987654321", "password", 86400000, "4711", true]`
+	const marked = `["123456789012", "210987654321", "password", 86400000, "4711", true, "line one\n\nline two\n"]`
 	for name, tt := range map[string]struct{ before, after, more, want string }{
 		"inside a policy":      {`"read"`, `"arn:aws:iam::123456789012:root may write"`, "", `"read" -> "arn:aws:iam::(sensitive):root may write"`},
 		"one for another":      {`"a 123456789012"`, `"a 210987654321"`, "", `"a (old sensitive)" -> "a (sensitive)"`},
+		"rotated upstream":     {`["a=retired-value;b","retired-value!"]`, `["a=123456789012;b"]`, "", `["a=(old sensitive);b","(old sensitive)!"] -> ["a=(sensitive);b"]`},
+		"two rotated":          {`"retired-one/retired-two"`, `"123456789012/210987654321"`, "", `"(old sensitive)/(old sensitive 2)" -> "(sensitive)/(sensitive 2)"`},
+		"text beside a copy":   {`"123456789012 may read"`, `"123456789012"`, "", `"(sensitive) may read" -> "(sensitive)"`},
+		"other text around it": {`"a=some-literal;b"`, `"a=123456789012;c"`, "", `"a=some-literal;b" -> "a=(sensitive);c"`},
+		"in a YAML block":      {`""`, `"k: |\n    line one\n\n    line two\nh: 1"`, "", `"" -> "k: |\n    (sensitive)\nh: 1"`},
+		"indented":             {`""`, `"k line one\n  \n  line two\n  "`, "", `"" -> "k (sensitive)\n  "`},
 		"swapped":              {`["123456789012","210987654321"]`, `["210987654321","123456789012"]`, "", `["(sensitive 2)","(sensitive)"] -> ["(sensitive)","(sensitive 2)"]`},
 		"a key":                {`{}`, `{"account-123456789012":1}`, "", `{} -> {"account-(sensitive)":1}`},
 		"an attribute's name":  {`{}`, `{"password":1}`, "", `{} -> {"password":1}`},
