@@ -22,6 +22,8 @@ func TestValuesAreReplacedOnlyWhereNoDecisionReadsThem(t *testing.T) {
 		{"_gates/pr-1.jsonl", "{\"note\":\"ok\"}\n{\"note\":\"12345\"}", "{\"note\":\"ok\"}\n{\"note\":\"[redacted 7.2]\"}"},
 		{"_merges/prod/x.json", `{"own": {"net": {"u[\"12345\"]": "create"}}}`, `{"own": {"net": {"u[\"[redacted 7.2]\"]": "create"}}}`},
 		{"_changes/prod/x.json", `{"roots": [{"resources": [{"address": "12345"}]}]}`, `{"roots": [{"resources": [{"address": "[redacted 7.2]"}]}]}`},
+		{"README", "?k=a%26b%22c%2Flong", "?k=[redacted 7.3]"},
+		{"README", "az1hJmIiYy9sb25nCg==", "az1[redacted 7.3]Cg=="}, // base64 of a line that has the value
 		{"README", "see 12345", "see [redacted 7.2]"},
 		{"_merges/prod/x.json", `{"authors": ["12345"]}`, refused},
 		{"_merges/prod/x.json", `{"uncovered": {"12345": {}}}`, refused},

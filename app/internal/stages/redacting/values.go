@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
 )
 
 // minLength keeps a stray character from rewriting every file.
@@ -34,13 +35,14 @@ func ParseValues(text string) (values []string, _ error) {
 }
 
 // newReplacer gives each value its own marker, so that plans which differed still differ. It also finds a
-// value inside JSON text, and the hash that evidence has instead of a likely secret.
+// value inside JSON text, a URL or base64, and the hash that evidence has instead of a likely secret.
 func newReplacer(number int, values []string) *strings.Replacer {
 	var pairs [][]string
 	for i, value := range values {
 		html, _ := json.Marshal(value) //nolint:errchkjson // a string always encodes
 		plain := quote(value)
-		for _, form := range []string{value, string(html[1 : len(html)-1]), plain[1 : len(plain)-1], fmt.Sprintf("%x", sha256.Sum256([]byte(value)))} {
+		forms := []string{value, string(html[1 : len(html)-1]), plain[1 : len(plain)-1], fmt.Sprintf("%x", sha256.Sum256([]byte(value)))}
+		for _, form := range append(forms, terraform.SecretForms(value)...) {
 			pairs = append(pairs, []string{form, fmt.Sprintf("[redacted %d.%d]", number, i+1)})
 		}
 	}

@@ -48,7 +48,9 @@ func TestOnlyReachedStatesAreBuilt(t *testing.T) {
 
 // The time for a byte should not depend on the number of patterns, even if they share a long prefix.
 func BenchmarkFind(b *testing.B) {
-	url := func(i int) string { return fmt.Sprintf("https://hooks.example.com/%016x", uint64(i)*0x9e3779b97f4a7c15) }
+	url := func(i int) string {
+		return fmt.Sprintf("https://hooks.example.com/%016x", uint64(i)*0x9e3779b97f4a7c15)
+	}
 	var text strings.Builder
 	for i := range 20_000 {
 		fmt.Fprintf(&text, "endpoint = %q\n", url(i*7))
