@@ -101,7 +101,7 @@ func (s *Server) apiRunsOf(ctx context.Context, runs []facts.ListedRun, repos ma
 }
 
 func (s *Server) apiRun(r *http.Request, _ *api.Query) (api.RunDetail, error) {
-	row, kept, repo, err := s.askedRun(r)
+	row, kept, repo, err := s.runToShow(r)
 	if err != nil {
 		return api.RunDetail{}, err
 	}

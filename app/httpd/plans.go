@@ -71,7 +71,7 @@ func askedPass(r *http.Request, a *applying.Apply) (int, *applying.Pass, error) 
 
 // passPlan is the plan of one pass of a run: 0 the main one, the others in order.
 func (s *Server) passPlan(r *http.Request) (web.Page, error) {
-	row, kept, repo, err := s.askedRun(r)
+	row, kept, repo, err := s.runToShow(r)
 	if err != nil {
 		return nil, err
 	}

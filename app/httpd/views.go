@@ -161,8 +161,13 @@ func (s *Server) waiting(r *http.Request, newest []facts.ListedRun) ([]waitingGa
 	for i, n := range runs {
 		ids[i] = n.ID
 	}
+	lapses, err := s.lapsesOf(r.Context(), runs)
+	if err != nil {
+		return nil, err
+	}
 	err = s.Facts.EachRun(r.Context(), ids, func(run reconciling.Run) {
 		i := slices.Index(ids, run.ID)
+		run = lapses[run.ID].In(run)
 		shown := shownRun{row: runs[i].Run, repo: repos[runs[i].RepoKey], a: run.Apply, rep: reportOf(run), url: runURL(run.ID), pulls: pulls[run.ID]}
 		shown.hasButtons = s.hasSignIn(shown.repo)
 		gates[i] = shown.waitingAs(api.RunGate)
@@ -239,7 +244,7 @@ func (s *Server) askedRun(r *http.Request) (row store.Run, kept reconciling.Run,
 }
 
 func (s *Server) run(r *http.Request) (web.Page, error) {
-	row, kept, repo, err := s.askedRun(r)
+	row, kept, repo, err := s.runToShow(r)
 	if err != nil {
 		return nil, err
 	}

@@ -215,7 +215,7 @@ func (q *request) runGates(ctx context.Context) (gates []openGate, err error) {
 			gates = append(gates, openGate{
 				line: line, policy: a.Policy, since: waitingSince(lines, line), document: g.Plan.Document, shown: g.Plan.Shown(), pageURL: q.pageURL("runs", run.ID),
 				scope: scope,
-				plan:  func(context.Context) (note.Asked, error) { return applying.AskedAt(&a, g), nil },
+				plan:  func(ctx context.Context) (note.Asked, error) { return q.askedIn(ctx, run, g) },
 				rule: func(ctx context.Context) (*gate.ReviewRule, error) {
 					return applying.RuleAt(ctx, q.client, &a, g.Name, g.Plan.Document)
 				},
@@ -273,11 +273,32 @@ func (q *request) hotfixGates(ctx context.Context) (gates []openGate, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		gates = append(gates, openGate{line: line, policy: t.Policy, scope: scope, rule: func(ctx context.Context) (*gate.ReviewRule, error) {
-			return applying.RuleOnLedger(ctx, q.client, snap, scope, line)
-		}})
+		gates = append(gates, openGate{
+			line: line, policy: t.Policy, scope: scope,
+			plan: func(ctx context.Context) (note.Asked, error) { return q.hotfixPlan(ctx, at, line) },
+			rule: func(ctx context.Context) (*gate.ReviewRule, error) {
+				return applying.RuleOnLedger(ctx, q.client, snap, scope, line)
+			},
+		})
 	}
 	return gates, nil
+}
+
+// hotfixPlan prefers the stored run to the ledger, which does not say what merges a change is from.
+func (q *request) hotfixPlan(ctx context.Context, at place, line report.Line) (note.Asked, error) {
+	for _, at := range q.stored([]place{at}) {
+		run, found, err := q.Store.NewestRun(ctx, q.client.Repo, at.Env.Name, at.Member)
+		if err != nil {
+			return note.Asked{}, err
+		}
+		if !found {
+			break
+		}
+		if g, offered := applying.HotfixGate(run.Apply, line.Gate); offered && digest.Same(g.Digest, line.Digest) {
+			return q.askedIn(ctx, run, g)
+		}
+	}
+	return q.planOnLedger(ctx, at.Env.Name, line)
 }
 
 // pendingGates returns each gate in an op's records, with its newest plan.
@@ -303,11 +324,15 @@ func (q *request) planAt(ctx context.Context, g openGate) (note.Asked, error) {
 	if g.plan != nil {
 		return g.plan(ctx)
 	}
+	return q.planOnLedger(ctx, g.policy.Env.Name, g.line)
+}
+
+func (q *request) planOnLedger(ctx context.Context, env string, line report.Line) (note.Asked, error) {
 	snap, err := q.client.Snapshot(ctx)
 	if err != nil {
 		return note.Asked{}, err
 	}
-	if plan, stored := gating.AskedOnLedger(snap, project.LedgerPrefix(g.line.Member), g.policy.Env.Name, g.line); stored {
+	if plan, stored := gating.AskedOnLedger(snap, project.LedgerPrefix(line.Member), env, line); stored {
 		return plan, nil
 	}
 	return note.Asked{}, nil

@@ -406,7 +406,7 @@ func (m *merge) storedRunView(ctx context.Context) (v view, err error) {
 		policy, err = gating.InForce(ctx, m.client, m.snap, policy, m.at.Member)
 	}
 	if err == nil && m.run.stopped() && m.record != nil {
-		run.Apply, err = applying.WithoutLapsed(ctx, m.Stage, m.client, m.snap, run.Apply, *m.record)
+		run, err = m.withoutLapsed(ctx)
 	}
 	if err == nil {
 		v, err = m.runStory(ctx, m.client, m.at, policy, run, m.record)

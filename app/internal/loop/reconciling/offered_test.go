@@ -69,3 +69,12 @@ func TestAReviewIsNotSaidToCoverWhatIsNotPlanned(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestAMergedPullRequestIsNotAskedForAReview(t *testing.T) {
+	t.Parallel()
+	w := offertest.At(t, gates.Wave)
+	refused := note.Refused{Kind: note.NoReview, Op: w.Op, Gate: w.Gate.Name, Now: w.Gate.Digest, Names: []string{"reviewer"}}
+	if reply := note.Refusal(refused); strings.Contains(reply, "chant approve") || !strings.Contains(reply, "Ask `@reviewer` to post the line") {
+		t.Error(reply)
+	}
+}
