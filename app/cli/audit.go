@@ -187,7 +187,7 @@ func (h *Host) printChanged(roots changed.Roots) {
 		for _, r := range root.Resources {
 			action := changeset.Action(r.Action)
 			if root.Outcome != record.OutcomeApplied || action == changeset.Delete || action == changeset.Replace || action == changeset.Forget {
-				h.sayf("    %s: %s %s: %s", root.Root, r.Action, record.ChangeName(r.Address, r.Deposed), r.Describe())
+				h.sayf("    %s: %s %s (%s)", root.Root, r.Action, record.ChangeName(r.Address, r.Deposed), r.Describe())
 			}
 		}
 	}
