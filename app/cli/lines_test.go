@@ -182,9 +182,13 @@ func TestACommentIsForTheSourcesThatItNames(t *testing.T) {
 	w.commentJob(p, "", "") // records an approval of the first module, which the note must not show
 	w.say("alice", p, first)
 	w.commentJob(p, "", "")
-	current := w.replied(p, "are not those that")
-	if current != w.approveLine(p) || current == first {
-		t.Fatalf("the reply has %q", current)
+	if offered := w.replied(p, "The note has the line for the current plan"); offered != "" {
+		t.Fatalf("the reply offers %q without its plan", offered)
+	}
+	w.shows(p, "are not those that")
+	current := w.approveLine(p)
+	if current == first {
+		t.Fatalf("the note still has %q", current)
 	}
 	w.approveAs(Failed, w.account("alice"), strings.TrimPrefix(first, "chant approve ")+w.flags)
 	w.said(current)

@@ -24,10 +24,11 @@ func TestNoLineToApproveIsPrintedWhereNobodyCanApprove(t *testing.T) {
 	apply := report.Report{Stage: report.Apply, Status: report.Waiting, Message: report.NotEnforcedMessage([]string{"minApprovals: 2"}),
 		Rounds: []report.Round{{Round: 2, Op: "green-1", Gate: "pr-apply-round-2", Digest: d, Status: report.WaveWaiting}},
 		Waves:  []report.Wave{{Wave: 2, Op: "green-1", Gate: "release-wave-2", Digest: d, Status: report.WaveWaiting}}}
+	asked := []note.Asked{{Gate: "pr-apply-round-2"}, {Gate: "release-wave-2"}}
 	for _, r := range []report.Report{plan, apply} {
 		for _, unenforced := range [][]string{nil, {"minApprovals: 2"}} {
 			var out bytes.Buffer
-			(&Host{Stdout: &out}).summary(outcome{report: r, note: note.Input{Ask: note.Ask{Unenforced: unenforced}}}, ".chant/pr")
+			(&Host{Stdout: &out}).summary(outcome{report: r, note: note.Input{Ask: note.Ask{Unenforced: unenforced}, Asked: asked}}, ".chant/pr")
 			shut := len(unenforced) > 0
 			if has := strings.Contains(out.String(), "chant approve"); has == shut || shut && !strings.Contains(out.String(), "this version does not enforce: minApprovals: 2") {
 				t.Errorf("%s, with %v not enforced:\n%s", r.Stage, unenforced, &out)

@@ -11,13 +11,13 @@ import (
 
 	"github.com/riverqueue/river"
 
+	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/rules/unread"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/sql/store"
-	"github.com/chant-bot/chant/app/facts"
 )
 
 // defaultReadLag is how long the forge is asked again for something that a webhook has announced.

@@ -149,11 +149,11 @@ var coverage = []mutant{
 		old: "if len(p.SideEffects) > 0 {", new: "if false {", killers: "./engine/cover",
 	},
 	{
-		name: "numbers the digest rounds are dropped", function: "otherEffects",
+		name: "numbers the digest rounds are dropped", function: "otherShownEffects",
 		old: "exact || reason != \"\"", new: "exact", killers: "./engine/cover",
 	},
 	{
-		name: "clause 5: approved though it failed to plan", function: "otherEffects",
+		name: "clause 5: approved though it failed to plan", function: "otherShownEffects",
 		old: "if then.Member.Status != changeset.Planned {", new: "if false {", killers: "./engine/cover",
 	},
 	{

@@ -15,7 +15,7 @@ var overlapping = []mutant{
 	{name: "any list is a set", function: "coversAsSet", old: "countUnknown(now.unknown) >= countUnknown(v.unknown) ||", new: "", killers: "./engine/cover"},
 	{name: "unsorted strings are a set", function: "coversAsSet", old: "|| !mayBeSet(now)", new: "", killers: "./engine/cover"},
 	{name: "one approved element covers two", function: "matchAll", old: "!owned || assign(other, tried)", new: "!owned || other >= 0", killers: "./engine/cover"},
-	{name: "outputs are not compared", function: "otherEffects", old: "uncoveredOutput(approved, now),", new: "", killers: "./engine/cover"},
+	{name: "outputs are not compared", function: "otherShownEffects", old: "uncoveredOutput(approved, now),", new: "", killers: "./engine/cover"},
 	{name: "downloads are not compared", function: "otherDownload", old: " && a.Content == d.Content", new: "", killers: "./engine/cover"},
 	{name: "an old approval of other code approves unpinned modules", function: "downloads", old: "terraform.OnlyPinned(now.downloads())", new: "now.downloads()", killers: "./engine/cover"},
 	{name: "the hash leaves out the evidence", function: "Hash", old: `if sources == "" || len(s.Evidence) == 0 {`, new: "if true {", killers: "./engine/cover"},

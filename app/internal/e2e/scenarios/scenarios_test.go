@@ -69,6 +69,10 @@ var scenarios = []scenario{
 		w.pushed(p)
 		w.status(p, "chant/plan", "pending", "waits for approval")
 		line := w.line(p, "prod", "pr-1")
+		current := refused(line)
+		if w.host != "server" { // only the note has the plan
+			current = refused("The note has the line for the current plan.")
+		}
 		quotedNote := w.write("alice", p, "<!-- chant-pr:other -->\n"+line)
 		w.say(p, []remark{
 			{"reader", line, refused("write permission")},
@@ -77,10 +81,10 @@ var scenarios = []scenario{
 			{"bob", line, refused("wrote part of this change")},
 			{"alice", line, refused("approving review")},
 			{"alice", earlier, earlierPlan[w.host]},
-			{"alice", "chant approve", refused(line)},
-			{"alice", strings.Replace(line, "pr-1", "pr-9", 1), refused(line)},
-			{"alice", planFlag.ReplaceAllString(line, "--plan "+otherHash), refused(line)},
-			{"alice", sourcesFlag.ReplaceAllString(line, "--sources "+otherHash), refused(line)},
+			{"alice", "chant approve", current},
+			{"alice", strings.Replace(line, "pr-1", "pr-9", 1), current},
+			{"alice", planFlag.ReplaceAllString(line, "--plan "+otherHash), current},
+			{"alice", sourcesFlag.ReplaceAllString(line, "--sources "+otherHash), current},
 			{"alice", "> " + line, refused("Not run")},
 			{"alice", "chant revoke pr-1 pr-aply", refused("no such gate")},
 			{"alice", "chant unlock", refused("administrators")},
@@ -116,7 +120,7 @@ var scenarios = []scenario{
 		line := w.line(second, "prod", "green-")
 		w.status(second, "chant/apply", "pending", "1 of 1 root not covered")
 		w.status(first, "chant/apply", "pending", "waits for another change in b")
-		w.noted(first, "prod", "**Inherited from #2**, and approved with this plan")
+		w.noted(first, "prod", "**Inherited from #2 (not approved)**, and approved with this plan")
 		w.noted(second, "prod", "Needs 1 from anyone")
 		w.holds("a", "first")
 
