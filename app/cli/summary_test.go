@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/report"
@@ -24,7 +25,7 @@ func TestNoLineToApproveIsPrintedWhereNobodyCanApprove(t *testing.T) {
 	apply := report.Report{Stage: report.Apply, Status: report.Waiting, Message: report.NotEnforcedMessage([]string{"minApprovals: 2"}),
 		Rounds: []report.Round{{Round: 2, Op: "green-1", Gate: "pr-apply-round-2", Digest: d, Status: report.WaveWaiting}},
 		Waves:  []report.Wave{{Wave: 2, Op: "green-1", Gate: "release-wave-2", Digest: d, Status: report.WaveWaiting}}}
-	asked := []note.Asked{{Gate: "pr-apply-round-2"}, {Gate: "release-wave-2"}}
+	asked := []note.Asked{{Gate: "pr-apply-round-2", Document: &changeset.Document{}}, {Gate: "release-wave-2", Document: &changeset.Document{}}}
 	for _, r := range []report.Report{plan, apply} {
 		for _, unenforced := range [][]string{nil, {"minApprovals: 2"}} {
 			var out bytes.Buffer
