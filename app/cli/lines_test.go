@@ -191,7 +191,7 @@ func TestACommentIsForTheSourcesThatItNames(t *testing.T) {
 		t.Fatalf("the note still has %q", current)
 	}
 	w.approveAs(Failed, w.account("alice"), strings.TrimPrefix(first, "chant approve ")+w.flags)
-	w.said(current)
+	w.said("approve it with the line in the note")
 
 	w.say("alice", p, sourcesFlag.ReplaceAllString(current, "")) // takes the hash from the note
 	w.commentJob(p, "", "")
