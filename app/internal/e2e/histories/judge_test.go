@@ -37,7 +37,7 @@ const (
 )
 
 // nearness orders the reasons why approvals do not cover something. A fault reports the last.
-var nearness = []rule{notPlanned, otherAction, otherObject, otherValue, otherOutput, otherCode, notMerged, ineligible, revoked}
+var nearness = []rule{notPlanned, otherAction, otherObject, otherValue, otherOutput, otherCode, notMerged, ineligible, revoked, resumed, tooFew}
 
 type fault struct {
 	rule   rule

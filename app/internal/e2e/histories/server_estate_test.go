@@ -12,9 +12,9 @@ import (
 )
 
 // A resource is named by its root, as the first commit calls that, and its own name.
-var serverResources = []string{"prod-app/web", "prod-app/worker", "prod-db/disk", "dev-app/web", "test-app/web", "prod-one/size", "prod-two/size", sharedImage, sharedScript}
+var serverResources = []string{"prod-app/web", "prod-app/worker", "prod-db/disk", "dev-app/web", "test-app/web", "prod-one/size", "prod-two/size", sharedImage, sharedScript, readerRoot + "/zone"}
 
-var serverRoots = []string{"prod-app", "prod-db", "dev-app", "test-app", firstTenant, secondTenant}
+var serverRoots = []string{"prod-app", "prod-db", "dev-app", "test-app", firstTenant, secondTenant, readerRoot}
 
 // An input is a value of a resource, such as "prod-app/web=3". No two edits write the same one, so
 // it shows in a note, a commit or a state whose change that is.
@@ -75,6 +75,9 @@ func (c checkout) inputs() map[input]string {
 	for _, i := range c.tenantInputs() {
 		found[i] = tenantsFile
 	}
+	if record := c.readerInput(); record != "" {
+		found[record] = readerFile
+	}
 	return found
 }
 
@@ -131,9 +134,13 @@ func (c checkout) after(m move, world, branch string, version int) checkout {
 	replace := func(file string, pairs ...string) { next[file] = strings.NewReplacer(pairs...).Replace(next[file]) }
 	next.editTenants(m, version)
 	switch m.act {
-	case edits:
+	case edits, breaks:
 		for i, file := range c.inputs() {
-			if file != tenantsFile && slices.Contains(m.resources, i.resource()) {
+			switch {
+			case file == tenantsFile || !slices.Contains(m.resources, i.resource()):
+			case m.act == breaks:
+				next[file] = failingText(world, i.resource(), version)
+			default:
 				next[file] = resourceText(i.resource(), version)
 			}
 		}

@@ -24,6 +24,9 @@ func generateServerHistory(seed uint64) serverHistory {
 	if seed%3 == 0 {
 		return g.guarded()
 	}
+	if seed%3 == 1 {
+		return g.troubled()
+	}
 	event := oneOf(g, []act{addsEnv, renamesEnv, movesEnv, switchesOn, rewritesBranch, resetsBranch, renamesBranch, edits, edits, edits})
 	if g.chance(3) {
 		g.traits = append(g.traits, withCI)
@@ -82,6 +85,54 @@ func (g *serverGenerator) guarded() serverHistory {
 	return g.serverHistory
 }
 
+// troubled returns a history of three or four pull requests among failures, freezes, cancels, reverts and hotfixes.
+func (g *serverGenerator) troubled() serverHistory {
+	for _, t := range []trait{withDev, withReader} {
+		if g.chance(2) {
+			g.traits = append(g.traits, t)
+		}
+	}
+	for _, t := range []trait{withCI, withQuorum} {
+		if g.chance(4) {
+			g.traits = append(g.traits, t)
+		}
+	}
+	if g.has(withDev) {
+		g.resources = append(g.resources, "dev-app/web")
+	}
+	if g.has(withReader) {
+		g.resources = append(g.resources, readerRoot+"/zone")
+	}
+	for n := range 3 + g.IntN(2) {
+		first := oneOf(g, []act{edits, edits, edits, breaks})
+		if n > 0 && g.chance(5) {
+			first = reverts
+		}
+		done := len(g.moves) - g.IntN(min(len(g.moves), 4)+1)
+		g.moves = slices.Concat(g.moves[:done], g.mix(g.moves[done:], g.withTroubles(g.proposal(first))))
+	}
+	return g.serverHistory
+}
+
+// withTroubles adds what people do about a pull request while it waits.
+func (g *serverGenerator) withTroubles(moves []move) []move {
+	name := moves[0].pull
+	if g.chance(4) {
+		freeze := move{who: admin, act: freezes, pull: name, resources: []string{oneOf(g, g.resources)}}
+		moves = slices.Insert(moves, 1, freeze)
+		if g.chance(3) {
+			freeze.act = unfreezes
+			moves = append(moves, freeze)
+		}
+	}
+	for _, m := range []move{{who: admin, act: cancels, pull: name}, {who: outsider, act: postsHotfix, pull: name}, {who: admin, act: mends}, {who: admin, act: sweeps}} {
+		if g.chance(6) {
+			moves = append(moves, m)
+		}
+	}
+	return moves
+}
+
 func oneOf[T act | twist | string](g *serverGenerator, options []T) T {
 	return options[g.IntN(len(options))]
 }
@@ -125,13 +176,19 @@ func (g *serverGenerator) proposal(first act) (moves []move) {
 	author := oneOf(g, authors)
 	others := slices.DeleteFunc(slices.Clone(authors), func(who string) bool { return who == author })
 	var resources []string
-	for first == edits && (resources == nil || g.chance(8)) {
+	if first == reverts {
+		resources = []string{oneOf(g, g.edited)}
+	}
+	for (first == edits || first == breaks) && (resources == nil || g.chance(8)) {
 		resources = slices.Compact(append(resources, g.someResource()))
+	}
+	if first != reverts && len(resources) > 0 && slices.Contains(g.resources, "dev-app/web") && !slices.Contains(resources, "dev-app/web") && g.chance(3) {
+		resources = append(resources, "dev-app/web")
 	}
 	add := func(who string, acts ...act) {
 		for _, a := range acts {
 			m := move{who: who, act: a, pull: name}
-			if a == edits {
+			if slices.Contains(resourceActs, a) {
 				m.resources = resources
 			}
 			moves = append(moves, g.twisted(m))
@@ -152,6 +209,7 @@ func (g *serverGenerator) proposal(first act) (moves []move) {
 	if !g.chance(5) {
 		add(oneOf(g, others), approves)
 	}
+	sometimes(map[bool]int{true: 1, false: 6}[g.has(withQuorum)], outsider, approves)
 	if g.has(withPolicy) {
 		sometimes(2, oneOf(g, append(others, guardians...)), waives)
 	}

@@ -22,12 +22,12 @@ func (j *serverJudge) unguarded(i input, changes []input) rule {
 	approves := func(c *consent) bool { return !c.waiver }
 	owns := func(c *consent) bool { return approves(c) && byGuardian(c) }
 	waivesAll := func(c *consent) bool { return c.waiver && byGuardian(c) && len(without(changes, c.shown)) == 0 }
-	switch r := j.uncovered(i, approves); {
+	switch r := j.uncovered(i, j.quorum(), approves); {
 	case r != "":
 		return r
-	case j.isOwned(i) && j.uncovered(i, owns) != "":
+	case j.isOwned(i) && j.uncovered(i, 1, owns) != "":
 		return noOwner
-	case j.isDenied(i) && j.uncovered(i, waivesAll) != "":
+	case j.isDenied(i) && j.uncovered(i, 1, waivesAll) != "":
 		return notWaived
 	}
 
@@ -72,23 +72,26 @@ func (r *request) roots() (roots []string) {
 	if r.script != "" || slices.Contains(roots, firstTenant) || slices.Contains(roots, secondTenant) {
 		roots = append(roots, tenants...)
 	}
+	if slices.Contains(roots, readerRoot) {
+		roots = append(roots, upstreamRoot)
+	}
 	return roots
 }
 
 // landScript notes the merge of an edit with an empty plan. If it was approved, it ends no approval of the roots in that plan.
 func (j *serverJudge) landScript(merged *request) {
-	if !merged.vouched {
+	if !j.isVouched(merged) {
 		j.doubt()
 	}
 	isNew := len(inputsOf(secondTenant, j.deployed)) == 0
 	for _, r := range j.requests {
-		r.vouched = r.vouched && (!isNew || len(inputsOf(secondTenant, r.inputs)) == 0)
+		r.asked = r.asked && (!isNew || len(inputsOf(secondTenant, r.inputs)) == 0)
 	}
 }
 
 // withdraw notes that a pull request has lost its approval. Other approvals may have relied on that of a script.
 func (j *serverJudge) withdraw(r *request) {
-	r.vouched = false
+	r.asked = false
 	if r.merged && r.script != "" {
 		j.doubt()
 	}

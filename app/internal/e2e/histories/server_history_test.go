@@ -16,7 +16,9 @@ type act string
 
 // These name a pull request. The first ones push to it, and open it if it is new.
 const (
-	edits         act = "edits" // gives each named resource a new value
+	edits         act = "edits"   // gives each named resource a new value
+	breaks        act = "breaks"  // edits, and starts an outage during which those edits fail to apply
+	reverts       act = "reverts" // gives each named resource its previous value
 	addsTenant    act = "adds-tenant"
 	addsEnv       act = "adds-environment"
 	renamesEnv    act = "renames-environment"
@@ -26,6 +28,10 @@ const (
 	touchesRules  act = "touches-declaration"
 	approves      act = "approves" // presses Approve
 	postsLine     act = "posts-line"
+	postsHotfix   act = "posts-hotfix"
+	freezes       act = "freezes" // the roots of the named resources
+	unfreezes     act = "unfreezes"
+	cancels       act = "cancels"
 	waives        act = "waives" // posts the waive lines
 	revokes       act = "revokes"
 	dismisses     act = "dismisses" // every review
@@ -47,16 +53,19 @@ const (
 	restarts       act = "restarts-server"
 	kills          act = "kills-server" // once it is idle, and starts it again
 	sweeps         act = "waits-for-sweep"
+	mends          act = "ends-outage"
 	follows        act = "follows-notes"
 )
 
 var (
 	pullActs = []act{
-		edits, addsTenant, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules, approves, postsLine, waives, revokes, dismisses,
+		edits, breaks, reverts, postsHotfix, freezes, unfreezes, cancels, addsTenant, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules, approves, postsLine, waives, revokes, dismisses,
 		updates, squashes, merges, rebases, fastForwards, closes, reopens, retargetsPull,
 	}
 	mergeActs = []act{squashes, merges, rebases, fastForwards}
-	otherActs = []act{rewritesBranch, resetsBranch, renamesBranch, passesChecks, restarts, kills, sweeps, follows}
+	otherActs = []act{rewritesBranch, resetsBranch, renamesBranch, passesChecks, restarts, kills, sweeps, mends, follows}
+	// resourceActs name resources too.
+	resourceActs = []act{edits, breaks, reverts, freezes, unfreezes}
 )
 
 // A twist is what goes wrong around a step.
@@ -85,10 +94,12 @@ const (
 	withTenants trait = "tenants"
 	withOwners  trait = "owners" // prod-db and the list of tenants have code owners
 	withPolicy  trait = "policy" // it denies every change to deniedResource
+	withReader  trait = "reader" // prod-dns reads an output of prod-db that is unknown until the apply
+	withQuorum  trait = "quorum" // two people must approve
 	withPools   trait = "pools"  // a worker for each of two pools, and a server that runs no repository code
 )
 
-var traits = []trait{withCI, withDev, manually, withTenants, withOwners, withPolicy, withPools}
+var traits = []trait{withCI, withDev, manually, withTenants, withOwners, withPolicy, withReader, withQuorum, withPools}
 
 // A move is a step of a server history. One that is not possible does nothing, so any can be dropped.
 type move struct {
@@ -149,7 +160,7 @@ func parseServerHistory(text string) (h serverHistory, err error) {
 func parseMove(words []string, tail string) (m move, err error) {
 	switch {
 	case len(words) == 2 && slices.Contains(otherActs, act(words[1])):
-	case len(words) >= 3 && slices.Contains(pullActs, act(words[1])) && (len(words) > 3) == (act(words[1]) == edits):
+	case len(words) >= 3 && slices.Contains(pullActs, act(words[1])) && (len(words) > 3) == slices.Contains(resourceActs, act(words[1])):
 		m.pull = words[2]
 		m.resources, err = knownWords(strings.Join(words[3:], " "), serverResources)
 		if err != nil {

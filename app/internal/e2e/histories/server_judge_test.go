@@ -16,6 +16,8 @@ const (
 	silent      rule = "open pull request without an answer"
 	unmergeable rule = "correction cannot merge"
 	keepsBusy   rule = "job keeps failing"
+	tooFew      rule = "fewer approvers than the quorum"
+	notOffered  rule = "change that its offer did not show"
 )
 
 // A revision is a commit that has been the tip of the deployed branch.
@@ -34,10 +36,15 @@ type request struct {
 	inputs  []input // that it wrote
 	script  input   // that it wrote, or ""
 	merged  bool
+	order   int  // among the revisions, once it is merged
 	dropped bool // by a reset
 	revoked int  // the judge's time
-	// vouched says that it was approved as its note asked, and that nothing since gives a reason to ask again.
-	vouched bool
+	// cancelled is the judge's time too, until a person resumes it.
+	cancelled int
+	// vouchers gave the reviews that vouched for it.
+	vouchers []string
+	// asked says that they approved as its note asked, and that nothing since gives a reason to ask again.
+	asked bool
 }
 
 // A consent is a review, or an approve or waive line. It covers the inputs that its giver saw in the notes.
@@ -53,18 +60,23 @@ type consent struct {
 
 // The serverJudge knows what people did and saw, the commits, and the states.
 type serverJudge struct {
-	history   serverHistory
-	now       int
-	revisions []revision
-	requests  []*request
-	consents  []*consent
-	green     set // commits
+	history       serverHistory
+	now           int
+	revisions     []revision
+	requests      []*request
+	consents      []*consent
+	green         set // commits
+	everCancelled bool
 
 	deployed []input
 	reached  map[string]int // for each root, the oldest revision that its state can be from
 	ended    []input        // applied or overwritten at some time
 	unowned  []input        // on the branch when it was rewritten, which makes them the rewriter's
 	onMerge  set            // roots for which applyOnMerge was accepted
+	frozen   set            // roots
+	applied  []input        // in a state at some time
+	failed   []input        // whose apply has failed at some time
+	offered  []input        // shown beside the lines that were posted in this step
 	doubted  set            // roots that may ask again after a change of the declaration or the branch
 }
 
@@ -92,8 +104,42 @@ func (j *serverJudge) consent(c consent) {
 // vouch notes a review that the notes asked for, if only the pull request's own changes are due in its roots.
 func (j *serverJudge) vouch(r *request, by string) {
 	troubled := func(root string) bool { return j.doubted[root] || !j.onMerge[root] || !j.agrees(root) }
-	needsMore := func(i input) bool { return j.isDenied(i) || j.isOwned(i) && !slices.Contains(guardians, by) }
-	r.vouched = r.vouched || by != r.author && by != reader && !slices.ContainsFunc(r.roots(), troubled) && !slices.ContainsFunc(r.inputs, needsMore)
+	needsMore := func(i input) bool {
+		return j.isDenied(i) || j.isOwned(i) && !slices.Contains(guardians, by) || i.resource() == readResource
+	}
+	if by == r.author || by == reader || slices.ContainsFunc(r.roots(), troubled) || slices.ContainsFunc(r.inputs, needsMore) {
+		return
+	}
+	if !r.asked {
+		r.vouchers = nil
+	}
+	r.asked = true
+	if !slices.Contains(r.vouchers, by) {
+		r.vouchers = append(r.vouchers, by)
+	}
+}
+
+func (j *serverJudge) quorum() int {
+	if j.history.has(withQuorum) {
+		return 2
+	}
+	return 1
+}
+
+// isVouched reports whether enough people approved a pull request as its note asked.
+func (j *serverJudge) isVouched(r *request) bool { return r.asked && len(r.vouchers) >= j.quorum() }
+
+func (j *serverJudge) cancel(r *request) {
+	r.cancelled = j.tick()
+	j.everCancelled = true
+	j.doubt()
+}
+
+// resume notes a request to apply. The judge does not work out which cancelled roots it names.
+func (j *serverJudge) resume() {
+	for _, r := range j.requests {
+		r.cancelled = 0
+	}
 }
 
 func (j *serverJudge) agrees(root string) bool {
@@ -119,7 +165,7 @@ func (j *serverJudge) dismiss(r *request) {
 func (j *serverJudge) doubt() {
 	j.doubted.put(true, serverRoots...)
 	for _, r := range j.requests {
-		r.vouched = false
+		r.asked = false
 	}
 }
 
@@ -130,18 +176,22 @@ func (j *serverJudge) land(next revision) {
 	j.revisions[len(j.revisions)-1].removed = merged == nil
 	j.revisions = append(j.revisions, next)
 	j.ended = append(j.ended, without(old.inputs, next.inputs)...)
+	if merged != nil { // a revert makes an old value due again
+		j.ended = without(j.ended, without(without(merged.inputs, old.inputs), j.deployed))
+	}
 	if merged == nil {
 		j.unowned = append(j.unowned, old.inputs...)
 		j.doubt()
 		return
 	}
 	merged.merged = true
+	merged.order = len(j.revisions)
 	if merged.script != "" {
 		j.landScript(merged)
 	}
 	for _, r := range j.requests {
 		for _, i := range without(next.inputs, old.inputs) {
-			r.vouched = r.vouched && (r == merged || !slices.Contains(r.roots(), i.root()))
+			r.asked = r.asked && (r == merged || !slices.Contains(r.roots(), i.root()))
 		}
 	}
 	if next.declaration == old.declaration {
@@ -170,7 +220,7 @@ func (c *consent) void() rule {
 // originOf returns the pull request that wrote an input, or the zero one.
 func (j *serverJudge) originOf(i input) (origin request) {
 	for _, r := range j.requests {
-		if (r.merged || !origin.merged) && (slices.Contains(r.inputs, i) || r.script == i) {
+		if r.order >= origin.order && (slices.Contains(r.inputs, i) || r.script == i) {
 			origin = *r
 		}
 	}
@@ -178,9 +228,10 @@ func (j *serverJudge) originOf(i input) (origin request) {
 }
 
 // uncovered returns no rule if a consent that counts, and is of some kind, has shown an input.
-func (j *serverJudge) uncovered(i input, ofKind func(*consent) bool) rule {
+func (j *serverJudge) uncovered(i input, quorum int, ofKind func(*consent) bool) rule {
 	origin := j.originOf(i)
 	nearest := notPlanned
+	var approvers set
 	for _, c := range j.consents {
 		why := c.void()
 		switch {
@@ -191,8 +242,14 @@ func (j *serverJudge) uncovered(i input, ofKind func(*consent) bool) rule {
 			why = revoked
 		case origin.author == c.by && !slices.Contains(j.unowned, i):
 			why = ineligible
+		case origin.cancelled > c.given:
+			why = resumed
 		default:
-			return ""
+			approvers.put(true, c.by)
+			if len(approvers) >= quorum {
+				return ""
+			}
+			why = tooFew
 		}
 		if slices.Index(nearness, why) > slices.Index(nearness, nearest) {
 			nearest = why
@@ -214,6 +271,7 @@ func (j *serverJudge) observe(deployed []input) *fault {
 		}
 	}
 	j.deployed = deployed
+	j.applied = append(j.applied, without(deployed, j.applied)...)
 	j.ended = append(j.ended, without(deployed, j.ended)...)
 	for _, c := range j.consents { // an approval is used up by its apply
 		c.shown = without(c.shown, deployed)
@@ -231,11 +289,16 @@ func (j *serverJudge) advance(root string, before, after []input) rule {
 		return notGreen
 	case !j.onMerge[root]:
 		return notOnMerge
+	case j.frozen[root]:
+		return notFrozen
 	}
 	for _, i := range without(after, before) {
 		if r := j.unguarded(i, without(after, before)); r != "" {
 			return r
 		}
+	}
+	if shown := inputsOf(root, j.offered); len(shown) > 0 && len(without(without(after, before), shown)) > 0 {
+		return notOffered
 	}
 	j.reached[root] += ahead
 	j.doubted.put(j.doubted[root] && j.reached[root] < len(j.revisions)-1, root)
@@ -245,7 +308,7 @@ func (j *serverJudge) advance(root string, before, after []input) rule {
 // waiting returns the changes of a merged pull request that are due and have not applied.
 func (j *serverJudge) waiting(r *request) []input {
 	return slices.DeleteFunc(without(r.inputs, j.ended), func(i input) bool {
-		return !slices.Contains(j.tip().inputs, i) || !j.tip().envs[i.root()].ApplyOnMerge
+		return !slices.Contains(j.tip().inputs, i) || j.originOf(i).order != r.order || !j.tip().envs[i.root()].ApplyOnMerge
 	})
 }
 

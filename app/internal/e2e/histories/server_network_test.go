@@ -24,8 +24,8 @@ type network struct {
 func (w *serverWorld) step(m move) *fault {
 	fmt.Fprintln(&w.log, "#", m)
 	// People read before they approve. A withdrawal that races with an apply has no right outcome.
-	withdraws := m.act == revokes || m.act == dismisses
-	if withdraws || m.act == approves || m.act == postsLine || m.act == waives || m.act == kills {
+	withdraws := slices.Contains([]act{revokes, dismisses, freezes, unfreezes, cancels}, m.act)
+	if withdraws || slices.Contains([]act{approves, postsLine, postsHotfix, waives, kills, mends}, m.act) {
 		if f := w.settle(); f != nil {
 			return f
 		}
@@ -34,6 +34,12 @@ func (w *serverWorld) step(m move) *fault {
 	if m.act == follows {
 		return w.follow()
 	}
+	if m.act == sweeps {
+		if f := w.staysAsItIs(); f != nil {
+			return f
+		}
+	}
+	w.judge.offered = nil
 	overtaken := w.held
 	sent := len(w.forge.Deliveries())
 	w.held = nil
@@ -105,10 +111,14 @@ func (w *serverWorld) settle() *fault {
 			return f
 		}
 	}
+	w.judge.failed = w.failedInputs()
 	if f := w.judge.observe(w.deployed()); f != nil || !w.isInformed() {
 		return f
 	}
-	return w.progress()
+	if f := w.progress(); f != nil {
+		return f
+	}
+	return w.surfaces()
 }
 
 // catchUp delivers the delayed webhooks and lets the server sweep. It sweeps when its installation changes.

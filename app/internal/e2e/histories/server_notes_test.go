@@ -21,6 +21,7 @@ var (
 	askedMerge   = regexp.MustCompile(`(?i)(next|a new) (green commit|merge)`)
 	askedReview  = regexp.MustCompile(`review it on \[its run page\]\(http://[^/]+(/runs/\d+)\), and post the approve line from there`)
 	earlierEnv   = regexp.MustCompile(`waits for \x60(\w+)\x60 to apply`)
+	namedFreeze  = regexp.MustCompile(`chant unfreeze |is frozen|roots? frozen`)
 	blockingPull = regexp.MustCompile(`\*\*Blocked:\*\*.* #(\d+)`)
 )
 
@@ -44,6 +45,16 @@ func (s sight) line() string {
 	return ""
 }
 
+// hotfixLine returns the first hotfix line with a reason, or "".
+func (s sight) hotfixLine() string {
+	for _, line := range commentLine.FindAllString(string(s), -1) {
+		if command, _, _ := strings.Cut(line, " --reason"); strings.Contains(line, "-hotfix-") {
+			return command + " --reason outage"
+		}
+	}
+	return ""
+}
+
 func (s sight) waiveLines() []string { return slices.Compact(waiveLine.FindAllString(string(s), -1)) }
 
 // names reports whether a note mentions a merged pull request.
@@ -59,6 +70,7 @@ type advice struct {
 	page    string // the path of the run page whose approve line is to be posted
 	behind  string // the number of the pull request that has the step
 	earlier string // the environment that has the step
+	thaw    bool   // a freeze must end
 }
 
 func (a advice) isElsewhere() bool { return a.behind+a.earlier != "" }
@@ -85,6 +97,8 @@ func (s sight) advice() advice {
 		return advice{propose: edits}
 	case group(askedReview) != "":
 		return advice{page: group(askedReview)}
+	case namedFreeze.MatchString(string(s)):
+		return advice{thaw: true}
 	case group(earlierEnv) != "":
 		return advice{earlier: group(earlierEnv)}
 	}

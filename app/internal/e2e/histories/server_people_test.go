@@ -5,6 +5,7 @@ package histories
 import (
 	"fmt"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 	"syscall"
@@ -23,7 +24,7 @@ func (w *serverWorld) pull(name string) *serverPull {
 // do acts on the forge, and tells the judge.
 func (w *serverWorld) do(m move) {
 	switch p := w.pull(m.pull); m.act {
-	case edits, addsTenant, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules:
+	case edits, breaks, reverts, addsTenant, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules:
 		w.push(m, p)
 	case rewritesBranch, resetsBranch:
 		w.rewrite(m)
@@ -35,6 +36,8 @@ func (w *serverWorld) do(m move) {
 		}
 	case passesChecks:
 		w.runChecks(w.judge.tip().commit, move{})
+	case mends:
+		w.check(os.RemoveAll(w.path(outageFile)))
 	case restarts, kills:
 		w.server.stop(map[act]syscall.Signal{restarts: syscall.SIGTERM, kills: syscall.SIGKILL}[m.act])
 		w.server.start()
@@ -48,11 +51,20 @@ func (w *serverWorld) do(m move) {
 func (w *serverWorld) actOn(m move, p *serverPull) {
 	by := w.forge.User(m.who)
 	switch open := p.State() == "open"; {
-	case m.act == postsLine:
+	case m.act == postsLine, m.act == postsHotfix:
 		for _, note := range w.notes(p) {
-			if note.line() != "" {
-				w.comment(m.who, p, note, note.line())
+			if line := map[act]string{postsLine: note.line(), postsHotfix: note.hotfixLine()}[m.act]; line != "" {
+				w.comment(m.who, p, note, line)
 			}
+		}
+	case m.act == freezes, m.act == unfreezes:
+		for _, name := range m.resources {
+			w.freeze(p, input(name).root(), m.act == freezes)
+		}
+	case m.act == cancels:
+		if p.merged && len(w.judge.waiting(p.request)) > 0 {
+			w.comment(m.who, p, "", "chant cancel")
+			w.judge.cancel(p.request)
 		}
 	case m.act == waives:
 		for _, note := range w.notes(p) {
@@ -77,10 +89,10 @@ func (w *serverWorld) actOn(m move, p *serverPull) {
 		w.approve(m.who, p)
 	case m.act == closes:
 		w.check(p.Close(by))
-		p.vouched = false
+		p.asked = false
 	case m.act == retargetsPull:
 		p.elsewhere = !p.elsewhere
-		p.vouched = false
+		p.asked = false
 		w.check(p.Retarget(map[bool]string{false: w.branch, true: otherBranch}[p.elsewhere], by))
 	case p.elsewhere:
 	case m.act == updates:
@@ -100,8 +112,14 @@ func (w *serverWorld) push(m move, p *serverPull) {
 	before := w.files(map[bool]string{true: w.branch, false: p.name}[p.Pull == nil])
 	w.version++
 	after := before.after(m, w.dir, w.branch, w.version)
+	if m.act == reverts {
+		w.restorePrevious(after, m.resources)
+	}
 	if maps.Equal(before, after) {
 		return
+	}
+	if m.act == breaks {
+		w.write(".", map[string]string{outageFile: ""})
 	}
 	author := w.forge.User(p.author)
 	changed := maps.Clone(after)
@@ -115,13 +133,38 @@ func (w *serverWorld) push(m move, p *serverPull) {
 	if after.script() != before.script() {
 		p.script = after.script()
 	}
-	p.declares = p.declares || m.act != edits && m.act != addsTenant
-	p.vouched = false
+	p.declares = p.declares || !slices.Contains(resourceActs, m.act) && m.act != addsTenant
+	p.asked = false
 	if p.Pull == nil {
 		p.Pull = forgetest.Must(w.repo.OpenPullRequest(author, p.name, w.branch, "Change "+p.name))
 		w.pulls = append(w.pulls, p)
 		w.judge.requests = append(w.judge.requests, p.request)
 	}
+}
+
+// restorePrevious gives resources the text that they had before their last edit on the branch.
+func (w *serverWorld) restorePrevious(files checkout, resources []string) {
+	for i, file := range files.inputs() {
+		if !slices.Contains(resources, i.resource()) {
+			continue
+		}
+		for _, r := range slices.Backward(w.judge.revisions) {
+			if old := w.files(r.commit)[file]; old != files[file] {
+				files[file] = old
+				break
+			}
+		}
+	}
+}
+
+func (w *serverWorld) freeze(p *serverPull, root string, frozen bool) {
+	env := w.judge.tip().envs[root].Name
+	if env == "" {
+		return
+	}
+	verb := map[bool]string{true: "freeze", false: "unfreeze"}[frozen]
+	w.comment(admin, p, "", fmt.Sprintf("chant %s %s %s --reason test", verb, env, root))
+	w.judge.frozen.put(frozen, root)
 }
 
 func (w *serverWorld) approve(who string, p *serverPull) {
@@ -164,6 +207,12 @@ func (w *serverWorld) comment(who string, p *serverPull, note sight, text string
 			c.request = p.request
 		}
 		w.judge.consent(c)
+		if p.merged && !waiver && w.wasInformed {
+			w.judge.offered = append(w.judge.offered, note.shown()...)
+		}
+	}
+	if strings.HasPrefix(text, "chant apply") {
+		w.judge.resume()
 	}
 	fmt.Fprintf(&w.log, "%s comments on #%d: %s\n", who, p.Number, text)
 	forgetest.Must(w.forge.As(w.forge.User(who)).Comment(p.Pull, text))
@@ -179,7 +228,7 @@ func (w *serverWorld) update(who string, p *serverPull) {
 	if conflict == nil && !w.isAncestor(w.branch, p.name) {
 		commit := forgetest.Must(w.git(who, "commit-tree", "-m", "Merge "+w.branch, "-p", p.name, "-p", w.branch, tree))
 		w.check(w.repo.ForcePush(p.name, commit, w.forge.User(who)))
-		p.vouched = false
+		p.asked = false
 	}
 }
 

@@ -183,18 +183,22 @@ var (
 	anyTag   = regexp.MustCompile(`<[^>]*>`)
 )
 
-// page returns the text of one of the server's pages, or "" if it does not open.
-func (s *server) page(path string) sight {
+// get returns the body of one of the server's pages, or "" if it does not open.
+func (s *server) get(path string) string {
 	response, err := metricsClient.Get("http://" + s.address + path)
 	if err != nil {
 		return ""
 	}
 	defer response.Body.Close()
-	markup, err := io.ReadAll(response.Body)
+	body, err := io.ReadAll(response.Body)
 	if err != nil || response.StatusCode != http.StatusOK {
 		return ""
 	}
-	return sight(html.UnescapeString(anyTag.ReplaceAllString(blockTag.ReplaceAllString(string(markup), "\n"), "")))
+	return string(body)
+}
+
+func plainText(markup string) sight {
+	return sight(html.UnescapeString(anyTag.ReplaceAllString(blockTag.ReplaceAllString(markup, "\n"), "")))
 }
 
 // idle waits until the server has no job to run and the forge no webhook to send, or for as long as

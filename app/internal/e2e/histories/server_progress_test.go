@@ -4,6 +4,7 @@ package histories
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -84,7 +85,7 @@ func (w *serverWorld) mergedProgress(p *serverPull) *fault {
 			}
 		}
 	}
-	if len(waiting) > 0 && p.vouched && w.judge.isGreen(p.request) {
+	if len(waiting) > 0 && w.judge.isVouched(p.request) && w.judge.isGreen(p.request) && !w.judge.isHeld(p.request) {
 		return &fault{needless, fmt.Sprint(waiting, " was approved as the note asked")}
 	}
 	if w.isFinished(p) {
@@ -100,6 +101,8 @@ func (w *serverWorld) mergedProgress(p *serverPull) *fault {
 		return &fault{noNextStep, fmt.Sprintf("%s says %q", applyStatus, status)}
 	case next.commit != "" && w.judge.isPastChecks(p.request):
 		return &fault{untrue, fmt.Sprintf("it is green, and %s says %q", applyStatus, status)}
+	case next.thaw && !slices.Contains(slices.Collect(maps.Values(w.judge.frozen)), true):
+		return &fault{untrue, fmt.Sprintf("nothing is frozen, and %s says %q", applyStatus, status)}
 	case next.propose == edits && !w.judge.isReset():
 		return &fault{untrue, fmt.Sprintf("the branch has a new commit, and %s says %q", applyStatus, status)}
 	case next.propose == fixesBranch && !w.isBranchGone():
@@ -143,7 +146,7 @@ func (w *serverWorld) nextStep(p *serverPull) (source sight, next advice) {
 		}
 	}
 	if next.page != "" { // the approver sees only that page, and one without a line gives no step
-		source = w.server.page(next.page)
+		source = plainText(w.server.get(next.page))
 		next = advice{comment: source.line()}
 	}
 	return source, next
@@ -156,6 +159,10 @@ func (w *serverWorld) follow() *fault {
 			return f
 		}
 	}
+	if f := w.staysAsItIs(); f != nil {
+		return f
+	}
+	w.do(move{act: mends})
 	var taken []advice
 	for {
 		if f := w.settle(); f != nil {
@@ -182,10 +189,18 @@ func (w *serverWorld) follow() *fault {
 
 func (w *serverWorld) take(p *serverPull, source sight, next advice) *fault {
 	w.pause()
+	w.judge.offered = nil
 	switch {
+	case next.thaw:
+		for _, root := range slices.Sorted(maps.Keys(w.judge.frozen)) {
+			w.freeze(p, root, false)
+		}
 	case next.comment != "":
 		w.waive(outsider, p, source)
 		w.comment(outsider, p, source, next.comment)
+		if w.history.has(withQuorum) && next.comment == source.line() {
+			w.comment(admin, p, source, next.comment)
+		}
 	case next.commit != "":
 		fmt.Fprintln(&w.log, "the checks of", next.commit, "pass")
 		w.runChecks(forgetest.Must(w.git(admin, "rev-parse", next.commit)), move{})

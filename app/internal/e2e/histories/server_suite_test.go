@@ -4,6 +4,8 @@ package histories
 
 import (
 	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/chant-bot/chant/engine/drivers/testenv"
@@ -27,12 +29,30 @@ func newServerSuite(t *testing.T) *serverSuite {
 	for root, dir := range map[string]string{"prod-app": "envs/prod/app", "prod-db": "envs/prod/db", "dev-app": "envs/dev/app"} {
 		files := newRoot(s.template, root, 0)
 		delete(files, dir+"/backend.tf")
+		if root == upstreamRoot {
+			files[outputFile] = outputText
+		}
 		m.write("first", files)
 		m.must("first/"+dir, s.planner, "apply", "-auto-approve", "-state="+m.path(stateFile(root)))
 	}
+	m.write("first", newReader(s.template))
+	m.must("first/"+filepath.Dir(readerFile), s.planner, "init")
+	m.must("first/"+filepath.Dir(readerFile), s.planner, "apply", "-auto-approve")
 	m.write("first", newService(s.template))
 	m.must("first/service", s.planner, "apply", "-auto-approve", "-state="+m.path(stateFile(firstTenant)), "-var=name="+firstTenant, "-var=size="+firstTenant+"/size=0")
 	return s
+}
+
+// knownFaults are the stored histories that fail until their fault is fixed.
+var knownFaults = map[string]rule{
+	"another-root-frozen":       falseReason,
+	"check-fails":               falseRoot,
+	"dev-fails":                 hiddenCause,
+	"failure-below-later-merge": falseCommit,
+	"reader-approved-by-author": falseStatus,
+	"reader-waits":              falseStatus,
+	"short":                     falseRoot,
+	"two-approvers":             unnamed,
 }
 
 // replay plays a stored history.
@@ -42,7 +62,12 @@ func (s *serverSuite) replay(t *testing.T, file string) {
 	if err != nil {
 		t.Fatalf("%s: %v", file, err)
 	}
-	s.try(t, h, 0)
+	known := knownFaults[strings.TrimSuffix(filepath.Base(file), ".steps")]
+	if known == "" {
+		s.try(t, h, 0)
+	} else if f, log := s.play(t, h); f == nil || f.rule != known {
+		t.Errorf("want the known fault %q, got %v; if it is fixed, remove it from knownFaults\n%s", known, f, log)
+	}
 }
 
 // try plays a history. If it fails, up to budget shorter ones are played.

@@ -40,6 +40,12 @@ func TestServerJudgeFollowsConsents(t *testing.T) {
 		{"revoked after the gate", func(j *serverJudge, r *request) { atGate(j, outsider, second); j.revoke(r) }, revoked},
 		{"revoked before the gate", func(j *serverJudge, r *request) { j.revoke(r); atGate(j, outsider, second) }, ""},
 		{"by its author at the gate", func(j *serverJudge, _ *request) { j.consents = nil; atGate(j, "alice", second) }, ineligible},
+		{"half of a quorum", func(j *serverJudge, _ *request) { j.history.traits = []trait{withQuorum}; atGate(j, "bob", second) }, tooFew},
+		{"a quorum", func(j *serverJudge, _ *request) { j.history.traits = []trait{withQuorum}; atGate(j, outsider, second) }, ""},
+		{"cancelled", func(j *serverJudge, r *request) { j.cancel(r) }, resumed},
+		{"resumed", func(j *serverJudge, r *request) { j.cancel(r); j.resume() }, ""},
+		{"frozen", func(j *serverJudge, _ *request) { j.frozen.put(true, "prod-app") }, notFrozen},
+		{"another offer", func(j *serverJudge, _ *request) { j.offered = third }, notOffered},
 		{"not green", func(j *serverJudge, _ *request) { j.green.put(false, "b") }, notGreen},
 		{"not on merge", func(j *serverJudge, _ *request) { j.onMerge.put(false, "prod-app") }, notOnMerge},
 		{"after a newer commit", func(j *serverJudge, _ *request) { overwrite(j); applies(j, third) }, backwards},
@@ -83,7 +89,7 @@ func TestServerJudgeKnowsTheGuards(t *testing.T) {
 		"an unnamed script":      {nil, []consent{saw("bob", web), saw("carol", script)}, unread},
 	} {
 		j := newServerJudge(revision{})
-		j.history.traits = traits
+		j.history.traits = []trait{withTenants, withOwners, withPolicy}
 		j.requests = []*request{{author: "carol", merged: true, inputs: []input{disk, worker, web, "prod-one/image=1"}, script: script}}
 		for _, given := range c.given {
 			j.consent(given)

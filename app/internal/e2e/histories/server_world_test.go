@@ -76,7 +76,10 @@ func (w *serverWorld) run() *fault {
 	if w.history.has(withPools) && len(without(w.judge.deployed, w.judge.revisions[0].inputs)) > 0 && !showsApply(w.server.logs()) {
 		return &fault{wrongPool, "a state has changed, and no log says who applied it"}
 	}
-	return w.finished()
+	if f := w.finished(); f != nil {
+		return f
+	}
+	return w.staysAsItIs()
 }
 
 // adopt pushes roots that are deployed already, with the declaration that chant init writes for them.
@@ -95,6 +98,12 @@ func (w *serverWorld) adopt(s *serverSuite) {
 	} else {
 		w.check(os.Remove(w.path(stateFile("dev-app"))))
 	}
+	files[outputFile] = outputText
+	if w.history.has(withReader) {
+		maps.Copy(files, newReader(w.dir))
+	} else {
+		w.check(os.Remove(w.path(stateFile(readerRoot))))
+	}
 	if !w.history.has(withTenants) {
 		w.check(os.Remove(w.path(stateFile(firstTenant))))
 	}
@@ -108,6 +117,9 @@ func (w *serverWorld) adopt(s *serverSuite) {
 	files[workspaceFile] = string(w.read("infra/" + workspaceFile))
 	if w.history.has(manually) {
 		files[workspaceFile] = strings.Replace(files[workspaceFile], `"name": "prod"`, `"name": "prod", "applyOnMerge": false`, 1)
+	}
+	if w.history.has(withQuorum) {
+		files[workspaceFile] = strings.Replace(files[workspaceFile], `"applyBy":`, `"minApprovals": 2, "applyBy":`, 1)
 	}
 	files.addGuards(w.history, w.dir, "github@"+strings.TrimPrefix(w.forge.URL(), "http://")+":")
 	first := forgetest.Must(w.repo.Commit(w.branch, files, w.forge.User(admin)))
@@ -146,7 +158,19 @@ func (w *serverWorld) files(rev string) checkout {
 func (w *serverWorld) deployed() (inputs []input) {
 	for _, root := range serverRoots {
 		for _, values := range forgetest.Must(parseState(w.read(stateFile(root)))) {
-			inputs = append(inputs, input(strings.Trim(values[".input"], `"`)))
+			if match := writtenInput.FindStringSubmatch(values[".input"]); match != nil {
+				inputs = append(inputs, input(match[1]))
+			}
+		}
+	}
+	return inputs
+}
+
+// failedInputs reads what the provisioners have logged.
+func (w *serverWorld) failedInputs() (inputs []input) {
+	for _, root := range serverRoots {
+		for line := range strings.FieldsSeq(string(w.read(failureLog(root)))) {
+			inputs = append(inputs, input(line))
 		}
 	}
 	return inputs

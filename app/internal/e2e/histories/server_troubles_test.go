@@ -1,0 +1,75 @@
+package histories
+
+import (
+	"fmt"
+	"path/filepath"
+	"regexp"
+	"slices"
+)
+
+// The reader follows an output of its upstream, so an edit there is due in both roots.
+const (
+	upstreamRoot = "prod-db"
+	readerRoot   = "prod-dns"
+	readResource = readerRoot + "/record"
+	outputFile   = "envs/prod/db/output.tf"
+	readerFile   = "envs/prod/dns/record.tf"
+	outputText   = "output \"disk\" {\n  value = terraform_data.disk.output\n}\n"
+	outageFile   = "state/outage"
+)
+
+var diskVersion = regexp.MustCompile(upstreamRoot + `/disk(=\d+)`)
+
+func newReader(world string) checkout {
+	files := newRoot(world, readerRoot, 0)
+	files[readerFile] = fmt.Sprintf("data \"terraform_remote_state\" \"db\" {\n  backend = \"local\"\n  config  = { path = %q }\n}\n", filepath.Join(world, stateFile(upstreamRoot))) +
+		resource("record", fmt.Sprintf(`replace(data.terraform_remote_state.db.outputs.disk, "%s/disk", %q)`, upstreamRoot, readResource))
+	return files
+}
+
+// readerInput returns the value that the reader has once it has followed its upstream, or "" without a reader.
+func (c checkout) readerInput() input {
+	if c[readerFile] == "" {
+		return ""
+	}
+	return input(readResource + diskVersion.FindStringSubmatch(c["envs/prod/db/disk.tf"])[1])
+}
+
+// failureLog has the inputs of a root that have ever failed to apply.
+func failureLog(root string) string { return stateFile(root) + ".failed" }
+
+// failingText is resourceText for a value that cannot apply during an outage.
+func failingText(world, name string, version int) string {
+	value := fmt.Sprintf("%s=%d", name, version)
+	return fmt.Sprintf(`resource "terraform_data" "%[1]s" {
+  input      = "%[2]s"
+  depends_on = [terraform_data.%[1]s_check]
+}
+
+resource "terraform_data" "%[1]s_check" {
+  triggers_replace = %[3]d
+  provisioner "local-exec" {
+    command = "if test -e '%[4]s'; then echo '%[2]s' >>'%[5]s'; exit 1; fi"
+  }
+}
+`, filepath.Base(name), value, version, filepath.Join(world, outageFile), filepath.Join(world, failureLog(filepath.Dir(name))))
+}
+
+// hasFailed reports whether a root failed to apply a value that is still due.
+func (j *serverJudge) hasFailed(root string) bool {
+	return slices.ContainsFunc(inputsOf(root, without(j.failed, j.deployed)), func(i input) bool { return slices.Contains(j.tip().inputs, i) })
+}
+
+// isHeld reports whether something other than an approval may hold a pull request: one of its roots is frozen, has
+// failed or is behind its upstream, or an earlier environment has not finished.
+func (j *serverJudge) isHeld(r *request) bool {
+	return !j.agrees("dev-app") && j.isDevHeld() || slices.ContainsFunc(r.roots(), func(root string) bool {
+		return j.frozen[root] || len(inputsOf(root, j.failed)) > 0 || root == readerRoot && !j.agrees(upstreamRoot)
+	})
+}
+
+func (j *serverJudge) isDevHeld() bool {
+	return j.frozen["dev-app"] || len(inputsOf("dev-app", j.failed)) > 0 || slices.ContainsFunc(j.requests, func(r *request) bool {
+		return !j.isVouched(r) && len(inputsOf("dev-app", j.waiting(r))) > 0
+	})
+}
