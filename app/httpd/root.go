@@ -46,7 +46,7 @@ func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, in
 	group, words := repo.view(env, links), wording(repo.stored.Instance)
 	page := web.Root{Frame: s.frame(r, name+" in "+env.Env, "roots"), Group: group, Row: group.Roots[index], Scope: scopeOf(r)}
 	at := "?" + rootQuery(placeQuery(repo.stored.Key(), env.Env, env.Member), name)
-	page.Freeze = s.offers(r, &page.Frame, repo.stored, "/roots", inEnv(env.Env)).freeze(name, env.Roots[index].State == rootstate.Frozen, at)
+	page.Freeze = s.offers(r, &page.Frame, repo.stored, "/roots", inEnv(env.Env)).freeze(name, page.Row.Status == string(rootstate.Frozen), at)
 	if check := button(r, repo.stored.Key(), "/roots", actionDrift, "Check for drift"); check.URL != "" && !group.InCI {
 		check.URL += at
 		page.CheckDrift = check

@@ -11,11 +11,10 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/app/web"
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -26,10 +25,8 @@ type repoRoots struct {
 	stored store.Repo
 	runs   map[inventory.Place]facts.ListedRun
 	drift  []facts.Drift
-	// running has the applies that are in progress, oldest first.
-	running map[inventory.Place][]runningApply
-	// noWorker says which places wait for a pool that has no worker.
-	noWorker map[inventory.Place]string
+	// standings has those of each place's roots, in their order.
+	standings map[inventory.Place][]rootStanding
 	// err is why nothing could be read. Problems then has a line without its text.
 	err error
 }
@@ -63,9 +60,9 @@ func (s *Server) readRoots(r *http.Request) ([]repoRoots, error) {
 // readRootsOf reads the wanted places of some repositories, and returns those in the same order.
 func (s *Server) readRootsOf(ctx context.Context, repos []store.Repo, newest []facts.ListedRun, wanted func(inventory.Place) bool) ([]repoRoots, error) {
 	drift, driftErr := s.Facts.AllDrift(ctx, newest)
-	waits, waitsErr := facts.Unapplied(ctx, s.Facts.DB)
-	subjects, err := s.Facts.Subjects.ToSettle(ctx)
-	if err := errors.Join(driftErr, waitsErr, err); err != nil || s.Roots == nil {
+	subjects, subjectsErr := s.Facts.Subjects.ToSettle(ctx)
+	merges, err := s.storedStandings(ctx, subjects)
+	if err := errors.Join(driftErr, subjectsErr, err); err != nil || s.Roots == nil {
 		return nil, err
 	}
 	branches := map[string][]string{}
@@ -81,23 +78,11 @@ func (s *Server) readRootsOf(ctx context.Context, repos []store.Repo, newest []f
 		reading.Go(func() error {
 			all[i] = s.rootsOf(ctx, repo, branches[repo.Key()], newest)
 			all[i].drift = drift[repo.Key()]
-			all[i].noWorker = withoutWorker(waits, repo.Key())
 			all[i].Envs = slices.DeleteFunc(all[i].Envs, func(e inventory.Env) bool { return !wanted(e.Place) })
-			return errors.Join(ctx.Err(), s.readRunning(ctx, &all[i]))
+			return errors.Join(ctx.Err(), s.deriveRoots(ctx, &all[i], merges[repo.Key()]))
 		})
 	}
 	return all, reading.Wait()
-}
-
-// withoutWorker returns a reason that git and the ledger cannot give.
-func withoutWorker(waits []facts.UnappliedMerge, repoKey string) map[inventory.Place]string {
-	reasons := map[inventory.Place]string{}
-	for _, w := range waits {
-		if w.RepoKey == repoKey && w.Reason == waiting.NoWorker {
-			reasons[inventory.Place{Env: w.Env, Member: w.Member}] = w.Status
-		}
-	}
-	return reasons
 }
 
 // rootsOf reports an error as a problem, so that the other repositories are still listed.
@@ -140,23 +125,19 @@ func (repo repoRoots) view(env inventory.Env, links pullLinks) web.RootGroup {
 		}
 		return shown
 	}
-	for _, root := range env.Roots {
+	for i, root := range env.Roots {
+		now := repo.standings[env.Place][i]
 		row := web.RootRow{
 			Name: root.Name, Dir: root.Dir, URL: "/root?" + rootQuery(at, root.Name), Needs: root.Needs, Depth: root.Depth,
-			Status: string(root.State), Reason: wording(repo.stored.Instance).text(root.Reason), Applied: merge(root.Applied), Drift: drift[root.Name],
+			Status: string(now.State), Reason: wording(repo.stored.Instance).text(now.Reason), Applied: merge(root.Applied), Drift: drift[root.Name],
 		}
 		for _, m := range root.Pending {
 			row.Pending = append(row.Pending, merge(m))
 		}
-		if slices.Contains([]rootstate.State{rootstate.Failed, rootstate.Waiting, rootstate.Applying}, root.State) {
+		if now.Running && now.run != 0 {
+			row.RunURL = runURL(now.run)
+		} else if slices.Contains([]rootstate.State{rootstate.Failed, standing.RootCancelled, rootstate.Waiting, rootstate.Applying}, now.State) {
 			row.RunURL = g.RunURL
-		}
-		row.Reason = rootstate.ReasonWith(root.State, row.Reason, repo.noWorker[env.Place])
-		if root.State == rootstate.Applying {
-			showProgress(&row, repo.running[env.Place], wording(repo.stored.Instance))
-		}
-		if root.Reason == (record.Stop{Cause: record.Cancelled}).String() {
-			row.Status = cancelled
 		}
 		if row.Drift == "drifted" {
 			row.CorrectionURL = g.Drift.RunURL

@@ -27,7 +27,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/report"
-	"github.com/chant-bot/chant/sql/store"
 )
 
 // applyWorker applies green commits.
@@ -122,15 +121,7 @@ func (w *applyWorker) save(ctx context.Context, site *repository.Client, job *ri
 		if err := w.audit(ctx, tx, site, journal, done); err != nil {
 			return err
 		}
-		subjects := []store.Subject{subjectOf(a.RepoKey, reconciling.BranchOf(a.Branch))}
-		if g := done.Report.Green; g != nil {
-			for _, m := range g.Merges {
-				if m.PR != nil {
-					subjects = append(subjects, subjectOf(a.RepoKey, reconciling.PullOf(*m.PR)))
-				}
-			}
-		}
-		return w.raiseTx(ctx, tx, subjects...)
+		return w.wakeTx(ctx, tx, a.RepoKey, a.Branch)
 	})
 	if err != nil || done.Report.Status == report.Planned { // it is carried on, and ends then
 		return err
@@ -139,7 +130,6 @@ func (w *applyWorker) save(ctx context.Context, site *repository.Client, job *ri
 	w.Log.InfoContext(ctx, "apply", "commit", done.Report.Head, "status", done.Report.Status,
 		"digest", done.Report.Digest.String(), "took", took.Round(time.Millisecond))
 	dropRun(done.Dir)
-	w.raiseUnnamed(ctx, site.Repo, done.Merges)
 	return nil
 }
 

@@ -11,7 +11,6 @@ import (
 
 	"github.com/riverqueue/river"
 
-	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/rules/unread"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -82,24 +81,8 @@ func (j *Jobs) editUnread(ctx context.Context, repo engine.Repo, edit func(unrea
 	if err != nil || len(released) == 0 {
 		return err
 	}
-	shown := released.Where(func(i unread.Item) bool { return i.Overdue(j.Stage.Now()) })
-	err = j.raiseHeld(ctx, repo, len(shown) > 0)
-	j.resolveHolds(ctx, repo, shown)
-	return errors.Join(err, j.raiseAfterDismissal(ctx, repo, released))
-}
-
-// raiseAfterDismissal reconciles the waiting merges once a review of one is withdrawn, because their notes rely on it.
-func (j *Jobs) raiseAfterDismissal(ctx context.Context, repo engine.Repo, read unread.List) error {
-	withdrawn := read.Where(func(i unread.Item) bool { return i.Kind == unread.Withdrawal })
-	if len(withdrawn) == 0 {
-		return nil
-	}
-	unapplied, err := facts.Unapplied(ctx, j.DB)
-	for _, u := range unapplied {
-		if u.RepoKey == repo.Key() && slices.ContainsFunc(withdrawn, func(i unread.Item) bool { return i.Ref.Number == u.Number }) {
-			return j.RaiseUnapplied(ctx, repo)
-		}
-	}
+	err = j.wakeAll(ctx, repo.Key())
+	j.resolveHolds(ctx, repo, released.Where(func(i unread.Item) bool { return i.Overdue(j.Stage.Now()) }))
 	return err
 }
 
@@ -113,21 +96,6 @@ func (j *Jobs) resolveHolds(ctx context.Context, repo engine.Repo, ended unread.
 		}
 		reconciling.ResolveUnread(ctx, j.Reconciler, site, item)
 	}
-}
-
-// raiseHeld reconciles the branches after a hold has changed, and the pull requests if it is one that they show.
-func (j *Jobs) raiseHeld(ctx context.Context, repo engine.Repo, shown bool) error {
-	states, err := j.Subjects.ToSettle(ctx)
-	if err != nil {
-		return err
-	}
-	var subjects []store.Subject
-	for _, s := range states {
-		if s.RepoKey == repo.Key() && (s.Kind == store.SubjectBranch || shown && s.Kind == store.SubjectPull) {
-			subjects = append(subjects, s.Subject)
-		}
-	}
-	return j.DB.InTx(ctx, func(tx *sql.Tx) error { return j.raiseTx(ctx, tx, subjects...) })
 }
 
 // missing handles a comment that the forge does not return. It gets no outcome, because it may only be late.
@@ -164,7 +132,7 @@ func (j *Jobs) unreadable(ctx context.Context, site *repository.Client, item unr
 	if err != nil || delivery == "" { // a sweep reconciles what waits anyway
 		return err
 	}
-	return j.raiseHeld(ctx, site.Repo, true)
+	return j.wakeAll(ctx, site.Repo.Key())
 }
 
 // reviewsArgs waits until the forge lists what webhooks have said about a pull request's reviews.

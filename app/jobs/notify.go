@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/server/notify"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -105,12 +106,12 @@ func (j *Jobs) notifyApply(ctx context.Context, site *repository.Client, a *appl
 	if announced, err := j.Reconciler.WasAnnounced(ctx, site, a); err != nil || announced {
 		return func(*sql.Tx, int64) error { return nil }, err
 	}
-	told, err := posting.Load[reconciling.Reasons](ctx, j.Facts, site.Repo, notifiedTarget(a))
+	told, err := posting.Load[standing.Calls](ctx, j.Facts, site.Repo, notifiedTarget(a))
 	if err != nil {
 		return nil, err
 	}
-	reasons := reconciling.ReasonsOf(a)
-	maps.DeleteFunc(reasons, func(root string, _ reconciling.Reason) bool { return applying.LeftToOthers(a, root) })
+	reasons := reconciling.CallsOf(a)
+	maps.DeleteFunc(reasons, func(root string, _ standing.Call) bool { return applying.LeftToOthers(a, root) })
 	failed, waiting := reasons.Since(told).Split()
 	if asked {
 		again, _ := reasons.Split()
@@ -118,7 +119,7 @@ func (j *Jobs) notifyApply(ctx context.Context, site *repository.Client, a *appl
 	}
 	events := applyEvents(a, failed, waiting, applying.RangeOf(a).Pulls)
 	if applying.HandedOver(a) { // a newer apply has told of the other roots
-		maps.DeleteFunc(told, func(root string, _ reconciling.Reason) bool { return reasons[root].Cause != "" })
+		maps.DeleteFunc(told, func(root string, _ standing.Call) bool { return reasons[root].Cause != "" })
 		maps.Copy(reasons, told)
 	}
 	return j.notifyRun(ctx, site.Repo, a, events, reasons)
@@ -130,12 +131,12 @@ func (j *Jobs) notifyFailures(ctx context.Context, site *repository.Client, a *a
 		return nil
 	}
 	stops, stopsErr := applying.UnrecordedStops(ctx, site, a)
-	told, err := posting.Load[reconciling.Reasons](ctx, j.Facts, site.Repo, notifiedTarget(a))
-	reasons := reconciling.Reasons{}
+	told, err := posting.Load[standing.Calls](ctx, j.Facts, site.Repo, notifiedTarget(a))
+	reasons := standing.Calls{}
 	maps.Copy(reasons, told)
 	for root, stop := range stops {
 		if stop.Cause == record.Failed {
-			reasons[root] = reconciling.Reason{Cause: record.Failed}
+			reasons[root] = standing.Call{Cause: record.Failed}
 		}
 	}
 	failed, _ := reasons.Since(told).Split()
@@ -154,7 +155,7 @@ func (j *Jobs) notifyFailures(ctx context.Context, site *repository.Client, a *a
 func notifiedTarget(a *applying.Apply) string { return "notified:" + a.Report.Env + ":" + a.Member }
 
 // notifyRun returns a write that queues some events of an apply, and stores the reasons that have been told.
-func (j *Jobs) notifyRun(ctx context.Context, repo engine.Repo, a *applying.Apply, events []notify.Event, told reconciling.Reasons) (func(tx *sql.Tx, runID int64) error, error) {
+func (j *Jobs) notifyRun(ctx context.Context, repo engine.Repo, a *applying.Apply, events []notify.Event, told standing.Calls) (func(tx *sql.Tx, runID int64) error, error) {
 	stored, err := json.Marshal(told)
 	err = errors.Join(err, j.addPulls(ctx, repo, events))
 	return func(tx *sql.Tx, runID int64) error {

@@ -192,7 +192,7 @@ func (j *crewJournal) Save(ctx context.Context, a *applying.Apply) error {
 			return err
 		}
 	}
-	j.raisePassed(ctx, a)
+	j.reportPassed(ctx, a)
 	j.seat.mu.Lock()
 	overlapped := j.seat.crew.overlapped
 	j.seat.mu.Unlock()
@@ -203,19 +203,18 @@ func (j *crewJournal) Save(ctx context.Context, a *applying.Apply) error {
 	if j.reserved = len(applying.Reserved(a)); j.reserved == before || j.reserved == 0 { // its end does that too
 		return nil
 	}
-	return j.worker.Raise(ctx, j.site.Repo, reconciling.BranchOf(a.Branch))
+	return j.worker.Reconciler.Wake(ctx, j.site.Repo, a.Branch)
 }
 
-// raisePassed reports on each pull request whose own roots have just ended. A failure must not stop the apply.
-func (j *crewJournal) raisePassed(ctx context.Context, a *applying.Apply) {
-	for _, number := range applying.Passed(a) {
-		if slices.Contains(j.passed, number) {
-			continue
-		}
-		j.passed = append(j.passed, number)
-		err := errors.Join(j.worker.notifyFailures(ctx, j.site, a, j.ID()), j.worker.Raise(ctx, j.site.Repo, reconciling.PullOf(number)))
-		if err != nil && ctx.Err() == nil {
-			j.worker.Reconciler.Fault(ctx, fmt.Errorf("reporting on #%d during an apply: %w", number, err))
-		}
+// reportPassed wakes the branch when the own roots of a pull request have just ended. A failure must not stop the apply.
+func (j *crewJournal) reportPassed(ctx context.Context, a *applying.Apply) {
+	passed := slices.DeleteFunc(applying.Passed(a), func(number int) bool { return slices.Contains(j.passed, number) })
+	if len(passed) == 0 {
+		return
+	}
+	j.passed = append(j.passed, passed...)
+	err := errors.Join(j.worker.notifyFailures(ctx, j.site, a, j.ID()), j.worker.Reconciler.Wake(ctx, j.site.Repo, a.Branch))
+	if err != nil && ctx.Err() == nil {
+		j.worker.Reconciler.Fault(ctx, fmt.Errorf("reporting on #%d during an apply: %w", passed[0], err))
 	}
 }

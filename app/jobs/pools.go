@@ -173,8 +173,5 @@ func (w *planWorker) begunEnvs(ctx context.Context, repo engine.Repo, head PlanA
 
 // divide replaces a record of all environments. Reconciling queues one for each that needs it.
 func (w *recordWorker) divide(ctx context.Context, site *repository.Client, job *river.Job[RecordArgs]) error {
-	if err := w.RaiseUnapplied(ctx, site.Repo); err != nil {
-		return err
-	}
-	return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error { return w.recorded(ctx, tx, job.Args, nil) })
+	return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error { return w.wakeTx(ctx, tx, site.Repo.Key(), job.Args.Branch) })
 }

@@ -78,7 +78,7 @@ func repairEvents(r repairing.Result) []notify.Event {
 		}
 		return nil
 	}
-	failed, waiting := reconciling.ReasonsOf(r.Apply).Split()
+	failed, waiting := reconciling.CallsOf(r.Apply).Split()
 	if failed = lists.Without(failed, []string{""}); r.Status == record.RepairFailed && len(failed) == 0 {
 		failed = []string{r.Root}
 	}

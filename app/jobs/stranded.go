@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"slices"
 	"sync"
 	"time"
 
@@ -127,14 +126,8 @@ func (j *Jobs) showStranded(ctx context.Context, before map[int64]named) (map[in
 		changed[job.ID] = now[job.ID]
 		j.Log.WarnContext(ctx, "a job waits for a pool that has no worker", "queue", job.Queue, "job", job.ID)
 	}
-	pulls := map[string][]int{} // by repository
 	for _, a := range changed {
-		if !slices.Contains(pulls[a.repoKey()], a.Number) {
-			pulls[a.repoKey()] = append(pulls[a.repoKey()], a.Number)
-		}
-	}
-	for repoKey, numbers := range pulls {
-		err = errors.Join(err, j.raisePulls(ctx, repoKey, numbers))
+		err = errors.Join(err, j.wakeSubjectOf(ctx, a))
 	}
 	return now, err
 }
@@ -152,17 +145,4 @@ func (j *Jobs) endCancelled(ctx context.Context, job *rivertype.JobRow) (moved b
 		err = queue.Requeue(ctx, j.DB, job.ID, queueCancelled)
 	}
 	return err == nil, err
-}
-
-// raisePulls reconciles some pull requests. The number 0 stands for all merges that wait.
-func (j *Jobs) raisePulls(ctx context.Context, repoKey string, numbers []int) error {
-	repo, err := j.Repos.Get(ctx, repoKey)
-	for i := 0; i < len(numbers) && err == nil; i++ {
-		if numbers[i] == 0 {
-			err = j.RaiseUnapplied(ctx, repo.Repo)
-		} else {
-			err = j.Raise(ctx, repo.Repo, reconciling.PullOf(numbers[i]))
-		}
-	}
-	return err
 }

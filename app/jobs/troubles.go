@@ -1,18 +1,17 @@
 package jobs
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
 	"fmt"
 	"net"
-	"slices"
 	"time"
 
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 
-	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
@@ -22,7 +21,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -81,14 +79,14 @@ func (m *troubles) Work(ctx context.Context, job *rivertype.JobRow, do func(cont
 	if target == "" || err != nil && t.Kind == "" || ctx.Err() != nil {
 		return err
 	}
-	if saveErr := m.jobs.saveTrouble(ctx, a.repoKey(), target, t); saveErr != nil {
+	if saveErr := m.jobs.saveTrouble(ctx, a.repoKey(), cmp.Or(a.Branch, a.Name), target, t); saveErr != nil {
 		m.jobs.Log.WarnContext(ctx, "cannot store the state of a job", "error", saveErr)
 	}
 	return err
 }
 
-// saveTrouble stores a job's trouble, or its end, and reconciles the merges that wait.
-func (j *Jobs) saveTrouble(ctx context.Context, repoKey, target string, t waiting.Trouble) error {
+// saveTrouble stores a job's trouble, or its end, and wakes its branch.
+func (j *Jobs) saveTrouble(ctx context.Context, repoKey, branch, target string, t waiting.Trouble) error {
 	repo, err := j.Repos.Get(ctx, repoKey)
 	if errors.Is(err, store.ErrNotFound) {
 		return nil
@@ -102,42 +100,10 @@ func (j *Jobs) saveTrouble(ctx context.Context, repoKey, target string, t waitin
 	if err := posting.Save(ctx, j.Facts, repo.Repo, target, t); err != nil {
 		return err
 	}
-	return j.RaiseUnapplied(ctx, repo.Repo)
-}
-
-// RaiseUnapplied implements reconciling.UnappliedRaiser.
-func (j *Jobs) RaiseUnapplied(ctx context.Context, repo engine.Repo, reasons ...waiting.Reason) error {
-	unapplied, err := facts.Unapplied(ctx, j.DB)
-	raised := map[int]bool{}
-	for _, u := range unapplied {
-		if u.RepoKey == repo.Key() && !raised[u.Number] && (len(reasons) == 0 || slices.Contains(reasons, u.Reason)) {
-			raised[u.Number] = true
-			err = errors.Join(err, j.Raise(ctx, repo, reconciling.PullOf(u.Number)))
-		}
+	if t.Kind == reconciling.JobSettle {
+		return j.Reconciler.WakeMerges(ctx, repo.Repo, branch)
 	}
-	return err
-}
-
-// raiseUnnamed reconciles the waiting merges that some records, or their run, concern without naming them.
-func (j *Jobs) raiseUnnamed(ctx context.Context, repo engine.Repo, records []record.Merge) {
-	reasons := []waiting.Reason{waiting.Rewritten, waiting.Declaration}
-	if slices.ContainsFunc(records, record.Merge.Direct) { // it may be a rewrite, or a merge into the branch's former name
-		reasons = nil
-	}
-	if err := j.RaiseUnapplied(ctx, repo, reasons...); err != nil {
-		j.Log.WarnContext(ctx, "some waiting merges are left to the sweep", "error", err)
-	}
-}
-
-// raiseAfterRecords reconciles the earlier merges whose states depend on new records.
-func (j *Jobs) raiseAfterRecords(ctx context.Context, site *repository.Client, branch string, records []record.Merge) {
-	if len(records) == 0 {
-		return
-	}
-	j.raiseUnnamed(ctx, site.Repo, records)
-	if err := reconciling.RaiseSwitchedOn(ctx, j.Reconciler, site, branch, records); err != nil {
-		j.Log.WarnContext(ctx, "the merges from before applyOnMerge are updated only by their apply", "error", err)
-	}
+	return j.Reconciler.Wake(ctx, repo.Repo, branch)
 }
 
 // endLeaseWait ends the trouble of an apply job that waited for its lease, and now has it.
@@ -147,7 +113,7 @@ func (j *Jobs) endLeaseWait(ctx context.Context, repo engine.Repo, a ApplyArgs) 
 	if err != nil || t.Holder == "" {
 		return err
 	}
-	return j.saveTrouble(ctx, a.RepoKey, target, waiting.Trouble{})
+	return j.saveTrouble(ctx, a.RepoKey, a.Branch, target, waiting.Trouble{})
 }
 
 // showFailure shows operators and a pull request that its reconciliation keeps failing.

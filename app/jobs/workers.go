@@ -278,7 +278,6 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 	for _, m := range records {
 		w.Log.InfoContext(ctx, "record", "env", m.Env, "commit", m.Commit, "status", m.Status)
 	}
-	w.raiseAfterRecords(ctx, site, a.Branch, records)
 	if unplanned, ok := errors.AsType[*recording.Unplanned](err); ok {
 		return w.doubted(ctx, site, job, records, unplanned)
 	}
@@ -288,7 +287,7 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 	return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error { return w.recorded(ctx, tx, a, records) })
 }
 
-// recorded settles what records are about.
+// recorded reconciles the branch, and the pull requests that the records name. Their webhooks may have been lost.
 func (w *recordWorker) recorded(ctx context.Context, tx *sql.Tx, a RecordArgs, records []record.Merge) error {
 	subjects := []store.Subject{subjectOf(a.RepoKey, reconciling.BranchOf(a.Branch))}
 	for _, m := range records {

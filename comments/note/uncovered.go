@@ -8,7 +8,9 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// uncoveredWaits returns the roots that wait for something else now, and will then need an approval.
+// UncoveredWaits returns a note's own roots that wait for something else now, and will then need an approval.
+func UncoveredWaits(in Input) []string { return uncoveredWaits(in.Story.Own(in.Report)) }
+
 func uncoveredWaits(r report.Report) (roots []string) {
 	if r.Stage != report.Apply || r.Status != report.Waiting && r.Status != report.Failed {
 		return nil

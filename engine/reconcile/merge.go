@@ -42,10 +42,10 @@ func (m Merge) State() State {
 		return OutsideHistory
 	case m.Record == report.Nothing:
 		return NothingToApply
-	case !m.ApplyOnMerge && m.Record != report.PlanFailed:
-		return RecordedOnly
 	case m.Applied:
 		return Applied
+	case !m.ApplyOnMerge && m.Record != report.PlanFailed:
+		return RecordedOnly
 	case m.Record == report.PlanFailed && !m.Run:
 		return PlanFailed
 	case m.Starting:

@@ -45,13 +45,8 @@ func newServerSuite(t *testing.T) *serverSuite {
 
 // knownFaults are the stored histories that fail until their fault is fixed.
 var knownFaults = map[string]rule{
-	"another-root-frozen":       falseReason,
-	"check-fails":               falseRoot,
-	"dev-fails":                 hiddenCause,
-	"failure-below-later-merge": falseCommit,
 	"reader-approved-by-author": falseStatus,
 	"reader-waits":              falseStatus,
-	"short":                     falseRoot,
 	"two-approvers":             unnamed,
 }
 

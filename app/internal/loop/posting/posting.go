@@ -77,6 +77,18 @@ func Save[T any](ctx context.Context, posts Posts, repo engine.Repo, target stri
 	return posts.SavePost(ctx, repo, target, Post{Hash: string(data)})
 }
 
+// SaveChanged is Save without a write if the stored value is the same.
+func SaveChanged[T any](ctx context.Context, posts Posts, repo engine.Repo, target string, value T) error {
+	data, err := json.Marshal(value)
+	if err != nil {
+		return fmt.Errorf("storing %s: %w", target, err)
+	}
+	if last, _, err := posts.Post(ctx, repo, target); err != nil || last.Hash == string(data) {
+		return err
+	}
+	return posts.SavePost(ctx, repo, target, Post{Hash: string(data)})
+}
+
 // Poster writes to a forge. A rejected write is only a warning, and is tried again on the next call.
 type Poster struct {
 	Posts Posts

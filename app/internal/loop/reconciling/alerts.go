@@ -10,7 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/rules/alerts"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine"
@@ -116,7 +116,7 @@ func alertFacts(forge engine.Instance, change engine.Change, views []view) alert
 			pull.Places = append(pull.Places, v.alertPlace(change.Number))
 		}
 		pull.Planned = pull.Planned && v.note.Report.Status != report.PlanFailed
-		pull.PastChecks = pull.PastChecks && (v.done || v.wait.Reason == "" || v.wait.Reason == waiting.InJob)
+		pull.PastChecks = pull.PastChecks && v.standing.IsPastChecks()
 		pull.Finished = pull.Finished && v.done
 	}
 	return pull
@@ -125,14 +125,14 @@ func alertFacts(forge engine.Instance, change engine.Change, views []view) alert
 func (v view) alertPlace(number int) alerts.Place {
 	at := alerts.Place{Stops: alerts.StopPrefix(number, v.at.Env.Name, v.at.Member), Lease: project.LeaseKey(v.at.Env.Name, v.at.Member)}
 	switch {
-	case v.done && v.superseded:
+	case v.standing.State == standing.Superseded:
 		at.Outcome = alerts.Superseded
-	case v.done && v.upToDate:
+	case v.standing.UpToDate():
 		at.Outcome = alerts.Applied
 	case v.done:
 		at.Outcome = alerts.NotApplied
 	case v.ended != nil:
-		reasons := ReasonsOf(v.ended)
+		reasons := CallsOf(v.ended)
 		for _, m := range v.note.Report.Members {
 			_, stopped := reasons[m.Member]
 			_, inherited := v.note.Story.Inherited[report.Part{Root: m.Member}] // such as the removal of its old name

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
@@ -64,11 +66,11 @@ func TestAlertsAreResolvedOnceAndCanReturn(t *testing.T) {
 	t.Parallel()
 	forge := &alertForge{}
 	client := &repository.Client{Forge: forge}
-	r := &Reconciler{Poster: &posting.Poster{Posts: memoryPosts{}}}
+	r := &Reconciler{Poster: &posting.Poster{Posts: looptest.Posts{}}}
 	change := engine.Change{Number: 7, State: engine.Merged}
 	prod := place{Env: project.Env{Name: "prod"}}
 	show := func(v view) bool {
-		if err := r.tellOfWait(t.Context(), client, change, v, Unapplied{Reason: v.wait.Reason}); err != nil {
+		if err := r.tellOfWait(t.Context(), client, change, v, Unapplied{Reason: v.standing.Reason}); err != nil {
 			t.Fatal(err)
 		}
 		return r.resolveShown(t.Context(), client, change, []view{v})
@@ -82,7 +84,7 @@ func TestAlertsAreResolvedOnceAndCanReturn(t *testing.T) {
 	forge.expect(t, 1, 0)
 
 	forge.bodies = append(forge.bodies, "<!-- chant-stopped:7:prod: 1 ca978112=ca97 -->\nfrom an earlier release")
-	applied := upToDateView(prod, "applied with abc")
+	applied := view{}.withStanding(prod, standing.Standing{State: standing.Applied})
 	forge.editErr = errors.New("502")
 	if !show(applied) {
 		t.Error("a failed edit is not tried again")
@@ -93,7 +95,7 @@ func TestAlertsAreResolvedOnceAndCanReturn(t *testing.T) {
 			t.Errorf("unfinished, or listed the comments %d times", forge.lists)
 		}
 	}
-	r.Poster.Posts = memoryPosts{}
+	r.Poster.Posts = looptest.Posts{}
 	show(applied)
 	forge.expect(t, 1, 1, 1)
 	if !strings.Contains(forge.bodies[2], "the apply has finished") {

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/statelock"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -14,7 +12,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
 	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/reconcile"
@@ -99,30 +96,6 @@ func (r *Reconciler) queueApply(ctx context.Context, client *repository.Client, 
 		commit = ""
 	}
 	return r.showRuns(ctx, client, at, run, commit, running)
-}
-
-// showRuns shows the newest run on its commit, and those that it overlaps on theirs. due is the commit whose apply is due, or "".
-func (r *Reconciler) showRuns(ctx context.Context, client *repository.Client, at place, newest Run, due string, running []Run) error {
-	hint, head := strings.Replace(retryHint, "chant apply", "chant apply "+at.Env.Name, 1), newest.Apply.Report.Head // which works on any pull request
-	awaited, awaitedErr := r.Awaited(ctx, client.Repo, newest.Apply)
-	retrying, err := r.retrying(ctx, client.Repo, newest)
-	if err := errors.Join(awaitedErr, err); err != nil {
-		return err
-	}
-	shown, runs := map[string]status{}, map[string]int64{}
-	for _, run := range append(awaited, newest) {
-		shown[run.Apply.Report.Head], runs[run.Apply.Report.Head] = run.status(hint), run.ID
-	}
-	switch {
-	case retrying:
-		shown[head] = status{project.StageApply, note.Pending, retryDescription(head)}
-	case due == head && newest.stopped(), due != "" && due != head && len(running) > 0:
-		shown[due] = status{project.StageApply, note.Pending, note.Description(startOf(due, at, running))}
-	}
-	for _, commit := range slices.Sorted(maps.Keys(shown)) {
-		err = errors.Join(err, r.setStatus(ctx, client, commit, at, shown[commit], r.pageURL("runs", cmp.Or(runs[commit], newest.ID))))
-	}
-	return errors.Join(err, r.endOvertaken(ctx, client, at, newest, shown))
 }
 
 // queueRepair queues an apply job, because each of those first runs the repairs that are due.

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -25,7 +26,7 @@ const appliesGreen = `{"name":"estate","schema":1,"minReader":"0.108.0",
 func recordMerge(t *testing.T, remote, sha, base string) {
 	t.Helper()
 	m := record.Merge{Commit: sha, Base: base, Env: "prod", Gate: "pr-apply", Status: "nothing", Approval: record.Approval{Status: "pending"}, Timestamp: "2026-11-30T10:00:00.000Z"}
-	_, err := cloned(t, remote).Ledger.Update(t.Context(), "Merge record", func(*ledger.Snapshot) ([]ledger.File, error) {
+	_, err := looptest.Cloned(t, remote).Ledger.Update(t.Context(), "Merge record", func(*ledger.Snapshot) ([]ledger.File, error) {
 		return []ledger.File{{Path: record.MergePath("", "prod", sha), Content: m.JSON()}}, nil
 	})
 	if err != nil {
@@ -42,7 +43,7 @@ func TestAGreenCommitIsNotAppliedBeforeItIsRecorded(t *testing.T) {
 	second := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": gittest.Text("2")}})
 	s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}}
 	recorded := func() error {
-		client := cloned(t, remote) // a new client, without cached reads
+		client := looptest.Cloned(t, remote) // a new client, without cached reads
 		return s.Ready(t.Context(), applying.ApplyInput{Site: client, Branch: "main", Env: "prod"}, true)
 	}
 	keep := func(sha string) { recordMerge(t, remote, sha, first) }
@@ -82,7 +83,7 @@ func TestAnApplyThatIsNoLongerDueRunsOnlyOnRequest(t *testing.T) {
 			t.Parallel()
 			s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Store: oneRun{run: Run{Apply: &tt.run}}}
 			ready := func(asked bool) error {
-				return s.Ready(t.Context(), applying.ApplyInput{Site: cloned(t, remote), Branch: "main", Env: "prod"}, asked)
+				return s.Ready(t.Context(), applying.ApplyInput{Site: looptest.Cloned(t, remote), Branch: "main", Env: "prod"}, asked)
 			}
 			if err := ready(true); err != nil {
 				t.Errorf("asked for: %v", err)
@@ -128,7 +129,7 @@ func TestNoTagBeforeTheFirstRecording(t *testing.T) {
 		tip := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": gittest.Text(want)}})
 		next := &queued{}
 		s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Store: noRuns{}, Queue: next, Poster: &posting.Poster{Posts: posting.NoPosts{}}}
-		if _, err := s.Branch(t.Context(), cloned(t, remote), "main"); err != nil {
+		if _, err := s.Branch(t.Context(), looptest.Cloned(t, remote), "main"); err != nil {
 			t.Fatal(err)
 		}
 		if got := strings.Join(next.jobs, " "); got != want {
@@ -155,7 +156,7 @@ func TestAnApplyThatMissedARecordRunsAgain(t *testing.T) {
 	a := &applying.Apply{Report: report.Report{Env: "prod", Status: report.PlanFailed, Green: &report.Green{Merges: []report.Merge{{Commit: commit}}}}}
 	due := func(want bool) {
 		t.Helper()
-		if apply, err := new(Reconciler).ofRun(t.Context(), cloned(t, remote), Run{Apply: a}); err != nil || apply.Due() != want {
+		if apply, err := new(Reconciler).ofRun(t.Context(), looptest.Cloned(t, remote), Run{Apply: a}); err != nil || apply.Due() != want {
 			t.Errorf("got %+v, %v; want due: %v", apply, err, want)
 		}
 	}

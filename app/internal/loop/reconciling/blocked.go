@@ -77,7 +77,7 @@ func (m *merge) awaiting(ctx context.Context) (waiting.Wait, error) {
 	if w, err := m.blocked(ctx); err != nil || w.Reason != "" {
 		return w, err
 	}
-	facts := waiting.Target{Merge: m.change.MergeCommit, ByJob: m.facts.ByJob}
+	facts := waiting.Target{Merge: m.change.MergeCommit, ByJob: m.facts.Progress.ByJob}
 	t, err := applying.GreenTarget(ctx, m.Stage, applying.ApplyInput{Site: m.client, Branch: m.change.BaseBranch, Env: m.at.Env.Name, Member: m.at.Member})
 	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
 		if w, err := m.awaitingTip(ctx, t); err != nil || w.Reason != "" {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
@@ -24,33 +25,41 @@ import (
 func (r *Reconciler) Branch(ctx context.Context, client *repository.Client, branch string) (open bool, err error) {
 	tip, err := client.TipOf(ctx, branch)
 	if errors.Is(err, repository.ErrGone) {
-		return false, r.raiseDisplaced(ctx, client, branch, "")
+		return false, r.wakePulls(ctx, client, branch, "", nil)
 	} else if err != nil {
 		return true, err
 	}
 	b, err := client.BoundAt(ctx, tip)
+	var places []place
+	if err == nil {
+		places = b.Places(branch, r.DefaultEnv)
+	}
+	// People wait for their pull requests, so those go first.
+	wakeErr := r.wakePulls(ctx, client, branch, tip, places)
+	open, err = r.advance(ctx, client, branch, tip, b, err)
+	return open, errors.Join(wakeErr, err)
+}
+
+// advance queues the jobs of a branch that exists. err is that of reading its declaration.
+func (r *Reconciler) advance(ctx context.Context, client *repository.Client, branch, tip string, b repository.Bound, err error) (open bool, _ error) {
 	switch problem := failure.ForUser(err); {
 	case problem != nil && branch != client.DefaultBranch:
 		return false, nil // nothing says that chant serves this branch
 	case errors.Is(problem, project.ErrNoDeclaration): // the plan of a pull request that adds one may be outdated
 		return false, r.raiseOpenPulls(ctx, client, nil, branch, tip, nil)
 	case problem != nil:
-		err = r.setStatuses(ctx, client, tip, repository.Undeclared().Places("", r.DefaultEnv), status{project.StageApply, note.Failure, invalidDescription(problem)})
-		return true, errors.Join(err, r.raiseDisplaced(ctx, client, branch, ""))
+		return true, r.setStatuses(ctx, client, tip, repository.Undeclared().Places("", r.DefaultEnv), status{project.StageApply, note.Failure, invalidDescription(problem)})
 	case err != nil:
 		return true, err
 	}
 	places := b.Places(branch, r.DefaultEnv)
 	if len(places) == 0 {
-		return false, r.raiseDisplaced(ctx, client, branch, "")
+		return false, nil
 	}
 	snap, err := client.Snapshot(ctx)
 	if trouble := LedgerTrouble(err); trouble != "" {
 		return true, errors.Join(err, r.saveTrouble(ctx, client, branch, tip), r.setStatuses(ctx, client, tip, r.stored(places), waitStatus(waiting.ForLedger(trouble))))
 	} else if err != nil {
-		return true, err
-	}
-	if err := errors.Join(r.raiseDecidedPulls(ctx, client, snap), r.raiseDisplaced(ctx, client, branch, tip)); err != nil {
 		return true, err
 	}
 	due, begun, err := r.queueRecord(ctx, client, snap, b, branch, tip)
@@ -66,7 +75,7 @@ func (r *Reconciler) Branch(ctx context.Context, client *repository.Client, bran
 			return true, err
 		}
 	}
-	return true, errors.Join(r.queueApplies(ctx, client, r.stored(places), due), r.dispatchApplies(ctx, client, tip, r.ofJobs(places)))
+	return true, errors.Join(r.storePushes(ctx, client, snap, b, branch, tip), r.queueApplies(ctx, client, r.stored(places), due), r.dispatchApplies(ctx, client, tip, r.ofJobs(places)))
 }
 
 // queueRecord returns the commits that are still to be recorded, by environment. begun is false
@@ -112,7 +121,7 @@ func (r *Reconciler) showFailedRecords(ctx context.Context, client *repository.C
 			if m != nil && m.Status == string(report.PlanFailed) && (c.SHA != tip || !recording.IsProvisional(snap, at, tip)) {
 				var inRun bool
 				if _, inRun, err = r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Member, c.SHA); err == nil && !inRun {
-					err = r.setStatus(ctx, client, c.SHA, at, status{project.StageApply, note.Failure, planFailedDescription(*m)}, "")
+					err = r.setStatus(ctx, client, c.SHA, at, status{project.StageApply, note.Failure, standing.PlanFailedSummary(*m)}, "")
 				}
 			}
 			if err != nil {

@@ -2,32 +2,20 @@ package reconciling
 
 import (
 	"context"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/forges"
 )
-
-func cloned(t *testing.T, remote string) *repository.Client {
-	t.Helper()
-	clone, err := git.Open(t.Context(), filepath.Join(t.TempDir(), "clone.git"), remote, git.Auth{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(clone.Close)
-	return &repository.Client{Clone: clone, Ledger: ledger.Open(clone, time.Now)}
-}
 
 type statusForge struct {
 	forges.Forge
@@ -38,42 +26,6 @@ type statusForge struct {
 func (f *statusForge) SetStatus(_ context.Context, _ engine.Repo, sha string, s forges.Status) error {
 	f.posted[sha] = s.Description
 	return nil
-}
-
-type memoryPosts map[string]posting.Post
-
-func (k memoryPosts) Post(_ context.Context, _ engine.Repo, target string) (posting.Post, bool, error) {
-	p, found := k[target]
-	return p, found, nil
-}
-
-func (k memoryPosts) SavePost(_ context.Context, _ engine.Repo, target string, p posting.Post) error {
-	k[target] = p
-	return nil
-}
-
-func (k memoryPosts) ClaimPost(_ context.Context, _ engine.Repo, target string, p posting.Post) (bool, error) {
-	if _, found := k[target]; found {
-		return false, nil
-	}
-	k[target] = p
-	return true, nil
-}
-
-// statusBoard has the statuses of commits, by "COMMIT NAME".
-type statusBoard struct {
-	forges.Forge
-
-	posted map[string]forges.Status
-}
-
-func (f statusBoard) SetStatus(_ context.Context, _ engine.Repo, sha string, s forges.Status) error {
-	f.posted[sha+" "+s.Context] = s
-	return nil
-}
-
-func (f statusBoard) Status(_ context.Context, _ engine.Repo, sha, name string) (forges.Status, error) {
-	return f.posted[sha+" "+name], nil
 }
 
 // runsIn is a store in which one environment has a run of every merge.
@@ -107,11 +59,11 @@ func pushUnplanned(t *testing.T, remote, text string) string {
 func TestOnlyTheNewestUnplannedMergeShowsItsFailure(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
-	r := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now}, Store: runsIn{env: "test"}, Poster: &posting.Poster{Posts: memoryPosts{}}}
-	forge := statusBoard{posted: map[string]forges.Status{}}
+	r := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now}, Store: runsIn{env: "test"}, Poster: &posting.Poster{Posts: looptest.Posts{}}}
+	forge := looptest.Statuses{Posted: map[string]forges.Status{}}
 	fail := func(sha string) {
 		t.Helper()
-		client := cloned(t, remote)
+		client := looptest.Cloned(t, remote)
 		client.Forge = forge
 		client.DefaultBranch = "main"
 		if err := r.Unplanned(t.Context(), client, "main", &recording.Unplanned{Commit: sha, Message: "no answer"}, time.Unix(0, 0)); err != nil {
@@ -120,7 +72,7 @@ func TestOnlyTheNewestUnplannedMergeShowsItsFailure(t *testing.T) {
 	}
 	expect := func(sha string, state forges.StatusState, text string) {
 		t.Helper()
-		if got := forge.posted[sha+" chant/apply@prod"]; got.State != state || !strings.Contains(got.Description, text) {
+		if got := forge.Posted[sha+" chant/apply@prod"]; got.State != state || !strings.Contains(got.Description, text) {
 			t.Errorf("got %+v, want %s and %q", got, state, text)
 		}
 	}
@@ -134,7 +86,7 @@ func TestOnlyTheNewestUnplannedMergeShowsItsFailure(t *testing.T) {
 	fail(older) // its job is still retried
 	expect(newer, "failure", "no answer")
 	expect(older, "pending", "recording has resumed")
-	if len(forge.posted) != 2 {
-		t.Errorf("an environment without the failure, or with a run, got a status: %+v", forge.posted)
+	if len(forge.Posted) != 2 {
+		t.Errorf("an environment without the failure, or with a run, got a status: %+v", forge.Posted)
 	}
 }

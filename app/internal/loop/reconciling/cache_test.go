@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
@@ -19,7 +20,7 @@ func TestAHandoverIsValidOnceForItsHead(t *testing.T) {
 	wish := PlanRequest{Number: 3, Head: "head", BaseBranch: "main"}
 	remote := gittest.Bare(t)
 	gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": []byte("1")}})
-	known := cloned(t, remote)
+	known := looptest.Cloned(t, remote)
 	gone(t, remote)
 	other := repo
 	other.ID = 8

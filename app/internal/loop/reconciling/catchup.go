@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
@@ -80,7 +81,8 @@ func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client
 	}
 	line, err := mainlineAt(client, snap, at).Walk(ctx, done.Commit, git.Walk{Max: caughtUpCommits, Stop: done.Base})
 	for i := 0; i < len(line) && err == nil; i++ {
-		commit, s := line[i].SHA, includedIn(done.Commit)
+		commit := line[i].SHA
+		s := status{project.StageApply, note.Success, standing.IncludedIn(done.Commit).Summary}
 		stale := posted != note.Success
 		if i == 0 {
 			s.description, err = recordedDescription(snap, at, commit)

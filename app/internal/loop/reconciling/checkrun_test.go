@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
@@ -22,7 +23,7 @@ func TestOnlyFilesThatWerePlannedAsInTheHeadAreAnnotated(t *testing.T) {
 	start := write("main", "", "shifted.tf", "a\n")
 	head := write("topic", start, "own.tf", "b\n")
 	tip := write("main", "", "shifted.tf", "new\na\n")
-	client := cloned(t, remote)
+	client := looptest.Cloned(t, remote)
 	for _, branch := range []string{"main", "topic"} {
 		if err := client.FetchBranch(t.Context(), branch); err != nil {
 			t.Fatal(err)

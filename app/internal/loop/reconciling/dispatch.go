@@ -23,12 +23,6 @@ import (
 // startTimeout is how long a run that was requested may take to appear.
 const startTimeout = 10 * time.Minute
 
-// PullRaiser is a Queue that can reconcile the merged pull requests that wait for an apply.
-type PullRaiser interface {
-	// RaisePulls reconciles the unfinished pull requests for which wanted is true.
-	RaisePulls(ctx context.Context, repo engine.Repo, wanted func(number int) (bool, error)) error
-}
-
 // dispatched is the last apply job that the server started for an environment and project.
 type dispatched struct {
 	Branch  string    `json:"branch"`
@@ -46,9 +40,6 @@ type dispatched struct {
 func dispatchTarget(at place) string { return "ci-run:" + at.Env.Name + ":" + at.Member }
 
 func requestTarget(at place) string { return "ci-request:" + at.Env.Name + ":" + at.Member }
-
-// mergedTarget marks a merged pull request that waits for an apply job.
-func mergedTarget(number int) string { return fmt.Sprintf("ci-merged:%d", number) }
 
 // requestDispatch asks for one more apply job. url is that of the comment.
 func (r *Reconciler) requestDispatch(ctx context.Context, repo engine.Repo, at place, url string) error {
@@ -280,11 +271,8 @@ func (a *dispatcher) save(ctx context.Context, state, description string) error 
 	if err := a.setStatus(ctx, a.client, a.job.Commit, a.at, status{project.StageApply, state, description}, a.run.URL); err != nil {
 		return err
 	}
-	next, ok := a.Queue.(PullRaiser)
-	if err := posting.Save(ctx, a.Poster.Posts, a.client.Repo, dispatchTarget(a.at), a.run); err != nil || !ok {
+	if err := posting.Save(ctx, a.Poster.Posts, a.client.Repo, dispatchTarget(a.at), a.run); err != nil {
 		return err
 	}
-	return next.RaisePulls(ctx, a.client.Repo, func(number int) (bool, error) {
-		return posting.Load[bool](ctx, a.Poster.Posts, a.client.Repo, mergedTarget(number))
-	})
+	return a.Wake(ctx, a.client.Repo, a.job.Branch)
 }

@@ -3,7 +3,7 @@ package reconciling
 import "regexp"
 
 var (
-	pullTarget = regexp.MustCompile(`^(?:(?:note|history|state|planning|untouched|current|inherited|reviews|reviewed|objectors|ci-merged|unapplied|closed|alerts|check):` +
+	pullTarget = regexp.MustCompile(`^(?:(?:note|history|state|planning|untouched|current|inherited|reviews|reviewed|objectors|ci-merged|unapplied|standings|closed|alerts|check):` +
 		`|(?:once:)?<!-- chant-(?:(?:job-note|review|stopped|checks|unread|rerun):|(?:owners|call):pr-))(\d+)\b`)
 	commitTarget = regexp.MustCompile(`^(?:status|tick|claims|queue-check):`)
 )

@@ -16,12 +16,12 @@ func TestOnlyPostsThatCanBeDerivedAgainExpire(t *testing.T) {
 	numbered := place{Env: project.Env{Name: "7"}}
 	for target, want := range map[string]string{
 		historyTarget(7, view{}): "7", StatesTarget(7): "7", planningTarget(7): "7", reviewsTarget(7): "7",
-		reviewedTarget(7): "7", mergedTarget(71): "71", "note:7:<!-- chant-pr:prod -->": "7",
+		reviewedTarget(7): "7", StandingsTarget(71): "71", "note:7:<!-- chant-pr:prod -->": "7",
 		"once:" + repository.CommentMarker + "call:" + project.OpPull(7, "net") + ":pr-apply -->": "7",
 		repository.CommentMarker + "stopped:7:prod: ":                                             "7",
 		tickTarget("1234"): "", "status:1234:chant/apply": "",
 		dispatchTarget(numbered): stays, requestTarget(numbered): stays, retryTarget("7", ""): stays,
-		rejectedTarget("7"): stays, ledgerTipTarget: stays, "notified:7:": stays,
+		rejectedTarget("7"): stays, seenTarget("7"): stays, NewsTarget("7"): stays, PushesTarget("7"): stays, "notified:7:": stays,
 		"once:" + repository.CommentMarker + "owners:" + project.OpGreen("1234", "") + ":prod -->": stays,
 	} {
 		got, ok := Expires(target)

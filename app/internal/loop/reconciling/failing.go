@@ -7,13 +7,13 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/reconcile"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -29,31 +29,22 @@ func TroubleTarget(kind, branch, env, member string) string {
 	return "job:" + kind + ":" + branch + ":" + env + ":" + member
 }
 
-// jobTrouble returns the trouble of a job that would end a wait, or the zero Wait.
-func (m *merge) jobTrouble(ctx context.Context, reason waiting.Reason) (waiting.Wait, error) {
-	branch := m.change.BaseBranch
-	record, settle := TroubleTarget(StageRecord, branch, "", ""), TroubleTarget(JobSettle, branch, "", "")
+// troubles reads those of the jobs that the merge can wait for.
+func (m *merge) troubles(ctx context.Context) (all standing.Troubles, err error) {
+	read := func(kind, env, member string) waiting.Trouble {
+		t, loadErr := posting.Load[waiting.Trouble](ctx, m.Poster.Posts, m.client.Repo, TroubleTarget(kind, m.change.BaseBranch, env, member))
+		err = errors.Join(err, loadErr)
+		return t
+	}
+	recordEnv := ""
 	if m.byEnv() != nil {
-		record = TroubleTarget(StageRecord, branch, m.at.Env.Name, "")
+		recordEnv = m.at.Env.Name
 	}
-	jobs := map[waiting.Reason][]string{
-		waiting.Recording: {record, settle},
-		waiting.Checks:    {TroubleTarget(JobTick, branch, "", ""), settle},
-		waiting.Applying:  {TroubleTarget(project.StageApply, branch, m.at.Env.Name, m.at.Member)},
-	}[reason]
-	if reason == waiting.Applying && m.facts.State() == reconcile.Starting { // a newer green commit must be recorded first
-		jobs = append(jobs, record, settle)
-	}
-	for _, target := range jobs {
-		t, err := posting.Load[waiting.Trouble](ctx, m.Poster.Posts, m.client.Repo, target)
-		if err != nil {
-			return waiting.Wait{}, err
-		}
-		if t.Kind != "" {
-			return t.Wait(), nil
-		}
-	}
-	return waiting.Wait{}, nil
+	all.Record = read(StageRecord, recordEnv, "")
+	all.Reconcile = read(JobSettle, "", "")
+	all.Tick = read(JobTick, "", "")
+	all.Apply = read(project.StageApply, m.at.Env.Name, m.at.Member)
+	return all, err
 }
 
 // endApplyTrouble ends the trouble of the job whose apply has started.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
@@ -16,7 +17,7 @@ import (
 func TestOperatorsSeeATroubleWithoutTheForge(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	posts := memoryPosts{}
+	posts := looptest.Posts{}
 	client := &repository.Client{}
 	r := &Reconciler{Stage: &stage.Stage{Now: time.Now}, Poster: &posting.Poster{Posts: posts}}
 	trouble := waiting.Trouble{Kind: JobSettle, Ref: "job-7", Cause: "network error"}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/comments/note"
@@ -33,8 +34,7 @@ func (r *Reconciler) deletedViews(ctx context.Context, client *repository.Client
 			return nil, err
 		}
 		if left {
-			v := waitView(at, waiting.EnvDeleted(at.Env.Name))
-			v.done = true
+			v := view{}.withStanding(at, standing.Abandoned(waiting.EnvDeleted(at.Env.Name)))
 			v.former = true
 			views = append(views, v)
 		}

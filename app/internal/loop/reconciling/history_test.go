@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/comments/note"
@@ -54,7 +55,7 @@ func TestReviewApprovesOnlyThePlanShownBeforeIt(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			forge := &reviewedForge{}
-			s := &Reconciler{Poster: &posting.Poster{Posts: memoryPosts{}}}
+			s := &Reconciler{Poster: &posting.Poster{Posts: looptest.Posts{}}}
 			review := forges.Review{ID: "7", ReviewVerdict: forges.ReviewVerdict{Commit: tt.commit}}
 			if !tt.undated {
 				review.At = time.Unix(1, 0)

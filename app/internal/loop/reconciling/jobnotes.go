@@ -104,14 +104,14 @@ func (r *Reconciler) publishMerged(ctx context.Context, client *repository.Clien
 		return nil
 	}
 	m, recordErr := mergeRecord(ctx, client, change, whole)
-	v, err := r.runStory(ctx, client, whole.at, whole.ended.Policy, Run{Apply: whole.ended, Status: RunEnded}, m)
-	if err == nil {
-		v, err = withLeftOut(ctx, client, v, m)
-	}
+	v, err := r.viewInRun(ctx, client, whole.at, whole.ended, m)
 	if err != nil {
 		return fmt.Errorf("the note of #%d is not updated: %w", number, errors.Join(recordErr, err))
 	}
-	v.note.At, v.note.RunURL, v.note.Warnings, v.note.Story.Final = whole.note.At, whole.note.RunURL, whole.note.Warnings, v.final
+	v.note.At = whole.note.At
+	v.note.RunURL = whole.note.RunURL
+	v.note.Warnings = whole.note.Warnings
+	v.note.Story.Final = m != nil && v.standing.State.Final()
 	err = errors.Join(recordErr, r.publishNote(ctx, client, number, v.note), r.callPeople(ctx, client, change, v))
 	if change.Head != whole.note.Report.Head { // that commit gets the status of the whole apply
 		err = errors.Join(err, r.showStatuses(ctx, client, change, v))

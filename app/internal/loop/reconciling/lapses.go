@@ -44,7 +44,7 @@ func (l Lapses) In(run Run) Run {
 // withoutLapsed checks the approvals that the merge's stopped run relied on, and stores what has changed.
 func (m *merge) withoutLapsed(ctx context.Context) (Run, error) {
 	run := m.run
-	shown, err := applying.WithoutLapsed(ctx, m.Stage, m.client, m.snap, run.Apply, *m.record)
+	shown, err := applying.WithoutLapsed(ctx, m.Stage, m.client, m.snap, run.Apply, *m.facts.Record)
 	if err != nil || shown == run.Apply {
 		return run, err
 	}

@@ -6,6 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -19,7 +20,7 @@ func TestTheStatusOfAGateThatNothingOpensSaysSo(t *testing.T) {
 	}}}
 	for _, refuse := range [][]string{nil, {"minApprovals: 2"}} {
 		description := Run{Status: RunEnded, Apply: &applying.Apply{Report: waits, Policy: gating.Policy{Refuse: refuse}}}.status(retryHint).description
-		if strings.HasSuffix(description, "; "+closedHint) != (len(refuse) > 0) || utf8.RuneCountInString(description) > note.MaxDescription {
+		if strings.HasSuffix(description, "; "+standing.UnenforcedHint) != (len(refuse) > 0) || utf8.RuneCountInString(description) > note.MaxDescription {
 			t.Errorf("with %v not enforced the status is %q", refuse, description)
 		}
 	}

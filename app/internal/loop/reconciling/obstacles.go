@@ -13,7 +13,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/greentag"
 	"github.com/chant-bot/chant/comments/note"
-	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
@@ -56,38 +55,26 @@ func (r *Reconciler) obstacleAt(ctx context.Context, client *repository.Client, 
 	return posting.Load[obstacle](ctx, r.Poster.Posts, client.Repo, target)
 }
 
-// saveObstacle stores an obstacle and, if it changed or the commit was tagged, reconciles the
-// pull request that merged the commit. It returns the previous obstacle.
-func (r *Reconciler) saveObstacle(ctx context.Context, client *repository.Client, target, sha string, o obstacle, tagged bool) (obstacle, error) {
+// saveObstacle stores an obstacle, and returns the previous one.
+func (r *Reconciler) saveObstacle(ctx context.Context, client *repository.Client, target string, o obstacle) (obstacle, error) {
 	was, err := r.obstacleAt(ctx, client, target)
-	changed := tagged || !was.same(o)
-	if err != nil || !changed && o.Rejected == nil {
+	if err != nil || was.same(o) && o.Rejected == nil {
 		return was, err
 	}
-	var changes []engine.Change
-	if changed {
-		if changes, err = client.Forge.ChangesOfCommit(ctx, client.Repo, sha); err != nil && !posting.IsRejection(err) {
-			return was, err
-		}
-	}
-	err = posting.Save(ctx, r.Poster.Posts, client.Repo, target, o)
-	for _, change := range changes {
-		if err == nil && change.State == engine.Merged {
-			err = r.raise(ctx, client.Repo, PullOf(change.Number))
-		}
-	}
-	return was, err
+	return was, posting.Save(ctx, r.Poster.Posts, client.Repo, target, o)
 }
 
-// Ticked stores what a tick found and reconciles the pull requests and the branch it affects.
+// Ticked stores what a tick found, and wakes the branch if that is new.
 func (r *Reconciler) Ticked(ctx context.Context, client *repository.Client, branch string, judged []greentag.Judged) error {
 	var errs []error
+	changed := false
 	for _, j := range judged {
 		now := obstacle{Failed: j.Failed, Rejected: rejectionOf(j.Rejected)}
 		if j.Revoked {
 			now = obstacle{Revoked: true}
 		}
-		was, err := r.saveObstacle(ctx, client, tickTarget(j.Commit), j.Commit, now, j.Tag != nil)
+		was, err := r.saveObstacle(ctx, client, tickTarget(j.Commit), now)
+		changed = changed || j.Tag != nil || !was.same(now)
 		switch {
 		case err != nil:
 		case now.Rejected != nil && was.Rejected == nil:
@@ -97,12 +84,8 @@ func (r *Reconciler) Ticked(ctx context.Context, client *repository.Client, bran
 		}
 		errs = append(errs, err)
 	}
-	// Earlier merges must be updated even if no apply starts.
-	if queue, can := r.Queue.(UnappliedRaiser); can && greentag.DecidesForEarlier(judged) {
-		errs = append(errs, queue.RaiseUnapplied(ctx, client.Repo))
-	}
-	if slices.ContainsFunc(judged, func(j greentag.Judged) bool { return j.Tag != nil }) {
-		errs = append(errs, r.raise(ctx, client.Repo, BranchOf(branch)))
+	if changed {
+		errs = append(errs, r.Wake(ctx, client.Repo, branch))
 	}
 	return errors.Join(errs...)
 }
@@ -134,7 +117,11 @@ func (r *Reconciler) stopped(ctx context.Context, client *repository.Client, sha
 		return err
 	}
 	o := obstacle{Rejected: why, Ledger: snap.Tip()}
-	if _, err := r.saveObstacle(ctx, client, rejectedTarget(branch), sha, o, false); err != nil {
+	was, err := r.saveObstacle(ctx, client, rejectedTarget(branch), o)
+	if err == nil && !was.same(o) { // the job that has stopped may be the branch's own
+		err = errors.Join(r.Wake(ctx, client.Repo, branch), r.WakeMerges(ctx, client.Repo, branch))
+	}
+	if err != nil {
 		return err
 	}
 	if stageName == StageRecord {

@@ -12,48 +12,10 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/lists"
-	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/git"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/reconcile"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/engine/report"
 )
-
-func finalView(at place, description string) view {
-	v := progressView(at, project.StageApply, note.Success, description)
-	v.done = true
-	return v
-}
-
-func upToDateView(at place, description string) view {
-	v := finalView(at, description)
-	v.upToDate = true
-	return v
-}
-
-func untouchedView(at place) view {
-	v := upToDateView(at, nothingToApply)
-	v.note.Report.Status = report.Nothing
-	return v
-}
-
-func supersededView(at place, commit string) view {
-	v := finalView(at, "superseded: reverted or overwritten before it finished applying; see the apply of "+project.Short(commit))
-	v.superseded, v.final = true, true
-	return v
-}
-
-// isFinal reports whether a merged pull request was shown with each change applied, left out or superseded.
-func isFinal(s PullState) bool {
-	return s.finished() && (strings.HasPrefix(s.Status, "applied") || strings.HasPrefix(s.Status, leftOut) || IsSuperseded(s) || s.Status == nothingToApply && s.RunID != 0)
-}
-
-// IsSuperseded reports whether later merges undid a pull request before it applied. A state that an
-// earlier release stored says so only in its status.
-func IsSuperseded(s PullState) bool {
-	return s.Superseded || strings.HasPrefix(s.Status, "superseded: reverted or overwritten")
-}
 
 // maxCompared bounds the files that superseded reads.
 const maxCompared = 200

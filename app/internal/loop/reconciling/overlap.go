@@ -3,12 +3,11 @@ package reconciling
 import (
 	"context"
 	"slices"
-	"strings"
 
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -77,22 +76,19 @@ func (r *Reconciler) queueWhileRunning(ctx context.Context, client *repository.C
 	return r.Queue.QueueApply(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, commit)
 }
 
-// startOf describes a due apply that has no run yet.
-func startOf(commit string, at place, running []Run) string {
+// dueBehind describes a due apply that has no run yet.
+func dueBehind(commit string, at place, running []Run) standing.Due {
+	due := standing.Due{Commit: commit}
 	if len(running) == 0 || mayJoin(at, running) {
-		return startingDescription(commit)
+		return due
 	}
-	var roots []string
+	due.Behind = running[0].Apply.Report.Head
 	for _, m := range running[0].Apply.Passes().Members() {
 		if m.Status == run.Running || m.Status == run.Pending {
-			roots = append(roots, m.Member)
+			due.Roots = append(due.Roots, m.Member)
 		}
 	}
-	description := project.Short(commit) + " is green; it waits for the apply of " + project.Short(running[0].Apply.Report.Head)
-	if len(roots) > 0 {
-		description += ": " + strings.Join(roots, ", ")
-	}
-	return description
+	return due
 }
 
 // runOf returns the running apply that shows a merge, if it is one of several in its place.

@@ -10,16 +10,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/note"
-	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
 )
-
-// continued names no commit, so that it is posted only once.
-const continued = "continued by the apply of a later commit"
-
-func includedIn(commit string) status {
-	return status{project.StageApply, note.Success, "included in the apply of " + project.Short(commit)}
-}
 
 func pendingTarget(at place) string { return "pending:" + at.Env.Name + ":" + at.Member }
 
@@ -68,43 +60,20 @@ func (r *Reconciler) trackPending(ctx context.Context, client *repository.Client
 	return posting.Save(ctx, r.Poster.Posts, client.Repo, pendingTarget(at), lists.Union(tracked, []string{sha}))
 }
 
-// endOvertaken tracks the commits whose status is pending or failed, and updates it once a later commit has a run.
-// shown has the statuses that were just posted.
-func (r *Reconciler) endOvertaken(ctx context.Context, client *repository.Client, at place, run Run, shown map[string]status) error {
-	target, head := pendingTarget(at), run.Apply.Report.Head
-	before, err := posting.Load[[]string](ctx, r.Poster.Posts, client.Repo, target)
-	var line []git.Commit
-	if err == nil && len(lists.Without(before, slices.Collect(maps.Keys(shown)))) > 0 {
-		line, err = mainlineAt(client, nil, at).Of(ctx, at.Env.Branch)
-	}
-	updates, pending := overtaken(before, shown, head, line)
-	for _, commit := range slices.Sorted(maps.Keys(updates)) {
-		url := ""
-		if updates[commit].state == note.Success {
-			url = r.pageURL("runs", run.ID)
-		}
-		err = errors.Join(err, r.setStatus(ctx, client, commit, at, updates[commit], url))
-	}
-	if err != nil || slices.Equal(before, pending) {
+// showRuns shows the newest run on its commit, those that it overlaps on theirs, and the standing of each merge
+// that they have overtaken. due is the commit whose apply is due, or "".
+func (r *Reconciler) showRuns(ctx context.Context, client *repository.Client, at place, newest Run, due string, running []Run) error {
+	facts, err := r.readCommits(ctx, client, at, newest, due, running)
+	if err != nil {
 		return err
 	}
-	return posting.Save(ctx, r.Poster.Posts, client.Repo, target, pending)
-}
-
-// overtaken returns the new statuses of the tracked commits that head includes, and the commits to track from now on.
-// A commit that is newer than head still waits for its own run.
-func overtaken(tracked []string, shown map[string]status, head string, line []git.Commit) (updates map[string]status, pending []string) {
-	updates = map[string]status{}
-	current := slices.Sorted(maps.Keys(shown))
-	for _, commit := range lists.Without(tracked, current) {
-		switch older := repository.Older(line, commit, head); {
-		case older && shown[head].state == note.Success:
-			updates[commit] = includedIn(head)
-		case older:
-			updates[commit], pending = status{project.StageApply, note.Pending, continued}, append(pending, commit)
-		case repository.IndexOf(line, commit) >= 0:
-			pending = append(pending, commit)
-		}
+	statuses, tracked := facts.Statuses()
+	for _, commit := range slices.Sorted(maps.Keys(statuses)) {
+		s := statuses[commit]
+		err = errors.Join(err, r.setStatus(ctx, client, commit, at, status{project.StageApply, s.Outcome, s.Summary}, s.URL))
 	}
-	return updates, append(pending, slices.DeleteFunc(current, func(commit string) bool { return shown[commit].state == note.Success })...)
+	if err != nil || slices.Equal(facts.Tracked, tracked) {
+		return err
+	}
+	return posting.Save(ctx, r.Poster.Posts, client.Repo, pendingTarget(at), tracked)
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
@@ -14,7 +15,6 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/reconcile"
 )
 
 // Pools is a Queue whose plans, records and applies may run on other machines.
@@ -104,30 +104,28 @@ func strandedPlan(jobs []Stranded, change engine.Change, at place) string {
 	return ""
 }
 
-// withoutWorker returns the wait of a merge whose next job has no worker, or the zero Wait. That wait is
-// the only one unless another reason remains once the job has run.
-func (m *merge) withoutWorker(ctx context.Context, reason waiting.Reason) (w waiting.Wait, only bool, _ error) {
+// idlePools reads which jobs of the merge's branch have no worker.
+func (m *merge) idlePools(ctx context.Context) (idle standing.Idle, _ error) {
 	jobs, err := m.stranded(ctx, m.client.Repo)
-	if err != nil || m.facts.ByJob {
-		return w, false, err
+	if err != nil || m.facts.Progress.ByJob {
+		return idle, err
 	}
-	// A newer green commit is recorded before it applies.
-	needsRecord := reason == waiting.Recording || reason == waiting.Applying && m.facts.State() == reconcile.Starting
 	for _, job := range jobs {
 		switch own := job.isIn(m.at.Env.Name); {
 		case job.Branch != m.change.BaseBranch:
 		case job.Kind == project.StageApply && own && job.Member == m.at.Member:
-			return waiting.ForWorker(job.Pool), reason == waiting.Applying, nil
-		case job.Kind != StageRecord:
-		case own && needsRecord:
-			return waiting.ForWorker(job.Pool), true, nil
-		case reason == waiting.Recording || reason == waiting.Checks:
-			if first, err := m.awaitsFirstRecord(ctx); err != nil || first {
-				return waiting.ForWorker(job.Pool), true, err
-			}
+			idle.Apply = job.Pool
+		case job.Kind == StageRecord && own:
+			idle.Record = job.Pool
+			idle.AnyRecord = job.Pool
+		case job.Kind == StageRecord:
+			idle.AnyRecord = job.Pool
 		}
 	}
-	return w, false, nil
+	if idle.AnyRecord != "" {
+		idle.FirstRecord, err = m.awaitsFirstRecord(ctx)
+	}
+	return idle, err
 }
 
 // awaitsFirstRecord reports whether an environment of the branch has no record yet. Until it has,

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -22,7 +23,7 @@ func TestPrefetchedReadsAreUsedUnlessAnEventCame(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
 	gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": []byte("1")}})
-	known := cloned(t, remote)
+	known := looptest.Cloned(t, remote)
 	if _, err := known.Ledger.Snapshot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -111,10 +112,10 @@ func TestTheGenerationIsReadFirst(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
 	gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": []byte("1")}})
-	client := cloned(t, remote)
+	client := looptest.Cloned(t, remote)
 	var order []string
 	client.Forge = &orderForge{order: &order}
-	posted := memoryPosts{"note:3:" + project.NoteMarker("prod", "api"): posting.Post{Hash: "said"}}
+	posted := looptest.Posts{"note:3:" + project.NoteMarker("prod", "api"): posting.Post{Hash: "said"}}
 	s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now}, Store: generationStore{generation: 4, order: &order}, Poster: &posting.Poster{Posts: posted}}
 	done := &PlannedChange{prefetched: &prefetched{}}
 	places := []place{{Env: project.Env{Name: "prod"}}, {Env: project.Env{Name: "prod"}, Member: "api"}}

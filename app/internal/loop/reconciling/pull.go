@@ -10,6 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
@@ -194,16 +195,15 @@ func (r *Reconciler) storedPolicy(d *project.Declaration, branch, env string) (g
 
 // Descriptions that several states share.
 const (
-	nothingToApply = "nothing to apply"
+	nothingToApply = standing.NothingToApply
 	beforeMerge    = "no apply before the merge"
-	closedHint     = "cannot be approved, see the note"
 )
 
 // planView adds the statuses to a plan's note.
 func planView(at place, policy gating.Policy, plan Plan, in note.Input) view {
 	state, description := note.StatusOf(in, policy.Env.BlockMerge)
 	if policy.Env.BlockMerge && state == note.Pending && len(policy.Refuse) > 0 {
-		description = note.WithHint(description, closedHint)
+		description = note.WithHint(description, standing.UnenforcedHint)
 	}
 	apply := beforeMerge
 	if in.Report.Status == report.Nothing {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/engine"
@@ -67,7 +68,7 @@ func TestOnlyAQueuesOwnCommitSucceeds(t *testing.T) {
 			forge := &queueForge{change: c.change, posted: map[string]forges.StatusState{}}
 			next := &queueNext{}
 			s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Queue: next, Poster: &posting.Poster{Posts: posting.NoPosts{}}}
-			client := cloned(t, remote)
+			client := looptest.Cloned(t, remote)
 			client.Forge, client.DefaultBranch = forge, "main"
 			if err := s.MergeQueue(t.Context(), client, sha); err != nil {
 				t.Fatal(err)

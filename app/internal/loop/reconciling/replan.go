@@ -2,13 +2,9 @@ package reconciling
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"path"
 	"slices"
-	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
@@ -17,8 +13,6 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/gate"
-	"github.com/chant-bot/chant/engine/project"
 )
 
 // Replanner is a Queue that can plan a head again after all other plans.
@@ -112,71 +106,4 @@ func (r *Reconciler) replan(ctx context.Context, client *repository.Client, chan
 		}
 	}
 	return nil
-}
-
-// raiseOpenPulls reconciles the pull requests into a branch once for each new tip, apply and change of the holds.
-func (r *Reconciler) raiseOpenPulls(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, branch, tip string, places []place) error {
-	target, state := "open-pulls:"+branch, tip
-	for _, at := range places {
-		if applied, err := recording.LastApplied(snap, at.Member, at.Env.Name); err != nil {
-			return err
-		} else if applied != nil {
-			state += " " + applied.Commit
-		}
-		held, err := HoldsKey(snap, at.Member, at.Env.Name)
-		if state += held; err != nil {
-			return err
-		}
-	}
-	if last, _, err := r.Poster.Posts.Post(ctx, client.Repo, target); err != nil || last.Hash == state {
-		return err
-	}
-	if err := r.raisePullsInto(ctx, client, branch); err != nil {
-		return err
-	}
-	return r.Poster.Posts.SavePost(ctx, client.Repo, target, posting.Post{Hash: state})
-}
-
-// raisePullsInto reconciles the known pull requests that are open against a branch.
-func (r *Reconciler) raisePullsInto(ctx context.Context, client *repository.Client, branch string) error {
-	open, err := client.Forge.OpenChanges(ctx, client.Repo)
-	for i := 0; i < len(open) && err == nil; i++ {
-		var known int64
-		if known, err = r.Store.Generation(ctx, client.Repo, PullOf(open[i].Number)); known > 0 && open[i].BaseBranch == branch {
-			err = r.raise(ctx, client.Repo, PullOf(open[i].Number))
-		}
-	}
-	return err
-}
-
-const ledgerTipTarget = "ledger-tip"
-
-// raiseDecidedPulls reconciles the pull requests that were approved or revoked on the command line
-// since the last call. No webhook names them, so their notes would wait for the next sweep.
-func (r *Reconciler) raiseDecidedPulls(ctx context.Context, client *repository.Client, snap *ledger.Snapshot) error {
-	seen, err := posting.Load[string](ctx, r.Poster.Posts, client.Repo, ledgerTipTarget)
-	if err != nil || seen == snap.Tip() || snap.Tip() == "" {
-		return err
-	}
-	var files []string
-	if seen != "" {
-		files, err = client.Clone.ChangedFiles(ctx, seen, snap.Tip())
-	}
-	if seen == "" || errors.Is(err, git.ErrUnknownRevision) { // the sweep finds anything older
-		files, err = client.Clone.LastChanged(ctx, snap.Tip())
-	}
-	for _, file := range files {
-		prefix, isGate := strings.CutSuffix(path.Dir(file), "_gates")
-		op := strings.TrimSuffix(path.Base(file), ".jsonl")
-		if number, _, ofPull := project.PullOf(op); isGate && ofPull && err == nil {
-			var lines []gate.Record
-			if lines, err = gating.GateLines(snap, prefix, op); slices.ContainsFunc(lines, func(l gate.Record) bool { return l.Origin != "forge" }) {
-				err = r.raise(ctx, client.Repo, PullOf(number))
-			}
-		}
-	}
-	if err != nil {
-		return err
-	}
-	return posting.Save(ctx, r.Poster.Posts, client.Repo, ledgerTipTarget, snap.Tip())
 }

@@ -7,16 +7,13 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
 )
-
-func retryDescription(commit string) string {
-	return "a retry is running: planning " + project.Short(commit)
-}
 
 func retryTarget(env, member string) string { return "retry:" + env + ":" + member }
 
@@ -70,7 +67,7 @@ func (StageComments) AnnounceRetry(ctx context.Context, st *stage.Stage, in appl
 			r.Job.logf("warning: %v", err)
 		}
 	}
-	show(ctx, note.Pending, retryDescription(t.Commit))
+	show(ctx, note.Pending, standing.RetrySummary(t.Commit))
 	return func() { show(context.WithoutCancel(ctx), note.Failure, retryFailed) }
 }
 

@@ -55,15 +55,7 @@ func (q *request) revoke(ctx context.Context) (answer, error) {
 	if err := repository.Pushed(approving.Revoke(ctx, q.Stage, q.client, acts...)); err != nil {
 		return a, err
 	}
-	if err := q.raiseAffected(ctx); err != nil || q.Job != nil || q.change.State != engine.Merged {
-		return a, err
-	}
-	if queue, can := q.Queue.(UnappliedRaiser); can { // their offers name this merge
-		if err := queue.RaiseUnapplied(ctx, q.client.Repo); err != nil {
-			return a, err
-		}
-	}
-	return a, q.raisePullsInto(ctx, q.client, q.branch) // their approvals may rely on this one
+	return a, q.raiseAffected(ctx)
 }
 
 func (q *request) revocation(member, op, gateName, env string) approving.Revocation {

@@ -4,10 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/comments/note"
@@ -57,84 +56,31 @@ func currentLine(ctx context.Context, client *repository.Client, snap *ledger.Sn
 	return mainlineAt(client, snap, at).Of(ctx, branch)
 }
 
-// UnappliedRaiser is a Queue that can find the merged pull requests that wait.
-type UnappliedRaiser interface {
-	// RaiseUnapplied reconciles those that wait for one of some reasons, or for any if none is given.
-	RaiseUnapplied(ctx context.Context, repo engine.Repo, reasons ...waiting.Reason) error
-}
-
-// raiseDisplaced reconciles the waiting merges that a branch's new tip concerns, although no record or run names them.
-// tip is "" if the branch is gone or deploys nothing, which concerns them all.
-func (r *Reconciler) raiseDisplaced(ctx context.Context, client *repository.Client, branch, tip string) error {
-	queue, can := r.Queue.(UnappliedRaiser)
-	last, err := posting.Load[string](ctx, r.Poster.Posts, client.Repo, "tip:"+branch)
-	if err != nil || !can || last == tip {
-		return err
-	}
-	var reasons []waiting.Reason
-	if last != "" && tip != "" && hasOnlyGrown(ctx, client, branch, last, tip) {
-		reasons = []waiting.Reason{waiting.Rewritten, waiting.Declaration}
-	}
-	if err := queue.RaiseUnapplied(ctx, client.Repo, reasons...); err != nil {
-		return err
-	}
-	return posting.Save(ctx, r.Poster.Posts, client.Repo, "tip:"+branch, tip)
-}
-
-// hasOnlyGrown reports whether a branch still has an earlier tip, and the same environments. The clone may lack that tip.
-func hasOnlyGrown(ctx context.Context, client *repository.Client, branch, last, tip string) bool {
-	if grown, _ := client.Clone.IsAncestor(ctx, last, tip); !grown {
-		return false
-	}
-	before, beforeErr := client.Declaration(ctx, last)
-	now, err := client.Declaration(ctx, tip)
-	same := func(a, b project.Env) bool { return a.Name == b.Name && a.ApplyOnMerge == b.ApplyOnMerge }
-	return errors.Join(beforeErr, err) == nil && slices.EqualFunc(before.EnvsOf(branch, ""), now.EnvsOf(branch, ""), same)
-}
-
-// displacedView is the view of a merge that no apply will include: a force push has removed it, or the
-// environment's history starts after it.
-func (m *merge) displacedView(ctx context.Context) (v view, displaced bool, _ error) {
+// readLine reads where the merge is in the branch's history, if a force push may have removed it, or the
+// environment's history may start after it.
+func (m *merge) readLine(ctx context.Context) error {
 	if !m.mayBeDisplaced(ctx) {
-		return v, false, nil
+		return nil
 	}
-	branch, commit := m.change.BaseBranch, m.change.MergeCommit
-	env, envErr := repository.ReadEnv(m.snap, project.LedgerPrefix(m.at.Member), m.at.Env.Name)
+	branch := m.change.BaseBranch
+	commit := m.change.MergeCommit
+	env, envErr := repository.ReadEnv(m.snap, m.prefix(), m.at.Env.Name)
 	line, err := mainlineAt(m.client, m.snap, m.at).Of(ctx, branch)
 	if err == nil && (repository.IndexOf(line, commit) < 0 || env.Missing(repository.SHAs(line)) != "") {
 		line, err = currentLine(ctx, m.client, m.snap, m.at, branch)
 	}
-	if err := errors.Join(envErr, err, m.readRecord()); err != nil || m.client.Clone.Shallow() {
-		return v, false, err
+	if err := errors.Join(envErr, err); err != nil || m.client.Clone.Shallow() {
+		return err
 	}
-	facts := waiting.Place{Branch: branch, Merge: commit, Line: repository.SHAs(line), Env: env}
-	facts.Recorded = m.record != nil
-	facts.Contained = m.isContained(ctx)
-	facts.AppliedSince = repository.IndexOf(line, commit) < 0 && env.Applied != nil && m.isNewer(ctx, env.Applied.Commit)
-	switch w, ended := facts.Displaced(); {
-	case w.Description == "":
-		return v, false, nil
-	case ended && !w.Failure:
-		return finalView(m.at, note.Description(w.Description)), true, nil
-	case ended || w.Failure:
-		v = waitView(m.at, w)
-		v.done = ended
-		return v, true, nil
-	default:
-		obstacle, obstacleErr := m.obstacleOf(ctx, line[0].SHA)
-		w.Details += obstacle
-		v, err = m.withNewestRun(ctx, waitView(m.at, w), line)
-		return v, true, errors.Join(obstacleErr, err)
+	m.facts.Line = &standing.Line{Place: waiting.Place{
+		Branch: branch, Merge: commit, Line: repository.SHAs(line), Env: env, Recorded: m.facts.Record != nil, Contained: m.isContained(ctx),
+		AppliedSince: repository.IndexOf(line, commit) < 0 && env.Applied != nil && m.isNewer(ctx, env.Applied.Commit),
+	}}
+	if !m.facts.IsDisplaced() || m.facts.Done() {
+		return nil
 	}
-}
-
-// obstacleOf describes the checks or the rejected push that stop the commit which took the merge's place, or returns "".
-func (m *merge) obstacleOf(ctx context.Context, commit string) (string, error) {
-	w, err := m.whyBlocked(ctx, m.client, engine.Change{BaseBranch: m.change.BaseBranch, MergeCommit: commit}, m.checksAreLate)
-	if !w.Failure {
-		return "", err
-	}
-	return w.Details, err
+	m.facts.Line.TipBlocked, err = m.whyBlocked(ctx, m.client, engine.Change{BaseBranch: branch, MergeCommit: line[0].SHA}, m.checksAreLate)
+	return errors.Join(err, m.readNewest(ctx, line))
 }
 
 // isContained reports whether the branch has the merge, through any parent.
@@ -145,7 +91,7 @@ func (m *merge) isContained(ctx context.Context) bool {
 
 // isNewer reports whether a commit is known not to precede the merge. If the clone lacks that, its base decides.
 func (m *merge) isNewer(ctx context.Context, commit string) bool {
-	for _, known := range []string{m.change.MergeCommit, cmp.Or(m.record, &record.Merge{}).Base, m.change.ForkPoint} {
+	for _, known := range []string{m.change.MergeCommit, cmp.Or(m.facts.Record, &record.Merge{}).Base, m.change.ForkPoint} {
 		if !git.IsCommitID(known) {
 			continue
 		}
@@ -158,29 +104,30 @@ func (m *merge) isNewer(ctx context.Context, commit string) bool {
 
 // mayBeDisplaced rules out the merges that are finished, applying, or about to be recorded.
 func (m *merge) mayBeDisplaced(ctx context.Context) bool {
-	switch m.facts.State() {
+	switch m.facts.Progress.State() {
 	case reconcile.NothingToApply, reconcile.RecordedOnly, reconcile.Applied:
 		return false
 	case reconcile.Recording:
 		return !m.isContained(ctx)
 	case reconcile.InRun:
-		return m.facts.ByJob || m.run.CanRetry()
+		return m.facts.Progress.ByJob || m.run.CanRetry()
 	default:
-		return m.facts.ApplyOnMerge
+		return m.facts.Progress.ApplyOnMerge
 	}
 }
 
-// withNewestRun shows the apply that has whatever a rewrite has left of the merge, if that has stopped.
-func (m *merge) withNewestRun(ctx context.Context, v view, line []git.Commit) (view, error) {
-	if m.facts.ByJob {
-		return v, nil
+// readNewest reads the apply that has whatever a rewrite has left of the merge, if that has stopped.
+func (m *merge) readNewest(ctx context.Context, line []git.Commit) error {
+	if m.facts.Progress.ByJob {
+		return nil
 	}
 	run, found, err := m.Store.NewestRun(ctx, m.client.Repo, m.at.Env.Name, m.at.Member)
 	if err != nil || !found || !run.stopped() || repository.IndexOf(line, run.Apply.Report.Head) < 0 {
-		return v, err
+		return err
 	}
-	v = m.runView(m.client.Repo, m.at, m.policy, run)
-	v.wait.Reason = waiting.Rewritten
+	facts, v := m.wholeRun(m.client.Repo, m.at, m.policy, run)
 	v.note.Warnings = append(v.note.Warnings, note.Inline(m.change.BaseBranch)+" was rewritten since this merge. This is the apply of what the branch has now.")
-	return v, nil
+	m.facts.Line.Newest = &facts
+	m.sources[standing.FromRewrite] = v
+	return nil
 }

@@ -11,7 +11,8 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -88,81 +89,74 @@ func (run Run) Verdict() string { return run.status("").description }
 
 // status ends the description of a failed run with retry, if that is not empty.
 func (run Run) status(retry string) status {
-	return run.statusOf(note.Input{Report: run.Apply.Total()}, retry)
+	outcome, summary := run.facts(note.Input{Report: run.Apply.Total()}, retry).Status()
+	return status{project.StageApply, outcome, summary}
 }
 
-func (run Run) statusOf(in note.Input, retry string) status {
-	a, hint := run.Apply, ""
-	state, description := note.StatusOf(in, false)
-	switch {
-	case run.Status == RunRunning && a.Report.Status == report.Planned:
-		state, description = note.Pending, "applying "+project.Short(a.Report.Head)+stoppedSoFar(in.Story.Own(in.Report))
-		if len(a.Stops) > 0 && len(a.Covering) == 0 {
-			description = "checking " + project.Short(a.Report.Head) + "; no root can apply yet"
+// facts returns what a standing is derived from. shown is the run's note.
+func (run Run) facts(shown note.Input, retry string) standing.Run {
+	a := run.Apply
+	facts := standing.Run{
+		Report: a.Report, Shown: shown, Stops: a.Stops, Cancelled: a.Cancelled, Retry: retry, Running: run.Status == RunRunning,
+		Idle: len(a.Stops) > 0 && len(a.Covering) == 0, Restarts: a.Fresh, Locked: len(a.Open) > 0, Unenforced: len(a.Policy.Refuse) > 0, Correction: a.Correction != nil,
+	}
+	for _, g := range applying.ClosedGates(a) {
+		closed := standing.Gate{Name: g.Name, Roots: slices.Sorted(maps.Keys(g.Plan.Members))}
+		if g.Kind == gates.Root {
+			closed.Name = a.Policy.Env.Gate
 		}
-	case len(a.Open) > 0:
-		state, description = note.Failure, "not applied: an earlier group apply was interrupted, or a state was not pushed; see the note"
-	case run.failed():
-		if hint = note.Retry(a.Report, retry); a.Cancelled != "" {
-			description = a.Cancelled + note.PartialCounts(in.Story.Own(in.Report))
-		}
-	case state == note.Pending && len(a.Policy.Refuse) > 0:
-		hint = closedHint
+		closed.Main = closed.Name == a.Policy.Env.Gate
+		facts.Gates = append(facts.Gates, closed)
 	}
-	if a.Correction != nil && a.Report.Refusal == report.NotApproved {
-		description, hint = "drift found: its correction waits for approval of plan "+a.Report.Digest.Short(), ""
-	} else if a.Correction != nil {
-		description = "drift correction: " + description
-	}
-	if hint != "" {
-		description = note.WithHint(description, hint)
-	}
-	return status{project.StageApply, state, note.Description(description)}
+	return facts
 }
 
-// stoppedSoFar continues the status of a running apply with its failed roots. The ledger has them only when the run ends.
-func stoppedSoFar(r report.Report) string {
-	var roots []string
-	for _, m := range r.Members {
-		if m.Status == report.MemberFailed && m.Cause == "" && !m.Moved {
-			roots = append(roots, m.Member)
-		}
-	}
-	if len(roots) == 0 {
-		return ""
-	}
-	return "; " + strings.Join(roots, ", ") + " stopped with an error"
+// CallsOf returns why an apply that has ended needs a person.
+func CallsOf(a *applying.Apply) standing.Calls {
+	return Run{Apply: a, Status: RunEnded}.facts(note.Input{}, "").Calls()
 }
 
 // runView is the note and status of a whole apply, on every host.
 func (r *Reconciler) runView(repo engine.Repo, at place, policy gating.Policy, run Run) view {
+	facts, v := r.wholeRun(repo, at, policy, run)
+	return v.withStanding(at, facts.Standing())
+}
+
+func (r *Reconciler) wholeRun(repo engine.Repo, at place, policy gating.Policy, run Run) (standing.Run, view) {
 	v := r.reportView(repo, at, policy, run, run.Apply.Total(), note.Story{})
+	facts := run.facts(v.note, r.retryAdvice(at))
 	v.note.Report.Green = withoutUntouched(v.note.Report.Green, run.Apply)
 	if applying.Uncounted(run.Apply) {
 		v.note.Report.Message = strings.TrimSpace(v.note.Report.Message + " These counts leave out an earlier attempt; `chant why` lists its changes.")
 	}
-	return v
+	return facts, v
 }
 
-func (r *Reconciler) reportView(repo engine.Repo, at place, policy gating.Policy, run Run, shown report.Report, s note.Story) view {
-	a, retry, then := run.Apply, retryHint, "Once approved, it applies automatically."
+// retryAdvice says how to run an apply again.
+func (r *Reconciler) retryAdvice(at place) string {
 	if r.Job != nil && !r.Job.Polled && !at.Env.InCI() { // the pipeline may have no comment job
-		retry = "run its job again, or `chant ci run apply` at this commit"
-		then = "Once approved, " + retry + "."
+		return "run its job again, or `chant ci run apply` at this commit"
 	}
-	v := view{at: at, runID: run.ID, done: run.Status == RunEnded && run.succeeded(), note: note.Input{
-		Report: shown, Story: s, Marker: project.NoteMarker(at.Env.Name, at.Member), Forge: repo.Instance,
+	return retryHint
+}
+
+// reportView is what a note shows of a run, without a standing.
+func (r *Reconciler) reportView(repo engine.Repo, at place, policy gating.Policy, run Run, shown report.Report, s note.Story) view {
+	a := run.Apply
+	retry := r.retryAdvice(at)
+	v := view{at: at, runID: run.ID, note: note.Input{
+		Report: shown, Story: s, Forge: repo.Instance,
 		RunURL: r.pageURL("runs", run.ID), LogURL: r.logURL(steplog.OfApply(repo, at.Env.Name, at.Member, a.Report.Head)),
-		BaseBranch: a.Branch, ApplyOnMerge: true, NotIsolated: r.NotIsolated, Ask: a.Ask(policy), Asked: a.Asked(), Then: then,
+		BaseBranch: a.Branch, ApplyOnMerge: true, NotIsolated: r.NotIsolated, Ask: a.Ask(policy), Asked: a.Asked(), Then: "Once approved, it applies automatically.",
 	}}
-	v.upToDate = v.done
+	if retry != retryHint {
+		v.note.Then = "Once approved, " + retry + "."
+	}
 	v.note.ReviewURL = r.ifSignIn(repo, v.note.RunURL)
 	v.note.ApprovedBy = applying.ApproversByRoot(a)
 	v.note.Held.Holds = record.Holds{Holds: a.Holds.Holds, Stopped: a.Stops}
-	v.statuses = []status{run.statusOf(v.note, retry)}
-	if v.note.Report.Message = run.withRetry(a.NoteMessage(), retry); run.Status == RunRunning {
-		v.note.Progress = v.statuses[0].description
-	} else {
+	v.note.Report.Message = run.withRetry(a.NoteMessage(), retry)
+	if run.Status != RunRunning {
 		v.ended = a
 	}
 	return v
@@ -181,16 +175,7 @@ func withoutUntouched(g *report.Green, a *applying.Apply) *report.Green {
 // ApplyStarted shows a running apply on its commit and pull requests. A failure is only
 // logged, because it must not stop the apply.
 func (r *Reconciler) ApplyStarted(ctx context.Context, repo engine.Repo, a *applying.Apply) {
-	err := errors.Join(r.endApplyTrouble(ctx, repo, a), r.raise(ctx, repo, BranchOf(a.Branch)))
-	for _, m := range a.Merges {
-		if m.PR != nil {
-			err = errors.Join(err, r.raise(ctx, repo, PullOf(*m.PR)))
-		}
-	}
-	// The notes of later environments say how far a direct push is here.
-	if queue, can := r.Queue.(UnappliedRaiser); can && slices.ContainsFunc(a.Merges, record.Merge.Direct) {
-		err = errors.Join(err, queue.RaiseUnapplied(ctx, repo, waiting.Earlier, waiting.Rewritten))
-	}
+	err := errors.Join(r.endApplyTrouble(ctx, repo, a), r.Wake(ctx, repo, a.Branch))
 	if err != nil && ctx.Err() == nil {
 		r.Fault(ctx, fmt.Errorf("announcing the apply of %s: %w", project.Short(a.Report.Head), err))
 	}

@@ -2,6 +2,7 @@ package reconciling
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -94,5 +95,5 @@ func (q *request) retryOrApply(ctx context.Context) (answer, error) {
 	if err != nil || o.Rejected == nil || o.Rejected.Aside == nil {
 		return a, err
 	}
-	return a, posting.Save(ctx, q.Poster.Posts, q.client.Repo, rejectedTarget(q.branch), obstacle{})
+	return a, errors.Join(posting.Save(ctx, q.Poster.Posts, q.client.Repo, rejectedTarget(q.branch), obstacle{}), q.Wake(ctx, q.client.Repo, q.branch))
 }

@@ -1,12 +1,15 @@
 package reconciling
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -30,6 +33,8 @@ type PullState struct {
 	Former     bool   `json:"former,omitempty"`
 	Superseded bool   `json:"superseded,omitempty"`
 	Execution  string `json:"execution,omitempty"`
+	// Result is the state of its merge. Earlier releases did not store it.
+	Result standing.State `json:"result,omitempty"`
 
 	Title    string   `json:"title,omitempty"`
 	Author   string   `json:"author,omitempty"`
@@ -94,6 +99,41 @@ func StateAt(states []PullState, env, member string) (PullState, bool) {
 // finished reports that the pull request is merged or closed, and that nothing more was to happen in the place.
 func (p PullState) finished() bool { return p.Done && p.Closed }
 
+// isFinal reports whether a merged pull request was shown with each change applied, left out or superseded.
+func isFinal(s PullState) bool { return s.finished() && cmp.Or(s.Result, resultOfRelease(s)).Final() }
+
+// resultOfRelease reads the result of a state that an earlier release stored, which has it only in words.
+func resultOfRelease(s PullState) standing.State {
+	switch {
+	case strings.HasPrefix(s.Status, "applied"), s.Status == nothingToApply && s.RunID != 0:
+		return standing.Applied
+	case strings.HasPrefix(s.Status, "left out: "):
+		return standing.LeftOut
+	case IsSuperseded(s):
+		return standing.Superseded
+	}
+	return ""
+}
+
+// IsSuperseded reports whether later merges undid a pull request before it applied. A state that an
+// earlier release stored says so only in its status.
+func IsSuperseded(s PullState) bool {
+	return s.Superseded || strings.HasPrefix(s.Status, "superseded: reverted or overwritten")
+}
+
+// unlessEnded marks a view that is not shown again.
+func (v view) unlessEnded(states []PullState) view {
+	if !hasEnded(v, states) {
+		return v
+	}
+	v.frozen = true
+	v.done = true
+	if !v.standing.Done() {
+		v.standing = standing.Standing{State: standing.Ended}
+	}
+	return v
+}
+
 // hasEnded reports whether a merged pull request is not shown again in a view's place. It is final there, or it
 // had finished everywhere before that environment was added or got its name back.
 func hasEnded(v view, states []PullState) bool {
@@ -108,7 +148,7 @@ func (r *Reconciler) saveStates(ctx context.Context, repo engine.Repo, change en
 		state := PullState{
 			Env: v.at.Env.Name, Member: v.at.Member, WithEnv: v.at.WithEnv, Head: change.Head, BaseBranch: change.BaseBranch,
 			Verdict: note.Verdict(v.note), PlanID: v.plan.ID, RunID: v.runID, Done: v.done, Former: v.former, Execution: v.at.Env.Execution,
-			Superseded: v.superseded,
+			Superseded: v.standing.State == standing.Superseded, Result: v.standing.State,
 		}
 		if len(v.statuses) > 0 {
 			state.Status = v.statuses[0].description

@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/rules/story"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -25,28 +26,36 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// runStory is the view of a run as it concerns one merge. m may be nil.
-func (r *Reconciler) runStory(ctx context.Context, client *repository.Client, at place, policy gating.Policy, run Run, m *record.Merge) (view, error) {
+// viewInRun is the view of a merge for a host that has only the apply which has just ended. m may be nil.
+func (r *Reconciler) viewInRun(ctx context.Context, client *repository.Client, at place, a *applying.Apply, m *record.Merge) (view, error) {
+	account, v, runErr := r.runAccount(ctx, client, at, a.Policy, Run{Apply: a, Status: RunEnded}, m)
+	missed, err := missedRoots(ctx, client, at, m)
+	s := standing.Merge{Record: m, Run: &account, Missed: missed}.InRun()
+	if s.Source == "" {
+		v = view{}
+	}
+	return v.withStanding(at, s), errors.Join(runErr, err)
+}
+
+// runAccount returns what a run says about one merge, and how a note shows that. m may be nil.
+func (r *Reconciler) runAccount(ctx context.Context, client *repository.Client, at place, policy gating.Policy, run Run, m *record.Merge) (standing.Account, view, error) {
 	a := run.Apply
-	switch {
-	case m != nil && m.Status == string(report.Nothing):
-		return untouchedView(at), nil
-	case m == nil, len(a.Report.Members) == 0 && !run.succeeded(), a.Report.Refusal == report.NotGreen: // it concerns every merge alike
-		return r.runView(client.Repo, at, policy, run), nil
+	if m == nil || m.Status == string(report.Nothing) || len(a.Report.Members) == 0 && !run.succeeded() || a.Report.Refusal == report.NotGreen {
+		facts, v := r.wholeRun(client.Repo, at, policy, run) // it concerns every merge alike
+		return standing.Account{Run: facts}, v, nil
 	}
-	past, err := readPast(ctx, client, at, *m, a.Report.Head)
-	if err != nil {
-		return view{}, err
-	}
+	past, pastErr := readPast(ctx, client, at, *m, a.Report.Head)
 	told, err := readStoryRun(ctx, client, run)
-	if err != nil {
-		return view{}, err
+	if err := errors.Join(pastErr, err); err != nil {
+		return standing.Account{}, view{}, err
 	}
 	s := story.Tell(past, told)
 	if s.Finished && r.superseded(ctx, client, at, past, a.Report.Head) {
-		return supersededStory(at, past, a.Report.Head), nil
+		account, v := undoneAccount(past, a.Report.Head)
+		return account, v, nil
 	}
-	if run.Apply = applying.AsTold(a, s); !s.Applying {
+	run.Apply = applying.AsTold(a, s)
+	if !s.Applying {
 		run.Status = RunEnded
 	}
 	v := r.reportView(client.Repo, at, policy, run, s.Report, noteStory(s))
@@ -56,43 +65,29 @@ func (r *Reconciler) runStory(ctx context.Context, client *repository.Client, at
 			v.note.Ask.Missing = slices.Concat(v.note.Ask.Missing, g.Missing)
 		}
 	}
-	if v.final = s.Finished; v.final {
-		v.ended = nil
-	}
-	return v, nil
+	return standing.AccountOf(run.facts(v.note, r.retryAdvice(at)), s), v, nil
 }
 
-// appliedStory is the view of a merge that the apply of a commit has finished, where that run is not at hand.
-func (r *Reconciler) appliedStory(ctx context.Context, client *repository.Client, at place, commit string, m *record.Merge) (view, error) {
-	v := upToDateView(at, "applied with "+project.Short(commit))
-	switch {
-	case m == nil:
-		return v, nil
-	case m.Status == string(report.Nothing):
-		return untouchedView(at), nil
-	}
-	past, err := readPast(ctx, client, at, *m, commit)
-	if v.final = true; err != nil {
-		return view{}, err
+// ledgerAccount is runAccount for a merge that the apply of a commit has finished, where that run is not at hand.
+func (r *Reconciler) ledgerAccount(ctx context.Context, client *repository.Client, at place, commit string, m record.Merge) (standing.Account, view, error) {
+	past, err := readPast(ctx, client, at, m, commit)
+	if err != nil {
+		return standing.Account{}, view{}, err
 	}
 	if r.superseded(ctx, client, at, past, commit) {
-		return supersededStory(at, past, commit), nil
+		account, v := undoneAccount(past, commit)
+		return account, v, nil
 	}
 	s := past.Result(commit)
-	if len(s.Report.Members) == 0 { // an earlier release did not list its changes, or they are not to resources
-		return v, nil
-	}
-	v.note.Progress, v.note.Report, v.note.Story, v.note.Forge = "", s.Report, noteStory(s), client.Repo.Instance
-	v.note.ApprovedBy = past.ApproversByRoot()
-	v.statuses[0].state, v.statuses[0].description = note.StatusOf(v.note, false)
-	return v, nil
+	in := note.Input{Report: s.Report, Story: noteStory(s), Forge: client.Repo.Instance, ApprovedBy: past.ApproversByRoot()}
+	return standing.AccountOf(standing.Run{Report: s.Report, Shown: in}, s), view{note: in}, nil
 }
 
-// supersededStory lists what a failed run had done before the merge was undone, because a revert restores no data.
-func supersededStory(at place, past story.Past, commit string) view {
-	v := supersededView(at, commit)
+// undoneAccount lists what a failed run had done before the merge was undone, because a revert restores no data.
+func undoneAccount(past story.Past, commit string) (standing.Account, view) {
+	var v view
 	v.note.Story.Settled = noteStory(story.Story{Settled: past.DoneBefore(commit)}).Settled
-	return v
+	return standing.Account{Run: standing.Run{Report: report.Report{Head: commit}}, Finished: true, Undone: true}, v
 }
 
 func readStoryRun(ctx context.Context, client *repository.Client, run Run) (story.Run, error) {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/rules/unread"
@@ -75,7 +76,7 @@ func TestAHoldsStatusKeepsItsNextStep(t *testing.T) {
 
 func TestAReviewThatOnlyAWebhookHadAnnouncedIsEarly(t *testing.T) {
 	t.Parallel()
-	r := &Reconciler{Poster: &posting.Poster{Posts: memoryPosts{}}}
+	r := &Reconciler{Poster: &posting.Poster{Posts: looptest.Posts{}}}
 	announced := unread.List{{Kind: unread.Approval, Ref: engine.CommentRef{Kind: engine.Review, ID: 5}}}
 	if err := posting.Save(t.Context(), r.Poster.Posts, engine.Repo{}, UnreadTarget, announced); err != nil {
 		t.Fatal(err)
@@ -94,7 +95,7 @@ func TestAQueuesCommitFollowsItsPullRequestUntilARunReports(t *testing.T) {
 	t.Parallel()
 	const sha = "queued"
 	ctx, forge := t.Context(), &statusForge{posted: map[string]string{}}
-	r, client, at := &Reconciler{Stage: &stage.Stage{}, Poster: &posting.Poster{Posts: memoryPosts{}}}, &repository.Client{Forge: forge}, place{}
+	r, client, at := &Reconciler{Stage: &stage.Stage{}, Poster: &posting.Poster{Posts: looptest.Posts{}}}, &repository.Client{Forge: forge}, place{}
 	expect := func(want string, err error) {
 		t.Helper()
 		if got := forge.posted[sha]; err != nil || got != want {

@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -42,12 +43,10 @@ type view struct {
 	keepNote bool            // the merge record has yet to read which plan the note showed
 	mustNote bool            // it gets a note although it has no plan or run
 	declined bool            // its head is not planned
-	wait     waiting.Wait    // why its merge waits, unless a run says so
-
-	upToDate   bool // it has applied, or had nothing to apply
-	final      bool // each of its changes is applied or superseded
-	frozen     bool // it was shown as final before, and is not shown again
-	superseded bool // later merges undid it before it applied
+	frozen   bool            // it was shown as final before, and is not shown again
+	// standing is zero before the merge. commit is the merge's, if it is known.
+	standing standing.Standing
+	commit   string
 }
 
 type status struct{ stage, state, description string }
@@ -58,6 +57,34 @@ func progressView(at place, stage, state, description string) view {
 		Marker: project.NoteMarker(at.Env.Name, at.Member), Progress: description,
 		Report: report.Report{Stage: report.Stage(stage), Env: at.Env.Name, Member: at.Member},
 	}}
+}
+
+// withStanding shows a standing above what a view has of its source.
+func (v view) withStanding(at place, s standing.Standing) view {
+	if s.State == standing.LeftOut { // the run's report would say that it applied
+		v = view{runID: v.runID}
+	}
+	line := progressView(at, project.StageApply, s.Outcome, s.Summary)
+	if v.note.Report.Stage == "" {
+		v.note.Report = line.note.Report
+	}
+	if s.UpToDate() && s.Summary == nothingToApply && !s.Reported { // it needs no note
+		v.note.Report.Status = report.Nothing
+	}
+	if s.Done() {
+		v.ended = nil
+	}
+	v.at = at
+	v.statuses = line.statuses
+	v.standing = s
+	v.done = s.Done()
+	v.note.Marker = line.note.Marker
+	v.note.RunURL = cmp.Or(s.URL, v.note.RunURL)
+	v.note.Blocked = s.Details
+	if !s.Reported {
+		v.note.Progress = s.Summary
+	}
+	return v
 }
 
 func progressViews(places []place, stage, state, description string) []view {
@@ -165,7 +192,7 @@ func (r *Reconciler) showView(ctx context.Context, client *repository.Client, ch
 	// A view without a plan or run only corrects a note, and leaves a final one whose run has been deleted.
 	if v.plan.ID == 0 && v.runID == 0 && !v.mustNote {
 		written, err := posting.NoteWritten(ctx, r.Poster, client.Repo, change.Number, v.note.Marker)
-		if err != nil || !written || v.done && (!found || last.Done) {
+		if err != nil || !written || v.done && (!found || last.Done && (last.PlanID == 0 || !v.standing.State.Final())) {
 			return errors.Join(err, r.showStatuses(ctx, client, change, v))
 		}
 	}
@@ -184,7 +211,7 @@ func (r *Reconciler) showView(ctx context.Context, client *repository.Client, ch
 		return err
 	}
 	v.note.ByReview = v.showing() != "" && h.doubt(v) == "" && v.note.Ask.SignFlags == "" // a review cannot be signed
-	v.note.Story.Final = v.final
+	v.note.Story.Final = v.standing.State.Final()
 	// People wait for the note, so it goes first. It names the rejected statuses, so it may be written twice.
 	rejected, noteErr := r.showNote(ctx, client, change, v, nil)
 	statusErr := errors.Join(r.afterNote(ctx, client, change, v, h), r.showStatuses(ctx, client, change, v))

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/comments/note"
@@ -35,44 +36,17 @@ type StallAnnouncer interface {
 	AnnounceStall(ctx context.Context, repo engine.Repo, number int, commit string, u Unapplied) error
 }
 
-func waitStatus(w waiting.Wait) status {
-	s := status{project.StageApply, note.Pending, note.Description(w.Description)}
-	if w.Failure {
-		s.state = note.Failure
-	}
-	return s
-}
+func statusOf(s standing.Standing) status { return status{project.StageApply, s.Outcome, s.Summary} }
 
-func waitView(at place, w waiting.Wait) view {
-	return progressView(at, project.StageApply, "", "").withWait(w)
-}
+func waitStatus(w waiting.Wait) status { return statusOf(standing.Of(w)) }
+
+func waitView(at place, w waiting.Wait) view { return view{}.withStanding(at, standing.Of(w)) }
 
 func waitViews(places []place, w waiting.Wait) (views []view) {
 	for _, at := range places {
 		views = append(views, waitView(at, w))
 	}
 	return views
-}
-
-// withWait replaces the view's state.
-func (v view) withWait(w waiting.Wait) view {
-	v.wait = w
-	v.statuses = []status{waitStatus(w)}
-	v.note.Progress = v.statuses[0].description
-	v.note.Blocked = w.Details
-	return v
-}
-
-// reason returns why a merged pull request's view is not done. One without a wait of its own shows a run.
-func (v view) reason() waiting.Reason {
-	_, asks := note.AskedLine(v.note)
-	run := waiting.Run{Running: v.ended == nil, Asks: asks, Failed: len(v.statuses) > 0 && v.statuses[0].state == note.Failure}
-	if v.ended != nil {
-		for _, stop := range v.ended.Stops {
-			run.Stops = append(run.Stops, stop.Cause)
-		}
-	}
-	return cmp.Or(v.wait.Reason, run.Reason())
 }
 
 // saveWaits stores why a merged pull request waits, and tells people of the reasons that need them. Unless the
@@ -92,7 +66,7 @@ func (r *Reconciler) saveWaits(ctx context.Context, client *repository.Client, c
 		if v.done || recordedOnly {
 			continue
 		}
-		u := Unapplied{Env: v.at.Env.Name, Member: v.at.Member, Reason: v.reason(), Status: v.statuses[0].description, Title: change.Title, MergedAt: mergedAt}
+		u := Unapplied{Env: v.at.Env.Name, Member: v.at.Member, Reason: v.standing.Reason, Status: v.standing.Summary, Title: change.Title, MergedAt: mergedAt}
 		if !slices.ContainsFunc(before, func(old Unapplied) bool { return old.Env == u.Env && old.Member == u.Member && old.Reason == u.Reason }) {
 			err = errors.Join(err, r.tellOfWait(ctx, client, change, v, u))
 		}
@@ -114,7 +88,7 @@ func (r *Reconciler) saveWaits(ctx context.Context, client *repository.Client, c
 func (r *Reconciler) tellOfWait(ctx context.Context, client *repository.Client, change engine.Change, v view, u Unapplied) error {
 	if u.Reason == waiting.ChecksFailed || u.Reason == waiting.ChecksMissing {
 		marker := fmt.Sprintf("%schecks:%d:%s -->", repository.CommentMarker, change.Number, u.Reason)
-		return r.alert(ctx, client, change.Number, marker, note.Mention(responsible(change))+": this change is not applied. "+v.wait.Details)
+		return r.alert(ctx, client, change.Number, marker, note.Mention(responsible(change))+": this change is not applied. "+v.standing.Details)
 	}
 	if u.Reason != waiting.Unknown {
 		return nil

@@ -44,6 +44,8 @@ type Story struct {
 	Others Others
 	// Settled are the own changes that Report lacks.
 	Settled []Settled
+	// Left are the own roots that have not finished.
+	Left []string
 	// Gated are the roots whose gates the note offers.
 	Gated    []string
 	Blockers []Blocker
@@ -260,7 +262,7 @@ func isAdvice(warning string) bool {
 }
 
 func (t teller) unfinished(left []report.Member) Story {
-	s := Story{Report: t.withNotices(t.run.Report), Others: t.others, Gated: names(left), Blockers: t.blockers(left)}
+	s := Story{Report: t.withNotices(t.run.Report), Others: t.others, Left: names(left), Gated: names(left), Blockers: t.blockers(left)}
 	s.Applying = t.run.Running && slices.ContainsFunc(left, t.mayStillRun)
 	s.OnlyBlocked = !s.Applying && len(s.Blockers) > 0 && !slices.ContainsFunc(left, func(m report.Member) bool { return t.stopOf(m).Cause != "" })
 	for _, b := range s.Blockers {

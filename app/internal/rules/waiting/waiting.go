@@ -1,11 +1,7 @@
 // Package waiting says why a merge has not applied, and what ends that wait. It does no I/O.
 package waiting
 
-import (
-	"slices"
-
-	"github.com/chant-bot/chant/engine/record"
-)
+import ()
 
 // Reason is the kind of a wait. Operators alert on these names, so they must not change.
 type Reason string
@@ -33,10 +29,39 @@ const (
 	Unknown       Reason = "unknown"
 )
 
-// NeedsOperator reports whether the people on a pull request cannot end a wait by themselves.
-func (r Reason) NeedsOperator() bool {
-	return slices.Contains([]Reason{Ledger, PushRejected, JobFailing, NoWorker, Unknown}, r)
+// Next is the kind of step that ends a wait.
+type Next string
+
+// The steps.
+const (
+	Await       Next = "wait"
+	Approve     Next = "approve"
+	Retry       Next = "retry"
+	Fix         Next = "fix"
+	Unfreeze    Next = "unfreeze"
+	Promote     Next = "promote"
+	AskOperator Next = "ask-operator"
+)
+
+// Next returns the usual step for a reason.
+func (r Reason) Next() Next {
+	switch r {
+	case Approval:
+		return Approve
+	case Failed, Unread:
+		return Retry
+	case Frozen:
+		return Unfreeze
+	case ChecksFailed, ChecksMissing, Rewritten, Declaration:
+		return Fix
+	case Ledger, PushRejected, JobFailing, NoWorker, Unknown:
+		return AskOperator
+	}
+	return Await
 }
+
+// NeedsOperator reports whether the people on a pull request cannot end a wait by themselves.
+func (r Reason) NeedsOperator() bool { return r.Next() == AskOperator }
 
 // Wait is a reason in words. The zero value means that nothing is known to block a merge.
 type Wait struct {
@@ -45,34 +70,4 @@ type Wait struct {
 	Failure bool
 	// Description is one line for a status. Details is Markdown for the note, and has the next step.
 	Description, Details string
-}
-
-// Run is the facts about the apply that includes a merge.
-type Run struct {
-	Running, Failed, Asks bool
-	// Stops are the causes for which its roots stopped.
-	Stops []record.Cause
-}
-
-// Reason returns the cause that a person has to deal with first.
-func (r Run) Reason() Reason {
-	switch {
-	case r.Running:
-		return Applying
-	case r.Asks:
-		return Approval
-	case r.Failed:
-		return Failed
-	case slices.Contains(r.Stops, record.Frozen):
-		return Frozen
-	case slices.Contains(r.Stops, record.After):
-		return Earlier
-	case slices.Contains(r.Stops, record.Reverted):
-		return Checks
-	case slices.Contains(r.Stops, record.Applying), slices.Contains(r.Stops, record.Queued):
-		return Applying
-	case len(r.Stops) == 0, slices.Contains(r.Stops, record.NotApproved), slices.Contains(r.Stops, record.ReadChanged):
-		return Approval
-	}
-	return Failed
 }

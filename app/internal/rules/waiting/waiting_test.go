@@ -68,27 +68,6 @@ func TestTrouble(t *testing.T) {
 	expect(t, "error", Trouble{Kind: "record", Ref: "job-7", Cause: "internal error"}.Wait(), JobFailing, true, "record job keeps failing: internal error, ref job-7")
 }
 
-func TestReasonOfARun(t *testing.T) {
-	t.Parallel()
-	for _, c := range []struct {
-		run  Run
-		want Reason
-	}{
-		{Run{Running: true, Failed: true}, Applying},
-		{Run{Asks: true, Failed: true}, Approval},
-		{Run{Failed: true, Stops: []record.Cause{record.Frozen}}, Failed},
-		{Run{Stops: []record.Cause{record.Dependency, record.After, record.Frozen}}, Frozen},
-		{Run{Stops: []record.Cause{record.Dependency, record.After}}, Earlier},
-		{Run{Stops: []record.Cause{record.Queued}}, Applying},
-		{Run{Stops: []record.Cause{record.NotApproved}}, Approval},
-		{Run{Stops: []record.Cause{record.Interrupted}}, Failed},
-	} {
-		if got := c.run.Reason(); got != c.want {
-			t.Errorf("%+v: got %s, want %s", c.run, got, c.want)
-		}
-	}
-}
-
 func TestDisplaced(t *testing.T) {
 	t.Parallel()
 	applied := func(commit string) rootstate.Env { return rootstate.Env{Applied: &record.Apply{Commit: commit}} }

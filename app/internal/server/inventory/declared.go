@@ -33,7 +33,7 @@ func declared(ctx context.Context, st *stage.Stage, site *repository.Site, d *pr
 		if err != nil {
 			return nil, err
 		}
-		envs = append(envs, Env{Place: Place{at.Env.Name, at.Member}, Settings: at.Env, Declaration: d, Roots: rootsOf(p, session.Components())})
+		envs = append(envs, Env{Place: Place{Env: at.Env.Name, Member: at.Member}, Settings: at.Env, Declaration: d, Roots: rootsOf(p, session.Components())})
 	}
 	return envs, nil
 }

@@ -5,6 +5,7 @@ package inventory
 import (
 	"context"
 	"errors"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -12,12 +13,14 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // Place is an environment of a workspace member.
-type Place struct{ Env, Member string }
+type Place = standing.Place
 
 // Merge is a commit of an environment's branch. Pull is 0 if no pull request is recorded.
 type Merge struct {
@@ -36,8 +39,6 @@ type Root struct {
 	// Applied is the newest merge that changed it and that it is up to date with. Pending are the later ones.
 	Applied Merge
 	Pending []Merge
-	State   rootstate.State
-	Reason  string
 }
 
 // Env has the roots of a place, sorted by name.
@@ -47,6 +48,26 @@ type Env struct {
 	Settings    project.Env
 	Declaration *project.Declaration
 	Roots       []Root
+
+	overview rootstate.Overview
+}
+
+// MayBeApplying reports whether the ledger or the newest run says that an apply is running.
+func (e Env) MayBeApplying() bool {
+	applying := func(s record.Stop) bool { return s.Cause == record.Applying }
+	return e.overview.Run.Status == rootstate.Running || slices.ContainsFunc(slices.Collect(maps.Values(e.overview.Holds.Stopped)), applying)
+}
+
+// Facts returns those of its roots, in their order.
+func (e Env) Facts() (roots []standing.Root) {
+	for _, r := range e.Roots {
+		root := standing.Root{Place: e.Place, Name: r.Name, Env: &e.overview, Applied: r.Applied.Commit}
+		if n := len(r.Pending); n > 0 {
+			root.Pending = r.Pending[n-1].Commit
+		}
+		roots = append(roots, root)
+	}
+	return roots
 }
 
 // Repo is what could be read of a repository. Problems say what is missing or may be outdated.
@@ -170,11 +191,13 @@ func (r *Reader) readBranch(ctx context.Context, repo *Repo, c *cache, bound rep
 		env.Settings.ApplyOnMerge = policy.Env.ApplyOnMerge
 		line := rootstate.NewLine(repository.SHAs(commits))
 		p := progress{Env: env, snap: snap, last: c.applied[env.Place]}
-		p.view = rootstate.Overview{Line: line, Settings: env.Settings, Green: lastGreen, Run: runs[env.Place]}
+		p.view = rootstate.Overview{Line: line, Settings: env.Settings, Green: lastGreen, GreenOnMerge: bound.Green != nil && bound.Green.OnMerge, Run: runs[env.Place]}
 		if err := p.read(); err != nil {
 			return err
 		}
-		env.Roots, c.applied[env.Place] = p.roots(), p.last
+		env.Roots = p.roots()
+		env.overview = p.view
+		c.applied[env.Place] = p.last
 		repo.Envs = append(repo.Envs, env)
 	}
 	return nil

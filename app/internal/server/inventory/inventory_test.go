@@ -10,11 +10,10 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -68,8 +67,9 @@ func (h *history) shows(want string) {
 		stagetest.Must(h.t, err)
 		rows := repo.Problems
 		for _, env := range repo.Envs {
-			for _, r := range env.Roots {
-				rows = append(rows, fmt.Sprintf("%s #%d%s %s", r.Name, r.Applied.Pull, map[bool]string{true: "?"}[r.Applied.Unsure], r.State))
+			board := standing.Derive(standing.Facts{Roots: env.Facts()})
+			for i, r := range env.Roots {
+				rows = append(rows, fmt.Sprintf("%s #%d%s %s", r.Name, r.Applied.Pull, map[bool]string{true: "?"}[r.Applied.Unsure], board.Roots[i].State))
 			}
 		}
 		if got := strings.Join(rows, ", "); got != want {
@@ -100,40 +100,4 @@ func TestRootsFollowTheLedger(t *testing.T) {
 
 	stagetest.Must(t, os.RemoveAll(h.remote))
 	h.shows("Cannot fetch main or verify the ledger, so this page may be outdated., " + last)
-}
-
-func TestWhatARootWaitsFor(t *testing.T) {
-	t.Parallel()
-	stop := func(s record.Stop) func(*progress) {
-		return func(p *progress) {
-			p.view.Holds.Commit, p.view.Holds.Stopped = "new", map[string]record.Stop{"app": s, "removed": {Cause: record.NotApproved}}
-		}
-	}
-	for want, edit := range map[string]func(*progress){
-		"pending: waits for the apply to start":  func(p *progress) { p.view.Run = rootstate.Run{Commit: "old", Status: "failed"} },
-		"pending: waits for CI to pass":          func(p *progress) { p.view.Green = "old" },
-		"pending: waits for its apply job in CI": func(p *progress) { p.view.Settings.Execution = "ci" },
-		"pending: waits for an apply, now that":  stop(record.Stop{Cause: record.Frozen}),
-		"waiting: waits for someone to apply":    func(p *progress) { p.view.Settings.ApplyOnMerge = false },
-		"waiting: waits for an approval":         stop(record.Stop{Cause: record.NotApproved}),
-		"blocked: waits for net":                 stop(record.Stop{Cause: record.Dependency, By: "net"}),
-		"blocked: waits for dev to apply":        stop(record.Stop{Cause: record.After, By: "dev"}),
-		"blocked: waits for removed, because":    stop(record.Stop{Cause: record.NotStarted}),
-		"failed: was cancelled":                  stop(record.Stop{Cause: record.Cancelled}),
-		"failed: the environment's apply: why":   func(p *progress) { p.view.Run = rootstate.Run{Commit: "new", Status: "failed", Verdict: "why"} },
-		"applying: ":                             func(p *progress) { p.view.Run = rootstate.Run{Commit: "new", Status: "running"} },
-		"unknown: its applied commit lost":       func(p *progress) { p.view.Applied.Commit = "lost" },
-		"frozen: frozen by alice":                func(p *progress) { p.view.Holds.Add(record.Hold{Cause: record.Frozen, By: "alice"}) },
-	} {
-		p := progress{
-			Env: Env{Roots: []Root{{Name: "app"}}}, recent: map[string][]Merge{"app": {{Commit: "new", Pull: 1}}},
-			view: rootstate.Overview{
-				Env: rootstate.Env{Applied: &record.Apply{Commit: "old"}}, Line: rootstate.NewLine([]string{"new", "old"}), Settings: project.Env{ApplyOnMerge: true}, Green: "new",
-			},
-		}
-		edit(&p)
-		if r := p.roots()[0]; !strings.HasPrefix(string(r.State)+": "+r.Reason, want) || r.Applied.Pull != 0 || len(r.Pending) != 1 {
-			t.Errorf("got %+v, want %s", r, want)
-		}
-	}
 }

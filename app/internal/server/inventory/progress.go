@@ -141,11 +141,6 @@ func (p *progress) roots() []Root {
 		slices.SortFunc(r.Pending, func(a, b Merge) int { return p.age(a.Commit) - p.age(b.Commit) })
 		r.Pending = slices.Compact(r.Pending)
 		pending[r.Name] = r.Pending
-		oldest := ""
-		if n := len(r.Pending); n > 0 {
-			oldest = r.Pending[n-1].Commit
-		}
-		r.State, r.Reason = p.view.Explain(r.Name, r.Applied.Commit, oldest)
 	}
 	slices.SortFunc(roots, func(a, b Root) int { return cmp.Compare(a.Name, b.Name) })
 	return roots

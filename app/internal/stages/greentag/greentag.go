@@ -40,17 +40,6 @@ type Judged struct {
 	passed bool
 }
 
-// DecidesForEarlier reports whether a new tag also decides for an earlier commit, which is not green by itself.
-// judged has the newest commit first.
-func DecidesForEarlier(judged []Judged) bool {
-	for i := 1; i < len(judged); i++ {
-		if parent := judged[i]; judged[i-1].Tag != nil && (!parent.passed || parent.Rejected != nil) {
-			return true
-		}
-	}
-	return false
-}
-
 // Tick checks the branch's recent and waiting mainline commits, and pushes and returns their new
 // tags. A dry run only returns them. Tags are never moved. The caller must fetch the branch and
 // tags first. A rejected tag is an error, but the others are still pushed.

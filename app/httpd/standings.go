@@ -1,0 +1,87 @@
+package httpd
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/server/inventory"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/run"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// rootStanding is that of a root, with the running apply that has it.
+type rootStanding struct {
+	standing.RootStanding
+
+	run int64
+}
+
+// storedStandings reads those of the unfinished pull requests and of the branches in one query, by repository.
+func (s *Server) storedStandings(ctx context.Context, subjects []store.SubjectState) (map[string][]standing.Entry, error) {
+	var keys []store.PostKey
+	for _, subject := range subjects {
+		number, _ := strconv.Atoi(subject.Name) // a pull request's name is its number
+		switch subject.Kind {
+		case store.SubjectPull:
+			keys = append(keys, store.PostKey{RepoKey: subject.RepoKey, Target: reconciling.StandingsTarget(number)})
+		case store.SubjectBranch:
+			keys = append(keys, store.PostKey{RepoKey: subject.RepoKey, Target: reconciling.PushesTarget(subject.Name)})
+		}
+	}
+	texts, err := s.Facts.Said.Hashes(ctx, keys)
+	all := map[string][]standing.Entry{}
+	for _, key := range keys {
+		var stored reconciling.Standings
+		if text, found := texts[key]; found {
+			if err := json.Unmarshal([]byte(text), &stored); err != nil {
+				return nil, fmt.Errorf("reading %s: %w", key.Target, err)
+			}
+		}
+		all[key.RepoKey] = append(all[key.RepoKey], stored.Entries...)
+	}
+	return all, err
+}
+
+// deriveRoots sets the standings of a repository's roots.
+func (s *Server) deriveRoots(ctx context.Context, repo *repoRoots, merges []standing.Entry) (err error) {
+	repo.standings = map[inventory.Place][]rootStanding{}
+	for _, env := range repo.Envs {
+		var running []reconciling.Run
+		if env.MayBeApplying() { // whole runs are costly to read
+			running, err = s.Facts.Running(ctx, repo.stored.Repo, env.Env, env.Member)
+		}
+		if err != nil {
+			return err
+		}
+		facts := standing.Facts{Stored: merges, Roots: env.Facts()}
+		runs := addProgress(facts.Roots, running)
+		for i, root := range standing.Derive(facts).Roots {
+			repo.standings[env.Place] = append(repo.standings[env.Place], rootStanding{root, runs[i]})
+		}
+	}
+	return nil
+}
+
+// addProgress adds how far each root is in the newest running apply that has it, and returns those applies.
+func addProgress(roots []standing.Root, running []reconciling.Run) []int64 {
+	runs := make([]int64, len(roots))
+	for _, r := range slices.Backward(running) {
+		stops := applying.StopsSoFar(r.Apply)
+		passes := r.Apply.Passes()
+		for i, root := range roots {
+			member := passes.Member(root.Name)
+			if runs[i] == 0 && member != nil && stops[root.Name].Cause != record.Applying {
+				runs[i] = r.ID
+				roots[i].InRun = standing.InRun{Stop: stops[root.Name], Applied: member.Status == run.Applied}
+			}
+		}
+	}
+	return runs
+}

@@ -1,0 +1,69 @@
+// Package looptest has fakes for the tests of the pull request loop.
+package looptest
+
+import (
+	"context"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/forges"
+)
+
+// Cloned returns a client of a remote, without a forge.
+func Cloned(t *testing.T, remote string) *repository.Client {
+	t.Helper()
+	clone, err := git.Open(t.Context(), filepath.Join(t.TempDir(), "clone.git"), remote, git.Auth{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(clone.Close)
+	return &repository.Client{Clone: clone, Ledger: ledger.Open(clone, time.Now)}
+}
+
+// Posts stores the posts of one repository in memory.
+type Posts map[string]posting.Post
+
+// Post implements posting.Posts.
+func (all Posts) Post(_ context.Context, _ engine.Repo, target string) (posting.Post, bool, error) {
+	p, found := all[target]
+	return p, found, nil
+}
+
+// SavePost implements posting.Posts.
+func (all Posts) SavePost(_ context.Context, _ engine.Repo, target string, p posting.Post) error {
+	all[target] = p
+	return nil
+}
+
+// ClaimPost implements posting.Posts.
+func (all Posts) ClaimPost(_ context.Context, _ engine.Repo, target string, p posting.Post) (bool, error) {
+	if _, found := all[target]; found {
+		return false, nil
+	}
+	all[target] = p
+	return true, nil
+}
+
+// Statuses is a forge that has only the statuses of commits, by "COMMIT NAME".
+type Statuses struct {
+	forges.Forge
+
+	Posted map[string]forges.Status
+}
+
+// SetStatus implements forges.Forge.
+func (f Statuses) SetStatus(_ context.Context, _ engine.Repo, sha string, s forges.Status) error {
+	f.Posted[sha+" "+s.Context] = s
+	return nil
+}
+
+// Status implements forges.Forge.
+func (f Statuses) Status(_ context.Context, _ engine.Repo, sha, name string) (forges.Status, error) {
+	return f.Posted[sha+" "+name], nil
+}
