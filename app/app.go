@@ -24,6 +24,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/issuing"
 	"github.com/chant-bot/chant/app/internal/host/modules"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/server/notify"
@@ -169,10 +170,10 @@ func (s *Server) wireJobs(where *sites, kept *facts.Facts, st *stage.Stage, notI
 	}
 	to := s.config.Notifications
 	j.Notifier = notify.Sender{SlackURL: string(to.SlackURL.Value()), WebhookURL: string(to.WebhookURL.Value()), WebhookSecret: to.WebhookSecret.Value(), Types: to.Events}
-	j.Reconciler = &reconciling.Reconciler{
+	j.Reconciler = &reconciling.Reconciler{Cache: &reconciling.Cache{}, Host: hosting.Host{
 		Stage: st, Store: kept, Queue: j, Requests: j, Poster: &posting.Poster{Posts: kept, Warn: s.notTaken}, Audit: loggedAudit{kept, s.log},
-		Pages: strings.TrimSuffix(s.config.ExternalURL, "/"), NotIsolated: notIsolated, Cache: &reconciling.Cache{},
-	}
+		Pages: strings.TrimSuffix(s.config.ExternalURL, "/"), NotIsolated: notIsolated, Authors: &hosting.AuthorCache{},
+	}}
 	for _, f := range s.config.Forges() {
 		if f.SignIn() {
 			j.Reconciler.SignIn = append(j.Reconciler.SignIn, f.Instance)

@@ -5,18 +5,18 @@ import (
 	"log/slog"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/engine"
 )
 
 // loggedAudit also writes each approval and other command to the server's log.
 type loggedAudit struct {
-	trail reconciling.Audit
+	trail hosting.Audit
 	log   *slog.Logger
 }
 
-// Audit implements reconciling.Audit.
-func (a loggedAudit) Audit(ctx context.Context, repo engine.Repo, row reconciling.AuditRow) error {
+// Audit implements hosting.Audit.
+func (a loggedAudit) Audit(ctx context.Context, repo engine.Repo, row hosting.AuditRow) error {
 	if err := a.trail.Audit(ctx, repo, row); err != nil {
 		return err
 	}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/report"
@@ -24,7 +24,7 @@ func TestTheApproveButtonFollowsTheRulesOfAComment(t *testing.T) {
 	shown := report.Line{Op: c.Op, Gate: c.Gate, Digest: c.Digest, Sources: c.Sources}
 	press := func(login string, line report.Line, want string) {
 		t.Helper()
-		refusal, err := w.server.Press(w.ctx, reconciling.Press{Login: login, Approve: line, Number: 1, URL: "/plans/1"})
+		refusal, err := w.server.Press(w.ctx, commands.Press{Login: login, Approve: line, Number: 1, URL: "/plans/1"})
 		if err != nil || !strings.Contains(refusal, want) || want == "" && refusal != "" {
 			t.Fatalf("%s got %q, %v; want %q", login, refusal, err, want)
 		}

@@ -10,14 +10,14 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/jobs"
 	"github.com/chant-bot/chant/sql/store"
 )
 
 // Cancel asks the servers that share a database to cancel a repository's queued and running
 // plans or applies. It describes each one, and does not wait for them to stop.
-func Cancel(ctx context.Context, c *config.Config, repository string, which reconciling.CancelFilter, by string) (names []string, err error) {
+func Cancel(ctx context.Context, c *config.Config, repository string, which hosting.CancelFilter, by string) (names []string, err error) {
 	named, err := c.Named(repository)
 	if err != nil {
 		return nil, fmt.Errorf("repository %q: %w", repository, err)
@@ -42,7 +42,7 @@ func Cancel(ctx context.Context, c *config.Config, repository string, which reco
 	if names, err = jobs.Cancel(ctx, d, repo, which, by); err != nil || len(names) == 0 {
 		return nil, err
 	}
-	return names, facts.New(d, time.Now).Audit(ctx, repo, reconciling.AuditRow{
+	return names, facts.New(d, time.Now).Audit(ctx, repo, hosting.AuditRow{
 		Actor: by, Action: "cancel", Rule: "cancel on command", Result: "counted", Detail: strings.Join(names, ", "),
 	})
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -91,7 +91,7 @@ func TestPlanIsCancelledByOperatorPushAndClose(t *testing.T) {
 	running()
 
 	c := must(t)(config.LoadServer(config.ServerSource{Source: config.Source{Path: must(t)(w.Config(anyPort)).(string)}})).(*config.Config)
-	must(t)(app.Cancel(w.ctx, c, c.Repositories[0], reconciling.CancelFilter{Number: pr.Number}, "operator:root"))
+	must(t)(app.Cancel(w.ctx, c, c.Repositories[0], hosting.CancelFilter{Number: pr.Number}, "operator:root"))
 	w.watch.Busy = false
 	w.awaitStatus(pr.Head(), "chant/plan", "failure", "cancelled by operator:root; push, or comment `chant plan`")
 	w.awaitAnswer(pr, w.said(pr, "chant cancel"), "Nothing to cancel")

@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/install/onboarding"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/forges"
 )
 
 // Press presses a button in the server's only repository.
-func (s *Server) Press(ctx context.Context, p reconciling.Press) (string, error) {
+func (s *Server) Press(ctx context.Context, p commands.Press) (string, error) {
 	site, err := s.onlySite(ctx)
 	if err != nil {
 		return "", err
@@ -21,10 +22,10 @@ func (s *Server) Press(ctx context.Context, p reconciling.Press) (string, error)
 }
 
 // Offers says which buttons would work there.
-func (s *Server) Offers(ctx context.Context, about reconciling.Press) (reconciling.Offers, error) {
+func (s *Server) Offers(ctx context.Context, about commands.Press) (commands.Offers, error) {
 	site, err := s.onlySite(ctx)
 	if err != nil {
-		return reconciling.Offers{}, err
+		return commands.Offers{}, err
 	}
 	return s.jobs.Reconciler.Offers(ctx, site, about)
 }
@@ -38,7 +39,7 @@ func (s *Server) onlySite(ctx context.Context) (*repository.Client, error) {
 }
 
 // StoredRun returns a run by the number of its page.
-func (s *Server) StoredRun(ctx context.Context, id int64) (reconciling.Run, error) {
+func (s *Server) StoredRun(ctx context.Context, id int64) (hosting.Run, error) {
 	return s.jobs.Facts.Run(ctx, id)
 }
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
@@ -24,14 +24,14 @@ func (w *world) restrict(rules string) {
 	}
 }
 
-func (w *world) offered(login string, about reconciling.Press) reconciling.Offers {
+func (w *world) offered(login string, about commands.Press) commands.Offers {
 	w.t.Helper()
 	w.idle()
 	about.Login = login
 	return forgetest.Must(w.server.Offers(w.ctx, about))
 }
 
-func (w *world) pressed(login string, p reconciling.Press) (accepted bool) {
+func (w *world) pressed(login string, p commands.Press) (accepted bool) {
 	w.t.Helper()
 	p.Login = login
 	return forgetest.Must(w.server.Press(w.ctx, p)) == ""
@@ -43,7 +43,7 @@ func TestAGateOffersOnlyWhatItAccepts(t *testing.T) {
 	w.restrict(`"requireReview": true, "approveOnReview": true, `)
 	w.edit("chant.workspace.json", `"envs"`, `"policies": [{"name": "cost", "command": "echo too costly; exit 1"}], "envs"`)
 	defer w.serve()()
-	pr, plan := w.propose("wider", "app", "listens in", "serves"), reconciling.Press{Number: 1}
+	pr, plan := w.propose("wider", "app", "listens in", "serves"), commands.Press{Number: 1}
 	if o := w.offered("reader", plan); len(o.Gates) > 0 {
 		t.Errorf("a reader is offered %+v", o)
 	}
@@ -52,7 +52,7 @@ func TestAGateOffersOnlyWhatItAccepts(t *testing.T) {
 		if len(g.Missing) != 1 || !g.ByReview || g.Refusal.Code == "" || (g.Refusal.Code == gate.CodeNoReview) != (login == "alice") {
 			t.Fatalf("%s is offered %+v", login, g)
 		}
-		p := reconciling.Press{Number: 1, Approve: g.Line}
+		p := commands.Press{Number: 1, Approve: g.Line}
 		if w.pressed(login, p) {
 			t.Errorf("%s approved without a review", login)
 		}
@@ -84,7 +84,7 @@ func TestARunOffersAWaiverUntilItIsGiven(t *testing.T) {
 	pr := w.propose("wider", "app", "listens in", "serves")
 	w.green(w.merge(pr))
 	w.idle()
-	p := reconciling.Press{Run: forgetest.Must(w.server.StoredRun(w.ctx, 1))}
+	p := commands.Press{Run: forgetest.Must(w.server.StoredRun(w.ctx, 1))}
 	if g := w.offered("bob", p).Gates[0]; g.Refusal.Code == "" || len(g.Waivable) > 0 {
 		t.Errorf("the author is offered %+v", g)
 	}
@@ -112,8 +112,8 @@ func TestTheFreezeButtonFollowsTheRulesOfAComment(t *testing.T) {
 	w := newWorld(t)
 	w.restrict("")
 	defer w.serve()()
-	press := func(root string, ends bool) reconciling.Press {
-		return reconciling.Press{Freeze: reconciling.Freeze{Env: "prod", Root: root, Reason: "an incident", Ends: ends}}
+	press := func(root string, ends bool) commands.Press {
+		return commands.Press{Freeze: commands.Freeze{Env: "prod", Root: root, Reason: "an incident", Ends: ends}}
 	}
 	for login, may := range map[string]bool{"reader": false, "carol": false, "alice": true, "dave": true} {
 		for _, ends := range []bool{false, true} {

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/install/onboarding"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/jobs"
 	"github.com/chant-bot/chant/engine"
@@ -80,7 +80,7 @@ func (o *onboarder) Start(ctx context.Context, repo engine.Repo, login string, r
 		result.Notes = append(result.Notes, err.Error())
 	}
 	target.Protect(ctx, request, &result)
-	row := reconciling.AuditRow{Actor: repo.Instance.Principal(login), Action: "button onboard", Rule: "administrator", Result: "counted", Detail: result.URL}
+	row := hosting.AuditRow{Actor: repo.Instance.Principal(login), Action: "button onboard", Rule: "administrator", Result: "counted", Detail: result.URL}
 	return result, errors.Join(o.jobs.Reconciler.Audit.Audit(ctx, target.Repo, row), o.reconcile(ctx, target, result.Number))
 }
 
@@ -111,13 +111,13 @@ func (o *onboarder) reconcile(ctx context.Context, target *onboarding.Repository
 	if _, err := o.jobs.Facts.ServedSince(ctx, target.Repo); err != nil {
 		return err
 	}
-	subjects := []reconciling.Subject{reconciling.BranchOf(target.Info.DefaultBranch)}
+	subjects := []hosting.Subject{hosting.BranchOf(target.Info.DefaultBranch)}
 	if number > 0 { // the list may not have it yet
-		subjects = append(subjects, reconciling.PullOf(number))
+		subjects = append(subjects, hosting.PullOf(number))
 	}
 	open, err := target.Forge.OpenChanges(ctx, target.Repo)
 	for _, change := range open {
-		subjects = append(subjects, reconciling.PullOf(change.Number))
+		subjects = append(subjects, hosting.PullOf(change.Number))
 	}
 	for _, subject := range subjects {
 		err = errors.Join(err, o.jobs.Raise(ctx, target.Repo, subject))

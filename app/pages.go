@@ -8,7 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/httpd"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/server/signin"
@@ -59,17 +59,17 @@ func (s *Server) wireSignIn(server *httpd.Server, where *sites) {
 	}
 	server.SignIn = &signin.Service{Providers: providers, ExternalURL: s.config.ExternalURL, Sessions: store.NewSessions(s.db), Now: time.Now}
 	server.Permissions = &signin.Permissions{Forge: s.forges.For, Now: time.Now}
-	server.Press = func(ctx context.Context, repoKey string, p reconciling.Press) (string, error) {
+	server.Press = func(ctx context.Context, repoKey string, p commands.Press) (string, error) {
 		site, err := where.Open(ctx, repoKey)
 		if err != nil {
 			return "", err
 		}
 		return s.jobs.Reconciler.Press(ctx, site, p)
 	}
-	server.Offers = func(ctx context.Context, repoKey string, about reconciling.Press) (reconciling.Offers, error) {
+	server.Offers = func(ctx context.Context, repoKey string, about commands.Press) (commands.Offers, error) {
 		site, err := where.Open(ctx, repoKey)
 		if err != nil {
-			return reconciling.Offers{}, err
+			return commands.Offers{}, err
 		}
 		return s.jobs.Reconciler.Offers(ctx, site, about)
 	}

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges/forgetest"
 	"github.com/chant-bot/chant/sql/store"
@@ -129,8 +129,8 @@ func TestLaterApprovalsAreALinkAndAButton(t *testing.T) {
 		t.Errorf("the replacement has no run to link to:\n%s", page)
 	}
 	w.Repo.SetPermission(w.Forge.User("reader"), "read")
-	for login, check := range map[string]reconciling.DriftCheck{"reader": {Env: "prod"}, "alice": {Env: "other"}, "bob": {Env: "prod", Member: "other"}} {
-		if w.pressed(login, reconciling.Press{Drift: check}) {
+	for login, check := range map[string]commands.DriftCheck{"reader": {Env: "prod"}, "alice": {Env: "other"}, "bob": {Env: "prod", Member: "other"}} {
+		if w.pressed(login, commands.Press{Drift: check}) {
 			t.Errorf("%s started a check of %+v", login, check)
 		}
 	}

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/cijob"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine/report"
@@ -83,7 +83,7 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 	}
 	in := applying.ApplyInput{
 		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Commit: commit,
-		Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, RequireReview: o.RequireReview, Progress: h.progress, Found: found, Comments: reconciling.StageComments{},
+		Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, RequireReview: o.RequireReview, Progress: h.progress, Found: found, Comments: cijob.StageComments{},
 		Job: newest, OnlyMember: o.OnlyProject, IfDue: o.IfDue,
 	}
 	switch {
@@ -253,7 +253,7 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, st *stage.Stage, o 
 	}
 	r := h.poster(where, o.served, notIsolated)
 	r.Stage = st // telling a reverted merge may need a checkout
-	result := r.ApplyResult(c.job.repo, where.place(a.Policy.Env), a)
+	result := r.CI().ApplyResult(c.job.repo, where.place(a.Policy.Env), a)
 	result.Note.At, result.Note.RunURL, result.Note.Warnings = h.Now(), c.job.url, h.variableWarnings(o.Run.PassEnv)
 	out := outcome{report: a.Report, document: a.Report.ChangeSet.JSON(), forge: c.job.repo.Instance.Kind, note: result.Note}
 	if s := a.Report.Status; s == report.Failed || s == report.PlanFailed {
@@ -273,7 +273,7 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, st *stage.Stage, o 
 		return errors.Join(failure, err)
 	}
 	if c.site.Forge != nil && !applying.WaveSkipped(a) { // otherwise the earlier wave's note and status say more
-		r.Publish(ctx, c.site, slices.Concat(applying.Pulls(a)), result)
+		r.CI().Publish(ctx, c.site, slices.Concat(applying.Pulls(a)), result)
 	}
 	err := h.conclude(o.CommonOptions, out)
 	switch {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -49,33 +50,33 @@ func (h *Host) readComments(ctx context.Context, o CommentOptions, start func(*c
 		return err
 	}
 	r := h.reconciler(h.reconcilerJob(where, o.Gate, o.RequireReview))
-	restate := r.WatchHolds(ctx, c.site)
+	restate := r.CI().WatchHolds(ctx, c.site)
 	defer func() {
 		if err := restate(); err != nil {
 			h.warnf("the notes of open pull requests may not show the current holds: %v", err)
 		}
 	}()
 	for _, change := range changes {
-		err = errors.Join(err, r.JobPull(ctx, c.site, change))
+		err = errors.Join(err, r.CI().JobPull(ctx, c.site, change))
 	}
 	if err != nil {
 		return err
 	}
-	mark, apply, err := r.JobGreen(ctx, c.site, o.PR == 0 || changes[0].State == engine.Merged)
+	mark, apply, err := r.CI().JobGreen(ctx, c.site, o.PR == 0 || changes[0].State == engine.Merged)
 	if err != nil || !apply.Due() || o.PR > 0 && changes[0].State != engine.Merged && !apply.Requested && !apply.Repair && !r.Job.Unfroze {
 		return err
 	}
 	return start(c, where, mark)
 }
 
-func (h *Host) reconciler(job reconciling.Job) *reconciling.Reconciler {
+func (h *Host) reconciler(job hosting.Job) *reconciling.Reconciler {
 	st := h.newStage()
 	st.DefaultEnv = job.Env
 	return reconciling.ForJob(st, job)
 }
 
-func (h *Host) reconcilerJob(where target, gateName string, requireReview bool) reconciling.Job {
-	return reconciling.Job{Branch: where.branch, Env: where.env, Member: where.member, Gate: gateName, RequireReview: requireReview, Progress: h.progress}
+func (h *Host) reconcilerJob(where target, gateName string, requireReview bool) hosting.Job {
+	return hosting.Job{Branch: where.branch, Env: where.env, Member: where.member, Gate: gateName, RequireReview: requireReview, Progress: h.progress}
 }
 
 func (c *checkout) commented(ctx context.Context, o CommentOptions) ([]engine.Change, error) {

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/cijob"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/drift"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -122,7 +122,7 @@ func (h *Host) checkDrift(ctx context.Context, c *checkout, st *stage.Stage, whe
 func (h *Host) correct(ctx context.Context, c *checkout, st *stage.Stage, where target, result drift.Result) (*applying.Apply, error) {
 	in := applying.ApplyInput{
 		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Commit: result.Commit,
-		Correct: result.Components(), Comments: reconciling.StageComments{}, Progress: h.progress, Journal: &following{host: h},
+		Correct: result.Components(), Comments: cijob.StageComments{}, Progress: h.progress, Journal: &following{host: h},
 	}
 	a, err := h.applyUntilSettled(ctx, c, st, in)
 	if a != nil && err != nil && a.Passes() != nil { // say what was applied before the error

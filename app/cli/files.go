@@ -94,7 +94,7 @@ type plannedPull struct {
 
 func (h *Host) finishPlan(ctx context.Context, c *checkout, o PlanOptions, p plannedPull) error {
 	r, plan := h.poster(p.target, o.served, p.notIsolated), h.storedPlan(p)
-	result := r.PlanResult(ctx, c.site, o.PR, p.target.place(p.plan.Policy.Env), p.plan.Policy, plan)
+	result := r.CI().PlanResult(ctx, c.site, o.PR, p.target.place(p.plan.Policy.Env), p.plan.Policy, plan)
 	out := outcome{report: p.plan.Report, document: p.plan.Report.ChangeSet.JSON(), shown: plan.Shown, note: result.Note, forge: c.job.repo.Instance.Kind}
 	out.note.RunURL = c.job.url
 	out.note.Warnings = append(out.note.Warnings, h.variableWarnings(o.Run.PassEnv)...)
@@ -116,7 +116,7 @@ func (h *Host) finishPlan(ctx context.Context, c *checkout, o PlanOptions, p pla
 			h.warnf("comments cannot approve this plan, because the earlier ones could not be read: %v", err)
 		}
 		result.Note = out.note
-		r.Publish(ctx, c.site, []int{o.PR}, result)
+		r.CI().Publish(ctx, c.site, []int{o.PR}, result)
 	}
 	return h.conclude(o.CommonOptions, out)
 }

@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/project"
@@ -23,8 +24,8 @@ func (t target) place(env project.Env) repository.StatusPlace {
 }
 
 // storedPlan is a job's plan as a server would store it.
-func (h *Host) storedPlan(p plannedPull) reconciling.Plan {
-	plan := reconciling.Plan{
+func (h *Host) storedPlan(p plannedPull) hosting.Plan {
+	plan := hosting.Plan{
 		Env: p.plan.Policy.Env.Name, Member: p.plan.Member, Head: p.plan.Report.Head, BaseTip: p.baseTip,
 		Report: p.plan.Report, PlannedAt: h.Now(), TrustChanged: p.trust.Changed,
 	}

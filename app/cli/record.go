@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/cijob"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -55,7 +55,7 @@ func Record(ctx context.Context, h *Host, o RecordOptions) error {
 	}
 	written, err := recording.Record(ctx, st, recording.RecordInput{
 		Site: c.site, Branch: where.branch, Tip: tip, Plans: recording.NoPlans{},
-		Env: where.env, Gate: o.Gate, Since: since, Comments: reconciling.StageComments{}, Progress: h.progress,
+		Env: where.env, Gate: o.Gate, Since: since, Comments: cijob.StageComments{}, Progress: h.progress,
 		RequireReview: o.RequireReview, Member: where.member, OnlyMember: o.OnlyProject, LastTry: o.lastTry,
 	})
 	if c.site.Forge == nil && len(written) > 0 {

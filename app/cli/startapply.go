@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/install/pipeline"
+	"github.com/chant-bot/chant/app/internal/loop/publish"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -61,10 +62,7 @@ func (h *Host) postpone(ctx context.Context, c *checkout, where target, number i
 	}
 	// The comment starts this job again, which must not repeat it.
 	marker := fmt.Sprintf("%spostponed %s %s %s -->", repository.CommentMarker, project.LeaseKey(where.env, where.member), mark.Commit, mark.News)
-	if _, err = c.site.Forge.FindNote(ctx, c.site.Repo, number, marker); errors.Is(err, forges.ErrNotFound) {
-		_, err = c.site.Forge.CreateNote(ctx, c.site.Repo, number, marker+"\n"+text+"\n")
-	}
-	return true, err
+	return true, publish.Postponed(ctx, c.site, number, marker, text)
 }
 
 // applyActive reports whether a dispatched run is queued or running, or anything holds the lease.

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
@@ -92,7 +92,7 @@ func driftOf(row store.DriftCheck) (Drift, error) {
 }
 
 func (f *Facts) openCorrection(ctx context.Context, t store.RunTarget) (int64, error) {
-	var run reconciling.Run
+	var run hosting.Run
 	row, err := f.Runs.Newest(ctx, t)
 	if errors.Is(err, store.ErrNotFound) {
 		return 0, nil

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
@@ -92,8 +92,8 @@ func (f *Facts) savePlan(ctx context.Context, tx *sql.Tx, key store.PlanKey, p p
 	return err
 }
 
-// Planned implements reconciling.Store.
-func (f *Facts) Planned(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) ([]reconciling.Plan, error) {
+// Planned implements hosting.Store.
+func (f *Facts) Planned(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) ([]hosting.Plan, error) {
 	ids, err := f.Plans.OfHead(ctx, repo.Key(), number, head, baseBranch)
 	if err != nil {
 		return nil, err
@@ -101,8 +101,8 @@ func (f *Facts) Planned(ctx context.Context, repo engine.Repo, number int, head,
 	return f.keptAll(ctx, ids)
 }
 
-// Generation implements reconciling.Store.
-func (f *Facts) Generation(ctx context.Context, repo engine.Repo, s reconciling.Subject) (int64, error) {
+// Generation implements hosting.Store.
+func (f *Facts) Generation(ctx context.Context, repo engine.Repo, s hosting.Subject) (int64, error) {
 	state, err := f.Subjects.Get(ctx, store.Subject{RepoKey: repo.Key(), Kind: store.SubjectKind(s.Kind), Name: s.Name})
 	if errors.Is(err, store.ErrNotFound) {
 		return 0, nil
@@ -114,8 +114,8 @@ func (f *Facts) Generation(ctx context.Context, repo engine.Repo, s reconciling.
 // an unknown one.
 const mostEarlier = 5
 
-// Earlier implements reconciling.Store.
-func (f *Facts) Earlier(ctx context.Context, repo engine.Repo, number int, env, member string, current digest.Digest) ([]reconciling.Plan, error) {
+// Earlier implements hosting.Store.
+func (f *Facts) Earlier(ctx context.Context, repo engine.Repo, number int, env, member string, current digest.Digest) ([]hosting.Plan, error) {
 	target := store.PlanTarget{RepoKey: repo.Key(), Env: env, Member: member, Number: number}
 	ids, err := f.Plans.Earlier(ctx, target, current, mostEarlier)
 	if err != nil {
@@ -124,12 +124,12 @@ func (f *Facts) Earlier(ctx context.Context, repo engine.Repo, number int, env, 
 	return f.keptAll(ctx, ids)
 }
 
-func (f *Facts) keptAll(ctx context.Context, ids []int64) ([]reconciling.Plan, error) {
+func (f *Facts) keptAll(ctx context.Context, ids []int64) ([]hosting.Plan, error) {
 	rows, err := f.Plans.GetAll(ctx, ids)
 	if err != nil {
 		return nil, err
 	}
-	var out []reconciling.Plan
+	var out []hosting.Plan
 	for _, id := range ids {
 		row, found := rows[id]
 		if !found {
@@ -158,17 +158,17 @@ func (f *Facts) PullPlan(ctx context.Context, repo engine.Repo, number int, head
 }
 
 // Plan reads one plan by its id, with what it is kept as; store.ErrNotFound.
-func (f *Facts) Plan(ctx context.Context, id int64) (store.Plan, reconciling.Plan, error) {
+func (f *Facts) Plan(ctx context.Context, id int64) (store.Plan, hosting.Plan, error) {
 	row, err := f.Plans.Get(ctx, id)
 	if err != nil {
-		return row, reconciling.Plan{}, err
+		return row, hosting.Plan{}, err
 	}
 	kept, err := keptPlan(row)
 	return row, kept, err
 }
 
-func keptPlan(row store.Plan) (k reconciling.Plan, err error) {
-	k = reconciling.Plan{
+func keptPlan(row store.Plan) (k hosting.Plan, err error) {
+	k = hosting.Plan{
 		ID: row.ID, Env: row.Env, Member: row.Member, Head: row.Head,
 		BaseTip: row.BaseTip, PlannedAt: row.At, StoredPlan: recording.StoredPlan{Tree: row.Tree},
 	}
@@ -189,7 +189,7 @@ func keptPlan(row store.Plan) (k reconciling.Plan, err error) {
 	return k, nil
 }
 
-// PlanRequested implements reconciling.Store.
+// PlanRequested implements hosting.Store.
 func (f *Facts) PlanRequested(ctx context.Context, repo engine.Repo, number int, head string) (bool, error) {
 	_, err := f.Settings.Get(ctx, requestKey(repo, number, head))
 	if errors.Is(err, store.ErrNotFound) {
@@ -234,14 +234,14 @@ func (f *Facts) ClaimPost(ctx context.Context, repo engine.Repo, target string, 
 	return claimed, err
 }
 
-// Audit implements reconciling.Audit.
-func (f *Facts) Audit(ctx context.Context, repo engine.Repo, row reconciling.AuditRow) error {
+// Audit implements hosting.Audit.
+func (f *Facts) Audit(ctx context.Context, repo engine.Repo, row hosting.AuditRow) error {
 	return f.DB.InTx(ctx, func(tx *sql.Tx) error { return f.AuditTx(ctx, tx, repo, row) })
 }
 
 // AuditTx is Audit in the transaction of the decision. repo is zero for one about
 // no repository.
-func (f *Facts) AuditTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, row reconciling.AuditRow) error {
+func (f *Facts) AuditTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, row hosting.AuditRow) error {
 	key := ""
 	if repo.ID != 0 {
 		key = repo.Key()

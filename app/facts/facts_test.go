@@ -10,7 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
@@ -59,7 +59,7 @@ func TestTheApplyThatCarriesAMergeIsFoundByIt(t *testing.T) {
 	keep(report.Nothing)
 	for _, merge := range []string{"m1", "m2"} {
 		run, found, err := f.RunCarrying(t.Context(), repo, "prod", "", merge)
-		if err != nil || !found || run.Apply.Report.Status != report.Planned || run.Status != reconciling.RunRunning {
+		if err != nil || !found || run.Apply.Report.Status != report.Planned || run.Status != hosting.RunRunning {
 			t.Errorf("%s: %+v, found %v, %v", merge, run, found, err)
 		}
 	}
@@ -120,7 +120,7 @@ func TestAnApplyThatAnotherServerCarriedOnIsNotWrittenOver(t *testing.T) {
 	t.Parallel()
 	f := facts.New(sqltest.Open(t), clock)
 	apply := &usecase.Apply{Report: reportOf(t, report.Apply, report.Planned)}
-	newest := func() reconciling.Run {
+	newest := func() hosting.Run {
 		t.Helper()
 		k, found, err := f.NewestRun(t.Context(), repo, "prod", "")
 		if err != nil || !found {

@@ -4,30 +4,30 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/store"
 )
 
-var _ reconciling.RunLister = (*Facts)(nil)
+var _ hosting.RunLister = (*Facts)(nil)
 
 // RunningIDs lists the applies of an environment and project that have not ended, oldest first.
 func (f *Facts) RunningIDs(ctx context.Context, repoKey, env, member string) ([]int64, error) {
-	return f.Runs.IDsInStatus(ctx, store.RunTarget{RepoKey: repoKey, Env: env, Member: member}, string(reconciling.RunRunning))
+	return f.Runs.IDsInStatus(ctx, store.RunTarget{RepoKey: repoKey, Env: env, Member: member}, string(hosting.RunRunning))
 }
 
-// Running implements reconciling.RunLister.
-func (f *Facts) Running(ctx context.Context, repo engine.Repo, env, member string) ([]reconciling.Run, error) {
+// Running implements hosting.RunLister.
+func (f *Facts) Running(ctx context.Context, repo engine.Repo, env, member string) ([]hosting.Run, error) {
 	ids, err := f.RunningIDs(ctx, repo.Key(), env, member)
 	if err != nil {
 		return nil, err
 	}
 	runs, err := f.runsOf(ctx, ids)
-	return slices.DeleteFunc(runs, func(run reconciling.Run) bool { return run.Status != reconciling.RunRunning }), err
+	return slices.DeleteFunc(runs, func(run hosting.Run) bool { return run.Status != hosting.RunRunning }), err
 }
 
-// RunsAt implements reconciling.RunLister.
-func (f *Facts) RunsAt(ctx context.Context, repo engine.Repo, env, member, commit string) ([]reconciling.Run, error) {
+// RunsAt implements hosting.RunLister.
+func (f *Facts) RunsAt(ctx context.Context, repo engine.Repo, env, member, commit string) ([]hosting.Run, error) {
 	ids, err := f.Runs.IDsAt(ctx, store.RunTarget{RepoKey: repo.Key(), Env: env, Member: member}, commit)
 	if err != nil {
 		return nil, err
@@ -35,8 +35,8 @@ func (f *Facts) RunsAt(ctx context.Context, repo engine.Repo, env, member, commi
 	return f.runsOf(ctx, ids)
 }
 
-func (f *Facts) runsOf(ctx context.Context, ids []int64) ([]reconciling.Run, error) {
-	runs := make([]reconciling.Run, len(ids))
+func (f *Facts) runsOf(ctx context.Context, ids []int64) ([]hosting.Run, error) {
+	runs := make([]hosting.Run, len(ids))
 	for i, id := range ids {
 		var err error
 		if runs[i], err = f.Run(ctx, id); err != nil {

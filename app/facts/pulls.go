@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -17,16 +17,16 @@ type PullKey struct {
 	Number  int
 }
 
-// PullStates is reconciling.PullStates for many pull requests, in one query.
-func (f *Facts) PullStates(ctx context.Context, pulls []PullKey) (map[PullKey][]reconciling.PullState, error) {
+// PullStates is pullview.PullStates for many pull requests, in one query.
+func (f *Facts) PullStates(ctx context.Context, pulls []PullKey) (map[PullKey][]pullview.PullState, error) {
 	keys := map[store.PostKey]PullKey{}
 	for _, p := range pulls {
-		keys[store.PostKey{RepoKey: p.RepoKey, Target: reconciling.StatesTarget(p.Number)}] = p
+		keys[store.PostKey{RepoKey: p.RepoKey, Target: pullview.StatesTarget(p.Number)}] = p
 	}
 	stored, err := f.Said.Hashes(ctx, slices.Collect(maps.Keys(keys)))
-	all := make(map[PullKey][]reconciling.PullState, len(stored))
+	all := make(map[PullKey][]pullview.PullState, len(stored))
 	for key, text := range stored {
-		var states []reconciling.PullState
+		var states []pullview.PullState
 		if err := json.Unmarshal([]byte(text), &states); err != nil {
 			return nil, fmt.Errorf("reading %s: %w", key.Target, err)
 		}

@@ -9,7 +9,7 @@ import (
 	"log/slog"
 	"sync"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
@@ -17,27 +17,27 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// NewestRun implements reconciling.Store.
-func (f *Facts) NewestRun(ctx context.Context, repo engine.Repo, env, member string) (reconciling.Run, bool, error) {
+// NewestRun implements hosting.Store.
+func (f *Facts) NewestRun(ctx context.Context, repo engine.Repo, env, member string) (hosting.Run, bool, error) {
 	row, err := f.Runs.Newest(ctx, store.RunTarget{RepoKey: repo.Key(), Env: env, Member: member})
 	if errors.Is(err, store.ErrNotFound) {
-		return reconciling.Run{}, false, nil
+		return hosting.Run{}, false, nil
 	}
 	if err != nil {
-		return reconciling.Run{}, false, err
+		return hosting.Run{}, false, err
 	}
 	k, err := keptRun(row)
 	return k, err == nil, err
 }
 
-// RunCarrying implements reconciling.Store.
-func (f *Facts) RunCarrying(ctx context.Context, repo engine.Repo, env, member, merge string) (reconciling.Run, bool, error) {
+// RunCarrying implements hosting.Store.
+func (f *Facts) RunCarrying(ctx context.Context, repo engine.Repo, env, member, merge string) (hosting.Run, bool, error) {
 	row, err := f.Runs.Carrying(ctx, store.RunTarget{RepoKey: repo.Key(), Env: env, Member: member}, merge)
 	if errors.Is(err, store.ErrNotFound) {
-		return reconciling.Run{}, false, nil
+		return hosting.Run{}, false, nil
 	}
 	if err != nil {
-		return reconciling.Run{}, false, err
+		return hosting.Run{}, false, err
 	}
 	k, err := keptRun(row)
 	return k, err == nil, err
@@ -45,7 +45,7 @@ func (f *Facts) RunCarrying(ctx context.Context, repo engine.Repo, env, member, 
 
 // RunDirs are the directories of the applies that are to be carried on.
 func (f *Facts) RunDirs(ctx context.Context) ([]string, error) {
-	rows, err := f.Runs.InStatus(ctx, string(reconciling.RunRunning))
+	rows, err := f.Runs.InStatus(ctx, string(hosting.RunRunning))
 	if err != nil {
 		return nil, err
 	}
@@ -61,16 +61,16 @@ func (f *Facts) RunDirs(ctx context.Context) ([]string, error) {
 }
 
 // Run reads one run by its id; store.ErrNotFound.
-func (f *Facts) Run(ctx context.Context, id int64) (reconciling.Run, error) {
+func (f *Facts) Run(ctx context.Context, id int64) (hosting.Run, error) {
 	row, err := f.Runs.Get(ctx, id)
 	if err != nil {
-		return reconciling.Run{}, err
+		return hosting.Run{}, err
 	}
 	return keptRun(row)
 }
 
 // EachRun calls use with each of some runs, in one query.
-func (f *Facts) EachRun(ctx context.Context, ids []int64, use func(reconciling.Run)) error {
+func (f *Facts) EachRun(ctx context.Context, ids []int64, use func(hosting.Run)) error {
 	return f.Runs.EachState(ctx, ids, func(row store.Run) error {
 		run, err := keptRun(row)
 		if err == nil {
@@ -80,8 +80,8 @@ func (f *Facts) EachRun(ctx context.Context, ids []int64, use func(reconciling.R
 	})
 }
 
-func keptRun(row store.Run) (reconciling.Run, error) {
-	k := reconciling.Run{ID: row.ID, Saves: row.Saves, Status: reconciling.RunStatus(row.Status), Apply: &applying.Apply{}}
+func keptRun(row store.Run) (hosting.Run, error) {
+	k := hosting.Run{ID: row.ID, Saves: row.Saves, Status: hosting.RunStatus(row.Status), Apply: &applying.Apply{}}
 	if err := json.Unmarshal(row.State, k.Apply); err != nil {
 		return k, fmt.Errorf("state of run %d: %w", row.ID, err)
 	}
@@ -111,7 +111,7 @@ func (f *Facts) NewJournal(repo engine.Repo, env, member string) *Journal {
 }
 
 // Reopen goes on keeping an apply that is stored.
-func (f *Facts) Reopen(repo engine.Repo, k reconciling.Run) *Journal {
+func (f *Facts) Reopen(repo engine.Repo, k hosting.Run) *Journal {
 	j := f.NewJournal(repo, k.Apply.Report.Env, k.Apply.Member)
 	j.kept = kept{k.ID, k.Saves, len(eventsOf(k.Apply))}
 	return j
@@ -198,15 +198,15 @@ func (j *Journal) save(ctx context.Context, tx *sql.Tx, a *applying.Apply) error
 
 // stateOf is an apply as its row has it.
 func stateOf(a *applying.Apply) (store.RunState, error) {
-	status := reconciling.RunEnded
+	status := hosting.RunEnded
 	if a.Report.Status == report.Planned {
-		status = reconciling.RunRunning
+		status = hosting.RunRunning
 	}
 	state, err := json.Marshal(a)
 	if err != nil {
 		return store.RunState{}, fmt.Errorf("storing the apply: %w", err)
 	}
-	summary, err := json.Marshal(storedSummaryOf(reconciling.Run{Status: status, Apply: a}))
+	summary, err := json.Marshal(storedSummaryOf(hosting.Run{Status: status, Apply: a}))
 	if err != nil {
 		return store.RunState{}, fmt.Errorf("storing the summary of the apply: %w", err)
 	}

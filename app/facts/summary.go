@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/rules/changed"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
@@ -101,7 +101,7 @@ func (s RunSummary) Numbers() (numbers []int) {
 const running = "running"
 
 // Summary is that of a kept apply.
-func Summary(k reconciling.Run) RunSummary {
+func Summary(k hosting.Run) RunSummary {
 	rep := k.Apply.Report
 	s := RunSummary{Branch: k.Apply.Branch, Status: string(rep.Status), Verdict: k.Verdict(), Correction: k.Apply.Correction != nil}
 	s.Roots = strings.Join(ChangedRoots(rep), "\n")
@@ -117,7 +117,7 @@ func Summary(k reconciling.Run) RunSummary {
 		}
 	}
 	switch {
-	case k.Status == reconciling.RunRunning:
+	case k.Status == hosting.RunRunning:
 		s.Status = running
 		s.Waits = len(applying.ClosedGates(k.Apply)) > 0
 		return s
@@ -136,9 +136,9 @@ type storedSummary struct {
 	changed.Stored
 }
 
-func storedSummaryOf(run reconciling.Run) storedSummary {
+func storedSummaryOf(run hosting.Run) storedSummary {
 	s := storedSummary{RunSummary: Summary(run)}
-	if run.Status == reconciling.RunRunning { // it is saved after every step
+	if run.Status == hosting.RunRunning { // it is saved after every step
 		return s
 	}
 	s.Changed = applying.Changed(run.Apply)
@@ -185,9 +185,9 @@ func (f *Facts) summed(ctx context.Context, rows []store.ListedRun, err error) (
 		if err := json.Unmarshal([]byte(cmp.Or(row.Summary, "{}")), s); err != nil {
 			return nil, fmt.Errorf("summary of run %d: %w", row.ID, err)
 		}
-		if !strings.Contains(row.Summary, `"pulls":`) || (s.Status == running) != (row.Status == string(reconciling.RunRunning)) {
+		if !strings.Contains(row.Summary, `"pulls":`) || (s.Status == running) != (row.Status == string(hosting.RunRunning)) {
 			outdated[row.ID] = s
 		}
 	}
-	return out, f.EachRun(ctx, slices.Collect(maps.Keys(outdated)), func(run reconciling.Run) { *outdated[run.ID] = Summary(run) })
+	return out, f.EachRun(ctx, slices.Collect(maps.Keys(outdated)), func(run hosting.Run) { *outdated[run.ID] = Summary(run) })
 }

@@ -9,14 +9,14 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/sql/store"
 )
 
 // UnappliedMerge is a merged pull request that waits in one environment and project.
 type UnappliedMerge struct {
 	PullKey
-	reconciling.Unapplied
+	pullview.Unapplied
 }
 
 // Unapplied lists the merges that wait in any repository, oldest first. It only reads the database.
@@ -28,12 +28,12 @@ func Unapplied(ctx context.Context, db *store.DB) (all []UnappliedMerge, _ error
 	keys := map[store.PostKey]PullKey{}
 	for _, s := range subjects {
 		if n, err := strconv.Atoi(s.Name); err == nil && s.Kind == store.SubjectPull {
-			keys[store.PostKey{RepoKey: s.RepoKey, Target: reconciling.UnappliedTarget(n)}] = PullKey{RepoKey: s.RepoKey, Number: n}
+			keys[store.PostKey{RepoKey: s.RepoKey, Target: pullview.UnappliedTarget(n)}] = PullKey{RepoKey: s.RepoKey, Number: n}
 		}
 	}
 	stored, err := store.NewPosts(db).Hashes(ctx, slices.Collect(maps.Keys(keys)))
 	for key, text := range stored {
-		var places []reconciling.Unapplied
+		var places []pullview.Unapplied
 		if err := json.Unmarshal([]byte(text), &places); err != nil {
 			return nil, fmt.Errorf("reading %s: %w", key.Target, err)
 		}

@@ -16,8 +16,8 @@ import (
 	"github.com/go-chi/chi/v5"
 
 	"github.com/chant-bot/chant/app/internal/host/steplog"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/server/signin"
 	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
@@ -59,7 +59,7 @@ func (s *site) seed(id int64, name string, status report.Status) engine.Repo {
 	plan.Env, plan.PR, plan.Op, plan.Gate, plan.Base, plan.Head, plan.Status = "prod", new(1), "pr-1", "pr-apply", head, head, report.Planned
 	must(t, f.SavePlans(ctx, repo, 1, head, "main", head, []usecase.PullPlan{{Set: a.Set, Report: plan}}, usecase.Trust{}, func(*sql.Tx) error { return nil }))
 	must(t, f.SavePost(ctx, repo, "state:1", posting.Post{Hash: `[{"env":"prod","title":"Title","author":"carol","gate":{"approve":"chant approve"}}]`}))
-	must(t, f.Audit(ctx, repo, reconciling.AuditRow{Action: "apply"}))
+	must(t, f.Audit(ctx, repo, hosting.AuditRow{Action: "apply"}))
 	inbox := store.NewInbox(s.db, func(context.Context, *sql.Tx) (bool, error) { return false, nil })
 	_, err = inbox.Accept(ctx, store.Delivery{Instance: s.instance, GUID: name, Repo: repo, Body: []byte("unresolved"), State: store.DeliveryPending})
 	must(t, errors.Join(err, inbox.Close()))
@@ -222,7 +222,7 @@ func TestAListFindsReadableRowsBehindOthers(t *testing.T) {
 		for i := range 10 * pageSize {
 			repo := mine
 			repo.ID += int64(i % 10)
-			err = errors.Join(err, s.server.Facts.AuditTx(t.Context(), tx, repo, reconciling.AuditRow{Action: "apply"}))
+			err = errors.Join(err, s.server.Facts.AuditTx(t.Context(), tx, repo, hosting.AuditRow{Action: "apply"}))
 		}
 		return err
 	}))

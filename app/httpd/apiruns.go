@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/web"
@@ -93,7 +93,7 @@ func (s *Server) apiRunsOf(ctx context.Context, runs []facts.ListedRun, repos ma
 			Verdict: note.Plain(withChanges(words.text(run.Verdict), run.RunSummary.Status, changes[run.ID], words)), Correction: run.Correction, Roots: apiNames(run.RootNames()),
 			Pulls: apiPulls(lines[i].Merge.Pulls), StartedAt: run.Created.UTC(), URL: s.API.URL(lines[i].URL), Changed: apiChanged(changes[run.ID], words),
 		}
-		if run.Run.Status != string(reconciling.RunRunning) {
+		if run.Run.Status != string(hosting.RunRunning) {
 			items[i].EndedAt = run.Updated.UTC()
 		}
 	}

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/report"
@@ -40,7 +40,7 @@ func (s *Server) pressOnPlan(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	s.press(w, r, repo, reconciling.Press{Number: row.Number, URL: planURL(row.ID)})
+	s.press(w, r, repo, commands.Press{Number: row.Number, URL: planURL(row.ID)})
 }
 
 // confirm confirms a press that is on the ledger, and updates the page until its gate no longer waits.

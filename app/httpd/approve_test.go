@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
@@ -19,7 +19,7 @@ func TestTheApproveButtonPostsWhatItsPageDisplays(t *testing.T) {
 	repo := s.seed(1, "infra", report.Failed)
 	line := s.waitingRun(repo, "prod", 2, nil)
 	s.permissions["alice infra"], s.permissions["bob infra"] = forges.Write, forges.Read
-	s.offer(reconciling.Offers{Gates: []reconciling.GateOffer{{Line: line}}}, nil)
+	s.offer(commands.Offers{Gates: []commands.GateOffer{{Line: line}}}, nil)
 	alice, form := s.signedIn("alice"), url.Values{}
 	for i, path := range []string{"/runs/2", "/runs/2/plans/0"} {
 		page := alice.get(path)

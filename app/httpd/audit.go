@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/rules/changed"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/web"
@@ -76,7 +76,7 @@ func (s *Server) addOlderChanges(ctx context.Context, rows []store.AuditEntry) e
 		}
 	}
 	stored := map[int64]string{}
-	err := s.Facts.EachRun(ctx, slices.Collect(maps.Values(ids)), func(run reconciling.Run) { stored[run.ID] = applying.Changed(run.Apply).String() })
+	err := s.Facts.EachRun(ctx, slices.Collect(maps.Values(ids)), func(run hosting.Run) { stored[run.ID] = applying.Changed(run.Apply).String() })
 	for i, id := range ids {
 		switch result := report.Status(rows[i].Result); {
 		case stored[id] != "":

@@ -9,7 +9,8 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/web"
@@ -46,7 +47,7 @@ func (s *Server) pressOnRun(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	p := reconciling.Press{Run: run, URL: runURL(row.ID)}
+	p := commands.Press{Run: run, URL: runURL(row.ID)}
 	if action := chi.URLParam(r, "action"); action == actionFreeze || action == actionUnfreeze {
 		p.Freeze = postedFreeze(r, row.Env, "")
 	} else if gate := r.PostFormValue("gate"); gate != "" && action == actionWaive { // its approval is still to come
@@ -67,11 +68,11 @@ func (s *Server) pressOnPull(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	s.press(w, r, repo, reconciling.Press{Number: int(number), URL: "#" + strconv.FormatInt(number, 10)})
+	s.press(w, r, repo, commands.Press{Number: int(number), URL: "#" + strconv.FormatInt(number, 10)})
 }
 
 // press runs a button, then returns to its page.
-func (s *Server) press(w http.ResponseWriter, r *http.Request, repo store.Repo, p reconciling.Press) {
+func (s *Server) press(w http.ResponseWriter, r *http.Request, repo store.Repo, p commands.Press) {
 	user, action := viewerOf(r).user, chi.URLParam(r, "action")
 	if user.Instance != repo.Instance { // an operator can read it, but the login is somebody else's there
 		s.refuse(w, r, errNoAccess)
@@ -98,7 +99,7 @@ func (s *Server) press(w http.ResponseWriter, r *http.Request, repo store.Repo, 
 }
 
 // readForm completes a press, or says what its form lacks. An incomplete press would be another button's.
-func readForm(r *http.Request, action string, p *reconciling.Press) (problem string) {
+func readForm(r *http.Request, action string, p *commands.Press) (problem string) {
 	const noEnv = "The form does not name an environment. Reload the page and try again."
 	valid := true
 	switch action {
@@ -154,9 +155,9 @@ func requested(r *http.Request) string {
 }
 
 // addRunButton offers to cancel or retry the newest run of an environment.
-func addRunButton(r *http.Request, page *web.Run, repoKey string, run reconciling.Run) {
+func addRunButton(r *http.Request, page *web.Run, repoKey string, run hosting.Run) {
 	switch {
-	case run.Status == reconciling.RunRunning:
+	case run.Status == hosting.RunRunning:
 		page.Button = button(r, repoKey, runURL(run.ID), actionCancel, "Cancel apply")
 		if r.URL.Query().Get("requested") == actionCancel {
 			page.Notice = requested(r)

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/rules/changed"
 	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -35,7 +35,7 @@ func (s *Server) changesOf(ctx context.Context, runs []facts.ListedRun) (map[int
 			missing = append(missing, run.ID)
 		}
 	}
-	return all, s.Facts.EachRun(ctx, missing, func(run reconciling.Run) { all[run.ID] = applying.Changed(run.Apply) })
+	return all, s.Facts.EachRun(ctx, missing, func(run hosting.Run) { all[run.ID] = applying.Changed(run.Apply) })
 }
 
 // hidesChanges reports whether a run's status fails to say that it changed something.

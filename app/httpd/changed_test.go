@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
@@ -50,7 +50,7 @@ func TestTheAuditPageHidesRunsThatChangedNothing(t *testing.T) {
 		// Earlier versions stored no changes.
 		"b, run 1": "failed", "c, run 9": "waiting", "idle, run 10": "refused",
 	} {
-		must(t, s.server.Facts.Audit(t.Context(), repo, reconciling.AuditRow{Action: "apply", Result: result, Detail: detail}))
+		must(t, s.server.Facts.Audit(t.Context(), repo, hosting.AuditRow{Action: "apply", Result: result, Detail: detail}))
 	}
 	page := s.operator().get("/audit")
 	page.want(t, http.StatusOK, "run 7: changed db (1 destroyed); approved by bob")

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
@@ -19,7 +19,7 @@ func TestFiltersFindRowsBeyondTheFirstPage(t *testing.T) {
 	for n := 2; n < pageSize+10; n++ {
 		s.waitingRun(repo, "prod", n, nil)
 	}
-	must(t, s.server.Facts.Audit(t.Context(), repo, reconciling.AuditRow{Actor: "dana", Detail: "password=hunter2"}))
+	must(t, s.server.Facts.Audit(t.Context(), repo, hosting.AuditRow{Actor: "dana", Detail: "password=hunter2"}))
 	_, err := s.db.Write.ExecContext(t.Context(), `UPDATE runs SET summary = '{"status":"waiting"}' WHERE id = 3`) // of an earlier version
 	must(t, err)
 	for path, want := range map[string]int{

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -148,7 +148,7 @@ func (s *Server) ofRun(r *http.Request, after int64) (news []store.RunEvent, ove
 		return nil, false, err
 	}
 	news, err = s.Facts.Runs.Events(r.Context(), id, after, batch)
-	return news, status != string(reconciling.RunRunning), err
+	return news, status != string(hosting.RunRunning), err
 }
 
 // progress is one update, empty when nothing happened.

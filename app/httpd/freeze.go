@@ -6,13 +6,13 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/web"
 )
 
 // inEnv asks for the offers about an environment.
-func inEnv(env string) reconciling.Press {
-	return reconciling.Press{Freeze: reconciling.Freeze{Env: env}}
+func inEnv(env string) commands.Press {
+	return commands.Press{Freeze: commands.Freeze{Env: env}}
 }
 
 // freeze returns the form that freezes or unfreezes a root or an environment. query is that of the page.
@@ -35,8 +35,8 @@ func (o offered) freezeEnv(env, query string) web.Freeze {
 	return f
 }
 
-func postedFreeze(r *http.Request, env, root string) reconciling.Freeze {
-	return reconciling.Freeze{Env: env, Root: root, Reason: strings.TrimSpace(r.PostFormValue("reason")), Ends: chi.URLParam(r, "action") == actionUnfreeze}
+func postedFreeze(r *http.Request, env, root string) commands.Freeze {
+	return commands.Freeze{Env: env, Root: root, Reason: strings.TrimSpace(r.PostFormValue("reason")), Ends: chi.URLParam(r, "action") == actionUnfreeze}
 }
 
 // pressOnRoots freezes or unfreezes the root that the address names, or else its environment.
@@ -53,9 +53,9 @@ func (s *Server) pressOnRoots(w http.ResponseWriter, r *http.Request) {
 	if root != "" {
 		page = "/root?" + rootQuery(at, root)
 	}
-	p := reconciling.Press{URL: page}
+	p := commands.Press{URL: page}
 	if chi.URLParam(r, "action") == actionDrift {
-		p.Drift = reconciling.DriftCheck{Env: q.Get("env"), Member: q.Get("member")}
+		p.Drift = commands.DriftCheck{Env: q.Get("env"), Member: q.Get("member")}
 	} else {
 		p.Freeze = postedFreeze(r, q.Get("env"), root)
 	}

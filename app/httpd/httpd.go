@@ -18,7 +18,7 @@ import (
 	"github.com/go-chi/chi/v5"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/server/signin"
@@ -59,9 +59,9 @@ type Server struct {
 	// Roots reads the roots of a repository. If it is nil, none are listed.
 	Roots *inventory.Reader
 	// Press runs a button, and returns the reason if it is refused.
-	Press func(ctx context.Context, repoKey string, p reconciling.Press) (refused string, err error)
+	Press func(ctx context.Context, repoKey string, p commands.Press) (refused string, err error)
 	// Offers says which buttons would work for a person. If it is nil, pages offer none that need a check.
-	Offers func(ctx context.Context, repoKey string, about reconciling.Press) (reconciling.Offers, error)
+	Offers func(ctx context.Context, repoKey string, about commands.Press) (commands.Offers, error)
 	// Onboarding may be nil.
 	Onboarding Onboarding
 	// API enables the read-only JSON API. It may be nil.

@@ -7,30 +7,31 @@ import (
 	"net/http"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/sql/store"
 )
 
 // runToShow is askedRun without the approvals that have ended since the run stopped.
-func (s *Server) runToShow(r *http.Request) (store.Run, reconciling.Run, store.Repo, error) {
+func (s *Server) runToShow(r *http.Request) (store.Run, hosting.Run, store.Repo, error) {
 	row, run, repo, err := s.askedRun(r)
 	if err != nil {
 		return row, run, repo, err
 	}
-	lapses, err := reconciling.LoadLapses(r.Context(), s.Facts, repo.Repo, row.Env, row.Member)
+	lapses, err := gather.LoadLapses(r.Context(), s.Facts, repo.Repo, row.Env, row.Member)
 	return row, lapses.In(run), repo, err
 }
 
 // lapsesOf reads those of some runs in one query, by run.
-func (s *Server) lapsesOf(ctx context.Context, runs []facts.ListedRun) (map[int64]reconciling.Lapses, error) {
+func (s *Server) lapsesOf(ctx context.Context, runs []facts.ListedRun) (map[int64]gather.Lapses, error) {
 	keys := make([]store.PostKey, len(runs))
 	for i, run := range runs {
-		keys[i] = store.PostKey{RepoKey: run.RepoKey, Target: reconciling.LapsesTarget(run.Env, run.Member)}
+		keys[i] = store.PostKey{RepoKey: run.RepoKey, Target: gather.LapsesTarget(run.Env, run.Member)}
 	}
 	stored, err := s.Facts.Said.Hashes(ctx, keys)
-	all := map[int64]reconciling.Lapses{}
+	all := map[int64]gather.Lapses{}
 	for key, text := range stored {
-		var l reconciling.Lapses
+		var l gather.Lapses
 		if err := json.Unmarshal([]byte(text), &l); err != nil {
 			return nil, fmt.Errorf("reading %s: %w", key.Target, err)
 		}

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/dev/offertest"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/report"
@@ -53,10 +53,10 @@ func TestPagesSayThatAMergeIsRevokedSinceItsRun(t *testing.T) {
 	merges := slices.Clone(w.Report.Green.Merges)
 	merges[0] = report.Merge{Commit: merges[0].Commit, PR: merges[0].PR, Invalid: "the approval was revoked by lead"}
 	for saves, want := range map[int64]bool{row.Saves: true, row.Saves - 1: false} {
-		data, err := json.Marshal(reconciling.Lapses{Run: row.ID, Saves: saves, Merges: merges, Cover: w.Report.Green.Cover})
+		data, err := json.Marshal(gather.Lapses{Run: row.ID, Saves: saves, Merges: merges, Cover: w.Report.Green.Cover})
 		if err == nil {
 			err = f.db.InTx(t.Context(), func(tx *sql.Tx) error {
-				return store.NewPosts(f.db).Put(t.Context(), tx, row.RepoKey, reconciling.LapsesTarget(row.Env, row.Member), store.Post{Hash: string(data)})
+				return store.NewPosts(f.db).Put(t.Context(), tx, row.RepoKey, gather.LapsesTarget(row.Env, row.Member), store.Post{Hash: string(data)})
 			})
 		}
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/engine/gate"
@@ -18,7 +18,7 @@ import (
 
 // offered is what the viewer can do on one page, whose buttons post to addresses below path.
 type offered struct {
-	reconciling.Offers
+	commands.Offers
 
 	r    *http.Request
 	repo store.Repo
@@ -26,7 +26,7 @@ type offered struct {
 }
 
 // offers asks which buttons would work. If that fails, the page has none and says so.
-func (s *Server) offers(r *http.Request, frame *web.Frame, repo store.Repo, path string, about reconciling.Press) offered {
+func (s *Server) offers(r *http.Request, frame *web.Frame, repo store.Repo, path string, about commands.Press) offered {
 	o, v := offered{r: r, repo: repo, path: path}, viewerOf(r)
 	if s.Offers == nil || !v.writes(repo.Key()) {
 		return o
@@ -55,7 +55,7 @@ func (o offered) gate(g *web.Gate, pullURL string) {
 	if len(lines) != 1 || g.Shut != "" || g.SignFlags != "" || lines[0].Digest.String() != g.Digest {
 		return
 	}
-	i := slices.IndexFunc(o.Gates, func(offer reconciling.GateOffer) bool {
+	i := slices.IndexFunc(o.Gates, func(offer commands.GateOffer) bool {
 		now, shown := offer.Line, lines[0]
 		return now.Op == shown.Op && now.Gate == shown.Gate && now.Digest.String() == g.Digest && cmp.Or(shown.Sources, now.Sources) == now.Sources
 	})
@@ -77,7 +77,7 @@ func (o offered) gate(g *web.Gate, pullURL string) {
 }
 
 // insteadOfApproval says why a person gets no button to approve, or returns "".
-func (w wording) insteadOfApproval(o reconciling.GateOffer) string {
+func (w wording) insteadOfApproval(o commands.GateOffer) string {
 	_, _, ofPull := project.PullOf(o.Line.Op)
 	switch code := o.Refusal.Code; {
 	case o.Given:

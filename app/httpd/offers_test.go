@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/gate"
@@ -39,20 +39,20 @@ func newWaitingSite(t *testing.T) (*site, engine.Repo, report.Line, *visitor) {
 func TestAGateSaysWhyItHasNoButton(t *testing.T) {
 	t.Parallel()
 	s, _, line, alice := newWaitingSite(t)
-	for want, offer := range map[string]reconciling.GateOffer{
+	for want, offer := range map[string]commands.GateOffer{
 		"someone else must approve it":               {Refusal: gate.Reason{Code: gate.CodeAuthor}},
 		"Ask lead.":                                  {Refusal: gate.Reason{Code: gate.CodeNotListed, Names: []string{s.instance.Principal("lead")}}},
 		"approved the pull request before its merge": {Refusal: gate.Reason{Code: gate.CodeNoReview}},
 		"You have approved":                          {Given: true},
 	} {
 		offer.Line = line
-		s.offer(reconciling.Offers{Gates: []reconciling.GateOffer{offer}}, nil)
+		s.offer(commands.Offers{Gates: []commands.GateOffer{offer}}, nil)
 		page := alice.get("/runs/2")
 		page.want(t, http.StatusOK, want)
 		page.lacks(t, "Approve this plan")
 		page.lacks(t, "chant approve")
 	}
-	offers := reconciling.Offers{Gates: []reconciling.GateOffer{{Line: line}}}
+	offers := commands.Offers{Gates: []commands.GateOffer{{Line: line}}}
 	s.offer(offers, errors.New("no answer"))
 	alice.get("/runs/2").want(t, http.StatusOK, "Some buttons may be missing")
 	alice.get("/runs/2").lacks(t, "Approve this plan")
@@ -72,7 +72,7 @@ func TestAPlanThatAReviewApprovesLinksToItsPullRequest(t *testing.T) {
 	line := plan.Report.Line()
 	state := fmt.Sprintf(`[{"env":%q,"planId":1,"gate":{"op":%q,"name":%q,"digest":%q,"approve":%q}}]`, plan.Env, line.Op, line.Gate, line.Digest, line.Comment())
 	must(t, s.server.Facts.SavePost(t.Context(), repo, "state:1", posting.Post{Hash: state}))
-	s.offer(reconciling.Offers{Gates: []reconciling.GateOffer{{Line: line, ByReview: true, Refusal: gate.Reason{Code: gate.CodeNoReview}}}}, nil)
+	s.offer(commands.Offers{Gates: []commands.GateOffer{{Line: line, ByReview: true, Refusal: gate.Reason{Code: gate.CodeNoReview}}}}, nil)
 	page := alice.get("/plans/1")
 	page.want(t, http.StatusOK, `href="https://forge.test/acme/infra/pull/1">Approve the pull request</a> Your approving review there also approves this plan.`)
 	page.lacks(t, "Approve this plan")
@@ -82,7 +82,7 @@ func TestEachDenialHasItsOwnWaiver(t *testing.T) {
 	t.Parallel()
 	s, _, line, alice := newWaitingSite(t)
 	const own, other = "0123456789abcdef", "fedcba9876543210"
-	s.offer(reconciling.Offers{Gates: []reconciling.GateOffer{{Line: line, Waivable: []string{own}, Missing: []gate.Need{
+	s.offer(commands.Offers{Gates: []commands.GateOffer{{Line: line, Waivable: []string{own}, Missing: []gate.Need{
 		{Member: "net", Rule: "tags", Finding: other, Denied: true, Owners: []string{s.instance.Principal("lead")}},
 		{Member: "net", Rule: "cost", Finding: own, Denied: true, Message: "<b>costly"},
 	}}}}, nil)
@@ -110,19 +110,19 @@ func TestFreezeForms(t *testing.T) {
 	const form = `class="typed" method="post" action="([^"]+)"`
 	for path, root := range map[string]string{"/runs/2": "", "/roots?" + at: "", "/root?" + rootQuery(at, "net"): "net"} {
 		s.locked(func() { s.presses = nil })
-		s.offer(reconciling.Offers{}, nil)
+		s.offer(commands.Offers{}, nil)
 		alice.get(path).lacks(t, "Freeze")
-		s.offer(reconciling.Offers{MayFreeze: true}, nil)
+		s.offer(commands.Offers{MayFreeze: true}, nil)
 		action := alice.get(path).find(form)
 		alice.do(http.MethodPost, action, url.Values{"reason": {"x"}}).want(t, http.StatusForbidden, "Reload the page")
 		alice.do(http.MethodPost, action, url.Values{"csrf": {csrf}, "reason": {" "}}).want(t, http.StatusBadRequest, "needs a reason")
 		back := alice.do(http.MethodPost, action, url.Values{"csrf": {csrf}, "reason": {"incident"}})
 		back.want(t, http.StatusOK, "freeze was recorded")
-		if p := s.presses; len(p) != 1 || p[0].Freeze != (reconciling.Freeze{Env: "prod", Root: root, Reason: "incident"}) || !strings.HasPrefix(back.path, path) {
+		if p := s.presses; len(p) != 1 || p[0].Freeze != (commands.Freeze{Env: "prod", Root: root, Reason: "incident"}) || !strings.HasPrefix(back.path, path) {
 			t.Errorf("%s led to %s: %+v", path, back.path, p)
 		}
 	}
-	s.offer(reconciling.Offers{MayFreeze: true, Frozen: &record.Hold{By: s.instance.Principal("lead"), Reason: "incident"}}, nil)
+	s.offer(commands.Offers{MayFreeze: true, Frozen: &record.Hold{By: s.instance.Principal("lead"), Reason: "incident"}}, nil)
 	page := alice.get("/runs/2")
 	page.want(t, http.StatusOK, "frozen by lead: incident")
 	alice.do(http.MethodPost, page.find(form), url.Values{"csrf": {csrf}}).want(t, http.StatusOK, "unfreeze was recorded")
@@ -136,7 +136,7 @@ func TestNoRetryWhereItCannotWork(t *testing.T) {
 	t.Parallel()
 	s, repo, _, alice := newWaitingSite(t)
 	s.waitingRun(repo, "prod", 3, func(a *applying.Apply) { a.Report.Refusal, a.Report.Green.Approve = report.NotGreen, "" })
-	s.offer(reconciling.Offers{MayFreeze: true}, nil)
+	s.offer(commands.Offers{MayFreeze: true}, nil)
 	alice.get("/runs/3").want(t, http.StatusOK, "Retry apply")
 	s.waitingRun(repo, "prod", 4, func(a *applying.Apply) {
 		a.Report.Status, a.Report.Refusal, a.Report.Green.Approve = report.Waiting, "", ""

@@ -11,14 +11,15 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
 
-func (s *Server) askedPlan(r *http.Request) (row store.Plan, plan reconciling.Plan, repo store.Repo, err error) {
+func (s *Server) askedPlan(r *http.Request) (row store.Plan, plan hosting.Plan, repo store.Repo, err error) {
 	id, err := pathID(r)
 	if err == nil {
 		row, plan, err = s.Facts.Plan(r.Context(), id)
@@ -50,7 +51,7 @@ func (s *Server) plan(r *http.Request) (web.Page, error) {
 	err = errors.Join(s.addPullState(r.Context(), &page, repo.Repo, kept), s.addEarlier(r.Context(), &page, repo.Repo, kept))
 	// A filtered page does not display all that the button would approve.
 	if len(page.Asks) > 0 && page.Query == "" && page.Asks[0].Digest == page.Digest {
-		s.offers(r, &page.Frame, repo, planURL(row.ID), reconciling.Press{Number: row.Number}).gate(&page.Asks[0], page.PRURL)
+		s.offers(r, &page.Frame, repo, planURL(row.ID), commands.Press{Number: row.Number}).gate(&page.Asks[0], page.PRURL)
 	}
 	confirm(r, &page.Frame, len(page.Asks) > 0)
 	return page, err
@@ -96,7 +97,7 @@ func (s *Server) passPlan(r *http.Request) (web.Page, error) {
 	page.Query, page.Expanded, page.Warnings = query(r), r.URL.Query().Has("expand"), p.Set.Warnings
 	page.Fill(p.Set.Document, p.Set.Details())
 	newest, err := s.Facts.Runs.Newest(r.Context(), row.RunTarget)
-	if err != nil || newest.ID != row.ID || kept.Status == reconciling.RunRunning || page.Query != "" {
+	if err != nil || newest.ID != row.ID || kept.Status == hosting.RunRunning || page.Query != "" {
 		return page, err
 	}
 	shown := shownRun{row: row, repo: repo, a: kept.Apply, rep: kept.Apply.Report}
@@ -107,7 +108,7 @@ func (s *Server) passPlan(r *http.Request) (web.Page, error) {
 	for i := range page.Asks {
 		g := &page.Asks[i]
 		page.Digest, g.PlanURL = g.Digest, ""
-		s.offers(r, &page.Frame, repo, runURL(row.ID), reconciling.Press{Run: kept}).gate(g, "")
+		s.offers(r, &page.Frame, repo, runURL(row.ID), commands.Press{Run: kept}).gate(g, "")
 	}
 	return page, nil
 }

@@ -9,7 +9,8 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -34,7 +35,7 @@ func (l pullLinks) fill(ctx context.Context, f *facts.Facts) error {
 	for key, states := range all {
 		link := l[key]
 		for _, s := range states {
-			if link.Title, link.Author = cmp.Or(link.Title, s.Title), cmp.Or(link.Author, s.Author); reconciling.IsSuperseded(s) {
+			if link.Title, link.Author = cmp.Or(link.Title, s.Title), cmp.Or(link.Author, s.Author); pullview.IsSuperseded(s) {
 				link.Superseded = append(link.Superseded, path.Join(s.Member, s.Env))
 			}
 		}
@@ -72,7 +73,7 @@ func (s *Server) gatePulls(ctx context.Context, repos map[string]store.Repo, run
 }
 
 // runPulls is gatePulls for one run.
-func (s *Server) runPulls(r *http.Request, row store.Run, run reconciling.Run, repo store.Repo) ([]*web.PullLink, error) {
+func (s *Server) runPulls(r *http.Request, row store.Run, run hosting.Run, repo store.Repo) ([]*web.PullLink, error) {
 	listed := facts.ListedRun{ListedRun: store.ListedRun{Run: row}, RunSummary: facts.Summary(run)}
 	pulls, err := s.gatePulls(r.Context(), map[string]store.Repo{row.RepoKey: repo}, listed)
 	return pulls[row.ID], err

@@ -8,7 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/project"
@@ -37,7 +37,7 @@ func (s *Server) openPulls(r *http.Request, repos []store.Repo) (pulls []web.Pul
 	for _, repo := range repos {
 		for _, number := range slices.Backward(slices.Sorted(slices.Values(numbers[repo.Key()]))) {
 			states := stored[facts.PullKey{RepoKey: repo.Key(), Number: number}]
-			states = slices.DeleteFunc(states, func(state reconciling.PullState) bool { return state.Closed || state.Former })
+			states = slices.DeleteFunc(states, func(state pullview.PullState) bool { return state.Closed || state.Former })
 			if len(states) > 0 {
 				pull := pullOf(r, repo, number, states)
 				pulls, gates = append(pulls, pull), append(gates, s.pullGates(repo, pull, states)...)
@@ -47,7 +47,7 @@ func (s *Server) openPulls(r *http.Request, repos []store.Repo) (pulls []web.Pul
 	return pulls, gates, nil
 }
 
-func pullOf(r *http.Request, repo store.Repo, number int, states []reconciling.PullState) web.Pull {
+func pullOf(r *http.Request, repo store.Repo, number int, states []pullview.PullState) web.Pull {
 	pull := web.Pull{Repo: repo.FullName(), Number: number, URL: pullURL(repo, number), Title: states[0].Title, Author: states[0].Author}
 	planning, onServer := false, false
 	for _, state := range states {
@@ -70,7 +70,7 @@ func pullOf(r *http.Request, repo store.Repo, number int, states []reconciling.P
 	return pull
 }
 
-func (s *Server) pullGates(repo store.Repo, pull web.Pull, states []reconciling.PullState) []waitingGate {
+func (s *Server) pullGates(repo store.Repo, pull web.Pull, states []pullview.PullState) []waitingGate {
 	var gates []waitingGate
 	for i, state := range states {
 		if state.Gate.Approve != "" {
@@ -87,7 +87,7 @@ func (s *Server) pullGates(repo store.Repo, pull web.Pull, states []reconciling.
 	return gates
 }
 
-func (w wording) pullGate(number int, g reconciling.PullGate) web.Gate {
+func (w wording) pullGate(number int, g pullview.PullGate) web.Gate {
 	title := "#" + strconv.Itoa(number) + ": before the merge"
 	return web.Gate{Title: title, Op: g.Op, Name: g.Name, Digest: g.Digest, Status: "waiting", Approve: g.Approve, SignFlags: g.SignFlags, Notices: w.text(g.Notices)}
 }

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -14,16 +16,16 @@ import (
 func planURL(id int64) string { return fmt.Sprintf("/plans/%d", id) }
 
 // addPullState adds the state that the note and the status show.
-func (s *Server) addPullState(ctx context.Context, page *web.Plan, repo engine.Repo, plan reconciling.Plan) error {
-	states, err := reconciling.PullStates(ctx, s.Facts, repo, page.PR)
-	state, found := reconciling.StateAt(states, plan.Env, plan.Member)
+func (s *Server) addPullState(ctx context.Context, page *web.Plan, repo engine.Repo, plan hosting.Plan) error {
+	states, err := pullview.PullStates(ctx, s.Facts, repo, page.PR)
+	state, found := pullview.StateAt(states, plan.Env, plan.Member)
 	if err != nil || !found {
 		return err
 	}
 	words := wording(repo.Instance)
 	page.State = web.PullState{Verdict: words.text(state.Verdict), Status: words.text(state.Status), Replaced: state.PlanID != plan.ID}
 	if page.PRTitle, page.PRAuthor = state.Title, state.Author; state.PlanID == plan.ID && state.Gate.Approve != "" && !state.Closed {
-		asked, err := reconciling.PullPlan(ctx, s.Facts, repo, page.PR, plan)
+		asked, err := gather.PullPlan(ctx, s.Facts, repo, page.PR, plan)
 		if err != nil {
 			return err
 		}
@@ -42,7 +44,7 @@ func (s *Server) addPullState(ctx context.Context, page *web.Plan, repo engine.R
 }
 
 // addEarlier adds what changed since each earlier plan of the pull request.
-func (s *Server) addEarlier(ctx context.Context, page *web.Plan, repo engine.Repo, plan reconciling.Plan) error {
+func (s *Server) addEarlier(ctx context.Context, page *web.Plan, repo engine.Repo, plan hosting.Plan) error {
 	others, err := s.Facts.Earlier(ctx, repo, page.PR, plan.Env, plan.Member, plan.Report.Digest)
 	for _, other := range others {
 		if other.ID < plan.ID {

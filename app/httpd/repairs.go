@@ -8,6 +8,8 @@ import (
 	"github.com/go-chi/chi/v5"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/web"
@@ -81,7 +83,7 @@ func (s *Server) repair(r *http.Request) (web.Page, error) {
 		By: wording(shown.repo.Instance).name(shown.request.By), Pulls: shown.pulls,
 	}
 	if shown.a != nil {
-		about := reconciling.Press{Run: reconciling.Run{Apply: shown.a}, Approve: report.Line{Op: shown.rep.Op}}
+		about := commands.Press{Run: hosting.Run{Apply: shown.a}, Approve: report.Line{Op: shown.rep.Op}}
 		offers := s.offers(r, &page.Frame, shown.repo, shown.pageURL(), about)
 		run := web.Run{Asks: shown.waits()}
 		shown.addPlans(&run, offers)
@@ -116,7 +118,7 @@ func (s *Server) pressOnRepair(w http.ResponseWriter, r *http.Request) {
 		s.fail(w, r, err)
 		return
 	}
-	s.press(w, r, shown.repo, reconciling.Press{Run: reconciling.Run{Apply: shown.a}, URL: shown.pageURL()})
+	s.press(w, r, shown.repo, commands.Press{Run: hosting.Run{Apply: shown.a}, URL: shown.pageURL()})
 }
 
 // waitingRepairs returns the gates of the repairs in the environments of some runs.

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/web"
@@ -52,7 +52,7 @@ func (l *applyLog) read(passes run.Passes, name, text string, complete bool) {
 // All runs of a commit share one log.
 func appliedBy(row store.Run, title string, started time.Time) (name string, ok bool) {
 	name, ok = strings.CutSuffix(title, ": "+string(runctl.Apply))
-	return name, ok && !started.Before(row.Created) && (row.Status == string(reconciling.RunRunning) || !started.After(row.Updated))
+	return name, ok && !started.Before(row.Created) && (row.Status == string(hosting.RunRunning) || !started.After(row.Updated))
 }
 
 func (s *Server) readApplyLog(ctx context.Context, key string, row store.Run, passes run.Passes) (applyLog, error) {

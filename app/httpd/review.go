@@ -5,7 +5,8 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/server/signin"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
@@ -77,13 +78,13 @@ func focus(r *http.Request, page *web.Run, id int64) {
 }
 
 // addHotfixes links to the hotfixes that a run offers. A hotfix is an exception, so only the one that was asked for has a button.
-func (s *Server) addHotfixes(r *http.Request, page *web.Run, shown shownRun, run reconciling.Run) {
+func (s *Server) addHotfixes(r *http.Request, page *web.Run, shown shownRun, run hosting.Run) {
 	for _, h := range cmp.Or(shown.rep.Green, &report.Green{}).Hotfixes {
 		if h.Gate != askedGate(r) {
 			page.Hotfixes = append(page.Hotfixes, web.Link{Text: h.Component, URL: note.GateURL(runURL(run.ID), h.Gate)})
 		} else if at, found := applying.HotfixGate(shown.a, h.Gate); found {
 			g := shown.hotfix(h, at)
-			about := reconciling.Press{Run: run, Approve: report.Line{Op: h.Op, Gate: h.Gate, Digest: h.Digest}}
+			about := commands.Press{Run: run, Approve: report.Line{Op: h.Op, Gate: h.Gate, Digest: h.Digest}}
 			s.offers(r, &page.Frame, shown.repo, runURL(run.ID), about).gate(&g, "")
 			page.Asks = append(page.Asks, g)
 		}

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -50,7 +51,7 @@ func (s shownRun) needs(name string) []web.Need {
 	closed := applying.ClosedGates(s.a)
 	for i, g := range closed {
 		if g.Name == name {
-			return wording(s.repo.Instance).needs(reconciling.OwnNeeds(closed, i))
+			return wording(s.repo.Instance).needs(commands.OwnNeeds(closed, i))
 		}
 	}
 	return nil

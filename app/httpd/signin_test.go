@@ -22,7 +22,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/server/signin"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine"
@@ -60,8 +60,8 @@ type site struct {
 	codes       map[string]url.Values        // unused codes, with their requests
 	permissions map[string]forges.Permission // by "LOGIN REPOSITORY"
 	forgeErr    error
-	presses     []reconciling.Press
-	offers      reconciling.Offers
+	presses     []commands.Press
+	offers      commands.Offers
 	offersErr   error
 }
 
@@ -98,7 +98,7 @@ func (s *site) locked(do func()) {
 
 func (s *site) advance(d time.Duration) { s.locked(func() { s.now = s.now.Add(d) }) }
 
-func (s *site) offer(o reconciling.Offers, err error) {
+func (s *site) offer(o commands.Offers, err error) {
 	s.locked(func() { s.offers, s.offersErr = o, err })
 }
 
@@ -118,11 +118,11 @@ func (s *site) restart(token string) {
 			Providers: []signin.Provider{signin.NewProvider(s.config.Forges()[0], s.url)}, ExternalURL: s.url, Sessions: store.NewSessions(s.db), Now: now,
 		},
 		Permissions: &signin.Permissions{Now: now, Forge: func(context.Context, engine.Repo) (forges.Forge, error) { return s, nil }},
-		Press: func(_ context.Context, _ string, p reconciling.Press) (string, error) {
+		Press: func(_ context.Context, _ string, p commands.Press) (string, error) {
 			s.locked(func() { s.presses = append(s.presses, p) })
 			return "", nil
 		},
-		Offers: func(context.Context, string, reconciling.Press) (o reconciling.Offers, err error) {
+		Offers: func(context.Context, string, commands.Press) (o commands.Offers, err error) {
 			s.locked(func() { o, err = s.offers, s.offersErr })
 			return o, err
 		},

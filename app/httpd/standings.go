@@ -7,7 +7,8 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -30,15 +31,15 @@ func (s *Server) storedStandings(ctx context.Context, subjects []store.SubjectSt
 		number, _ := strconv.Atoi(subject.Name) // a pull request's name is its number
 		switch subject.Kind {
 		case store.SubjectPull:
-			keys = append(keys, store.PostKey{RepoKey: subject.RepoKey, Target: reconciling.StandingsTarget(number)})
+			keys = append(keys, store.PostKey{RepoKey: subject.RepoKey, Target: pullview.StandingsTarget(number)})
 		case store.SubjectBranch:
-			keys = append(keys, store.PostKey{RepoKey: subject.RepoKey, Target: reconciling.PushesTarget(subject.Name)})
+			keys = append(keys, store.PostKey{RepoKey: subject.RepoKey, Target: pullview.PushesTarget(subject.Name)})
 		}
 	}
 	texts, err := s.Facts.Said.Hashes(ctx, keys)
 	all := map[string][]standing.Entry{}
 	for _, key := range keys {
-		var stored reconciling.Standings
+		var stored pullview.Standings
 		if text, found := texts[key]; found {
 			if err := json.Unmarshal([]byte(text), &stored); err != nil {
 				return nil, fmt.Errorf("reading %s: %w", key.Target, err)
@@ -53,7 +54,7 @@ func (s *Server) storedStandings(ctx context.Context, subjects []store.SubjectSt
 func (s *Server) deriveRoots(ctx context.Context, repo *repoRoots, merges []standing.Entry) (err error) {
 	repo.standings = map[inventory.Place][]rootStanding{}
 	for _, env := range repo.Envs {
-		var running []reconciling.Run
+		var running []hosting.Run
 		if env.MayBeApplying() { // whole runs are costly to read
 			running, err = s.Facts.Running(ctx, repo.stored.Repo, env.Env, env.Member)
 		}
@@ -70,7 +71,7 @@ func (s *Server) deriveRoots(ctx context.Context, repo *repoRoots, merges []stan
 }
 
 // addProgress adds how far each root is in the newest running apply that has it, and returns those applies.
-func addProgress(roots []standing.Root, running []reconciling.Run) []int64 {
+func addProgress(roots []standing.Root, running []hosting.Run) []int64 {
 	runs := make([]int64, len(roots))
 	for _, r := range slices.Backward(running) {
 		stops := applying.StopsSoFar(r.Apply)

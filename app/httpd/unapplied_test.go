@@ -8,7 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
@@ -23,8 +23,8 @@ func TestTheOverviewListsUnappliedMerges(t *testing.T) {
 		_, _, err := store.NewSubjects(s.db).Raise(ctx, tx, store.Subject{RepoKey: repo.Key(), Kind: store.SubjectPull, Name: "7"}, s.now)
 		return err
 	}))
-	stuck := reconciling.Unapplied{Env: "prod", Reason: waiting.JobFailing, Status: "the record job keeps failing", Title: "<b>Resize</b>", MergedAt: s.now}
-	must(t, posting.Save(ctx, facts.New(s.db, time.Now), repo, reconciling.UnappliedTarget(7), []reconciling.Unapplied{stuck}))
+	stuck := pullview.Unapplied{Env: "prod", Reason: waiting.JobFailing, Status: "the record job keeps failing", Title: "<b>Resize</b>", MergedAt: s.now}
+	must(t, posting.Save(ctx, facts.New(s.db, time.Now), repo, pullview.UnappliedTarget(7), []pullview.Unapplied{stuck}))
 	page := s.operator().get("/").body
 	for _, want := range []string{"Merged, and not applied", "#7 &lt;b&gt;Resize", `<span class="status bad">job-failing</span> the record job keeps failing`} {
 		if !strings.Contains(page, want) {

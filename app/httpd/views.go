@@ -11,7 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/rules/changed"
 	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -165,7 +165,7 @@ func (s *Server) waiting(r *http.Request, newest []facts.ListedRun) ([]waitingGa
 	if err != nil {
 		return nil, err
 	}
-	err = s.Facts.EachRun(r.Context(), ids, func(run reconciling.Run) {
+	err = s.Facts.EachRun(r.Context(), ids, func(run hosting.Run) {
 		i := slices.Index(ids, run.ID)
 		run = lapses[run.ID].In(run)
 		shown := shownRun{row: runs[i].Run, repo: repos[runs[i].RepoKey], a: run.Apply, rep: reportOf(run), url: runURL(run.ID), pulls: pulls[run.ID]}
@@ -177,8 +177,8 @@ func (s *Server) waiting(r *http.Request, newest []facts.ListedRun) ([]waitingGa
 }
 
 // reportOf returns all that a run has done so far.
-func reportOf(run reconciling.Run) report.Report {
-	if run.Status == reconciling.RunRunning {
+func reportOf(run hosting.Run) report.Report {
+	if run.Status == hosting.RunRunning {
 		return run.Apply.SoFar()
 	}
 	return run.Apply.Total()
@@ -228,7 +228,7 @@ func pullURL(repo store.Repo, number int) string {
 
 // askedRun is the run that a request is about, as it is listed and as it is kept, and
 // its repository.
-func (s *Server) askedRun(r *http.Request) (row store.Run, kept reconciling.Run, repo store.Repo, err error) {
+func (s *Server) askedRun(r *http.Request) (row store.Run, kept hosting.Run, repo store.Repo, err error) {
 	id, err := pathID(r)
 	if err != nil {
 		return row, kept, repo, err
@@ -269,7 +269,7 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 		page.Waves, page.PlanURL = web.WavesOf(rep, a.Set.DependsOn), shown.plan(0)
 	}
 	page.Held = heldReads(a)
-	if kept.Status == reconciling.RunRunning {
+	if kept.Status == hosting.RunRunning {
 		page.Refresh, page.Every = followOutput, followOutput
 	} else {
 		page.Ended = row.Updated
@@ -290,7 +290,7 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 		return nil, err
 	}
 	last, err := s.runLog(r, &page, row.ID)
-	if kept.Status == reconciling.RunRunning {
+	if kept.Status == hosting.RunRunning {
 		page.Follow = fmt.Sprintf("/runs/%d/events?after=%d", row.ID, last)
 	}
 	markCancelled(&page, rep)
@@ -350,7 +350,7 @@ func heldReads(a *applying.Apply) []web.Read {
 
 // runGates shows the gates the run waits at, or the approvals it applied under. A
 // gate that a later run decided is no longer one to approve.
-func (s *Server) runGates(r *http.Request, page *web.Run, shown shownRun, kept reconciling.Run) error {
+func (s *Server) runGates(r *http.Request, page *web.Run, shown shownRun, kept hosting.Run) error {
 	rep := shown.rep
 	newest, err := s.Facts.Runs.Newest(r.Context(), shown.row.RunTarget)
 	if err != nil {
@@ -383,7 +383,7 @@ func (s *Server) runGates(r *http.Request, page *web.Run, shown shownRun, kept r
 }
 
 // addActions adds the waiting gates and the buttons of an environment's newest run.
-func (s *Server) addActions(r *http.Request, page *web.Run, shown shownRun, kept reconciling.Run) {
+func (s *Server) addActions(r *http.Request, page *web.Run, shown shownRun, kept hosting.Run) {
 	if page.Asks = shown.waits(); len(page.Asks) > 0 {
 		page.Refresh, page.Every = lookAgain, lookAgain
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/util/failure"
@@ -88,7 +88,7 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 		w.Log.InfoContext(ctx, "nothing to apply", "why", refusal.Message)
 		// Whoever found one due while this one ran has queued none.
 		return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
-			return w.raiseTx(ctx, tx, subjectOf(a.RepoKey, reconciling.BranchOf(a.Branch)))
+			return w.raiseTx(ctx, tx, subjectOf(a.RepoKey, hosting.BranchOf(a.Branch)))
 		})
 	case err != nil:
 		return w.brokenAt(ctx, site, job.JobRow, a.Commit, a.Branch, "apply", err)
@@ -143,7 +143,7 @@ func (w *applyWorker) audit(ctx context.Context, tx *sql.Tx, site *repository.Cl
 	if rep.Status == report.Planned {
 		return nil
 	}
-	row := reconciling.AuditRow{
+	row := hosting.AuditRow{
 		Actor: server, Action: "apply", Digest: rep.Digest, Rule: a.State.Via, Result: string(rep.Status),
 		Detail: fmt.Sprintf("%s to %s, run %d: %s", rep.Head, rep.Env, j.ID(), applying.Changed(a)),
 	}
@@ -165,7 +165,7 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 		return w.start(ctx, in, a, s, c)
 	}
 	kept, err := w.Facts.Run(ctx, id)
-	if err == nil && kept.Status != reconciling.RunRunning { // its job has just ended
+	if err == nil && kept.Status != hosting.RunRunning { // its job has just ended
 		err = errOthersRun
 	}
 	if err == nil {
@@ -243,7 +243,7 @@ func (w *applyWorker) start(ctx context.Context, in applying.ApplyInput, a Apply
 // asks to wait does not count.
 const resumes = 20
 
-func (w *applyWorker) resume(ctx context.Context, in applying.ApplyInput, s *seat, kept reconciling.Run) (*applying.Apply, *facts.Journal, error) {
+func (w *applyWorker) resume(ctx context.Context, in applying.ApplyInput, s *seat, kept hosting.Run) (*applying.Apply, *facts.Journal, error) {
 	a, j := kept.Apply, w.Facts.Reopen(in.Site.Repo, kept)
 	logs.Add(ctx, slog.Any(logs.Run, j))
 	in.Journal, in.Dir = w.journal(j, s, in.Site), a.Dir

@@ -10,15 +10,15 @@ import (
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/store"
 )
 
-var _ reconciling.Canceller = (*Jobs)(nil)
+var _ hosting.Canceller = (*Jobs)(nil)
 
 // Cancel is Jobs.Cancel for a process that runs no jobs.
-func Cancel(ctx context.Context, d *store.DB, repo engine.Repo, which reconciling.CancelFilter, by string) ([]string, error) {
+func Cancel(ctx context.Context, d *store.DB, repo engine.Repo, which hosting.CancelFilter, by string) ([]string, error) {
 	client, err := idleClient(d)
 	if err != nil {
 		return nil, err
@@ -26,8 +26,8 @@ func Cancel(ctx context.Context, d *store.DB, repo engine.Repo, which reconcilin
 	return (&Jobs{DB: d, client: client}).Cancel(ctx, repo, which, by)
 }
 
-// Cancel implements reconciling.Canceller.
-func (j *Jobs) Cancel(ctx context.Context, repo engine.Repo, which reconciling.CancelFilter, by string) ([]string, error) {
+// Cancel implements hosting.Canceller.
+func (j *Jobs) Cancel(ctx context.Context, repo engine.Repo, which hosting.CancelFilter, by string) ([]string, error) {
 	found, err := j.listJobs(ctx, river.NewJobListParams().Kinds(PlanArgs{}.Kind(), ApplyArgs{}.Kind()).States(while...))
 	if err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func (j *Jobs) Cancel(ctx context.Context, repo engine.Repo, which reconciling.C
 	})
 }
 
-// CancelSuperseded implements reconciling.Canceller. Queued plans check the pull request themselves,
+// CancelSuperseded implements hosting.Canceller. Queued plans check the pull request themselves,
 // unless they have no worker.
 func (j *Jobs) CancelSuperseded(ctx context.Context, repo engine.Repo, change engine.Change) error {
 	request := store.CancelRequest{By: "an update of the pull request", Superseded: true}

@@ -8,7 +8,7 @@ import (
 	"github.com/riverqueue/river"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/sqltest"
 	"github.com/chant-bot/chant/sql/store"
@@ -34,7 +34,7 @@ func TestCancelFromAnotherProcessReachesOnlyTheSelectedJobs(t *testing.T) {
 			{Args: ApplyArgs{RepoKey: repo.Key(), Branch: "main", Env: "dev"}},
 		})
 		check(err)
-		for which, want := range map[reconciling.CancelFilter][]string{
+		for which, want := range map[hosting.CancelFilter][]string{
 			{Number: 7}: {"plan of #7"}, {Env: "prod"}: {"apply to prod"}, {Branch: "next"}: nil, {Number: 8, Before: time.Unix(1, 0)}: nil,
 		} {
 			if got, err := Cancel(t.Context(), d, repo, which, "alice"); err != nil || !slices.Equal(got, want) {

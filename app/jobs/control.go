@@ -11,7 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
@@ -97,7 +97,7 @@ func (w *applyWorker) cancelSteps(steps context.Context, repo engine.Repo, s *se
 		run := s.run
 		s.mu.Unlock()
 		for time.Sleep(cancelPoll); ctx.Err() == nil; time.Sleep(cancelPoll) {
-			if by, _ := reconciling.StepCancelledBy(ctx, w.Reconciler, repo, run, step); by != "" { // the next poll retries
+			if by, _ := commands.StepCancelledBy(ctx, w.Reconciler.Commands(), repo, run, step); by != "" { // the next poll retries
 				return by
 			}
 		}

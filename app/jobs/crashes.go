@@ -12,7 +12,9 @@ import (
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/queue"
 	"github.com/chant-bot/chant/sql/store"
@@ -27,7 +29,7 @@ const (
 	longestAside    = 24 * time.Hour
 )
 
-var _ reconciling.Retrier = (*Jobs)(nil)
+var _ commands.Retrier = (*Jobs)(nil)
 
 // crashGuard keeps a job that crashes the server from doing so at every start.
 type crashGuard struct {
@@ -91,7 +93,7 @@ func (g *crashGuard) stepRuns(ctx context.Context, job *rivertype.JobRow) (bool,
 		return false, err
 	}
 	running, err := g.Facts.Running(ctx, site.Repo, a.Env, a.Member)
-	return slices.ContainsFunc(running, func(run reconciling.Run) bool { return anyRunning(supervisedIn(run.Apply.Dir, "members", "groups")) }), err
+	return slices.ContainsFunc(running, func(run hosting.Run) bool { return anyRunning(supervisedIn(run.Apply.Dir, "members", "groups")) }), err
 }
 
 type asideKey struct{}
@@ -99,7 +101,7 @@ type asideKey struct{}
 // setAside postpones a job and shows why. It stores that first, because showing it may crash too.
 // A plan fails instead, and its pull request can ask for another.
 func (g *crashGuard) setAside(ctx context.Context, job *rivertype.JobRow, before queue.Crashes, wait time.Duration, do func(context.Context) error) error {
-	aside := reconciling.Aside{Kind: job.Kind, Crashes: before.Count, Until: g.Stage.Now().Add(wait), Ref: fmt.Sprintf("job-%d", job.ID)}
+	aside := gather.Aside{Kind: job.Kind, Crashes: before.Count, Until: g.Stage.Now().Add(wait), Ref: fmt.Sprintf("job-%d", job.ID)}
 	if err := g.replica.SaveCrashes(ctx, job.ID, queue.Crashes{Count: before.Count, AsideAt: before.Count, Until: aside.Until.Unix()}); err != nil {
 		return err
 	}
@@ -115,7 +117,7 @@ func (g *crashGuard) setAside(ctx context.Context, job *rivertype.JobRow, before
 	return errors.Join(g.later(err), g.replica.SaveCrashes(context.WithoutCancel(ctx), job.ID, before))
 }
 
-func (g *crashGuard) showAside(ctx context.Context, a named, aside reconciling.Aside) error {
+func (g *crashGuard) showAside(ctx context.Context, a named, aside gather.Aside) error {
 	if a.Subject == store.SubjectBranch {
 		a.Branch = a.Name
 	}
@@ -136,7 +138,7 @@ func (g *crashGuard) showAside(ctx context.Context, a named, aside reconciling.A
 	return g.Reconciler.PullSetAside(ctx, site, number, aside)
 }
 
-// RetrySetAside implements reconciling.Retrier.
+// RetrySetAside implements commands.Retrier.
 func (j *Jobs) RetrySetAside(ctx context.Context, repo engine.Repo) (retried int, _ error) {
 	waiting, err := j.listJobs(ctx, river.NewJobListParams().States(rivertype.JobStateScheduled))
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/riverqueue/river"
 
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/logs"
@@ -287,7 +288,7 @@ func (g *gathering) open(ctx context.Context, repo engine.Repo) (*repository.Cli
 }
 
 // Raise implements reconciling.Raiser.
-func (g *gathering) Raise(_ context.Context, repo engine.Repo, s reconciling.Subject) error {
+func (g *gathering) Raise(_ context.Context, repo engine.Repo, s hosting.Subject) error {
 	g.raised[subjectOf(repo.Key(), s)] = true
 	return nil
 }
@@ -296,7 +297,7 @@ func (g *gathering) Raise(_ context.Context, repo engine.Repo, s reconciling.Sub
 func (g *gathering) RaiseBranches(ctx context.Context, repo engine.Repo, defaultBranch string) error {
 	branches, err := g.jobs.branches(ctx, repo, defaultBranch)
 	for _, branch := range branches {
-		g.raised[subjectOf(repo.Key(), reconciling.BranchOf(branch))] = true
+		g.raised[subjectOf(repo.Key(), hosting.BranchOf(branch))] = true
 	}
 	return err
 }

@@ -15,7 +15,7 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/server/notify"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -43,7 +43,7 @@ type driftArgs struct {
 // driftRetry is how long a requested check waits for a running apply before it looks again.
 const driftRetry = 15 * time.Second
 
-// RequestDrift implements reconciling.DriftChecker.
+// RequestDrift implements commands.DriftChecker.
 func (j *Jobs) RequestDrift(ctx context.Context, repo engine.Repo, env, member string) error {
 	return j.insert(ctx, driftArgs{RepoKey: repo.Key(), Env: env, Member: member})
 }
@@ -231,7 +231,7 @@ func needsCorrection(d facts.Drift, last *applying.Apply) bool {
 }
 
 // correction returns the components that an apply job corrects, or none for an ordinary apply.
-func (w *applyWorker) correction(ctx context.Context, in applying.ApplyInput, a ApplyArgs, last reconciling.Run) ([]string, error) {
+func (w *applyWorker) correction(ctx context.Context, in applying.ApplyInput, a ApplyArgs, last hosting.Run) ([]string, error) {
 	if a.Drift {
 		d, _, err := w.driftOf(ctx, a)
 		switch {

@@ -10,7 +10,9 @@ import (
 	"github.com/riverqueue/river"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/rules/unread"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 )
@@ -34,7 +36,7 @@ func (j *Jobs) stopInInbox(ctx context.Context, site *repository.Client) (bool, 
 		if err != nil { // the inbox marks it as failed
 			continue
 		}
-		if stops, err := reconciling.MayStop(ctx, site, event); err != nil || stops {
+		if stops, err := commands.MayStop(ctx, site, event); err != nil || stops {
 			return true, err
 		}
 	}
@@ -65,7 +67,7 @@ func (w *applyWorker) unlessHeld(ctx context.Context, site *repository.Client, j
 	if held, _, err := w.heldNow(ctx, a); err != nil || held {
 		return false, err
 	}
-	return false, w.Raise(ctx, site.Repo, reconciling.BranchOf(a.Branch))
+	return false, w.Raise(ctx, site.Repo, hosting.BranchOf(a.Branch))
 }
 
 // heldNow opens the repository for itself, so that the apply does not inherit what it has read.
@@ -95,7 +97,7 @@ func (w *applyWorker) holdSteps(steps context.Context, site *repository.Client, 
 				return "", cancelled
 			case inInbox || wait:
 			case len(held) > 0:
-				return reconciling.HeldBy(held[0]), nil
+				return gather.HeldBy(held[0]), nil
 			default:
 				return "", nil
 			}

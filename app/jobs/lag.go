@@ -11,7 +11,8 @@ import (
 
 	"github.com/riverqueue/river"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/rules/unread"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
@@ -48,7 +49,7 @@ func (g *gathering) announced(ctx context.Context, site *repository.Client, d st
 
 // editUnreadTx returns the items with a hold that the edit has removed or changed.
 func (j *Jobs) editUnreadTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, edit func(unread.List) unread.List) (released unread.List, _ error) {
-	err := j.Facts.Said.Edit(ctx, tx, repo.Key(), reconciling.UnreadTarget, j.Stage.Now(), func(stored string) (string, error) {
+	err := j.Facts.Said.Edit(ctx, tx, repo.Key(), hosting.UnreadTarget, j.Stage.Now(), func(stored string) (string, error) {
 		var before unread.List
 		if err := json.Unmarshal([]byte(cmp.Or(stored, "null")), &before); err != nil {
 			return "", err
@@ -64,7 +65,7 @@ func (j *Jobs) editUnreadTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, e
 	return released, err
 }
 
-// EditUnread implements reconciling.UnreadEditor.
+// EditUnread implements hosting.UnreadEditor.
 func (j *Jobs) EditUnread(ctx context.Context, repo engine.Repo, edit func(unread.List) unread.List) error {
 	return j.editUnread(ctx, repo, edit, func(*sql.Tx) error { return nil })
 }
@@ -94,7 +95,7 @@ func (j *Jobs) resolveHolds(ctx context.Context, repo engine.Repo, ended unread.
 			j.Log.WarnContext(ctx, "the comment about a hold is not resolved", "error", err)
 			return
 		}
-		reconciling.ResolveUnread(ctx, j.Reconciler, site, item)
+		commands.ResolveUnread(ctx, j.Reconciler.Commands(), site, item)
 	}
 }
 
@@ -166,7 +167,7 @@ func (w *reviewsWorker) Work(ctx context.Context, job *river.Job[reviewsArgs]) e
 	}
 	var again error
 	for _, item := range items.Where(func(i unread.Item) bool { return !i.Named() && i.Ref.Number == job.Args.Number }) {
-		switch ref, found, findErr := reconciling.FindAnnounced(ctx, site, item); {
+		switch ref, found, findErr := commands.FindAnnounced(ctx, site, item); {
 		case findErr != nil && !errors.Is(findErr, forges.ErrNotFound):
 			err = findErr
 		case found:
@@ -199,7 +200,7 @@ func (w *reviewsWorker) listed(ctx context.Context, repo engine.Repo, item unrea
 	if item.Kind == unread.Comment {
 		return w.editUnread(ctx, repo, edit, func(tx *sql.Tx) error { return w.commandTx(ctx, tx, repo, ref, delivery) })
 	}
-	if err := errors.Join(w.Reconciler.Reviewed(ctx, repo, item.Ref.Number), w.Raise(ctx, repo, reconciling.PullOf(item.Ref.Number))); err != nil {
+	if err := errors.Join(w.Reconciler.Reviewed(ctx, repo, item.Ref.Number), w.Raise(ctx, repo, hosting.PullOf(item.Ref.Number))); err != nil {
 		return err
 	}
 	return w.EditUnread(ctx, repo, edit)
@@ -219,7 +220,7 @@ func (s *repoSweep) visitUnread(ctx context.Context) error {
 		case len(item.Stops) == 0:
 			err = s.editUnread(ctx, repo, func(l unread.List) unread.List { return l.Without(item) }, func(tx *sql.Tx) (err error) {
 				if item.Named() {
-					_, err = s.Comments.Decide(ctx, tx, repo.Key(), item.Ref, store.CommentDone, string(reconciling.Gone), now)
+					_, err = s.Comments.Decide(ctx, tx, repo.Key(), item.Ref, store.CommentDone, string(commands.Gone), now)
 				}
 				return err
 			})

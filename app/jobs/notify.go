@@ -13,8 +13,8 @@ import (
 	"github.com/riverqueue/river"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/server/notify"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -110,7 +110,7 @@ func (j *Jobs) notifyApply(ctx context.Context, site *repository.Client, a *appl
 	if err != nil {
 		return nil, err
 	}
-	reasons := reconciling.CallsOf(a)
+	reasons := hosting.CallsOf(a)
 	maps.DeleteFunc(reasons, func(root string, _ standing.Call) bool { return applying.LeftToOthers(a, root) })
 	failed, waiting := reasons.Since(told).Split()
 	if asked {

@@ -13,16 +13,16 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 )
 
-var _ reconciling.Overlapper = (*Jobs)(nil)
+var _ hosting.Overlapper = (*Jobs)(nil)
 
-// QueueBeside implements reconciling.Overlapper.
+// QueueBeside implements hosting.Overlapper.
 func (j *Jobs) QueueBeside(ctx context.Context, repo engine.Repo, branch, env, member, commit string, newest int64) error {
 	return j.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member, Commit: commit, Beside: newest})
 }
@@ -140,7 +140,7 @@ var errOthersRun = errors.New("another apply is running")
 // overlap returns the running applies, if a job may start beside them.
 func (w *applyWorker) overlap(ctx context.Context, site *repository.Client, a ApplyArgs, s *seat) (applying.Overlap, error) {
 	running, err := w.Facts.Running(ctx, site.Repo, a.Env, a.Member)
-	o := applying.Overlap{Lease: &s.crew.lease, Running: reconciling.Applies(running)}
+	o := applying.Overlap{Lease: &s.crew.lease, Running: hosting.Applies(running)}
 	if err != nil || len(running) == 0 {
 		return o, err
 	}
@@ -154,7 +154,7 @@ func (w *applyWorker) overlap(ctx context.Context, site *repository.Client, a Ap
 }
 
 // join has the running applies hand over, and returns the input for an apply that follows the newest run.
-func (w *applyWorker) join(ctx context.Context, in applying.ApplyInput, o applying.Overlap, newest reconciling.Run) (applying.ApplyInput, error) {
+func (w *applyWorker) join(ctx context.Context, in applying.ApplyInput, o applying.Overlap, newest hosting.Run) (applying.ApplyInput, error) {
 	for _, a := range o.Running {
 		if err := applying.HandOver(ctx, in.Site, a, w.Stage.Now()); errors.Is(err, applying.ErrNotUnderWay) {
 			return in, errOthersRun
@@ -163,7 +163,7 @@ func (w *applyWorker) join(ctx context.Context, in applying.ApplyInput, o applyi
 		}
 	}
 	awaited, err := w.Reconciler.Awaited(ctx, in.Site.Repo, newest.Apply)
-	o.Ended = reconciling.Applies(awaited)
+	o.Ended = hosting.Applies(awaited)
 	return applying.Beside(in, o), err
 }
 

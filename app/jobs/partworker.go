@@ -17,7 +17,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/failure"
@@ -47,7 +47,7 @@ func (w *partWorker) Timeout(*river.Job[partArgs]) time.Duration {
 func (w *partWorker) Work(ctx context.Context, job *river.Job[partArgs]) error {
 	var output partOutput
 	var err error
-	if aside, is := ctx.Value(asideKey{}).(reconciling.Aside); is {
+	if aside, is := ctx.Value(asideKey{}).(gather.Aside); is {
 		output.Failure = fmt.Sprintf("workers crashed %d times while they planned %s; comment `chant plan` or push to try again (%s in the server's log)",
 			aside.Crashes, strings.Join(job.Args.Components, ", "), aside.Ref)
 	} else {

@@ -10,7 +10,7 @@ import (
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/rules/pools"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
@@ -25,7 +25,7 @@ type Pools struct {
 	Of func(ctx context.Context, repoKey, env string) (string, error)
 }
 
-var _ reconciling.Pools = (*Jobs)(nil)
+var _ hosting.Pools = (*Jobs)(nil)
 
 // pooled are the kinds of job that run repository code. Each has the name of its queue.
 func pooled() []string { return []string{queuePlan, queuePart, queueRecord, queueApply, queueDrift} }
@@ -120,15 +120,15 @@ func (j *Jobs) reroute(ctx context.Context) error {
 	return err
 }
 
-// ByEnv implements reconciling.Pools.
+// ByEnv implements hosting.Pools.
 func (j *Jobs) ByEnv() bool { return j.Pools.Mapped }
 
-// QueuePlanIn implements reconciling.Pools.
-func (j *Jobs) QueuePlanIn(ctx context.Context, repo engine.Repo, env string, r reconciling.PlanRequest) error {
+// QueuePlanIn implements hosting.Pools.
+func (j *Jobs) QueuePlanIn(ctx context.Context, repo engine.Repo, env string, r hosting.PlanRequest) error {
 	return j.insert(ctx, PlanArgs{RepoKey: repo.Key(), Number: r.Number, Head: r.Head, BaseBranch: r.BaseBranch, Again: r.Again, Replaces: r.Replaces, Env: env})
 }
 
-// QueueRecordIn implements reconciling.Pools.
+// QueueRecordIn implements hosting.Pools.
 func (j *Jobs) QueueRecordIn(ctx context.Context, repo engine.Repo, env, branch, tip string) error {
 	return j.insert(ctx, RecordArgs{RepoKey: repo.Key(), Branch: branch, Tip: tip, Env: env})
 }
@@ -151,7 +151,7 @@ func (w *planWorker) divide(ctx context.Context, site *repository.Client, job *r
 				return err
 			}
 		}
-		return w.raiseTx(ctx, tx, subjectOf(a.RepoKey, reconciling.PullOf(a.Number)))
+		return w.raiseTx(ctx, tx, subjectOf(a.RepoKey, hosting.PullOf(a.Number)))
 	})
 }
 

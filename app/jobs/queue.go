@@ -20,6 +20,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/builtin"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/server/notify"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -223,8 +224,8 @@ func (j *Jobs) insert(ctx context.Context, args river.JobArgs) error {
 	})
 }
 
-// Raise implements reconciling.Queue.
-func (j *Jobs) Raise(ctx context.Context, repo engine.Repo, s reconciling.Subject) error {
+// Raise implements hosting.Queue.
+func (j *Jobs) Raise(ctx context.Context, repo engine.Repo, s hosting.Subject) error {
 	return j.DB.InTx(ctx, func(tx *sql.Tx) error { return j.raiseTx(ctx, tx, subjectOf(repo.Key(), s)) })
 }
 
@@ -251,7 +252,7 @@ func (j *Jobs) raiseTx(ctx context.Context, tx *sql.Tx, subjects ...store.Subjec
 	return nil
 }
 
-func subjectOf(repoKey string, s reconciling.Subject) store.Subject {
+func subjectOf(repoKey string, s hosting.Subject) store.Subject {
 	return store.Subject{RepoKey: repoKey, Kind: store.SubjectKind(s.Kind), Name: s.Name}
 }
 
@@ -275,27 +276,27 @@ func (j *Jobs) branches(ctx context.Context, repo engine.Repo, defaultBranch str
 	return branches, nil
 }
 
-// QueuePlan implements reconciling.Queue.
+// QueuePlan implements hosting.Queue.
 func (j *Jobs) QueuePlan(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) error {
 	return j.insert(ctx, PlanArgs{RepoKey: repo.Key(), Number: number, Head: head, BaseBranch: baseBranch})
 }
 
-// QueueRecord implements reconciling.Queue.
+// QueueRecord implements hosting.Queue.
 func (j *Jobs) QueueRecord(ctx context.Context, repo engine.Repo, branch, tip string) error {
 	return j.insert(ctx, RecordArgs{RepoKey: repo.Key(), Branch: branch, Tip: tip})
 }
 
-// QueueTick implements reconciling.Queue.
+// QueueTick implements hosting.Queue.
 func (j *Jobs) QueueTick(ctx context.Context, repo engine.Repo, branch string) error {
 	return j.insert(ctx, TickArgs{RepoKey: repo.Key(), Branch: branch})
 }
 
-// QueueApply implements reconciling.Queue.
+// QueueApply implements hosting.Queue.
 func (j *Jobs) QueueApply(ctx context.Context, repo engine.Repo, branch, env, member, commit string) error {
 	return j.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member, Commit: commit})
 }
 
-// RequestPlan implements reconciling.Requests.
+// RequestPlan implements hosting.Requests.
 func (j *Jobs) RequestPlan(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) error {
 	return j.DB.InTx(ctx, func(tx *sql.Tx) error {
 		if err := j.Facts.NotePlanRequest(ctx, tx, repo, number, head); err != nil {
@@ -306,12 +307,12 @@ func (j *Jobs) RequestPlan(ctx context.Context, repo engine.Repo, number int, he
 	})
 }
 
-// RequestApply implements reconciling.Requests.
+// RequestApply implements hosting.Requests.
 func (j *Jobs) RequestApply(ctx context.Context, repo engine.Repo, branch, env, member string) error {
 	return j.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member})
 }
 
-// RequestRoots implements reconciling.RootRequests.
+// RequestRoots implements commands.RootRequests.
 func (j *Jobs) RequestRoots(ctx context.Context, repo engine.Repo, branch, env, member string, roots []string) error {
 	return j.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member, Only: true, Roots: strings.Join(roots, "\n")})
 }

@@ -9,7 +9,7 @@ import (
 	"strconv"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/server/notify"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -49,7 +49,7 @@ func (w *applyWorker) clearRepaired(ctx context.Context, a ApplyArgs, done *appl
 }
 
 func (w *applyWorker) announceRepair(ctx context.Context, client *repository.Client, member string, r repairing.Result) error {
-	row := reconciling.AuditRow{Actor: r.By, Action: "repair", Result: string(r.Status), Detail: r.Env + ": " + r.Describe(strconv.Quote)}
+	row := hosting.AuditRow{Actor: r.By, Action: "repair", Result: string(r.Status), Detail: r.Env + ": " + r.Describe(strconv.Quote)}
 	switch {
 	case r.LockID != "":
 	case r.Apply != nil:
@@ -78,7 +78,7 @@ func repairEvents(r repairing.Result) []notify.Event {
 		}
 		return nil
 	}
-	failed, waiting := reconciling.CallsOf(r.Apply).Split()
+	failed, waiting := hosting.CallsOf(r.Apply).Split()
 	if failed = lists.Without(failed, []string{""}); r.Status == record.RepairFailed && len(failed) == 0 {
 		failed = []string{r.Root}
 	}

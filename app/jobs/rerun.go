@@ -6,7 +6,7 @@ import (
 
 	"github.com/riverqueue/river"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/engine"
 )
 
@@ -36,5 +36,5 @@ func (w *rerunWorker) Work(ctx context.Context, job *river.Job[rerunArgs]) error
 	if err != nil {
 		return w.later(err)
 	}
-	return w.later(reconciling.Rerun(ctx, w.Reconciler, site, a.Commit, a.Rerun, a.Delivery))
+	return w.later(commands.Rerun(ctx, w.Reconciler.Commands(), site, a.Commit, a.Rerun, a.Delivery))
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/queue"
 	"github.com/chant-bot/chant/sql/store"
@@ -22,19 +22,19 @@ const queueCancelled = "cancelled"
 // strandedPoll is how soon a pull request shows that its pool has lost its last worker, or has one again.
 const strandedPoll = 2 * time.Second
 
-// Stranded implements reconciling.Pools.
-func (j *Jobs) Stranded(ctx context.Context, repo engine.Repo) (stranded []reconciling.Stranded, _ error) {
+// Stranded implements hosting.Pools.
+func (j *Jobs) Stranded(ctx context.Context, repo engine.Repo) (stranded []hosting.Stranded, _ error) {
 	jobs, err := j.strandedJobs(ctx)
 	for _, job := range jobs {
 		if a := argsOf(job); a.repoKey() == repo.Key() {
 			_, pool := j.Pools.Split(job.Queue)
-			stranded = append(stranded, reconciling.Stranded{Pool: pool, Kind: job.Kind, Branch: a.Branch, Env: a.Env, Member: a.Member, Number: a.Number, Head: a.Head})
+			stranded = append(stranded, hosting.Stranded{Pool: pool, Kind: job.Kind, Branch: a.Branch, Env: a.Env, Member: a.Member, Number: a.Number, Head: a.Head})
 		}
 	}
 	return stranded, err
 }
 
-// IdlePools implements reconciling.Pools.
+// IdlePools implements hosting.Pools.
 func (j *Jobs) IdlePools(ctx context.Context, repo engine.Repo, envs []string) (map[string]string, error) {
 	idle := map[string]string{}
 	if !j.mayStrand() {

@@ -8,6 +8,7 @@ import (
 
 	"github.com/riverqueue/river"
 
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -41,7 +42,7 @@ func (w *sweepWorker) forget(ctx context.Context) error {
 	now := w.Stage.Now()
 	errs := []error{
 		w.DB.InTx(ctx, func(tx *sql.Tx) error {
-			return store.Retention{}.Runs(ctx, tx, string(reconciling.RunEnded), now.Add(-runRetention))
+			return store.Retention{}.Runs(ctx, tx, string(hosting.RunEnded), now.Add(-runRetention))
 		}),
 		w.DB.InTx(ctx, func(tx *sql.Tx) error {
 			return store.Retention{}.Audit(ctx, tx, now.Add(-auditRetention))

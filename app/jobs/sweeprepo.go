@@ -11,7 +11,7 @@ import (
 
 	"github.com/riverqueue/river"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -203,7 +203,7 @@ func (s *repoSweep) visitQueue(ctx context.Context) error {
 		if !slices.ContainsFunc(patterns, func(p string) bool { return strings.HasPrefix(ref, strings.TrimSuffix(p, "*")) }) {
 			continue
 		}
-		if err := s.Raise(ctx, s.site.Repo, reconciling.QueueOf(sha)); err != nil {
+		if err := s.Raise(ctx, s.site.Repo, hosting.QueueOf(sha)); err != nil {
 			return err
 		}
 	}
@@ -213,7 +213,7 @@ func (s *repoSweep) visitQueue(ctx context.Context) error {
 func (s *repoSweep) visitBranches(ctx context.Context) error {
 	return s.visit(item{"branches", s.refsFingerprint(), s.now.Add(quietAfter), recheckPeriod}, func() (again bool, err error) {
 		for _, branch := range s.branches {
-			if err := s.Raise(ctx, s.site.Repo, reconciling.BranchOf(branch)); err != nil {
+			if err := s.Raise(ctx, s.site.Repo, hosting.BranchOf(branch)); err != nil {
 				return true, err
 			}
 			again = again || s.now.IsZero() || !s.finished(ctx, branch)
@@ -233,7 +233,7 @@ func (s *repoSweep) visitPulls(ctx context.Context) error {
 		if s.usage().Low {
 			return errReserve
 		}
-		if err := errors.Join(s.Raise(ctx, s.site.Repo, reconciling.PullOf(number)), s.unreadOnPull(ctx, s.site, number, "")); err != nil {
+		if err := errors.Join(s.Raise(ctx, s.site.Repo, hosting.PullOf(number)), s.unreadOnPull(ctx, s.site, number, "")); err != nil {
 			return err
 		}
 	}
@@ -246,7 +246,7 @@ func (s *repoSweep) visitOpen(ctx context.Context, c engine.Change) error {
 	inputs := fmt.Sprintln(updated, c.Head, c.Draft, c.BaseBranch,
 		s.refs[heads+c.BaseBranch], s.refs[heads+s.site.DefaultBranch], s.refs[heads+ledger.Branch])
 	err := s.visit(item{fmt.Sprint("pull ", c.Number), inputs, quiet, recheckPeriod}, func() (bool, error) {
-		return c.Updated.IsZero(), errors.Join(s.Reconciler.ForgetReviews(ctx, s.site.Repo, c.Number), s.Raise(ctx, s.site.Repo, reconciling.PullOf(c.Number)))
+		return c.Updated.IsZero(), errors.Join(s.Reconciler.ForgetReviews(ctx, s.site.Repo, c.Number), s.Raise(ctx, s.site.Repo, hosting.PullOf(c.Number)))
 	})
 	if err != nil {
 		return err

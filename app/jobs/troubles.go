@@ -12,7 +12,9 @@ import (
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 
+	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/server/notify"
@@ -35,7 +37,7 @@ func troubleOf(job *rivertype.JobRow, err error, now time.Time) waiting.Trouble 
 	_, limited := errors.AsType[*forges.RateLimited](err)
 	_, snoozed := errors.AsType[*river.JobSnoozeError](err)
 	lasts := now.Sub(job.CreatedAt) >= outagePatience
-	ledger := reconciling.LedgerTrouble(err)
+	ledger := pullview.LedgerTrouble(err)
 	switch {
 	case ledger != "":
 		t.Ledger = ledger
@@ -67,11 +69,11 @@ type troubles struct {
 func (m *troubles) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
 	a, target := argsOf(job), ""
 	switch job.Kind {
-	case reconciling.StageRecord, reconciling.JobTick, project.StageApply:
-		target = reconciling.TroubleTarget(job.Kind, a.Branch, a.Env, a.Member)
-	case reconciling.JobSettle:
+	case gather.StageRecord, gather.JobTick, project.StageApply:
+		target = gather.TroubleTarget(job.Kind, a.Branch, a.Env, a.Member)
+	case gather.JobSettle:
 		if a.Subject == store.SubjectBranch {
-			target = reconciling.TroubleTarget(job.Kind, a.Name, "", "")
+			target = gather.TroubleTarget(job.Kind, a.Name, "", "")
 		}
 	}
 	err := do(ctx)
@@ -100,7 +102,7 @@ func (j *Jobs) saveTrouble(ctx context.Context, repoKey, branch, target string, 
 	if err := posting.Save(ctx, j.Facts, repo.Repo, target, t); err != nil {
 		return err
 	}
-	if t.Kind == reconciling.JobSettle {
+	if t.Kind == gather.JobSettle {
 		return j.Reconciler.WakeMerges(ctx, repo.Repo, branch)
 	}
 	return j.Reconciler.Wake(ctx, repo.Repo, branch)
@@ -108,7 +110,7 @@ func (j *Jobs) saveTrouble(ctx context.Context, repoKey, branch, target string, 
 
 // endLeaseWait ends the trouble of an apply job that waited for its lease, and now has it.
 func (j *Jobs) endLeaseWait(ctx context.Context, repo engine.Repo, a ApplyArgs) error {
-	target := reconciling.TroubleTarget(project.StageApply, a.Branch, a.Env, a.Member)
+	target := gather.TroubleTarget(project.StageApply, a.Branch, a.Env, a.Member)
 	t, err := posting.Load[waiting.Trouble](ctx, j.Facts, repo, target)
 	if err != nil || t.Holder == "" {
 		return err
@@ -132,8 +134,8 @@ func (j *Jobs) showFailure(ctx context.Context, site *repository.Client, job *ri
 	}
 }
 
-// AnnounceStall implements reconciling.StallAnnouncer.
-func (j *Jobs) AnnounceStall(ctx context.Context, repo engine.Repo, number int, commit string, u reconciling.Unapplied) error {
+// AnnounceStall implements publish.StallAnnouncer.
+func (j *Jobs) AnnounceStall(ctx context.Context, repo engine.Repo, number int, commit string, u pullview.Unapplied) error {
 	events := []notify.Event{{Type: notify.Failed, Env: u.Env, Member: u.Member, Commit: commit, PullRequests: []int{number}, URL: j.Reconciler.Pages + "/"}}
 	if err := j.addPulls(ctx, repo, events); err != nil {
 		return err

@@ -6,7 +6,7 @@ import (
 	"database/sql"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/store"
@@ -16,10 +16,10 @@ import (
 func (j *Jobs) wakeTx(ctx context.Context, tx *sql.Tx, repoKey string, branches ...string) error {
 	var subjects []store.Subject
 	for _, branch := range slices.Sorted(slices.Values(branches)) {
-		if err := j.Facts.Said.Put(ctx, tx, repoKey, reconciling.NewsTarget(branch), store.Post{Hash: rand.Text(), PostedAt: j.Stage.Now()}); err != nil {
+		if err := j.Facts.Said.Put(ctx, tx, repoKey, hosting.NewsTarget(branch), store.Post{Hash: rand.Text(), PostedAt: j.Stage.Now()}); err != nil {
 			return err
 		}
-		subjects = append(subjects, subjectOf(repoKey, reconciling.BranchOf(branch)))
+		subjects = append(subjects, subjectOf(repoKey, hosting.BranchOf(branch)))
 	}
 	return j.raiseTx(ctx, tx, subjects...)
 }
@@ -30,7 +30,7 @@ func (j *Jobs) wakeSubjectOf(ctx context.Context, job named) error {
 		if job.Number == 0 {
 			return j.wakeTx(ctx, tx, job.repoKey(), job.Branch)
 		}
-		return j.raiseTx(ctx, tx, subjectOf(job.repoKey(), reconciling.PullOf(job.Number)))
+		return j.raiseTx(ctx, tx, subjectOf(job.repoKey(), hosting.PullOf(job.Number)))
 	})
 }
 

@@ -18,6 +18,9 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/rules/unread"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -155,9 +158,9 @@ func (w *planWorker) plan(ctx context.Context, site *repository.Client, job *riv
 	dir := filepath.Join(w.RunsDir, "plan-"+w.Stage.NewID())
 	defer os.RemoveAll(dir)
 	start := time.Now()
-	wish := reconciling.PlanRequest{Number: a.Number, Head: a.Head, BaseBranch: a.BaseBranch, Again: a.Again, Replaces: a.Replaces}
+	wish := hosting.PlanRequest{Number: a.Number, Head: a.Head, BaseBranch: a.BaseBranch, Again: a.Again, Replaces: a.Replaces}
 	done, err := parallel.Catch(func() (*reconciling.PlannedChange, error) {
-		if aside, is := ctx.Value(asideKey{}).(reconciling.Aside); is {
+		if aside, is := ctx.Value(asideKey{}).(gather.Aside); is {
 			return w.Reconciler.In(a.Env).PlanSetAside(ctx, site, wish, aside)
 		}
 		if job.Queue == queueCancelled {
@@ -173,7 +176,7 @@ func (w *planWorker) plan(ctx context.Context, site *repository.Client, job *riv
 	case control.superseded.Load():
 		// Nothing is stored, so the head is planned if it becomes current again.
 		w.Log.InfoContext(ctx, "plan", "commit", a.Head, "status", "superseded")
-		return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error { return w.raiseTx(ctx, tx, subjectOf(a.RepoKey, reconciling.PullOf(a.Number))) })
+		return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error { return w.raiseTx(ctx, tx, subjectOf(a.RepoKey, hosting.PullOf(a.Number))) })
 	case err != nil:
 		return w.brokenAt(ctx, site, job.JobRow, a.Head, a.BaseBranch, "plan", err)
 	case done == nil:
@@ -191,7 +194,7 @@ func (w *planWorker) save(ctx context.Context, site *repository.Client, job *riv
 	logs.Add(ctx, slog.Int("plans", len(done.Plans)))
 	stored := w.Reconciler.HandOver(site.Repo, a.Number, done)
 	err := w.Facts.SavePlans(ctx, site.Repo, a.Number, a.Head, a.BaseBranch, done.BaseTip, done.Plans, done.Trust, func(tx *sql.Tx) error {
-		if err := w.raiseTx(ctx, tx, subjectOf(a.RepoKey, reconciling.PullOf(a.Number))); err != nil {
+		if err := w.raiseTx(ctx, tx, subjectOf(a.RepoKey, hosting.PullOf(a.Number))); err != nil {
 			return err
 		}
 		_, err := river.JobCompleteTx[driver](ctx, tx, job)
@@ -269,7 +272,7 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 		return err
 	}
 	in := recording.RecordInput{
-		Comments: reconciling.MergedReviews{Reconciler: w.Reconciler},
+		Comments: commands.MergedReviews{Handler: w.Reconciler.Commands()},
 		Site:     site, Branch: a.Branch, Tip: a.Tip, Env: a.Env, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= doubtTime,
 	}
 	records, err := parallel.Catch(func() ([]record.Merge, error) {
@@ -282,17 +285,17 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 		return w.doubted(ctx, site, job, records, unplanned)
 	}
 	if err != nil {
-		return w.brokenAt(ctx, site, job.JobRow, a.Tip, a.Branch, reconciling.StageRecord, err)
+		return w.brokenAt(ctx, site, job.JobRow, a.Tip, a.Branch, gather.StageRecord, err)
 	}
 	return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error { return w.recorded(ctx, tx, a, records) })
 }
 
 // recorded reconciles the branch, and the pull requests that the records name. Their webhooks may have been lost.
 func (w *recordWorker) recorded(ctx context.Context, tx *sql.Tx, a RecordArgs, records []record.Merge) error {
-	subjects := []store.Subject{subjectOf(a.RepoKey, reconciling.BranchOf(a.Branch))}
+	subjects := []store.Subject{subjectOf(a.RepoKey, hosting.BranchOf(a.Branch))}
 	for _, m := range records {
 		if m.PR != nil {
-			subjects = append(subjects, subjectOf(a.RepoKey, reconciling.PullOf(*m.PR)))
+			subjects = append(subjects, subjectOf(a.RepoKey, hosting.PullOf(*m.PR)))
 		}
 	}
 	return w.raiseTx(ctx, tx, subjects...)
@@ -386,14 +389,14 @@ func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) e
 		return w.later(err)
 	}
 	if outcome != store.CommentReceived { // its webhook was late or repeated
-		return w.decided(ctx, site, job, reconciling.Done)
+		return w.decided(ctx, site, job, commands.Done)
 	}
 	horizon, err := w.Comments.Horizon(ctx)
 	if err != nil {
 		return err
 	}
-	result, err := parallel.Catch(func() (reconciling.Outcome, error) {
-		return reconciling.HandleSince(ctx, w.Reconciler, site, a.Ref, a.Delivery, horizon)
+	result, err := parallel.Catch(func() (commands.Outcome, error) {
+		return commands.HandleSince(ctx, w.Reconciler.Commands(), site, a.Ref, a.Delivery, horizon)
 	})
 	if rejected, ok := git.Forbidden(err); ok {
 		return errors.Join(err, w.Reconciler.CommentRejected(ctx, site, a.Ref, rejected))
@@ -401,17 +404,17 @@ func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) e
 	if err != nil {
 		return w.broken(job.JobRow, err, func(reference string) error { return w.Reconciler.CommentFailed(ctx, site, a.Ref, reference) })
 	}
-	if result == reconciling.Gone {
+	if result == commands.Gone {
 		return w.later(w.missing(ctx, site, a.Ref, a.Delivery))
 	}
 	if len(job.Errors) > 0 {
-		reconciling.CommentRetried(ctx, w.Reconciler, site, a.Ref)
+		commands.CommentRetried(ctx, w.Reconciler.Commands(), site, a.Ref)
 	}
 	return w.decided(ctx, site, job, result)
 }
 
 // decided stores a comment's outcome unless it has one, ends its hold, and completes the job.
-func (w *commandWorker) decided(ctx context.Context, site *repository.Client, job *river.Job[CommandArgs], result reconciling.Outcome) error {
+func (w *commandWorker) decided(ctx context.Context, site *repository.Client, job *river.Job[CommandArgs], result commands.Outcome) error {
 	a := job.Args
 	read := func(l unread.List) unread.List { return l.Without(unread.Item{Kind: unread.Comment, Ref: a.Ref}) }
 	return w.editUnread(ctx, site.Repo, read, func(tx *sql.Tx) error {
@@ -423,8 +426,8 @@ func (w *commandWorker) decided(ctx context.Context, site *repository.Client, jo
 	})
 }
 
-func outcomeOf(o reconciling.Outcome) store.CommentOutcome {
-	if o == reconciling.Refused {
+func outcomeOf(o commands.Outcome) store.CommentOutcome {
+	if o == commands.Refused {
 		return store.CommentRefused
 	}
 	return store.CommentDone

@@ -8,7 +8,11 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/builtin"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/stages/greentag"
 	"github.com/chant-bot/chant/app/usecase"
@@ -16,32 +20,32 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// Types of package reconciling.
+// Types of the loop.
 type (
-	Audit         = reconciling.Audit
-	AuditRow      = reconciling.AuditRow
-	CancelFilter  = reconciling.CancelFilter
-	Canceller     = reconciling.Canceller
+	Audit         = hosting.Audit
+	AuditRow      = hosting.AuditRow
+	CancelFilter  = hosting.CancelFilter
+	Canceller     = hosting.Canceller
 	CommandQueue  = reconciling.CommandQueue
 	Expecter      = reconciling.Expecter
-	Facts         = reconciling.Store
-	KeptPlan      = reconciling.Plan
-	KeptRun       = reconciling.Run
-	Next          = reconciling.Queue
-	Outcome       = reconciling.Outcome
-	PlanWish      = reconciling.PlanRequest
+	Facts         = hosting.Store
+	KeptPlan      = hosting.Plan
+	KeptRun       = hosting.Run
+	Next          = hosting.Queue
+	Outcome       = commands.Outcome
+	PlanWish      = hosting.PlanRequest
 	PlannedChange = reconciling.PlannedChange
-	Press         = reconciling.Press
-	PullGate      = reconciling.PullGate
+	Press         = commands.Press
+	PullGate      = pullview.PullGate
 	PullRaiser    = reconciling.PullRaiser
-	PullState     = reconciling.PullState
+	PullState     = pullview.PullState
 	Raiser        = reconciling.Raiser
 	Receiver      = reconciling.Receiver
 	Replanner     = reconciling.Replanner
-	Requests      = reconciling.Requests
-	RunStatus     = reconciling.RunStatus
-	Subject       = reconciling.Subject
-	SubjectKind   = reconciling.SubjectKind
+	Requests      = hosting.Requests
+	RunStatus     = hosting.RunStatus
+	Subject       = hosting.Subject
+	SubjectKind   = hosting.SubjectKind
 )
 
 // Types of package posting.
@@ -51,47 +55,47 @@ type (
 	Posts  = posting.Posts
 )
 
-// Constants of package reconciling.
+// Constants of the loop.
 const (
-	NoCommand     = reconciling.NoCommand
-	Gone          = reconciling.Gone
-	Done          = reconciling.Done
-	Refused       = reconciling.Refused
-	RunRunning    = reconciling.RunRunning
-	RunEnded      = reconciling.RunEnded
-	PullSubject   = reconciling.PullSubject
-	BranchSubject = reconciling.BranchSubject
-	QueueSubject  = reconciling.QueueSubject
-	StageRecord   = reconciling.StageRecord
+	NoCommand     = commands.NoCommand
+	Gone          = commands.Gone
+	Done          = commands.Done
+	Refused       = commands.Refused
+	RunRunning    = hosting.RunRunning
+	RunEnded      = hosting.RunEnded
+	PullSubject   = hosting.PullSubject
+	BranchSubject = hosting.BranchSubject
+	QueueSubject  = hosting.QueueSubject
+	StageRecord   = gather.StageRecord
 )
 
-// PullOf calls [reconciling.PullOf].
+// PullOf calls [hosting.PullOf].
 //
 // Deprecated: chant no longer uses it.
-func PullOf(number int) Subject { return reconciling.PullOf(number) }
+func PullOf(number int) Subject { return hosting.PullOf(number) }
 
-// BranchOf calls [reconciling.BranchOf].
+// BranchOf calls [hosting.BranchOf].
 //
 // Deprecated: chant no longer uses it.
-func BranchOf(branch string) Subject { return reconciling.BranchOf(branch) }
+func BranchOf(branch string) Subject { return hosting.BranchOf(branch) }
 
-// QueueOf calls [reconciling.QueueOf].
+// QueueOf calls [hosting.QueueOf].
 //
 // Deprecated: chant no longer uses it.
-func QueueOf(sha string) Subject { return reconciling.QueueOf(sha) }
+func QueueOf(sha string) Subject { return hosting.QueueOf(sha) }
 
-// PullStates calls [reconciling.PullStates].
+// PullStates calls [pullview.PullStates].
 //
 // Deprecated: chant no longer uses it.
 func PullStates(ctx context.Context, posts Posts, repo engine.Repo, number int) ([]PullState, error) {
-	return reconciling.PullStates(ctx, posts, repo, number)
+	return pullview.PullStates(ctx, posts, repo, number)
 }
 
-// StateAt calls [reconciling.StateAt].
+// StateAt calls [pullview.StateAt].
 //
 // Deprecated: chant no longer uses it.
 func StateAt(states []PullState, env, member string) (PullState, bool) {
-	return reconciling.StateAt(states, env, member)
+	return pullview.StateAt(states, env, member)
 }
 
 // Settler reconciles pull requests and branches. See [reconciling.Reconciler] for its fields.
@@ -105,7 +109,8 @@ type Settler struct {
 	NotIsolated bool
 	Reviews     Audit
 
-	cache reconciling.Cache
+	cache   reconciling.Cache
+	authors hosting.AuthorCache
 }
 
 // Commander runs comment commands.
@@ -121,10 +126,10 @@ func (s *Settler) Reconciler() *reconciling.Reconciler {
 	if s == nil {
 		return &reconciling.Reconciler{}
 	}
-	return &reconciling.Reconciler{
+	return &reconciling.Reconciler{Cache: &s.cache, Host: hosting.Host{
 		Stage: builtin.With((*stage.Stage)(s.Stage)), Store: s.Facts, Queue: s.Next, Poster: s.Poster,
-		Audit: s.Reviews, Pages: s.Pages, NotIsolated: s.NotIsolated, Cache: &s.cache,
-	}
+		Audit: s.Reviews, Pages: s.Pages, NotIsolated: s.NotIsolated, Authors: &s.authors,
+	}}
 }
 
 // Reconciler returns what the methods of a Commander forward to.

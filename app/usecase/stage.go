@@ -7,7 +7,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/statelock"
 	"github.com/chant-bot/chant/app/internal/host/builtin"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/cijob"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
 	"github.com/chant-bot/chant/app/internal/stages/deploying"
@@ -34,7 +34,7 @@ func (st *Stage) inner() *stage.Stage { return builtin.With((*stage.Stage)(st)) 
 
 func withComments(in ApplyInput) ApplyInput {
 	if in.ReadComments {
-		in.Comments = reconciling.StageComments{}
+		in.Comments = cijob.StageComments{}
 	}
 	return in
 }
@@ -179,7 +179,7 @@ func (st *Stage) Query(p Policy, op string, d digest.Digest) gate.Query {
 // Deprecated: chant no longer uses it.
 func (st *Stage) Record(ctx context.Context, in RecordInput) ([]record.Merge, error) {
 	if in.ReadComments {
-		in.Comments = reconciling.StageComments{}
+		in.Comments = cijob.StageComments{}
 	}
 	return recording.Record(ctx, st.inner(), in)
 }

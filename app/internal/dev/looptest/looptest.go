@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -24,6 +25,18 @@ func Cloned(t *testing.T, remote string) *repository.Client {
 	}
 	t.Cleanup(clone.Close)
 	return &repository.Client{Clone: clone, Ledger: ledger.Open(clone, time.Now)}
+}
+
+// RecordMerge pushes the record of a merge that changes nothing in prod.
+func RecordMerge(t *testing.T, remote, sha, base string) {
+	t.Helper()
+	m := record.Merge{Commit: sha, Base: base, Env: "prod", Gate: "pr-apply", Status: "nothing", Approval: record.Approval{Status: "pending"}, Timestamp: "2026-11-30T10:00:00.000Z"}
+	_, err := Cloned(t, remote).Ledger.Update(t.Context(), "Merge record", func(*ledger.Snapshot) ([]ledger.File, error) {
+		return []ledger.File{{Path: record.MergePath("", "prod", sha), Content: m.JSON()}}, nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 }
 
 // Posts stores the posts of one repository in memory.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/forges/forgetest"
@@ -24,8 +25,10 @@ func (w *world) listsRoots(want string) {
 		Open:  func(context.Context, string) (*repository.Site, error) { return site, nil },
 	}
 	var rows []string
-	for _, r := range forgetest.Must(reader.Read(w.t.Context(), "", nil, nil)).Envs[0].Roots {
-		rows = append(rows, fmt.Sprintf("%s #%d %s", r.Name, r.Applied.Pull, r.State))
+	env := forgetest.Must(reader.Read(w.t.Context(), "", nil, nil)).Envs[0]
+	board := standing.Derive(standing.Facts{Roots: env.Facts()})
+	for i, r := range env.Roots {
+		rows = append(rows, fmt.Sprintf("%s #%d %s", r.Name, r.Applied.Pull, board.Roots[i].State))
 	}
 	if got := strings.Join(rows, ", "); got != want {
 		w.t.Fatalf("the roots are %q, want %q", got, want)

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 )
 
@@ -14,7 +14,7 @@ func TestJudgeMerges(t *testing.T) {
 	t.Parallel()
 	now := time.Now()
 	merge := func(number int, reason waiting.Reason, age time.Duration) facts.UnappliedMerge {
-		return facts.UnappliedMerge{PullKey: facts.PullKey{Number: number}, Unapplied: reconciling.Unapplied{Env: "prod", Reason: reason, Status: "waits", MergedAt: now.Add(-age)}}
+		return facts.UnappliedMerge{PullKey: facts.PullKey{Number: number}, Unapplied: pullview.Unapplied{Env: "prod", Reason: reason, Status: "waits", MergedAt: now.Add(-age)}}
 	}
 	for _, c := range []struct {
 		merges []facts.UnappliedMerge

@@ -12,7 +12,8 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/cijob"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -46,7 +47,7 @@ type ApplyOptions struct {
 // Poller serves one environment of one project.
 type Poller struct {
 	*stage.Stage
-	reconciling.Job
+	hosting.Job
 
 	Client *repository.Client
 	Stages Stages
@@ -161,7 +162,7 @@ func (p *Poller) apply(ctx context.Context, d *project.Declaration, rerun bool) 
 	}
 	job := p.Job
 	job.Gate, job.RequireReview = options.Gate, options.RequireReview
-	mark, apply, err := reconciling.ForJob(p.Stage, job).JobGreen(ctx, p.Client, true)
+	mark, apply, err := cijob.For(p.Stage, job).JobGreen(ctx, p.Client, true)
 	if err == nil && rerun {
 		err = applying.EndHolds(ctx, p.Client, p.Member, p.Env, rootstate.Scope{All: true})
 	}

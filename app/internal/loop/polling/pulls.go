@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/loop/cijob"
+	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -54,7 +55,7 @@ func (p *Poller) readComments(ctx context.Context, change engine.Change, s *pull
 		return err
 	}
 	lines, err := gating.GateLines(snap, project.LedgerPrefix(p.Member), project.OpPull(change.Number, p.Member))
-	held, heldErr := reconciling.HoldsKey(snap, p.Member, p.Env)
+	held, heldErr := gather.HoldsKey(snap, p.Member, p.Env)
 	seen, now := fmt.Sprint(change.Updated.UnixNano(), len(lines))+held, p.Now()
 	if err := errors.Join(err, heldErr); err != nil || s.Seen == seen && !s.mayHaveMissed(change.Updated, now) {
 		return err
@@ -63,7 +64,7 @@ func (p *Poller) readComments(ctx context.Context, change engine.Change, s *pull
 	if !p.NoPlan {
 		job.Plan = func(change engine.Change) { s.Requested, s.Plan = change.Head, progress{} }
 	}
-	if err := reconciling.ForJob(p.Stage, job).JobPull(ctx, p.Client, change); err != nil {
+	if err := cijob.For(p.Stage, job).JobPull(ctx, p.Client, change); err != nil {
 		return err
 	}
 	s.Seen, s.ReadAt = seen, now
@@ -78,7 +79,7 @@ func (p *Poller) plan(ctx context.Context, change engine.Change, s *pullState, t
 	err := p.run(ctx, &s.Plan, key, func() error {
 		job := p.Job
 		job.Requested = s.Requested
-		if may, err := reconciling.ForJob(p.Stage, job).JobMayPlan(ctx, p.Client, change, tip); err != nil || !may {
+		if may, err := cijob.For(p.Stage, job).JobMayPlan(ctx, p.Client, change, tip); err != nil || !may {
 			return err
 		}
 		if err := p.Client.FetchHead(ctx, change.Number, change.Head); err != nil {

@@ -4,49 +4,20 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"slices"
+	"fmt"
 
-	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
 	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/reconcile"
-	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/engine/report"
 )
-
-// greenTarget returns the newest green commit of a place, or the zero Target if none could apply.
-func (r *Reconciler) greenTarget(ctx context.Context, client *repository.Client, at place) (applying.Target, error) {
-	in := applying.ApplyInput{Site: client, Branch: at.Env.Branch, Env: at.Env.Name, Member: at.Member}
-	if j := r.Job; j != nil && j.owns(at.Env.Name, at.Member) {
-		if j.target != nil {
-			return *j.target, nil
-		}
-		in.Gate, in.RequireReview = j.Gate, j.RequireReview
-	}
-	t, err := applying.GreenTarget(ctx, r.Stage, in)
-	if _, refused := errors.AsType[*failure.Refusal](err); refused {
-		return applying.Target{}, nil
-	}
-	return t, err
-}
-
-// unapplied returns the commit that an apply job would apply now, or the zero Target. A job
-// may be started by its flags, so only a server asks for applyOnMerge.
-func (r *Reconciler) unapplied(ctx context.Context, client *repository.Client, at place) (t applying.Target, found bool, err error) {
-	if r.Job == nil && !at.Env.ApplyOnMerge {
-		return t, false, nil
-	}
-	t, err = r.greenTarget(ctx, client, at)
-	if err != nil || t.Commit == "" || t.Done || t.Refusal != "" || r.Job == nil && !t.Policy.Env.ApplyOnMerge {
-		return applying.Target{}, false, err
-	}
-	return t, true, nil
-}
 
 // queueApplies queues the applies, drift corrections and repairs that are due, unless their commit is still
 // to be recorded, and shows each run on its commit.
@@ -63,12 +34,13 @@ func (r *Reconciler) queueApplies(ctx context.Context, client *repository.Client
 }
 
 func (r *Reconciler) queueApply(ctx context.Context, client *repository.Client, at place, unrecorded []git.Commit) error {
-	commit, due, dueErr := r.applyDue(ctx, client, at)
-	running, runningErr := r.running(ctx, client.Repo, at.Env.Name, at.Member)
+	commit, due, dueErr := r.read().ApplyDue(ctx, client, at)
+	running, runningErr := r.RunningIn(ctx, client.Repo, at.Env.Name, at.Member)
 	run, found, err := r.Store.NewestRun(ctx, client.Repo, at.Env.Name, at.Member)
 	queue := due
-	if err = errors.Join(dueErr, runningErr, err); err == nil && found && run.Apply.Report.Head == commit && !due {
-		queue, err = r.CorrectionDue(ctx, client, run)
+	err = errors.Join(dueErr, runningErr, err)
+	if err == nil && found && run.Apply.Report.Head == commit && !due {
+		queue, err = r.read().CorrectionDue(ctx, client, run)
 	}
 	if err == nil && due && len(running) == 0 {
 		if held, err := r.showUnreadHold(ctx, client, at, commit); err != nil || held {
@@ -76,7 +48,7 @@ func (r *Reconciler) queueApply(ctx context.Context, client *repository.Client, 
 		}
 	}
 	switch {
-	case err != nil || includes(unrecorded, commit):
+	case err != nil || gather.Includes(unrecorded, commit):
 	case len(running) > 0:
 		err = r.queueWhileRunning(ctx, client, at, cmp.Or(commit, run.Apply.Report.Head), due, run, running)
 	case queue:
@@ -111,84 +83,6 @@ func (r *Reconciler) queueRepair(ctx context.Context, client *repository.Client,
 	return r.Queue.QueueApply(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, tip)
 }
 
-// applyDue returns the newest green commit of a place, and whether it needs a new run.
-func (r *Reconciler) applyDue(ctx context.Context, client *repository.Client, at place) (commit string, due bool, err error) {
-	t, err := r.greenTarget(ctx, client, at)
-	if err == nil && t.Commit != "" {
-		due, err = r.targetDue(ctx, client, t, at.Member)
-	}
-	return t.Commit, due, err
-}
-
-func (r *Reconciler) targetDue(ctx context.Context, client *repository.Client, t applying.Target, member string) (bool, error) {
-	apply := reconcile.Apply{Unapplied: !t.Done && t.Refusal == "" && t.Policy.Env.ApplyOnMerge}
-	if !apply.Unapplied {
-		return false, nil
-	}
-	running, runningErr := r.running(ctx, client.Repo, t.Policy.Env.Name, member)
-	run, found, err := r.Store.NewestRun(ctx, client.Repo, t.Policy.Env.Name, member)
-	switch err = errors.Join(runningErr, err); {
-	case err != nil || !found || run.Apply.Report.Head != t.Commit:
-	case run.Status == RunRunning:
-		apply.Last = reconcile.Stopped
-	default:
-		apply, err = r.ofRun(ctx, client, run)
-	}
-	if found && applying.Abandoned(t, run.Apply) {
-		apply.Last = reconcile.Interrupted
-	}
-	switch {
-	case err != nil || apply.Due() || applying.OpenCorrection(run.Apply):
-	case len(running) > 0:
-		apply.Changed, err = applying.DueBeside(ctx, client, t, run.Apply, Applies(running), r.Now())
-	case applying.HasBusy(run.Apply): // what it left to other applies has ended
-		apply.Changed = true
-	default:
-		apply.Changed, err = applying.Resumable(ctx, client, t, r.Now())
-	}
-	return err == nil && apply.Due(), err
-}
-
-// CorrectionDue reports whether a run is a drift correction that can continue.
-func (r *Reconciler) CorrectionDue(ctx context.Context, client *repository.Client, run Run) (bool, error) {
-	if !applying.OpenCorrection(run.Apply) || run.Apply.Report.Refusal == report.NotGreen {
-		return false, nil
-	}
-	apply, err := r.ofRun(ctx, client, run)
-	return err == nil && apply.Due(), err
-}
-
-// ofRun returns what a stored run says about its unfinished apply. Unlike a job's mark, it
-// has the plans, so its gate is decided again.
-func (r *Reconciler) ofRun(ctx context.Context, client *repository.Client, run Run) (reconcile.Apply, error) {
-	a, apply := run.Apply, reconcile.Apply{Unapplied: true, Last: reconcile.Stopped}
-	closed := applying.ClosedGates(a)
-	atGate := a.Report.Status == report.Refused || a.Report.Status == report.Waiting
-	if run.Status == RunRunning || a.Fresh || atGate && a.Report.Refusal == report.NotGreen {
-		apply.Last = reconcile.Interrupted
-	}
-	atGate = (atGate || len(a.RootGates) > 0) && len(closed) > 0 // by root, one member may fail while another waits
-	if apply.Last == reconcile.Interrupted || a.Report.Status != report.PlanFailed && !atGate && len(a.Open) == 0 {
-		return apply, nil
-	}
-	snap, err := client.Snapshot(ctx)
-	if err == nil {
-		apply.Changed, err = a.Relinked(snap)
-	}
-	if err == nil && !apply.Changed && atGate {
-		apply.Changed, err = applying.CanResume(ctx, r.Stage, client, snap, a)
-	}
-	if err == nil && !apply.Changed && len(a.Open) > 0 { // locks prevented the plan
-		var groups record.Groups
-		groups, err = statelock.ReadGroups(snap, a.Prefix, a.Report.Env)
-		apply.Changed = !slices.ContainsFunc(a.Open, func(mark string) bool { return mark == "" || groups.IsOpen(mark) })
-		if _, unreadable := errors.AsType[statelock.GroupsUnreadableError](err); unreadable {
-			apply.Changed, err = true, nil // the apply reports it, once
-		}
-	}
-	return apply, err
-}
-
 // Ready refuses a queued apply whose merge is not recorded yet, because it would find no approval.
 // Unless a person asked for it, it also refuses one that is no longer due.
 func (r *Reconciler) Ready(ctx context.Context, in applying.ApplyInput, asked bool) error {
@@ -202,7 +96,7 @@ func (r *Reconciler) Ready(ctx context.Context, in applying.ApplyInput, asked bo
 	if err := r.Recorded(ctx, in, t.Commit); err != nil || asked {
 		return err
 	}
-	if due, err := r.targetDue(ctx, in.Site, t, in.Member); err != nil || due {
+	if due, err := r.read().TargetDue(ctx, in.Site, t, in.Member); err != nil || due {
 		return err
 	}
 	return failure.Refusef("%s is skipped: another apply finished after this one was queued", project.Short(t.Commit))
@@ -211,22 +105,52 @@ func (r *Reconciler) Ready(ctx context.Context, in applying.ApplyInput, asked bo
 // Recorded refuses a commit that is still to be recorded. An apply asks again for the commit that it
 // has chosen, because a newer one can turn green while it takes its lease.
 func (*Reconciler) Recorded(ctx context.Context, in applying.ApplyInput, commit string) error {
-	commits, err := unrecorded(ctx, in.Site, in.Branch, project.Env{Name: in.Env})
-	if includes(commits, commit) {
+	commits, err := gather.Unrecorded(ctx, in.Site, in.Branch, project.Env{Name: in.Env})
+	if gather.Includes(commits, commit) {
 		return failure.Refusef("%s is applied when its merge is recorded", project.Short(commit))
 	}
 	return err
 }
 
-// unrecorded returns the commits of a branch that are still to be recorded.
-func unrecorded(ctx context.Context, client *repository.Client, branch string, env project.Env) ([]git.Commit, error) {
-	b, tip, err := client.BoundNow(ctx, branch)
-	if err != nil {
-		return nil, err
+// endApplyTrouble ends the trouble of the job whose apply has started.
+func (r *Reconciler) endApplyTrouble(ctx context.Context, repo engine.Repo, a *applying.Apply) error {
+	target := gather.TroubleTarget(project.StageApply, a.Branch, a.Report.Env, a.Member)
+	t, err := posting.Load[waiting.Trouble](ctx, r.Poster.Posts, repo, target)
+	if err != nil || t.Kind == "" {
+		return err
 	}
-	return recording.RecordInput{Site: client, Branch: branch, Tip: tip}.Unrecorded(ctx, b, env)
+	return posting.Save(ctx, r.Poster.Posts, repo, target, waiting.Trouble{})
 }
 
-func includes(commits []git.Commit, sha string) bool {
-	return slices.ContainsFunc(commits, func(c git.Commit) bool { return c.SHA == sha })
+// queueWhileRunning queues a job that waits for the running applies, and resumes them after a crash. If an
+// apply is due that need not wait, it queues that too.
+func (r *Reconciler) queueWhileRunning(ctx context.Context, client *repository.Client, at place, commit string, due bool, newest hosting.Run, running []hosting.Run) error {
+	if queue, can := r.Queue.(hosting.Overlapper); can && due && hosting.MayJoin(at, running) {
+		if err := queue.QueueBeside(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, commit, newest.ID); err != nil {
+			return err
+		}
+	}
+	return r.Queue.QueueApply(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, commit)
+}
+
+// ShowRetry shows whether the server is retrying a failed run. The new run is stored only once it has planned.
+func (r *Reconciler) ShowRetry(ctx context.Context, repo engine.Repo, run hosting.Run, running bool) error {
+	if run.Apply == nil || !hosting.HasFailed(run) {
+		return nil
+	}
+	if !running {
+		run.ID = 0
+	}
+	err := posting.Save(ctx, r.Poster.Posts, repo, gather.RetryTarget(run.Apply.Report.Env, run.Apply.Member), run.ID)
+	r.ApplyStarted(ctx, repo, run.Apply)
+	return err
+}
+
+// ApplyStarted shows a running apply on its commit and pull requests. A failure is only
+// logged, because it must not stop the apply.
+func (r *Reconciler) ApplyStarted(ctx context.Context, repo engine.Repo, a *applying.Apply) {
+	err := errors.Join(r.endApplyTrouble(ctx, repo, a), r.Wake(ctx, repo, a.Branch))
+	if err != nil && ctx.Err() == nil {
+		r.Fault(ctx, fmt.Errorf("announcing the apply of %s: %w", project.Short(a.Report.Head), err))
+	}
 }

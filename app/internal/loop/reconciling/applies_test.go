@@ -9,30 +9,18 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
 const appliesGreen = `{"name":"estate","schema":1,"minReader":"0.108.0",
 	"ci":{"green":{"branch":"main","phases":{"check":["test"]},"require":["check"]}},
 	"x-bot":{"envs":[{"name":"prod","branch":"main","applyOnMerge":true}]}}`
-
-func recordMerge(t *testing.T, remote, sha, base string) {
-	t.Helper()
-	m := record.Merge{Commit: sha, Base: base, Env: "prod", Gate: "pr-apply", Status: "nothing", Approval: record.Approval{Status: "pending"}, Timestamp: "2026-11-30T10:00:00.000Z"}
-	_, err := looptest.Cloned(t, remote).Ledger.Update(t.Context(), "Merge record", func(*ledger.Snapshot) ([]ledger.File, error) {
-		return []ledger.File{{Path: record.MergePath("", "prod", sha), Content: m.JSON()}}, nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // An approval is found through the merge record.
 func TestAGreenCommitIsNotAppliedBeforeItIsRecorded(t *testing.T) {
@@ -41,12 +29,12 @@ func TestAGreenCommitIsNotAppliedBeforeItIsRecorded(t *testing.T) {
 	gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"chant.workspace.json": gittest.Text(appliesGreen)}})
 	first := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": gittest.Text("1")}})
 	second := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": gittest.Text("2")}})
-	s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}}
+	s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}}}
 	recorded := func() error {
 		client := looptest.Cloned(t, remote) // a new client, without cached reads
 		return s.Ready(t.Context(), applying.ApplyInput{Site: client, Branch: "main", Env: "prod"}, true)
 	}
-	keep := func(sha string) { recordMerge(t, remote, sha, first) }
+	keep := func(sha string) { looptest.RecordMerge(t, remote, sha, first) }
 	keep(first)
 	gittest.Run(t, remote, "update-ref", "refs/tags/ci/green/"+first, first)
 	if err := recorded(); err != nil {
@@ -68,8 +56,8 @@ func TestAnApplyThatIsNoLongerDueRunsOnlyOnRequest(t *testing.T) {
 	remote := gittest.Bare(t)
 	first := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"chant.workspace.json": gittest.Text(appliesGreen)}})
 	commit := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": gittest.Text("1")}})
-	recordMerge(t, remote, first, first)
-	recordMerge(t, remote, commit, first)
+	looptest.RecordMerge(t, remote, first, first)
+	looptest.RecordMerge(t, remote, commit, first)
 	gittest.Run(t, remote, "update-ref", "refs/tags/ci/green/"+commit, commit)
 	for name, tt := range map[string]struct {
 		run     applying.Apply
@@ -81,7 +69,7 @@ func TestAnApplyThatIsNoLongerDueRunsOnlyOnRequest(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Store: oneRun{run: Run{Apply: &tt.run}}}
+			s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Store: oneRun{run: hosting.Run{Apply: &tt.run}}}}
 			ready := func(asked bool) error {
 				return s.Ready(t.Context(), applying.ApplyInput{Site: looptest.Cloned(t, remote), Branch: "main", Env: "prod"}, asked)
 			}
@@ -97,16 +85,16 @@ func TestAnApplyThatIsNoLongerDueRunsOnlyOnRequest(t *testing.T) {
 }
 
 type oneRun struct {
-	Store
-	run Run
+	hosting.Store
+	run hosting.Run
 }
 
-func (e oneRun) NewestRun(context.Context, engine.Repo, string, string) (Run, bool, error) {
+func (e oneRun) NewestRun(context.Context, engine.Repo, string, string) (hosting.Run, bool, error) {
 	return e.run, true, nil
 }
 
 type queued struct {
-	Queue
+	hosting.Queue
 
 	jobs []string
 }
@@ -128,43 +116,23 @@ func TestNoTagBeforeTheFirstRecording(t *testing.T) {
 	for _, want := range []string{"record", "record tick"} {
 		tip := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": gittest.Text(want)}})
 		next := &queued{}
-		s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Store: noRuns{}, Queue: next, Poster: &posting.Poster{Posts: posting.NoPosts{}}}
+		s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Store: noRuns{}, Queue: next, Poster: &posting.Poster{Posts: posting.NoPosts{}}}}
 		if _, err := s.Branch(t.Context(), looptest.Cloned(t, remote), "main"); err != nil {
 			t.Fatal(err)
 		}
 		if got := strings.Join(next.jobs, " "); got != want {
 			t.Errorf("queued %q, want %q", got, want)
 		}
-		recordMerge(t, remote, tip, first)
+		looptest.RecordMerge(t, remote, tip, first)
 	}
 }
 
-type noRuns struct{ Store }
+type noRuns struct{ hosting.Store }
 
-func (noRuns) NewestRun(context.Context, engine.Repo, string, string) (Run, bool, error) {
-	return Run{}, false, nil
+func (noRuns) NewestRun(context.Context, engine.Repo, string, string) (hosting.Run, bool, error) {
+	return hosting.Run{}, false, nil
 }
 
-func (noRuns) RunCarrying(context.Context, engine.Repo, string, string, string) (Run, bool, error) {
-	return Run{}, false, nil
-}
-
-func TestAnApplyThatMissedARecordRunsAgain(t *testing.T) {
-	t.Parallel()
-	remote := gittest.Bare(t)
-	commit := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": gittest.Text("1")}})
-	a := &applying.Apply{Report: report.Report{Env: "prod", Status: report.PlanFailed, Green: &report.Green{Merges: []report.Merge{{Commit: commit}}}}}
-	due := func(want bool) {
-		t.Helper()
-		if apply, err := new(Reconciler).ofRun(t.Context(), looptest.Cloned(t, remote), Run{Apply: a}); err != nil || apply.Due() != want {
-			t.Errorf("got %+v, %v; want due: %v", apply, err, want)
-		}
-	}
-	due(false)
-	recordMerge(t, remote, commit, commit)
-	due(true)
-	a.Merges = []record.Merge{{Commit: commit, Base: commit}}
-	due(false)
-	a.Merges[0].Base = strings.Repeat("1", 40) // the record has been corrected since
-	due(true)
+func (noRuns) RunCarrying(context.Context, engine.Repo, string, string, string) (hosting.Run, bool, error) {
+	return hosting.Run{}, false, nil
 }

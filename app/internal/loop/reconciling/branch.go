@@ -7,7 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -48,7 +51,7 @@ func (r *Reconciler) advance(ctx context.Context, client *repository.Client, bra
 	case errors.Is(problem, project.ErrNoDeclaration): // the plan of a pull request that adds one may be outdated
 		return false, r.raiseOpenPulls(ctx, client, nil, branch, tip, nil)
 	case problem != nil:
-		return true, r.setStatuses(ctx, client, tip, repository.Undeclared().Places("", r.DefaultEnv), status{project.StageApply, note.Failure, invalidDescription(problem)})
+		return true, r.write().SetStatuses(ctx, client, tip, repository.Undeclared().Places("", r.DefaultEnv), pullview.Status{Stage: project.StageApply, State: note.Failure, Description: gather.InvalidDescription(problem)})
 	case err != nil:
 		return true, err
 	}
@@ -57,14 +60,14 @@ func (r *Reconciler) advance(ctx context.Context, client *repository.Client, bra
 		return false, nil
 	}
 	snap, err := client.Snapshot(ctx)
-	if trouble := LedgerTrouble(err); trouble != "" {
-		return true, errors.Join(err, r.saveTrouble(ctx, client, branch, tip), r.setStatuses(ctx, client, tip, r.stored(places), waitStatus(waiting.ForLedger(trouble))))
+	if trouble := pullview.LedgerTrouble(err); trouble != "" {
+		return true, errors.Join(err, r.saveTrouble(ctx, client, branch, tip), r.write().SetStatuses(ctx, client, tip, r.OfServer(places), pullview.WaitStatus(waiting.ForLedger(trouble))))
 	} else if err != nil {
 		return true, err
 	}
 	due, begun, err := r.queueRecord(ctx, client, snap, b, branch, tip)
 	if err == nil {
-		err = errors.Join(r.resetLanded(ctx, client, due), r.showFailedRecords(ctx, client, snap, tip, r.stored(places)))
+		err = errors.Join(r.write().ResetLanded(ctx, client, due), r.showFailedRecords(ctx, client, snap, tip, r.OfServer(places)))
 	}
 	if err != nil || b.Green == nil || b.Green.Branch != branch {
 		return true, err
@@ -75,19 +78,21 @@ func (r *Reconciler) advance(ctx context.Context, client *repository.Client, bra
 			return true, err
 		}
 	}
-	return true, errors.Join(r.storePushes(ctx, client, snap, b, branch, tip), r.queueApplies(ctx, client, r.stored(places), due), r.dispatchApplies(ctx, client, tip, r.ofJobs(places)))
+	return true, errors.Join(r.storePushes(ctx, client, snap, b, branch, tip), r.queueApplies(ctx, client, r.OfServer(places), due), r.CI().DispatchApplies(ctx, client, tip, r.OfJobs(places)))
 }
 
 // queueRecord returns the commits that are still to be recorded, by environment. begun is false
 // if that includes an environment's first recording.
 func (r *Reconciler) queueRecord(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, b repository.Bound, branch, tip string) (due map[string][]git.Commit, begun bool, err error) {
-	due, begun = map[string][]git.Commit{}, true
+	due = map[string][]git.Commit{}
+	begun = true
 	var behind []project.Env
 	for _, env := range slices.DeleteFunc(b.EnvsOf(branch, r.DefaultEnv), project.Env.InCI) {
 		commits, err := recording.RecordInput{Site: client, Branch: branch, Tip: tip}.Unrecorded(ctx, b, env)
 		if len(commits) > 0 {
 			behind = append(behind, env)
-			if due[env.Name] = commits; begun {
+			due[env.Name] = commits
+			if begun {
 				begun, err = recording.Begun(snap, b, env)
 			}
 		}
@@ -98,7 +103,8 @@ func (r *Reconciler) queueRecord(ctx context.Context, client *repository.Client,
 	if len(due) > 0 {
 		return due, begun, r.queueDueRecords(ctx, client, b, branch, tip, behind)
 	}
-	places, retried := b.Places(branch, r.DefaultEnv), ""
+	places := b.Places(branch, r.DefaultEnv)
+	retried := ""
 	if slices.ContainsFunc(places, func(at place) bool { return recording.IsProvisional(snap, at, tip) }) {
 		retried = tip
 	}
@@ -111,7 +117,7 @@ const shownRecords = 10
 // showFailedRecords shows which of the newest commits failed to plan, unless an apply includes them.
 func (r *Reconciler) showFailedRecords(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, tip string, places []place) error {
 	for _, at := range places {
-		line, err := mainlineAt(client, snap, at).Walk(ctx, tip, git.Walk{Max: shownRecords})
+		line, err := hosting.MainlineAt(client, snap, at).Walk(ctx, tip, git.Walk{Max: shownRecords})
 		if err != nil {
 			return err
 		}
@@ -120,8 +126,9 @@ func (r *Reconciler) showFailedRecords(ctx context.Context, client *repository.C
 			// Unplanned shows a provisional tip, unless the next try succeeds.
 			if m != nil && m.Status == string(report.PlanFailed) && (c.SHA != tip || !recording.IsProvisional(snap, at, tip)) {
 				var inRun bool
-				if _, inRun, err = r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Member, c.SHA); err == nil && !inRun {
-					err = r.setStatus(ctx, client, c.SHA, at, status{project.StageApply, note.Failure, standing.PlanFailedSummary(*m)}, "")
+				_, inRun, err = r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Member, c.SHA)
+				if err == nil && !inRun {
+					err = r.write().SetStatus(ctx, client, c.SHA, at, pullview.Status{Stage: project.StageApply, State: note.Failure, Description: standing.PlanFailedSummary(*m)}, "")
 				}
 			}
 			if err != nil {
@@ -132,19 +139,11 @@ func (r *Reconciler) showFailedRecords(ctx context.Context, client *repository.C
 	return nil
 }
 
-// mainlineAt returns the mainline of a place. snap may be nil.
-func mainlineAt(client *repository.Client, snap *ledger.Snapshot, at place) repository.Mainline {
-	return repository.MainlineOf(client, snap, at.Env.Name, at.Member)
-}
-
-// StageRecord is the recording of merges. Its failures are shown in the apply's status.
-const StageRecord = "record"
-
 // StageFailed shows on a commit that a stage will be retried after an internal error.
 func (r *Reconciler) StageFailed(ctx context.Context, client *repository.Client, sha, branch, stageName, reference string) error {
-	s := status{stageName, note.Failure, fmt.Sprintf("%s cannot run: internal error, ref %s; retrying", stageName, reference)}
-	if stageName == StageRecord {
-		s.stage = project.StageApply
+	s := pullview.Status{Stage: stageName, State: note.Failure, Description: fmt.Sprintf("%s cannot run: internal error, ref %s; retrying", stageName, reference)}
+	if stageName == gather.StageRecord {
+		s.Stage = project.StageApply
 		if err := r.saveTrouble(ctx, client, branch, sha); err != nil {
 			return err
 		}
@@ -155,7 +154,7 @@ func (r *Reconciler) StageFailed(ctx context.Context, client *repository.Client,
 // CredentialsFailed shows on a commit that its apply cannot log in.
 func (r *Reconciler) CredentialsFailed(ctx context.Context, client *repository.Client, sha, branch, reference string) error {
 	description := "the server could not load the apply credentials; its operator finds the cause in the log (" + reference + "); retrying"
-	return r.setBranchStatuses(ctx, client, sha, branch, status{project.StageApply, note.Failure, description})
+	return r.setBranchStatuses(ctx, client, sha, branch, pullview.Status{Stage: project.StageApply, State: note.Failure, Description: description})
 }
 
 // Unplanned shows on the newest merge why it failed to plan, and until when it is tried again.
@@ -171,20 +170,20 @@ func (r *Reconciler) Unplanned(ctx context.Context, client *repository.Client, b
 		return err
 	}
 	description := note.WithHint("plan failed: "+u.Message, "retrying until "+until.UTC().Format("15:04")+" UTC")
-	return r.setStatuses(ctx, client, u.Commit, failed, status{project.StageApply, note.Failure, description})
+	return r.write().SetStatuses(ctx, client, u.Commit, failed, pullview.Status{Stage: project.StageApply, State: note.Failure, Description: description})
 }
 
 // unplannedPlaces returns the places where a branch's tip failed to plan, unless a run has set its status.
 func (r *Reconciler) unplannedPlaces(ctx context.Context, client *repository.Client, branch, commit string) (failed []place, _ error) {
 	b, tip, err := client.BoundNow(ctx, branch)
 	if err != nil || tip != commit {
-		return nil, unlessGone(err)
+		return nil, hosting.UnlessGone(err)
 	}
 	snap, err := client.Ledger.Snapshot(ctx) // the client's snapshot may be older than the record
 	if err != nil {
 		return nil, err
 	}
-	for _, at := range r.stored(b.Places(branch, r.DefaultEnv)) {
+	for _, at := range r.OfServer(b.Places(branch, r.DefaultEnv)) {
 		var inRun bool
 		if r.Store != nil { // a user of package settle may have none
 			_, inRun, err = r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Member, commit)
@@ -200,9 +199,9 @@ func (r *Reconciler) unplannedPlaces(ctx context.Context, client *repository.Cli
 }
 
 // setBranchStatuses sets a status in each place of a branch that the server runs.
-func (r *Reconciler) setBranchStatuses(ctx context.Context, client *repository.Client, sha, branch string, s status) error {
-	_, places, err := r.placesOf(ctx, client, branch)
-	return errors.Join(err, r.setStatuses(ctx, client, sha, r.stored(places), s))
+func (r *Reconciler) setBranchStatuses(ctx context.Context, client *repository.Client, sha, branch string, s pullview.Status) error {
+	_, places, err := r.PlacesOf(ctx, client, branch)
+	return errors.Join(err, r.write().SetStatuses(ctx, client, sha, r.OfServer(places), s))
 }
 
 // saveTrouble stores the commit whose status says that recording has stopped. Nothing else may ever replace that status.
@@ -216,12 +215,25 @@ func (r *Reconciler) endTrouble(ctx context.Context, client *repository.Client, 
 	if err != nil || last.Hash == "" || last.Hash == stoppedAt {
 		return err
 	}
-	_, places, err := r.placesOf(ctx, client, branch)
+	_, places, err := r.PlacesOf(ctx, client, branch)
 	if err != nil {
 		return err
 	}
-	if err := r.showResumed(ctx, client, last.Hash, r.stored(places), "recording has resumed"); err != nil {
+	if err := r.showResumed(ctx, client, last.Hash, r.OfServer(places), "recording has resumed"); err != nil {
 		return err
 	}
 	return r.saveTrouble(ctx, client, branch, "")
+}
+
+// queueDueRecords queues the recording of the environments that have commits without a record.
+func (r *Reconciler) queueDueRecords(ctx context.Context, client *repository.Client, b repository.Bound, branch, tip string, due []project.Env) error {
+	var first []string
+	var err error
+	if r.ByEnv() != nil {
+		first, err = recording.FirstToRecord(ctx, recording.RecordInput{Site: client, Branch: branch, Tip: tip}, b, due)
+	}
+	if err != nil {
+		return err
+	}
+	return r.QueueRecords(ctx, client.Repo, branch, tip, first...)
 }

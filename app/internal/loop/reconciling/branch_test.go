@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine"
@@ -17,26 +18,15 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-type statusForge struct {
-	forges.Forge
-
-	posted map[string]string
-}
-
-func (f *statusForge) SetStatus(_ context.Context, _ engine.Repo, sha string, s forges.Status) error {
-	f.posted[sha] = s.Description
-	return nil
-}
-
 // runsIn is a store in which one environment has a run of every merge.
 type runsIn struct {
-	Store
+	hosting.Store
 
 	env string
 }
 
-func (s runsIn) RunCarrying(_ context.Context, _ engine.Repo, env, _, _ string) (Run, bool, error) {
-	return Run{}, env == s.env, nil
+func (s runsIn) RunCarrying(_ context.Context, _ engine.Repo, env, _, _ string) (hosting.Run, bool, error) {
+	return hosting.Run{}, env == s.env, nil
 }
 
 // pushUnplanned adds a commit that failed to plan in prod and test, but not in dev.
@@ -59,7 +49,7 @@ func pushUnplanned(t *testing.T, remote, text string) string {
 func TestOnlyTheNewestUnplannedMergeShowsItsFailure(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
-	r := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now}, Store: runsIn{env: "test"}, Poster: &posting.Poster{Posts: looptest.Posts{}}}
+	r := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now}, Store: runsIn{env: "test"}, Poster: &posting.Poster{Posts: looptest.Posts{}}}}
 	forge := looptest.Statuses{Posted: map[string]forges.Status{}}
 	fail := func(sha string) {
 		t.Helper()

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -21,9 +21,6 @@ type Cache struct {
 	expected   handovers[string] // heads that webhooks name
 	toPlan     handovers[toPlan]
 	prefetched handovers[*prefetched]
-
-	mu    sync.Mutex
-	heads map[string]headAuthors
 }
 
 // handoverAge is how long a handover is valid.
@@ -92,7 +89,7 @@ type toPlan struct {
 }
 
 // takePlan returns the reading that queued a plan. A plan that a person asks for has none.
-func (r *Reconciler) takePlan(ctx context.Context, client *repository.Client, request PlanRequest) (reading, bool) {
+func (r *Reconciler) takePlan(ctx context.Context, client *repository.Client, request hosting.PlanRequest) (reading, bool) {
 	given, found := r.Cache.toPlan.take(client.Repo, request.Number, r.Now())
 	if !found || request.Again || given.change.Head != request.Head || given.change.BaseBranch != request.BaseBranch {
 		return reading{}, false
@@ -119,7 +116,10 @@ type prefetched struct {
 }
 
 func (r *Reconciler) prefetch(ctx context.Context, client *repository.Client, change engine.Change, places []place, into *prefetched) {
-	into.branch, into.absent, into.done, into.stored = change.BaseBranch, map[string]bool{}, make(chan struct{}), make(chan struct{})
+	into.branch = change.BaseBranch
+	into.absent = map[string]bool{}
+	into.done = make(chan struct{})
+	into.stored = make(chan struct{})
 	fresh := &repository.Client{Repo: client.Repo, Clone: client.Clone, Ledger: client.Ledger, Forge: client.Forge}
 	go func() {
 		defer close(into.done)
@@ -142,7 +142,8 @@ func (r *Reconciler) refresh(ctx context.Context, client *repository.Client, cha
 		return nil
 	}
 	into.at = r.Now()
-	if into.generation, err = r.Store.Generation(ctx, client.Repo, PullOf(change.Number)); err != nil {
+	into.generation, err = r.Store.Generation(ctx, client.Repo, hosting.PullOf(change.Number))
+	if err != nil {
 		return err
 	}
 	return together(
@@ -201,33 +202,4 @@ func (r *Reconciler) takePrefetched(ctx context.Context, client *repository.Clie
 		client.GoOn(given.branch, snap)
 	}
 	return given.reading, err == nil
-}
-
-// maxHeads bounds the pull requests whose authors are cached.
-const maxHeads = 1000
-
-type headAuthors struct {
-	head, base string
-	authors    []string
-}
-
-func (c *Cache) authors(ctx context.Context, client *repository.Client, change engine.Change, base string) ([]string, error) {
-	key := pullKey(client.Repo, change.Number)
-	c.mu.Lock()
-	known := c.heads[key]
-	c.mu.Unlock()
-	if known.head == change.Head && known.base == base {
-		return known.authors, nil
-	}
-	authors, err := client.Authors(ctx, change, base)
-	if err != nil || gates.HasUnknown(authors) { // no event tells that an address was linked
-		return authors, err
-	}
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.heads == nil || len(c.heads) >= maxHeads {
-		c.heads = map[string]headAuthors{}
-	}
-	c.heads[key] = headAuthors{change.Head, base, authors}
-	return authors, nil
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
@@ -17,7 +18,7 @@ func TestAHandoverIsValidOnceForItsHead(t *testing.T) {
 	t.Parallel()
 	repo := engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "example.com"}, ID: 7}
 	change := engine.Change{Number: 3, Head: "head", BaseBranch: "main"}
-	wish := PlanRequest{Number: 3, Head: "head", BaseBranch: "main"}
+	wish := hosting.PlanRequest{Number: 3, Head: "head", BaseBranch: "main"}
 	remote := gittest.Bare(t)
 	gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": []byte("1")}})
 	known := looptest.Cloned(t, remote)
@@ -28,22 +29,22 @@ func TestAHandoverIsValidOnceForItsHead(t *testing.T) {
 	close(fetched)
 	for name, tt := range map[string]struct {
 		repo engine.Repo
-		wish PlanRequest
+		wish hosting.PlanRequest
 		age  time.Duration
 		want bool
 	}{
 		"that plan":                   {repo, wish, time.Second, true},
 		"one that had to wait":        {repo, wish, handoverAge + time.Millisecond, false},
-		"another head's":              {repo, PlanRequest{Number: 3, Head: "newer", BaseBranch: "main"}, 0, false},
-		"another base branch's":       {repo, PlanRequest{Number: 3, Head: "head", BaseBranch: "release"}, 0, false},
-		"another pull request's":      {repo, PlanRequest{Number: 4, Head: "head", BaseBranch: "main"}, 0, false},
+		"another head's":              {repo, hosting.PlanRequest{Number: 3, Head: "newer", BaseBranch: "main"}, 0, false},
+		"another base branch's":       {repo, hosting.PlanRequest{Number: 3, Head: "head", BaseBranch: "release"}, 0, false},
+		"another pull request's":      {repo, hosting.PlanRequest{Number: 4, Head: "head", BaseBranch: "main"}, 0, false},
 		"another repository's":        {other, wish, 0, false},
-		"one that a person asked for": {repo, PlanRequest{Number: 3, Head: "head", BaseBranch: "main", Again: true}, 0, false},
+		"one that a person asked for": {repo, hosting.PlanRequest{Number: 3, Head: "head", BaseBranch: "main", Again: true}, 0, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			now := time.Now()
-			s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: func() time.Time { return now.Add(tt.age) }}}
+			s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: func() time.Time { return now.Add(tt.age) }}}}
 			s.Cache.toPlan.give(repo, 3, toPlan{reading: reading{change: change}, head: fetched}, now)
 			client := &repository.Client{Repo: tt.repo, Clone: known.Clone}
 			if _, got := s.takePlan(t.Context(), client, tt.wish); got != tt.want || (client.FetchBranch(t.Context(), "main") == nil) != tt.want {
@@ -82,7 +83,7 @@ func TestOnlyACommitIsExpectedAsAHead(t *testing.T) {
 		strings.Repeat("a", 40) + "\n":                  false,
 		"refs/heads/" + strings.Repeat("a", 40-11) + "": false,
 	} {
-		s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now}}
+		s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now}}}
 		s.Expect(engine.Repo{}, 1, head)
 		if _, got := s.Cache.expected.take(engine.Repo{}, 1, time.Now()); got != want {
 			t.Errorf("%q is expected: %v, want %v", head, got, want)

@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -31,7 +33,7 @@ type Announcer interface {
 
 // catchUp shows the ledger's last apply if the database does not have it, and reports whether it lacks it.
 // That follows the loss or restore of a database, or an apply by another host. newest may be zero.
-func (r *Reconciler) catchUp(ctx context.Context, client *repository.Client, at place, newest Run) (behind bool, _ error) {
+func (r *Reconciler) catchUp(ctx context.Context, client *repository.Client, at place, newest hosting.Run) (behind bool, _ error) {
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
 		return false, err
@@ -40,7 +42,8 @@ func (r *Reconciler) catchUp(ctx context.Context, client *repository.Client, at 
 	if err != nil || env.Applied == nil {
 		return false, err
 	}
-	if behind, err = isBehind(ctx, client, at, newest, env.Applied.Commit); err != nil || !behind {
+	behind, err = isBehind(ctx, client, at, newest, env.Applied.Commit)
+	if err != nil || !behind {
 		return false, err
 	}
 	target := "caught-up:" + at.Env.Name + ":" + at.Member
@@ -55,21 +58,21 @@ func (r *Reconciler) catchUp(ctx context.Context, client *repository.Client, at 
 
 // isBehind reports whether a run is from before the apply of a commit. One that is running catches up
 // when its job resumes it.
-func isBehind(ctx context.Context, client *repository.Client, at place, run Run, applied string) (bool, error) {
+func isBehind(ctx context.Context, client *repository.Client, at place, run hosting.Run, applied string) (bool, error) {
 	switch {
 	case run.Apply == nil:
 		return true, nil
-	case run.Status == RunRunning:
+	case run.Status == hosting.RunRunning:
 		return false, nil
 	case run.Apply.Report.Head == applied:
-		return !run.succeeded() && run.Apply.Correction == nil, nil
+		return !hosting.HasSucceeded(run) && run.Apply.Correction == nil, nil
 	}
-	line, err := mainlineAt(client, nil, at).Of(ctx, at.Env.Branch)
+	line, err := hosting.MainlineAt(client, nil, at).Of(ctx, at.Env.Branch)
 	return repository.Older(line, run.Apply.Report.Head, applied), err
 }
 
 // showRecorded replaces the unfinished statuses of an apply's commits, and has their pull requests shown again.
-func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, at place, done record.Apply, newest Run) error {
+func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, at place, done record.Apply, newest hosting.Run) error {
 	posted, err := applyState(ctx, client, done.Commit, at)
 	if err != nil || posted == "" { // no server has shown anything of it
 		return err
@@ -79,29 +82,30 @@ func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client
 			return err
 		}
 	}
-	line, err := mainlineAt(client, snap, at).Walk(ctx, done.Commit, git.Walk{Max: caughtUpCommits, Stop: done.Base})
+	line, err := hosting.MainlineAt(client, snap, at).Walk(ctx, done.Commit, git.Walk{Max: caughtUpCommits, Stop: done.Base})
 	for i := 0; i < len(line) && err == nil; i++ {
 		commit := line[i].SHA
-		s := status{project.StageApply, note.Success, standing.IncludedIn(done.Commit).Summary}
+		s := pullview.Status{Stage: project.StageApply, State: note.Success, Description: standing.IncludedIn(done.Commit).Summary}
 		stale := posted != note.Success
 		if i == 0 {
-			s.description, err = recordedDescription(snap, at, commit)
+			s.Description, err = recordedDescription(snap, at, commit)
 		} else {
 			posted, err = applyState(ctx, client, commit, at)
 			stale = posted == note.Pending
 		}
 		if err == nil && stale {
-			err = r.setStatus(ctx, client, commit, at, s, "")
+			err = r.write().SetStatus(ctx, client, commit, at, s, "")
 		}
 		m, readErr := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
-		if err = errors.Join(err, readErr); err == nil && m != nil && m.PR != nil {
-			err = r.raise(ctx, client.Repo, PullOf(*m.PR))
+		err = errors.Join(err, readErr)
+		if err == nil && m != nil && m.PR != nil {
+			err = r.Raise(ctx, client.Repo, hosting.PullOf(*m.PR))
 		}
 	}
 	return err
 }
 
-func (r *Reconciler) announceRecorded(ctx context.Context, repo engine.Repo, snap *ledger.Snapshot, at place, commit string, newest Run) error {
+func (r *Reconciler) announceRecorded(ctx context.Context, repo engine.Repo, snap *ledger.Snapshot, at place, commit string, newest hosting.Run) error {
 	prefix := project.LedgerPrefix(at.Member)
 	announcer, announces := r.Queue.(Announcer)
 	env, err := repository.ReadEnv(snap, prefix, at.Env.Name)
@@ -127,7 +131,7 @@ func recordedDescription(snap *ledger.Snapshot, at place, commit string) (string
 		}
 	}
 	if len(roots) == 0 {
-		return nothingToApply, err
+		return pullview.NothingToApply, err
 	}
 	return note.Description("applied: " + strings.Join(roots, ", ")), err
 }
@@ -149,7 +153,7 @@ func (r *Reconciler) WasAnnounced(ctx context.Context, client *repository.Client
 	if !applying.CaughtUp(a) {
 		return false, nil
 	}
-	_, places, err := r.placesOf(ctx, client, a.Branch)
+	_, places, err := r.PlacesOf(ctx, client, a.Branch)
 	i := slices.IndexFunc(places, func(at place) bool { return at.Env.Name == a.Report.Env && at.Member == a.Member })
 	if err != nil || i < 0 {
 		return false, err

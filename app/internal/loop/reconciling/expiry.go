@@ -1,6 +1,8 @@
 package reconciling
 
-import "regexp"
+import (
+	"regexp"
+)
 
 var (
 	pullTarget = regexp.MustCompile(`^(?:(?:note|history|state|planning|untouched|current|inherited|reviews|reviewed|objectors|ci-merged|unapplied|standings|closed|alerts|check):` +

@@ -11,6 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
@@ -50,7 +51,7 @@ func TestPrefetchedReadsAreUsedUnlessAnEventCame(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			now := time.Now()
-			s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: func() time.Time { return now.Add(tt.age) }}}
+			s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: func() time.Time { return now.Add(tt.age) }}}}
 			saw := tt.saw
 			if saw.generation != 0 {
 				saw.at, saw.done, saw.stored, saw.branch = now, ended, make(chan struct{}), "main"
@@ -86,12 +87,12 @@ func knows(t *testing.T, client *repository.Client) bool {
 }
 
 type generationStore struct {
-	Store
+	hosting.Store
 	generation int64
 	order      *[]string
 }
 
-func (r generationStore) Generation(context.Context, engine.Repo, Subject) (int64, error) {
+func (r generationStore) Generation(context.Context, engine.Repo, hosting.Subject) (int64, error) {
 	*r.order = append(*r.order, "generation")
 	return r.generation, nil
 }
@@ -116,7 +117,7 @@ func TestTheGenerationIsReadFirst(t *testing.T) {
 	var order []string
 	client.Forge = &orderForge{order: &order}
 	posted := looptest.Posts{"note:3:" + project.NoteMarker("prod", "api"): posting.Post{Hash: "said"}}
-	s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now}, Store: generationStore{generation: 4, order: &order}, Poster: &posting.Poster{Posts: posted}}
+	s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now}, Store: generationStore{generation: 4, order: &order}, Poster: &posting.Poster{Posts: posted}}}
 	done := &PlannedChange{prefetched: &prefetched{}}
 	places := []place{{Env: project.Env{Name: "prod"}}, {Env: project.Env{Name: "prod"}, Member: "api"}}
 	s.prefetch(t.Context(), client, engine.Change{Number: 3, Head: "head", BaseBranch: "main"}, places, done.prefetched)

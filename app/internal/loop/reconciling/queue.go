@@ -7,15 +7,15 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/publish"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 )
-
-// inQueue is true of whatever a merge queue merges.
-const inQueue = "in the merge queue: planned again once merged and green, and applied only if approved"
 
 // MergeQueue sets the statuses that a merge queue or train waits for. They succeed at once, because
 // a queue admits only pull requests whose own statuses did, and nothing applies because of them.
@@ -26,22 +26,22 @@ func (r *Reconciler) MergeQueue(ctx context.Context, client *repository.Client, 
 	}
 	for _, c := range changes {
 		if c.State == engine.Open && c.Head == sha { // a payload must not make a waiting plan succeed
-			return r.raise(ctx, client.Repo, PullOf(c.Number))
+			return r.Raise(ctx, client.Repo, hosting.PullOf(c.Number))
 		}
 	}
-	queued := status{project.StagePlan, note.Success, inQueue}
+	queued := pullview.Status{Stage: project.StagePlan, State: note.Success, Description: publish.InQueue}
 	if r.Job != nil {
-		r.Job.logf("%s", inQueue)
-		_, at, err := r.jobPlace(ctx, client)
+		r.Job.Logf("%s", publish.InQueue)
+		_, at, err := r.JobPlace(ctx, client)
 		if err != nil {
 			return err
 		}
-		return r.setStatuses(ctx, client, sha, []place{at}, queued)
+		return r.write().SetStatuses(ctx, client, sha, []place{at}, queued)
 	}
 	// The forge does not say which branch the queue merges into.
 	b, tip, err := client.BoundNow(ctx, client.DefaultBranch)
 	if err != nil || queueOutsideChant(ctx, client, tip, sha) {
-		return unlessGone(err)
+		return hosting.UnlessGone(err)
 	}
 	places := b.Places(client.DefaultBranch, r.DefaultEnv)
 	for _, env := range b.Envs(r.DefaultEnv) {
@@ -52,9 +52,9 @@ func (r *Reconciler) MergeQueue(ctx context.Context, client *repository.Client, 
 		}
 	}
 	landed := slices.ContainsFunc(changes, func(c engine.Change) bool { return c.State == engine.Merged })
-	err = errors.Join(r.setStatuses(ctx, client, sha, places, queued), r.passQueuedApplies(ctx, client, sha, places, landed))
+	err = errors.Join(r.write().SetStatuses(ctx, client, sha, places, queued), r.passQueuedApplies(ctx, client, sha, places, landed))
 	if !landed {
-		r.showQueueCheck(ctx, client, sha)
+		r.write().ShowQueueCheck(ctx, client, sha)
 	}
 	return err
 }
@@ -62,15 +62,15 @@ func (r *Reconciler) MergeQueue(ctx context.Context, client *repository.Client, 
 // passQueuedApplies sets the apply statuses, which succeed on an open pull request too, so a team may require
 // them. A job sets none there. A commit that has landed must not get them.
 func (r *Reconciler) passQueuedApplies(ctx context.Context, client *repository.Client, sha string, places []place, landed bool) error {
-	known, err := posting.Load[standIns](ctx, r.Poster.Posts, client.Repo, standInsTarget(sha))
-	if err != nil || landed || len(known) > 0 && known.landed() {
+	known, err := posting.Load[publish.StandIns](ctx, r.Poster.Posts, client.Repo, publish.StandInsTarget(sha))
+	if err != nil || landed || len(known) > 0 && known.Landed() {
 		return err
 	}
 	first := len(known) == 0
-	wanted := standIns{}
+	wanted := publish.StandIns{}
 	for _, at := range places {
 		tip, err := client.TipOf(ctx, cmp.Or(at.Env.Branch, client.DefaultBranch))
-		if unlessGone(err) != nil {
+		if hosting.UnlessGone(err) != nil {
 			return err
 		}
 		if onBranch, _ := client.Clone.IsAncestor(ctx, sha, tip); onBranch { // it fails for a commit that is not fetched
@@ -79,8 +79,10 @@ func (r *Reconciler) passQueuedApplies(ctx context.Context, client *repository.C
 		name := at.Context(project.StageApply)
 		wanted[name] = known[name]
 	}
-	if err := r.setStandIns(ctx, client, sha, wanted, func(string) status { return status{project.StageApply, note.Success, inQueue} }); err != nil || !first {
+	if err := r.write().SetStandIns(ctx, client, sha, wanted, func(string) pullview.Status {
+		return pullview.Status{Stage: project.StageApply, State: note.Success, Description: publish.InQueue}
+	}); err != nil || !first {
 		return err
 	}
-	return r.raise(ctx, client.Repo, BranchOf(client.DefaultBranch)) // it may have landed meanwhile
+	return r.Raise(ctx, client.Repo, hosting.BranchOf(client.DefaultBranch)) // it may have landed meanwhile
 }

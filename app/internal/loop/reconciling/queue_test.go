@@ -10,6 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
@@ -33,12 +34,12 @@ func (f *queueForge) SetStatus(_ context.Context, _ engine.Repo, _ string, s for
 }
 
 type queueNext struct {
-	Queue
+	hosting.Queue
 
-	raised []Subject
+	raised []hosting.Subject
 }
 
-func (n *queueNext) Raise(_ context.Context, _ engine.Repo, s Subject) error {
+func (n *queueNext) Raise(_ context.Context, _ engine.Repo, s hosting.Subject) error {
 	n.raised = append(n.raised, s)
 	return nil
 }
@@ -57,17 +58,17 @@ func TestOnlyAQueuesOwnCommitSucceeds(t *testing.T) {
 	for name, c := range map[string]struct {
 		change engine.Change
 		posted map[string]forges.StatusState
-		raised []Subject
+		raised []hosting.Subject
 	}{
-		"the queue's own commit":             {engine.Change{Number: 3, State: engine.Open, Head: "another"}, withApplies, []Subject{BranchOf("main")}},
+		"the queue's own commit":             {engine.Change{Number: 3, State: engine.Open, Head: "another"}, withApplies, []hosting.Subject{hosting.BranchOf("main")}},
 		"a commit that was merged meanwhile": {engine.Change{Number: 3, State: engine.Merged, Head: sha}, everywhere, nil},
-		"the head of an open pull request":   {engine.Change{Number: 3, State: engine.Open, Head: sha}, map[string]forges.StatusState{}, []Subject{PullOf(3)}},
+		"the head of an open pull request":   {engine.Change{Number: 3, State: engine.Open, Head: sha}, map[string]forges.StatusState{}, []hosting.Subject{hosting.PullOf(3)}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			forge := &queueForge{change: c.change, posted: map[string]forges.StatusState{}}
 			next := &queueNext{}
-			s := &Reconciler{Cache: &Cache{}, Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Queue: next, Poster: &posting.Poster{Posts: posting.NoPosts{}}}
+			s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Queue: next, Poster: &posting.Poster{Posts: posting.NoPosts{}}}}
 			client := looptest.Cloned(t, remote)
 			client.Forge, client.DefaultBranch = forge, "main"
 			if err := s.MergeQueue(t.Context(), client, sha); err != nil {

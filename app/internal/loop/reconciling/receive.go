@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/forges"
@@ -18,7 +19,7 @@ type CommandQueue interface {
 
 // Raiser queues reconciliations.
 type Raiser interface {
-	Raise(ctx context.Context, repo engine.Repo, s Subject) error
+	Raise(ctx context.Context, repo engine.Repo, s hosting.Subject) error
 	// RaiseBranches raises the default branch and every tracked branch.
 	RaiseBranches(ctx context.Context, repo engine.Repo, defaultBranch string) error
 }
@@ -41,7 +42,7 @@ func (r *Receiver) Receive(ctx context.Context, forge forges.Forge, event engine
 	switch e := event.(type) {
 	case engine.ChangeUpdated:
 		r.Heads.Expect(e.Repo, e.Number, e.Head)
-		return "reconciles the pull request", r.Subjects.Raise(ctx, e.Repo, PullOf(e.Number))
+		return "reconciles the pull request", r.Subjects.Raise(ctx, e.Repo, hosting.PullOf(e.Number))
 	case engine.ReviewChanged:
 		return r.reviewed(ctx, e)
 	case engine.ChangeClosed:
@@ -52,7 +53,7 @@ func (r *Receiver) Receive(ctx context.Context, forge forges.Forge, event engine
 		if e.Branch == ledger.Branch {
 			return "reconciles the branches that may wait for an approval", r.branches(ctx, forge, e.Repo)
 		}
-		return "reconciles the branch", r.Subjects.Raise(ctx, e.Repo, BranchOf(e.Branch))
+		return "reconciles the branch", r.Subjects.Raise(ctx, e.Repo, hosting.BranchOf(e.Branch))
 	case engine.ChecksChanged:
 		if e.Pipeline {
 			if err := r.pipelineChanged(ctx, forge, e.Repo, e.Commit, e.Number); err != nil {
@@ -63,7 +64,7 @@ func (r *Receiver) Receive(ctx context.Context, forge forges.Forge, event engine
 	case engine.TagChanged:
 		return "reconciles the branches that may contain the tag", r.branches(ctx, forge, e.Repo)
 	case engine.QueueRequested:
-		return "sets the merge queue's statuses", r.Subjects.Raise(ctx, e.Repo, QueueOf(e.Head))
+		return "sets the merge queue's statuses", r.Subjects.Raise(ctx, e.Repo, hosting.QueueOf(e.Head))
 	case engine.RepoChanged:
 		return "the repository's name is updated", nil
 	case engine.InstallationChanged:
@@ -105,12 +106,12 @@ func (r *Receiver) raiseReviewed(ctx context.Context, repo engine.Repo, number i
 			return err
 		}
 	}
-	return r.Subjects.Raise(ctx, repo, PullOf(number))
+	return r.Subjects.Raise(ctx, repo, hosting.PullOf(number))
 }
 
 // closed also raises the base branch of a merge, as the forge names it. The payload may be outdated.
 func (r *Receiver) closed(ctx context.Context, forge forges.Forge, e engine.ChangeClosed) error {
-	if err := r.Subjects.Raise(ctx, e.Repo, PullOf(e.Number)); err != nil {
+	if err := r.Subjects.Raise(ctx, e.Repo, hosting.PullOf(e.Number)); err != nil {
 		return err
 	}
 	change, err := forge.Change(ctx, e.Repo, e.Number)
@@ -120,7 +121,7 @@ func (r *Receiver) closed(ctx context.Context, forge forges.Forge, e engine.Chan
 	if err != nil || change.State != engine.Merged {
 		return err
 	}
-	return r.Subjects.Raise(ctx, e.Repo, BranchOf(change.BaseBranch))
+	return r.Subjects.Raise(ctx, e.Repo, hosting.BranchOf(change.BaseBranch))
 }
 
 func (r *Receiver) branches(ctx context.Context, forge forges.Forge, repo engine.Repo) error {
@@ -137,7 +138,7 @@ func (r *Receiver) branches(ctx context.Context, forge forges.Forge, repo engine
 // pipelineChanged raises the open pull requests that may have a new head pipeline.
 func (r *Receiver) pipelineChanged(ctx context.Context, forge forges.Forge, repo engine.Repo, commit string, number int) error {
 	if number > 0 {
-		return r.Subjects.Raise(ctx, repo, PullOf(number))
+		return r.Subjects.Raise(ctx, repo, hosting.PullOf(number))
 	}
 	changes, err := forge.ChangesOfCommit(ctx, repo, commit)
 	if errors.Is(err, forges.ErrNotFound) {
@@ -145,7 +146,7 @@ func (r *Receiver) pipelineChanged(ctx context.Context, forge forges.Forge, repo
 	}
 	for _, change := range changes {
 		if err == nil && change.State == engine.Open && change.Head == commit {
-			err = r.Subjects.Raise(ctx, repo, PullOf(change.Number))
+			err = r.Subjects.Raise(ctx, repo, hosting.PullOf(change.Number))
 		}
 	}
 	return err

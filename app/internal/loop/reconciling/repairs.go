@@ -2,117 +2,71 @@ package reconciling
 
 import (
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/internal/stages/approving"
-	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
 	"github.com/chant-bot/chant/comments/note"
-	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
-	"github.com/chant-bot/chant/forges"
 )
 
-// repairGates returns the gates of the replacement that a command names. Every host reads them from the ledger.
-func (q *request) repairGates(ctx context.Context) ([]openGate, error) {
-	snap, err := q.client.Snapshot(ctx)
-	if err != nil {
-		return nil, err
-	}
-	repair, err := repository.OpenRepairOf(snap, q.cmd.Op)
-	member := project.MemberOfOp(q.cmd.Op)
-	i := slices.IndexFunc(q.places, func(at place) bool { return repair != nil && at.Env.Name == repair.Env && at.Member == member })
-	if i < 0 {
-		return nil, err
-	}
-	policy, err := gating.InForce(ctx, q.client, snap, gating.PolicyOf(q.base.Declaration, q.places[i].Env), member)
-	if err != nil {
-		return nil, err
-	}
-	policy.Env.ByRoot = false
-	lines, err := gateLines(ctx, q.client, member, q.cmd.Op)
-	if err != nil {
-		return nil, err
-	}
-	return pendingGates(snap, gates.Scope{Member: member}, policy, lines, func(ctx context.Context, _ report.Line) (*gate.ReviewRule, error) {
-		if !policy.ReviewRules {
-			return nil, nil
-		}
-		return recording.RepairRule(ctx, q.client, snap, member, *repair)
-	})
+// StoredRepair is a repair after its last run on a server. Only pages read it; a press asks the ledger.
+type StoredRepair struct {
+	Request record.Repair `json:"request"`
+	// Apply is nil once the repair has ended.
+	Apply *applying.Apply `json:"apply,omitempty"`
 }
 
-// repairRevocations are at the gates of the replacement that a command names, and of those on its pull request.
-func (q *request) repairRevocations(ctx context.Context) (out []approving.Revocation, _ error) {
-	var ops []string
-	if project.RepairOf(q.cmd.Op) > 0 {
-		ops = append(ops, q.cmd.Op)
-	}
-	for _, at := range q.places {
-		open, err := openRepairs(ctx, q.client, at.Member, at.Env.Name)
-		if err != nil {
-			return nil, err
-		}
-		for _, r := range open {
-			if r.PR == q.change.Number {
-				ops = append(ops, project.OpRepair(r.Number, at.Member))
-			}
-		}
-	}
-	for _, op := range ops {
-		lines, err := gateLines(ctx, q.client, project.MemberOfOp(op), op)
-		if err != nil {
-			return nil, err
-		}
-		for _, l := range lines {
-			out = append(out, q.revocation(project.MemberOfOp(op), op, l.Gate, l.Environment))
-		}
-	}
-	return out, nil
+// RepairsTarget is the post that stores the recent repairs of an environment and project.
+func RepairsTarget(env, member string) string { return "repairs:" + env + ":" + member }
+
+// RepairPath returns the path of a repair's page. The place is encoded, because its parts may contain slashes.
+func RepairPath(repoKey, member string, r record.Repair) string {
+	at := base64.RawURLEncoding.EncodeToString([]byte(repoKey + "\n" + r.Env + "\n" + member))
+	return fmt.Sprintf("/repairs/%s/%d", at, r.Number)
 }
 
-func openRepairs(ctx context.Context, client *repository.Client, member, env string) ([]record.Repair, error) {
-	snap, err := client.Snapshot(ctx)
+// ParseRepairPlace decodes the place in a RepairPath. An invalid one names no repository.
+func ParseRepairPlace(encoded string) (repoKey, env, member string) {
+	text, err := base64.RawURLEncoding.DecodeString(encoded)
+	parts := strings.Split(string(text), "\n")
+	if err != nil || len(parts) != 3 {
+		return "", "", ""
+	}
+	return parts[0], parts[1], parts[2]
+}
+
+// RepairURL returns the address of a repair's page, or "".
+func (r *Reconciler) RepairURL(repo engine.Repo, member string, repair record.Repair) string {
+	if r.Pages == "" {
+		return ""
+	}
+	return r.Pages + RepairPath(repo.Key(), member, repair)
+}
+
+// storeRepair saves a result for its page, and drops the expired ones.
+func (r *Reconciler) storeRepair(ctx context.Context, repo engine.Repo, member string, result repairing.Result) error {
+	target := RepairsTarget(result.Env, member)
+	all, err := posting.Load[[]StoredRepair](ctx, r.Poster.Posts, repo, target)
 	if err != nil {
-		return nil, err
-	}
-	return repository.OpenRepairs(snap, project.LedgerPrefix(member), env)
-}
-
-// readRepair reads the commands on a repair's pull request, which may have been closed or applied since.
-func (r *Reconciler) readRepair(ctx context.Context, client *repository.Client, repair record.Repair) error {
-	change, err := client.Forge.Change(ctx, client.Repo, repair.PR)
-	if errors.Is(err, forges.ErrNotFound) || err == nil && change.BaseBranch != r.Job.Branch {
-		return nil
-	} else if err != nil {
 		return err
 	}
-	comments, err := client.Forge.RecentComments(ctx, client.Repo, repair.PR)
-	return thread{Reconciler: r, client: client, change: change, comments: comments, onlyEnv: true, repairSince: repair.At}.read(ctx, err)
-}
-
-// dueRepair runs the new commands about open repairs, and returns one that is due, or nil.
-func (r *Reconciler) dueRepair(ctx context.Context, client *repository.Client) (*record.Repair, error) {
-	if client.Forge == nil { // its result could not be posted
-		return nil, nil
+	all = slices.DeleteFunc(all, func(s StoredRepair) bool { return s.Request.Number == result.Number || s.Request.Expired(r.Now()) })
+	stored := StoredRepair{Request: result.Repair}
+	if result.Open() {
+		stored.Apply = result.Apply
 	}
-	open, err := openRepairs(ctx, client, r.Job.Member, r.Job.Env)
-	for i := 0; i < len(open) && err == nil; i++ {
-		err = r.readRepair(ctx, client, open[i])
-	}
-	if err != nil {
-		return nil, err
-	}
-	return repairing.Due(ctx, client, r.Job.Member, r.Job.Env, r.Now())
+	return posting.Save(ctx, r.Poster.Posts, repo, target, append(all, stored))
 }
 
 // PublishRepair posts the result of a run on the repair's pull request. Each new state gets a new
@@ -122,8 +76,9 @@ func (r *Reconciler) PublishRepair(ctx context.Context, client *repository.Clien
 	shown := note.RepairResult{Repair: result.Repair, Problem: result.Problem}
 	if a := result.Apply; a != nil {
 		shown.Behind = applying.LeftOut(a)
-		in = r.runView(client.Repo, place{Env: a.Policy.Env, Member: member}, a.Policy, Run{Apply: a, Status: RunEnded}).note
-		in.Report.Message, in.Then = a.NoteMessage(), "Once approved, it applies automatically."
+		in = r.read().RunView(client.Repo, place{Env: a.Policy.Env, Member: member}, a.Policy, hosting.Run{Apply: a, Status: hosting.RunEnded}).Note
+		in.Report.Message = a.NoteMessage()
+		in.Then = "Once approved, it applies automatically."
 	}
 	marker := repository.CommentMarker + project.OpRepair(result.Number, member) + " %.8s -->"
 	limit := note.Limit(client.Repo.Instance.Kind) - len(marker) - 8
@@ -134,7 +89,7 @@ func (r *Reconciler) PublishRepair(ctx context.Context, client *repository.Clien
 		storeErr = r.storeRepair(ctx, client.Repo, member, result)
 	}
 	if storeErr == nil { // otherwise the comment still has the line
-		in.ReviewURL = r.ifSignIn(client.Repo, r.RepairURL(client.Repo, member, result.Repair))
+		in.ReviewURL = r.IfSignIn(client.Repo, r.RepairURL(client.Repo, member, result.Repair))
 	}
-	return errors.Join(storeErr, r.postNewest(ctx, client, result.PR, fmt.Sprintf(marker, state), note.Repair(in, shown, limit)))
+	return errors.Join(storeErr, r.write().PostNewest(ctx, client, result.PR, fmt.Sprintf(marker, state), note.Repair(in, shown, limit)))
 }

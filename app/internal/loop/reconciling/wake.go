@@ -2,32 +2,221 @@ package reconciling
 
 import (
 	"context"
-	"crypto/rand"
+	"errors"
+	"maps"
+	"path"
+	"slices"
+	"strings"
 
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
 )
 
-// NewsTarget is the post that changes whenever a fact about a branch is stored in the database.
-func NewsTarget(branch string) string { return "news:" + branch }
-
-// Wake has a branch reconciled after a fact about it was stored. The branch finds the merges that it concerns.
-func (r *Reconciler) Wake(ctx context.Context, repo engine.Repo, branch string) error {
-	if err := r.Poster.Posts.SavePost(ctx, repo, NewsTarget(branch), posting.Post{Hash: rand.Text()}); err != nil {
-		return err
-	}
-	return r.raise(ctx, repo, BranchOf(branch))
+// PullRaiser is a Queue that can reconcile the merged pull requests that wait for an apply.
+type PullRaiser interface {
+	// RaisePulls reconciles the unfinished pull requests for which wanted is true.
+	RaisePulls(ctx context.Context, repo engine.Repo, wanted func(number int) (bool, error)) error
 }
 
-// fingerprint changes with the facts that a branch's standings are derived from. Read it before those. It leaves out
-// a branch or a ledger that cannot be read, because the standings report that.
-func (r *Reconciler) fingerprint(ctx context.Context, client *repository.Client, branch string) (string, error) {
-	news, _, err := r.Poster.Posts.Post(ctx, client.Repo, NewsTarget(branch))
-	tip, _ := client.TipOf(ctx, branch)
-	ledgerTip := ""
-	if snap, unusable := client.Snapshot(ctx); unusable == nil {
-		ledgerTip = snap.Tip()
+// seen is what a branch had when it last looked for the pull requests to reconcile.
+type seen struct {
+	Facts  string `json:"facts"`
+	Tip    string `json:"tip"`
+	Ledger string `json:"ledger"`
+	// Bases has the last completely applied commit of each place.
+	Bases map[string]string `json:"bases"`
+}
+
+func seenTarget(branch string) string { return "seen:" + branch }
+
+// waker reconciles the pull requests whose facts have changed since they were last derived.
+type waker struct {
+	*Reconciler
+
+	client    *repository.Client
+	branch    string
+	last, now seen
+}
+
+// wakePulls does nothing for a branch that has never deployed.
+func (r *Reconciler) wakePulls(ctx context.Context, client *repository.Client, branch, tip string, places []place) error {
+	last, err := posting.Load[seen](ctx, r.Poster.Posts, client.Repo, seenTarget(branch))
+	if err != nil || len(places) == 0 && last.Facts == "" {
+		return err
 	}
-	return posting.Hash(news.Hash, tip, ledgerTip), err
+	w := &waker{Reconciler: r, client: client, branch: branch, last: last, now: seen{Tip: tip, Ledger: last.Ledger, Bases: map[string]string{}}}
+	maps.Copy(w.now.Bases, last.Bases)
+	w.now.Facts, err = r.read().Fingerprint(ctx, client, branch)
+	if err == nil {
+		err = w.wakeWaiting(ctx)
+	}
+	if err != nil || w.now.Facts == last.Facts {
+		return err
+	}
+	if snap, unusable := client.Snapshot(ctx); unusable == nil {
+		for _, at := range places {
+			err = errors.Join(err, w.wakeUnapplied(ctx, snap, at))
+		}
+		err = errors.Join(err, w.wakeDecided(ctx, snap))
+	}
+	if err != nil {
+		return err
+	}
+	return posting.Save(ctx, r.Poster.Posts, client.Repo, seenTarget(branch), w.now)
+}
+
+// wakeWaiting also wakes the merges of other branches after a new tip, which may rename or declare theirs.
+func (w *waker) wakeWaiting(ctx context.Context) error {
+	return w.raiseWaiting(ctx, w.client.Repo, func(s pullview.Standings) bool {
+		if s.Branch == w.branch {
+			return s.Facts != w.now.Facts
+		}
+		return w.now.Tip != w.last.Tip
+	})
+}
+
+// WakeMerges reconciles the waiting merges of a branch whose own reconciliation does not run.
+func (r *Reconciler) WakeMerges(ctx context.Context, repo engine.Repo, branch string) error {
+	return r.raiseWaiting(ctx, repo, func(s pullview.Standings) bool { return s.Branch == branch })
+}
+
+func (r *Reconciler) raiseWaiting(ctx context.Context, repo engine.Repo, outdated func(pullview.Standings) bool) error {
+	queue, can := r.Queue.(PullRaiser)
+	if !can {
+		return nil
+	}
+	return queue.RaisePulls(ctx, repo, func(number int) (bool, error) {
+		s, err := posting.Load[pullview.Standings](ctx, r.Poster.Posts, repo, pullview.StandingsTarget(number))
+		return s.Waits() && outdated(s), err
+	})
+}
+
+// wakeUnapplied wakes the merges that have applied since the last look, and those that are to apply. Their pull
+// requests may be unknown, or may have been finished while the environment did not apply on merge.
+func (w *waker) wakeUnapplied(ctx context.Context, snap *ledger.Snapshot, at place) error {
+	env, err := repository.ReadEnv(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+	if err != nil {
+		return nil //nolint:nilerr // an apply reports an invalid record
+	}
+	key := project.LeaseKey(at.Env.Name, at.Member)
+	older, looked := w.last.Bases[key]
+	w.now.Bases[key] = env.Base()
+	switch {
+	case !looked:
+		older = env.Base()
+	case older == "" && env.Applied != nil:
+		older = env.Applied.Base
+	}
+	newer := w.now.Tip
+	if !at.Env.ApplyOnMerge {
+		newer = env.Base()
+	}
+	merges, err := gather.MergesBetween(ctx, w.client, snap, at, newer, older)
+	for _, m := range merges {
+		if m.PR != nil && err == nil && (m.Status != string(report.Nothing) || len(env.States.Missed[m.Commit]) > 0) {
+			err = w.wakeUnlessEnded(ctx, *m.PR, at)
+		}
+	}
+	return err
+}
+
+func (w *waker) wakeUnlessEnded(ctx context.Context, number int, at place) error {
+	s, err := posting.Load[pullview.Standings](ctx, w.Poster.Posts, w.client.Repo, pullview.StandingsTarget(number))
+	ended := slices.ContainsFunc(s.Entries, func(e standing.Entry) bool {
+		return e.Place == hosting.PlaceOf(at) && (e.State.Final() || e.State == standing.Ended)
+	})
+	if _, raised := w.Queue.(PullRaiser); err != nil || ended || s.Facts == w.now.Facts || raised && s.Waits() {
+		return err
+	}
+	return w.Raise(ctx, w.client.Repo, hosting.PullOf(number))
+}
+
+// wakeDecided wakes the pull requests that were approved or revoked on the command line, because no webhook names
+// them. After the revocation of a merge it wakes the open ones, whose approvals may rely on it.
+func (w *waker) wakeDecided(ctx context.Context, snap *ledger.Snapshot) error {
+	files, err := w.changedOnLedger(ctx, snap.Tip())
+	w.now.Ledger = snap.Tip()
+	revoked := false
+	for _, file := range files {
+		prefix, isGate := strings.CutSuffix(path.Dir(file), "_gates")
+		op := strings.TrimSuffix(path.Base(file), ".jsonl")
+		number, _, ofPull := project.PullOf(op)
+		if !isGate || !ofPull {
+			continue
+		}
+		lines, linesErr := gating.GateLines(snap, prefix, op)
+		states, statesErr := pullview.PullStates(ctx, w.Poster.Posts, w.client.Repo, number)
+		err = errors.Join(err, linesErr, statesErr)
+		revoked = revoked || len(lines) > 0 && lines[len(lines)-1].RevokedBy != "" && len(states) > 0 && states[0].Closed
+		if slices.ContainsFunc(lines, func(l gate.Record) bool { return l.Origin != "forge" }) {
+			err = errors.Join(err, w.Raise(ctx, w.client.Repo, hosting.PullOf(number)))
+		}
+	}
+	if err != nil || !revoked {
+		return err
+	}
+	return w.raisePullsInto(ctx, w.client, w.branch)
+}
+
+func (w *waker) changedOnLedger(ctx context.Context, tip string) (files []string, err error) {
+	if tip == w.last.Ledger || tip == "" {
+		return nil, nil
+	}
+	if w.last.Ledger != "" {
+		files, err = w.client.Clone.ChangedFiles(ctx, w.last.Ledger, tip)
+	}
+	if w.last.Ledger == "" || errors.Is(err, git.ErrUnknownRevision) { // the sweep finds anything older
+		return w.client.Clone.LastChanged(ctx, tip)
+	}
+	return files, err
+}
+
+// raiseOpenPulls reconciles the pull requests into a branch once for each new tip, apply and change of the holds.
+func (r *Reconciler) raiseOpenPulls(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, branch, tip string, places []place) error {
+	target := "open-pulls:" + branch
+	var state strings.Builder
+	state.WriteString(tip)
+	for _, at := range places {
+		applied, appliedErr := recording.LastApplied(snap, at.Member, at.Env.Name)
+		held, err := gather.HoldsKey(snap, at.Member, at.Env.Name)
+		if err := errors.Join(appliedErr, err); err != nil {
+			return err
+		}
+		if applied != nil {
+			state.WriteString(" " + applied.Commit)
+		}
+		state.WriteString(held)
+	}
+	if last, _, err := r.Poster.Posts.Post(ctx, client.Repo, target); err != nil || last.Hash == state.String() {
+		return err
+	}
+	if err := r.raisePullsInto(ctx, client, branch); err != nil {
+		return err
+	}
+	return r.Poster.Posts.SavePost(ctx, client.Repo, target, posting.Post{Hash: state.String()})
+}
+
+// raisePullsInto reconciles the known pull requests that are open against a branch.
+func (r *Reconciler) raisePullsInto(ctx context.Context, client *repository.Client, branch string) error {
+	open, err := client.Forge.OpenChanges(ctx, client.Repo)
+	for i := 0; i < len(open) && err == nil; i++ {
+		var known int64
+		known, err = r.Store.Generation(ctx, client.Repo, hosting.PullOf(open[i].Number))
+		if known > 0 && open[i].BaseBranch == branch {
+			err = r.Raise(ctx, client.Repo, hosting.PullOf(open[i].Number))
+		}
+	}
+	return err
 }

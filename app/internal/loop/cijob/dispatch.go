@@ -1,0 +1,252 @@
+package cijob
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/stages/repairing"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
+)
+
+// startTimeout is how long a run that was requested may take to appear.
+const startTimeout = 10 * time.Minute
+
+func approvalsIn(lines []gate.Record) int {
+	return len(slices.DeleteFunc(slices.Clone(lines), func(l gate.Record) bool { return !l.IsResolution() }))
+}
+
+// dispatcher starts and follows the apply jobs of one environment and project. Only the
+// reconciliation of its branch uses it, so nothing else writes the stored run.
+type dispatcher struct {
+	Runner
+
+	client *repository.Client
+	at     place
+	jobs   forges.ApplyJobs
+	job    forges.ApplyJob
+	run    gather.Dispatched
+}
+
+// DispatchApplies advances the applies of a branch that run in CI.
+func (r Runner) DispatchApplies(ctx context.Context, client *repository.Client, tip string, places []place) error {
+	var failed []error
+	for _, at := range places {
+		jobs, ok := client.Forge.(forges.ApplyJobs)
+		if !ok {
+			return fmt.Errorf("execution: ci: %w", forges.ErrNotSupported)
+		}
+		a := &dispatcher{Runner: r, client: client, at: at, jobs: jobs}
+		a.job = forges.ApplyJob{Name: gather.PipelineName(at), Branch: at.Env.Branch, Shared: len(places) > 1}
+		failed = append(failed, a.advance(ctx, tip))
+	}
+	return errors.Join(failed...)
+}
+
+func (a *dispatcher) advance(ctx context.Context, tip string) (err error) {
+	a.run, err = posting.Load[gather.Dispatched](ctx, a.Poster.Posts, a.client.Repo, gather.DispatchTarget(a.at))
+	if err != nil {
+		return err
+	}
+	a.job.File, _, err = gather.WorkflowFile(ctx, a.client, tip, a.job.Name)
+	if err != nil {
+		return err
+	}
+	if a.run.Number > 0 && !a.run.Ended {
+		if err := a.follow(ctx); err != nil || !a.run.Ended {
+			return err
+		}
+	}
+	if held, _, err := a.read().UnreadHold(ctx, a.client, a.job.Branch, a.at.Env.Name, a.at.Member); err != nil || len(held) > 0 {
+		return err
+	}
+	started := a.run.Number
+	if err := a.startIfDue(ctx); err != nil || a.run.Number > started {
+		return err
+	}
+	return a.startRepair(ctx)
+}
+
+// startRepair starts one job for each state of a repair. It is not followed, because it posts its own
+// result and changes no commit's status.
+func (a *dispatcher) startRepair(ctx context.Context) error {
+	due, err := repairing.Due(ctx, a.client, a.at.Member, a.at.Env.Name, a.Now())
+	if due == nil {
+		return err
+	}
+	target := "repair-" + gather.DispatchTarget(a.at)
+	if seen, err := posting.Load[string](ctx, a.Poster.Posts, a.client.Repo, target); err != nil || seen == due.Seen {
+		return err
+	}
+	t, err := a.GreenTarget(ctx, a.client, a.at)
+	a.run.Cause.Commit = t.Commit
+	if err != nil || t.Commit == "" { // GitLab runs it on a green tag
+		return err
+	}
+	last, err := a.last(ctx)
+	if err == nil && !last.Running {
+		err = a.jobs.StartApply(ctx, a.client.Repo, a.job)
+	}
+	if err != nil || last.Running {
+		return err
+	}
+	return posting.Save(ctx, a.Poster.Posts, a.client.Repo, target, due.Seen)
+}
+
+func (a *dispatcher) startIfDue(ctx context.Context) error {
+	t, found, err := a.UnappliedTarget(ctx, a.client, a.at)
+	if err != nil || !found {
+		return err
+	}
+	snap, err := a.client.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	mark, apply, markErr := applying.OnLedger(snap, t, a.Now())
+	lines, linesErr := gather.GreenLines(ctx, a.client, a.at, t.Commit)
+	request, err := posting.Load[string](ctx, a.Poster.Posts, a.client.Repo, gather.RequestTarget(a.at))
+	now := gather.Cause{Commit: t.Commit, Approvals: approvalsIn(lines), Request: request, News: mark.News}
+	marked := apply.Requested
+	apply.Started = now == a.run.Cause
+	apply.Requested = request != a.run.Cause.Request
+	if err := errors.Join(markErr, linesErr, err); err != nil || !apply.Due() {
+		return err
+	}
+	if apply.Requested && !marked { // without the mark, the job would retry every root
+		if err := applying.MarkRequested(ctx, a.client, t); err != nil {
+			return err
+		}
+	}
+	return a.start(ctx, now)
+}
+
+// start stores the run before it requests it, so a lost response never starts a second one.
+func (a *dispatcher) start(ctx context.Context, why gather.Cause) error {
+	before := a.run
+	a.run = gather.Dispatched{Branch: a.job.Branch, Cause: why, Number: before.Number + 1, Started: a.Now()}
+	last, err := a.last(ctx)
+	if err != nil || last.Running {
+		return a.unlessRefused(ctx, err)
+	}
+	a.run.After = last.ID
+	if err := a.save(ctx, note.Pending, fmt.Sprintf("applying %s in CI, run %d", project.Short(why.Commit), a.run.Number)); err != nil {
+		return err
+	}
+	err = a.jobs.StartApply(ctx, a.client.Repo, a.job)
+	if _, limited := errors.AsType[*forges.RateLimited](err); limited {
+		return errors.Join(err, posting.Save(ctx, a.Poster.Posts, a.client.Repo, gather.DispatchTarget(a.at), before))
+	}
+	return a.unlessRefused(ctx, err)
+}
+
+func (a *dispatcher) last(ctx context.Context) (forges.JobRun, error) {
+	a.job.Commit = a.run.Cause.Commit
+	if a.job.File == "" && a.client.Repo.Instance.Kind != engine.GitLab {
+		return forges.JobRun{}, gather.ErrNoWorkflow
+	}
+	return a.jobs.LastApply(ctx, a.client.Repo, a.job)
+}
+
+// follow ends the stored run once its commit is applied or its job is over.
+func (a *dispatcher) follow(ctx context.Context) error {
+	last, lastErr := a.last(ctx)
+	repository.SetSnapshot(a.client, nil) // the job may have written since
+	snap, err := a.client.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	applied, err := recording.LastApplied(snap, a.at.Member, a.at.Env.Name)
+	appeared := last.ID > a.run.After
+	if appeared {
+		a.run.URL = last.URL
+	}
+	switch {
+	case err != nil:
+		return err
+	case applied != nil && applied.Commit == a.job.Commit:
+		return a.end(ctx, note.Success, "applied with "+project.Short(applied.Commit))
+	case lastErr != nil:
+		return a.unlessRefused(ctx, lastErr)
+	case appeared && !last.Running:
+		return a.takeResult(ctx)
+	case !appeared && a.Now().Sub(a.run.Started) > startTimeout:
+		return a.end(ctx, note.Failure, note.WithHint("the apply job did not start", hosting.RetryHint))
+	}
+	return nil
+}
+
+// takeResult stores the status of a job that failed or waits for an approval. It is only displayed.
+func (a *dispatcher) takeResult(ctx context.Context) error {
+	left, err := a.client.Forge.Status(ctx, a.client.Repo, a.job.Commit, note.Context(a.at.Context(project.StageApply)))
+	if err != nil && !posting.IsRejection(err) {
+		return err
+	}
+	lines, err := gather.GreenLines(ctx, a.client, a.at, a.job.Commit)
+	if err != nil {
+		return err
+	}
+	// The job of a wave also leaves a pending status if the next wave's job dies.
+	waits := a.at.Env.WaveGate == "" || len(gate.Waiting(lines, a.Now())) > 0 || approvalsIn(lines) > a.run.Cause.Approvals
+	if left.State == forges.StatusFailure || left.State == forges.StatusPending && left.Description != a.run.Description && waits {
+		return a.end(ctx, string(left.State), note.Description(left.Description))
+	}
+	hint := "see its log"
+	if a.client.Repo.Instance.Kind == engine.GitLab {
+		hint += ", and check that it uses the server's account"
+	}
+	return a.end(ctx, note.Failure, note.WithHint("the apply job ended without a result: "+hint, hosting.RetryHint))
+}
+
+// unlessRefused ends the run if a retry cannot fix the error, and returns any other.
+func (a *dispatcher) unlessRefused(ctx context.Context, err error) error {
+	if !posting.IsRejection(err) {
+		return err
+	}
+	if a.Poster.Warn != nil {
+		a.Poster.Warn(ctx, "running "+a.job.Name, err)
+	}
+	problem := "CI does not know " + a.job.Name + ": enable Actions, and add it to the default branch"
+	if a.client.Repo.Instance.Kind == engine.Forgejo {
+		problem = "CI does not know " + a.job.Name + ": enable Actions (Forgejo 12, Gitea 1.25 or later)"
+	}
+	if forbidden, ok := errors.AsType[*forges.Forbidden](err); ok {
+		problem = "cannot run the apply job: " + cmp.Or(forbidden.Advice, "grant chant "+forbidden.Permission)
+	} else if rejected, ok := errors.AsType[*forges.Rejected](err); ok {
+		problem = "regenerate the pipeline, or fix: " + rejected.Message
+	} else if errors.Is(err, gather.ErrNoWorkflow) {
+		problem = gather.NoWorkflow(a.at)
+	}
+	return a.end(ctx, note.Failure, note.WithHint(problem, hosting.RetryHint))
+}
+
+func (a *dispatcher) end(ctx context.Context, state, description string) error {
+	a.run.Ended = true
+	return a.save(ctx, state, description)
+}
+
+// save stores the run's status, and shows it on the commit and its pull requests.
+func (a *dispatcher) save(ctx context.Context, state, description string) error {
+	a.run.State = state
+	a.run.Description = description
+	if err := a.write().SetStatus(ctx, a.client, a.job.Commit, a.at, pullview.Status{Stage: project.StageApply, State: state, Description: description}, a.run.URL); err != nil {
+		return err
+	}
+	if err := posting.Save(ctx, a.Poster.Posts, a.client.Repo, gather.DispatchTarget(a.at), a.run); err != nil {
+		return err
+	}
+	return a.Wake(ctx, a.client.Repo, a.job.Branch)
+}

@@ -1,0 +1,187 @@
+package cijob
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/publish"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
+)
+
+// WatchHolds returns a function that updates the open pull requests' notes if the job has since changed the holds.
+func (r Runner) WatchHolds(ctx context.Context, client *repository.Client) (restate func() error) {
+	read := func() (string, error) {
+		snap, err := client.Snapshot(ctx)
+		if err != nil {
+			return "", err
+		}
+		return gather.HoldsKey(snap, r.Job.Member, r.Job.Env)
+	}
+	before, beforeErr := read()
+	return func() error {
+		if now, err := read(); err != nil || beforeErr != nil || now == before {
+			return err
+		}
+		return r.restateOpen(ctx, client)
+	}
+}
+
+// restateOpen updates the notes of all open pull requests after a CI job may have changed the holds, because no
+// event starts their jobs. A poller notices the change itself.
+func (r Runner) restateOpen(ctx context.Context, client *repository.Client) error {
+	if r.Job.Polled {
+		return nil
+	}
+	repository.SetSnapshot(client, nil)     // it predates the apply's writes
+	snap, err := client.Ledger.Fetched(ctx) // which has them
+	if err != nil {
+		return err
+	}
+	if held, err := gather.HeldAt(snap, place{Env: project.Env{Name: r.Job.Env}, Member: r.Job.Member}); err != nil || !gather.EverHeld(held) {
+		return err
+	}
+	b, at, err := r.JobPlace(ctx, client)
+	if err != nil {
+		return err
+	}
+	open, err := client.Forge.OpenChanges(ctx, client.Repo)
+	for _, change := range slices.DeleteFunc(open, func(c engine.Change) bool { return c.BaseBranch != r.Job.Branch }) {
+		err = errors.Join(err, r.restate(ctx, client, change, b, at))
+	}
+	return err
+}
+
+// readApproval adds the authors and the approval to the note of a plan whose document is not at hand.
+// known is false if only a comparison of plans can decide, which the plan job has made.
+func (r Runner) readApproval(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, in *note.Input) (known bool, err error) {
+	tip, err := client.TipOf(ctx, change.BaseBranch)
+	if err == nil && policy.ReviewRules {
+		err = client.FetchHead(ctx, change.Number, change.Head)
+	}
+	if err != nil {
+		return false, err
+	}
+	who, whoErr := r.read().AddAuthors(ctx, client, change, policy, tip, &in.Ask)
+	snap, err := client.Snapshot(ctx)
+	if err := errors.Join(whoErr, err); err != nil {
+		return false, err
+	}
+	plan := &in.Report
+	facts := gate.Facts{Owners: gate.Owners{Needs: plan.Approval.Needs, Asked: gate.Record{Sources: plan.Sources, Head: plan.Head, Base: in.BaseTip}}}
+	v, err := gating.Decide(ctx, snap, project.LedgerPrefix(plan.Member), gating.Query(r.Stage, policy, plan.Op, plan.Digest), who, facts)
+	plan.Approval = report.ApprovalOf(v)
+	if policy.Env.MergeApproves {
+		plan.Approval = plan.Approval.OrByMerge()
+	}
+	if err != nil || v.Basis == nil || policy.Env.MergeApproves && !v.Open {
+		return err == nil, err
+	}
+	hasQuorum := v.Open || v.Code == gate.CodeNoOwner || v.Code == gate.CodeDenied
+	if plan.Sources != "" && v.Basis.Sources != "" {
+		return hasQuorum && v.Basis.Sources == plan.Sources, nil
+	}
+	return hasQuorum && v.Basis.Head == change.Head, nil
+}
+
+// restate updates the approval in a job's note and status, and what blocks its roots.
+func (r Runner) restate(ctx context.Context, client *repository.Client, change engine.Change, b repository.Bound, at place) error {
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	lines, linesErr := gather.GateLines(ctx, client, at.Member, project.OpPull(change.Number, at.Member))
+	held, err := gather.HeldAt(snap, at)
+	if err := errors.Join(linesErr, err); err != nil || len(lines) == 0 && !gather.EverHeld(held) {
+		return err
+	}
+	comments, err := client.Forge.RecentComments(ctx, client.Repo, change.Number)
+	if err != nil {
+		return err
+	}
+	posted, err := recording.NoteAmong(ctx, client, comments, at.Env.Name, at.Member)
+	all := note.ParseShown(posted.Body)
+	if err != nil || len(all) == 0 || all[len(all)-1].Head != change.Head {
+		return err // a plan job is about to replace the note
+	}
+	shown := all[len(all)-1]
+	policy, err := gather.InForce(ctx, client, gating.PolicyOf(b.Declaration, at.Env), at.Member)
+	if err != nil {
+		return err
+	}
+	in := r.read().PlanNote(client.Repo, change, policy, hosting.Plan{BaseTip: shown.Base, Report: report.Report{
+		Stage: report.Plan, Status: report.Planned, Env: at.Env.Name, Member: at.Member,
+		Op: project.OpPull(change.Number, at.Member), Gate: at.Env.Gate, Digest: shown.Digest, Head: shown.Head,
+	}})
+	in.Report.Sources = shown.Sources
+	in.Held = held
+	in.Story = note.ParseStory(posted.Body)
+	body := posted.Body
+	in.Report.Approval.Needs = note.ParseNeeds(body)
+	if len(lines) > 0 && in.Report.Approval.Needs != nil {
+		body, err = r.restateApproval(ctx, client, change, policy, at, in, body)
+		if err != nil {
+			return err
+		}
+	}
+	body = note.RestateHeld(body, in)
+	if body != posted.Body {
+		err = publish.ReplaceNote(ctx, client, change.Number, posted, body)
+	}
+	return err
+}
+
+// restateApproval returns a note with the current approval. It sets the status first, because an
+// unchanged note is what makes the next read try again.
+func (r Runner) restateApproval(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, at place, in note.Input, posted string) (string, error) {
+	known, err := r.readApproval(ctx, client, change, policy, &in)
+	if known && err == nil {
+		err = (&gather.Objections{Reader: r.read(), Client: client, Number: change.Number}).AddTo(ctx, &in)
+	}
+	body := note.Restate(posted, in)
+	if !known || err != nil || body == posted {
+		return posted, err
+	}
+	name := note.Context(at.Context(project.StagePlan))
+	s, err := client.Forge.Status(ctx, client.Repo, change.Head, name)
+	if err != nil && !errors.Is(err, forges.ErrNotFound) {
+		return "", err
+	}
+	s.Context = name
+	s.State = forges.StatusSuccess
+	s.Description = "planned: plan " + in.Report.Digest.Short() + " is approved"
+	if in.Report.Approval.Status != report.Approved {
+		s.Description = "waits for approval of plan " + in.Report.Digest.Short()
+		if at.Env.BlockMerge {
+			s.State = forges.StatusPending
+		}
+	}
+	state, description := note.WithObstacles(in, string(s.State), s.Description)
+	s.State = forges.StatusState(state)
+	s.Description = description
+	return body, errors.Join(publish.ReplaceStatus(ctx, client, change.Head, s), r.write().CombineAfter(ctx, client, change, at))
+}
+
+// UpdateJobNote is restate for a server.
+func (r Runner) UpdateJobNote(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View) error {
+	b, _, err := r.PlacesOf(ctx, client, change.BaseBranch)
+	if err == nil {
+		err = r.restate(ctx, client, change, b, v.At)
+	}
+	if !posting.IsRejection(err) {
+		return err
+	}
+	return r.write().WarnOfJobNote(ctx, client, change.Number, err)
+}

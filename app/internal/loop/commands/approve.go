@@ -1,0 +1,256 @@
+package commands
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/approving"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/comments/command"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/reconcile"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
+)
+
+// approve records an approval of exactly the plan that the command names, or says why not.
+func (q *request) approve(ctx context.Context) (answer, error) {
+	gates, err := q.gates(ctx)
+	if err != nil {
+		return answer{}, err
+	}
+	if err := q.renewLine(ctx, gates); err != nil {
+		return answer{}, err
+	}
+	return q.approveAmong(ctx, gates, "")
+}
+
+// renewLine lets a line that an earlier release printed name the plan as it waits now.
+func (q *request) renewLine(ctx context.Context, gates []openGate) error {
+	isNamed := func(g openGate) bool {
+		return digest.Same(g.line.Digest, q.cmd.Digest) && cmp.Or(q.cmd.Sources, g.line.Sources) == g.line.Sources
+	}
+	if len(gates) == 0 || q.aboutPull() || slices.ContainsFunc(gates, isNamed) {
+		return nil
+	}
+	snap, err := q.client.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	named := report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate, Digest: q.cmd.Digest, Sources: q.cmd.Sources}
+	line, err := gating.Renewed(snap, project.LedgerPrefix(project.MemberOfOp(q.cmd.Op)), named)
+	q.cmd.Digest = line.Digest
+	q.cmd.Sources = line.Sources
+	return err
+}
+
+// approveAmong writes ledgerNote with the approval.
+func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote string) (answer, error) {
+	facts := make([]reconcile.Gate, len(gates))
+	for i, g := range gates {
+		facts[i] = reconcile.Gate{Line: g.line, Since: g.since, Unenforced: len(g.policy.Refuse) > 0, Signed: g.policy.Rule(g.line.Op, g.line.Gate).Signed(), ByRoot: g.policy.Env.ByRoot}
+	}
+	named := report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate, Digest: q.cmd.Digest, Sources: q.cmd.Sources}
+	i, why := q.pull().Pick(facts, reconcile.Approval{Line: named, Written: repository.CommentTime(q.comment)})
+	if why == reconcile.NothingWaits && len(q.duplicates) > 0 {
+		return refusal(note.SeveralNotes, note.Refused{Names: q.duplicates}), nil
+	} else if i < 0 {
+		return refusal(note.Kind(why), note.Refused{}), nil
+	}
+	g := gates[i]
+	if (why == "" || why == reconcile.Unenforced || why == reconcile.NeedsSignature) && !q.Job.Owns(g.policy.Env.Name, g.line.Member) {
+		return answer{elsewhere: true}, nil
+	}
+	offer := note.Refused{
+		Op: g.line.Op, Gate: g.line.Gate, Given: q.cmd.Digest, Now: g.line.Digest, Sources: g.line.Sources, RunURL: g.pageURL,
+		Names: g.policy.Refuse, Forge: q.client.Repo.Instance,
+	}
+	needs, err := q.findings(ctx, g)
+	g.needs = needs
+	if err != nil {
+		return answer{}, err
+	}
+	if why == reconcile.NeedsSignature && repository.IsRuleChange(q.cmd.Finding, needs) {
+		why = "" // the merge's record checks the comment on the forge
+	}
+	kind := note.Kind(why)
+	switch why {
+	case "":
+		kind, err = q.record(ctx, g, ledgerNote, &offer)
+	case reconcile.UnknownPlan:
+		kind, err = q.unknownOrEarlier(ctx, gates)
+	default:
+	}
+	if err == nil && kind != "" {
+		offer.Plan = new(note.Asked)
+		*offer.Plan, err = q.planAt(ctx, g)
+	}
+	if err != nil || kind != "" {
+		return refusal(kind, offer), err
+	}
+	a := answer{reply: acceptedReply(q.comment.Ref.Kind, g), env: g.policy.Env.Name, rule: "approval of the digest shown", digest: q.cmd.Digest}
+	if _, _, ofPull := project.PullOf(g.line.Op); ofPull && g.document != nil {
+		snap, err := q.client.Ledger.Offline(ctx)
+		if err != nil {
+			return answer{}, err
+		}
+		if gating.Refused(snap, project.LedgerPrefix(g.line.Member), g.document, g.line.Sources) {
+			a.reply = note.PushRefused(g.line.Op, g.line.Gate)
+		}
+	}
+	if q.cmd.Finding != "" {
+		a.reply = "Waived " + note.Inline(q.cmd.Finding) + " for this plan. A waiver is not an approval.\n"
+		a.rule = "waiver of " + q.cmd.Finding
+	}
+	if shown := g.shown.Origin; q.Job != nil && shown != nil && shown.Head != q.change.Head {
+		a.reply += "Counted for " + note.Inline(project.Short(shown.Head)) + ", which is no longer the head. The plan of the new head shows whether this approval covers it.\n"
+	}
+	return a, q.raiseAffected(ctx)
+}
+
+// findings returns the needs of a gate's plan, which a waiver looks up if the note does not have them.
+func (q *request) findings(ctx context.Context, g openGate) ([]gate.Need, error) {
+	if q.cmd.Finding == "" || g.needs != nil {
+		return g.needs, nil
+	}
+	snap, err := q.client.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return gating.Objections(snap, project.LedgerPrefix(g.line.Member), g.line.Sources, g.shown), nil
+}
+
+// record checks the approver and writes the approval. It adds the details of a refusal to offer.
+func (q *request) record(ctx context.Context, g openGate, ledgerNote string, offer *note.Refused) (note.Kind, error) {
+	rule, err := g.rule(ctx)
+	if err != nil {
+		return "", err
+	}
+	act := gate.Approval{Act: q.act(g.line.Op, g.line.Gate, g.policy.Env.Name), Digest: g.line.Digest, Sources: q.cmd.Sources, Waives: q.cmd.Finding}
+	act.Note = cmp.Or(ledgerNote, redact.Text(q.cmd.Reason))
+	act.Fingerprints = gate.Fingerprints(g.needs)
+	if reason, err := repository.CheckAct(ctx, q.client.Approvers(g.policy.Env, rule), g.line.Member, act, g.needs); err != nil || reason.Code != "" {
+		offer.Names = reason.Names
+		if reason.Code == gate.CodeDenied {
+			offer.Detail = reason.Message
+		} else if reason.Code == gate.CodeNoReview {
+			offer.Names = slices.DeleteFunc(slices.Clone(rule.Reviewers), rule.Wrote)
+		}
+		return replyTo(reason), err
+	}
+	err = approving.FromForge(ctx, q.Stage, q.client, approving.ForgeApproval{
+		Approval: act, Member: g.line.Member, Document: g.document, Shown: g.shown, ShownSources: g.line.Sources, Scope: g.scope,
+	})
+	revoked, isRevoked := errors.AsType[*approving.RevokedError](err)
+	_, several := errors.AsType[*failure.Refusal](err)
+	switch {
+	case errors.Is(err, approving.ErrNoReason):
+		offer.Detail = approving.ErrNoReason.Error()
+		return note.NotDone, nil
+	case isRevoked && revoked.ActedAt == "":
+		offer.Since, _ = revoked.RevokedBefore()
+		return note.RevokedByHand, nil
+	case isRevoked:
+		return note.Revoked, nil
+	case errors.Is(err, gate.ErrSkew):
+		return note.ClockAhead, nil
+	case several:
+		return note.NeedsReport, nil
+	}
+	return "", err
+}
+
+func (q *request) act(op, gateName, env string) gate.Act {
+	return gate.Act{Op: op, Gate: gateName, Env: env, By: q.principal(), URL: q.comment.URL, Origin: "forge", At: repository.CommentTime(q.comment)}
+}
+
+// acceptedReply is empty unless the comment cannot have a reaction, no note shows its gate, or the
+// approval covers less than it seems to.
+func acceptedReply(kind engine.CommentKind, g openGate) string {
+	if what := gating.Withheld(g.document); what != "" {
+		return note.Withheld(g.line.Op, g.line.Gate, what)
+	}
+	holes, members := planning.HolesOf(g.document)
+	if kind != engine.Review && project.DriftOf(g.line.Gate) == 0 && (len(holes) == 0 || len(holes) < members) {
+		return ""
+	}
+	return note.Approved(g.line.Op, g.line.Gate, g.line.Digest, holes, members)
+}
+
+// replyTo returns the reply to a rejected approver.
+func replyTo(reason gate.Reason) note.Kind {
+	return cmp.Or(map[gate.Code]note.Kind{
+		gate.CodeNotListed:     note.NotAnApprover,
+		gate.CodeAuthor:        note.WroteChange,
+		gate.CodeUnknownAuthor: note.AuthorsUnknown,
+		gate.CodeUnrecorded:    note.NotRecorded,
+		gate.CodeDenied:        note.NotWaived,
+		gate.CodeNoReview:      note.NoReview,
+	}[reason.Code], note.NoPermission)
+}
+
+// unknownOrEarlier says whether the command's digest is that of an earlier stored plan.
+func (q *request) unknownOrEarlier(ctx context.Context, gates []openGate) (note.Kind, error) {
+	for _, g := range gates {
+		if g.document == nil || !q.aboutPull() {
+			continue
+		}
+		earlier, err := q.Store.Earlier(ctx, q.client.Repo, q.change.Number, g.policy.Env.Name, g.line.Member, g.line.Digest)
+		if err != nil || slices.ContainsFunc(earlier, func(p hosting.Plan) bool { return digest.Same(p.Report.Digest, q.cmd.Digest) }) {
+			return note.OlderPlan, err
+		}
+	}
+	return note.UnknownPlan, nil
+}
+
+// unlessRecorded accepts a refused approval that is already on the ledger. The host may have crashed
+// before it could answer, and the gate may have changed since.
+func (q *request) unlessRecorded(ctx context.Context, a answer, err error) (answer, error) {
+	if err != nil || a.refused == nil || q.cmd.Digest.IsZero() || a.refused.Kind == note.LedgerUnusable || q.Job != nil {
+		return a, err
+	}
+	ops := []string{q.cmd.Op}
+	if q.cmd.Op == "" {
+		if err := q.locate(ctx); err != nil {
+			return a, err
+		}
+		for _, at := range q.places {
+			ops = append(ops, project.OpPull(q.change.Number, at.Member))
+		}
+	}
+	if found, err := q.recorded(ctx, q.client, q.comment, q.cmd, ops); err != nil || !found {
+		return a, err
+	}
+	return answer{rule: "approval recorded before", digest: q.cmd.Digest}, nil
+}
+
+// recorded reports whether a comment's approval or revocation is on the ledger under one of some ops.
+func (h Handler) recorded(ctx context.Context, client *repository.Client, c forges.Comment, cmd command.Command, ops []string) (bool, error) {
+	isLine := func(l gate.Record) bool {
+		if l.URL != c.URL || cmd.Gate != "" && cmd.Gate != l.Gate {
+			return false
+		}
+		if cmd.Verb != command.Revoke {
+			return l.IsResolution() && l.Waives == cmd.Finding && digest.Same(l.PlanDigest, cmd.Digest)
+		}
+		return l.RevokedBy != "" && (cmd.Op == "" || cmd.Op == l.Op) && h.Job.Owns(l.Environment, project.MemberOfOp(l.Op))
+	}
+	for _, op := range slices.DeleteFunc(ops, func(op string) bool { return !project.OfChange(op) }) {
+		if lines, err := gather.GateLines(ctx, client, project.MemberOfOp(op), op); err != nil || slices.ContainsFunc(lines, isLine) {
+			return true, err
+		}
+	}
+	return false, nil
+}

@@ -1,0 +1,140 @@
+package commands
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// unfinished is what a merged pull request has yet to apply in one place.
+type unfinished struct {
+	at    place
+	merge string
+	roots []string
+}
+
+// findUnfinished returns nothing unless the request is on a merged pull request.
+func (q *request) findUnfinished(ctx context.Context) (all []unfinished, _ error) {
+	places := q.OfServer(q.places)
+	if q.change.State != engine.Merged || !slices.ContainsFunc(places, func(at place) bool { return at.Env.ByRoot }) {
+		return nil, nil
+	}
+	merge, err := repository.MergeCommit(ctx, q.client, q.change)
+	if err != nil {
+		return nil, err
+	}
+	for _, at := range places {
+		if !at.Env.ApplyOnMerge {
+			continue
+		}
+		changed, changedErr := q.changedRoots(ctx, at, merge)
+		t, targetErr := q.GreenTarget(ctx, q.client, at)
+		running, err := q.RunningIn(ctx, q.client.Repo, at.Env.Name, at.Member)
+		if err := errors.Join(changedErr, targetErr, err); err != nil {
+			return nil, err
+		}
+		roots, err := applying.UnfinishedRoots(t, merge, changed, hosting.Applies(running))
+		if err != nil {
+			return nil, err
+		}
+		if len(roots) > 0 {
+			all = append(all, unfinished{at: at, merge: merge, roots: roots})
+		}
+	}
+	return all, nil
+}
+
+// changedRoots uses the pull request's plan until its merge is recorded.
+func (q *request) changedRoots(ctx context.Context, at place, merge string) ([]string, error) {
+	snap, err := q.client.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, merge)
+	if err != nil {
+		return nil, err
+	}
+	if m != nil {
+		return m.Changed, nil
+	}
+	plans, err := q.storedPlans(ctx)
+	plan, _ := hosting.PlanAt(plans, at)
+	return planning.OriginOf(plan.Shown).Changed, err
+}
+
+// cancelRoots stops a pull request's roots and nothing else. Where an environment applies as a whole, it cancels the jobs.
+func (q *request) cancelRoots(ctx context.Context, which hosting.CancelFilter, all []unfinished) (answer, error) {
+	var names, shared []string
+	for _, u := range all {
+		which.Env = u.at.Env.Name
+		which.Member = &u.at.Member
+		if !u.at.Env.ByRoot {
+			jobs, err := q.requestCancel(ctx, which)
+			if err != nil {
+				return answer{}, err
+			}
+			names = append(names, jobs...)
+			continue
+		}
+		hold := func(env *rootstate.Env) { env.CancelMerge(u.merge, u.roots, q.principal(), gate.Timestamp(q.Now())) }
+		holdErr := repository.EditHolds(ctx, q.client, "Pull request cancelled", project.LedgerPrefix(u.at.Member), u.at.Env.Name, hold)
+		// In this order, a step either is running by now or finds the hold.
+		continuing, err := q.interrupt(ctx, which, u)
+		if err := errors.Join(holdErr, err); err != nil {
+			return answer{}, err
+		}
+		names = append(names, strings.Join(u.roots, ", ")+" in "+u.at.Env.Name)
+		shared = append(shared, continuing...)
+	}
+	reply := "Cancelling: " + note.Inline(strings.Join(names, "; ")) + ". To resume, comment `chant apply`.\n"
+	if len(shared) > 0 {
+		reply += "\nNot interrupted: " + note.Inline(strings.Join(shared, ", ")) +
+			". Its group has started, and has changes of other pull requests. To stop those too, cancel the apply on its page.\n"
+	}
+	return answer{rule: ruleCancel, reply: reply}, nil
+}
+
+// interrupt cancels the runs that have only a pull request's roots left, and its steps in the others. It returns
+// the roots that continue because they share a step with others.
+func (q *request) interrupt(ctx context.Context, which hosting.CancelFilter, u unfinished) (shared []string, _ error) {
+	running, err := q.RunningIn(ctx, q.client.Repo, u.at.Env.Name, u.at.Member)
+	for _, run := range running {
+		if !slices.Contains(run.Apply.Range, u.merge) || run.Apply.Set == nil {
+			continue
+		}
+		open := applying.Reserved(run.Apply)
+		if len(open) > 0 && len(lists.Without(open, u.roots)) == 0 {
+			which.Run = run.ID
+			_, cancelErr := q.requestCancel(ctx, which)
+			err = errors.Join(err, cancelErr)
+			continue
+		}
+		steps, others := applying.RunningSteps(run.Apply, u.roots)
+		shared = append(shared, others...)
+		for _, step := range steps {
+			err = errors.Join(err, posting.Save(ctx, q.Poster.Posts, q.client.Repo, stepTarget(run.ID, step), q.principal()))
+		}
+	}
+	return shared, err
+}
+
+func stepTarget(run int64, step string) string { return fmt.Sprintf("cancelled:%d:%s", run, step) }
+
+// StepCancelledBy returns who has cancelled one step of a run, or "".
+func StepCancelledBy(ctx context.Context, r Handler, repo engine.Repo, run int64, step string) (string, error) {
+	return posting.Load[string](ctx, r.Poster.Posts, repo, stepTarget(run, step))
+}

@@ -1,0 +1,105 @@
+package commands
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/publish"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/rules/unread"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
+)
+
+// MergedReviews lets a server's record stage take the reviews that the merge has overtaken.
+type MergedReviews struct{ Handler }
+
+// ReadPull implements recording.CommentReader.
+func (m MergedReviews) ReadPull(ctx context.Context, _ *stage.Stage, in recording.RecordInput, env project.Env, member string, change engine.Change) error {
+	if !env.ReviewApproves() {
+		return nil
+	}
+	return m.takeMergedReviews(ctx, in.Site, change, place{Env: env, Member: member})
+}
+
+// TakeLateReviews takes the reviews that the forge lists only after the merge was recorded without an
+// approval, and has that record written again.
+func (h Handler) TakeLateReviews(ctx context.Context, client *repository.Client, change engine.Change, tip string, views []pullview.View) (err error) {
+	for _, v := range views {
+		if !v.Done && v.At.Env.ReviewApproves() && !h.ByJob(v.At) {
+			err = errors.Join(err, h.takeLateReviewsAt(ctx, client, change, tip, v.At))
+		}
+	}
+	return err
+}
+
+func (h Handler) takeLateReviewsAt(ctx context.Context, client *repository.Client, change engine.Change, tip string, at place) error {
+	commit, commitErr := repository.MergeCommit(ctx, client, change)
+	snap, err := client.Snapshot(ctx)
+	if err := errors.Join(commitErr, err); err != nil {
+		return err
+	}
+	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
+	if err != nil || m == nil || m.Approved != nil {
+		return err
+	}
+	if err := h.takeMergedReviews(ctx, client, change, at); err != nil {
+		return err
+	}
+	snap, err = client.Snapshot(ctx)
+	if err != nil || !recording.ReviewedLate(snap, m) {
+		return err
+	}
+	return h.QueueRecords(ctx, client.Repo, change.BaseBranch, tip, at.Env.Name)
+}
+
+// takeMergedReviews decides the unhandled reviews from before a merge as if the pull request were still
+// open. The history of its note ends with the merge, so they count only for the plan that was shown then.
+func (h Handler) takeMergedReviews(ctx context.Context, client *repository.Client, change engine.Change, at place) error {
+	shown, err := posting.Load[publish.History](ctx, h.Poster.Posts, client.Repo, publish.HistoryTarget(change.Number, pullview.ProgressView(at, project.StagePlan, "", "")))
+	if err != nil || shown.Showing == "" {
+		return err
+	}
+	reviews, err := h.reviewsBeforeMerge(ctx, client, change, shown.Handled)
+	if err != nil || len(reviews) == 0 {
+		return err
+	}
+	plans, err := h.Store.Planned(ctx, client.Repo, change.Number, change.Head, change.BaseBranch)
+	plan, found := hosting.PlanAt(plans, at)
+	if err != nil || !found {
+		return err
+	}
+	views, err := h.read().OpenViews(ctx, client, change, plan.BaseTip, []hosting.Plan{plan})
+	if err != nil {
+		return err
+	}
+	views = slices.DeleteFunc(views, func(v pullview.View) bool { return v.ReviewKey() != shown.Showing })
+	for _, review := range reviews {
+		err = errors.Join(err, h.takeReview(ctx, client, change, views, review))
+	}
+	return err
+}
+
+func (h Handler) reviewsBeforeMerge(ctx context.Context, client *repository.Client, change engine.Change, handled []string) (before []forges.Review, _ error) {
+	reviews, err := plainReviews(ctx, client, change.Number)
+	if err != nil {
+		return nil, err
+	}
+	for _, review := range reviews {
+		id, err := posting.Load[string](ctx, h.Poster.Posts, client.Repo, whileOpenTarget(change.Number, review.Author))
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Contains(handled, review.ID) && unread.BeforeMerge(review.At, change.MergedAt, id == review.ID || id == "0") {
+			before = append(before, review)
+		}
+	}
+	return before, nil
+}

@@ -1,0 +1,89 @@
+package commands
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/publish"
+	"github.com/chant-bot/chant/app/internal/rules/alerts"
+	"github.com/chant-bot/chant/app/internal/rules/unread"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+)
+
+// ReportUnread says on its pull request that an item stays unreadable. It carries out a cancel, which could
+// not reach its jobs later, and which `chant apply` undoes as it would end a hold.
+func (h Handler) ReportUnread(ctx context.Context, client *repository.Client, item unread.Item) error {
+	text := gather.UnreadDetails(item)
+	if item.Cancels() {
+		q := &request{Handler: h, client: client, comment: forges.Comment{Ref: item.Ref, Author: item.Author, CreatedAt: item.Received}}
+		if err := q.locate(ctx); err != nil {
+			return err
+		}
+		if _, err := q.cancel(ctx); err != nil {
+			return err
+		}
+		text = "A webhook announced " + gather.DescribeUnread(item, note.Inline) + ", but chant cannot read it from the forge. " +
+			"The applies that it could stop are cancelled. To resume them, comment `chant apply`.\n"
+	}
+	if item.Ref.Number == 0 { // the statuses and the notes of the merges say it
+		return nil
+	}
+	return h.Poster.Once(ctx, client, item.Ref.Number, publish.UnreadMarker(item), text)
+}
+
+// ResolveUnread resolves the comment of ReportUnread when the item's hold has ended.
+func ResolveUnread(ctx context.Context, r Handler, client *repository.Client, item unread.Item) {
+	r.write().ResolveOwn(ctx, client, item.Ref.Number, publish.UnreadMarker(item), alerts.NotHeld)
+}
+
+// releaseAndApply is `chant apply`: it ends the holds of unreadable items, and then resumes as usual.
+func (q *request) releaseAndApply(ctx context.Context) (answer, error) {
+	ended, err := q.endUnreadHolds(ctx)
+	if err != nil {
+		return answer{}, err
+	}
+	a, err := q.retryOrApply(ctx)
+	if err != nil || len(ended) == 0 {
+		return a, err
+	}
+	if a.refused != nil {
+		a = answer{}
+	}
+	a.rule = "end of a hold for what could not be read"
+	for _, item := range ended {
+		a.reply = "Applies no longer wait for " + gather.DescribeUnread(item, note.Inline) + ". It still takes effect if chant can read it later.\n\n" + a.reply
+	}
+	return a, nil
+}
+
+func (q *request) endUnreadHolds(ctx context.Context) (unread.List, error) {
+	editor, can := q.Queue.(hosting.UnreadEditor)
+	items, err := q.Unread(ctx, q.client.Repo)
+	if err != nil || !can || len(items) == 0 {
+		return nil, err
+	}
+	var asked []unread.Apply
+	for _, at := range q.places {
+		if at.Env.Name == q.cmd.Env || q.cmd.Env == "" && (q.change.Number == 0 || q.change.State == engine.Merged) {
+			next, err := q.read().NextApply(ctx, q.client, at)
+			if err != nil {
+				return nil, err
+			}
+			asked = append(asked, next)
+		}
+	}
+	ended := items.EndedBy(q.change.Number, asked, q.comment.CreatedAt.Add(clockSkew), q.Now())
+	if len(ended) == 0 {
+		return nil, nil
+	}
+	return ended, editor.EditUnread(ctx, q.client.Repo, func(l unread.List) unread.List {
+		for _, item := range ended {
+			l = l.Released(item, func(unread.Stop) bool { return true })
+		}
+		return l
+	})
+}

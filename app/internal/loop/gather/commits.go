@@ -1,0 +1,77 @@
+package gather
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// PendingTarget is the post that stores the commits of a place whose statuses have not succeeded.
+func PendingTarget(at place) string { return "pending:" + at.Env.Name + ":" + at.Member }
+
+// ReadCommits reads what the statuses of a place's commits are derived from. due is the commit whose apply is due, or "".
+func (r Reader) ReadCommits(ctx context.Context, client *repository.Client, at place, newest hosting.Run, due string, running []hosting.Run) (standing.Commits, error) {
+	head := newest.Apply.Report.Head
+	facts := standing.Commits{Place: hosting.PlaceOf(at), Head: head, Runs: map[string]standing.Status{}}
+	awaited, awaitedErr := r.Awaited(ctx, client.Repo, newest.Apply)
+	retrying, retryErr := r.retrying(ctx, client.Repo, newest)
+	tracked, err := posting.Load[[]string](ctx, r.Poster.Posts, client.Repo, PendingTarget(at))
+	if err := errors.Join(awaitedErr, retryErr, err); err != nil {
+		return facts, err
+	}
+	hint := strings.Replace(hosting.RetryHint, "chant apply", "chant apply "+at.Env.Name, 1) // which works on any pull request
+	for _, run := range append(awaited, newest) {
+		s := hosting.RunCommitStatus(run, hint)
+		s.URL = r.RunURL(run.ID)
+		facts.Runs[run.Apply.Report.Head] = s
+	}
+	switch {
+	case retrying:
+		facts.Runs[head] = standing.Status{Outcome: note.Pending, Summary: standing.RetrySummary(head), URL: r.RunURL(newest.ID)}
+	case due == head && hosting.HasStopped(newest), due != "" && due != head && len(running) > 0:
+		facts.Runs[due] = standing.Status{Outcome: note.Pending, Summary: hosting.DueBehind(due, at, running).Summary(), URL: cmp.Or(facts.Runs[due].URL, r.RunURL(newest.ID))}
+	}
+	facts.Tracked = tracked
+	overtaken := lists.Without(tracked, slices.Collect(maps.Keys(facts.Runs)))
+	if len(overtaken) == 0 {
+		return facts, nil
+	}
+	line, lineErr := hosting.MainlineAt(client, nil, at).Of(ctx, at.Env.Branch)
+	facts.Line = repository.SHAs(line)
+	facts.Stored, err = r.storedOf(ctx, client, at, overtaken)
+	return facts, errors.Join(lineErr, err)
+}
+
+// storedOf returns the stored standings of the merges at some commits, among others.
+func (r Reader) storedOf(ctx context.Context, client *repository.Client, at place, commits []string) (entries []standing.Entry, _ error) {
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	targets := []string{pullview.PushesTarget(at.Env.Branch)}
+	for _, commit := range commits {
+		m, readErr := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
+		err = errors.Join(err, readErr)
+		if m != nil && m.PR != nil {
+			targets = append(targets, pullview.StandingsTarget(*m.PR))
+		}
+	}
+	for _, target := range targets {
+		stored, loadErr := posting.Load[pullview.Standings](ctx, r.Poster.Posts, client.Repo, target)
+		err = errors.Join(err, loadErr)
+		entries = append(entries, stored.Entries...)
+	}
+	return entries, err
+}

@@ -1,0 +1,93 @@
+package gather
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// readAwaited bounds the merges that are read of an earlier environment. The note names only one.
+const readAwaited = 3
+
+// readEarlier reads the environments that a merge waits for, and the merges that hold it there.
+func (b *branchFacts) readEarlier(ctx context.Context, m *merge) error {
+	awaited := m.facts.Awaited()
+	for _, env := range slices.Sorted(maps.Keys(awaited)) {
+		i := slices.IndexFunc(b.places, func(at place) bool { return at.Env.Name == env && at.Member == m.at.Member })
+		if i < 0 {
+			continue
+		}
+		earlier, err := b.readAhead(ctx, m, b.places[i], awaited[env])
+		if err != nil {
+			return err
+		}
+		m.facts.Earlier = append(m.facts.Earlier, earlier)
+	}
+	return nil
+}
+
+func (b *branchFacts) readAhead(ctx context.Context, m *merge, at place, commits []string) (standing.Earlier, error) {
+	branch := m.change.BaseBranch
+	earlier := standing.Earlier{Env: at.Env.Name, Branch: branch, Status: at.Context(project.StageApply)}
+	env, err := repository.ReadEnv(b.snap, m.prefix(), at.Env.Name)
+	if err != nil {
+		return earlier, nil //nolint:nilerr // an apply reports an invalid record
+	}
+	earlier.Missing, err = missingOn(ctx, b.client, b.snap, at, branch, env)
+	if err != nil || earlier.Missing != "" {
+		return earlier, err
+	}
+	merges, err := m.unappliedIn(ctx, at, commits)
+	merges = standing.MostTelling(merges, env.Holds.Stopped, readAwaited)
+	if r := rootstate.Unapproved(&env.States); r != nil {
+		earlier.Rewrite = r.Commit
+		merges = []record.Merge{{Commit: r.Commit}}
+	}
+	for _, held := range merges {
+		earlier.Commits = append(earlier.Commits, held.Commit)
+		isRead := func(other *merge) bool {
+			return other.facts.Place == hosting.PlaceOf(at) && other.facts.Commit == held.Commit
+		}
+		if err != nil || slices.ContainsFunc(slices.Concat(b.merges, b.awaited), isRead) {
+			continue
+		}
+		var other *merge
+		other, err = b.read(ctx, engine.Change{Number: *cmp.Or(held.PR, new(0)), BaseBranch: branch, MergeCommit: held.Commit}, at, true)
+		if err == nil {
+			b.awaited = append(b.awaited, other)
+		}
+	}
+	return earlier, err
+}
+
+// unappliedIn returns the records of those commits that another place has yet to apply.
+func (m *merge) unappliedIn(ctx context.Context, at place, commits []string) (merges []record.Merge, _ error) {
+	line, err := hosting.MainlineAt(m.client, m.snap, at).Of(ctx, m.change.BaseBranch)
+	if err != nil {
+		return nil, err
+	}
+	for _, commit := range commits {
+		there, thereErr := repository.ReadMerge(m.snap, m.prefix(), at.Env.Name, commit)
+		here, hereErr := repository.ReadMerge(m.snap, m.prefix(), m.at.Env.Name, commit)
+		applied, err := repository.FirstWith(m.snap, m.prefix(), at.Env.Name, line, commit)
+		if err := errors.Join(thereErr, hereErr, err); err != nil {
+			return nil, err
+		}
+		untouched := there != nil && there.Status == string(report.Nothing) && len(there.Changed) == 0
+		if known := cmp.Or(there, here); known != nil && applied == nil && !untouched {
+			merges = append(merges, *known)
+		}
+	}
+	return merges, nil
+}

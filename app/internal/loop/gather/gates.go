@@ -1,0 +1,46 @@
+package gather
+
+import (
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// PostedStatus returns the description of a status, which is all that a job knows of an earlier one. It is "" if there is none.
+func PostedStatus(ctx context.Context, client *repository.Client, sha string, at place, stageName string) (string, error) {
+	s, err := client.Forge.Status(ctx, client.Repo, sha, note.Context(at.Context(stageName)))
+	if posting.IsRejection(err) {
+		return "", nil
+	}
+	return s.Description, err
+}
+
+// GreenLines returns the gate records of a green commit in one place.
+func GreenLines(ctx context.Context, client *repository.Client, at place, commit string) ([]gate.Record, error) {
+	lines, err := GateLines(ctx, client, at.Member, project.OpGreen(commit, at.Member))
+	return slices.DeleteFunc(slices.Clone(lines), func(l gate.Record) bool { return l.Environment != "" && l.Environment != at.Env.Name }), err
+}
+
+// InForce returns a policy with the earlier rules that still hold.
+func InForce(ctx context.Context, client *repository.Client, p gating.Policy, member string) (gating.Policy, error) {
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return p, err
+	}
+	return gating.InForce(ctx, client, snap, p, member)
+}
+
+// GateLines returns the gate records of an op.
+func GateLines(ctx context.Context, client *repository.Client, member, op string) ([]gate.Record, error) {
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return gating.GateLines(snap, project.LedgerPrefix(member), op)
+}

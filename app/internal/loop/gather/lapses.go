@@ -1,0 +1,54 @@
+package gather
+
+import (
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Lapses are the rows of a stopped run after an approval was revoked or dismissed. They are stored beside the
+// run, because pages do not ask the forge.
+type Lapses struct {
+	Run    int64          `json:"run"`
+	Saves  int64          `json:"saves"`
+	Merges []report.Merge `json:"merges"`
+	Cover  []report.Cover `json:"cover"`
+}
+
+// LapsesTarget names the newest Lapses of an environment among the posts.
+func LapsesTarget(env, member string) string { return "lapses:" + env + ":" + member }
+
+// LoadLapses reads them.
+func LoadLapses(ctx context.Context, posts posting.Posts, repo engine.Repo, env, member string) (Lapses, error) {
+	return posting.Load[Lapses](ctx, posts, repo, LapsesTarget(env, member))
+}
+
+// In returns a run for display, with the rows if they are about it. It must not be resumed.
+func (l Lapses) In(run hosting.Run) hosting.Run {
+	if l.Run != run.ID || l.Saves != run.Saves || len(l.Merges) == 0 || run.Apply.Report.Green == nil {
+		return run
+	}
+	shown := *run.Apply
+	shown.Report.Green = new(*shown.Report.Green)
+	shown.Report.Green.Merges = slices.Clone(l.Merges)
+	shown.Report.Green.Cover = slices.Clone(l.Cover)
+	run.Apply = &shown
+	return run
+}
+
+// withoutLapsed checks the approvals that the merge's stopped run relied on, and stores what has changed.
+func (m *merge) withoutLapsed(ctx context.Context) (hosting.Run, error) {
+	run := m.run
+	shown, err := applying.WithoutLapsed(ctx, m.Stage, m.client, m.snap, run.Apply, *m.facts.Record)
+	if err != nil || shown == run.Apply {
+		return run, err
+	}
+	run.Apply = shown
+	l := Lapses{Run: run.ID, Saves: run.Saves, Merges: shown.Report.Green.Merges, Cover: shown.Report.Green.Cover}
+	return run, posting.Save(ctx, m.Poster.Posts, m.client.Repo, LapsesTarget(m.at.Env.Name, m.at.Member), l)
+}

@@ -1,0 +1,117 @@
+package gather
+
+import (
+	"context"
+	"errors"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/steplog"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// MergedViews derives the state of a merged pull request. With an error, it returns the views that it could derive.
+func (r Reader) MergedViews(ctx context.Context, client *repository.Client, change engine.Change, tip string) (views []pullview.View, err error) {
+	b, err := client.BoundAt(ctx, tip)
+	if problem := failure.ForUser(err); problem != nil {
+		return r.invalidViews(ctx, client.Repo, change.Number, problem)
+	} else if err != nil {
+		return nil, err
+	}
+	if views, err := r.BranchGoneViews(ctx, client, change, b); err != nil || len(views) > 0 {
+		return views, err
+	}
+	places := b.Places(change.BaseBranch, r.DefaultEnv)
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return pullview.LedgerViews(places, err), err
+	}
+	change.MergeCommit, err = repository.MergeCommit(ctx, client, change)
+	if err != nil {
+		return nil, err
+	}
+	facts := branchFacts{Reader: r, client: client, snap: snap, declaration: b.Declaration, places: places}
+	for _, at := range places {
+		err = errors.Join(err, facts.add(ctx, change, at))
+	}
+	declared, _ := client.Declaration(ctx, change.MergeCommit) // nil if it is invalid or not fetched
+	for i, entry := range facts.board().Merges {
+		m := facts.merges[i]
+		v, viewErr := m.view(ctx, entry.Standing)
+		if viewErr != nil {
+			err = errors.Join(err, viewErr)
+			continue
+		}
+		v.Predates = declared != nil && !gating.Declares(declared, m.policy)
+		views = append(views, v)
+	}
+	if err != nil {
+		return views, err
+	}
+	deleted, err := r.deletedViews(ctx, client, snap, change, views)
+	return append(views, deleted...), err
+}
+
+// invalidViews reports an invalid declaration in the places that the pull request had.
+func (r Reader) invalidViews(ctx context.Context, repo engine.Repo, number int, problem error) ([]pullview.View, error) {
+	if errors.Is(problem, project.ErrNoDeclaration) {
+		return nil, nil
+	}
+	states, err := pullview.PullStates(ctx, r.Poster.Posts, repo, number)
+	var places []place
+	for _, state := range states {
+		if !state.Former {
+			places = append(places, pullview.PlaceOf(state))
+		}
+	}
+	if len(places) == 0 {
+		places = repository.Undeclared().Places("", r.DefaultEnv)
+	}
+	return pullview.WaitViews(places, waiting.Wait{Reason: waiting.Declaration, Failure: true, Description: InvalidDescription(problem)}), err
+}
+
+// InvalidDescription is the status of a branch whose declaration is invalid.
+func InvalidDescription(problem error) string {
+	return note.Description("nothing is applied: " + problem.Error())
+}
+
+// view renders the merge's standing above the facts that it comes from.
+func (m *merge) view(ctx context.Context, s standing.Standing) (pullview.View, error) {
+	v := m.sources[s.Source]
+	if s.Source == standing.FromPlanning {
+		v.Note.LogURL = m.LogURL(steplog.OfApply(m.client.Repo, m.at.Env.Name, m.at.Member, s.Commit))
+	}
+	v = v.WithStanding(m.at, s)
+	v.Commit = m.change.MergeCommit
+	v.KeepNote = m.at.Env.MergeApproves && m.facts.Progress.RecordDue
+	v.Unlinked = !m.ByJob(m.at) && recording.RecordedAsDirect(m.snap, m.at, m.change.MergeCommit)
+	// The pull request's plan stays in the note until a run has tried it.
+	if v.RunID != 0 || m.facts.Progress.ByJob || s.Reported || len(v.Note.Story.Settled) > 0 || m.facts.TopLayer() != 0 {
+		return v, nil
+	}
+	return m.addPlan(ctx, v)
+}
+
+func (m *merge) addPlan(ctx context.Context, v pullview.View) (pullview.View, error) {
+	plans, err := m.Store.Planned(ctx, m.client.Repo, m.change.Number, m.change.Head, m.change.BaseBranch)
+	plan, found := hosting.PlanAt(plans, m.at)
+	if err != nil || !found {
+		return v, err
+	}
+	in, err := m.approvalNote(ctx, m.client, m.change, m.policy, m.snap, plan)
+	if merged := m.facts.Record; merged != nil && merged.Own != nil {
+		in.Story.Inherited = inheritedParts(story.NotIn(*merged, plan.Document))
+	}
+	in.Report.Approval.Includes = nil                             // nothing here approves them
+	in.ApplyOnMerge = in.ApplyOnMerge || v.Standing.State.Final() // otherwise the note advises a promote
+	return v.WithPlan(plan, in), err
+}

@@ -1,0 +1,90 @@
+package gather
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
+)
+
+// isMergeable reports whether a note would advise the merge.
+func isMergeable(in note.Input) bool {
+	return in.Report.Status == report.Planned && in.Report.Approval.Status == report.Approved
+}
+
+func reviewsTarget(number int) string { return fmt.Sprintf("reviews:%d", number) }
+
+// ForgetReviews has the next reconciliation of a pull request read who requests changes.
+func (r Reader) ForgetReviews(ctx context.Context, repo engine.Repo, number int) error {
+	return posting.Save(ctx, r.Poster.Posts, repo, reviewsTarget(number), rand.Text())
+}
+
+// Objections reads who requests changes on an open pull request, at most once.
+type Objections struct {
+	Reader
+
+	Client *repository.Client
+	Number int
+	read   bool
+	logins []string
+}
+
+// AddTo names the objectors in a note. It saves the request where nobody has reviewed and the note advises no merge.
+func (o *Objections) AddTo(ctx context.Context, in *note.Input) error {
+	if in.Report.Status != report.Planned {
+		return nil
+	}
+	if !o.read {
+		_, reviewed, err := o.Poster.Posts.Post(ctx, o.Client.Repo, ReviewedTarget(o.Number))
+		if err != nil || !reviewed && !isMergeable(*in) {
+			return err
+		}
+		o.logins, err = o.current(ctx, fmt.Sprint(in.Report.Head, isMergeable(*in)))
+		if err != nil {
+			return err
+		}
+	}
+	o.read = true
+	in.Objectors = o.logins
+	return nil
+}
+
+// storedObjectors is the forge's last answer. It is valid while Key is the same.
+type storedObjectors struct {
+	Key    string   `json:"key"`
+	Logins []string `json:"logins"`
+}
+
+// current asks the forge if the reviews or the note's state may have changed. A job gets no webhooks, so it always asks.
+func (o *Objections) current(ctx context.Context, state string) ([]string, error) {
+	posts := o.Poster.Posts
+	repo := o.Client.Repo
+	target := fmt.Sprintf("objectors:%d", o.Number)
+	version, versionErr := posting.Load[string](ctx, posts, repo, reviewsTarget(o.Number))
+	stored, err := posting.Load[storedObjectors](ctx, posts, repo, target)
+	err = errors.Join(versionErr, err)
+	if err != nil || o.Job == nil && stored.Key == version+state {
+		return stored.Logins, err
+	}
+	logins, err := hosting.ReviewersWith(ctx, o.Client, o.Number, forges.ChangesRequested)
+	if err != nil {
+		return nil, err
+	}
+	return logins, posting.Save(ctx, posts, repo, target, storedObjectors{version + state, logins})
+}
+
+// ReviewedTarget is the post that says whether a pull request has a review that was not read.
+func ReviewedTarget(number int) string { return fmt.Sprintf("reviewed:%d", number) }
+
+// Reviewed has the next reconciliation read the reviews. The hint is not worth a request in every one.
+func (r Reader) Reviewed(ctx context.Context, repo engine.Repo, number int) error {
+	return errors.Join(posting.Save(ctx, r.Poster.Posts, repo, ReviewedTarget(number), true), r.ForgetReviews(ctx, repo, number))
+}

@@ -1,0 +1,96 @@
+package gather
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// AddOutlook adds to an open pull request's note what would block its roots, and the plan of the
+// environment that applies first. others are the stored plans of the same head.
+func AddOutlook(ctx context.Context, client *repository.Client, number int, env project.Env, plan hosting.Plan, others []hosting.Plan, in *note.Input) error {
+	if plan.Report.Status != report.Planned || plan.NothingDue {
+		return nil
+	}
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	in.Held, err = HeldAt(snap, place{Env: env, Member: plan.Member})
+	if err != nil {
+		return err
+	}
+	if env.ApplyOnMerge && in.BaseBranch != "" {
+		notice, err := rewriteNotice(ctx, client, snap, place{Env: env, Member: plan.Member}, in.BaseBranch)
+		if err != nil {
+			return err
+		}
+		in.Warnings = append(in.Warnings, lists.Without([]string{notice}, []string{""})...)
+	}
+	for _, m := range in.Story.Own(plan.Report).Members {
+		in.Held.Roots = append(in.Held.Roots, m.Member)
+	}
+	in.Held.Roots = append(in.Held.Roots, plan.Upstream...)
+	if env.After == "" {
+		return nil
+	}
+	in.After.Env = env.After
+	first, stored := hosting.PlanAt(others, place{Env: project.Env{Name: env.After}, Member: plan.Member})
+	switch {
+	case stored:
+		in.After.Document = hosting.KnownChanges(first)
+	case client.Forge != nil:
+		in.After.Document, err = jobDocument(ctx, client, snap, number, env.After, plan)
+	}
+	return err
+}
+
+// jobDocument returns the plan that another environment's job made of the same head. The ledger has it
+// only after an approval, so it may be nil.
+func jobDocument(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, number int, env string, plan hosting.Plan) (*changeset.Document, error) {
+	comments, err := client.Forge.RecentComments(ctx, client.Repo, number)
+	if err != nil {
+		return nil, err
+	}
+	posted, err := recording.NoteAmong(ctx, client, comments, env, plan.Member)
+	all := note.ParseShown(posted.Body)
+	if err != nil || len(all) == 0 || all[len(all)-1].Head != plan.Head {
+		return nil, err
+	}
+	shown := all[len(all)-1].Digest
+	if shown == plan.Report.Digest {
+		return plan.Report.ChangeSet, nil
+	}
+	side, err := gating.ApprovedSide(snap, project.LedgerPrefix(plan.Member), shown, "")
+	return side.Doc, err
+}
+
+// HeldAt reads the holds of a place.
+func HeldAt(snap *ledger.Snapshot, at place) (note.Held, error) {
+	env, err := repository.ReadHolds(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+	return note.Held{Holds: env.Holds, ByRoot: at.Env.ByRoot}, err
+}
+
+// EverHeld reports whether the ledger has a record of holds, so that a note may name one that has ended.
+func EverHeld(h note.Held) bool { return h.Holds.Version != 0 }
+
+// HoldsKey changes when an environment's holds change what notes say. It is "" if nothing is held.
+func HoldsKey(snap *ledger.Snapshot, member, env string) (string, error) {
+	records, err := repository.ReadHolds(snap, project.LedgerPrefix(member), env)
+	h := records.Holds
+	if err != nil || len(h.Holds)+len(h.Stopped) == 0 {
+		return "", err
+	}
+	return posting.Hash(string(record.Holds{Holds: h.Holds, Stopped: h.Stopped}.JSON())), nil
+}

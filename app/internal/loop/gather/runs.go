@@ -1,0 +1,84 @@
+package gather
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/steplog"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// RetryTarget is the post that stores the failed run that is being retried.
+func RetryTarget(env, member string) string { return "retry:" + env + ":" + member }
+
+func (r Reader) retrying(ctx context.Context, repo engine.Repo, run hosting.Run) (bool, error) {
+	if !hosting.HasFailed(run) {
+		return false, nil
+	}
+	env := run.Apply.Report.Env
+	member := run.Apply.Member
+	if id, err := posting.Load[int64](ctx, r.Poster.Posts, repo, RetryTarget(env, member)); err != nil || id != run.ID {
+		return false, err
+	}
+	newest, _, err := r.Store.NewestRun(ctx, repo, env, member)
+	return newest.ID == run.ID, err
+}
+
+// RunView is the note and status of a whole apply, on every host.
+func (r Reader) RunView(repo engine.Repo, at place, policy gating.Policy, run hosting.Run) pullview.View {
+	facts, v := r.wholeRun(repo, at, policy, run)
+	return v.WithStanding(at, facts.Standing())
+}
+
+func (r Reader) wholeRun(repo engine.Repo, at place, policy gating.Policy, run hosting.Run) (standing.Run, pullview.View) {
+	v := r.reportView(repo, at, policy, run, run.Apply.Total(), note.Story{})
+	facts := hosting.RunFacts(run, v.Note, r.RetryAdvice(at))
+	v.Note.Report.Green = withoutUntouched(v.Note.Report.Green, run.Apply)
+	if applying.Uncounted(run.Apply) {
+		v.Note.Report.Message = strings.TrimSpace(v.Note.Report.Message + " These counts leave out an earlier attempt; `chant why` lists its changes.")
+	}
+	return facts, v
+}
+
+// reportView is what a note shows of a run, without a standing.
+func (r Reader) reportView(repo engine.Repo, at place, policy gating.Policy, run hosting.Run, shown report.Report, s note.Story) pullview.View {
+	a := run.Apply
+	retry := r.RetryAdvice(at)
+	v := pullview.View{At: at, RunID: run.ID, Note: note.Input{
+		Report: shown, Story: s, Forge: repo.Instance,
+		RunURL: r.PageURL("runs", run.ID), LogURL: r.LogURL(steplog.OfApply(repo, at.Env.Name, at.Member, a.Report.Head)),
+		BaseBranch: a.Branch, ApplyOnMerge: true, NotIsolated: r.NotIsolated, Ask: a.Ask(policy), Asked: a.Asked(), Then: "Once approved, it applies automatically.",
+	}}
+	if retry != hosting.RetryHint {
+		v.Note.Then = "Once approved, " + retry + "."
+	}
+	v.Note.ReviewURL = r.IfSignIn(repo, v.Note.RunURL)
+	v.Note.ApprovedBy = applying.ApproversByRoot(a)
+	v.Note.Held.Holds = record.Holds{Holds: a.Holds.Holds, Stopped: a.Stops}
+	v.Note.Report.Message = hosting.WithRetry(run, a.NoteMessage(), retry)
+	if run.Status != hosting.RunRunning {
+		v.Ended = a
+	}
+	return v
+}
+
+// withoutUntouched leaves out the merges that had nothing to approve here, unless they are all. g may be nil.
+func withoutUntouched(g *report.Green, a *applying.Apply) *report.Green {
+	rest := *cmp.Or(g, &report.Green{})
+	rest.Merges = slices.DeleteFunc(slices.Clone(rest.Merges), func(row report.Merge) bool { return applying.Untouched(a, row.Commit) })
+	if len(rest.Merges) == 0 {
+		return g
+	}
+	return &rest
+}

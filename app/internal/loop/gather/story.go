@@ -1,0 +1,244 @@
+package gather
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// ViewInRun is the view of a merge for a host that has only the apply which has just ended. m may be nil.
+func (r Reader) ViewInRun(ctx context.Context, client *repository.Client, at place, a *applying.Apply, m *record.Merge) (pullview.View, error) {
+	account, v, runErr := r.runAccount(ctx, client, at, a.Policy, hosting.Run{Apply: a, Status: hosting.RunEnded}, m)
+	missed, err := missedRoots(ctx, client, at, m)
+	s := standing.Merge{Record: m, Run: &account, Missed: missed}.InRun()
+	if s.Source == "" {
+		v = pullview.View{}
+	}
+	return v.WithStanding(at, s), errors.Join(runErr, err)
+}
+
+// runAccount returns what a run says about one merge, and how a note shows that. m may be nil.
+func (r Reader) runAccount(ctx context.Context, client *repository.Client, at place, policy gating.Policy, run hosting.Run, m *record.Merge) (standing.Account, pullview.View, error) {
+	a := run.Apply
+	if m == nil || m.Status == string(report.Nothing) || len(a.Report.Members) == 0 && !hosting.HasSucceeded(run) || a.Report.Refusal == report.NotGreen {
+		facts, v := r.wholeRun(client.Repo, at, policy, run) // it concerns every merge alike
+		return standing.Account{Run: facts}, v, nil
+	}
+	past, pastErr := readPast(ctx, client, at, *m, a.Report.Head)
+	told, err := readStoryRun(ctx, client, run)
+	if err := errors.Join(pastErr, err); err != nil {
+		return standing.Account{}, pullview.View{}, err
+	}
+	s := story.Tell(past, told)
+	if s.Finished && r.superseded(ctx, client, at, past, a.Report.Head) {
+		account, v := undoneAccount(past, a.Report.Head)
+		return account, v, nil
+	}
+	run.Apply = applying.AsTold(a, s)
+	if !s.Applying {
+		run.Status = hosting.RunEnded
+	}
+	v := r.reportView(client.Repo, at, policy, run, s.Report, noteStory(s))
+	maps.Copy(v.Note.ApprovedBy, past.ApproversByRoot())
+	for _, g := range applying.ClosedGates(run.Apply) { // without the gate of all roots, several are offered
+		if g.Kind == gates.Root && len(g.Missing) > 0 && !slices.ContainsFunc(v.Note.Ask.Missing, func(n gate.Need) bool { return n.Member == g.Missing[0].Member }) {
+			v.Note.Ask.Missing = slices.Concat(v.Note.Ask.Missing, g.Missing)
+		}
+	}
+	return standing.AccountOf(hosting.RunFacts(run, v.Note, r.RetryAdvice(at)), s), v, nil
+}
+
+// ledgerAccount is runAccount for a merge that the apply of a commit has finished, where that run is not at hand.
+func (r Reader) ledgerAccount(ctx context.Context, client *repository.Client, at place, commit string, m record.Merge) (standing.Account, pullview.View, error) {
+	past, err := readPast(ctx, client, at, m, commit)
+	if err != nil {
+		return standing.Account{}, pullview.View{}, err
+	}
+	if r.superseded(ctx, client, at, past, commit) {
+		account, v := undoneAccount(past, commit)
+		return account, v, nil
+	}
+	s := past.Result(commit)
+	in := note.Input{Report: s.Report, Story: noteStory(s), Forge: client.Repo.Instance, ApprovedBy: past.ApproversByRoot()}
+	return standing.AccountOf(standing.Run{Report: s.Report, Shown: in}, s), pullview.View{Note: in}, nil
+}
+
+// undoneAccount lists what a failed run had done before the merge was undone, because a revert restores no data.
+func undoneAccount(past story.Past, commit string) (standing.Account, pullview.View) {
+	var v pullview.View
+	v.Note.Story.Settled = noteStory(story.Story{Settled: past.DoneBefore(commit)}).Settled
+	return standing.Account{Run: standing.Run{Report: report.Report{Head: commit}}, Finished: true, Undone: true}, v
+}
+
+func readStoryRun(ctx context.Context, client *repository.Client, run hosting.Run) (story.Run, error) {
+	told := applying.StoryRun(run.Apply, run.Status == hosting.RunRunning)
+	snap, err := client.Ledger.Fetched(ctx)
+	if err == nil {
+		told.Earlier, err = applying.EarlierRuns(snap, run.Apply)
+	}
+	return told, err
+}
+
+// readPast reads the records from a merge up to a later commit.
+func readPast(ctx context.Context, client *repository.Client, at place, m record.Merge, upTo string) (story.Past, error) {
+	past := story.Past{Merge: m}
+	prefix := project.LedgerPrefix(at.Member)
+	snap, err := client.Ledger.Fetched(ctx) // the client's snapshot may be from before the run ended
+	if err != nil {
+		return past, err
+	}
+	commits := []string{m.Commit}
+	if upTo != m.Commit {
+		var line []git.Commit
+		line, err = hosting.MainlineAt(client, snap, at).Walk(ctx, upTo, git.Walk{Max: repository.SearchDepth, Stop: m.Commit})
+		commits = append(repository.SHAs(line), m.Commit)
+	}
+	for i := 0; i < len(commits) && err == nil; i++ {
+		later, mergeErr := repository.ReadMerge(snap, prefix, m.Env, commits[i])
+		runs, runsErr := repository.ReadChanges(snap, prefix, m.Env, commits[i])
+		err = errors.Join(mergeErr, runsErr)
+		if later != nil && commits[i] != m.Commit {
+			past.Later = append(past.Later, *later)
+		}
+		past.Runs = append(slices.DeleteFunc(runs, func(run record.Changes) bool { return run.Cause != "" }), past.Runs...)
+	}
+	if len(past.Runs) > 1 {
+		past.Approved = approvedEntries(snap, prefix, m)
+	}
+	return past, err
+}
+
+// approvedEntries returns nothing if the plan cannot be read, because a note is still true without its values.
+func approvedEntries(snap *ledger.Snapshot, prefix string, m record.Merge) map[report.Part]changeset.Entry {
+	if m.Approved == nil {
+		return nil
+	}
+	side, err := gating.ApprovedSide(snap, prefix, *m.Approved, m.Evidence)
+	if err != nil || side.Doc == nil {
+		return nil
+	}
+	entries := map[report.Part]changeset.Entry{}
+	for _, e := range side.Doc.Entries {
+		entries[report.PartOf(e)] = e
+	}
+	return entries
+}
+
+func noteStory(s story.Story) note.Story {
+	told := note.Story{Inherited: inheritedParts(s.Others), OnlyBlocked: s.OnlyBlocked, Merged: true}
+	told.AlsoApproved = map[string][]report.Merge{}
+	for name, merges := range s.AlsoApproved {
+		told.AlsoApproved[name] = mergeRows(merges)
+	}
+	for _, b := range s.Blockers {
+		told.Blockers = append(told.Blockers, note.Blocker{Root: b.Root, Merges: mergeRows(b.Merges), Stop: b.Stop})
+	}
+	for _, c := range s.Settled {
+		told.Settled = append(told.Settled, note.Settled{Entry: c.Entry, Fate: string(c.Fate)})
+	}
+	return told
+}
+
+func inheritedParts(others story.Others) map[note.Part][]report.Merge {
+	parts := map[note.Part][]report.Merge{}
+	for part, merges := range others {
+		parts[part] = mergeRows(merges)
+	}
+	return parts
+}
+
+func mergeRows(merges []record.Merge) (rows []report.Merge) {
+	for _, m := range merges {
+		rows = append(rows, report.Merge{Commit: m.Commit, PR: m.PR})
+	}
+	return rows
+}
+
+// inheritedBy is what a stored plan has from other merges.
+type inheritedBy struct {
+	Plan  int64           `json:"plan"`
+	Head  string          `json:"head"`
+	Parts []inheritedPart `json:"parts"`
+}
+
+type inheritedPart struct {
+	report.Part
+
+	Merges []report.Merge `json:"merges"`
+}
+
+// of returns the parts that still hold for a plan. For a later plan of the same head, those are only the
+// shared changes, without their merges.
+func (known inheritedBy) of(plan hosting.Plan) map[note.Part][]report.Merge {
+	parts := map[note.Part][]report.Merge{}
+	for _, p := range known.Parts {
+		switch {
+		case known.Plan == plan.ID:
+			parts[p.Part] = p.Merges
+		case known.Head == plan.Head && p.Shared:
+			parts[p.Part] = nil
+		}
+	}
+	return parts
+}
+
+func inheritedTarget(number int, plan hosting.Plan) string {
+	return fmt.Sprintf("inherited:%d:%s:%s", number, plan.Env, plan.Member)
+}
+
+// PullPlan returns a stored plan of a pull request for an offer, with the merges that it inherits from.
+func PullPlan(ctx context.Context, posts posting.Posts, repo engine.Repo, number int, plan hosting.Plan) (note.Asked, error) {
+	known, err := posting.Load[inheritedBy](ctx, posts, repo, inheritedTarget(number, plan))
+	r := plan.Report
+	return note.Asked{Gate: r.Gate, Document: plan.Document, RunsCode: r.RunsCode, Details: r.Details, Origins: note.Origins{Parts: known.of(plan)}}, err
+}
+
+// AddInherited labels the changes of an open pull request's plan that are from unapplied merges. They are
+// stored, because the plan still has them after those merges have applied, until it is replaced.
+func (r Reader) AddInherited(ctx context.Context, snap *ledger.Snapshot, q recording.PullQuestion, plan hosting.Plan, in *note.Input) error {
+	target := inheritedTarget(q.Number, plan)
+	known, err := posting.Load[inheritedBy](ctx, r.Poster.Posts, q.Site.Repo, target)
+	var others story.Others
+	if err == nil && len(in.Report.Approval.Includes) > 0 {
+		_, others, err = recording.Split(ctx, snap, q)
+	}
+	parts := known.of(plan)
+	grown := false
+	for part, merges := range inheritedParts(others) {
+		if parts[part] == nil {
+			parts[part] = merges
+			grown = true
+		}
+	}
+	in.Story.Inherited = parts
+	if err != nil || !grown {
+		return err
+	}
+	known = inheritedBy{Plan: plan.ID, Head: plan.Head}
+	for part, merges := range parts {
+		known.Parts = append(known.Parts, inheritedPart{part, merges})
+	}
+	return posting.Save(ctx, r.Poster.Posts, q.Site.Repo, target, known)
+}

@@ -1,0 +1,97 @@
+package gather
+
+import (
+	"context"
+	"errors"
+
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// StageRecord is the recording of merges. Its failures are shown in the apply's status.
+const StageRecord = "record"
+
+// The kinds of job that a merge can wait for, besides those of the stages.
+const (
+	JobSettle = "settle"
+	JobTick   = "tick"
+)
+
+// TroubleTarget is the key that a branch's job stores its trouble under. Only an apply has a member,
+// and only the job of one environment has an env.
+func TroubleTarget(kind, branch, env, member string) string {
+	return "job:" + kind + ":" + branch + ":" + env + ":" + member
+}
+
+// troubles reads those of the jobs that the merge can wait for.
+func (m *merge) troubles(ctx context.Context) (all standing.Troubles, err error) {
+	read := func(kind, env, member string) waiting.Trouble {
+		t, loadErr := posting.Load[waiting.Trouble](ctx, m.Poster.Posts, m.client.Repo, TroubleTarget(kind, m.change.BaseBranch, env, member))
+		err = errors.Join(err, loadErr)
+		return t
+	}
+	recordEnv := ""
+	if m.ByEnv() != nil {
+		recordEnv = m.at.Env.Name
+	}
+	all.Record = read(StageRecord, recordEnv, "")
+	all.Reconcile = read(JobSettle, "", "")
+	all.Tick = read(JobTick, "", "")
+	all.Apply = read(project.StageApply, m.at.Env.Name, m.at.Member)
+	return all, err
+}
+
+// strandedPlan returns the pool that a head's plan waits for in a place, or "". The place of a base
+// without a declaration stands for all environments.
+func strandedPlan(jobs []hosting.Stranded, change engine.Change, at place) string {
+	for _, job := range jobs {
+		if job.Kind == project.StagePlan && job.Number == change.Number && job.Head == change.Head && (job.IsIn(at.Env.Name) || at.Env.DeclaredAt == "") {
+			return job.Pool
+		}
+	}
+	return ""
+}
+
+// idlePools reads which jobs of the merge's branch have no worker.
+func (m *merge) idlePools(ctx context.Context) (idle standing.Idle, _ error) {
+	jobs, err := m.StrandedJobs(ctx, m.client.Repo)
+	if err != nil || m.facts.Progress.ByJob {
+		return idle, err
+	}
+	for _, job := range jobs {
+		switch own := job.IsIn(m.at.Env.Name); {
+		case job.Branch != m.change.BaseBranch:
+		case job.Kind == project.StageApply && own && job.Member == m.at.Member:
+			idle.Apply = job.Pool
+		case job.Kind == StageRecord && own:
+			idle.Record = job.Pool
+			idle.AnyRecord = job.Pool
+		case job.Kind == StageRecord:
+			idle.AnyRecord = job.Pool
+		}
+	}
+	if idle.AnyRecord != "" {
+		idle.FirstRecord, err = m.awaitsFirstRecord(ctx)
+	}
+	return idle, err
+}
+
+// awaitsFirstRecord reports whether an environment of the branch has no record yet. Until it has,
+// it waits for the others' records, and no commit is tagged.
+func (m *merge) awaitsFirstRecord(ctx context.Context) (bool, error) {
+	b, _, err := m.client.BoundNow(ctx, m.change.BaseBranch)
+	if err != nil {
+		return false, hosting.UnlessGone(err)
+	}
+	for _, at := range m.OfServer(b.Places(m.change.BaseBranch, m.DefaultEnv)) {
+		if begun, err := recording.Begun(m.snap, b, at.Env); err != nil || !begun {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}

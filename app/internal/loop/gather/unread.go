@@ -1,0 +1,89 @@
+package gather
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/rules/unread"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/repairing"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// UnreadHold is unread.List.Hold for the next apply of an environment and project.
+func (r Reader) UnreadHold(ctx context.Context, client *repository.Client, branch, env, member string) (held unread.List, wait bool, _ error) {
+	items, err := r.Unread(ctx, client.Repo)
+	if err != nil || !slices.ContainsFunc(items, func(i unread.Item) bool { return len(i.Stops) > 0 }) {
+		return nil, false, err
+	}
+	next, err := r.NextApply(ctx, client, place{Env: project.Env{Name: env, Branch: branch}, Member: member})
+	held, wait = items.Hold(next, r.Now())
+	return held, wait, err
+}
+
+// NextApply returns the pull requests whose merges or repairs a place would apply now.
+func (r Reader) NextApply(ctx context.Context, client *repository.Client, at place) (unread.Apply, error) {
+	next := unread.Apply{Branch: at.Env.Branch, Env: at.Env.Name}
+	repair, repairErr := repairing.Due(ctx, client, at.Member, at.Env.Name, r.Now())
+	if repair != nil {
+		next.Pulls = append(next.Pulls, repair.PR)
+	}
+	snap, snapErr := client.Snapshot(ctx)
+	t, err := r.GreenTarget(ctx, client, at)
+	if err := errors.Join(repairErr, snapErr, err); err != nil || t.Commit == "" || t.Done || t.Refusal != "" {
+		return next, err
+	}
+	merges, err := applying.MergesOf(snap, t)
+	for _, m := range merges {
+		if m.PR != nil {
+			next.Pulls = append(next.Pulls, *m.PR)
+		}
+	}
+	return next, err
+}
+
+// HeldUnread says which unreadable item holds the next apply of a place. One that may still be read is not worth showing.
+func (r Reader) HeldUnread(ctx context.Context, client *repository.Client, at place) (waiting.Wait, error) {
+	if !at.Env.ApplyOnMerge {
+		return waiting.Wait{}, nil
+	}
+	held, _, err := r.UnreadHold(ctx, client, at.Env.Branch, at.Env.Name, at.Member)
+	held = held.Where(func(i unread.Item) bool { return i.Overdue(r.Now()) })
+	if err != nil || len(held) == 0 {
+		return waiting.Wait{}, err
+	}
+	return waiting.Wait{Reason: waiting.Unread, Description: HeldBy(held[0]), Details: UnreadDetails(held[0])}, nil
+}
+
+// DescribeUnread names an item, such as "the revoke by ana on #3". quote makes a login inert.
+func DescribeUnread(item unread.Item, quote func(string) string) string {
+	where := fmt.Sprintf("#%d", item.Ref.Number)
+	if item.Ref.Number == 0 {
+		where = project.Short(item.Ref.Commit)
+	}
+	if item.Kind == unread.Withdrawal {
+		return "the withdrawal of the review by " + quote(item.Author.Login) + " on " + where
+	}
+	var verbs []string
+	for _, s := range item.Stops {
+		verbs = append(verbs, s.Verb)
+	}
+	return "the " + strings.Join(slices.Compact(verbs), " and ") + " by " + quote(item.Author.Login) + " on " + where
+}
+
+// HeldBy describes a hold for a status.
+func HeldBy(item unread.Item) string {
+	return note.WithHint("held: cannot read "+DescribeUnread(item, func(login string) string { return login }), "comment `chant apply` to continue without it")
+}
+
+// UnreadDetails says in Markdown what an unreadable item holds, and how to end that.
+func UnreadDetails(item unread.Item) string {
+	return "A webhook announced " + DescribeUnread(item, note.Inline) + ", but chant cannot read it from the forge. " +
+		"The applies that it could stop are held until chant can. If it was deleted or no longer applies, comment `chant apply` to end the hold.\n"
+}

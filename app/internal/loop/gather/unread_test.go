@@ -1,0 +1,18 @@
+package gather
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/app/internal/rules/unread"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+)
+
+func TestAHoldsStatusKeepsItsNextStep(t *testing.T) {
+	t.Parallel()
+	item := unread.Item{Kind: unread.Withdrawal, Ref: engine.CommentRef{Number: 12345}, Author: engine.Actor{Login: strings.Repeat("a", 100)}}
+	if got := HeldBy(item); got != note.Description(got) || !strings.Contains(got, "`chant apply`") {
+		t.Error(got)
+	}
+}

@@ -1,0 +1,66 @@
+package hosting
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine"
+)
+
+// Job is a host without a database that serves one environment and project: a CI job or a poller.
+type Job struct {
+	Branch, Env, Member string
+	// Gate and RequireReview are the job's flags.
+	Gate          string
+	RequireReview bool
+	// Plan starts the plan that a comment asks for. It is nil if the host cannot.
+	Plan func(engine.Change)
+	// Polled is set for a stage that a poller runs. Requested is the head that a comment asked it to plan.
+	Polled    bool
+	Requested string
+	// Unfroze is set once the job has run an unfreeze, which can make an apply due from any pull request.
+	Unfroze bool
+	// Progress receives log lines. It may be nil.
+	Progress func(line string)
+
+	// Silent is set inside a stage, which records approvals and revocations and writes nothing on the forge.
+	Silent   bool
+	Applying *applying.Target // of the running apply
+}
+
+// Owns reports whether the host acts on a place. A server, whose Job is nil, acts on all.
+func (j *Job) Owns(env, member string) bool { return j == nil || j.Env == env && j.Member == member }
+
+// Logf writes a line of the job's log.
+func (j *Job) Logf(format string, args ...any) {
+	if j.Progress != nil {
+		j.Progress(fmt.Sprintf(format, args...))
+	}
+}
+
+// adjust applies the job's flags, and puts its place first. A pull request may be adding the project.
+func (j *Job) adjust(places []place) ([]place, error) {
+	i := slices.IndexFunc(places, func(at place) bool { return at.Env.Name == j.Env })
+	if i < 0 {
+		return nil, failure.Refusef("env %q is not declared for branch %s", j.Env, j.Branch)
+	}
+	own := places[i]
+	own.Member = j.Member
+	own.Env.Gate = cmp.Or(j.Gate, own.Env.Gate)
+	own.Env.RequireReview = own.Env.RequireReview || j.RequireReview
+	return append([]place{own}, slices.DeleteFunc(places, func(at place) bool { return j.Owns(at.Env.Name, at.Member) })...), nil
+}
+
+// JobPlace returns the declaration, and the place of the host's job.
+func (h *Host) JobPlace(ctx context.Context, client *repository.Client) (repository.Bound, place, error) {
+	b, places, err := h.PlacesOf(ctx, client, h.Job.Branch)
+	if len(places) == 0 {
+		return b, place{}, cmp.Or(err, repository.ErrGone)
+	}
+	return b, places[0], nil
+}

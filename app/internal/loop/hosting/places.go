@@ -1,0 +1,88 @@
+package hosting
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+)
+
+// GreenTarget returns the newest green commit of a place, or the zero Target if none could apply.
+func (h *Host) GreenTarget(ctx context.Context, client *repository.Client, at place) (applying.Target, error) {
+	in := applying.ApplyInput{Site: client, Branch: at.Env.Branch, Env: at.Env.Name, Member: at.Member}
+	if j := h.Job; j != nil && j.Owns(at.Env.Name, at.Member) {
+		if j.Applying != nil {
+			return *j.Applying, nil
+		}
+		in.Gate = j.Gate
+		in.RequireReview = j.RequireReview
+	}
+	t, err := applying.GreenTarget(ctx, h.Stage, in)
+	if _, refused := errors.AsType[*failure.Refusal](err); refused {
+		return applying.Target{}, nil
+	}
+	return t, err
+}
+
+// UnappliedTarget returns the commit that an apply job would apply now, or the zero Target. A job
+// may be started by its flags, so only a server asks for applyOnMerge.
+func (h *Host) UnappliedTarget(ctx context.Context, client *repository.Client, at place) (t applying.Target, found bool, err error) {
+	if h.Job == nil && !at.Env.ApplyOnMerge {
+		return t, false, nil
+	}
+	t, err = h.GreenTarget(ctx, client, at)
+	if err != nil || t.Commit == "" || t.Done || t.Refusal != "" || h.Job == nil && !t.Policy.Env.ApplyOnMerge {
+		return applying.Target{}, false, err
+	}
+	return t, true, nil
+}
+
+// MainlineAt returns the mainline of a place. snap may be nil.
+func MainlineAt(client *repository.Client, snap *ledger.Snapshot, at place) repository.Mainline {
+	return repository.MainlineOf(client, snap, at.Env.Name, at.Member)
+}
+
+// place is an environment and project.
+type place = repository.StatusPlace
+
+// OfServer returns the places whose plans and runs are in the Store.
+func (h *Host) OfServer(places []place) []place {
+	return slices.DeleteFunc(slices.Clone(places), func(at place) bool { return h.ByJob(at) || h.OnlyEnv != "" && at.Env.Name != h.OnlyEnv })
+}
+
+// OfJobs returns the other places, whose plans are in notes and on the ledger.
+func (h *Host) OfJobs(places []place) []place {
+	return slices.DeleteFunc(slices.Clone(places), func(at place) bool { return !h.ByJob(at) })
+}
+
+// ByJob reports whether CI jobs plan and apply a place.
+func (h *Host) ByJob(at place) bool { return h.Job != nil || at.Env.InCI() }
+
+// PlacesOf returns the declaration and the places at a branch's tip. A deleted branch has no places.
+func (h *Host) PlacesOf(ctx context.Context, client *repository.Client, branch string) (repository.Bound, []place, error) {
+	b, _, err := client.BoundNow(ctx, branch)
+	if err != nil {
+		return repository.Undeclared(), nil, UnlessGone(err)
+	}
+	places := b.Places(branch, h.DefaultEnv)
+	if h.Job != nil {
+		places, err = h.Job.adjust(places)
+	}
+	return b, places, err
+}
+
+// UnlessGone returns an error unless it says that a branch was deleted.
+func UnlessGone(err error) error {
+	if errors.Is(err, repository.ErrGone) {
+		return nil
+	}
+	return err
+}
+
+// PlaceOf returns the name of a place.
+func PlaceOf(at place) standing.Place { return standing.Place{Env: at.Env.Name, Member: at.Member} }

@@ -1,0 +1,65 @@
+package hosting
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/unread"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+)
+
+// ListedReview returns what identifies a review among the unread items.
+func ListedReview(r forges.Review) unread.Review {
+	return unread.Review{ID: r.ID, Author: r.Author.ID, At: r.At}
+}
+
+// ReviewersWith returns the people with write permission whose last verdict on a pull request is a state.
+func ReviewersWith(ctx context.Context, client *repository.Client, number int, state forges.ReviewState) (logins []string, _ error) {
+	list := client.Forge.Reviews
+	if separate, can := client.Forge.(forges.ChangeRequests); can && state == forges.ChangesRequested {
+		list = separate.ChangeRequests
+	}
+	reviews, err := list(ctx, client.Repo, number)
+	if errors.Is(err, forges.ErrNotSupported) || posting.IsRejection(err) {
+		return nil, nil
+	} else if err != nil {
+		return nil, fmt.Errorf("reading the reviews of #%d: %w", number, err)
+	}
+	last := map[string]forges.ReviewState{}
+	for _, review := range reviews {
+		if review.State != forges.Commented && review.State != forges.PendingReview && !review.Author.Bot {
+			last[review.Author.Login] = review.State
+		}
+	}
+	for login := range last {
+		if last[login] != state {
+			continue
+		}
+		if writer, err := repository.CanWrite(ctx, client, login); err != nil {
+			return nil, err
+		} else if writer {
+			logins = append(logins, login)
+		}
+	}
+	slices.Sort(logins)
+	return logins, nil
+}
+
+// UnreadTarget is the post that stores a repository's unread.List.
+const UnreadTarget = "unread"
+
+// UnreadEditor is a Queue that can change the list of unread items.
+type UnreadEditor interface {
+	// EditUnread replaces the list atomically, and reconciles what its holds concern.
+	EditUnread(ctx context.Context, repo engine.Repo, edit func(unread.List) unread.List) error
+}
+
+// Unread returns what webhooks have announced and the server has not read. A job has no webhooks.
+func (h *Host) Unread(ctx context.Context, repo engine.Repo) (unread.List, error) {
+	return posting.Load[unread.List](ctx, h.Poster.Posts, repo, UnreadTarget)
+}

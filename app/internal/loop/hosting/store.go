@@ -1,0 +1,96 @@
+package hosting
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// KnownChanges returns what a plan is known to change, or nil.
+func KnownChanges(p Plan) *changeset.Document {
+	switch p.Report.Status {
+	case report.Nothing:
+		return &changeset.Document{}
+	case report.PlanFailed:
+		return nil
+	default:
+		return p.Report.ChangeSet
+	}
+}
+
+// PlanAt finds the plan of a place.
+func PlanAt(plans []Plan, at place) (Plan, bool) {
+	i := slices.IndexFunc(plans, func(p Plan) bool { return p.Env == at.Env.Name && p.Member == at.Member })
+	if i < 0 {
+		return Plan{}, false
+	}
+	return plans[i], true
+}
+
+// Plan is a stored plan of a pull request.
+type Plan struct {
+	recording.StoredPlan
+
+	ID        int64
+	Env       string
+	Member    string
+	Head      string
+	BaseTip   string
+	Report    report.Report
+	PlannedAt time.Time
+	// TrustChanged reports that the head changes settings that count only after the merge.
+	TrustChanged bool
+	// NothingDue reports that every member is planned and has nothing to apply.
+	NothingDue bool
+	// Upstream are the members outside the plan that it depends on.
+	Upstream []string
+}
+
+// QuestionOf returns what to ask the gate about the plan.
+func QuestionOf(p Plan, client *repository.Client, change engine.Change, policy gating.Policy, who *repository.Approvers) recording.PullQuestion {
+	return recording.PullQuestion{Site: client, Policy: policy, Member: p.Member, Number: change.Number, Plan: p.StoredPlan, Who: who}
+}
+
+// Store reads a server's plans and runs.
+type Store interface {
+	recording.PullPlans
+	// Planned lists the newest plan of each environment and project for a head.
+	Planned(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) ([]Plan, error)
+	// Earlier lists the plans that the current one replaced, newest first.
+	Earlier(ctx context.Context, repo engine.Repo, number int, env, member string, current digest.Digest) ([]Plan, error)
+	// NewestRun returns the newest apply of an environment and project.
+	NewestRun(ctx context.Context, repo engine.Repo, env, member string) (Run, bool, error)
+	// RunCarrying returns the newest apply that includes a merge commit.
+	RunCarrying(ctx context.Context, repo engine.Repo, env, member, merge string) (Run, bool, error)
+	// PlanRequested reports whether a person has asked for a plan of a head.
+	PlanRequested(ctx context.Context, repo engine.Repo, number int, head string) (bool, error)
+	// Generation counts how often a subject was raised.
+	Generation(ctx context.Context, repo engine.Repo, s Subject) (int64, error)
+}
+
+// AuditRow is one decision.
+type AuditRow struct {
+	Actor, Delivery, Action string
+	Digest                  digest.Digest
+	Rule, Result, Detail    string
+}
+
+// Audit stores decisions.
+type Audit interface {
+	Audit(ctx context.Context, repo engine.Repo, row AuditRow) error
+}
+
+// ClosedTarget is the post that stores the newest plan from before a pull request was closed.
+func ClosedTarget(number int) string { return fmt.Sprintf("closed:%d", number) }
+
+// IsEmptyPlan reports whether a plan was stored only because the server has no environment for its pull request.
+func IsEmptyPlan(p Plan) bool { return p.Report.Status == report.Nothing && p.Document == nil }

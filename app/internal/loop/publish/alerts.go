@@ -1,0 +1,205 @@
+package publish
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/rules/alerts"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/rules/unread"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
+)
+
+// knownAlerts is stored so that a server lists a pull request's comments only when it has one to post or resolve.
+type knownAlerts struct {
+	Set alerts.Set `json:"set"`
+	// Complete reports that the comments were listed after the pull request finished. That finds the
+	// alerts of earlier releases and of other hosts.
+	Complete bool `json:"complete,omitempty"`
+}
+
+func alertsTarget(number int) string { return fmt.Sprintf("alerts:%d", number) }
+
+func (w Writer) loadAlerts(ctx context.Context, repo engine.Repo, number int) (knownAlerts, error) {
+	known, err := posting.Load[knownAlerts](ctx, w.Poster.Posts, repo, alertsTarget(number))
+	if known.Set == nil {
+		known.Set = alerts.Set{}
+	}
+	return known, err
+}
+
+// add adds the alerts among some comments, and returns the open ones by marker.
+func (known knownAlerts) add(ctx context.Context, client *repository.Client, comments []forges.Comment) (map[string]forges.Note, error) {
+	comments = slices.DeleteFunc(slices.Clone(comments), func(c forges.Comment) bool { return c.Ref.Kind != engine.IssueComment || !alerts.IsAlert(c.Body) })
+	trusted, err := recording.TrustedWith(ctx, client, comments, repository.CommentMarker)
+	posted := map[string]forges.Note{}
+	for _, c := range trusted {
+		marker, open := alerts.Parse(c.Body)
+		if open {
+			posted[marker] = forges.Note{ID: c.Ref.ID, Body: c.Body}
+		}
+		known.Set[marker] = known.Set[marker] || open
+	}
+	return posted, err
+}
+
+// alert posts a comment that resolveAlerts later resolves.
+func (w Writer) alert(ctx context.Context, client *repository.Client, number int, marker, text string) error {
+	known, err := w.loadAlerts(ctx, client.Repo, number)
+	if err == nil && !known.Set[marker] {
+		known.Set[marker] = true
+		err = posting.Save(ctx, w.Poster.Posts, client.Repo, alertsTarget(number), known)
+	}
+	if err != nil {
+		return err
+	}
+	return w.Poster.Once(ctx, client, number, marker, text)
+}
+
+// ResolveAlerts edits the alerts that have ended.
+func (w Writer) ResolveAlerts(ctx context.Context, client *repository.Client, number int, pull alerts.Pull) error {
+	known, err := w.loadAlerts(ctx, client.Repo, number)
+	mayHaveOthers := w.Job != nil || pull.Finished && !known.Complete
+	if err != nil || !mayHaveOthers && len(known.Set.Ended(pull)) == 0 {
+		return err
+	}
+	comments, err := client.Forge.RecentComments(ctx, client.Repo, number)
+	if err != nil {
+		return err
+	}
+	posted, err := known.add(ctx, client, comments)
+	if err != nil {
+		return err
+	}
+	ended := known.Set.Ended(pull)
+	for _, marker := range slices.Sorted(maps.Keys(ended)) {
+		editErr := posting.Resolve(ctx, w.Poster, client, number, marker, posted[marker], ended[marker])
+		known.Set[marker] = editErr != nil
+		err = errors.Join(err, editErr)
+	}
+	known.Complete = pull.Finished
+	return errors.Join(err, posting.Save(ctx, w.Poster.Posts, client.Repo, alertsTarget(number), known))
+}
+
+// ResolveShown resolves the alerts that a server's complete views have ended, and reports whether to try again.
+func (w Writer) ResolveShown(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View) (again bool) {
+	pull := alertFacts(client.Repo.Instance, change, views)
+	items, err := w.Unread(ctx, client.Repo)
+	for _, item := range items {
+		if len(item.Stops) > 0 {
+			pull.Current = append(pull.Current, UnreadMarker(item))
+		}
+	}
+	if err == nil {
+		err = w.ResolveAlerts(ctx, client, change.Number, pull)
+	}
+	return w.leaveToSweep(ctx, client.Repo, fmt.Sprintf("resolving comments on #%d", change.Number), err)
+}
+
+func alertFacts(forge engine.Instance, change engine.Change, views []pullview.View) alerts.Pull {
+	merged := change.State == engine.Merged && len(views) > 0
+	pull := alerts.Pull{Planned: change.State == engine.Open, Closed: change.State != engine.Open, PastChecks: merged, Finished: merged}
+	for _, v := range views {
+		if marker, _ := approverCall(forge, v.Note); marker != "" {
+			pull.Current = append(pull.Current, marker)
+		}
+		if merged {
+			pull.Places = append(pull.Places, AlertPlace(v, change.Number))
+		}
+		pull.Planned = pull.Planned && v.Note.Report.Status != report.PlanFailed
+		pull.PastChecks = pull.PastChecks && v.Standing.IsPastChecks()
+		pull.Finished = pull.Finished && v.Done
+	}
+	return pull
+}
+
+// AlertPlace returns what ends the alerts about a merged pull request in a view's place.
+func AlertPlace(v pullview.View, number int) alerts.Place {
+	at := alerts.Place{Stops: alerts.StopPrefix(number, v.At.Env.Name, v.At.Member), Lease: project.LeaseKey(v.At.Env.Name, v.At.Member)}
+	switch {
+	case v.Standing.State == standing.Superseded:
+		at.Outcome = alerts.Superseded
+	case v.Standing.UpToDate():
+		at.Outcome = alerts.Applied
+	case v.Done:
+		at.Outcome = alerts.NotApplied
+	case v.Ended != nil:
+		reasons := hosting.CallsOf(v.Ended)
+		for _, m := range v.Note.Report.Members {
+			_, stopped := reasons[m.Member]
+			_, inherited := v.Note.Story.Inherited[report.Part{Root: m.Member}] // such as the removal of its old name
+			if !stopped && !inherited && m.Status == report.MemberApplied {
+				at.Applied = append(at.Applied, m.Member)
+			}
+		}
+	}
+	return at
+}
+
+// ResolveOwn resolves the comment with a marker, if chant has posted one. A failure is only logged.
+func (w Writer) ResolveOwn(ctx context.Context, client *repository.Client, number int, marker string, why alerts.Ending) {
+	if number == 0 { // comments on commits are not edited
+		return
+	}
+	err := posting.Resolve(ctx, w.Poster, client, number, marker, forges.Note{}, why)
+	posting.Warn(ctx, w.Poster, fmt.Sprintf("resolving a comment on #%d", number), err)
+}
+
+// ResolveRetried resolves the comment that Once posted about a failed attempt. Without one, it makes no request.
+func (w Writer) ResolveRetried(ctx context.Context, client *repository.Client, number int, marker string) error {
+	posted, err := posting.Posted(ctx, w.Poster, client.Repo, marker)
+	if posted {
+		w.ResolveOwn(ctx, client, number, marker, alerts.Handled)
+	}
+	return err
+}
+
+// PostNewest posts one of a series of comments, and marks the others as outdated. Their markers differ in the last word.
+func (w Writer) PostNewest(ctx context.Context, client *repository.Client, number int, marker, text string) error {
+	if err := w.Poster.Once(ctx, client, number, marker, text); err != nil {
+		return err
+	}
+	series := marker[:strings.LastIndex(strings.TrimSuffix(marker, " -->"), " ")+1]
+	comments, err := client.Forge.RecentComments(ctx, client.Repo, number)
+	posting.Warn(ctx, w.Poster, fmt.Sprintf("resolving comments on #%d", number), err)
+	for _, c := range comments {
+		if earlier, open := alerts.Parse(c.Body); open && earlier != marker && strings.HasPrefix(earlier, series) {
+			w.ResolveOwn(ctx, client, number, earlier, alerts.Replaced)
+		}
+	}
+	return nil
+}
+
+// Revisiter is a Queue whose sweep skips what has not changed.
+type Revisiter interface {
+	// Revisit makes the next sweep reconcile everything that is open in a repository.
+	Revisit(repo engine.Repo)
+}
+
+// leaveToSweep logs the error of a write that nothing depends on, and reports whether the next sweep
+// should try again. Returning the error would fail the job, and in time the pull request's statuses.
+func (w Writer) leaveToSweep(ctx context.Context, repo engine.Repo, what string, err error) (again bool) {
+	posting.Warn(ctx, w.Poster, what, err)
+	again = err != nil && !posting.IsRejection(err)
+	if sweep, can := w.Queue.(Revisiter); can && again {
+		sweep.Revisit(repo)
+	}
+	return again
+}
+
+// UnreadMarker starts the comment about an unreadable item.
+func UnreadMarker(item unread.Item) string {
+	return fmt.Sprintf("%sunread:%d:%d-%d -->", repository.CommentMarker, item.Ref.Number, item.Ref.ID, item.Received.UnixMilli())
+}

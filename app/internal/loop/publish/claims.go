@@ -1,0 +1,159 @@
+package publish
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+)
+
+// Claim is what one pull request wants a status of its head to be. A commit has one status of each name,
+// and can be the head of several pull requests.
+type Claim struct {
+	State       string `json:"state"`
+	Description string `json:"description"`
+	URL         string `json:"url,omitempty"`
+	Merged      bool   `json:"merged,omitempty"`
+	// Declined reports that chant does not plan the pull request.
+	Declined bool `json:"declined,omitempty"`
+}
+
+// claims are by the name of the status, and then by pull request.
+type claims map[string]map[int]Claim
+
+func claimsTarget(sha string) string { return "claims:" + sha }
+
+// claiming orders the edits of claims within a process. Replicas agree at the next reconciliation.
+var claiming sync.Mutex
+
+// worstClaim returns the status of a commit. It names its pull request if several count.
+func worstClaim(all map[int]Claim) Claim {
+	numbers := slices.Sorted(maps.Keys(all))
+	if planned := slices.DeleteFunc(slices.Clone(numbers), func(n int) bool { return all[n].Declined }); len(planned) > 0 {
+		numbers = planned
+	}
+	order := []string{note.Success, note.Pending, note.Failure}
+	number := slices.MaxFunc(numbers, func(a, b int) int {
+		return cmp.Compare(slices.Index(order, all[a].State), slices.Index(order, all[b].State))
+	})
+	worst := all[number]
+	if len(numbers) > 1 {
+		worst.Description = note.Description(fmt.Sprintf("#%d: %s", number, worst.Description))
+	}
+	return worst
+}
+
+// editClaims stores an edit that reports a change, and returns the result.
+func (w Writer) editClaims(ctx context.Context, repo engine.Repo, sha string, edit func(claims) bool) (claims, error) {
+	if w.Job != nil { // it does not see pull requests close
+		all := claims{}
+		edit(all)
+		return all, nil
+	}
+	claiming.Lock()
+	defer claiming.Unlock()
+	stored, err := posting.Load[claims](ctx, w.Poster.Posts, repo, claimsTarget(sha))
+	all := claims{}
+	maps.Copy(all, stored)
+	if err != nil || !edit(all) {
+		return all, err
+	}
+	return all, posting.Save(ctx, w.Poster.Posts, repo, claimsTarget(sha), all)
+}
+
+// ClaimStatuses sets some statuses of a pull request's head, by name, unless another pull request has a worse one.
+func (w Writer) ClaimStatuses(ctx context.Context, client *repository.Client, change engine.Change, names []string, own map[string]Claim) error {
+	all, err := w.editClaims(ctx, client.Repo, change.Head, func(all claims) (changed bool) {
+		for _, name := range slices.Sorted(maps.Keys(all)) { // nothing updates those from before a merge
+			if c, had := all[name][change.Number]; had && !c.Merged && change.State == engine.Merged {
+				delete(all[name], change.Number)
+				names = lists.Union(names, []string{name})
+				changed = true
+			}
+		}
+		for name, c := range own {
+			if all[name] == nil {
+				all[name] = map[int]Claim{}
+			}
+			c.Merged = change.State == engine.Merged
+			changed = changed || all[name][change.Number] != c
+			all[name][change.Number] = c
+		}
+		return changed
+	})
+	if err != nil {
+		return err
+	}
+	return w.postClaims(ctx, client, change.Head, names, all)
+}
+
+// SetPullStatus is claimStatuses for one status.
+func (w Writer) SetPullStatus(ctx context.Context, client *repository.Client, change engine.Change, at place, s pullview.Status) error {
+	name := at.Context(s.Stage)
+	return w.ClaimStatuses(ctx, client, change, []string{name}, map[string]Claim{name: {State: s.State, Description: s.Description}})
+}
+
+// releaseClaims ends the say of a pull request that was closed, or has another head, in a commit's statuses.
+func (w Writer) releaseClaims(ctx context.Context, client *repository.Client, sha string, number int) error {
+	var shared []string
+	all, err := w.editClaims(ctx, client.Repo, sha, func(all claims) (changed bool) {
+		for _, name := range slices.Sorted(maps.Keys(all)) {
+			if _, had := all[name][number]; had {
+				delete(all[name], number)
+				shared = append(shared, name)
+			}
+		}
+		return len(shared) > 0
+	})
+	if err != nil {
+		return err
+	}
+	return w.postClaims(ctx, client, sha, shared, all)
+}
+
+func (w Writer) postClaims(ctx context.Context, client *repository.Client, sha string, names []string, all claims) (err error) {
+	for _, name := range names {
+		if len(all[name]) > 0 {
+			c := worstClaim(all[name])
+			err = errors.Join(err, w.Poster.Status(ctx, client, sha, forges.Status{Context: name, State: forges.StatusState(c.State), Description: c.Description, TargetURL: c.URL}))
+		}
+	}
+	return err
+}
+
+// claimedByMerge reports whether a commit of a branch is also the head of a merged pull request, as after a
+// fast-forward. Its status is then about that pull request.
+func (w Writer) claimedByMerge(ctx context.Context, repo engine.Repo, sha, name string) (bool, error) {
+	all, err := posting.Load[claims](ctx, w.Poster.Posts, repo, claimsTarget(sha))
+	return slices.ContainsFunc(slices.Collect(maps.Values(all[name])), func(c Claim) bool { return c.Merged }), err
+}
+
+// ReleaseDeleted ends the say of a pull request that the forge no longer has.
+func (w Writer) ReleaseDeleted(ctx context.Context, client *repository.Client, number int) error {
+	states, err := pullview.PullStates(ctx, w.Poster.Posts, client.Repo, number)
+	for _, head := range formerHeads(states, engine.Change{}) {
+		err = errors.Join(err, w.releaseClaims(ctx, client, head, number))
+	}
+	return err
+}
+
+// formerHeads returns the commits whose statuses a pull request has set, and no longer has a say in.
+func formerHeads(before []pullview.PullState, change engine.Change) (heads []string) {
+	for _, state := range before {
+		if (state.Head != change.Head || change.State == engine.Closed) && !slices.Contains(heads, state.Head) {
+			heads = append(heads, state.Head)
+		}
+	}
+	return heads
+}

@@ -1,0 +1,224 @@
+package publish
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/app/internal/rules/unread"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/forges"
+)
+
+// History is what one note has shown, stored under approveOnReview. A review came after the plan
+// if neither the forge's list nor a webhook had it yet once the plan was in the note.
+type History struct {
+	// Digests has, by head, the only digest shown, severalDigests or unknownDigests.
+	Digests map[string]string `json:"digests"`
+	// Several has, by head, the digests behind severalDigests. Earlier releases did not store them.
+	Several map[string][]string `json:"several,omitempty"`
+	// Showing identifies the plan in the note, "" until Early has been read for it.
+	Showing string `json:"showing"`
+	// Named are the commits that the note lists as unapproved. Early is read again when it lists another.
+	Named []string `json:"named,omitempty"`
+	// Early are the reviews that existed by then, Handled those with an outcome.
+	Early   []string `json:"early"`
+	Handled []string `json:"handled"`
+	// Unlisted are the early reviews that only a webhook had announced.
+	Unlisted unread.List `json:"unlisted,omitempty"`
+}
+
+const (
+	severalDigests = "several"
+	unknownDigests = "unknown"
+)
+
+// HistoryTarget is the post that stores the History of a view's note.
+func HistoryTarget(number int, v pullview.View) string {
+	return fmt.Sprintf("history:%d:%s", number, v.Note.Marker)
+}
+
+// unplannedIn returns the other environments that a review would approve, and that have no plan to approve yet.
+func unplannedIn(views []pullview.View, except place) (envs []string) {
+	for _, v := range views {
+		unplanned := v.Note.Progress != "" || v.Note.Report.Status == report.PlanFailed
+		if unplanned && !v.Done && !v.Declined && v.At.Env.ReviewApproves() && v.At.Env.Name != except.Env.Name {
+			envs = lists.Union(envs, []string{v.At.Env.Name})
+		}
+	}
+	return envs
+}
+
+// add records that the note is about to show the view, and reports whether h changed.
+func (h *History) add(v pullview.View) (changed bool) {
+	if h.Showing != "" && (h.Showing != v.ReviewKey() || h.omits(v)) {
+		h.Showing = ""
+		changed = true
+	}
+	if named := story.Unapproved(v.Note.Report.Approval); !slices.Equal(named, h.Named) {
+		h.Named = named
+		changed = true
+	}
+	if v.Plan.Report.Status != report.Planned {
+		return changed
+	}
+	head := v.Plan.Head
+	now := v.Plan.Report.Digest.Hex()
+	switch shown := h.Digests[head]; shown {
+	case now, unknownDigests:
+		return changed
+	case "":
+		h.Digests[head] = now
+	case severalDigests:
+		if len(h.Several[head]) == 0 || slices.Contains(h.Several[head], now) {
+			return changed
+		}
+		h.Several[head] = append(h.Several[head], now)
+	default:
+		h.Digests[head] = severalDigests
+		h.Several = map[string][]string{head: {shown, now}}
+	}
+	return true
+}
+
+// omits reports whether the view has an unapproved merge that the note has not named.
+func (h *History) omits(v pullview.View) bool {
+	return len(lists.Without(story.Unapproved(v.Note.Report.Approval), h.Named)) > 0
+}
+
+// Doubt says why a review may be meant for changes other than the view's, or is "". The reviewer may have read
+// any plan that the note has shown for the head, so each must cover the current one.
+func (h *History) Doubt(v pullview.View) note.Kind {
+	now := v.Plan.Report.Digest.Hex()
+	switch shown := h.Digests[v.Plan.Head]; {
+	case shown == now:
+		return ""
+	case shown != severalDigests:
+		return note.ReviewNoHistory
+	case !slices.Contains(h.Several[v.Plan.Head], now):
+		return note.ReviewAmbiguous
+	}
+	for _, shown := range h.Several[v.Plan.Head] {
+		i := slices.IndexFunc(v.Earlier, func(p hosting.Plan) bool { return p.Report.Digest.Hex() == shown })
+		if shown != now && (i < 0 || !v.IsCoveredBy(v.Earlier[i])) {
+			return note.ReviewAmbiguous
+		}
+	}
+	return ""
+}
+
+// Refuses says why a review does not identify the view's plan, "" when it does.
+func (h *History) Refuses(v pullview.View, review forges.Review) note.Kind {
+	switch doubt := h.Doubt(v); {
+	case review.Commit != "" && review.Commit != v.Plan.Head:
+		return note.ReviewOtherCommit
+	case review.At.IsZero():
+		return note.ReviewUndated
+	case doubt != "":
+		return doubt
+	case h.Showing != v.ReviewKey():
+		return note.ReviewNoHistory
+	case slices.Contains(h.Early, review.ID), h.omits(v):
+		return note.ReviewTooEarly
+	case slices.ContainsFunc(h.Unlisted, func(i unread.Item) bool { return i.Follows(hosting.ListedReview(review)) }):
+		return note.ReviewTooEarly
+	}
+	return ""
+}
+
+// beforeNote updates the history before the note is written, so that a crash hides no plan. It ends with the merge.
+func (w Writer) beforeNote(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View) (History, error) {
+	number := change.Number
+	h, err := posting.Load[History](ctx, w.Poster.Posts, client.Repo, HistoryTarget(number, v))
+	first := h.Digests == nil
+	if err != nil || change.State == engine.Merged || first && !v.Policy.Env.ReviewApproves() {
+		return h, err
+	}
+	if first {
+		h.Digests = map[string]string{}
+		noNote, err := posting.NoteAbsent(ctx, w.Poster, client, number, v.Note.Marker)
+		if err != nil {
+			return h, err
+		}
+		if !noNote { // the database was lost, or the setting is new
+			h.Digests[v.Plan.Head] = unknownDigests
+		}
+	}
+	if !h.add(v) && !first {
+		return h, nil
+	}
+	return h, posting.Save(ctx, w.Poster.Posts, client.Repo, HistoryTarget(number, v), h)
+}
+
+// afterNote records which reviews exist once the note shows a new plan.
+func (w Writer) afterNote(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, h History) error {
+	if h.Showing == v.ReviewKey() || change.State == engine.Merged {
+		return nil
+	}
+	if shown, err := NoteShows(ctx, client, change.Number, v); err != nil || !shown {
+		return err
+	}
+	announced, announcedErr := w.Unread(ctx, client.Repo)
+	reviews, err := repository.ApprovingReviews(ctx, client.Forge, client.Repo, change.Number)
+	if err := errors.Join(announcedErr, err); err != nil {
+		return err
+	}
+	for _, item := range announced.Where(func(i unread.Item) bool { return i.Kind == unread.Approval && i.Ref.Number == change.Number }) {
+		h.Unlisted = h.Unlisted.With(item)
+	}
+	h.Showing = v.ReviewKey()
+	for _, review := range reviews {
+		if !slices.Contains(h.Early, review.ID) {
+			h.Early = append(h.Early, review.ID)
+		}
+	}
+	return posting.Save(ctx, w.Poster.Posts, client.Repo, HistoryTarget(change.Number, v), h)
+}
+
+// NoteShows reads the note on the forge: it may have been rejected or deleted.
+func NoteShows(ctx context.Context, client *repository.Client, number int, v pullview.View) (bool, error) {
+	current, err := client.Forge.FindNote(ctx, client.Repo, number, v.Note.Marker)
+	if errors.Is(err, forges.ErrNotFound) {
+		return false, nil
+	}
+	shown := note.ParseShown(current.Body)
+	return len(shown) > 0 && digest.Same(shown[len(shown)-1].Digest, v.Plan.Report.Digest), err
+}
+
+// RetirePlans makes a closed pull request start afresh if it is reopened, because states change meanwhile.
+// Nobody can review it while it is closed, so later reviews are for the new plan.
+func (w Writer) RetirePlans(ctx context.Context, repo engine.Repo, number int, views []pullview.View) error {
+	retired, err := posting.Load[int64](ctx, w.Poster.Posts, repo, hosting.ClosedTarget(number))
+	newest := retired
+	for _, v := range views {
+		if v.Plan.ID > retired {
+			newest = max(newest, v.Plan.ID)
+			err = errors.Join(err, w.forgetShown(ctx, repo, number, v))
+		}
+	}
+	if err != nil || newest == retired {
+		return err
+	}
+	return posting.Save(ctx, w.Poster.Posts, repo, hosting.ClosedTarget(number), newest)
+}
+
+// forgetShown removes the plans from the history of its note.
+func (w Writer) forgetShown(ctx context.Context, repo engine.Repo, number int, v pullview.View) error {
+	h, err := posting.Load[History](ctx, w.Poster.Posts, repo, HistoryTarget(number, v))
+	if err != nil || h.Digests == nil {
+		return err
+	}
+	clear(h.Digests)
+	h.Several = nil
+	return posting.Save(ctx, w.Poster.Posts, repo, HistoryTarget(number, v), h)
+}

@@ -1,0 +1,93 @@
+package publish
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
+)
+
+// StandIns has, by name, the last apply statuses that a merge queue's commit was given in place of a run's.
+// The first one succeeded only for the queue. Once the commit has landed, they follow its pull request
+// until something else sets that status.
+type StandIns map[string][]forges.Status
+
+// StandInsTarget is the post that stores a commit's StandIns.
+func StandInsTarget(sha string) string { return "status:" + sha + ":queued" }
+
+// SetStandIns sets the statuses that nothing else has set. They are stored first, so a crash leaves none behind.
+func (w Writer) SetStandIns(ctx context.Context, client *repository.Client, sha string, known StandIns, want func(name string) pullview.Status) (err error) {
+	for _, name := range slices.Sorted(maps.Keys(known)) {
+		s := want(name)
+		next := forges.Status{Context: name, State: forges.StatusState(s.State), Description: s.Description}
+		own, readErr := posting.LastStatusIn(ctx, w.Poster, client.Repo, sha, name, known[name])
+		if readErr != nil || !own {
+			err = errors.Join(err, readErr)
+			continue
+		}
+		if !slices.Contains(known[name], next) {
+			known[name] = append(known[name], next)
+			if err := posting.Save(ctx, w.Poster.Posts, client.Repo, StandInsTarget(sha), known); err != nil {
+				return err
+			}
+		}
+		err = errors.Join(err, w.Poster.Status(ctx, client, sha, next))
+	}
+	return err
+}
+
+// ResetLanded ends the success that a merge queue's commits have, as soon as they are on the branch.
+func (w Writer) ResetLanded(ctx context.Context, client *repository.Client, unrecorded map[string][]git.Commit) error {
+	for _, c := range slices.Concat(slices.Collect(maps.Values(unrecorded))...) {
+		known, err := posting.Load[StandIns](ctx, w.Poster.Posts, client.Repo, StandInsTarget(c.SHA))
+		if err == nil && !known.Landed() {
+			err = w.SetStandIns(ctx, client, c.SHA, known, func(string) pullview.Status {
+				return pullview.Status{Stage: project.StageApply, State: note.Pending, Description: "merged; its plan is being recorded"}
+			})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Landed reports whether every status has been replaced once.
+func (s StandIns) Landed() bool {
+	return !slices.ContainsFunc(slices.Collect(maps.Values(s)), func(given []forges.Status) bool { return len(given) < 2 })
+}
+
+// ShowLanded gives a merge queue's commit the apply statuses of its merged pull request. A name that
+// belongs to no place of the branch gets the worst of them.
+func (w Writer) ShowLanded(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View) error {
+	known, err := posting.Load[StandIns](ctx, w.Poster.Posts, client.Repo, StandInsTarget(change.MergeCommit))
+	if err != nil || len(known) == 0 || len(views) == 0 {
+		return err
+	}
+	var places []place
+	byName := map[string]pullview.Status{}
+	for _, v := range views {
+		if len(v.Statuses) > 0 {
+			places = append(places, v.At)
+			byName[v.At.Context(project.StageApply)] = v.Statuses[0]
+		}
+	}
+	return w.SetStandIns(ctx, client, change.MergeCommit, known, func(name string) pullview.Status {
+		if s, found := byName[name]; found {
+			return s
+		}
+		return worstStatus(places, func(at place) pullview.Status { return byName[at.Context(project.StageApply)] })
+	})
+}
+
+// InQueue is true of whatever a merge queue merges.
+const InQueue = "in the merge queue: planned again once merged and green, and applied only if approved"

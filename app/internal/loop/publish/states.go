@@ -1,0 +1,61 @@
+package publish
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+)
+
+// SaveStandings stores those of a merged pull request, and reports whether it was waiting before.
+func (w Writer) SaveStandings(ctx context.Context, repo engine.Repo, change engine.Change, fingerprint string, views []pullview.View) (waited bool, _ error) {
+	before, err := posting.Load[pullview.Standings](ctx, w.Poster.Posts, repo, pullview.StandingsTarget(change.Number))
+	if err != nil {
+		return false, err
+	}
+	now := pullview.Standings{Branch: change.BaseBranch, Facts: fingerprint}
+	for _, v := range views {
+		now.Entries = append(now.Entries, standing.Entry{Place: hosting.PlaceOf(v.At), Standing: v.Standing, Merge: cmp.Or(v.Commit, change.MergeCommit), Pull: change.Number})
+	}
+	return before.Waits(), posting.SaveChanged(ctx, w.Poster.Posts, repo, pullview.StandingsTarget(change.Number), now)
+}
+
+func (w Writer) saveStates(ctx context.Context, repo engine.Repo, change engine.Change, views []pullview.View, before []pullview.PullState) error {
+	states := make([]pullview.PullState, 0, len(views))
+	for _, v := range views {
+		state := pullview.PullState{
+			Env: v.At.Env.Name, Member: v.At.Member, WithEnv: v.At.WithEnv, Head: change.Head, BaseBranch: change.BaseBranch,
+			Verdict: note.Verdict(v.Note), PlanID: v.Plan.ID, RunID: v.RunID, Done: v.Done, Former: v.Former, Execution: v.At.Env.Execution,
+			Superseded: v.Standing.State == standing.Superseded, Result: v.Standing.State,
+		}
+		if len(v.Statuses) > 0 {
+			state.Status = v.Statuses[0].Description
+		}
+		if change.State == engine.Open {
+			state.Planning = v.Plan.ID == 0 && v.Note.LogURL != ""
+			state.Gate = pullview.AskedGate(v.Note)
+		}
+		states = append(states, state)
+	}
+	for _, old := range before {
+		if _, found := pullview.StateAt(states, old.Env, old.Member); !found {
+			states = append(states, old)
+		}
+	}
+	for i := range states {
+		states[i].Title = change.Title
+		states[i].Author = change.Author.Login
+		states[i].Fork = change.Fork
+		states[i].Closed = change.State != engine.Open
+	}
+	if slices.Equal(states, before) {
+		return nil
+	}
+	return posting.Save(ctx, w.Poster.Posts, repo, pullview.StatesTarget(change.Number), states)
+}

@@ -1,0 +1,62 @@
+package publish
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
+)
+
+// ShowMerged replaces the successful apply status from before the merge, in the places that have no view.
+func (w Writer) ShowMerged(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, before []pullview.PullState) (err error) {
+	s := pullview.Status{Stage: project.StageApply, State: note.Pending, Description: "merged; its state could not be read yet, retrying"}
+	for _, state := range before {
+		if !state.Closed && !state.Former && !slices.ContainsFunc(views, func(v pullview.View) bool { return v.IsAt(state.Env, state.Member) }) {
+			err = errors.Join(err, w.SetPullStatus(ctx, client, change, pullview.PlaceOf(state), s))
+		}
+	}
+	return err
+}
+
+// ReplaceStatus sets a status that a CI job has set, and that the stored posts therefore do not know.
+func ReplaceStatus(ctx context.Context, client *repository.Client, sha string, s forges.Status) error {
+	return client.Forge.SetStatus(ctx, client.Repo, sha, s)
+}
+
+// ShowStatuses sets a view's statuses on the head of its pull request.
+func (w Writer) ShowStatuses(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View) error {
+	var names []string
+	own := map[string]Claim{}
+	for _, s := range v.Statuses {
+		name := v.At.Context(s.Stage)
+		names = append(names, name)
+		own[name] = Claim{State: s.State, Description: s.Description, URL: cmp.Or(v.Note.RunURL, v.Note.LogURL), Declined: v.Declined || v.Former}
+	}
+	return w.ClaimStatuses(ctx, client, change, names, own)
+}
+
+// SetStatuses sets one status of a commit in several places.
+func (w Writer) SetStatuses(ctx context.Context, client *repository.Client, sha string, places []place, s pullview.Status) (err error) {
+	for _, at := range places {
+		err = errors.Join(err, w.SetStatus(ctx, client, sha, at, s, ""))
+		if s.Stage == project.StagePlan && at.WithEnv {
+			err = errors.Join(err, w.SetStatus(ctx, client, sha, pullview.CombinedPlace(at), s, ""))
+		}
+	}
+	return err
+}
+
+// SetStatus sets a status that is about a commit, not a pull request.
+func (w Writer) SetStatus(ctx context.Context, client *repository.Client, sha string, at place, s pullview.Status, url string) error {
+	if claimed, err := w.claimedByMerge(ctx, client.Repo, sha, at.Context(s.Stage)); err != nil || claimed {
+		return err
+	}
+	return w.Poster.Status(ctx, client, sha, forges.Status{Context: at.Context(s.Stage), State: forges.StatusState(s.State), Description: s.Description, TargetURL: url})
+}

@@ -1,0 +1,74 @@
+package publish
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+)
+
+// StallAnnouncer is a Queue that notifies the operator of a merge that waits for no known reason.
+type StallAnnouncer interface {
+	AnnounceStall(ctx context.Context, repo engine.Repo, number int, commit string, u pullview.Unapplied) error
+}
+
+// SaveWaits stores why a merged pull request waits, and tells people of the reasons that need them. Unless the
+// views are complete, other places keep their waits.
+func (w Writer) SaveWaits(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, complete bool) error {
+	before, err := posting.Load[[]pullview.Unapplied](ctx, w.Poster.Posts, client.Repo, pullview.UnappliedTarget(change.Number))
+	if err != nil {
+		return err
+	}
+	mergedAt := cmp.Or(change.MergedAt, w.Now()).UTC()
+	if len(before) > 0 {
+		mergedAt = before[0].MergedAt
+	}
+	var now []pullview.Unapplied
+	for _, v := range views {
+		recordedOnly := v.At.Env.DeclaredAt != "" && !v.At.Env.ApplyOnMerge && w.Job == nil
+		if v.Done || recordedOnly {
+			continue
+		}
+		u := pullview.Unapplied{Env: v.At.Env.Name, Member: v.At.Member, Reason: v.Standing.Reason, Status: v.Standing.Summary, Title: change.Title, MergedAt: mergedAt}
+		if !slices.ContainsFunc(before, func(old pullview.Unapplied) bool {
+			return old.Env == u.Env && old.Member == u.Member && old.Reason == u.Reason
+		}) {
+			err = errors.Join(err, w.tellOfWait(ctx, client, change, v, u))
+		}
+		now = append(now, u)
+	}
+	for _, old := range before {
+		if !complete && !slices.ContainsFunc(views, func(v pullview.View) bool { return v.IsAt(old.Env, old.Member) }) {
+			now = append(now, old)
+		}
+	}
+	if err != nil || slices.Equal(now, before) {
+		return err
+	}
+	return posting.Save(ctx, w.Poster.Posts, client.Repo, pullview.UnappliedTarget(change.Number), now)
+}
+
+// tellOfWait mentions the author once about checks, because editing the note notifies nobody. An unknown
+// reason is the operator's to look at.
+func (w Writer) tellOfWait(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, u pullview.Unapplied) error {
+	if u.Reason == waiting.ChecksFailed || u.Reason == waiting.ChecksMissing {
+		marker := fmt.Sprintf("%schecks:%d:%s -->", repository.CommentMarker, change.Number, u.Reason)
+		return w.alert(ctx, client, change.Number, marker, note.Mention(responsible(change))+": this change is not applied. "+v.Standing.Details)
+	}
+	if u.Reason != waiting.Unknown {
+		return nil
+	}
+	w.Fault(ctx, fmt.Errorf("#%d is merged and green, no apply in %s includes it, and none is due", change.Number, u.Env))
+	if announcer, can := w.Queue.(StallAnnouncer); can {
+		return announcer.AnnounceStall(ctx, client.Repo, change.Number, change.MergeCommit, u)
+	}
+	return nil
+}

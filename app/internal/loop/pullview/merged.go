@@ -1,0 +1,76 @@
+package pullview
+
+import (
+	"cmp"
+	"errors"
+
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// WithStanding shows a standing above what a view has of its source.
+func (v View) WithStanding(at place, s standing.Standing) View {
+	if s.State == standing.LeftOut { // the run's report would say that it applied
+		v = View{RunID: v.RunID}
+	}
+	line := ProgressView(at, project.StageApply, s.Outcome, s.Summary)
+	if v.Note.Report.Stage == "" {
+		v.Note.Report = line.Note.Report
+	}
+	if s.UpToDate() && s.Summary == NothingToApply && !s.Reported { // it needs no note
+		v.Note.Report.Status = report.Nothing
+	}
+	if s.Done() {
+		v.Ended = nil
+	}
+	v.At = at
+	v.Statuses = line.Statuses
+	v.Standing = s
+	v.Done = s.Done()
+	v.Note.Marker = line.Note.Marker
+	v.Note.RunURL = cmp.Or(s.URL, v.Note.RunURL)
+	v.Note.Blocked = s.Details
+	if !s.Reported {
+		v.Note.Progress = s.Summary
+	}
+	return v
+}
+
+func statusOf(s standing.Standing) Status { return Status{project.StageApply, s.Outcome, s.Summary} }
+
+// WaitStatus is the apply status for a wait.
+func WaitStatus(w waiting.Wait) Status { return statusOf(standing.Of(w)) }
+
+// WaitView is the view of a pull request that has one reason to wait.
+func WaitView(at place, w waiting.Wait) View { return View{}.WithStanding(at, standing.Of(w)) }
+
+// WaitViews is WaitView for several places.
+func WaitViews(places []place, w waiting.Wait) (views []View) {
+	for _, at := range places {
+		views = append(views, WaitView(at, w))
+	}
+	return views
+}
+
+// LedgerTrouble says what happened to a ledger that an operator must look at, or returns "" for any other error.
+func LedgerTrouble(cause error) string {
+	switch {
+	case errors.Is(cause, ledger.ErrRewound):
+		return "was rewound"
+	case errors.Is(cause, ledger.ErrDiverged):
+		return "has diverged"
+	}
+	return ""
+}
+
+// LedgerViews reports a ledger that an operator must look at. It returns none for any other error.
+func LedgerViews(places []place, cause error) []View {
+	trouble := LedgerTrouble(cause)
+	if trouble == "" {
+		return nil
+	}
+	return WaitViews(places, waiting.ForLedger(trouble))
+}

@@ -1,0 +1,44 @@
+package pullview
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
+)
+
+// Standings is what was last derived for a merged pull request, or for a branch's commits without one. It is
+// stored for the pages, and for the statuses of the commits.
+type Standings struct {
+	Branch string `json:"branch"`
+	// Facts is the fingerprint that the branch had.
+	Facts   string           `json:"facts,omitempty"`
+	Entries []standing.Entry `json:"entries"`
+}
+
+// StandingsTarget is the post that stores the Standings of a pull request.
+func StandingsTarget(number int) string { return fmt.Sprintf("standings:%d", number) }
+
+// PushesTarget is the post that stores the Standings of a branch.
+func PushesTarget(branch string) string { return "pushes:" + branch }
+
+// Waits reports whether the merge waits in any place.
+func (s Standings) Waits() bool {
+	return slices.ContainsFunc(s.Entries, func(e standing.Entry) bool { return !e.Done() })
+}
+
+// Unapplied is a merged pull request that waits in one environment and project. It is stored for operators.
+type Unapplied struct {
+	Env    string         `json:"env"`
+	Member string         `json:"member,omitempty"`
+	Reason waiting.Reason `json:"reason"`
+	// Status is the commit status's description.
+	Status   string    `json:"status"`
+	Title    string    `json:"title,omitempty"`
+	MergedAt time.Time `json:"mergedAt"`
+}
+
+// UnappliedTarget is the key that a pull request's waits are stored under.
+func UnappliedTarget(number int) string { return fmt.Sprintf("unapplied:%d", number) }

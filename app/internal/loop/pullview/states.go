@@ -1,0 +1,195 @@
+package pullview
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// UnfinishedPlaces returns the places in which a pull request may still change.
+func UnfinishedPlaces(states []PullState) (places []place) {
+	for _, state := range states {
+		if !state.finished() && !state.Former {
+			places = append(places, PlaceOf(state))
+		}
+	}
+	return places
+}
+
+// UnsettledPlaces returns the places in which a pull request has not reached a result of its own.
+func UnsettledPlaces(states []PullState) (places []place) {
+	for _, state := range states {
+		if state.Former || !state.finished() {
+			places = append(places, PlaceOf(state))
+		}
+	}
+	return places
+}
+
+// PullState is the last published state of a pull request in one environment and project.
+// It is stored so that pages need not call the forge.
+type PullState struct {
+	Env        string `json:"env"`
+	Member     string `json:"member,omitempty"`
+	WithEnv    bool   `json:"withEnv,omitempty"`
+	Head       string `json:"head"`
+	BaseBranch string `json:"baseBranch"`
+	Verdict    string `json:"verdict"`          // the note's heading, as plain text
+	Status     string `json:"status,omitempty"` // the commit status's description
+	PlanID     int64  `json:"planId,omitempty"`
+	RunID      int64  `json:"runId,omitempty"`
+	Done       bool   `json:"done,omitempty"`
+	Former     bool   `json:"former,omitempty"`
+	Superseded bool   `json:"superseded,omitempty"`
+	Execution  string `json:"execution,omitempty"`
+	// Result is the state of its merge. Earlier releases did not store it.
+	Result standing.State `json:"result,omitempty"`
+
+	Title    string   `json:"title,omitempty"`
+	Author   string   `json:"author,omitempty"`
+	Fork     bool     `json:"fork,omitempty"`
+	Closed   bool     `json:"closed,omitempty"`   // or merged
+	Planning bool     `json:"planning,omitempty"` // the head's first plan is queued or running
+	Gate     PullGate `json:"gate,omitzero"`
+}
+
+// PullGate is the approval that the note of an open pull request asks for.
+type PullGate struct {
+	Op        string `json:"op"`
+	Name      string `json:"name"`
+	Digest    string `json:"digest"`
+	Approve   string `json:"approve"`
+	SignFlags string `json:"signFlags,omitempty"` // follow Approve if approvals must be signed
+	// Notices has the summary of the offer on a second line, for the lists that do not load the plan.
+	Notices string `json:"notices,omitempty"`
+}
+
+// AskedGate returns the approval that a note asks for, or the zero PullGate.
+func AskedGate(in note.Input) PullGate {
+	line, _ := note.AskedLine(in)
+	offer, asked := note.AskedOffer(in)
+	if !asked || line.Digest.IsZero() {
+		return PullGate{}
+	}
+	g := PullGate{Op: line.Op, Name: line.Gate, Digest: line.Digest.String(), Approve: offer.Comment(), Notices: note.Notices(in)}
+	if summary := offer.Summary(); summary != "" {
+		g.Notices += "\n" + summary
+	}
+	if in.Ask.SignFlags != "" {
+		g.SignFlags = " --env " + in.Report.Env + in.Ask.SignFlags
+		if in.BaseTip != "" {
+			g.Approve += " --head " + in.Report.Head + " --base " + in.BaseTip
+		}
+	}
+	return g
+}
+
+// PlaceOf returns a state's environment and project.
+func PlaceOf(p PullState) repository.StatusPlace {
+	return place{Env: project.Env{Name: p.Env, Execution: p.Execution}, Member: p.Member, WithEnv: p.WithEnv}
+}
+
+// StatesTarget is the key that a pull request's states are stored under.
+func StatesTarget(number int) string { return fmt.Sprintf("state:%d", number) }
+
+// PullStates reads the last published states of a pull request.
+func PullStates(ctx context.Context, posts posting.Posts, repo engine.Repo, number int) ([]PullState, error) {
+	return posting.Load[[]PullState](ctx, posts, repo, StatesTarget(number))
+}
+
+// StateAt finds the state of one environment and project.
+func StateAt(states []PullState, env, member string) (PullState, bool) {
+	for _, s := range states {
+		if s.Env == env && s.Member == member {
+			return s, true
+		}
+	}
+	return PullState{}, false
+}
+
+// finished reports that the pull request is merged or closed, and that nothing more was to happen in the place.
+func (p PullState) finished() bool { return p.Done && p.Closed }
+
+// isFinal reports whether a merged pull request was shown with each change applied, left out or superseded.
+func isFinal(s PullState) bool { return s.finished() && cmp.Or(s.Result, resultOfRelease(s)).Final() }
+
+// resultOfRelease reads the result of a state that an earlier release stored, which has it only in words.
+func resultOfRelease(s PullState) standing.State {
+	switch {
+	case strings.HasPrefix(s.Status, "applied"), s.Status == NothingToApply && s.RunID != 0:
+		return standing.Applied
+	case strings.HasPrefix(s.Status, "left out: "):
+		return standing.LeftOut
+	case IsSuperseded(s):
+		return standing.Superseded
+	}
+	return ""
+}
+
+// IsSuperseded reports whether later merges undid a pull request before it applied. A state that an
+// earlier release stored says so only in its status.
+func IsSuperseded(s PullState) bool {
+	return s.Superseded || strings.HasPrefix(s.Status, "superseded: reverted or overwritten")
+}
+
+// UnlessEnded marks a view that is not shown again.
+func (v View) UnlessEnded(states []PullState) View {
+	if !hasEnded(v, states) {
+		return v
+	}
+	v.Frozen = true
+	v.Done = true
+	if !v.Standing.Done() {
+		v.Standing = standing.Standing{State: standing.Ended}
+	}
+	return v
+}
+
+// hasEnded reports whether a merged pull request is not shown again in a view's place. It is final there, or it
+// had finished everywhere before that environment was added or got its name back.
+func hasEnded(v View, states []PullState) bool {
+	last, shown := StateAt(states, v.At.Env.Name, v.At.Member)
+	finished := len(states) > 0 && !slices.ContainsFunc(states, func(s PullState) bool { return !s.finished() })
+	return isFinal(last) || finished && (!shown && v.Predates || last.Former && slices.ContainsFunc(states, isFinal))
+}
+
+// WithFormer adds a view for each place that the pull request no longer concerns, such as
+// after a change of its base branch. A status cannot be deleted, so it is replaced once.
+func WithFormer(views []View, before []PullState, change engine.Change) []View {
+	all := slices.Clone(views)
+	for _, old := range before {
+		ended := old.finished() && change.State == engine.Merged // its result stays true
+		if ended || slices.ContainsFunc(views, func(v View) bool { return v.IsAt(old.Env, old.Member) }) {
+			continue
+		}
+		state := note.Success // a place that was removed must not block the merge
+		if old.BaseBranch != change.BaseBranch {
+			state = note.Pending
+		}
+		why := "not planned for pull requests into " + change.BaseBranch
+		if change.State == engine.Merged && old.BaseBranch == change.BaseBranch {
+			why = "no longer declared for " + change.BaseBranch + "; if it was renamed, see its new name"
+		}
+		v := ProgressView(PlaceOf(old), project.StagePlan, state, note.Description(why))
+		v.Former = true
+		v.Done = true
+		reused := slices.ContainsFunc(views, func(other View) bool {
+			name := v.At.Context(project.StagePlan)
+			return other.At.Context(project.StagePlan) == name || CombinedPlace(other.At).Context(project.StagePlan) == name
+		})
+		if reused || old.Former || old.Head != change.Head {
+			v.Statuses = nil
+		}
+		all = append(all, v)
+	}
+	return all
+}

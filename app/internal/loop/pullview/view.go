@@ -1,0 +1,85 @@
+package pullview
+
+import (
+	"cmp"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// View is the derived state of a pull request in one place. The note, the statuses, the plan page
+// and `chant explain` only render it.
+type View struct {
+	At       place
+	Note     note.Input
+	Statuses []Status // the first one describes the state
+	Policy   gating.Policy
+	Plan     hosting.Plan // zero without one
+	RunID    int64
+	Ended    *applying.Apply // the apply that it shows, once that has ended
+	Earlier  []hosting.Plan  // that the plan replaced
+	Below    []cover.Side    // the approved plans of the unapplied merges in it, if it replaced any
+	Done     bool            // nothing more will happen here
+	Former   bool            // the pull request no longer concerns this place
+	Unlinked bool            // its merge is recorded as a direct push
+	Predates bool            // its merge is older than the environment
+	KeepNote bool            // the merge record has yet to read which plan the note showed
+	MustNote bool            // it gets a note although it has no plan or run
+	Declined bool            // its head is not planned
+	Frozen   bool            // it was shown as final before, and is not shown again
+	// Standing is zero before the merge. Commit is the merge's, if it is known.
+	Standing standing.Standing
+	Commit   string
+}
+
+// Status is a commit status of a stage.
+type Status struct{ Stage, State, Description string }
+
+// ProgressView is a state that one line describes.
+func ProgressView(at place, stage, state, description string) View {
+	return View{At: at, Statuses: []Status{{stage, state, description}}, Note: note.Input{
+		Marker: project.NoteMarker(at.Env.Name, at.Member), Progress: description,
+		Report: report.Report{Stage: report.Stage(stage), Env: at.Env.Name, Member: at.Member},
+	}}
+}
+
+// ProgressViews is ProgressView for several places.
+func ProgressViews(places []place, stage, state, description string) []View {
+	views := make([]View, len(places))
+	for i, at := range places {
+		views[i] = ProgressView(at, stage, state, description)
+	}
+	return views
+}
+
+// WithPlan shows a plan below the view's one line.
+func (v View) WithPlan(plan hosting.Plan, in note.Input) View {
+	in.Progress = v.Note.Progress
+	in.LogURL = cmp.Or(v.Note.LogURL, in.LogURL)
+	in.Blocked = v.Note.Blocked
+	v.Plan = plan
+	v.Note = in
+	return v
+}
+
+// WithApply adds the apply's status before the merge.
+func (v View) WithApply(description string) View {
+	v.Statuses = append(v.Statuses, Status{project.StageApply, note.Success, description})
+	return v
+}
+
+// Untouched reports that a note would say no more than the status. It is then only written to correct an earlier one.
+func Untouched(in note.Input) bool {
+	r := in.Report
+	remarks := len(r.Warnings) + len(r.Selection.Unclaimed) + len(r.Selection.Indeterminate) + len(in.TrustChanged)
+	return r.Status == report.Nothing && len(r.Members) == 0 && r.Message == "" && remarks == 0
+}
+
+// IsAt reports whether the view is of an environment and project.
+func (v View) IsAt(env, member string) bool { return v.At.Env.Name == env && v.At.Member == member }

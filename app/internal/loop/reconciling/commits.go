@@ -1,0 +1,90 @@
+package reconciling
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// showResumed replaces the failure that an obstacle left on a commit. While the commit's changes
+// wait, the status is pending, and the apply that includes them ends it.
+func (r *Reconciler) showResumed(ctx context.Context, client *repository.Client, sha string, places []place, description string) error {
+	for _, at := range places {
+		posted, postedErr := applyState(ctx, client, sha, at)
+		waits, err := awaitsApply(ctx, client, at, sha)
+		if err := errors.Join(postedErr, err); err != nil {
+			return err
+		}
+		if posted != note.Failure { // this place had no obstacle, or a run has reported since
+			continue
+		}
+		s := pullview.Status{Stage: project.StageApply, State: note.Success, Description: description}
+		if waits {
+			s = pullview.Status{Stage: project.StageApply, State: note.Pending, Description: description + "; not applied yet"}
+			err = r.trackPending(ctx, client, at, sha)
+		}
+		if err := errors.Join(err, r.write().SetStatus(ctx, client, sha, at, s, "")); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitsApply reports whether a place applies on merge, and has applied neither a commit nor a later one.
+func awaitsApply(ctx context.Context, client *repository.Client, at place, sha string) (bool, error) {
+	if !at.Env.ApplyOnMerge {
+		return false, nil
+	}
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return false, err
+	}
+	applied, err := client.AppliedWith(ctx, snap, at.Env.Branch, at.Member, at.Env.Name, sha)
+	return applied == nil, err
+}
+
+func (r *Reconciler) trackPending(ctx context.Context, client *repository.Client, at place, sha string) error {
+	tracked, err := posting.Load[[]string](ctx, r.Poster.Posts, client.Repo, gather.PendingTarget(at))
+	if err != nil {
+		return err
+	}
+	return posting.Save(ctx, r.Poster.Posts, client.Repo, gather.PendingTarget(at), lists.Union(tracked, []string{sha}))
+}
+
+// showRuns shows the newest run on its commit, those that it overlaps on theirs, and the standing of each merge
+// that they have overtaken. due is the commit whose apply is due, or "".
+func (r *Reconciler) showRuns(ctx context.Context, client *repository.Client, at place, newest hosting.Run, due string, running []hosting.Run) error {
+	facts, err := r.read().ReadCommits(ctx, client, at, newest, due, running)
+	if err != nil {
+		return err
+	}
+	statuses, tracked := facts.Statuses()
+	for _, commit := range slices.Sorted(maps.Keys(statuses)) {
+		s := statuses[commit]
+		err = errors.Join(err, r.write().SetStatus(ctx, client, commit, at, pullview.Status{Stage: project.StageApply, State: s.Outcome, Description: s.Summary}, s.URL))
+	}
+	if err != nil || slices.Equal(facts.Tracked, tracked) {
+		return err
+	}
+	return posting.Save(ctx, r.Poster.Posts, client.Repo, gather.PendingTarget(at), tracked)
+}
+
+// storePushes stores the standings of the commits that have no pull request, and so no job of their own.
+func (r *Reconciler) storePushes(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, b repository.Bound, branch, tip string) error {
+	entries, err := r.read().Pushes(ctx, client, snap, b, branch, tip)
+	if err != nil {
+		return err
+	}
+	return posting.SaveChanged(ctx, r.Poster.Posts, client.Repo, pullview.PushesTarget(branch), pullview.Standings{Branch: branch, Entries: entries})
+}

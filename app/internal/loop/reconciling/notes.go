@@ -1,0 +1,29 @@
+package reconciling
+
+import (
+	"context"
+	"errors"
+
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
+)
+
+// RestoreNotes reconciles a pull request whose note was deleted. listed are its comments.
+func RestoreNotes(ctx context.Context, r *Reconciler, client *repository.Client, number int, listed []forges.Comment) error {
+	states, err := pullview.PullStates(ctx, r.Poster.Posts, client.Repo, number)
+	for _, state := range states {
+		if err != nil || state.Done {
+			continue
+		}
+		var deleted bool
+		deleted, err = posting.ForgetDeleted(ctx, r.Poster, client, number, project.NoteMarker(state.Env, state.Member), listed)
+		if deleted {
+			err = errors.Join(err, r.Raise(ctx, client.Repo, hosting.PullOf(number)))
+		}
+	}
+	return err
+}
