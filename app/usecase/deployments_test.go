@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/rules/gates"
@@ -149,6 +150,46 @@ func TestAMergeIsRevokedDuringADeployment(t *testing.T) {
 			t.Errorf("%s: got %v, want only b applied", name, state)
 		}
 	}
+
+	c := gateRow{approved: true, component: cAfterB}.prepare(t)
+	release := releaseAt("ship", "")
+	c.opensWith(release, "2", "alice")
+	dismiss := c.mergeReviewed(3)
+	c.edit(2, rootB, "= 5", "= 3")
+	c.alicesMerge()
+	c.check(c.approveFrom(c.site(), "bob", release(c)))
+	c.Drivers = queuedPlanner{c.planner, dismiss}
+	release(c)
+	if state := c.planner.state; state["b"] != "3" || state["c"] != "2" {
+		t.Errorf("after a dismissal: got %v, want only b applied", state)
+	}
+}
+
+// dismissingForge has the review 7 of every pull request until it is dismissed.
+type dismissingForge struct {
+	*memoryForge
+
+	dismissed *atomic.Bool
+}
+
+func (f dismissingForge) ApprovingReviews(context.Context, engine.Repo, int) ([]forges.Review, error) {
+	if f.dismissed.Load() {
+		return nil, nil
+	}
+	return []forges.Review{{ID: "7"}}, nil
+}
+
+// mergeReviewed merges a change to b that alice approves with a review, and returns what dismisses that.
+func (c *cell) mergeReviewed(number int) (dismiss func()) {
+	forge := dismissingForge{c.forge, &atomic.Bool{}}
+	c.base.Forge = forge
+	c.edit(number, rootB, "= 2", "= 5")
+	p := c.plan(number)
+	review := gate.Act{Origin: "forge", Note: gate.ReviewNote("7")}
+	_, err := c.tryApprove(p.Report.Op, p.Report.Digest, HandApproval{Document: p.Set.Document, Shown: p.Set.Shown(), Approval: gate.Approval{Act: review}})
+	c.check(err)
+	c.merge(number)
+	return func() { forge.dismissed.Store(true) }
 }
 
 func TestAFanOutNamesUnreviewedCodeBeforeAnyApproval(t *testing.T) {

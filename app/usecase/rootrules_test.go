@@ -208,6 +208,10 @@ var ruleHistories = map[string]func(*estate){
 		e.edit(3, configFile, `"workspace"`, `"env"`)
 		e.approveAndMerge(3)
 		e.has(0, "1,1,1")
+
+		e.edit(4, configFile, `"env"`, `"workspace"`) // an apply has confirmed it
+		e.write(4, "old/renamed/main.tf", rootWith("other", 1))
+		e.contains(e.stateChanges(4), "changes location")
 	},
 	"a root that becomes a module is not destroyed": func(e *estate) {
 		e.write(1, "roots/c/b.tf", `module "b" { source = "../b" }`)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
 )
 
 // Across lists how the plan of one environment differs from that of the first. Environments often have
@@ -51,9 +52,22 @@ func changesByMember(d *changeset.Document) map[string][]changeset.Entry {
 	all := map[string][]changeset.Entry{}
 	for _, e := range index(d) {
 		e.Attributes = slices.DeleteFunc(slices.Clone(e.Attributes), func(a changeset.Attribute) bool { return a.Path == stackLabel })
-		all[e.Member] = append(all[e.Member], e)
+		all[e.Member] = append(all[e.Member], withoutOldObject(e))
 	}
 	return all
+}
+
+// withoutOldObject drops the old values that only describe the object, such as its ID. Every environment has its own.
+func withoutOldObject(e changeset.Entry) changeset.Entry {
+	if e.Action == changeset.Delete || e.Action == changeset.Forget {
+		e.Attributes = nil
+	}
+	for i, a := range e.Attributes {
+		if a.Unknown {
+			e.Attributes[i].Before = digest.Value{}
+		}
+	}
+	return e
 }
 
 // pairMembers gives each member of first the free member of own with the highest score. It tries the scores in order.

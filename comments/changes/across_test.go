@@ -46,3 +46,20 @@ func TestAcrossPairsResourcesWithOtherAddresses(t *testing.T) {
 		}
 	}
 }
+
+func TestAcrossIgnoresTheOldObject(t *testing.T) {
+	t.Parallel()
+	plan := func(action changeset.Action, id, size string) *changeset.Document {
+		return &changeset.Document{Members: []changeset.Member{{Member: "db"}}, Entries: []changeset.Entry{{Member: "db", Address: "a.b", Action: action, Attributes: []changeset.Attribute{
+			{Path: "id", Before: digest.StringOf(id), Unknown: action == changeset.Replace}, {Path: "size", Before: digest.StringOf("0"), After: digest.StringOf(size)},
+		}}}}
+	}
+	for _, action := range []changeset.Action{changeset.Replace, changeset.Delete} {
+		if got := Across(plan(action, "i-1", "2"), plan(action, "i-2", "2"), "dev", "prod"); len(got) > 0 {
+			t.Errorf("%s with another old ID: %+v", action, got)
+		}
+	}
+	if got := Across(plan(changeset.Replace, "i-1", "2"), plan(changeset.Replace, "i-2", "3"), "dev", "prod"); len(got) != 1 || !slices.Equal(got[0].Paths, []string{"size"}) {
+		t.Errorf("another size: %+v", got)
+	}
+}

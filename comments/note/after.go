@@ -55,7 +55,7 @@ func afterBlock(in Input) string {
 		}
 		fmt.Fprintf(&b, "- %s in %s: %s\n", Inline(d.Name), Inline(d.Member), what)
 	}
-	return b.String()
+	return b.String() + "\nThe plan for " + Inline(in.Report.Env) + ":\n" // Markdown would join its list with this one
 }
 
 func actionOrNone(a changeset.Action) string {

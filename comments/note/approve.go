@@ -287,6 +287,9 @@ func CoversNothing(holes []string, members int) string {
 }
 
 func follows(in Input) string {
+	if in.ApplyOnMerge && in.NoChecks {
+		return "It then applies, if the approval still covers it."
+	}
 	if in.ApplyOnMerge {
 		return "It applies once CI passes, if the approval still covers it."
 	}

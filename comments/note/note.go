@@ -62,6 +62,8 @@ type Input struct {
 	Unplanned []string
 	// ApplyOnMerge tells what follows the merge.
 	ApplyOnMerge bool
+	// NoChecks reports that every merge is green.
+	NoChecks bool
 
 	// TrustChanged names what the pull request changes in files that are read
 	// from the base branch, and so counts only after it merged.

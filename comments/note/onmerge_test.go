@@ -30,3 +30,15 @@ func TestReleaseNotice(t *testing.T) {
 		}
 	}
 }
+
+func TestCIIsMentionedOnlyWhereItIsRequired(t *testing.T) {
+	t.Parallel()
+	for _, noChecks := range []bool{false, true} {
+		in := estate(t)
+		in.NoChecks = noChecks
+		in.Report.Approval.Status = report.Approved
+		if body := Render(in, 65_536); strings.Contains(body, "once CI passes") == noChecks {
+			t.Errorf("without checks: %t\n%s", noChecks, body)
+		}
+	}
+}

@@ -68,7 +68,7 @@ type Pull struct {
 	Downloads map[string][]terraform.Download
 	// Behind lists the members that are covered only once pending changes have been applied.
 	Behind []string
-	// Joint reports that the plan includes unapproved merges, so that each approver may be needed.
+	// Joint reports that the plan includes unapproved merges.
 	Joint bool
 }
 

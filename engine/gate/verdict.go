@@ -70,12 +70,11 @@ type Verdict struct {
 
 	unmet  []Need // Missing, with those of idle members
 	quorum int
-	joint  bool // see cover.Pull
 	// unreviewed reports that the plan runs unreviewed code, for which Reviewers count.
 	unreviewed bool
 }
 
-// ApprovedBy returns the approvers that opened the gate: the newest if one is enough, otherwise all.
+// ApprovedBy returns everyone whose approval counts at an open gate.
 func (v Verdict) ApprovedBy() []string {
 	if !v.Open {
 		return nil
@@ -83,10 +82,7 @@ func (v Verdict) ApprovedBy() []string {
 	if v.unreviewed {
 		return v.withOwners(slices.Clone(v.Reviewers))
 	}
-	if v.quorum > 1 || v.joint {
-		return v.withOwners(Names(v.Counted))
-	}
-	return v.withOwners([]string{v.Counted[0].ResolvedBy})
+	return v.withOwners(Names(v.Counted))
 }
 
 // Decide is the one rule for every gate. An approval counts if a person who may approve gave it
@@ -111,7 +107,7 @@ func Decide(q Query, f Facts) Verdict {
 }
 
 func (q Query) verdict(f Facts) Verdict {
-	v := Verdict{quorum: q.Rule.MinApprovals, joint: f.Pull != nil && f.Pull.Joint || len(q.merges) > 1}
+	v := Verdict{quorum: q.Rule.MinApprovals}
 	v.unreviewed = len(q.deployed) > 0 || slices.ContainsFunc(f.Owners.Below, func(m cover.Included) bool { return m.Deployed })
 	var eligible []*Record
 	var refused, revoked Reason // of the newest such approval

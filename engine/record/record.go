@@ -83,6 +83,8 @@ type Merge struct {
 	Needs []string `json:"needs,omitzero"`
 	// OwnedInputs has, by root, the changed inputs that need other code owners than the root does.
 	OwnedInputs map[string][]string `json:"ownedInputs,omitempty"`
+	// Readers are the roots whose changes its plan could not show, because they read an output that was unknown.
+	Readers []string `json:"readers,omitempty"`
 	// Own is nil if the merge's changes are not listed.
 	Own OwnChanges `json:"own,omitzero"`
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/cover"
@@ -185,9 +186,7 @@ func (r planReader) complete(plan *cover.Merge, v gate.Verdict) {
 		plan.Approvers = lists.Union(plan.Approvers, lists.Among(v.Reviewers, v.ApprovedBy()))
 	}
 	plan.Applied = AppliedUnder(r.snap, r.prefix, r.Policy, *v.Basis, plan.Base, plan.Commit)
-	if i := slices.Index(r.Scope.Commits, plan.Base); i >= 0 {
-		plan.OnTopOf = r.Scope.Commits[i:]
-	}
+	plan.OnTopOf = lineage.OnTopOf(r.Scope.Commits, plan.Base)
 }
 
 // ofGates returns the plans approved at the gates of the commit at a position, oldest first.

@@ -3,7 +3,10 @@
 package history
 
 import (
+	"errors"
+
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -56,29 +59,18 @@ func (r Records) Merges(commits []string) (merges []record.Merge, unreadable []U
 	return merges, unreadable
 }
 
-// Landing is a merge or a pushed commit. Merge is nil unless it is recorded.
-type Landing struct {
-	From, To string
-	Merge    *record.Merge
-}
-
-// Landings groups a mainline, newest first. The commits of a recorded rebase merge are one landing.
-func (r Records) Landings(line []git.Commit) (all []Landing, _ error) {
-	for _, c := range line {
-		if len(all) > 0 && all[len(all)-1].From != c.SHA {
-			continue
-		}
-		m, err := r.merge(c.SHA)
-		if err != nil {
+// Landings reads the records of a mainline, newest first, and groups its commits.
+func (r Records) Landings(line []git.Commit) ([]lineage.Landing, error) {
+	commits := make([]lineage.Commit, len(line))
+	for i, c := range line {
+		m, mergeErr := r.merge(c.SHA)
+		applied, err := repository.ReadApply(r.snap, r.prefix, r.env, c.SHA)
+		if err := errors.Join(mergeErr, err); err != nil {
 			return nil, err
 		}
-		l := Landing{From: c.Parent, To: c.SHA, Merge: m}
-		if m != nil {
-			l.From = m.Base
-		}
-		all = append(all, l)
+		commits[i] = lineage.Commit{ID: c.SHA, Parent: c.Parent, Merge: m, Apply: applied}
 	}
-	return all, nil
+	return lineage.Landings(commits), nil
 }
 
 // RecordedFrom returns the parent of the oldest recorded merge, or nil. The first apply must

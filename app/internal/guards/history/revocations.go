@@ -1,12 +1,12 @@
 package history
 
 import (
-	"cmp"
 	"context"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/gate"
@@ -29,14 +29,8 @@ func (r Records) Revocations(merges []record.Merge, idle map[string]record.Idle)
 		if err != nil {
 			return nil, err
 		}
-		for _, l := range lines {
-			switch {
-			case l.Gate != m.Gate || cmp.Or(l.Environment, m.Env) != m.Env:
-			case l.RevokedBy != "":
-				revoked[m.Commit] = rootstate.Revocation{By: l.RevokedBy, Timestamp: l.Timestamp}
-			case l.IsResolution() && l.Timestamp <= m.Timestamp:
-				delete(revoked, m.Commit)
-			}
+		if last, is := lineage.Revocation(m, lines); is {
+			revoked[m.Commit] = last
 		}
 	}
 	return revoked, nil
@@ -58,8 +52,8 @@ func (r Records) revokedAfter(scope gates.Scope, position int, approval gate.Rec
 	return "", nil
 }
 
-// AfterRevocations returns the gates of a deployment without the approvals of merges that the last fetch of the
-// ledger shows as revoked. Their authors then no longer count.
+// AfterRevocations returns the gates of a deployment without the approvals of merges that have since been revoked,
+// as far as the last fetch of the ledger shows, or dismissed. Their authors then no longer count.
 func AfterRevocations(ctx context.Context, g gating.ManualGates) (gating.ManualGates, error) {
 	if len(g.Authors.Approved) == 0 {
 		return g, nil
@@ -68,7 +62,16 @@ func AfterRevocations(ctx context.Context, g gating.ManualGates) (gating.ManualG
 	if err != nil {
 		return g, err
 	}
-	revoked, err := In(snap, project.LedgerPrefix(g.Member), g.Policy.Env.Name).Revocations(g.Authors.Approved, nil)
-	g.Authors.Approved = slices.DeleteFunc(slices.Clone(g.Authors.Approved), func(m record.Merge) bool { return revoked[m.Commit].By != "" })
-	return g, err
+	approved := g.Authors.Approved
+	g.Authors.Approved = nil
+	for _, m := range approved {
+		v, err := CheckMerge(ctx, g.Site, snap, project.LedgerPrefix(g.Member), g.Policy, m)
+		if err != nil {
+			return g, err
+		}
+		if v.Open && len(v.Lacks) == 0 {
+			g.Authors.Approved = append(g.Authors.Approved, m)
+		}
+	}
+	return g, nil
 }

@@ -31,6 +31,7 @@ type JobResult struct {
 func (r Runner) PlanResult(ctx context.Context, client *repository.Client, number int, at repository.StatusPlace, policy gating.Policy, plan hosting.Plan) JobResult {
 	change := engine.Change{Number: number, Head: plan.Head, BaseBranch: r.Job.Branch}
 	in := r.read().PlanNote(client.Repo, change, policy, plan)
+	in.NoChecks = gather.HasNoChecks(ctx, client, policy)
 	in.Shown = nil
 	if policy.ReviewRules && client.Forge != nil {
 		current, err := client.Forge.Change(ctx, client.Repo, number)

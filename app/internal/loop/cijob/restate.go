@@ -127,6 +127,7 @@ func (r Runner) restate(ctx context.Context, client *repository.Client, change e
 	}})
 	in.Report.Sources = shown.Sources
 	in.Held = held
+	in.NoChecks = gather.HasNoChecks(ctx, client, policy)
 	in.Story = note.ParseStory(posted.Body)
 	body := posted.Body
 	in.Report.Approval.Needs = note.ParseNeeds(body)

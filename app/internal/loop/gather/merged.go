@@ -8,8 +8,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/rules/story"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
@@ -109,7 +109,7 @@ func (m *merge) addPlan(ctx context.Context, v pullview.View) (pullview.View, er
 	}
 	in, err := m.approvalNote(ctx, m.client, m.change, m.policy, m.snap, plan)
 	if merged := m.facts.Record; merged != nil && merged.Own != nil {
-		in.Story.Inherited = inheritedParts(story.NotIn(*merged, plan.Document))
+		in.Story.Inherited = inheritedParts(lineage.NotIn(*merged, plan.Document))
 	}
 	in.Report.Approval.Includes = nil                             // nothing here approves them
 	in.ApplyOnMerge = in.ApplyOnMerge || v.Standing.State.Final() // otherwise the note advises a promote

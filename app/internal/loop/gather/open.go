@@ -126,6 +126,15 @@ func (r Reader) PlanNote(repo engine.Repo, change engine.Change, policy gating.P
 	return in
 }
 
+// HasNoChecks reports whether a policy's declaration makes every merge green. It is false in doubt.
+func HasNoChecks(ctx context.Context, client *repository.Client, policy gating.Policy) bool {
+	if policy.Env.DeclaredAt == "" {
+		return false
+	}
+	d, err := client.Declaration(ctx, policy.Env.DeclaredAt)
+	return err == nil && d.Green != nil && d.Green.OnMerge
+}
+
 // changedRules names the rules that a plan changes. Other settings of the declaration are not in a plan.
 func changedRules(doc *changeset.Document) (names []string) {
 	for _, e := range cmp.Or(doc, &changeset.Document{}).EntriesOf(project.RulesMember) {
@@ -140,6 +149,7 @@ func changedRules(doc *changeset.Document) (names []string) {
 // approvalNote is planNote with the state of the gate.
 func (r Reader) approvalNote(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, snap *ledger.Snapshot, plan hosting.Plan) (note.Input, error) {
 	in := r.PlanNote(client.Repo, change, policy, plan)
+	in.NoChecks = HasNoChecks(ctx, client, policy)
 	who, err := r.AddAuthors(ctx, client, change, policy, plan.Report.Base, &in.Ask)
 	if err == nil && plan.Report.Status == report.Planned {
 		var approval report.Approval

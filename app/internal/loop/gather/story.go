@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/rules/story"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -161,7 +162,7 @@ func noteStory(s story.Story) note.Story {
 	return told
 }
 
-func inheritedParts(others story.Others) map[note.Part][]report.Merge {
+func inheritedParts(others lineage.Others) map[note.Part][]report.Merge {
 	parts := map[note.Part][]report.Merge{}
 	for part, merges := range others {
 		parts[part] = mergeRows(merges)
@@ -220,7 +221,7 @@ func PullPlan(ctx context.Context, posts posting.Posts, repo engine.Repo, number
 func (r Reader) AddInherited(ctx context.Context, snap *ledger.Snapshot, q recording.PullQuestion, plan hosting.Plan, in *note.Input) error {
 	target := inheritedTarget(q.Number, plan)
 	known, err := posting.Load[inheritedBy](ctx, r.Poster.Posts, q.Site.Repo, target)
-	var others story.Others
+	var others lineage.Others
 	if err == nil && len(in.Report.Approval.Includes) > 0 {
 		_, others, err = recording.Split(ctx, snap, q)
 	}

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
@@ -46,6 +47,20 @@ func Unapproved(m record.Merge, valid bool) []cover.Included {
 	})
 	if m.Status == string(report.Nothing) || len(in.Members) == 0 && (valid || len(m.Changed) > 0) {
 		return nil
+	}
+	return []cover.Included{in}
+}
+
+// WithReaders adds to the result of Unapproved some roots that a merge changes through an output. Its approval
+// covers none of that.
+func WithReaders(unapproved []cover.Included, m record.Merge, readers []string) []cover.Included {
+	if len(readers) == 0 {
+		return unapproved
+	}
+	in := AsIncluded(m)
+	in.Members = readers
+	if len(unapproved) > 0 {
+		in.Members = lists.Union(slices.Clone(unapproved[0].Members), readers)
 	}
 	return []cover.Included{in}
 }

@@ -44,7 +44,7 @@ func (d Deployment) Rule(roots ...string) *gate.ReviewRule {
 		s.Merges = []record.Merge{d.Head}
 	}
 	rule := s.RootsRule(nil)
-	ClearAuthors(rule.Merges, carried, d.isApproved)
+	ClearAuthors(rule.Merges, carried, nil, d.isApproved)
 	for _, m := range d.Unreviewed {
 		if slices.ContainsFunc(roots, m.Changed) {
 			rule.Unreviewed = append(rule.Unreviewed, m)

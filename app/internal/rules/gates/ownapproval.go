@@ -3,6 +3,7 @@ package gates
 import (
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
@@ -18,6 +19,19 @@ func (s Scope) carriedBy(doc *changeset.Document) map[string][]string {
 	return carried
 }
 
+// causesOf returns, for each member that a plan changes, the merges that may do so through an output.
+func (s Scope) causesOf(doc *changeset.Document) map[string][]string {
+	causes := map[string][]string{}
+	for _, member := range MembersOf(doc) {
+		if slices.ContainsFunc(doc.EntriesOf(member), lineage.Changing) {
+			for _, m := range lineage.Causes(s.Range, member) {
+				causes[member] = append(causes[member], m.Commit)
+			}
+		}
+	}
+	return causes
+}
+
 func (s Scope) approvedFor(commit string) bool {
 	m := s.Record(commit)
 	return m != nil && WhollyApproved(*m) && s.Approved(*m)
@@ -29,18 +43,22 @@ func WhollyApproved(m record.Merge) bool {
 }
 
 // ClearAuthors lets the authors of approved merges count at a later gate. A person who wrote all that a member
-// carries still does not, because nobody else would have seen the member's plan.
-func ClearAuthors(merges []cover.Included, carried map[string][]string, approved func(commit string) bool) {
+// carries, or all that causes its change through an output, still does not: nobody else would have seen that change.
+func ClearAuthors(merges []cover.Included, carried, causes map[string][]string, approved func(commit string) bool) {
 	barred := map[string][]string{} // by commit
+	bar := func(some []cover.Included) {
+		for _, m := range some {
+			barred[m.Commit] = lists.Union(barred[m.Commit], commonAuthors(some))
+		}
+	}
 	for member, commits := range carried {
 		all := slices.DeleteFunc(slices.Clone(merges), func(m cover.Included) bool { return !slices.Contains(commits, m.Commit) })
 		own := slices.DeleteFunc(slices.Clone(all), func(m cover.Included) bool { return !m.Changed(member) })
 		if len(own) == 0 { // it changes only through other roots
 			own = all
 		}
-		for _, m := range own {
-			barred[m.Commit] = lists.Union(barred[m.Commit], commonAuthors(own))
-		}
+		bar(own)
+		bar(slices.DeleteFunc(slices.Clone(merges), func(m cover.Included) bool { return !slices.Contains(causes[member], m.Commit) }))
 	}
 	for i, m := range merges {
 		if others := lists.Without(m.Authors, barred[m.Commit]); len(carried) > 0 && len(others) > 0 && approved(m.Commit) {

@@ -91,7 +91,7 @@ func (s Scope) RootsRule(doc *changeset.Document) *gate.ReviewRule {
 		rule.Unresolved = lists.Union(rule.Unresolved, own.Unresolved)
 	}
 	if s.Approved != nil && len(rule.Merges) > 1 {
-		ClearAuthors(rule.Merges, s.carriedBy(doc), s.approvedFor)
+		ClearAuthors(rule.Merges, s.carriedBy(doc), s.causesOf(doc), s.approvedFor)
 	}
 	return rule
 }

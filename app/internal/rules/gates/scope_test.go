@@ -1,12 +1,14 @@
 package gates
 
 import (
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -55,6 +57,26 @@ func TestReview(t *testing.T) {
 		rule, afterReview := tt.scope.Review(tt.gate, tt.plan)
 		if got := strings.Join(rule.Authors, " "); got != tt.excluded || afterReview != tt.afterReview {
 			t.Errorf("%s excludes %q and needs a review: %v; want %q and %v", name, got, afterReview, tt.excluded, tt.afterReview)
+		}
+	}
+}
+
+func TestAnAuthorDoesNotApproveWhatTheirOutputChanges(t *testing.T) {
+	t.Parallel()
+	plan := planOf("app")
+	plan.Entries = []changeset.Entry{{Member: "app", Address: "a.b", Action: changeset.Update}}
+	for readers, counts := range map[string]bool{"": true, "app": false} {
+		s := twoMerges(true)
+		s.Upstream = map[string][]string{"app": {"net"}}
+		s.Records[1].Approved = &digest.Digest{}
+		s.Records[1].ApprovedSources = map[string]string{"net": "s"}
+		s.Records[1].Sources = s.Records[1].ApprovedSources
+		s.Records[1].Readers = strings.Fields(readers)
+		s.Span = s.WithMerges(s.Commits, s.Records)
+		s.Approved = func(record.Merge) bool { return true }
+		rule := s.RootsRule(plan)
+		if i := slices.IndexFunc(rule.Merges, func(m cover.Included) bool { return m.Commit == "c1" }); i < 0 || rule.Merges[i].ApprovedBy([]string{"bob"}, 1) != counts {
+			t.Errorf("readers %q: %+v", readers, rule.Merges)
 		}
 	}
 }

@@ -56,6 +56,7 @@ func chained(first, then map[string]string) map[string]string {
 func renamed(m record.Merge, name func(string) string) record.Merge {
 	m.Changed, m.Reviewed = renameAll(m.Changed, name), renameAll(m.Reviewed, name)
 	m.Sources, m.ApprovedSources, m.SameCode = renameKeys(m.Sources, name), renameKeys(m.ApprovedSources, name), renameKeys(m.SameCode, name)
+	m.Readers = renameAll(m.Readers, name)
 	m.Adopted = renameKeys(m.Adopted, name)
 	m.OwnedInputs = renameKeys(m.OwnedInputs, name)
 	if m.Own != nil {

@@ -1,9 +1,9 @@
 package story
 
 import (
-	"slices"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
@@ -46,57 +46,12 @@ func TestAStoryCountsWhatAFailedRunDid(t *testing.T) {
 	}
 }
 
-func TestTheRestOfAPartialApplyIsInherited(t *testing.T) {
-	t.Parallel()
-	entry := func(action changeset.Action, value string) changeset.Entry {
-		after, _ := digest.Decode([]byte(value))
-		return changeset.Entry{Member: "app", Address: "x", Action: action, Attributes: []changeset.Attribute{{Path: "input", After: after, Unknown: value == ""}}}
-	}
-	const create, replace = changeset.Create, changeset.Replace
-	failed := failedRun("create", record.OutcomeFailed, "")
-	known, _ := digest.Decode([]byte("[443, null]"))
-	unknown, _ := digest.Decode([]byte("[false, true]"))
-	evidence := &terraform.Evidence{Resources: []terraform.ResourceEvidence{{Address: "x", Values: []terraform.ValueEvidence{{Path: "input", After: known, Unknown: unknown}}}}}
-	for name, tt := range map[string]struct {
-		then, now changeset.Entry
-		runs      []record.Changes
-		want      string
-	}{
-		"a value has become known": {entry(create, ""), entry(create, "[443, 7]"), failed, "inherited"},
-		"its known part is edited": {entry(create, ""), entry(create, "[22, 7]"), failed, "shared"},
-		"nothing has started":      {entry(create, ""), entry(create, "[443, 7]"), nil, "shared"},
-		"tainted":                  {entry(create, "1"), entry(replace, "1"), failed, "inherited"},
-		"half replaced":            {entry(replace, "1"), entry(create, "1"), failed, "inherited"},
-		"another value":            {entry(create, "1"), entry(create, "2"), failed, "shared"},
-		"removed":                  {entry(create, "1"), entry(changeset.Delete, "1"), failed, "shared"},
-		"edited after it applied":  {entry(create, "1"), entry(changeset.Update, "2"), failedRun("create", record.OutcomeApplied, ""), "own"},
-	} {
-		approved := cover.Side{Doc: &changeset.Document{Entries: []changeset.Entry{tt.then}}}
-		if tt.then.Attributes[0].Unknown {
-			approved.Evidence = map[string]*terraform.Evidence{"app": evidence}
-		}
-		own, others := Plan{
-			Doc: &changeset.Document{Entries: []changeset.Entry{tt.now}}, Changed: []string{"app"}, Base: history("app: app.x=0"),
-			Runs: tt.runs, Approved: map[string]cover.Side{"c1": approved},
-		}.Split()
-		got := "own"
-		if others.Has(tt.now) && len(own) == 0 {
-			got = "inherited"
-		} else if len(others.Sharing()) > 0 {
-			got = "shared"
-		}
-		if got != tt.want {
-			t.Errorf("%s: got %s", name, got)
-		}
-	}
-}
-
 func TestAnEarlierReviewDoesNotCoverTheRestOfAPartialApply(t *testing.T) {
 	t.Parallel()
 	sources := map[string]string{"app": "s", "net": "s"}
 	includes := []report.Merge{{Commit: "c1", Approved: &digest.Digest{}}}
 	for plan, want := range map[string]bool{"net.dns=1 app.x=1": true, "net.dns=1 app.x=2": false} {
-		_, others := Plan{Doc: document(plan), Changed: []string{"net"}, Base: history("app: app.x=1"), Runs: failedRun("update", record.OutcomeFailed, "")}.Split()
+		_, others := lineage.Plan{Doc: document(plan), Changed: []string{"net"}, Base: history("app: app.x=1"), Runs: failedRun("update", record.OutcomeFailed, "")}.Split()
 		now := Reviewed{Side: cover.Side{Doc: document(plan), Sources: sources}, Includes: includes, Inherited: map[Part][]report.Merge{}}
 		for part := range others {
 			now.Inherited[part] = includes
@@ -173,21 +128,6 @@ func TestAMergeFailsWithItsOwnRoots(t *testing.T) {
 		if s := Tell(Past{Merge: r.Merges[1]}, run); s.Report.Status != tt.want || s.Applying != (tt.want == report.Planned) {
 			t.Errorf("%s: got %q, applying %t", name, describe(s), s.Applying)
 		}
-	}
-}
-
-func TestOnlyTheRevertDestroysATaintedObject(t *testing.T) {
-	t.Parallel()
-	r := history("app: app.x=1", "app: app.x=2")
-	r.Merges[1].Own.Set("app", "x", "create 1")
-	r.Merges[0].Own.Set("app", "x", "delete 2")
-	if pulls, _ := Pulls(r, Part{Root: "app", Name: "x"}); !slices.Equal(pulls, []int{2}) {
-		t.Errorf("the destroy is credited to %v", pulls)
-	}
-	r.Merges = r.Merges[1:]
-	doc := &changeset.Document{Entries: []changeset.Entry{{Member: "app", Address: "x", Action: changeset.Delete}}}
-	if _, others := (Plan{Doc: doc, Changed: []string{"app"}, Base: r}).Split(); len(others) > 0 {
-		t.Errorf("the revert shares it: %v", others)
 	}
 }
 

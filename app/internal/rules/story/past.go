@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -205,7 +206,7 @@ func (p Past) finish(r report.Report, ran bool, pending func(Part) bool) Story {
 	s := Story{Finished: true}
 	shown := map[Part]int{}
 	for i, e := range r.ChangeSet.Entries {
-		if changing(e) {
+		if lineage.Changing(e) {
 			shown[report.PartOf(e)] = i
 		}
 	}

@@ -1,3 +1,5 @@
+// Package story says what has become of a pull request's own changes in a run. Apart from [Reviewed], which decides
+// whether a review approves a plan, it only decides what is shown. It does no I/O.
 package story
 
 import (
@@ -5,12 +7,16 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
+
+// Part is a change or a root in a plan.
+type Part = report.Part
 
 // Run is the newest apply that includes a merge. It has planned its roots.
 type Run struct {
@@ -41,7 +47,7 @@ type Story struct {
 	Applying bool
 	// Report has the status of the own roots, and only the gates that they wait at.
 	Report report.Report
-	Others Others
+	Others lineage.Others
 	// Settled are the own changes that Report lacks.
 	Settled []Settled
 	// Left are the own roots that have not finished.
@@ -66,7 +72,7 @@ type teller struct {
 	Past
 
 	run    Run
-	others Others
+	others lineage.Others
 	passed bool
 	// planned has the changes of the run's plans by root.
 	planned map[string][]changeset.Entry
@@ -74,15 +80,15 @@ type teller struct {
 
 // Tell returns the story of a merge in a run.
 func Tell(past Past, run Run) Story {
-	t := teller{Past: past, run: run, others: Others{}, planned: map[string][]changeset.Entry{}}
+	t := teller{Past: past, run: run, others: lineage.Others{}, planned: map[string][]changeset.Entry{}}
 	if i := slices.IndexFunc(run.Merges, func(m record.Merge) bool { return m.Commit == past.Merge.Commit }); i >= 0 {
 		t.Merge = run.Merges[i] // with the present names of its roots
 	}
-	t.run.Range = Remaining(run.Range, run.Earlier)
+	t.run.Range = lineage.Remaining(run.Range, run.Earlier)
 	t.passed = run.HasPassed(t.Merge)
 	for _, doc := range append([]*changeset.Document{run.Report.ChangeSet}, run.Later...) {
 		for _, e := range doc.Entries {
-			if changing(e) {
+			if lineage.Changing(e) {
 				t.planned[e.Member] = append(t.planned[e.Member], e)
 			}
 		}
@@ -115,21 +121,23 @@ func (t teller) attribute(m report.Member) (own bool) {
 	unknown := t.mayHaveUnlisted(root)
 	var from []record.Merge
 	for _, e := range t.planned[root] {
-		authors := Authors(t.run.Range, report.PartOf(e))
-		if mine := unknown || includes(authors, t.Merge) || len(authors) == 0 && t.takesOrphans(); done && t.hasApplied(e) || !done && mine {
+		authors := lineage.Authors(t.run.Range, report.PartOf(e))
+		if mine := unknown || lineage.Includes(authors, t.Merge) || len(authors) == 0 && t.takesOrphans(); done && t.hasApplied(e) || !done && mine {
 			own, earlier = true, earlier && (done || len(authors) > 1) // a root that it reads may have changed since
 			if part := report.PartOf(e); !done {
-				t.others.share(part, t.without(listing(t.run.Range, part)))
+				t.others.Share(part, t.without(lineage.Listing(t.run.Range, part)))
 			}
 		} else {
-			t.others[report.PartOf(e)], from = authors, join(from, authors)
+			t.others[report.PartOf(e)], from = authors, lineage.Join(from, authors)
 		}
 	}
-	switch near := closest(t.run.Range, root); {
+	switch near := lineage.Closest(t.run.Range, root); {
 	case earlier:
 		own = false
 	case own || done:
-	case unknown, includes(near, t.Merge) && (len(t.planned[root]) == 0 || slices.Contains(t.Merge.Changed, root)):
+	case lineage.Includes(lineage.Causes(t.run.Range, root), t.Merge): // a later merge may list its change
+		own = true
+	case unknown, lineage.Includes(near, t.Merge) && (len(t.planned[root]) == 0 || slices.Contains(t.Merge.Changed, root)):
 		own = true
 	case m.IsHole():
 		own = t.run.Carries(t.Merge, root) || len(near) == 0 && t.takesOrphans()
@@ -138,11 +146,11 @@ func (t teller) attribute(m report.Member) (own bool) {
 	}
 	if !own {
 		if len(from) == 0 {
-			from = closest(t.run.Range, root)
+			from = lineage.Closest(t.run.Range, root)
 		}
 		t.others[Part{Root: root}] = t.without(from)
 	} else if len(t.run.Report.Details[root].Outputs) > 0 {
-		t.others.share(report.OutputsOf(root), t.without(closest(t.run.Range, root)))
+		t.others.Share(report.OutputsOf(root), t.without(lineage.Closest(t.run.Range, root)))
 	}
 	return own
 }
@@ -251,7 +259,7 @@ func (t teller) finished(ran bool) Story {
 	}
 	r.Warnings = slices.DeleteFunc(r.Warnings, isAdvice)
 	s := t.finish(r, ran, func(part Part) bool { return t.run.Running && t.isPlanned(part) })
-	s.Others = t.others.onlyShares()
+	s.Others = t.others.OnlyShares()
 	return s
 }
 

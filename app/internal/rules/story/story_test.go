@@ -2,11 +2,11 @@ package story
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
@@ -42,49 +42,10 @@ func history(merges ...string) rootstate.Range {
 		root, plan, _ := strings.Cut(text, ":")
 		m := record.Merge{Commit: fmt.Sprint("c", i+1), PR: new(i + 1), Status: string(report.Planned), Changed: []string{root}}
 		sources[root] = m.Commit
-		m.Own, _ = Plan{Doc: document(plan), Sources: sources, Changed: m.Changed, Base: r}.Split()
+		m.Own, _ = lineage.Plan{Doc: document(plan), Sources: sources, Changed: m.Changed, Base: r}.Split()
 		r.Commits, r.Merges = slices.Insert(r.Commits, 0, m.Commit), slices.Insert(r.Merges, 0, m)
 	}
 	return r
-}
-
-func TestAuthors(t *testing.T) {
-	t.Parallel()
-	for name, tt := range map[string]struct {
-		merges []string
-		want   string
-	}{
-		"inherited through a dependency": {[]string{"app: app.x=1", "net: net.dns=1 app.x=1"}, "c1"},
-		"inherited in the same root":     {[]string{"app: app.x=1", "app: app.x=1 app.y=1"}, "c1"},
-		"changed again, then inherited":  {[]string{"app: app.x=1", "app: app.x=2", "net: app.x=2"}, "c2 c1"},
-		"changed through an output":      {[]string{"app: app.y=1", "net: app.x=1 app.y=1"}, "c2"},
-		"reverted, then made again":      {[]string{"app: app.x=1", "app:", "app: app.x=1"}, "c3"},
-		"changed again, then restored":   {[]string{"app: app.x=1", "app: app.x=2", "app: app.x=1"}, "c3 c1"},
-		"a sensitive value, inherited":   {[]string{"app: app.x=?", "net: app.x=?"}, "c1"},
-		"a sensitive value, edited":      {[]string{"app: app.x=?", "app: app.x=?"}, "c2 c1"},
-		"in no plan":                     {[]string{"net: net.dns=1"}, "c1"},
-	} {
-		var got []string
-		for _, m := range Authors(history(tt.merges...), Part{Root: "app", Name: "x"}) {
-			got = append(got, m.Commit)
-		}
-		if strings.Join(got, " ") != tt.want {
-			t.Errorf("%s: got %q, want %q", name, got, tt.want)
-		}
-	}
-}
-
-func TestAMergeWithoutAListSharesItsRoots(t *testing.T) {
-	t.Parallel()
-	r := history("app: app.x=1")
-	r.Merges[0].Own = nil
-	own, others := Plan{Doc: document("app.x=1 net.dns=1"), Changed: []string{"net"}, Base: r}.Split()
-	if !slices.Equal(slices.Collect(maps.Keys(own)), []string{"net"}) || !others.HasRoot("app") {
-		t.Errorf("own %v, others %v", own, others)
-	}
-	if _, listed := Pulls(r, Part{Root: "app", Name: "x"}); listed {
-		t.Error("its change counts as listed")
-	}
 }
 
 // runOf is an apply by root of a plan. Roots without a stop have applied.
@@ -303,7 +264,7 @@ func TestAReviewSurvivesTheApplyOfASharedChange(t *testing.T) {
 func TestASharedChangeNamesTheOtherMerges(t *testing.T) {
 	t.Parallel()
 	r, share := history("app: app.x=1", "app: app.x=2"), Part{Root: "app", Name: "x", Shared: true}
-	if _, others := (Plan{Doc: document("app.x=3"), Changed: []string{"app"}, Base: r}).Split(); len(others) != 1 || len(others[share]) != 2 {
+	if _, others := (lineage.Plan{Doc: document("app.x=3"), Changed: []string{"app"}, Base: r}).Split(); len(others) != 1 || len(others[share]) != 2 {
 		t.Errorf("before the merge, got %v", others)
 	}
 	s := Tell(Past{Merge: r.Merges[1]}, runOf(t, r, "app.x=2", nil))

@@ -4,10 +4,9 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/rules/changed"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/rules/story"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/redact"
@@ -45,7 +44,7 @@ func (a *attempt) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.
 		return nil, err
 	}
 	included := a.span()
-	remaining := story.Remaining(included.Range, earlier)
+	remaining := lineage.Remaining(included.Range, earlier)
 	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
 		for _, name := range p.State.Order {
 			if outcome := a.outcomeOf(p.State.Members[name], at != starting); outcome != "" {
@@ -117,9 +116,9 @@ func (a *Apply) outcomeOf(m *run.MemberState, idle bool) record.Outcome {
 	return ""
 }
 
-func (a *attempt) resourceChanges(p *Pass, member string, origins history.Origins, included rootstate.Range) (all []record.ResourceChange) {
+func (a *attempt) resourceChanges(p *Pass, member string, origins lineage.Origins, included rootstate.Range) (all []record.ResourceChange) {
 	add := func(c record.ResourceChange, e changeset.Entry) {
-		pulls, listed := story.Pulls(included, report.PartOf(e))
+		pulls, listed := lineage.Pulls(included, report.PartOf(e))
 		if !listed { // only the approved plans can tell
 			pulls = origins.Pulls(e)
 		}

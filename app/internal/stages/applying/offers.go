@@ -3,7 +3,7 @@ package applying
 import (
 	"cmp"
 
-	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -22,7 +22,7 @@ func AskedAt(a *Apply, g GatedPlan) note.Asked {
 	included := RangeOf(a)
 	parts := map[note.Part][]report.Merge{}
 	add := func(part note.Part) {
-		for _, m := range story.Authors(included, part) {
+		for _, m := range lineage.Authors(included, part) {
 			parts[part] = append(parts[part], report.Merge{Commit: m.Commit, PR: m.PR})
 		}
 	}

@@ -149,8 +149,9 @@ func permits(approved, applied changeset.Action) bool {
 // rootsIn returns the roots that a plan made at a commit has, and that had not applied that commit before.
 func (t *tracer) rootsIn(doc *changeset.Document, commit string, roots changed.Roots) (names []string) {
 	members := gates.MembersOf(doc)
+	progress := t.progress()
 	for _, root := range roots {
-		if slices.Contains(members, root.Root) && (commit == t.record.Commit || !t.hasApplied(root.Root, commit)) {
+		if slices.Contains(members, root.Root) && (commit == t.record.Commit || !progress.HasApplied(root.Root, commit)) {
 			names = append(names, root.Root)
 		}
 	}

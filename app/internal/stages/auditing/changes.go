@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -55,11 +56,15 @@ func Changes(ctx context.Context, site *repository.Site, current *project.Declar
 		if err != nil {
 			return err
 		}
+		names, err := e.readNames(f.Root)
+		if err != nil {
+			return err
+		}
 		deployments, err := e.readDeployments()
 		for _, d := range deployments {
 			runs = append(runs, d.Changes())
 		}
-		h.Changes = append(h.Changes, f.selectFrom(e.member, slices.Concat(older, runs))...)
+		h.Changes = append(h.Changes, f.selectFrom(e.member, names, slices.Concat(older, runs))...)
 		return err
 	})
 	if errors.Is(err, errNoLedger) {
@@ -90,14 +95,34 @@ func (e *environment) readChanges() (runs []record.Changes, _ error) {
 	return runs, err
 }
 
-// selectFrom goes back through an environment's runs, and follows each move to the former address.
-func (f Filter) selectFrom(member string, runs []record.Changes) (all []Change) {
+// readNames reads the merge records only if a root is asked for.
+func (e *environment) readNames(root string) (lineage.Names, error) {
+	if root == "" {
+		return lineage.Names{}, nil
+	}
+	paths, err := e.listShards(record.MergePath(e.prefix, e.name, "00"))
+	var merges []record.Merge
+	for _, file := range paths {
+		data, _, err := e.snap.Read(file)
+		if err != nil {
+			return lineage.Names{}, err
+		}
+		if m, err := record.ParseMerge(data); err == nil { // the audit reports an invalid one
+			merges = append(merges, m)
+		}
+	}
+	return lineage.NamesOf(merges), err
+}
+
+// selectFrom goes back through an environment's runs, and follows each move to the former address, and each
+// rename to the root's former name.
+func (f Filter) selectFrom(member string, names lineage.Names, runs []record.Changes) (all []Change) {
 	slices.SortStableFunc(runs, func(x, y record.Changes) int { return cmp.Compare(x.Timestamp, y.Timestamp) })
 	type key struct{ root, name string }
 	former, retries := map[key]bool{}, map[key]*record.RootChanges{}
 	for _, run := range slices.Backward(runs) {
 		for _, root := range slices.Backward(run.Roots) {
-			if cmp.Or(f.Root, root.Root) != root.Root {
+			if f.Root != "" && names.In(run, f.Root) != root.Root {
 				continue
 			}
 			var retry *record.RootChanges
@@ -105,14 +130,15 @@ func (f Filter) selectFrom(member string, runs []record.Changes) (all []Change) 
 				retry, retries[at] = retries[at], &root
 			}
 			for _, r := range slices.Backward(root.Resources) {
-				if !f.selects(r.Address) && !f.selects(r.From) && !former[key{root.Root, r.Address}] {
+				if !f.selects(r.Address) && !f.selects(r.From) && !former[key{cmp.Or(f.Root, root.Root), r.Address}] {
 					continue
 				}
 				r.Result = resultOf(r, root, retry)
 				if r.Outcome == record.OutcomeNotStarted {
 					continue
 				}
-				former[key{root.Root, r.From}], r.Created = true, ""
+				former[key{cmp.Or(f.Root, root.Root), r.From}] = true
+				r.Created = ""
 				c := Change{ResourceChange: r, Env: run.Env, Member: member, Root: root.Root, Commit: run.Commit, Timestamp: run.Timestamp, Cause: run.Cause}
 				c.Remark = c.remark()
 				all = append(all, c)

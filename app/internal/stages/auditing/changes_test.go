@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -36,7 +37,7 @@ func TestSelectChanges(t *testing.T) {
 			runs = append(runs, record.Changes{Commit: words[0], Timestamp: strconv.Itoa(i), Roots: []record.RootChanges{root}})
 		}
 		var got []string
-		for _, c := range (Filter{Address: tt.address}).selectFrom("", runs) {
+		for _, c := range (Filter{Address: tt.address}).selectFrom("", lineage.Names{}, runs) {
 			got = append(got, c.Address+" "+string(c.Outcome))
 		}
 		if strings.Join(got, ", ") != tt.want {

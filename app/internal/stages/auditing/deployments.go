@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/rules/changed"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/gate"
@@ -130,7 +131,7 @@ func (t *tracer) checkDeployedGate(g record.DeployedGate) error {
 func (t *tracer) releaseRule(g record.Gate, merges []record.Merge) *gate.ReviewRule {
 	doc := gating.ApprovedDocument(t.snap, t.prefix, gate.Record{Op: g.Op, Gate: g.Gate, Environment: t.name, PlanDigest: g.Digest})
 	rule := &gate.ReviewRule{}
-	for _, m := range t.carried(merges, gates.MembersOf(doc)) {
+	for _, m := range lineage.Carried(t.span(merges), gates.MembersOf(doc)) {
 		m.Authors = gates.AuthorsRule(m.Authors).Authors // only the forge can resolve an address
 		rule.Merges = append(rule.Merges, gates.Unapproved(m, m.Approved != nil)...)
 	}

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -66,7 +66,7 @@ func (e *environment) changesOf(r record.Apply) (record.Changes, error) {
 }
 
 // plannedChanges takes the plan of an apply as its changes.
-func plannedChanges(r record.Apply, plan *changeset.Document, origins history.Origins) (roots []record.RootChanges) {
+func plannedChanges(r record.Apply, plan *changeset.Document, origins lineage.Origins) (roots []record.RootChanges) {
 	for _, name := range gates.MembersOf(plan) {
 		if isPart(r) && !slices.Contains(r.Members, name) {
 			continue
@@ -86,7 +86,7 @@ func plannedChanges(r record.Apply, plan *changeset.Document, origins history.Or
 	return roots
 }
 
-func (e *environment) originsOf(r record.Apply) (history.Origins, error) {
+func (e *environment) originsOf(r record.Apply) (lineage.Origins, error) {
 	if _, known := e.index[r.Base]; !known {
 		e.gap(r.Commit, codeOffBranch, "the history of "+project.Short(r.Commit)+" is not in this clone, so its pull requests are missing; fetch its branch in full")
 		return nil, nil

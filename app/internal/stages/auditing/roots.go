@@ -8,6 +8,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -37,22 +38,24 @@ func (t *tracer) finished() ([]string, error) {
 	return gates.MembersOf(plan.Doc), err
 }
 
-// hasApplied reports whether a partial apply had brought a member to a commit or past it.
-func (t *tracer) hasApplied(member, commit string) bool {
-	at, ahead := t.ahead[member]
-	return ahead && t.index[at] <= t.index[commit]
+// span returns the applied range with some of its merges.
+func (t *tracer) span(merges []record.Merge) rootstate.Span {
+	var commits []string
+	for _, m := range merges {
+		commits = append(commits, m.Commit)
+	}
+	return rootstate.Span{Range: t.progress()}.WithMerges(commits, merges)
 }
 
-// carried returns the merges that are known to have changed one of the members since its own commit.
-func (t *tracer) carried(merges []record.Merge, members []string) (carried []record.Merge) {
-	for i, m := range rootstate.WithNewNames(merges, nil, t.hasApplied) {
-		if slices.ContainsFunc(members, func(name string) bool {
-			return !t.hasApplied(name, m.Commit) && rootstate.Concerns(m, name, nil) > rootstate.Possible
-		}) {
-			carried = append(carried, merges[i])
+// progress returns how far partial applies had brought each member. One of an overlapping run may be past the range.
+func (t *tracer) progress() rootstate.Range {
+	ahead := maps.Clone(t.ahead)
+	for member, at := range ahead {
+		if t.index[at] < t.index[t.record.Commit] {
+			ahead[member] = t.record.Commit
 		}
 	}
-	return carried
+	return rootstate.Range{Commits: t.applied(), Ahead: ahead}
 }
 
 // reviewRule returns the review rule of a gate whose plan includes merges. By root, an author of one
@@ -67,17 +70,18 @@ func (t *tracer) reviewRule(g record.Gate, merges []record.Merge) (*gate.ReviewR
 	}
 	plan, err := gating.ApprovedSide(t.snap, t.prefix, g.Digest, "")
 	rule := &gate.ReviewRule{Carried: map[string][]string{}}
+	span := t.span(merges)
 	for _, member := range gates.MembersOf(plan.Doc) {
 		rule.Carried[member] = nil
-		for _, m := range t.carried(merges, []string{member}) {
+		for _, m := range lineage.Carried(span, []string{member}) {
 			rule.Carried[member] = append(rule.Carried[member], m.Commit)
 		}
 	}
-	for _, m := range t.carried(merges, gates.MembersOf(plan.Doc)) {
+	for _, m := range lineage.Carried(span, gates.MembersOf(plan.Doc)) {
 		m.Authors = excluding(m.Authors).Authors // only the forge knows who has linked an address since
 		rule.Merges = append(rule.Merges, gates.AsIncluded(m))
 	}
-	gates.ClearAuthors(rule.Merges, rule.Carried, func(commit string) bool {
+	gates.ClearAuthors(rule.Merges, rule.Carried, nil, func(commit string) bool {
 		m := merges[slices.IndexFunc(merges, func(m record.Merge) bool { return m.Commit == commit })]
 		if !gates.WhollyApproved(m) {
 			return false
@@ -99,14 +103,6 @@ func (t *tracer) isRootsGate(g record.Gate) bool {
 	return t.byRoot() && gates.KindOf(g.Gate, t.policy.Env.Gate).OfFirstPlan()
 }
 
-// onTopOf returns the commits of the range that a plan made on base shows too.
-func (t *tracer) onTopOf(base string) []string {
-	if i := slices.Index(t.applied(), base); i >= 0 {
-		return t.applied()[i:]
-	}
-	return nil
-}
-
 // cover decides each member that the apply finished, by the approved plans since the member's own commit.
 func (t *tracer) cover(approved []cover.Merge, plan cover.Side) (verdicts []cover.Verdict) {
 	if len(t.ahead) == 0 && !t.byRoot() {
@@ -116,12 +112,13 @@ func (t *tracer) cover(approved []cover.Merge, plan cover.Side) (verdicts []cove
 	if t.byRoot() {
 		decide = cover.Sum
 	}
+	progress := t.progress()
 	all, doc := plan.Doc.Members, *plan.Doc
 	plan.Doc = &doc
 	for _, m := range all {
 		if slices.Contains(t.members, m.Member) {
 			doc.Members = []changeset.Member{m}
-			unused := slices.DeleteFunc(slices.Clone(approved), func(p cover.Merge) bool { return t.hasApplied(m.Member, p.Commit) })
+			unused := slices.DeleteFunc(slices.Clone(approved), func(p cover.Merge) bool { return progress.HasApplied(m.Member, p.Commit) })
 			verdicts = append(verdicts, decide(unused, plan, nil).Members...)
 		}
 	}

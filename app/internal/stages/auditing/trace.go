@@ -9,6 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
@@ -109,7 +110,7 @@ func (t *tracer) check() error {
 	t.listWaivedRules(all)
 	merges := all
 	if len(t.members) > 0 && (isPart(t.record) || len(t.ahead) > 0) {
-		merges = t.carried(all, t.members)
+		merges = lineage.Carried(t.span(all), t.members)
 	}
 	gated, err := t.checkGates(merges)
 	if err != nil {
@@ -263,7 +264,7 @@ func (t *tracer) addEarlier(q gate.Query, v gate.Verdict, commit string) error {
 	side, err := gating.SideUnder(q.Rule, t.snap, t.prefix, *v.Basis)
 	t.earlier = append(t.earlier, cover.Merge{
 		AtGate: true, Commit: commit, Op: q.Op, Gate: q.Gate, Digest: q.Digest, Side: side, Lacks: v.Lacks,
-		OnTopOf: t.onTopOf(commit), Applied: history.AppliedUnder(t.snap, t.prefix, t.policy, *v.Basis, commit, commit),
+		OnTopOf: lineage.OnTopOf(t.applied(), commit), Applied: history.AppliedUnder(t.snap, t.prefix, t.policy, *v.Basis, commit, commit),
 	})
 	return err
 }
@@ -325,7 +326,7 @@ func (t *tracer) checkMerge(m record.Merge) (cover.Merge, error) {
 	merge := cover.Merge{PR: *m.PR, Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved, Revoked: t.problems[m.Op].Code != "", Side: side}
 	merge.Lacks, merge.Unwaived = v.ForMerge()
 	if v.Basis != nil {
-		merge.OnTopOf = t.onTopOf(v.Basis.Base)
+		merge.OnTopOf = lineage.OnTopOf(t.applied(), v.Basis.Base)
 		merge.Applied = history.AppliedUnder(t.snap, t.prefix, t.policy, *v.Basis, v.Basis.Base, m.Commit)
 	}
 	return merge, err

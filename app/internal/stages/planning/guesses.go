@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -45,11 +46,27 @@ func (s *Session) unconfirmed(ctx context.Context, root project.Root) (string, e
 	if len(guesses) == 0 {
 		return "", nil
 	}
+	if confirmed, err := s.in.hasApplied(ctx, root.Name); err != nil || confirmed {
+		return "", err
+	}
 	if older, err := s.in.predatesDeclaration(ctx, anchorOf(s.in.Project, root)); err != nil || !older {
 		return "", err
 	}
 	return fmt.Sprintf(`%s:%d: root %s is older than its declaration, and its state is empty. Its %s is a guess, so its resources may be in another state. `+
 		`Correct that setting. If the root was never applied, remove the setting from "guess"`, root.File, root.Line, root.Name, strings.Join(guesses, " and ")), nil
+}
+
+// hasApplied reports whether chant has applied a root to a state with resources, which confirms the guesses about it.
+func (in PlanInput) hasApplied(ctx context.Context, root string) (bool, error) {
+	if in.States != nil {
+		return in.States.Roots[root].Resources > 0, nil
+	}
+	snap, err := in.Site.Snapshot(ctx)
+	if err != nil {
+		return false, err
+	}
+	env, err := repository.ReadStates(snap, project.LedgerPrefix(in.Project.Member), in.Env.Name)
+	return env.States.Roots[root].Resources > 0, err
 }
 
 // predatesDeclaration reports whether a path was no root in the commit that added it, or may have had another name before.

@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/lists"
@@ -31,16 +31,9 @@ type tracer struct {
 	// changes on the later base.
 	then, now, replayed       planning.Revision
 	nowCommit, replayedCommit string
-	since                     []baseChange // newest first
+	since                     []lineage.Landing // newest first
 	valid                     map[record.Reliance]bool
 	merges                    map[string]gate.Verdict // by commit
-}
-
-// baseChange is a merge or a push on the base branch.
-type baseChange struct {
-	from, to string
-	merge    *record.Merge
-	applied  *record.Apply // the apply that included it
 }
 
 type trace struct {
@@ -85,30 +78,11 @@ func (t *tracer) walk(ctx context.Context, base, tip string) (reached bool, err 
 	if err != nil {
 		return false, err
 	}
-	landings, err := history.In(t.snap, t.prefix(), t.Policy.Env.Name).Landings(line)
-	if err != nil {
-		return false, err
+	t.since, err = t.records(t.snap).Landings(line)
+	if len(t.since) > 0 {
+		tip = t.since[len(t.since)-1].From
 	}
-	var applied *record.Apply
-	for _, c := range line {
-		if applied, err = applyIncluding(t.snap, t.prefix(), t.Policy.Env.Name, c.SHA, applied); err != nil {
-			return false, err
-		}
-		if len(landings) > 0 && c.SHA == tip {
-			l := landings[0]
-			t.since, tip, landings = append(t.since, baseChange{from: l.From, to: l.To, merge: l.Merge, applied: applied}), l.From, landings[1:]
-		}
-	}
-	return tip == base, nil
-}
-
-// applyIncluding returns the apply that included a commit, given the one that included its child.
-func applyIncluding(snap *ledger.Snapshot, prefix, env, sha string, ofChild *record.Apply) (*record.Apply, error) {
-	own, err := repository.ReadApply(snap, prefix, env, sha)
-	if err != nil || own != nil || ofChild == nil || ofChild.Base == sha {
-		return own, err
-	}
-	return ofChild, nil
+	return err == nil && tip == base, err
 }
 
 func (t *tracer) trace(ctx context.Context, member, approved string) (tr trace, err error) {
@@ -168,7 +142,7 @@ type otherChange struct {
 func (t *tracer) others(ctx context.Context, member string) (all []otherChange, _ error) {
 	var edits []record.Merge
 	for i, change := range slices.Backward(t.since) {
-		files, err := t.revs.Changed(ctx, t.now, member, change.from, change.to)
+		files, err := t.revs.Changed(ctx, t.now, member, change.From, change.To)
 		if err != nil {
 			return nil, err
 		}
@@ -179,8 +153,8 @@ func (t *tracer) others(ctx context.Context, member string) (all []otherChange, 
 		if err != nil {
 			return nil, err
 		}
-		pending := change.applied == nil || endOf(change.applied).After(planning.OriginOf(t.Plan.Shown).Started)
-		edit := record.Merge{Base: change.from, Commit: change.to}
+		pending := change.Applied == nil || endOf(change.Applied).After(planning.OriginOf(t.Plan.Shown).Started)
+		edit := record.Merge{Base: change.From, Commit: change.To}
 		edits = append(edits, edit)
 		all = append(all, otherChange{cover.Other{Approved: side.Doc, Evidence: side.Evidence[member], Pending: pending}, edit, files, reliesOn})
 	}

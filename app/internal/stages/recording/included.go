@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
@@ -62,7 +63,8 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot, base 
 	}
 	for i, named := range base.Merges {
 		m := base.Records[i]
-		if !slices.ContainsFunc(gates.Unapproved(named, false), planned) {
+		readers := q.readersOf(base, named)
+		if !slices.ContainsFunc(gates.Unapproved(named, false), planned) && len(readers) == 0 {
 			continue
 		}
 		row := report.Merge{Commit: m.Commit, PR: m.PR}
@@ -75,7 +77,7 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot, base 
 				row = RowOf(m, v.Open || err != nil, v.Message)
 			}
 		}
-		if in := gates.Unapproved(named, row.Approved != nil); q.Policy.ReviewRules && slices.ContainsFunc(in, planned) {
+		if in := gates.WithReaders(gates.Unapproved(named, row.Approved != nil), named, readers); q.Policy.ReviewRules && slices.ContainsFunc(in, planned) {
 			in[0].Authors, err = q.authorsBelow(ctx, m)
 			if err != nil {
 				return nil, nil, err
@@ -90,6 +92,15 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot, base 
 		rows = append(rows, row)
 	}
 	return rows, unapproved, nil
+}
+
+// readersOf returns the roots in which the question's plan may have a change that a merge causes through an output.
+func (q PullQuestion) readersOf(base rootstate.Span, m record.Merge) []string {
+	nothing := planning.OriginOf(q.Plan.Shown).Nothing
+	return slices.DeleteFunc(slices.Clone(m.Readers), func(root string) bool {
+		planned, found := q.Plan.Document.Member(root)
+		return !found || planned.ReadsUnknown() || nothing[root] || !lineage.Includes(lineage.Causes(base.Range, root), m)
+	})
 }
 
 // unaskedOwners returns [report.Merge.Missing] for an included merge, given whether its approval is valid.

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
@@ -18,7 +19,7 @@ import (
 // if there is none.
 func (t *tracer) approvalOf(ctx context.Context, at int, member string, files []string) (cover.Side, []record.Reliance, error) {
 	change := t.since[at]
-	if change.merge == nil {
+	if change.Merge == nil {
 		return cover.Side{}, nil, nil
 	}
 	for _, later := range slices.Backward(t.since[:at+1]) {
@@ -34,8 +35,8 @@ func (t *tracer) approvalOf(ctx context.Context, at int, member string, files []
 }
 
 // byPull tries the approval of the pull request that made later, which may be the change itself.
-func (t *tracer) byPull(ctx context.Context, change, later baseChange, member string, files []string) (none cover.Side, _ []record.Reliance, _ error) {
-	m := later.merge
+func (t *tracer) byPull(ctx context.Context, change, later lineage.Landing, member string, files []string) (none cover.Side, _ []record.Reliance, _ error) {
+	m := later.Merge
 	if m == nil || m.Approved == nil || m.ApprovedSources[member] == "" {
 		return none, nil, nil
 	}
@@ -49,27 +50,27 @@ func (t *tracer) byPull(ctx context.Context, change, later baseChange, member st
 		return none, nil, err
 	}
 	reliesOn := []record.Reliance{{Commit: m.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved}}
-	if later.to == change.to {
+	if later.To == change.To {
 		files, err = t.pushedLate(ctx, change, *v.Basis, files)
 	} else {
 		// Under the other commit's name, the approver must not be one of its authors either.
-		reliesOn = append(reliesOn, record.Reliance{Commit: change.merge.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved})
-		if planned, _ := t.Site.Clone.IsAncestor(ctx, change.to, v.Basis.Base); !planned || cover.Nothing(side.Doc, member, true) {
+		reliesOn = append(reliesOn, record.Reliance{Commit: change.Merge.Commit, Op: m.Op, Gate: m.Gate, Digest: *m.Approved})
+		if planned, _ := t.Site.Clone.IsAncestor(ctx, change.To, v.Basis.Base); !planned || cover.Nothing(side.Doc, member, true) {
 			return none, nil, nil
 		}
 	}
 	if err != nil {
 		return none, nil, err
 	}
-	if ok, err := t.vouches(ctx, reliesOn[len(reliesOn)-1], later.to, member, files); err != nil || !ok {
+	if ok, err := t.vouches(ctx, reliesOn[len(reliesOn)-1], later.To, member, files); err != nil || !ok {
 		return none, nil, err
 	}
 	return side, reliesOn, nil
 }
 
 // byGreenGate tries the approvals at the gates of later.
-func (t *tracer) byGreenGate(ctx context.Context, change, later baseChange, member string, files []string) (none cover.Side, _ []record.Reliance, _ error) {
-	lines, err := gating.GateLines(t.snap, t.prefix(), project.OpGreen(later.to, t.Member))
+func (t *tracer) byGreenGate(ctx context.Context, change, later lineage.Landing, member string, files []string) (none cover.Side, _ []record.Reliance, _ error) {
+	lines, err := gating.GateLines(t.snap, t.prefix(), project.OpGreen(later.To, t.Member))
 	if err != nil {
 		return none, nil, err
 	}
@@ -85,8 +86,8 @@ func (t *tracer) byGreenGate(ctx context.Context, change, later baseChange, memb
 		if !cover.Shows(side.Doc, member) || cover.Nothing(side.Doc, member, true) {
 			continue
 		}
-		r := record.Reliance{Commit: change.merge.Commit, Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest}
-		if ok, err := t.vouches(ctx, r, later.to, member, files); err != nil || ok {
+		r := record.Reliance{Commit: change.Merge.Commit, Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest}
+		if ok, err := t.vouches(ctx, r, later.To, member, files); err != nil || ok {
 			return side, []record.Reliance{r}, err
 		}
 	}
@@ -94,16 +95,16 @@ func (t *tracer) byGreenGate(ctx context.Context, change, later baseChange, memb
 }
 
 // pushedLate returns the files that a merge changed otherwise than its approved head did.
-func (t *tracer) pushedLate(ctx context.Context, change baseChange, approval gate.Record, files []string) ([]string, error) {
-	planned, err := t.Site.PlannedCommit(ctx, *change.merge.PR, approval.Base, approval.Head)
+func (t *tracer) pushedLate(ctx context.Context, change lineage.Landing, approval gate.Record, files []string) ([]string, error) {
+	planned, err := t.Site.PlannedCommit(ctx, *change.Merge.PR, approval.Base, approval.Head)
 	if err != nil || planned == "" {
 		return files, err
 	}
-	replayed, err := t.Site.Clone.Replay(ctx, approval.Base, planned, change.from)
+	replayed, err := t.Site.Clone.Replay(ctx, approval.Base, planned, change.From)
 	if err != nil || replayed == "" {
 		return files, err
 	}
-	differing, err := t.Site.Clone.ChangedFiles(ctx, replayed, change.to)
+	differing, err := t.Site.Clone.ChangedFiles(ctx, replayed, change.To)
 	return lists.Among(files, differing), err
 }
 

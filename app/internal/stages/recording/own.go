@@ -2,9 +2,11 @@ package recording
 
 import (
 	"context"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/cover"
@@ -14,9 +16,13 @@ import (
 )
 
 // Split tells the question's own changes from those of the unapplied merges below its plan.
-func Split(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) (record.OwnChanges, story.Others, error) {
+func Split(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) (record.OwnChanges, lineage.Others, error) {
 	base, err := q.base(ctx, snap)
-	plan := story.Plan{Doc: q.Plan.Document, Sources: q.Plan.Shown.Sources, Changed: planning.OriginOf(q.Plan.Shown).Changed, Base: base.Range}
+	plan := lineage.Plan{Doc: q.Plan.Document, Sources: q.Plan.Shown.Sources, Changed: planning.OriginOf(q.Plan.Shown).Changed, Base: base.Range}
+	hasCauses := func(root string) bool { return len(lineage.Causes(base.Range, root)) > 0 }
+	if err == nil && slices.ContainsFunc(gates.MembersOf(plan.Doc), hasCauses) {
+		plan.Waiting, err = q.records(snap).Waiting(base.Commits)
+	}
 	own, others := plan.Split()
 	if sharing := others.Sharing(); err == nil && len(sharing) > 0 {
 		err = q.readAttempts(snap, &plan, sharing)
@@ -26,7 +32,7 @@ func Split(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) (record.O
 }
 
 // readAttempts adds what tells a change that is shared with some merges from the rest of their partial apply.
-func (q PullQuestion) readAttempts(snap *ledger.Snapshot, plan *story.Plan, merges []record.Merge) (err error) {
+func (q PullQuestion) readAttempts(snap *ledger.Snapshot, plan *lineage.Plan, merges []record.Merge) (err error) {
 	prefix := q.prefix()
 	plan.Runs, err = repository.ReadChangesAt(snap, prefix, q.Policy.Env.Name, plan.Base.Commits)
 	if err != nil || len(plan.Runs) == 0 {

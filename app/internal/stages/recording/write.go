@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -135,6 +136,7 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 		Gate: r.policy.Env.Gate, Status: d.plan.Status, Message: d.message, Authors: r.authors,
 		Approval: record.Approval{Status: "pending"}, Timestamp: gate.Timestamp(r.Now()),
 		Changed: planning.OriginOf(d.plan.Shown).Changed, Renamed: planning.OriginOf(d.plan.Shown).Renamed, Provisional: r.provisional(d),
+		Readers: lineage.Readers(d.plan.Document),
 	}
 	if d.plan.Document != nil {
 		m.Digest = d.plan.Document.Digest

@@ -1,7 +1,4 @@
-// Package story tells a pull request's own changes from those of other merges, and says what has
-// become of them. Apart from [Reviewed], which decides whether a review approves a plan, it only decides
-// what is shown. It does no I/O.
-package story
+package lineage
 
 import (
 	"fmt"
@@ -35,7 +32,8 @@ func (o Others) HasRoot(root string) bool {
 	return inherited
 }
 
-func (o Others) share(part Part, merges []record.Merge) {
+// Share marks a part as one that some merges have a share in.
+func (o Others) Share(part Part, merges []record.Merge) {
 	if len(merges) > 0 {
 		o[part.Share()] = merges
 	}
@@ -43,14 +41,14 @@ func (o Others) share(part Part, merges []record.Merge) {
 
 // Sharing returns the merges that have a share in some change.
 func (o Others) Sharing() (merges []record.Merge) {
-	for _, from := range o.onlyShares() {
-		merges = join(merges, from)
+	for _, from := range o.OnlyShares() {
+		merges = Join(merges, from)
 	}
 	return merges
 }
 
-// onlyShares leaves out what is wholly inherited.
-func (o Others) onlyShares() Others {
+// OnlyShares leaves out what is wholly inherited.
+func (o Others) OnlyShares() Others {
 	shares := maps.Clone(o)
 	maps.DeleteFunc(shares, func(part Part, _ []record.Merge) bool { return !part.Shared })
 	return shares
@@ -68,6 +66,9 @@ type Plan struct {
 	// They matter only if some change is shared without them.
 	Runs     []record.Changes
 	Approved map[string]cover.Side
+	// Waiting are the changes in the plans that have waited at the gates of those applies. They matter only for a
+	// root that has [Causes].
+	Waiting []changeset.Entry
 }
 
 // Split returns the plan's own changes, as a merge record stores them, and the inherited ones.
@@ -77,18 +78,22 @@ func (p Plan) Split() (own record.OwnChanges, others Others) {
 	remaining := Remaining(p.Base, p.Runs)
 	started := startedParts(p.Runs)
 	for _, e := range p.Doc.Entries {
-		if !changing(e) || e.Member == project.RulesMember {
+		if !Changing(e) || e.Member == project.RulesMember {
 			continue
 		}
 		part, effect := report.PartOf(e), effectOf(e, p.Sources[e.Member])
 		planned[part] = true
 		from := p.inheritedFrom(part, effect)
 		if len(from) == 0 {
-			sharing := slices.DeleteFunc(listing(remaining, part), func(m record.Merge) bool { return takesBack(effect, m.Own[part.Root][part.Name]) })
-			others.share(part, sharing)
-			if len(sharing) > 0 && started[part] && p.resumes(e, sharing[0]) {
+			from = p.leftBy(e)
+			others.Share(part, from) // no approval of those merges has shown it
+		}
+		if len(from) == 0 {
+			sharing := slices.DeleteFunc(Listing(remaining, part), func(m record.Merge) bool { return takesBack(effect, m.Own[part.Root][part.Name]) })
+			others.Share(part, sharing)
+			if len(sharing) > 0 && started[part] != nil && p.resumes(e, sharing[0], *started[part]) {
 				from = sharing
-				others.share(Part{Root: part.Root}, sharing) // see Reviewed.isApproved
+				others.Share(Part{Root: part.Root}, sharing) // see Reviewed.isApproved
 			}
 		}
 		if len(from) == 0 {
@@ -96,7 +101,7 @@ func (p Plan) Split() (own record.OwnChanges, others Others) {
 			continue
 		}
 		others[part] = from
-		inherited[e.Member] = join(inherited[e.Member], from)
+		inherited[e.Member] = Join(inherited[e.Member], from)
 	}
 	for root, from := range inherited {
 		if own[root] == nil && !slices.Contains(p.Changed, root) {
@@ -121,6 +126,25 @@ func (p Plan) inheritedFrom(part Part, effect string) []record.Merge {
 	return unlisted(p.Base, part.Root)
 }
 
+// leftBy returns the merges that cause a change which their records do not list: the deposed object of a failed
+// replacement, or a reader's change that has waited for a round.
+func (p Plan) leftBy(e changeset.Entry) []record.Merge {
+	part := report.PartOf(e)
+	if len(listing(p.Base, part))+len(unlisted(p.Base, part.Root)) > 0 {
+		return nil
+	}
+	if e.Deposed != "" {
+		return Listing(p.Base, part)
+	}
+	waited := func(then changeset.Entry) bool {
+		return report.PartOf(then) == part && effectOf(then, "") == effectOf(e, "")
+	}
+	if slices.ContainsFunc(p.Waiting, waited) {
+		return Causes(p.Base, part.Root)
+	}
+	return nil
+}
+
 // addUndone marks the unapplied changes that the plan no longer has, so that they are not credited to
 // their first author if they return.
 func (p Plan) addUndone(own record.OwnChanges, planned map[Part]bool) {
@@ -130,7 +154,7 @@ func (p Plan) addUndone(own record.OwnChanges, planned map[Part]bool) {
 		}
 		for _, m := range unapplied(p.Base, root) {
 			for name := range maps.Keys(m.Own[root]) {
-				if part := (Part{Root: root, Name: name}); !planned[part] && len(listing(p.Base, part)) > 0 {
+				if part := (Part{Root: root, Name: name}); !planned[part] && len(Listing(p.Base, part)) > 0 {
 					own.Set(root, name, record.Undone)
 				}
 			}
@@ -146,7 +170,7 @@ func NotIn(m record.Merge, doc *changeset.Document) Others {
 	}
 	for _, e := range doc.Entries {
 		part := report.PartOf(e)
-		if _, own := m.Own[part.Root][part.Name]; own || !changing(e) || part.Root == project.RulesMember {
+		if _, own := m.Own[part.Root][part.Name]; own || !Changing(e) || part.Root == project.RulesMember {
 			continue
 		}
 		if others[part] = nil; m.Own[part.Root] == nil && !slices.Contains(m.Changed, part.Root) {
@@ -168,96 +192,5 @@ func effectOf(e changeset.Entry, source string) string {
 	return string(e.Action) + " " + rootstate.ShortHash(text.String())
 }
 
-// changing is changes.Changing, which a pure package may not import.
-func changing(e changeset.Entry) bool { return e.Action != changeset.NoOp || e.Importing }
-
-// Authors returns the merges that a change in an apply is from, newest first.
-func Authors(r rootstate.Range, part Part) []record.Merge {
-	if from := join(listing(r, part), unlisted(r, part.Root)); len(from) > 0 {
-		return from
-	}
-	return closest(r, part.Root) // such as a change through an output
-}
-
-// Pulls returns the pull requests whose records list a change, oldest first. listed is false if no record does,
-// or if one of them lists nothing.
-func Pulls(r rootstate.Range, part Part) (numbers []int, listed bool) {
-	from := listing(r, part)
-	for _, m := range slices.Backward(from) {
-		if m.PR != nil {
-			numbers = append(numbers, *m.PR)
-		}
-	}
-	return numbers, len(from) > 0 && len(unlisted(r, part.Root)) == 0
-}
-
-func unapplied(r rootstate.Range, root string) []record.Merge {
-	return slices.DeleteFunc(slices.Clone(r.Merges), func(m record.Merge) bool { return r.HasApplied(root, m.Commit) })
-}
-
-// listing returns the unapplied merges whose records list a change, back to the last one that undid it. If a merge
-// restored the values of an earlier one, those between them are left out.
-func listing(r rootstate.Range, part Part) (from []record.Merge) {
-	for _, m := range r.Merges {
-		effect, listed := m.Own[part.Root][part.Name]
-		switch same := slices.IndexFunc(from, func(newer record.Merge) bool { return newer.Own[part.Root][part.Name] == effect }); {
-		case !listed || r.HasApplied(part.Root, m.Commit):
-		case effect == record.Undone, len(from) > 0 && takesBack(from[len(from)-1].Own[part.Root][part.Name], effect):
-			return from
-		case same >= 0 && same == len(from)-1: // the newer one only repeats it
-			from[same] = m
-		case same >= 0:
-			from = append(from[:same+1], m)
-		default:
-			from = append(from, m)
-		}
-	}
-	return from
-}
-
-// takesBack reports whether an effect destroys the object that an earlier, failed create has left.
-func takesBack(effect, earlier string) bool {
-	return strings.HasPrefix(effect, string(changeset.Delete)) && strings.HasPrefix(earlier, string(changeset.Create))
-}
-
-// unlisted returns the unapplied merges that changed a root, and whose records list no changes.
-func unlisted(r rootstate.Range, root string) []record.Merge {
-	var from []record.Merge
-	for _, m := range r.Merges {
-		if m.Own == nil && slices.Contains(m.Changed, root) && !r.HasApplied(root, m.Commit) {
-			from = append(from, m)
-		}
-	}
-	return from
-}
-
-// closest returns the unapplied merges that concern a root most closely.
-func closest(r rootstate.Range, root string) (from []record.Merge) {
-	best := rootstate.Possible
-	for _, m := range unapplied(r, root) {
-		c := rootstate.Concerns(m, root, r.Upstream[root])
-		if len(m.Own[root]) > 0 { // a removed root has no inputs
-			c = rootstate.Direct
-		}
-		if c > best {
-			best, from = c, nil
-		}
-		if c == best {
-			from = append(from, m)
-		}
-	}
-	return from
-}
-
-func join(merges, more []record.Merge) []record.Merge {
-	for _, m := range more {
-		if !includes(merges, m) {
-			merges = append(slices.Clip(merges), m)
-		}
-	}
-	return merges
-}
-
-func includes(merges []record.Merge, m record.Merge) bool {
-	return slices.ContainsFunc(merges, func(other record.Merge) bool { return other.Commit == m.Commit })
-}
+// Changing reports whether an entry changes anything. A pure package may not import changes.Changing.
+func Changing(e changeset.Entry) bool { return e.Action != changeset.NoOp || e.Importing }

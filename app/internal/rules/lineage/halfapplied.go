@@ -1,4 +1,4 @@
-package story
+package lineage
 
 import (
 	"cmp"
@@ -49,10 +49,10 @@ func appliedParts(runs []record.Changes) map[int][]Part {
 	return applied
 }
 
-// startedParts returns the changes in the plans of roots that started and did not finish.
-func startedParts(runs []record.Changes) map[Part]bool {
-	started := map[Part]bool{}
-	eachUnfinished(runs, func(part Part, _ record.ResourceChange) { started[part] = true })
+// startedParts returns the last result of each change in the plans of roots that started and did not finish.
+func startedParts(runs []record.Changes) map[Part]*record.Result {
+	started := map[Part]*record.Result{}
+	eachUnfinished(runs, func(part Part, c record.ResourceChange) { started[part] = &c.Result })
 	return started
 }
 
@@ -71,7 +71,7 @@ func eachUnfinished(runs []record.Changes, visit func(Part, record.ResourceChang
 
 // resumes reports whether an entry only finishes a merge's change. After a partial apply, values that
 // were unknown are known, a tainted object is replaced, and a half-replaced one is created.
-func (p Plan) resumes(now changeset.Entry, m record.Merge) bool {
+func (p Plan) resumes(now changeset.Entry, m record.Merge, last record.Result) bool {
 	edited := slices.Contains(p.Changed, now.Member)
 	approved := p.Approved[m.Commit].Doc
 	if approved == nil {
@@ -82,6 +82,9 @@ func (p Plan) resumes(now changeset.Entry, m record.Merge) bool {
 		return !edited
 	}
 	then := approved.Entries[i]
+	if last.Partly == record.PartlyTainted || last.Partly == record.PartlyReplaced { // the new object has its values
+		then.Action = changeset.Create
+	}
 	if then.Action != now.Action && (!makesObject(then) || !makesObject(now)) {
 		return false
 	}

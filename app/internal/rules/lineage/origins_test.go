@@ -1,4 +1,4 @@
-package history
+package lineage
 
 import (
 	"fmt"
@@ -13,8 +13,8 @@ import (
 func TestEachResourceNamesItsOwnMerges(t *testing.T) {
 	t.Parallel()
 	// Each pair is an address and the attribute that changes.
-	merge := func(n int, pairs ...string) origin {
-		o := origin{Merge: record.Merge{PR: &n, Commit: fmt.Sprint("c", n)}, entries: map[resourceKey]changeset.Entry{}}
+	merge := func(n int, pairs ...string) Origin {
+		o := Origin{Merge: record.Merge{PR: &n, Commit: fmt.Sprint("c", n)}, entries: map[resourceKey]changeset.Entry{}}
 		for _, p := range pairs {
 			o.entries[resourceKey{"net", p[:1]}] = changeset.Entry{Action: changeset.Update, Attributes: []changeset.Attribute{{Path: p[1:]}}}
 		}
@@ -61,7 +61,7 @@ func TestAnInheritedChangeHasOneOrigin(t *testing.T) {
 		var all Origins
 		for i, text := range strings.Fields(tt.merges) {
 			root, attributes, _ := strings.Cut(text, ":")
-			o := origin{record.Merge{PR: new(i + 1), Changed: []string{root}}, map[resourceKey]changeset.Entry{{"app", "a"}: entry(attributes)}}
+			o := Origin{record.Merge{PR: new(i + 1), Changed: []string{root}}, map[resourceKey]changeset.Entry{{"app", "a"}: entry(attributes)}}
 			if attributes == "?" {
 				o.entries = nil
 			}

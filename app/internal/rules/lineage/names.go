@@ -1,0 +1,49 @@
+package lineage
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Names says what an environment's roots were called at its earlier commits.
+type Names struct {
+	// renames are the merges that renamed a root, newest first.
+	renames  []record.Merge
+	recorded map[string]string // timestamps by commit
+}
+
+// NamesOf takes all of an environment's merge records.
+func NamesOf(merges []record.Merge) Names {
+	n := Names{recorded: map[string]string{}}
+	for _, m := range merges {
+		n.recorded[m.Commit] = m.Timestamp
+		if len(m.Renamed) > 0 {
+			n.renames = append(n.renames, m)
+		}
+	}
+	slices.SortStableFunc(n.renames, func(a, b record.Merge) int { return cmp.Compare(b.Timestamp, a.Timestamp) })
+	return n
+}
+
+// In returns the name that a root had in a run.
+func (n Names) In(run record.Changes, root string) string {
+	at := cmp.Or(n.recorded[run.Commit], run.Timestamp)
+	for _, m := range n.renames {
+		if m.Commit == run.Commit || m.Timestamp < at {
+			break
+		}
+		root = formerName(m.Renamed, root)
+	}
+	return root
+}
+
+func formerName(renamed map[string]string, root string) string {
+	for old, name := range renamed {
+		if name == root {
+			return old
+		}
+	}
+	return root
+}
