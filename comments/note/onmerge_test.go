@@ -36,7 +36,7 @@ func TestCIIsMentionedOnlyWhereItIsRequired(t *testing.T) {
 	for _, noChecks := range []bool{false, true} {
 		in := estate(t)
 		in.NoChecks = noChecks
-		in.Report.Approval.Status = report.Approved
+		in.Report.Approval = report.Approval{Status: report.Approved, ApprovedBy: []string{"github:alice"}}
 		if body := Render(in, 65_536); strings.Contains(body, "once CI passes") == noChecks {
 			t.Errorf("without checks: %t\n%s", noChecks, body)
 		}

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/rules/standing"
@@ -48,6 +49,10 @@ func (b *branchFacts) readAhead(ctx context.Context, m *merge, at place, commits
 	if err != nil || earlier.Missing != "" {
 		return earlier, err
 	}
+	earlier.Whole, err = b.stoppedWhole(ctx, at)
+	if err != nil {
+		return earlier, err
+	}
 	merges, err := m.unappliedIn(ctx, at, commits)
 	merges = standing.MostTelling(merges, env.Holds.Stopped, readAwaited)
 	if r := rootstate.Unapproved(&env.States); r != nil {
@@ -69,6 +74,19 @@ func (b *branchFacts) readAhead(ctx context.Context, m *merge, at place, commits
 		}
 	}
 	return earlier, err
+}
+
+// stoppedWhole returns [standing.Earlier.Whole].
+func (b *branchFacts) stoppedWhole(ctx context.Context, at place) (whole *standing.Run, _ error) {
+	if b.ByJob(at) {
+		return whole, nil
+	}
+	run, found, err := b.Store.NewestRun(ctx, b.client.Repo, at.Env.Name, at.Member)
+	if err == nil && found && hosting.HasStopped(run) && !run.Apply.Policy.Env.ByRoot {
+		facts, _ := b.wholeRun(b.client.Repo, at, gating.PolicyOf(b.declaration, at.Env), run)
+		whole = &facts
+	}
+	return whole, err
 }
 
 // unappliedIn returns the records of those commits that another place has yet to apply.

@@ -253,7 +253,7 @@ func (m *merge) readRun(ctx context.Context, policy gating.Policy, run hosting.R
 // readStoredRun is readRun with what has happened since the run stopped.
 func (m *merge) readStoredRun(ctx context.Context) error {
 	if !hosting.HasStopped(m.run) {
-		return m.readRun(ctx, m.policy, m.run)
+		return m.readOpenRun(ctx)
 	}
 	run := m.run
 	policy, err := gating.InForce(ctx, m.client, m.snap, m.policy, m.at.Member)
@@ -271,6 +271,15 @@ func (m *merge) readStoredRun(ctx context.Context) error {
 		return err
 	}
 	return m.readVerdict(ctx)
+}
+
+// readOpenRun also reads whether an apply is due beside a running one that has left the merge. Otherwise its note
+// would ask for an approval or an unfreeze that has been given.
+func (m *merge) readOpenRun(ctx context.Context) error {
+	if err := m.readRun(ctx, m.policy, m.run); err != nil || m.run.Status != hosting.RunRunning || !m.facts.Run.Stopped() {
+		return err
+	}
+	return m.readDue(ctx)
 }
 
 // readVerdict adds the approvals and waivers that have left the run's gate closed, because those start no run.

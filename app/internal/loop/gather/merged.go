@@ -109,7 +109,7 @@ func (m *merge) addPlan(ctx context.Context, v pullview.View) (pullview.View, er
 	}
 	in, err := m.approvalNote(ctx, m.client, m.change, m.policy, m.snap, plan)
 	if merged := m.facts.Record; merged != nil && merged.Own != nil {
-		in.Story.Inherited = inheritedParts(lineage.NotIn(*merged, plan.Document))
+		in.Story.Inherited = standing.InheritedParts(lineage.NotIn(*merged, plan.Document))
 	}
 	in.Report.Approval.Includes = nil                             // nothing here approves them
 	in.ApplyOnMerge = in.ApplyOnMerge || v.Standing.State.Final() // otherwise the note advises a promote

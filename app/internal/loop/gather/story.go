@@ -61,7 +61,7 @@ func (r Reader) runAccount(ctx context.Context, client *repository.Client, at pl
 	if !s.Applying {
 		run.Status = hosting.RunEnded
 	}
-	v := r.reportView(client.Repo, at, policy, run, s.Report, noteStory(s))
+	v := r.reportView(client.Repo, at, policy, run, s.Report, standing.NoteStory(s))
 	maps.Copy(v.Note.ApprovedBy, past.ApproversByRoot())
 	for _, g := range applying.ClosedGates(run.Apply) { // without the gate of all roots, several are offered
 		if g.Kind == gates.Root && len(g.Missing) > 0 && !slices.ContainsFunc(v.Note.Ask.Missing, func(n gate.Need) bool { return n.Member == g.Missing[0].Member }) {
@@ -82,14 +82,14 @@ func (r Reader) ledgerAccount(ctx context.Context, client *repository.Client, at
 		return account, v, nil
 	}
 	s := past.Result(commit)
-	in := note.Input{Report: s.Report, Story: noteStory(s), Forge: client.Repo.Instance, ApprovedBy: past.ApproversByRoot()}
+	in := note.Input{Report: s.Report, Story: standing.NoteStory(s), Forge: client.Repo.Instance, ApprovedBy: past.ApproversByRoot()}
 	return standing.AccountOf(standing.Run{Report: s.Report, Shown: in}, s), pullview.View{Note: in}, nil
 }
 
 // undoneAccount lists what a failed run had done before the merge was undone, because a revert restores no data.
 func undoneAccount(past story.Past, commit string) (standing.Account, pullview.View) {
 	var v pullview.View
-	v.Note.Story.Settled = noteStory(story.Story{Settled: past.DoneBefore(commit)}).Settled
+	v.Note.Story.Settled = standing.NoteStory(story.Story{Settled: past.DoneBefore(commit)}).Settled
 	return standing.Account{Run: standing.Run{Report: report.Report{Head: commit}}, Finished: true, Undone: true}, v
 }
 
@@ -147,36 +147,6 @@ func approvedEntries(snap *ledger.Snapshot, prefix string, m record.Merge) map[r
 	return entries
 }
 
-func noteStory(s story.Story) note.Story {
-	told := note.Story{Inherited: inheritedParts(s.Others), OnlyBlocked: s.OnlyBlocked, Merged: true}
-	told.AlsoApproved = map[string][]report.Merge{}
-	for name, merges := range s.AlsoApproved {
-		told.AlsoApproved[name] = mergeRows(merges)
-	}
-	for _, b := range s.Blockers {
-		told.Blockers = append(told.Blockers, note.Blocker{Root: b.Root, Merges: mergeRows(b.Merges), Stop: b.Stop})
-	}
-	for _, c := range s.Settled {
-		told.Settled = append(told.Settled, note.Settled{Entry: c.Entry, Fate: string(c.Fate)})
-	}
-	return told
-}
-
-func inheritedParts(others lineage.Others) map[note.Part][]report.Merge {
-	parts := map[note.Part][]report.Merge{}
-	for part, merges := range others {
-		parts[part] = mergeRows(merges)
-	}
-	return parts
-}
-
-func mergeRows(merges []record.Merge) (rows []report.Merge) {
-	for _, m := range merges {
-		rows = append(rows, report.Merge{Commit: m.Commit, PR: m.PR})
-	}
-	return rows
-}
-
 // inheritedBy is what a stored plan has from other merges.
 type inheritedBy struct {
 	Plan  int64           `json:"plan"`
@@ -227,7 +197,7 @@ func (r Reader) AddInherited(ctx context.Context, snap *ledger.Snapshot, q recor
 	}
 	parts := known.of(plan)
 	grown := false
-	for part, merges := range inheritedParts(others) {
+	for part, merges := range standing.InheritedParts(others) {
 		if parts[part] == nil {
 			parts[part] = merges
 			grown = true

@@ -40,7 +40,7 @@ func Causes(r rootstate.Range, root string) []record.Merge {
 // edit of the root counts too if its plan could not show all its changes.
 func throughOutputs(r rootstate.Range, part Part) []record.Merge {
 	causes := Causes(r, part.Root)
-	if len(causes) == 0 || part.Name == "" {
+	if len(causes) == 0 || part.Name == "" || len(undoing(r, part)) > 0 {
 		return nil
 	}
 	return slices.DeleteFunc(unapplied(r, part.Root), func(m record.Merge) bool {

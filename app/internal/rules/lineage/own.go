@@ -127,20 +127,35 @@ func (p Plan) inheritedFrom(part Part, effect string) []record.Merge {
 }
 
 // leftBy returns the merges that cause a change which their records do not list: the deposed object of a failed
-// replacement, or a reader's change that has waited for a round.
+// replacement, a revert of what has applied since, or a reader's change. In a root that the pull request can
+// change itself, a reader's change is one that has waited at a gate.
 func (p Plan) leftBy(e changeset.Entry) []record.Merge {
 	part := report.PartOf(e)
-	if len(listing(p.Base, part))+len(unlisted(p.Base, part.Root)) > 0 {
-		return nil
-	}
-	if e.Deposed != "" {
-		return Listing(p.Base, part)
-	}
 	waited := func(then changeset.Entry) bool {
 		return report.PartOf(then) == part && effectOf(then, "") == effectOf(e, "")
 	}
-	if slices.ContainsFunc(p.Waiting, waited) {
-		return Causes(p.Base, part.Root)
+	reverts := undoing(p.Base, part)
+	edited := slices.Contains(p.Changed, part.Root)
+	switch {
+	case len(listing(p.Base, part))+len(unlisted(p.Base, part.Root)) > 0:
+		return nil
+	case e.Deposed != "":
+		return Listing(p.Base, part)
+	case len(reverts) > 0 && edited:
+		return nil
+	case len(reverts) > 0:
+		return reverts
+	case (edited || slices.Contains(Readers(p.Doc), part.Root)) && !slices.ContainsFunc(p.Waiting, waited):
+		return nil
+	}
+	return Causes(p.Base, part.Root)
+}
+
+// undoing returns the newest unapplied merge that took a change back.
+func undoing(r rootstate.Range, part Part) []record.Merge {
+	merges := unapplied(r, part.Root)
+	if i := slices.IndexFunc(merges, func(m record.Merge) bool { return m.Own[part.Root][part.Name] == record.Undone }); i >= 0 {
+		return merges[i : i+1]
 	}
 	return nil
 }

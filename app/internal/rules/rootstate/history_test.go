@@ -143,7 +143,7 @@ func TestAPromoteNeedsAnApprovalAfterARevocation(t *testing.T) {
 	a.past.Revoked = map[string]Revocation{"a": {By: "alice", Timestamp: "5"}}
 	a.history()
 	planOf := func(root, at string, onTopOf ...string) []cover.Merge {
-		return []cover.Merge{{Timestamp: at, OnTopOf: onTopOf, Side: newWorld(0, nil).plan(values{}, []string{root})}}
+		return []cover.Merge{{Timestamp: at, OnTopOf: onTopOf, Side: cover.Side{Doc: &changeset.Document{Members: []changeset.Member{{Member: root, Status: changeset.Planned}}}}}}
 	}
 	lacking := planOf("app", "6", "a")
 	lacking[0].Lacks = map[string]string{"app": "another approver"}
@@ -234,7 +234,7 @@ func TestRecordsFollowTheirState(t *testing.T) {
 
 func TestACorrectionLeavesOutFrozenRoots(t *testing.T) {
 	t.Parallel()
-	a := Apply{Plans: map[string]Plan{"net": {Runs: true}, "app": {Runs: true}, "dns": {Runs: true}}, Range: Range{Upstream: upstream}}
+	a := Apply{Plans: map[string]Plan{"net": {Runs: true}, "app": {Runs: true}, "dns": {Runs: true}}, Range: Range{Upstream: map[string][]string{"app": {"net"}}}}
 	a.Holds.Add(record.Hold{Cause: record.Frozen, Members: []string{"net"}})
 	if stops := a.Frozen(); len(stops) != 2 || stops["app"].By != "net" {
 		t.Errorf("left out: %v", stops)

@@ -90,9 +90,11 @@ func (o Overview) Reached(name string) string {
 	root, further := o.Root(name), ""
 	// An apply that plans nothing repeats the stops of the one before it.
 	unplanned := o.Run.Status == string(report.PlanFailed) || slices.ContainsFunc(o.Unsure, o.StoppedAt)
+	// After an apply by root, a root without a stop may still be behind.
+	wasByRoot := len(o.Commits().Ahead) > 0
 	switch {
 	case o.Settings.ByRoot || len(o.Holds.Stopped) == 0:
-	case root.Stop.Cause == "" && !unplanned:
+	case root.Stop.Cause == "" && !unplanned && !wasByRoot:
 		further = o.Holds.Commit
 	case root.Stop.Started == "" && o.Age(root.State.Started) >= o.Age(o.Holds.Commit):
 		further = root.State.Started

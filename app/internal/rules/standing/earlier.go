@@ -23,6 +23,8 @@ type Earlier struct {
 	Missing, Rewrite string
 	// Commits are those that the merge waits for.
 	Commits []string
+	// Whole is its newest run, if it applies as a whole and that run has stopped.
+	Whole *Run
 	// Status names its apply status.
 	Status string
 }
@@ -71,7 +73,7 @@ func (f Facts) behindEarlier(m Merge, s Standing) Standing {
 		if s.Reason != waiting.Earlier || s.Cause.Env != "" {
 			continue
 		}
-		s.Cause = Cause{Env: e.Env, Pull: h.Pull, Commit: h.Commit, Root: h.standing.Cause.Root, Failed: h.standing.Reason == waiting.Failed}
+		s.Cause = Cause{Env: e.Env, Pull: h.Pull, Commit: h.Commit, Root: h.standing.Cause.Root, Failed: h.standing.Reason == waiting.Failed, Whole: h.whole}
 		if s.Cause.Failed {
 			s.Summary = note.WithHint(s.Summary, s.Cause.failure())
 		}
@@ -93,10 +95,12 @@ type holder struct {
 
 	earlier  Earlier
 	standing Standing
+	// whole reports that the standing is that of a run, which other merges have stopped.
+	whole bool
 }
 
 // holder returns the awaited merge to name: a failed one, or else the oldest that has no note of its own, or else
-// the oldest that needs a person.
+// the oldest that needs a person. If a whole has applied their roots, its run holds them.
 func (f Facts) holder(m Merge, e Earlier) (_ holder, found bool) {
 	var all []holder
 	for _, commit := range append([]string{e.Rewrite}, e.Commits...) {
@@ -121,13 +125,19 @@ func (f Facts) holder(m Merge, e Earlier) (_ holder, found bool) {
 			return all[i], true
 		}
 	}
-	return holder{}, false
+	if len(all) > 0 || len(e.Commits) == 0 || e.Whole == nil {
+		return holder{}, false
+	}
+	run := Merge{Place: Place{e.Env, m.Member}, Commit: e.Whole.Report.Head}
+	return holder{Merge: run, earlier: e, standing: e.Whole.Standing(), whole: true}, true
 }
 
 // describe returns the cause of the wait and what ends it, in Markdown. green is the commit that has the status.
 func (h holder) describe(green string) string {
 	what := h.pullName()
 	switch {
+	case h.whole:
+		what = "all of " + note.Inline(project.Short(h.Commit))
 	case h.Commit == h.earlier.Rewrite:
 		what = note.Inline(h.earlier.Branch) + " since it was rewritten"
 	case h.Pull == 0:

@@ -45,6 +45,9 @@ func (o Obstacles) holdUp(m Merge, s Standing) Standing {
 	if o.Blocked.Reason != "" && (m.Progress.ApplyOnMerge || o.Blocked.Failure) {
 		s.Details = o.Blocked.Details
 	}
+	if o.Blocked.Failure { // a retry could not start
+		s.Next = o.Blocked.Reason.Next()
+	}
 	s.Details += o.Unread.Details
 	if o.Idle.Apply != "" {
 		s.Details += waiting.ForWorker(o.Idle.Apply).Details

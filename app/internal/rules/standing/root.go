@@ -129,7 +129,7 @@ func (r Root) remarks(merges index) (text string) {
 
 func (r Root) waitsFor(c Cause) bool {
 	stop := r.Env.Root(r.Name).Stop
-	return stop.Cause == record.After && stop.By == c.Env && slices.Contains(stop.Merges, c.Commit)
+	return stop.Cause == record.After && stop.By == c.Env && (c.Whole || slices.Contains(stop.Merges, c.Commit))
 }
 
 // knownToLedger are the reasons that the ledger gives for each root, and sooner than a stored standing.

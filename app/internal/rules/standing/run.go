@@ -63,6 +63,9 @@ func AccountOf(r Run, s story.Story) Account {
 	return Account{Run: r, Finished: s.Finished, Own: s.Left, Blockers: s.Blockers}
 }
 
+// Stopped reports that the run has left some of the merge's roots, and will not return to them.
+func (a Account) Stopped() bool { return !a.Running && !a.Finished }
+
 // Succeeded reports that it has left nothing to apply.
 func (r Run) Succeeded() bool {
 	return r.Report.Status == report.Applied || r.Report.Status == report.Nothing

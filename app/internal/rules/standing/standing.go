@@ -54,6 +54,8 @@ type Cause struct {
 	Root   string `json:"root,omitempty"`
 	// Failed reports that the apply in that environment has failed.
 	Failed bool `json:"failed,omitempty"`
+	// Whole reports that Commit holds every merge there, because it applies as a whole.
+	Whole bool `json:"whole,omitempty"`
 }
 
 // Standing is what is true of a merge in one place.

@@ -1,9 +1,10 @@
-package rootstate
+package simulation
 
 import (
 	"iter"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -14,7 +15,8 @@ func (x *execution) begin(roots []string, beside []*execution) (again bool) {
 	ended := false
 	next, stop := iter.Pull(func(yield func(bool) bool) {
 		x.pause = yield
-		again, ended = x.run(roots, beside), true
+		again = x.run(roots, beside)
+		ended = true
 	})
 	x.resume = func() (bool, bool) {
 		if next(); ended {
@@ -52,25 +54,28 @@ func tokensOf(all []*execution) (tokens []string) {
 // handOver reports whether an apply may start, now that the running ones have handed over.
 func (w *world) handOver(e *environment) bool {
 	for _, x := range e.running {
-		own, end := e.Own(x.facts, x.token), x.soFar()
-		end.Reserved = slices.DeleteFunc(Reserved(run.Passes{&x.state}, end.Stops), func(root string) bool { return !own(root) })
+		own := e.Own(x.facts, x.token)
+		end := x.soFar()
+		end.Reserved = slices.DeleteFunc(rootstate.Reserved(run.Passes{&x.state}, end.Stops), func(root string) bool { return !own(root) })
 		if !e.byRoot || len(end.Reserved) == 0 || !e.CanHandOver(x.token) {
 			return false
 		}
 		w.note("the apply of " + x.commit.id + " hands over")
 		e.After(x.facts, end)
+		e.changes[x.position] = x.changes(false)
 		x.logApplied(x.facts.Left(end))
 	}
 	return true
 }
 
-func (w *world) busy(e *environment, selected []string, beside []*execution) Stops {
-	running, at := map[string]*run.State{}, Estate{Selected: selected, Upstream: upstream}
+func (w *world) busy(e *environment, selected []string, beside []*execution) rootstate.Stops {
+	running := map[string]*run.State{}
+	at := rootstate.Estate{Selected: selected, Upstream: upstream}
 	for _, x := range beside {
 		running[x.token] = &x.state
 	}
 	for _, root := range e.roots {
-		at.Roots = append(at.Roots, Identity{Name: root, Component: root, State: root})
+		at.Roots = append(at.Roots, rootstate.Identity{Name: root, Component: root, State: root})
 	}
 	busy := e.Busy(running, at)
 	for root := range busy {

@@ -1,43 +1,17 @@
-package rootstate
+package simulation
 
 import (
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
-	"testing"
-	"time"
 
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 )
 
 // The judge in this file knows the cloud and what people did. It reads the records only to check them.
-func TestRandomHistories(t *testing.T) {
-	t.Parallel()
-	counts := map[string]int{}
-	for seed := range uint64(10_000) {
-		w := newWorld(seed, counts)
-		for range 50 {
-			w.move()
-			for _, e := range w.envs {
-				w.judgeRecords(e)
-			}
-		}
-		if w.settle(); len(w.faults) > 0 {
-			t.Fatalf("seed %d: %s\n%s", seed, w.faults[0], strings.Join(w.log, "\n"))
-		}
-	}
-	for _, event := range []string{
-		"applied", "crash", "not-approved", "frozen", "after", "failed", "cancelled", "dependency", "not-started", "guard green", "guard freezes", "guard approvals",
-		"guard attempt", "revert", "unreviewed", "group", "resumed", "beside", "applying", "queued", "started beside",
-	} {
-		if counts[event] < 100 {
-			t.Errorf("%q happened only %d times", event, counts[event])
-		}
-	}
-	t.Log(counts)
-}
 
 func (w *world) fault(what string) {
 	w.note("FAULT: " + what)
@@ -60,7 +34,8 @@ func (x *execution) judgeStep(root string) {
 		x.fault(root + " starts its plan again, or after another job has taken over")
 	}
 	x.judgeOverlap(root)
-	x.started[root], e.started = true, max(e.started, x.index(x.commit.id))
+	x.started[root] = true
+	e.started = max(e.started, x.index(x.commit.id))
 	now := x.lookup
 	x.lookup = x.planned // a saved plan keeps what it read
 	x.judgeChange(e, root, x.commit)
@@ -71,8 +46,9 @@ func (w *world) judgeChange(e *environment, root string, c *commit) {
 	if e.frozen[root] || !c.green {
 		w.fault(root + " starts although it is frozen, or its commit is not green")
 	}
-	for _, file := range inputs[root] {
-		before, after := w.cloud[root][file], c.files[file]
+	for _, file := range resourcesOf(root) {
+		before := w.cloud[root][file]
+		after := c.files[file]
 		if before != after && !slices.ContainsFunc(e.approvals, func(m *approval) bool { return w.shows(m, root, file, before, after) }) {
 			w.fault(fmt.Sprintf("%s changes %s from %d to %d without a valid approval", root, file, before, after))
 		}
@@ -139,55 +115,7 @@ func (w *world) judgeHook(e *environment, root string) {
 	if inputs[root][0] != "hook" || hook == 0 || approved {
 		return
 	}
-	if w.counts["unreviewed"]++; len(Range{}.Unreviewed(e.States.Idle, []string{root})) == 0 {
+	if w.counts["unreviewed"]++; len(rootstate.Range{}.Unreviewed(e.States.Idle, []string{root})) == 0 {
 		w.fault(fmt.Sprintf("%s has deployed version %d of the hook, which nobody approved, and its record does not say so", root, hook))
-	}
-}
-
-// settle ends the faults. People then do only what the records ask of them, and jobs run only when due.
-func (w *world) settle() {
-	w.calm = true
-	for _, e := range w.envs {
-		for len(e.running) > 0 {
-			w.proceed(e.running[0])
-		}
-	}
-	if !w.tip().green {
-		w.merge()
-	}
-	for _, e := range w.envs {
-		for _, root := range e.roots {
-			w.freeze(e, root, false)
-		}
-		for round := 0; round < 6 && !e.IsApplied(w.tip().id); round++ {
-			w.job(e)
-			w.job(e) // the first has recorded what it read, which can change the news once
-			if w.job(e) {
-				w.fault("jobs in " + e.Name + " stay due although nothing changes")
-			}
-			w.help(e)
-		}
-		for _, root := range e.roots {
-			if !e.IsApplied(w.tip().id) || !w.isUpToDate(root, w.tip()) {
-				w.fault(fmt.Sprintf("%s never reaches the tip: %+v", root, e.Holds))
-			}
-		}
-	}
-}
-
-func (w *world) help(e *environment) {
-	if e.newest != nil && e.newest.died {
-		w.request(e)
-	}
-	for _, root := range e.roots {
-		switch stop := e.Root(root).Stop; {
-		case stop.Cause == "":
-		case StateOf(stop.Cause) == Waiting:
-			w.approveGate(e, root)
-		case StateOf(stop.Cause) == Failed:
-			w.request(e)
-		case !stop.Until.IsZero():
-			w.now = w.now.Add(time.Hour)
-		}
 	}
 }

@@ -1,9 +1,10 @@
-package rootstate
+package simulation
 
 import (
 	"fmt"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
@@ -64,8 +65,9 @@ func (w *world) revoke(e *environment) {
 		w.fault("the revocation was refused: " + err.Error())
 	}
 	w.write(m.Op, line)
-	m.valid, m.Revoked = false, !w.isOpen(e, m.Op)
+	m.valid = false
+	m.Revoked = !w.isOpen(e, m.Op)
 	if w.note("revoked in " + e.Name + " at " + m.Commit); !m.AtGate && m.Revoked {
-		e.revoked[m.Commit] = Revocation{By: "alice", Timestamp: gate.Timestamp(w.now)}
+		e.revoked[m.Commit] = rootstate.Revocation{By: "alice", Timestamp: gate.Timestamp(w.now)}
 	}
 }

@@ -1,9 +1,10 @@
-package rootstate
+package simulation
 
 import (
 	"encoding/json"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
@@ -13,18 +14,20 @@ import (
 // execution is an apply that has started. The real state machine says which root is next.
 type execution struct {
 	*world
+	*storedRun
 
 	env     *environment
-	facts   Apply
 	commit  *commit
-	covered cover.Report
-	end     End
+	end     rootstate.End
 	token   string
 	state   run.State
 	planned int // the world's lookup at that time
 	// started and died are the judge's own knowledge.
 	started          map[string]bool
 	died, superseded bool
+	// done has the resources that it has changed, by root, and position that of its record of changes.
+	done     map[string][]string
+	position int
 	// applying are the roots of its running step. pause lets the world move on, and resume continues it.
 	applying []string
 	pause    func(again bool) bool
@@ -33,16 +36,21 @@ type execution struct {
 
 // run reports whether the commit must be planned again.
 func (x *execution) run(roots []string, beside []*execution) (again bool) {
-	e, a := x.env, x.facts
-	if err := e.Claim(GreenApply, record.Attempt{Commit: a.Commit, Base: a.Base, Token: x.token}, e.token(), x.line(), tokensOf(beside)...); err != nil {
+	e := x.env
+	a := x.facts
+	if err := e.Claim(rootstate.GreenApply, record.Attempt{Commit: a.Commit, Base: a.Base, Token: x.token}, e.token(), x.line(), tokensOf(beside)...); err != nil {
 		x.fault("the attempt was refused: " + err.Error())
 		return false
 	}
 	for _, other := range e.running {
 		other.superseded = other.superseded || other != x && !slices.Contains(beside, other)
 	}
-	e.newest, x.started = x, map[string]bool{}
+	e.newest = x
+	x.started = map[string]bool{}
+	x.done = map[string][]string{}
 	x.schedule(roots)
+	x.position = len(e.changes)
+	e.changes = append(e.changes, x.changes(false))
 	for next := x.state.Next(); len(next) > 0 && x.end.Cancelled == ""; next = x.state.Next() {
 		root := x.pick(next)
 		x.linger()
@@ -54,21 +62,36 @@ func (x *execution) run(roots []string, beside []*execution) (again bool) {
 		return false
 	}
 	x.note("the apply of " + a.Commit + " ends")
+	e.changes[x.position] = x.changes(true)
 	end := x.soFar()
 	left := a.Left(end)
 	if len(left) == 0 && !e.Continues(x.token) {
 		end.Record = &record.Apply{Commit: a.Commit}
 	}
+	own := e.Own(a, x.token)
+	for _, root := range roots {
+		e.failed[root] = e.failed[root] && (left[root].Cause != "" || !own(root))
+	}
 	e.After(a, end)
 	x.logApplied(left)
-	return x.state.Halted != "" || slices.ContainsFunc(roots, func(root string) bool { return end.Results[root].Status == run.Unknown })
+	return x.mustRestart()
 }
 
-func (x *execution) soFar() End {
+func (x *execution) mustRestart() bool {
+	return x.state.Halted != "" || slices.ContainsFunc(x.roots, func(root string) bool { return x.state.Members[root].Status == run.Unknown })
+}
+
+func (x *execution) soFar() rootstate.End {
 	end := x.end
-	end.Token, end.EndedAt, end.Results = x.token, gate.Timestamp(x.now), map[string]Result{}
+	end.Token = x.token
+	end.EndedAt = gate.Timestamp(x.now)
+	end.Results = map[string]rootstate.Result{}
 	for root, m := range x.state.Members {
-		end.Results[root] = Result{Status: m.Status, Started: m.Started > 0 && m.Status != run.NoChanges, BlockedBy: m.BlockedBy}
+		result := rootstate.Result{Status: m.Status, Started: m.Started > 0 && m.Status != run.NoChanges, BlockedBy: m.BlockedBy}
+		if x.round != nil && root == "app" {
+			result.WaitsAt = rootstate.RoundGate
+		}
+		end.Results[root] = result
 	}
 	return end
 }
@@ -83,7 +106,8 @@ func (x *execution) must(err error) {
 func (x *execution) schedule(roots []string) {
 	config := run.Config{Waves: [][]string{nil}, DependsOn: upstream}
 	if x.facts.ByRoot {
-		config.Commit, config.Links = x.commit.id, map[string]run.Links{}
+		config.Commit = x.commit.id
+		config.Links = map[string]run.Links{}
 	}
 	for _, root := range roots {
 		if x.facts.ByRoot {
@@ -107,10 +131,15 @@ func (x *execution) schedule(roots []string) {
 			x.must(x.state.HoldBack(root, nil))
 		}
 	}
+	for _, root := range roots {
+		if cause := x.end.Stops[root].Cause; cause == record.Failed || cause == record.Cancelled {
+			run.Passes{&x.state}.FailHeld(root, string(cause))
+		}
+	}
 }
 
 // logApplied notes the commits of which no root has anything left.
-func (x *execution) logApplied(left Stops) {
+func (x *execution) logApplied(left rootstate.Stops) {
 	var behind []string
 	for root := range left {
 		behind = append(behind, root)
@@ -119,6 +148,7 @@ func (x *execution) logApplied(left Stops) {
 	for _, id := range x.facts.Commits {
 		if _, known := x.env.applied[id]; !known && !slices.Contains(pending, id) && (x.facts.ByRoot || len(left) == 0) {
 			x.env.applied[id] = x.now
+			x.env.appliedBy[id] = x.commit.id
 		}
 	}
 }
@@ -143,7 +173,7 @@ func (x *execution) interfere(root string) {
 		x.note(x.end.Cancelled)
 	case 6:
 		if x.chance(2) {
-			x.merge()
+			x.merge(x.pick(files))
 		}
 		x.note("another job takes the lease")
 		x.applyTip(x.env, nil)
@@ -153,7 +183,15 @@ func (x *execution) interfere(root string) {
 // step applies a root with its group, and reports whether the job lives on.
 func (x *execution) step(root string) bool {
 	roots := x.state.Group(root)
-	if x.facts.Plans[root].Empty {
+	hole := x.facts.Plans[root].Hole
+	if hole && !x.isUpToDate(root, x.commit) {
+		x.note(root + " waits for a round")
+		x.counts["round"]++
+		x.round = x.plan(x.commit.files, roots).Doc
+		x.must(x.state.HoldBack(root, nil))
+		return true
+	}
+	if hole || x.facts.Plans[root].Empty {
 		x.must(x.state.Start(root))
 		x.must(x.state.Settle(root, run.Outcome{NoChanges: true}))
 		x.reach(x.env, root, x.commit)
@@ -170,13 +208,15 @@ func (x *execution) step(root string) bool {
 	}
 	failure := ""
 	for _, name := range roots {
+		x.env.failed[name] = true // until its result is recorded
 		if failure == "" {
 			failure = x.change(name)
 		}
 	}
 	x.applying = roots
 	x.linger()
-	if x.applying = nil; x.unlucky(12) {
+	x.applying = nil
+	if x.unlucky(12) {
 		return x.crash()
 	}
 	for _, name := range roots {
@@ -191,8 +231,10 @@ func (x *execution) step(root string) bool {
 // change is Terraform's part. It returns an error message or "".
 func (x *execution) change(root string) string {
 	x.judgeStep(root)
-	for _, file := range inputs[root] {
-		if x.cloud[root][file] = x.commit.files[file]; x.unlucky(12) {
+	for _, file := range resourcesOf(root) {
+		x.cloud[root][file] = x.commit.files[file]
+		x.done[root] = append(x.done[root], file)
+		if x.unlucky(8) {
 			x.note(root + " fails")
 			return root + " failed"
 		}
@@ -207,7 +249,8 @@ func (x *execution) change(root string) string {
 func (x *execution) crash() bool {
 	x.note("the job dies")
 	x.counts["crash"]++
-	if x.died = x.chance(2) && len(x.env.running) == 1; x.died {
+	x.died = x.chance(2) && len(x.env.running) == 1
+	if x.died {
 		return false
 	}
 	stored, err := json.Marshal(x.state)
@@ -220,22 +263,22 @@ func (x *execution) crash() bool {
 	return true
 }
 
-func (x *execution) stepFacts(roots []string) Step {
-	passed := Checked("")
-	step := Step{Path: GreenApply, Roots: roots, Commit: x.commit.id, Token: x.token, Line: x.line(), Green: passed, Approvals: passed, Wanted: passed, Gates: passed, Rules: passed}
+func (x *execution) stepFacts(roots []string) rootstate.Step {
+	passed := rootstate.Checked("")
+	step := rootstate.Step{Path: rootstate.GreenApply, Roots: roots, Commit: x.commit.id, Token: x.token, Line: x.line(), Green: passed, Approvals: passed, Wanted: passed, Gates: passed, Rules: passed}
 	if !x.commit.green {
-		step.Green = Checked("not green")
+		step.Green = rootstate.Checked("not green")
 	}
 	for commit, r := range x.env.revoked {
 		if r.Timestamp >= x.end.StartedAt && slices.Contains(x.facts.Carried(roots...), commit) {
-			step.Approvals = Checked("revoked")
+			step.Approvals = rootstate.Checked("revoked")
 		}
 	}
 	for _, v := range x.covered.Members {
 		for _, used := range append([]*cover.Merge{v.By, v.CodeBy}, x.covered.Also[v.Member]...) {
 			revoked := func(m *approval) bool { return m.Op == used.Op && m.Revoked }
 			if used != nil && slices.Contains(roots, v.Member) && slices.ContainsFunc(x.env.approvals, revoked) {
-				step.Approvals = Checked("revoked")
+				step.Approvals = rootstate.Checked("revoked")
 			}
 		}
 	}

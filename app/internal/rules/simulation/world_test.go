@@ -1,4 +1,4 @@
-package rootstate
+package simulation
 
 import (
 	"fmt"
@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
@@ -19,14 +20,24 @@ import (
 // hook. That changes no plan, and the cloud has the version that ran last.
 var inputs = map[string][]string{
 	"dev-app": {"hook", "dev-app", "module"}, "dev-db": {"dev-db"}, "web": {"web"},
-	"net": {"net"}, "app": {"hook", "app", "module"}, "dns": {"dns"},
+	"net": {"net", "routes"}, "app": {"hook", "app", "module"}, "dns": {"dns"},
 }
 
 var (
-	files    = []string{"module", "module", "hook", "hook", "web", "dev-app", "dev-db", "net", "app", "dns", "readme"}
+	files    = []string{"module", "module", "hook", "hook", "web", "dev-app", "dev-db", "net", "routes", "app", "dns", "readme"}
 	upstream = map[string][]string{"app": {"net"}}
 	group    = []string{"net", "app"} // sometimes
 )
+
+// output is the resource of app that has the applied value of net's file, as a reader of remote state does.
+const output = "output"
+
+func resourcesOf(root string) []string {
+	if root == "app" {
+		return append(slices.Clone(inputs[root]), output)
+	}
+	return inputs[root]
+}
 
 type values map[string]int
 
@@ -35,6 +46,10 @@ type commit struct {
 	files   values
 	changed string
 	green   bool
+	// changesOutput reports that it gives net another value than the applied one.
+	changesOutput bool
+	// mayCause has the changes in its plan of a root that it edits, except an output that has waited at a gate. No plan says what causes a change.
+	mayCause []string
 }
 
 // world is a repository, its cloud and its people.
@@ -54,7 +69,7 @@ type world struct {
 
 // environment has the real records, and the facts that other code reads from the ledger.
 type environment struct {
-	Env
+	rootstate.Env
 
 	roots  []string // upstream first
 	byRoot bool
@@ -64,7 +79,7 @@ type environment struct {
 	// approvals are oldest first. applied has when each commit had nothing left to apply.
 	approvals []*approval
 	applied   map[string]time.Time
-	revoked   map[string]Revocation
+	revoked   map[string]rootstate.Revocation
 	// frozen and reached are the judge's own knowledge. reached has when each root was seen to be up to date with a commit.
 	frozen  map[string]bool
 	reached map[string]map[string]time.Time
@@ -75,24 +90,39 @@ type environment struct {
 	// running are the applies that have not ended. leftBusy is what a server knows from its newest run.
 	running  []*execution
 	leftBusy bool
+	// merges are by commit. changes and runs are oldest first.
+	merges  map[string]record.Merge
+	changes []record.Changes
+	runs    []*storedRun
+	// appliedBy has the commit of the first apply that left nothing of a merge, and final the merges that are no longer derived.
+	appliedBy map[string]string
+	final     map[string]bool
+	// failed is the judge's knowledge of the roots that have started, and that no apply has finished since.
+	failed map[string]bool
 }
 
 func newWorld(seed uint64, counts map[string]int) *world {
 	w := &world{rand: rand.New(rand.NewPCG(seed, 0)), now: time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), cloud: map[string]values{}, lines: map[string][]gate.Record{}, counts: counts}
 	w.commits = []*commit{{id: "c0", files: values{}, green: true}}
-	dev, staging, prod := w.newEnvironment("dev", "dev-db", "dev-app"), w.newEnvironment("staging", "web"), w.newEnvironment("prod", "net", "dns", "app")
-	staging.after, prod.after, prod.wait = []*environment{dev}, []*environment{staging, dev}, time.Duration(w.rand.IntN(2))*time.Hour
+	dev := w.newEnvironment("dev", "dev-db", "dev-app")
+	staging := w.newEnvironment("staging", "web")
+	prod := w.newEnvironment("prod", "net", "dns", "app")
+	staging.after = []*environment{dev}
+	prod.after = []*environment{staging, dev}
+	prod.wait = time.Duration(w.rand.IntN(2)) * time.Hour
 	w.envs = []*environment{dev, staging, prod}
 	return w
 }
 
 func (w *world) newEnvironment(name string, roots ...string) *environment {
 	e := &environment{
-		Env: Env{Name: name, Applied: &record.Apply{Commit: "c0"}}, roots: roots, byRoot: w.chance(2),
-		applied: map[string]time.Time{}, revoked: map[string]Revocation{}, frozen: map[string]bool{}, startedAt: map[string]int{}, reached: map[string]map[string]time.Time{},
+		Env: rootstate.Env{Name: name, Applied: &record.Apply{Commit: "c0"}}, roots: roots, byRoot: w.chance(2),
+		applied: map[string]time.Time{}, revoked: map[string]rootstate.Revocation{}, frozen: map[string]bool{}, startedAt: map[string]int{}, reached: map[string]map[string]time.Time{},
+		merges: map[string]record.Merge{}, appliedBy: map[string]string{}, final: map[string]bool{}, failed: map[string]bool{},
 	}
 	for _, root := range roots {
-		w.cloud[root], e.reached[root] = values{}, map[string]time.Time{}
+		w.cloud[root] = values{}
+		e.reached[root] = map[string]time.Time{}
 	}
 	return e
 }
@@ -103,7 +133,8 @@ func (w *world) tip() *commit              { return w.commits[len(w.commits)-1] 
 
 // note logs an event. Each has its own timestamp.
 func (w *world) note(event string) {
-	w.now, w.log = w.now.Add(time.Second), append(w.log, event)
+	w.now = w.now.Add(time.Second)
+	w.log = append(w.log, event)
 }
 
 func (w *world) line() (ids []string) {
@@ -117,47 +148,9 @@ func (w *world) index(id string) int {
 	return slices.IndexFunc(w.commits, func(c *commit) bool { return c.id == id })
 }
 
-// move is one thing that a person or a job does.
-func (w *world) move() {
-	e := w.envs[[]int{0, 0, 1, 2, 2, 2}[w.rand.IntN(6)]]
-	if len(e.running) > 0 && w.chance(3) {
-		w.proceed(e.running[w.rand.IntN(len(e.running))])
-		return
-	}
-	if len(e.running) > 0 && w.chance(3) {
-		w.merge()
-		w.job(e)
-		return
-	}
-	switch n := w.rand.IntN(20); {
-	case n < 5:
-		w.merge()
-	case n < 12:
-		w.job(e)
-		w.oldJob(e)
-	case n < 14:
-		w.approveGate(e, w.pick(e.roots))
-	case n == 14:
-		w.revoke(e)
-	case n == 15:
-		w.freeze(e, w.pick(e.roots), w.chance(2))
-	case n == 16:
-		w.request(e)
-	case n == 17:
-		w.now = w.now.Add(40 * time.Minute)
-		w.lookup++
-	case n == 18:
-		e.byRoot = !e.byRoot
-		w.note(fmt.Sprint(e.Name, " applies by root: ", e.byRoot))
-	default:
-		w.tip().green = false
-		w.note("the tip is no longer green")
-	}
-}
-
 // merge sets a file to a new value, or to an earlier one. Most merges are approved, some on an older base.
-func (w *world) merge() {
-	file, value := w.pick(files), len(w.commits)
+func (w *world) merge(file string) {
+	value := len(w.commits)
 	if w.chance(4) {
 		value = w.commits[w.rand.IntN(len(w.commits))].files[file]
 	}
@@ -165,11 +158,15 @@ func (w *world) merge() {
 	if w.chance(4) {
 		on = w.rand.IntN(len(w.commits))
 	}
-	c, shown := &commit{id: "c" + strconv.Itoa(len(w.commits)), files: maps.Clone(w.tip().files), green: true}, maps.Clone(w.commits[on].files)
+	c := &commit{id: "c" + strconv.Itoa(len(w.commits)), files: maps.Clone(w.tip().files), green: true}
+	shown := maps.Clone(w.commits[on].files)
 	if c.files[file] != value {
 		c.changed = file
 	}
-	c.files[file], shown[file] = value, value
+	c.files[file] = value
+	shown[file] = value
+	c.files[output] = c.files["net"]
+	c.changesOutput = c.changed == "net" && value != w.cloud["net"]["net"]
 	w.note(fmt.Sprintf("%s sets %s to %d, planned on c%d", c.id, file, value, on))
 	var approving []*environment
 	for _, e := range w.envs {
@@ -180,9 +177,12 @@ func (w *world) merge() {
 	}
 	for _, e := range w.envs {
 		if roots := e.changedBy(c); len(roots) > 0 && w.isOpen(e, c.id) {
-			m := cover.Merge{PR: len(w.commits), Op: c.id, Commit: c.id, OnTopOf: w.line()[len(w.commits)-1-on:], Side: w.plan(shown, roots)}
+			m := cover.Merge{PR: len(w.commits), Op: c.id, Commit: c.id, OnTopOf: w.line()[len(w.commits)-1-on:], Side: w.plan(shown, withReaders(roots))}
 			w.addApproval(e, m, slices.Contains(approving, e))
 		}
+	}
+	for _, e := range w.envs {
+		e.merges[c.id] = w.recordMerge(e, c)
 	}
 	w.commits = append(w.commits, c)
 }
@@ -199,31 +199,52 @@ func (w *world) freeze(e *environment, root string, frozen bool) {
 
 func (w *world) request(e *environment) {
 	w.note("an apply of " + e.Name + " is requested")
-	e.mark = new(RequestMark(w.tip().id))
-	e.Retry(Scope{All: true})
+	e.mark = new(rootstate.RequestMark(w.tip().id))
+	e.Retry(rootstate.Scope{All: true})
 }
 
-// plan compares the cloud with some files.
+func withReaders(roots []string) []string {
+	if slices.Contains(roots, "net") && !slices.Contains(roots, "app") {
+		return append(slices.Clone(roots), "app")
+	}
+	return roots
+}
+
+// plan compares the cloud with some files. An output that is about to change is a hole.
 func (w *world) plan(files values, roots []string) cover.Side {
 	side := cover.Side{Doc: &changeset.Document{}, Sources: map[string]string{}}
+	wanted := maps.Clone(files)
+	wanted[output] = w.cloud["net"]["net"]
 	for _, root := range roots {
-		var effects string
+		member := changeset.Member{Member: root, Status: changeset.Planned}
 		for _, file := range inputs[root] {
-			before, after := strconv.Itoa(w.cloud[root][file]), strconv.Itoa(files[file])
-			if side.Sources[root] += after + " "; before == after || file == "hook" {
-				continue
+			side.Sources[root] += strconv.Itoa(files[file]) + " "
+		}
+		var effects string
+		for _, name := range resourcesOf(root) {
+			switch {
+			case name == output && slices.Contains(roots, "net") && files["net"] != wanted[output]:
+				member.Holes = []changeset.Hole{{Address: output, Type: changeset.InputHole}}
+			case name != "hook" && w.cloud[root][name] != wanted[name]:
+				before := strconv.Itoa(w.cloud[root][name])
+				after := w.newValue(name, wanted[name])
+				effects += name + before + ">" + after
+				side.Doc.Entries = append(side.Doc.Entries, changeset.Entry{
+					Member: root, Address: name, Action: changeset.Update,
+					Attributes: []changeset.Attribute{{Path: "value", Before: digest.StringOf(before), After: digest.StringOf(after)}},
+				})
 			}
-			after = w.newValue(file, files[file])
-			effects += file + before + ">" + after
-			side.Doc.Entries = append(side.Doc.Entries, changeset.Entry{
-				Member: root, Address: file, Action: changeset.Update,
-				Attributes: []changeset.Attribute{{Path: "value", Before: digest.StringOf(before), After: digest.StringOf(after)}},
-			})
 		}
 		d, _ := digest.Of("plan", digest.StringOf(effects)) // a string always has one
-		side.Doc.Members = append(side.Doc.Members, changeset.Member{Member: root, Status: changeset.Planned, PlanDigest: &d})
+		member.PlanDigest = &d
+		side.Doc.Members = append(side.Doc.Members, member)
 	}
 	return side
+}
+
+func isHole(plan cover.Side, root string) bool {
+	m, _ := plan.Doc.Member(root)
+	return len(m.Holes) > 0
 }
 
 // newValue is what a plan shows for a version of a file.
@@ -235,19 +256,20 @@ func (w *world) newValue(file string, version int) string {
 }
 
 func (w *world) isUpToDate(root string, c *commit) bool {
-	return !slices.ContainsFunc(inputs[root], func(file string) bool { return file != "hook" && w.cloud[root][file] != c.files[file] })
+	return !slices.ContainsFunc(resourcesOf(root), func(file string) bool { return file != "hook" && w.cloud[root][file] != c.files[file] })
 }
 
 // code answers from the commits' values.
-func (w *world) code() Code {
+func (w *world) code() rootstate.Code {
 	uses := func(m record.Merge, root string) bool {
 		return slices.Contains(inputs[root], w.commits[w.index(m.Commit)].changed)
 	}
-	return Code{
+	return rootstate.Code{
 		Changes: uses, Uses: uses,
-		Dropped: func(record.Merge, string) Void { return Void{} }, // a merge changes one file, so no part of it is left
+		Dropped: func(record.Merge, string) rootstate.Void { return rootstate.Void{} }, // a merge changes one file, so no part of it is left
 		Reverts: func(later, earlier record.Merge, roots []string) bool {
-			i, j := w.index(earlier.Commit), w.index(later.Commit)
+			i := w.index(earlier.Commit)
+			j := w.index(later.Commit)
 			file := w.commits[i].changed
 			undoes := w.commits[j].changed == file && w.commits[j-1].files[file] == w.commits[i].files[file] && w.commits[j].files[file] == w.commits[i-1].files[file]
 			reverts := undoes && slices.ContainsFunc(roots, func(root string) bool { return uses(earlier, root) })
