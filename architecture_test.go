@@ -197,6 +197,9 @@ var fromOutside = []string{"Now", "Since", "Until", "After", "AfterFunc", "Tick"
 // pureInternal are held to the rules of engine. They are not in it, because its API cannot change.
 var pureInternal = []string{module + "/app/internal/rules/alerts", module + "/app/internal/rules/annotations", module + "/app/internal/rules/deployable", module + "/app/internal/rules/gates", module + "/app/internal/rules/lineage", module + "/app/internal/rules/pools", module + "/app/internal/rules/rootstate", module + "/app/internal/rules/story", module + "/app/internal/util/lists"}
 
+// worded are pure too, but may import the words of notes.
+var worded = []string{module + "/app/internal/rules/standing", module + "/app/internal/rules/waiting"}
+
 func isPure(path string) bool {
 	from, err := roomOf(path)
 	return err == nil && from == engineRoom || slices.Contains(pureInternal, path)
@@ -205,10 +208,14 @@ func isPure(path string) bool {
 func TestEngineDecidesFromItsArgumentsAlone(t *testing.T) {
 	t.Parallel()
 	for _, p := range packages(t) {
-		if !isPure(p.ImportPath) {
+		hasWords := slices.Contains(worded, p.ImportPath)
+		if !isPure(p.ImportPath) && !hasWords {
 			continue
 		}
 		for _, path := range p.Imports {
+			if hasWords && (slices.Contains(worded, path) || path == module+"/comments/note" || path == module+"/engine") {
+				continue
+			}
 			standard := !strings.Contains(strings.Split(path, "/")[0], ".")
 			below := func(parent string) bool { return path == parent || strings.HasPrefix(path, parent+"/") }
 			switch {

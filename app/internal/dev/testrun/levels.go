@@ -524,7 +524,7 @@ var declared = levels{
 	},
 
 	approving: []string{
-		"engine/cover", "engine/gate", "app/internal/rules/gates", "app/internal/rules/rootstate", "app/internal/guards",
+		"engine/cover", "engine/gate", "app/internal/rules/gates", "app/internal/rules/lineage", "app/internal/rules/rootstate", "app/internal/guards",
 		"app/internal/stages/applying", "app/internal/stages/approving", "app/internal/stages/executor", "app/internal/stages/recording",
 	},
 
@@ -571,6 +571,7 @@ var declared = levels{
 		"app/internal/kinds":              {e2e: []string{"app/cli", "app/internal/kinds/*"}},
 		"app/internal/kinds/kubectl":      {e2e: []string{"app/cli"}, moved: []string{"app/cli", "app/internal/kinds/kubectl"}},
 		"app/internal/loop":               {e2e: []string{"app", "app/cli", conformance, scenarios, histories}},
+		"app/internal/rules/standing":     {e2e: []string{"app", "app/cli", conformance, scenarios, histories}},
 		"app/internal/server":             {e2e: []string{"app", scenarios, gitea}},
 		"app/internal/stages":             {e2e: []string{"app/usecase", "app/cli", "cmd/chant", scenarios, soundness, histories}},
 		"app/internal/stages/deploying":   {e2e: []string{"app/usecase", "app/cli", "cmd/chant"}, moved: []string{"cmd/chant"}},

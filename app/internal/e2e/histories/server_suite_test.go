@@ -5,7 +5,6 @@ package histories
 import (
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 
 	"github.com/chant-bot/chant/engine/drivers/testenv"
@@ -43,13 +42,6 @@ func newServerSuite(t *testing.T) *serverSuite {
 	return s
 }
 
-// knownFaults are the stored histories that fail until their fault is fixed.
-var knownFaults = map[string]rule{
-	"reader-approved-by-author": falseStatus,
-	"reader-waits":              falseStatus,
-	"two-approvers":             unnamed,
-}
-
 // replay plays a stored history.
 func (s *serverSuite) replay(t *testing.T, file string) {
 	t.Helper()
@@ -57,12 +49,7 @@ func (s *serverSuite) replay(t *testing.T, file string) {
 	if err != nil {
 		t.Fatalf("%s: %v", file, err)
 	}
-	known := knownFaults[strings.TrimSuffix(filepath.Base(file), ".steps")]
-	if known == "" {
-		s.try(t, h, 0)
-	} else if f, log := s.play(t, h); f == nil || f.rule != known {
-		t.Errorf("want the known fault %q, got %v; if it is fixed, remove it from knownFaults\n%s", known, f, log)
-	}
+	s.try(t, h, 0)
 }
 
 // try plays a history. If it fails, up to budget shorter ones are played.

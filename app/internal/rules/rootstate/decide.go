@@ -137,7 +137,7 @@ func (a Apply) stopAll(stops Stops) Stops {
 	}
 	for root, p := range a.Plans {
 		// After an apply by root, only its stop records that a root has left its deployed commit.
-		unchanged := p.Empty && (a.Unfinished != "" || a.StartedAt(root) == "")
+		unchanged := p.Empty && (a.Unfinished != "" || a.StartedAt(root) == "") && !a.Holds.Stopped[root].Busy()
 		switch cause := stops[root].Cause; {
 		case unchanged && cause == record.NotApproved: // only its group has changes
 			delete(stops, root)

@@ -123,7 +123,8 @@ func (x *execution) addProgress(facts *standing.Run) {
 	switch {
 	case facts.Running:
 		facts.Report.Status = report.Planned
-	case x.died:
+	case x.died: // it has recorded no stop, so only a request starts the next apply
+		facts.Stops = nil
 		facts.Report.Status = report.Failed
 	case x.end.Cancelled != "" && !facts.Succeeded():
 		facts.Cancelled = x.end.Cancelled
