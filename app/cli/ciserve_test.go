@@ -18,7 +18,7 @@ func TestServeResumesOnlyOnRequest(t *testing.T) {
 		if w.say("alice", p, w.approveLine(p)); p == first {
 			w.forge.Advance(3 * time.Minute)
 			w.poll(Done, "--apply-on-merge")
-			w.shows(first, "It applies once CI passes")
+			w.shows(first, "It then applies")
 		}
 		w.merge(p)
 	}

@@ -88,7 +88,7 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 		w.Log.InfoContext(ctx, "nothing to apply", "why", refusal.Message)
 		// Whoever found one due while this one ran has queued none.
 		return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
-			return w.raiseTx(ctx, tx, subjectOf(a.RepoKey, hosting.BranchOf(a.Branch)))
+			return w.wakeTx(ctx, tx, a.RepoKey, a.Branch)
 		})
 	case err != nil:
 		return w.brokenAt(ctx, site, job.JobRow, a.Commit, a.Branch, "apply", err)

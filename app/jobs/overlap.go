@@ -20,7 +20,10 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-var _ hosting.Overlapper = (*Jobs)(nil)
+var (
+	_ hosting.Overlapper   = (*Jobs)(nil)
+	_ hosting.ApplyWatcher = (*Jobs)(nil)
+)
 
 // QueueBeside implements hosting.Overlapper.
 func (j *Jobs) QueueBeside(ctx context.Context, repo engine.Repo, branch, env, member, commit string, newest int64) error {
@@ -217,4 +220,13 @@ func (j *crewJournal) reportPassed(ctx context.Context, a *applying.Apply) {
 	if err != nil && ctx.Err() == nil {
 		j.worker.Reconciler.Fault(ctx, fmt.Errorf("reporting on #%d during an apply: %w", passed[0], err))
 	}
+}
+
+// IsApplying implements hosting.ApplyWatcher.
+func (j *Jobs) IsApplying(ctx context.Context, repo engine.Repo, env, member string) (bool, error) {
+	running, err := j.listJobs(ctx, river.NewJobListParams().Kinds(ApplyArgs{}.Kind()).States(rivertype.JobStateRunning))
+	return slices.ContainsFunc(running, func(job *rivertype.JobRow) bool {
+		a := argsOf(job)
+		return a.repoKey() == repo.Key() && a.Env == env && a.Member == member
+	}), err
 }

@@ -13,7 +13,7 @@ var jobs = []mutant{
 		old: "n.unblocks() && last.News != n.Mark().News", new: "true", killers: "./app/cli", run: "TestScheduledApplyRunsOncePerApproval",
 	},
 	{
-		name: "jobs: a request covers a fork's later heads", function: "planHeld",
+		name: "jobs: a request covers a fork's later heads", function: "PlanHeld",
 		old: "r.Job.Requested == change.Head", new: "r.Job.Requested != \"\"", killers: "./app/cli", run: "TestServePlansAForkOnlyOnRequest",
 	},
 	{

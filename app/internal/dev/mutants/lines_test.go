@@ -6,7 +6,7 @@ package mutants
 var approveLines = []mutant{
 	{
 		name: "line: the server ignores the hash", function: "Pick",
-		old: "a.Sources == g.Sources", new: "true", killers: "./app/internal/loop/reconciling", run: "TestARefusedLineIsAnsweredWithOneThatCounts",
+		old: "a.Sources == g.Sources", new: "true", killers: "./app/internal/loop/commands", run: "TestARefusedLineIsAnsweredWithOneThatCounts",
 	},
 	{
 		name: "line: a shortened hash is ignored", function: "readPlan",

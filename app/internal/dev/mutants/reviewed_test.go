@@ -5,20 +5,20 @@ package mutants
 // reviewed are the mutants of approveOnReview.
 var reviewed = []mutant{
 	{
-		name: "review: it may be of another commit", function: "refuses",
-		old: "review.Commit != \"\" && review.Commit != v.plan.Head", new: "false", killers: "./app/internal/loop/reconciling", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
+		name: "review: it may be of another commit", function: "Refuses",
+		old: "review.Commit != \"\" && review.Commit != v.Plan.Head", new: "false", killers: "./app/internal/loop/publish", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
 	},
 	{
-		name: "review: it may come before the plan", function: "refuses",
-		old: "slices.Contains(h.Early, review.ID)", new: "false", killers: "./app/internal/loop/reconciling", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
+		name: "review: it may come before the plan", function: "Refuses",
+		old: "slices.Contains(h.Early, review.ID)", new: "false", killers: "./app/internal/loop/publish", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
 	},
 	{
 		name: "review: a second plan replaces the first", function: "add",
-		old: "= severalDigests, map", new: "= now, map", killers: "./app/internal/loop/reconciling", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
+		old: "h.Digests[head] = severalDigests", new: "h.Digests[head] = now", killers: "./app/internal/loop/publish", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
 	},
 	{
-		name: "review: it covers a later source", function: "showing",
-		old: ", v.plan.Shown.Hash())", new: ")", killers: "./app/internal/loop/reconciling", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
+		name: "review: it covers a later source", function: "ReviewKey",
+		old: ", v.Plan.Shown.Hash())", new: ")", killers: "./app/internal/loop/publish", run: "TestReviewApprovesOnlyThePlanShownBeforeIt",
 	},
 	{
 		name: "review: a lost history counts as empty", function: "beforeNote",
@@ -30,11 +30,11 @@ var reviewed = []mutant{
 	},
 	{
 		name: "review: a bot approves", function: "plainReviews",
-		old: "r.Author.Bot || ", new: "", killers: "./app/internal/loop/reconciling", run: "TestOnlyPlainValidReviewsByPeopleAreTaken",
+		old: "r.Author.Bot || ", new: "", killers: "./app/internal/loop/commands", run: "TestOnlyPlainValidReviewsByPeopleAreTaken",
 	},
 	{
 		name: "review: it outlives a request for changes", function: "StillApproving",
-		old: "earlier.Author.ID == r.Author.ID", new: "false", killers: "./app/internal/loop/reconciling", run: "TestOnlyPlainValidReviewsByPeopleAreTaken",
+		old: "earlier.Author.ID == r.Author.ID", new: "false", killers: "./app/internal/loop/commands", run: "TestOnlyPlainValidReviewsByPeopleAreTaken",
 	},
 	{
 		name: "review: it counts once withdrawn", function: "Approvers",

@@ -9,7 +9,7 @@ var states = []mutant{
 	{name: "a destroy skips the component's gates", function: "Removal", old: "return s.Gate == nil", new: "return true", killers: "./app/usecase", run: "TestRemovals/the_component"},
 	{name: "a root whose first apply failed is forgotten", function: "mayHaveRun", old: "p.states[root].Started == commits[i]", new: "false", killers: "./app/usecase", run: "TestRemovals/a_failed_first"},
 	{name: "a reverted removal approves the next", function: "addSource", old: `"removed" + s.in.unapplied`, new: `"removed"`, killers: "./app/usecase", run: "TestRemovals/a_reverted"},
-	{name: "each commit of a rebase merge is a landing", function: "Landings", old: "l.From = m.Base", new: "l.From = c.Parent", killers: "./app/usecase", run: "TestRemovals/a_rebase"},
+	{name: "each commit of a rebase merge is a landing", function: "Landings", old: "l.From = c.Merge.Base", new: "l.From = c.Parent", killers: "./app/usecase", run: "TestRemovals/a_rebase"},
 	{name: "a step deletes what another step declares", function: "otherSteps", old: `!slices.Contains(related, ref.Step().Kind)`, new: `len(related) > 0`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed/overlapping_move"},
 	{name: "a removed step that does not prune is destroyed", function: "whyStepStays", old: `!last.prunes()`, new: `false`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed/without_pruning"},
 	{name: "a step forgets all but its last failed commit", function: "recordStep", old: `slices.Clone(runs.Started)`, new: `nil`, killers: "./app/cli", run: "TestStepsRemoveWhatTheyDeployed/revert_of_two_failures"},

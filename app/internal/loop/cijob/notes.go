@@ -25,6 +25,8 @@ import (
 type JobResult struct {
 	Note note.Input
 	view pullview.View
+	// apply is nil for a plan.
+	apply *applying.Apply
 }
 
 // PlanResult returns the result of a plan job. Without a forge, the note names no authors.
@@ -48,7 +50,7 @@ func (r Runner) PlanResult(ctx context.Context, client *repository.Client, numbe
 	if err := gather.AddOutlook(ctx, client, number, policy.Env, plan, nil, &in); err != nil {
 		r.Job.Logf("warning: the note does not say what blocks this change: %v", err)
 	}
-	return JobResult{in, pullview.PlanView(at, policy, plan, in)}
+	return JobResult{Note: in, view: pullview.PlanView(at, policy, plan, in)}
 }
 
 func (r Runner) addJobFacts(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, plan hosting.Plan, in *note.Input) error {
@@ -68,7 +70,7 @@ func (r Runner) addJobFacts(ctx context.Context, client *repository.Client, chan
 // ApplyResult returns the result of an apply job.
 func (r Runner) ApplyResult(repo engine.Repo, at repository.StatusPlace, a *applying.Apply) JobResult {
 	v := r.read().RunView(repo, at, a.Policy, hosting.Run{Apply: a, Status: hosting.RunEnded})
-	return JobResult{v.Note, v}
+	return JobResult{Note: v.Note, view: v, apply: a}
 }
 
 // Publish writes a job's note on pull requests, and its status on their heads and its own commit.
@@ -79,7 +81,7 @@ func (r Runner) Publish(ctx context.Context, client *repository.Client, pulls []
 	result.view.Note = in
 	for _, number := range pulls {
 		if in.Report.Stage == report.Apply {
-			errs = append(errs, r.publishMerged(ctx, client, number, result.view))
+			errs = append(errs, r.publishMerged(ctx, client, number, result.view, result.apply))
 		} else {
 			errs = append(errs, r.write().PublishNote(ctx, client, number, in))
 		}
@@ -96,7 +98,7 @@ func (r Runner) Publish(ctx context.Context, client *repository.Client, pulls []
 }
 
 // publishMerged shows an apply on one pull request, unless its note is final.
-func (r Runner) publishMerged(ctx context.Context, client *repository.Client, number int, whole pullview.View) error {
+func (r Runner) publishMerged(ctx context.Context, client *repository.Client, number int, whole pullview.View, a *applying.Apply) error {
 	change, err := client.Forge.Change(ctx, client.Repo, number)
 	if err != nil {
 		return fmt.Errorf("pull request #%d cannot be read: %w", number, err)
@@ -104,8 +106,8 @@ func (r Runner) publishMerged(ctx context.Context, client *repository.Client, nu
 	if posted, err := client.Forge.FindNote(ctx, client.Repo, number, whole.Note.Marker); err == nil && note.IsFinal(posted.Body) {
 		return nil
 	}
-	m, recordErr := mergeRecord(ctx, client, change, whole)
-	v, err := r.read().ViewInRun(ctx, client, whole.At, whole.Ended, m)
+	m, recordErr := mergeRecord(ctx, client, change, whole.At, a)
+	v, err := r.read().ViewInRun(ctx, client, whole.At, a, m)
 	if err != nil {
 		return fmt.Errorf("the note of #%d is not updated: %w", number, errors.Join(recordErr, err))
 	}
@@ -120,16 +122,14 @@ func (r Runner) publishMerged(ctx context.Context, client *repository.Client, nu
 	return errors.Join(err, r.write().ResolveAlerts(ctx, client, number, alerts.Pull{Places: []alerts.Place{publish.AlertPlace(v, number)}}))
 }
 
-func mergeRecord(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View) (*record.Merge, error) {
-	if a := v.Ended; a != nil {
-		if i := slices.IndexFunc(a.Merges, func(m record.Merge) bool { return m.PR != nil && *m.PR == change.Number }); i >= 0 {
-			return &a.Merges[i], nil
-		}
+func mergeRecord(ctx context.Context, client *repository.Client, change engine.Change, at repository.StatusPlace, a *applying.Apply) (*record.Merge, error) {
+	if i := slices.IndexFunc(a.Merges, func(m record.Merge) bool { return m.PR != nil && *m.PR == change.Number }); i >= 0 {
+		return &a.Merges[i], nil
 	}
 	commit, commitErr := repository.MergeCommit(ctx, client, change)
 	snap, err := client.Snapshot(ctx)
 	if err := errors.Join(commitErr, err); err != nil {
 		return nil, err
 	}
-	return repository.ReadMerge(snap, project.LedgerPrefix(v.At.Member), v.At.Env.Name, commit)
+	return repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
 }

@@ -127,18 +127,48 @@ func (m *merge) readStored(ctx context.Context) (err error) {
 		return m.readApplied(ctx)
 	}
 	// A run that is in progress or applied describes the merge best.
-	m.run, progress.Run, err = m.Store.RunCarrying(ctx, m.client.Repo, m.at.Env.Name, m.at.Member, commit)
-	progress.Run = progress.Run && !applying.AppliedEarlier(m.run.Apply, commit)
-	if err != nil || progress.Run && !m.run.CanRetry() {
+	if err := m.findRun(ctx); err != nil || progress.Run && !m.run.CanRetry() {
 		return err
 	}
-	if err := m.readApplied(ctx); err != nil || progress.State() != reconcile.Waiting && (progress.Applied || !hosting.HasStopped(m.run)) {
+	if err := m.readApplied(ctx); err != nil {
 		return err
+	}
+	if progress.Applied {
+		return m.awaitEmptyRun(ctx)
+	}
+	if progress.State() != reconcile.Waiting && !hosting.HasStopped(m.run) {
+		return nil
 	}
 	if green, err := m.client.GreenSince(ctx, m.change.BaseBranch, commit); err != nil || !green {
 		return err
 	}
 	return m.readDue(ctx)
+}
+
+func (m *merge) findRun(ctx context.Context) error {
+	run, found, err := m.Store.RunCarrying(ctx, m.client.Repo, m.at.Env.Name, m.at.Member, m.change.MergeCommit)
+	m.run = run
+	m.facts.Progress.Run = found && !applying.AppliedEarlier(run.Apply, m.change.MergeCommit)
+	return err
+}
+
+// awaitEmptyRun waits for the run of an apply that had nothing to do. That is on the ledger before it is stored, and
+// a final note must not depend on which of them is read.
+func (m *merge) awaitEmptyRun(ctx context.Context) error {
+	applied := m.facts.Applied
+	queue, can := m.Queue.(hosting.ApplyWatcher)
+	isStored := func() bool {
+		return m.run.Apply != nil && m.run.Apply.Report.Head == applied.Commit && hosting.HasSucceeded(m.run)
+	}
+	if !can || applied.Via != record.ViaNothing || isStored() {
+		return nil
+	}
+	running, err := queue.IsApplying(ctx, m.client.Repo, m.at.Env.Name, m.at.Member)
+	if err == nil {
+		err = m.findRun(ctx) // the job may have ended since
+	}
+	m.facts.Ending = running && !isStored()
+	return err
 }
 
 // readDue reads the apply that is due, because a run is stored only once it has planned.

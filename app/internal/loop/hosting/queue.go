@@ -51,6 +51,12 @@ type Queue interface {
 	Raise(ctx context.Context, repo engine.Repo, s Subject) error
 }
 
+// ApplyWatcher is a Queue that knows its running jobs.
+type ApplyWatcher interface {
+	// IsApplying reports whether an apply job of a place is running. Such a job wakes its branch when it ends.
+	IsApplying(ctx context.Context, repo engine.Repo, env, member string) (bool, error)
+}
+
 // Requests queues the plans and applies that a person asks for, even if they have run before.
 type Requests interface {
 	RequestPlan(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) error

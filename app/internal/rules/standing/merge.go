@@ -36,6 +36,8 @@ type Merge struct {
 	// Applied is the apply on the ledger that includes the merge, and Result what the ledger says of its changes.
 	Applied *record.Apply
 	Result  *Account
+	// Ending reports that the run of Applied is still to be stored.
+	Ending bool
 	// Run is the newest run that includes it. Retrying reports that a retry of that one is being planned.
 	Run      *Account
 	Retrying bool
@@ -248,10 +250,13 @@ func (m Merge) ofAccount(a Account, source Source) Standing {
 
 // applied prefers the run that applied the merge, because the ledger has no values.
 func (m Merge) applied() Standing {
+	if m.Ending {
+		return planning(m.Applied.Commit, Due{Commit: m.Applied.Commit}.Summary())
+	}
 	if m.Run != nil && m.Run.Finished && m.Run.Report.Head == m.Applied.Commit {
 		return m.ofRun()
 	}
-	// An apply that has nothing to do is on the ledger before its run is stored.
+	// The ledger lists no changes for an apply that had nothing to do.
 	if m.Applied.Via == record.ViaNothing && m.Record != nil && m.Record.Own != nil && len(m.Record.Own) == 0 {
 		return done(Applied, NothingToApply)
 	}

@@ -73,6 +73,11 @@ func TestTheStandingOfAMerge(t *testing.T) {
 			m.Progress = reconcile.Merge{Record: report.Planned, Applied: true}
 			m.Applied = &record.Apply{Commit: "c1"}
 		}, "applied"},
+		"on the ledger before its run is stored": {func(m *Merge) {
+			m.Progress.Applied = true
+			m.Applied = &record.Apply{Commit: "c1", Via: record.ViaNothing}
+			m.Ending = true
+		}, "waiting applying wait"},
 		"left out": {func(m *Merge) {
 			m.Progress.Applied = true
 			m.Applied = &record.Apply{Commit: "c1"}
