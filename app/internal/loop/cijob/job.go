@@ -77,7 +77,7 @@ func (r Runner) JobGreen(ctx context.Context, client *repository.Client, read bo
 	}
 	mark, apply, err = applying.OnLedger(snap, t, r.Now())
 	if repair != nil {
-		mark.News = mark.News + repair.Seen
+		mark.News += repair.Seen
 		apply.Repair = true
 	}
 	return mark, apply, err

@@ -145,7 +145,8 @@ func (q *request) record(ctx context.Context, g openGate, ledgerNote string, off
 		offer.Names = reason.Names
 		if reason.Code == gate.CodeDenied {
 			offer.Detail = reason.Message
-		} else if reason.Code == gate.CodeNoReview {
+		}
+		if reason.Code == gate.CodeNoReview {
 			offer.Names = slices.DeleteFunc(slices.Clone(rule.Reviewers), rule.Wrote)
 		}
 		return replyTo(reason), err

@@ -14,7 +14,7 @@ import (
 
 // PlansOf returns the valid plans of a head, and the places that lack one. Where one job plans all
 // environments, it returns no plans unless they are complete.
-func (r Reader) PlansOf(ctx context.Context, client *repository.Client, change engine.Change, tip string) (plans []hosting.Plan, unplanned []place, err error) {
+func (r Reader) PlansOf(ctx context.Context, client *repository.Client, change engine.Change, tip string) (plans []hosting.Plan, unplanned []repository.StatusPlace, err error) {
 	plans, err = r.Store.Planned(ctx, client.Repo, change.Number, change.Head, change.BaseBranch)
 	if err == nil && len(plans) > 0 {
 		plans, err = r.withoutRetired(ctx, client.Repo, change.Number, plans)

@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// Reconciler reconciles pull requests and branches, and runs comment commands. Hosts differ in
+// Host is what runs the loop. Hosts differ in
 // where plans are stored and how jobs start: a server has a Store and a Queue, and a CI job or
 // poller has a Job and reads plans from notes and the ledger.
 type Host struct {

@@ -57,7 +57,7 @@ func (j *Job) adjust(places []place) ([]place, error) {
 }
 
 // JobPlace returns the declaration, and the place of the host's job.
-func (h *Host) JobPlace(ctx context.Context, client *repository.Client) (repository.Bound, place, error) {
+func (h *Host) JobPlace(ctx context.Context, client *repository.Client) (repository.Bound, repository.StatusPlace, error) {
 	b, places, err := h.PlacesOf(ctx, client, h.Job.Branch)
 	if len(places) == 0 {
 		return b, place{}, cmp.Or(err, repository.ErrGone)

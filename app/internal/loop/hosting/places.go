@@ -51,12 +51,12 @@ func MainlineAt(client *repository.Client, snap *ledger.Snapshot, at place) repo
 type place = repository.StatusPlace
 
 // OfServer returns the places whose plans and runs are in the Store.
-func (h *Host) OfServer(places []place) []place {
+func (h *Host) OfServer(places []repository.StatusPlace) []repository.StatusPlace {
 	return slices.DeleteFunc(slices.Clone(places), func(at place) bool { return h.ByJob(at) || h.OnlyEnv != "" && at.Env.Name != h.OnlyEnv })
 }
 
 // OfJobs returns the other places, whose plans are in notes and on the ledger.
-func (h *Host) OfJobs(places []place) []place {
+func (h *Host) OfJobs(places []repository.StatusPlace) []repository.StatusPlace {
 	return slices.DeleteFunc(slices.Clone(places), func(at place) bool { return !h.ByJob(at) })
 }
 
@@ -64,7 +64,7 @@ func (h *Host) OfJobs(places []place) []place {
 func (h *Host) ByJob(at place) bool { return h.Job != nil || at.Env.InCI() }
 
 // PlacesOf returns the declaration and the places at a branch's tip. A deleted branch has no places.
-func (h *Host) PlacesOf(ctx context.Context, client *repository.Client, branch string) (repository.Bound, []place, error) {
+func (h *Host) PlacesOf(ctx context.Context, client *repository.Client, branch string) (repository.Bound, []repository.StatusPlace, error) {
 	b, _, err := client.BoundNow(ctx, branch)
 	if err != nil {
 		return repository.Undeclared(), nil, UnlessGone(err)

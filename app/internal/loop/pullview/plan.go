@@ -6,6 +6,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -73,4 +74,6 @@ func (v View) IsCoveredBy(earlier hosting.Plan) bool {
 }
 
 // CombinedPlace names the status that sums up a project's environments.
-func CombinedPlace(at place) place { return place{Member: at.Member} }
+func CombinedPlace(at repository.StatusPlace) repository.StatusPlace {
+	return repository.StatusPlace{Member: at.Member}
+}

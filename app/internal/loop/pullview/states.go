@@ -16,7 +16,7 @@ import (
 )
 
 // UnfinishedPlaces returns the places in which a pull request may still change.
-func UnfinishedPlaces(states []PullState) (places []place) {
+func UnfinishedPlaces(states []PullState) (places []repository.StatusPlace) {
 	for _, state := range states {
 		if !state.finished() && !state.Former {
 			places = append(places, PlaceOf(state))
@@ -26,7 +26,7 @@ func UnfinishedPlaces(states []PullState) (places []place) {
 }
 
 // UnsettledPlaces returns the places in which a pull request has not reached a result of its own.
-func UnsettledPlaces(states []PullState) (places []place) {
+func UnsettledPlaces(states []PullState) (places []repository.StatusPlace) {
 	for _, state := range states {
 		if state.Former || !state.finished() {
 			places = append(places, PlaceOf(state))

@@ -74,7 +74,7 @@ type Job struct {
 // Due is a green commit whose apply has no run yet.
 type Due struct {
 	Commit string
-	// Behind is the commit of the running apply that it must wait for, and Roots are those that that one has left.
+	// Behind is the commit of the running apply that it must wait for, and Roots are those left in that apply.
 	Behind string
 	Roots  []string
 }
