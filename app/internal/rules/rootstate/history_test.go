@@ -9,6 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -143,7 +144,7 @@ func TestAPromoteNeedsAnApprovalAfterARevocation(t *testing.T) {
 	a.past.Revoked = map[string]Revocation{"a": {By: "alice", Timestamp: "5"}}
 	a.history()
 	planOf := func(root, at string, onTopOf ...string) []cover.Merge {
-		return []cover.Merge{{Timestamp: at, OnTopOf: onTopOf, Side: cover.Side{Doc: &changeset.Document{Members: []changeset.Member{{Member: root, Status: changeset.Planned}}}}}}
+		return []cover.Merge{{Timestamp: at, OnTopOf: onTopOf, Side: cover.Side{Doc: &changeset.Document{Members: []changeset.Member{{Member: root, Status: changeset.Planned, PlanDigest: &digest.Digest{}}}}}}}
 	}
 	lacking := planOf("app", "6", "a")
 	lacking[0].Lacks = map[string]string{"app": "another approver"}

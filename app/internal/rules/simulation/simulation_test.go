@@ -3,6 +3,7 @@ package simulation
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -62,14 +63,10 @@ func TestStoredHistories(t *testing.T) {
 
 func TestAShrunkHistoryHasOnlyTheStepsThatMatter(t *testing.T) {
 	t.Parallel()
-	hasRound := func(h history) bool {
-		counts := map[string]int{}
-		h.play(counts)
-		return counts["round"] > 0
-	}
-	h := append(generate(1), step{act: "merge", env: "prod", subject: "net", luck: 1}).shrink(hasRound)
-	stored, err := parse(h.String())
-	if err != nil || len(stored) != 2 || stored[1].subject != "net" || !hasRound(stored) {
-		t.Errorf("got %v:\n%s", err, h)
+	whole := generate(1)
+	needed := history{whole[0], whole[7], whole[30]}
+	short := whole.shrink(func(h history) bool { return slices.Contains(h, needed[1]) && slices.Contains(h, needed[2]) })
+	if stored, err := parse(short.String()); err != nil || !slices.Equal(stored, needed) {
+		t.Errorf("got %v:\n%s", err, short)
 	}
 }
