@@ -35,7 +35,9 @@ func (l pullLinks) fill(ctx context.Context, f *facts.Facts) error {
 	for key, states := range all {
 		link := l[key]
 		for _, s := range states {
-			if link.Title, link.Author = cmp.Or(link.Title, s.Title), cmp.Or(link.Author, s.Author); pullview.IsSuperseded(s) {
+			link.Title = cmp.Or(link.Title, s.Title)
+			link.Author = cmp.Or(link.Author, s.Author)
+			if pullview.IsSuperseded(s) {
 				link.Superseded = append(link.Superseded, path.Join(s.Member, s.Env))
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"database/sql"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -278,7 +279,19 @@ func (j *Jobs) branches(ctx context.Context, repo engine.Repo, defaultBranch str
 
 // QueuePlan implements hosting.Queue.
 func (j *Jobs) QueuePlan(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) error {
-	return j.insert(ctx, PlanArgs{RepoKey: repo.Key(), Number: number, Head: head, BaseBranch: baseBranch})
+	first := PlanArgs{RepoKey: repo.Key(), Number: number, Head: head, BaseBranch: baseBranch}
+	// A job that a person has asked for has other arguments, so both would run.
+	asked := first
+	asked.Again = true
+	isAsked := func(job *rivertype.JobRow) bool {
+		var a PlanArgs
+		return json.Unmarshal(job.EncodedArgs, &a) == nil && a == asked
+	}
+	jobs, err := j.listJobs(ctx, river.NewJobListParams().Kinds(first.Kind()).States(rivertype.JobStateAvailable, rivertype.JobStateRunning))
+	if err != nil || slices.ContainsFunc(jobs, isAsked) {
+		return err
+	}
+	return j.insert(ctx, first)
 }
 
 // QueueRecord implements hosting.Queue.

@@ -143,8 +143,9 @@ func TestAPromoteNeedsAnApprovalAfterARevocation(t *testing.T) {
 	a := newTraced("", "a")
 	a.past.Revoked = map[string]Revocation{"a": {By: "alice", Timestamp: "5"}}
 	a.history()
+	planned, _ := digest.Of("plan", digest.StringOf("")) // a string always has one
 	planOf := func(root, at string, onTopOf ...string) []cover.Merge {
-		return []cover.Merge{{Timestamp: at, OnTopOf: onTopOf, Side: cover.Side{Doc: &changeset.Document{Members: []changeset.Member{{Member: root, Status: changeset.Planned, PlanDigest: &digest.Digest{}}}}}}}
+		return []cover.Merge{{Timestamp: at, OnTopOf: onTopOf, Side: cover.Side{Doc: &changeset.Document{Members: []changeset.Member{{Member: root, Status: changeset.Planned, PlanDigest: &planned}}}}}}
 	}
 	lacking := planOf("app", "6", "a")
 	lacking[0].Lacks = map[string]string{"app": "another approver"}
