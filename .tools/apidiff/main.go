@@ -115,7 +115,30 @@ func (l loader) check(p *packages.Package) (*types.Package, error) {
 	config := types.Config{Importer: imports(p.Imports), IgnoreFuncBodies: true}
 	checked, err := config.Check(comparedPath(p), l.files, files, nil)
 	l.checked[key] = checked
+	if err == nil {
+		undoMoves(checked)
+	}
 	return checked, err
+}
+
+// moved has the internal types that appear in exported signatures without an alias, and the package that each
+// was released in. A program can use their fields, but cannot write their names.
+var moved = map[string]string{
+	"commands.DriftCheck": "reconciling",
+	"commands.Freeze":     "reconciling",
+	"commands.Offers":     "reconciling",
+	"hosting.Stranded":    "reconciling",
+	"pullview.Unapplied":  "reconciling",
+}
+
+func undoMoves(p *types.Package) {
+	parent, _, isInternal := strings.Cut(p.Path(), "/internal/")
+	for _, name := range p.Scope().Names() {
+		from := moved[p.Name()+"."+name]
+		if obj, isType := p.Scope().Lookup(name).(*types.TypeName); isInternal && isType && from != "" {
+			*obj = *types.NewTypeName(obj.Pos(), types.NewPackage(parent+"/internal/"+from, from), name, obj.Type())
+		}
+	}
 }
 
 type imports map[string]*packages.Package
