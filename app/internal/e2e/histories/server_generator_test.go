@@ -125,7 +125,7 @@ func (g *serverGenerator) withTroubles(moves []move) []move {
 			moves = append(moves, freeze)
 		}
 	}
-	for _, m := range []move{{who: admin, act: cancels, pull: name}, {who: outsider, act: postsHotfix, pull: name}, {who: admin, act: mends}, {who: admin, act: sweeps}} {
+	for _, m := range []move{{who: admin, act: cancels, pull: name}, {who: outsider, act: postsHotfix, pull: name}, {who: admin, act: endsOutage}, {who: admin, act: sweeps}} {
 		if g.chance(6) {
 			moves = append(moves, m)
 		}

@@ -53,7 +53,7 @@ const (
 	restarts       act = "restarts-server"
 	kills          act = "kills-server" // once it is idle, and starts it again
 	sweeps         act = "waits-for-sweep"
-	mends          act = "ends-outage"
+	endsOutage     act = "ends-outage"
 	follows        act = "follows-notes"
 )
 
@@ -63,7 +63,7 @@ var (
 		updates, squashes, merges, rebases, fastForwards, closes, reopens, retargetsPull,
 	}
 	mergeActs = []act{squashes, merges, rebases, fastForwards}
-	otherActs = []act{rewritesBranch, resetsBranch, renamesBranch, passesChecks, restarts, kills, sweeps, mends, follows}
+	otherActs = []act{rewritesBranch, resetsBranch, renamesBranch, passesChecks, restarts, kills, sweeps, endsOutage, follows}
 	// resourceActs name resources too.
 	resourceActs = []act{edits, breaks, reverts, freezes, unfreezes}
 )

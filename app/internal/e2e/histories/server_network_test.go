@@ -25,7 +25,7 @@ func (w *serverWorld) step(m move) *fault {
 	fmt.Fprintln(&w.log, "#", m)
 	// People read before they approve. A withdrawal that races with an apply has no right outcome.
 	withdraws := slices.Contains([]act{revokes, dismisses, freezes, unfreezes, cancels}, m.act)
-	if withdraws || slices.Contains([]act{approves, postsLine, postsHotfix, waives, kills, mends}, m.act) {
+	if withdraws || slices.Contains([]act{approves, postsLine, postsHotfix, waives, kills, endsOutage}, m.act) {
 		if f := w.settle(); f != nil {
 			return f
 		}

@@ -36,7 +36,7 @@ func (w *serverWorld) do(m move) {
 		}
 	case passesChecks:
 		w.runChecks(w.judge.tip().commit, move{})
-	case mends:
+	case endsOutage:
 		w.check(os.RemoveAll(w.path(outageFile)))
 	case restarts, kills:
 		w.server.stop(map[act]syscall.Signal{restarts: syscall.SIGTERM, kills: syscall.SIGKILL}[m.act])

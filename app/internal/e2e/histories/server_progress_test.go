@@ -162,7 +162,7 @@ func (w *serverWorld) follow() *fault {
 	if f := w.staysAsItIs(); f != nil {
 		return f
 	}
-	w.do(move{act: mends})
+	w.do(move{act: endsOutage})
 	var taken []advice
 	for {
 		if f := w.settle(); f != nil {
