@@ -72,7 +72,7 @@ func approveBlock(in Input) string {
 		if r.Approval.Status == report.Approved && len(r.Approval.ApprovedBy) > 0 {
 			fmt.Fprintf(&b, "Approved by %s; %s missing.\n", nameList(people(r.Approval.ApprovedBy), 10), plural(missing(in), "approval"))
 		}
-		b.WriteString(whyNotApproved(r) + end + holes) // a revocation or an approval does not change the holes
+		b.WriteString(whyNotApproved(in) + end + holes) // a revocation or an approval does not change the holes
 	case r.Approval.Status == report.Approved && len(r.Approval.ApprovedBy) > 0 && r.Status == report.Planned:
 		open, end := in.approvalMarks()
 		b.WriteString(open + approvedLine(r) + approvalLimits(r) + end)

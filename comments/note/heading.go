@@ -53,6 +53,8 @@ func nextLine(in Input) string {
 		}
 	case len(in.Objectors) > 0:
 		next = "Resolve the changes that " + nameList(handles(in.Objectors), 5) + " requested."
+	case in.undecided() != "":
+		next = in.undecidedStep()
 	case asks && in.hasButtons():
 		next = in.reviewStep()
 	case asks && in.ByReview:
@@ -146,6 +148,8 @@ func plannedVerdict(in Input) string {
 		return "merging approves this plan"
 	case in.Report.Approval.Status == report.Approved && missing(in) == 0:
 		return "approved" + by(in)
+	case in.undecided() != "":
+		return in.undecided()
 	case in.Report.Approval.Status == report.Changed:
 		return "the plan changed after review, " + wanted(in)
 	}

@@ -130,7 +130,7 @@ func hostileInput(t *rapid.T) Input {
 	list := func(label string) []string { return rapid.SliceOfN(hostileString(5), 0, 4).Draw(t, label) }
 	in := Input{
 		Marker: "<!-- chant-pr:prod -->", At: time.Unix(1_800_000_000, 0), RunURL: rapid.SampledFrom([]string{"", "https://chant.example/r/1", "javascript:x", "https://chant.example/)x"}).Draw(t, "url"),
-		BaseBranch: s("branch"), BaseTip: s("tip"), BaseMoved: s("moved"), TrustChanged: list("trust"), Warnings: list("warnings"),
+		BaseBranch: s("branch"), BaseTip: s("tip"), BaseMoved: s("moved"), Applying: list("applying"), TrustChanged: list("trust"), Warnings: list("warnings"),
 		NotIsolated: true, ApplyOnMerge: rapid.Bool().Draw(t, "apply"),
 		Ask: Ask{Approvers: list("approvers"), Excluded: list("excluded"), Unenforced: rapid.SampledFrom([][]string{nil, {"a`@x"}}).Draw(t, "unenforced")},
 	}

@@ -44,6 +44,8 @@ type Input struct {
 	BaseTip    string      // the tip the head was merged into, plan stage
 	BaseMoved  string      // the base branch's tip, if the plan is outdated
 	Shown      []ShownPlan // hidden, oldest first
+	// Applying are the roots that no approval covers and that an apply is changing, so the plan may show them half done.
+	Applying []string
 
 	// Forge is where the note stands: accounts of it are named without it. Zero names
 	// all in full but those of the forges everybody knows.

@@ -54,6 +54,9 @@ func StatusOf(in Input, blocking bool) (state, description string) {
 	if blocking {
 		state, description = BlockingStatus(in.Report, in.NothingDue)
 	}
+	if why := in.undecided(); why != "" {
+		description = cut("planned: " + why + "; " + weight(in.Report))
+	}
 	return WithObstacles(in, state, description)
 }
 

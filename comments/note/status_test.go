@@ -117,3 +117,29 @@ func TestLongDescriptionsAndContextsAreCutOnARuneAndTheSameEveryTime(t *testing.
 		t.Errorf("%d code points were cut", utf8.RuneCountInString(exact))
 	}
 }
+
+func TestNoNewApprovalIsAskedForUntilThePlanIsCurrent(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		change       func(*Input)
+		status, next string
+	}{
+		"current":  {func(*Input) {}, "planned: needs a new approval", "Review, then approve"},
+		"outdated": {func(in *Input) { in.BaseMoved = "be" }, "planned: outdated, waits for a new plan", "Wait for the new plan."},
+		"applying": {func(in *Input) { in.Applying = []string{"app"} }, "planned: waits for a running apply", "Wait. An apply is changing `app`"},
+	} {
+		in := estate(t)
+		in.Report.Approval = report.Approval{Status: report.Changed, Approved: new(digestOf(t, "ab"))}
+		c.change(&in)
+		if _, description := StatusOf(in, false); !strings.HasPrefix(description, c.status) {
+			t.Errorf("%s: the status is %q", name, description)
+		}
+		if state, _ := StatusOf(in, true); state != Pending {
+			t.Errorf("%s: the blocking status is %s", name, state)
+		}
+		text := Render(in, 65536)
+		if !strings.Contains(text, nextStart+c.next) || strings.Contains(text, "does not count") != (name == "current") {
+			t.Errorf("%s:\n%s", name, text)
+		}
+	}
+}

@@ -10,10 +10,32 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
+// undecided says why it is too early to tell whether an earlier approval still counts, or "".
+func (in Input) undecided() string {
+	switch r := in.Report; {
+	case r.Status != report.Planned || r.Approval.Status != report.Changed:
+		return ""
+	case len(in.Applying) > 0:
+		return "waits for a running apply"
+	case in.BaseMoved != "":
+		return "outdated, waits for a new plan"
+	}
+	return ""
+}
+
+// undecidedStep is the next step while that is so.
+func (in Input) undecidedStep() string {
+	if len(in.Applying) == 0 {
+		return "Wait for the new plan."
+	}
+	return "Wait. An apply is changing " + nameList(in.Applying, 5) + ", and this plan may show it half done. When it ends, this note says whether the earlier approval still counts."
+}
+
 // whyNotApproved explains why an earlier approval does not count for the plan.
-func whyNotApproved(r report.Report) string {
+func whyNotApproved(in Input) string {
+	r := in.Report
 	a := r.Approval
-	if a.Status != report.Changed || a.Approved == nil {
+	if a.Status != report.Changed || a.Approved == nil || in.undecided() != "" {
 		return ""
 	}
 	var b strings.Builder

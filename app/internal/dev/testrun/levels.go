@@ -202,6 +202,7 @@ var declared = levels{
 			"TestAnInterruptedDriftCorrectionResumesWhenAsked",
 			"TestAnOutputThatMovesWithEveryApplyTakesOneRound",
 			"TestTheChangesOfACommitThatWaitsStayPartOfTheNext",
+			"TestApplyCancelledWhilePlanningIsNotRetried",
 		},
 		"app/cli": {
 			"TestAMoveToConfigConnectorDeletesNothing",

@@ -17,7 +17,8 @@ type network struct {
 	held    []string // the GUIDs of delayed webhooks
 	failing string   // the kind of a job that keeps failing
 
-	wasInformed bool // when the server was last idle, so that the notes are current
+	wasInformed    bool // when the server was last idle, so that the notes are current
+	consentsAtRest int
 }
 
 // step plays a move with its twists, and judges the result unless the move is hurried.
@@ -110,6 +111,9 @@ func (w *serverWorld) settle() *fault {
 		if f := w.judge.observeScript(input(w.read(scriptLog(root)))); f != nil {
 			return f
 		}
+	}
+	if f := w.judgePassingStatuses(); f != nil {
+		return f
 	}
 	w.judge.failed = w.failedInputs()
 	if f := w.judge.observe(w.deployed()); f != nil || !w.isInformed() {

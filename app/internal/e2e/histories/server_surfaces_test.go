@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/chant-bot/chant/forges/forgetest"
 )
 
 const (
@@ -22,6 +24,7 @@ const (
 	unnamed      rule = "approver not named"
 	unlisted     rule = "overview or metric disagrees with the statuses"
 	missedUpdate rule = "a sweep changes what an idle server shows"
+	takenBack    rule = "request for a new approval that ends by itself"
 )
 
 // A listing is a row of the overview's table of merges that wait.
@@ -199,6 +202,22 @@ func (w *serverWorld) judgeFailure(p *serverPull) *fault {
 	for _, note := range w.notes(p) {
 		if devHasFailed && earlierEnv.MatchString(string(note)) && !devFailure.MatchString(string(note)) {
 			return &fault{hiddenCause, "dev has failed, and the note says only that it waits for dev"}
+		}
+	}
+	return nil
+}
+
+// judgePassingStatuses reads the statuses that open pull requests had while the server was busy.
+func (w *serverWorld) judgePassingStatuses() *fault {
+	approved := len(w.judge.consents) > w.consentsAtRest
+	w.consentsAtRest = len(w.judge.consents)
+	asksAgain := func(s forgetest.Status) bool { return strings.Contains(s.Description, "needs a new approval") }
+	for _, p := range w.pulls {
+		all := w.repo.AllStatuses(p.Head())
+		since := all[:len(all)-p.statusesAtRest[p.Head()]]
+		p.statusesAtRest = map[string]int{p.Head(): len(all)}
+		if p.State() == "open" && !approved && slices.ContainsFunc(since, asksAgain) && !slices.ContainsFunc(w.repo.Statuses(p.Head()), asksAgain) {
+			return &fault{takenBack, p.name + " asked for one, and nobody has given it"}
 		}
 	}
 	return nil

@@ -40,6 +40,8 @@ type serverPull struct {
 	name      string
 	elsewhere bool // its base is otherBranch
 	declares  bool // it edits the declaration
+
+	statusesAtRest map[string]int // how many its head had when the server was last idle
 }
 
 // play returns the first fault of a history, or nil, and what its people saw.

@@ -60,7 +60,7 @@ func (r Reader) OpenViews(ctx context.Context, client *repository.Client, change
 			earlier, err = r.addAge(ctx, snap, hosting.QuestionOf(plan, client, change, policy, nil), plan, tip, &in)
 		}
 		if err == nil {
-			err = errors.Join(AddOutlook(ctx, client, change.Number, policy.Env, plan, plans, &in), objected.AddTo(ctx, &in))
+			err = errors.Join(AddOutlook(ctx, client, change.Number, policy.Env, plan, plans, &in), objected.AddTo(ctx, &in), r.addApplying(ctx, client.Repo, plan, &in))
 		}
 		var below []cover.Side
 		if err == nil && len(earlier) > 0 {

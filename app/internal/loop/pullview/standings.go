@@ -16,6 +16,8 @@ type Standings struct {
 	// Facts is the fingerprint that the branch had.
 	Facts   string           `json:"facts,omitempty"`
 	Entries []standing.Entry `json:"entries"`
+	// AwaitsApply is all that an open pull request stores: its note changes when a running apply ends.
+	AwaitsApply bool `json:"awaitsApply,omitempty"`
 }
 
 // StandingsTarget is the post that stores the Standings of a pull request.
@@ -24,9 +26,9 @@ func StandingsTarget(number int) string { return fmt.Sprintf("standings:%d", num
 // PushesTarget is the post that stores the Standings of a branch.
 func PushesTarget(branch string) string { return "pushes:" + branch }
 
-// Waits reports whether the merge waits in any place.
+// Waits reports whether the pull request waits in any place.
 func (s Standings) Waits() bool {
-	return slices.ContainsFunc(s.Entries, func(e standing.Entry) bool { return !e.Done() })
+	return s.AwaitsApply || slices.ContainsFunc(s.Entries, func(e standing.Entry) bool { return !e.Done() })
 }
 
 // Unapplied is a merged pull request that waits in one environment and project. It is stored for operators.

@@ -101,7 +101,7 @@ func (r *Reconciler) openPull(ctx context.Context, client *repository.Client, re
 	if err := r.showOpen(ctx, client, change, views, err); err != nil {
 		return true, err
 	}
-	err = errors.Join(r.Commands().TakeReviews(ctx, client, change, views), r.Commands().HintAtReview(ctx, client, change, views), r.replan(ctx, client, change, plans, views))
+	err = errors.Join(r.Commands().TakeReviews(ctx, client, change, views), r.Commands().HintAtReview(ctx, client, change, views), r.replan(ctx, client, change, plans, views), r.awaitApply(ctx, client, change, views))
 	if len(unplanned) == 0 {
 		r.write().ShowCheck(ctx, client, change, views)
 	}

@@ -2,9 +2,11 @@ package reconciling
 
 import (
 	"context"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
@@ -15,6 +17,21 @@ import (
 type Replanner interface {
 	// QueueReplan does nothing once the plan with the given ID has been replaced.
 	QueueReplan(ctx context.Context, repo engine.Repo, change engine.Change, plan int64) error
+}
+
+// awaitApply lets the branch wake an open pull request for as long as its note waits for a running apply.
+func (r *Reconciler) awaitApply(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View) error {
+	now := pullview.Standings{Branch: change.BaseBranch}
+	now.AwaitsApply = slices.ContainsFunc(views, func(v pullview.View) bool { return len(v.Note.Applying) > 0 })
+	target := pullview.StandingsTarget(change.Number)
+	last, err := posting.Load[pullview.Standings](ctx, r.Poster.Posts, client.Repo, target)
+	if err != nil || last.AwaitsApply == now.AwaitsApply {
+		return err
+	}
+	if err := posting.Save(ctx, r.Poster.Posts, client.Repo, target, now); err != nil || !now.AwaitsApply {
+		return err
+	}
+	return r.Raise(ctx, client.Repo, hosting.PullOf(change.Number)) // the apply may have ended before this was stored
 }
 
 // replan queues a new plan for each job that made an outdated one. It waits until the base branch is
