@@ -1,13 +1,13 @@
-package lineage
+package lineage_test
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
+	"github.com/chant-bot/chant/app/internal/rules/lineage/lineagetest"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
@@ -15,38 +15,6 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
-
-// document makes a plan of the roots app and net from updates such as "app.image=2". A "?" is a sensitive value.
-func document(updates string) *changeset.Document {
-	doc := &changeset.Document{}
-	for update := range strings.FieldsSeq(updates) {
-		root, rest, _ := strings.Cut(update, ".")
-		name, value, _ := strings.Cut(rest, "=")
-		a := changeset.Attribute{Path: "input", Before: digest.StringOf("0"), After: digest.StringOf(value)}
-		if value == "?" {
-			a = changeset.Attribute{Path: "input", Sensitive: true}
-		}
-		doc.Entries = append(doc.Entries, changeset.Entry{Member: root, Address: name, Action: changeset.Update, Attributes: []changeset.Attribute{a}})
-	}
-	for _, root := range []string{"app", "net"} {
-		d, _ := digest.Of("test", digest.StringOf(fmt.Sprint(doc.EntriesOf(root))))
-		doc.Members = append(doc.Members, changeset.Member{Member: root, Lexicon: "terraform", Status: changeset.Planned, PlanDigest: &d})
-	}
-	return doc
-}
-
-// history records merges such as "net: net.dns=1 app.image=2": the edited root, and the whole plan. app depends on net.
-func history(merges ...string) rootstate.Range {
-	r, sources := rootstate.Range{Upstream: map[string][]string{"app": {"net"}}}, map[string]string{}
-	for i, text := range merges {
-		root, plan, _ := strings.Cut(text, ":")
-		m := record.Merge{Commit: fmt.Sprint("c", i+1), PR: new(i + 1), Status: string(report.Planned), Changed: []string{root}}
-		sources[root] = m.Commit
-		m.Own, _ = Plan{Doc: document(plan), Sources: sources, Changed: m.Changed, Base: r}.Split()
-		r.Commits, r.Merges = slices.Insert(r.Commits, 0, m.Commit), slices.Insert(r.Merges, 0, m)
-	}
-	return r
-}
 
 // failedRun is a run at c1 with one change of #1, to app.x.
 func failedRun(action string, outcome record.Outcome, partly record.Partly) []record.Changes {
@@ -71,7 +39,7 @@ func TestAuthors(t *testing.T) {
 		"in no plan":                     {[]string{"net: net.dns=1"}, "c1"},
 	} {
 		var got []string
-		for _, m := range Authors(history(tt.merges...), Part{Root: "app", Name: "x"}) {
+		for _, m := range lineage.Authors(lineagetest.History(tt.merges...), lineage.Part{Root: "app", Name: "x"}) {
 			got = append(got, m.Commit)
 		}
 		if strings.Join(got, " ") != tt.want {
@@ -82,13 +50,13 @@ func TestAuthors(t *testing.T) {
 
 func TestAMergeWithoutAListSharesItsRoots(t *testing.T) {
 	t.Parallel()
-	r := history("app: app.x=1")
+	r := lineagetest.History("app: app.x=1")
 	r.Merges[0].Own = nil
-	own, others := Plan{Doc: document("app.x=1 net.dns=1"), Changed: []string{"net"}, Base: r}.Split()
+	own, others := lineage.Plan{Doc: lineagetest.Document("app.x=1 net.dns=1"), Changed: []string{"net"}, Base: r}.Split()
 	if !slices.Equal(slices.Collect(maps.Keys(own)), []string{"net"}) || !others.HasRoot("app") {
 		t.Errorf("own %v, others %v", own, others)
 	}
-	if _, listed := Pulls(r, Part{Root: "app", Name: "x"}); listed {
+	if _, listed := lineage.Pulls(r, lineage.Part{Root: "app", Name: "x"}); listed {
 		t.Error("its change counts as listed")
 	}
 }
@@ -122,8 +90,8 @@ func TestTheRestOfAPartialApplyIsInherited(t *testing.T) {
 		if tt.then.Attributes[0].Unknown {
 			approved.Evidence = map[string]*terraform.Evidence{"app": evidence}
 		}
-		own, others := Plan{
-			Doc: &changeset.Document{Entries: []changeset.Entry{tt.now}}, Changed: []string{"app"}, Base: history("app: app.x=0"),
+		own, others := lineage.Plan{
+			Doc: &changeset.Document{Entries: []changeset.Entry{tt.now}}, Changed: []string{"app"}, Base: lineagetest.History("app: app.x=0"),
 			Runs: tt.runs, Approved: map[string]cover.Side{"c1": approved},
 		}.Split()
 		got := "own"
@@ -140,15 +108,15 @@ func TestTheRestOfAPartialApplyIsInherited(t *testing.T) {
 
 func TestOnlyTheRevertDestroysATaintedObject(t *testing.T) {
 	t.Parallel()
-	r := history("app: app.x=1", "app: app.x=2")
+	r := lineagetest.History("app: app.x=1", "app: app.x=2")
 	r.Merges[1].Own.Set("app", "x", "create 1")
 	r.Merges[0].Own.Set("app", "x", "delete 2")
-	if pulls, _ := Pulls(r, Part{Root: "app", Name: "x"}); !slices.Equal(pulls, []int{2}) {
+	if pulls, _ := lineage.Pulls(r, lineage.Part{Root: "app", Name: "x"}); !slices.Equal(pulls, []int{2}) {
 		t.Errorf("the destroy is credited to %v", pulls)
 	}
 	r.Merges = r.Merges[1:]
 	doc := &changeset.Document{Entries: []changeset.Entry{{Member: "app", Address: "x", Action: changeset.Delete}}}
-	if _, others := (Plan{Doc: doc, Changed: []string{"app"}, Base: r}).Split(); len(others) > 0 {
+	if _, others := (lineage.Plan{Doc: doc, Changed: []string{"app"}, Base: r}).Split(); len(others) > 0 {
 		t.Errorf("the revert shares it: %v", others)
 	}
 }
@@ -163,29 +131,29 @@ func commitsOf(merges []record.Merge) string {
 
 func TestAReadersChangeIsFromTheMergeThatChangedTheOutput(t *testing.T) {
 	t.Parallel()
-	r := history("net: net.dns=1")
+	r := lineagetest.History("net: net.dns=1")
 	r.Merges[0].Readers = []string{"app"}
-	doc := document("app.x=1 app.y=1")
+	doc := lineagetest.Document("app.x=1 app.y=1")
 	x, y := doc.Entries[0], doc.Entries[1]
 
-	own, others := Plan{Doc: doc, Changed: []string{"app"}, Base: r, Waiting: []changeset.Entry{x}}.Split()
+	own, others := lineage.Plan{Doc: doc, Changed: []string{"app"}, Base: r, Waiting: []changeset.Entry{x}}.Split()
 	if got := commitsOf(others[report.PartOf(x)]); got != "c1" || others.Has(y) || len(own["app"]) != 1 {
 		t.Errorf("x is from %q, and the next pull request has %v", got, own)
 	}
-	if _, others := (Plan{Doc: document("app.x=2"), Changed: []string{"app"}, Base: r, Waiting: []changeset.Entry{x}}).Split(); others.Has(x) {
+	if _, others := (lineage.Plan{Doc: lineagetest.Document("app.x=2"), Changed: []string{"app"}, Base: r, Waiting: []changeset.Entry{x}}).Split(); others.Has(x) {
 		t.Error("another value than the one that waits is inherited")
 	}
 
 	r.Commits = []string{"c2", "c1"}
 	r.Merges = slices.Insert(r.Merges, 0, record.Merge{Commit: "c2", PR: new(2), Changed: []string{"app"}, Own: own})
 	r.Ahead = map[string]string{"net": "c1"}
-	for part, want := range map[Part]string{report.PartOf(x): "c1", report.PartOf(y): "c2"} {
-		if got := commitsOf(Authors(r, part)); got != want {
+	for part, want := range map[lineage.Part]string{report.PartOf(x): "c1", report.PartOf(y): "c2"} {
+		if got := commitsOf(lineage.Authors(r, part)); got != want {
 			t.Errorf("in the apply, %s is from %q, want %s", part.Name, got, want)
 		}
 	}
 	r.Ahead["app"] = "c1"
-	if causes := Causes(r, "app"); len(causes) > 0 {
+	if causes := lineage.Causes(r, "app"); len(causes) > 0 {
 		t.Errorf("after the reader has applied: %s", commitsOf(causes))
 	}
 }
@@ -194,9 +162,9 @@ func TestADeposedObjectIsFromTheMergeThatReplacedIt(t *testing.T) {
 	t.Parallel()
 	deposed := changeset.Entry{Member: "app", Address: "x", Deposed: "00ff", Action: changeset.Delete}
 	for effect, want := range map[string]string{"replace 1": "c1", "update 1": ""} {
-		r := history("app: app.x=1")
+		r := lineagetest.History("app: app.x=1")
 		r.Merges[0].Own.Set("app", "x", effect)
-		own, others := Plan{Doc: &changeset.Document{Entries: []changeset.Entry{deposed}}, Changed: []string{"app"}, Base: r}.Split()
+		own, others := lineage.Plan{Doc: &changeset.Document{Entries: []changeset.Entry{deposed}}, Changed: []string{"app"}, Base: r}.Split()
 		if got := commitsOf(others[report.PartOf(deposed)]); got != want || (len(own) == 0) != (want != "") {
 			t.Errorf("after %q: from %q, own %v", effect, got, own)
 		}

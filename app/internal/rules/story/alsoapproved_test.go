@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/rules/lineage/lineagetest"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -12,7 +13,7 @@ import (
 func TestAGateNamesTheOtherMergesThatItApproves(t *testing.T) {
 	t.Parallel()
 	// Only c1 changes a resource. c4 is approved, and the approval of c5 is revoked.
-	r := history("net: net.x=1", "net: net.x=1", "app:", "net: net.x=1", "net: net.x=1")
+	r := lineagetest.History("net: net.x=1", "net: net.x=1", "app:", "net: net.x=1", "net: net.x=1")
 	for i := range 2 {
 		r.Merges[i].Approved = &digest.Digest{}
 		r.Merges[i].ApprovedSources = map[string]string{"net": "hash"}

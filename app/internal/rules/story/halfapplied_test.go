@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/rules/lineage"
+	"github.com/chant-bot/chant/app/internal/rules/lineage/lineagetest"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
@@ -34,7 +35,7 @@ func TestAStoryCountsWhatAFailedRunDid(t *testing.T) {
 		{failedRun("replace", record.OutcomeFailed, record.PartlyDestroyed), "", "applied, x, x failed after destroying the old object", report.Counts{Delete: 1}},
 		{failedRun("replace", record.OutcomeFailed, record.PartlyDestroyed), "app.x=1", "applied, x", report.Counts{Replace: 1}},
 	} {
-		r := history("app: app.x=1", "app: "+tt.plan)
+		r := lineagetest.History("app: app.x=1", "app: "+tt.plan)
 		past := Past{Merge: r.Merges[1], Later: r.Merges[:1], Runs: tt.runs}
 		s := Tell(past, runOf(t, r, tt.plan, nil))
 		if got := describe(s); got != tt.want || s.Report.Members[0].Counts != tt.counts {
@@ -51,12 +52,12 @@ func TestAnEarlierReviewDoesNotCoverTheRestOfAPartialApply(t *testing.T) {
 	sources := map[string]string{"app": "s", "net": "s"}
 	includes := []report.Merge{{Commit: "c1", Approved: &digest.Digest{}}}
 	for plan, want := range map[string]bool{"net.dns=1 app.x=1": true, "net.dns=1 app.x=2": false} {
-		_, others := lineage.Plan{Doc: document(plan), Changed: []string{"net"}, Base: history("app: app.x=1"), Runs: failedRun("update", record.OutcomeFailed, "")}.Split()
-		now := Reviewed{Side: cover.Side{Doc: document(plan), Sources: sources}, Includes: includes, Inherited: map[Part][]report.Merge{}}
+		_, others := lineage.Plan{Doc: lineagetest.Document(plan), Changed: []string{"net"}, Base: lineagetest.History("app: app.x=1"), Runs: failedRun("update", record.OutcomeFailed, "")}.Split()
+		now := Reviewed{Side: cover.Side{Doc: lineagetest.Document(plan), Sources: sources}, Includes: includes, Inherited: map[Part][]report.Merge{}}
 		for part := range others {
 			now.Inherited[part] = includes
 		}
-		if got := now.IsCoveredBy(cover.Side{Doc: document("net.dns=1"), Sources: sources}); got != want || !others.HasRoot("app") {
+		if got := now.IsCoveredBy(cover.Side{Doc: lineagetest.Document("net.dns=1"), Sources: sources}); got != want || !others.HasRoot("app") {
 			t.Errorf("%s: got %t with %v", plan, got, others)
 		}
 	}
@@ -64,7 +65,7 @@ func TestAnEarlierReviewDoesNotCoverTheRestOfAPartialApply(t *testing.T) {
 
 func TestAnAppliedChangeIsNotShared(t *testing.T) {
 	t.Parallel()
-	r := history("app: app.x=1", "app: app.x=2")
+	r := lineagetest.History("app: app.x=1", "app: app.x=2")
 	for outcome, want := range map[record.Outcome]int{record.OutcomeApplied: 0, record.OutcomeNotStarted: 1} {
 		run := runOf(t, r, "app.x=2", nil)
 		run.Earlier = failedRun("update", outcome, "")
@@ -87,7 +88,7 @@ func TestAMergeFinishesWithItsOwnRoots(t *testing.T) {
 		"it has failed":           {[]string{"app"}, nil, report.MemberFailed, false},
 		"only the record remains": {nil, nil, report.MemberApplied, false},
 	} {
-		r := history("net: net.dns=1", "app: app.x=1")
+		r := lineagetest.History("net: net.dns=1", "app: app.x=1")
 		r.Upstream["app"] = tt.upstream
 		run := runOf(t, r, "net.dns=1 app.x=1", nil)
 		run.Running = true
@@ -116,7 +117,7 @@ func TestAMergeFailsWithItsOwnRoots(t *testing.T) {
 		"its process may continue": {[]string{"app", "net"}, false, report.Planned},
 		"no apply can join":        {nil, false, report.Planned},
 	} {
-		r := history("net: net.dns=1", "app: app.x=1")
+		r := lineagetest.History("net: net.dns=1", "app: app.x=1")
 		r.Upstream["app"] = nil
 		run := runOf(t, r, "net.dns=1 app.x=1", nil)
 		run.Running = true
@@ -133,8 +134,8 @@ func TestAMergeFailsWithItsOwnRoots(t *testing.T) {
 
 func TestAFinalNoteHasItsOwnValues(t *testing.T) {
 	t.Parallel()
-	r := history("app: app.x=1", "app: app.x=2")
-	approved := document("app.x=1").Entries[0]
+	r := lineagetest.History("app: app.x=1", "app: app.x=2")
+	approved := lineagetest.Document("app.x=1").Entries[0]
 	for op, values := range map[string]int{"pr-1": 1, "green-c1": 0} {
 		past := Past{Merge: r.Merges[1], Later: r.Merges[:1], Runs: failedRun("update", record.OutcomeApplied, ""), Approved: map[Part]changeset.Entry{report.PartOf(approved): approved}}
 		past.Runs[0].Roots[0].Op = op

@@ -5,12 +5,13 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/rules/lineage/lineagetest"
 	"github.com/chant-bot/chant/engine/record"
 )
 
 func TestANoticeBelongsToTheNewestEditOfItsMember(t *testing.T) {
 	t.Parallel()
-	merges := history("app: app.x=1", "net: app.x=1 net.dns=1", "app: app.x=2 net.dns=1").Merges
+	merges := lineagetest.History("app: app.x=1", "net: app.x=1 net.dns=1", "app: app.x=2 net.dns=1").Merges
 	for name, tt := range map[string]struct{ commit, member, want string }{
 		"at its own commit":         {"c1", "app", "c1"},
 		"at another member's merge": {"c2", "app", "c1"},

@@ -1,14 +1,13 @@
 package story
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/rules/lineage"
+	"github.com/chant-bot/chant/app/internal/rules/lineage/lineagetest"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/plans/terraform"
@@ -16,42 +15,10 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// document makes a plan of the roots app and net from updates such as "app.image=2". A "?" is a sensitive value.
-func document(updates string) *changeset.Document {
-	doc := &changeset.Document{}
-	for update := range strings.FieldsSeq(updates) {
-		root, rest, _ := strings.Cut(update, ".")
-		name, value, _ := strings.Cut(rest, "=")
-		a := changeset.Attribute{Path: "input", Before: digest.StringOf("0"), After: digest.StringOf(value)}
-		if value == "?" {
-			a = changeset.Attribute{Path: "input", Sensitive: true}
-		}
-		doc.Entries = append(doc.Entries, changeset.Entry{Member: root, Address: name, Action: changeset.Update, Attributes: []changeset.Attribute{a}})
-	}
-	for _, root := range []string{"app", "net"} {
-		d, _ := digest.Of("test", digest.StringOf(fmt.Sprint(doc.EntriesOf(root))))
-		doc.Members = append(doc.Members, changeset.Member{Member: root, Lexicon: "terraform", Status: changeset.Planned, PlanDigest: &d})
-	}
-	return doc
-}
-
-// history records merges such as "net: net.dns=1 app.image=2": the edited root, and the whole plan. app depends on net.
-func history(merges ...string) rootstate.Range {
-	r, sources := rootstate.Range{Upstream: map[string][]string{"app": {"net"}}}, map[string]string{}
-	for i, text := range merges {
-		root, plan, _ := strings.Cut(text, ":")
-		m := record.Merge{Commit: fmt.Sprint("c", i+1), PR: new(i + 1), Status: string(report.Planned), Changed: []string{root}}
-		sources[root] = m.Commit
-		m.Own, _ = lineage.Plan{Doc: document(plan), Sources: sources, Changed: m.Changed, Base: r}.Split()
-		r.Commits, r.Merges = slices.Insert(r.Commits, 0, m.Commit), slices.Insert(r.Merges, 0, m)
-	}
-	return r
-}
-
 // runOf is an apply by root of a plan. Roots without a stop have applied.
 func runOf(t *testing.T, r rootstate.Range, plan string, stops map[string]record.Stop) Run {
 	t.Helper()
-	rep, err := report.New(report.Apply, document(plan), nil)
+	rep, err := report.New(report.Apply, lineagetest.Document(plan), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -133,7 +100,7 @@ func TestTell(t *testing.T) {
 			[]string{"applied, x", "applied, dns"},
 		},
 	} {
-		r := history(tt.merges...)
+		r := lineagetest.History(tt.merges...)
 		for i, want := range tt.want {
 			at := len(r.Merges) - 1 - i
 			past := Past{Merge: r.Merges[at], Later: r.Merges[:at]}
@@ -161,7 +128,7 @@ func TestAMergeWithoutAListWaitsForWhatItMayHaveChanged(t *testing.T) {
 		"only a plan of another root":  {record.Merge{Sources: map[string]string{"dns": "a"}}, "app.x=1", "nothing"},
 		"an empty list":                {record.Merge{Own: record.OwnChanges{}}, "app.x=1", "nothing"},
 	} {
-		r := history("app:", "app: "+tt.plan)
+		r := lineagetest.History("app:", "app: "+tt.plan)
 		tt.first.Commit = "c1"
 		r.Merges[1] = tt.first
 		run := runOf(t, r, tt.plan, map[string]record.Stop{"app": {Cause: record.NotApproved}})
@@ -174,7 +141,7 @@ func TestAMergeWithoutAListWaitsForWhatItMayHaveChanged(t *testing.T) {
 
 func TestOnlyOwnGatesAreOffered(t *testing.T) {
 	t.Parallel()
-	r, waits := history("app: app.x=1", "net: net.dns=1 app.x=1"), record.Stop{Cause: record.NotApproved}
+	r, waits := lineagetest.History("app: app.x=1", "net: net.dns=1 app.x=1"), record.Stop{Cause: record.NotApproved}
 	gate := func(name, component string, roots ...string) report.Round {
 		round := report.Round{Gate: name, Component: component, Roots: true, Status: report.WaveWaiting}
 		for _, root := range roots {
@@ -217,7 +184,7 @@ func TestAnEarlierPlanCoversAReview(t *testing.T) {
 		"it shrank, on unapproved code":  {"net.dns=1 app.x=1", "net.dns=1", "new", []report.Merge{unapproved}, false},
 	} {
 		side := func(plan, source string) cover.Side {
-			return cover.Side{Doc: document(plan), Sources: map[string]string{"app": "old", "net": source}}
+			return cover.Side{Doc: lineagetest.Document(plan), Sources: map[string]string{"app": "old", "net": source}}
 		}
 		now := Reviewed{Side: side(tt.now, tt.source), Includes: tt.includes, Inherited: map[Part][]report.Merge{{Root: "net", Name: "x"}: tt.includes}}
 		if got := now.IsCoveredBy(side(tt.earlier, "old")); got != tt.want {
@@ -233,11 +200,11 @@ func TestAReviewSurvivesAnInheritedOutput(t *testing.T) {
 		for _, value := range outputs {
 			e.Outputs = append(e.Outputs, terraform.ValueEvidence{Path: "url", After: digest.StringOf(value)})
 		}
-		return cover.Side{Doc: document("net.dns=1"), Sources: map[string]string{"app": "s", "net": "s"}, Evidence: map[string]*terraform.Evidence{"net": e}}
+		return cover.Side{Doc: lineagetest.Document("net.dns=1"), Sources: map[string]string{"app": "s", "net": "s"}, Evidence: map[string]*terraform.Evidence{"net": e}}
 	}
 	for approved, want := range map[string]bool{"new": true, "other": false} {
 		now := Reviewed{Side: side("new"), Below: []cover.Side{side(approved)}}
-		now.Doc.Members[1].PlanDigest = document("net.other=1").Members[1].PlanDigest
+		now.Doc.Members[1].PlanDigest = lineagetest.Document("net.other=1").Members[1].PlanDigest
 		if got := now.IsCoveredBy(side()); got != want {
 			t.Errorf("with the approved output %q: got %t", approved, got)
 		}
@@ -252,10 +219,10 @@ func TestAReviewSurvivesTheApplyOfASharedChange(t *testing.T) {
 		inherited map[Part][]report.Merge
 		want      bool
 	}{"shared": {"net.dns=2", shared, true}, "drift": {"net.dns=2", nil, false}, "another new value": {"net.dns=3", shared, false}} {
-		now := Reviewed{Side: cover.Side{Doc: document(tt.now), Sources: sources}, Inherited: tt.inherited}
+		now := Reviewed{Side: cover.Side{Doc: lineagetest.Document(tt.now), Sources: sources}, Inherited: tt.inherited}
 		now.Doc.Entries[0].Attributes[0].Before = digest.StringOf("1")
-		now.Doc.Members[1].PlanDigest = document("net.other=1").Members[1].PlanDigest
-		if got := now.IsCoveredBy(cover.Side{Doc: document("net.dns=2"), Sources: sources}); got != tt.want {
+		now.Doc.Members[1].PlanDigest = lineagetest.Document("net.other=1").Members[1].PlanDigest
+		if got := now.IsCoveredBy(cover.Side{Doc: lineagetest.Document("net.dns=2"), Sources: sources}); got != tt.want {
 			t.Errorf("%s: got %t", name, got)
 		}
 	}
@@ -263,8 +230,8 @@ func TestAReviewSurvivesTheApplyOfASharedChange(t *testing.T) {
 
 func TestASharedChangeNamesTheOtherMerges(t *testing.T) {
 	t.Parallel()
-	r, share := history("app: app.x=1", "app: app.x=2"), Part{Root: "app", Name: "x", Shared: true}
-	if _, others := (lineage.Plan{Doc: document("app.x=3"), Changed: []string{"app"}, Base: r}).Split(); len(others) != 1 || len(others[share]) != 2 {
+	r, share := lineagetest.History("app: app.x=1", "app: app.x=2"), Part{Root: "app", Name: "x", Shared: true}
+	if _, others := (lineage.Plan{Doc: lineagetest.Document("app.x=3"), Changed: []string{"app"}, Base: r}).Split(); len(others) != 1 || len(others[share]) != 2 {
 		t.Errorf("before the merge, got %v", others)
 	}
 	s := Tell(Past{Merge: r.Merges[1]}, runOf(t, r, "app.x=2", nil))
@@ -284,7 +251,7 @@ func TestAnAuthorIsNotNamedAsTheApprover(t *testing.T) {
 
 func TestAFinishedStoryAsksForNoApproval(t *testing.T) {
 	t.Parallel()
-	r := history("app: app.x=1")
+	r := lineagetest.History("app: app.x=1")
 	run := runOf(t, r, "app.x=1", nil)
 	run.Report.Warnings = []string{"app: it was reverted in dev" + rootstate.ApproveUntried, report.Unreviewed{Name: "#7"}.Warning(), "app: no lock file"}
 	if got := Tell(Past{Merge: r.Merges[0]}, run).Report.Warnings; !slices.Equal(got, []string{"app: no lock file"}) {
@@ -294,7 +261,7 @@ func TestAFinishedStoryAsksForNoApproval(t *testing.T) {
 
 func TestStopped(t *testing.T) {
 	t.Parallel()
-	hotfix := history("app: app.x=1", "net: net.dns=1 app.x=1").Merges[0]
+	hotfix := lineagetest.History("app: app.x=1", "net: net.dns=1 app.x=1").Merges[0]
 	for cause, want := range map[record.Cause]int{record.Frozen: 0, record.ReadChanged: 1} {
 		if own, others := Stopped(hotfix, map[string]record.Stop{"app": {Cause: cause, Upstream: []string{"net"}}, "web": {Cause: record.Failed}}); len(own) != want || !others {
 			t.Errorf("%s: own %v, others %t", cause, own, others)
