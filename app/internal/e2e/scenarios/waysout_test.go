@@ -29,7 +29,8 @@ func TestAHotfixByComment(t *testing.T) {
 		t.Helper()
 		w, p, offered := offerHotfix(t, host)
 		line := strings.Replace(offered, report.ReasonPlaceholder, "the shop is down", 1)
-		w.say(p, remark{"alice", offered, refused("needs a reason")}, remark{"reader", line, refused("")})
+		otherPlan := regexp.MustCompile(`(--plan \S+:)\w{8}`).ReplaceAllString(line, "${1}00000000")
+		w.say(p, remark{"alice", offered, refused("needs a reason")}, remark{"reader", line, refused("")}, remark{"alice", otherPlan, refused("no hotfix with this plan")})
 		w.holds("b", "first")
 
 		w.say(p, remark{"alice", line, counted("")})

@@ -64,9 +64,12 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 	}
 	named := report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate, Digest: q.cmd.Digest, Sources: q.cmd.Sources}
 	i, why := q.pull().Pick(facts, reconcile.Approval{Line: named, Written: repository.CommentTime(q.comment)})
-	if why == reconcile.NothingWaits && len(q.duplicates) > 0 {
+	switch {
+	case why == reconcile.NothingWaits && len(q.duplicates) > 0:
 		return refusal(note.SeveralNotes, note.Refused{Names: q.duplicates}), nil
-	} else if i < 0 {
+	case why == reconcile.NothingWaits && project.IsHotfixGate(q.cmd.Gate):
+		return refusal(note.NotDone, note.Refused{Detail: "no hotfix with this plan is on offer. If the note has a hotfix line, copy that one whole"}), nil
+	case i < 0:
 		return refusal(note.Kind(why), note.Refused{}), nil
 	}
 	g := gates[i]
