@@ -214,9 +214,10 @@ func (s *Site) TipOf(ctx context.Context, branch string) (string, error) {
 	return tip, err
 }
 
-// FetchTip fetches a branch if the clone lacks its tip, which another clone may have seen.
+// FetchTip fetches a branch unless the clone's copy of it has a tip, which another clone may have seen. After a
+// fast-forward, the clone can have that commit as a pull request's head, and still be behind.
 func (s *Site) FetchTip(ctx context.Context, branch, tip string) error {
-	if _, err := s.Clone.Resolve(ctx, tip+"^{commit}"); err == nil {
+	if has, err := s.Clone.IsAncestor(ctx, tip, s.BranchRef(branch)); err == nil && has {
 		return nil
 	}
 	return s.FetchBranch(ctx, branch)
