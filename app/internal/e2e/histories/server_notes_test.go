@@ -75,6 +75,14 @@ type advice struct {
 
 func (a advice) isElsewhere() bool { return a.behind+a.earlier != "" }
 
+// on tells apart the comments that mean something else on each pull request.
+func (a advice) on(number int) advice {
+	if a.comment == "chant apply" {
+		a.comment += fmt.Sprint(" on #", number)
+	}
+	return a
+}
+
 func (s sight) advice() advice {
 	group := func(pattern *regexp.Regexp) string {
 		if match := pattern.FindStringSubmatch(string(s)); match != nil {

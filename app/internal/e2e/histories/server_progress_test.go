@@ -174,13 +174,13 @@ func (w *serverWorld) follow() *fault {
 		}
 		i := slices.IndexFunc(unfinished, func(p *serverPull) bool {
 			_, next := w.nextStep(p)
-			return !next.isElsewhere() && !slices.Contains(taken, next)
+			return !next.isElsewhere() && !slices.Contains(taken, next.on(p.Number))
 		})
 		if i < 0 || len(taken) > 2*len(w.history.moves) {
 			return &fault{deadEnd, fmt.Sprintf("%s is not finished after %+v", unfinished[0].name, taken)}
 		}
 		source, next := w.nextStep(unfinished[i])
-		taken = append(taken, next)
+		taken = append(taken, next.on(unfinished[i].Number))
 		if f := w.take(unfinished[i], source, next); f != nil {
 			return f
 		}

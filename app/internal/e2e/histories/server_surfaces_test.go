@@ -153,8 +153,10 @@ func (w *serverWorld) isReason(p *serverPull, row listing) bool {
 	case "failed":
 		return j.everCancelled || slices.ContainsFunc(roots, func(root string) bool { return len(inputsOf(root, j.failed)) > 0 })
 	case "approval":
-		_, next := w.nextStep(p)
-		return next.comment != "" || next.isElsewhere()
+		_, next := w.nextStep(p) // it may be that of another environment
+		return next.comment != "" || next.isElsewhere() || slices.ContainsFunc(w.notes(p), func(note sight) bool {
+			return note.says("<!-- chant-pr:"+row.env+" ") && note.line() != ""
+		})
 	case "checks", "checks-failed", "checks-missing":
 		return !j.green[j.tip().commit]
 	case "earlier-environment":
