@@ -16,6 +16,7 @@ var (
 	waiveLine    = regexp.MustCompile(`(?m)^chant waive \S+ \S+ \S+ --plan .*$`)
 	askedComment = regexp.MustCompile("[cC]omment `(chant (?:apply|plan|unlock)[^`]*)`")
 	awaitedCheck = regexp.MustCompile("waits for `?(\\w{12})`? to go green|(\\w{12})`? is not green: |applies with `?([0-9a-f]{12})")
+	awaitedUndo  = regexp.MustCompile("that `(\\w{12})` undoes, and waits until that commit or a later one is green")
 	askedEdit    = regexp.MustCompile(`approve and merge a pull request with any edit to`)
 	goneBranch   = regexp.MustCompile(`(?i)branch.* (is gone|no longer exists|does not exist)`)
 	askedMerge   = regexp.MustCompile(`(?i)(next|a new) (green commit|merge)`)
@@ -66,6 +67,7 @@ func (s sight) names(number int, commit string) bool {
 type advice struct {
 	comment string
 	commit  string // whose checks must pass
+	revert  string // the same, for a later commit that undoes the change
 	propose act    // open such a pull request, have it approved, and merge it
 	page    string // the path of the run page whose approve line is to be posted
 	behind  string // the number of the pull request that has the step
@@ -101,6 +103,8 @@ func (s sight) advice() advice {
 		return advice{propose: touchesRules}
 	case group(awaitedCheck) != "":
 		return advice{commit: group(awaitedCheck)}
+	case group(awaitedUndo) != "":
+		return advice{revert: group(awaitedUndo)}
 	case askedMerge.MatchString(string(s)):
 		return advice{propose: edits}
 	case group(askedReview) != "":

@@ -3,6 +3,7 @@
 package histories
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -101,6 +102,8 @@ func (w *serverWorld) mergedProgress(p *serverPull) *fault {
 		return &fault{noNextStep, fmt.Sprintf("%s says %q", applyStatus, status)}
 	case next.commit != "" && w.judge.isPastChecks(p.request):
 		return &fault{untrue, fmt.Sprintf("it is green, and %s says %q", applyStatus, status)}
+	case next.revert != "" && w.judge.green[w.judge.tip().commit]:
+		return &fault{untrue, fmt.Sprintf("the tip is green, and %s says %q", applyStatus, status)}
 	case next.thaw && !slices.Contains(slices.Collect(maps.Values(w.judge.frozen)), true):
 		return &fault{untrue, fmt.Sprintf("nothing is frozen, and %s says %q", applyStatus, status)}
 	case next.propose == edits && !w.judge.isReset():
@@ -201,9 +204,10 @@ func (w *serverWorld) take(p *serverPull, source sight, next advice) *fault {
 		if w.history.has(withQuorum) && next.comment == source.line() {
 			w.comment(admin, p, source, next.comment)
 		}
-	case next.commit != "":
-		fmt.Fprintln(&w.log, "the checks of", next.commit, "pass")
-		w.runChecks(forgetest.Must(w.git(admin, "rev-parse", next.commit)), move{})
+	case next.commit != "", next.revert != "":
+		commit := cmp.Or(next.commit, next.revert)
+		fmt.Fprintln(&w.log, "the checks of", commit, "pass")
+		w.runChecks(forgetest.Must(w.git(admin, "rev-parse", commit)), move{})
 	default:
 		name := fmt.Sprint("asked-", len(w.pulls)+1)
 		proposal := move{who: authors[0], act: next.propose, pull: name}
