@@ -89,7 +89,7 @@ func (r Reader) ledgerAccount(ctx context.Context, client *repository.Client, at
 // undoneAccount lists what a failed run had done before the merge was undone, because a revert restores no data.
 func undoneAccount(past story.Past, commit string) (standing.Account, pullview.View) {
 	var v pullview.View
-	v.Note.Story.Settled = standing.NoteStory(story.Story{Settled: past.DoneBefore(commit)}).Settled
+	v.Note.Story.Settled = standing.NoteStory(story.Story{Settled: past.DoneDespite(commit)}).Settled
 	return standing.Account{Run: standing.Run{Report: report.Report{Head: commit}}, Finished: true, Undone: true}, v
 }
 

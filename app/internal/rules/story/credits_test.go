@@ -2,8 +2,10 @@ package story
 
 import (
 	"reflect"
+	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -16,5 +18,18 @@ func TestEachRootHasItsOwnApprovers(t *testing.T) {
 	past := Past{Merge: record.Merge{PR: new(1)}, Runs: []record.Changes{applied("net", 1, "alice"), applied("app", 1, "bob"), applied("net", 2, "carol")}}
 	if got := past.ApproversByRoot(); !reflect.DeepEqual(got, map[string][]string{"net": {"alice"}, "app": {"bob"}}) {
 		t.Errorf("got %v", got)
+	}
+}
+
+func TestAWithdrawnApprovalIsNotCredited(t *testing.T) {
+	t.Parallel()
+	merge := record.Merge{PR: new(1), Approved: &digest.Digest{}}
+	merge.Approval.ApprovedBy = []string{"alice"}
+	for ranUnder, want := range map[string]string{"alice bob": "alice", "bob": "bob", "": "alice"} {
+		resources := []record.ResourceChange{{Pulls: []int{1}, Approvers: strings.Fields(ranUnder)}}
+		run := record.Changes{Roots: []record.RootChanges{{Root: "app", Op: "pr-2", Outcome: record.OutcomeApplied, Resources: resources}}}
+		if got := (Past{Merge: merge, Runs: []record.Changes{run}}).ApproversByRoot()["app"]; strings.Join(got, " ") != want {
+			t.Errorf("under %q: got %v, want %s", ranUnder, got, want)
+		}
 	}
 }

@@ -41,7 +41,7 @@ func TestAStoryCountsWhatAFailedRunDid(t *testing.T) {
 		if got := describe(s); got != tt.want || s.Report.Members[0].Counts != tt.counts {
 			t.Errorf("%+v: got %q, %+v", tt, got, s.Report.Members)
 		}
-		if done := past.DoneBefore("c2"); (len(done) > 0) != (s.Report.Status == report.Applied) {
+		if done := past.DoneDespite("c2"); (len(done) > 0) != (s.Report.Status == report.Applied) {
 			t.Errorf("%+v: done before a revert: %v", tt, done)
 		}
 	}
@@ -149,5 +149,17 @@ func TestAFinalNoteHasItsOwnValues(t *testing.T) {
 		if len(s.Others[report.OutputsOf("app").Share()]) != 1 {
 			t.Errorf("%s: the outputs are not marked as shared", op)
 		}
+	}
+}
+
+func TestARevertedMergeListsWhatTheRevertsRunFinishedForIt(t *testing.T) {
+	t.Parallel()
+	r := lineagetest.History("app: app.x=1", "app: app.x=2")
+	reverting := record.Changes{Commit: "c2", Roots: []record.RootChanges{{Root: "app", Outcome: record.OutcomeApplied, Resources: []record.ResourceChange{
+		{Address: "x", Action: "replace", Pulls: []int{1, 2}}, {Address: "x", Deposed: "00ff", Action: "delete", Pulls: []int{1}},
+	}}}}
+	done := Past{Merge: r.Merges[1], Later: r.Merges[:1], Runs: []record.Changes{reverting}}.DoneDespite("c2")
+	if len(done) != 1 || done[0].Deposed != "00ff" || done[0].Fate != Applied {
+		t.Errorf("got %+v", done)
 	}
 }

@@ -86,10 +86,24 @@ func (p Past) PresentNames() []string {
 	return merges[len(p.Later)].Changed
 }
 
-// DoneBefore returns the merge's changes that runs at other commits have made, or may have, in full or in part.
-func (p Past) DoneBefore(commit string) []Settled {
-	p.Runs = slices.DeleteFunc(slices.Clone(p.Runs), func(run record.Changes) bool { return run.Commit == commit })
+// DoneDespite returns the changes that were made for the merge, or may have been, although a commit has undone it.
+// That commit's run counts only with what it has finished for this merge alone, because no other note lists that.
+func (p Past) DoneDespite(commit string) []Settled {
+	p.Runs = slices.Clone(p.Runs)
+	for i, run := range p.Runs {
+		if run.Commit == commit {
+			p.Runs[i].Roots = withoutShared(run.Roots)
+		}
+	}
 	return slices.DeleteFunc(p.settled(nothingPending), func(c Settled) bool { return c.Fate == Superseded })
+}
+
+func withoutShared(roots []record.RootChanges) []record.RootChanges {
+	roots = slices.Clone(roots)
+	for i, root := range roots {
+		roots[i].Resources = slices.DeleteFunc(slices.Clone(root.Resources), func(c record.ResourceChange) bool { return len(c.Pulls) > 1 })
+	}
+	return roots
 }
 
 func nothingPending(Part) bool { return false }
@@ -173,7 +187,7 @@ func (s Settled) after(e changeset.Entry, result record.Result) (_ Settled, chan
 }
 
 // approvers returns who approved the merge's applied changes. The approvers of a later pull request, whose
-// plan only inherited them, are named only if this one had none.
+// plan only inherited them, are named only if this one had none that still counted.
 func (p Past) approvers() (who []string) {
 	for _, run := range p.Runs {
 		for _, root := range run.Roots {
@@ -181,7 +195,7 @@ func (p Past) approvers() (who []string) {
 			for _, c := range root.Resources {
 				switch {
 				case !p.isOwn(c):
-				case ofPull && p.Merge.Approved != nil:
+				case ofPull && p.Merge.Approved != nil && p.stillApproved(c):
 					who = lists.Union(who, p.Merge.Approval.ApprovedBy)
 				case ofPull && len(lists.Without(c.Approvers, p.Merge.Authors)) > 0: // its authors approved the other one
 					who = lists.Union(who, lists.Without(c.Approvers, p.Merge.Authors))
@@ -192,6 +206,11 @@ func (p Past) approvers() (who []string) {
 		}
 	}
 	return who
+}
+
+// stillApproved reports whether the merge's own approval was valid when a change ran. Early records name no approvers.
+func (p Past) stillApproved(c record.ResourceChange) bool {
+	return len(c.Approvers) == 0 || len(lists.Among(c.Approvers, p.Merge.Approval.ApprovedBy)) > 0
 }
 
 // Result returns the story of a merge that an apply at a commit has finished, from the ledger alone.
