@@ -273,7 +273,7 @@ func (r Reader) outdated(ctx context.Context, snap *ledger.Snapshot, q recording
 			return moved, err
 		}
 	}
-	if applied, err := recording.AppliedSince(snap, q, plan.PlannedAt, r.Now()); err != nil || applied || tip == plan.BaseTip {
+	if applied, err := recording.AppliedSince(ctx, snap, q, plan.PlannedAt, r.Now()); err != nil || applied || tip == plan.BaseTip {
 		return applied, err
 	}
 	if q.Policy.Env.DeclaredAt == plan.Head { // a first declaration may lack a root that was merged since

@@ -3,6 +3,7 @@ package reconciling
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"path"
 	"slices"
@@ -15,7 +16,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -189,13 +189,17 @@ func (r *Reconciler) raiseOpenPulls(ctx context.Context, client *repository.Clie
 	var state strings.Builder
 	state.WriteString(tip)
 	for _, at := range places {
-		applied, appliedErr := recording.LastApplied(snap, at.Member, at.Env.Name)
+		deployed, deployedErr := repository.ReadDeployed(snap, project.LedgerPrefix(at.Member), at.Env.Name)
 		held, err := gather.HoldsKey(snap, at.Member, at.Env.Name)
-		if err := errors.Join(appliedErr, err); err != nil {
+		if err := errors.Join(deployedErr, err); err != nil {
 			return err
 		}
-		if applied != nil {
-			state.WriteString(" " + applied.Commit)
+		commits := deployed.Commits()
+		if commits.Commit != "" {
+			state.WriteString(" " + commits.Commit)
+		}
+		if len(commits.Ahead) > 0 {
+			state.WriteString(" " + posting.Hash(fmt.Sprint(commits.Ahead)))
 		}
 		state.WriteString(held)
 	}

@@ -11,8 +11,10 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -38,9 +40,9 @@ func LastApplied(snap *ledger.Snapshot, member, env string) (*record.Apply, erro
 
 // AppliedSince reports whether an apply that ended after the plan began, and not after now, changed
 // one of a plan's members. The second bound stops a clock that runs ahead from outdating every plan.
-func AppliedSince(snap *ledger.Snapshot, q PullQuestion, planned, now time.Time) (bool, error) {
+func AppliedSince(ctx context.Context, snap *ledger.Snapshot, q PullQuestion, planned, now time.Time) (bool, error) {
 	started := cmp.Or(planning.OriginOf(q.Plan.Shown).Started, planned)
-	applies, err := appliesSince(snap, q, started)
+	applies, err := appliesSince(ctx, snap, q, started)
 	for _, a := range applies {
 		if a.Via == record.ViaNothing || a.Digest.IsZero() || !endOf(&a).After(started) || endOf(&a).After(now) {
 			continue
@@ -55,18 +57,29 @@ func AppliedSince(snap *ledger.Snapshot, q PullQuestion, planned, now time.Time)
 	return false, err
 }
 
-// appliesSince returns the partial applies of the last attempted commit, and the complete ones since a time.
-func appliesSince(snap *ledger.Snapshot, q PullQuestion, since time.Time) (applies []record.Apply, err error) {
-	env, err := repository.ReadEnv(snap, q.prefix(), q.Policy.Env.Name)
-	a := env.Applied
-	if env.Attempt != nil {
-		applies, err = repository.ReadParts(snap, q.prefix(), q.Policy.Env.Name, env.Attempt.Commit)
+// appliesSince returns the partial and complete applies after the last complete one that ended before a time.
+func appliesSince(ctx context.Context, snap *ledger.Snapshot, q PullQuestion, since time.Time) (applies []record.Apply, err error) {
+	name := q.Policy.Env.Name
+	env, err := repository.ReadEnv(snap, q.prefix(), name)
+	older := env.Applied
+	for older != nil && err == nil && len(applies) < repository.SearchDepth && endOf(older).After(since) {
+		applies = append(applies, *older)
+		older, err = repository.ReadApply(snap, q.prefix(), name, older.Base)
 	}
-	for a != nil && err == nil && len(applies) < repository.SearchDepth && endOf(a).After(since) {
-		applies = append(applies, *a)
-		a, err = repository.ReadApply(snap, q.prefix(), q.Policy.Env.Name, a.Base)
+	stop := cmp.Or(older, &record.Apply{}).Commit
+	if err != nil || env.Attempt == nil || env.Attempt.Commit == stop {
+		return applies, err
 	}
-	return applies, err
+	// The clone may lack the attempted commit. Its own parts can be read all the same.
+	line, _ := repository.MainlineOf(q.Site, snap, name, q.Member).Walk(ctx, env.Attempt.Commit, git.Walk{Max: repository.SearchDepth, Stop: stop})
+	for _, commit := range lists.Union(repository.SHAs(line), []string{env.Attempt.Commit}) {
+		parts, err := repository.ReadParts(snap, q.prefix(), name, commit)
+		if err != nil {
+			return nil, err
+		}
+		applies = append(applies, parts...)
+	}
+	return applies, nil
 }
 
 func endOf(a *record.Apply) time.Time {
