@@ -101,3 +101,17 @@ func TestRootsFollowTheLedger(t *testing.T) {
 	stagetest.Must(t, os.RemoveAll(h.remote))
 	h.shows("Cannot fetch main or verify the ledger, so this page may be outdated., " + last)
 }
+
+func TestARootHasTheMergesOfItsInputsAndOfItsOldName(t *testing.T) {
+	t.Parallel()
+	h := newHistory(t)
+	h.merge(record.Merge{Changed: []string{"net"}, Readers: []string{"app"}})
+	h.merge(record.Merge{Changed: []string{"zones"}})
+	h.apply(0, 2)
+	h.shows("app #1 up-to-date, dns #0 not-applied, net #1 up-to-date")
+	h.merge(record.Merge{Changed: []string{"zones"}})
+	h.merge(record.Merge{Status: "nothing", Renamed: map[string]string{"zones": "dns"}})
+	h.shows("app #1 up-to-date, dns #2 pending, net #1 up-to-date")
+	h.apply(2, 4)
+	h.shows("app #1 up-to-date, dns #3 up-to-date, net #1 up-to-date")
+}

@@ -6,8 +6,10 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -15,11 +17,23 @@ import (
 // anyRoot stands for the roots of a merge that does not name them.
 const anyRoot = ""
 
-// checkpoint has each root's newest merge up to a completely applied commit. Those records no
-// longer change, so a later read stops there.
+// checkpoint has each root's newest merge up to a completely applied commit, by the name that the root has
+// there. Those records no longer change, so a later read stops there.
 type checkpoint struct {
 	commit string
 	merges map[string]Merge
+}
+
+// under returns its merges by the names that later renames have given the roots.
+func (c checkpoint) under(later lineage.Renames) map[string]Merge {
+	merges := maps.Clone(c.merges)
+	maps.DeleteFunc(merges, func(root string, _ Merge) bool { return later[root] != "" })
+	for old, name := range later {
+		if m, found := c.merges[old]; found {
+			merges[name] = m
+		}
+	}
+	return merges
 }
 
 // progress is what the ledger says about an environment.
@@ -30,6 +44,8 @@ type progress struct {
 	last checkpoint
 	// recent has the merges after last by root, newest first.
 	recent map[string][]Merge
+	// renamed has the renames among those.
+	renamed lineage.Renames
 }
 
 func (p *progress) prefix() string { return project.LedgerPrefix(p.Member) }
@@ -43,16 +59,21 @@ func (p *progress) read() (err error) {
 	return errors.Join(p.readRecent(p.view.Base()), p.readApplied())
 }
 
-// merge returns a commit with the roots that it changed.
-func (p *progress) merge(commit string) (_ Merge, roots []string, recorded bool, _ error) {
+// merge returns a commit with the roots that it changed, or whose inputs it did. later has the renames of the
+// commits after it, and gets its own.
+func (p *progress) merge(commit string, later lineage.Renames) (_ Merge, roots []string, recorded bool, _ error) {
 	m, err := repository.ReadMerge(p.snap, p.prefix(), p.Settings.Name, commit)
 	if err != nil || m == nil {
 		return Merge{Commit: commit, Unsure: true}, []string{anyRoot}, false, err
 	}
-	roots, known := rootstate.ChangedRoots(*m)
+	changed, known := rootstate.ChangedRoots(*m)
+	for _, root := range lists.Union(changed, m.Readers) {
+		roots = append(roots, later.Of(root))
+	}
 	if !known {
 		roots = []string{anyRoot}
 	}
+	later.AddEarlier(*m)
 	merge := Merge{Commit: commit, Pull: *cmp.Or(m.PR, new(0)), Unsure: !known}
 	return merge, roots, true, nil
 }
@@ -60,9 +81,10 @@ func (p *progress) merge(commit string) (_ Merge, roots []string, recorded bool,
 // readRecent reads the merges after base. Without a base, it reads those that are recorded.
 func (p *progress) readRecent(base string) error {
 	p.recent = map[string][]Merge{}
+	p.renamed = lineage.Renames{}
 	gap := 0
 	for _, commit := range p.view.IDs[:p.age(base)] {
-		m, roots, recorded, err := p.merge(commit)
+		m, roots, recorded, err := p.merge(commit, p.renamed)
 		if err != nil {
 			return err
 		}
@@ -85,15 +107,16 @@ func (p *progress) readRecent(base string) error {
 // readApplied moves the checkpoint to the last complete apply.
 func (p *progress) readApplied() error {
 	merges, last, base := map[string]Merge{}, p.view.Commits().Commit, ""
+	renamed := lineage.Renames{}
 	for _, commit := range p.view.IDs[p.age(last):] {
 		if commit == p.last.commit {
-			for name, m := range p.last.merges {
+			for name, m := range p.last.under(renamed) {
 				merges[name] = cmp.Or(merges[name], m)
 			}
 			break
 		}
 		apply, applyErr := repository.ReadApply(p.snap, p.prefix(), p.Settings.Name, commit)
-		m, roots, _, err := p.merge(commit)
+		m, roots, _, err := p.merge(commit, renamed)
 		if err := errors.Join(applyErr, err); err != nil {
 			return err
 		}
@@ -122,11 +145,12 @@ func (p *progress) roots() []Root {
 	for name := range removed {
 		roots = append(roots, Root{Name: name})
 	}
+	applied := p.last.under(p.renamed)
 	pending := map[string][]Merge{}
 	for i := range roots {
 		r := &roots[i]
 		at := p.age(p.view.Reached(r.Name))
-		r.Applied = cmp.Or(p.last.merges[r.Name], p.last.merges[anyRoot])
+		r.Applied = cmp.Or(applied[r.Name], applied[anyRoot])
 		for _, m := range slices.Concat(p.recent[r.Name], p.recent[anyRoot]) {
 			if age := p.age(m.Commit); age < at {
 				r.Pending = append(r.Pending, m)
