@@ -1,6 +1,7 @@
 package changes
 
 import (
+	"fmt"
 	"path"
 	"slices"
 	"strings"
@@ -65,9 +66,42 @@ func withoutOldObject(e changeset.Entry) changeset.Entry {
 	for i, a := range e.Attributes {
 		if a.Unknown {
 			e.Attributes[i].Before = digest.Value{}
+		} else {
+			e.Attributes[i].Before, e.Attributes[i].After = changedParts(a.Before, a.After)
 		}
 	}
 	return e
+}
+
+// changedParts leaves out of an old and a new value the keys and elements that are the same in both.
+func changedParts(before, after digest.Value) (old, now digest.Value) {
+	olds := map[string]digest.Value{}
+	nows := map[string]digest.Value{}
+	add := func(name string, b, a digest.Value) {
+		if digest.Equal(b, a) {
+			return
+		}
+		b, a = changedParts(b, a)
+		if !b.IsAbsent() {
+			olds[name] = b
+		}
+		if !a.IsAbsent() {
+			nows[name] = a
+		}
+	}
+	switch {
+	case before.Kind() == digest.Object && after.Kind() == digest.Object:
+		for _, name := range slices.Concat(before.Keys(), slices.DeleteFunc(after.Keys(), func(name string) bool { return !before.Get(name).IsAbsent() })) {
+			add(name, before.Get(name), after.Get(name))
+		}
+	case before.Kind() == digest.Array && after.Kind() == digest.Array && before.Len() == after.Len():
+		for i := range before.Len() {
+			add(fmt.Sprint("[", i, "]"), before.At(i), after.At(i))
+		}
+	default:
+		return before, after
+	}
+	return digest.ObjectOf(olds), digest.ObjectOf(nows)
 }
 
 // pairMembers gives each member of first the free member of own with the highest score. It tries the scores in order.

@@ -63,3 +63,20 @@ func TestAcrossIgnoresTheOldObject(t *testing.T) {
 		t.Errorf("another size: %+v", got)
 	}
 }
+
+func TestAcrossIgnoresTheUnchangedPartsOfAValue(t *testing.T) {
+	t.Parallel()
+	plan := func(name, interval string) *changeset.Document {
+		value := func(interval string) digest.Value {
+			v, _ := digest.Decode(fmt.Appendf(nil, `{"name": %q, "checks": [{"path": %[1]q%s}]}`, name, interval))
+			return v
+		}
+		input := changeset.Attribute{Path: "input", Before: value(`, "interval": 30`), After: value(interval)}
+		return &changeset.Document{Members: []changeset.Member{{Member: "lb"}}, Entries: []changeset.Entry{{Member: "lb", Address: "a.b", Action: changeset.Update, Attributes: []changeset.Attribute{input}}}}
+	}
+	for interval, differs := range map[string]bool{`, "interval": 15`: false, `, "interval": 10`: true, `, "interval": 15, "port": 1`: true, "": true} {
+		if got := Across(plan("dev", `, "interval": 15`), plan("prod", interval), "dev", "prod"); (len(got) > 0) != differs {
+			t.Errorf("%q: got %+v", interval, got)
+		}
+	}
+}
