@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -122,10 +123,7 @@ func (in Input) toApprove(what string, o Offer) string {
 	if in.whyNobody() != "" {
 		return in.waiveRules(o)
 	}
-	then := ""
-	if in.Then != "" {
-		then = " " + Text(in.Then)
-	}
+	then := in.afterApproval(o)
 	if so := in.Report.Approval.Partial; len(so) > 0 {
 		then = " So far: " + nameList(people(so), 10) + "." + then
 	}
@@ -159,6 +157,23 @@ func (in Input) toApprove(what string, o Offer) string {
 		return warning + rules + "\n" + foldedComment(comment)
 	}
 	return warning + comment + rules
+}
+
+// afterApproval says what follows the approval of an offer, after a space, or returns "".
+func (in Input) afterApproval(o Offer) string {
+	var held []string
+	for _, m := range o.plan.Members {
+		if cause := in.Held.Holds.Stopped[m.Member].Cause; cause == record.Frozen || cause == record.After || cause == record.Reverted {
+			held = append(held, m.Member)
+		}
+	}
+	switch {
+	case in.Then == "":
+		return ""
+	case len(held) > 0:
+		return " An approval does not end the other wait of " + nameList(held, 5) + "."
+	}
+	return " " + Text(in.Then)
 }
 
 // signed adds to an offer's line what a signer's shell needs.

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"unicode/utf8"
 
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -140,6 +141,19 @@ func TestNoNewApprovalIsAskedForUntilThePlanIsCurrent(t *testing.T) {
 		text := Render(in, 65536)
 		if !strings.Contains(text, nextStart+c.next) || strings.Contains(text, "does not count") != (name == "current") {
 			t.Errorf("%s:\n%s", name, text)
+		}
+	}
+}
+
+func TestAnApprovalPromisesNoApplyOfARootThatIsHeld(t *testing.T) {
+	t.Parallel()
+	for cause, promised := range map[record.Cause]bool{record.NotApproved: true, record.Failed: true, record.Frozen: false, record.After: false} {
+		in := estate(t)
+		in.Then = "Once approved, it applies automatically."
+		in.Held.Holds.Stopped = map[string]record.Stop{"net": {Cause: cause}}
+		text := Render(in, 65536)
+		if strings.Contains(text, in.Then) != promised || strings.Contains(text, "does not end the other wait of `net`") == promised {
+			t.Errorf("%s:\n%s", cause, text)
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/project"
@@ -44,7 +45,12 @@ func (r Reader) ReadCommits(ctx context.Context, client *repository.Client, at p
 		facts.Runs[due] = standing.Status{Outcome: note.Pending, Summary: hosting.DueBehind(due, at, running).Summary(), URL: cmp.Or(facts.Runs[due].URL, r.RunURL(newest.ID))}
 	}
 	facts.Tracked = tracked
-	overtaken := lists.Without(tracked, slices.Collect(maps.Keys(facts.Runs)))
+	if hosting.HasStopped(newest) {
+		for _, m := range applying.RangeOf(newest.Apply).Merges {
+			facts.Included = append(facts.Included, m.Commit)
+		}
+	}
+	overtaken := lists.Without(lists.Union(tracked, facts.Included), slices.Collect(maps.Keys(facts.Runs)))
 	if len(overtaken) == 0 {
 		return facts, nil
 	}

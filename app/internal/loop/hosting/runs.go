@@ -53,6 +53,8 @@ func HasFailed(run Run) bool {
 const (
 	RetryHint  = "comment `chant apply` to try again"
 	NotRetried = "It is not retried automatically: "
+	// approveHint replaces any other hint if the run waits for that.
+	approveHint = "approve its new plan to try again"
 )
 
 // Message returns the report's message, and how to retry a failed run.
@@ -63,6 +65,7 @@ func WithRetry(run Run, message, retry string) string {
 	if !HasFailed(run) {
 		return message
 	}
+	retry = RunFacts(run, note.Input{}, retry).Retry
 	message = strings.TrimSpace(message + "\n\n" + NotRetried + note.Retry(run.Apply.Report, retry) + ".")
 	if run.partlyUnplanned() {
 		message += " If the code is at fault, merge a fix or a revert."
@@ -102,6 +105,9 @@ func RunFacts(run Run, shown note.Input, retry string) standing.Run {
 		}
 		closed.Main = closed.Name == a.Policy.Env.Gate
 		facts.Gates = append(facts.Gates, closed)
+	}
+	if retry != "" && facts.RetriesByApproval() {
+		facts.Retry = approveHint
 	}
 	return facts
 }

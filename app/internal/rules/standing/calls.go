@@ -43,22 +43,10 @@ func (c *Call) UnmarshalText(text []byte) error {
 
 // Calls returns those of a run that has ended. One that was cancelled or starts again has none.
 func (r Run) Calls() Calls {
-	calls := Calls{}
 	if r.Restarts || r.Cancelled != "" {
-		return calls
+		return Calls{}
 	}
-	for _, g := range r.Gates {
-		roots := g.Roots
-		if uncovered := r.uncovered(); g.Main && len(uncovered) > 0 {
-			roots = lists.Among(roots, uncovered)
-		}
-		if r.Report.Refusal == report.PlanChanged { // its approver may think that the job is done
-			g.Name += " again"
-		}
-		for _, root := range roots {
-			calls[root] = Call{Cause: record.NotApproved, Gate: g.Name}
-		}
-	}
+	calls := r.atGates()
 	whole := true
 	for _, m := range r.Report.Members {
 		whole = whole && m.Status != report.MemberFailed && m.Status != report.MemberPlanFailed
@@ -78,6 +66,32 @@ func (r Run) Calls() Calls {
 		calls[""] = Call{Cause: record.PlanFailed}
 	}
 	return calls
+}
+
+// atGates returns the roots that need an approval at a closed gate.
+func (r Run) atGates() Calls {
+	calls := Calls{}
+	for _, g := range r.Gates {
+		roots := g.Roots
+		if uncovered := r.uncovered(); g.Main && len(uncovered) > 0 {
+			roots = lists.Among(roots, uncovered)
+		}
+		if r.Report.Refusal == report.PlanChanged { // its approver may think that the job is done
+			g.Name += " again"
+		}
+		for _, root := range roots {
+			calls[root] = Call{Cause: record.NotApproved, Gate: g.Name}
+		}
+	}
+	return calls
+}
+
+// RetriesByApproval reports that each failed root has a new plan at a gate. Asking for an apply would start none of them.
+func (r Run) RetriesByApproval() bool {
+	calls := r.Calls()
+	asked := r.atGates()
+	failed, _ := calls.Split()
+	return len(failed) > 0 && !slices.ContainsFunc(failed, func(root string) bool { return calls[root].Cause != record.Failed || asked[root] == Call{} })
 }
 
 // Split returns the roots that failed and those that wait for an approval, sorted.

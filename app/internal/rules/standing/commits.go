@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -32,6 +33,8 @@ type Commits struct {
 	// Tracked are the commits that had not succeeded before, and Stored has the standings of their merges.
 	Tracked []string
 	Stored  []Entry
+	// Included are the merges in the newest run, if that has stopped. They may never have had a run of their own.
+	Included []string
 }
 
 // Statuses returns the statuses to show, and the commits to track from now on. A commit that a later run has
@@ -40,7 +43,11 @@ func (c Commits) Statuses() (all map[string]Status, tracked []string) {
 	all = maps.Clone(c.Runs)
 	head := slices.Index(c.Line, c.Head)
 	merges := indexOf(c.Stored)
-	for _, commit := range c.Tracked {
+	waits := func(commit string) bool {
+		_, found := merges.find(c.Place, func(e Entry) bool { return e.Merge == commit && !e.Done() && e.Reason != waiting.Applying })
+		return found
+	}
+	for _, commit := range lists.Union(c.Tracked, slices.DeleteFunc(slices.Clone(c.Included), func(commit string) bool { return !waits(commit) })) {
 		position := slices.Index(c.Line, commit)
 		if _, hasRun := c.Runs[commit]; hasRun || position < 0 {
 			continue

@@ -153,6 +153,13 @@ func (h holder) pullName() string {
 	return fmt.Sprintf("#%d", h.Pull)
 }
 
+func (h holder) approvalStep(page string) string {
+	if h.Pull != 0 && h.Commit != h.earlier.Rewrite {
+		return "It needs an approval: see the note for " + note.Inline(h.Env) + " on " + h.pullName() + ".\n"
+	}
+	return "Its plan needs an approval: review it on " + page + ", and post the approve line from there on this pull request.\n"
+}
+
 // step gives no approve line, because this note does not have the plan that it would approve.
 func (h holder) step(green string) string {
 	s := h.standing
@@ -163,10 +170,10 @@ func (h holder) step(green string) string {
 		return "It does not apply on merge, so someone has to apply " + note.Inline(project.Short(green)) + " there.\n"
 	case s.Source == FromJob || s.Reason == waiting.InJob:
 		return "A CI job applies it: see " + status + ".\n"
-	case s.Next == waiting.Approve && h.Pull != 0 && h.Commit != h.earlier.Rewrite:
-		return "It needs an approval: see the note for " + note.Inline(h.Env) + " on " + h.pullName() + ".\n"
+	case s.Next == waiting.Approve && s.Reason == waiting.Failed:
+		return "Its apply has failed. " + h.approvalStep(page)
 	case s.Next == waiting.Approve:
-		return "Its plan needs an approval: review it on " + page + ", and post the approve line from there on this pull request.\n"
+		return h.approvalStep(page)
 	case s.Next == waiting.Retry:
 		return "Its apply has failed or was stopped: see " + page + ". Comment " + note.Inline(strings.TrimSpace("chant apply "+h.Env+" "+s.Cause.Root)) + " to try again, or merge a fix.\n"
 	case s.Reason == waiting.Applying && s.Source == FromRun:

@@ -139,7 +139,11 @@ func TestWhatAnEarlierEnvironmentNeeds(t *testing.T) {
 		"a frozen push":       {pushed(record.Frozen), "`c1`", "1 root frozen", false},
 		"an unapproved merge": {func(dev *Merge, _ *Earlier) { dev.stop(record.Stop{Cause: record.NotApproved}) }, "#1", "see the note for `dev` on #1", false},
 		"a failed merge":      {func(dev *Merge, _ *Earlier) { dev.stop(record.Stop{Cause: record.Failed}) }, "#1", "has failed", true},
-		"not on merge":        {func(dev *Merge, _ *Earlier) { dev.Progress.ApplyOnMerge = false }, "#1", "someone has to apply `green`", false},
+		"a failed merge with a new plan": {func(dev *Merge, _ *Earlier) {
+			dev.stop(record.Stop{Cause: record.Failed})
+			dev.Run.Gates = []Gate{{Name: "apply", Roots: []string{"app"}}}
+		}, "#1", "has failed. It needs an approval: see the note for `dev` on #1", true},
+		"not on merge": {func(dev *Merge, _ *Earlier) { dev.Progress.ApplyOnMerge = false }, "#1", "someone has to apply `green`", false},
 		"in CI": {func(dev *Merge, _ *Earlier) {
 			dev.Pull = 0
 			dev.Progress = reconcile.Merge{ApplyOnMerge: true, ByJob: true, Run: true}
@@ -167,7 +171,7 @@ func TestWhatAnEarlierEnvironmentNeeds(t *testing.T) {
 
 func TestTheStatusesOfOvertakenCommits(t *testing.T) {
 	t.Parallel()
-	failed := Entry{Merge: "failed", Standing: Standing{Reason: waiting.Failed, Outcome: note.Failure, Summary: "failed: db"}}
+	failed := Entry{Merge: "failed", Standing: Standing{State: Waiting, Reason: waiting.Failed, Outcome: note.Failure, Summary: "failed: db"}}
 	for outcome, want := range map[string]map[string]string{
 		note.Success: {"head": "its run", "failed": "included in the apply of head", "older": "included in the apply of head"},
 		note.Pending: {"head": "its run", "failed": "failed: db", "older": continued},
@@ -182,6 +186,33 @@ func TestTheStatusesOfOvertakenCommits(t *testing.T) {
 		}
 		if !maps.Equal(got, want) || !slices.Contains(tracked, "newer") || slices.Contains(tracked, "older") != (outcome == note.Pending) {
 			t.Errorf("%s: got %v, tracking %v", outcome, got, tracked)
+		}
+	}
+}
+
+func TestACommitWithoutARunOfItsOwnShowsWhyItWaits(t *testing.T) {
+	t.Parallel()
+	stored := []Entry{
+		{Merge: "failed", Standing: Of(waiting.Wait{Reason: waiting.Failed, Failure: true, Description: "failed: db"})},
+		{Merge: "applied", Standing: done(Applied, "applied")},
+	}
+	all, tracked := Commits{
+		Line: []string{"head", "failed", "applied"}, Head: "head", Runs: map[string]Status{"head": {Outcome: note.Failure}},
+		Included: []string{"head", "failed", "applied"}, Stored: stored,
+	}.Statuses()
+	if all["failed"].Summary != "failed: db" || !slices.Equal(tracked, []string{"failed", "head"}) {
+		t.Errorf("got %v, tracking %v", all, tracked)
+	}
+}
+
+func TestARootThatWaitsTwiceNeedsItsApprovalToo(t *testing.T) {
+	t.Parallel()
+	for cause, want := range map[record.Cause]bool{record.After: true, record.Frozen: true, record.NotApproved: false} {
+		m := waitingMerge("prod")
+		m.stop(record.Stop{Cause: cause})
+		m.Run.Gates = []Gate{{Name: "apply", Roots: []string{"app"}}}
+		if s := standingOf(m); s.Reason != waiting.Approval || slices.Contains(s.Unapproved, "app") != want {
+			t.Errorf("%s: got %+v", cause, s)
 		}
 	}
 }

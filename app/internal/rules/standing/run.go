@@ -91,8 +91,19 @@ func (a Account) Standing() Standing {
 	}
 	s.State = Waiting
 	s.Reason, s.Next, s.Cause.Root = a.reason(s.Outcome)
-	s.Unapproved = note.UncoveredWaits(a.Shown)
+	if s.Next == waiting.Retry && a.RetriesByApproval() {
+		s.Next = waiting.Approve
+	}
+	s.Unapproved = lists.Union(note.UncoveredWaits(a.Shown), a.askedMeanwhile())
 	return s
+}
+
+// askedMeanwhile returns the own roots that wait for something else, and can be approved already.
+func (a Account) askedMeanwhile() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(a.atGates())), func(root string) bool {
+		cause := a.Stops[root].Cause
+		return cause == "" || cause == record.NotApproved || cause == record.ReadChanged || a.Own != nil && !slices.Contains(a.Own, root)
+	})
 }
 
 // causes gives the reason for each cause of a stop. A merge has the first that one of its roots has.
