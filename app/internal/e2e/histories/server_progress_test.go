@@ -75,6 +75,11 @@ func faultIf(broken bool, r rule, detail string) *fault {
 }
 
 func (w *serverWorld) mergedProgress(p *serverPull) *fault {
+	for _, s := range w.statuses(p.Head(), planStatus) {
+		if s.State == "pending" {
+			return &fault{untrue, fmt.Sprintf("it is merged, and %s says %q", s.Context, s.Description)}
+		}
+	}
 	waiting := w.judge.waiting(p.request)
 	if w.isSwitchUnapproved() { // the old rule still holds for the merges before it
 		waiting = slices.DeleteFunc(waiting, func(i input) bool { return !w.judge.since(p.request)[0].envs[i.root()].ApplyOnMerge })

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
@@ -15,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -78,6 +80,9 @@ func (w Writer) ClaimStatuses(ctx context.Context, client *repository.Client, ch
 		for _, name := range slices.Sorted(maps.Keys(all)) { // nothing updates those from before a merge
 			if c, had := all[name][change.Number]; had && !c.Merged && change.State == engine.Merged {
 				delete(all[name], change.Number)
+				if c.State == note.Pending && len(all[name]) == 0 && isPlanStatus(name) {
+					all[name][change.Number] = Claim{State: note.Success, Description: "merged; see the status of its apply", URL: c.URL, Merged: true}
+				}
 				names = lists.Union(names, []string{name})
 				changed = true
 			}
@@ -96,6 +101,10 @@ func (w Writer) ClaimStatuses(ctx context.Context, client *repository.Client, ch
 		return err
 	}
 	return w.postClaims(ctx, client, change.Head, names, all)
+}
+
+func isPlanStatus(name string) bool {
+	return strings.HasPrefix(name, project.Context(project.StagePlan, "", "", false))
 }
 
 // SetPullStatus is claimStatuses for one status.
