@@ -280,7 +280,9 @@ func (j *serverJudge) observe(deployed []input) *fault {
 }
 
 func (j *serverJudge) advance(root string, before, after []input) rule {
-	matches := func(r revision) bool { return j.green[r.commit] && slices.Equal(inputsOf(root, r.inputs), after) }
+	matches := func(r revision) bool {
+		return j.green[r.commit] && j.isApplyOf(inputsOf(root, r.inputs), before, after)
+	}
 	ahead := slices.IndexFunc(j.revisions[j.reached[root]:], matches)
 	switch {
 	case ahead < 0 && slices.ContainsFunc(j.revisions, matches):
@@ -303,6 +305,15 @@ func (j *serverJudge) advance(root string, before, after []input) rule {
 	j.reached[root] += ahead
 	j.doubted.put(j.doubted[root] && j.reached[root] < len(j.revisions)-1, root)
 	return ""
+}
+
+// isApplyOf reports whether a root has got some inputs, or all but those that have failed to apply.
+func (j *serverJudge) isApplyOf(wanted, before, after []input) bool {
+	left := without(wanted, after)
+	if len(left) == 0 {
+		return slices.Equal(wanted, after)
+	}
+	return len(without(left, j.failed)) == 0 && len(without(without(after, before), wanted)) == 0
 }
 
 // waiting returns the changes of a merged pull request that are due and have not applied.

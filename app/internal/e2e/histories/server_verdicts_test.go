@@ -67,6 +67,22 @@ func TestServerJudgeFollowsConsents(t *testing.T) {
 	}
 }
 
+func TestServerJudgeKnowsAPartialApply(t *testing.T) {
+	t.Parallel()
+	const web, worker input = "prod-app/web=1", "prod-app/worker=1"
+	before := []input{"prod-app/web=0", "prod-app/worker=0"}
+	j := serverJudge{failed: []input{worker}}
+	if !j.isApplyOf([]input{web, worker}, before, []input{web, before[1]}) {
+		t.Error("a failure does not explain its own input")
+	}
+	if j.isApplyOf([]input{web, worker}, before, []input{before[0], worker}) {
+		t.Error("a failure explains another input")
+	}
+	if j.isApplyOf([]input{before[0], worker}, before, []input{web, before[1]}) {
+		t.Error("a failure explains the change of another commit")
+	}
+}
+
 func TestServerJudgeKnowsTheGuards(t *testing.T) {
 	t.Parallel()
 	const disk, worker, web, image, script input = "prod-db/disk=1", "prod-app/worker=1", "prod-app/web=1", "prod-two/image=1", "service/script=1"
