@@ -217,8 +217,10 @@ func (s *Site) TipOf(ctx context.Context, branch string) (string, error) {
 // FetchTip fetches a branch unless the clone's copy of it has a tip, which another clone may have seen. After a
 // fast-forward, the clone can have that commit as a pull request's head, and still be behind.
 func (s *Site) FetchTip(ctx context.Context, branch, tip string) error {
-	if has, err := s.Clone.IsAncestor(ctx, tip, s.BranchRef(branch)); err == nil && has {
-		return nil
+	if known, err := s.Clone.Resolve(ctx, s.BranchRef(branch)); err == nil {
+		if has, err := s.Clone.IsAncestor(ctx, tip, known); err == nil && has {
+			return nil
+		}
 	}
 	return s.FetchBranch(ctx, branch)
 }
