@@ -203,6 +203,7 @@ var declared = levels{
 			"TestAnOutputThatMovesWithEveryApplyTakesOneRound",
 			"TestTheChangesOfACommitThatWaitsStayPartOfTheNext",
 			"TestApplyCancelledWhilePlanningIsNotRetried",
+			"TestAPlanIsShownAfterTheClonesAreLost",
 		},
 		"app/cli": {
 			"TestAMoveToConfigConnectorDeletesNothing",
