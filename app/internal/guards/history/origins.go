@@ -28,8 +28,10 @@ func (r Records) Origins(merges []record.Merge) (all lineage.Origins, _ error) {
 	return all, nil
 }
 
-// Waiting returns the changes in the plans that have waited at the gates of some commits.
-func (r Records) Waiting(commits []string) (entries []changeset.Entry, _ error) {
+// Waiting returns the changes in the plans that have waited at the gates of some commits, by the first of
+// those that had each plan.
+func (r Records) Waiting(commits []string) (map[string][]changeset.Entry, error) {
+	entries := map[string][]changeset.Entry{}
 	seen := map[digest.Digest]bool{}
 	for _, commit := range commits {
 		lines, err := r.lines(project.OpGreen(commit, r.member()))
@@ -42,7 +44,7 @@ func (r Records) Waiting(commits []string) (entries []changeset.Entry, _ error) 
 			}
 			seen[l.PlanDigest] = true
 			if doc := gating.ApprovedDocument(r.snap, r.prefix, l); doc != nil {
-				entries = append(entries, doc.Entries...)
+				entries[commit] = append(entries[commit], doc.Entries...)
 			}
 		}
 	}

@@ -135,12 +135,13 @@ func TestAReadersChangeIsFromTheMergeThatChangedTheOutput(t *testing.T) {
 	r.Merges[0].Readers = []string{"app"}
 	doc := lineagetest.Document("app.x=1 app.y=1")
 	x, y := doc.Entries[0], doc.Entries[1]
+	waiting := map[string][]changeset.Entry{"c1": {x}}
 
-	own, others := lineage.Plan{Doc: doc, Changed: []string{"app"}, Base: r, Waiting: []changeset.Entry{x}}.Split()
+	own, others := lineage.Plan{Doc: doc, Changed: []string{"app"}, Base: r, Waiting: waiting}.Split()
 	if got := commitsOf(others[report.PartOf(x)]); got != "c1" || others.Has(y) || len(own["app"]) != 1 {
 		t.Errorf("x is from %q, and the next pull request has %v", got, own)
 	}
-	if _, others := (lineage.Plan{Doc: lineagetest.Document("app.x=2"), Changed: []string{"app"}, Base: r, Waiting: []changeset.Entry{x}}).Split(); others.Has(x) {
+	if _, others := (lineage.Plan{Doc: lineagetest.Document("app.x=2"), Changed: []string{"app"}, Base: r, Waiting: waiting}).Split(); others.Has(x) {
 		t.Error("another value than the one that waits is inherited")
 	}
 

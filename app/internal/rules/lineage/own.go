@@ -66,9 +66,9 @@ type Plan struct {
 	// They matter only if some change is shared without them.
 	Runs     []record.Changes
 	Approved map[string]cover.Side
-	// Waiting are the changes in the plans that have waited at the gates of those applies. They matter only for a
-	// root that has [Causes].
-	Waiting []changeset.Entry
+	// Waiting has, by commit, the changes in the plans that have waited at the gates of those applies. They matter
+	// only for a root that has [Causes].
+	Waiting map[string][]changeset.Entry
 }
 
 // Split returns the plan's own changes, as a merge record stores them, and the inherited ones.
@@ -131,9 +131,6 @@ func (p Plan) inheritedFrom(part Part, effect string) []record.Merge {
 // change itself, a reader's change is one that has waited at a gate.
 func (p Plan) leftBy(e changeset.Entry) []record.Merge {
 	part := report.PartOf(e)
-	waited := func(then changeset.Entry) bool {
-		return report.PartOf(then) == part && effectOf(then, "") == effectOf(e, "")
-	}
 	reverts := undoing(p.Base, part)
 	edited := slices.Contains(p.Changed, part.Root)
 	switch {
@@ -145,10 +142,23 @@ func (p Plan) leftBy(e changeset.Entry) []record.Merge {
 		return nil
 	case len(reverts) > 0:
 		return reverts
-	case (edited || slices.Contains(Readers(p.Doc), part.Root)) && !slices.ContainsFunc(p.Waiting, waited):
+	case (edited || slices.Contains(Readers(p.Doc), part.Root)) && !p.hasWaited(e):
 		return nil
 	}
 	return Causes(p.Base, part.Root)
+}
+
+// hasWaited reports whether a change was at a gate of a commit that its root has yet to apply.
+func (p Plan) hasWaited(e changeset.Entry) bool {
+	same := func(then changeset.Entry) bool {
+		return report.PartOf(then) == report.PartOf(e) && effectOf(then, "") == effectOf(e, "")
+	}
+	for commit, entries := range p.Waiting {
+		if !p.Base.HasApplied(e.Member, commit) && slices.ContainsFunc(entries, same) {
+			return true
+		}
+	}
+	return false
 }
 
 // undoing returns the newest unapplied merge that took a change back.

@@ -31,16 +31,21 @@ func (w *world) recordMerge(e *environment, c *commit) record.Merge {
 	}
 	side := w.plan(c.files, roots)
 	plan := lineage.Plan{Doc: side.Doc, Sources: side.Sources, Changed: m.Changed, Base: base.Range, Runs: e.changesAt(base.Commits)}
+	plan.Waiting = map[string][]changeset.Entry{}
+	var waiting []changeset.Entry
 	for _, r := range e.runs {
-		if slices.Contains(base.Commits, r.facts.Commit) {
-			plan.Waiting = append(plan.Waiting, r.waiting()...)
+		if commit := r.facts.Commit; slices.Contains(base.Commits, commit) {
+			plan.Waiting[commit] = append(plan.Waiting[commit], r.waiting()...)
+		}
+		if slices.Contains(base.Commits, r.facts.Commit) && !base.HasApplied("app", r.facts.Commit) {
+			waiting = append(waiting, r.waiting()...)
 		}
 	}
 	for _, entry := range side.Doc.Entries {
 		same := func(other changeset.Entry) bool {
 			return other.Member == entry.Member && other.Address == entry.Address && other.Attributes[0].After.Equal(entry.Attributes[0].After)
 		}
-		if slices.Contains(m.Changed, entry.Member) && (entry.Address != output || !slices.ContainsFunc(plan.Waiting, same)) {
+		if slices.Contains(m.Changed, entry.Member) && (entry.Address != output || !slices.ContainsFunc(waiting, same)) {
 			c.mayCause = append(c.mayCause, entry.Address)
 		}
 	}
