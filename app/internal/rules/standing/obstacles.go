@@ -48,6 +48,10 @@ func (o Obstacles) holdUp(m Merge, s Standing) Standing {
 	if o.Blocked.Failure { // a retry could not start
 		s.Next = o.Blocked.Reason.Next()
 	}
+	if o.Blocked.Failure && s.Reason == waiting.Applying { // nor does the run that would have followed by itself
+		s.Reason = o.Blocked.Reason
+		s.Cause = Cause{}
+	}
 	s.Details += o.Unread.Details
 	if o.Idle.Apply != "" {
 		s.Details += waiting.ForWorker(o.Idle.Apply).Details
