@@ -19,6 +19,9 @@ func TestAPlanDuringAnApplyAsksForNoNewApproval(t *testing.T) {
 		t.Parallel()
 		planDuringApply(t, "", func(w *world, open *forgetest.Pull) {
 			w.awaitText("chant plan for `prod`: approved by `alice`")
+			if n := strings.Count(w.notes(), "@alice: plan"); n != 3 {
+				t.Errorf("the approver was called %d times to three pull requests", n)
+			}
 			for _, s := range w.Repo.AllStatuses(open.Head()) {
 				if strings.Contains(s.Description, "new approval") {
 					t.Errorf("%s said %q", s.Context, s.Description)
@@ -39,6 +42,7 @@ func TestAPlanDuringAnApplyAsksForNoNewApproval(t *testing.T) {
 func planDuringApply(t *testing.T, failure string, ended func(w *world, open *forgetest.Pull)) {
 	t.Helper()
 	w, cloud, tune := newCloudWorld(t)
+	w.edit("chant.workspace.json", `"applyOnMerge": true`, `"applyOnMerge": true, "approvers": ["`+w.principal()+`"]`)
 	defer w.serveTuned(tune)()
 	ofKind := func(kind string) map[string]string {
 		return map[string]string{"roots/app/targets.tf": inCloud(cloud) + fmt.Sprintf("resource \"probe_target\" \"slow\" {\n  name = \"slow\"\n  kind = %q\n}\n", kind)}

@@ -10,6 +10,9 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
+// Undecided reports that a later plan or the end of an apply will show whether an earlier approval still counts.
+func Undecided(in Input) bool { return in.undecided() != "" }
+
 // undecided says why it is too early to tell whether an earlier approval still counts, or "".
 func (in Input) undecided() string {
 	switch r := in.Report; {

@@ -74,7 +74,7 @@ func responsible(change engine.Change) string {
 // callApprover mentions an environment's only approver once for each plan of a pull request, because editing the note notifies nobody.
 func (w Writer) callApprover(ctx context.Context, client *repository.Client, number int, in note.Input) error {
 	marker, text := approverCall(client.Repo.Instance, in)
-	if marker == "" {
+	if marker == "" || note.Undecided(in) {
 		return nil
 	}
 	return w.alert(ctx, client, number, marker, text)
