@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -135,7 +136,8 @@ func (w *waker) wakeUnapplied(ctx context.Context, snap *ledger.Snapshot, at pla
 func (w *waker) wakeUnlessEnded(ctx context.Context, number int, at place) error {
 	s, err := posting.Load[pullview.Standings](ctx, w.Poster.Posts, w.client.Repo, pullview.StandingsTarget(number))
 	ended := slices.ContainsFunc(s.Entries, func(e standing.Entry) bool {
-		return e.Place == hosting.PlaceOf(at) && (e.State.Final() || e.State == standing.Ended)
+		abandoned := e.Outcome == note.Failure // its environment may be declared again
+		return e.Place == hosting.PlaceOf(at) && (e.State.Final() || e.State == standing.Ended && !abandoned)
 	})
 	if _, raised := w.Queue.(PullRaiser); err != nil || ended || s.Facts == w.now.Facts || raised && s.Waits() {
 		return err
