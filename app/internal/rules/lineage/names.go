@@ -2,7 +2,6 @@ package lineage
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/chant-bot/chant/engine/record"
@@ -38,21 +37,6 @@ func (n Names) In(run record.Changes, root string) string {
 		root = formerName(m.Renamed, root)
 	}
 	return root
-}
-
-// Renames has the present names of the roots that were called something else. It grows in a walk from the newest
-// merge to the oldest.
-type Renames map[string]string
-
-// Of returns the present name of a root.
-func (r Renames) Of(root string) string { return cmp.Or(r[root], root) }
-
-// AddEarlier adds the renames of the next older merge.
-func (r Renames) AddEarlier(m record.Merge) {
-	later := maps.Clone(r)
-	for old, name := range m.Renamed {
-		r[old] = later.Of(name)
-	}
 }
 
 func formerName(renamed map[string]string, root string) string {

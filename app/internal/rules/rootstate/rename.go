@@ -14,19 +14,19 @@ import (
 //
 // The copies say whom a merge concerns. Approvals must be checked with the stored records.
 func WithNewNames(merges []record.Merge, pending map[string]string, applied func(root, commit string) bool) []record.Merge {
-	merges, present := slices.Clone(merges), pending
+	merges = slices.Clone(merges)
+	present := Renames{}
+	maps.Copy(present, pending)
 	for i, m := range merges {
 		if len(present) > 0 {
 			merges[i] = renamed(m, func(root string) string {
 				if applied(root, m.Commit) {
 					return root
 				}
-				return cmp.Or(present[root], root)
+				return present.Of(root)
 			})
 		}
-		if len(m.Renamed) > 0 {
-			present = chained(m.Renamed, present)
-		}
+		present.AddEarlier(m)
 	}
 	return merges
 }
@@ -43,14 +43,22 @@ func (r Range) FormerName(root string) (name string, by record.Merge) {
 	return "", by
 }
 
-// chained returns the effect of one set of renames, followed by another.
-func chained(first, then map[string]string) map[string]string {
-	both := map[string]string{}
-	maps.Copy(both, then)
-	for old, name := range first {
-		both[old] = cmp.Or(then[name], name)
+// Renames has the present names of the roots that were called something else. It grows in a walk from the newest
+// merge to the oldest.
+type Renames map[string]string
+
+// Of returns the present name of a root.
+func (r Renames) Of(root string) string { return cmp.Or(r[root], root) }
+
+// AddEarlier adds the renames of the next older merge.
+func (r Renames) AddEarlier(m record.Merge) {
+	if len(m.Renamed) == 0 {
+		return
 	}
-	return both
+	later := maps.Clone(r)
+	for old, name := range m.Renamed {
+		r[old] = later.Of(name)
+	}
 }
 
 func renamed(m record.Merge, name func(string) string) record.Merge {

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/lists"
@@ -25,7 +24,7 @@ type checkpoint struct {
 }
 
 // under returns its merges by the names that later renames have given the roots.
-func (c checkpoint) under(later lineage.Renames) map[string]Merge {
+func (c checkpoint) under(later rootstate.Renames) map[string]Merge {
 	merges := maps.Clone(c.merges)
 	maps.DeleteFunc(merges, func(root string, _ Merge) bool { return later[root] != "" })
 	for old, name := range later {
@@ -45,7 +44,7 @@ type progress struct {
 	// recent has the merges after last by root, newest first.
 	recent map[string][]Merge
 	// renamed has the renames among those.
-	renamed lineage.Renames
+	renamed rootstate.Renames
 }
 
 func (p *progress) prefix() string { return project.LedgerPrefix(p.Member) }
@@ -61,7 +60,7 @@ func (p *progress) read() (err error) {
 
 // merge returns a commit with the roots that it changed, or whose inputs it did. later has the renames of the
 // commits after it, and gets its own.
-func (p *progress) merge(commit string, later lineage.Renames) (_ Merge, roots []string, recorded bool, _ error) {
+func (p *progress) merge(commit string, later rootstate.Renames) (_ Merge, roots []string, recorded bool, _ error) {
 	m, err := repository.ReadMerge(p.snap, p.prefix(), p.Settings.Name, commit)
 	if err != nil || m == nil {
 		return Merge{Commit: commit, Unsure: true}, []string{anyRoot}, false, err
@@ -81,7 +80,7 @@ func (p *progress) merge(commit string, later lineage.Renames) (_ Merge, roots [
 // readRecent reads the merges after base. Without a base, it reads those that are recorded.
 func (p *progress) readRecent(base string) error {
 	p.recent = map[string][]Merge{}
-	p.renamed = lineage.Renames{}
+	p.renamed = rootstate.Renames{}
 	gap := 0
 	for _, commit := range p.view.IDs[:p.age(base)] {
 		m, roots, recorded, err := p.merge(commit, p.renamed)
@@ -107,7 +106,7 @@ func (p *progress) readRecent(base string) error {
 // readApplied moves the checkpoint to the last complete apply.
 func (p *progress) readApplied() error {
 	merges, last, base := map[string]Merge{}, p.view.Commits().Commit, ""
-	renamed := lineage.Renames{}
+	renamed := rootstate.Renames{}
 	for _, commit := range p.view.IDs[p.age(last):] {
 		if commit == p.last.commit {
 			for name, m := range p.last.under(renamed) {
