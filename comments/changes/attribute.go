@@ -57,6 +57,15 @@ func attributeOf(a changeset.Attribute, partial terraform.PartialValue) attribut
 	return shown
 }
 
+func (a attribute) item(limit int) item {
+	it := item{path: a.path, lines: a.lines(limit)}
+	if isTrue(a.Unknown) {
+		a.Before = digest.Value{}
+		it.brief = a.lines(limit)
+	}
+	return it
+}
+
 func (a attribute) lines(limit int) []Line {
 	switch {
 	case a.sensitive && isTrue(a.Unknown):

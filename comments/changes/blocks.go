@@ -56,8 +56,11 @@ func (r Renderer) Blocks(entries []changeset.Entry) (blocks []Block) {
 
 // canShare is false if an object is lost, or if hidden values may differ.
 func (r Renderer) canShare(e changeset.Entry) bool {
-	hidden := slices.ContainsFunc(e.Attributes, func(a changeset.Attribute) bool { return a.Sensitive })
-	return (e.Action == changeset.Create || e.Action == changeset.Update) && len(e.Attributes) > 0 && !hidden && !e.Importing && !r.resource(e).Recreated
+	can := (e.Action == changeset.Create || e.Action == changeset.Update) && len(e.Attributes) > 0 && !e.Importing
+	r.eachSide(e, func(_ string, own Renderer, e changeset.Entry) {
+		can = can && !own.resource(e).Recreated && !slices.ContainsFunc(e.Attributes, func(a changeset.Attribute) bool { return a.Sensitive })
+	})
+	return can
 }
 
 // fingerprint does not render the change, because a note has room for only a few of a large plan's.
@@ -66,9 +69,12 @@ func (r Renderer) fingerprint(e changeset.Entry) hash {
 	if e.Action == changeset.Create {
 		parts = append(parts, e.Type)
 	}
-	for _, a := range byTag(r.attributes(e)) {
-		parts = append(parts, a.path, a.remark, a.Before.String(), a.After.String(), a.Unknown.String())
-	}
+	r.eachSide(e, func(env string, own Renderer, e changeset.Entry) {
+		parts = append(parts, env)
+		for _, a := range byTag(own.attributes(e)) {
+			parts = append(parts, a.path, a.remark, a.Before.String(), a.After.String(), a.Unknown.String())
+		}
+	})
 	return (&node{keys: parts}).hashed().hash
 }
 

@@ -16,12 +16,14 @@ import (
 
 // Renderer shows the resource changes of one plan, for notes, pages and the terminal.
 type Renderer struct {
-	// Complete lifts the limit on the lines of one attribute.
+	// Complete lifts the limit on the lines of one attribute, and shows the old values that only a provider has set.
 	Complete bool
 
 	partials Partials
 	details  map[string]report.Details
 	entries  map[key]int
+	// sides has the environments of a [Part], if there are several.
+	sides []side
 }
 
 // NewRenderer returns the renderer of a plan. Both arguments may be nil.
@@ -53,8 +55,12 @@ func (r Renderer) limit() int {
 
 // HasValues reports whether the lines of a change show any value.
 func (r Renderer) HasValues(e changeset.Entry) bool {
-	resource := r.resource(e)
-	return Changing(e) && len(e.Attributes)+len(resource.Identity)+len(resource.Values) > 0
+	n := 0
+	r.eachSide(e, func(_ string, own Renderer, e changeset.Entry) {
+		resource := own.resource(e)
+		n += len(e.Attributes) + len(resource.Identity) + len(resource.Values)
+	})
+	return Changing(e) && n > 0
 }
 
 // UndoesDrift reports whether a change undoes something that was done outside Terraform.
@@ -88,11 +94,20 @@ func Indented(lines []Line) []string {
 
 // Lines returns what is shown below the title of a block.
 func (r Renderer) Lines(b Block) []Line {
-	e := b[0]
+	var remarks []Line
+	var versions []version
+	r.eachSide(b[0], func(env string, own Renderer, e changeset.Entry) {
+		remarks = own.remarks(e)
+		attributes := own.attributes(e)
+		if len(b) > 1 {
+			attributes = byTag(attributes)
+		}
+		versions = append(versions, version{env, own.values(e, attributes)})
+	})
 	if len(b) > 1 {
-		return slices.Concat(r.remarks(e), r.values(e, byTag(r.attributes(e))), r.addresses(b))
+		return slices.Concat(remarks, merged(versions), r.addresses(b))
 	}
-	return slices.Concat(r.remarks(e), r.identity(e), r.values(e, r.attributes(e)))
+	return slices.Concat(remarks, r.identity(b[0]), merged(versions))
 }
 
 func (r Renderer) attributes(e changeset.Entry) (all []attribute) {
@@ -119,31 +134,42 @@ func (r Renderer) attributes(e changeset.Entry) (all []attribute) {
 	return all
 }
 
-func (r Renderer) values(e changeset.Entry, attributes []attribute) (lines []Line) {
-	var computed []string // a new resource has dozens
+func (r Renderer) values(e changeset.Entry, attributes []attribute) (items []item) {
+	var computed []string
+	emptied := 0
 	for _, a := range attributes {
-		if e.Action == changeset.Create && isTrue(a.Unknown) && !a.sensitive {
+		switch {
+		case r.isComputed(e, a):
 			computed = append(computed, a.path)
-		} else {
-			lines = append(lines, a.lines(r.limit())...)
+		case r.isEmptied(e, a):
+			emptied++
+		default:
+			items = append(items, a.item(r.limit()))
 		}
 	}
+	var rest item
 	for names := range slices.Chunk(computed, 6) {
-		lines = append(lines, Line{Added, "known after apply: " + strings.Join(names, ", ")})
+		rest.lines = append(rest.lines, Line{Added, "known after apply: " + strings.Join(names, ", ")})
 	}
-	return lines
+	if emptied > 0 {
+		rest.lines = append(rest.lines, Line{Same, "… " + plural(emptied, "empty attribute")})
+	}
+	if len(rest.lines) > 0 {
+		items = append(items, rest)
+	}
+	return items
 }
 
-// identity shows which object changes. Short values share lines.
-func (r Renderer) identity(e changeset.Entry) []Line {
-	resource, op := r.resource(e), Same
+// identityLines shows some values of an object. Short ones share lines.
+func (r Renderer) identityLines(e changeset.Entry, values map[string]digest.Value, omitted int) []Line {
+	op := Same
 	if e.Action == changeset.Delete {
 		op = Removed
 	}
 	var short []Line
 	long := printer{limit: r.limit()}
-	for _, path := range slices.Sorted(maps.Keys(resource.Identity)) {
-		v := resource.Identity[path]
+	for _, path := range slices.Sorted(maps.Keys(values)) {
+		v := values[path]
 		if hiddenByName(path, v) || path == "id" && redact.SecretName(e.Type) {
 			v = digest.StringOf(redact.Mark)
 		}
@@ -159,6 +185,6 @@ func (r Renderer) identity(e changeset.Entry) []Line {
 			short = append(short, Line{op, text})
 		}
 	}
-	long.count(op, place{}, resource.Omitted, "other attribute")
+	long.count(op, place{}, omitted, "other attribute")
 	return append(short, long.result()...)
 }

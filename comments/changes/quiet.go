@@ -1,0 +1,67 @@
+package changes
+
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/plans/terraform"
+)
+
+// generated matches the attributes that providers derive from an object's name or age.
+var generated = regexp.MustCompile(`^(arn|dns_name|.+_(dns|domain)_name|(creat(e|ed|ion)|last_modified|updated?)_(at|on|date|time(stamp)?))$`)
+
+// isComputed reports whether an attribute is only named, because its new value is not known. A new object has dozens.
+// The old value is shown if it says why the object is replaced.
+func (r Renderer) isComputed(e changeset.Entry, a attribute) bool {
+	if !isTrue(a.Unknown) || a.sensitive {
+		return false
+	}
+	return e.Action == changeset.Create || e.Action == changeset.Replace && !r.Complete && a.remark == ""
+}
+
+// isEmptied reports whether a replacement only turns an empty default into null.
+func (r Renderer) isEmptied(e changeset.Entry, a attribute) bool {
+	text, isText := a.Before.Text()
+	empty := isText && text == "" || (a.Before.Kind() == digest.Array || a.Before.Kind() == digest.Object) && a.Before.Len() == 0
+	return e.Action == changeset.Replace && !r.Complete && empty && a.After.IsNull() && !isTrue(a.Unknown) && !a.sensitive && a.remark == ""
+}
+
+// identifying returns the values that say which object changes, and the number of others that a destroyed one has.
+func (r Renderer) identifying(e changeset.Entry) (values map[string]digest.Value, omitted int) {
+	resource := r.resource(e)
+	if r.Complete || e.Action != changeset.Delete && e.Action != changeset.Replace {
+		return resource.Identity, resource.Omitted
+	}
+	values = map[string]digest.Value{}
+	maps.Copy(values, resource.Identity)
+	for _, a := range r.attributes(e) {
+		if r.isComputed(e, a) && !a.Before.IsNull() && namesObject(e, a.path) {
+			values[a.path] = a.Before
+		}
+	}
+	named := slices.ContainsFunc(slices.Collect(maps.Keys(values)), func(path string) bool {
+		_, isText := values[path].Text()
+		return isText && isName(path) && !generated.MatchString(path)
+	})
+	before := len(values)
+	if named {
+		maps.DeleteFunc(values, func(path string, _ digest.Value) bool { return generated.MatchString(path) })
+	}
+	if e.Action == changeset.Delete {
+		omitted = resource.Omitted + before - len(values)
+	}
+	return values, omitted
+}
+
+// namesObject is false for the random ID of a resource that has no object.
+func namesObject(e changeset.Entry, path string) bool {
+	return (path == "id" || path == "name") && e.Type != "terraform_data" && e.Type != "null_resource"
+}
+
+func isName(path string) bool {
+	return path == "id" || path == "bucket" || strings.Contains(path, "identifier") || terraform.Identifies(path) && strings.HasSuffix(strings.ToLower(path), "name")
+}
