@@ -74,6 +74,9 @@ func approveBlock(in Input) string {
 			fmt.Fprintf(&b, "Approved by %s; %s missing.\n", nameList(people(r.Approval.ApprovedBy), 10), plural(missing(in), "approval"))
 		}
 		b.WriteString(whyNotApproved(in) + end + holes) // a revocation or an approval does not change the holes
+	case in.combined && r.Approval.Status == report.Approved && r.Status == report.Planned: // its row names the approvers
+		r.Approval.Approved = nil
+		b.WriteString(approvalLimits(r))
 	case r.Approval.Status == report.Approved && len(r.Approval.ApprovedBy) > 0 && r.Status == report.Planned:
 		open, end := in.approvalMarks()
 		b.WriteString(open + approvedLine(r) + approvalLimits(r) + end)
@@ -88,16 +91,25 @@ func approveBlock(in Input) string {
 
 // optionalApproval offers the line of a pull request's empty plan, or returns "".
 func (in Input) optionalApproval() string {
-	r := in.Report
-	if !in.NothingDue || in.Progress != "" || r.Stage != report.Plan || r.Status != report.Planned || r.Digest.IsZero() || len(r.Members) == 0 || in.whyNobody() != "" {
+	if !in.hasOptionalApproval() || in.listsLine() {
 		return ""
 	}
+	byReview := in.ByReview
+	in.ByReview = false // the line is folded already
+	return strings.TrimSuffix(optionalFold(byReview, in.toApprove(exactly, in.mainOffer())+"\n"), "\n")
+}
+
+func (in Input) hasOptionalApproval() bool {
+	r := in.Report
+	return in.NothingDue && in.Progress == "" && r.Stage == report.Plan && r.Status == report.Planned && !r.Digest.IsZero() && len(r.Members) > 0 && in.whyNobody() == ""
+}
+
+func optionalFold(byReview bool, lines string) string {
 	why := "If this change merges without an approval, other pull requests for the same roots must be approved again."
-	if in.ByReview {
+	if byReview {
 		why += " Press **Approve** to prevent that."
-		in.ByReview = false // the line is folded already
 	}
-	return "<details><summary>Optional: approve the code</summary>\n\n" + why + "\n\n" + in.toApprove(exactly, in.mainOffer()) + "\n</details>\n"
+	return "<details><summary>Optional: approve the code</summary>\n\n" + why + "\n\n" + lines + "</details>\n\n"
 }
 
 func approvedLine(r report.Report) string {
@@ -133,12 +145,11 @@ func (in Input) toApprove(what string, o Offer) string {
 	if a := in.Report.Approval; a.Code == gate.CodeAuthor && len(a.Unreviewed) > 0 {
 		then += " For the unreviewed code alone, an author of this change may post the approve line."
 	}
-	ask := in.Ask
-	ask.Review = ask.Review && !in.ByReview // the review is the approval
-	who := in.needs(ask)
-	if then += in.ownMerges() + notCounted(in.Report, line); in.hasQuorumAt(line.Gate) {
-		who = "It needs only what is listed below."
+	then += in.ownMerges() + notCounted(in.Report, line)
+	if in.listsLine() {
+		return strings.TrimLeft(in.alsoApproved(line)+strings.TrimSpace(then)+"\n"+in.needsList(o.Comment()), "\n")
 	}
+	who := in.whoMay(line)
 	if in.Ask.SignFlags != "" {
 		command := in.signed(o).Command()
 		return in.alsoApproved(line) + "To approve " + what + ", sign it in a clone of the repository:\n\n" + Fence("", command) + "\n" + who + then + "\n" + in.needsList(command)
@@ -157,6 +168,19 @@ func (in Input) toApprove(what string, o Offer) string {
 		return warning + rules + "\n" + foldedComment(comment)
 	}
 	return warning + comment + rules
+}
+
+// whoMay says whose approval a line needs.
+func (in Input) whoMay(line report.Line) string {
+	switch {
+	case in.hasQuorumAt(line.Gate) && in.listsLine():
+		return "It needs only what is listed above."
+	case in.hasQuorumAt(line.Gate):
+		return "It needs only what is listed below."
+	}
+	ask := in.Ask
+	ask.Review = ask.Review && !in.ByReview // the review is the approval
+	return in.needs(ask)
 }
 
 // afterApproval says what follows the approval of an offer, after a space, or returns "".
@@ -303,10 +327,10 @@ func CoversNothing(holes []string, members int) string {
 
 func follows(in Input) string {
 	if in.ApplyOnMerge && in.NoChecks {
-		return "It then applies, if the approval still covers it."
+		return "It then applies, unless its plan has new changes by then."
 	}
 	if in.ApplyOnMerge {
-		return "It applies once CI passes, if the approval still covers it."
+		return "It applies once CI passes, unless its plan has new changes by then."
 	}
 	return "It applies with a release."
 }

@@ -184,16 +184,20 @@ func changesBesideResources(r report.Report) bool {
 
 // outputValues shows each member's output changes as line differences.
 func outputValues(title string, doc *changeset.Document, details map[string]report.Details) foldedPart {
+	return outputsOfPart(title, partOf(doc, details))
+}
+
+func outputsOfPart(title string, part changes.Part) foldedPart {
+	details := part.Details
 	members := slices.DeleteFunc(slices.Sorted(maps.Keys(details)), func(m string) bool { return len(details[m].Outputs) == 0 })
-	partials := changes.PartialsOf(nil, details)
 	return foldedPart{
-		summary: title + plural(len(members), unit(doc)),
+		summary: title + plural(len(members), unit(part.Document)),
 		noun:    "output list",
 		n:       len(members),
 		block: func(i int) string {
 			var lines []string
 			for _, o := range details[members[i]].Outputs {
-				for _, l := range partials.Output(members[i], o) {
+				for _, l := range part.Renderer.Output(members[i], o) {
 					lines = append(lines, l.String())
 				}
 			}

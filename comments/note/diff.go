@@ -25,8 +25,18 @@ type diff struct {
 	values bool
 }
 
-// diffOf returns the whole change if it is small, else its resources if those are few.
+// partOf is the plan of one environment. doc may be nil.
+func partOf(doc *changeset.Document, details map[string]report.Details) changes.Part {
+	return changes.Part{Document: doc, Details: details, Renderer: changes.NewRenderer(doc, details)}
+}
+
 func diffOf(doc *changeset.Document, details map[string]report.Details, budget int) diff {
+	return diffOfPart(partOf(doc, details), budget)
+}
+
+// diffOfPart returns the whole change if it is small, else its resources if those are few.
+func diffOfPart(part changes.Part, budget int) diff {
+	doc := part.Document
 	if doc == nil {
 		return diff{}
 	}
@@ -39,7 +49,7 @@ func diffOf(doc *changeset.Document, details map[string]report.Details, budget i
 			return diff{}
 		}
 	}
-	if d, fits := fenced(valueLines(doc, details), budget); fits {
+	if d, fits := fenced(valueLines(part), budget); fits {
 		d.values = true
 		return d
 	}
@@ -55,9 +65,9 @@ func diffOf(doc *changeset.Document, details map[string]report.Details, budget i
 }
 
 // valueLines returns the diff of each member, or nil if there are too many different changes.
-func valueLines(doc *changeset.Document, details map[string]report.Details) map[string][]string {
-	renderer := changes.NewRenderer(doc, details)
-	blocks := renderer.Blocks(doc.Entries)
+func valueLines(part changes.Part) map[string][]string {
+	renderer := part.Renderer
+	blocks := renderer.Blocks(part.Document.Entries)
 	if len(blocks) > diffResources {
 		return nil
 	}
@@ -65,13 +75,12 @@ func valueLines(doc *changeset.Document, details map[string]report.Details) map[
 	for _, b := range blocks {
 		lines[b[0].Member] = append(lines[b[0].Member], renderer.Text(b)...)
 	}
-	partials := changes.PartialsOf(nil, details)
-	for member, d := range details {
+	for member, d := range part.Details {
 		if len(d.Outputs) > 0 {
 			lines[member] = append(lines[member], "  outputs")
 		}
 		for _, o := range d.Outputs {
-			lines[member] = append(lines[member], changes.Indented(partials.Output(member, o))...)
+			lines[member] = append(lines[member], changes.Indented(renderer.Output(member, o))...)
 		}
 	}
 	return lines

@@ -66,11 +66,10 @@ func fit(parts []foldedPart, budget int, runURL string) (body, notice string) {
 	return b.String(), notice
 }
 
-// foldedParts are the parts of the plans that are not shown unfolded.
-func foldedParts(in Input, alike shared, open diff, inherited []foldedPart) []foldedPart {
-	var parts []foldedPart
+// askedFolds are the parts of the plans at gates that are not shown unfolded.
+func askedFolds(in Input) (parts, inherited []foldedPart) {
 	waiting, _ := waitingAt(in.Report)
-	for _, a := range in.Asked { // what is to be decided comes first
+	for _, a := range in.Asked {
 		what, shown := nameOf(in.Report, a.Gate), diff{}
 		whole, _ := in.wholeAskedAt(a.Gate)
 		plan, ofRoots := in.Story.Own(whole), slices.ContainsFunc(in.Report.Rounds, func(r report.Round) bool { return r.Roots && r.Gate == a.Gate })
@@ -83,6 +82,13 @@ func foldedParts(in Input, alike shared, open diff, inherited []foldedPart) []fo
 				outputValues("Outputs of "+what+", ", plan.ChangeSet, plan.Details), attributes("Attributes of "+what+", ", plan.ChangeSet, plan.Details))...)
 		}
 	}
+	return parts, inherited
+}
+
+// foldedParts are the parts of the plans that are not shown unfolded. What is to be decided comes first.
+func foldedParts(in Input, alike shared, open diff, inherited []foldedPart) []foldedPart {
+	parts, atGates := askedFolds(in)
+	inherited = append(inherited, atGates...)
 	doc := in.Report.ChangeSet
 	if in.showsOnlyGates() && diffOf(doc, in.Report.Details, askedRoom).values { // the gates have shown it all
 		return append(parts, inherited...)
@@ -152,9 +158,13 @@ func whatChanges(title string, doc *changeset.Document) foldedPart {
 
 // attributes shows the values of each change. Replacements come first, because the last blocks may not fit.
 func attributes(title string, doc *changeset.Document, details map[string]report.Details) foldedPart {
-	renderer := changes.NewRenderer(doc, details)
+	return attributesOfPart(title, partOf(doc, details))
+}
+
+func attributesOfPart(title string, part changes.Part) foldedPart {
+	renderer := part.Renderer
 	var replaced, others []changeset.Entry
-	for _, e := range cmp.Or(doc, &changeset.Document{}).Entries {
+	for _, e := range cmp.Or(part.Document, &changeset.Document{}).Entries {
 		switch {
 		case !renderer.HasValues(e):
 		case e.Action == changeset.Replace:

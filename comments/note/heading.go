@@ -24,21 +24,35 @@ func head(in Input) string {
 	for _, n := range notices(in) {
 		b.WriteString("\n> " + n + "\n")
 	}
-	if r.Resumed != nil && len(r.Resumed.Applied) > 0 {
-		b.WriteString("\nAn earlier attempt applied " + nameList(r.Resumed.Applied, 20) + "; only the rest ran.\n")
-	}
-	b.WriteString(afterBlock(in) + errorBlocks(r))
+	b.WriteString(resumedLine(r) + afterBlock(in) + errorBlocks(r))
 	b.WriteString("\n" + stopsBlock(in))
+	if r.Stage == report.Apply {
+		b.WriteString(hotfixBlock(in))
+	}
 	if a, ok := waitingAt(r); ok {
 		b.WriteString(a.block(in) + rootsBlock(in))
 	}
 	return b.String()
 }
 
+func resumedLine(r report.Report) string {
+	if r.Resumed == nil || len(r.Resumed.Applied) == 0 {
+		return ""
+	}
+	return "\nAn earlier attempt applied " + nameList(r.Resumed.Applied, 20) + "; only the rest ran.\n"
+}
+
 const nextStart = "\n**Next:** "
 
-// nextLine says what to do. A failed or blocked apply says so in its message.
 func nextLine(in Input) string {
+	if step := nextStep(in); step != "" {
+		return nextStart + step + "\n"
+	}
+	return ""
+}
+
+// nextStep says what to do. A failed or blocked apply says so in its message.
+func nextStep(in Input) string {
 	r, next := in.Report, ""
 	switch _, asks := AskedLine(in); {
 	case in.Progress != "":
@@ -60,7 +74,7 @@ func nextLine(in Input) string {
 	case asks && in.ByReview:
 		next = "Press **Approve**."
 		if len(in.Unplanned) > 0 {
-			next += " A review does not cover " + nameList(in.Unplanned, 5) + " until that is planned too."
+			next += " A review does not approve " + nameList(in.Unplanned, 5) + " until that is planned too."
 		}
 	case asks:
 		next = "Review, then approve as shown below."
@@ -70,10 +84,7 @@ func nextLine(in Input) string {
 			next = "Have the owners named below approve the earlier merge. If you merge first, the apply waits for them."
 		}
 	}
-	if next == "" {
-		return ""
-	}
-	return nextStart + next + "\n"
+	return next
 }
 
 // heading is the verdict and who must act next, in one line.
@@ -332,7 +343,10 @@ func notices(in Input) []string {
 		out = append(out, "This pull request changes the approval rules: "+nameList(in.TrustChanged, 20)+". The rules of the base branch apply to it; the change takes effect after the merge.")
 	}
 	if g := r.Green; g != nil && r.Stage == report.Apply && !in.repair && !in.Story.Final && !in.showsOnlyGates() {
-		if out = append(out, coverage(r)); !in.Story.Merged {
+		if !in.combined { // its table and sections say which root lacks an approval
+			out = append(out, coverage(r))
+		}
+		if !in.Story.Merged {
 			out = append(out, in.carries(g))
 		}
 	}

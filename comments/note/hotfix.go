@@ -32,8 +32,12 @@ func hotfixBlock(in Input) string {
 		others, _ := inheritedBlock(inherited, room, page)
 		lines.WriteString(in.hotfixLine(h, o, others))
 	}
-	return plans.String() + "<details><summary>Apply a hotfix without waiting</summary>\n\n" +
-		"Replace `WHY` with the reason. Each line needs the same approvers as the gate.\n\n" + lines.String() + "</details>\n\n"
+	where := ""
+	if in.combined {
+		where = " in " + htmlNames([]string{r.Env})
+	}
+	return plans.String() + "<details><summary>Apply a hotfix" + where + " without waiting</summary>\n\n" +
+		"Replace `WHY` with the reason. Each line needs the same approvers as the plan.\n\n" + lines.String() + "</details>\n\n"
 }
 
 // hotfixLine offers one hotfix, after the changes of other merges in it.

@@ -84,6 +84,8 @@ type Input struct {
 	whole  *report.Report // with the inherited changes
 	byJob  bool           // a later job may replace the approval
 	repair bool           // the apply has no merges
+	// combined is set if it is one environment of a combined note.
+	combined bool
 
 	// earlierOwners is awaitsEarlierOwners for a note that is restated without its plan.
 	earlierOwners bool

@@ -176,9 +176,8 @@ func (in Input) inheritedLosses() []string {
 	return []string{"**Inherited changes destroy or replace " + plural(len(lost), "resource") + ".** An approval of this plan approves those too."}
 }
 
-// inheritedAtGates returns the inherited changes at the waiting gates of roots, rounds and waves that the note shows.
-func (in Input) inheritedAtGates() (plans []inheritedPlan) {
-	var gates []string
+// waitingGates returns those of the roots, rounds and waves that the note shows.
+func (in Input) waitingGates() (gates []string) {
 	if a, ok := waitingAt(in.Report); ok && !a.round.Roots {
 		gates = append(gates, a.line.Gate)
 	}
@@ -186,7 +185,12 @@ func (in Input) inheritedAtGates() (plans []inheritedPlan) {
 	for _, round := range append(each, all) {
 		gates = append(gates, round.Gate)
 	}
-	for _, name := range gates {
+	return gates
+}
+
+// inheritedAtGates returns the inherited changes at the waiting gates.
+func (in Input) inheritedAtGates() (plans []inheritedPlan) {
+	for _, name := range in.waitingGates() {
 		if whole, known := in.wholeAskedAt(name); known {
 			plans = append(plans, in.inheritedIn(whole)...)
 		}

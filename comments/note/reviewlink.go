@@ -32,7 +32,7 @@ func (in Input) reviewStep() string {
 
 // atGate names the gate for people who have to find its line.
 func (in Input) atGate(name string) string {
-	if in.hasButtons() {
+	if in.hasButtons() || in.combined {
 		return ""
 	}
 	return " at " + Inline(name)

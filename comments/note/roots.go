@@ -79,7 +79,7 @@ func stopsBlock(in Input) string {
 	for _, words := range stops.words {
 		lines = append(lines, capital(subjects(stops.names[words]))+words+".")
 	}
-	return bullets(lines) + mayExistBlock(in.Report) + hotfixBlock(in)
+	return bullets(lines) + mayExistBlock(in.Report)
 }
 
 func waitsOutside(c record.Cause) bool {

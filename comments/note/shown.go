@@ -2,6 +2,7 @@ package note
 
 import (
 	"fmt"
+	"net/url"
 	"slices"
 	"strings"
 	"time"
@@ -25,15 +26,21 @@ type ShownPlan struct {
 const Unordered = -1
 
 const (
-	shownFormat = "<!-- chant-shown %s %s %s %d %s"
+	shownStart  = "<!-- chant-shown "
+	shownFormat = shownStart + "%s %s %s %d %s"
+	placePrefix = "<!-- chant-shown-in "
 	maxShown    = 10
 )
+
+func (p ShownPlan) line() string {
+	return strings.TrimSpace(fmt.Sprintf(shownFormat, p.Digest, p.Head, p.Base, p.After, p.Sources)) + " -->"
+}
 
 // withShown puts the hidden lines directly below the marker, where no foreign text can be.
 func (in Input) withShown() Input {
 	lines := []string{in.Marker}
 	for _, p := range in.Shown[max(0, len(in.Shown)-maxShown):] {
-		lines = append(lines, strings.TrimSpace(fmt.Sprintf(shownFormat, p.Digest, p.Head, p.Base, p.After, p.Sources))+" -->")
+		lines = append(lines, p.line())
 	}
 	in.byJob = len(in.Shown) > 0 && in.Shown[len(in.Shown)-1].After != Unordered
 	if in.byJob && len(in.Report.Approval.Needs) > 0 {
@@ -54,21 +61,62 @@ func ParseShown(body string) []ShownPlan {
 	var plans []ShownPlan
 	_, rest, _ := strings.Cut(body, "\n")
 	for line := range strings.Lines(rest) {
-		var p ShownPlan
-		var text string
-		_, err := fmt.Sscanf(line, shownFormat, &text, &p.Head, &p.Base, &p.After, &p.Sources)
-		if err == nil {
-			p.Digest, err = digest.Parse(text)
-		}
-		if p.Sources == "-->" {
-			p.Sources = ""
-		} else if err == nil {
-			_, err = digest.Parse(p.Sources)
-		}
-		if err != nil || strings.Trim(p.Head+p.Base, "0123456789abcdef") != "" {
+		p, valid := parseShownLine(line)
+		if !valid {
 			break
 		}
 		plans = append(plans, p)
+	}
+	return plans
+}
+
+func parseShownLine(line string) (p ShownPlan, valid bool) {
+	var text string
+	_, err := fmt.Sscanf(line, shownFormat, &text, &p.Head, &p.Base, &p.After, &p.Sources)
+	if err == nil {
+		p.Digest, err = digest.Parse(text)
+	}
+	if p.Sources == "-->" {
+		p.Sources = ""
+	} else if err == nil {
+		_, err = digest.Parse(p.Sources)
+	}
+	return p, err == nil && strings.Trim(p.Head+p.Base, "0123456789abcdef") == ""
+}
+
+// placeStart is what a hidden line of a combined note has in place of shownStart.
+func placeStart(env, member string) string {
+	return placePrefix + url.QueryEscape(env) + ":" + url.QueryEscape(member) + " "
+}
+
+// hiddenLines has the marker, and the plan that each environment shows. One that does not fit counts as not shown.
+func (p Pull) hiddenLines(budget int) string {
+	text := PullMarker + "\n"
+	for _, at := range p.Places {
+		for _, plan := range at.Shown {
+			line := placeStart(at.Report.Env, at.Report.Member) + strings.TrimPrefix(plan.line(), shownStart) + "\n"
+			if len(text)+len(line) <= budget {
+				text += line
+			}
+		}
+	}
+	return text
+}
+
+// ParseShownIn reads the plans that a note of either form shows for an environment and project, oldest first.
+func ParseShownIn(body, env, member string) (plans []ShownPlan) {
+	marker, rest, _ := strings.Cut(body, "\n")
+	if strings.TrimSpace(marker) != PullMarker {
+		return ParseShown(body)
+	}
+	for line := range strings.Lines(rest) {
+		if !strings.HasPrefix(line, placePrefix) {
+			break
+		}
+		fields, own := strings.CutPrefix(line, placeStart(env, member))
+		if p, valid := parseShownLine(shownStart + fields); own && valid {
+			plans = append(plans, p)
+		}
 	}
 	return plans
 }

@@ -131,7 +131,7 @@ func decide(r report.Report) (state, description string) {
 		if r.Stage == report.Apply {
 			return Success, "nothing to apply"
 		}
-		return Success, "nothing to plan: no component is touched"
+		return Success, "nothing to plan: no root is affected"
 	case report.Applied:
 		if len(r.Members) == 0 {
 			return Success, "nothing to apply"

@@ -22,7 +22,7 @@ func TestStatusesSayTheDecisionFirst(t *testing.T) {
 		"conflict": {func(r *report.Report) {
 			r.Status, r.Members, r.Message = report.PlanFailed, nil, "the head does not merge\ninto main"
 		}, Failure, "failed: the head does not merge into main"},
-		"nothing to plan": {func(r *report.Report) { r.Status = report.Nothing }, Success, "nothing to plan: no component is touched"},
+		"nothing to plan": {func(r *report.Report) { r.Status = report.Nothing }, Success, "nothing to plan: no root is affected"},
 		"applied":         {func(r *report.Report) { r.Stage, r.Status = report.Apply, report.Applied }, Success, "applied: 4 roots, 4 resources changed, 3 destroyed or replaced"},
 		"applied nothing": {func(r *report.Report) { r.Stage, r.Status, r.Members = report.Apply, report.Applied, nil }, Success, "nothing to apply"},
 		"failed and blocked": {func(r *report.Report) {
