@@ -15,7 +15,7 @@ var forgeWrites = []struct {
 	allowed []string
 }{
 	{regexp.MustCompile(`\.(SetStatus|CreateNote|EditNote|CreateCheck)\(ctx, [\w.]*[rR]epo\b`), []string{"loop/publish", "loop/posting"}},
-	{regexp.MustCompile(`Poster\.(Status|Note)\(|posting\.(Resolve|Retire\w+)\(`), []string{"loop/publish"}},
+	{regexp.MustCompile(`Poster\.(Status|Note)\(|posting\.(Resolve|Retire\w+|PullNote)\(`), []string{"loop/publish"}},
 	// Commands reply for themselves.
 	{regexp.MustCompile(`Poster\.Once\(|[fF]orge\.(Reply|React)\(`), []string{"loop/publish", "loop/commands"}},
 }

@@ -118,7 +118,7 @@ func (p *play) reviewedAndMerged(ctx context.Context, pr *forgetest.Pull, envs .
 	if merge, err = pr.Merge("merge", p.Bob); err != nil {
 		return "", err
 	}
-	return merge, p.tells(ctx, pr, "bob merges, and nothing applies before CI has passed", "to go green", envs...)
+	return merge, p.tells(ctx, pr, "bob merges, and nothing applies before CI has passed", "waits for the checks", envs...)
 }
 
 // pressApprove submits a review without text, as the forge's button does.

@@ -23,7 +23,7 @@ func (r *reader) bot(n *Node, green *Green) *Bot {
 	if n == nil {
 		return nil
 	}
-	o, ok := r.object(n, "x-bot", false, "defaults", "envs", "tick", "plan", "components", "greenOnMerge", "gitlabTagPipelines", "greenTagRetention", "owners", "policies", "authors")
+	o, ok := r.object(n, "x-bot", false, "defaults", "envs", "tick", "plan", "components", "greenOnMerge", "gitlabTagPipelines", "greenTagRetention", "owners", "policies", "authors", "note")
 	if !ok {
 		return nil
 	}
@@ -37,6 +37,7 @@ func (r *reader) bot(n *Node, green *Green) *Bot {
 		o.nonEmpty("components", "list the globs of component files or leave the field out")
 		b.Components = o.words("components", badGlob)
 	}
+	b.CombinedNote = o.oneOf("note", "separate", "combined") == "combined"
 	b.HasDefaults = o.has("defaults")
 	b.Envs = r.envs(o, green)
 	b.Rules = r.rules(o, b.Envs)

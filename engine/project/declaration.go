@@ -89,6 +89,15 @@ type Bot struct {
 	Authors map[string]string
 	// HasDefaults reports that x-bot.defaults is declared. Envs have its values already.
 	HasDefaults bool
+	// CombinedNote is "note": "combined".
+	CombinedNote bool
+}
+
+// Combined says what a server gives a pull request once, instead of once for each environment and project.
+type Combined struct {
+	Note bool `json:"note,omitempty"`
+	// Statuses is false if an environment runs in CI, because its jobs read the status of each other one.
+	Statuses bool `json:"statuses,omitempty"`
 }
 
 // PlanPolicy says which pull requests are planned without being asked.
@@ -133,4 +142,6 @@ type Env struct {
 	DeclaredAt string `json:"declaredAt,omitempty"`
 	// Rules are as declared. A gate decides by a Rulebook, which also has earlier ones.
 	Rules []Rule `json:"-"`
+	// Combined is the same in every environment of a declaration.
+	Combined Combined `json:"-"`
 }

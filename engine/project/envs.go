@@ -32,7 +32,10 @@ func (d *Declaration) envs(defaultEnv string) []Env {
 	if d.Bot != nil && len(d.Bot.Envs) > 0 {
 		envs = slices.Clone(d.Bot.Envs)
 	}
+	combined := Combined{Note: d.Bot != nil && d.Bot.CombinedNote}
+	combined.Statuses = combined.Note && !slices.ContainsFunc(envs, Env.InCI)
 	for i := range envs {
+		envs[i].Combined = combined
 		if envs[i].Branch == "" && d.Green != nil {
 			envs[i].Branch = d.Green.Branch
 		}

@@ -32,6 +32,7 @@ var weakenings = map[string]func(d *Declaration, prod *Env){
 var notRules = map[string]string{
 	"describes the workspace or its file": "Declaration.Name Declaration.Schema Declaration.MinReader Declaration.Members Declaration.File " +
 		"Declaration.DefaultBranch Declaration.Commit Env.Line Env.DeclaredAt Identity.SignersFile",
+	"says how a pull request is shown":    "Bot.CombinedNote Env.Combined",
 	"has only other fields":               "Declaration.Identity Declaration.Bot Bot.Envs Bot.HasDefaults",
 	"follows from other fields":           "Env.Rules Env.AlsoApprovers Identity.Named",
 	"says what is applied":                "Bot.Components Env.Components Env.Vars",

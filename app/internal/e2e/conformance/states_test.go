@@ -84,7 +84,7 @@ func walkStates(w *world) {
 	v.agree(plan, "success", "planned: ", "approved by alice")
 
 	sha := w.merges(pr, "merge")
-	v.allSay(apply, "pending", "waits for "+sha[:12]+" to go green")
+	v.allSay(apply, "pending", "waits for the checks of "+sha[:12])
 	w.check(sha, "completed", "failure")
 	v.allSay(apply, "failure", sha[:12]+" is not green: test failed")
 	resume = w.pause("apply")
@@ -103,7 +103,7 @@ func walkStates(w *world) {
 	}
 	resume = w.pause("plan")
 	w.says(w.alice, next, w.line(next, greenOp(waiting)))
-	v.allSay(apply, "pending", waiting[:12]+" is green; its apply is starting")
+	v.allSay(apply, "pending", "the apply of "+waiting[:12]+" is starting")
 	resume()
 	w.applied(next, "fourth")
 }

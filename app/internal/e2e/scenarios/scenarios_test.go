@@ -164,7 +164,7 @@ var scenarios = []scenario{
 	}},
 	{"pull requests of bots", "server job", []string{`"prod"`}, nil, func(w *world) {
 		web := w.open(w.forge.Bot("dependabot[bot]"), "web", map[string]string{"web/package.json": "{}"})
-		w.status(web, "chant/plan", "success", "no component is touched")
+		w.status(web, "chant/plan", "success", "no root is affected")
 		w.line(w.open(w.forge.Bot("renovate[bot]"), "trusted", root("a", "second")), "prod", "pr-2")
 		held := w.open(w.forge.Bot("dependabot[bot]"), "held", root("b", "second"))
 		w.status(held, "chant/plan", otherBot[w.host], "")

@@ -87,7 +87,7 @@ func (s *scanner) renderWorkspace() error {
 		member("name", encode(cmp.Or(slug(name, 40), slug(filepath.Base(s.Dir), 40), "infra"))),
 		member("schema", "1"), member("security", `["review-rules"]`),
 	}
-	bot := []string{member("defaults", encode(s.newDefaults())), member("envs", block("[]", "    ", envs...))}
+	bot := []string{member("note", `"combined"`), member("defaults", encode(s.newDefaults())), member("envs", block("[]", "    ", envs...))}
 	if len(policies) > 0 {
 		bot = append(bot, member("policies", block("[]", "    ", policies...)))
 	}

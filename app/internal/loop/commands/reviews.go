@@ -148,7 +148,7 @@ func isMistimed(kind note.Kind) bool {
 func (q *request) approveByReview(ctx context.Context, v pullview.View, review forges.Review) (answer, error) {
 	if q.change.State == engine.Merged { // the review is older, and the note has moved on
 		q.change.State = engine.Open
-	} else if shown, err := publish.NoteShows(ctx, q.client, q.change.Number, v); err != nil || !shown {
+	} else if shown, err := q.write().NoteShows(ctx, q.client, q.change.Number, v); err != nil || !shown {
 		return refusalIn(v, note.ReviewNoHistory), err
 	}
 	a, err := q.approveAmong(ctx, []openGate{q.pullGate(v.Policy, v.Plan)}, repository.ReviewNote(review))

@@ -19,16 +19,13 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// PendingTarget is the post that stores the commits of a place whose statuses have not succeeded.
-func PendingTarget(at place) string { return "pending:" + at.Env.Name + ":" + at.Member }
-
 // ReadCommits reads what the statuses of a place's commits are derived from. due is the commit whose apply is due, or "".
 func (r Reader) ReadCommits(ctx context.Context, client *repository.Client, at place, newest hosting.Run, due string, running []hosting.Run) (standing.Commits, error) {
 	head := newest.Apply.Report.Head
 	facts := standing.Commits{Place: hosting.PlaceOf(at), Head: head, Runs: map[string]standing.Status{}}
 	awaited, awaitedErr := r.Awaited(ctx, client.Repo, newest.Apply)
 	retrying, retryErr := r.retrying(ctx, client.Repo, newest)
-	tracked, err := posting.Load[[]string](ctx, r.Poster.Posts, client.Repo, PendingTarget(at))
+	tracked, err := posting.Load[[]string](ctx, r.Poster.Posts, client.Repo, pullview.PendingTarget(at))
 	if err := errors.Join(awaitedErr, retryErr, err); err != nil {
 		return facts, err
 	}

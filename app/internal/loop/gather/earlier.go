@@ -40,7 +40,7 @@ func (b *branchFacts) readEarlier(ctx context.Context, m *merge) error {
 
 func (b *branchFacts) readAhead(ctx context.Context, m *merge, at place, commits []string) (standing.Earlier, error) {
 	branch := m.change.BaseBranch
-	earlier := standing.Earlier{Env: at.Env.Name, Branch: branch, Status: at.Context(project.StageApply)}
+	earlier := standing.Earlier{Env: at.Env.Name, Branch: branch, Status: b.StatusName(at, project.StageApply)}
 	env, err := repository.ReadEnv(b.snap, m.prefix(), at.Env.Name)
 	if err != nil {
 		return earlier, nil //nolint:nilerr // an apply reports an invalid record

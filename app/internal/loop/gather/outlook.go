@@ -63,8 +63,7 @@ func jobDocument(ctx context.Context, client *repository.Client, snap *ledger.Sn
 	if err != nil {
 		return nil, err
 	}
-	posted, err := recording.NoteAmong(ctx, client, comments, env, plan.Member)
-	all := note.ParseShown(posted.Body)
+	all, err := recording.ShownAmong(ctx, client, comments, env, plan.Member)
 	if err != nil || len(all) == 0 || all[len(all)-1].Head != plan.Head {
 		return nil, err
 	}

@@ -46,7 +46,9 @@ func (r Reader) wholeRun(repo engine.Repo, at place, policy gating.Policy, run h
 	facts := hosting.RunFacts(run, v.Note, r.RetryAdvice(at))
 	v.Note.Report.Green = withoutUntouched(v.Note.Report.Green, run.Apply)
 	if applying.Uncounted(run.Apply) {
-		v.Note.Report.Message = strings.TrimSpace(v.Note.Report.Message + " These counts leave out an earlier attempt; `chant why` lists its changes.")
+		const uncounted = " These counts leave out an earlier attempt; `chant why` lists its changes."
+		v.Note.Report.Message = strings.TrimSpace(v.Note.Report.Message + uncounted)
+		v.Message = strings.TrimSpace(v.Message + uncounted)
 	}
 	return facts, v
 }
@@ -67,6 +69,8 @@ func (r Reader) reportView(repo engine.Repo, at place, policy gating.Policy, run
 	v.Note.ApprovedBy = applying.ApproversByRoot(a)
 	v.Note.Held.Holds = record.Holds{Holds: a.Holds.Holds, Stopped: a.Stops}
 	v.Note.Report.Message = hosting.WithRetry(run, a.NoteMessage(), retry)
+	v.Message = strings.TrimPrefix(a.NoteMessage(), applying.NothingApplied)
+	v.Retry = hosting.RetryStep(run, retry)
 	if run.Status != hosting.RunRunning {
 		v.Ended = a
 	}

@@ -62,6 +62,7 @@ func (r Reader) runAccount(ctx context.Context, client *repository.Client, at pl
 		run.Status = hosting.RunEnded
 	}
 	v := r.reportView(client.Repo, at, policy, run, s.Report, standing.NoteStory(s))
+	v.AppliedAt = past.AppliedAt()
 	maps.Copy(v.Note.ApprovedBy, past.ApproversByRoot())
 	for _, g := range applying.ClosedGates(run.Apply) { // without the gate of all roots, several are offered
 		if g.Kind == gates.Root && len(g.Missing) > 0 && !slices.ContainsFunc(v.Note.Ask.Missing, func(n gate.Need) bool { return n.Member == g.Missing[0].Member }) {
@@ -83,7 +84,7 @@ func (r Reader) ledgerAccount(ctx context.Context, client *repository.Client, at
 	}
 	s := past.Result(commit)
 	in := note.Input{Report: s.Report, Story: standing.NoteStory(s), Forge: client.Repo.Instance, ApprovedBy: past.ApproversByRoot()}
-	return standing.AccountOf(standing.Run{Report: s.Report, Shown: in}, s), pullview.View{Note: in}, nil
+	return standing.AccountOf(standing.Run{Report: s.Report, Shown: in}, s), pullview.View{Note: in, AppliedAt: past.AppliedAt()}, nil
 }
 
 // undoneAccount lists what a failed run had done before the merge was undone, because a revert restores no data.

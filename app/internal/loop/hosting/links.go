@@ -2,6 +2,7 @@ package hosting
 
 import (
 	"fmt"
+	"net/url"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/host/steplog"
@@ -22,6 +23,19 @@ func (h *Host) LogURL(subject steplog.Subject) string {
 		return ""
 	}
 	return h.Pages + subject.Path()
+}
+
+// PullPath returns the path of a pull request's page.
+func PullPath(repoKey string, number int) string {
+	return fmt.Sprintf("/pull?repo=%s&number=%d", url.QueryEscape(repoKey), number)
+}
+
+// PullURL returns the address of a pull request's page, or "".
+func (h *Host) PullURL(repo engine.Repo, number int) string {
+	if h.Pages == "" {
+		return ""
+	}
+	return h.Pages + PullPath(repo.Key(), number)
 }
 
 // RunURL returns the address of a run's page.

@@ -65,12 +65,19 @@ func WithRetry(run Run, message, retry string) string {
 	if !HasFailed(run) {
 		return message
 	}
-	retry = RunFacts(run, note.Input{}, retry).Retry
-	message = strings.TrimSpace(message + "\n\n" + NotRetried + note.Retry(run.Apply.Report, retry) + ".")
+	message = strings.TrimSpace(message + "\n\n" + NotRetried + RetryStep(run, retry) + ".")
 	if run.partlyUnplanned() {
 		message += " If the code is at fault, merge a fix or a revert."
 	}
 	return message
+}
+
+// RetryStep says how to retry a failed run, and is "" for any other.
+func RetryStep(run Run, retry string) string {
+	if !HasFailed(run) {
+		return ""
+	}
+	return note.Retry(run.Apply.Report, RunFacts(run, note.Input{}, retry).Retry)
 }
 
 // partlyUnplanned reports that a root failed to plan, and that the apply continued without it.

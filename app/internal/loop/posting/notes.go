@@ -18,7 +18,17 @@ func noteTarget(number int, marker string) string { return fmt.Sprintf("note:%d:
 // Note creates or edits the note of a pull request. If the forge rejects the body, it writes the short note.
 func (p *Poster) Note(ctx context.Context, client *repository.Client, number int, marker string, in note.Input) error {
 	limit := note.Limit(client.Repo.Instance.Kind)
-	body, target := note.Render(in, limit), noteTarget(number, marker)
+	return p.note(ctx, client, number, marker, note.Render(in, limit), func() string { return note.Short(in, limit) })
+}
+
+// PullNote is Poster.Note for the combined note.
+func PullNote(ctx context.Context, p *Poster, client *repository.Client, number int, pull note.Pull) error {
+	limit := note.Limit(client.Repo.Instance.Kind)
+	return p.note(ctx, client, number, note.PullMarker, note.RenderPull(pull, limit), func() string { return note.ShortPull(pull, limit) })
+}
+
+func (p *Poster) note(ctx context.Context, client *repository.Client, number int, marker, body string, short func() string) error {
+	target := noteTarget(number, marker)
 	last, found, err := p.Posts.Post(ctx, client.Repo, target)
 	if err != nil || found && last.Hash == Hash(body) {
 		return err
@@ -35,7 +45,7 @@ func (p *Poster) Note(ctx context.Context, client *repository.Client, number int
 	absent := !found && client.Bare[marker]
 	written, err := write(ctx, client, number, marker, body, id, absent)
 	if _, invalid := errors.AsType[*forges.Rejected](err); invalid {
-		written, err = write(ctx, client, number, marker, note.Short(in, limit), id, absent)
+		written, err = write(ctx, client, number, marker, short(), id, absent)
 	}
 	return p.save(ctx, client.Repo, target, fmt.Sprintf("writing the note of #%d", number), last, Post{Hash(body), written}, err)
 }
@@ -111,6 +121,18 @@ func RetireOwn(ctx context.Context, p *Poster, client *repository.Client, number
 		return err
 	}
 	return p.Posts.SavePost(ctx, client.Repo, noteTarget(number, marker), Post{Hash: rejected})
+}
+
+// RetireFound marks the note with a marker as outdated, if chant's account has written one.
+func RetireFound(ctx context.Context, client *repository.Client, number int, marker, why string) error {
+	own, err := client.Forge.FindNote(ctx, client.Repo, number, marker)
+	if err == nil {
+		err = retire(ctx, client, number, own.ID, own.Body, why)
+	}
+	if IsRejection(err) {
+		return nil
+	}
+	return err
 }
 
 // RetireOthers marks the notes of other accounts as outdated, and returns the URLs of those that

@@ -18,3 +18,9 @@ func LastStatusIn(ctx context.Context, p *Poster, repo engine.Repo, sha, name st
 	}
 	return !found, err
 }
+
+// StatusPosted reports whether the poster has written or tried a status of a name.
+func StatusPosted(ctx context.Context, p *Poster, repo engine.Repo, sha, name string) (bool, error) {
+	_, found, err := p.Posts.Post(ctx, repo, statusTarget(sha, name))
+	return found, err
+}

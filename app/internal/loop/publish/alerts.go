@@ -111,10 +111,10 @@ func (w Writer) ResolveShown(ctx context.Context, client *repository.Client, cha
 func alertFacts(forge engine.Instance, change engine.Change, views []pullview.View) alerts.Pull {
 	merged := change.State == engine.Merged && len(views) > 0
 	pull := alerts.Pull{Planned: change.State == engine.Open, Closed: change.State != engine.Open, PastChecks: merged, Finished: merged}
+	for _, c := range approverCalls(forge, views) {
+		pull.Current = append(pull.Current, c.marker)
+	}
 	for _, v := range views {
-		if marker, _ := approverCall(forge, v.Note); marker != "" {
-			pull.Current = append(pull.Current, marker)
-		}
 		if merged {
 			pull.Places = append(pull.Places, AlertPlace(v, change.Number))
 		}

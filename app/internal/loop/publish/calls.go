@@ -48,7 +48,7 @@ func (w Writer) CallPeople(ctx context.Context, client *repository.Client, chang
 	}
 	if marker, fresh := known.Set.NextStop(prefix, own); len(fresh) > 0 {
 		maps.DeleteFunc(reasons, func(root string, _ standing.Call) bool { return !slices.Contains(fresh, root) })
-		posted, err := recording.NoteAmong(ctx, client, comments, v.At.Env.Name, v.At.Member)
+		posted, err := recording.OnlyWith(ctx, client, comments, w.NoteMarker(v.At))
 		if _, waiting := reasons.Split(); err == nil && len(waiting) > 0 && len(v.Note.Ask.Approvers) == 0 {
 			v.Note.Ask.Reviewers, err = hosting.ReviewersWith(ctx, client, change.Number, forges.Approved)
 		}
@@ -80,6 +80,56 @@ func (w Writer) callApprover(ctx context.Context, client *repository.Client, num
 	return w.alert(ctx, client, number, marker, text)
 }
 
+// call is a comment that asks for an approval.
+type call struct {
+	marker string
+	text   func(pageURL string) string
+	// early reports that it is not to be posted yet, because a plan is still to come.
+	early bool
+}
+
+// approverCalls returns those of a pull request. With a combined note, an only approver gets one for all environments.
+func approverCalls(forge engine.Instance, views []pullview.View) (calls []call) {
+	byApprover := map[string][]pullview.View{}
+	planning := false
+	for _, v := range views {
+		marker, text := approverCall(forge, v.Note)
+		who, only := soleApprover(forge, v.Note.Ask)
+		planning = planning || v.Note.Progress != "" && v.Plan.ID == 0 && !v.Done && !v.Declined && len(v.Statuses) > 0 && v.Statuses[0].State == note.Pending
+		switch {
+		case v.At.Env.Combined.Note && only && v.Note.Report.Stage == report.Plan && v.Note.Progress == "" && note.CallOwners(v.Note) == "":
+			byApprover[who] = append(byApprover[who], v)
+		case marker != "":
+			calls = append(calls, call{marker, func(string) string { return text }, note.Undecided(v.Note)})
+		}
+	}
+	for _, who := range slices.Sorted(maps.Keys(byApprover)) {
+		if c, asks := combinedCall(who, byApprover[who]); asks {
+			c.early = c.early || planning
+			calls = append(calls, c)
+		}
+	}
+	return calls
+}
+
+// combinedCall has the same marker until a plan changes, also after some of them are approved.
+func combinedCall(who string, views []pullview.View) (c call, asks bool) {
+	plans := []string{who}
+	var asking []note.Place
+	for _, v := range views {
+		plans = append(plans, v.Note.Report.Digest.Hex())
+		if line, asks := note.AskedLine(v.Note); asks && !line.Digest.IsZero() {
+			asking = append(asking, note.Place{Input: v.Note, Row: note.RowOf(v.Note, "")})
+			c.early = c.early || note.Undecided(v.Note)
+		}
+	}
+	c.marker = fmt.Sprintf("%scall:%s:%.16s -->", repository.CommentMarker, views[0].Note.Report.Op, posting.Hash(plans...))
+	c.text = func(pageURL string) string {
+		return note.CallApprover(note.Pull{Places: asking, PageURL: pageURL}, who)
+	}
+	return c, len(asking) > 0
+}
+
 // approverCall returns the comment that mentions the missing owners or the only approver of a plan, or "".
 func approverCall(forge engine.Instance, in note.Input) (marker, text string) {
 	if in.Report.Stage != report.Plan || in.Progress != "" {
@@ -99,13 +149,20 @@ func approverCall(forge engine.Instance, in note.Input) (marker, text string) {
 
 // onlyApprover returns the login or org/team that alone can give the approval that a note asks for.
 func onlyApprover(forge engine.Instance, in note.Input) (string, bool) {
-	if _, asks := note.AskedLine(in); !asks || len(in.Ask.Approvers) != 1 {
+	if _, asks := note.AskedLine(in); !asks {
 		return "", false
 	}
-	if org, team, ok := forge.Team(in.Ask.Approvers[0]); ok {
+	return soleApprover(forge, in.Ask)
+}
+
+func soleApprover(forge engine.Instance, ask note.Ask) (string, bool) {
+	if len(ask.Approvers) != 1 {
+		return "", false
+	}
+	if org, team, ok := forge.Team(ask.Approvers[0]); ok {
 		return org + "/" + team, true
 	}
-	if login, ours := forge.Login(in.Ask.Approvers[0]); ours {
+	if login, ours := forge.Login(ask.Approvers[0]); ours {
 		return login, true
 	}
 	return "", false

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
@@ -33,6 +32,14 @@ type Claim struct {
 
 // claims are by the name of the status, and then by pull request.
 type claims map[string]map[int]Claim
+
+// namesOf returns the statuses of a stage in which a pull request has a say.
+func (all claims) namesOf(number int, stage string) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool {
+		_, had := all[name][number]
+		return !had || pullview.StageOf(name) != stage
+	})
+}
 
 func claimsTarget(sha string) string { return "claims:" + sha }
 
@@ -80,7 +87,7 @@ func (w Writer) ClaimStatuses(ctx context.Context, client *repository.Client, ch
 		for _, name := range slices.Sorted(maps.Keys(all)) { // nothing updates those from before a merge
 			if c, had := all[name][change.Number]; had && !c.Merged && change.State == engine.Merged {
 				delete(all[name], change.Number)
-				if c.State == note.Pending && len(all[name]) == 0 && isPlanStatus(name) {
+				if c.State == note.Pending && len(all[name]) == 0 && pullview.StageOf(name) == project.StagePlan {
 					all[name][change.Number] = Claim{State: note.Success, Description: "merged; see the status of its apply", URL: c.URL, Merged: true}
 				}
 				names = lists.Union(names, []string{name})
@@ -103,13 +110,9 @@ func (w Writer) ClaimStatuses(ctx context.Context, client *repository.Client, ch
 	return w.postClaims(ctx, client, change.Head, names, all)
 }
 
-func isPlanStatus(name string) bool {
-	return strings.HasPrefix(name, project.Context(project.StagePlan, "", "", false))
-}
-
 // SetPullStatus is claimStatuses for one status.
 func (w Writer) SetPullStatus(ctx context.Context, client *repository.Client, change engine.Change, at place, s pullview.Status) error {
-	name := at.Context(s.Stage)
+	name := w.StatusName(at, s.Stage)
 	return w.ClaimStatuses(ctx, client, change, []string{name}, map[string]Claim{name: {State: s.State, Description: s.Description}})
 }
 

@@ -16,6 +16,9 @@ import (
 // ShowFormerNames updates the apply statuses that a merged pull request has from before its branch's environments
 // changed. A status cannot be deleted, so each shows the worst of the present ones.
 func (w Writer) ShowFormerNames(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, before []pullview.PullState) error {
+	if pullview.FormOf(views, before).Statuses && w.Job == nil { // they are set with the combined one
+		return nil
+	}
 	posted, err := posting.Load[claims](ctx, w.Poster.Posts, client.Repo, claimsTarget(change.Head))
 	if err != nil {
 		return err
@@ -39,7 +42,7 @@ func (w Writer) ShowFormerNames(ctx context.Context, client *repository.Client, 
 		}
 	}
 	for _, places := range present {
-		if places[0].WithEnv && hadOneEnv(ctx, client, change) {
+		if places[0].WithEnv && hadOneStatus(ctx, client, change) {
 			former = append(former, pullview.CombinedPlace(places[0]))
 		}
 	}
@@ -55,8 +58,8 @@ func (w Writer) ShowFormerNames(ctx context.Context, client *repository.Client, 
 	return err
 }
 
-// hadOneEnv reports whether a merged pull request was planned when statuses did not name their environment.
-func hadOneEnv(ctx context.Context, client *repository.Client, change engine.Change) bool {
+// hadOneStatus reports whether a merged pull request was planned when statuses did not name their environment.
+func hadOneStatus(ctx context.Context, client *repository.Client, change engine.Change) bool {
 	if change.ForkPoint == "" {
 		return false
 	}
@@ -65,7 +68,11 @@ func hadOneEnv(ctx context.Context, client *repository.Client, change engine.Cha
 		added, _ := repository.Declared(ctx, client.Clone, change.Head)
 		return added
 	}
-	return err == nil && !project.SharedBranch(d.EnvsOf(change.BaseBranch, ""))
+	if err != nil {
+		return false
+	}
+	envs := d.EnvsOf(change.BaseBranch, "")
+	return !project.SharedBranch(envs) || envs[0].Combined.Statuses
 }
 
 // EndPlanning replaces the plan statuses that said "queued" or "running" when a pull request was merged.

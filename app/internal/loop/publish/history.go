@@ -117,6 +117,11 @@ func (h *History) Doubt(v pullview.View) note.Kind {
 	return ""
 }
 
+// countsReview reports whether a review from now on approves the view's plan. A review cannot be signed.
+func (h *History) countsReview(v pullview.View) bool {
+	return v.ReviewKey() != "" && h.Doubt(v) == "" && v.Note.Ask.SignFlags == ""
+}
+
 // Refuses says why a review does not identify the view's plan, "" when it does.
 func (h *History) Refuses(v pullview.View, review forges.Review) note.Kind {
 	switch doubt := h.Doubt(v); {
@@ -137,21 +142,24 @@ func (h *History) Refuses(v pullview.View, review forges.Review) note.Kind {
 }
 
 // beforeNote updates the history before the note is written, so that a crash hides no plan. It ends with the merge.
-func (w Writer) beforeNote(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View) (History, error) {
+// neverShown is asked only for a place without a history.
+func (w Writer) beforeNote(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, neverShown func() (bool, error)) (History, error) {
 	number := change.Number
 	h, err := posting.Load[History](ctx, w.Poster.Posts, client.Repo, HistoryTarget(number, v))
 	first := h.Digests == nil
-	if err != nil || change.State == engine.Merged || first && !v.Policy.Env.ReviewApproves() {
+	// Once a combined note exists, nothing else would tell whether it has shown a place that is planned later.
+	byReview := v.Policy.Env.ReviewApproves() || w.HasCombinedNote(v.At) && v.At.Env.ReviewApproves()
+	if err != nil || change.State == engine.Merged || first && !byReview {
 		return h, err
 	}
 	if first {
 		h.Digests = map[string]string{}
-		noNote, err := posting.NoteAbsent(ctx, w.Poster, client, number, v.Note.Marker)
+		noNote, err := neverShown()
 		if err != nil {
 			return h, err
 		}
 		if !noNote { // the database was lost, or the setting is new
-			h.Digests[v.Plan.Head] = unknownDigests
+			h.Digests[change.Head] = unknownDigests
 		}
 	}
 	if !h.add(v) && !first {
@@ -160,12 +168,22 @@ func (w Writer) beforeNote(ctx context.Context, client *repository.Client, chang
 	return h, posting.Save(ctx, w.Poster.Posts, client.Repo, HistoryTarget(number, v), h)
 }
 
-// afterNote records which reviews exist once the note shows a new plan.
-func (w Writer) afterNote(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, h History) error {
-	if h.Showing == v.ReviewKey() || change.State == engine.Merged {
+// shownView is a view with the history of its note.
+type shownView struct {
+	pullview.View
+
+	history History
+}
+
+// afterNote records which reviews exist once a note shows new plans. The views have the same note.
+func (w Writer) afterNote(ctx context.Context, client *repository.Client, change engine.Change, views []shownView) error {
+	views = slices.DeleteFunc(slices.Clone(views), func(v shownView) bool { return v.history.Showing == v.ReviewKey() })
+	if len(views) == 0 || change.State == engine.Merged {
 		return nil
 	}
-	if shown, err := NoteShows(ctx, client, change.Number, v); err != nil || !shown {
+	body, err := w.postedNote(ctx, client, change.Number, views[0].At)
+	views = slices.DeleteFunc(views, func(v shownView) bool { return !shows(body, v.View) })
+	if err != nil || len(views) == 0 {
 		return err
 	}
 	announced, announcedErr := w.Unread(ctx, client.Repo)
@@ -173,26 +191,40 @@ func (w Writer) afterNote(ctx context.Context, client *repository.Client, change
 	if err := errors.Join(announcedErr, err); err != nil {
 		return err
 	}
-	for _, item := range announced.Where(func(i unread.Item) bool { return i.Kind == unread.Approval && i.Ref.Number == change.Number }) {
-		h.Unlisted = h.Unlisted.With(item)
-	}
-	h.Showing = v.ReviewKey()
-	for _, review := range reviews {
-		if !slices.Contains(h.Early, review.ID) {
-			h.Early = append(h.Early, review.ID)
+	for _, v := range views {
+		h := v.history
+		for _, item := range announced.Where(func(i unread.Item) bool { return i.Kind == unread.Approval && i.Ref.Number == change.Number }) {
+			h.Unlisted = h.Unlisted.With(item)
 		}
+		h.Showing = v.ReviewKey()
+		for _, review := range reviews {
+			if !slices.Contains(h.Early, review.ID) {
+				h.Early = append(h.Early, review.ID)
+			}
+		}
+		err = errors.Join(err, posting.Save(ctx, w.Poster.Posts, client.Repo, HistoryTarget(change.Number, v.View), h))
 	}
-	return posting.Save(ctx, w.Poster.Posts, client.Repo, HistoryTarget(change.Number, v), h)
+	return err
 }
 
 // NoteShows reads the note on the forge: it may have been rejected or deleted.
-func NoteShows(ctx context.Context, client *repository.Client, number int, v pullview.View) (bool, error) {
-	current, err := client.Forge.FindNote(ctx, client.Repo, number, v.Note.Marker)
+func (w Writer) NoteShows(ctx context.Context, client *repository.Client, number int, v pullview.View) (bool, error) {
+	body, err := w.postedNote(ctx, client, number, v.At)
+	return shows(body, v), err
+}
+
+// postedNote returns "" if there is none.
+func (w Writer) postedNote(ctx context.Context, client *repository.Client, number int, at place) (string, error) {
+	current, err := client.Forge.FindNote(ctx, client.Repo, number, w.NoteMarker(at))
 	if errors.Is(err, forges.ErrNotFound) {
-		return false, nil
+		return "", nil
 	}
-	shown := note.ParseShown(current.Body)
-	return len(shown) > 0 && digest.Same(shown[len(shown)-1].Digest, v.Plan.Report.Digest), err
+	return current.Body, err
+}
+
+func shows(body string, v pullview.View) bool {
+	shown := note.ParseShownIn(body, v.At.Env.Name, v.At.Member)
+	return len(shown) > 0 && digest.Same(shown[len(shown)-1].Digest, v.Plan.Report.Digest)
 }
 
 // RetirePlans makes a closed pull request start afresh if it is reopened, because states change meanwhile.

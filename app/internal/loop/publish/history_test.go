@@ -98,9 +98,9 @@ func (f *reviewedForge) show(t *testing.T, s Writer, views []pullview.View) {
 	t.Helper()
 	client := &repository.Client{Forge: f}
 	for _, v := range views {
-		h, err := s.beforeNote(t.Context(), client, engine.Change{}, v)
+		h, err := s.beforeNote(t.Context(), client, engine.Change{}, v, func() (bool, error) { return s.hadNoNote(t.Context(), client, 0, v) })
 		f.shown = &v
-		if err := errors.Join(err, s.afterNote(t.Context(), client, engine.Change{}, v, h)); err != nil {
+		if err := errors.Join(err, s.afterNote(t.Context(), client, engine.Change{}, []shownView{{v, h}})); err != nil {
 			t.Fatal(err)
 		}
 	}

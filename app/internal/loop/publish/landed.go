@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -51,7 +52,7 @@ func (w Writer) ResetLanded(ctx context.Context, client *repository.Client, unre
 		known, err := posting.Load[StandIns](ctx, w.Poster.Posts, client.Repo, StandInsTarget(c.SHA))
 		if err == nil && !known.Landed() {
 			err = w.SetStandIns(ctx, client, c.SHA, known, func(string) pullview.Status {
-				return pullview.Status{Stage: project.StageApply, State: note.Pending, Description: "merged; its plan is being recorded"}
+				return pullview.Status{Stage: project.StageApply, State: note.Pending, Description: standing.Recording}
 			})
 		}
 		if err != nil {
@@ -68,7 +69,7 @@ func (s StandIns) Landed() bool {
 
 // ShowLanded gives a merge queue's commit the apply statuses of its merged pull request. A name that
 // belongs to no place of the branch gets the worst of them.
-func (w Writer) ShowLanded(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View) error {
+func (w Writer) ShowLanded(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, before []pullview.PullState) error {
 	known, err := posting.Load[StandIns](ctx, w.Poster.Posts, client.Repo, StandInsTarget(change.MergeCommit))
 	if err != nil || len(known) == 0 || len(views) == 0 {
 		return err
@@ -81,7 +82,11 @@ func (w Writer) ShowLanded(ctx context.Context, client *repository.Client, chang
 			byName[v.At.Context(project.StageApply)] = v.Statuses[0]
 		}
 	}
+	combined, ok := pullview.CombinedStatus(project.StageApply, views, before, note.Pull{})
 	return w.SetStandIns(ctx, client, change.MergeCommit, known, func(name string) pullview.Status {
+		if ok && w.HasCombinedStatus(views[0].At) && name == (place{}).Context(project.StageApply) {
+			return combined
+		}
 		if s, found := byName[name]; found {
 			return s
 		}

@@ -28,14 +28,14 @@ func TestAQueuesCommitFollowsItsPullRequestUntilARunReports(t *testing.T) {
 		}
 	}
 	merged := func(description string) error {
-		return r.ShowLanded(ctx, client, engine.Change{MergeCommit: sha}, []pullview.View{pullview.ProgressView(at, project.StageApply, note.Pending, description)})
+		return r.ShowLanded(ctx, client, engine.Change{MergeCommit: sha}, []pullview.View{pullview.ProgressView(at, project.StageApply, note.Pending, description)}, nil)
 	}
 	landed := map[string][]git.Commit{"prod": {{SHA: sha}}}
 	expect("", merged("no queue has seen it"))
 	expect(InQueue, r.SetStandIns(ctx, client, sha, StandIns{"chant/apply": nil}, func(string) pullview.Status {
 		return pullview.Status{Stage: project.StageApply, State: note.Success, Description: InQueue}
 	}))
-	expect("merged; its plan is being recorded", r.ResetLanded(ctx, client, landed))
+	expect("merged; checking its plan and approvals", r.ResetLanded(ctx, client, landed))
 	expect("waits for its checks", merged("waits for its checks"))
 	expect("waits for its checks", r.ResetLanded(ctx, client, landed))
 	expect("applying", r.SetStatus(ctx, client, sha, at, pullview.Status{Stage: project.StageApply, State: note.Pending, Description: "applying"}, ""))

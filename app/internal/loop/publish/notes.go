@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -32,46 +33,93 @@ func (w Writer) Publish(ctx context.Context, client *repository.Client, change e
 	for _, head := range formerHeads(before, change) {
 		errs = append(errs, w.releaseClaims(ctx, client, head, change.Number))
 	}
-	var published []pullview.View
-	for i, v := range views {
+	p := &pull{Writer: w, client: client, change: change, before: before, complete: complete}
+	form := pullview.FormOf(views, before)
+	for _, v := range views {
+		v.At.Env.Combined = form
+		v.Note.Unplanned = unplannedIn(views, v.At)
+		p.views = append(p.views, v.WithRow(before))
+	}
+	show := p.showSeparateNotes
+	if form.Note && w.Job == nil {
+		show = p.showOneNote
+	}
+	published, err := show(ctx)
+	errs = append(errs, err)
+	if change.State == engine.Open && !p.hasCombinedStatus() {
+		errs = append(errs, w.showCombined(ctx, client, change, p.views, complete))
+	}
+	return errors.Join(append(errs, p.savePage(ctx, published), w.saveStates(ctx, client.Repo, change, published, before, form))...)
+}
+
+// isRepeated reports that an earlier view has the place. It can have a second name for its statuses, but it has one note and one state.
+func isRepeated(views []pullview.View, i int) bool {
+	return slices.ContainsFunc(views[:i], func(first pullview.View) bool { return first.IsAt(views[i].At.Env.Name, views[i].At.Member) })
+}
+
+// showOneNote returns the views whose states are to be stored.
+func (p *pull) showOneNote(ctx context.Context) (published []pullview.View, err error) {
+	for _, v := range p.views {
+		if !v.Frozen && p.ByJob(v.At) {
+			err = errors.Join(err, posting.RetireOwn(ctx, p.Poster, p.client, p.change.Number, v.Note.Marker, movedToCI))
+		}
+	}
+	if err := errors.Join(err, p.showCombinedNote(ctx)); err != nil {
+		return nil, err
+	}
+	for i, v := range p.views {
+		// A result that the note lacks must not be stored as final, or it would never be shown.
+		if !v.Frozen && !isRepeated(p.views, i) && (p.isWhole() || !v.Done) {
+			published = append(published, v)
+		}
+	}
+	return published, nil
+}
+
+// showSeparateNotes is showOneNote for a note in each place.
+func (p *pull) showSeparateNotes(ctx context.Context) (published []pullview.View, err error) {
+	for i, v := range p.views {
 		if v.Frozen {
 			continue
 		}
-		v.Note.Unplanned = unplannedIn(views, v.At)
-		// A place can have a second name for its statuses, but it has one note and one state.
-		if slices.ContainsFunc(views[:i], func(first pullview.View) bool { return first.IsAt(v.At.Env.Name, v.At.Member) }) {
-			errs = append(errs, w.ShowStatuses(ctx, client, change, v))
-		} else if err := w.showView(ctx, client, change, v, before); err != nil {
-			errs = append(errs, err)
+		if isRepeated(p.views, i) {
+			err = errors.Join(err, p.ShowStatuses(ctx, p.client, p.change, v))
+		} else if viewErr := p.showView(ctx, p.client, p.change, &p.views[i], p.before); viewErr != nil {
+			err = errors.Join(err, viewErr)
 		} else {
 			published = append(published, v)
 		}
 	}
-	if change.State == engine.Open {
-		errs = append(errs, w.showCombined(ctx, client, change, views, complete))
+	if err != nil {
+		return published, err
 	}
-	return errors.Join(append(errs, w.saveStates(ctx, client.Repo, change, published, before))...)
+	return published, p.retireCombined(ctx)
 }
 
-const movedToCI = "This environment has moved to CI. Its next job writes a new note."
+const (
+	movedToCI     = "This environment has moved to CI. Its next job writes a new note."
+	movedToServer = "This environment has moved to the server."
+)
 
-func (w Writer) showView(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, before []pullview.PullState) error {
+// showView writes the note and the statuses of one place, and sets whether a review counts there.
+func (w Writer) showView(ctx context.Context, client *repository.Client, change engine.Change, shown *pullview.View, before []pullview.PullState) error {
+	v := *shown
 	if w.ByJob(v.At) {
 		return errors.Join(posting.RetireOwn(ctx, w.Poster, client, change.Number, v.Note.Marker, movedToCI), w.ShowStatuses(ctx, client, change, v))
 	}
 	if v.KeepNote {
 		return w.ShowStatuses(ctx, client, change, v)
 	}
-	last, found := pullview.StateAt(before, v.At.Env.Name, v.At.Member)
+	last, _ := pullview.StateAt(before, v.At.Env.Name, v.At.Member)
 	if w.ByJob(pullview.PlaceOf(last)) {
-		if err := w.retireOthers(ctx, client, change.Number, v.Note.Marker, "This environment has moved to the server."); err != nil {
+		if err := w.retireOthers(ctx, client, change.Number, v.Note.Marker, movedToServer); err != nil {
 			return err
 		}
 	}
 	// A view without a plan or run only corrects a note, and leaves a final one whose run has been deleted.
 	if v.Plan.ID == 0 && v.RunID == 0 && !v.MustNote {
 		written, err := posting.NoteWritten(ctx, w.Poster, client.Repo, change.Number, v.Note.Marker)
-		if err != nil || !written || v.Done && (!found || last.Done && (last.PlanID == 0 || !v.Standing.State.Final())) {
+		if err != nil || !written || v.IsSettled(before) {
 			return errors.Join(err, w.ShowStatuses(ctx, client, change, v))
 		}
 	}
@@ -85,15 +133,16 @@ func (w Writer) showView(ctx context.Context, client *repository.Client, change 
 			return errors.Join(err, w.ShowStatuses(ctx, client, change, v))
 		}
 	}
-	h, err := w.beforeNote(ctx, client, change, v)
+	h, err := w.beforeNote(ctx, client, change, v, func() (bool, error) { return w.hadNoNote(ctx, client, change.Number, v) })
 	if err != nil {
 		return err
 	}
-	v.Note.ByReview = v.ReviewKey() != "" && h.Doubt(v) == "" && v.Note.Ask.SignFlags == "" // a review cannot be signed
+	v.Note.ByReview = h.countsReview(v)
+	shown.Note.ByReview = v.Note.ByReview
 	v.Note.Story.Final = v.Standing.State.Final()
 	// People wait for the note, so it goes first. It names the rejected statuses, so it may be written twice.
 	rejected, noteErr := w.showNote(ctx, client, change, v, nil)
-	statusErr := errors.Join(w.afterNote(ctx, client, change, v, h), w.ShowStatuses(ctx, client, change, v))
+	statusErr := errors.Join(w.afterNote(ctx, client, change, []shownView{{v, h}}), w.ShowStatuses(ctx, client, change, v))
 	if noteErr == nil {
 		_, noteErr = w.showNote(ctx, client, change, v, &rejected)
 	}
@@ -105,18 +154,36 @@ func (w Writer) showView(ctx context.Context, client *repository.Client, change 
 
 // showNote writes the note with a warning about the statuses that the forge rejects, unless it already names those.
 func (w Writer) showNote(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, named *[]string) (rejected []string, err error) {
-	for _, name := range []string{v.At.Context(project.StagePlan), v.At.Context(project.StageApply)} {
+	rejected, err = w.rejectedStatuses(ctx, client, change, v.At)
+	if err != nil || named != nil && slices.Equal(*named, rejected) {
+		return rejected, err
+	}
+	v.Note.Warnings = slices.Concat(v.Note.Warnings, rejectionWarning(rejected))
+	return rejected, w.Poster.Note(ctx, client, change.Number, v.Note.Marker, v.Note)
+}
+
+func (w Writer) rejectedStatuses(ctx context.Context, client *repository.Client, change engine.Change, at place) (rejected []string, _ error) {
+	for _, name := range []string{w.StatusName(at, project.StagePlan), w.StatusName(at, project.StageApply)} {
 		if yes, err := w.Poster.Refused(ctx, client, change.Head, name); err != nil {
 			return nil, err
 		} else if yes {
 			rejected = append(rejected, name)
 		}
 	}
-	if named != nil && slices.Equal(*named, rejected) {
-		return rejected, nil
+	return rejected, nil
+}
+
+func rejectionWarning(rejected []string) []string {
+	if len(rejected) == 0 {
+		return nil
 	}
-	if len(rejected) > 0 {
-		v.Note.Warnings = append(slices.Clip(v.Note.Warnings), "The forge rejected the status "+strings.Join(rejected, " and ")+" on this commit; only this note is up to date.")
+	return []string{"The forge rejected the status " + strings.Join(rejected, " and ") + " on this commit; only this note is up to date."}
+}
+
+// hadNoNote reports whether no note of either form can have shown a plan for a place.
+func (w Writer) hadNoNote(ctx context.Context, client *repository.Client, number int, v pullview.View) (bool, error) {
+	if combined, err := posting.NoteWritten(ctx, w.Poster, client.Repo, number, note.PullMarker); err != nil || combined {
+		return false, err
 	}
-	return rejected, w.Poster.Note(ctx, client, change.Number, v.Note.Marker, v.Note)
+	return posting.NoteAbsent(ctx, w.Poster, client, number, v.Note.Marker)
 }

@@ -22,7 +22,7 @@ func TestAReviewIsNotSaidToCoverWhatIsNotPlanned(t *testing.T) {
 		pullview.ProgressView(env("lab", false), project.StagePlan, note.Pending, "plan is running"),
 	}
 	dev.Note.Unplanned = unplannedIn(views, dev.At)
-	if text := note.Render(dev.Note, note.Limit(engine.GitHub)); !strings.Contains(text, "A review does not cover `prod` until") {
+	if text := note.Render(dev.Note, note.Limit(engine.GitHub)); !strings.Contains(text, "A review does not approve `prod` until") {
 		t.Error(text)
 	}
 }

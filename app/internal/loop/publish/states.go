@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // SaveStandings stores those of a merged pull request, and reports whether it was waiting before.
@@ -26,13 +27,13 @@ func (w Writer) SaveStandings(ctx context.Context, repo engine.Repo, change engi
 	return before.Waits(), posting.SaveChanged(ctx, w.Poster.Posts, repo, pullview.StandingsTarget(change.Number), now)
 }
 
-func (w Writer) saveStates(ctx context.Context, repo engine.Repo, change engine.Change, views []pullview.View, before []pullview.PullState) error {
+func (w Writer) saveStates(ctx context.Context, repo engine.Repo, change engine.Change, views []pullview.View, before []pullview.PullState, form project.Combined) error {
 	states := make([]pullview.PullState, 0, len(views))
 	for _, v := range views {
 		state := pullview.PullState{
 			Env: v.At.Env.Name, Member: v.At.Member, WithEnv: v.At.WithEnv, Head: change.Head, BaseBranch: change.BaseBranch,
 			Verdict: note.Verdict(v.Note), PlanID: v.Plan.ID, RunID: v.RunID, Done: v.Done, Former: v.Former, Execution: v.At.Env.Execution,
-			Superseded: v.Standing.State == standing.Superseded, Result: v.Standing.State,
+			Superseded: v.Standing.State == standing.Superseded, Result: v.Standing.State, Row: v.Row,
 		}
 		if len(v.Statuses) > 0 {
 			state.Status = v.Statuses[0].Description
@@ -51,6 +52,7 @@ func (w Writer) saveStates(ctx context.Context, repo engine.Repo, change engine.
 	for i := range states {
 		states[i].Title = change.Title
 		states[i].Author = change.Author.Login
+		states[i].Combined = form
 		states[i].Fork = change.Fork
 		states[i].Closed = change.State != engine.Open
 	}

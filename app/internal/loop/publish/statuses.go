@@ -37,26 +37,11 @@ func (w Writer) ShowStatuses(ctx context.Context, client *repository.Client, cha
 	for _, s := range v.Statuses {
 		name := v.At.Context(s.Stage)
 		names = append(names, name)
-		own[name] = Claim{State: s.State, Description: s.Description, URL: cmp.Or(v.Note.RunURL, v.Note.LogURL), Declined: v.Declined || v.Former}
+		own[name] = claimOf(v, s)
 	}
 	return w.ClaimStatuses(ctx, client, change, names, own)
 }
 
-// SetStatuses sets one status of a commit in several places.
-func (w Writer) SetStatuses(ctx context.Context, client *repository.Client, sha string, places []place, s pullview.Status) (err error) {
-	for _, at := range places {
-		err = errors.Join(err, w.SetStatus(ctx, client, sha, at, s, ""))
-		if s.Stage == project.StagePlan && at.WithEnv {
-			err = errors.Join(err, w.SetStatus(ctx, client, sha, pullview.CombinedPlace(at), s, ""))
-		}
-	}
-	return err
-}
-
-// SetStatus sets a status that is about a commit, not a pull request.
-func (w Writer) SetStatus(ctx context.Context, client *repository.Client, sha string, at place, s pullview.Status, url string) error {
-	if claimed, err := w.claimedByMerge(ctx, client.Repo, sha, at.Context(s.Stage)); err != nil || claimed {
-		return err
-	}
-	return w.Poster.Status(ctx, client, sha, forges.Status{Context: at.Context(s.Stage), State: forges.StatusState(s.State), Description: s.Description, TargetURL: url})
+func claimOf(v pullview.View, s pullview.Status) Claim {
+	return Claim{State: s.State, Description: s.Description, URL: cmp.Or(v.Note.RunURL, v.Note.LogURL), Declined: v.Declined || v.Former}
 }

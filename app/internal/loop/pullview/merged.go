@@ -32,7 +32,7 @@ func (v View) WithStanding(at place, s standing.Standing) View {
 	v.Done = s.Done()
 	v.Note.Marker = line.Note.Marker
 	v.Note.RunURL = cmp.Or(s.URL, v.Note.RunURL)
-	v.Note.Blocked = s.Details
+	v.Note.Blocked = s.Details + s.Itself
 	if !s.Reported {
 		v.Note.Progress = s.Summary
 	}

@@ -26,6 +26,9 @@ func StandingsTarget(number int) string { return fmt.Sprintf("standings:%d", num
 // PushesTarget is the post that stores the Standings of a branch.
 func PushesTarget(branch string) string { return "pushes:" + branch }
 
+// PendingTarget is the post that stores the commits of a place whose statuses have not succeeded.
+func PendingTarget(at place) string { return "pending:" + at.Env.Name + ":" + at.Member }
+
 // Waits reports whether the pull request waits in any place.
 func (s Standings) Waits() bool {
 	return s.AwaitsApply || slices.ContainsFunc(s.Entries, func(e standing.Entry) bool { return !e.Done() })

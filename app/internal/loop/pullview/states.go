@@ -53,6 +53,9 @@ type PullState struct {
 	Execution  string `json:"execution,omitempty"`
 	// Result is the state of its merge. Earlier releases did not store it.
 	Result standing.State `json:"result,omitempty"`
+	// Row is zero in a state that an earlier release stored; see RowOf.
+	Row      note.Row         `json:"row,omitzero"`
+	Combined project.Combined `json:"combined,omitzero"`
 
 	Title    string   `json:"title,omitempty"`
 	Author   string   `json:"author,omitempty"`
@@ -95,7 +98,7 @@ func AskedGate(in note.Input) PullGate {
 
 // PlaceOf returns a state's environment and project.
 func PlaceOf(p PullState) repository.StatusPlace {
-	return place{Env: project.Env{Name: p.Env, Execution: p.Execution}, Member: p.Member, WithEnv: p.WithEnv}
+	return place{Env: project.Env{Name: p.Env, Execution: p.Execution, Combined: p.Combined}, Member: p.Member, WithEnv: p.WithEnv}
 }
 
 // StatesTarget is the key that a pull request's states are stored under.
@@ -120,7 +123,9 @@ func StateAt(states []PullState, env, member string) (PullState, bool) {
 func (p PullState) finished() bool { return p.Done && p.Closed }
 
 // isFinal reports whether a merged pull request was shown with each change applied, left out or superseded.
-func isFinal(s PullState) bool { return s.finished() && cmp.Or(s.Result, resultOfRelease(s)).Final() }
+func isFinal(s PullState) bool { return s.finished() && resultOf(s).Final() }
+
+func resultOf(s PullState) standing.State { return cmp.Or(s.Result, resultOfRelease(s)) }
 
 // resultOfRelease reads the result of a state that an earlier release stored, which has it only in words.
 func resultOfRelease(s PullState) standing.State {

@@ -2,6 +2,7 @@ package pullview
 
 import (
 	"cmp"
+	"time"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
@@ -36,6 +37,11 @@ type View struct {
 	// Standing is zero before the merge. Commit is the merge's, if it is known.
 	Standing standing.Standing
 	Commit   string
+
+	// The rest is for the combined note. Message is that of its run without Retry, which says how to run it again.
+	Message, Retry string
+	AppliedAt      time.Time
+	Row            note.Row
 }
 
 // Status is a commit status of a stage.

@@ -13,7 +13,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/project"
 )
 
 // Cache saves a server's jobs from reading what an earlier one has just read. The zero value is ready to use.
@@ -127,7 +126,10 @@ func (r *Reconciler) prefetch(ctx context.Context, client *repository.Client, ch
 			func() error { return r.refresh(ctx, fresh, change, &into.reading) },
 			func() (err error) {
 				for i := 0; i < len(places) && err == nil; i++ {
-					marker := project.NoteMarker(places[i].Env.Name, places[i].Member)
+					marker := r.NoteMarker(places[i])
+					if _, read := into.absent[marker]; read {
+						continue
+					}
 					into.absent[marker], err = posting.NoteAbsent(ctx, r.Poster, fresh, change.Number, marker)
 				}
 				return err

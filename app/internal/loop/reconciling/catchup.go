@@ -3,7 +3,6 @@ package reconciling
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -19,7 +18,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/forges"
 )
 
 // caughtUpCommits bounds the commits whose statuses are read again, because each costs a request.
@@ -73,7 +71,7 @@ func isBehind(ctx context.Context, client *repository.Client, at place, run host
 
 // showRecorded replaces the unfinished statuses of an apply's commits, and has their pull requests shown again.
 func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, at place, done record.Apply, newest hosting.Run) error {
-	posted, err := applyState(ctx, client, done.Commit, at)
+	posted, err := r.write().ApplyState(ctx, client, done.Commit, at)
 	if err != nil || posted == "" { // no server has shown anything of it
 		return err
 	}
@@ -86,11 +84,11 @@ func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client
 	for i := 0; i < len(line) && err == nil; i++ {
 		commit := line[i].SHA
 		s := pullview.Status{Stage: project.StageApply, State: note.Success, Description: standing.IncludedIn(done.Commit).Summary}
-		stale := posted != note.Success
+		stale := posted != note.Success || r.HasCombinedStatus(at) && at.WithEnv // the other places need its part
 		if i == 0 {
 			s.Description, err = recordedDescription(snap, at, commit)
 		} else {
-			posted, err = applyState(ctx, client, commit, at)
+			posted, err = r.write().ApplyState(ctx, client, commit, at)
 			stale = posted == note.Pending
 		}
 		if err == nil && stale {
@@ -136,17 +134,6 @@ func recordedDescription(snap *ledger.Snapshot, at place, commit string) (string
 	return note.Description("applied: " + strings.Join(roots, ", ")), err
 }
 
-// applyState returns the state of a commit's apply status on the forge, or "" if it has none.
-func applyState(ctx context.Context, client *repository.Client, commit string, at place) (string, error) {
-	s, err := client.Forge.Status(ctx, client.Repo, commit, note.Context(at.Context(project.StageApply)))
-	if errors.Is(err, forges.ErrNotFound) || posting.IsRejection(err) {
-		return "", nil
-	} else if err != nil {
-		return "", fmt.Errorf("reading the apply status of %s: %w", project.Short(commit), err)
-	}
-	return string(s.State), nil
-}
-
 // WasAnnounced reports whether the end of a resumed apply was announced before the database was restored.
 // Its final status tells, because a server queues both together.
 func (r *Reconciler) WasAnnounced(ctx context.Context, client *repository.Client, a *applying.Apply) (bool, error) {
@@ -158,6 +145,6 @@ func (r *Reconciler) WasAnnounced(ctx context.Context, client *repository.Client
 	if err != nil || i < 0 {
 		return false, err
 	}
-	state, err := applyState(ctx, client, a.Report.Head, places[i])
+	state, err := r.write().ApplyState(ctx, client, a.Report.Head, places[i])
 	return state != "" && state != note.Pending, err
 }

@@ -6,12 +6,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
@@ -21,7 +19,7 @@ import (
 // wait, the status is pending, and the apply that includes them ends it.
 func (r *Reconciler) showResumed(ctx context.Context, client *repository.Client, sha string, places []place, description string) error {
 	for _, at := range places {
-		posted, postedErr := applyState(ctx, client, sha, at)
+		posted, postedErr := r.write().ApplyState(ctx, client, sha, at)
 		waits, err := awaitsApply(ctx, client, at, sha)
 		if err := errors.Join(postedErr, err); err != nil {
 			return err
@@ -32,7 +30,7 @@ func (r *Reconciler) showResumed(ctx context.Context, client *repository.Client,
 		s := pullview.Status{Stage: project.StageApply, State: note.Success, Description: description}
 		if waits {
 			s = pullview.Status{Stage: project.StageApply, State: note.Pending, Description: description + "; not applied yet"}
-			err = r.trackPending(ctx, client, at, sha)
+			err = r.write().Track(ctx, client, at, sha)
 		}
 		if err := errors.Join(err, r.write().SetStatus(ctx, client, sha, at, s, "")); err != nil {
 			return err
@@ -54,14 +52,6 @@ func awaitsApply(ctx context.Context, client *repository.Client, at place, sha s
 	return applied == nil, err
 }
 
-func (r *Reconciler) trackPending(ctx context.Context, client *repository.Client, at place, sha string) error {
-	tracked, err := posting.Load[[]string](ctx, r.Poster.Posts, client.Repo, gather.PendingTarget(at))
-	if err != nil {
-		return err
-	}
-	return posting.Save(ctx, r.Poster.Posts, client.Repo, gather.PendingTarget(at), lists.Union(tracked, []string{sha}))
-}
-
 // showRuns shows the newest run on its commit, those that it overlaps on theirs, and the standing of each merge
 // that they have overtaken. due is the commit whose apply is due, or "".
 func (r *Reconciler) showRuns(ctx context.Context, client *repository.Client, at place, newest hosting.Run, due string, running []hosting.Run) error {
@@ -77,7 +67,7 @@ func (r *Reconciler) showRuns(ctx context.Context, client *repository.Client, at
 	if err != nil || slices.Equal(facts.Tracked, tracked) {
 		return err
 	}
-	return posting.Save(ctx, r.Poster.Posts, client.Repo, gather.PendingTarget(at), tracked)
+	return posting.Save(ctx, r.Poster.Posts, client.Repo, pullview.PendingTarget(at), tracked)
 }
 
 // storePushes stores the standings of the commits that have no pull request, and so no job of their own.

@@ -5,9 +5,9 @@ import (
 )
 
 var (
-	pullTarget = regexp.MustCompile(`^(?:(?:note|history|state|planning|untouched|current|inherited|reviews|reviewed|objectors|ci-merged|unapplied|standings|closed|alerts|check):` +
+	pullTarget = regexp.MustCompile(`^(?:(?:note|history|state|planning|untouched|current|inherited|reviews|reviewed|objectors|ci-merged|unapplied|standings|closed|alerts|check|page):` +
 		`|(?:once:)?<!-- chant-(?:(?:job-note|review|stopped|checks|unread|rerun):|(?:owners|call):pr-))(\d+)\b`)
-	commitTarget = regexp.MustCompile(`^(?:status|tick|claims|queue-check):`)
+	commitTarget = regexp.MustCompile(`^(?:status|tick|claims|parts|queue-check):`)
 )
 
 // Expires reports whether an old post may be deleted, and the pull request that it belongs to, if any.

@@ -36,7 +36,7 @@ func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, 
 	incomplete := errors.Join(err, statesErr)
 	err = errors.Join(r.write().EndPlanning(ctx, client, change, before), r.write().Show(ctx, client, change, views, incomplete), r.write().SaveWaits(ctx, client, change, views, incomplete == nil))
 	if err == nil {
-		err = errors.Join(r.write().ShowFormerNames(ctx, client, change, views, before), r.write().ShowLanded(ctx, client, change, views))
+		err = errors.Join(r.write().ShowFormerNames(ctx, client, change, views, before), r.write().ShowLanded(ctx, client, change, views, before))
 	}
 	for _, v := range views {
 		if v.Unlinked {

@@ -8,7 +8,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -20,7 +19,7 @@ func RestoreNotes(ctx context.Context, r *Reconciler, client *repository.Client,
 			continue
 		}
 		var deleted bool
-		deleted, err = posting.ForgetDeleted(ctx, r.Poster, client, number, project.NoteMarker(state.Env, state.Member), listed)
+		deleted, err = posting.ForgetDeleted(ctx, r.Poster, client, number, r.NoteMarker(pullview.PlaceOf(state)), listed)
 		if deleted {
 			err = errors.Join(err, r.Raise(ctx, client.Repo, hosting.PullOf(number)))
 		}

@@ -76,7 +76,7 @@ func (r *Reconciler) passQueuedApplies(ctx context.Context, client *repository.C
 		if onBranch, _ := client.Clone.IsAncestor(ctx, sha, tip); onBranch { // it fails for a commit that is not fetched
 			return nil
 		}
-		name := at.Context(project.StageApply)
+		name := r.StatusName(at, project.StageApply)
 		wanted[name] = known[name]
 	}
 	if err := r.write().SetStandIns(ctx, client, sha, wanted, func(string) pullview.Status {

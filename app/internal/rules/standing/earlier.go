@@ -69,7 +69,11 @@ func (f Facts) behindEarlier(m Merge, s Standing) Standing {
 		if !found {
 			continue
 		}
-		s.Details += h.describe(cmp.Or(h.standing.Commit, s.Commit))
+		if why := h.describe(cmp.Or(h.standing.Commit, s.Commit)); h.hasRowBeside(m) {
+			s.Itself += why
+		} else {
+			s.Details += why
+		}
 		if s.Reason != waiting.Earlier || s.Cause.Env != "" {
 			continue
 		}
@@ -144,6 +148,12 @@ func (h holder) describe(green string) string {
 		what = note.Inline(project.Short(h.Commit)) + ", which has no pull request"
 	}
 	return note.Inline(h.Env) + " applies first, and has not applied " + what + ". " + h.step(green)
+}
+
+// hasRowBeside reports that a combined note of the merge says what the holder needs.
+func (h holder) hasRowBeside(m Merge) bool {
+	s := h.standing
+	return h.Pull != 0 && h.Pull == m.Pull && h.Commit != h.earlier.Rewrite && !s.Done() && s.Source != FromJob
 }
 
 func (h holder) pullName() string {

@@ -18,6 +18,9 @@ import (
 // NothingToApply is the summary of a merge that changes nothing.
 const NothingToApply = "nothing to apply"
 
+// Recording is the summary of a merge that has no record yet.
+const Recording = "merged; checking its plan and approvals"
+
 // Merge is the facts about a merge in one place. Facts that its Progress makes irrelevant may be left out.
 type Merge struct {
 	Place
@@ -82,9 +85,9 @@ type Due struct {
 // Summary describes it.
 func (d Due) Summary() string {
 	if d.Behind == "" {
-		return project.Short(d.Commit) + " is green; its apply is starting"
+		return "the apply of " + project.Short(d.Commit) + " is starting"
 	}
-	summary := project.Short(d.Commit) + " is green; it waits for the apply of " + project.Short(d.Behind)
+	summary := "the apply of " + project.Short(d.Commit) + " waits for that of " + project.Short(d.Behind)
 	if len(d.Roots) > 0 {
 		summary += ": " + strings.Join(d.Roots, ", ")
 	}
@@ -169,7 +172,7 @@ func (m Merge) displaced() (_ Standing, is bool) {
 func (m Merge) ofProgress() Standing {
 	switch m.Progress.State() {
 	case reconcile.Recording:
-		return Of(waiting.Wait{Reason: waiting.Recording, Description: "merged; its plan is being recorded"})
+		return Of(waiting.Wait{Reason: waiting.Recording, Description: Recording})
 	case reconcile.OutsideHistory:
 		return done(Ended, "not recorded: the merge is outside the recorded history")
 	case reconcile.NothingToApply:

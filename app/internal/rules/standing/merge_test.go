@@ -160,6 +160,7 @@ func TestWhatAnEarlierEnvironmentNeeds(t *testing.T) {
 		prod.Earlier = []Earlier{{Env: "dev", Branch: "main", Commits: prod.Awaited()["dev"], Status: "chant/apply@dev"}}
 		tt.edit(&dev, &prod.Earlier[0])
 		s := standingOf(prod, dev)
+		s.Details += s.Itself
 		if !strings.Contains(s.Details, tt.cause) || !strings.Contains(s.Details, tt.step) || s.Reason != waiting.Earlier {
 			t.Errorf("%s: got %s and %q, want %q and %q", name, s.Reason, s.Details, tt.cause, tt.step)
 		}

@@ -45,6 +45,9 @@ func (o Obstacles) holdUp(m Merge, s Standing) Standing {
 	if o.Blocked.Reason != "" && (m.Progress.ApplyOnMerge || o.Blocked.Failure) {
 		s.Details = o.Blocked.Details
 	}
+	if s.Reason == waiting.Checks && s.Source == "" && o.Blocked.Reason == waiting.Checks { // it knows whether any are required
+		s.Summary = o.Blocked.Description
+	}
 	if o.Blocked.Failure { // a retry could not start
 		s.Next = o.Blocked.Reason.Next()
 	}

@@ -67,8 +67,9 @@ type Standing struct {
 	// Outcome is the state of its commit status, and Summary the description.
 	Outcome string `json:"outcome"`
 	Summary string `json:"summary"`
-	// Details is Markdown for the note.
+	// Details is Markdown for the note. Itself continues it with what the same merge needs in an earlier environment.
 	Details string `json:"-"`
+	Itself  string `json:"-"`
 	Source  Source `json:"source,omitempty"`
 	// Reported is set if the source's report gives the verdict. Otherwise Summary does.
 	Reported bool `json:"-"`

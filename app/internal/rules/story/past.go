@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
@@ -69,6 +70,20 @@ func (p Past) AppliedBefore(commit string) bool {
 			return r.Outcome == record.OutcomeApplied && slices.ContainsFunc(r.Resources, p.isOwn)
 		})
 	})
+}
+
+// AppliedAt returns the start of the last run that applied one of the merge's changes, or else one of its roots.
+// It is zero if the ledger has none.
+func (p Past) AppliedAt() (at time.Time) {
+	for _, run := range p.Runs {
+		for _, r := range run.Roots {
+			first := at.IsZero() && slices.Contains(p.Merge.Changed, r.Root)
+			if r.Outcome == record.OutcomeApplied && (first || slices.ContainsFunc(r.Resources, p.isOwn)) {
+				at, _ = time.Parse(time.RFC3339Nano, run.Timestamp) // an invalid one is not shown
+			}
+		}
+	}
+	return at
 }
 
 // FailedBefore reports whether a run at another commit started one of the merge's members and did not finish it.

@@ -30,7 +30,7 @@ type NotGreen struct {
 func (n NotGreen) Wait() Wait {
 	short := project.Short(n.Commit)
 	merge := "The merge, " + note.Inline(short) + ", "
-	pending := Wait{Reason: Checks, Description: "waits for " + short + " to go green"}
+	pending := Wait{Reason: Checks, Description: "waits for the checks of " + short}
 	switch {
 	case n.Revoked:
 		return Wait{ChecksFailed, true, short + " was revoked and is not green; the next green commit includes this change",
@@ -40,7 +40,7 @@ func (n NotGreen) Wait() Wait {
 	case n.Late != nil && len(n.Late.Running) == 0 && (!n.Tagged || len(n.Late.Failed)+len(n.Late.Missing) > 0):
 		return n.late()
 	case n.Green.OnMerge:
-		pending.Details = merge + "waits for its green tag.\n"
+		pending.Description = "merged as " + short + "; its apply has not started"
 		return pending
 	}
 	var required []string

@@ -24,7 +24,7 @@ func (t Target) Wait() Wait {
 	case t.Refused != "":
 		return Wait{Declaration, true, t.Refused, "No apply starts: " + note.Text(t.Refused) + ".\n"}
 	case !t.Includes:
-		return Wait{Reason: Checks, Description: "waits for " + project.Short(t.Merge) + " to go green"}
+		return Wait{Reason: Checks, Description: "waits for the checks of " + project.Short(t.Merge)}
 	case t.NotGreen != "":
 		return Wait{ChecksFailed, true, t.NotGreen, note.Text(t.NotGreen) + ". Re-run the checks, or merge a fix.\n"}
 	case t.NotOnMerge != "":

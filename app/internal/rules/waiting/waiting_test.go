@@ -30,13 +30,13 @@ func TestChecks(t *testing.T) {
 		failure bool
 		text    string
 	}{
-		{"early", NotGreen{Tagged: true}, Checks, false, "waits for merge to go green"},
+		{"early", NotGreen{Tagged: true}, Checks, false, "waits for the checks of merge"},
 		{"revoked", NotGreen{Revoked: true, Failed: []string{"unit"}}, ChecksFailed, true, "merge was revoked"},
 		{"failed", NotGreen{Failed: []string{"lint", "unit"}}, ChecksFailed, true, "lint, unit failed"},
 		{"never started", NotGreen{Tagged: true, Late: &green.Waits{Missing: []string{"unit"}}}, ChecksMissing, true, "tip is not green: unit did not start"},
-		{"needs a running job", NotGreen{Tagged: true, Late: &green.Waits{Missing: []string{"unit"}, Running: []string{"build"}}}, Checks, false, "to go green"},
+		{"needs a running job", NotGreen{Tagged: true, Late: &green.Waits{Missing: []string{"unit"}, Running: []string{"build"}}}, Checks, false, "waits for the checks of"},
 		{"the tip failed", NotGreen{Tagged: true, Late: &green.Waits{Failed: []string{"unit"}}}, ChecksFailed, true, "tip is not green: unit failed"},
-		{"passed just now", NotGreen{Tagged: true, Late: &green.Waits{}}, Checks, false, "to go green"},
+		{"passed just now", NotGreen{Tagged: true, Late: &green.Waits{}}, Checks, false, "waits for the checks of"},
 		{"nobody tags", NotGreen{Late: &green.Waits{}}, ChecksMissing, true, "run chant ci tick"},
 	} {
 		c.facts.Commit, c.facts.Tip = "merge", "tip"
@@ -55,7 +55,7 @@ func TestRequiredChecksAreNamed(t *testing.T) {
 func TestAGreenMergeNeverWaitsToGoGreen(t *testing.T) {
 	t.Parallel()
 	expect(t, "no target", Target{Refused: "env is not declared"}.Wait(), Declaration, true, "env is not declared")
-	expect(t, "older target", Target{Commit: "old", Merge: "merge"}.Wait(), Checks, false, "waits for merge to go green")
+	expect(t, "older target", Target{Commit: "old", Merge: "merge"}.Wait(), Checks, false, "waits for the checks of merge")
 	expect(t, "red again", Target{Includes: true, NotGreen: "its checks do not pass now"}.Wait(), ChecksFailed, true, "do not pass now")
 	expect(t, "held rule", Target{Includes: true, NotOnMerge: "applyOnMerge takes effect later"}.Wait(), Declaration, false, "takes effect")
 	expect(t, "in CI", Target{Includes: true, ByJob: true}.Wait(), InJob, false, "a CI job applies it")

@@ -68,8 +68,11 @@ func (a *Apply) notStarted() string {
 			return "The apply has not resumed."
 		}
 	}
-	return "Nothing was applied."
+	return NothingApplied
 }
+
+// NothingApplied is the message of an apply that could start no root.
+const NothingApplied = "Nothing was applied."
 
 // inheritErrors copies why members failed from the earlier runs, because the ledger has no text from a log.
 func (a *Apply) inheritErrors(in ApplyInput) {

@@ -2,6 +2,7 @@ package recording
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
@@ -20,7 +21,8 @@ func PlansShown(ctx context.Context, s *repository.Site, number int, plan planni
 	if err != nil {
 		return nil, err
 	}
-	shown, err := ShownAmong(ctx, s, comments, plan.Policy.Env.Name, plan.Member)
+	posted, err := NoteAmong(ctx, s, comments, plan.Policy.Env.Name, plan.Member)
+	shown := note.ParseShown(posted.Body)
 	if err != nil || plan.Set == nil || plan.Report.Digest.IsZero() {
 		return shown, err
 	}
@@ -42,15 +44,28 @@ func PlansShown(ctx context.Context, s *repository.Site, number int, plan planni
 	return append(slices.DeleteFunc(shown, func(p note.ShownPlan) bool { return p.After == next.After }), next), nil
 }
 
-// ShownAmong returns the plans that chant's note has shown.
+// ShownAmong returns the plans that chant's note has shown. While the setting changes, there may be a note of each form.
 func ShownAmong(ctx context.Context, s *repository.Site, comments []forges.Comment, env, member string) ([]note.ShownPlan, error) {
-	posted, err := NoteAmong(ctx, s, comments, env, member)
-	return note.ParseShown(posted.Body), err
+	own, ownErr := NoteAmong(ctx, s, comments, env, member)
+	combined, err := OnlyWith(ctx, s, comments, note.PullMarker)
+	if err := errors.Join(ownErr, err); err != nil {
+		return nil, err
+	}
+	shown := note.ParseShown(own.Body)
+	if other := note.ParseShownIn(combined.Body, env, member); len(other) > 0 && (len(shown) == 0 || combined.Ref.ID > own.Ref.ID) {
+		return other, nil
+	}
+	return shown, nil
 }
 
-// NoteAmong returns chant's note, or the zero Comment unless exactly one trusted comment is that note.
+// NoteAmong returns the note that an environment has of its own; see OnlyWith.
 func NoteAmong(ctx context.Context, s *repository.Site, comments []forges.Comment, env, member string) (forges.Comment, error) {
-	notes, err := TrustedWith(ctx, s, comments, project.NoteMarker(env, member))
+	return OnlyWith(ctx, s, comments, project.NoteMarker(env, member))
+}
+
+// OnlyWith returns the comment with a marker, or the zero Comment unless exactly one trusted comment has it.
+func OnlyWith(ctx context.Context, s *repository.Site, comments []forges.Comment, marker string) (forges.Comment, error) {
+	notes, err := TrustedWith(ctx, s, comments, marker)
 	if len(notes) != 1 {
 		return forges.Comment{}, err
 	}

@@ -1,0 +1,28 @@
+package hosting
+
+import (
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// HasCombinedNote reports whether a place is shown in the one note of its pull request. CI jobs write a note each.
+func (h *Host) HasCombinedNote(at place) bool { return at.Env.Combined.Note && !h.ByJob(at) }
+
+// HasCombinedStatus reports whether a place shares its statuses with all others.
+func (h *Host) HasCombinedStatus(at place) bool { return at.Env.Combined.Statuses && !h.ByJob(at) }
+
+// NoteMarker returns the first line of the note that shows a place.
+func (h *Host) NoteMarker(at place) string {
+	if h.HasCombinedNote(at) {
+		return note.PullMarker
+	}
+	return project.NoteMarker(at.Env.Name, at.Member)
+}
+
+// StatusName returns the name of the status that shows a stage of a place.
+func (h *Host) StatusName(at place, stage string) string {
+	if h.HasCombinedStatus(at) {
+		return place{}.Context(stage)
+	}
+	return at.Context(stage)
+}

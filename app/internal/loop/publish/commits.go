@@ -1,0 +1,153 @@
+package publish
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
+)
+
+// parts has the apply status of each place on a commit that shows them as one.
+type parts map[string]standing.Status
+
+func partsTarget(sha string) string { return "parts:" + sha }
+
+func partName(at place) string { return pullview.NameOf(at.Env.Name, at.Member) }
+
+// SetStatus sets a status that is about a commit, not a pull request.
+func (w Writer) SetStatus(ctx context.Context, client *repository.Client, sha string, at place, s pullview.Status, url string) error {
+	return w.setStatuses(ctx, client, sha, []place{at}, s, url)
+}
+
+// SetStatuses sets one status of a commit in several places.
+func (w Writer) SetStatuses(ctx context.Context, client *repository.Client, sha string, places []place, s pullview.Status) error {
+	for _, at := range places {
+		if s.Stage == project.StagePlan && at.WithEnv && !w.HasCombinedStatus(at) {
+			places = append(slices.Clip(places), pullview.CombinedPlace(at))
+		}
+	}
+	return w.setStatuses(ctx, client, sha, places, s, "")
+}
+
+// setStatuses also updates the names that a commit has from before the setting was changed, because a status cannot be deleted.
+func (w Writer) setStatuses(ctx context.Context, client *repository.Client, sha string, places []place, s pullview.Status, url string) error {
+	status := standing.Status{Outcome: s.State, Summary: s.Description, URL: url}
+	combinedName := place{}.Context(s.Stage)
+	stored, err := posting.Load[parts](ctx, w.Poster.Posts, client.Repo, partsTarget(sha))
+	combined := len(places) > 0 && (w.HasCombinedStatus(places[0]) || s.Stage == project.StageApply && len(stored) > 0)
+	for _, at := range places {
+		name := at.Context(s.Stage)
+		own := !w.HasCombinedStatus(at)
+		if !own {
+			var readErr error
+			own, readErr = posting.StatusPosted(ctx, w.Poster, client.Repo, sha, name)
+			err = errors.Join(err, readErr)
+		}
+		if own && (!combined || name != combinedName) {
+			err = errors.Join(err, w.post(ctx, client, sha, name, status))
+		}
+	}
+	if err != nil || !combined {
+		return err
+	}
+	if s.Stage == project.StageApply {
+		status, err = w.combineParts(ctx, client, sha, places, status)
+	}
+	if err != nil {
+		return err
+	}
+	return w.post(ctx, client, sha, combinedName, status)
+}
+
+func (w Writer) post(ctx context.Context, client *repository.Client, sha, name string, s standing.Status) error {
+	if claimed, err := w.claimedByMerge(ctx, client.Repo, sha, name); err != nil || claimed {
+		return err
+	}
+	return w.Poster.Status(ctx, client, sha, forges.Status{Context: name, State: forges.StatusState(s.Outcome), Description: s.Summary, TargetURL: s.URL})
+}
+
+// combineParts stores the status of some places, and returns that of their whole branch. A place that has yet to show the
+// commit holds it pending, so that place is told to show it even if it skips to a later one.
+func (w Writer) combineParts(ctx context.Context, client *repository.Client, sha string, changed []place, s standing.Status) (standing.Status, error) {
+	_, places, err := w.PlacesOf(ctx, client, changed[0].Env.Branch)
+	if err != nil {
+		return s, err
+	}
+	for _, at := range changed {
+		if !slices.ContainsFunc(places, func(known place) bool { return partName(known) == partName(at) }) {
+			places = append(places, at)
+		}
+	}
+	stored, err := w.editParts(ctx, client, sha, changed, s)
+	var all []standing.Part
+	for _, at := range places {
+		part, shown := stored[partName(at)]
+		if !shown && at.Env.ApplyOnMerge && !w.ByJob(at) {
+			part = standing.NotStarted
+			err = errors.Join(err, w.Track(ctx, client, at, sha))
+		}
+		if part.Outcome != "" {
+			all = append(all, standing.Part{Name: partName(at), Status: part})
+		}
+	}
+	if err != nil {
+		return s, err
+	}
+	return standing.Combine(all, len(places)), nil
+}
+
+func (w Writer) editParts(ctx context.Context, client *repository.Client, sha string, changed []place, s standing.Status) (parts, error) {
+	claiming.Lock()
+	defer claiming.Unlock()
+	stored, err := posting.Load[parts](ctx, w.Poster.Posts, client.Repo, partsTarget(sha))
+	all := parts{}
+	maps.Copy(all, stored)
+	for _, at := range changed {
+		all[partName(at)] = s
+	}
+	if err != nil || maps.Equal(all, stored) {
+		return all, err
+	}
+	return all, posting.Save(ctx, w.Poster.Posts, client.Repo, partsTarget(sha), all)
+}
+
+// Track has a place show a commit again with each later run, until it has succeeded there.
+func (w Writer) Track(ctx context.Context, client *repository.Client, at place, sha string) error {
+	tracked, err := posting.Load[[]string](ctx, w.Poster.Posts, client.Repo, pullview.PendingTarget(at))
+	if err != nil || slices.Contains(tracked, sha) {
+		return err
+	}
+	return posting.Save(ctx, w.Poster.Posts, client.Repo, pullview.PendingTarget(at), lists.Union(tracked, []string{sha}))
+}
+
+// ApplyState returns the state that the forge shows for a place's apply of a commit, or "". If a combined status has not
+// succeeded and the place's part is not stored, that counts as pending.
+func (w Writer) ApplyState(ctx context.Context, client *repository.Client, commit string, at place) (string, error) {
+	s, err := client.Forge.Status(ctx, client.Repo, commit, note.Context(w.StatusName(at, project.StageApply)))
+	switch {
+	case posting.IsRejection(err):
+		return "", nil
+	case err != nil:
+		return "", fmt.Errorf("reading the apply status of %s: %w", project.Short(commit), err)
+	case !w.HasCombinedStatus(at) || s.State == "" || s.State == forges.StatusSuccess:
+		return string(s.State), nil
+	}
+	stored, err := posting.Load[parts](ctx, w.Poster.Posts, client.Repo, partsTarget(commit))
+	if part, found := stored[partName(at)]; found && (at.WithEnv || len(stored) > 1) {
+		return part.Outcome, err
+	}
+	if at.WithEnv {
+		return note.Pending, err
+	}
+	return string(s.State), err
+}

@@ -1,0 +1,34 @@
+package publish
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/comments/note"
+)
+
+// pageLimit bounds the note on a pull request's page, in code points. The page of each plan has any rest.
+const pageLimit = 1_000_000
+
+// savePage stores the pull request's page, in either form of its notes.
+func (p *pull) savePage(ctx context.Context, published []pullview.View) error {
+	if p.Job != nil || len(published) == 0 {
+		return nil
+	}
+	target := pullview.PageTarget(p.change.Number)
+	page, err := posting.Load[pullview.Page](ctx, p.Poster.Posts, p.client.Repo, target)
+	if err != nil {
+		return err
+	}
+	page.Events = page.Timeline(p.change, published, p.before, p.Now().UTC())
+	page.State = p.change.State
+	if p.isWhole() {
+		shown := p.note()
+		shown.PageURL = ""
+		page.Note = note.RenderPull(shown, pageLimit)
+		page.Heading = note.PullHeading(shown)
+		page.Step = note.PullStep(shown)
+	}
+	return posting.SaveChanged(ctx, p.Poster.Posts, p.client.Repo, target, page)
+}

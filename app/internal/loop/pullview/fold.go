@@ -1,0 +1,57 @@
+package pullview
+
+import (
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// NameOf is a place in the description of a combined status.
+func NameOf(env, member string) string { return path.Join(env, member) }
+
+// CombinedStatus returns a pull request's one status of a stage. ok is false while a place lacks its own.
+func CombinedStatus(stage string, views []View, before []PullState, pull note.Pull) (_ Status, ok bool) {
+	var parts []standing.Part
+	add := func(env, member string, s Status) {
+		parts = append(parts, standing.Part{Name: NameOf(env, member), Status: standing.Status{Outcome: s.State, Summary: s.Description}})
+	}
+	stored := Results(views, before)
+	for _, v := range Shown(views, before) {
+		i := slices.IndexFunc(v.Statuses, func(s Status) bool { return s.Stage == stage })
+		switch last, _ := StateAt(before, v.At.Env.Name, v.At.Member); {
+		case v.Frozen:
+			stored = append(stored, last)
+		case i >= 0:
+			add(v.At.Env.Name, v.At.Member, v.Statuses[i])
+		case !v.Former:
+			return Status{}, false
+		}
+	}
+	if len(parts) == 0 {
+		return Status{}, false
+	}
+	own := parts
+	parts = nil
+	for _, s := range stored {
+		add(s.Env, s.Member, Status{State: note.Success, Description: s.Status})
+	}
+	parts = append(parts, own...)
+	s := standing.Combine(parts, len(parts))
+	planned := slices.ContainsFunc(views, View.approvable)
+	if stage == project.StagePlan && planned && s.Outcome != note.Failure { // one plan's counts would hide another's destroy
+		s.Summary = note.PullSummary(pull)
+	}
+	return Status{Stage: stage, State: s.Outcome, Description: s.Summary}, true
+}
+
+// StageOf returns the stage that the name of a status has.
+func StageOf(name string) string {
+	if strings.HasPrefix(name, project.Context(project.StagePlan, "", "", false)) {
+		return project.StagePlan
+	}
+	return project.StageApply
+}

@@ -1,0 +1,102 @@
+package pullview
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+)
+
+// Page is what is stored for the page of a pull request, besides its states.
+type Page struct {
+	// Note is the combined note in Markdown, Heading its heading, and Step its next step as plain text.
+	Note    string             `json:"note"`
+	Heading string             `json:"heading"`
+	Step    string             `json:"step,omitempty"`
+	State   engine.ChangeState `json:"state"`
+	Events  []Event            `json:"events,omitempty"`
+}
+
+// PageTarget is the post that stores the Page of a pull request.
+func PageTarget(number int) string { return fmt.Sprintf("page:%d", number) }
+
+// Event is something that has happened to a pull request. Env is "" if it concerns the whole.
+type Event struct {
+	At     time.Time `json:"at"`
+	Env    string    `json:"env,omitempty"`
+	Member string    `json:"member,omitempty"`
+	// Text is Markdown.
+	Text string `json:"text"`
+	URL  string `json:"url,omitempty"`
+}
+
+// maxEvents bounds a timeline. The oldest are dropped.
+const maxEvents = 300
+
+// Timeline returns the page's events, and those that some views show to have happened since its states were stored.
+func (p Page) Timeline(change engine.Change, views []View, before []PullState, now time.Time) []Event {
+	events := slices.Clone(p.Events)
+	switch {
+	case change.State == cmp.Or(p.State, engine.Open):
+	case change.State == engine.Merged:
+		events = append(events, Event{At: cmp.Or(change.MergedAt, now).UTC(), Text: "merged" + by(change.MergedBy.Login)})
+	case change.State == engine.Closed:
+		events = append(events, Event{At: now, Text: "closed without a merge"})
+	default:
+		events = append(events, Event{At: now, Text: "reopened"})
+	}
+	for _, v := range Shown(views, before) {
+		last, _ := StateAt(before, v.At.Env.Name, v.At.Member)
+		for _, e := range v.eventsSince(last, change.State == engine.Open, now) {
+			e.Env = v.At.Env.Name
+			e.Member = v.At.Member
+			e.URL = v.Row.URL
+			if !slices.Contains(events, e) { // its states may have failed to be stored
+				events = append(events, e)
+			}
+		}
+	}
+	return events[max(0, len(events)-maxEvents):]
+}
+
+func approvedBy(row note.Row) string {
+	if row.ApprovedBy == "" {
+		return ""
+	}
+	return ", approved by " + row.ApproverNames()
+}
+
+func by(login string) string {
+	if login == "" {
+		return ""
+	}
+	return " by " + note.Inline(login)
+}
+
+func (v View) eventsSince(last PullState, open bool, now time.Time) (events []Event) {
+	row, was := v.Row, last.Row
+	switch {
+	case v.Frozen || row.Phase == note.PhaseUnchanged:
+		return nil
+	case open && v.Plan.ID != 0 && v.Plan.ID != last.PlanID && row.Phase == note.PhaseFailed:
+		return []Event{{At: v.Plan.PlannedAt.UTC(), Text: note.PlainState(row.State)}}
+	case open && v.Plan.ID != 0 && v.Plan.ID != last.PlanID:
+		events = append(events, Event{At: v.Plan.PlannedAt.UTC(), Text: "planned: " + row.ChangesText()})
+	}
+	switch {
+	case open && v.Plan.ID == 0: // the next plan shows whether its approvals still count
+	case open && row.ApprovedBy != was.ApprovedBy && row.ApprovedBy != "":
+		events = append(events, Event{At: now, Text: "approved by " + row.ApproverNames()})
+	case open && row.ApprovedBy != was.ApprovedBy:
+		events = append(events, Event{At: now, Text: "no longer approved"})
+	case open || v.Standing.State == "" || row.State == was.State && row.Phase == was.Phase:
+	case row.Phase == note.PhaseApplied:
+		events = append(events, Event{At: cmp.Or(v.AppliedAt, now).UTC(), Text: "applied: " + row.ChangesText() + approvedBy(row)})
+	case row.Phase.NeedsPerson() || v.Done:
+		events = append(events, Event{At: now, Text: row.State})
+	}
+	return events
+}

@@ -1,0 +1,193 @@
+package pullview
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// isDeclared is false for a place that stands in while the declaration is missing or cannot be read.
+func (v View) isDeclared() bool { return v.At.Env.DeclaredAt != "" && !v.Former }
+
+// FormOf returns what a pull request has once for all environments. Without a declaration, it keeps the form that it had.
+func FormOf(views []View, before []PullState) project.Combined {
+	if i := slices.IndexFunc(views, View.isDeclared); i >= 0 {
+		return views[i].At.Env.Combined
+	}
+	if len(before) > 0 {
+		return before[0].Combined
+	}
+	return project.Combined{}
+}
+
+// IsSettled reports that a view only repeats a result whose plan or run has been deleted since it was shown.
+func (v View) IsSettled(before []PullState) bool {
+	last, found := StateAt(before, v.At.Env.Name, v.At.Member)
+	return v.Plan.ID == 0 && v.RunID == 0 && !v.MustNote && v.Done && (!found || last.Done && (last.PlanID == 0 || !v.Standing.State.Final()))
+}
+
+// WithRow adds the view's row. A result that was shown before keeps its words.
+func (v View) WithRow(before []PullState) View {
+	last, found := StateAt(before, v.At.Env.Name, v.At.Member)
+	v.Row = note.RowOf(v.rowNote(), v.phase())
+	v.Row.After = v.At.Env.After
+	if !v.isDeclared() {
+		v.Row.After = last.Row.After
+	}
+	stored := RowOf(last)
+	samePhase := stored.Phase == v.Row.Phase
+	if found && (v.Frozen || v.IsSettled(before) && samePhase) && (last.Row.Phase != "" || !samePhase) {
+		v.Row = stored
+	}
+	return v
+}
+
+// RowOf returns the row of a stored state. Earlier releases stored only its words.
+func RowOf(s PullState) note.Row {
+	if s.Row.Phase != "" {
+		return s.Row
+	}
+	row := note.Row{Phase: note.PhasePending, State: note.Text(s.Verdict)}
+	switch result := resultOf(s); {
+	case s.Status == NothingToApply, strings.HasPrefix(s.Status, "nothing to plan"):
+		row.Phase = note.PhaseUnchanged
+	case s.Done && result == standing.Applied:
+		row.Phase = note.PhaseApplied
+	case s.Done && result == standing.Superseded:
+		row.Phase = note.PhaseSuperseded
+	case s.Done:
+		row.Phase = note.PhaseEnded
+	case s.Gate.Approve != "":
+		row.Phase = note.PhaseApproval
+	}
+	return row
+}
+
+// phase is "" where the plan of an open pull request decides.
+func (v View) phase() note.Phase {
+	switch s := v.Standing; {
+	case s.State == standing.Waiting:
+		return v.waitingPhase()
+	case s.UpToDate() && (s.Summary == NothingToApply || v.Note.Report.Status == report.Nothing):
+		return note.PhaseUnchanged
+	case s.UpToDate():
+		return note.PhaseApplied
+	case s.State == standing.Superseded:
+		return note.PhaseSuperseded
+	case v.Done:
+		return note.PhaseEnded
+	case v.Note.Progress == "" || len(v.Statuses) == 0 || v.Statuses[0].Stage != project.StagePlan:
+		return ""
+	case v.Statuses[0].State == note.Success:
+		return note.PhaseUnchanged
+	case v.Declined || v.Statuses[0].State == note.Failure:
+		return note.PhaseHeld
+	}
+	return ""
+}
+
+func (v View) waitingPhase() note.Phase {
+	s, r := v.Standing, v.Note.Report
+	others := v.Note.Story.OnlyBlocked && s.Reported
+	switch s.Reason {
+	case waiting.Failed:
+		if !others && s.Outcome == note.Failure && !note.Cancelled(r) {
+			return note.PhaseFailed
+		}
+	case waiting.Approval:
+		if !others {
+			return note.PhaseApproval
+		}
+	case waiting.Applying:
+		return note.PhaseApplying
+	case waiting.Earlier:
+		return note.PhaseBehind
+	case waiting.Recording, waiting.Checks, waiting.Lease, waiting.InJob:
+		if s.Outcome != note.Failure {
+			return note.PhasePending
+		}
+	default:
+	}
+	return note.PhaseHeld
+}
+
+// rowNote is the view's note without what the other rows and the next step of a combined note say.
+func (v View) rowNote() note.Input {
+	in := v.Note
+	if v.Standing.State != "" {
+		in.At = v.AppliedAt
+		in.Blocked = v.Standing.Details
+	}
+	if v.RunID != 0 {
+		in.Report.Message = v.Message
+	}
+	if v.Standing.State == standing.Superseded { // its plan will not apply
+		in.Report = report.Report{Stage: report.Apply, Env: v.At.Env.Name, Member: v.At.Member}
+		in.Story.Inherited = nil
+	}
+	return in
+}
+
+func (v View) step() string {
+	switch next := v.Standing.Next; {
+	case v.At.Env.InCI() && !v.Done:
+		return "See the note of its CI job."
+	case v.Retry == "" || v.Note.Progress != "" || next != waiting.Retry && next != waiting.Approve:
+		return ""
+	case note.Cancelled(v.Note.Report):
+		return sentence(v.Retry)
+	}
+	return sentence(v.Retry + ", or merge a fix")
+}
+
+func sentence(words string) string { return strings.ToUpper(words[:1]) + words[1:] + "." }
+
+// Shown returns the views that have a row: each place once, without those that the pull request no longer concerns.
+func Shown(views []View, before []PullState) (shown []View) {
+	current := slices.ContainsFunc(views, func(v View) bool { return !v.Former })
+	declared := slices.ContainsFunc(views, View.isDeclared)
+	for _, v := range views {
+		last, found := StateAt(before, v.At.Env.Name, v.At.Member)
+		switch {
+		case v.Former && current && v.Standing.State == "":
+		case !v.Former && declared && !v.isDeclared():
+		case v.Frozen && (!found || last.Former):
+		case slices.ContainsFunc(shown, func(other View) bool { return other.IsAt(v.At.Env.Name, v.At.Member) }):
+		default:
+			shown = append(shown, v)
+		}
+	}
+	return shown
+}
+
+// Results returns the stored states of the places in which a merged pull request has finished, and that have no view.
+func Results(views []View, before []PullState) []PullState {
+	return slices.DeleteFunc(slices.Clone(before), func(s PullState) bool {
+		return !isFinal(s) || slices.ContainsFunc(views, func(v View) bool { return v.IsAt(s.Env, s.Member) })
+	})
+}
+
+// Places returns those of the combined note. The views have their rows.
+func Places(views []View, before []PullState) (places []note.Place) {
+	for _, s := range Results(views, before) {
+		places = append(places, rowOnly(s.Env, s.Member, RowOf(s)))
+	}
+	for _, v := range Shown(views, before) {
+		at := note.Place{Input: v.rowNote(), Row: v.Row}
+		if v.At.Env.InCI() || v.Frozen && v.phase() != v.Row.Phase {
+			at = rowOnly(v.At.Env.Name, v.At.Member, v.Row)
+		}
+		at.Step = v.step()
+		places = append(places, at)
+	}
+	return places
+}
+
+func rowOnly(env, member string, row note.Row) note.Place {
+	return note.Place{Row: row, Input: note.Input{Progress: string(row.Phase), Report: report.Report{Env: env, Member: member}}}
+}
