@@ -89,7 +89,7 @@ type declaredEnv struct {
 
 // revision reads a commit of the deployed branch.
 func (c checkout) revision(commit string) (revision, error) {
-	r := revision{commit: commit, declaration: c[workspaceFile], envs: map[string]declaredEnv{}}
+	r := revision{commit: commit, declaration: strings.Replace(c[workspaceFile], separateSetting, combinedSetting, 1), envs: map[string]declaredEnv{}}
 	envs, err := declaredEnvs(r.declaration)
 	for i, file := range c.inputs() {
 		r.inputs = append(r.inputs, i)
@@ -167,6 +167,8 @@ func (c checkout) after(m move, world, branch string, version int) checkout {
 		replace(workspaceFile, `"applyOnMerge": false`, `"applyOnMerge": true`)
 	case fixesBranch:
 		replace(workspaceFile, `"branch": "main"`, fmt.Sprintf(`"branch": %q`, branch))
+	case switchesNotes:
+		replace(workspaceFile, combinedSetting, separateSetting, separateSetting, combinedSetting)
 	case touchesRules:
 		next[workspaceFile] += "\n"
 	}

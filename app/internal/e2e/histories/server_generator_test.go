@@ -21,6 +21,18 @@ type serverGenerator struct {
 
 func generateServerHistory(seed uint64) serverHistory {
 	g := &serverGenerator{Rand: rand.New(rand.NewPCG(seed, 0)), resources: slices.Clone(serverResources[:3])}
+	g.serverHistory = g.ofKind(seed)
+	if seed%5 == 4 {
+		g.traits = append(g.traits, separately)
+	}
+	if seed%7 == 2 {
+		const name = "notes"
+		g.moves = g.mix(g.moves, []move{{who: authors[0], act: switchesNotes, pull: name}, {who: outsider, act: approves, pull: name}, {who: authors[0], act: squashes, pull: name}})
+	}
+	return g.serverHistory
+}
+
+func (g *serverGenerator) ofKind(seed uint64) serverHistory {
 	if seed%3 == 0 {
 		return g.guarded()
 	}

@@ -26,7 +26,8 @@ const (
 	switchesOn    act = "switches-on"       // applyOnMerge
 	fixesBranch   act = "corrects-branch"
 	touchesRules  act = "touches-declaration"
-	approves      act = "approves" // presses Approve
+	switchesNotes act = "switches-notes" // between one note and one for each environment
+	approves      act = "approves"       // presses Approve
 	postsLine     act = "posts-line"
 	postsHotfix   act = "posts-hotfix"
 	freezes       act = "freezes" // the roots of the named resources
@@ -59,7 +60,7 @@ const (
 
 var (
 	pullActs = []act{
-		edits, breaks, reverts, postsHotfix, freezes, unfreezes, cancels, addsTenant, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules, approves, postsLine, waives, revokes, dismisses,
+		edits, breaks, reverts, postsHotfix, freezes, unfreezes, cancels, addsTenant, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules, switchesNotes, approves, postsLine, waives, revokes, dismisses,
 		updates, squashes, merges, rebases, fastForwards, closes, reopens, retargetsPull,
 	}
 	mergeActs = []act{squashes, merges, rebases, fastForwards}
@@ -92,14 +93,15 @@ const (
 	withDev     trait = "dev"    // there is a second environment
 	manually    trait = "manual" // applyOnMerge is off in prod
 	withTenants trait = "tenants"
-	withOwners  trait = "owners" // prod-db and the list of tenants have code owners
-	withPolicy  trait = "policy" // it denies every change to deniedResource
-	withReader  trait = "reader" // prod-dns reads an output of prod-db that is unknown until the apply
-	withQuorum  trait = "quorum" // two people must approve
-	withPools   trait = "pools"  // a worker for each of two pools, and a server that runs no repository code
+	withOwners  trait = "owners"   // prod-db and the list of tenants have code owners
+	withPolicy  trait = "policy"   // it denies every change to deniedResource
+	withReader  trait = "reader"   // prod-dns reads an output of prod-db that is unknown until the apply
+	withQuorum  trait = "quorum"   // two people must approve
+	separately  trait = "separate" // each environment has its own note and statuses
+	withPools   trait = "pools"    // a worker for each of two pools, and a server that runs no repository code
 )
 
-var traits = []trait{withCI, withDev, manually, withTenants, withOwners, withPolicy, withReader, withQuorum, withPools}
+var traits = []trait{withCI, withDev, manually, withTenants, withOwners, withPolicy, withReader, withQuorum, separately, withPools}
 
 // A move is a step of a server history. One that is not possible does nothing, so any can be dropped.
 type move struct {

@@ -24,7 +24,7 @@ func (w *serverWorld) pull(name string) *serverPull {
 // do acts on the forge, and tells the judge.
 func (w *serverWorld) do(m move) {
 	switch p := w.pull(m.pull); m.act {
-	case edits, breaks, reverts, addsTenant, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules:
+	case edits, breaks, reverts, addsTenant, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules, switchesNotes:
 		w.push(m, p)
 	case rewritesBranch, resetsBranch:
 		w.rewrite(m)
@@ -133,7 +133,7 @@ func (w *serverWorld) push(m move, p *serverPull) {
 	if after.script() != before.script() {
 		p.script = after.script()
 	}
-	p.declares = p.declares || !slices.Contains(resourceActs, m.act) && m.act != addsTenant
+	p.declares = p.declares || !slices.Contains(resourceActs, m.act) && m.act != addsTenant && m.act != switchesNotes
 	p.asked = false
 	if p.Pull == nil {
 		p.Pull = forgetest.Must(w.repo.OpenPullRequest(author, p.name, w.branch, "Change "+p.name))

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -18,6 +19,10 @@ const (
 	planStatus  = "chant/plan"
 )
 
+const crowded rule = "more than one note or two statuses"
+
+var wantsApproval = regexp.MustCompile(`waits for (\d+ )?approval|denied by policy|only an inherited|waits for a (new plan|running apply)`)
+
 // progress judges what an idle server shows.
 func (w *serverWorld) progress() *fault {
 	for _, p := range w.pulls {
@@ -25,6 +30,8 @@ func (w *serverWorld) progress() *fault {
 		switch {
 		case slices.ContainsFunc(w.sights(p, "chant/"), func(s sight) bool { return s.says(string(unexplained)) }):
 			f = &fault{unexplained, "it says so"}
+		case w.isCrowded(p):
+			f = &fault{crowded, "the declaration asks for a combined note"}
 		case p.merged:
 			f = w.mergedProgress(p)
 		case p.State() == "open" && !p.elsewhere:
@@ -35,6 +42,15 @@ func (w *serverWorld) progress() *fault {
 		}
 	}
 	return nil
+}
+
+func (w *serverWorld) isCrowded(p *serverPull) bool {
+	switches := slices.ContainsFunc(w.history.moves, func(m move) bool { return m.act == switchesNotes })
+	named := slices.ContainsFunc(slices.Concat(w.statuses(p.Head(), "chant/"), w.statuses(p.MergeCommit(), "chant/")), func(s forgetest.Status) bool {
+		return s.Context != planStatus && s.Context != applyStatus
+	})
+	notes := slices.DeleteFunc(w.repo.Comments(p.Number), func(c forgetest.Comment) bool { return !strings.HasPrefix(c.Body, "<!-- chant-pr:") })
+	return !switches && !w.history.has(separately) && (named || len(notes) > 1)
 }
 
 // sights returns the notes of a pull request, and the descriptions of some of its statuses.
@@ -59,7 +75,7 @@ func (w *serverWorld) openProgress(p *serverPull) *fault {
 		return faultIf(!denied && !strings.Contains(plan.Description, "does not merge"), failed, plan.Description)
 	case !w.isBranchGone():
 		// blockMerge holds the status while a note asks for an approval.
-		asks := strings.Contains(plan.Description, "waits for approval") && slices.ContainsFunc(w.notes(p), func(s sight) bool { return s.line() != "" })
+		asks := wantsApproval.MatchString(plan.Description) && slices.ContainsFunc(w.notes(p), func(s sight) bool { return s.line() != "" })
 		return faultIf(plan.State == "pending" && !asks, silent, plan.Description)
 	case strings.Contains(w.files(p.name)[workspaceFile], `"main"`):
 		return faultIf(!told && w.isMergeable(p), silent, "it does not say that the declared branch is gone")
@@ -85,6 +101,9 @@ func (w *serverWorld) mergedProgress(p *serverPull) *fault {
 		waiting = slices.DeleteFunc(waiting, func(i input) bool { return !w.judge.since(p.request)[0].envs[i.root()].ApplyOnMerge })
 	}
 	for _, i := range waiting {
+		if note, env := w.reading(p), w.envOf(i.root()); note.state(env) == "success" {
+			return &fault{falseStatus, fmt.Sprintf("%s has not applied, and the note says %q", i, note.states[env])}
+		}
 		for _, s := range slices.Concat(w.statuses(p.Head(), applyStatus), w.statuses(p.MergeCommit(), applyStatus)) {
 			if s.State == "success" && (s.Context == applyStatus || s.Context == applyStatus+"@"+w.judge.tip().envs[i.root()].Name) {
 				return &fault{falseStatus, fmt.Sprintf("%s has not applied, and %s says %q", i, s.Context, s.Description)}
@@ -125,7 +144,8 @@ func (w *serverWorld) mergedProgress(p *serverPull) *fault {
 
 func (w *serverWorld) isFinishedIn(env string) bool {
 	return !slices.ContainsFunc(w.pulls, func(p *serverPull) bool {
-		return p.merged && w.repo.Status(p.Head(), applyStatus+"@"+env).State != "success"
+		state, _ := w.stateIn(p, env)
+		return p.merged && state != "success"
 	})
 }
 

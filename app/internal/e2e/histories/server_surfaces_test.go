@@ -36,6 +36,7 @@ type listing struct {
 var (
 	listedMerge  = regexp.MustCompile(`(?m)^<tr><td class="words">.*?#(\d+) .*?</td><td data-label="in">.*?</td><td>(\w+)</td><td data-label="merged">.*<span class="status[^"]*">([a-z-]+)</span> (.*)</td></tr>$`)
 	reasonSeries = regexp.MustCompile(`(?m)^chant_oldest_unapplied_merge_seconds\{env="(\w+)",.*reason="([a-z-]+)"`)
+	isApplied    = regexp.MustCompile(`^applied(: | \d|,|$)`)
 	saysFailed   = regexp.MustCompile(`fail|not green`)
 	devFailure   = regexp.MustCompile(`dev.*fail|fail.*dev`)
 )
@@ -70,6 +71,14 @@ func (w *serverWorld) statusIn(commit, env string) (state string, description si
 		s = w.repo.Status(commit, applyStatus)
 	}
 	return s.State, sight(s.Description)
+}
+
+// stateIn is statusIn for a pull request. If its statuses are combined, only its note tells the environments apart.
+func (w *serverWorld) stateIn(p *serverPull, env string) (state string, description sight) {
+	if note := w.reading(p); note.states[env] != "" && len(note.envs) > 1 {
+		return note.state(env), sight(note.states[env])
+	}
+	return w.statusIn(p.Head(), env)
 }
 
 func (w *serverWorld) envOf(root string) string { return w.judge.tip().envs[root].Name }
@@ -124,15 +133,20 @@ func (w *serverWorld) judgeMetric(rows []listing) *fault {
 func (w *serverWorld) judgeListings(p *serverPull, rows []listing) *fault {
 	rows = slices.DeleteFunc(slices.Clone(rows), func(row listing) bool { return row.number != p.Number })
 	for _, i := range w.judge.waiting(p.request) {
-		state, _ := w.statusIn(p.Head(), w.envOf(i.root()))
+		state, _ := w.stateIn(p, w.envOf(i.root()))
 		if state != "success" && len(rows) == 0 {
 			return &fault{unlisted, fmt.Sprint(i, " waits, and the overview does not list it")}
 		}
 	}
 	for _, row := range rows {
-		state, description := w.statusIn(p.Head(), row.env)
-		if state == "success" || !description.says(row.status) && !strings.HasPrefix(string(description), "#") {
-			return &fault{unlisted, fmt.Sprintf("the overview says %q, and the status %s: %q", row.status, state, description)}
+		state, description := w.stateIn(p, row.env)
+		// A combined status has the words of one environment, after its name.
+		_, status := w.statusIn(p.Head(), row.env)
+		agrees := slices.ContainsFunc(rows, func(other listing) bool {
+			return status.says(other.status) && other.env == row.env || status.says(other.env) && status.says(fmt.Sprintf("%.40s", other.status))
+		})
+		if state == "success" || !agrees && !strings.HasPrefix(string(status), "#") {
+			return &fault{unlisted, fmt.Sprintf("the overview says %q, and the status %s: %q", row.status, state, status)}
 		}
 		if !w.isReason(p, row) {
 			return &fault{falseReason, fmt.Sprintf("%s in %s, where its status says %q", row.reason, row.env, description)}
@@ -171,13 +185,13 @@ func (w *serverWorld) judgeResult(p *serverPull) *fault {
 	for _, i := range p.inputs {
 		env := w.envOf(i.root())
 		own := slices.DeleteFunc(slices.Clone(p.inputs), func(other input) bool { return w.envOf(other.root()) != env })
-		state, description := w.statusIn(p.Head(), env)
+		state, description := w.stateIn(p, env)
 		ran := len(without(own, j.applied)) < len(own)
 		switch {
 		case state != "success" || len(j.unowned) > 0:
 		case strings.HasPrefix(string(description), "superseded") && slices.Contains(j.deployed, i) && j.originOf(i).order == p.order:
 			return &fault{falseResult, fmt.Sprintf("%s has applied, and the status says %q", i, description)}
-		case strings.HasPrefix(string(description), "applied: ") && ran && j.isVouched(p.request):
+		case isApplied.MatchString(string(description)) && ran && j.isVouched(p.request):
 			text := fmt.Sprint(w.notes(p))
 			if missing := slices.DeleteFunc(slices.Clone(p.vouchers), func(who string) bool { return strings.Contains(text, who) }); len(missing) > 0 {
 				return &fault{unnamed, fmt.Sprint(p.vouchers, " approved, and the note omits ", missing)}
@@ -192,13 +206,13 @@ func (w *serverWorld) judgeFailure(p *serverPull) *fault {
 	j := w.judge
 	for _, i := range j.waiting(p.request) {
 		env := w.envOf(i.root())
-		own, _ := w.statusIn(p.Head(), env)
+		own, _ := w.stateIn(p, env)
 		if state, description := w.statusIn(p.MergeCommit(), env); slices.Contains(j.failed, i) && own == "failure" && state != "failure" {
 			return &fault{falseCommit, fmt.Sprintf("%s has failed, and its commit says %s: %q", i, state, description)}
 		}
 	}
 	devHasFailed := j.hasFailed("dev-app") && slices.ContainsFunc(w.pulls, func(other *serverPull) bool {
-		state, _ := w.statusIn(other.Head(), "dev")
+		state, _ := w.stateIn(other, "dev")
 		return other.merged && other.order <= p.order && state == "failure" && len(without(other.inputs, j.failed)) < len(other.inputs)
 	})
 	for _, note := range w.notes(p) {
@@ -213,7 +227,9 @@ func (w *serverWorld) judgeFailure(p *serverPull) *fault {
 func (w *serverWorld) judgePassingStatuses() *fault {
 	approved := len(w.judge.consents) > w.consentsAtRest
 	w.consentsAtRest = len(w.judge.consents)
-	asksAgain := func(s forgetest.Status) bool { return strings.Contains(s.Description, "needs a new approval") }
+	asksAgain := func(s forgetest.Status) bool {
+		return strings.Contains(s.Description, "needs a new approval") || strings.Contains(s.Description, "changed after review")
+	}
 	for _, p := range w.pulls {
 		all := w.repo.AllStatuses(p.Head())
 		since := all[:len(all)-p.statusesAtRest[p.Head()]]

@@ -120,6 +120,9 @@ func (w *serverWorld) adopt(s *serverSuite) {
 	if w.history.has(manually) {
 		files[workspaceFile] = strings.Replace(files[workspaceFile], `"name": "prod"`, `"name": "prod", "applyOnMerge": false`, 1)
 	}
+	if w.history.has(separately) {
+		files[workspaceFile] = strings.Replace(files[workspaceFile], combinedSetting, separateSetting, 1)
+	}
 	if w.history.has(withQuorum) {
 		files[workspaceFile] = strings.Replace(files[workspaceFile], `"applyBy":`, `"minApprovals": 2, "applyBy":`, 1)
 	}
@@ -178,14 +181,26 @@ func (w *serverWorld) failedInputs() (inputs []input) {
 	return inputs
 }
 
-// notes returns chant's notes on a pull request, one for each environment.
+// notes returns what chant's notes on a pull request say of each environment.
 func (w *serverWorld) notes(p *serverPull) (notes []sight) {
 	for _, c := range w.repo.Comments(p.Number) {
-		if strings.HasPrefix(c.Body, "<!-- chant-pr:") {
+		if strings.HasPrefix(c.Body, "<!-- chant-pr:") && !strings.HasPrefix(c.Body, combinedMarker) {
 			notes = append(notes, sight(c.Body))
 		}
 	}
+	combined := w.reading(p)
+	for _, env := range combined.envs {
+		notes = append(notes, combined.sight(env))
+	}
 	return notes
+}
+
+// reading is empty without a combined note.
+func (w *serverWorld) reading(p *serverPull) reading {
+	if c, err := w.repo.CommentWith(p.Number, combinedMarker); err == nil {
+		return read(c.Body)
+	}
+	return reading{}
 }
 
 // statuses returns those of a commit whose names start with a prefix.
