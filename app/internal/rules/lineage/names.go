@@ -47,3 +47,24 @@ func formerName(renamed map[string]string, root string) string {
 	}
 	return root
 }
+
+// Now returns the current name of a root of a run.
+func (n Names) Now(run record.Changes, root string) string {
+	at := cmp.Or(n.recorded[run.Commit], run.Timestamp)
+	later := n.renames
+	if i := slices.IndexFunc(later, func(m record.Merge) bool { return m.Commit == run.Commit || m.Timestamp < at }); i >= 0 {
+		later = later[:i]
+	}
+	for _, m := range slices.Backward(later) {
+		root = cmp.Or(m.Renamed[root], root)
+	}
+	return root
+}
+
+// Had is In for a current root. It returns "" if the name belonged to another root in that run.
+func (n Names) Had(run record.Changes, root string) string {
+	if name := n.In(run, root); n.Now(run, name) == root {
+		return name
+	}
+	return ""
+}

@@ -1,0 +1,117 @@
+// Package resources derives which resources a root has, from its plans and its applied changes. It does no I/O.
+package resources
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Change is what one run did to a resource. Its Result is set.
+type Change struct {
+	record.ResourceChange
+
+	Commit, Timestamp, Cause string
+}
+
+// Facts is what is known about one root.
+type Facts struct {
+	Plans []Plan
+	// Changes are oldest first.
+	Changes []Change
+	// Count is how many resources the last finished apply left, or 0 if that is not known.
+	Count int
+}
+
+// Resource is one that the root has, or may have.
+type Resource struct {
+	Address string
+	// Last is nil if no change to it is recorded.
+	Last *Change
+	// Merged is the last change that came from the code, unlike a drift correction or a repair. It may be nil.
+	Merged *Change
+	// Unsure reports that an unfinished change may have created or removed it.
+	Unsure bool
+}
+
+// List returns a root's resources, sorted by address. complete is false if some may be missing or gone.
+func List(f Facts) (all []Resource, complete bool) {
+	var plan Plan
+	if len(f.Plans) > 0 {
+		plan = slices.MaxFunc(f.Plans, byTrust)
+	}
+	since := slices.IndexFunc(f.Changes, func(c Change) bool { return c.Timestamp >= plan.At })
+	if since < 0 {
+		since = len(f.Changes)
+	}
+	known := set{}
+	if plan.Exact {
+		known.apply(f.Changes[:since])
+		known = known.only(plan.Addresses)
+		known.apply(f.Changes[since:])
+	} else {
+		// The history corrects every address that it names, whenever the plan was made.
+		known = known.only(plan.Addresses)
+		known.apply(f.Changes)
+	}
+	all = slices.SortedFunc(maps.Values(known), func(a, b Resource) int { return cmp.Compare(a.Address, b.Address) })
+	if f.Count > 0 {
+		return all, f.Count == len(all)
+	}
+	return all, plan.Exact
+}
+
+func byTrust(a, b Plan) int {
+	switch {
+	case a.Exact == b.Exact:
+		return cmp.Compare(a.At, b.At)
+	case a.Exact:
+		return 1
+	}
+	return -1
+}
+
+// set has resources by address.
+type set map[string]Resource
+
+// only returns the resources at some addresses, with their last changes.
+func (s set) only(addresses []string) set {
+	kept := make(set, len(addresses))
+	for _, address := range addresses {
+		kept[address] = Resource{Address: address, Last: s[address].Last, Merged: s[address].Merged}
+	}
+	return kept
+}
+
+func (s set) apply(changes []Change) {
+	for i := range changes {
+		// A deposed object is beside the one that has the address.
+		if c := &changes[i]; c.Deposed == "" && managed(c.Address) {
+			s.change(c)
+		}
+	}
+}
+
+func (s set) change(c *Change) {
+	planned := changeset.Action(c.Action)
+	changed := Resource{Address: c.Address, Last: c, Merged: c}
+	if c.Cause == record.ForDrift || c.Cause == record.ForReplacement {
+		changed.Merged = s[c.Address].Merged
+	}
+	switch effect := c.Effect(planned); {
+	case effect == changeset.Delete, effect == changeset.Forget:
+		delete(s, c.Address)
+	case effect != "":
+		delete(s, c.From)
+		s[c.Address] = changed
+	case c.MayHaveApplied():
+		if _, found := s[c.From]; found {
+			s[c.From] = Resource{Address: c.From, Last: c, Merged: c, Unsure: true}
+		}
+		changed.Unsure = planned != changeset.Update
+		s[c.Address] = changed
+	}
+}
