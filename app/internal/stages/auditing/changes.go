@@ -48,23 +48,12 @@ func Changes(ctx context.Context, site *repository.Site, current *project.Declar
 		if cmp.Or(f.Env, e.name) != e.name || !f.EveryMember && f.Member != e.member {
 			return nil
 		}
-		runs, err := e.readChanges()
-		if err != nil {
-			return err
-		}
-		older, err := e.inferChanges(ctx, runs)
+		runs, err := e.readAllChanges(ctx)
 		if err != nil {
 			return err
 		}
 		names, err := e.readNames(f.Root)
-		if err != nil {
-			return err
-		}
-		deployments, err := e.readDeployments()
-		for _, d := range deployments {
-			runs = append(runs, d.Changes())
-		}
-		h.Changes = append(h.Changes, f.selectFrom(e.member, names, slices.Concat(older, runs))...)
+		h.Changes = append(h.Changes, f.selectFrom(e.member, names, runs)...)
 		return err
 	})
 	if errors.Is(err, errNoLedger) {
@@ -72,11 +61,35 @@ func Changes(ctx context.Context, site *repository.Site, current *project.Declar
 	} else if err != nil {
 		return h, err
 	}
-	for _, g := range a.report.Gaps {
-		h.Warnings = append(h.Warnings, strings.TrimPrefix(g.Member+"/"+g.Env, "/")+": "+g.Message)
-	}
+	h.Warnings = a.warnings()
 	slices.SortStableFunc(h.Changes, func(x, y Change) int { return cmp.Compare(y.Timestamp, x.Timestamp) })
 	return h, nil
+}
+
+func (a *auditor) warnings() (all []string) {
+	for _, g := range a.report.Gaps {
+		all = append(all, strings.TrimPrefix(g.Member+"/"+g.Env, "/")+": "+g.Message)
+	}
+	return all
+}
+
+// readAllChanges returns the changes of every apply and deployment, oldest first.
+func (e *environment) readAllChanges(ctx context.Context) ([]record.Changes, error) {
+	runs, err := e.readChanges()
+	if err != nil {
+		return nil, err
+	}
+	older, err := e.inferChanges(ctx, runs)
+	if err != nil {
+		return nil, err
+	}
+	deployments, err := e.readDeployments()
+	runs = slices.Concat(older, runs)
+	for _, d := range deployments {
+		runs = append(runs, d.Changes())
+	}
+	slices.SortStableFunc(runs, func(x, y record.Changes) int { return cmp.Compare(x.Timestamp, y.Timestamp) })
+	return runs, err
 }
 
 func (e *environment) readChanges() (runs []record.Changes, _ error) {
@@ -100,40 +113,39 @@ func (e *environment) readNames(root string) (lineage.Names, error) {
 	if root == "" {
 		return lineage.Names{}, nil
 	}
+	merges, err := e.readMerges()
+	return lineage.NamesOf(merges), err
+}
+
+func (e *environment) readMerges() (merges []record.Merge, _ error) {
 	paths, err := e.listShards(record.MergePath(e.prefix, e.name, "00"))
-	var merges []record.Merge
 	for _, file := range paths {
 		data, _, err := e.snap.Read(file)
 		if err != nil {
-			return lineage.Names{}, err
+			return nil, err
 		}
 		if m, err := record.ParseMerge(data); err == nil { // the audit reports an invalid one
 			merges = append(merges, m)
 		}
 	}
-	return lineage.NamesOf(merges), err
+	return merges, err
 }
 
-// selectFrom goes back through an environment's runs, and follows each move to the former address, and each
-// rename to the root's former name.
+// selectFrom goes back through an environment's runs, which are oldest first. It follows each move to the former
+// address, and each rename to the root's former name.
 func (f Filter) selectFrom(member string, names lineage.Names, runs []record.Changes) (all []Change) {
-	slices.SortStableFunc(runs, func(x, y record.Changes) int { return cmp.Compare(x.Timestamp, y.Timestamp) })
 	type key struct{ root, name string }
-	former, retries := map[key]bool{}, map[key]*record.RootChanges{}
+	former := map[key]bool{}
+	settle(runs)
 	for _, run := range slices.Backward(runs) {
 		for _, root := range slices.Backward(run.Roots) {
 			if f.Root != "" && names.In(run, f.Root) != root.Root {
 				continue
 			}
-			var retry *record.RootChanges
-			if at := (key{root.Root, run.Commit}); run.Cause == "" {
-				retry, retries[at] = retries[at], &root
-			}
 			for _, r := range slices.Backward(root.Resources) {
 				if !f.selects(r.Address) && !f.selects(r.From) && !former[key{cmp.Or(f.Root, root.Root), r.Address}] {
 					continue
 				}
-				r.Result = resultOf(r, root, retry)
 				if r.Outcome == record.OutcomeNotStarted {
 					continue
 				}
@@ -151,6 +163,24 @@ func (f Filter) selectFrom(member string, names lineage.Names, runs []record.Cha
 func (f Filter) selects(address string) bool {
 	rest, found := strings.CutPrefix(address, f.Address)
 	return f.Address == "" || found && (rest == "" || rest[0] == '.' || rest[0] == '[')
+}
+
+// settle sets the result of every change in some runs, which are oldest first.
+func settle(runs []record.Changes) {
+	type key struct{ root, commit string }
+	retries := map[key]*record.RootChanges{}
+	for _, run := range slices.Backward(runs) {
+		for _, root := range slices.Backward(run.Roots) {
+			var retry *record.RootChanges
+			if at := (key{root.Root, run.Commit}); run.Cause == "" {
+				retry = retries[at]
+				retries[at] = &root
+			}
+			for i, r := range root.Resources {
+				root.Resources[i].Result = resultOf(r, root, retry)
+			}
+		}
+	}
 }
 
 // resultOf takes a failed or unknown outcome as applied if a retry of the same commit did not plan the change again.

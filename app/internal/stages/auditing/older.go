@@ -40,17 +40,23 @@ func (e *environment) inferChanges(ctx context.Context, recorded []record.Change
 
 // unlisted returns the applies that changed something and have no record of their changes.
 func (e *environment) unlisted(recorded []record.Changes) ([]record.Apply, error) {
-	applies, appliesErr := e.readApplies()
-	parts, partsErr := e.readParts()
-	paths, pathsErr := e.listShards(record.CorrectionPath(e.prefix, e.name, "00", 1))
-	corrections, err := e.readRecords(paths)
+	applies, err := e.readAllApplies()
 	starts := map[string][]string{}
 	for _, run := range recorded {
 		starts[run.Commit] = append(starts[run.Commit], run.Timestamp)
 	}
-	return slices.DeleteFunc(slices.Concat(applies, parts, corrections), func(r record.Apply) bool {
+	return slices.DeleteFunc(applies, func(r record.Apply) bool {
 		return r.Via == record.ViaNothing || r.Digest.IsZero() || len(starts[r.Commit]) > 0 && slices.Min(starts[r.Commit]) <= r.Timestamp
-	}), errors.Join(appliesErr, partsErr, pathsErr, err)
+	}), err
+}
+
+// readAllApplies includes the partial applies and the drift corrections.
+func (e *environment) readAllApplies() ([]record.Apply, error) {
+	applies, appliesErr := e.readApplies()
+	parts, partsErr := e.readParts()
+	paths, pathsErr := e.listShards(record.CorrectionPath(e.prefix, e.name, "00", 1))
+	corrections, err := e.readRecords(paths)
+	return slices.Concat(applies, parts, corrections), errors.Join(appliesErr, partsErr, pathsErr, err)
 }
 
 func (e *environment) changesOf(r record.Apply) (record.Changes, error) {
