@@ -33,13 +33,14 @@ func declared(ctx context.Context, st *stage.Stage, site *repository.Site, d *pr
 		if err != nil {
 			return nil, err
 		}
-		envs = append(envs, Env{Place: Place{Env: at.Env.Name, Member: at.Member}, Settings: at.Env, Declaration: d, Roots: rootsOf(p, session.Components())})
+		envs = append(envs, Env{Place: Place{Env: at.Env.Name, Member: at.Member}, Settings: at.Env, Declaration: d, Roots: rootsOf(p, session)})
 	}
 	return envs, nil
 }
 
 // rootsOf lists each root after those that it needs.
-func rootsOf(p project.Project, components map[string]*project.Component) (roots []Root) {
+func rootsOf(p project.Project, session *planning.Session) (roots []Root) {
+	components := session.Components()
 	visited := map[string][]Root{}
 	var visit func(name string) []Root
 	visit = func(name string) []Root {
@@ -56,6 +57,8 @@ func rootsOf(p project.Project, components map[string]*project.Component) (roots
 		}
 		for _, ref := range planning.MembersOf(c) {
 			root.Name, root.Dir = ref.Member(), ""
+			root.Reads = planning.MembersReadBy(session, ref)
+			root.Outputs, root.OutputsKnown = planning.OutputNames(session, ref)
 			if r, found := p.Roots[ref.Step().RootOf()]; found {
 				root.Dir = path.Join(p.Dir, r.Dir)
 			}

@@ -36,6 +36,11 @@ type Root struct {
 	// Needs are its direct upstream roots, and Depth is the length of the longest chain of them.
 	Needs []string
 	Depth int
+	// Reads are the roots whose outputs it reads.
+	Reads []string
+	// Outputs are the names that its code declares. They are all of them only if OutputsKnown.
+	Outputs      []string
+	OutputsKnown bool
 	// Applied is the newest merge that changed it and that it is up to date with. Pending are the later ones.
 	Applied Merge
 	Pending []Merge
