@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"slices"
 	"time"
+
+	"github.com/chant-bot/chant/app/internal/server/pageview"
 )
 
 // PullLink is a pull request. Title and Author are empty if the server has never read it.
@@ -101,6 +103,9 @@ type Root struct {
 	// Runs are the newest that had something to apply in the root.
 	Runs       []RunLine
 	CheckDrift Button
+	Contents   pageview.Contents
+	// AllRunsURL is set if Runs leaves out some that did nothing.
+	AllRunsURL string
 }
 
 func (Root) template() string { return "root" }

@@ -85,6 +85,8 @@ type Runs struct {
 	Older string // address of the next page; "" at the end
 	// Reported are runs that went on elsewhere.
 	Reported []RunLine
+	// All reports that the runs that did nothing are listed too.
+	All bool
 }
 
 // RunLine is one run in a list.
