@@ -47,5 +47,8 @@ func olderURL(r *http.Request, older int64) string {
 	if q := query(r); q != "" {
 		next.Set("q", q)
 	}
+	if asksForAllRuns(r) {
+		next.Set(allRuns, "1")
+	}
 	return r.URL.Path + "?" + next.Encode()
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/app/reports"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -57,7 +58,7 @@ func (s *Server) reportedLines(r *http.Request) ([]web.RunLine, error) {
 	v, limit := viewerOf(r), shown
 	if query(r) != "" {
 		limit *= 50
-	} else if !v.operator {
+	} else if !v.operator || !showsIdleRuns(r) {
 		limit *= 10
 	}
 	rows, err := s.Reports.List(r.Context(), limit)
@@ -85,7 +86,7 @@ func (s *Server) reportedLines(r *http.Request) ([]web.RunLine, error) {
 		if note.Cancelled(b.SoFar()) {
 			line.Status = cancelled
 		}
-		if filterOf(r).matchesRun(line) {
+		if (line.Status != string(report.Nothing) || showsIdleRuns(r)) && filterOf(r).matchesRun(line) {
 			lines = append(lines, line)
 		}
 	}

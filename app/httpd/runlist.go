@@ -27,6 +27,7 @@ func (s *Server) runLines(r *http.Request, limit int) (lines []web.RunLine, olde
 		line web.RunLine
 	}
 	words := filterOf(r)
+	showsIdle := showsIdleRuns(r)
 	rows, older, err := readable(r, limit, func(before int64, n int) ([]row, error) {
 		runs, err := s.Facts.ListRuns(r.Context(), before, n)
 		rows, links := make([]row, len(runs)), pullLinks{}
@@ -35,7 +36,10 @@ func (s *Server) runLines(r *http.Request, limit int) (lines []web.RunLine, olde
 			rows[i] = row{run, lineOf(run, newest[run.RunTarget], links.to(repos[run.RepoKey], run.Numbers()...))}
 		}
 		return rows, errors.Join(err, links.fill(r.Context(), s.Facts))
-	}, func(row row) (int64, string, bool) { return row.run.ID, row.run.RepoKey, words.matchesRun(row.line) })
+	}, func(row row) (int64, string, bool) {
+		hidden := !showsIdle && isIdle(row.run, newest[row.run.RunTarget])
+		return row.run.ID, row.run.RepoKey, !hidden && words.matchesRun(row.line)
+	})
 	var shown []facts.ListedRun
 	for _, row := range rows {
 		shown = append(shown, row.run)

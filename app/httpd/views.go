@@ -210,7 +210,7 @@ func (s *Server) runs(r *http.Request) (web.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	page := web.Runs{Frame: s.frame(r, "Runs", "runs"), Runs: lines}
+	page := web.Runs{Frame: s.frame(r, "Runs", "runs"), Runs: lines, All: asksForAllRuns(r)}
 	page.Older = olderURL(r, older)
 	if before(r) == 0 {
 		page.Reported, err = s.reportedLines(r)
