@@ -23,6 +23,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 	"github.com/chant-bot/chant/forges"
@@ -72,7 +73,8 @@ func TestEveryRouteShowsOnlyWhatTheViewerMayRead(t *testing.T) {
 	s := newSite(t, engine.GitHub)
 	repo := s.seed(1, "hidden", report.Failed)
 	s.seed(2, "other", report.Failed)
-	s.declare(nil, "net")
+	remote, merges := s.declare(nil, "net")
+	s.record(remote, record.Changes{Commit: merges[0].Commit, Timestamp: day(1), Roots: appliedIn("net", did("create", "a.b", 1))})
 	s.permissions["alice hidden"], s.permissions["bob other"] = forges.Read, forges.Admin
 	reader, stranger, anonymous, operator := s.signedIn("alice"), s.signedIn("bob"), s.visitor(), s.visitor()
 	operator.token = operatorToken

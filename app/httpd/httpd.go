@@ -122,6 +122,8 @@ func (s *Server) pageRoutes(r chi.Router) {
 	get("/gates", s.filtered, s.page(s.gates))
 	get("/deliveries", s.filtered, s.page(s.deliveries))
 	get("/deliveries/{id}", s.readerOf(s.repoOfDelivery), s.page(s.delivery))
+	get("/changes", s.filtered, s.changes)
+	get("/changes.csv", s.filtered, s.downloadChanges)
 	get("/audit", s.filtered, s.page(s.audit))
 	get("/metrics", operatorOnly, func(w http.ResponseWriter, r *http.Request) { s.Metrics.ServeHTTP(w, r) })
 	if s.SignIn == nil {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -59,7 +60,10 @@ func queriesByPage(t *testing.T, size int) map[string]int64 {
 			return err
 		}))
 	}
-	s.declare(nil, roots...)
+	remote, merges := s.declare(nil, roots...)
+	for i, m := range merges {
+		s.record(remote, record.Changes{Commit: m.Commit, Timestamp: day(i + 1), Roots: appliedIn("r0", did("create", "a."+roots[i], i+1))})
+	}
 	_, err := s.db.Write.ExecContext(ctx, `UPDATE runs SET summary = '' WHERE env = 'prod'`) // of an earlier version
 	must(t, err)
 	c := &counter{driver: s.db.Read.Driver()}
@@ -70,7 +74,7 @@ func queriesByPage(t *testing.T, size int) map[string]int64 {
 	counts, fill := map[string]int64{}, strings.NewReplacer("PLACE", placeQuery(repo.Key(), "prod", ""), "LOG", log.Key)
 	for _, path := range []string{
 		"/", "/roots", "/graph?PLACE", "/root?PLACE&name=r0", "/runs", "/runs?q=change", "/runs/1", "/runs/3", "/runs/3/plans/0",
-		"/plans/1", "/logs/LOG?q=x", "/gates", "/deliveries", "/audit",
+		"/plans/1", "/logs/LOG?q=x", "/gates", "/deliveries", "/audit", "/changes", "/changes.csv",
 	} {
 		s.operator().get(fill.Replace(path)).want(t, http.StatusOK, "")
 		if counts[path] = c.queries.Swap(0); counts[path] == 0 {

@@ -31,15 +31,17 @@ import (
 
 // declare gives every repository the roots, written as for stagetest.Readers. Pull request n has
 // changed the nth, and has applied unless that root is stopped.
-func (s *site) declare(stopped map[string]record.Stop, roots ...string) {
+func (s *site) declare(stopped map[string]record.Stop, roots ...string) (remote string, merges []record.Merge) {
 	const when = "2026-01-01T00:00:00.000Z"
-	t, remote := s.t, gittest.Bare(s.t)
+	t := s.t
+	remote = gittest.Bare(t)
 	base := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: stagetest.Readers(t, "off", roots...)})
 	files, first, tip := map[string][]byte{}, record.FirstRoots{Base: record.Base{Env: "prod", Commit: base}}, base
 	for i, root := range roots {
 		m := record.Merge{Base: tip, PR: new(i + 1), Env: "prod", Timestamp: when, Changed: strings.Fields(root)[:1], Approval: record.Approval{Status: "pending"}}
 		m.Commit = gittest.Write(t, remote, gittest.Commit{Branch: "main"})
 		files[record.MergePath("", "prod", m.Commit)], tip = m.JSON(), m.Commit
+		merges = append(merges, m)
 	}
 	files[record.BasePath("", "prod")] = first.JSON()
 	files[record.HoldsPath("", "prod")] = record.Holds{Env: "prod", Commit: tip, Stopped: stopped}.JSON()
@@ -51,6 +53,7 @@ func (s *site) declare(stopped map[string]record.Stop, roots ...string) {
 			return &repository.Site{Clone: clone.Clone, Ledger: clone.Ledger, DefaultBranch: "main"}, nil
 		},
 	}
+	return remote, merges
 }
 
 // waitingRun stores an open pull request and an apply of it that waits for the returned line.

@@ -12,7 +12,7 @@ import (
 
 // ownDirectories are the first segments of chant's own paths.
 var ownDirectories = []string{
-	".well-known", "api", "assets", "audit", "auth", "deliveries", "gates", "graph", "healthz", "logs", "metrics", "operator",
+	".well-known", "api", "assets", "audit", "auth", "changes", "changes.csv", "deliveries", "gates", "graph", "healthz", "logs", "metrics", "operator",
 	"plans", "pulls", "readyz", "reports", "root", "roots", "runs", "setup", "webhooks",
 }
 

@@ -1,0 +1,176 @@
+package httpd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/chant-bot/chant/app/internal/rules/changelog"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/server/pageview"
+	"github.com/chant-bot/chant/app/internal/stages/auditing"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/util/parallel"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// changeLog is the answer to a request for changes, for the page and the download.
+type changeLog struct {
+	filter changeFilter
+	repos  []store.Repo // all that the viewer may read
+	envs   []string
+	// changes match the filter, and are newest first.
+	changes []loggedChange
+	// unread says which repositories are missing, and warnings what the others may lack.
+	unread, warnings []string
+	// refusal is what is wrong with the filter.
+	refusal string
+}
+
+// loggedChange is a line with what the database adds to it.
+type loggedChange struct {
+	changelog.Line
+
+	repo  store.Repo
+	pulls []*web.PullLink // none or one
+	// matching are the rows that the filter's words select.
+	matching []changelog.Row
+}
+
+func (s *Server) readChangeLog(r *http.Request) (log changeLog, err error) {
+	log.filter, log.refusal = changeFilterOf(r)
+	f := log.filter
+	log.repos, err = s.readableRepos(r)
+	if err != nil || log.refusal != "" {
+		return log, err
+	}
+	asked := slices.DeleteFunc(slices.Clone(log.repos), func(repo store.Repo) bool { return f.repo != "" && f.repo != repo.Key() })
+	if viewerOf(r).unchecked != nil && (f.repo == "" || len(asked) == 0) {
+		log.unread = append(log.unread, "The forge did not confirm your access to every repository, so changes may be missing.")
+	} else if f.repo != "" && len(asked) == 0 {
+		log.refusal = "That repository does not exist, or your account cannot read it. Choose one from the list."
+		return log, nil
+	}
+	links := s.addLedgers(r.Context(), &log, asked)
+	if f.env != "" && len(log.unread) == 0 && !slices.Contains(log.envs, f.env) {
+		log.refusal = fmt.Sprintf("There is no environment %q.", f.env)
+		if len(log.envs) > 0 {
+			log.refusal += " Choose one of: " + strings.Join(log.envs, ", ") + "."
+		}
+	}
+	err = errors.Join(r.Context().Err(), links.fill(r.Context(), s.Facts))
+	for i := range log.changes {
+		log.changes[i].match(f.words)
+	}
+	log.changes = slices.DeleteFunc(log.changes, func(c loggedChange) bool { return len(c.matching) == 0 })
+	slices.SortStableFunc(log.changes, func(a, b loggedChange) int { return strings.Compare(b.Timestamp, a.Timestamp) })
+	return log, err
+}
+
+// addLedgers adds the changes of some repositories on the filter's days, and returns their pull requests.
+func (s *Server) addLedgers(ctx context.Context, log *changeLog, repos []store.Repo) pullLinks {
+	ledgers := make([]auditing.Log, len(repos))
+	errs := make([]error, len(repos))
+	var reading errgroup.Group
+	reading.SetLimit(4)
+	for i, repo := range repos {
+		reading.Go(func() error {
+			ledgers[i], errs[i] = parallel.Catch(func() (auditing.Log, error) { return s.readLedger(ctx, repo, log.filter.env) })
+			return nil
+		})
+	}
+	_ = reading.Wait() // errs has them
+	links := pullLinks{}
+	for i, repo := range repos {
+		switch gone := errors.Is(errs[i], store.ErrNotFound); {
+		case gone && log.filter.repo == "": // it would fail every download from now on
+			log.warnings = append(log.warnings, repo.FullName()+" is no longer served, so its changes are not listed.")
+		case gone:
+			log.unread = append(log.unread, repo.FullName()+" is no longer served, so its changes are not listed.")
+		case errs[i] != nil && ctx.Err() == nil:
+			s.Log.Error("reading changes", "repository", repo.FullName(), "error", errs[i])
+			log.unread = append(log.unread, "Cannot read "+repo.FullName()+", so its changes are missing. The server log has the reason.")
+		}
+		log.envs = lists.Union(log.envs, ledgers[i].Envs)
+		for _, warning := range ledgers[i].Warnings {
+			log.warnings = append(log.warnings, repo.FullName()+": "+warning)
+		}
+		for _, line := range ledgers[i].Lines {
+			if !log.filter.includes(timeOf(line.Timestamp)) {
+				continue
+			}
+			c := loggedChange{Line: line, repo: repo}
+			if line.Pull != 0 {
+				c.pulls = links.to(repo, line.Pull)
+			}
+			log.changes = append(log.changes, c)
+		}
+	}
+	slices.Sort(log.envs)
+	return links
+}
+
+var errNoReader = errors.New("this server reads no repositories")
+
+func (s *Server) readLedger(ctx context.Context, repo store.Repo, env string) (auditing.Log, error) {
+	if s.Roots == nil {
+		return auditing.Log{}, errNoReader
+	}
+	ledger, err := s.Roots.Ledger(ctx, repo.Key())
+	if err != nil {
+		return auditing.Log{}, err
+	}
+	log, err := auditing.ReadLog(ctx, ledger.Site, ledger.Declaration, env)
+	log.Envs = slices.Compact(slices.Sorted(slices.Values(append(log.Envs, ledger.Envs...))))
+	return log, err
+}
+
+// match selects the rows that have every word, in themselves or in their line.
+func (c *loggedChange) match(words filter) {
+	c.matching = c.Rows
+	if len(words) == 0 {
+		return
+	}
+	forge := wording(c.repo.Instance)
+	shared := append(c.authors(), c.repo.FullName(), c.Env, c.Member, c.source().Label, c.status())
+	// The line's fields are searched once, because it can have thousands of rows.
+	rest := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return filter{word}.matches(c.pulls, shared...) })
+	c.matching = slices.DeleteFunc(slices.Clone(c.Rows), func(row changelog.Row) bool {
+		return !rest.matches(nil, append(forge.names(row.Approvers), row.Root, row.RootNow, row.Address, row.From, actionWord(row.Action))...)
+	})
+}
+
+// authors are those of the merge record, or else the one who opened the pull request.
+func (c *loggedChange) authors() []string {
+	rule := gates.AuthorsRule(c.Authors)
+	names := append(wording(c.repo.Instance).names(rule.Authors), rule.Unresolved...)
+	if merged := c.Cause == "" || c.Cause == record.ForRelease; merged && len(names) == 0 && len(c.pulls) > 0 && c.pulls[0].Author != "" {
+		return []string{c.pulls[0].Author}
+	}
+	return names
+}
+
+func (c *loggedChange) source() pageview.Source {
+	if c.Push != "" {
+		return pageview.Source{Label: "Direct push", Commit: c.Push}
+	}
+	return sourceOf(c.Cause, c.Commit, c.pulls)
+}
+
+func (c *loggedChange) status() string {
+	switch outcome := c.Outcome(); {
+	case outcome == record.OutcomeApplied && c.Partial:
+		return "partial"
+	case outcome == record.OutcomeFailed && slices.ContainsFunc(c.Rows, func(row changelog.Row) bool { return !row.MayHaveApplied() }):
+		return "failed, partly applied"
+	default:
+		return string(outcome)
+	}
+}
