@@ -128,6 +128,11 @@ func TestLaterApprovalsAreALinkAndAButton(t *testing.T) {
 	if strings.Count(page, ">run</a>") != 1 {
 		t.Errorf("the replacement has no run to link to:\n%s", page)
 	}
+	if strings.Contains(page, "may be incomplete") || !strings.Contains(page, "Replacement, requested on") {
+		t.Errorf("the resources are not those that the replacement left:\n%s", page)
+	}
+	w.visit("alice", "/changes", nil, "2 changes", `written by">bob<`, `approved by">alice<`, `good">applied</span> <strong class="lost">1 replaced`)
+	w.visit("alice", "/changes.csv", nil, ",terraform_data.service,update,pull request,1,", ",true,applied,")
 	w.Repo.SetPermission(w.Forge.User("reader"), "read")
 	for login, check := range map[string]commands.DriftCheck{"reader": {Env: "prod"}, "alice": {Env: "other"}, "bob": {Env: "prod", Member: "other"}} {
 		if w.pressed(login, commands.Press{Drift: check}) {

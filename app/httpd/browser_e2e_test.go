@@ -115,6 +115,33 @@ func TestPagesOfBlockedRootsFitTheScreen(t *testing.T) {
 	b.Look("root-failed")
 }
 
+func TestABrowserFindsAResourceAndItsChanges(t *testing.T) {
+	t.Parallel()
+	s, _ := newChangedSite(t)
+	s.server.SignIn = nil
+	s.server.PagesToken = nil
+	b := browsertest.Start(t)
+	b.Open(s.url + "/roots")
+	b.Follow(`a[href$="name=net"]`)
+	b.WaitText("aws_vpc.adopted")
+	b.Look("root-resources")
+	b.Follow(`nav a[href="/changes"]`)
+	b.Click(".changes tr:last-child summary")
+	b.Look("changes")
+	b.Fill("input[name=q]", "aws_subnet.old")
+	b.Follow(".filter button")
+	b.WaitText("1 of 3 match")
+	b.Look("changes-filtered")
+	b.Fill("input[name=env]", "nowhere")
+	b.Follow(".filter button")
+	b.WaitText("There is no environment")
+	b.Look("changes-refused")
+	b.Follow(`nav a[href="/runs"]`)
+	b.Look("runs-without-idle")
+	b.Follow(`a[href="/runs?all=1"]`)
+	b.WaitText("Hide the runs that did nothing")
+}
+
 func await(t *testing.T, what string, happened <-chan bool) {
 	t.Helper()
 	select {

@@ -2,10 +2,10 @@ package httpd
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
@@ -60,7 +60,17 @@ func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, in
 	if err != nil {
 		return nil, err
 	}
-	page.Runs, err = s.runsOfRoot(ctx, repo.stored, name, runs, links)
+	var newest int64
+	if len(runs) > 0 {
+		newest = runs[0].ID
+	}
+	listed := slices.DeleteFunc(slices.Clone(runs), func(run facts.ListedRun) bool {
+		return !asksForAllRuns(r) && slices.Contains(run.RootNames(), name) && isIdle(run, newest)
+	})
+	if len(listed) < len(runs) {
+		page.AllRunsURL = page.Row.URL + "&" + allRuns + "=1"
+	}
+	page.Runs, err = s.runsOfRoot(ctx, repo.stored, name, listed, newest, links)
 	if err != nil {
 		return nil, err
 	}
@@ -75,24 +85,53 @@ func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, in
 			}
 		}
 	}
-	history, err := auditing.Changes(ctx, repo.Site, env.Declaration, auditing.Filter{Env: env.Env, Member: env.Member, Root: name, Address: query(r)})
-	if err != nil {
-		history.Warnings = append(history.Warnings, "Cannot read the history: "+s.Roots.Stage.Words(ctx, err))
+	page.Problems = slices.Clone(repo.Problems)
+	page.Contents = usesOf(env.Roots[index], env, group)
+	err = s.addChanges(r, &page, repo, env, env.Roots[index], runs, links)
+	return page, err
+}
+
+// addChanges adds a root's resources and history, and fills links.
+func (s *Server) addChanges(r *http.Request, page *web.Root, repo repoRoots, env inventory.Env, root inventory.Root, runs []facts.ListedRun, links pullLinks) error {
+	ctx := r.Context()
+	known, readErr := auditing.ReadRoot(ctx, repo.Site, env.Declaration, auditing.Filter{Env: env.Env, Member: env.Member, Root: root.Name, Address: query(r)}, root.Applied.Commit)
+	if readErr != nil { // a plan alone would show resources that were destroyed since
+		page.Problems = append(page.Problems, "Cannot read the history: "+s.Roots.Stage.Words(ctx, readErr))
+		page.Contents.Incomplete = true
+		return links.fill(ctx, s.Facts)
 	}
-	page.Problems = slices.Concat(repo.Problems, history.Warnings)
-	page.Total = len(history.Changes)
-	for _, c := range history.Changes[:min(page.Total, maxHistory)] {
-		at, _ := time.Parse(time.RFC3339Nano, c.Timestamp) // checked when the record was parsed
+	page.Problems = append(page.Problems, known.Warnings...)
+	for _, c := range known.All {
+		links.to(repo.stored, c.Pulls...)
+	}
+	plans, err := s.storedPlans(ctx, repo.stored, env.Place, root, known.Names, runs)
+	if err := errors.Join(err, links.fill(ctx, s.Facts)); err != nil {
+		return err
+	}
+	known.Facts.Plans = append(known.Facts.Plans, plans...)
+	all, complete := listResources(known.Facts)
+	page.Contents.Incomplete = !complete
+	addResources(r, page, all, repo.stored, links)
+
+	words := wording(repo.stored.Instance)
+	history := known.Changes
+	if asked := filterOf(r); len(history) == 0 { // the filter is not a full address
+		history = slices.DeleteFunc(known.All, func(c auditing.Change) bool {
+			return !asked.matches(links.to(repo.stored, c.Pulls...), append(words.names(c.Approvers), c.Address, c.From)...)
+		})
+	}
+	page.Total = len(history)
+	for _, c := range history[:min(page.Total, maxHistory)] {
 		page.History = append(page.History, web.AppliedChange{
-			At: at, Address: c.Address, Action: c.Action, Attributes: c.Attributes, Approvers: words.names(c.Approvers), Remark: words.text(c.Remark),
+			At: timeOf(c.Timestamp), Address: c.Address, Action: c.Action, Attributes: c.Attributes, Approvers: words.names(c.Approvers), Remark: words.text(c.Remark),
 			Merge: web.Merge{Commit: c.Commit, Pulls: links.to(repo.stored, c.Pulls...)}, RunURL: runOfChange(c, runs),
 		})
 	}
-	return page, links.fill(ctx, s.Facts)
+	return nil
 }
 
 // runsOfRoot lists the newest runs of an environment that had something to apply in a root.
-func (s *Server) runsOfRoot(ctx context.Context, repo store.Repo, root string, runs []facts.ListedRun, links pullLinks) (lines []web.RunLine, _ error) {
+func (s *Server) runsOfRoot(ctx context.Context, repo store.Repo, root string, runs []facts.ListedRun, newest int64, links pullLinks) (lines []web.RunLine, _ error) {
 	const most = 10
 	shown := slices.DeleteFunc(slices.Clone(runs), func(run facts.ListedRun) bool { return !slices.Contains(run.RootNames(), root) })
 	shown = shown[:min(most, len(shown))]
@@ -100,7 +139,7 @@ func (s *Server) runsOfRoot(ctx context.Context, repo store.Repo, root string, r
 	words := wording(repo.Instance)
 	for _, run := range shown {
 		run.Verdict = withChanges(words.text(run.Verdict), run.RunSummary.Status, changes[run.ID], words)
-		line := lineOf(run, runs[0].ID, links.to(repo, run.Numbers()...))
+		line := lineOf(run, newest, links.to(repo, run.Numbers()...))
 		if line.Status != string(report.Applied) && slices.Contains(strings.Split(run.Applied, "\n"), root) {
 			line.Status = string(report.Applied)
 			line.Verdict = "other roots of this run did not finish"
