@@ -97,6 +97,7 @@ const (
 	driversRoom  room = "engine/drivers"
 	engineRoom   room = "engine"
 	examplesRoom room = "examples" // data, embedded
+	internalRoom room = "internal" // every folder may import it
 )
 
 // mayImport says which other packages those of a folder may import. They may always
@@ -111,6 +112,7 @@ var mayImport = map[room][]room{
 	driversRoom:  {engineRoom},
 	engineRoom:   {},
 	examplesRoom: {},
+	internalRoom: {},
 }
 
 // roomOf finds the folder that a package of this module belongs to.
@@ -148,7 +150,7 @@ func TestImportsGoOneWay(t *testing.T) {
 				t.Error(err)
 				continue
 			}
-			if from != to && !slices.Contains(mayImport[from], to) {
+			if from != to && to != internalRoom && !slices.Contains(mayImport[from], to) {
 				t.Errorf("%s imports %s: %s may import %v only", p.ImportPath, path, from, mayImport[from])
 			}
 		}
@@ -202,7 +204,7 @@ var worded = []string{module + "/app/internal/rules/standing", module + "/app/in
 
 func isPure(path string) bool {
 	from, err := roomOf(path)
-	return err == nil && from == engineRoom || slices.Contains(pureInternal, path)
+	return err == nil && (from == engineRoom || from == internalRoom) || slices.Contains(pureInternal, path)
 }
 
 func TestEngineDecidesFromItsArgumentsAlone(t *testing.T) {

@@ -589,6 +589,7 @@ var declared = levels{
 		"forges":                          {e2e: []string{conformance}, moved: []string{conformance}},
 		"forges/forgejo":                  {e2e: []string{"forges/forgejo", conformance, gitea}, moved: []string{conformance}},
 		"forges/forgetest":                {e2e: []string{"app", conformance, scenarios}, moved: []string{conformance, "forges/forgetest"}},
+		"internal":                        {e2e: []string{"app/cli", "cmd/chant"}},
 		"sql":                             {e2e: []string{"app", soundness}},
 		"webhooks":                        {e2e: []string{"webhooks/*", conformance}, moved: []string{conformance}},
 	},
