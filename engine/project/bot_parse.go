@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 // DefaultGate is the gate of an env that names none.
@@ -123,7 +124,7 @@ func (r *reader) judged(o object, e Env, green *Green) {
 	switch {
 	case !e.ApplyOnMerge:
 	case green == nil:
-		o.fail("applyOnMerge", "declare ci.green: its branch, phases and require; without CI, set x-bot.greenOnMerge", "needs ci.green, since only green commits apply")
+		o.fail("applyOnMerge", settings.NeedsGreen(r.file, e.Branch), "needs ci.green, since only green commits apply")
 	case green.OnMerge && green.Branch != "" && e.Branch != green.Branch:
 		o.fail("applyOnMerge", fmt.Sprintf("use branch %q or record only", green.Branch),
 			"x-bot.greenOnMerge covers one branch, so branch %q never applies", e.Branch)

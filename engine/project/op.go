@@ -96,7 +96,7 @@ func (w *Workspace) WithOp(p Project, op *Op) (Project, error) {
 				o.fail("cwd", "name the directory of a member of kind chant in "+w.Declaration.File, "%q is not a project of the workspace", s.Cwd)
 			}
 			if s.Env != "" && !slices.ContainsFunc(w.Declaration.Envs(s.Env), func(e Env) bool { return e.Name == s.Env }) {
-				o.fail("env", "declare it in "+w.Declaration.File+", or leave the field out", "there is no environment %q", s.Env)
+				o.fail("env", "leave the field out, or "+w.Declaration.newEnvs([]string{s.Env}).Add(), "there is no environment %q", s.Env)
 			}
 		case s.Kind == OpReadPart && escapes(path.Join(p.Dir, s.PlanFile)):
 			o.fail("file", "write the plan inside the checkout", "%q leaves the checkout", s.PlanFile)
@@ -106,7 +106,7 @@ func (w *Workspace) WithOp(p Project, op *Op) (Project, error) {
 			}
 		case s.Kind != OpTerraformPlan, claims[s.Member] != "":
 		case !declared:
-			o.fail("root", r.instead(s.Member, slices.Sorted(maps.Keys(p.Roots)), "declare it in chant.config.json under terraform.roots"), "there is no root %q", s.Member)
+			o.fail("root", r.instead(s.Member, slices.Sorted(maps.Keys(p.Roots)), p.newRoot(s.Member)), "there is no root %q", s.Member)
 		case named[s.Member] != nil:
 			o.fail("root", "rename one of them, or give the root a component", "root %q has the name of a component that does not apply it", s.Member)
 		default:

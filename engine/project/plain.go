@@ -7,7 +7,22 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/chant-bot/chant/internal/settings"
 )
+
+// configFile holds the project's roots, or would hold them.
+func (p Project) configFile() string {
+	if p.Config != nil {
+		return p.Config.File
+	}
+	return path.Join(p.Dir, "chant.config.json")
+}
+
+// newRoot is the advice for a root that a step names and the project lacks.
+func (p Project) newRoot(name string) string {
+	return settings.In(p.configFile(), settings.Root(name, "DIR")).Add()
+}
 
 // isPlain reports whether a root that no step names gets a component of its own.
 func (p Project) isPlain(root Root) bool { return p.terraform().PlainRoots || root.Origin.Rule != "" }
@@ -70,7 +85,8 @@ func (p Project) plainProblems() (ps Problems) {
 		case len(root.DependsOn) == 0 && root.Vars == nil:
 			continue
 		case claims[name] == "":
-			problem.Message, problem.Next = setting+" needs a plain root", `set "plainRoots": true in the terraform block`
+			problem.Message = setting + " needs a plain root"
+			problem.Next = settings.PlainRoots(p.configFile()).Add()
 		default:
 			problem.Message, problem.Next = setting+" needs a plain root", fmt.Sprintf("move it to component %q", claims[name])
 			if root.Origin.Rule != "" {

@@ -6,6 +6,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
+
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 var (
@@ -70,12 +73,43 @@ func (p *Project) placeComponents() {
 	}
 }
 
+func (p Project) undeclaredEnvs(declared []Env) []string {
+	names := map[string]bool{}
+	for _, root := range p.Roots {
+		names[root.Env] = true
+	}
+	delete(names, "")
+	for _, e := range declared {
+		delete(names, e.Name)
+	}
+	return slices.Sorted(maps.Keys(names))[:min(len(names), maxEnvs)]
+}
+
+// newEnvs declares environments. Without x-bot.defaults, each of several needs its own gate and components.
+func (d *Declaration) newEnvs(names []string) settings.Block {
+	derived := d.HasEnvs() && d.Bot.HasDefaults
+	alone := !d.HasEnvs() && len(names) == 1
+	var envs []settings.Value
+	for _, name := range names {
+		var fields []settings.Field
+		if !derived && !alone {
+			fields = append(fields, settings.Set("gate", settings.Text(DefaultGate+"-"+name)))
+			if glob := name + "-*"; badComponentGlob(glob) == "" {
+				fields = append(fields, settings.Set("components", settings.Texts(glob)))
+			}
+		}
+		envs = append(envs, settings.Env(name, fields...))
+	}
+	return settings.In(d.File, settings.Envs(envs...))
+}
+
 // EnvProblems refuses a root whose environment is not declared, or disagrees with another setting.
 func (p Project) EnvProblems(d *Declaration) (ps Problems) {
 	var envs []Env
 	if d.HasEnvs() {
 		envs = d.Bot.Envs
 	}
+	advice := sync.OnceValue(func() string { return d.newEnvs(p.undeclaredEnvs(envs)).Add() })
 	for _, c := range p.Components {
 		if c.Env == "" {
 			ps = append(ps, d.ambiguousEnv(c)...)
@@ -90,7 +124,7 @@ func (p Project) EnvProblems(d *Declaration) (ps Problems) {
 				continue
 			case !slices.ContainsFunc(envs, func(e Env) bool { return e.Name == root.Env }):
 				problem.Message = fmt.Sprintf("root %s in %s has the environment %q, which is not declared", name, root.Dir, root.Env)
-				problem.Next = "add it to x-bot.envs in " + d.File + " (chant init does), or correct the name, or list the path in terraform.exclude"
+				problem.Next = "correct the name, list the path in terraform.exclude, run chant init, or " + advice()
 			case root.Env != c.Env:
 				problem.Message, problem.Next = fmt.Sprintf("component %s has roots of the environments %s and %s", c.Name, c.Env, root.Env), "give each its own component"
 			case listing >= 0:

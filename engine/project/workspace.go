@@ -153,7 +153,7 @@ func (p Project) checkRoot(s Step) Problems {
 			names = append(names, name)
 		}
 		slices.Sort(names)
-		next := `declare it in chant.config.json under terraform.roots, or give the step a "dir"`
+		next := `give the step a "dir", or ` + p.newRoot(s.RootOf())
 		if c := closest(s.RootOf(), names); c != "" {
 			next = fmt.Sprintf("did you mean %q?", c)
 		} else if len(names) > 0 {
@@ -166,7 +166,7 @@ func (p Project) checkRoot(s Step) Problems {
 		ps = append(ps, s.rootProblem("dir", "name the directory in one place", "root %q has directory %q in %s:%d", root.Name, root.Dir, root.File, root.Line))
 	}
 	if cwd := s.Input.Get("cwd"); cwd != nil && escapes(cwd.Text) {
-		ps = append(ps, s.rootProblem("cwd", "declare the root in this project's chant.config.json", "%q leaves the project", cwd.Text))
+		ps = append(ps, s.rootProblem("cwd", "declare the root in "+p.configFile(), "%q leaves the project", cwd.Text))
 	}
 	return ps
 }

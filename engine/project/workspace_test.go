@@ -112,7 +112,7 @@ func TestProjectProblemsNameFileAndComponents(t *testing.T) {
 		want       []string
 	}{
 		"unknown root":              {config: roots(""), components: []*Component{applying(t, "x", "ent", "")}, want: []string{"x.component.json:3", `no root "ent"`, `did you mean "net"?`}},
-		"unknown root, none alike":  {config: roots(""), components: []*Component{applying(t, "x", "database", "")}, want: []string{`no root "database"`, "terraform.roots", "known roots: app, net"}},
+		"unknown root, none alike":  {config: roots(""), components: []*Component{applying(t, "x", "database", "")}, want: []string{`no root "database"`, `{"terraform":{"roots":{"database":`, "known roots: app, net"}},
 		"a root claimed twice":      {config: roots(""), components: []*Component{applying(t, "a", "net", ""), applying(t, "b", "net", "")}, want: []string{"b.component.json:3", `root "net"`, `component "a"`, "a.component.json:3"}},
 		"a root claimed twice by 1": {config: roots(""), components: []*Component{component(t, `{"name":"a","dependsOn":[],"deploy":[{"phase":"A","steps":[{"kind":"terraform-apply","root":"net"},{"kind":"terraform-apply","root":"net"}]}]}`)}, want: []string{`root "net"`, `component "a"`}},
 		"a root in two places":      {config: roots(""), components: []*Component{applying(t, "a", "net", `,"dir":"other"`)}, want: []string{"a.component.json:3", `directory "net" in chant.config.json`}},

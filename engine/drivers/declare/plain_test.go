@@ -41,7 +41,7 @@ func TestPlainRoots(t *testing.T) {
 		{"{plainRoots: true, roots: {A_b: {dir: .}}}", nil, "chant.config.yaml:1: terraform.roots.A_b: a plain root's name"},
 		{"{plainRoots: true, roots: {a: {dir: ., dependsOn: [z]}}}", nil, `depends on "z", which is not declared`},
 		{"{plainRoots: true, roots: {a: {dir: missing}}}", nil, "is not a directory"},
-		{"{roots: {a: {dir: ., dependsOn: [b]}}}", nil, `set "plainRoots": true`},
+		{"{roots: {a: {dir: ., dependsOn: [b]}}}", nil, `add to chant.config.yaml: {"terraform":{"plainRoots":true}}`},
 		{"{plainRoots: true, roots: {a: {dir: ., dependsOn: [b]}, b: {dir: .}}}", []string{"a.component.yaml", componentOfA}, `move it to component "a"`},
 	} {
 		p, err := loadTerraform(t, tt.block, tt.files...)

@@ -32,7 +32,7 @@ func (w *workdir) backendConfig() (map[string]string, error) {
 	case kind == "local" && settings["workspace_dir"] != "":
 		settings["workspace_dir"] = filepath.Join(settings["workspace_dir"], root.Workspace)
 	default:
-		return nil, w.notApart("its backend is %q; use s3, or local with a workspace_dir in backendConfig of the root in chant.config.json: only these are known to separate its state from the declared environments", kind)
+		return nil, w.notApart("its backend is %q; use s3, or local with a workspace_dir in backendConfig where the root is declared: only these are known to separate its state from the declared environments", kind)
 	}
 	return settings, nil
 }

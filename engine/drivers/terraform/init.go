@@ -1,6 +1,7 @@
 package terraform
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -138,8 +139,8 @@ func (w *workdir) checkState() error {
 		return engine.Tell(fmt.Errorf("root %s stores its state in %s that is deleted after the run: give the Terragrunt unit a remote_state block with a remote backend, or with backend \"local\" and an absolute %q inside a directory that plans may write (writablePaths of the server's configuration, --writable on the command line)",
 			w.t.Root.Name, file, key))
 	}
-	return engine.Tell(fmt.Errorf("root %s stores its state in %s that is deleted after the run: use a remote backend, or give backend \"local\" an absolute %q (backendConfig of the root in chant.config.json) inside a directory that plans may write (writablePaths of the server's configuration, --writable on the command line)",
-		w.t.Root.Name, file, key))
+	return engine.Tell(fmt.Errorf("root %s stores its state in %s that is deleted after the run: use a remote backend, or give backend \"local\" an absolute %q (backendConfig of %s in %s) inside a directory that plans may write (writablePaths of the server's configuration, --writable on the command line)",
+		w.t.Root.Name, file, key, w.t.Root.Field(), cmp.Or(w.t.Root.File, "the project's configuration")))
 }
 
 // isDiscarded reports whether an absolute path leads into the run's checkout.
