@@ -89,7 +89,7 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 	switch {
 	case newest && o.Head == "":
 		if d := where.declaration; d != nil && d.Green == nil {
-			return undeclared(d.File)
+			return undeclared(d.File, where.branch)
 		}
 		in.Commit = ""
 	case found != nil: // it is known before anything can fail

@@ -151,7 +151,7 @@ func (h *Host) checkServed(ctx context.Context, c *checkout, o CIServeOptions, w
 	case i < 0:
 		return Misuse("%s has no project here with env %s on branch %s; in a workspace, run this in each member's directory", b.File, where.env, where.branch)
 	case o.ApplyOnMerge && b.Green == nil:
-		return undeclared(b.File)
+		return undeclared(b.File, where.branch)
 	case o.ApplyOnMerge && b.Green.Branch != where.branch:
 		return fmt.Errorf("%s: ci.green.branch is %s, so no commit of %s becomes green; correct it, or omit --apply-on-merge", b.File, b.Green.Branch, where.branch)
 	case !o.ApplyOnMerge && !o.RerunFailed && places[i].Env.ApplyOnMerge:

@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 // TickOptions are those of `chant ci tick`.
@@ -109,7 +110,7 @@ func (c *checkout) green(ctx context.Context) (*project.Declaration, error) {
 		return nil, err
 	}
 	if here.Green == nil {
-		return nil, undeclared(here.File)
+		return nil, undeclared(here.File, here.DefaultBranch)
 	}
 	if err := c.site.FetchBranch(ctx, here.Green.Branch); err != nil {
 		return nil, err
@@ -141,8 +142,8 @@ type coded struct{ code, message string }
 
 func (e *coded) Error() string { return e.message }
 
-func undeclared(file string) error {
-	return &coded{code: "ci-green-undeclared", message: file + " declares no ci.green; declare which checks make a commit green, or set x-bot.greenOnMerge"}
+func undeclared(file, branch string) error {
+	return &coded{code: "ci-green-undeclared", message: file + " declares no ci.green; " + settings.NeedsGreen(file, branch)}
 }
 
 func branchUnknown(branch string) error {
@@ -242,7 +243,7 @@ func (h *Host) lastGreen(ctx context.Context) (lastGreen, error) {
 		return out, err
 	}
 	if d.Green == nil {
-		return out, undeclared(d.File)
+		return out, undeclared(d.File, d.DefaultBranch)
 	}
 	out.Workspace = lastGreenSpace{Name: d.Name, Root: root, File: d.File}
 	out.Branch = d.Green.Branch

@@ -104,7 +104,7 @@ var removalHistories = map[string]func(*estate){
 		e.declareRoots(1, "c")
 		e.approveAndMerge(1)
 		e.planner.down = "b"
-		e.contains(e.has(1, "1,1,").Set.Members["b"].Error, `"abandon": ["b"]`)
+		e.contains(e.has(1, "1,1,").Set.Members["b"].Error, `add to chant.config.json: {"terraform":{"abandon":["b"]}}`)
 		e.abandon(2, "b")
 		e.merge(2)
 		e.has(0, "1,1,")

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/chant-bot/chant/app/internal/dev/pasted"
 	"github.com/chant-bot/chant/app/internal/host/builtin"
 	"github.com/chant-bot/chant/app/internal/install/obstacles"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -65,6 +66,23 @@ func (e edit) run(t *testing.T) {
 	if out, err := script.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+	got := e.check(t, dir)
+	if !regexp.MustCompile("^" + e.want + "$").MatchString(got) {
+		t.Errorf("got:\n%s\nwant:\n%s", got, e.want)
+	}
+	if pasted.Follow(t, dir, got) == 0 {
+		return
+	}
+	after := e.check(t, dir)
+	for line := range strings.SplitSeq(got, "\n") {
+		if problem, _, _ := strings.Cut(line, "; "); strings.Contains(line, "add t") && strings.Contains(after, problem) {
+			t.Errorf("the block did not fix %q:\n%s", line, after)
+		}
+	}
+}
+
+func (e edit) check(t *testing.T, dir string) string {
+	t.Helper()
 	w, err := tfscan.Load(dir, declare.Options{})
 	if err != nil {
 		t.Fatal(err)
@@ -77,9 +95,10 @@ func (e edit) run(t *testing.T) {
 		}
 		lines = append(lines, f.Check+": "+f.Message)
 	}
-	if got := strings.Join(lines, "\n"); err != nil || !regexp.MustCompile("^"+e.want+"$").MatchString(got) {
-		t.Errorf("got:\n%s\nwant:\n%s\nerror: %v", got, e.want, err)
+	if err != nil {
+		t.Fatal(err)
 	}
+	return strings.Join(lines, "\n")
 }
 
 func TestRoots(t *testing.T) {
@@ -89,7 +108,7 @@ func TestRoots(t *testing.T) {
 	const op = "name: look\noverview: Look\nphases: [{phase: Plan, steps: [{kind: terraformPlan, id: p, root: app}]}]"
 	for name, e := range map[string]edit{
 		"sound":              {},
-		"without plainRoots": {files: files{config: unclaimed}, want: "not-deployed: .*root app; set .plainRoots.*\nnever-applies: .*has no roots.*"},
+		"without plainRoots": {files: files{config: unclaimed}, want: "not-deployed: .*root app; .*plainRoots.*\nnever-applies: .*has no roots.*"},
 		"only in an Op":      {files: files{config: unclaimed, workspace: bot(""), "look.op.yaml": op}},
 		"in no environment":  {files: files{workspace: envs(prod + `, "components": ["prod-*"]}`)}, want: "not-deployed: app belongs to no environment.*\n.*has no roots.*"},
 		"disabled": {
@@ -99,6 +118,10 @@ func TestRoots(t *testing.T) {
 		"unknown step":     {files: files{config: "{}", "app/main.tf": "", "app.component.json": component("", `{"kind": "pulumi-up"}`)}, want: "cannot-plan: .*pulumi-up.*known kinds.*"},
 		"missing template": {files: files{config: "{}", "app/main.tf": "", "app.component.json": component("", `{"kind": "cfn-deploy", "stack": "app", "template": "gone.yaml"}`)}, want: "cannot-plan: line 1: .*gone.yaml.*"},
 		"undeclared":       {files: files{"db/main.tf": backend, "db/more.tf": ""}, want: "undeclared: db has a backend.*"},
+		"two undeclared, in YAML": {
+			files: files{"chant.config.yml": "terraform: {roots: {}}", "app.v2/main.tf": backend}, script: "rm " + config,
+			want: "undeclared: app has .*block below to chant.config.yml\nundeclared: app.v2 has .*add to chant.config.yml: .*\n.*has no roots.*",
+		},
 		"excluded":         {files: files{"db/main.tf": backend, config: `{"terraform": {"exclude": ["db"], "rules": [{"match": "{app}"}]}}`}},
 		"ignored by git":   {files: files{"old/main.tf": backend, ".gitignore": "old"}, script: "git init -q"},
 		"downloaded":       {files: files{"app/.terraform/modules/m/main.tf": backend}},
@@ -107,7 +130,7 @@ func TestRoots(t *testing.T) {
 		"in a member": {files: files{
 			workspace:        `{"members": [{"name": "team", "dir": "team", "kind": "chant"}], ` + envs(prod + "}")[1:],
 			"team/" + config: roots(`"db": {"dir": "db"}`), "team/db/main.tf": backend, "team/dns/main.tf": backend,
-		}, want: "undeclared: team/dns has a backend.*"},
+		}, want: `undeclared: team/dns has a backend.*add to team/chant.config.json: .*"dir":"dns".*`},
 		"local state":       {files: files{"app/main.tf": "locals {}"}, want: "local-state: root app: .*remote backend"},
 		"backend from hook": {files: files{"app/main.tf": "locals {}", config: roots(`"app": {"dir": "app", "hooks": {"beforeInit": ["make"]}}`)}},
 		"partial backend":   {files: files{"app/main.tf": strings.Replace(backend, "key", "region", 1)}, want: "cannot-plan: .*has no key.*"},
@@ -120,7 +143,7 @@ func TestRoots(t *testing.T) {
 		"missing module": {files: files{"app/main.tf": calls}, want: "cannot-plan: .*module m does not exist.*"},
 		"over a limit":   {files: files{"app/deep.tf": "locals { a = " + strings.Repeat("[", 5000) + strings.Repeat("]", 5000) + " }"}, want: "cannot-plan: .*deep.tf.*nest.*"},
 		"outside link":   {script: "ln -s ../../absent.tf app/link.tf", want: "cannot-plan: .*link.tf is a link.*"},
-		"filtered out":   {files: files{workspace: bot(`"plan": {"paths": ["infra/**"]}, "envs": [` + prod + `}]`)}, want: `cannot-plan: x-bot.plan.paths .*"app/\*\*"`},
+		"filtered out":   {files: files{workspace: bot(`"plan": {"paths": ["infra/**"]}, "envs": [` + prod + `}]`)}, want: `cannot-plan: x-bot.plan.paths .*\["infra/\*\*","app/\*\*"\]}}}`},
 		"filtered in":    {files: files{workspace: bot(`"plan": {"paths": ["**/*.tf"]}, "envs": [` + prod + `}]`)}},
 	} {
 		t.Run(name, e.run)
@@ -131,7 +154,11 @@ func TestEnvironments(t *testing.T) {
 	t.Parallel()
 	applying := map[string]bool{"prod": true}
 	for name, e := range map[string]edit{
-		"none":                  {files: files{workspace: bot("")}, want: "never-applies: no environment is declared.*"},
+		"none": {files: files{workspace: bot("")}, want: "never-applies: no environment is declared.*"},
+		"two that record, without ci.green": {
+			files:  files{"chant.workspace.jsonc": `{"name": "w", "schema": 1, "x-bot": {"defaults": {"branch": "main"}, "envs": [{"name": "dev", "components": ["app"]}, {"name": "prod", "components": ["app"]}]}}`},
+			script: "rm " + workspace, want: "never-applies: environment dev .*block below.*\nnever-applies: environment prod .*add to chant.workspace.jsonc: .*",
+		},
 		"none, with a pipeline": {files: files{workspace: bot("")}, pipelines: map[string]bool{"live": true}},
 		"applied by a pipeline": {files: files{workspace: envs(`{"name": "prod"}`)}, pipelines: applying},
 		"after one that records": {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine/project"
+	blocks "github.com/chant-bot/chant/internal/settings"
 )
 
 // Options are the flags of `chant build`.
@@ -167,7 +168,7 @@ func (p *pipeline) checkApply(declared project.Env) error {
 		p.warn("%s sets applyOnMerge for %s, but this pipeline only records; to apply, add --apply-on-merge", d.File, e.Name)
 	case !e.ApplyOnMerge:
 	case d.Green == nil:
-		return fmt.Errorf("%s declares no ci.green, which --apply-on-merge needs; declare which checks make a commit green, or set x-bot.greenOnMerge", d.File)
+		return fmt.Errorf("%s declares no ci.green, which --apply-on-merge needs; %s", d.File, blocks.NeedsGreen(d.File, e.Branch))
 	case d.Green.Branch != e.Branch:
 		return usage("--apply-on-merge would apply nothing: environment %s is on branch %s, but ci.green.branch is %s", e.Name, e.Branch, d.Green.Branch)
 	case o.Generate == gitlab && !p.Server() && !d.TagPipelines(false):

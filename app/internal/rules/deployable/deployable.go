@@ -68,14 +68,16 @@ type Finding struct {
 // Check returns the findings in a stable order.
 func Check(f Facts) (all []Finding) {
 	for _, p := range f.Projects {
-		for _, found := range slices.Concat(p.unclaimed(), f.components(p), p.undeclared()) {
+		for _, found := range slices.Concat(p.unclaimed(), f.components(p), f.undeclared(p)) {
 			found.Member = p.Member
 			all = append(all, found)
 		}
 	}
+	var unlisted []Finding
 	for _, dir := range f.Unlisted {
-		all = append(all, f.warn(undeclared, `%s has a chant.config file, but is no member, so nothing in it deploys; add it to "members" with the kind chant, or other`, dir))
+		unlisted = append(unlisted, f.warn(undeclared, "%s has a chant.config file, but is no member, so nothing in it deploys; list it with the kind other, or ", dir))
 	}
+	all = slices.Concat(all, fixedBy(f.newMembers(), unlisted), f.recording())
 	for _, env := range f.Envs {
 		all = append(all, f.applying(env)...)
 		all = append(all, f.approving(env)...)

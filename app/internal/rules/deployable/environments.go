@@ -21,12 +21,26 @@ func (f Facts) hasComponents(env project.Env) bool {
 	})
 }
 
+// recording finds the environments whose merges do not apply.
+func (f Facts) recording() (all []Finding) {
+	var envs []project.Env
+	for _, env := range f.Envs {
+		switch declared := f.Declaration.HasEnvs(); {
+		case declared && !f.applies(env):
+			all = append(all, f.warn(neverApplies, "environment %s only records merges; unless you deploy it in another way, ", env.Name))
+		case !declared && !f.pipelineApplies() && f.hasComponents(env):
+			all = append(all, f.warn(neverApplies, "no environment is declared, so merges are only recorded; "))
+		default:
+			continue
+		}
+		envs = append(envs, env)
+	}
+	return fixedBy(ApplyOnMerge(f.Declaration, envs...), all)
+}
+
 func (f Facts) applying(env project.Env) (all []Finding) {
 	if !f.Declaration.HasEnvs() {
-		if f.pipelineApplies() || !f.hasComponents(env) {
-			return nil
-		}
-		return []Finding{f.warn(neverApplies, `no environment is declared, so merges are only recorded; add one with "applyOnMerge": true to x-bot.envs`)}
+		return nil
 	}
 	add := func(text string) { all = append(all, f.warn(neverApplies, "environment %s %s", env.Name, text)) }
 	if !f.hasComponents(env) {
@@ -36,7 +50,6 @@ func (f Facts) applying(env project.Env) (all []Finding) {
 		add("is on the branch " + env.Branch + ", which this clone does not have; correct the name, or create or fetch the branch")
 	}
 	if !f.applies(env) {
-		add(`only records merges; set "applyOnMerge": true, unless you deploy it in another way`)
 		return all
 	}
 	if env.InCI() && !f.Pipelines[env.Name] {
@@ -45,7 +58,7 @@ func (f Facts) applying(env project.Env) (all []Finding) {
 	earlier := f.Declaration.Earlier(env.Name)
 	for _, first := range f.Envs {
 		if slices.Contains(earlier, first.Name) && !f.applies(first) && f.hasComponents(first) {
-			add("waits for " + first.Name + `, which does not apply on merge; set "applyOnMerge": true there, or remove "after"`)
+			add("waits for " + first.Name + `, which does not apply on merge; add the block above, or remove "after"`)
 		}
 	}
 	return all

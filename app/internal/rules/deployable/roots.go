@@ -6,10 +6,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 func (p Project) unclaimed() (all []Finding) {
+	var idle []Finding
 	claims := p.Claims()
 	for _, name := range slices.Sorted(maps.Keys(p.Roots)) {
 		switch root := p.Roots[name]; {
@@ -17,37 +20,50 @@ func (p Project) unclaimed() (all []Finding) {
 		case p.InOps[name]:
 			all = append(all, p.obstacle(root)...)
 		default:
-			all = append(all, warn(notDeployed, root.File, `no component deploys root %s; set "plainRoots": true in the terraform block, or name the root in a component file`, name))
+			idle = append(idle, warn(notDeployed, root.File, "no component deploys root %s; name the root in a component file, or ", name))
 		}
 	}
-	return all
+	return append(all, fixedBy(settings.PlainRoots(ConfigFile(p.Project)), idle)...)
 }
 
-func (p Project) undeclared() (all []Finding) {
-	file := path.Join(p.Dir, "chant.config.json")
-	if p.Config != nil {
-		file = p.Config.File
-	}
+func (f Facts) undeclared(p Project) (all []Finding) {
+	block := NewRoots(f.Declaration, p.Project, p.Undeclared)
 	for _, dir := range p.Undeclared {
-		all = append(all, warn(undeclared, file, "%s has a backend or a Terragrunt unit, but is no root; declare it with a rule or a root, or list it in terraform.exclude", dir))
+		all = append(all, warn(undeclared, block.File, "%s has a backend or a Terragrunt unit, but is no root; declare it with a rule, list it in terraform.exclude, or ", dir))
 	}
-	return all
+	return fixedBy(block, all)
 }
 
 func (f Facts) components(p Project) (all []Finding) {
+	var homeless, filtered []Finding
+	var names, globs []string
 	for _, c := range p.Components {
 		envs := slices.DeleteFunc(slices.Clone(f.Envs), func(e project.Env) bool { return !e.Deploys(c) })
 		switch {
 		case c.Disabled:
 			all = append(all, warn(notDeployed, c.File, `%s is disabled; remove "enabled": false to deploy it`, c.Name).asInfo())
 		case len(envs) == 0:
-			all = append(all, warn(notDeployed, c.File, `%s belongs to no environment; give its root an "env", or add it to x-bot.envs[].components`, c.Name))
+			homeless = append(homeless, warn(notDeployed, c.File, `%s belongs to no environment; give its root an "env", or, for example, `, c.Name))
+			names = append(names, c.Name)
 		default:
 			all = append(all, contested(c, envs)...)
-			all = append(all, f.steps(p, c)...)
+			all = append(all, p.steps(c)...)
+			for _, name := range c.Roots() {
+				if f.filtersOut(p.Code[name].Inputs) {
+					filtered = append(filtered, f.warn(cannotPlan, "x-bot.plan.paths matches no file of root %s, so changes to it get no plan to approve; ", name))
+					globs = append(globs, path.Join(p.Dir, p.Roots[name].Dir, "**"))
+				}
+			}
 		}
 	}
-	return all
+	if len(f.Envs) > 0 {
+		homeless = fixedBy(NewComponents(f.Declaration, f.Envs[0], names...), homeless)
+	}
+	if len(filtered) > 0 {
+		paths := settings.Texts(lists.Union(slices.Clone(f.Declaration.Bot.Plan.Paths), globs)...)
+		filtered = fixedBy(settings.In(f.Declaration.File, settings.Set("x-bot.plan.paths", paths)), filtered)
+	}
+	return slices.Concat(all, homeless, filtered)
 }
 
 // contested finds two environments of one branch that have the same root, unless both ask for it.
@@ -64,15 +80,12 @@ func contested(c *project.Component, envs []project.Env) []Finding {
 	return nil
 }
 
-func (f Facts) steps(p Project, c *project.Component) (all []Finding) {
+func (p Project) steps(c *project.Component) (all []Finding) {
 	if why := p.BadSteps[c.Name]; why != "" {
 		all = append(all, warn(cannotPlan, c.File, "%s", why))
 	}
 	for _, name := range c.Roots() {
 		all = append(all, p.obstacle(p.Roots[name])...)
-		if f.filtersOut(p.Code[name].Inputs) {
-			all = append(all, f.warn(cannotPlan, "x-bot.plan.paths matches no file of root %s, so changes to it get no plan to approve; add %q", name, path.Join(p.Dir, p.Roots[name].Dir, "**")))
-		}
 	}
 	return all
 }
@@ -110,7 +123,7 @@ func (p Project) obstacle(root project.Root) []Finding {
 	case code.StateInCheckout && !p.keepsNoState(root):
 		return found(localState, "its state is in the checkout, which chant discards after each run; give it a remote backend")
 	case len(code.BackendLacks) > 0 && !code.Terragrunt:
-		return found(cannotPlan, "its backend has no "+strings.Join(code.BackendLacks, ", ")+`; add that to "backendConfig" or "backendFiles"`)
+		return found(cannotPlan, "its backend has no "+strings.Join(code.BackendLacks, ", ")+"; "+p.backendOf(root, code.BackendLacks))
 	}
 	return nil
 }

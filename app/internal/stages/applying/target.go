@@ -20,6 +20,7 @@ import (
 	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 // Target is the commit to apply and its base.
@@ -216,7 +217,8 @@ func (t *Target) hold(in ApplyInput, tip *project.Declaration, held ...*project.
 		t.earlier = lists.Union(t.earlier, d.Earlier(in.Env))
 	}
 	if in.Wave > 0 && t.Policy.Env.WaveGate == "" {
-		return failure.Refusef("env %s has no wave gate, which --wave needs; declare waveGate or pass --wave-gate", in.Env)
+		block := settings.In(tip.File, settings.Envs(settings.Env(in.Env, settings.Set("waveGate", settings.Text("release-"+in.Env)))))
+		return failure.Refusef("env %s has no wave gate, which --wave needs; pass --wave-gate, or %s", in.Env, block.Add())
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ func (p *planner) destroyNothing(m *member) error {
 }
 
 func (p *planner) cannotDestroy(ctx context.Context, root string, cause error) error {
-	why := fmt.Sprintf("%s %s is removed, but its resources cannot be destroyed (%s)", p.in.scope.removals[root].noun(), root, abandonHint(root))
+	why := fmt.Sprintf("%s %s is removed, but its resources cannot be destroyed (%s)", p.in.scope.removals[root].noun(), root, abandonHint(p.in.Project, root))
 	switch _, told := errors.AsType[*engine.Told](cause); {
 	case told:
 		return engine.Tell(fmt.Errorf("%s: %w", why, cause))
@@ -126,7 +126,7 @@ func (c *stateCheck) checkRemoval(ctx context.Context, m *member, r *removal) er
 		return c.cannotDestroy(ctx, m.name, err)
 	}
 	c.denyTwins(m, before)
-	c.notices = append(c.notices, r.notices(m.name)...)
+	c.notices = append(c.notices, r.notices(c.in.Project, m.name)...)
 	return nil
 }
 

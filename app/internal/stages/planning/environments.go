@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/rules/deployable"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
@@ -30,7 +31,8 @@ func (s *scope) assignEnvironments(ctx context.Context, in PlanInput) error {
 		}
 		s.exclude(c, fmt.Sprintf("component %s does not belong to environment %s; see x-bot.envs[].components", c.Name, s.env.Name))
 		if len(envsWith(s.envs, c)) == 0 {
-			s.skipped[c.Name] = fmt.Sprintf("component %s belongs to no environment, so it is neither planned nor applied; add it to x-bot.envs[].components, which takes effect once merged", c.Name)
+			s.skipped[c.Name] = fmt.Sprintf("component %s belongs to no environment, so it is neither planned nor applied; to deploy it in %s once that is merged, %s",
+				c.Name, s.env.Name, deployable.NewComponents(s.checkout.Workspace.Declaration, s.env, c.Name).Add())
 			if c.Env != "" {
 				s.skipped[c.Name] = fmt.Sprintf("component %s is not planned yet: its environment %s is new, and takes effect once merged", c.Name, c.Env)
 			}

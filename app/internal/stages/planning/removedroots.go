@@ -7,11 +7,13 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/rules/deployable"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 // removal is a root or a step that is no longer declared. A component of its own destroys its resources,
@@ -45,16 +47,16 @@ func (r *removal) noun() string {
 }
 
 // notices describe the destroy.
-func (r *removal) notices(name string) []string {
-	notices := []string{fmt.Sprintf("%s %s is removed, so this plan destroys its resources with its code of %s; %s", r.noun(), name, project.Short(r.old.in.Checkout.Commit), abandonHint(name))}
+func (r *removal) notices(p project.Project, name string) []string {
+	notices := []string{fmt.Sprintf("%s %s is removed, so this plan destroys its resources with its code of %s; %s", r.noun(), name, project.Short(r.old.in.Checkout.Commit), abandonHint(p, name))}
 	if r.unapplied != "" {
 		notices = append(notices, fmt.Sprintf("the changes to %s %s up to %s have not applied, and the destroy does not use them", r.noun(), name, project.Short(r.unapplied)))
 	}
 	return notices
 }
 
-func abandonHint(root string) string {
-	return fmt.Sprintf(`to leave them in place, add "abandon": [%q] to the terraform block of chant.config`, root)
+func abandonHint(p project.Project, root string) string {
+	return "to leave them in place, " + settings.In(deployable.ConfigFile(p), settings.Set("terraform.abandon", settings.Texts(root))).Add()
 }
 
 // dropped returns the roots of before whose name and state are both gone. One that still has either
@@ -90,7 +92,7 @@ func (in PlanInput) refuseDropped(ctx context.Context, before *scanned) error {
 			return err
 		}
 		if root := before.project.Roots[name]; !left && !before.roots[name].Empty && !s.project.Abandons(name) {
-			return failure.Refusef("%s:%d: root %q is no longer declared, and only an apply or a promote destroys its resources; %s", root.File, root.Line, name, abandonHint(name))
+			return failure.Refusef("%s:%d: root %q is no longer declared, and only an apply or a promote destroys its resources; %s", root.File, root.Line, name, abandonHint(s.project, name))
 		}
 	}
 	return nil

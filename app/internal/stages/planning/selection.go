@@ -7,10 +7,12 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/rules/deployable"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 // selectComponents returns what the change reaches in the environment, and warnings about
@@ -70,7 +72,8 @@ func (in PlanInput) selectChanged(ctx context.Context) (graph.Selection, []strin
 	}
 	for _, name := range selection.Unclaimed {
 		root := in.Project.Roots[name]
-		warnings = append(warnings, fmt.Sprintf("%s:%d: root %q has no component, so it is neither planned nor applied; add a component with a terraform-apply step for it", root.File, root.Line, name))
+		warnings = append(warnings, fmt.Sprintf("%s:%d: root %q has no component, so it is neither planned nor applied; name it in a component file, or %s",
+			root.File, root.Line, name, settings.PlainRoots(deployable.ConfigFile(in.Project)).Add()))
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.skipped)) {
 		if reached[name] {

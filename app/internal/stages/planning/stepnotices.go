@@ -14,7 +14,7 @@ import (
 func (p *planner) stepNotices(ctx context.Context, members []*member) (notices []string) {
 	for _, m := range members {
 		if r := p.in.scope.removalOf(m.StepRef); r != nil && r.kind != "" && m.planned.Error == "" && m.planned.RemovedAt != "" && !m.planned.Planned.NoChanges {
-			notices = append(notices, r.notices(m.name)...)
+			notices = append(notices, r.notices(p.in.Project, m.name)...)
 		}
 		notices = append(notices, m.notices...)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
+	"github.com/chant-bot/chant/app/internal/rules/deployable"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
@@ -20,6 +21,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 // member is one step while it is planned.
@@ -154,9 +156,17 @@ func (p *planner) callDriver(ctx context.Context, m *member, u upstream, target 
 }
 
 func (s *Session) missingVar(step project.Step, read project.Read) error {
-	next := "declare it in x-bot.envs[].vars of env " + s.in.Env.Name
-	if s.in.instance != nil {
+	d := &project.Declaration{File: "the declaration"}
+	if c := s.in.Checkout; c != nil && c.Workspace != nil {
+		d = c.Workspace.Declaration
+	}
+	env := s.in.Env
+	next := settings.In(d.File, settings.Envs(settings.Env(env.Name, settings.Set("vars."+read.Output, settings.Text("VALUE"))))).Add()
+	switch {
+	case s.in.instance != nil:
 		next = "a pull request environment has only $env.name"
+	case d.HasEnvs() && d.Bot.HasDefaults && len(env.Vars) > 0: // the block would replace inherited ones
+		next = "put it beside the other vars of env " + env.Name + " in " + d.File
 	}
 	return failure.Refusef("%s:%d: %s has no value; %s", step.File, read.Line, read, next)
 }
@@ -208,7 +218,8 @@ func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value) (eng
 	}
 	var declared bool
 	if target.Root, declared = in.Project.Roots[name]; !declared {
-		return target, failure.Refusef("%s:%d: root %q is not declared; add it to terraform.roots or give the step a dir", step.File, step.Line, name)
+		return target, failure.Refusef("%s:%d: root %q is not declared; give the step a dir, or %s",
+			step.File, step.Line, name, settings.In(deployable.ConfigFile(in.Project), settings.Root(name, "DIR")).Add())
 	}
 	in.describeCheckout(&target)
 	target.Checks = in.checksOf(name)

@@ -8,10 +8,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/rules/deployable"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/comments/note"
 )
 
 // usedDirs are those of roots, and those that they use.
@@ -80,13 +81,13 @@ func (in PlanInput) checkUndeclared(ctx context.Context) (warnings []string, err
 	}
 	dirs, err := s.undeclared(files)
 	if len(dirs) > 0 && s.project.HasRootRules() && in.Onto != "" {
-		return nil, failure.Refusef("%s", undeclaredMessage(s.project, dirs))
+		return nil, failure.Refusef("%s", s.undeclaredMessage(dirs))
 	}
 	if err == nil && in.isFirstDeclaration(ctx) { // roots may have been merged since it was written
 		dirs, err = s.allUndeclared()
 	}
 	if len(dirs) > 0 {
-		warnings = append(warnings, undeclaredMessage(s.project, dirs))
+		warnings = append(warnings, s.undeclaredMessage(dirs))
 	}
 	if s.project.Config != nil && slices.Contains(files, s.project.Config.File) {
 		warnings = append(warnings, s.project.RootRuleWarnings()...)
@@ -111,17 +112,19 @@ func (s *scanned) allUndeclared() ([]string, error) {
 	return s.undeclared(all.Files())
 }
 
-func undeclaredMessage(p project.Project, dirs []string) string {
+func (s *scanned) undeclaredMessage(dirs []string) string {
 	const shown = 20
-	names, config := strings.Join(dirs[:min(len(dirs), shown)], ", "), "chant.config.json"
+	names := strings.Join(dirs[:min(len(dirs), shown)], ", ")
 	if len(dirs) > shown {
 		names += fmt.Sprintf(" and %d more", len(dirs)-shown)
 	}
-	if p.Config != nil {
-		config = p.Config.File
+	block := deployable.NewRoots(s.checkout.Workspace.Declaration, s.project, dirs[:min(len(dirs), shown)])
+	advice := block.Add()
+	if note.Text(block.JSON()) != "`"+block.JSON()+"`" { // a note would shorten it, or hide a part
+		advice = "add the block that `chant workspace check` prints to " + block.File
 	}
 	return fmt.Sprintf("no root is declared for %s, where there is a backend or a Terragrunt unit, so nothing plans or applies it; "+
-		"in %s, declare it with a rule or a root, or list it in terraform.exclude", names, config)
+		"declare it with a rule, list it in terraform.exclude, or %s", names, advice)
 }
 
 // mayAddRoot judges a change by the text of its files, for a caller that has only the earlier checkout.
