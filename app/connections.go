@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/forges/forgejo"
 	"github.com/chant-bot/chant/forges/github"
 	"github.com/chant-bot/chant/forges/gitlab"
+	"github.com/chant-bot/chant/internal/settings"
 	"github.com/chant-bot/chant/sql/store"
 	"github.com/chant-bot/chant/webhooks"
 	hooksforgejo "github.com/chant-bot/chant/webhooks/forgejo"
@@ -60,7 +61,7 @@ func connect(c *config.Config, through via) (connections, error) {
 		out = append(out, made)
 	}
 	if len(out) == 0 {
-		errs = append(errs, errors.New("no forge is configured: set github.appId and github.privateKey, or the token of github, gitlab or forgejo"))
+		errs = append(errs, errors.New("no forge is configured: set github.appId and github.privateKey, or "+tokenBlock(c).Add()))
 	}
 	return out, errors.Join(errs...)
 }
@@ -166,4 +167,27 @@ func (f connections) self(ctx context.Context, repo engine.Repo) (int64, error) 
 	}
 	actor, err := forge.Self(ctx) // which asks once
 	return actor.ID, err
+}
+
+// tokenBlock completes the forge that the configuration mentions.
+func tokenBlock(c *config.Config) settings.Block {
+	key := "github"
+	forge := c.GitHub
+	switch {
+	case c.Forgejo.WebURL != "" || len(c.Forgejo.WebhookSecrets) > 0:
+		key = "forgejo"
+		forge = c.Forgejo
+	case c.GitLab.WebURL != config.Default().GitLab.WebURL || len(c.GitLab.WebhookSecrets) > 0:
+		key = "gitlab"
+		forge = c.GitLab
+	}
+	var file settings.Server
+	fields := []settings.Field{settings.Set(key+".token", file.Secret(key+".token"))}
+	if forge.WebURL == "" {
+		fields = append(fields, settings.Set(key+".webUrl", settings.Text("https://FORGE_HOST")))
+	}
+	if len(forge.WebhookSecrets) == 0 {
+		fields = append(fields, settings.Set(key+".webhookSecrets", settings.List(file.Secret(key+".webhookSecret"))))
+	}
+	return file.Block(fields...)
 }

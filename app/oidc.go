@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/host/issuing"
 	"github.com/chant-bot/chant/app/internal/install/setup"
+	"github.com/chant-bot/chant/internal/settings"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -48,7 +49,21 @@ func AWSTrust(ctx context.Context, src config.ServerSource, repository, env, ent
 	if env = cmp.Or(env, c.DefaultEnv); strings.ContainsAny(env+entry, "*?: ") {
 		return "", errors.New("--env and --entry take one name each, without wildcards")
 	}
-	return issuing.AWSTrust(c.ExternalURL, repo, env, entry), nil
+	trust := issuing.AWSTrust(c.ExternalURL, repo, env, entry)
+	target := config.Credentials{Repository: repository, Env: env, Name: entry}
+	if entry != "" {
+		target.Roots = []string{"ROOT"}
+		target.Owners = []string{repo.Instance.Principal("LOGIN")}
+	}
+	for _, e := range c.EntriesOf(repo, env) {
+		if e.Name == entry {
+			target = e
+		}
+	}
+	if issuing.FromSetup(c, target) {
+		return trust, nil
+	}
+	return trust + issuing.AWSSettings(settings.Server(src.Path), issuing.EntryOf(target)), nil
 }
 
 // AWSIssuerWarning says why AWS cannot trust the server's address, and how to correct it. It is empty if AWS can.

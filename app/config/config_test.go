@@ -153,7 +153,8 @@ func TestAMistakeIsNamedOnce(t *testing.T) {
 	_, err := load(t, "externalUrl: https://x.example\ngithub: {appId: 1, privateKey: \"file:none.pem\", webhookSecrets: [\"env:NONE\"]}\nlisten: :80\npages: {token: \"env:NO\"}\n",
 		map[string]string{"CHANT_WORKERS": "x", "CHANT_HOME": "/"}, nil)
 	var got []string
-	for line := range strings.SplitSeq(fmt.Sprint(err), "\n  ") {
+	mistakes, _, _ := strings.Cut(fmt.Sprint(err), "\nAdd to ")
+	for line := range strings.SplitSeq(mistakes, "\n  ") {
 		key, _, _ := strings.Cut(line, ": ")
 		got = append(got, key)
 	}

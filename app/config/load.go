@@ -15,6 +15,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 // Source is where a configuration comes from. Later sources win: file,
@@ -93,7 +94,11 @@ func load(src Source, server *ServerSource) (*Config, error) {
 		errs = append(errs, errors.New("no forge is connected; run chant serve and open its setup link, or run this command as the server's user with the server's configuration"))
 	}
 	if len(errs) > 0 {
-		return nil, &Invalid{What: what, Err: errors.Join(errs...)}
+		invalid := &Invalid{What: what, Err: errors.Join(errs...)}
+		if block := c.missing(settings.Server(src.Path), errs); !block.Empty() && !awaitsSetup {
+			invalid.advice = "\nAdd to " + block.File + ":\n\n" + block.YAML()
+		}
+		return nil, invalid
 	}
 	if err := c.notePrivateFiles(src.Path); err != nil {
 		return nil, err

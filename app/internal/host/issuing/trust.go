@@ -19,7 +19,7 @@ var notInRoleName = regexp.MustCompile(`[^\w.-]+`)
 
 // AWSTrust returns the Terraform that creates the trust and the two roles of a credentials entry; "" is the default one.
 func AWSTrust(issuerURL string, repo engine.Repo, env, entry string) string {
-	quote := func(s string) string { return strings.NewReplacer("${", "$${", "%{", "%%{").Replace(strconv.Quote(s)) }
+	quote := func(s string) string { return escapeHCL(strconv.Quote(s)) }
 	pattern := func(kind stage.CredentialKind) string {
 		return quote(subjectPrefix(stage.Access{Repo: repo, Env: env, Kind: kind, Entry: entry}) + ":root:*")
 	}

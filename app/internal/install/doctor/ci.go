@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/green"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 // workflows reads the CI files of the checkout.
@@ -33,7 +34,8 @@ func (r *repository) ciOnTags(context.Context) (out []finding) {
 	}
 	fix := "add a filter under on.push, such as branches: [" + r.info.DefaultBranch + "]"
 	if gitlab {
-		fix = "set x-bot.gitlabTagPipelines to false, or add the rule {if: $CI_COMMIT_TAG =~ /^ci\\//, when: never}"
+		fix = "add the rule {if: $CI_COMMIT_TAG =~ /^ci\\//, when: never} to its workflow rules, or " +
+			settings.In(r.workspace.Declaration.File, settings.Set("x-bot.gitlabTagPipelines", settings.Bool(false))).Add()
 	}
 	for _, w := range workflows {
 		switch {
@@ -82,7 +84,8 @@ func (r *repository) checkNames(ctx context.Context) []finding {
 			return []finding{passed("every required name matches a recent check on %s", g.Branch)}
 		}
 	}
-	fix := "run CI on pushes to " + g.Branch + ", or set x-bot.greenOnMerge in place of ci.green.phases"
+	fix := "run CI on pushes to " + g.Branch + ", or remove ci.green.phases and ci.green.require, and " +
+		settings.In(r.workspace.Declaration.File, settings.On("x-bot.greenOnMerge")).Add()
 	if slices.Sort(waits.Others); len(waits.Others) > 0 {
 		fix = "correct ci.green.phases; the other reported checks are: " + strings.Join(slices.Compact(waits.Others), ", ")
 	}

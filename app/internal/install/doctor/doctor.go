@@ -19,6 +19,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/internal/settings"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -45,6 +46,7 @@ type Doctor struct {
 // Run checks the server and the named repositories.
 func (d *Doctor) Run(ctx context.Context, repositories []string) Report {
 	var report Report
+	file := settings.ServerOf(ctx)
 	report.add("", "prerequisites", d.prerequisites(ctx))
 	report.add("", "database", d.database())
 	report.add("", "sandbox", d.sandbox(ctx))
@@ -53,9 +55,10 @@ func (d *Doctor) Run(ctx context.Context, repositories []string) Report {
 			break
 		}
 		d.Progress("checking " + name)
-		r := &repository{Doctor: d, name: name, report: &report}
+		r := &repository{Doctor: d, name: name, file: file, report: &report}
 		r.run(ctx)
 	}
+	report.addCredentials(file)
 	return report
 }
 
@@ -64,6 +67,7 @@ type repository struct {
 	*Doctor
 
 	name   string
+	file   settings.Server
 	report *Report
 
 	listed, repo engine.Repo // as configured, and as the forge names it now

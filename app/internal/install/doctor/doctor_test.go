@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -14,12 +15,14 @@ import (
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/dev/pasted"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/forges/forgejo"
 	"github.com/chant-bot/chant/forges/forgetest"
 	"github.com/chant-bot/chant/forges/gitlab"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 func must[T any](v T, err error) T { return forgetest.Must(v, err) }
@@ -320,6 +323,23 @@ func TestTestRefsAreRemovedOrReported(t *testing.T) {
 	check(t, w.repo.SetPushRules(forgetest.PushRules{}))
 	if text := interrupt("refs/chant/"); !strings.Contains(text, "git push origin :refs/chant/lease/doctor-") || strings.Count(w.testRefs(), "\n") != 1 {
 		t.Errorf("the remaining lease is not reported:\n%s", text)
+	}
+}
+
+func TestMissingCredentialsComeAsOneBlock(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, engine.GitLab)
+	w.commit(map[string]string{"chant.workspace.json": strings.Replace(declaration, `"envs": [`, `"envs": [{"name": "dev", "gate": "dev", "components": ["dev-*"]}, `, 1)})
+	w.config.Credentials = nil
+	ctx := settings.WithServer(t.Context(), "/srv/bot.yml")
+	text := must(app.Doctor(ctx, w.config, app.DoctorOptions{Wait: w.wait, Progress: func(string) {}})).Text()
+	blocks := regexp.MustCompile(`(?s)\ncredentials:\n.*?\n\n`).FindAllString(text, -1)
+	if len(blocks) != 1 || !strings.Contains(text, "block below to /srv/bot.yml") {
+		t.Fatalf("want one block for /srv/bot.yml in\n%s", text)
+	}
+	got := pasted.Server(t, pasted.Minimal, blocks[0]).Credentials
+	if len(got) != 2 || got[1].Env != "prod" || got[1].Apply.File != "/srv/acme-infra-prod-apply.env" {
+		t.Errorf("got %v", got)
 	}
 }
 

@@ -20,13 +20,13 @@ func TestJudgeMerges(t *testing.T) {
 		merges []facts.UnappliedMerge
 		want   []finding
 	}{
-		{nil, []finding{{OK, "no merge is waiting to apply", ""}}},
-		{[]facts.UnappliedMerge{merge(1, waiting.Approval, time.Minute)}, []finding{{OK, "no merge has waited for an hour", ""}}},
+		{nil, []finding{{status: OK, message: "no merge is waiting to apply"}}},
+		{[]facts.UnappliedMerge{merge(1, waiting.Approval, time.Minute)}, []finding{{status: OK, message: "no merge has waited for an hour"}}},
 		{
 			[]facts.UnappliedMerge{merge(1, waiting.Approval, 3*time.Hour), merge(2, waiting.Approval, 2*time.Hour), merge(3, waiting.JobFailing, time.Minute)},
 			[]finding{
-				{Warning, "#1 has waited 3h0m in prod (approval): waits", "the note on #1 has the next step"},
-				{Failed, "#3 has waited 1m in prod (job-failing): waits", "the note on #3 has the next step"},
+				{status: Warning, message: "#1 has waited 3h0m in prod (approval): waits", fix: "the note on #1 has the next step"},
+				{status: Failed, message: "#3 has waited 1m in prod (job-failing): waits", fix: "the note on #3 has the next step"},
 			},
 		},
 	} {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 // Status is the outcome of a check.
@@ -25,6 +26,15 @@ type Result struct {
 	Status     Status `json:"status"`
 	Message    string `json:"message"`
 	Fix        string `json:"fix,omitempty"`
+
+	entry *settings.Value // of credentials, which the fix asks for
+	block string          // the end of Fix
+}
+
+// addBlock does not hide secrets: a block has none, and all below the key credentials would be taken for one.
+func (r *Result) addBlock(b settings.Block) {
+	r.block = "\n\n" + note.Visible(b.YAML()) + "\n"
+	r.Fix += r.block
 }
 
 // Report has the results in the order of the checks.
@@ -60,9 +70,9 @@ func (r Report) Text() string {
 			status = "FAILED"
 		}
 		if c.Fix != "" {
-			text += "\nFix: " + c.Fix
+			text += "\nFix: " + strings.TrimSuffix(c.Fix, c.block)
 		}
-		fmt.Fprintf(&b, "  %-10s %-18s %s\n", status, c.Check, strings.ReplaceAll(text, "\n", indent))
+		fmt.Fprintf(&b, "  %-10s %-18s %s%s\n", status, c.Check, strings.ReplaceAll(text, "\n", indent), c.block)
 	}
 	fmt.Fprintf(&b, "\n%d ok, %d failed, %d with warnings, %d unchecked\n", r.count(OK), r.count(Failed), r.count(Warning), r.count(Unchecked))
 	return b.String()
@@ -72,20 +82,23 @@ func (r Report) Text() string {
 type finding struct {
 	status       Status
 	message, fix string
+	entry        *settings.Value
 }
 
-func passed(format string, args ...any) finding { return finding{OK, fmt.Sprintf(format, args...), ""} }
+func passed(format string, args ...any) finding {
+	return finding{status: OK, message: fmt.Sprintf(format, args...)}
+}
 
 func warning(format string, args ...any) finding {
-	return finding{Warning, fmt.Sprintf(format, args...), ""}
+	return finding{status: Warning, message: fmt.Sprintf(format, args...)}
 }
 
 func failed(format string, args ...any) finding {
-	return finding{Failed, fmt.Sprintf(format, args...), ""}
+	return finding{status: Failed, message: fmt.Sprintf(format, args...)}
 }
 
 func unchecked(format string, args ...any) finding {
-	return finding{Unchecked, fmt.Sprintf(format, args...), ""}
+	return finding{status: Unchecked, message: fmt.Sprintf(format, args...)}
 }
 
 func (f finding) fixBy(format string, args ...any) finding {
@@ -95,6 +108,6 @@ func (f finding) fixBy(format string, args ...any) finding {
 
 func (r *Report) add(repository, check string, findings ...finding) {
 	for _, f := range findings {
-		r.Checks = append(r.Checks, Result{repository, check, f.status, note.Plain(f.message), note.Plain(f.fix)})
+		r.Checks = append(r.Checks, Result{Repository: repository, Check: check, Status: f.status, Message: note.Plain(f.message), Fix: note.Plain(f.fix), entry: f.entry})
 	}
 }

@@ -13,11 +13,20 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 // serverEnvs are the environments that the server plans and applies itself.
 func (r *repository) serverEnvs() []project.Env {
 	return slices.DeleteFunc(slices.Clone(r.envs()), project.Env.InCI)
+}
+
+func (r *repository) allInCI() settings.Block {
+	var names []string
+	for _, env := range r.serverEnvs() {
+		names = append(names, env.Name)
+	}
+	return settings.In(r.workspace.Declaration.File, settings.EachEnv(names, settings.Set("execution", settings.Text("ci"))))
 }
 
 func (r *repository) planners(ctx context.Context) (out []finding) {
@@ -30,7 +39,7 @@ func (r *repository) planners(ctx context.Context) (out []finding) {
 	engines := map[string]bool{}
 	for _, p := range r.workspace.Projects {
 		if len(p.Roots) > 0 && r.Config.Terraform == "none" {
-			return []finding{failed("the server has the setting terraform: none").fixBy(`install terraform or tofu, or set "execution": "ci" in every environment`)}
+			return []finding{failed("the server has the setting terraform: none").fixBy("install terraform or tofu and name it in %s, or %s", r.file.Name(), r.allInCI().Add())}
 		}
 		binary := ""
 		if p.Config != nil && p.Config.Terraform != nil {
@@ -100,18 +109,17 @@ func (r *repository) credentialsEntry(ctx context.Context, env project.Env, entr
 	plan, planErr := r.Credentials(ctx, stage.Access{Repo: r.listed, Env: env.Name, Entry: entry, Kind: stage.ForPlan})
 	apply, applyErr := r.Credentials(ctx, stage.Access{Repo: r.listed, Env: env.Name, Entry: entry, Kind: stage.ForApply})
 	r.loaded = append(r.loaded, plan, apply)
-	return append([]finding{r.judgeSets(env, what, plan, apply, errors.Join(planErr, applyErr))}, r.azureKeys(what, plan)...)
+	return append([]finding{r.judgeSets(env, entry, what, plan, apply, errors.Join(planErr, applyErr))}, r.azureKeys(what, plan)...)
 }
 
-func (r *repository) judgeSets(env project.Env, what string, plan, apply []string, err error) finding {
-	fix := "enter them through `chant setup`, or add plan and apply to a credentials entry with repository: " + r.name + " and env: " + env.Name + "; see docs/guides/credentials.md"
+func (r *repository) judgeSets(env project.Env, entry, what string, plan, apply []string, err error) finding {
 	switch {
 	case err != nil:
 		return failed("%s: %v", what, err).fixBy("correct that file, command or setting")
 	case len(plan)+len(apply) == 0:
-		return warning("%s has none, so providers and backends get none", what).fixBy("%s", fix)
+		return r.lacking(warning("%s has none, so providers and backends get none", what), env, entry)
 	case len(plan) == 0 || len(apply) == 0 && env.ApplyOnMerge:
-		return warning("%s has them for only one of plan and apply", what).fixBy("%s", fix)
+		return r.lacking(warning("%s has them for only one of plan and apply", what), env, entry)
 	case slices.Equal(slices.Sorted(slices.Values(plan)), slices.Sorted(slices.Values(apply))):
 		return warning("%s uses the same ones to plan and apply, so pull request code gets them", what).fixBy("give plan a read-only identity")
 	default:

@@ -1,0 +1,58 @@
+package doctor
+
+import (
+	"slices"
+
+	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/host/issuing"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/internal/settings"
+)
+
+func isUnset(s config.CredentialsSet) bool {
+	return s.File == "" && len(s.Command)+len(s.Env) == 0 && !s.HasRole()
+}
+
+// lacking adds the fix to a finding about an entry that lacks a set. The run joins these entries into one block.
+func (r *repository) lacking(f finding, env project.Env, name string) finding {
+	entry := config.Credentials{Repository: r.name, Env: env.Name}
+	entries := r.Config.EntriesOf(r.listed, env.Name)
+	at := slices.IndexFunc(entries, func(e config.Credentials) bool { return e.Name == name })
+	if at >= 0 {
+		entry = entries[at]
+	}
+	var phases []string
+	if isUnset(entry.Plan) {
+		phases = append(phases, "plan")
+	}
+	if isUnset(entry.Apply) {
+		phases = append(phases, "apply")
+	}
+	switch {
+	case issuing.FromSetup(r.Config, entry):
+		return f.fixBy("enter them through `chant setup`")
+	case len(phases) == 0:
+		return f.fixBy("put variables in the file or command that its entry in %s names; see docs/guides/credentials.md", r.file.Name())
+	case at >= 0:
+		f = f.fixBy("complete its entry in %s from the credentials block below; see docs/guides/credentials.md", r.file.Name())
+	default:
+		f = f.fixBy("enter them through `chant setup`, or add the credentials block below to %s; see docs/guides/credentials.md", r.file.Name())
+	}
+	f.entry = new(r.file.FromFiles(issuing.EntryOf(entry), phases...))
+	return f
+}
+
+// addCredentials ends the last fix that asks for an entry with the block for all of them.
+func (r *Report) addCredentials(file settings.Server) {
+	var entries []settings.Value
+	var last *Result
+	for i, c := range r.Checks {
+		if c.entry != nil {
+			entries = append(entries, *c.entry)
+			last = &r.Checks[i]
+		}
+	}
+	if last != nil {
+		last.addBlock(file.Credentials(entries...))
+	}
+}
