@@ -14,6 +14,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/install/cifiles"
 	"github.com/chant-bot/chant/app/internal/install/scaffold"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
@@ -101,6 +102,10 @@ func (h *Host) sayInferred(r *scaffold.Result, dryRun bool) {
 			h.sayf("    %s", someOf(w.About, 8))
 		}
 	}
+	if block := r.CredentialsBlock(); !block.Empty() {
+		h.sayf("\nEnter the credentials on the server's setup page, or add to %s:\n", block.File)
+		fmt.Fprintln(h.Stdout, note.Visible(block.YAML())) // sayf would hide all below the key credentials
+	}
 	h.sayf("")
 	for _, f := range r.Files {
 		if dryRun {
@@ -176,7 +181,7 @@ func (h *Host) sayEnvs(r *scaffold.Result) {
 	}
 	h.sayf("\nThese seem to apply today: %s", someOf(tools, 8))
 	if slices.ContainsFunc(r.Envs, func(env scaffold.Env) bool { return !env.ApplyOnMerge }) {
-		h.sayf(`To switch to chant, turn them off and set "applyOnMerge" and "blockMerge" to true: in x-bot.defaults, or in one environment at a time, earliest first.`)
+		h.sayf("To switch to chant, at once or earliest environment first, turn them off and %s", r.SwitchBlock().Add())
 	}
 }
 

@@ -9,10 +9,8 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/install/scaffold"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/internal/settings"
 )
-
-// credentialsWarning is the code of init's warning that the section on credentials replaces.
-const credentialsWarning = "credentials"
 
 // description is the Markdown of the pull request. Text from the repository never starts a line, and is inert.
 type description struct {
@@ -56,6 +54,11 @@ func (d *description) lines(all []string) {
 	}
 }
 
+// block does not use note.Fence, which would hide all below the key credentials. A block's values have no line break or backtick.
+func (d *description) block(language, text string) {
+	d.linef("\n```%s\n%s\n```\n", language, note.Visible(text))
+}
+
 func (d *description) names(all []string) string {
 	var shown []string
 	for _, name := range all[:min(len(all), d.most)] {
@@ -77,14 +80,16 @@ func (d *description) appliers() {
 	}
 	d.linef("\n### Another tool seems to apply today\n")
 	d.lines(items)
-	d.linef("\nSo chant only plans for now. To switch, turn that tool off, and set `applyOnMerge` and `blockMerge` to `true` in `x-bot.defaults`.")
+	d.linef("\nSo chant only plans for now. To switch, turn that tool off, and set this in %s:", note.Inline(d.scan.WorkspaceFile))
+	d.block("json", settings.In(d.scan.WorkspaceFile, settings.On("x-bot.defaults.applyOnMerge"), settings.On("x-bot.defaults.blockMerge")).JSON())
 	d.linef("If a branch rule requires `chant/plan`, a plan that fails blocks its merge even before the switch. An administrator can remove that status from the rule.")
 }
 
 func (d *description) credentials(given []string) {
-	var missing []string
+	var missing, envs []string
 	for _, env := range slices.Sorted(maps.Keys(d.scan.Credentials)) {
 		if !slices.Contains(given, env) {
+			envs = append(envs, env)
 			missing = append(missing, strings.TrimSpace(env+" ("+strings.Join(d.scan.Credentials[env], ", ")+")"))
 		}
 	}
@@ -92,7 +97,8 @@ func (d *description) credentials(given []string) {
 		return
 	}
 	d.linef("\n### Missing credentials\n\nThe server has no credentials for %s, so these plans will probably fail.", d.names(missing))
-	d.linef("Ask its operator to add them, with `chant setup` or in its configuration. Then comment `chant plan` here.")
+	d.linef("Ask its operator to add them, and then comment `chant plan` here. They can use `chant setup`, or add this to the server's configuration file:")
+	d.block("yaml", settings.Server("").NewCredentials(d.scan.Repository, envs[:min(len(envs), max(d.most, 1))]).YAML())
 }
 
 func (d *description) roots() {
@@ -108,13 +114,14 @@ func (d *description) roots() {
 	d.linef("\n### Roots\n\n| Root | Environment | Directory | Workspace | Guessed |\n|---|---|---|---|---|")
 	d.lines(slices.Concat(guessed, certain))
 	if len(guessed) > 0 {
-		d.linef("\nCheck each guessed setting in `chant.config.json`. Leave its `guess` there, unless the root is new: it stops a plan against an empty state.")
+		d.linef("\nCheck each guessed setting in %s. Leave its `guess` there, unless the root is new: it stops a plan against an empty state.", note.Inline(d.scan.ConfigFile))
 	}
 }
 
 func (d *description) envs() {
-	var rows []string
+	var rows, names []string
 	for _, env := range d.scan.Envs {
+		names = append(names, env.Name)
 		when := "after the merge"
 		if !env.ApplyOnMerge {
 			when = "not yet"
@@ -125,7 +132,8 @@ func (d *description) envs() {
 	}
 	d.linef("\n### Environments\n\n| Environment | Applies | Who may approve |\n|---|---|---|")
 	d.lines(rows)
-	d.linef("\nTo limit who may approve, set an environment's `approvers` in `chant.workspace.json`.")
+	d.linef("\nTo limit who may approve, add this to %s:", note.Inline(d.scan.WorkspaceFile))
+	d.block("json", d.scan.ApproversBlock(names[:min(len(names), max(d.most, 1))]...).JSON())
 	if d.scan.ReviewRules {
 		d.linef("Authors cannot approve their own changes.")
 	}
@@ -139,7 +147,7 @@ func (d *description) envs() {
 func (d *description) warnings() {
 	var items []string
 	for _, w := range d.scan.Warnings {
-		if w.Code != credentialsWarning {
+		if w.Code != scaffold.CredentialsWarning { // it has its own section
 			items = append(items, strings.TrimSpace("- [ ] "+note.Text(w.Message)+" "+d.names(w.About)))
 		}
 	}

@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/dev/pasted"
 	"github.com/chant-bot/chant/app/internal/install/scaffold"
+	"github.com/chant-bot/chant/engine/drivers/declare"
 )
 
 func TestTheDescriptionIsInertAndFits(t *testing.T) {
@@ -26,10 +28,34 @@ func TestTheDescriptionIsInertAndFits(t *testing.T) {
 	if len(text) > 8000 || !strings.Contains(text, "doubtful") || !strings.Contains(text, "more are not shown") {
 		t.Errorf("want at most 8000 bytes, with the guess:\n%s", text)
 	}
-	prose := regexp.MustCompile("`[^`\n]*`").ReplaceAllString(text, "")
+	prose := regexp.MustCompile("(?m)^```\\w+\n[^`]*\n```$|`[^`\n]*`").ReplaceAllString(text, "")
 	for _, active := range []string{"\n/merge", "@everyone", "<img", "#1"} {
 		if strings.Contains(prose, active) {
 			t.Errorf("%q is active in:\n%s", active, text)
 		}
+	}
+}
+
+func TestTheBlocksOfADescriptionLoad(t *testing.T) {
+	t.Parallel()
+	scan := &scaffold.Result{
+		Forge: "gitlab", Repository: "acme/infra", WorkspaceFile: "chant.workspace.jsonc", Appliers: []scaffold.Finding{{What: "Atlantis"}},
+		Envs: []scaffold.Env{{Name: "dev"}, {Name: "prod"}}, Credentials: map[string][]string{"dev": {"aws"}, "prod": {"aws"}, "qa": {"aws"}},
+	}
+	text := describe(scan, []string{"qa"}, 8000)
+	server := regexp.MustCompile("```yaml\n([^`]*)```").FindAllStringSubmatch(text, -1)
+	if len(server) != 1 || len(pasted.Server(t, pasted.Minimal, server[0][1]).Credentials) != 2 {
+		t.Errorf("want one block with two entries:\n%s", text)
+	}
+	dir := t.TempDir()
+	advice := `add to chant.workspace.jsonc: {"name":"w","schema":1,"x-bot":{"greenOnMerge":true,"defaults":{"branch":"main"},"envs":[{"name":"dev"}]}}` + "\n" +
+		strings.ReplaceAll(text, "`chant.workspace.jsonc`:\n\n```json\n", "add to chant.workspace.jsonc: ")
+	blocks := pasted.Follow(t, dir, advice)
+	w, err := new(declare.Options).Load(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if env := w.Declaration.Bot.Envs[1]; blocks != 3 || !env.ApplyOnMerge || !env.BlockMerge || len(env.Approvers) != 1 {
+		t.Errorf("got %+v from:\n%s", env, text)
 	}
 }

@@ -43,6 +43,7 @@ func (r *Repository) propose(ctx context.Context) (pull engine.Change, _ error) 
 	err = r.withScan(ctx, func(s scan) error {
 		err := r.push(ctx, s)
 		if err == nil {
+			s.Repository = r.configuredName()
 			body := describe(s.Result, r.withCredentials(s.Envs), note.Limit(r.Repo.Instance.Kind))
 			pull, err = proposer.OpenChange(ctx, r.Repo, forges.Proposal{Branch: Branch, Base: r.Info.DefaultBranch, Title: Title, Body: body})
 		}
@@ -71,6 +72,14 @@ func (r *Repository) withCredentials(envs []scaffold.Env) (names []string) {
 		}
 	}
 	return names
+}
+
+// configuredName has the host only where the configuration needs it.
+func (r *Repository) configuredName() string {
+	if len(r.Config.Forges()) > 1 {
+		return r.Listed.Instance.Host + "/" + r.Listed.FullName()
+	}
+	return r.Listed.FullName()
 }
 
 // push creates the branch, and never moves it. One with the same files is left from an interrupted try.

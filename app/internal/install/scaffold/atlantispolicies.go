@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/util/looseyaml"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 // policyEntry is an item of x-bot.policies.
@@ -93,7 +94,7 @@ func (s *scanner) commonPolicy(server *project.Node) (e policyEntry) {
 		what := "workflow " + flow.Name + ": policy_check"
 		for _, step := range looseyaml.List(flow.Value.Get("policy_check").Get("steps")) {
 			if step.Get("run") != nil {
-				s.lose(what+": run", asCommandPolicy)
+				s.lose(what+": run", s.asCommandPolicy())
 			} else if step.Text == "policy_check" || step.Get("policy_check") != nil {
 				s.policyStep(what, step.Get("policy_check"))
 			}
@@ -125,7 +126,10 @@ func (s *scanner) commonPolicy(server *project.Node) (e policyEntry) {
 	return e
 }
 
-const asCommandPolicy = `declare it in x-bot.policies with a "command", which gets $SHOWFILE`
+func (s *scanner) asCommandPolicy() string {
+	policy := settings.Object(settings.Set("name", settings.Text("custom")), settings.Set("command", settings.Text("PROGRAM")))
+	return "to run it as a policy, which gets $SHOWFILE, " + settings.In(s.existing.workspaceFile, settings.Set("x-bot.policies", settings.List(policy))).Add()
+}
 
 // policyStep reads the conftest flags of a policy_check step.
 func (s *scanner) policyStep(what string, n *project.Node) {

@@ -71,7 +71,7 @@ func (s *scanner) readChecks() {
 	}
 	for _, file := range slices.Sorted(maps.Keys(otherCI)) {
 		if s.has(file) {
-			s.warn("ci-unread", "These CI files were not read. Add the checks that every push reports to ci.green.", file)
+			s.warn("ci-unread", s.unreadCI(), file)
 		}
 	}
 }
@@ -81,7 +81,7 @@ func (s *scanner) warnAboutWorkflow(w cifiles.Workflow) {
 		s.warn("ci-unread", "A CI file could not be read: "+w.Err.Error())
 	}
 	if len(w.Unread) > 0 {
-		s.warn("ci-unread", "These CI files were not read. Add the checks that every push reports to ci.green.", w.Unread...)
+		s.warn("ci-unread", s.unreadCI(), w.Unread...)
 	}
 	if w.OnTags && s.result.Forge != cifiles.GitLab { // there the server's tags skip CI
 		s.warn("ci-on-tags", "These workflows would run again for each ci/* tag that chant pushes. Give on.push a branches filter, or tags-ignore: ['ci/**'].", w.File)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 // envSettings is x-bot.defaults. In a file without that, each environment has them.
@@ -140,18 +141,27 @@ func (s *scanner) describeRules(d *project.Declaration) {
 	if !d.HasEnvs() {
 		return
 	}
+	if d.Green == nil {
+		s.result.green = settings.Green(s.result.Branch)
+	}
+	var open []string
 	for _, e := range d.Bot.Envs {
 		s.result.Envs = append(s.result.Envs, Env{Name: e.Name, After: e.After, Approvers: e.Approvers, ApplyOnMerge: e.ApplyOnMerge})
 		if s.existing.workspace != nil && !s.existing.hasEnv(e.Name) && e.Approvers == nil {
-			s.warn("new-environment", `Anyone with write access may approve in these new environments. Set their "approvers" to narrow that.`, e.Name)
+			open = append(open, e.Name)
 		}
+	}
+	if len(open) > 0 {
+		s.warn("new-environment", "Anyone with write access may approve in these new environments. To narrow that, "+s.result.ApproversBlock(open...).Add(), open...)
 	}
 	if slices.ContainsFunc(d.Bot.Rules, func(r project.Rule) bool { return r.CodeOwners != nil }) {
 		return
 	}
 	for _, dir := range []string{".github/", ".gitlab/", ".gitea/", ".forgejo/", "", "docs/"} {
 		if file := dir + "CODEOWNERS"; s.has(file) {
-			s.warn("codeowners", `chant does not use this file yet. To have owners approve the plans of their roots, add "owners": [{"name": "teams", "codeowners": "`+file+`"}] to x-bot.`, file)
+			rule := settings.Object(settings.Set("name", settings.Text("teams")), settings.Set("codeowners", settings.Text(file)))
+			block := settings.In(d.File, settings.Set("x-bot.owners", settings.List(rule)))
+			s.warn("codeowners", "chant does not use this file yet. To have owners approve the plans of their roots, "+block.Add(), file)
 			return
 		}
 	}

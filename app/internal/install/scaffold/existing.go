@@ -264,7 +264,7 @@ func (s *scanner) guessEnv(r *Root, mark bool) {
 		r.Guess = sortedSet(append(r.Guess, "env"))
 	}
 	if mark || len(s.result.Roots) > 1 {
-		s.warn("assumed-environment", fmt.Sprintf(`Nothing shows the environment of these directories for certain, so their roots are in %s. The environment decides who approves and which credentials run. Set "env" where it is wrong.`, r.Env), r.Dir)
+		s.warnAboutEntry("assumed-environment", fmt.Sprintf(`Nothing shows the environment of these directories for certain, so their roots are in %s. The environment decides who approves and which credentials run. In FILE, set "env" where it is wrong.`, r.Env), r.Dir)
 	}
 }
 

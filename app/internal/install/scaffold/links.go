@@ -45,7 +45,7 @@ func (s *scanner) statesRead(r *Root, byState map[string][]*Root) (owners []*Roo
 	for _, state := range r.outline.RemoteStates {
 		for _, location := range state.Locations {
 			if !location.Resolved() && !r.Declared {
-				s.warn("remote-state", `chant cannot tell which state these blocks read. If a root here owns it, add that root to the reader's "dependsOn".`, r.Name+": "+state.Address)
+				s.warnAboutEntry("remote-state", `chant cannot tell which state these blocks read. If a root here owns it, add that root to the reader's "dependsOn" in FILE.`, r.Name+": "+state.Address)
 				break
 			}
 			matches := slices.DeleteFunc(slices.Clone(byState[location.Key()]), func(other *Root) bool { return other == r || !location.MayBe(other.outline.State) })

@@ -10,18 +10,18 @@ func (s *scanner) warnAboutObstacles(r *Root) {
 		s.warn("aws-profile", "Roots use these AWS profiles, and the sandbox has no ~/.aws. List them in AWS_PROFILE_ROLES in the plan and apply credentials.", needs.Profiles...)
 	}
 	if len(needs.Variables) > 0 {
-		s.warn("get-env", `Units read these variables with get_env, which can choose their state or their source. Set each in "envVars", or in the credentials if it is secret.`, needs.Variables...)
+		s.warnAboutEntry("get-env", `Units read these variables with get_env, which can choose their state or their source. Set each in the root's "envVars" in FILE, or in the credentials if it is secret.`, needs.Variables...)
 	}
 	if needs.Commands && len(r.Watch) == 0 {
-		s.warn("run-cmd", `These units use run_cmd. A change to a file that only the command reads does not plan them: list such files in "watch".`, r.Name)
+		s.warnAboutEntry("run-cmd", `These units use run_cmd. A change to a file that only the command reads does not plan them: list such files in their "watch" in FILE.`, r.Name)
 	}
 	if r.Hooks.Any() { // they may supply the files
 		return
 	}
 	if len(needs.Modules) > 0 {
-		s.warn("missing-module", `Roots call these modules, which are not in the repository. Commit them, or fetch them with "hooks".`, needs.Modules...)
+		s.warnAboutEntry("missing-module", `Roots call these modules, which are not in the repository. Commit them, or fetch them with "hooks" in FILE.`, needs.Modules...)
 	}
 	if len(needs.Encrypted) > 0 {
-		s.warn("encrypted-file", `These var files are encrypted. Decrypt them with "hooks", or move their values to TF_VAR_ variables in the credentials.`, needs.Encrypted...)
+		s.warnAboutEntry("encrypted-file", `These var files are encrypted. Decrypt them with "hooks" in FILE, or move their values to TF_VAR_ variables in the credentials.`, needs.Encrypted...)
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/util/looseyaml"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 // importer turns the projects of atlantis.yaml or digger.yml into roots.
@@ -140,14 +141,14 @@ func (s *scanner) loseField(owner string, f project.Field) {
 		"import_requirements":           "there is no import command; use import blocks",
 		"auto_merge":                    "chant applies after the merge; use the forge's auto-merge",
 		"pr_locks":                      "pull requests lock nothing; a plan that changed needs a new approval",
-		"allow_draft_prs":               "set x-bot.plan.drafts",
+		"allow_draft_prs":               settings.In(s.existing.workspaceFile, settings.On("x-bot.plan.drafts")).Add(),
 		"aws_role_to_assume":            "put the roles in the environment's credentials",
 		"aws_cognito_oidc":              "put the roles in the environment's credentials",
 		"drift_detection":               "schedule drift checks on the server",
 		"exclude_patterns":              "a root's inputs cannot be excluded",
 		"filter_regex":                  "mark such values as sensitive in Terraform, or notes will show them",
 		"workflow_configuration":        "chant plans each push, and applies after the merge",
-		"custom_policy_check":           asCommandPolicy,
+		"custom_policy_check":           s.asCommandPolicy(),
 	}[f.Name], "chant has no such setting"))
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 // rootEntry is an item of terraform.roots.
@@ -44,7 +45,7 @@ func (s *scanner) render() error {
 	}
 	for _, r := range s.added() {
 		if claims[r.Name] == "" {
-			return fmt.Errorf(`nothing was written, because root %s would not be deployed; set "plainRoots": true in %s`, r.Name, s.existing.configFile)
+			return fmt.Errorf("nothing was written, because root %s would not be deployed; %s", r.Name, settings.PlainRoots(s.existing.configFile).Add())
 		}
 	}
 	return nil

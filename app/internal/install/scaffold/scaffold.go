@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/internal/settings"
 )
 
 // Options say what to scan.
@@ -50,6 +51,11 @@ type Result struct {
 	Envs []Env `json:"envs"`
 	// Credentials has, by environment, the providers and backends that need some.
 	Credentials map[string][]string `json:"-"`
+	// WorkspaceFile and ConfigFile hold the declaration, and Repository is owner/name as far as the remote tells.
+	WorkspaceFile, ConfigFile, Repository string `json:"-"`
+
+	host  string         // of the remote
+	green settings.Field // what the declaration lacks to apply
 }
 
 // Env is an environment with its inherited settings. Without Approvers, any writer may approve.
@@ -178,6 +184,10 @@ func Infer(o Options) (*Result, error) {
 			return nil, err
 		}
 	}
+	s.result.WorkspaceFile = s.existing.workspaceFile
+	s.result.ConfigFile = s.existing.configFile
+	s.result.Repository = s.repository()
+	s.result.host = s.webHost()
 	s.findTools()
 	if err := s.findRoots(); err != nil {
 		return nil, err

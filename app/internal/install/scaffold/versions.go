@@ -45,7 +45,7 @@ func (s *scanner) warnAboutPins() {
 		}
 		data, _ := fs.ReadFile(s.fsys, file)
 		for _, pin := range pinLine.FindAllStringSubmatch(string(declare.UTF8(data)), -1) {
-			s.warn("version-ignored", `chant does not read these pins. If they are current, set the roots' "binary" and "version", or install that version on the server.`, file+" ("+pin[1]+" "+pin[2]+")")
+			s.warnAboutEntry("version-ignored", `chant does not read these pins. If they are current, set the roots' "binary" and "version" in FILE, or install that version on the server.`, file+" ("+pin[1]+" "+pin[2]+")")
 		}
 	}
 }
@@ -55,7 +55,7 @@ func (s *scanner) warnAboutBinaries() {
 	some := slices.ContainsFunc(s.result.Roots, func(r *Root) bool { return r.Binary == "tofu" })
 	for _, r := range s.added() {
 		if r.Binary == "" && r.project == nil && !r.Terragrunt && (some || s.wrappingOf(r.Dir).tofu) {
-			s.warn("binary", `The repository uses OpenTofu, but nothing shows that these roots do. If they do, set "binary": "tofu".`, r.Name)
+			s.warnAboutEntry("binary", `The repository uses OpenTofu, but nothing shows that these roots do. If they do, give them "binary": "tofu" in FILE.`, r.Name)
 		}
 	}
 }

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-const partialBackend = `The backend of these roots does not say where the state is. Set "backendConfig" to what you pass to init.`
+const partialBackend = `The backend of these roots does not say where the state is. In FILE, set their "backendConfig" to what you pass to init.`
 
 // warnAboutRoots says what would stop the first plan or apply of the new roots.
 func (s *scanner) warnAboutRoots() {
@@ -26,9 +26,9 @@ func (s *scanner) warnAboutRoots() {
 			s.warn("same-state", "These roots have the same state. Give each its own backend key or workspace, or remove one.", first.Name+" and "+r.Name)
 		case r.Terragrunt, r.Hooks.Any() && o.BackendFile == "":
 		case len(o.BackendLacks) > 0:
-			s.warn("partial-backend", partialBackend, r.Name+" (no "+strings.Join(o.BackendLacks, ", ")+")")
+			s.warnAboutEntry("partial-backend", partialBackend, r.Name+" (no "+strings.Join(o.BackendLacks, ", ")+")")
 		case !o.State.Resolved():
-			s.warn("partial-backend", partialBackend, r.Name)
+			s.warnAboutEntry("partial-backend", partialBackend, r.Name)
 		}
 		if r.workspaceInferred && r.Workspace != "" {
 			s.warn("assumed-workspace", `The workspaces of these roots are guesses. Compare them with the backends: run chant roots --check. If their states are separated in another way, correct "workspace" and "backendConfig".`, r.Name)
@@ -40,7 +40,7 @@ func (s *scanner) warnAboutRoots() {
 		}
 		s.warnAboutObstacles(r)
 		if len(o.Unset) > 0 && !r.Terragrunt && !r.Hooks.Any() {
-			s.warn("unset-variables", `These variables have no value. Add "varFiles", or set TF_VAR_NAME in the environment's credentials.`, r.Name+" ("+strings.Join(o.Unset, ", ")+")")
+			s.warnAboutEntry("unset-variables", `These variables have no value. Add "varFiles" to their roots in FILE, or set TF_VAR_NAME in the environment's credentials.`, r.Name+" ("+strings.Join(o.Unset, ", ")+")")
 		}
 		if r.Terragrunt && o.Unit.Problem != "" {
 			s.warn("terragrunt", "chant will refuse to plan these units: "+o.Unit.Problem+".", r.Name)
@@ -55,7 +55,7 @@ func (s *scanner) warnAboutRoots() {
 	for _, env := range slices.Sorted(maps.Keys(providers)) {
 		if names := sortedSet(providers[env]); len(names) > 0 {
 			s.result.Credentials[env] = names
-			s.warn("credentials", "These environments need plan and apply credentials on the server.", strings.TrimSpace(env+" ("+strings.Join(names, ", ")+")"))
+			s.warn(CredentialsWarning, "These environments need plan and apply credentials on the server.", strings.TrimSpace(env+" ("+strings.Join(names, ", ")+")"))
 		}
 	}
 }
@@ -91,7 +91,7 @@ func (s *scanner) warnUnused(file string) {
 		s.warn("unused-var-file", "No root uses these var files, which do not parse. Correct them and run again.", problem)
 		return
 	}
-	s.warn("unused-var-file", `No root uses these var files. Add them to a root's "varFiles" if they are needed.`, file)
+	s.warnAboutEntry("unused-var-file", `No root uses these var files. Add them to a root's "varFiles" in FILE if they are needed.`, file)
 }
 
 // needsCredentials lists the providers and the backend of a root that talk to a service.

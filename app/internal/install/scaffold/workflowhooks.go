@@ -49,7 +49,7 @@ func (s *workflowStage) runStep(n *project.Node) {
 		step.why = `chant runs init, plan and apply itself; put other work before init in the root's "hooks"`
 		s.initialised = s.initialised || engineCall.MatchString(step.code)
 	case s.name == "policy_check":
-		step.why = asCommandPolicy
+		step.why = s.asCommandPolicy()
 	case s.planned != "" || s.name != "plan":
 		step.why = "hooks run only before init; move other work to CI"
 	case idleScript.MatchString(step.script):
