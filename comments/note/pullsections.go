@@ -20,9 +20,6 @@ func (at Place) remarks() []string {
 			all = append(all, "Warning: "+shortenText(w, 700))
 		}
 	}
-	if a := at.After; a.Env != "" && a.Document != nil && len(a.Document.Members) == 0 {
-		all = append(all, afterBlock(at.Input))
-	}
 	var paragraphs []string
 	for _, text := range all {
 		if text = strings.TrimSpace(text); text != "" && !slices.Contains(paragraphs, text) {

@@ -155,8 +155,8 @@ func RetireOthers(ctx context.Context, client *repository.Client, number int, no
 
 // retire replaces a note's marker, so that it is no longer an environment's note.
 func retire(ctx context.Context, client *repository.Client, number int, id int64, body, why string) error {
-	_, rest, _ := strings.Cut(body, "\n")
-	_, err := client.Forge.EditNote(ctx, client.Repo, number, id, repository.CommentMarker+"retired -->\n**Outdated.** "+why+" Approvals remain valid.\n\n"+rest)
+	body = note.Resolved(body, repository.CommentMarker+"retired -->", "**Outdated.** "+why+" Approvals remain valid.", note.Limit(client.Repo.Instance.Kind))
+	_, err := client.Forge.EditNote(ctx, client.Repo, number, id, body)
 	return err
 }
 

@@ -19,8 +19,9 @@ func (w Writer) ShowFormerNames(ctx context.Context, client *repository.Client, 
 	if pullview.FormOf(views, before).Statuses && w.Job == nil { // they are set with the combined one
 		return nil
 	}
+	hadCombined, combinedErr := posting.StatusPosted(ctx, w.Poster, client.Repo, change.Head, place{}.Context(project.StageApply))
 	posted, err := posting.Load[claims](ctx, w.Poster.Posts, client.Repo, claimsTarget(change.Head))
-	if err != nil {
+	if err := errors.Join(combinedErr, err); err != nil {
 		return err
 	}
 	claimAt := func(at place) Claim { return posted[at.Context(project.StageApply)][change.Number] }
@@ -42,7 +43,7 @@ func (w Writer) ShowFormerNames(ctx context.Context, client *repository.Client, 
 		}
 	}
 	for _, places := range present {
-		if places[0].WithEnv && hadOneStatus(ctx, client, change) {
+		if places[0].WithEnv && (hadCombined && places[0].Member == "" || hadOneEnv(ctx, client, change)) {
 			former = append(former, pullview.CombinedPlace(places[0]))
 		}
 	}
@@ -58,8 +59,8 @@ func (w Writer) ShowFormerNames(ctx context.Context, client *repository.Client, 
 	return err
 }
 
-// hadOneStatus reports whether a merged pull request was planned when statuses did not name their environment.
-func hadOneStatus(ctx context.Context, client *repository.Client, change engine.Change) bool {
+// hadOneEnv reports whether a merged pull request was planned when statuses did not name their environment.
+func hadOneEnv(ctx context.Context, client *repository.Client, change engine.Change) bool {
 	if change.ForkPoint == "" {
 		return false
 	}
@@ -68,11 +69,7 @@ func hadOneStatus(ctx context.Context, client *repository.Client, change engine.
 		added, _ := repository.Declared(ctx, client.Clone, change.Head)
 		return added
 	}
-	if err != nil {
-		return false
-	}
-	envs := d.EnvsOf(change.BaseBranch, "")
-	return !project.SharedBranch(envs) || envs[0].Combined.Statuses
+	return err == nil && !project.SharedBranch(d.EnvsOf(change.BaseBranch, ""))
 }
 
 // EndPlanning replaces the plan statuses that said "queued" or "running" when a pull request was merged.

@@ -41,6 +41,9 @@ func CombinedStatus(stage string, views []View, before []PullState, pull note.Pu
 	}
 	parts = append(parts, own...)
 	s := standing.Combine(parts, len(parts))
+	if slices.ContainsFunc(parts, func(p standing.Part) bool { return p.Summary == BeforeMerge }) && s.Outcome == note.Success {
+		s.Summary = BeforeMerge
+	}
 	planned := slices.ContainsFunc(views, View.approvable)
 	if stage == project.StagePlan && planned && s.Outcome != note.Failure { // one plan's counts would hide another's destroy
 		s.Summary = note.PullSummary(pull)
