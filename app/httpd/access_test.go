@@ -91,6 +91,9 @@ func TestEveryRouteShowsOnlyWhatTheViewerMayRead(t *testing.T) {
 		if route == "/root" || strings.HasPrefix(route, "/roots/") {
 			path += "?name=net&" + placeQuery(repo.Key(), "prod", "")
 		}
+		if route == "/repository" || route == "/pull" {
+			path += "?number=1&repo=" + url.QueryEscape(repo.Key())
+		}
 		if walked++; method != http.MethodGet {
 			s.checkPostIsRefused(method, route, path, repo, stranger, operator)
 			return nil

@@ -34,6 +34,7 @@ func (s *Server) apiRoutes(r chi.Router) {
 	r.Get("/roots", call(s, list("env"), s.selected, s.apiRoots))
 	r.Get("/runs", call(s, list("env", "status"), s.selected, s.apiRuns))
 	r.Get("/runs/{id}", call(s, []string{"forge"}, s.selectedRun, s.apiRun))
+	r.Get("/pulls/{id}", call(s, []string{"forge", "repository"}, s.selected, s.apiPull))
 	r.Get("/gates", call(s, list("env"), s.selected, s.apiGates))
 	r.Get("/drift", call(s, list("env"), s.selected, s.apiDrift))
 }

@@ -79,6 +79,9 @@ func (s *Server) press(w http.ResponseWriter, r *http.Request, repo store.Repo, 
 		return
 	}
 	back, _ := url.Parse(p.URL) // made by its handler
+	if number, err := strconv.Atoi(r.URL.Query().Get("pull")); err == nil {
+		back, _ = url.Parse(hosting.PullPath(repo.Key(), number))
+	}
 	back.Path, back.Fragment = cmp.Or(back.Path, "/"), ""
 	p.Login, p.Cancel = user.Login, action == actionCancel
 	status, refused := http.StatusBadRequest, readForm(r, action, &p)

@@ -26,7 +26,7 @@ func TestARootListsItsResourcesOutputsAndReaders(t *testing.T) {
 	s, _ := newChangedSite(t)
 	v := s.operator()
 	net := v.get(s.rootPath("net"))
-	net.wantRows(t, `aws_subnet.new.*Drift correction.*before that: #1 Title.*2026-02-04.*>alice<`, `aws_vpc.adopted.*no change recorded`, `module.network.*#1 Title.*2026-02-01`)
+	net.wantRows(t, `aws_subnet.new.*Drift correction.*before that: <a [^>]*>#1 Title.*2026-02-04.*>alice<`, `aws_vpc.adopted.*no change recorded`, `module.network.*#1 Title.*2026-02-01`)
 	net.want(t, http.StatusOK, "<code>id</code>, <code>subnets</code></dd>")
 	if net.find(`(read by.*>app</a>, .*>db</a></dd>)`) == "" {
 		t.Errorf("app and db are not its readers:\n%s", net.body)

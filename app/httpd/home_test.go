@@ -49,7 +49,7 @@ func TestTheFirstPageShowsEveryListedRepositoryAndWhyOneIsNotServed(t *testing.T
 		`acme/absent</td><td colspan="6" class="words"><span class="status bad">problem</span> The repository does not exist, or chant has no access to it.`,
 		`acme/away</td><td colspan="6" class="words"><span class="status bad">problem</span> The forge request failed: status 502`,
 		`acme/soon</td><td colspan="6" class="words"><span class="status bad">problem</span> Not checked yet.`,
-		`acme/known</td><td colspan="6" class="words"><span class="status bad">problem</span> The forge request failed: dial tcp: connection refused`,
+		`acme/known</a></td><td colspan="6" class="words"><span class="status bad">problem</span> The forge request failed: dial tcp: connection refused`,
 	} {
 		if rec.Code != http.StatusOK || strings.Count(html, want) != 1 {
 			t.Errorf("%d, without %q:\n%s", rec.Code, want, html)

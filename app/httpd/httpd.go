@@ -105,6 +105,8 @@ func (s *Server) pageRoutes(r chi.Router) {
 	get := func(pattern string, check rule, h http.HandlerFunc) { r.Get(pattern, s.allow(check, h)) }
 	run, report := s.readerOf(s.repoOfRun), s.readerOf(s.repoOfReport)
 	get("/", s.filtered, s.page(s.home))
+	get("/repository", s.readerOf(repoOfQuery), s.page(s.repository))
+	get("/pull", s.readerOf(repoOfQuery), s.page(s.pull))
 	get("/roots", s.filtered, s.page(s.roots))
 	get("/graph", s.filtered, s.page(s.roots))
 	get("/root", s.readerOf(repoOfQuery), s.page(s.root))

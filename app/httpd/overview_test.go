@@ -39,5 +39,5 @@ func TestOverviewBeforeTheFirstRepositoryIsRead(t *testing.T) {
 	s.server.Listed = func() []Listed { // it resolves during the request
 		return []Listed{{Name: "acme/infra", Key: s.seed(1, "infra", report.Failed).Key(), Asked: true}}
 	}
-	s.operator().get("/").want(t, http.StatusOK, "<td>acme/infra</td>")
+	s.operator().get("/").want(t, http.StatusOK, ">acme/infra</a></td>")
 }

@@ -34,6 +34,7 @@ func (l pullLinks) fill(ctx context.Context, f *facts.Facts) error {
 	all, err := f.PullStates(ctx, slices.Collect(maps.Keys(l)))
 	for key, states := range all {
 		link := l[key]
+		link.PageURL = hosting.PullPath(key.RepoKey, key.Number)
 		for _, s := range states {
 			link.Title = cmp.Or(link.Title, s.Title)
 			link.Author = cmp.Or(link.Author, s.Author)

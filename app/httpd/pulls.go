@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/web"
@@ -49,6 +50,7 @@ func (s *Server) openPulls(r *http.Request, repos []store.Repo) (pulls []web.Pul
 
 func pullOf(r *http.Request, repo store.Repo, number int, states []pullview.PullState) web.Pull {
 	pull := web.Pull{Repo: repo.FullName(), Number: number, URL: pullURL(repo, number), Title: states[0].Title, Author: states[0].Author}
+	pull.PageURL = hosting.PullPath(repo.Key(), number)
 	planning, onServer := false, false
 	for _, state := range states {
 		plan := web.PullPlan{Env: state.Env, Member: state.Member, Verdict: wording(repo.Instance).text(cmp.Or(state.Verdict, state.Status))}
@@ -76,7 +78,7 @@ func (s *Server) pullGates(repo store.Repo, pull web.Pull, states []pullview.Pul
 		if state.Gate.Approve != "" {
 			g := wording(repo.Instance).pullGate(pull.Number, state.Gate)
 			g.Repo, g.RepoURL, g.Env, g.PlanURL = repo.FullName(), repo.HTMLURL, state.Env, pull.Plans[i].URL
-			g.Pulls = []*web.PullLink{{Number: pull.Number, URL: pull.URL, Title: pull.Title, Author: pull.Author}}
+			g.Pulls = []*web.PullLink{{Number: pull.Number, URL: pull.URL, PageURL: pull.PageURL, Title: pull.Title, Author: pull.Author}}
 			if s.hasSignIn(repo) && state.PlanID != 0 && g.SignFlags == "" {
 				g.ReviewURL = g.PlanURL
 			}

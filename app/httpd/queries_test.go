@@ -74,7 +74,7 @@ func queriesByPage(t *testing.T, size int) map[string]int64 {
 	counts, fill := map[string]int64{}, strings.NewReplacer("PLACE", placeQuery(repo.Key(), "prod", ""), "LOG", log.Key)
 	for _, path := range []string{
 		"/", "/roots", "/graph?PLACE", "/root?PLACE&name=r0", "/runs", "/runs?q=change", "/runs/1", "/runs/3", "/runs/3/plans/0",
-		"/plans/1", "/logs/LOG?q=x", "/gates", "/deliveries", "/audit", "/changes", "/changes.csv",
+		"/plans/1", "/logs/LOG?q=x", "/gates", "/deliveries", "/audit", "/changes", "/changes.csv", "/repository?PLACE", "/pull?PLACE&number=1",
 	} {
 		s.operator().get(fill.Replace(path)).want(t, http.StatusOK, "")
 		if counts[path] = c.queries.Swap(0); counts[path] == 0 {

@@ -15,7 +15,7 @@ import (
 func sourceOf(cause, commit string, pulls []*web.PullLink) pageview.Source {
 	var source pageview.Source
 	for _, p := range pulls {
-		source.Pulls = append(source.Pulls, pageview.Pull{Number: p.Number, URL: p.URL, Title: p.Title})
+		source.Pulls = append(source.Pulls, pageview.Pull{Number: p.Number, URL: cmp.Or(p.PageURL, p.URL), Title: p.Title})
 	}
 	switch {
 	case cause == "" && len(pulls) == 0:

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -18,7 +19,7 @@ func (s *Server) unapplied(ctx context.Context, repos []store.Repo) (rows []web.
 			continue
 		}
 		rows = append(rows, web.Unapplied{
-			Repo: repos[i].FullName(), Number: u.Number, Title: u.Title, URL: pullURL(repos[i], u.Number), Env: u.Env, Member: u.Member,
+			Repo: repos[i].FullName(), Number: u.Number, Title: u.Title, URL: hosting.PullPath(u.RepoKey, u.Number), Env: u.Env, Member: u.Member,
 			MergedAt: u.MergedAt, Reason: string(u.Reason), Status: wording(repos[i].Instance).text(u.Status), NeedsOperator: u.Reason.NeedsOperator(),
 		})
 	}

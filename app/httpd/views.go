@@ -61,7 +61,7 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 	page.Repos, problems = problemsOf(listed, viewerOf(r))
 	page.Reading = slices.ContainsFunc(listed, func(l Listed) bool { return l.Key == "" && !l.Asked })
 	for _, repo := range repos {
-		row := web.Repo{Name: repo.FullName(), URL: repo.HTMLURL, Problem: problems[repo.Key()]}
+		row := web.Repo{Name: repo.FullName(), URL: repositoryURL(repo), Problem: problems[repo.Key()]}
 		for _, run := range newest {
 			if run.RepoKey == repo.Key() {
 				row.Envs = append(row.Envs, envOf(run, applied[run.RunTarget], changes[run.ID]))

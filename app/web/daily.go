@@ -31,6 +31,7 @@ func (SignIn) template() string { return "sign-in" }
 // Pull is an open pull request.
 type Pull struct {
 	Repo, URL     string
+	PageURL       string
 	Number        int
 	Title, Author string
 	Plans         []PullPlan

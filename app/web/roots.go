@@ -12,6 +12,8 @@ import (
 type PullLink struct {
 	Number             int
 	URL, Title, Author string
+	// PageURL is its page on this server, if it has one.
+	PageURL string
 	// Superseded names the environments in which later merges undid it before its apply finished.
 	Superseded []string
 }

@@ -103,6 +103,7 @@ func (p *Pages) funcs() template.FuncMap {
 		"quoted":     func(s string) []string { return strings.Split(note.Plain(s), "`") },
 		"odd":        func(i int) bool { return i%2 == 1 },
 		"mark":       mark,
+		"markdown":   markdown,
 	}
 }
 
@@ -110,13 +111,13 @@ func (p *Pages) funcs() template.FuncMap {
 func tone(status string) string {
 	status, _, _ = strings.Cut(status, ",") // as in "waiting, partly applied"
 	switch status {
-	case "applied", "covered", "approved", "nothing", "no-changes", "done", "handled", "counted", "up-to-date", "in-sync":
+	case "applied", "covered", "approved", "nothing", "no-changes", "done", "handled", "counted", "up-to-date", "in-sync", "ready", "merged":
 		return "good"
-	case "waiting", "held", "pending", "blocked", "uncovered", "changed", "queued", "frozen", "drifted", "cancelled":
+	case "waiting", "held", "pending", "blocked", "uncovered", "changed", "queued", "frozen", "drifted", "cancelled", "needs-approval", "stopped":
 		return "wait"
 	case "failed", "plan-failed", "refused", "unknown", "revoked", "partial", "rejected":
 		return "bad"
-	case "running", "planning", "applying":
+	case "running", "planning", "applying", "open":
 		return "busy"
 	}
 	return "idle"

@@ -21,12 +21,12 @@ const (
 	PhaseFailed   Phase = "failed"
 	PhaseApproval Phase = "needs-approval"
 	// PhaseHeld waits for a step other than an approval or a retry.
-	PhaseHeld     Phase = "held"
+	PhaseHeld     Phase = "stopped"
 	PhaseApplying Phase = "applying"
 	// PhasePending waits for a plan, for checks, or for a CI job.
 	PhasePending Phase = "pending"
 	// PhaseBehind waits for an earlier environment.
-	PhaseBehind     Phase = "behind"
+	PhaseBehind     Phase = "queued"
 	PhaseReady      Phase = "ready"
 	PhaseApplied    Phase = "applied"
 	PhaseSuperseded Phase = "superseded"

@@ -59,6 +59,7 @@ func (p Page) Timeline(change engine.Change, views []View, before []PullState, n
 			}
 		}
 	}
+	slices.SortStableFunc(events, func(a, b Event) int { return a.At.Compare(b.At) })
 	return events[max(0, len(events)-maxEvents):]
 }
 
@@ -99,4 +100,33 @@ func (v View) eventsSince(last PullState, open bool, now time.Time) (events []Ev
 		events = append(events, Event{At: now, Text: row.State})
 	}
 	return events
+}
+
+// Listed returns the states that a page shows, each environment after those that apply first.
+func Listed(states []PullState) []PullState {
+	current := slices.ContainsFunc(states, func(s PullState) bool { return !s.Former })
+	listed := slices.DeleteFunc(slices.Clone(states), func(s PullState) bool { return s.Former && current && s.Result == "" })
+	after := map[string]string{}
+	for _, s := range states {
+		after[s.Env] = s.Row.After
+	}
+	depth := func(env string) (n int) {
+		for ; after[env] != "" && n < len(after); n++ {
+			env = after[env]
+		}
+		return n
+	}
+	slices.SortStableFunc(listed, func(a, b PullState) int { return depth(a.Env) - depth(b.Env) })
+	return listed
+}
+
+// ChangeStateOf says whether stored states are those of an open, a merged or a closed pull request.
+func ChangeStateOf(states []PullState) engine.ChangeState {
+	switch {
+	case !slices.ContainsFunc(states, func(s PullState) bool { return s.Closed }):
+		return engine.Open
+	case slices.ContainsFunc(states, func(s PullState) bool { return s.Result != "" || s.Status != "" && !s.Former }):
+		return engine.Merged
+	}
+	return engine.Closed
 }

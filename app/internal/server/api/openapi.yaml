@@ -100,6 +100,27 @@ paths:
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
 
+  /pulls/{id}:
+    get:
+      operationId: getPull
+      summary: Read a pull request by its number, with how far it has got in each environment
+      parameters:
+        - $ref: "#/components/parameters/id"
+        - $ref: "#/components/parameters/forge"
+        - $ref: "#/components/parameters/ofRepository"
+      responses:
+        "200":
+          description: The pull request.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/PullDetail"}
+        "400": {$ref: "#/components/responses/BadParameter"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/InsufficientScope"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
   /gates:
     get:
       operationId: listGates
@@ -203,6 +224,12 @@ components:
       name: repository
       in: query
       description: Only this repository, as OWNER/NAME or by its id.
+      schema: {type: string, pattern: /}
+    ofRepository:
+      name: repository
+      in: query
+      required: true
+      description: Its repository, as OWNER/NAME or by its id.
       schema: {type: string, pattern: /}
     env:
       name: env
@@ -338,6 +365,49 @@ components:
         commit: {type: string}
         pull: {$ref: "#/components/schemas/Pull"}
         unsure: {type: boolean, description: "The ledger does not say which roots it changed."}
+
+    PullDetail:
+      allOf:
+        - $ref: "#/components/schemas/Pull"
+      type: object
+      required: [repository, state, head, branch, envs, timeline, pageUrl]
+      properties:
+        repository: {$ref: "#/components/schemas/RepositoryRef"}
+        state: {type: string, enum: [open, merged, closed]}
+        head: {type: string}
+        branch: {type: string, description: "Its base branch."}
+        summary: {type: string, description: "The heading of its note. It may change."}
+        next: {type: string, description: "The next step, for people."}
+        envs: {type: array, items: {$ref: "#/components/schemas/PullEnv"}, description: "Each comes after those that apply first."}
+        timeline: {type: array, items: {$ref: "#/components/schemas/Event"}, description: "Oldest first."}
+        pageUrl: {type: string, format: uri, description: "Its page on this server."}
+
+    PullEnv:
+      type: object
+      required: [env, phase, state, approvedBy]
+      properties:
+        env: {type: string}
+        member: {type: string}
+        phase:
+          type: string
+          enum: [pending, needs-approval, ready, queued, applying, stopped, failed, applied, superseded, ended, unchanged]
+          description: >-
+            pending waits for a plan, for checks or for a CI job, and queued for an earlier environment. ready may be merged.
+            stopped waits for a step other than an approval or a retry. ended is closed, or will not be applied on merge.
+        state: {type: string, description: "The same for people. It may change."}
+        changes: {$ref: "#/components/schemas/Changes", description: "With those of other merges that its approval would approve. Absent until every root is planned."}
+        approvedBy: {type: array, items: {type: string}}
+        runId: {type: integer, format: int64, description: "The apply that includes it."}
+        url: {type: string, format: uri, description: "The page of its plan or apply."}
+
+    Event:
+      type: object
+      required: [at, text]
+      properties:
+        at: {type: string, format: date-time}
+        env: {type: string, description: "Absent if it concerns the whole pull request."}
+        member: {type: string}
+        text: {type: string, description: "For people. It may change."}
 
     Changes:
       type: object

@@ -38,6 +38,41 @@ type Pull struct {
 	URL    string `json:"url,omitempty"`
 }
 
+// PullDetail is a pull request with how far it has got in each environment.
+type PullDetail struct {
+	Pull
+
+	Repository RepositoryRef `json:"repository"`
+	State      string        `json:"state"`
+	Head       string        `json:"head"`
+	Branch     string        `json:"branch"`
+	Summary    string        `json:"summary,omitempty"`
+	Next       string        `json:"next,omitempty"`
+	Envs       []PullEnv     `json:"envs"`
+	Timeline   []Event       `json:"timeline"`
+	PageURL    string        `json:"pageUrl"`
+}
+
+// PullEnv is a pull request in one environment.
+type PullEnv struct {
+	Env        string   `json:"env"`
+	Member     string   `json:"member,omitempty"`
+	Phase      string   `json:"phase"`
+	State      string   `json:"state"`
+	Changes    *Changes `json:"changes,omitempty"`
+	ApprovedBy []string `json:"approvedBy"`
+	RunID      int64    `json:"runId,omitempty"`
+	URL        string   `json:"url,omitempty"`
+}
+
+// Event is something that has happened to a pull request.
+type Event struct {
+	At     time.Time `json:"at"`
+	Env    string    `json:"env,omitempty"`
+	Member string    `json:"member,omitempty"`
+	Text   string    `json:"text"`
+}
+
 // Merge is a commit of an environment's branch.
 type Merge struct {
 	Commit string `json:"commit"`

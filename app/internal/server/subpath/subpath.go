@@ -13,7 +13,7 @@ import (
 // ownDirectories are the first segments of chant's own paths.
 var ownDirectories = []string{
 	".well-known", "api", "assets", "audit", "auth", "changes", "changes.csv", "deliveries", "gates", "graph", "healthz", "logs", "metrics", "operator",
-	"plans", "pulls", "readyz", "reports", "root", "roots", "runs", "setup", "webhooks",
+	"plans", "pull", "pulls", "readyz", "reports", "repository", "root", "roots", "runs", "setup", "webhooks",
 }
 
 type prefixKey struct{}

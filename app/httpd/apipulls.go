@@ -1,0 +1,60 @@
+package httpd
+
+import (
+	"net/http"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/server/api"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+func (s *Server) apiPull(r *http.Request, q *api.Query) (api.PullDetail, error) {
+	number, err := pathID(r)
+	if err != nil {
+		return api.PullDetail{}, api.BadParameter("id", "want a positive number")
+	}
+	repos, err := s.readableRepos(r)
+	switch {
+	case err != nil:
+		return api.PullDetail{}, err
+	case q.Repository == "":
+		return api.PullDetail{}, api.BadParameter("repository", "missing; give OWNER/NAME or the id of a repository")
+	case len(repos) == 0:
+		return api.PullDetail{}, store.ErrNotFound
+	case len(repos) > 1:
+		return api.PullDetail{}, api.BadParameter("repository", "several forges have this name; give its id, or the parameter forge")
+	}
+	p, err := s.readPull(r.Context(), repos[0], int(number))
+	if err != nil {
+		return api.PullDetail{}, err
+	}
+	return s.apiPullOf(p), nil
+}
+
+func (s *Server) apiPullOf(p storedPull) api.PullDetail {
+	first := p.states[0]
+	plain := func(markdown string) string { return note.Plain(note.PlainState(markdown)) }
+	out := api.PullDetail{
+		Pull:       api.Pull{Number: p.number, Title: note.Plain(first.Title), Author: note.Plain(first.Author), URL: pullURL(p.repo, p.number)},
+		Repository: apiRef(p.repo), State: string(p.status()), Head: first.Head, Branch: note.Plain(first.BaseBranch),
+		Summary: plain(p.page.Heading), Next: note.Plain(p.page.Step), PageURL: s.API.URL(hosting.PullPath(p.repo.Key(), p.number)), Timeline: []api.Event{},
+	}
+	for _, state := range p.states {
+		row := pullview.RowOf(state)
+		env := api.PullEnv{
+			Env: note.Plain(state.Env), Member: note.Plain(state.Member), Phase: string(row.Phase), State: plain(row.State),
+			ApprovedBy: apiNames(strings.Fields(row.ApprovedBy)), RunID: state.RunID, URL: row.URL,
+		}
+		if c := row.Changes; c.Complete {
+			env.Changes = &api.Changes{Create: c.Add, Update: c.Change, Replace: c.Replace, Delete: c.Destroy}
+		}
+		out.Envs = append(out.Envs, env)
+	}
+	for _, e := range p.page.Events {
+		out.Timeline = append(out.Timeline, api.Event{At: e.At, Env: note.Plain(e.Env), Member: note.Plain(e.Member), Text: plain(e.Text)})
+	}
+	return out
+}

@@ -1,0 +1,124 @@
+package httpd
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/server/pageview"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// storedPull is what reconciliation last stored of a pull request. Earlier releases stored no page.
+type storedPull struct {
+	repo   store.Repo
+	number int
+	states []pullview.PullState
+	page   pullview.Page
+}
+
+func (s *Server) readPull(ctx context.Context, repo store.Repo, number int) (storedPull, error) {
+	states, statesErr := pullview.PullStates(ctx, s.Facts, repo.Repo, number)
+	page, err := posting.Load[pullview.Page](ctx, s.Facts, repo.Repo, pullview.PageTarget(number))
+	if err := errors.Join(statesErr, err); err != nil {
+		return storedPull{}, err
+	}
+	if len(states) == 0 {
+		return storedPull{}, store.ErrNotFound
+	}
+	return storedPull{repo: repo, number: number, states: pullview.Listed(states), page: page}, nil
+}
+
+func (p storedPull) status() engine.ChangeState { return pullview.ChangeStateOf(p.states) }
+
+func (s *Server) pull(r *http.Request) (web.Page, error) {
+	number, err := strconv.Atoi(r.URL.Query().Get("number"))
+	if err != nil {
+		return nil, store.ErrNotFound
+	}
+	repo, err := s.Repos.Get(r.Context(), r.URL.Query().Get("repo"))
+	if err != nil {
+		return nil, err
+	}
+	p, err := s.readPull(r.Context(), repo, number)
+	if err != nil {
+		return nil, err
+	}
+	view := pageview.PullPage{
+		Progress: progressOf(repo, number, p.states), Repo: repo.FullName(), RepoURL: repositoryURL(repo), ForgeURL: pullURL(repo, number),
+		Branch: p.states[0].BaseBranch, Status: string(p.status()), Note: p.page.Note, Timeline: timelineOf(p.page.Events),
+	}
+	page := web.PullRequest{Frame: s.frame(r, strings.TrimSpace("#"+strconv.Itoa(number)+" "+view.Title), "home"), View: view}
+	if slices.ContainsFunc(p.states, func(state pullview.PullState) bool { return isMoving(pullview.RowOf(state).Phase) }) || requested(r) != "" {
+		page.Refresh = lookAgain
+		page.Every = lookAgain
+	}
+	if notice := requested(r); notice != "" {
+		page.Notice = notice
+	}
+	newest, err := s.newestRuns(r)
+	s.addPullActions(r, &page, p, newest)
+	return page, err
+}
+
+func isMoving(phase note.Phase) bool {
+	return phase == note.PhaseApplying || phase == note.PhasePending
+}
+
+// addPullActions adds the buttons that would work. An approval is given on the page that has the whole plan.
+func (s *Server) addPullActions(r *http.Request, page *web.PullRequest, p storedPull, newest []facts.ListedRun) {
+	key := p.repo.Key()
+	add := func(b web.Button) {
+		if b.URL != "" {
+			b.URL += "?pull=" + strconv.Itoa(p.number)
+			page.Buttons = append(page.Buttons, b)
+		}
+	}
+	if p.status() == engine.Open {
+		add(pullOf(r, p.repo, p.number, p.states).Button)
+	}
+	for _, state := range p.states {
+		row, name := pullview.RowOf(state), pullview.NameOf(state.Env, state.Member)
+		i := slices.IndexFunc(newest, func(run facts.ListedRun) bool { return run.ID == state.RunID })
+		switch {
+		case state.Gate.Approve != "" && state.Gate.SignFlags == "" && state.PlanID != 0 && !state.Closed:
+			if v := viewerOf(r); v.writes(key) && mayApprove(row, v.user.Login) {
+				page.View.Approve = append(page.View.Approve, pageview.Link{Text: name, URL: planURL(state.PlanID)})
+			}
+		case i < 0 || state.Done:
+		case newest[i].Run.Status == string(hosting.RunRunning):
+			add(button(r, key, runURL(state.RunID), actionCancel, "Cancel the apply in "+name))
+		case row.Phase == note.PhaseFailed:
+			add(button(r, key, runURL(state.RunID), actionRetry, "Retry the apply in "+name))
+		}
+	}
+}
+
+// timelineOf joins what happened alike in several environments at about the same time.
+func timelineOf(events []pullview.Event) (all []pageview.Event) {
+	const together = time.Minute
+	for _, e := range events {
+		env := pageview.Link{Text: pullview.NameOf(e.Env, e.Member), URL: e.URL}
+		last := len(all) - 1
+		repeats := last >= 0 && slices.ContainsFunc(all[last].Envs, func(known pageview.Link) bool { return known.Text == env.Text })
+		if last < 0 || repeats || all[last].Text != e.Text || e.At.Sub(all[last].At) > together {
+			all = append(all, pageview.Event{At: e.At, Text: e.Text})
+			last++
+		}
+		if e.Env != "" {
+			all[last].Envs = append(all[last].Envs, env)
+		}
+	}
+	return all
+}

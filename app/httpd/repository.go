@@ -1,0 +1,174 @@
+package httpd
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/server/inventory"
+	"github.com/chant-bot/chant/app/internal/server/pageview"
+	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// Limits of a repository's page.
+const (
+	recentPulls = 10
+	// recentNumbers is how many numbers are searched for those. Issues and closed pull requests have some.
+	recentNumbers = 200
+	maxTroubles   = 20
+)
+
+func repositoryURL(repo store.Repo) string { return "/repository?repo=" + url.QueryEscape(repo.Key()) }
+
+func (s *Server) repository(r *http.Request) (web.Page, error) {
+	repo, err := s.Repos.Get(r.Context(), r.URL.Query().Get("repo"))
+	if err != nil {
+		return nil, err
+	}
+	newest, err := s.newestRuns(r)
+	if err != nil {
+		return nil, err
+	}
+	newest = slices.DeleteFunc(newest, func(run facts.ListedRun) bool { return run.RepoKey != repo.Key() })
+	view := pageview.Repository{Name: repo.FullName(), ForgeURL: repo.HTMLURL, ChangesURL: "/changes?repo=" + url.QueryEscape(repo.Key()), SignedIn: viewerOf(r).user != nil}
+	read, rootsErr := s.readRootsOf(r.Context(), []store.Repo{repo}, newest, func(inventory.Place) bool { return true })
+	var applied []int
+	for _, run := range newest {
+		applied = append(applied, run.Numbers()...)
+	}
+	for _, roots := range read {
+		addRoots(&view, roots)
+		applied = append(applied, lastApplied(roots))
+	}
+	err = errors.Join(rootsErr, s.addPulls(r, &view, repo, applied))
+	return web.Repository{Frame: s.frame(r, repo.FullName(), "home"), View: view}, err
+}
+
+// lastApplied returns the highest number among the pull requests that the roots have applied, or 0.
+func lastApplied(repo repoRoots) (number int) {
+	for _, env := range repo.Envs {
+		for _, root := range env.Roots {
+			number = max(number, root.Applied.Pull)
+		}
+	}
+	return number
+}
+
+func addRoots(view *pageview.Repository, repo repoRoots) {
+	view.Problems = repo.Problems
+	stopped := []rootstate.State{rootstate.Failed, standing.RootCancelled, rootstate.Frozen, rootstate.Unknown}
+	for _, env := range repo.Envs {
+		group := repo.view(env, pullLinks{})
+		counted := pageview.Env{Name: pullview.NameOf(env.Env, env.Member), URL: group.ListURL, Roots: len(group.Roots)}
+		for _, root := range group.Sorted() {
+			if len(root.Pending) > 0 {
+				counted.Behind++
+			}
+			trouble := pageview.Trouble{Env: counted.Name, Root: root.Name, URL: root.URL, Status: root.Status, Reason: root.Reason}
+			// A commit without a pull request has no other place on the page.
+			pushed := root.Status == string(rootstate.Waiting) && slices.ContainsFunc(root.Pending, func(m web.Merge) bool { return len(m.Pulls) == 0 })
+			if pushed || slices.Contains(stopped, rootstate.State(root.Status)) {
+				view.Troubles = append(view.Troubles, trouble)
+			}
+			if root.Drift == "drifted" {
+				trouble.Status = root.Drift
+				trouble.Reason = "it was changed outside Terraform"
+				view.Troubles = append(view.Troubles, trouble)
+			}
+		}
+		view.Envs = append(view.Envs, counted)
+	}
+	view.MoreTroubles = max(0, len(view.Troubles)-maxTroubles)
+	view.Troubles = view.Troubles[:len(view.Troubles)-view.MoreTroubles]
+}
+
+// addPulls adds the unfinished pull requests, and those with the highest numbers. So its cost does not grow with the repository's age.
+func (s *Server) addPulls(r *http.Request, view *pageview.Repository, repo store.Repo, applied []int) error {
+	subjects, err := s.Facts.Subjects.ToSettle(r.Context())
+	if err != nil {
+		return err
+	}
+	numbers := append([]int{0}, applied...)
+	for _, subject := range subjects {
+		if n, err := strconv.Atoi(subject.Name); err == nil && subject.Kind == store.SubjectPull && subject.RepoKey == repo.Key() {
+			numbers = append(numbers, n)
+		}
+	}
+	for n, highest := 0, slices.Max(numbers); n < min(highest, recentNumbers); n++ {
+		numbers = append(numbers, highest-n)
+	}
+	var keys []facts.PullKey
+	for _, n := range slices.Backward(slices.Compact(slices.Sorted(slices.Values(numbers)))) {
+		keys = append(keys, facts.PullKey{RepoKey: repo.Key(), Number: n})
+	}
+	stored, err := s.Facts.PullStates(r.Context(), keys)
+	for _, key := range keys {
+		states := pullview.Listed(stored[key])
+		progress := progressOf(repo, key.Number, states)
+		switch {
+		case len(progress.Cells) == 0 || pullview.ChangeStateOf(states) == engine.Closed:
+		case !slices.ContainsFunc(states, func(state pullview.PullState) bool { return !state.Done }):
+			if len(view.Recent) < recentPulls {
+				view.Recent = append(view.Recent, progress)
+			}
+		case slices.ContainsFunc(states, func(state pullview.PullState) bool { return needs(viewerOf(r), repo, state) }):
+			view.Needed = append(view.Needed, progress)
+		default:
+			view.Moving = append(view.Moving, progress)
+		}
+	}
+	return err
+}
+
+// needs reports whether a pull request waits for the viewer in a place. For an operator, that is for anyone.
+func needs(v *viewer, repo store.Repo, state pullview.PullState) bool {
+	row := pullview.RowOf(state)
+	switch {
+	case !row.Phase.NeedsPerson() && row.Phase != note.PhaseReady:
+		return false
+	case v.user == nil:
+		return true
+	case row.Phase == note.PhaseApproval:
+		return v.writes(repo.Key()) && mayApprove(row, v.user.Login)
+	}
+	return strings.EqualFold(state.Author, v.user.Login)
+}
+
+// mayApprove is true in doubt, because the members of a team are not stored.
+func mayApprove(row note.Row, login string) bool {
+	among := func(names string) bool {
+		return slices.ContainsFunc(strings.Fields(names), func(name string) bool { return strings.EqualFold(name, login) })
+	}
+	return !among(row.Authors) && !among(row.ApprovedBy) && (row.Approvers == "" || among(row.Approvers) || strings.Contains(row.Approvers, "/"))
+}
+
+// progressOf leaves out the places that the pull request does not affect.
+func progressOf(repo store.Repo, number int, states []pullview.PullState) pageview.Progress {
+	p := pageview.Progress{Pull: pageview.Pull{Number: number, URL: hosting.PullPath(repo.Key(), number)}, Merged: pullview.ChangeStateOf(states) == engine.Merged}
+	for _, state := range states {
+		p.Title = state.Title
+		p.Author = state.Author
+		row := pullview.RowOf(state)
+		if row.Phase == note.PhaseUnchanged {
+			continue
+		}
+		cell := pageview.Cell{Env: pullview.NameOf(state.Env, state.Member), Status: string(row.Phase), Lost: row.Changes.Replace+row.Changes.Destroy+row.Changes.Forget > 0}
+		cell.State = strings.TrimLeft(strings.TrimPrefix(wording(repo.Instance).text(note.PlainState(row.State)), cell.Status), ",: ")
+		if row.Changes != (note.Counts{}) {
+			cell.Changes = note.PlainState(row.ChangesText())
+		}
+		p.Cells = append(p.Cells, cell)
+	}
+	return p
+}
