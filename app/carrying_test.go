@@ -42,7 +42,7 @@ func (w *world) merge(pr *forgetest.Pull) string {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	w.awaitStatus(pr.Head(), "chant/apply", "pending", "green")
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits for the checks")
 	return merge
 }
 

@@ -235,7 +235,7 @@ func TestARenamedRepositoryKeepsItsRecordsAndApprovals(t *testing.T) { // MeshWe
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.awaitStatus(pr.Head(), "chant/apply", "pending", "green")
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits for the checks")
 	stop()
 	// The next process cannot ask who the listed name leads to.
 	w.watch.Busy = true

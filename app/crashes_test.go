@@ -35,7 +35,7 @@ func TestJobsOfRepeatedCrashesAreSetAsideUntilSomebodyAsks(t *testing.T) {
 	must(t)(w.Forge.As(w.Alice).Comment(pr, "chant plan"))
 	w.awaitStatus(pr.Head(), "chant/plan", "success", "1 root")
 	merge := must(t)(pr.Merge("merge", w.Alice)).(string)
-	w.awaitStatus(pr.Head(), "chant/apply", "pending", "green")
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits for the checks")
 	w.idle()
 	stop()
 
@@ -48,7 +48,7 @@ func TestJobsOfRepeatedCrashesAreSetAsideUntilSomebodyAsks(t *testing.T) {
 	})
 	must(t)(w.Forge.As(w.Alice).Comment(pr, "chant apply"))
 	w.until(func() bool { return w.completed("apply") == 1 })
-	w.awaitStatus(pr.Head(), "chant/apply", "pending", "green")
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits for the checks")
 }
 
 // until is await for a server that is never idle, because a job is set aside.

@@ -264,7 +264,7 @@ func TestAnApprovedMergeAppliesWhenItIsGreen(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	w.awaitStatus(pr.Head(), "chant/apply", "pending", "green")
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits for the checks")
 	w.holds("app", "service", "listens in 10.0.0.0/16")
 	w.green(merge)
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")

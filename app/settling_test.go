@@ -137,7 +137,7 @@ func TestAWorkspaceOfMembersHasNoRootProject(t *testing.T) {
 	conflict := w.proposeIn("y", "estate/roots/app/main.tf", "listens in", "answers in")
 	w.awaitStatus(conflict.Head(), "chant/plan/estate", "success", "1 root")
 	merge := must(t)(pr.Merge("merge", w.Alice)).(string)
-	w.awaitStatus(pr.Head(), "chant/apply/estate", "pending", "green")
+	w.awaitStatus(pr.Head(), "chant/apply/estate", "pending", "waits for the checks")
 	w.green(merge)
 	w.awaitStatus(pr.Head(), "chant/apply/estate", "pending", "not covered")
 
@@ -268,7 +268,7 @@ func TestALedgerThatWentBackIsSaidEverywhereUntilItIsAccepted(t *testing.T) {
 	merged := w.propose("first", "net", "10.0.0.0/16", "10.1.0.0/16")
 	w.awaitStatus(merged.Head(), "chant/plan@prod", "success", "")
 	merge := must(t)(merged.Merge("merge", w.Alice)).(string)
-	w.awaitStatus(merged.Head(), "chant/apply@prod", "pending", "green")
+	w.awaitStatus(merged.Head(), "chant/apply@prod", "pending", "waits for the checks")
 	open := w.propose("wider", "app", "listens in", "serves")
 	w.awaitStatus(open.Head(), "chant/plan@prod", "success", "")
 

@@ -35,13 +35,13 @@ func (p *play) declared(ctx context.Context) error {
 	}
 	p.say("bob runs `chant init`, and opens pull request #%d with its two files. %s finds the roots, and %s has the rules:", pr.Number, configFile, workspaceFile)
 	p.list(files[workspaceFile])
-	if _, err := p.awaitNotes(ctx, pr, "nothing to apply", dev, prod); err != nil {
+	if _, err := p.awaitOneNote(ctx, pr, "no changes"); err != nil {
 		return err
 	}
-	if err := p.pressApprove(ctx, pr, dev, prod); err != nil {
+	if err := p.pressApprove(ctx, pr, "no changes"); err != nil {
 		return err
 	}
-	if _, err := p.awaitNotes(ctx, pr, "Approved by", dev, prod); err != nil {
+	if _, err := p.awaitOneNote(ctx, pr, "; approved"); err != nil {
 		return err
 	}
 	merge, err := pr.Merge("merge", p.Bob)
@@ -52,7 +52,7 @@ func (p *play) declared(ctx context.Context) error {
 	if err := p.green(ctx, merge); err != nil {
 		return err
 	}
-	return p.awaitStage(ctx, pr, project.StageApply, "nothing to apply", dev, prod)
+	return p.awaitStage(ctx, pr, project.StageApply, "nothing to apply")
 }
 
 // approved takes one change through both environments with one review.
@@ -63,14 +63,14 @@ func (p *play) approved(ctx context.Context) error {
 		return err
 	}
 	p.say("bob opens pull request #%d: version 1.1 for dev and prod", pr.Number)
-	merge, err := p.reviewedAndMerged(ctx, pr, dev, prod)
+	merge, err := p.reviewedAndMerged(ctx, pr)
 	if err != nil {
 		return err
 	}
 	if err := p.green(ctx, merge); err != nil {
 		return err
 	}
-	if err := p.tells(ctx, pr, "chant plans again. The approval covers both plans, so it applies dev and then prod", "applied, approved by", dev, prod); err != nil {
+	if err := p.tells(ctx, pr, "chant plans again. The approval covers both plans, so it applies dev and then prod", "applied in dev and prod"); err != nil {
 		return err
 	}
 	return errors.Join(p.check(appIn(dev), "release", "version 1.1"), p.check(appIn(prod), "release", "version 1.1"), p.checkOrder())
@@ -87,7 +87,7 @@ func (p *play) outgrown(ctx context.Context) error {
 		return err
 	}
 	p.say("bob opens pull request #%d: version 1.2 for prod", pr.Number)
-	merge, err := p.reviewedAndMerged(ctx, pr, prod)
+	merge, err := p.reviewedAndMerged(ctx, pr)
 	if err != nil {
 		return err
 	}
@@ -98,33 +98,33 @@ func (p *play) outgrown(ctx context.Context) error {
 	if err := p.green(ctx, merge); err != nil {
 		return err
 	}
-	if err := p.tells(ctx, pr, "chant plans again. This plan would also scale prod down, which nobody approved, so chant asks again", "chant approve green-", prod); err != nil {
+	if err := p.tells(ctx, pr, "chant plans again. This plan would also scale prod down, which nobody approved, so chant asks again", "chant approve green-"); err != nil {
 		return err
 	}
 	return errors.Join(p.check(appIn(prod), "capacity", "8 replicas"), p.check(appIn(prod), "release", "version 1.1"))
 }
 
 // reviewedAndMerged ends when the merge is recorded and waits for CI.
-func (p *play) reviewedAndMerged(ctx context.Context, pr *forgetest.Pull, envs ...string) (merge string, err error) {
-	if err := p.tells(ctx, pr, "chant plans it, and writes a note for each environment that it changes", "waits for 1 approval", envs...); err != nil {
+func (p *play) reviewedAndMerged(ctx context.Context, pr *forgetest.Pull) (merge string, err error) {
+	if err := p.tells(ctx, pr, "chant plans it, and writes a note with a row for each environment", "Press **Approve**."); err != nil {
 		return "", err
 	}
-	if err := p.pressApprove(ctx, pr, envs...); err != nil {
+	if err := p.pressApprove(ctx, pr, "nothing to destroy"); err != nil {
 		return "", err
 	}
-	if err := p.tells(ctx, pr, "alice presses Approve", "approved by", envs...); err != nil {
+	if err := p.tells(ctx, pr, "alice presses Approve", "; approved"); err != nil {
 		return "", err
 	}
 	if merge, err = pr.Merge("merge", p.Bob); err != nil {
 		return "", err
 	}
-	return merge, p.tells(ctx, pr, "bob merges, and nothing applies before CI has passed", "waits for the checks", envs...)
+	return merge, p.tells(ctx, pr, "bob merges, and nothing applies before CI has passed", "waits for the checks")
 }
 
 // pressApprove submits a review without text, as the forge's button does.
-func (p *play) pressApprove(ctx context.Context, pr *forgetest.Pull, envs ...string) error {
+func (p *play) pressApprove(ctx context.Context, pr *forgetest.Pull, status string) error {
 	// A review in the instant after a note appears may not count. The plan's status is written after that instant.
-	if err := p.awaitStage(ctx, pr, project.StagePlan, "to destroy or replace", envs...); err != nil {
+	if err := p.awaitStage(ctx, pr, project.StagePlan, status); err != nil {
 		return err
 	}
 	_, err := p.Forge.As(p.Alice).Review(pr, "APPROVE", "")

@@ -296,11 +296,11 @@ func (p *play) approveLine(ctx context.Context, pr *forgetest.Pull, op string) (
 }
 
 // note is the note of the composed example's only environment.
-func (p *play) note(pr *forgetest.Pull) string { return p.noteFor(pr, prod) }
+func (p *play) note(pr *forgetest.Pull) string { return p.noteWith(pr, project.NoteMarker(prod, "")) }
 
-func (p *play) noteFor(pr *forgetest.Pull, env string) string {
+func (p *play) noteWith(pr *forgetest.Pull, marker string) string {
 	for _, c := range p.Repo.Comments(pr.Number) {
-		if strings.HasPrefix(c.Body, project.NoteMarker(env, "")) {
+		if strings.HasPrefix(c.Body, marker) {
 			return c.Body
 		}
 	}

@@ -78,7 +78,7 @@ func (s *apiSite) send(method, authorization, path string) *httptest.ResponseRec
 	return rec
 }
 
-var runRoute = regexp.MustCompile(`^/runs/.*`)
+var runRoute = regexp.MustCompile(`^/(runs|pulls)/.*`)
 
 // call checks every response against the document.
 func (s *apiSite) call(token, path string) response {
@@ -88,7 +88,7 @@ func (s *apiSite) call(token, path string) response {
 	}
 	rec := s.send(http.MethodGet, token, path)
 	route, _, _ := strings.Cut(path, "?")
-	err := s.doc.validate(runRoute.ReplaceAllString(route, "/runs/{id}"), rec.Code, rec.Body.String())
+	err := s.doc.validate(runRoute.ReplaceAllString(route, "/$1/{id}"), rec.Code, rec.Body.String())
 	if h := rec.Header(); err != nil || h.Get("Content-Type") != "application/json" || h.Get("Cache-Control") != "no-store" {
 		s.t.Errorf("%s: status %d, %v: %v\n%s", path, rec.Code, h, err, rec.Body)
 	}

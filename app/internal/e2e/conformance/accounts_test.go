@@ -83,7 +83,7 @@ func githubAPI() []conform {
 			w.eventually("the error", func() bool { return strings.Contains(w.log(), "no merge_commit_sha") })
 			w.repo.ForceAPIVersion("")
 			w.watch.Busy = false
-			w.status(pr.Head(), "chant/apply", "pending", "green")
+			w.status(pr.Head(), "chant/apply", "pending", "waits for the checks")
 			w.green(sha)
 			w.applied(pr, "second")
 		}},

@@ -48,7 +48,7 @@ func deliveries() []conform {
 			w.noted(pr, "Approved by")
 			sha := must(pr.Merge("merge", w.alice))(w.t)
 			w.sweep()
-			w.status(pr.Head(), "chant/apply", "pending", "green")
+			w.status(pr.Head(), "chant/apply", "pending", "waits for the checks")
 			must(w.repo.SetCheck(sha, "test", "completed", "success"))(w.t)
 			w.sweep()
 			w.applied(pr, "second")
@@ -58,7 +58,7 @@ func deliveries() []conform {
 			pr := w.propose("second")
 			must(pr.Merge("merge", w.alice))(w.t)
 			w.release()
-			w.status(pr.Head(), "chant/apply", "pending", "green")
+			w.status(pr.Head(), "chant/apply", "pending", "waits for the checks")
 			if n := len(w.notes(pr)); n != 0 {
 				w.t.Errorf("%d notes on what was merged unseen", n)
 			}

@@ -195,7 +195,7 @@ func (w *world) approvals(op string) int {
 func (w *world) merges(pr *forgetest.Pull, method string) (sha string) {
 	w.t.Helper()
 	sha = must(pr.Merge(method, w.alice))(w.t)
-	w.status(pr.Head(), "chant/apply", "pending", "green")
+	w.status(pr.Head(), "chant/apply", "pending", "waits for the checks")
 	return sha
 }
 

@@ -173,8 +173,8 @@ func TestFromTheArchiveToAnApplyInTenActions(t *testing.T) {
 	m.run(`cd infra; sed -i s/10.0.0.0/10.1.0.0/ network/main.tf; git add -A
 		git -c user.name=bob -c user.email=bob@example.com commit -qm "Move the network"; git push -q origin add-chant`)
 	p := w.open("bob", "add-chant", "Move the network")
-	w.noted(p, "chant plan")
-	if note := w.note(p).Body; strings.Contains(note, "did not plan") {
+	w.noted(p, "### chant: ")
+	if note := w.note(p).Body; strings.Contains(note, "failed") {
 		t.Fatal(note)
 	}
 	w.noted(p, "aws_ssm_parameter.cidr")

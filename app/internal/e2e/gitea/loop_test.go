@@ -47,7 +47,7 @@ func (w *world) note(p pull) comment {
 	w.t.Helper()
 	var notes []comment
 	for _, c := range w.comments(p) {
-		if strings.HasPrefix(c.Body, "<!-- chant-pr:"+w.env+" -->") && c.User.Login == "chant" {
+		if (strings.HasPrefix(c.Body, "<!-- chant-pr:"+w.env+" -->") || strings.HasPrefix(c.Body, "<!-- chant-pr:* -->")) && c.User.Login == "chant" {
 			notes = append(notes, c)
 		}
 	}
@@ -133,7 +133,7 @@ func (w *world) reviews(user string, p pull, body string) {
 func (w *world) merges(p pull, how string) string {
 	w.t.Helper()
 	sha := w.merge(p, how)
-	w.status(p.head, "chant/apply", "pending", "green")
+	w.status(p.head, "chant/apply", "pending", "waits for the checks")
 	return sha
 }
 

@@ -110,7 +110,7 @@ func TestOnboardingTakesSixActionsAndThenThree(t *testing.T) {
 	w.status(earlier.head, "chant/plan", "pending", "prod")
 	w.reviews("alice", earlier, w.line(earlier, earlier.op()))
 	w.merge(earlier, "merge")
-	w.status(earlier.head, "chant/apply@prod", "success", "applied")
+	w.status(earlier.head, "chant/apply", "success", "applied in prod")
 
 	// The second repository is newer than the setup, and nobody gives chant access to it.
 	w.repo = "acme/shop"

@@ -22,7 +22,12 @@ type pagesUser struct {
 // newPagesUser starts a server with an OAuth application and drift checks, and signs a user in.
 func newPagesUser(t *testing.T, login string) pagesUser {
 	t.Helper()
-	w, address := newJourney(t), "127.0.0.1:"+testenv.Port(t)
+	return signInTo(t, newJourney(t), login)
+}
+
+func signInTo(t *testing.T, w journey, login string) pagesUser {
+	t.Helper()
+	address := "127.0.0.1:" + testenv.Port(t)
 	var client struct {
 		ID     string `json:"client_id"`
 		Secret string `json:"client_secret"`

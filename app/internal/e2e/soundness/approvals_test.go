@@ -273,7 +273,7 @@ func TestAnApprovalOfStagingOpensNoProduction(t *testing.T) {
 		t.Error("prod counts the approval of staging")
 	}
 	merge := must(pr.Merge("merge", w.Alice))(t)
-	w.awaitStatus(pr.Head(), "chant/apply@prod", "pending", "green")
+	w.awaitStatus(pr.Head(), "chant/apply@prod", "pending", "waits for the checks")
 	w.green(merge)
 	w.awaitStatus(pr.Head(), "chant/apply@prod", "pending", "not covered")
 	w.holds("app", "")
@@ -298,7 +298,7 @@ func TestALostOrRestoredDatabaseLosesNoApprovalAndAppliesNothingAgain(t *testing
 	}
 	w.start()
 	merge := must(pr.Merge("merge", w.Alice))(t)
-	w.awaitStatus(pr.Head(), "chant/apply", "pending", "green")
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits for the checks")
 	w.green(merge)
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 

@@ -145,7 +145,7 @@ func (w *world) crashes(faults []fault) *forgetest.Pull {
 	w.awaitNote(pr, "Approved by")
 	var merge string
 	at(merging, func() { merge = must(pr.Merge("merge", w.Alice))(w.t) })
-	w.awaitStatus(pr.Head(), "chant/apply", "pending", "green")
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits for the checks")
 	at(greening, func() { w.green(merge) })
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	w.awaitNote(pr, "applied")

@@ -48,7 +48,7 @@ func TestARecordOfOpenGroupsThatIsBrokenIsNamed(t *testing.T) {
 	path := record.GroupsPath("", "staging")
 	w.pushLedger(path, `{"version":1,"env":"staging","open":[{"id":"../../x","members":["net"]}]}`)
 	merge := must(pr.Merge("merge", w.Alice))(t)
-	w.awaitStatus(pr.Head(), "chant/apply@prod", "pending", "green")
+	w.awaitStatus(pr.Head(), "chant/apply@prod", "pending", "waits for the checks")
 	w.green(merge)
 	w.awaitStatus(pr.Head(), "chant/apply@prod", "success", "applied")
 	w.holds("net", "two")

@@ -61,7 +61,7 @@ func TestKillsAtRandomRequestsChangeNothing(t *testing.T) {
 	must(w.Forge.As(w.Alice).Comment(pr, line))(t)
 	w.awaitNote(pr, "Approved by")
 	merge := must(pr.Merge("merge", w.Alice))(t)
-	w.awaitStatus(pr.Head(), "chant/apply", "pending", "green")
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits for the checks")
 	w.green(merge)
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	w.awaitNote(pr, "applied")

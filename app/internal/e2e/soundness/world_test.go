@@ -365,7 +365,7 @@ func (w *world) approved(pr *forgetest.Pull) {
 func (w *world) merged(pr *forgetest.Pull, method string) string {
 	w.t.Helper()
 	sha := must(pr.Merge(method, w.Alice))(w.t)
-	w.awaitStatus(pr.Head(), "chant/apply", "pending", "green")
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits for the checks")
 	return sha
 }
 
