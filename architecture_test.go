@@ -97,7 +97,6 @@ const (
 	driversRoom  room = "engine/drivers"
 	engineRoom   room = "engine"
 	examplesRoom room = "examples" // data, embedded
-	internalRoom room = "internal" // every folder may import it
 )
 
 // mayImport says which other packages those of a folder may import. They may always
@@ -112,7 +111,6 @@ var mayImport = map[room][]room{
 	driversRoom:  {engineRoom},
 	engineRoom:   {},
 	examplesRoom: {},
-	internalRoom: {},
 }
 
 // roomOf finds the folder that a package of this module belongs to.
@@ -150,7 +148,7 @@ func TestImportsGoOneWay(t *testing.T) {
 				t.Error(err)
 				continue
 			}
-			if from != to && to != internalRoom && !slices.Contains(mayImport[from], to) {
+			if from != to && !slices.Contains(mayImport[from], to) {
 				t.Errorf("%s imports %s: %s may import %v only", p.ImportPath, path, from, mayImport[from])
 			}
 		}
@@ -197,14 +195,14 @@ var impure = []string{
 var fromOutside = []string{"Now", "Since", "Until", "After", "AfterFunc", "Tick", "NewTimer", "NewTicker", "Sleep"}
 
 // pureInternal are held to the rules of engine. They are not in it, because its API cannot change.
-var pureInternal = []string{module + "/app/internal/rules/alerts", module + "/app/internal/rules/annotations", module + "/app/internal/rules/changed", module + "/app/internal/rules/changelog", module + "/app/internal/rules/resources", module + "/app/internal/rules/deployable", module + "/app/internal/rules/gates", module + "/app/internal/rules/lineage", module + "/app/internal/rules/pools", module + "/app/internal/rules/rootstate", module + "/app/internal/rules/story", module + "/app/internal/util/lists"}
+var pureInternal = []string{module + "/app/internal/rules/alerts", module + "/app/internal/rules/annotations", module + "/app/internal/rules/changed", module + "/app/internal/rules/changelog", module + "/app/internal/rules/resources", module + "/app/internal/rules/deployable", module + "/app/internal/rules/gates", module + "/app/internal/rules/lineage", module + "/app/internal/rules/pools", module + "/app/internal/rules/rootstate", module + "/app/internal/rules/story", module + "/app/internal/util/lists", module + "/app/internal/util/settings"}
 
 // worded are pure too, but may import the words of notes.
 var worded = []string{module + "/app/internal/rules/standing", module + "/app/internal/rules/waiting"}
 
 func isPure(path string) bool {
 	from, err := roomOf(path)
-	return err == nil && (from == engineRoom || from == internalRoom) || slices.Contains(pureInternal, path)
+	return err == nil && from == engineRoom || slices.Contains(pureInternal, path)
 }
 
 func TestEngineDecidesFromItsArgumentsAlone(t *testing.T) {

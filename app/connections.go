@@ -10,12 +10,12 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/forges/forgejo"
 	"github.com/chant-bot/chant/forges/github"
 	"github.com/chant-bot/chant/forges/gitlab"
-	"github.com/chant-bot/chant/internal/settings"
 	"github.com/chant-bot/chant/sql/store"
 	"github.com/chant-bot/chant/webhooks"
 	hooksforgejo "github.com/chant-bot/chant/webhooks/forgejo"

@@ -11,8 +11,8 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/install/exercise"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/internal/settings"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -30,21 +30,21 @@ type ExerciseOptions struct {
 type ExerciseReport = exercise.Report
 
 // howToServe repeats the present repositories, because a list in the file replaces that of the setup page.
-func howToServe(ctx context.Context, c *config.Config, name string) string {
+func howToServe(c *config.Config, name string) string {
 	if _, err := c.Named(name); err != nil {
 		return err.Error()
 	}
 	if slices.Contains(c.StoredKeys(), "repositories") {
 		return "add it through `chant setup`"
 	}
-	return settings.ServerOf(ctx).Block(settings.Set("repositories", settings.Texts(append(slices.Clone(c.Repositories), name)...))).Add()
+	return settings.Server(c.File()).Block(settings.Set("repositories", settings.Texts(append(slices.Clone(c.Repositories), name)...))).Add()
 }
 
 // Exercise takes one change through a scratch repository. The server must be running.
 func Exercise(ctx context.Context, c *config.Config, o ExerciseOptions) (ExerciseReport, error) {
 	repo, err := c.Named(o.Repository)
 	if err != nil || !c.Allows(repo) {
-		return ExerciseReport{}, fmt.Errorf("%s is not a served repository; %s", o.Repository, howToServe(ctx, c, o.Repository))
+		return ExerciseReport{}, fmt.Errorf("%s is not a served repository; %s", o.Repository, howToServe(c, o.Repository))
 	}
 	if c.Terraform == "none" {
 		return ExerciseReport{}, errors.New("the exercise applies on the server, which has the setting terraform: none; install terraform or tofu, and remove that setting")

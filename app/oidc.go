@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/host/issuing"
 	"github.com/chant-bot/chant/app/internal/install/setup"
-	"github.com/chant-bot/chant/internal/settings"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/sql/store"
 )
 

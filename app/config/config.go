@@ -75,6 +75,7 @@ type Config struct {
 	stored       []string // keys
 	storedSum    [32]byte
 	notes        []string
+	file         string
 }
 
 // Credentials are the two sets of one repository and environment. A plan runs

@@ -14,8 +14,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/drivers/declare"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // Source is where a configuration comes from. Later sources win: file,
@@ -62,6 +62,7 @@ func load(src Source, server *ServerSource) (*Config, error) {
 			return nil, &Invalid{What: what, Err: err}
 		}
 	}
+	c.file = src.Path
 	env := variables(src.Environ)
 	dir := filepath.Dir(src.Path)
 	errs := slices.Concat(c.overlay(src.Set, env), resolve(c.serverSecrets, dir, env), c.strangers(env))

@@ -3,8 +3,8 @@ package config
 import (
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // missing returns one block with the required settings that errs name and that no source gives.

@@ -43,6 +43,9 @@ func (c *Config) NeedsSetup() bool {
 // Notes describe the defaults that were adapted and the stored settings that are overridden.
 func (c *Config) Notes() []string { return c.notes }
 
+// File is the path of the configuration file, or empty if there is none.
+func (c *Config) File() string { return c.file }
+
 // StoredKeys lists the settings whose value comes from the setup page.
 func (c *Config) StoredKeys() []string { return c.stored }
 

@@ -9,7 +9,6 @@ import (
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/cli"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // doctorCmd runs on the server's machine, as its user and with its configuration.
@@ -43,15 +42,13 @@ func (c *doctorCmd) Run(ctx context.Context, h *cli.Host) error {
 	if err := c.checkFlags(); err != nil {
 		return err
 	}
-	src := h.Source(c.Config, c.Set)
-	ctx = settings.WithServer(ctx, settings.Server(src.Path))
-	server, err := h.LoadSettings(ctx, src)
+	settings, err := h.LoadSettings(ctx, h.Source(c.Config, c.Set))
 	if err != nil {
 		return err
 	}
 	progress := func(text string) { fmt.Fprintln(h.Stderr, text) }
 	if c.Exercise == nil {
-		report, err := app.Doctor(ctx, server, app.DoctorOptions{Repositories: c.Repositories, Branch: c.Branch, Wait: c.Wait, Progress: progress})
+		report, err := app.Doctor(ctx, settings, app.DoctorOptions{Repositories: c.Repositories, Branch: c.Branch, Wait: c.Wait, Progress: progress})
 		if err != nil {
 			return err
 		}
@@ -61,7 +58,7 @@ func (c *doctorCmd) Run(ctx context.Context, h *cli.Host) error {
 	if c.Timeout != nil {
 		options.Timeout = *c.Timeout
 	}
-	report, err := app.Exercise(ctx, server, options)
+	report, err := app.Exercise(ctx, settings, options)
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,9 @@
 package note
 
 import (
+	"cmp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/chant-bot/chant/engine/report"
@@ -25,7 +27,8 @@ func (in Input) whyUnknown() string {
 	addresses := in.unknownAuthors()
 	account := strings.Replace(in.placeholder(), "<you>", "<login>", 1)
 	text := "No account is known for " + nameList(addresses, 5) + ", so any approver could be that author, and no approval counts for their changes. " +
-		"Link the address to its account, or use a separate pull request to map it to " + Inline(account) + " or `tool` in `x-bot.authors`."
+		"Link the address to its account, or use a separate pull request to add " + authorsBlock(addresses, account) + " to " +
+		Inline(cmp.Or(in.Ask.DeclaredIn, "chant.workspace.json")) + ". For an address that belongs to no person, write `tool`."
 	switch {
 	case in.Report.Stage != report.Plan:
 		return text + " Then approve."
@@ -33,6 +36,15 @@ func (in Input) whyUnknown() string {
 		return text + " Then comment `chant plan`. You can also rewrite the commits with a linked address."
 	}
 	return text + " Then comment `chant plan`."
+}
+
+// authorsBlock maps the first addresses, as many as the note names.
+func authorsBlock(addresses []string, account string) string {
+	var entries []string
+	for _, address := range addresses[:min(len(addresses), 5)] {
+		entries = append(entries, strconv.Quote(address)+":"+strconv.Quote(account))
+	}
+	return span(`{"x-bot":{"authors":{`+strings.Join(entries, ",")+`}}}`, 10*maxName)
 }
 
 // addressNotices returns whyUnknown, unless the note has it as the reason that nobody can approve.

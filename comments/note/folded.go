@@ -58,7 +58,7 @@ func fit(parts []foldedPart, budget int, runURL string) (body, notice string) {
 	}
 	if len(left) > 0 {
 		notice = "Omitted for length: " + strings.Join(left, ", ")
-		if l := link("run page", runURL); l != "" {
+		if l := link("web page", runURL); l != "" {
 			notice += "; see the " + l
 		}
 		notice += ".\n"

@@ -261,7 +261,7 @@ func (k namedKind) compact(share int, runURL string) string {
 	}
 	if rest := len(k.items) - shown; rest > 0 {
 		where := "in the plan"
-		if l := link("run page", runURL); l != "" {
+		if l := link("web page", runURL); l != "" {
 			where = "on the " + l
 		}
 		fmt.Fprintf(&b, "- **and %d more %s**, by name %s\n", rest, k.noun, where)

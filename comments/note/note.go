@@ -116,6 +116,8 @@ type Ask struct {
 	SignFlags string
 	// Unknown are the authors' addresses that belong to no known account.
 	Unknown []string
+	// DeclaredIn is the file that can map those addresses. Empty is chant.workspace.json.
+	DeclaredIn string
 	// Deadlock reports that an unapproved change of the approvers has left too few of them.
 	Deadlock bool
 	// Merges each need approvers who did not write them.

@@ -103,13 +103,13 @@ func (at Place) section() (string, bool) {
 		parts = append(parts, at.rootRows())
 	}
 	parts = append(parts, storyRows(in).render(detailsRoom/2), adoptedRows(r, in.RunURL).render(detailsRoom/2), in.denials(), approveBlock(in))
-	var text string
+	var text strings.Builder
 	for _, part := range parts {
 		if part = strings.Trim(part, "\n"); part != "" {
-			text += part + "\n\n"
+			text.WriteString(part + "\n\n")
 		}
 	}
-	return text, true
+	return text.String(), true
 }
 
 func (at Place) hotfixSection() (string, bool) {
@@ -145,7 +145,7 @@ func (in Input) denials() string {
 	if in.showsOnlyGates() {
 		return ""
 	}
-	var text string
+	var text strings.Builder
 	for _, plan := range append([]inheritedPlan{{Report: in.Report}}, in.inheritedMain()...) {
 		r := plan.Report
 		r.Details = maps.Clone(r.Details)
@@ -153,9 +153,9 @@ func (in Input) denials() string {
 			denied := slices.DeleteFunc(slices.Clone(d.Findings), func(f terraform.Finding) bool { return !isDenial(f) })
 			r.Details[root] = report.Details{Details: terraform.Details{Findings: denied}}
 		}
-		text += findingRows(r, in.RunURL).render(detailsRoom / 2)
+		text.WriteString(findingRows(r, in.RunURL).render(detailsRoom / 2))
 	}
-	return text
+	return text.String()
 }
 
 // listsLine reports that a combined note has the plan's line among those of the other environments.
@@ -177,11 +177,11 @@ func (p Pull) approveBlock(budget int) string {
 		if len(p.affected()) > 1 {
 			title = "Approve one environment"
 		}
-		text += "<details><summary>" + title + "</summary>\n\n"
+		var each []string
 		for _, at := range reviewed {
-			text += p.typedLines([]Place{at})
+			each = append(each, p.typedLines([]Place{at}))
 		}
-		text += "</details>\n\n"
+		text += "<details><summary>" + title + "</summary>\n\n" + strings.Join(each, "") + "</details>\n\n"
 	}
 	text += p.optionalLines()
 	if slices.ContainsFunc(p.Places, func(at Place) bool { return at.Row.Phase == PhaseReady && at.Row.ApprovedBy != "" }) {

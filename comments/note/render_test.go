@@ -278,7 +278,7 @@ func TestAVeryLargeApplyInWavesRoundsAndGroupsKeepsItsLineToApprove(t *testing.T
 func TestNamesThatDoNotFitAreCountedAndSmallKindsStayWhole(t *testing.T) {
 	t.Parallel()
 	got := Render(manyDestroys(t, 10_000), 65_536)
-	for _, want := range []string{"**10002 to destroy, 1 to replace**", "`aws_subnet.b`", "`aws_eip.old`", "`null_resource.sync`", "more to destroy**, by name on the [run page]"} {
+	for _, want := range []string{"**10002 to destroy, 1 to replace**", "`aws_subnet.b`", "`aws_eip.old`", "`null_resource.sync`", "more to destroy**, by name on the [web page]"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("%s is missing", want)
 		}
@@ -314,7 +314,7 @@ func TestBlocksAreLeftOutFromTheEndAndCounted(t *testing.T) {
 	in.Report.ChangeSet = &doc
 	in.Earlier = []Earlier{{Digest: digestOf(t, "51"), Head: strings.Repeat("9d", 20)}}
 	got := Render(in, 65_536)
-	if !strings.Contains(got, "attribute details, 1 earlier plan; see the [run page](https://chant.example/r/812).") {
+	if !strings.Contains(got, "attribute details, 1 earlier plan; see the [web page](https://chant.example/r/812).") {
 		t.Errorf("what was left out is not counted:\n%s", got[len(got)-400:])
 	}
 	if length(got) > 65_536 || length(got) < 60_000 {

@@ -35,7 +35,7 @@ func (s rowSet) render(budget int) string {
 		return s.header + strings.Join(s.rows, "") + "\n"
 	}
 	where := ""
-	if l := link("run page", s.runURL); l != "" {
+	if l := link("web page", s.runURL); l != "" {
 		where = ", on the " + l
 	}
 	closing := func(rest int) string {

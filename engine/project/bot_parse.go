@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine/digest"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // DefaultGate is the gate of an env that names none.
@@ -124,7 +123,7 @@ func (r *reader) judged(o object, e Env, green *Green) {
 	switch {
 	case !e.ApplyOnMerge:
 	case green == nil:
-		o.fail("applyOnMerge", settings.NeedsGreen(r.file, e.Branch), "needs ci.green, since only green commits apply")
+		o.fail("applyOnMerge", needsGreen(r.file, e.Branch), "needs ci.green, since only green commits apply")
 	case green.OnMerge && green.Branch != "" && e.Branch != green.Branch:
 		o.fail("applyOnMerge", fmt.Sprintf("use branch %q or record only", green.Branch),
 			"x-bot.greenOnMerge covers one branch, so branch %q never applies", e.Branch)

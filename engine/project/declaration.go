@@ -142,6 +142,8 @@ type Env struct {
 	DeclaredAt string `json:"declaredAt,omitempty"`
 	// Rules are as declared. A gate decides by a Rulebook, which also has earlier ones.
 	Rules []Rule `json:"-"`
+	// DeclaredIn is the file of its declaration. A stored environment lacks it.
+	DeclaredIn string `json:"-"`
 	// Combined is the same in every environment of a declaration.
 	Combined Combined `json:"-"`
 }

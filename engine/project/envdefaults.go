@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // defaults returns what every environment starts with: x-bot.defaults over the built-in values.
@@ -20,7 +18,7 @@ func (r *reader) defaults(bot object, green *Green) Env {
 		return builtIn
 	}
 	if envs := bot.node.Get("envs"); envs == nil || len(envs.Items) == 0 {
-		bot.fail("defaults", "remove it, or "+settings.In(r.file, settings.Envs(settings.Env("prod"))).Add(), "no environment inherits it")
+		bot.fail("defaults", "remove it, or "+add(r.file, `{"x-bot":{"envs":[{"name":"prod"}]}}`), "no environment inherits it")
 	}
 	return r.override(builtIn, o)
 }

@@ -36,6 +36,7 @@ func (d *Declaration) envs(defaultEnv string) []Env {
 	combined.Statuses = combined.Note && !slices.ContainsFunc(envs, Env.InCI)
 	for i := range envs {
 		envs[i].Combined = combined
+		envs[i].DeclaredIn = d.File
 		if envs[i].Branch == "" && d.Green != nil {
 			envs[i].Branch = d.Green.Branch
 		}

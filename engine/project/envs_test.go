@@ -12,7 +12,7 @@ import (
 
 func TestWithoutBotOneEnvOnlyRecords(t *testing.T) {
 	t.Parallel()
-	recording := Env{Name: "live", Branch: "main", Gate: "pr-apply", Execution: "server", MinApprovals: 1}
+	recording := Env{Name: "live", Branch: "main", Gate: "pr-apply", Execution: "server", MinApprovals: 1, DeclaredIn: "chant.workspace.json"}
 	for name, text := range map[string]string{
 		"no x-bot":         with(green),
 		"x-bot, no envs":   with(green, `"x-bot":{"tick":false}`),

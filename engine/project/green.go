@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"time"
-
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 func isTrue(n *Node) bool { return n != nil && n.Kind == Bool && n.Bool }
@@ -47,7 +45,7 @@ func (r *reader) impliedGreen(bot *Node) *Green {
 	}
 	if g.Branch == "" {
 		r.fail(bot.Get("greenOnMerge").Line, "x-bot.greenOnMerge",
-			settings.In(r.file, settings.Set("ci.green.branch", settings.Text("BRANCH"))).Add(), "needs the one branch whose merges are green")
+			add(r.file, `{"ci":{"green":{"branch":"BRANCH"}}}`), "needs the one branch whose merges are green")
 	}
 	return g
 }
@@ -73,7 +71,7 @@ func tagRetention(bot object, g *Green) time.Duration {
 	case !fine:
 		bot.fail(field, "write a number and m, h or d, such as 90d", "%q is not allowed", text)
 	case g == nil:
-		bot.fail(field, "remove it, or, "+settings.NeedsGreen(bot.node.File, ""), "has no green tags to prune")
+		bot.fail(field, "remove it; or, "+needsGreen(bot.node.File, ""), "has no green tags to prune")
 	case retention < g.Window:
 		bot.fail(field, "make it at least as long as the window", "is shorter than ci.green.window")
 	}

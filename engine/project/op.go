@@ -96,7 +96,7 @@ func (w *Workspace) WithOp(p Project, op *Op) (Project, error) {
 				o.fail("cwd", "name the directory of a member of kind chant in "+w.Declaration.File, "%q is not a project of the workspace", s.Cwd)
 			}
 			if s.Env != "" && !slices.ContainsFunc(w.Declaration.Envs(s.Env), func(e Env) bool { return e.Name == s.Env }) {
-				o.fail("env", "leave the field out, or "+w.Declaration.newEnvs([]string{s.Env}).Add(), "there is no environment %q", s.Env)
+				o.fail("env", "leave the field out, or "+w.Declaration.newEnvs([]string{s.Env}), "there is no environment %q", s.Env)
 			}
 		case s.Kind == OpReadPart && escapes(path.Join(p.Dir, s.PlanFile)):
 			o.fail("file", "write the plan inside the checkout", "%q leaves the checkout", s.PlanFile)

@@ -7,8 +7,6 @@ import (
 	"path"
 	"slices"
 	"strings"
-
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // configFile holds the project's roots, or would hold them.
@@ -17,11 +15,6 @@ func (p Project) configFile() string {
 		return p.Config.File
 	}
 	return path.Join(p.Dir, "chant.config.json")
-}
-
-// newRoot is the advice for a root that a step names and the project lacks.
-func (p Project) newRoot(name string) string {
-	return settings.In(p.configFile(), settings.Root(name, "DIR")).Add()
 }
 
 // isPlain reports whether a root that no step names gets a component of its own.
@@ -86,7 +79,7 @@ func (p Project) plainProblems() (ps Problems) {
 			continue
 		case claims[name] == "":
 			problem.Message = setting + " needs a plain root"
-			problem.Next = settings.PlainRoots(p.configFile()).Add()
+			problem.Next = add(p.configFile(), `{"terraform":{"plainRoots":true}}`)
 		default:
 			problem.Message, problem.Next = setting+" needs a plain root", fmt.Sprintf("move it to component %q", claims[name])
 			if root.Origin.Rule != "" {

@@ -7,8 +7,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 var (
@@ -85,31 +83,13 @@ func (p Project) undeclaredEnvs(declared []Env) []string {
 	return slices.Sorted(maps.Keys(names))[:min(len(names), maxEnvs)]
 }
 
-// newEnvs declares environments. Without x-bot.defaults, each of several needs its own gate and components.
-func (d *Declaration) newEnvs(names []string) settings.Block {
-	derived := d.HasEnvs() && d.Bot.HasDefaults
-	alone := !d.HasEnvs() && len(names) == 1
-	var envs []settings.Value
-	for _, name := range names {
-		var fields []settings.Field
-		if !derived && !alone {
-			fields = append(fields, settings.Set("gate", settings.Text(DefaultGate+"-"+name)))
-			if glob := name + "-*"; badComponentGlob(glob) == "" {
-				fields = append(fields, settings.Set("components", settings.Texts(glob)))
-			}
-		}
-		envs = append(envs, settings.Env(name, fields...))
-	}
-	return settings.In(d.File, settings.Envs(envs...))
-}
-
 // EnvProblems refuses a root whose environment is not declared, or disagrees with another setting.
 func (p Project) EnvProblems(d *Declaration) (ps Problems) {
 	var envs []Env
 	if d.HasEnvs() {
 		envs = d.Bot.Envs
 	}
-	advice := sync.OnceValue(func() string { return d.newEnvs(p.undeclaredEnvs(envs)).Add() })
+	advice := sync.OnceValue(func() string { return d.newEnvs(p.undeclaredEnvs(envs)) })
 	for _, c := range p.Components {
 		if c.Env == "" {
 			ps = append(ps, d.ambiguousEnv(c)...)

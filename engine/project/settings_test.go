@@ -31,7 +31,7 @@ var weakenings = map[string]func(d *Declaration, prod *Env){
 // notRules says why the other fields are none.
 var notRules = map[string]string{
 	"describes the workspace or its file": "Declaration.Name Declaration.Schema Declaration.MinReader Declaration.Members Declaration.File " +
-		"Declaration.DefaultBranch Declaration.Commit Env.Line Env.DeclaredAt Identity.SignersFile",
+		"Declaration.DefaultBranch Declaration.Commit Env.Line Env.DeclaredAt Env.DeclaredIn Identity.SignersFile",
 	"says how a pull request is shown":    "Bot.CombinedNote Env.Combined",
 	"has only other fields":               "Declaration.Identity Declaration.Bot Bot.Envs Bot.HasDefaults",
 	"follows from other fields":           "Env.Rules Env.AlsoApprovers Identity.Named",

@@ -39,6 +39,7 @@ func bars() []bar {
 		{"audit", "auditing 1,000 and 10,000 signed applies", audits},
 		{"age", "CPU for one pull request after 5,000 merges and after 5", age},
 		{"roots", "the list of 100 and 1,000 roots, with ten runs for each", rootList},
+		{"repository", "the page of a repository with 1,000 and 10,000 merges", repositoryPage},
 		{"notes", "delivery to note without a provider", notes},
 		{"policies", "what a conftest policy adds to a note", policies},
 		{"apply", "merge to applied", applies},

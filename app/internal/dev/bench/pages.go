@@ -30,12 +30,17 @@ import (
 
 const runsPerRoot = 10
 
+var benchRepo = engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, ID: 1, Owner: "acme", Name: "infra"}
+
+// appliedState is the stored state of a pull request that has applied.
+const appliedState = `[{"env":"prod","title":"Change a root","author":"alice","baseBranch":"main","verdict":"applied","done":true,"closed":true,"result":"applied"}]`
+
 // rootList times the list of roots, as it is usually served and as the first request after a start finds it.
 func rootList(ctx context.Context, b *bench) error {
 	sizes := []int{b.of(1000, 50), b.of(100, 5)}
 	var first, later []sample
 	for _, roots := range sizes {
-		server, closeAll, err := serverWithRoots(ctx, b, roots)
+		server, closeAll, err := serverWithRoots(ctx, b, roots, runsPerRoot*roots)
 		if err != nil {
 			return err
 		}
@@ -69,14 +74,14 @@ func rootList(ctx context.Context, b *bench) error {
 	return nil
 }
 
-func serverWithRoots(ctx context.Context, b *bench, roots int) (_ *httpd.Server, closeAll func(), _ error) {
+func serverWithRoots(ctx context.Context, b *bench, roots, merges int) (_ *httpd.Server, closeAll func(), _ error) {
 	remote, remoteErr := b.tempDir("roots")
 	dir, dirErr := b.tempDir("pages")
 	pages, err := web.New()
 	if err := errors.Join(remoteErr, dirErr, err); err != nil {
 		return nil, nil, err
 	}
-	commits, err := appliedRoots(ctx, remote, roots)
+	commits, err := appliedRoots(ctx, remote, roots, merges)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -93,19 +98,19 @@ func serverWithRoots(ctx context.Context, b *bench, roots int) (_ *httpd.Server,
 		},
 	}}
 	return server, func() { clone.Close(); _ = db.Close() }, db.InTx(ctx, func(tx *sql.Tx) error {
-		repo := engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, ID: 1, Owner: "acme", Name: "infra"}
+		repo := benchRepo
 		err := server.Repos.Upsert(ctx, tx, store.Repo{Repo: repo})
 		for n := 1; n < len(commits) && err == nil; n++ {
 			run := &applying.Apply{Report: report.Report{Stage: report.Apply, Env: "prod", Head: commits[n], Status: report.Applied}}
 			err = errors.Join(server.Facts.NewJournal(repo, "prod", "").SaveTx(ctx, tx, run),
-				server.Facts.Said.Put(ctx, tx, repo.Key(), fmt.Sprint("state:", n), store.Post{Hash: `[{"title":"Change a root","author":"alice"}]`}))
+				server.Facts.Said.Put(ctx, tx, repo.Key(), fmt.Sprint("state:", n), store.Post{Hash: appliedState}))
 		}
 		return err
 	})
 }
 
 // appliedRoots makes a repository in which pull requests have changed each root in turn. It returns the commits, oldest first.
-func appliedRoots(ctx context.Context, dir string, roots int) ([]string, error) {
+func appliedRoots(ctx context.Context, dir string, roots, merges int) ([]string, error) {
 	const when = "2026-01-01T00:00:00.000Z"
 	files := []ledger.File{{Path: "chant.workspace.json", Content: []byte(`{"name": "roots", "schema": 1}`)}}
 	var declared []string
@@ -118,7 +123,7 @@ func appliedRoots(ctx context.Context, dir string, roots int) ([]string, error) 
 	}
 	files = append(files, ledger.File{Path: "chant.config.json", Content: []byte(`{"lexicons": ["terraform"], "terraform": {"roots": {` + strings.Join(declared, ",") + `}}}`)})
 	list, err := shellIn(ctx, dir, "git init -q -b main && git fast-import --quiet && git rev-list --reverse main",
-		importCommit("main", files...)+strings.Repeat(importCommit("main"), runsPerRoot*roots))
+		importCommit("main", files...)+strings.Repeat(importCommit("main"), merges))
 	if err != nil {
 		return nil, err
 	}

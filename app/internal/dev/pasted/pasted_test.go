@@ -13,9 +13,9 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/host/issuing"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/declare"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 const (

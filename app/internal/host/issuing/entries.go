@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/internal/settings"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 )
 
 // EntryOf returns what identifies an entry. It has no secret.

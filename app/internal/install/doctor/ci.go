@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/install/cifiles"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/green"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // workflows reads the CI files of the checkout.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/host/issuing"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 func isUnset(s config.CredentialsSet) bool {

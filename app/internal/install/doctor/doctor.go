@@ -13,13 +13,13 @@ import (
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
-	"github.com/chant-bot/chant/internal/settings"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -46,7 +46,7 @@ type Doctor struct {
 // Run checks the server and the named repositories.
 func (d *Doctor) Run(ctx context.Context, repositories []string) Report {
 	var report Report
-	file := settings.ServerOf(ctx)
+	file := settings.Server(d.Config.File())
 	report.add("", "prerequisites", d.prerequisites(ctx))
 	report.add("", "database", d.database())
 	report.add("", "sandbox", d.sandbox(ctx))

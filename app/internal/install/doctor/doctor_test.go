@@ -22,7 +22,6 @@ import (
 	"github.com/chant-bot/chant/forges/forgejo"
 	"github.com/chant-bot/chant/forges/forgetest"
 	"github.com/chant-bot/chant/forges/gitlab"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 func must[T any](v T, err error) T { return forgetest.Must(v, err) }
@@ -104,7 +103,11 @@ func newWorld(t *testing.T, kind engine.ForgeKind) *world {
 			{"rule_name": "main", "required_approvals": 1}]`)
 		w.protect("tag_protections", `[{"name_pattern": "ci/**", "whitelist_usernames": ["chant"]}]`)
 	}
-	w.config = must(config.LoadServer(config.ServerSource{Source: config.Source{Set: set}}))
+	file := filepath.Join(t.TempDir(), "bot.yml")
+	if err := os.WriteFile(file, []byte("{}"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	w.config = must(config.LoadServer(config.ServerSource{Source: config.Source{Path: file, Set: set}}))
 	w.config.Credentials = []config.Credentials{{
 		Repository: "acme/infra", Env: "prod",
 		Plan:  config.CredentialsSet{Command: []string{"echo", "KEY=read-" + secret}},
@@ -331,14 +334,13 @@ func TestMissingCredentialsComeAsOneBlock(t *testing.T) {
 	w := newWorld(t, engine.GitLab)
 	w.commit(map[string]string{"chant.workspace.json": strings.Replace(declaration, `"envs": [`, `"envs": [{"name": "dev", "gate": "dev", "components": ["dev-*"]}, `, 1)})
 	w.config.Credentials = nil
-	ctx := settings.WithServer(t.Context(), "/srv/bot.yml")
-	text := must(app.Doctor(ctx, w.config, app.DoctorOptions{Wait: w.wait, Progress: func(string) {}})).Text()
+	text := must(app.Doctor(t.Context(), w.config, app.DoctorOptions{Wait: w.wait, Progress: func(string) {}})).Text()
 	blocks := regexp.MustCompile(`(?s)\ncredentials:\n.*?\n\n`).FindAllString(text, -1)
-	if len(blocks) != 1 || !strings.Contains(text, "block below to /srv/bot.yml") {
-		t.Fatalf("want one block for /srv/bot.yml in\n%s", text)
+	if len(blocks) != 1 || !strings.Contains(text, "block below to "+w.config.File()) {
+		t.Fatalf("want one block for %s in\n%s", w.config.File(), text)
 	}
 	got := pasted.Server(t, pasted.Minimal, blocks[0]).Credentials
-	if len(got) != 2 || got[1].Env != "prod" || got[1].Apply.File != "/srv/acme-infra-prod-apply.env" {
+	if len(got) != 2 || got[1].Env != "prod" || got[1].Apply.File != filepath.Join(filepath.Dir(w.config.File()), "acme-infra-prod-apply.env") {
 		t.Errorf("got %v", got)
 	}
 }

@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/comments/note"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // Status is the outcome of a check.

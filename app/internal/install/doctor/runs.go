@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // serverEnvs are the environments that the server plans and applies itself.

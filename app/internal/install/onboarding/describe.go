@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/install/scaffold"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/comments/note"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // description is the Markdown of the pull request. Text from the repository never starts a line, and is inert.

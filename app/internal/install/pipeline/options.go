@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	blocks "github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/project"
-	blocks "github.com/chant-bot/chant/internal/settings"
 )
 
 // Options are the flags of `chant build`.

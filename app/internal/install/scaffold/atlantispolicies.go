@@ -14,9 +14,9 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/install/cifiles"
 	"github.com/chant-bot/chant/app/internal/util/looseyaml"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // policyEntry is an item of x-bot.policies.

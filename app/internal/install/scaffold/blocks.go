@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/chant-bot/chant/internal/settings"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 )
 
 // CredentialsWarning is the code of the warning that CredentialsBlock fixes.

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // envSettings is x-bot.defaults. In a file without that, each environment has them.

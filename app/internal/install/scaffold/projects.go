@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/util/looseyaml"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // importer turns the projects of atlantis.yaml or digger.yml into roots.

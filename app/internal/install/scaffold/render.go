@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/drivers/declare"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // rootEntry is an item of terraform.roots.

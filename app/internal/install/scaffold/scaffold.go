@@ -12,9 +12,9 @@ import (
 	"github.com/chant-bot/chant/app/internal/install/cifiles"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // Options say what to scan.

@@ -83,7 +83,7 @@ func (q *request) repair(ctx context.Context, env repairing.Env) (answer, error)
 	case q.change.Number == 0 || branch != q.branch:
 		return answer{}, failure.Refusef("write this command on a pull request into %s, where chant can post the result", branch)
 	case q.Job == nil && !env.ApplyOnMerge:
-		return answer{}, failure.Refusef("the server runs no applies in %s; set applyOnMerge, or repair it where it is applied", env.Name)
+		return answer{}, failure.Refusef("the server runs no applies in %s; repair it where it is applied, or %s", env.Name, env.HowToApply())
 	}
 	member, err := env.ProjectOf(ctx, q.cmd.Root, q.cmd.Member)
 	if err != nil || !q.Job.Owns(env.Name, member) {

@@ -111,6 +111,7 @@ func (r Reader) PlanNote(repo engine.Repo, change engine.Change, policy gating.P
 		ApplyOnMerge: env.ApplyOnMerge || env.Name == "", // without a policy, the note must not say that it is off
 		Ask:          note.Ask{MinApprovals: env.MinApprovals, Approvers: approvers.Common(), Deadlock: approvers.Deadlock() != "", Review: policy.ReviewRules, Unenforced: policy.Refuse, SignFlags: gating.PullSignFlags(policy)},
 	}
+	in.Ask.DeclaredIn = env.DeclaredIn
 	in.Report.Sources = plan.Shown.Hash() // a report of an earlier release lacks it
 	switch {
 	case plan.Report.Status == report.Planned:
@@ -121,7 +122,7 @@ func (r Reader) PlanNote(repo engine.Repo, change engine.Change, policy gating.P
 		in.Again = "Push a fix, or comment `" + pullview.PlanLine(change) + "` to plan again."
 	}
 	if plan.TrustChanged {
-		in.TrustChanged = changedRules(plan.Report.ChangeSet)
+		in.TrustChanged = changedRules(plan.Report.ChangeSet, env)
 	}
 	return in
 }
@@ -136,12 +137,12 @@ func HasNoChecks(ctx context.Context, client *repository.Client, policy gating.P
 }
 
 // changedRules names the rules that a plan changes. Other settings of the declaration are not in a plan.
-func changedRules(doc *changeset.Document) (names []string) {
+func changedRules(doc *changeset.Document, env project.Env) (names []string) {
 	for _, e := range cmp.Or(doc, &changeset.Document{}).EntriesOf(project.RulesMember) {
 		names = append(names, strings.TrimPrefix(e.Address, "rule."))
 	}
 	if len(names) == 0 {
-		return []string{"chant.workspace.json"}
+		return []string{cmp.Or(env.DeclaredIn, "chant.workspace.json")}
 	}
 	return names
 }

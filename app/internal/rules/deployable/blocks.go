@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // ConfigFile returns the file that holds a project's roots, or that would hold them.

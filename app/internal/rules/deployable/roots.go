@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 func (p Project) unclaimed() (all []Finding) {

@@ -15,6 +15,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -99,6 +101,26 @@ type cache struct {
 	tip     string
 	envs    []Env // as tip declares them
 	applied map[Place]checkpoint
+	lines   map[Place]mainline
+}
+
+// mainline is valid while the branch and the ledger are at the same commits.
+type mainline struct {
+	tip, ledger string
+	commits     []git.Commit
+	line        rootstate.Line
+}
+
+func (c *cache) mainline(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, branch string, at Place) (mainline, error) {
+	if known := c.lines[at]; known.tip == c.tip && known.ledger == snap.Tip() {
+		return known, nil
+	}
+	commits, err := repository.MainlineOf(site, snap, at.Env, at.Member).Of(ctx, branch)
+	if err != nil {
+		return mainline{}, err
+	}
+	c.lines[at] = mainline{tip: c.tip, ledger: snap.Tip(), commits: commits, line: rootstate.NewLine(repository.SHAs(commits))}
+	return c.lines[at], nil
 }
 
 func (r *Reader) cacheOf(key cacheKey) *cache {
@@ -108,7 +130,7 @@ func (r *Reader) cacheOf(key cacheKey) *cache {
 		r.caches = map[cacheKey]*cache{}
 	}
 	if r.caches[key] == nil {
-		r.caches[key] = &cache{applied: map[Place]checkpoint{}}
+		r.caches[key] = &cache{applied: map[Place]checkpoint{}, lines: map[Place]mainline{}}
 	}
 	return r.caches[key]
 }
@@ -187,16 +209,15 @@ func (r *Reader) readBranch(ctx context.Context, repo *Repo, c *cache, bound rep
 		c.tip, c.envs = bound.Commit, envs
 	}
 	for _, env := range c.envs {
-		commits, lineErr := repository.MainlineOf(site, snap, env.Settings.Name, env.Member).Of(ctx, branch)
-		lastGreen, err := repository.LastGreen(ctx, site, commits)
+		main, lineErr := c.mainline(ctx, site, snap, branch, env.Place)
+		lastGreen, err := repository.LastGreen(ctx, site, main.commits)
 		policy, policyErr := gating.InForce(ctx, site, snap, gating.PolicyOf(bound.Declaration, env.Settings), env.Member)
 		if err := errors.Join(lineErr, policyErr, err); err != nil {
 			return err
 		}
 		env.Settings.ApplyOnMerge = policy.Env.ApplyOnMerge
-		line := rootstate.NewLine(repository.SHAs(commits))
 		p := progress{Env: env, snap: snap, last: c.applied[env.Place]}
-		p.view = rootstate.Overview{Line: line, Settings: env.Settings, Green: lastGreen, GreenOnMerge: bound.Green != nil && bound.Green.OnMerge, Run: runs[env.Place]}
+		p.view = rootstate.Overview{Line: main.line, Settings: env.Settings, Green: lastGreen, GreenOnMerge: bound.Green != nil && bound.Green.OnMerge, Run: runs[env.Place]}
 		if err := p.read(); err != nil {
 			return err
 		}

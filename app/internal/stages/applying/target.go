@@ -15,12 +15,12 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // Target is the commit to apply and its base.

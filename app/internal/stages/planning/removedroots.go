@@ -11,9 +11,9 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // removal is a root or a step that is no longer declared. A component of its own destroys its resources,

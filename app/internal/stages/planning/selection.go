@@ -9,10 +9,10 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/rules/deployable"
 	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/internal/settings"
 )
 
 // selectComponents returns what the change reaches in the environment, and warnings about

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/deployable"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
@@ -51,6 +52,9 @@ func Find(ctx context.Context, st *stage.Stage, site *repository.Site, branch, n
 	}
 	return e, failure.Refusef("there is no environment %q; use one of: %s", name, listed(names))
 }
+
+// HowToApply is the advice that makes the server apply in the environment.
+func (e *Env) HowToApply() string { return deployable.ApplyOnMerge(e.bound.Declaration, e.Env).Add() }
 
 func (e *Env) read(ctx context.Context, branch string) (err error) {
 	if e.tip, err = e.site.TipOf(ctx, branch); errors.Is(err, repository.ErrGone) {

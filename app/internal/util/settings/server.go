@@ -2,7 +2,6 @@ package settings
 
 import (
 	"cmp"
-	"context"
 	"path"
 	"regexp"
 	"strings"
@@ -10,19 +9,6 @@ import (
 
 // Server is the path of the server's configuration file. It is empty if there is none, and in text for a forge.
 type Server string
-
-type serverKey struct{}
-
-// WithServer passes the path through the public API, which has no field for it.
-func WithServer(ctx context.Context, s Server) context.Context {
-	return context.WithValue(ctx, serverKey{}, s)
-}
-
-// ServerOf returns what WithServer stored.
-func ServerOf(ctx context.Context) Server {
-	s, _ := ctx.Value(serverKey{}).(Server)
-	return s
-}
 
 // Name is the file's name in a message.
 func (s Server) Name() string {
