@@ -201,7 +201,8 @@ func (p Pull) typedLines(places []Place) (text string) {
 		var who tally
 		how := "comment"
 		for _, at := range some {
-			lines = append(lines, at.mainOffer().Comment())
+			offer := at.mainOffer()
+			lines = append(lines, offer.Comment())
 			who.add(at.whoMay(at.Report.Line()), at.name())
 			if at.Ask.Review && !at.ByReview {
 				how = "first give an approving review, then comment"
