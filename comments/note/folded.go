@@ -70,6 +70,9 @@ func fit(parts []foldedPart, budget int, runURL string) (body, notice string) {
 func askedFolds(in Input) (parts, inherited []foldedPart) {
 	waiting, _ := waitingAt(in.Report)
 	for _, a := range in.Asked {
+		if in.combined && isHotfix(in.Report, a.Gate) { // it is a part of the main plan
+			continue
+		}
 		what, shown := nameOf(in.Report, a.Gate), diff{}
 		whole, _ := in.wholeAskedAt(a.Gate)
 		plan, ofRoots := in.Story.Own(whole), slices.ContainsFunc(in.Report.Rounds, func(r report.Round) bool { return r.Roots && r.Gate == a.Gate })
@@ -114,6 +117,9 @@ func nameOf(r report.Report, gate string) string {
 		if w.Gate == gate {
 			return fmt.Sprintf("wave %d", w.Wave)
 		}
+	}
+	if isHotfix(r, gate) {
+		return "a hotfix"
 	}
 	return "the approved plan"
 }

@@ -2,6 +2,7 @@ package note
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine/report"
@@ -26,8 +27,12 @@ func hotfixBlock(in Input) string {
 			page = GateURL(in.RunURL, h.Gate)
 		}
 		inherited := in.inheritedIn(o.plan)
+		to := &plans
+		if in.combined && len(inherited) == 0 { // the top of the note has the same names
+			to = &lines
+		}
 		if names := o.names(room, page); names != "" || len(inherited) > 0 {
-			fmt.Fprintf(&plans, "A hotfix of %s approves its whole plan: %s\n\n%s", Inline(h.Component), countsLine(o.plan), names)
+			fmt.Fprintf(to, "A hotfix of %s approves its whole plan: %s\n\n%s", Inline(h.Component), countsLine(o.plan), names)
 		}
 		others, _ := inheritedBlock(inherited, room, page)
 		lines.WriteString(in.hotfixLine(h, o, others))
@@ -38,6 +43,11 @@ func hotfixBlock(in Input) string {
 	}
 	return plans.String() + "<details><summary>Apply a hotfix" + where + " without waiting</summary>\n\n" +
 		"Replace `WHY` with the reason. Each line needs the same approvers as the plan.\n\n" + lines.String() + "</details>\n\n"
+}
+
+// isHotfix reports whether a gate is that of a hotfix.
+func isHotfix(r report.Report, gate string) bool {
+	return r.Green != nil && slices.ContainsFunc(r.Green.Hotfixes, func(h report.Hotfix) bool { return h.Gate == gate })
 }
 
 // hotfixLine offers one hotfix, after the changes of other merges in it.

@@ -140,3 +140,17 @@ func TestACombinedNoteDropsDetailsBeforeAnyDestroy(t *testing.T) {
 		}
 	}
 }
+
+func TestEachLossIsCountedWhereItHappensAndNamedFirst(t *testing.T) {
+	t.Parallel()
+	envs := threeQueues(t)
+	envs[0].Report.RunsCode = map[string]report.RunsCode{"dev-app": {External: []string{"data.external.token"}}}
+	envs[1].Report.ChangeSet.Entries[0].Action = changeset.Replace
+	destroyIn(&envs[2], "aws_sqs_queue.legacy")
+	got := RenderPull(pullOf(envs), 65_536)
+	destroy := strings.Index(got, "- **destroy**")
+	replace := strings.Index(got, "- **replace**")
+	if !strings.Contains(got, "**1 to replace in staging; 1 to destroy in prod**") || destroy < 0 || replace < destroy || strings.Index(got, "- **runs code**") < replace {
+		t.Error(got)
+	}
+}

@@ -85,7 +85,7 @@ func (p Pull) totals() string {
 	complete := !slices.ContainsFunc(p.Places, func(at Place) bool { return !at.Row.Changes.Complete })
 	switch {
 	case len(losses) > 0:
-		parts = append(parts, "**"+strings.Join(losses, ", ")+" in "+placeNames(p.where(func(at Place) bool { return at.Row.Changes.lost() > 0 }))+"**")
+		parts = append(parts, "**"+p.losses()+"**")
 	case !complete:
 		parts = append(parts, "nothing known to destroy")
 	case len(parts) == 0:
@@ -97,6 +97,31 @@ func (p Pull) totals() string {
 		return strings.Join(parts, ", ") + "; not all is planned"
 	}
 	return strings.Join(parts, ", ")
+}
+
+// losses counts each kind of loss, with the environments that have it.
+func (p Pull) losses() string {
+	kinds := []func(Counts) Counts{
+		func(c Counts) Counts { return Counts{Replace: c.Replace} },
+		func(c Counts) Counts { return Counts{Destroy: c.Destroy} },
+		func(c Counts) Counts { return Counts{Forget: c.Forget} },
+	}
+	var where tally
+	for _, only := range kinds {
+		var sum Counts
+		places := p.where(func(at Place) bool { return only(at.Row.Changes).lost() > 0 })
+		for _, at := range places {
+			sum = sum.plus(only(at.Row.Changes))
+		}
+		if _, words := sum.words(false); len(words) > 0 {
+			where.add(placeNames(places), words[0])
+		}
+	}
+	var parts []string
+	for _, envs := range where.words {
+		parts = append(parts, andList(where.names[envs])+" in "+envs)
+	}
+	return strings.Join(parts, "; ")
 }
 
 func (p Pull) openRemark(lead []Place) string {

@@ -76,7 +76,17 @@ func (p Pull) merged(of func(Place) []nameSet) (all nameSet) {
 			all[i].items = append(all[i].items, n.named)
 		}
 	}
+	slices.SortStableFunc(all, func(a, b namedKind) int { return lossRank(a.verb) - lossRank(b.verb) })
 	return nonEmpty(all...)
+}
+
+// lossRank puts losses first, and those still to come before those that have happened.
+func lossRank(verb string) int {
+	losses := []string{"destroy", "replace", "forget", "destroyed", "replaced", "forgot"}
+	if i := slices.Index(losses, verb); i >= 0 {
+		return i
+	}
+	return len(losses)
 }
 
 // origin is a project, and the other merges that some of its changes are from.

@@ -172,7 +172,7 @@ func TestOneNoteFollowsAChangeToProduction(t *testing.T) {
 	}
 	u.runUntil(func() bool {
 		body := u.note(large).Body
-		return strings.Contains(body, "in dev, applying") && strings.Contains(body, "waits for staging") && strings.Contains(body, "waits for dev")
+		return strings.Contains(body, "in dev, applying") && strings.Count(body, "Apply a hotfix in") == 2
 	})
 	u.wantPlain(large, u.sees(large, "applying", "in dev, applying", "Next: Wait."))
 	release()
@@ -182,8 +182,15 @@ func TestOneNoteFollowsAChangeToProduction(t *testing.T) {
 	u.looksAt(large, "failed", "AccessDenied", "merged by alice")
 
 	allow()
-	u.says("alice", large, "chant freeze prod --reason release week")
 	u.press(`form[action$="/retry?pull=3"] button`, "Retry requested", "#3 Retire the legacy queue")
+	u.sees(large, "tainted", "needs an approval in staging, so prod waits", "replace module.app.terraform_data.migration in staging")
+	u.says("alice", large, "chant freeze prod --reason release week")
+	approveOnThePage := func(name, env string) {
+		u.looksAt(large, name, "needs an approval in "+env)
+		u.Follow(`.note a[href$="?gate=pr-apply-` + env + `"]`)
+		u.press("form.approve button", "Your approval was recorded")
+	}
+	approveOnThePage("tainted", "staging")
 	u.sees(large, "frozen", "in prod, 1 root frozen", "chant unfreeze prod")
 	u.says("alice", large, "chant revoke")
 
@@ -192,9 +199,7 @@ func TestOneNoteFollowsAChangeToProduction(t *testing.T) {
 	u.sees(next, "inherited", "1 to destroy in prod", "legacy[0] in prod (prod-app)", "from #3 (approval revoked")
 	u.says("alice", large, "chant unfreeze prod")
 	u.sees(large, "asks-again", "needs an approval in prod", "Review and approve", "legacy[0] in prod")
-	u.looksAt(large, "asks-again", "needs an approval in prod")
-	u.Follow(`.note a[href*="?gate="]`)
-	u.press("form.approve button", "Your approval was recorded")
+	approveOnThePage("asks-again", "prod")
 	u.sees(large, "retried", "applied in dev, staging and prod", "destroyed module.app.terraform_data.legacy[0] in prod")
 	u.looksAt(large, "applied", "applied: 1 added, 1 destroyed, approved by alice")
 
