@@ -85,7 +85,7 @@ func (p Pull) totals() string {
 	complete := !slices.ContainsFunc(p.Places, func(at Place) bool { return !at.Row.Changes.Complete })
 	switch {
 	case len(losses) > 0:
-		parts = append(parts, "**"+p.losses()+"**")
+		parts = slices.Insert(parts, 0, "**"+p.losses()+"**") // last, its environments would seem to have all changes
 	case !complete:
 		parts = append(parts, "nothing known to destroy")
 	case len(parts) == 0:

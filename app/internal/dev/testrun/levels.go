@@ -143,6 +143,7 @@ var declared = levels{
 		gitea: {
 			"TestAnApprovedMergeAppliesWhenItIsGreen",
 			"TestAPlanIsReadAndApprovedOnThePages",
+			"TestOneNoteFollowsAChangeToProduction",
 		},
 		histories: {
 			"TestHistoriesThatFoundFaults/late_push",
@@ -244,10 +245,11 @@ var declared = levels{
 			"TestDriftIsCorrectedOnThePages",
 			"TestFromTheArchiveToAnApplyInTenActions",
 			"TestOnboardingTakesSixActionsAndThenThree",
-			"TestOneNoteFollowsAChangeToProduction",
 			"TestOnlyTeamsThatReadCodeSeeThePages",
 			"TestOnlyTeamsThatWriteCodeApprove",
 			"TestPollingAppliesTwoMergesTogether",
+			"TestARevokedApprovalCoversNothing",
+			"TestTheFirstScreenOfALargeNoteShowsDestroysAndGroups",
 		},
 		histories: {
 			"TestAHistoryWithOwnersAndDenials",

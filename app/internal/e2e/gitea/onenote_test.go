@@ -164,7 +164,7 @@ func TestOneNoteFollowsAChangeToProduction(t *testing.T) {
 	files := u.edits(queueFile, `var.env == "prod" ? 1 : 0`, "0")
 	maps.Copy(files, map[string]string{"modules/app/migration.tf": fmt.Sprintf(migrationCode, filepath.Join(u.dir, "state"))})
 	large := u.propose("migrate", "Retire the legacy queue", files)
-	u.sees(large, "destroy", "3 to add, 1 to destroy in prod", "Next: Press Approve.", "destroy module.app.terraform_data.legacy[0] in prod")
+	u.sees(large, "destroy", "1 to destroy in prod, 3 to add", "Next: Press Approve.", "destroy module.app.terraform_data.legacy[0] in prod")
 	u.reviews("alice", large, "")
 	release, allow := flag("hold-dev"), flag("deny-staging")
 	if err := u.Merge(t, "alice", u.repo, large.number, object{"Do": "merge"}); err != nil {
