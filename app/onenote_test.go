@@ -58,7 +58,7 @@ func TestOneNoteUnderOtherSettings(t *testing.T) {
 			}
 		})
 	}
-	t.Run("an only approver is called once, and approves with one comment", func(t *testing.T) {
+	t.Run("an only approver is called once and approves with one comment", func(t *testing.T) {
 		t.Parallel()
 		w := newOneNoteWorld(t, "combined", `"blockMerge": true`)
 		w.edit("chant.workspace.json", `"blockMerge": true`, fmt.Sprintf(`"blockMerge": true, "approvers": [%q]`, w.principal()))

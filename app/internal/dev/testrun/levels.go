@@ -205,6 +205,8 @@ var declared = levels{
 			"TestTheChangesOfACommitThatWaitsStayPartOfTheNext",
 			"TestApplyCancelledWhilePlanningIsNotRetried",
 			"TestAPlanIsShownAfterTheClonesAreLost",
+			"TestAMergeIntoABranchThatWasDeletedIsLeftAlone",
+			"TestAMergeThatDoesNotPlanIsShownAndDelaysNoRecord",
 		},
 		"app/cli": {
 			"TestAMoveToConfigConnectorDeletesNothing",
