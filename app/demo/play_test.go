@@ -26,11 +26,10 @@ func TestAPullRequestIsPlannedApprovedAndApplied(t *testing.T) {
 		`"security": ["review-rules"]`, `"approveOnReview": true`, `"applyBy": "root"`, `{"name": "prod", "after": "dev"}`,
 		// One review applies both environments.
 		"| **Next:** Press **Approve**.",
-		"> chant plan for `dev`: approved by `alice`", "> chant plan for `prod`: approved by `alice`",
-		"> chant apply for `dev`: applied, approved by `alice`", "> chant apply for `prod`: applied, approved by `alice`",
+		"> chant: 2 to change, nothing to destroy; approved", "> chant: applied in dev and prod",
 		`state of dev-app has "version 1.1"`, `state of prod-app has "version 1.1"`,
 		// A plan that has grown since its review does not apply.
-		"> chant plan for `prod`: approved by `alice`",
+		"> chant: 1 to change, nothing to destroy; approved", "> chant: needs an approval in prod",
 		"> `prod-app` is not covered: `terraform_data.capacity`",
 		`state of prod-app has "8 replicas"`, `state of prod-app has "version 1.1"`,
 	} {

@@ -13,6 +13,9 @@ import (
 // recognised by these words instead.
 var ownText = regexp.MustCompile(strings.ReplaceAll(strings.Join([]string{
 	`chant (plan|apply) for \S+( in member \S+)?:`,
+	`Environment[\s\p{Zs}*|]+Changes[\s\p{Zs}*|]+State`,
+	`Next: (For [^:]{1,200}: )?(Comment|Push a fix)`,
+	`To revoke the approvals, comment`,
 	`Not (counted|done|planned|run|started|unlocked):`,
 	`Nothing (to do: no approval|was (applied|recorded): (the|this pull|applying))`,
 	`Still stopped in \S+( of \S+)?, after a failure`,

@@ -207,6 +207,7 @@ var declared = levels{
 			"TestAPlanIsShownAfterTheClonesAreLost",
 			"TestAMergeIntoABranchThatWasDeletedIsLeftAlone",
 			"TestAMergeThatDoesNotPlanIsShownAndDelaysNoRecord",
+			"TestSlackAndPagesNameThePullRequestsOfEachRoot",
 		},
 		"app/cli": {
 			"TestAMoveToConfigConnectorDeletesNothing",
@@ -250,7 +251,6 @@ var declared = levels{
 			"TestOnlyTeamsThatReadCodeSeeThePages",
 			"TestOnlyTeamsThatWriteCodeApprove",
 			"TestPollingAppliesTwoMergesTogether",
-			"TestARevokedApprovalCoversNothing",
 			"TestTheFirstScreenOfALargeNoteShowsDestroysAndGroups",
 		},
 		histories: {
