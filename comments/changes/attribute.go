@@ -1,6 +1,8 @@
 package changes
 
 import (
+	"math"
+
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -58,10 +60,16 @@ func attributeOf(a changeset.Attribute, partial terraform.PartialValue) attribut
 }
 
 func (a attribute) item(limit int) item {
-	it := item{path: a.path, lines: a.lines(limit)}
+	it := item{path: a.path, shown: a.lines(limit)}
+	it.lines = it.shown
+	if len(it.shown) > limit {
+		it.lines = a.lines(math.MaxInt)
+	}
 	if isTrue(a.Unknown) {
 		a.Before = digest.Value{}
-		it.brief = a.lines(limit)
+		if brief := a.lines(limit); len(brief) <= limit {
+			it.brief = brief
+		}
 	}
 	return it
 }

@@ -16,37 +16,47 @@ type Plan struct {
 	Env      string
 	Document *changeset.Document
 	Details  map[string]report.Details
+	// Complete is that of its [Renderer].
+	Complete bool
 }
 
 // Part has the changes that some environments have, and the others lack. Its Details have only outputs.
 // If it is of several environments, one member stands for a root of each.
 type Part struct {
-	Envs     []string
+	Envs []string
+	// Differs reports that each change has other values in one of the environments.
+	Differs  bool
 	Document *changeset.Document
 	Details  map[string]report.Details
 	// Renderer shows a value once if it is the same in each environment, and otherwise for each.
 	Renderer Renderer
 }
 
-// Combine splits plans so that each change is in one part. Parts of more environments come first.
+// Combine splits plans so that each change is in one part. Parts of more environments come first, and of those the one that differs.
 func Combine(plans []Plan) []Part {
 	renderers := make([]Renderer, len(plans))
 	for i, p := range plans {
 		renderers[i] = NewRenderer(p.Document, p.Details)
+		renderers[i].Complete = p.Complete
 	}
 	var parts []*builder
 	byEnvs := map[string]*builder{}
 	for _, roots := range pairRoots(plans) {
 		for _, c := range changesOf(roots, renderers) {
-			id := fmt.Sprint(c.plans)
+			differs := c.differs(roots, plans, renderers)
+			id := fmt.Sprint(c.plans, differs)
 			if byEnvs[id] == nil {
 				byEnvs[id] = newBuilder(plans, renderers, c.plans)
+				byEnvs[id].Differs = differs
 				parts = append(parts, byEnvs[id])
 			}
 			byEnvs[id].add(roots, c)
 		}
 	}
-	slices.SortStableFunc(parts, func(a, b *builder) int { return cmp.Or(len(b.plans)-len(a.plans), slices.Compare(a.plans, b.plans)) })
+	rank := map[bool]int{true: 0, false: 1}
+	slices.SortStableFunc(parts, func(a, b *builder) int {
+		return cmp.Or(len(b.plans)-len(a.plans), slices.Compare(a.plans, b.plans), rank[a.Differs]-rank[b.Differs])
+	})
 	all := make([]Part, len(parts))
 	for i, b := range parts {
 		all[i] = b.Part
@@ -160,6 +170,24 @@ type change struct {
 	output  string
 }
 
+func (c *change) differs(roots twins, plans []Plan, renderers []Renderer) bool {
+	if len(c.plans) == 1 {
+		return false
+	}
+	var versions []version
+	for i, plan := range c.plans {
+		v := version{env: plans[plan].Env}
+		if r := renderers[plan]; c.output == "" {
+			v.items = r.values(c.entries[i], r.attributes(c.entries[i]))
+		} else {
+			own := roots[slices.IndexFunc(roots, func(r root) bool { return r.plan == plan })]
+			v.items = r.output(own.name, c.output)
+		}
+		versions = append(versions, v)
+	}
+	return differ(versions)
+}
+
 // changesOf matches the changes of twins. They are the same if their action and the remarks about it are.
 func changesOf(roots twins, renderers []Renderer) (all []*change) {
 	known := map[string]*change{}
@@ -202,6 +230,7 @@ func newBuilder(plans []Plan, renderers []Renderer, in []int) *builder {
 		b.Envs = append(b.Envs, plans[i].Env)
 		b.Renderer.sides = append(b.Renderer.sides, side{env: plans[i].Env, Renderer: renderers[i], roots: map[string]string{}, changes: map[sideKey]changeset.Entry{}})
 	}
+	b.Renderer.Complete = renderers[in[0]].Complete
 	if len(in) == 1 {
 		b.Renderer = renderers[in[0]]
 	}

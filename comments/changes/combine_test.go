@@ -57,21 +57,17 @@ func TestCombinedPlansShowEachDifferenceAndNothingElse(t *testing.T) {
 [dev prod] app
 ~ aws_sqs_queue.jobs
 +     modified: (known after apply)
-!     in dev:
--       timeout: 30
-+       timeout: 120
-!     in prod:
--       timeout: 30
-+       timeout: 9`},
+-     timeout: 30
++     [dev] timeout: 120
++     [prod] timeout: 9`},
 		"a further attribute": {timeout, update(`"timeout":30,"public":false`, `"timeout":120,"public":true`), `
 [dev prod] app
 ~ aws_sqs_queue.jobs
 +     modified: (known after apply)
 -     timeout: 30
 +     timeout: 120
-!     in prod:
--       public: false
-+       public: true`},
+-     [prod] public: false
++     [prod] public: true`},
 		"context with the environment's name": {tagged, tagged, `
 [dev prod] app
 ~ aws_sqs_queue.jobs
@@ -108,7 +104,79 @@ func TestCombinedPlansShowEachDifferenceAndNothingElse(t *testing.T) {
 		}
 	}
 	got := combined(planOf(t, "dev", "development", rule(8080)), planOf(t, "prod", "live", rule(22)))
-	if !strings.HasPrefix(got, "[dev prod] development, live\n") || strings.Count(got, "0.0.0.0/0") != 2 || !strings.Contains(got, `"port": 22`) {
+	if !strings.HasPrefix(got, "[dev prod] development, live\n") || !strings.Contains(got, `[dev]     "port": 8080`) || !strings.Contains(got, `[prod]     "port": 22`) {
 		t.Errorf("the same lines for other ports are not one change:\n%s", got)
+	}
+}
+
+func TestADifferenceIsShownHoweverLongTheValueIs(t *testing.T) {
+	t.Parallel()
+	script := func(last string) string {
+		return queue(`"create"`, `"after":{"script":"`+strings.Repeat(`echo step\n`, 2*maxLines)+last+`"}`)
+	}
+	for _, prod := range []string{"rm -rf /data", `echo done\nrm -rf /data`} {
+		plans := []Plan{planOf(t, "dev", "dev-app", script("echo done")), planOf(t, "prod", "prod-app", script(prod))}
+		got := combined(plans...)
+		if !Combine(plans)[0].Differs || !strings.Contains(got, "[prod]   rm -rf /data") || strings.Count(got, "\n") > 30 {
+			t.Errorf("got\n%s", got)
+		}
+		plans[0].Complete = true
+		if got := combined(plans...); strings.Count(got, "echo step") != 2*maxLines {
+			t.Errorf("the complete diff is\n%s", got)
+		}
+	}
+	same := []Plan{planOf(t, "dev", "dev-app", script("echo done")), planOf(t, "prod", "prod-app", script("echo done"))}
+	if got := combined(same...); Combine(same)[0].Differs || !strings.Contains(got, "more lines, with") {
+		t.Errorf("got\n%s", got)
+	}
+}
+
+func TestHiddenValuesAreNotSaidToBeEqual(t *testing.T) {
+	t.Parallel()
+	secret := queue(`"update"`, `"before":{"url":"a"},"after":{"url":"ENV"},"after_sensitive":{"url":true}`)
+	if got := combined(planOf(t, "dev", "dev-app", secret), planOf(t, "prod", "prod-app", secret)); !strings.Contains(got, "hidden values may differ") {
+		t.Errorf("got\n%s", got)
+	}
+}
+
+// Reading only the lines that are an environment's own or everyone's must give that environment's value.
+func TestInterleavedLinesLoseNothing(t *testing.T) {
+	t.Parallel()
+	texts := []string{"", "a", "b", "ab", "ba", "aa", "aba", "abb", "aab", "abca", "acba"}
+	for i := range len(texts) * len(texts) * len(texts) {
+		want := map[string]string{"dev": texts[i%len(texts)], "test": texts[i/len(texts)%len(texts)], "prod": texts[i/len(texts)/len(texts)]}
+		var versions []version
+		for _, env := range []string{"dev", "test", "prod"} {
+			v := version{env: env}
+			var lines []Line
+			for _, letter := range want[env] {
+				lines = append(lines, Line{Added, string(letter)})
+			}
+			if lines != nil {
+				v.items = []item{{path: "x", lines: lines, shown: lines}}
+			}
+			versions = append(versions, v)
+		}
+		for env, text := range want {
+			var got strings.Builder
+			for _, l := range merged(versions, maxLines) {
+				if !strings.HasPrefix(l.Text, "[") || strings.Contains(l.Text, env) {
+					got.WriteString(l.Text[len(l.Text)-1:])
+				}
+			}
+			if got.String() != text {
+				t.Fatalf("%v: %s reads %q", want, env, got.String())
+			}
+		}
+	}
+}
+
+func TestTagsAreShownOnce(t *testing.T) {
+	t.Parallel()
+	for all, want := range map[string]int{`{"team":"a","cost":"42"}`: 0, `{"team":"b","cost":"42"}`: 1} {
+		tagged := queue(`"update"`, `"before":{"tags":{},"tags_all":{"team":"a"}},"after":{"tags":{"cost":"42"},"tags_all":`+all+`}`)
+		if got := combined(planOf(t, "dev", "app", tagged)); strings.Count(got, "tags_all") != want || !strings.Contains(got, `"cost": "42"`) {
+			t.Errorf("got\n%s", got)
+		}
 	}
 }

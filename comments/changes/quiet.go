@@ -30,6 +30,24 @@ func (r Renderer) isEmptied(e changeset.Entry, a attribute) bool {
 	return e.Action == changeset.Replace && !r.Complete && empty && a.After.IsNull() && !isTrue(a.Unknown) && !a.sensitive && a.remark == ""
 }
 
+// repeatsTags reports whether an attribute is tags_all, or one of its tags, and changes just as tags does.
+func (r Renderer) repeatsTags(a attribute, all []attribute) bool {
+	tag, isAll := strings.CutPrefix(a.path, "tags_all")
+	if r.Complete || !isAll || a.sensitive {
+		return false
+	}
+	i := slices.IndexFunc(all, func(other attribute) bool { return other.path == "tags"+tag })
+	if i < 0 || all[i].sensitive || all[i].remark != a.remark {
+		return false
+	}
+	same := func(x, y attribute) bool {
+		return x.Before.Equal(y.Before) && x.After.Equal(y.After) && x.Unknown.Equal(y.Unknown)
+	}
+	return slices.EqualFunc(byTag([]attribute{a}), byTag(all[i:i+1]), func(x, y attribute) bool {
+		return same(x, y) && strings.TrimPrefix(x.path, "tags_all") == strings.TrimPrefix(y.path, "tags")
+	})
+}
+
 // identifying returns the values that say which object changes, and the number of others that a destroyed one has.
 func (r Renderer) identifying(e changeset.Entry) (values map[string]digest.Value, omitted int) {
 	resource := r.resource(e)

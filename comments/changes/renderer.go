@@ -105,9 +105,9 @@ func (r Renderer) Lines(b Block) []Line {
 		versions = append(versions, version{env, own.values(e, attributes)})
 	})
 	if len(b) > 1 {
-		return slices.Concat(remarks, merged(versions), r.addresses(b))
+		return slices.Concat(remarks, merged(versions, r.limit()), r.addresses(b))
 	}
-	return slices.Concat(remarks, r.identity(b[0]), merged(versions))
+	return slices.Concat(remarks, r.identity(b[0]), merged(versions, r.limit()))
 }
 
 func (r Renderer) attributes(e changeset.Entry) (all []attribute) {
@@ -141,6 +141,7 @@ func (r Renderer) values(e changeset.Entry, attributes []attribute) (items []ite
 		switch {
 		case r.isComputed(e, a):
 			computed = append(computed, a.path)
+		case r.repeatsTags(a, attributes):
 		case r.isEmptied(e, a):
 			emptied++
 		default:
@@ -155,6 +156,7 @@ func (r Renderer) values(e changeset.Entry, attributes []attribute) (items []ite
 		rest.lines = append(rest.lines, Line{Same, "… " + plural(emptied, "empty attribute")})
 	}
 	if len(rest.lines) > 0 {
+		rest.shown = rest.lines
 		items = append(items, rest)
 	}
 	return items

@@ -3,7 +3,6 @@ package changes
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -38,118 +37,11 @@ func (r Renderer) eachSide(e changeset.Entry, f func(env string, own Renderer, e
 	}
 }
 
-// item is the lines of one attribute. brief replaces them if their old value is all that differs between environments.
-type item struct {
-	path         string
-	lines, brief []Line
-}
-
-// version is what one environment shows of a change.
-type version struct {
-	env   string
-	items []item
-}
-
-// variant is the lines that some environments have for an attribute.
-type variant struct {
-	envs  []string
-	lines []Line
-}
-
-// merged returns the lines that all versions have, and then the others below the names of their environments.
-func merged(versions []version) (lines []Line) {
-	var paths []string
-	for _, v := range versions {
-		for _, it := range v.items {
-			if !slices.Contains(paths, it.path) {
-				paths = append(paths, it.path)
-			}
-		}
-	}
-	var headers []string
-	differing := map[string][]Line{}
-	for _, path := range paths {
-		variants := variantsOf(versions, path, func(it item) []Line { return it.lines })
-		if brief := variantsOf(versions, path, func(it item) []Line { return it.brief }); len(variants) > 1 && len(brief) == 1 && len(brief[0].lines) > 0 {
-			variants = brief
-		}
-		for _, v := range variants {
-			if len(v.envs) == len(versions) {
-				lines = append(lines, v.lines...)
-				continue
-			}
-			header := "in " + strings.Join(v.envs, ", ") + ":"
-			if differing[header] == nil {
-				headers = append(headers, header)
-			}
-			differing[header] = append(differing[header], indented(v.lines)...)
-		}
-	}
-	for _, header := range headers {
-		lines = slices.Concat(lines, []Line{{Hidden, header}}, differing[header])
-	}
-	return lines
-}
-
 func indented(lines []Line) (all []Line) {
 	for _, l := range lines {
 		all = append(all, Line{l.Op, "  " + l.Text})
 	}
 	return all
-}
-
-func variantsOf(versions []version, path string, linesOf func(item) []Line) (variants []variant) {
-	for _, v := range versions {
-		i := slices.IndexFunc(v.items, func(it item) bool { return it.path == path })
-		if i < 0 {
-			continue
-		}
-		lines := linesOf(v.items[i])
-		j := slices.IndexFunc(variants, func(known variant) bool { return sameChange(known.lines, lines, known.envs[0], v.env) })
-		if j < 0 {
-			variants = append(variants, variant{[]string{v.env}, lines})
-			continue
-		}
-		variants[j].envs = append(variants[j].envs, v.env)
-		variants[j].lines = generalized(variants[j].lines, lines, variants[j].envs[0])
-	}
-	return variants
-}
-
-// anyEnv stands for the name of each environment in a line that does not change.
-const anyEnv = "<env>"
-
-// sameChange reports whether two lists differ only in the name of their environment, and only in lines that do not change.
-func sameChange(a, b []Line, aEnv, bEnv string) bool {
-	return slices.EqualFunc(a, b, func(x, y Line) bool {
-		return x == y || x.Op == Same && y.Op == Same && (isCount(x) && isCount(y) || named(x.Text, aEnv) == named(y.Text, bEnv))
-	})
-}
-
-func named(text, env string) string {
-	pieces := strings.Split(text, anyEnv)
-	for i := range pieces {
-		pieces[i] = strings.ReplaceAll(pieces[i], env, anyEnv)
-	}
-	return strings.Join(pieces, anyEnv)
-}
-
-func isCount(l Line) bool { return strings.HasPrefix(strings.TrimSpace(l.Text), "… ") }
-
-// generalized returns lines of an environment that are also true of another one's.
-func generalized(lines, others []Line, env string) []Line {
-	lines = slices.Clone(lines)
-	for i, l := range lines {
-		switch {
-		case l == others[i]:
-		case isCount(l):
-			indent, _, _ := strings.Cut(l.Text, "…")
-			lines[i].Text = indent + "… the rest is unchanged"
-		default:
-			lines[i].Text = named(l.Text, env)
-		}
-	}
-	return lines
 }
 
 // identity shows which object changes. Environments have their own objects, which are named only if they are lost.
@@ -188,10 +80,14 @@ func (r Renderer) Output(member string, o terraform.OutputChange) []Line {
 	}
 	var versions []version
 	for _, s := range r.sides {
-		root := s.roots[member]
-		i := slices.IndexFunc(s.details[root].Outputs, func(own terraform.OutputChange) bool { return own.Name == o.Name })
-		a := s.partials.attribute(changeset.Entry{Member: root, Address: "output." + o.Name}, s.details[root].Outputs[i].Attribute())
-		versions = append(versions, version{s.env, []item{a.item(maxLines)}})
+		versions = append(versions, version{s.env, s.output(s.roots[member], o.Name)})
 	}
-	return merged(versions)
+	return merged(versions, r.limit())
+}
+
+func (r Renderer) output(root, name string) []item {
+	outputs := r.details[root].Outputs
+	i := slices.IndexFunc(outputs, func(o terraform.OutputChange) bool { return o.Name == name })
+	a := r.partials.attribute(changeset.Entry{Member: root, Address: "output." + name}, outputs[i].Attribute())
+	return []item{a.item(r.limit())}
 }

@@ -17,6 +17,8 @@ type Pull struct {
 	Merged bool
 	// PageURL is the page that has the note in full. It may be "".
 	PageURL string
+	// Whole shortens no value, for that page.
+	Whole bool
 	// Warnings are about the pull request as a whole, one sentence each.
 	Warnings []string
 }

@@ -72,7 +72,10 @@ func (p Pull) merged(of func(Place) []nameSet) (all nameSet) {
 	}
 	for i, kind := range all {
 		for _, n := range byVerb[kind.verb] {
-			n.member = strings.Join(n.envs, ", ") + " (" + strings.Join(slices.Compact(n.roots), ", ") + ")"
+			n.member = strings.Join(n.envs, ", ")
+			if roots := strings.Join(slices.Compact(n.roots), ", "); strings.ReplaceAll(roots, "`", "") != n.member {
+				n.member += " (" + roots + ")"
+			}
 			all[i].items = append(all[i].items, n.named)
 		}
 	}
@@ -132,7 +135,7 @@ func (p Pull) diffs(budget int) (text string, folded []foldedPart) {
 	for _, id := range origins {
 		var each []changes.Plan
 		for _, at := range plans[id] {
-			each = append(each, changes.Plan{Env: at.Report.Env, Document: at.Report.ChangeSet, Details: at.Report.Details})
+			each = append(each, changes.Plan{Env: at.Report.Env, Document: at.Report.ChangeSet, Details: at.Report.Details, Complete: p.Whole})
 		}
 		for _, part := range changes.Combine(each) {
 			open, rest := p.partBlock(id, part, (budget-length(text))/2)
@@ -145,9 +148,12 @@ func (p Pull) diffs(budget int) (text string, folded []foldedPart) {
 
 func (p Pull) partBlock(id origin, part changes.Part, room int) (text string, folded []foldedPart) {
 	doc := part.Document
-	label := p.partLabel(id, part.Envs)
+	label := p.partLabel(id, part)
 	alike := shared(changes.Shared(doc))
 	title := " in " + htmlNames(part.Envs) + ", "
+	if part.Differs {
+		title = " in " + htmlNames(part.Envs) + differently + ", "
+	}
 	list := []foldedPart{whatChanges("What changes"+title, doc)}
 	var open diff
 	if len(alike) > 0 {
@@ -155,7 +161,11 @@ func (p Pull) partBlock(id origin, part changes.Part, room int) (text string, fo
 		text = label + "\n\n" + alike.table(unit(doc), room-length(label)-reserve, p.PageURL)
 		part.Document = alike.examplesFirst(doc)
 	} else if open = diffOfPart(part, room-length(label)); open.text != "" {
-		text = strings.TrimSpace(label+" "+open.text) + "\n\n"
+		diff, repeats := strings.CutPrefix(open.text, Inline(strings.Join(part.Envs, ", "))) // its roots are named like their environments
+		if !repeats {
+			diff = " " + diff
+		}
+		text = strings.TrimSpace(label+diff) + "\n\n"
 	} else {
 		text = strings.TrimSpace(fmt.Sprintf("%s %s in %s, too many to show here.", label, plural(len(doc.Entries), "change"), plural(len(doc.Members), unit(doc)))) + "\n\n"
 	}
@@ -166,14 +176,19 @@ func (p Pull) partBlock(id origin, part changes.Part, room int) (text string, fo
 	return text, open.rest(list, outputsOfPart("Outputs"+title, part), attributesOfPart("Attributes"+title, part))
 }
 
+const differently = ", with different values"
+
 // partLabel says "only" where that is known: before the merge, and once the others are planned.
-func (p Pull) partLabel(id origin, envs []string) string {
+func (p Pull) partLabel(id origin, part changes.Part) string {
 	project := p.where(func(at Place) bool { return at.Report.Member == id.member })
-	having := slices.DeleteFunc(slices.Clone(project), func(at Place) bool { return !slices.Contains(envs, at.Report.Env) })
+	having := slices.DeleteFunc(slices.Clone(project), func(at Place) bool { return !slices.Contains(part.Envs, at.Report.Env) })
 	known := !p.Merged && !slices.ContainsFunc(project, func(at Place) bool { return !at.Row.Changes.Complete })
 	label := "In " + placeNames(having)
 	if len(having) < len(project) && known && id.from == "" {
 		label = "Only in " + placeNames(having)
+	}
+	if part.Differs {
+		label += differently
 	}
 	switch {
 	case id.from != "":
@@ -196,7 +211,9 @@ func (p Pull) lists(plans map[origin][]Place, origins []origin, budget int) stri
 					root = at.Report.Env + ": " + root
 				}
 				known := all.Details[root]
-				known.Warnings = append(known.Warnings, d.Warnings...)
+				if at.Row.Phase != PhaseApplied { // they are advice for before the apply
+					known.Warnings = append(known.Warnings, d.Warnings...)
+				}
 				known.Findings = append(known.Findings, slices.DeleteFunc(slices.Clone(d.Findings), isDenial)...)
 				known.Unchecked = known.Unchecked || d.Unchecked
 				all.Details[root] = known

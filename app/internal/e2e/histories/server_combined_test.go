@@ -19,8 +19,8 @@ var (
 	// These say whose the lines from here on are.
 	partLabel = regexp.MustCompile(`^(?:#### In |\*\*(?:In|Only in) |<details><summary>(?:Apply a hotfix|What changes|Attributes|Outputs) in )` + envList)
 	// These say whose one line or paragraph is.
-	lineLabel  = regexp.MustCompile(`^(?:> \*\*In ` + envList + `:\*\*|- \*\*.* in ` + envList + ` \(\x60)`)
-	valueLabel = regexp.MustCompile(`^! +in ` + envList + `:$`)
+	lineLabel  = regexp.MustCompile(`^(?:> \*\*In ` + envList + `:\*\*|- \*\*.* in ` + envList + `(?: \(|,|$))`)
+	valueLabel = regexp.MustCompile(`^[-+! ] +\[` + envList + `\] `)
 	linesLabel = regexp.MustCompile(`^To approve ` + envList + `, .*comment:$`)
 	stepLabel  = regexp.MustCompile(`For ` + envList + `: `)
 	finishedAs = regexp.MustCompile(`^(applied( \d| with|,|$)|superseded|nothing to apply|not affected|recorded|left out|not recorded|merged as part)`)
@@ -82,7 +82,7 @@ func read(body string) reading {
 	part := r.envs
 	var paragraph, lines []string
 	for line := range strings.SplitSeq(strings.Replace(body, table, "", 1), "\n") {
-		if line == "" || line == "```" || paragraph != nil && line[0] != '>' && !strings.HasPrefix(line[1:], "       ") {
+		if line == "" || line == "```" || paragraph != nil && line[0] != '>' {
 			paragraph = nil
 		}
 		if envs := slices.Concat(r.labelled(lineLabel, line), r.labelled(valueLabel, line)); len(envs) > 0 {
@@ -117,7 +117,7 @@ func TestServerJudgeReadsACombinedNote(t *testing.T) {
 		"| Environment | Changes | State |", "|---|---|---|", "| [dev](http://x/1) | 1 changed | applied 2027-01-04 10:00 UTC |", "| prod | 2 to change | **failed** |", "",
 		"**Next:** For dev: Press **Approve**. For prod: Comment `chant apply` to try again.", "",
 		"> **In prod:** `prod-db` is frozen", "",
-		"**In dev and prod:** `app`", "", "```diff", "~ terraform_data.web", "!     in dev:", `+       input: "dev-app/web=1"`, "!     in prod:", `+       input: "prod-app/web=1"`,
+		"**In dev and prod:** `app`", "", "```diff", "~ terraform_data.web", `+     [dev] input: "dev-app/web=1"`, `+     [prod] input: "prod-app/web=1"`,
 		"~ terraform_data.both", `+     input: "prod-one/image=1"`, "```", "",
 		"**Only in prod:** `prod-db`", "", "```diff", `+     input: "prod-db/disk=1"`, "```", "",
 		"To approve dev and prod, comment:", "", "```", "chant approve pr-1 a --plan 1", "chant approve pr-1 b --plan 2", "```",

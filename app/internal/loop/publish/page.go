@@ -26,6 +26,7 @@ func (p *pull) savePage(ctx context.Context, published []pullview.View) error {
 	if p.isWhole() {
 		shown := p.note()
 		shown.PageURL = ""
+		shown.Whole = true
 		page.Note = note.RenderPull(shown, pageLimit)
 		page.Heading = note.PullHeading(shown)
 		page.Step = note.PullStep(shown)
