@@ -142,7 +142,7 @@ func TestTheDocumentHasExactlyTheFieldsOfEachType(t *testing.T) {
 		reflect.TypeFor[api.Repository](), reflect.TypeFor[api.RepositoryRef](), reflect.TypeFor[api.Place](), reflect.TypeFor[api.Pull](),
 		reflect.TypeFor[api.Merge](), reflect.TypeFor[api.Root](), reflect.TypeFor[api.Roots](), reflect.TypeFor[api.Problem](),
 		reflect.TypeFor[api.Run](), reflect.TypeFor[api.RunDetail](), reflect.TypeFor[api.Result](), reflect.TypeFor[api.Changes](),
-		reflect.TypeFor[api.PullDetail](), reflect.TypeFor[api.PullEnv](), reflect.TypeFor[api.Event](),
+		reflect.TypeFor[api.PullDetail](), reflect.TypeFor[api.PullEnv](), reflect.TypeFor[api.PullChanges](), reflect.TypeFor[api.Event](),
 		reflect.TypeFor[api.Gate](), reflect.TypeFor[api.Drift](), reflect.TypeFor[api.Error](), reflect.TypeFor[api.Changed](), reflect.TypeFor[changed.Counts](),
 	} {
 		types[typ.Name()] = typ

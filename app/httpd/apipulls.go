@@ -49,7 +49,7 @@ func (s *Server) apiPullOf(p storedPull) api.PullDetail {
 			ApprovedBy: apiNames(strings.Fields(row.ApprovedBy)), RunID: state.RunID, URL: row.URL,
 		}
 		if c := row.Changes; c.Complete {
-			env.Changes = &api.Changes{Create: c.Add, Update: c.Change, Replace: c.Replace, Delete: c.Destroy}
+			env.Changes = &api.PullChanges{Changes: api.Changes{Create: c.Add, Update: c.Change, Replace: c.Replace, Delete: c.Destroy}, Import: c.Import, Forget: c.Forget}
 		}
 		out.Envs = append(out.Envs, env)
 	}

@@ -165,12 +165,9 @@ func (c *loggedChange) source() pageview.Source {
 }
 
 func (c *loggedChange) status() string {
-	switch outcome := c.Outcome(); {
-	case outcome == record.OutcomeApplied && c.Partial:
-		return "partial"
-	case outcome == record.OutcomeFailed && slices.ContainsFunc(c.Rows, func(row changelog.Row) bool { return !row.MayHaveApplied() }):
+	outcome := c.Outcome()
+	if outcome == record.OutcomeFailed && slices.ContainsFunc(c.Rows, func(row changelog.Row) bool { return !row.MayHaveApplied() }) {
 		return "failed, partly applied"
-	default:
-		return string(outcome)
 	}
+	return string(outcome)
 }

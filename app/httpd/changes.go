@@ -69,14 +69,14 @@ func (c *loggedChange) view() pageview.Change {
 	done, possible := c.Counts()
 	line := pageview.Change{
 		At: timeOf(c.Timestamp), Repo: c.repo.FullName(), Env: joinKnown(" / ", c.Env, c.Member), Roots: c.Roots(),
-		Source: c.source(), Authors: c.authors(), Approvers: wording(c.repo.Instance).names(c.Approvers()),
+		Source: c.source(), Authors: c.authors(), Approvers: wording(c.repo.Instance).approvers(c.Approvers()),
 		Status: c.status(), Done: countsOf(done), Possible: countsOf(possible), Matching: len(c.matching), Total: len(c.Rows),
 	}
 	switch outcome := c.Outcome(); {
 	case outcome == record.OutcomeUnknown:
 		line.Remark = "The run is still going, or ended without recording every result."
 	case outcome == record.OutcomeApplied && c.Partial:
-		line.Remark = "These changes applied, but the run did not finish."
+		line.Remark = "Another part of this run did not finish."
 	case outcome == record.OutcomeApplied && len(line.Done) == 0:
 		line.Remark = "No resource changed. It may have changed outputs, or run a command."
 	}

@@ -124,7 +124,7 @@ func TestChangesSayWhoWroteAndApprovedWhat(t *testing.T) {
 	v := s.operator()
 	v.get("/changes").wantRows(t,
 		`2026-02-04.*Drift correction.*prod.*acme/infra.*net.*>alice<.*>applied<.*1 updated`,
-		`Direct push.*app.*>eve<.*>partial<`,
+		`Direct push.*app.*>eve<.*>applied<.*Another part of this run did not finish`,
 		`#2.*db.*>bob<.*failed, partly applied.*1 created.*Possibly 1 created`,
 		`#1 Title.*>carol<.*>alice<.*>applied<.*"lost">1 destroyed</strong>, 2 created.*<details>.*destroy</span> <code>aws_subnet.old`,
 	)

@@ -77,7 +77,7 @@ func lastChange(c *resources.Change, repo store.Repo, links pullLinks) pageview.
 	}
 	return pageview.Resource{
 		At: timeOf(c.Timestamp), Action: actionWord(c.Action), Remark: remarkOn(c.ResourceChange),
-		Source: sourceOf(c.Cause, c.Commit, links.to(repo, c.Pulls...)), Approvers: wording(repo.Instance).names(c.Approvers),
+		Source: sourceOf(c.Cause, c.Commit, links.to(repo, c.Pulls...)), Approvers: wording(repo.Instance).approvers(c.Approvers),
 	}
 }
 

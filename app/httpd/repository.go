@@ -1,7 +1,9 @@
 package httpd
 
 import (
+	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -105,15 +107,8 @@ func (s *Server) addPulls(r *http.Request, view *pageview.Repository, repo store
 			numbers = append(numbers, n)
 		}
 	}
-	for n, highest := 0, slices.Max(numbers); n < min(highest, recentNumbers); n++ {
-		numbers = append(numbers, highest-n)
-	}
-	var keys []facts.PullKey
-	for _, n := range slices.Backward(slices.Compact(slices.Sorted(slices.Values(numbers)))) {
-		keys = append(keys, facts.PullKey{RepoKey: repo.Key(), Number: n})
-	}
-	stored, err := s.Facts.PullStates(r.Context(), keys)
-	for _, key := range keys {
+	stored, err := s.statesAround(r.Context(), repo, numbers)
+	for _, key := range slices.SortedFunc(maps.Keys(stored), func(a, b facts.PullKey) int { return b.Number - a.Number }) {
 		states := pullview.Listed(stored[key])
 		progress := progressOf(repo, key.Number, states)
 		switch {
@@ -129,6 +124,33 @@ func (s *Server) addPulls(r *http.Request, view *pageview.Repository, repo store
 		}
 	}
 	return err
+}
+
+// statesAround returns the states of some pull requests, of those just below the highest, and of all above it.
+func (s *Server) statesAround(ctx context.Context, repo store.Repo, numbers []int) (map[facts.PullKey][]pullview.PullState, error) {
+	all := map[facts.PullKey][]pullview.PullState{}
+	highest := slices.Max(numbers)
+	for from := max(1, highest-recentNumbers); ; {
+		known := highest
+		for ; from <= known+recentNumbers; from++ {
+			numbers = append(numbers, from)
+		}
+		var keys []facts.PullKey
+		for _, n := range slices.Compact(slices.Sorted(slices.Values(numbers))) {
+			keys = append(keys, facts.PullKey{RepoKey: repo.Key(), Number: n})
+		}
+		found, err := s.Facts.PullStates(ctx, keys)
+		for key, states := range found {
+			if len(states) > 0 {
+				all[key] = states
+				highest = max(highest, key.Number)
+			}
+		}
+		if err != nil || highest == known {
+			return all, err
+		}
+		numbers = nil
+	}
 }
 
 // needs reports whether a pull request waits for the viewer in a place. For an operator, that is for anyone.

@@ -123,7 +123,7 @@ func (s *Server) addChanges(r *http.Request, page *web.Root, repo repoRoots, env
 	page.Total = len(history)
 	for _, c := range history[:min(page.Total, maxHistory)] {
 		page.History = append(page.History, web.AppliedChange{
-			At: timeOf(c.Timestamp), Address: c.Address, Action: c.Action, Attributes: c.Attributes, Approvers: words.names(c.Approvers), Remark: words.text(c.Remark),
+			At: timeOf(c.Timestamp), Address: c.Address, Action: c.Action, Attributes: c.Attributes, Approvers: words.approvers(c.Approvers), Remark: words.text(c.Remark),
 			Merge: web.Merge{Commit: c.Commit, Pulls: links.to(repo.stored, c.Pulls...)}, RunURL: runOfChange(c, runs),
 		})
 	}

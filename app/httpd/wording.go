@@ -3,8 +3,10 @@ package httpd
 import (
 	"regexp"
 
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/gate"
 )
 
 // shellAdvice matches what a stored message tells the user of a shell. Runs of earlier versions and
@@ -38,6 +40,11 @@ func (w wording) names(principals []string) (names []string) {
 		names = append(names, w.name(p))
 	}
 	return names
+}
+
+// approvers leaves out the entry of a merge that needed no approval, which would look like an account.
+func (w wording) approvers(principals []string) []string {
+	return w.names(lists.Without(principals, []string{gate.Nobody}))
 }
 
 // run rewords the parts of a run's page that package web derives from its report.

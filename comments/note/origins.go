@@ -76,7 +76,7 @@ func (o Origins) objection(m report.Merge) string {
 	case o.Approvals[i].Invalid != "":
 		return "approval revoked or invalid"
 	}
-	return "not approved"
+	return "no valid approval" // the record does not say whether one was given
 }
 
 // withOrigins adds to each name the merges that it is from.

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -152,5 +154,31 @@ func TestEachLossIsCountedWhereItHappensAndNamedFirst(t *testing.T) {
 	replace := strings.Index(got, "- **replace**")
 	if !strings.Contains(got, "**1 to replace in staging; 1 to destroy in prod**") || destroy < 0 || replace < destroy || strings.Index(got, "- **runs code**") < replace {
 		t.Error(got)
+	}
+}
+
+func TestARowClaimsNoMoreThanHasHappened(t *testing.T) {
+	t.Parallel()
+	applied := queueIn(t, "dev", "a1")
+	applied.Report.Stage = report.Apply
+	applied.Report.Status = report.Applied
+	applied.ApprovedBy = map[string][]string{"dev-app": {gate.Nobody}}
+	if row := RowOf(applied, PhaseApplied); row.State != "applied" || row.ApprovedBy != "" {
+		t.Errorf("a merge that needed no approval has %+v", row)
+	}
+
+	failed := applied
+	failed.Report.Status = report.Failed
+	failed.Report.Members = []report.Member{{Member: "dev-app", Status: report.MemberFailed, Resources: []record.ResourceChange{
+		{Address: "aws_sqs_queue.jobs", Action: "update", Result: record.Result{Outcome: record.OutcomeApplied}},
+	}}}
+	if row := RowOf(failed, PhaseFailed); row.State != "**failed**, partly applied" {
+		t.Errorf("a failure after a change has %+v", row)
+	}
+
+	rules := queueIn(t, "dev", "a1")
+	rules.Report.ChangeSet.Entries = []changeset.Entry{{Member: project.RulesMember, Address: "rule.after", Action: changeset.Update}}
+	if got := RowOf(rules, "").ChangesText(); got != "new approval rules" {
+		t.Errorf("a changed rule is counted as %q", got)
 	}
 }

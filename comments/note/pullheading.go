@@ -28,6 +28,9 @@ func PullSummary(p Pull) string {
 func (p Pull) lead() []Place {
 	for _, phase := range phases {
 		if places := p.in(phase); len(places) > 0 {
+			if phase == PhaseReady { // an approval says more than an empty plan
+				slices.SortStableFunc(places, func(a, b Place) int { return one(a.NothingDue) - one(b.NothingDue) })
+			}
 			return places
 		}
 	}

@@ -22,7 +22,7 @@ func (at Place) remarks() []string {
 	}
 	var paragraphs []string
 	for _, text := range all {
-		if text = strings.TrimSpace(text); text != "" && !slices.Contains(paragraphs, text) {
+		if text = strings.TrimSpace(text); text != "" && text != at.Row.State && !slices.Contains(paragraphs, text) {
 			paragraphs = append(paragraphs, text)
 		}
 	}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -65,6 +67,7 @@ type Counts struct {
 	Forget  int `json:"forget,omitempty"`
 	Import  int `json:"import,omitempty"`
 	Others  int `json:"others,omitempty"`
+	Rules   int `json:"rules,omitempty"`
 	// Complete reports that every root is planned.
 	Complete bool `json:"complete,omitempty"`
 }
@@ -151,6 +154,9 @@ func (in Input) failedState() string {
 		s = "failed"
 	}
 	s = "**" + s + "**"
+	if r.Stage == report.Apply && PartialCounts(r) != "" {
+		s += ", partly applied"
+	}
 	if l := link("log", in.LogURL); l != "" {
 		s += " (" + l + ")"
 	}
@@ -196,7 +202,7 @@ func (in Input) everyApprover() (who []string) {
 		}
 	}
 	for _, name := range people(all) {
-		if !slices.Contains(who, name) {
+		if name != gate.Nobody && !slices.Contains(who, name) {
 			who = append(who, name)
 		}
 	}
@@ -220,10 +226,13 @@ func (in Input) offeredPlans() []inheritedPlan {
 func (in Input) counts() Counts {
 	entries := map[Part][]changeset.Entry{}
 	others := map[string]int{}
+	rules := map[string]bool{}
 	for _, p := range in.offeredPlans() { // a gate's plan is newer than the main one
 		own := map[Part][]changeset.Entry{}
 		for _, e := range cmp.Or(p.ChangeSet, &changeset.Document{}).Entries {
-			if changes.Changing(e) {
+			if e.Member == project.RulesMember {
+				rules[e.Address] = true
+			} else if changes.Changing(e) {
 				own[report.PartOf(e)] = append(own[report.PartOf(e)], e)
 			}
 		}
@@ -233,7 +242,7 @@ func (in Input) counts() Counts {
 		}
 	}
 	t := changes.Count(&changeset.Document{Entries: slices.Concat(slices.Collect(maps.Values(entries))...)})
-	c := Counts{Add: t.Create, Change: t.Update, Replace: t.Replace, Destroy: t.Delete, Forget: t.Forget, Import: t.Import}
+	c := Counts{Add: t.Create, Change: t.Update, Replace: t.Replace, Destroy: t.Delete, Forget: t.Forget, Import: t.Import, Rules: len(rules)}
 	for _, n := range others {
 		c.Others += n
 	}
@@ -245,7 +254,7 @@ func (in Input) counts() Counts {
 func (c Counts) plus(other Counts) Counts {
 	return Counts{
 		Add: c.Add + other.Add, Change: c.Change + other.Change, Replace: c.Replace + other.Replace, Destroy: c.Destroy + other.Destroy,
-		Forget: c.Forget + other.Forget, Import: c.Import + other.Import, Others: c.Others + other.Others,
+		Forget: c.Forget + other.Forget, Import: c.Import + other.Import, Others: c.Others + other.Others, Rules: max(c.Rules, other.Rules),
 	}
 }
 
@@ -265,6 +274,9 @@ func (c Counts) words(applied bool) (others, losses []string) {
 	others = add(others, c.Add, "add", "added")
 	others = add(others, c.Change, "change", "changed")
 	others = add(others, c.Import, "import", "imported")
+	if c.Rules > 0 {
+		others = append(others, "new approval rules")
+	}
 	losses = add(losses, c.Replace, "replace", "replaced")
 	losses = add(losses, c.Destroy, "destroy", "destroyed")
 	losses = add(losses, c.Forget, "forget", "forgotten")
@@ -284,6 +296,8 @@ func (r Row) ChangesText() string {
 		parts = append(parts, "**"+strings.Join(losses, ", ")+"**")
 	}
 	switch {
+	case r.Changes.Complete && len(parts) == 0 && r.Phase == PhaseApplied: // it may have approved those of other merges
+		return "none of its own"
 	case r.Changes.Complete:
 		return cmp.Or(strings.Join(parts, ", "), "none")
 	case len(parts) > 0:

@@ -120,7 +120,7 @@ var scenarios = []scenario{
 		line := w.line(second, "prod", "green-")
 		w.status(second, "chant/apply", "pending", "1 of 1 root not covered")
 		w.status(first, "chant/apply", "pending", "waits for another change in b")
-		w.noted(first, "prod", "**Inherited from #2 (not approved)**, and approved with this plan")
+		w.noted(first, "prod", "**Inherited from #2 (no valid approval)**, and approved with this plan")
 		w.noted(second, "prod", "Needs 1 from anyone")
 		w.holds("a", "first")
 

@@ -97,7 +97,7 @@ var stories = []scenario{
 		w.status(unapproved, "chant/apply", "pending", "")
 
 		other := w.propose("a", "second")
-		w.noted(other, "prod", "**Inherited from #1 (not approved)**")
+		w.noted(other, "prod", "**Inherited from #1 (no valid approval)**")
 		w.review("alice", other, "APPROVE")
 		w.noted(other, "prod", ": only an inherited change needs another approver")
 		w.merge(other)

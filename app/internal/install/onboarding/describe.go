@@ -132,7 +132,7 @@ func (d *description) envs() {
 	}
 	d.linef("\n### Environments\n\n| Environment | Applies | Who may approve |\n|---|---|---|")
 	d.lines(rows)
-	d.linef("\nTo limit who may approve, add this to %s:", note.Inline(d.scan.WorkspaceFile))
+	d.linef("\nTo limit who may approve, keep your settings and add this to %s:", note.Inline(d.scan.WorkspaceFile))
 	d.block("json", d.scan.ApproversBlock(names[:min(len(names), max(d.most, 1))]...).JSON())
 	if d.scan.ReviewRules {
 		d.linef("Authors cannot approve their own changes.")

@@ -5,8 +5,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/dev/pasted"
 	"github.com/chant-bot/chant/app/internal/install/scaffold"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 )
 
@@ -40,7 +42,7 @@ func TestTheBlocksOfADescriptionLoad(t *testing.T) {
 	t.Parallel()
 	scan := &scaffold.Result{
 		Forge: "gitlab", Repository: "acme/infra", WorkspaceFile: "chant.workspace.jsonc", Appliers: []scaffold.Finding{{What: "Atlantis"}},
-		Envs: []scaffold.Env{{Name: "dev"}, {Name: "prod"}}, Credentials: map[string][]string{"dev": {"aws"}, "prod": {"aws"}, "qa": {"aws"}},
+		Envs: []scaffold.Env{{Name: "dev"}, {Name: "prod", After: "dev"}}, Credentials: map[string][]string{"dev": {"aws"}, "prod": {"aws"}, "qa": {"aws"}},
 	}
 	text := describe(scan, []string{"qa"}, 8000)
 	server := regexp.MustCompile("```yaml\n([^`]*)```").FindAllStringSubmatch(text, -1)
@@ -55,7 +57,15 @@ func TestTheBlocksOfADescriptionLoad(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if env := w.Declaration.Bot.Envs[1]; blocks != 3 || !env.ApplyOnMerge || !env.BlockMerge || len(env.Approvers) != 1 {
+	if env := w.Declaration.Bot.Envs[1]; blocks != 3 || !env.ApplyOnMerge || !env.BlockMerge || len(env.Approvers) != 1 || env.After != "dev" {
 		t.Errorf("got %+v from:\n%s", env, text)
+	}
+}
+
+func TestARepositoryThatOnlyMatchesAPatternIsNamedInItsBlock(t *testing.T) {
+	t.Parallel()
+	r := Repository{Config: &config.Config{}, Repo: engine.Repo{ID: 1, Owner: "acme", Name: "api"}, Listed: engine.Repo{ID: 1}}
+	if got := r.configuredName(); got != "acme/api" {
+		t.Errorf("got %q", got)
 	}
 }

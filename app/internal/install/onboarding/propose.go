@@ -76,10 +76,14 @@ func (r *Repository) withCredentials(envs []scaffold.Env) (names []string) {
 
 // configuredName has the host only where the configuration needs it.
 func (r *Repository) configuredName() string {
-	if len(r.Config.Forges()) > 1 {
-		return r.Listed.Instance.Host + "/" + r.Listed.FullName()
+	repo := r.Listed
+	if repo.Name == "" { // it only matches a pattern
+		repo = r.Repo
 	}
-	return r.Listed.FullName()
+	if len(r.Config.Forges()) > 1 {
+		return repo.Instance.Host + "/" + repo.FullName()
+	}
+	return repo.FullName()
 }
 
 // push creates the branch, and never moves it. One with the same files is left from an interrupted try.

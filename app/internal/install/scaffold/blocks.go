@@ -2,6 +2,7 @@ package scaffold
 
 import (
 	"cmp"
+	"slices"
 	"net/url"
 	"regexp"
 	"strings"
@@ -58,7 +59,15 @@ func (r *Result) ApproversBlock(envs ...string) settings.Block {
 	if r.Forge != "github" && r.Forge != "gitlab" || r.host != "" && r.host != r.Forge+".com" {
 		who = cmp.Or(r.Forge, "forgejo") + "@" + cmp.Or(r.host, "forge.example.com") + ":LOGIN"
 	}
-	return settings.In(r.WorkspaceFile, settings.EachEnv(envs, settings.Set("approvers", settings.Texts(who))))
+	var entries []settings.Value
+	for _, name := range envs {
+		var after string // someone who replaces the list with this one must not lose the order
+		if i := slices.IndexFunc(r.Envs, func(env Env) bool { return env.Name == name }); i >= 0 {
+			after = r.Envs[i].After
+		}
+		entries = append(entries, settings.Env(name, settings.Set("after", settings.Text(after)), settings.Set("approvers", settings.Texts(who))))
+	}
+	return settings.In(r.WorkspaceFile, settings.Envs(entries...))
 }
 
 // warnAboutEntry is for a fix in the entry or rule of a root, whose value only a person knows. Its message has FILE for their file.

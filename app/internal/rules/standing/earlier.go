@@ -165,7 +165,7 @@ func (h holder) pullName() string {
 
 func (h holder) approvalStep(page string) string {
 	if h.Pull != 0 && h.Commit != h.earlier.Rewrite {
-		return "It needs an approval: see the note for " + note.Inline(h.Env) + " on " + h.pullName() + ".\n"
+		return "It needs an approval in " + note.Inline(h.Env) + ": see the note on " + h.pullName() + ".\n"
 	}
 	return "Its plan needs an approval: review it on " + page + ", and post the approve line from there on this pull request.\n"
 }

@@ -137,12 +137,12 @@ func TestWhatAnEarlierEnvironmentNeeds(t *testing.T) {
 		"an unapproved push":  {pushed(record.NotApproved), "`c1`", "the status `chant/apply@dev` of `green` links to, and post the approve line", false},
 		"a failed push":       {pushed(record.Failed), "`c1`", "Comment `chant apply dev app`", true},
 		"a frozen push":       {pushed(record.Frozen), "`c1`", "1 root frozen", false},
-		"an unapproved merge": {func(dev *Merge, _ *Earlier) { dev.stop(record.Stop{Cause: record.NotApproved}) }, "#1", "see the note for `dev` on #1", false},
+		"an unapproved merge": {func(dev *Merge, _ *Earlier) { dev.stop(record.Stop{Cause: record.NotApproved}) }, "#1", "in `dev`: see the note on #1", false},
 		"a failed merge":      {func(dev *Merge, _ *Earlier) { dev.stop(record.Stop{Cause: record.Failed}) }, "#1", "has failed", true},
 		"a failed merge with a new plan": {func(dev *Merge, _ *Earlier) {
 			dev.stop(record.Stop{Cause: record.Failed})
 			dev.Run.Gates = []Gate{{Name: "apply", Roots: []string{"app"}}}
-		}, "#1", "has failed. It needs an approval: see the note for `dev` on #1", true},
+		}, "#1", "has failed. It needs an approval in `dev`: see the note on #1", true},
 		"not on merge": {func(dev *Merge, _ *Earlier) { dev.Progress.ApplyOnMerge = false }, "#1", "someone has to apply `green`", false},
 		"in CI": {func(dev *Merge, _ *Earlier) {
 			dev.Pull = 0

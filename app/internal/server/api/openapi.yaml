@@ -395,7 +395,7 @@ components:
             pending waits for a plan, for checks or for a CI job, and queued for an earlier environment. ready may be merged.
             stopped waits for a step other than an approval or a retry. ended is closed, or will not be applied on merge.
         state: {type: string, description: "The same for people. It may change."}
-        changes: {$ref: "#/components/schemas/Changes", description: "With those of other merges that its approval would approve. Absent until every root is planned."}
+        changes: {$ref: "#/components/schemas/PullChanges", description: "With those of other merges that its approval would approve. Absent until every root is planned."}
         approvedBy: {type: array, items: {type: string}}
         runId: {type: integer, format: int64, description: "The apply that includes it."}
         url: {type: string, format: uri, description: "The page of its plan or apply."}
@@ -417,6 +417,15 @@ components:
         update: {type: integer}
         replace: {type: integer}
         delete: {type: integer}
+
+    PullChanges:
+      allOf:
+        - $ref: "#/components/schemas/Changes"
+      type: object
+      required: [import, forget]
+      properties:
+        import: {type: integer}
+        forget: {type: integer}
 
     Root:
       allOf:

@@ -55,14 +55,22 @@ type PullDetail struct {
 
 // PullEnv is a pull request in one environment.
 type PullEnv struct {
-	Env        string   `json:"env"`
-	Member     string   `json:"member,omitempty"`
-	Phase      string   `json:"phase"`
-	State      string   `json:"state"`
-	Changes    *Changes `json:"changes,omitempty"`
-	ApprovedBy []string `json:"approvedBy"`
-	RunID      int64    `json:"runId,omitempty"`
-	URL        string   `json:"url,omitempty"`
+	Env        string       `json:"env"`
+	Member     string       `json:"member,omitempty"`
+	Phase      string       `json:"phase"`
+	State      string       `json:"state"`
+	Changes    *PullChanges `json:"changes,omitempty"`
+	ApprovedBy []string     `json:"approvedBy"`
+	RunID      int64        `json:"runId,omitempty"`
+	URL        string       `json:"url,omitempty"`
+}
+
+// PullChanges also counts the resources that enter or leave the state.
+type PullChanges struct {
+	Changes
+
+	Import int `json:"import"`
+	Forget int `json:"forget"`
 }
 
 // Event is something that has happened to a pull request.
