@@ -38,7 +38,8 @@ func changeFilterOf(r *http.Request) (f changeFilter, refusal string) {
 			return f, fmt.Sprintf("The filter %q is given more than once. Give one value.", name)
 		case value == "":
 		case name == "page":
-			if f.page, err = strconv.Atoi(value); err != nil || f.page < 1 {
+			f.page, err = strconv.Atoi(value)
+			if err != nil || f.page < 1 {
 				return f, fmt.Sprintf("The page %q is not a number from 1 on.", value)
 			}
 		case (name == "from" || name == "to") && !isDay(value):

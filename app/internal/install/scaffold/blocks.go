@@ -2,9 +2,9 @@ package scaffold
 
 import (
 	"cmp"
-	"slices"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/util/settings"

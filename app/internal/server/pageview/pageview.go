@@ -80,7 +80,7 @@ type Change struct {
 	Matching, Total int
 }
 
-// Count is as in "2 destroyed". Lost marks what stands out.
+// Count is a number of resources with a verb, such as "2 destroyed". Lost highlights it.
 type Count struct {
 	Number int
 	Verb   string
