@@ -11,7 +11,7 @@ import (
 type sight string
 
 var (
-	addedInput   = regexp.MustCompile(`(?m)^\+ +input: +` + inputPattern)
+	addedInput   = regexp.MustCompile(`(?m)^\+ +(?:\[[^\]]+\] )?input: +` + inputPattern)
 	commentLine  = regexp.MustCompile(`(?m)^chant approve \S+ \S+ --plan .*$`)
 	waiveLine    = regexp.MustCompile(`(?m)^chant waive \S+ \S+ \S+ --plan .*$`)
 	askedComment = regexp.MustCompile("[cC]omment `(chant (?:apply|plan|unlock)[^`]*)`")
