@@ -249,7 +249,7 @@ func (p *play) approvedAndMerged(ctx context.Context, pr *forgetest.Pull) (merge
 		return "", err
 	}
 	p.say("alice merges as %s: nothing is deployed, the merge is recorded", merge[:12])
-	if err := p.awaitStatus(ctx, pr.Head(), "pending", "green"); err != nil {
+	if err := p.awaitStatus(ctx, pr.Head(), "pending", "waits for the checks"); err != nil {
 		return "", err
 	}
 	return merge, p.green(ctx, merge)
