@@ -107,7 +107,7 @@ func TestOnboardingTakesSixActionsAndThenThree(t *testing.T) {
 		t.Errorf("the first repository took %d actions", len(done))
 	}
 	w.wantProtected(m)
-	w.status(earlier.head, "chant/plan", "pending", "prod")
+	w.status(earlier.head, "chant/plan", "pending", "waits for 1 approval; 1 to change, nothing to destroy")
 	w.reviews("alice", earlier, w.line(earlier, earlier.op()))
 	w.merge(earlier, "merge")
 	w.status(earlier.head, "chant/apply", "success", "applied in prod")
