@@ -18,6 +18,16 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
+func TestOnlyAFailedStatusEndsAWait(t *testing.T) {
+	t.Parallel()
+	for state, ends := range map[forges.StatusState]bool{"": false, forges.StatusPending: false, forges.StatusError: false, forges.StatusFailure: true} {
+		got := new(run).unfinished(forges.Status{Context: "chant/apply", State: state})
+		if ended := got.status != ""; ended != ends {
+			t.Errorf("%q: got %+v", state, got)
+		}
+	}
+}
+
 func TestOnlyAScratchRepositoryIsExercised(t *testing.T) {
 	t.Parallel()
 	for want, edit := range map[string]func(*contents){

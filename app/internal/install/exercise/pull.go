@@ -71,12 +71,13 @@ func (r *run) status(ctx context.Context, stage string) (forges.Status, error) {
 	return status, err
 }
 
-// unfinished describes a wait by the server's status, and ends it if that is a failure.
+// unfinished describes a wait by the server's status, and ends it if that is a failure. The server posts
+// no error, but on GitLab a status reads as one for a moment while its text changes.
 func (r *run) unfinished(s forges.Status) result {
 	switch s.State {
 	case "":
 		return pending("there is no status %s", s.Context)
-	case forges.StatusFailure, forges.StatusError:
+	case forges.StatusFailure:
 		return failed("%s says %q", s.Context, s.Description).fixBy("read the note on " + r.pullURL())
 	default:
 		return pending("%s says %q", s.Context, s.Description)
