@@ -29,7 +29,7 @@ func TestUnrelatedRootsPassASlowApply(t *testing.T) {
 	s.awaitPull(related, "pending", "net waits until db has applied")
 	s.awaitNote(related.Pull, "nothing planned yet · 2 roots queued")
 	s.awaitNote(related.Pull, "| ? | ? | ? | ? |")
-	s.awaitStatus(hotfix.commit, "chant/apply", "pending", "continued by the apply of a later commit")
+	s.awaitStatus(hotfix.commit, "chant/apply", "success", "applied: 1 root, 1 resource changed")
 	s.awaitPull(slow, "pending", "applying")
 	if events := s.events(); slices.Contains(events, "start net-1") || slices.Contains(events, "start app-1") {
 		t.Errorf("a relative of db has started: %v", events)
