@@ -159,7 +159,7 @@ func (r Root) pending() RootStanding {
 	case !o.Settings.ApplyOnMerge:
 		return RootStanding{State: rootstate.Waiting, Reason: "waits for someone to apply it; the environment does not apply on merge"}
 	case o.Age(o.Green) > o.Age(r.Pending) && o.GreenOnMerge:
-		return RootStanding{State: rootstate.Pending, Reason: "waits for its green tag"}
+		return RootStanding{State: rootstate.Pending, Reason: NotStarted.Summary}
 	case o.Age(o.Green) > o.Age(r.Pending):
 		return RootStanding{State: rootstate.Pending, Reason: "waits for CI to pass"}
 	case o.Settings.InCI():
