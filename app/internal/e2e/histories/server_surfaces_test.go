@@ -223,6 +223,8 @@ func (w *serverWorld) judgeFailure(p *serverPull) *fault {
 	return nil
 }
 
+var awaitedApprovals = regexp.MustCompile(`waits for \d+ approval`)
+
 // judgePassingStatuses reads the statuses that open pull requests had while the server was busy.
 func (w *serverWorld) judgePassingStatuses() *fault {
 	approved := len(w.judge.consents) > w.consentsAtRest
@@ -234,7 +236,12 @@ func (w *serverWorld) judgePassingStatuses() *fault {
 		all := w.repo.AllStatuses(p.Head())
 		since := all[:len(all)-p.statusesAtRest[p.Head()]]
 		p.statusesAtRest = map[string]int{p.Head(): len(all)}
-		if p.State() == "open" && !approved && slices.ContainsFunc(since, asksAgain) && !slices.ContainsFunc(w.repo.Statuses(p.Head()), asksAgain) {
+		// Once the earlier review is withdrawn, the status asks without referring to it.
+		withdrawn := slices.ContainsFunc(w.judge.consents, func(c *consent) bool { return c.request == p.request && c.void() == revoked })
+		stillAsks := func(s forgetest.Status) bool {
+			return asksAgain(s) || withdrawn && awaitedApprovals.MatchString(s.Description)
+		}
+		if p.State() == "open" && !approved && slices.ContainsFunc(since, asksAgain) && !slices.ContainsFunc(w.repo.Statuses(p.Head()), stillAsks) {
 			return &fault{takenBack, p.name + " asked for one, and nobody has given it"}
 		}
 	}
