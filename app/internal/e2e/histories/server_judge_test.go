@@ -217,6 +217,14 @@ func (c *consent) void() rule {
 	return ""
 }
 
+// isWithdrawn reports whether an open pull request had approvals, and has none left.
+func (j *serverJudge) isWithdrawn(r *request) bool {
+	has := func(why rule) bool {
+		return slices.ContainsFunc(j.consents, func(c *consent) bool { return c.request == r && c.void() == why })
+	}
+	return has(revoked) && !has(notMerged)
+}
+
 // originOf returns the pull request that wrote an input, or the zero one.
 func (j *serverJudge) originOf(i input) (origin request) {
 	for _, r := range j.requests {

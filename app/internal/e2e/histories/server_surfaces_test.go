@@ -236,8 +236,7 @@ func (w *serverWorld) judgePassingStatuses() *fault {
 		all := w.repo.AllStatuses(p.Head())
 		since := all[:len(all)-p.statusesAtRest[p.Head()]]
 		p.statusesAtRest = map[string]int{p.Head(): len(all)}
-		// Once the earlier review is withdrawn, the status asks without referring to it.
-		withdrawn := slices.ContainsFunc(w.judge.consents, func(c *consent) bool { return c.request == p.request && c.void() == revoked })
+		withdrawn := w.judge.isWithdrawn(p.request) // then the status has no review to refer to
 		stillAsks := func(s forgetest.Status) bool {
 			return asksAgain(s) || withdrawn && awaitedApprovals.MatchString(s.Description)
 		}

@@ -28,6 +28,10 @@ func TestTheStandingOfARoot(t *testing.T) {
 		"pending: waits for an apply, now that":  stop(record.Stop{Cause: record.Frozen}),
 		"waiting: waits for someone to apply":    func(o *rootstate.Overview, _ *Standing) { o.Settings.ApplyOnMerge = false },
 		"waiting: waits for an approval":         stop(record.Stop{Cause: record.NotApproved}),
+		"pending: its apply has not started": func(o *rootstate.Overview, _ *Standing) {
+			o.Green = "old"
+			o.GreenOnMerge = true
+		},
 		"waiting: unit failed": func(o *rootstate.Overview, s *Standing) {
 			o.Green = "old"
 			*s = Of(waiting.Wait{Reason: waiting.ChecksFailed, Failure: true, Description: "unit failed"})
