@@ -108,6 +108,7 @@ type PlannedMember struct {
 	NoChanges bool               `json:"noChanges"`
 	Code      terraform.RunsCode `json:"code"`
 	Moves     []string           `json:"-"` // as Planned's
+	Outputs   map[string]Output  `json:"-"` // as Planned's
 	// Changes are what the plan does to its resources, no-ops left out.
 	Changes []PlannedChange `json:"changes"`
 	// State is the digest of the state it was planned from: another one refuses

@@ -73,6 +73,8 @@ type Target struct {
 	// Upstream has the outputs of the Terragrunt units that this one depends on, by
 	// directory in the checkout. Terragrunt reads those of any other unit by itself.
 	Upstream map[string]map[string]Output `json:"-"`
+	// Overlays replace outputs of the remote states that the root reads. Such a plan is not saved.
+	Overlays []Overlay `json:"-"`
 	// PlainUnit says that a Terragrunt unit has no hooks, arguments or error rules, so its
 	// plan needs no second run of Terragrunt.
 	PlainUnit bool `json:"-"`
@@ -153,6 +155,9 @@ type Planned struct {
 	// Moves are the outputs, or parts of them, that do not stand once it is applied: dot
 	// paths without a value, as terraform.Moves has them. Only planning asks.
 	Moves []string `json:"-"`
+	// Outputs has the new values of the changed outputs that are known and hold no secret. The value of a
+	// removed one is absent.
+	Outputs map[string]Output `json:"-"`
 	// Engine is the tool and its version, "terraform 1.11.4"; part of the
 	// member's source.
 	Engine string `json:"engine"`

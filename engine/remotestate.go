@@ -1,6 +1,10 @@
 package engine
 
-import "context"
+import (
+	"context"
+
+	"github.com/chant-bot/chant/engine/digest"
+)
 
 // StaleOutput is an output of another state that has changed since a saved plan read it.
 type StaleOutput struct {
@@ -21,4 +25,17 @@ type StateCheck struct {
 type StateChecker interface {
 	// StaleOutputs reads again every state that the saved plan read.
 	StaleOutputs(ctx context.Context, c StateCheck) ([]StaleOutput, error)
+}
+
+// Overlay replaces some outputs of another root's state while a reader of that state is planned.
+type Overlay struct {
+	// Blocks has the addresses of the data sources that read the state, without instance keys. The value
+	// reports that every instance reads it.
+	Blocks map[string]bool
+	// Outputs are the new values. An absent value removes the output.
+	Outputs map[string]Output
+	// Empty reports that the state has no outputs yet, and may not exist.
+	Empty bool
+	// Matches reports whether the evaluated arguments of a data source name the state.
+	Matches func(backend, workspace string, config digest.Value) bool
 }

@@ -251,7 +251,14 @@ func memberLine(m report.Member) string {
 		if m.Provisional && m.Status == report.MemberPlanned {
 			return "provisional (on mock outputs), planned again once " + strings.Join(from, ", ") + " is known"
 		}
-		return line + ", planned once " + strings.Join(from, ", ") + " is known"
+		line += ", planned once " + strings.Join(from, ", ") + " is known"
+		if m.WaitReason != "" {
+			line += " (" + m.WaitReason + ")"
+		}
+		return line
+	}
+	if len(m.PlannedInputs) > 0 && m.Status == report.MemberPlanned {
+		line = "planned with the new value of " + strings.Join(m.PlannedInputs, " and ")
 	}
 	if m.Previewed && m.Status == report.MemberPlanned {
 		line = "planned as a preview"

@@ -74,6 +74,12 @@ func remark(r report.Report, m report.Member, approvers []string) string {
 		for _, u := range m.UnknownInputs {
 			parts = append(parts, "inputs from "+u.From+"; re-checked on apply ("+u.From+"."+u.Output+")")
 		}
+		if m.WaitReason != "" {
+			parts = append(parts, m.WaitReason)
+		}
+		if len(m.PlannedInputs) > 0 {
+			parts = append(parts, "planned with the new value of "+strings.Join(m.PlannedInputs, ", "))
+		}
 	}
 	return strings.Join(parts, "; ")
 }

@@ -292,8 +292,11 @@ func coverRemark(in Input, c report.Cover) string {
 	return in.prName(c.By.PR)
 }
 
-// inputRemark says where unknown inputs come from.
+// inputRemark says where the inputs that change come from.
 func inputRemark(m report.Member) string {
+	if len(m.PlannedInputs) > 0 {
+		return "planned with the new value of " + nameList(m.PlannedInputs, 5)
+	}
 	if len(m.UnknownInputs) == 0 {
 		return ""
 	}
@@ -310,7 +313,11 @@ func inputRemark(m report.Member) string {
 	if m.Previewed {
 		return fmt.Sprintf("preview with stand-ins for %s; needs another approval only if the real plan differs", nameList(outputs, 5))
 	}
-	return fmt.Sprintf("inputs from %s; re-checked on apply (%s), needs its own approval then", nameList(from, 5), nameList(outputs, 5))
+	remark := fmt.Sprintf("inputs from %s; re-checked on apply (%s), needs its own approval then", nameList(from, 5), nameList(outputs, 5))
+	if m.WaitReason != "" {
+		remark += ", because " + shortenText(m.WaitReason, 200)
+	}
+	return remark
 }
 
 // holeRemark counts what the planner could not decide beside unknown inputs.

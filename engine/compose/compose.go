@@ -33,6 +33,8 @@ type Input struct {
 	// Unknown are the outputs that are read and have no value now, or whose value the
 	// plan of what makes them moves: as that gets known, compose again.
 	Unknown map[report.UnknownInput]bool
+	// Overlaid has, by component, the steps that are planned with the new values of what they read. They are no holes.
+	Overlaid map[string][]int
 	// Canary components run first, by themselves.
 	Canary []string
 	// WaveGates: each wave is planned, component by component, after the one before

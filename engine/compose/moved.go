@@ -1,6 +1,7 @@
 package compose
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine/project"
@@ -29,6 +30,9 @@ func (c Composition) Moved(in Input, moves map[string][]string) (map[report.Unkn
 		for _, read := range reader.Reads() {
 			_, selected := g.number[read.Component]
 			if read.Step < 0 || selected && group[reader.Name] != "" && group[reader.Name] == group[read.Component] {
+				continue
+			}
+			if slices.Contains(in.Overlaid[reader.Name], read.Step) {
 				continue
 			}
 			input := report.UnknownInput{From: read.Component, Output: read.Output}

@@ -11,6 +11,9 @@ import (
 // otherEffects returns the first effect of the fresh plan that was not approved, or "". Effects
 // that a pending plan shows are left to that plan.
 func otherEffects(then, now memberPlan, pending []memberPlan) string {
+	if reason := otherInputs(then, now, pending); reason != "" {
+		return reason
+	}
 	reason := otherShownEffects(then, now, pending)
 	if reason != "" && now.unhidden != nil && otherShownEffects(then, now.beforeHiding(), pending) == "" {
 		return ""

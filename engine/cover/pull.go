@@ -118,7 +118,7 @@ func ForPull(approved Merge, fresh Side, nothing map[string]bool) Pull {
 		if v.Behind {
 			p.Behind = append(p.Behind, v.Member)
 		}
-		if !now.Member.ReadsUnknown() {
+		if !now.Member.ReadsUnknown() && !now.fillsHoleOf(then) {
 			p.Members = append(p.Members, v)
 		}
 	}

@@ -29,6 +29,7 @@ type Side struct {
 	Attempted bool
 
 	unhidden map[string]unhidden
+	inputs   map[string]map[string]string // see WithInputs
 }
 
 // Hash identifies the sources and the evidence. An approval carries it beside the plan's digest.
@@ -119,12 +120,14 @@ type memberPlan struct {
 	evidence  *terraform.Evidence
 	code      *terraform.RunsCode
 	attempted bool
+	inputs    map[string]string
 	unhidden  *unhidden // nil if nothing is hidden
 }
 
 func (s Side) plan(member string) memberPlan {
 	p := memberPlan{source: s.Sources[member], sourceV1: s.SourcesV1[member], sameCode: s.SameCode[member], evidence: s.Evidence[member], attempted: s.Attempted}
 	p.Part, _ = partOf(s.Doc, member)
+	p.inputs = s.inputs[member]
 	if code, known := s.Code[member]; known {
 		p.code = &code
 	}

@@ -41,6 +41,7 @@ func addUp(approved []*Merge, now memberPlan) (v Verdict, older []*Merge) {
 		}
 		older, shown = append(older, m), slices.Concat(shown, m.OnTopOf)
 	}
+	older = append(older, showingInputs(approved, append(slices.Clone(older), approved[newest]), now)...)
 	if len(older) == 0 {
 		return v, nil
 	}

@@ -174,6 +174,10 @@ type Member struct {
 	UnknownInputs []UnknownInput `json:"unknownInputs,omitempty"` // counts print as "?" when any, unless Previewed
 	// Previewed says that the plan was made with stand-ins for UnknownInputs.
 	Previewed bool `json:"previewed,omitempty"`
+	// PlannedInputs are the outputs, as component.output, whose new values the plan took from their roots' plans.
+	PlannedInputs []string `json:"plannedInputs,omitempty"`
+	// WaitReason says why a reader of remote state has UnknownInputs instead.
+	WaitReason string `json:"waitReason,omitempty"`
 	// Provisional says that a hole is shown with a plan on mock values.
 	Provisional bool   `json:"provisional,omitempty"`
 	Error       string `json:"error,omitempty"`

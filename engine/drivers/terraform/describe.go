@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
@@ -65,6 +66,7 @@ func (r planReader) read(plan digest.Value, p *engine.Planned) (err error) {
 		}
 	}
 	p.Details = plans.DetailsOf(shown, r.target.Root.Volatile)
+	p.Outputs = plannedOutputs(plan, p.Details.Outputs)
 	if !p.NoChanges {
 		p.Warnings = unpinnedWarnings(p.Evidence)
 	}
@@ -79,6 +81,26 @@ func (r planReader) readChanges(plan, shown digest.Value, p *engine.Planned) (er
 	p.Evidence = plans.EvidenceOf(plan, shown, r.target.Root.Volatile, r.downloads)
 	return err
 }
+
+// plannedOutputs returns the changed outputs that a reviewer is shown in full.
+func plannedOutputs(plan digest.Value, shown []plans.OutputChange) map[string]engine.Output {
+	outputs := map[string]engine.Output{}
+	for _, o := range shown {
+		value := plan.Get("output_changes").Get(o.Name).Get("after")
+		valueType := plan.Get("planned_values").Get("outputs").Get(o.Name).Get("type")
+		switch {
+		case o.Unknown || o.Sensitive:
+		case value.IsNull(): // a state stores no null output
+			outputs[o.Name] = engine.Output{}
+		case value.String() == o.After.String() && !strings.Contains(value.String(), maskedCredential) && !valueType.IsAbsent():
+			outputs[o.Name] = engine.Output{Value: value, Type: valueType}
+		}
+	}
+	return outputs
+}
+
+// maskedCredential is what a plan's JSON has in place of a credential.
+const maskedCredential = "***"
 
 // withFormer adds to a plan's secrets those in its target's inputs, and the older values of both.
 func withFormer(plan digest.Value, own []secrets.Secret, t engine.Target) []secrets.Secret {

@@ -354,7 +354,7 @@ func (m *member) describe(d *Driver, plan digest.Value, p *engine.PlannedGroup, 
 		return engine.PlannedMember{}, err
 	}
 	planned := engine.PlannedMember{
-		Member: m.Target.Member, NoChanges: read.NoChanges, Part: read.Part, Moves: read.Moves, Details: read.Details,
+		Member: m.Target.Member, NoChanges: read.NoChanges, Part: read.Part, Moves: read.Moves, Outputs: read.Outputs, Details: read.Details,
 		Evidence: read.Evidence, Warnings: read.Warnings, Code: read.Code, Unhidden: read.Unhidden,
 	}
 	for _, e := range planned.Part.Entries {

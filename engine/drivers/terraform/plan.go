@@ -28,6 +28,7 @@ const savedPlan = "saved.tfplan"
 // Plan runs init, plan and show. The saved plan is copied out of reach at once
 // and shown from there, so that what is shown is what is hashed.
 func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (engine.Planned, error) {
+	t.PlanOnly = t.PlanOnly || len(t.Overlays) > 0
 	p, err := d.planIn(ctx, t, t.PlanOnly, sink)
 	if errors.Is(err, errShowsPath) {
 		return d.planIn(ctx, t, false, sink)
@@ -70,7 +71,7 @@ func (d *Driver) planIn(ctx context.Context, t engine.Target, maySpare bool, sin
 	if err != nil {
 		return engine.Planned{}, err
 	}
-	made, err := w.plan(ctx, planFile, sink)
+	made, err := w.planWithOverlays(ctx, sink)
 	if err == nil {
 		err = w.checkSpare(made.json)
 	}
@@ -101,6 +102,9 @@ func (d *Driver) planIn(ctx context.Context, t engine.Target, maySpare bool, sin
 	}
 	if w.newWorkspace {
 		h.NewWorkspace = p.Part.Member.PlanDigest
+	}
+	if len(t.Overlays) > 0 {
+		return w.withoutOverlays(p)
 	}
 	return p, w.afterPlan(before, h)
 }
@@ -139,25 +143,12 @@ func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (made
 // planThrough takes no state lock, so read-only credentials are enough. Diagnostics are logged at
 // the end, when the plan's secrets are known.
 func (w *workdir) planThrough(ctx context.Context, through proxies, name string, sink engine.Sink) (made madePlan, err error) {
-	vars, err := w.variables()
+	args, err := w.planArgs()
 	if err != nil {
 		return madePlan{}, err
 	}
-	args := []string{"plan", "-input=false", "-no-color", "-json", "-lock=false", "-detailed-exitcode"}
-	if w.live() {
-		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "-json" }) // which it refuses
-	}
-	if w.t.Destroy {
-		args = append(args, "-destroy")
-	}
-	for _, address := range w.t.Replace {
-		args = append(args, "-replace="+address)
-	}
-	if w.config.Backend == "cloud" {
-		args = append(args, localOnly)
-	}
 	out := filepath.Join(w.scratch, savedPlan)
-	c := call{args: append(append(args, vars...), "-out="+out), exact: true, sink: w.planProgress(sink), proxies: through, env: w.readerSettings()}
+	c := call{args: append(args, "-out="+out), exact: true, sink: w.planProgress(sink), proxies: through, env: w.readerSettings()}
 	res, err := w.run(ctx, c)
 	if err != nil {
 		return madePlan{}, err
@@ -197,6 +188,24 @@ func (w *workdir) planThrough(ctx context.Context, through proxies, name string,
 	}
 	w.addSecrets(secrets.Texts(withFormer(made.json, made.secrets, w.t)))
 	return made, err
+}
+
+func (w *workdir) planArgs() ([]string, error) {
+	args := []string{"plan", "-input=false", "-no-color", "-json", "-lock=false", "-detailed-exitcode"}
+	if w.live() {
+		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "-json" }) // which it refuses
+	}
+	if w.t.Destroy {
+		args = append(args, "-destroy")
+	}
+	for _, address := range w.t.Replace {
+		args = append(args, "-replace="+address)
+	}
+	if w.config.Backend == "cloud" {
+		args = append(args, localOnly)
+	}
+	vars, err := w.variables()
+	return append(args, vars...), err
 }
 
 func (w *workdir) lockTimeout() string { return "-lock-timeout=" + w.d.cfg.LockTimeout.String() }

@@ -23,6 +23,18 @@ func (w *workdir) planIdentityUses() rootconfig.Uses {
 
 // modulesByKey skips what it cannot read, which the plan reports.
 func (w *workdir) modulesByKey() rootconfig.Modules {
+	modules, byDir := rootconfig.Modules{}, rootconfig.Modules{}
+	for key, dir := range w.moduleDirs() {
+		if byDir[dir] == nil {
+			byDir[dir], _ = w.loadModule(dir)
+		}
+		modules[key] = byDir[dir]
+	}
+	return modules
+}
+
+// moduleDirs returns the directory of each installed module, by its key.
+func (w *workdir) moduleDirs() map[string]string {
 	root := filepath.ToSlash(w.rel)
 	dirs := map[string]string{"": root}
 	data, _, _ := w.readSmall(filepath.Join(w.rel, dataDir, "modules", "modules.json"))
@@ -30,14 +42,7 @@ func (w *workdir) modulesByKey() rootconfig.Modules {
 	for _, m := range itemsOf(manifest.Get("Modules")) {
 		dirs[textAt(m, "Key")] = path.Join(root, textAt(m, "Dir"))
 	}
-	modules, byDir := rootconfig.Modules{}, rootconfig.Modules{}
-	for key, dir := range dirs {
-		if byDir[dir] == nil {
-			byDir[dir], _ = w.loadModule(dir)
-		}
-		modules[key] = byDir[dir]
-	}
-	return modules
+	return dirs
 }
 
 func textAt(v digest.Value, key string) string {

@@ -18,6 +18,8 @@ type Details struct {
 	Findings  []Finding `json:"findings,omitempty"`
 	// Unchecked says that the environment has policies, and that none of them checked the plan.
 	Unchecked bool `json:"unchecked,omitempty"`
+	// WaitReason says why a root cannot be planned with the new outputs that it reads.
+	WaitReason string `json:"waitReason,omitempty"`
 	// Causes and Resources are by address. They are stored for notes, and left out of report files.
 	Causes    map[string]Cause    `json:"causes,omitempty"`
 	Resources map[string]Resource `json:"resources,omitempty"`

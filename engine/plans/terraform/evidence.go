@@ -18,6 +18,8 @@ type Evidence struct {
 	Objections []Objection        `json:"objections,omitempty"`
 	// Actions has every invocation, also one without arguments. Earlier releases stored none.
 	Actions []ActionEvidence `json:"actions,omitempty"`
+	// Overlay has a hash of each upstream output that the plan took from the upstream's plan, by component.output.
+	Overlay map[string]string `json:"overlay,omitempty"`
 	// Changed has the changed inputs of all members. It is no member's own; see cover.Side.ChangedInputs.
 	Changed map[string][]string `json:"changed,omitempty"`
 }
@@ -148,7 +150,7 @@ func (e *Evidence) Masked(secret func(key, text string) bool, replace func(diges
 		}
 		return values
 	}
-	out := &Evidence{Outputs: mask(e.Outputs), Downloads: e.Downloads, Objections: e.Objections}
+	out := &Evidence{Outputs: mask(e.Outputs), Downloads: e.Downloads, Objections: e.Objections, Overlay: e.Overlay}
 	for _, r := range e.Resources {
 		if r.Values = mask(r.Values); secret("id", r.Object) {
 			r.Object = hashOf(r.Object)

@@ -1,12 +1,15 @@
 package tfscan
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"path"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/chant-bot/chant/engine/digest"
 )
 
 // Location identifies a state. Parts of it may be unknown, for example when the environment
@@ -73,6 +76,16 @@ func (m *module) backend() Location {
 		return found[0]
 	}
 	return Location{wild, wild, wild}
+}
+
+// Names reports whether the evaluated arguments of a terraform_remote_state block in a root can name a state.
+func (t *Tree) Names(req Request, state Location, backend, workspace string, config digest.Value) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	s := settings{module: &module{scan: t.newScan(req)}, config: fromDigest(config)}
+	return slices.ContainsFunc(s.locations(text(backend), text(cmp.Or(workspace, defaultWorkspace))), func(l Location) bool {
+		return l.Resolved() && l.MayBe(state)
+	})
 }
 
 func (m *module) remoteLocations(b *block) []Location {

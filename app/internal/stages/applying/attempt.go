@@ -34,6 +34,8 @@ type attempt struct {
 	past       history.Roots
 	revoked    map[string]rootstate.Revocation
 	hotfixes   map[string]*cover.Merge
+	// earlierPasses are the later passes of the previous apply of this commit.
+	earlierPasses []*Pass
 	// reverted has the members with a change that is undone at the commit revertedAt.
 	reverted   rootstate.Stops
 	revertedAt string

@@ -128,7 +128,7 @@ func (a *Apply) componentRequest(step planning.StepRef) (request, error) {
 			set = p.Set
 		}
 	}
-	members := lists.Without(guarded(step, set), set.Holes()) // a hole comes here again with its plan
+	members := lists.Without(guarded(step, set), slices.Concat(set.Holes(), planning.Overlaid(set))) // they come here again with their real plans
 	if len(members) == 0 {
 		return request{}, nil
 	}

@@ -66,6 +66,7 @@ func (a *attempt) follow(earlier *Apply) {
 	}
 	b.Rounds = openedRounds(earlier)
 	a.Before = b
+	a.earlierPasses = earlier.Later
 	a.Round = max(1, earlier.Round)
 }
 

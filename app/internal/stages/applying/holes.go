@@ -10,7 +10,14 @@ import (
 // held, and planned again once its upstream is applied.
 func (a *Apply) isHole(member string) bool { return a.Set.Members[member].IsHole() }
 
-func (a *Apply) withoutHoles(r cover.Report) cover.Report { return r.WithoutHoles(a.isHole) }
+// withoutHoles also leaves out a reader that was a hole when it was approved. It gets the round that its approver was told of.
+func (a *Apply) withoutHoles(r cover.Report) cover.Report {
+	wasHole := map[string]bool{}
+	for _, v := range r.Members {
+		wasHole[v.Member] = v.Code == cover.CodeIncomplete && planning.IsOverlaid(a.Set.Members[v.Member])
+	}
+	return r.WithoutHoles(func(member string) bool { return a.isHole(member) || wasHole[member] })
+}
 
 // gatePlan returns a set as a gate compares it. Only the set's own holes are exempt: a hole of
 // the main pass has a real plan in its round.

@@ -132,6 +132,10 @@ func (ex *execution) nextPass(ctx context.Context) (*Pass, error) {
 		covered = uncoverMoved(covered, a.moved(set))
 		covered = a.uncoverReshaped(covered, set)
 	}
+	opened, err = ex.coverByRounds(ctx, snap, set, covered, opened)
+	if err != nil {
+		return nil, err
+	}
 	var names []string
 	for _, v := range covered.Uncovered() {
 		names = append(names, v.Member)

@@ -240,10 +240,10 @@ func memberOf(m report.Member, nothing bool) Member {
 	switch {
 	case m.Error != "":
 		out.Status, out.Reason = Failed, m.Error
-	case len(m.UnknownInputs) > 0:
-		reads := make([]string, len(m.UnknownInputs))
-		for i, u := range m.UnknownInputs {
-			reads[i] = u.From + "." + u.Output
+	case len(m.UnknownInputs)+len(m.PlannedInputs) > 0:
+		reads := slices.Clone(m.PlannedInputs)
+		for _, u := range m.UnknownInputs {
+			reads = append(reads, u.From+"."+u.Output)
 		}
 		out.Status, out.Reason = Unknown, "it reads "+strings.Join(reads, ", ")+", which has drifted or has no value"
 	case !nothing:

@@ -142,6 +142,9 @@ func (ex *Executor) hold(ctx context.Context, unit []string) (held bool, err err
 		case ex.Tasks[name].previewed():
 			ex.Session.Progress(name + " is held: its preview is checked with the real inputs")
 			return true, ex.advance(ctx, func() error { return ex.State.Hold(name, nil) })
+		case ex.Tasks[name].overlaid():
+			ex.Session.Progress(name + " is planned again with the outputs that were applied")
+			return true, ex.advance(ctx, func() error { return ex.State.Hold(name, nil) })
 		}
 	}
 	for _, name := range unit {
@@ -243,4 +246,8 @@ func (t *Task) group() *planning.GroupPlan {
 
 func (t *Task) previewed() bool {
 	return t.Set != nil && !t.IsGate() && t.Set.Members[t.Member()].Previewed
+}
+
+func (t *Task) overlaid() bool {
+	return t.Set != nil && !t.IsGate() && planning.IsOverlaid(t.Set.Members[t.Member()])
 }

@@ -119,7 +119,7 @@ func (one *plannedGroup) take(planned engine.PlannedGroup, outside upstream, g c
 			}
 		}
 		m.planned.Planned = engine.Planned{
-			Part: own.Part, NoChanges: own.NoChanges, Code: own.Code, Moves: own.Moves, Engine: planned.Engine, File: planned.File, Hash: planned.Hash,
+			Part: own.Part, NoChanges: own.NoChanges, Code: own.Code, Moves: own.Moves, Outputs: own.Outputs, Engine: planned.Engine, File: planned.File, Hash: planned.Hash,
 			State: own.Place, Stored: own.Stored, Details: own.Details, Evidence: own.Evidence, Warnings: own.Warnings, Unhidden: own.Unhidden,
 		}
 	}

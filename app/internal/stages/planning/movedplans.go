@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/compose"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/project"
@@ -17,8 +18,8 @@ import (
 )
 
 // planSelection plans the selection against current outputs. Readers of a changing output outside
-// their group become holes, and their groups are replanned. It repeats until no more outputs
-// change.
+// their group leave their own groups, which are replanned until no more outputs change. Then each
+// such reader is planned with the new value, or becomes a hole.
 func (p *planner) planSelection(ctx context.Context, selection graph.Selection) (*groupPlans, []*member, error) {
 	p.readOutputs(ctx, selection.Order())
 	in := p.ComposeInput(selection)
@@ -49,12 +50,49 @@ func (p *planner) planSelection(ctx context.Context, selection graph.Selection) 
 		if len(in.Unknown) > known {
 			continue
 		}
-		p.makeHoles(ctx, members, moved)
+		if err := p.followOutputs(ctx, groups.Composition, valueless, members); err != nil {
+			return nil, nil, err
+		}
 		p.previewHoles(ctx, members)
 		p.awaitUpstreams(ctx, members)
 		p.refuseSharedStates(ctx, members)
 		return groups, members, ctx.Err()
 	}
+}
+
+// followOutputs replaces the plans that used a value which will change. It goes wave by wave, because
+// a reader's new plan decides which of its own outputs change.
+func (p *planner) followOutputs(ctx context.Context, groups compose.Composition, in compose.Input, members []*member) error {
+	in.Overlaid = map[string][]int{}
+	byComponent := map[string][]*member{}
+	for _, m := range members {
+		byComponent[m.Component.Name] = append(byComponent[m.Component.Name], m)
+	}
+	var c *outputChanges
+	for _, wave := range in.Selection.Waves {
+		var readers []*member
+		for _, name := range wave {
+			readers = append(readers, byComponent[name]...)
+		}
+		if c == nil {
+			moves, err := p.moves(members)
+			if err != nil {
+				return err
+			}
+			moved, err := groups.Moved(in, moves)
+			if err != nil {
+				return err
+			}
+			c = &outputChanges{members: byComponent, moves: moves, moved: moved}
+		}
+		overlaid := p.overlayAll(ctx, readers, *c)
+		p.makeHoles(ctx, readers, c.moved)
+		for _, m := range overlaid {
+			in.Overlaid[m.Component.Name] = append(in.Overlaid[m.Component.Name], m.Index)
+			c = nil
+		}
+	}
+	return nil
 }
 
 // moves returns the outputs that each component's plan changes. An already applied component
@@ -93,18 +131,23 @@ func (p *planner) makeHoles(ctx context.Context, members []*member, moved map[re
 			same := func(r project.Read) bool {
 				return r.Component == read.Component && r.Output == read.Output && slices.Equal(r.Path, read.Path)
 			}
-			if (moved[input] || !slices.Contains(p.in.Applied, m.Component.Name) && phaseMoves(members, m, read)) && !slices.ContainsFunc(unknown, same) {
+			if (moved[input] && !IsOverlaid(m.planned) || !slices.Contains(p.in.Applied, m.Component.Name) && phaseMoves(members, m, read)) && !slices.ContainsFunc(unknown, same) {
 				unknown = append(unknown, read)
 			}
 		}
 		if len(unknown) == len(m.planned.Unknown) || m.rejected && !p.valid(ctx, m) {
+			m.planned.Planned.Details.WaitReason = m.waits
 			continue
 		}
 		p.Progress(m.name + " waits for its inputs")
 		p.in.trees.remove(m.name)
 		failure := m.planned.Error
 		m.planned = &PlannedMember{Component: m.Component.Name, Step: m.Index, Unknown: unknown}
-		if failure != "" {
+		m.planned.Planned.Details.WaitReason = m.waits
+		switch {
+		case m.overlayErr != "":
+			m.planned.Planned.Warnings = []string{"It does not plan with the new outputs of its upstreams, and is planned again after they have applied: " + strings.TrimSpace(m.overlayErr)}
+		case failure != "":
 			m.planned.Planned.Warnings = []string{"It does not plan with the current inputs, and is planned again after they change: " + strings.TrimSpace(failure)}
 		}
 		if err := p.hole(m); err != nil {

@@ -27,11 +27,29 @@ type Outputs struct {
 
 	mu    sync.Mutex
 	steps map[stepID]func() (outputs, error)
+	// load reads the outputs of a step that steps lacks.
+	load func(context.Context, StepRef) (outputs, error)
 }
 
 // Outputs returns an empty cache that reads with the session's credentials.
 func (s *Session) Outputs() *Outputs {
-	return &Outputs{session: s, paths: newSecretPaths(s.driver, s.in, s.components), steps: map[stepID]func() (outputs, error){}}
+	o := &Outputs{session: s, paths: newSecretPaths(s.driver, s.in, s.components), steps: map[stepID]func() (outputs, error){}}
+	o.load = o.read
+	return o
+}
+
+// with returns the outputs as they will be once some steps have changed theirs.
+func (o *Outputs) with(changes map[stepID]outputs) *Outputs {
+	load := func(ctx context.Context, ref StepRef) (outputs, error) {
+		values, err := o.merged(ctx, []StepRef{ref})
+		if err != nil {
+			return nil, err
+		}
+		maps.Copy(values, changes[ref.id()])
+		maps.DeleteFunc(values, func(_ string, out engine.Output) bool { return out.Value.IsAbsent() })
+		return values, nil
+	}
+	return &Outputs{session: o.session, paths: o.paths, steps: map[stepID]func() (outputs, error){}, load: load}
 }
 
 // Applied replaces the outputs of a step. With nil, they are read again when needed.
@@ -50,7 +68,7 @@ func (o *Outputs) merged(ctx context.Context, refs []StepRef) (outputs, error) {
 	for _, ref := range refs {
 		o.mu.Lock()
 		if o.steps[ref.id()] == nil {
-			o.steps[ref.id()] = sync.OnceValues(func() (outputs, error) { return o.read(ctx, ref) })
+			o.steps[ref.id()] = sync.OnceValues(func() (outputs, error) { return o.load(ctx, ref) })
 		}
 		read := o.steps[ref.id()]
 		o.mu.Unlock()

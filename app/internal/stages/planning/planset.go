@@ -94,7 +94,9 @@ func (p *PlanSet) Side() cover.Side {
 	side := cover.Side{Doc: p.Document, Sources: p.Sources, SourcesV1: p.SourcesV1, Code: map[string]terraform.RunsCode{}}
 	side.Evidence = map[string]*terraform.Evidence{}
 	changed := map[string][]string{}
+	inputs := map[string]map[string]string{}
 	for name, m := range p.Members {
+		inputs[name] = hashesOf(m.Reads)
 		if side.Code[name] = m.Planned.Code; m.Planned.Evidence != nil {
 			side.Evidence[name] = m.Planned.Evidence
 		}
@@ -105,7 +107,7 @@ func (p *PlanSet) Side() cover.Side {
 			side = side.WithUnhidden(u.Part, u.Evidence.Masked(gating.LooksSecret, redact.Replace))
 		}
 	}
-	return side.WithChangedInputs(changed)
+	return side.WithChangedInputs(changed).WithInputs(inputs)
 }
 
 // Nothing reports which members have nothing to apply.

@@ -307,6 +307,8 @@ func (p *PlanSet) Report(stage report.Stage) (report.Report, error) {
 		m := p.Members[row.Member]
 		planned, _ := p.Document.Member(row.Member)
 		r.Members[i].Previewed, r.Members[i].Provisional = m.Previewed, planned.Provisional
+		r.Members[i].PlannedInputs = overlaidInputs(m)
+		r.Members[i].WaitReason = m.Planned.Details.WaitReason
 		if stored := m.Planned.Stored; stored != nil && stored.Empty && !m.Planned.NoChanges {
 			r.NoState = append(r.NoState, row.Member)
 		}

@@ -21,10 +21,17 @@ type stateReader struct {
 	step            int
 }
 
+// stateMatch says that a terraform_remote_state block reads the state of a root.
+type stateMatch struct {
+	address, root string
+	only          bool // none of its instances reads another state
+}
+
 // linkRemoteStates turns each terraform_remote_state block into a dependency on the root
 // whose state it reads, and into reads of that root's outputs.
 func (s *scope) linkRemoteStates() {
 	claims := s.project.Claims()
+	s.matched = map[string][]stateMatch{}
 	roots := s.indexStates(slices.Sorted(maps.Keys(claims)))
 	for _, c := range s.project.Components {
 		for _, read := range c.Reads() {
@@ -60,6 +67,9 @@ func (s *scope) linkReader(r stateReader, dependsOn []string, roots stateIndex, 
 		}
 		for _, root := range matches {
 			s.link(r, claims[root], root, s.outputsRead(r, root))
+		}
+		if len(matches) == 1 {
+			s.matched[r.root] = append(s.matched[r.root], stateMatch{address: r.Address, root: matches[0], only: len(r.Locations) == 1})
 		}
 		if len(matches) > 0 || len(possible) == 0 && location.Resolved() {
 			continue

@@ -138,6 +138,8 @@ type scope struct {
 	components map[string]*project.Component
 	// unordered lists upstreams that select a component but cannot be ordered before it.
 	unordered map[string][]string
+	// matched has, by root, the remote state blocks that name exactly one root's state.
+	matched   map[string][]stateMatch
 	conflicts map[string]error    // another environment would apply the same state
 	moves     map[string]string   // a change of environment that this one has to approve
 	warnings  map[string][]string // shown when the component is selected

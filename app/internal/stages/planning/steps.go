@@ -34,9 +34,13 @@ type member struct {
 	made     func() // called after planning; idempotent
 	rejected bool   // the driver ran and failed
 	// lacking says that it failed for want of something that an upstream may create.
-	lacking bool
-	notices []string // see stepNotices
-	claimed string   // the state that its first plan had
+	lacking  bool
+	notices  []string // see stepNotices
+	claimed  string   // the state that its first plan had
+	overlays []engine.Overlay
+	// waits says why it is a hole although it reads only remote states, and overlayErr how its plan with their new values failed.
+	waits      string
+	overlayErr string
 	// elsewhere says that another worker has planned it, at the time started. It then has only what partResult has.
 	elsewhere bool
 	started   time.Time
@@ -96,6 +100,7 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 		return err
 	}
 	target.Made = m.made
+	target.Overlays = m.overlays
 	planned, err := p.callDriver(ctx, m, u, target, driver.Plan)
 	if errors.Is(err, terraform.ErrExcluded) && !target.Destroy && len(target.Replace) == 0 {
 		m.rejected, m.planned.Reads = false, nil

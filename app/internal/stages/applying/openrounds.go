@@ -1,0 +1,68 @@
+package applying
+
+import (
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// coverByRounds covers the members that an open round of this commit has approved with the inputs that they have now:
+// a reader that waited for its upstream in that round, or a root that failed in it. It returns opened with the gates that they rely on.
+func (ex *execution) coverByRounds(ctx context.Context, snap *ledger.Snapshot, set *planning.PlanSet, covered cover.Report, opened []Opened) ([]Opened, error) {
+	opened = slices.Clone(opened)
+	for i, v := range covered.Members {
+		p := ex.apply.lastLaterPass(v.Member)
+		if v.Status != cover.Uncovered || p == nil || !p.leftInRound(v.Member, set) {
+			continue
+		}
+		approved, err := ex.roundCovers(ctx, snap, p, set, v.Member)
+		if err != nil {
+			return nil, err
+		}
+		if approved {
+			covered.Members[i] = cover.Verdict{Member: v.Member, Status: cover.Covered}
+			opened = append(opened, slices.DeleteFunc(slices.Clone(p.Gates), func(g Opened) bool { return slices.Contains(opened, g) })...)
+		}
+	}
+	return opened, nil
+}
+
+// lastLaterPass returns the newest pass after a main one that has a member, in this apply or the previous one.
+func (a *attempt) lastLaterPass(member string) *Pass {
+	for _, p := range slices.Backward(slices.Concat(a.earlierPasses, a.Later)) {
+		if p.State.Members[member] != nil {
+			return p
+		}
+	}
+	return nil
+}
+
+func (g Opened) isRound() bool { return project.ParseGate(g.Gate).Suffix == project.RoundSuffix }
+
+// leftInRound reports whether the pass ran under a round and did not finish a member, whose inputs are the same in a later set.
+func (p *Pass) leftInRound(member string, later *planning.PlanSet) bool {
+	state := p.State.Members[member]
+	if !slices.ContainsFunc(p.Gates, Opened.isRound) || state.Status == run.Applied || state.Status == run.NoChanges {
+		return false
+	}
+	return len(state.Reads) == 0 && len(movedSince(later.Members[member], p.Set.Members[member])) == 0
+}
+
+// roundCovers reports whether all gates of a pass are still open, and the plan approved at one of its rounds covers a member of a set.
+func (ex *execution) roundCovers(ctx context.Context, snap *ledger.Snapshot, p *Pass, set *planning.PlanSet, member string) (covers bool, _ error) {
+	for _, g := range p.Gates {
+		v, approved, err := ex.asker().approvedAt(ctx, snap, g, p.Set)
+		if err != nil || !v.Open {
+			return false, err
+		}
+		if g.isRound() && approved.Doc != nil && !covers {
+			covers, _ = cover.PlanCoveredBy(approved, set.Side(), member)
+		}
+	}
+	return covers, nil
+}

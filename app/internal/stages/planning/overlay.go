@@ -1,0 +1,247 @@
+package planning
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/util/parallel"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// IsOverlaid reports whether a member was planned with outputs that its upstreams have yet to apply.
+// It has no saved plan, and an apply plans it again after them.
+func IsOverlaid(m *PlannedMember) bool { return len(overlaidInputs(m)) > 0 }
+
+// Overlaid returns the members of a set for which IsOverlaid is true.
+func Overlaid(set *PlanSet) []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(set.Members)), func(name string) bool { return !IsOverlaid(set.Members[name]) })
+}
+
+func overlaidInputs(m *PlannedMember) []string {
+	if m.Planned.Evidence == nil {
+		return nil
+	}
+	return slices.Sorted(maps.Keys(m.Planned.Evidence.Overlay))
+}
+
+func inputName(component, output string) string { return component + "." + output }
+
+func hashesOf(reads []run.InputRead) map[string]string {
+	hashes := make(map[string]string, len(reads))
+	for _, r := range reads {
+		hashes[inputName(r.From, r.Output)] = r.Hash
+	}
+	return hashes
+}
+
+// outputChanges is what the plans of a selection do to outputs.
+type outputChanges struct {
+	members map[string][]*member // by component
+	moves   map[string][]string  // by component
+	// moved are the reads whose present value is missing or will change.
+	moved map[report.UnknownInput]bool
+}
+
+func (c outputChanges) readsOf(m *member) []project.Read {
+	return slices.DeleteFunc(m.outputReads(), func(r project.Read) bool {
+		return !c.moved[report.UnknownInput{From: r.Component, Output: r.Output}]
+	})
+}
+
+// planned returns the new outputs of each step that has some.
+func (c outputChanges) planned() map[stepID]outputs {
+	all := map[stepID]outputs{}
+	for component := range c.moves {
+		for _, m := range c.members[component] {
+			all[m.id()] = m.planned.Planned.Outputs
+		}
+	}
+	return all
+}
+
+// changing returns the outputs of a member's plan that a read depends on.
+func (c outputChanges) changing(from *member, read project.Read) (names []string) {
+	if len(c.moves[read.Component]) == 0 {
+		return nil
+	}
+	wanted, _, _ := strings.Cut(read.Output, ".")
+	for _, move := range from.planned.Planned.Moves {
+		if name, _, _ := strings.Cut(move, "."); name == wanted || wanted == project.AllOutputs {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// whyUnknown says why the new value of a read cannot be supplied, or returns "". matched reports whether
+// the read is known to be of a root's state.
+func (c outputChanges) whyUnknown(read project.Read, matched func(root string) bool) string {
+	changes := false
+	for _, from := range c.members[read.Component] {
+		if len(from.planned.Unknown) > 0 {
+			return "`" + from.name + "` cannot be planned yet"
+		}
+		for _, name := range c.changing(from, read) {
+			changes = true
+			if why := whyHidden(from, name); why != "" {
+				return inputName(read.Component, name) + why
+			}
+			if !matched(from.name) {
+				return "chant cannot tell which state " + read.State + " reads"
+			}
+		}
+	}
+	if !changes {
+		return inputName(read.Component, read.Output) + " has no value"
+	}
+	return ""
+}
+
+// whyHidden completes a sentence about a changed output whose new value cannot be supplied, or returns "".
+func whyHidden(from *member, output string) string {
+	plan := from.planned.Planned
+	if _, known := plan.Outputs[output]; known {
+		return ""
+	}
+	for _, o := range plan.Details.Outputs {
+		switch {
+		case o.Name != output:
+		case o.Unknown:
+			return " is known only after apply"
+		case o.Sensitive:
+			return " is sensitive"
+		}
+	}
+	return " contains a secret, or has no known type"
+}
+
+// overlayAll plans the readers of remote states with the new outputs, where those are known. It returns the
+// members that now have such a plan.
+func (p *planner) overlayAll(ctx context.Context, members []*member, c outputChanges) []*member {
+	readers := slices.DeleteFunc(slices.Clone(members), func(m *member) bool { return !p.readsChangedState(m, c) })
+	if len(readers) == 0 {
+		return nil
+	}
+	planned := c.planned()
+	future := &planner{Session: p.Session, outputs: p.outputs.with(planned), present: p.present}
+	parallel.Each(p.Parallel(), readers, func(m *member) {
+		m.waits = cmp.Or(p.whyWaits(m, c), future.whyUnbound(ctx, m, c.readsOf(m)))
+		if m.waits == "" {
+			future.planOverlaid(ctx, m, c.readsOf(m), p.overlaysOf(ctx, m.name, planned))
+		}
+	})
+	return slices.DeleteFunc(readers, func(m *member) bool { return !IsOverlaid(m.planned) })
+}
+
+// readsChangedState reports whether all inputs of a root that change come from remote states or Terragrunt
+// dependencies. Groups pass on the others.
+func (p *planner) readsChangedState(m *member, c outputChanges) bool {
+	if len(c.moved) == 0 || m.planned.Group != "" || m.planned.Error != "" && !m.rejected {
+		return false
+	}
+	if _, busy := p.in.busy[m.name]; busy || p.in.Uncovered[m.name] != nil || p.in.scope.removalOf(m.StepRef) != nil {
+		return false
+	}
+	reads := c.readsOf(m)
+	return len(reads) > 0 && !slices.ContainsFunc(reads, func(r project.Read) bool { return r.State == "" })
+}
+
+func (p *planner) whyWaits(m *member, c outputChanges) (why string) {
+	s := p.in.scope
+	for _, read := range c.readsOf(m) {
+		why = cmp.Or(why, c.whyUnknown(read, func(root string) bool {
+			return slices.ContainsFunc(s.matched[m.name], func(match stateMatch) bool { return match.address == read.State && match.root == root }) ||
+				slices.ContainsFunc(s.units[m.name], func(link unitLink) bool { return link.Address == read.State && link.root == root })
+		}))
+	}
+	return why
+}
+
+// whyUnbound names a read that cannot be bound to an approval, because the ledger may store no hash of a secret.
+func (p *planner) whyUnbound(ctx context.Context, m *member, reads []project.Read) string {
+	u := p.outputs.forStep(ctx, m.StepRef)
+	for _, read := range reads {
+		if u.errs[read.Component] != nil {
+			return "the outputs of " + read.Component + " cannot be read"
+		}
+		if _, sensitive := u.lookupAsText(read.Component, read.Output); sensitive {
+			return inputName(read.Component, read.Output) + " is sensitive"
+		}
+	}
+	return ""
+}
+
+// overlaysOf returns an overlay for each state that a root's blocks read and whose outputs change.
+func (p *planner) overlaysOf(ctx context.Context, root string, planned map[stepID]outputs) (overlays []engine.Overlay) {
+	s := p.in.scope
+	blocks := map[string]map[string]bool{} // by upstream root
+	for _, match := range s.matched[root] {
+		if blocks[match.root] == nil {
+			blocks[match.root] = map[string]bool{}
+		}
+		blocks[match.root][match.address] = match.only
+	}
+	for _, upstream := range slices.Sorted(maps.Keys(blocks)) {
+		changed := planned[stepOf(p.components[s.claims[upstream]], upstream).id()]
+		if len(changed) == 0 || s.claims[upstream] == s.claims[root] || slices.Contains(s.unordered[s.claims[root]], s.claims[upstream]) {
+			continue
+		}
+		current, err := p.outputs.ofRoot(ctx, upstream)
+		overlays = append(overlays, engine.Overlay{
+			Blocks: blocks[upstream], Outputs: changed, Empty: err == nil && len(current) == 0,
+			Matches: func(backend, workspace string, config digest.Value) bool {
+				return s.tree.Names(*s.requests[root], s.roots[upstream].State, backend, workspace, config)
+			},
+		})
+	}
+	return overlays
+}
+
+// planOverlaid replaces a member's plan by one with the planner's outputs. If Terraform refuses that, the member
+// is left to become a hole, because it may need a resource that its upstream creates.
+func (p *planner) planOverlaid(ctx context.Context, m *member, reads []project.Read, overlays []engine.Overlay) {
+	var names []string
+	for _, read := range reads {
+		names = append(names, inputName(read.Component, read.Output))
+	}
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	p.Progress(fmt.Sprintf("planning %s with the new value of %s", m.name, strings.Join(names, ", ")))
+	p.in.trees.remove(m.name)
+	defer p.in.trees.remove(m.name)
+
+	session := *p.Session
+	session.in.planOnly = true
+	again := newMember(m.StepRef)
+	again.overlays = overlays
+	err := (&planner{Session: &session, outputs: p.outputs, present: p.present}).planStep(ctx, again)
+	switch {
+	case again.rejected:
+		m.overlayErr = p.Words(ctx, err)
+	case err != nil:
+		m.rejected = false
+		m.planned = again.planned
+		p.fail(ctx, m, err)
+	case again.planned.Planned.Evidence != nil: // else it lacks another input, or is excluded
+		bindOverlay(again.planned, names)
+		m.rejected = false
+		m.planned = again.planned
+		m.part = again.part
+	}
+}
+
+// bindOverlay adds the values of some inputs to what an approval binds, and drops the saved plan.
+func bindOverlay(m *PlannedMember, names []string) {
+	hashes := hashesOf(m.Reads)
+	maps.DeleteFunc(hashes, func(name, _ string) bool { return !slices.Contains(names, name) })
+	m.Planned.Evidence.Overlay = hashes
+	m.Planned.File = ""
+	m.Planned.Hash = ""
+}

@@ -1,0 +1,77 @@
+package cover
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// WithInputs returns a fresh side that knows the hashes of the upstream outputs that each member has read,
+// by component.output. They are compared with the overlays of approved plans, and are never stored.
+func (s Side) WithInputs(byMember map[string]map[string]string) Side {
+	s.inputs = byMember
+	return s
+}
+
+func (p memberPlan) overlay() map[string]string {
+	if p.evidence == nil {
+		return nil
+	}
+	return p.evidence.Overlay
+}
+
+// input returns the hash of an upstream output, or "" if the plan does not read it or has not stored it.
+func (p memberPlan) input(name string) string {
+	if hash := p.overlay()[name]; hash != "" {
+		return hash
+	}
+	return p.inputs[name]
+}
+
+// otherInputs names an output that one of the plans took from its upstream's plan, and whose present value no approved
+// plan had. Equal changes prove nothing then, because the value may feed a provider or a provisioner.
+func otherInputs(then, now memberPlan, pending []memberPlan) string {
+	approved := append([]memberPlan{then}, pending...)
+	bound := map[string]bool{}
+	for _, p := range approved {
+		for name := range p.overlay() {
+			bound[name] = true
+		}
+	}
+	for name := range now.overlay() {
+		if !bound[name] {
+			bound[name] = false
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(bound)) {
+		hash := now.input(name)
+		switch {
+		case hash == "", slices.ContainsFunc(approved, func(p memberPlan) bool { return p.overlay()[name] == hash }):
+		case bound[name]:
+			return fmt.Sprintf("`%s` has another value than the approved plan was made with", name)
+		default:
+			return fmt.Sprintf("`%s` changes, and the approved plan was made with its old value", name)
+		}
+	}
+	return ""
+}
+
+// showingInputs returns the valid approvals that were made with a present value which the used ones lack. A later
+// pull request of a reader is planned on the applied state, so it does not show what an unapplied output changes.
+func showingInputs(approved, used []*Merge, now memberPlan) (more []*Merge) {
+	member := now.Member.Member
+	for _, m := range approved {
+		for name, hash := range m.plan(member).overlay() {
+			has := func(other *Merge) bool { return other.plan(member).overlay()[name] == hash }
+			if now.input(name) == hash && m.objection(member).Status == "" && !slices.ContainsFunc(slices.Concat(used, more), has) {
+				more = append(more, m)
+			}
+		}
+	}
+	return more
+}
+
+// fillsHoleOf reports whether the plan has an overlay where an earlier one was a hole.
+func (p memberPlan) fillsHoleOf(earlier memberPlan) bool {
+	return len(p.overlay()) > 0 && earlier.Member.ReadsUnknown()
+}

@@ -1,0 +1,263 @@
+package terraform
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/overlay"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
+	"github.com/chant-bot/chant/engine/plans/terraform/states"
+)
+
+// overlaidBlock is a terraform_remote_state block that reads a state with an overlay. All calls of its module share it.
+type overlaidBlock struct {
+	overlay.Block
+
+	dir       string   // of its module
+	addresses []string // one for each call, without instance keys
+	// overlays are those that it may read, as indexes of Target.Overlays.
+	overlays []int
+	// only reports that all its instances read the first of them.
+	only bool
+}
+
+// planWithOverlays is plan with the target's overlays, if it has any.
+func (w *workdir) planWithOverlays(ctx context.Context, sink engine.Sink) (madePlan, error) {
+	if len(w.t.Overlays) == 0 {
+		return w.plan(ctx, planFile, sink)
+	}
+	made, err := w.planOverlaid(ctx, sink)
+	if told, forUser := errors.AsType[*engine.Told](err); forUser {
+		return made, engine.Tell(errors.New(withoutCopies(told.Error())))
+	}
+	return made, err
+}
+
+func (w *workdir) planOverlaid(ctx context.Context, sink engine.Sink) (madePlan, error) {
+	blocks, err := w.overlaidBlocks()
+	if err != nil {
+		return madePlan{}, err
+	}
+	written, err := w.writeOverrides(blocks)
+	defer func() {
+		for _, name := range written {
+			_ = w.tree.Remove(name)
+		}
+	}()
+	if err != nil {
+		return madePlan{}, fmt.Errorf("preparing the remote states of root %s: %w", w.t.Root.Name, err)
+	}
+	var probe digest.Value
+	if slices.ContainsFunc(blocks, func(b overlaidBlock) bool { return !b.only }) {
+		if probe, err = w.probe(ctx, blocks); err != nil {
+			return madePlan{}, err
+		}
+	}
+	for i, b := range blocks {
+		if err := w.writeTable(i, w.entries(b, probe), w.otherEntry(b)); err != nil {
+			return madePlan{}, err
+		}
+	}
+	made, err := w.plan(ctx, planFile, sink)
+	if err != nil {
+		return made, err
+	}
+	return made, w.checkOverlays(blocks, made.json)
+}
+
+// withoutOverlays deletes a plan that was made with overlays, so that nothing can apply it.
+func (w *workdir) withoutOverlays(p engine.Planned) (engine.Planned, error) {
+	p.File = ""
+	p.Hash = ""
+	for i, text := range p.Warnings {
+		p.Warnings[i] = withoutCopies(text)
+	}
+	p.Warnings = slices.Compact(p.Warnings)
+	return p, w.runDir.Remove(planFile)
+}
+
+// withoutCopies names a block in place of its copy.
+func withoutCopies(text string) string { return strings.ReplaceAll(text, overlay.Suffix, "") }
+
+// overlaidBlocks finds the blocks that the overlays name in the installed modules.
+func (w *workdir) overlaidBlocks() (blocks []overlaidBlock, _ error) {
+	dirs := w.moduleDirs()
+	for _, o := range w.t.Overlays {
+		for _, address := range slices.Sorted(maps.Keys(o.Blocks)) {
+			if slices.ContainsFunc(blocks, func(b overlaidBlock) bool { return slices.Contains(b.addresses, address) }) {
+				continue
+			}
+			b, found := w.findBlock(dirs, address)
+			if !found {
+				return nil, engine.Tell(fmt.Errorf("chant cannot find the block of %s in root %s", address, w.t.Root.Name))
+			}
+			blocks = append(blocks, b)
+		}
+	}
+	return blocks, nil
+}
+
+func (w *workdir) findBlock(dirs map[string]string, address string) (b overlaidBlock, found bool) {
+	call, name, _ := strings.Cut(address, remoteStateAddress)
+	for key, dir := range dirs {
+		if callOf(key) == call {
+			b.dir = dir
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(dirs)) {
+		if dirs[key] == b.dir {
+			b.addresses = append(b.addresses, callOf(key)+remoteStateAddress+name)
+		}
+	}
+	for i, o := range w.t.Overlays {
+		if slices.ContainsFunc(b.addresses, func(a string) bool { _, reads := o.Blocks[a]; return reads }) {
+			b.overlays = append(b.overlays, i)
+			b.only = !slices.ContainsFunc(b.addresses, func(a string) bool { return !o.Blocks[a] })
+		}
+	}
+	b.only = b.only && len(b.overlays) == 1
+	module, _ := w.loadModule(b.dir)
+	b.Block, found = overlay.Find(module, name)
+	return b, found && len(b.addresses) > 0
+}
+
+// callOf turns a module's key into the start of its addresses.
+func callOf(key string) string {
+	if key == "" {
+		return ""
+	}
+	return "module." + strings.ReplaceAll(key, ".", ".module.") + "."
+}
+
+// readsReal is false for a block whose state may not exist yet.
+func (w *workdir) readsReal(b overlaidBlock) bool {
+	return !b.only || !w.t.Overlays[b.overlays[0]].Empty
+}
+
+// writeOverrides returns the files that it has added to the modules.
+func (w *workdir) writeOverrides(blocks []overlaidBlock) (written []string, err error) {
+	for i, b := range blocks {
+		for name, text := range b.Files(quoteHCL(filepath.Join(w.scratch, tableFile(i))), w.readsReal(b)) {
+			written = append(written, path.Join(b.dir, name))
+			err = errors.Join(err, replaceFile(w.tree, path.Join(b.dir, name), []byte(text)))
+		}
+	}
+	return written, err
+}
+
+func tableFile(block int) string { return fmt.Sprintf("overlay-%d.json", block) }
+
+func (w *workdir) writeTable(block int, reads []overlay.Entry, other overlay.Entry) error {
+	err := replaceFile(w.private, tableFile(block), []byte(overlay.Table(reads, other)))
+	for _, e := range append(slices.Clone(reads), other) {
+		err = errors.Join(err, replaceFile(w.private, filepath.Base(e.Path), []byte(overlay.State(e.Outputs))))
+	}
+	if err != nil {
+		return fmt.Errorf("preparing the remote states of root %s: %w", w.t.Root.Name, err)
+	}
+	return nil
+}
+
+// entry returns the outputs of some overlays together.
+func (w *workdir) entry(overlays ...int) overlay.Entry {
+	e := overlay.Entry{Source: digest.NullValue(), Outputs: map[string]engine.Output{}}
+	name := "overlay"
+	for _, i := range overlays {
+		maps.Copy(e.Outputs, w.t.Overlays[i].Outputs)
+		name += fmt.Sprintf("-%d", i)
+	}
+	e.Path = filepath.Join(w.scratch, name+".tfstate")
+	return e
+}
+
+func (w *workdir) otherEntry(b overlaidBlock) overlay.Entry {
+	if b.only {
+		return w.entry(b.overlays...)
+	}
+	return w.entry()
+}
+
+// probe returns a plan that shows which state each instance reads. Every instance gets all the new
+// outputs meanwhile. The plan may fail after it has read the states.
+func (w *workdir) probe(ctx context.Context, blocks []overlaidBlock) (digest.Value, error) {
+	for i, b := range blocks {
+		if err := w.writeTable(i, nil, w.entry(b.overlays...)); err != nil {
+			return digest.Value{}, err
+		}
+	}
+	args, err := w.planArgs()
+	if err != nil {
+		return digest.Value{}, err
+	}
+	out := filepath.Join(w.scratch, "probe.tfplan")
+	if _, err := w.run(ctx, call{args: append(args, "-refresh=false", "-out="+out), exact: true, env: w.readerSettings()}); err != nil {
+		return digest.Value{}, err
+	}
+	return w.learnSecrets(ctx, out), nil
+}
+
+// entries returns the overlay of each instance of a block in a plan.
+func (w *workdir) entries(b overlaidBlock, plan digest.Value) (entries []overlay.Entry) {
+	for _, read := range b.instances(plan, overlay.Suffix) {
+		e := w.entryFor(b, read)
+		e.Source = digest.ArrayOf(read.Get("backend"), read.Get("workspace"), read.Get("config"))
+		entries = append(entries, e)
+	}
+	return entries
+}
+
+// entryFor returns the overlay of the state that an instance of a block's copy has read.
+func (w *workdir) entryFor(b overlaidBlock, read digest.Value) overlay.Entry {
+	for _, i := range b.overlays {
+		if w.t.Overlays[i].Matches(textAt(read, "backend"), textAt(read, "workspace"), read.Get("config")) {
+			return w.entry(i)
+		}
+	}
+	return w.entry()
+}
+
+// instances returns the values of the block or of its copy in a plan, by the block's address with instance keys.
+func (b overlaidBlock) instances(plan digest.Value, suffix string) map[string]digest.Value {
+	found := map[string]digest.Value{}
+	for _, r := range secrets.Resources(plan.Get("prior_state").Get("values").Get("root_module")) {
+		if address := textAt(r, "address"); b.has(address, suffix) {
+			found[withoutCopies(address)] = r.Get("values")
+		}
+	}
+	return found
+}
+
+func (b overlaidBlock) has(instance, suffix string) bool {
+	address, ends := strings.CutSuffix(states.WithoutKeys(instance), suffix)
+	return ends && slices.Contains(b.addresses, address)
+}
+
+// checkOverlays fails unless each instance got the overlay of the state that it names.
+func (w *workdir) checkOverlays(blocks []overlaidBlock, plan digest.Value) error {
+	for _, b := range blocks {
+		for _, change := range itemsOf(plan.Get("resource_changes")) {
+			if address := textAt(change, "address"); b.has(address, "") && change.Get("change").Get("actions").String() == `["read"]` {
+				return engine.Tell(fmt.Errorf("root %s reads %s only during its apply", w.t.Root.Name, address))
+			}
+		}
+		copies := b.instances(plan, overlay.Suffix)
+		for address, read := range b.instances(plan, "") {
+			want := w.otherEntry(b)
+			if w.readsReal(b) {
+				want = w.entryFor(b, copies[address])
+			}
+			if textAt(read.Get("config"), "path") != want.Path {
+				return engine.Tell(fmt.Errorf("chant cannot tell which state %s of root %s reads", address, w.t.Root.Name))
+			}
+		}
+	}
+	return nil
+}
