@@ -45,17 +45,24 @@ resource "terraform_data" "legacy" {
 func newThreeEnvs(t *testing.T) *world {
 	t.Helper()
 	dir := t.TempDir()
+	files := map[string]string{queueFile: queueCode}
+	var roots []string
+	for _, env := range []string{"dev", "staging", "prod"} {
+		const root = "terraform {\n  backend \"local\" { path = %q }\n}\n\nmodule \"app\" {\n  source = \"../../../modules/app\"\n  env    = %q\n}\n"
+		files["envs/"+env+"/app/main.tf"] = fmt.Sprintf(root, filepath.Join(dir, "state", env), env)
+		roots = append(roots, "envs/"+env+"/app")
+	}
+	return newInitialised(t, dir, files, roots...)
+}
+
+// newInitialised adds the declaration that chant init writes to some files, and applies their roots by hand, in order.
+func newInitialised(t *testing.T, dir string, files map[string]string, roots ...string) *world {
+	t.Helper()
 	checkout := filepath.Join(dir, "checkout")
 	run := func(in, program string, args ...string) {
 		cmd := exec.CommandContext(t.Context(), program, args...)
 		cmd.Dir = filepath.Join(checkout, in)
 		giteatest.Output(t, cmd)
-	}
-	files := map[string]string{queueFile: queueCode}
-	envs := []string{"dev", "staging", "prod"}
-	for _, env := range envs {
-		const root = "terraform {\n  backend \"local\" { path = %q }\n}\n\nmodule \"app\" {\n  source = \"../../../modules/app\"\n  env    = %q\n}\n"
-		files["envs/"+env+"/app/main.tf"] = fmt.Sprintf(root, filepath.Join(dir, "state", env), env)
 	}
 	for name, text := range files {
 		if err := os.MkdirAll(filepath.Dir(filepath.Join(checkout, name)), 0o700); err != nil {
@@ -65,9 +72,9 @@ func newThreeEnvs(t *testing.T) *world {
 	}
 	run(".", "git", "init", "-qb", "main")
 	run(".", testenv.Chant(t), "init", "--forge", "forgejo", "--branch", "main")
-	for _, env := range envs {
-		run("envs/"+env+"/app", testenv.Planner(t), "init")
-		run("envs/"+env+"/app", testenv.Planner(t), "apply", "-auto-approve")
+	for _, root := range roots {
+		run(root, testenv.Planner(t), "init")
+		run(root, testenv.Planner(t), "apply", "-auto-approve")
 	}
 	for _, name := range []string{"chant.workspace.json", "chant.config.json"} {
 		files[name] = string(must(os.ReadFile(filepath.Join(checkout, name)))(t))

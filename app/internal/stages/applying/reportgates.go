@@ -112,7 +112,7 @@ func (a *Apply) endRound(g GatedPlan) {
 			continue
 		}
 		switch result, done := state.Done(); {
-		case done && result == run.ResultFailed:
+		case done && result == run.ResultFailed, a.failedUnder(g.Pass.Gates[0]):
 			row.Status = report.WaveFailed
 		case state.Halted != "":
 			row.Status = report.WaveBlocked
@@ -120,6 +120,14 @@ func (a *Apply) endRound(g GatedPlan) {
 			row.Status = report.WaveApplied
 		}
 	}
+}
+
+// failedUnder reports whether a pass that relies on a gate has failed. A round's readers apply in a later pass than its other members.
+func (a *Apply) failedUnder(g Opened) bool {
+	return slices.ContainsFunc(a.Later, func(p *Pass) bool {
+		result, _ := p.State.Done()
+		return result == run.ResultFailed && slices.Contains(p.Gates, g)
+	})
 }
 
 func whyRootsWait(g GatedPlan, rows []report.Cover) string {
