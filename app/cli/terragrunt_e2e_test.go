@@ -51,7 +51,9 @@ func (w *workspace) unitHolds(name, value string) {
 
 func TestAUnitOnMocksIsProvisionalAndNeedsARound(t *testing.T) {
 	testenv.OnPath(t, "terragrunt")
-	w := newWorkspace(t, twoUnits())
+	files := twoUnits()
+	files["module/main.tf"] = strings.Replace(files["module/main.tf"], "a.input", "a.output", 1) // unknown until net applies
+	w := newWorkspace(t, files)
 	flags := "--writable " + w.targets
 	w.expect(Refused, w.run("apply", flags+" --json"))
 	var r report.Report

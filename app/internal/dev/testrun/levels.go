@@ -248,6 +248,7 @@ var declared = levels{
 			"TestDriftIsCorrectedOnThePages",
 			"TestFromTheArchiveToAnApplyInTenActions",
 			"TestOnboardingTakesSixActionsAndThenThree",
+			"TestOneReviewTakesAnOutputThroughTwoReaders",
 			"TestOnlyTeamsThatReadCodeSeeThePages",
 			"TestOnlyTeamsThatWriteCodeApprove",
 			"TestPollingAppliesTwoMergesTogether",
@@ -306,6 +307,12 @@ var declared = levels{
 			"TestABranchPushedOverWhatWasAppliedSaysWhyItWaits",
 			"TestACancelSparesTheApplyOfAnotherPullRequest",
 			"TestAChainOfReadsTakesOneRoundALink",
+			"TestAReaderOfARevokedRoundWaits",
+			"TestAReaderThatFailsOnANewOutputGetsARound",
+			"TestAReaderWaitsForAValueThatWasApprovedWithoutIt",
+			"TestAnOutputAndALaterChangeOfItsReaderAddUp",
+			"TestReadersAfterAnUnknownOutputShareOneRound",
+			"TestUnitsAndGroupsSupplyTheirPlannedOutputs",
 			"TestAChangeOfWhatIsReadIsApprovedOnce",
 			"TestAClosedPullRequestAppliesNothingAndEndsNothingOfAnother",
 			"TestACommitThatGoesGreenDuringAnApplyFollowsIt",
@@ -514,6 +521,7 @@ var declared = levels{
 	tofu: tests{
 		"engine/drivers/terraform": {
 			"TestPlanApplyAndReadBack",
+			"TestAReaderIsPlannedWithPlannedOutputs",
 			"TestEphemeralVariablesArePassedAgain",
 			"TestStoredVariableBehavesAsItsWarningSays",
 			"TestAStateThatItsBackendDoesNotTakeIsKept",
