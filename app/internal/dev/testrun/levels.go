@@ -177,6 +177,7 @@ var declared = levels{
 			"TestEveryKindOfGateOpensAfterInit",
 		},
 		"engine/drivers/terraform": {
+			"TestAPlanSaysWhichOutputsItMoves",
 			"TestTheProxyChangesNoPlanOfRealProviders",
 		},
 	},
@@ -313,6 +314,7 @@ var declared = levels{
 			"TestAnOutputAndALaterChangeOfItsReaderAddUp",
 			"TestReadersAfterAnUnknownOutputShareOneRound",
 			"TestUnitsAndGroupsSupplyTheirPlannedOutputs",
+			"TestStatusesThatCannotBeSetStopNothing",
 			"TestAChangeOfWhatIsReadIsApprovedOnce",
 			"TestAClosedPullRequestAppliesNothingAndEndsNothingOfAnother",
 			"TestACommitThatGoesGreenDuringAnApplyFollowsIt",
