@@ -81,12 +81,13 @@ func (d drop) find(ctx context.Context) (by record.Merge, how string) {
 			}
 		}
 	}
-	for _, member := range lists.Without(changed, []string{project.RulesMember}) {
+	trial := rootstate.TrialRoots(changed, d.merge.Changed, d.root, d.Planned.Upstream[d.root])
+	for _, member := range lists.Without(trial, []string{project.RulesMember}) {
 		if by, how = d.inSettings(ctx, member); how != "" {
 			return by, how
 		}
 	}
-	return d.inFiles(ctx, changed)
+	return d.inFiles(ctx, trial)
 }
 
 // inSettings is find for the settings of a member.

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -47,14 +46,4 @@ func (c Chain) hasYetToChange(commit string, roots []string) bool {
 		m, recorded := e.Merges[commit]
 		return !applied && slices.ContainsFunc(roots, func(root string) bool { return !recorded || Concerns(m, root, nil) == Direct })
 	})
-}
-
-// TrialFiles returns the files in which an earlier environment tries a merge for a root. It takes the files
-// that the merge edits for that environment, for the root, and for all roots of the root's environment.
-func TrialFiles(earlier, root, allRoots []string) []string {
-	if len(lists.Among(root, earlier)) == 0 {
-		return earlier // any of them may be the counterpart of the root's edit
-	}
-	// The root's own edit is tried there. What other roots share is their trial.
-	return lists.Without(earlier, lists.Union(slices.Clone(root), allRoots))
 }
