@@ -216,7 +216,9 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 	if o.Sign.Set {
 		h.sayf("signed with %s", signing.Verify(done.Line, in.Member))
 	}
-	if done.Approvers > 0 {
+	if strings.HasPrefix(act.Op, "green-") && done.Approvers > 0 && done.Approvers < done.Quorum {
+		h.sayf("%d of %d approvals at this gate; approvals of earlier plans that cover this one count too", done.Approvers, done.Quorum)
+	} else if done.Approvers > 0 {
 		h.sayf("%d of %d approvals", done.Approvers, done.Quorum)
 	}
 	if nothing := note.CoversNothing(done.Holes, done.Members); nothing != "" {

@@ -89,9 +89,9 @@ func (in Input) mergeList(merges []report.Merge) string {
 		switch {
 		case m.PR == nil:
 			state = "no pull request"
-		case m.Invalid != "":
+		case m.Invalid != "" && len(m.ApprovedBy) == 0:
 			state = "its approval does not count"
-		case m.Approved == nil: // the record does not say whether an approver, an owner or a waiver was missing
+		case m.Approved == nil && len(m.ApprovedBy) == 0: // the record does not say whether an approver, an owner or a waiver was missing
 			state = "not fully approved"
 		default:
 			state = "approved by " + nameList(people(m.ApprovedBy), 3)

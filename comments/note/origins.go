@@ -71,7 +71,7 @@ func (o Origins) objection(m report.Merge) string {
 	switch {
 	case slices.ContainsFunc(o.Holds.Holds, func(h record.Hold) bool { return h.Cause == record.Cancelled && h.Merge == m.Commit }):
 		return "cancelled"
-	case i < 0 || o.Approvals[i].Approved != nil:
+	case i < 0 || o.Approvals[i].Approved != nil || len(o.Approvals[i].ApprovedBy) > 0:
 		return ""
 	case o.Approvals[i].Invalid != "":
 		return "approval revoked or invalid"

@@ -28,6 +28,8 @@ type Merge struct {
 	LostReliance string
 	// AtGate marks the plan of an earlier green commit's gate. It hides no other approval.
 	AtGate bool
+	// Partial marks the approval of one person, which counts only towards a quorum.
+	Partial bool
 	// History explains, by member, a source that is not the approved one.
 	History map[string]History
 	// Held says by member why an apply was stopped after this approval was given.

@@ -85,6 +85,8 @@ type Merge struct {
 	OwnedInputs map[string][]string `json:"ownedInputs,omitempty"`
 	// Readers are the roots whose changes its plan could not show, because they read an output that was unknown.
 	Readers []string `json:"readers,omitempty"`
+	// Reverts has, by root, the unapplied merge whose edits to that root the commit undoes exactly.
+	Reverts map[string]string `json:"reverts,omitempty"`
 	// Own is nil if the merge's changes are not listed.
 	Own OwnChanges `json:"own,omitzero"`
 }
@@ -104,6 +106,8 @@ type Reliance struct {
 	Op     string        `json:"op"`
 	Gate   string        `json:"gate"`
 	Digest digest.Digest `json:"digest"`
+	// Approver is set if only this person's approval there is needed, together with those of other reliances.
+	Approver string `json:"approver,omitempty"`
 }
 
 // Uncovered is a reason for people. If it names files, they differ between From and To.
@@ -163,6 +167,9 @@ type Gate struct {
 	Gate    string        `json:"gate"`
 	Digest  digest.Digest `json:"digest"`
 	Sources string        `json:"sources,omitempty"`
+	// Approver is set if the apply used only this person's approval there, together with approvals of other plans.
+	// The gate itself may be closed.
+	Approver string `json:"approver,omitempty"`
 }
 
 // Attempt says which apply of an environment is running or ran last. Token is

@@ -379,7 +379,13 @@ var declared = levels{
 			"TestCluster/takeover",
 		},
 		"app/usecase": {
+			"TestAGateApprovesTheMergesInItsPlan",
+			"TestAQuorumAddsUpAcrossPlans",
+			"TestAQuorumAddsUpRootByRoot",
+			"TestARevertCancelsAMergeForItsAuthors",
 			"TestDevDropsASharedFileOnlyForTheRootsThatItTries",
+			"TestDevRevertsOneOfTwoRoots",
+			"TestHalvesOfAHotfixAddUp",
 			"TestRootRules/a_new_item_or_var_file_of_an_older_directory_is_a_new_root",
 			"TestRootRules/removed_roots_go_last,_in_reverse_order",
 			"TestTheLedgerHasEachOutcomeOfAFailedApply",

@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -31,10 +32,18 @@ type Approvals struct {
 	// Unstored returns the plan with a digest if the caller has it, because the ledger stores no plan that
 	// shows a secret. It may be nil.
 	Unstored func(digest.Digest) *gate.Plan
+
+	// newest is the scope of the commit that has overtaken Scope's, or nil.
+	newest *gates.Scope
+	// ownOnly leaves out what other gates have approved, so that reading votes does not read votes.
+	ownOnly bool
 }
 
 // KeyOf identifies an approved plan. Stored runs contain these keys.
 func KeyOf(m *cover.Merge) string {
+	if m.Partial {
+		return m.Op + " " + m.Gate + voteMark + m.Approvers[0] + " " + m.Digest.String()
+	}
 	if m.AtGate {
 		return m.Op + " " + m.Gate + " " + m.Digest.String()
 	}
@@ -76,7 +85,8 @@ func (r Records) AtGates(scope gates.Scope, position int) ([]gate.Record, error)
 	return slices.DeleteFunc(lines, func(l gate.Record) bool { return !scope.ApprovesPlan(position, l) }), err
 }
 
-// CountAtGates counts AtGates for all commits, to notice a new approval.
+// CountAtGates counts AtGates for all commits, to notice a new approval. As a whole, it adds those at the newest
+// commit's gate if they may complete a quorum with others.
 func (r Records) CountAtGates(scope gates.Scope) (n int, _ error) {
 	for position := range scope.Merges {
 		lines, err := r.AtGates(scope, position)
@@ -85,7 +95,15 @@ func (r Records) CountAtGates(scope gates.Scope) (n int, _ error) {
 		}
 		n += len(lines)
 	}
-	return n, nil
+	if scope.ByRoot() || scope.Env.MinApprovals < 2 {
+		return n, nil
+	}
+	all, err := r.ballots(scope)
+	own := slices.DeleteFunc(slices.Clone(all), func(b ballot) bool { return b.Op != scope.OpAt(0) || b.Gate != scope.Env.Gate })
+	if len(own) < len(all) {
+		n += len(own)
+	}
+	return n, err
 }
 
 type planReader struct {
@@ -152,6 +170,10 @@ func (r planReader) ofMerge(ctx context.Context, m record.Merge) (cover.Merge, e
 // invalidDependency names the op of an approval that a merge relies on and that is no longer valid.
 func (r planReader) invalidDependency(ctx context.Context, m record.Merge) (string, error) {
 	for _, reliance := range m.ReliesOn {
+		together := slices.DeleteFunc(slices.Clone(m.ReliesOn), func(other record.Reliance) bool { return other.Commit != reliance.Commit || other.Approver == "" })
+		if reliance.Approver != "" && len(together) < r.Needed() { // the quorum has been raised
+			return reliance.Op, nil
+		}
 		if valid, err := RelianceValid(ctx, r.Stage, r.Site, r.snap, r.prefix, r.Policy, reliance); err != nil || !valid {
 			return reliance.Op, err
 		}
@@ -173,12 +195,7 @@ func (r planReader) complete(plan *cover.Merge, v gate.Verdict) {
 	if !v.Open {
 		return
 	}
-	plan.Owners = map[string][]string{}
-	for _, e := range v.Endorsed {
-		if e.Waives == "" {
-			plan.Owners[e.Need.Member] = lists.Union(plan.Owners[e.Need.Member], []string{e.ResolvedBy})
-		}
-	}
+	plan.Owners = ownersOf(v)
 	plan.Timestamp = v.Basis.Timestamp
 	plan.Base = v.Basis.Base
 	if plan.AtGate {
@@ -226,14 +243,7 @@ func (r planReader) checkGate(ctx context.Context, position int, approval gate.R
 			known = append(known, *plan)
 		}
 	}
-	then := r.Approvals
-	then.Scope = r.Scope.At(position)
-	q, err := then.Question(ctx, gates.Gate{Op: approval.Op, Name: approval.Gate, Digest: approval.PlanDigest}, doc)
-	if err != nil {
-		return gate.Verdict{}, err
-	}
-	q.Query.Related = r.Scope.Related(position)
-	v, err := gating.Decide(ctx, r.snap, r.prefix, q.Query, q.Approvers, gate.Facts{Owners: gate.Owners{ByMember: true}}, known...)
+	v, err := r.decideGate(ctx, position, approval, doc, "", known...)
 	if err != nil || !v.Open {
 		return v, err
 	}
@@ -242,4 +252,17 @@ func (r planReader) checkGate(ctx context.Context, position int, approval gate.R
 		v = gate.Verdict{Reason: gate.Reason{Code: gate.CodeRevoked, Message: revoked}}
 	}
 	return v, err
+}
+
+// decideGate decides the gate of an approval by the rule that its commit had. sources, if not "", selects one plan of its digest.
+func (r planReader) decideGate(ctx context.Context, position int, approval gate.Record, doc *changeset.Document, sources string, known ...gate.Plan) (gate.Verdict, error) {
+	then := r.Approvals
+	then.newest = &r.Scope
+	then.Scope = r.Scope.At(position)
+	q, err := then.Question(ctx, gates.Gate{Op: approval.Op, Name: approval.Gate, Digest: approval.PlanDigest}, doc)
+	if err != nil {
+		return gate.Verdict{}, err
+	}
+	q.Query.Related = r.Scope.Related(position)
+	return gating.Decide(ctx, r.snap, r.prefix, q.Query, q.Approvers, gate.Facts{Sources: sources, Owners: gate.Owners{ByMember: true}}, known...)
 }

@@ -7,9 +7,11 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -47,9 +49,9 @@ func (a Approvals) Question(ctx context.Context, g gates.Gate, doc *changeset.Do
 	return gating.Question{Site: a.Site, Member: a.Scope.Member, Query: q, Approvers: who}, err
 }
 
-// reviewRule is ReviewRule, where a merge keeps its own valid approval.
-func (a Approvals) reviewRule(ctx context.Context, g gates.Gate, doc *changeset.Document) (*gate.ReviewRule, error) {
-	var failed error
+// reviewRule is ReviewRule, where a merge keeps its valid approval: its own, or one at an older gate.
+func (a Approvals) reviewRule(ctx context.Context, g gates.Gate, doc *changeset.Document) (_ *gate.ReviewRule, failed error) {
+	a.Scope.AtGates, failed = a.atOlderGates(ctx, g)
 	a.Scope.Approved = func(m record.Merge) bool {
 		valid, err := a.keepsApproval(ctx, g, m)
 		failed = cmp.Or(failed, err)
@@ -57,6 +59,33 @@ func (a Approvals) reviewRule(ctx context.Context, g gates.Gate, doc *changeset.
 	}
 	rule, err := ReviewRule(ctx, a.Site, a.Scope, g.Name, doc)
 	return rule, cmp.Or(err, failed)
+}
+
+// atOlderGates returns [gates.Scope.AtGates]. It reads them only if they matter: when an author has acted at the gate's op.
+func (a Approvals) atOlderGates(ctx context.Context, g gates.Gate) (none rootstate.Quorum, _ error) {
+	if a.ownOnly || !a.Scope.ReviewRules || len(a.Scope.Merges) < 2 {
+		return none, nil
+	}
+	snap, err := a.Site.Ledger.Offline(ctx)
+	if err != nil {
+		return none, err
+	}
+	lines, err := a.records(snap).lines(g.Op)
+	var authors []string
+	for _, m := range a.Scope.Records {
+		authors = append(authors, m.Authors...)
+	}
+	for _, m := range a.Scope.UnreviewedIn(nil) {
+		authors = append(authors, m.Authors...)
+	}
+	rule := gates.AuthorsRule(authors)
+	if err != nil || !slices.ContainsFunc(lines, func(l gate.Record) bool { return rule.Wrote(l.ResolvedBy) }) {
+		return none, err
+	}
+	scope := a.Scope
+	a.Scope = *cmp.Or(a.newest, &scope) // a revocation may be at a newer commit
+	q, err := a.Quorum(ctx, snap, nil, cover.Side{})
+	return olderThan(q, scope), err
 }
 
 // keepsApproval asks the forge only if the answer matters: when an author of the merge has acted at the gate's op.

@@ -24,7 +24,7 @@ func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	if err != nil || m == nil {
 		return false, err
 	}
-	if m.Approved != nil && r.Op == m.Op {
+	if m.Approved != nil && r.Op == m.Op && r.Approver == "" {
 		v, err := CheckMerge(ctx, site, snap, prefix, p, *m)
 		return v.Open, err
 	}
@@ -39,6 +39,9 @@ func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	q := gating.Query(st, p, r.Op, r.Digest)
 	q.Gate, q.Rule = r.Gate, p.Rule(r.Op, r.Gate)
 	v, err := gating.Decide(ctx, snap, prefix, q, site.Approvers(p.Env, rule), gate.Facts{})
+	if r.Approver != "" {
+		return len(v.ByDigest.Unenforced) == 0 && slices.Contains(gate.Names(slices.Concat(v.Counted, v.Partial)), r.Approver), err
+	}
 	return v.Open, err
 }
 

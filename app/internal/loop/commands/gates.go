@@ -135,7 +135,7 @@ func (q *request) pullGate(policy gating.Policy, plan hosting.Plan) openGate {
 			if err := q.client.FetchHead(ctx, q.change.Number, q.change.Head); err != nil {
 				return nil, err
 			}
-			return recording.PullRule(ctx, q.change, plan.Report.Base, hosting.QuestionOf(plan, q.client, q.change, policy, nil))
+			return recording.PullRule(ctx, q.Stage, q.change, plan.Report.Base, hosting.QuestionOf(plan, q.client, q.change, policy, nil))
 		},
 	}
 }

@@ -132,7 +132,9 @@ func (q *request) runRevocations(ctx context.Context, at place) (out []approving
 			}
 		}
 		for _, g := range a.Earlier {
-			out = append(out, q.revocation(at.Member, g.Op, g.Gate, at.Env.Name))
+			if _, _, ofPull := project.PullOf(g.Op); !ofPull { // that would mark another pull request as revoked
+				out = append(out, q.revocation(at.Member, g.Op, g.Gate, at.Env.Name))
+			}
 		}
 	}
 	return out, err

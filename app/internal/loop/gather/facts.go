@@ -322,7 +322,7 @@ func (m *merge) readVerdict(ctx context.Context) error {
 	now, err := applying.VerdictNow(ctx, m.Stage, m.client, m.snap, v.Ended, closed[0])
 	elsewhere := slices.DeleteFunc(slices.Clone(v.Note.Ask.Missing), func(n gate.Need) bool { return closed[0].Plan.Members[n.Member] != nil })
 	v.Note.Ask.Missing = slices.Concat(now.Missing, elsewhere)
-	if now.Code == gate.CodeTooFew {
+	if now.Code == gate.CodeTooFew || !now.Open && len(now.Partial) == 0 {
 		v.Note.Report.Approval.Partial = gate.Names(now.Partial)
 	}
 	if len(now.Rejected) > 0 {

@@ -38,6 +38,13 @@ func FoundApproved(r report.Report, m record.Merge) bool {
 	return r.Green != nil && slices.ContainsFunc(r.Green.Merges, func(row report.Merge) bool { return row.Commit == m.Commit && row.Approved != nil })
 }
 
+// FoundAtGates reports whether an apply found a merge approved at the gates of an older commit.
+func FoundAtGates(r report.Report, commit string) bool {
+	return r.Green != nil && slices.ContainsFunc(r.Green.Merges, func(row report.Merge) bool {
+		return row.Commit == commit && row.Approved == nil && len(row.ApprovedBy) > 0
+	})
+}
+
 // Unapproved returns what a merge changed without a valid approval, if anything. valid is that of the
 // approval in its record.
 func Unapproved(m record.Merge, valid bool) []cover.Included {

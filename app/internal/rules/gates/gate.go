@@ -50,6 +50,8 @@ type Approval struct {
 	// Sources is the hash that the approval named. Later checks need an approval of the same.
 	Sources string
 	By      []string
+	// Approver is that of [record.Gate].
+	Approver string
 }
 
 // MembersOf returns the members of a plan, or nil for a nil plan.
@@ -67,7 +69,9 @@ func MembersOf(doc *changeset.Document) []string {
 // Passed lists the approvals of the open gates for an apply record, each once.
 func Passed(all []Gate) (passed []record.Gate) {
 	for _, g := range all {
-		same := func(p record.Gate) bool { return p.Op == g.Op && p.Gate == g.Name && p.Digest == g.Approval.Digest }
+		same := func(p record.Gate) bool {
+			return p.Op == g.Op && p.Gate == g.Name && p.Digest == g.Approval.Digest && p.Approver == g.Approval.Approver
+		}
 		if g.State == Open && !slices.ContainsFunc(passed, same) {
 			passed = append(passed, g.Record())
 		}
@@ -77,10 +81,10 @@ func Passed(all []Gate) (passed []record.Gate) {
 
 // Record returns the approval of an open gate as the ledger stores it.
 func (g Gate) Record() record.Gate {
-	return record.Gate{Op: g.Op, Gate: g.Name, Digest: g.Approval.Digest, Sources: g.Approval.Sources}
+	return record.Gate{Op: g.Op, Gate: g.Name, Digest: g.Approval.Digest, Sources: g.Approval.Sources, Approver: g.Approval.Approver}
 }
 
 // FromRecord is the inverse of [Gate.Record].
 func FromRecord(kind Kind, r record.Gate) Gate {
-	return Gate{Kind: kind, Op: r.Op, Name: r.Gate, Digest: r.Digest, State: Open, Approval: Approval{Digest: r.Digest, Sources: r.Sources}}
+	return Gate{Kind: kind, Op: r.Op, Name: r.Gate, Digest: r.Digest, State: Open, Approval: Approval{Digest: r.Digest, Sources: r.Sources, Approver: r.Approver}}
 }

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/rules/lineage"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
@@ -14,7 +15,7 @@ import (
 func (s Scope) carriedBy(doc *changeset.Document) map[string][]string {
 	carried := map[string][]string{}
 	for _, member := range MembersOf(doc) {
-		carried[member] = s.Carried(member)
+		carried[member] = s.Effective(member)
 	}
 	return carried
 }
@@ -32,9 +33,29 @@ func (s Scope) causesOf(doc *changeset.Document) map[string][]string {
 	return causes
 }
 
-func (s Scope) approvedFor(commit string) bool {
+// approvedFor reports whether a merge has a valid approval: its own, or one at a gate for those of some members that carry it.
+func (s Scope) approvedFor(commit string, members []string) bool {
 	m := s.Record(commit)
-	return m != nil && WhollyApproved(*m) && s.Approved(*m)
+	if m == nil {
+		return false
+	}
+	return WhollyApproved(*m) && s.Approved(*m) || len(ApprovedAtGates(s.Span, s.AtGates, s.Merges[s.Position(commit)], members)) > 0 || s.Settled != nil && s.Settled(commit)
+}
+
+// ApprovedAtGates returns who has approved a merge at gates for all of some roots that it changed and that have
+// yet to apply it. It returns nil if one lacks that, or if there is none.
+func ApprovedAtGates(s rootstate.Span, q rootstate.Quorum, m record.Merge, roots []string) (by rootstate.Votes) {
+	for _, root := range lists.Among(m.Changed, roots) {
+		if s.HasApplied(root, m.Commit) {
+			continue
+		}
+		votes := s.Approving(q, AsIncluded(m), root)
+		if len(votes) == 0 {
+			return nil
+		}
+		by = append(by, votes...)
+	}
+	return by
 }
 
 // WhollyApproved reports whether a merge was recorded with an approval of everything that it changed.

@@ -29,7 +29,7 @@ func (s Scope) Review(name string, doc *changeset.Document) (rule *gate.ReviewRu
 			rule.Carried = s.carriedBy(doc)
 		}
 	}
-	if unreviewed := s.UnreviewedIn(s.running(doc)); len(unreviewed) > 0 {
+	if unreviewed, _ := s.StillUnapproved(s.AtGates, s.UnreviewedIn(s.running(doc))); len(unreviewed) > 0 {
 		rule = cmp.Or(rule, &gate.ReviewRule{})
 		rule.Unreviewed = unreviewed
 	}
@@ -57,7 +57,9 @@ func (s Scope) WholeRule() *gate.ReviewRule {
 	var authors []string
 	recorded := map[string]bool{}
 	for _, m := range s.Records {
-		authors = append(authors, m.Authors...)
+		if !s.isCancelled(m, nil) {
+			authors = append(authors, m.Authors...)
+		}
 		recorded[m.Commit] = true
 	}
 	rule := AuthorsRule(authors)
@@ -74,7 +76,7 @@ func (s Scope) WholeRule() *gate.ReviewRule {
 func (s Scope) RootsRule(doc *changeset.Document) *gate.ReviewRule {
 	rule := &gate.ReviewRule{}
 	for _, m := range s.Merges {
-		if doc != nil && !s.Carries(m, MembersOf(doc)...) {
+		if doc != nil && !s.Carries(m, MembersOf(doc)...) || s.isCancelled(m, doc) {
 			continue
 		}
 		if m.Status == "" {
@@ -91,9 +93,40 @@ func (s Scope) RootsRule(doc *changeset.Document) *gate.ReviewRule {
 		rule.Unresolved = lists.Union(rule.Unresolved, own.Unresolved)
 	}
 	if s.Approved != nil && len(rule.Merges) > 1 {
-		ClearAuthors(rule.Merges, s.carriedBy(doc), s.causesOf(doc), s.approvedFor)
+		ClearAuthors(rule.Merges, s.carriedBy(doc), s.causesOf(doc), func(commit string) bool { return s.approvedFor(commit, MembersOf(doc)) })
 	}
 	return rule
+}
+
+// QuorumRule returns the review rule for the approvals of several plans that add up for a member of doc, or nil.
+// As a whole, the author of any merge that the plan carries is excluded.
+func (s Scope) QuorumRule(doc *changeset.Document, m changeset.Member) *gate.ReviewRule {
+	if !s.ReviewRules {
+		return nil
+	}
+	if s.ByRoot() {
+		doc = new(*doc)
+		doc.Members = []changeset.Member{m}
+	}
+	rule := s.RootsRule(doc)
+	if !s.ByRoot() {
+		for _, merge := range rule.Merges {
+			rule.Authors = lists.Union(rule.Authors, merge.Authors)
+		}
+	}
+	rule.Unreviewed = s.UnreviewedIn([]string{m.Member})
+	return rule
+}
+
+// isCancelled reports whether an exact revert takes a merge out of a plan, or out of all members if doc is nil.
+func (s Scope) isCancelled(m record.Merge, doc *changeset.Document) bool {
+	if !slices.ContainsFunc(m.Changed, func(root string) bool { return s.Cancels(m.Commit, root) }) {
+		return false
+	}
+	if doc == nil {
+		return s.Cancelled(m, "") && !slices.Contains(s.Effective(m.Changed...), m.Commit)
+	}
+	return !slices.Contains(s.Effective(MembersOf(doc)...), m.Commit)
 }
 
 // ReviewedPulls returns the approved pull requests that planned a member of doc, or all if doc is nil.

@@ -24,6 +24,10 @@ type Scope struct {
 	Repair *record.Repair
 	// Approved reports whether the approval in a merge's record is valid, with its owners and waivers. If it is nil, none is.
 	Approved func(record.Merge) bool
+	// AtGates has the approvals at the gates of older commits. They approve the merges in their plans.
+	AtGates rootstate.Quorum
+	// Settled takes its place for display, where a stored report says which commits they approve. It may be nil.
+	Settled func(commit string) bool
 	// Unchanged returns the members whose code does not run in the first plan, which is slow for a large one.
 	// It is nil before that plan is made.
 	Unchanged func() map[string]bool
@@ -59,6 +63,11 @@ func (s Scope) ApprovesPlan(position int, line gate.Record) bool {
 	return ownWave || s.KindOf(line.Gate).OutlivesCommit()
 }
 
+// MayVote reports whether a line is a person's approval of a plan and its sources in an environment.
+func MayVote(line gate.Record, env string) bool {
+	return line.IsResolution() && line.Waives == "" && !line.PlanDigest.IsZero() && line.Sources != "" && cmp.Or(line.Environment, env) == env
+}
+
 // Related returns the ops whose owners and waivers count at the gates of the commit at a position.
 func (s Scope) Related(position int) (r gate.Related) {
 	if s.Path == rootstate.Correction {
@@ -83,18 +92,20 @@ func (s Scope) Related(position int) (r gate.Related) {
 
 // RevokingOps returns the ops at which a revocation ends an approval of doc at the commit at a position: those of
 // the pull requests in that plan, and of newer commits. People revoke there, because they no longer see the
-// overtaken gate. The gate of a root also ends with a revocation at its commit's main gate. doc may be nil.
+// overtaken gate. The gate of a root also ends with a revocation at its commit's main gate, and so does a pull
+// request's share in a quorum. doc may be nil.
 func (s Scope) RevokingOps(position int, approval gate.Record, doc *changeset.Document) (ops []string) {
 	members := MembersOf(doc)
+	_, _, ofPull := project.PullOf(approval.Op)
 	for i, merge := range s.Merges {
-		if i < position || i == position && s.KindOf(approval.Gate).SelectsRoots() {
+		if i < position || i == position && (ofPull || s.KindOf(approval.Gate).SelectsRoots()) {
 			ops = append(ops, s.OpAt(i))
 		}
 		m := s.Record(merge.Commit)
 		if i < position || m == nil || m.PR == nil {
 			continue
 		}
-		leftOut := s.ByRoot() && doc != nil && !s.Carries(*m, members...)
+		leftOut := s.ByRoot() && doc != nil && !s.Carries(*m, members...) || s.At(position).isCancelled(merge, doc)
 		if !leftOut {
 			ops = append(ops, project.OpPull(*m.PR, s.Member))
 		}

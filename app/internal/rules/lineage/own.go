@@ -187,6 +187,18 @@ func (p Plan) addUndone(own record.OwnChanges, planned map[Part]bool) {
 	}
 }
 
+// OnlyUndoes reports whether a plan's own changes to a root only take back unapplied ones, or restore those of
+// an earlier merge. Otherwise the root has run some of what the plan reverts.
+func OnlyUndoes(base rootstate.Range, own record.OwnChanges, root string) bool {
+	for name, effect := range own[root] {
+		restores := func(m record.Merge) bool { return m.Own[root][name] == effect }
+		if effect != record.Undone && !slices.ContainsFunc(unapplied(base, root), restores) {
+			return false
+		}
+	}
+	return true
+}
+
 // NotIn returns the parts of a merged pull request's plan that its record does not list as its own.
 func NotIn(m record.Merge, doc *changeset.Document) Others {
 	others := Others{}

@@ -78,7 +78,8 @@ func (s Span) Adoptable() (all []record.IdleMerge) {
 	return all
 }
 
-// Adopt returns, by root, those of some commits that are Adoptable and do not list the root as changed.
+// Adopt returns, by root, those of some commits that are Adoptable and that the root does not carry. A revert cancels
+// only the edits to the inputs that the root had then.
 func (s Span) Adopt(commits map[string][]string) map[string][]record.IdleMerge {
 	if len(commits) == 0 {
 		return nil
@@ -87,7 +88,7 @@ func (s Span) Adopt(commits map[string][]string) map[string][]record.IdleMerge {
 	for _, m := range s.Adoptable() {
 		at := s.Position(m.Commit)
 		for root, used := range commits {
-			if slices.Contains(used, m.Commit) && (at < 0 || Concerns(s.Merges[at], root, nil) != Direct) {
+			if slices.Contains(used, m.Commit) && (at < 0 || Concerns(s.Merges[at], root, nil) != Direct || s.Cancels(m.Commit, root)) {
 				adopted[root] = append(adopted[root], m)
 			}
 		}

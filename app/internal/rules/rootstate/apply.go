@@ -1,9 +1,9 @@
 package rootstate
 
 import (
-	"maps"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/record"
@@ -36,6 +36,9 @@ type Apply struct {
 	Busy Stops
 	// Reverted has the roots with a change that a newer commit undoes.
 	Reverted Stops
+	// Quorum has the approvals of single people, and Idle is that of the apply's Span.
+	Quorum Quorum
+	Idle   map[string]record.Idle
 }
 
 // Plan is the facts about one root's plan.
@@ -62,19 +65,74 @@ type Plan struct {
 // Cover decides each root of a plan by the approved plans since that root's own commit. notRun has
 // the roots whose code does not run.
 func (a Apply) Cover(approved []cover.Merge, plan cover.Side, notRun map[string]bool) cover.Report {
+	all := cover.Report{Also: map[string][]*cover.Merge{}}
+	for _, m := range plan.Doc.Members {
+		v, also := a.coverRoot(a.unused(m.Member, approved), withOnly(plan, m), notRun)
+		all.Members = append(all.Members, v)
+		if len(also) > 0 {
+			all.Also[m.Member] = also
+		}
+	}
+	return all
+}
+
+// coverRoot decides the plan of one root. It also returns the approvals that the verdict needs besides its own.
+func (a Apply) coverRoot(approved []cover.Merge, plan cover.Side, notRun map[string]bool) (cover.Verdict, []*cover.Merge) {
 	decide := cover.Decide
 	if a.ByRoot {
 		decide = cover.Sum
 	}
-	all, members, doc := cover.Report{Also: map[string][]*cover.Merge{}}, plan.Doc.Members, *plan.Doc
-	plan.Doc = &doc
-	for _, m := range members {
-		doc.Members = []changeset.Member{m}
-		r := decide(a.unused(m.Member, approved), plan, notRun)
-		all.Members = append(all.Members, r.Members...)
-		maps.Copy(all.Also, r.Also)
+	root := plan.Doc.Members[0].Member
+	first := decide(approved, plan, notRun)
+	if first.Complete() {
+		return first.Members[0], first.Also[root]
 	}
-	return all
+	approved, atGates := a.withoutSettled(root, approved)
+	// The plan of a cancelled merge may cover the root, but must not hide an older one.
+	uncancelled := slices.DeleteFunc(slices.Clone(approved), func(p cover.Merge) bool { return !p.AtGate && a.Cancels(p.Commit, root) })
+	var verdicts []cover.Verdict
+	for _, plans := range [][]cover.Merge{approved, uncancelled} {
+		r := decide(plans, plan, notRun)
+		if r.Complete() {
+			return r.Members[0], slices.Concat(r.Also[root], atGates.Plans())
+		}
+		verdicts = append(verdicts, r.Members[0])
+	}
+	if verdicts[1].Code == cover.CodeHeld {
+		return a.byQuorum(verdicts[1], plan)
+	}
+	return a.byQuorum(verdicts[0], plan)
+}
+
+// withoutSettled returns plans that include only the merges which are still unapproved for a root, and the votes
+// that approve the others.
+func (a Apply) withoutSettled(root string, approved []cover.Merge) (plans []cover.Merge, by Votes) {
+	span := Span{Range: a.Range, Idle: a.Idle}
+	for _, p := range approved {
+		var left []cover.Included
+		for _, m := range p.Includes {
+			if m.Members != nil {
+				m.Members = lists.Among(m.Members, []string{root})
+			}
+			unapproved, votes := span.StillUnapproved(a.Quorum, []cover.Included{m})
+			left = append(left, unapproved...)
+			by = append(by, votes...)
+		}
+		p.Includes = left
+		plans = append(plans, p)
+	}
+	return plans, by
+}
+
+func onlyRoot(plan cover.Side, root string) cover.Side {
+	m, _ := plan.Doc.Member(root)
+	return withOnly(plan, m)
+}
+
+func withOnly(plan cover.Side, m changeset.Member) cover.Side {
+	plan.Doc = new(*plan.Doc)
+	plan.Doc.Members = []changeset.Member{m}
+	return plan
 }
 
 // unused returns the approved plans that a root has not used, with what earlier attempts did to it.

@@ -26,7 +26,7 @@ func (r Range) NotRun(root string, passed record.Idle) (merges []record.Merge) {
 		}
 	}
 	for _, m := range slices.Backward(r.Merges) {
-		if c := Concerns(m, root, nil); !r.HasApplied(root, m.Commit) && (c == Direct || c == Possible) {
+		if c := Concerns(m, root, nil); !r.HasApplied(root, m.Commit) && !r.Cancels(m.Commit, root) && (c == Direct || c == Possible) {
 			merges = append(merges, m)
 		}
 	}

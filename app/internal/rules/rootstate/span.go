@@ -67,7 +67,8 @@ func indexOfMerge(merges []record.Merge, commit string) int {
 
 // ReliedOn returns the merges whose revocation stops an apply of some roots: the unapplied ones, and the approved idle ones.
 func (s Span) ReliedOn(roots []string) []record.Merge {
-	merges := slices.DeleteFunc(slices.Clone(s.Merges), func(m record.Merge) bool { return !s.Carries(m, roots...) })
+	effective := s.Effective(roots...)
+	merges := slices.DeleteFunc(slices.Clone(s.Merges), func(m record.Merge) bool { return !slices.Contains(effective, m.Commit) })
 	for _, root := range roots {
 		for _, m := range s.Idle[root].Merges {
 			if !m.Unreviewed {

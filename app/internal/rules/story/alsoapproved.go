@@ -2,6 +2,7 @@ package story
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/engine/record"
@@ -31,8 +32,10 @@ func (t teller) alsoApproved(r report.Report) map[string][]record.Merge {
 
 // unapprovedIn returns the other merges that some roots carry without a valid approval.
 func (t teller) unapprovedIn(roots []string) (merges []record.Merge) {
+	effective := t.run.Effective(roots...)
 	for _, m := range t.run.Merges {
-		if len(gates.Unapproved(m, gates.FoundApproved(t.run.Report, m))) > 0 && t.run.Carries(m, roots...) {
+		unapproved := len(gates.Unapproved(m, gates.FoundApproved(t.run.Report, m))) > 0 && !gates.FoundAtGates(t.run.Report, m.Commit)
+		if unapproved && slices.Contains(effective, m.Commit) {
 			merges = append(merges, m)
 		}
 	}

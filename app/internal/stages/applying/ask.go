@@ -63,6 +63,7 @@ func (k asker) ask(ctx context.Context, requests ...request) ([]answer, error) {
 	}
 	answers := make([]answer, len(requests))
 	for i, r := range requests {
+		outcomes[i].Verdict = k.apply.withVotes(outcomes[i].Verdict, r.GatedPlan, k.apply.quorum.Votes)
 		answers[i] = answerOf(r, questions[i], outcomes[i])
 		k.apply.store(answers[i])
 	}

@@ -33,9 +33,10 @@ type attempt struct {
 	identities []rootstate.Identity
 	past       history.Roots
 	revoked    map[string]rootstate.Revocation
-	hotfixes   map[string]*cover.Merge
 	// earlierPasses are the later passes of the previous apply of this commit.
 	earlierPasses []*Pass
+	quorum        rootstate.Quorum
+	hotfixes      map[string][]*cover.Merge
 	// reverted has the members with a change that is undone at the commit revertedAt.
 	reverted   rootstate.Stops
 	revertedAt string

@@ -6,8 +6,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -29,6 +31,7 @@ func (rn *runner) decideRoots(ctx context.Context) (err error) {
 	a.Round = max(1, a.Round)
 	covered := a.cover(rn.approved, a.Set)
 	a.setCover(covered)
+	a.noteVotes(covered)
 	if a.hasNothingLeft(covered, rn.Now()) {
 		return rn.nothingToApply(ctx)
 	}
@@ -108,7 +111,11 @@ func (a *attempt) rootRequests(waiting []string, covered cover.Report) (requests
 	}
 	slices.Sort(waiting)
 	all := a.Policy.Env.Gate
-	if slices.ContainsFunc(covered.Members, func(v cover.Verdict) bool { return v.By != nil && v.By.Op == a.Op && v.By.Gate == all }) {
+	joint, err := a.Set.Only(waiting)
+	if err != nil {
+		return nil, err
+	}
+	if a.usesOtherPlanAt(all, joint.Document.Digest, covered) {
 		all = project.RootGate(all, strings.Join(waiting, "+")) // asking at the same gate would void the approval in use
 	}
 	err = add(all, "", waiting)
@@ -118,6 +125,19 @@ func (a *attempt) rootRequests(waiting []string, covered cover.Report) (requests
 		}
 	}
 	return requests, err
+}
+
+// usesOtherPlanAt reports whether an approval at one of the commit's gates covers a member, or counts towards its
+// quorum although it is for another digest.
+func (a *attempt) usesOtherPlanAt(name string, d digest.Digest, covered cover.Report) bool {
+	here := func(p *cover.Merge) bool { return p != nil && p.Op == a.Op && p.Gate == name }
+	keys := a.voteKeys(gates.MembersOf(a.Set.Document))
+	counts := func(p *cover.Merge) bool {
+		return here(p) && !digest.Same(p.Digest, d) && slices.Contains(keys, history.KeyOf(p))
+	}
+	return slices.ContainsFunc(a.quorum.Votes.Plans(), counts) || slices.ContainsFunc(covered.Members, func(v cover.Verdict) bool {
+		return here(v.By) || slices.ContainsFunc(covered.Also[v.Member], here)
+	})
 }
 
 // coverByGate covers the waiting members of a commit's open gate, and reports whether there was one.

@@ -80,6 +80,7 @@ func (rn *runner) approveWhole(ctx context.Context) error {
 		covered = uncoverMoved(covered, a.moved(nil))
 	}
 	a.setCover(covered)
+	a.noteVotes(covered)
 	if a.hasNothingLeft(covered, rn.Now()) {
 		return rn.nothingToApply(ctx)
 	}
@@ -124,18 +125,28 @@ func (a *Apply) rely(r cover.Report) map[string][]string {
 				continue
 			}
 			key := history.KeyOf(by)
-			covering[key] = append(covering[key], v.Member)
+			covering[key] = lists.Union(covering[key], []string{v.Member})
 			if owners := by.Owners[v.Member]; by.AtGate && len(owners) > 0 { // a merge's record lists its own
 				a.Approvers[ownersKey(key, v.Member)] = owners
 			}
-			if m := a.mergeAt(by.Commit); !by.AtGate && m != nil {
+			if m := a.mergeAt(by.Commit); !by.AtGate && !by.Partial && m != nil {
 				a.Approvers[key] = m.Approval.ApprovedBy
 			} else if a.Approvers[key] == nil {
-				a.Approvers[key], a.Earlier = by.Approvers, append(a.Earlier, record.Gate{Op: by.Op, Gate: by.Gate, Digest: by.Digest, Sources: by.Hash()})
+				a.Approvers[key] = by.Approvers
+				a.Earlier = append(a.Earlier, recordOf(by))
 			}
 		}
 	}
 	return covering
+}
+
+// recordOf names an approval at a gate, or one person's share in a quorum.
+func recordOf(by *cover.Merge) record.Gate {
+	g := record.Gate{Op: by.Op, Gate: by.Gate, Digest: by.Digest, Sources: by.Hash()}
+	if by.Partial {
+		g.Approver = by.Approvers[0]
+	}
+	return g
 }
 
 // allow records what authorises the apply.

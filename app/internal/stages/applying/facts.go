@@ -53,7 +53,7 @@ func (a *attempt) facts() rootstate.Apply {
 	f := rootstate.Apply{
 		Range: a.span().Range, Path: a.path(), Commit: a.commit, Base: a.base, ByRoot: a.byRoot(), Approved: !a.byRoot() && !a.ended(),
 		Roots: a.Members, OnlyWave: a.OnlyWave, Earlier: a.past.Earlier, Histories: a.past.Histories, Machine: a.machine.ID, Busy: a.Stops,
-		ByHand: a.byHand, Beside: a.beside, Unlocked: a.unlocked, Reverted: a.reverted,
+		ByHand: a.byHand, Beside: a.beside, Unlocked: a.unlocked, Reverted: a.reverted, Quorum: a.quorum, Idle: a.idle(),
 	}
 	if a.Set == nil {
 		return f

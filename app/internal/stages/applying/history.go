@@ -80,7 +80,10 @@ func (rn *runner) readMerges(ctx context.Context, snap *ledger.Snapshot) error {
 			a.setInvalid(*a.mergeAt(p.Commit), p.Invalid)
 		}
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return a.readQuorum(ctx, rn.asker().approvals(), snap, rn.approved)
 }
 
 // tracePast finds out what the earlier environments, revocations and unapproved merges mean for each member.

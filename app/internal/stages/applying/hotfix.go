@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/cover"
@@ -43,7 +44,10 @@ func (a *Apply) hotfixWith(d digest.Digest) *planning.PlanSet {
 
 // findHotfixes notes the members whose present plan is approved at a hotfix gate.
 func (a *attempt) findHotfixes(approved []cover.Merge) error {
-	a.hotfixes = map[string]*cover.Merge{}
+	a.hotfixes = map[string][]*cover.Merge{}
+	if err := a.findHotfixQuorums(); err != nil {
+		return err
+	}
 	for i, p := range approved {
 		if !project.IsHotfixGate(p.Gate) {
 			continue
@@ -60,11 +64,12 @@ func (a *attempt) findHotfixes(approved []cover.Merge) error {
 			lacks := slices.Collect(maps.Values(p.Lacks))
 			switch {
 			case !digest.Same(p.Digest, plan.Doc.Digest):
+			case p.Revoked && a.hotfixes[plan.Doc.Members[0].Member] != nil: // it adds up with others
 			case p.Revoked || len(lacks) > 0:
 				a.Warnings = lists.Union(a.Warnings, []string{"the hotfix of " + component + " is not approved: " + cmp.Or(p.Invalid, strings.Join(slices.Sorted(slices.Values(lacks)), "; "))})
 			case p.Hash() == plan.Hash():
 				for name := range set.Members {
-					a.hotfixes[name] = &approved[i]
+					a.hotfixes[name] = []*cover.Merge{&approved[i]}
 				}
 			}
 		}
@@ -72,12 +77,40 @@ func (a *attempt) findHotfixes(approved []cover.Merge) error {
 	return nil
 }
 
+// findHotfixQuorums is findHotfixes for people who approved one plan at the hotfix gates of different commits.
+func (a *attempt) findHotfixQuorums() error {
+	for _, component := range a.Set.Selection.Order() {
+		name := project.HotfixGate(a.Policy.Env.Gate, component)
+		votes := a.quorum.Votes.Where(func(v rootstate.Vote) bool { return v.Gate == name })
+		if len(votes) == 0 {
+			continue
+		}
+		set, err := a.hotfixPlan(component)
+		if err != nil {
+			return err
+		}
+		votes = votes.Where(func(v rootstate.Vote) bool {
+			return digest.Same(v.Digest, set.Document.Digest) && v.Hash() == set.Side().Hash()
+		})
+		found := map[string][]*cover.Merge{}
+		for member := range set.Members {
+			if plans := a.quorum.Met(votes, member).Plans(); len(plans) > 0 {
+				found[member] = plans
+			}
+		}
+		if len(found) == len(set.Members) {
+			maps.Copy(a.hotfixes, found)
+		}
+	}
+	return nil
+}
+
 // relyOnHotfixes adds their approvals to those that must stay valid, and that the apply records.
 func (a *attempt) relyOnHotfixes() {
-	var r cover.Report
+	r := cover.Report{Also: a.hotfixes}
 	for _, name := range slices.Sorted(maps.Keys(a.hotfixes)) {
 		if a.Stops[name].Cause == "" {
-			r.Members = append(r.Members, cover.Verdict{Member: name, By: a.hotfixes[name]})
+			r.Members = append(r.Members, cover.Verdict{Member: name})
 		}
 	}
 	for key, members := range a.rely(r) {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -26,7 +27,13 @@ func WithoutLapsed(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	now := restore(&shown)
 	approvals := asker{st, site, now}.approvals()
 	plans, err := approvals.Recheck(ctx, snap, now.countedFor(of))
-	if err != nil || !slices.ContainsFunc(plans, hasLapsed) {
+	if err != nil {
+		return a, err
+	}
+	keys := a.voteKeys(gates.MembersOf(a.Set.Document))
+	votes, err := approvals.Votes(ctx, snap, keys, a.Set.Side())
+	atGates := slices.ContainsFunc(now.merges, func(commit string) bool { return gates.FoundAtGates(a.Report, commit) })
+	if err != nil || !slices.ContainsFunc(plans, hasLapsed) && len(votes) >= len(keys) && !atGates {
 		return a, err
 	}
 	plans, err = approvals.Plans(ctx, snap, a.Set.Side())
@@ -39,6 +46,9 @@ func WithoutLapsed(ctx context.Context, st *stage.Stage, site *repository.Site, 
 		if p.Revoked && !p.AtGate && p.LostReliance == "" {
 			now.setInvalid(*now.mergeAt(p.Commit), p.Invalid)
 		}
+	}
+	if err := now.readQuorum(ctx, approvals, snap, plans); err != nil {
+		return a, err
 	}
 	now.uncover(now.facts().Cover(plans, a.sideOf(a.Set).AssumingUnhidden(sides...), a.Set.NotRun()))
 	return &shown, nil

@@ -92,5 +92,6 @@ func (a *Apply) changes(member string) bool {
 func (a *Apply) shownScope() gates.Scope {
 	scope := restore(a).scope()
 	scope.Approved = func(m record.Merge) bool { return gates.FoundApproved(a.Report, m) }
+	scope.Settled = func(commit string) bool { return gates.FoundAtGates(a.Report, commit) }
 	return scope
 }

@@ -69,6 +69,9 @@ func (k asker) checkApprovals(ctx context.Context, snap *ledger.Snapshot, opened
 			return fmt.Sprintf("the approval at %s %s is no longer valid", a.opOf(g), g.Gate), nil
 		}
 	}
+	if reason, err := k.checkVotes(ctx, snap, counts); err != nil || reason != "" {
+		return reason, err
+	}
 	plans, err := k.approvals().Recheck(ctx, snap, counts)
 	for _, p := range plans {
 		switch {
@@ -127,10 +130,17 @@ func CanResume(ctx context.Context, st *stage.Stage, site *repository.Site, snap
 // VerdictNow decides a closed gate again, for display. An approval or a revocation that leaves it closed starts no run.
 func VerdictNow(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, g GatedPlan) (gate.Verdict, error) {
 	lines, err := gating.GateLines(snap, a.Prefix, g.Op)
-	if err != nil || !slices.ContainsFunc(lines, func(l gate.Record) bool { return l.IsResolution() || l.RevokedBy != "" }) {
+	k := asker{st, site, restore(a)}
+	keys := a.voteKeys(k.apply.awaitingVotes(g))
+	if err != nil || len(keys) == 0 && !slices.ContainsFunc(lines, func(l gate.Record) bool { return l.IsResolution() || l.RevokedBy != "" }) {
 		return gate.Verdict{Missing: g.Missing}, err
 	}
-	return asker{st, site, restore(a)}.verdict(ctx, snap, g)
+	v, err := k.verdict(ctx, snap, g)
+	if err != nil {
+		return v, err
+	}
+	votes, err := k.approvals().Votes(ctx, snap, keys, g.Plan.Side())
+	return k.apply.withVotes(v, g, votes), err
 }
 
 // RuleAt returns the review rule of one of the apply's gates. See [history.ReviewRule].

@@ -59,6 +59,11 @@ func (a *attempt) setInvalid(m record.Merge, why string) {
 	a.Report.Green.Merges[a.position(m.Commit)] = recording.RowOf(m, false, why)
 }
 
+// setApprovedAtGates names who has approved a merge that lacks its own approval, if anyone has.
+func (a *attempt) setApprovedAtGates(commit string, names []string) {
+	a.Report.Green.Merges[a.position(commit)].ApprovedBy = names
+}
+
 // setCover sets the verdicts of the main pass.
 func (a *attempt) setCover(covered cover.Report) {
 	a.covered = cover.Report{Members: slices.Clone(covered.Members)}
@@ -114,7 +119,7 @@ func coverRows(r cover.Report) []report.Cover {
 		row := report.Cover{Member: v.Member, Status: report.CoverStatus(v.Status), Code: v.Code, Reason: v.Reason}
 		if v.By != nil {
 			row.By = &report.CoverBy{PR: v.By.PR, Digest: v.By.Digest}
-			if v.By.AtGate {
+			if v.By.AtGate || v.By.Partial {
 				row.By.Op = v.By.Op
 			}
 		}

@@ -11,7 +11,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
-	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -134,7 +133,6 @@ func (a *Apply) waveRowByRoot(wave int, components []string) report.Wave {
 		}
 	}
 	return underOwnGate(row, slices.DeleteFunc(slices.Clone(a.Earlier), func(g record.Gate) bool {
-		key := history.KeyOf(&cover.Merge{AtGate: true, Op: g.Op, Gate: g.Gate, Digest: g.Digest})
-		return len(lists.Among(p.Covering[key], members)) == 0
+		return len(lists.Among(p.Covering[history.KeyOfGate(g)], members)) == 0
 	}))
 }

@@ -33,7 +33,7 @@ func reviewRule(ctx context.Context, st *stage.Stage, in HandApproval, env proje
 	case project.RepairOf(a.Op) > 0:
 		return in.repairRule(ctx, a)
 	case ofPull:
-		return in.pullRule(ctx, in.policy(a), number)
+		return in.pullRule(ctx, st, in.policy(a), number)
 	case ofGreen && env.RequireReview:
 		return greenRuleOf(ctx, st, in, env, a)
 	}
@@ -54,7 +54,7 @@ func (in HandApproval) repairRule(ctx context.Context, a gate.Approval) (*gate.R
 }
 
 // pullRule returns the review rule of a pull request, which must be open.
-func (in HandApproval) pullRule(ctx context.Context, p gating.Policy, number int) (*gate.ReviewRule, error) {
+func (in HandApproval) pullRule(ctx context.Context, st *stage.Stage, p gating.Policy, number int) (*gate.ReviewRule, error) {
 	site := in.Site
 	change, err := site.Forge.Change(ctx, site.Repo, number)
 	switch {
@@ -84,7 +84,7 @@ func (in HandApproval) pullRule(ctx context.Context, p gating.Policy, number int
 	if in.Document != nil && gating.BindsDocument(in.Document, in.Approval.Digest) {
 		q.Plan = recording.StoredPlan{Document: in.Document, Shown: in.Shown}
 	}
-	return recording.PullRule(ctx, change, base, q)
+	return recording.PullRule(ctx, st, change, base, q)
 }
 
 // greenRuleOf returns the review rule that the apply uses at a gate of a green commit.

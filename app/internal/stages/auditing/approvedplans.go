@@ -57,7 +57,17 @@ func (t *tracer) checkAppliedRoots(roots changed.Roots, plans []approvedPlan, me
 		return err
 	}
 	for _, root := range roots {
-		t.checkRoot(root, slices.Concat(plans, ofMerges), len(roots) > 1)
+		code, why := t.whyUncovered(root, slices.Concat(plans, ofMerges), len(roots) > 1)
+		if why == "" {
+			continue
+		}
+		covered, err := t.addsUp(root, merges)
+		if err != nil {
+			return err
+		}
+		if !covered {
+			t.fail(code, why)
+		}
 	}
 	return nil
 }
@@ -65,8 +75,9 @@ func (t *tracer) checkAppliedRoots(roots changed.Roots, plans []approvedPlan, me
 // checkReleasedRoots follows the rule for a finished release: it needs approved merges only if it passed no gate.
 func (t *tracer) checkReleasedRoots(roots changed.Roots, plans []approvedPlan, merges []record.Merge) error {
 	for _, root := range roots {
-		if slices.ContainsFunc(plans, func(p approvedPlan) bool { return slices.Contains(p.roots, root.Root) }) {
-			t.checkRoot(root, plans, len(roots) > 1)
+		gated := slices.ContainsFunc(plans, func(p approvedPlan) bool { return slices.Contains(p.roots, root.Root) })
+		if code, why := t.whyUncovered(root, plans, len(roots) > 1); gated && why != "" {
+			t.fail(code, why)
 		}
 	}
 	finished := slices.ContainsFunc(t.traced, func(r record.Apply) bool { return r.Commit == t.record.Commit && r.Via == record.ViaRelease })
@@ -76,8 +87,8 @@ func (t *tracer) checkReleasedRoots(roots changed.Roots, plans []approvedPlan, m
 	return t.checkUngatedRelease(merges)
 }
 
-// checkRoot reports a root with a change that no valid plan has. beside reports that the run has other roots.
-func (t *tracer) checkRoot(root changed.Root, plans []approvedPlan, beside bool) {
+// whyUncovered returns the gap of a root with a change that no valid plan has, or "". beside reports that the run has other roots.
+func (t *tracer) whyUncovered(root changed.Root, plans []approvedPlan, beside bool) (gapCode, message string) {
 	var code gate.Code
 	var why string
 	left := slices.Clone(root.Resources)
@@ -100,16 +111,16 @@ func (t *tracer) checkRoot(root changed.Root, plans []approvedPlan, beside bool)
 	mayBeHeld := beside && root.Outcome == record.OutcomeUnknown && len(t.approvals) > 0
 	switch {
 	case approved && len(left) == 0:
-		return
+		return "", ""
 	case why != "":
 	case !ofPull && (len(left) == 0 || mayBeHeld): // a check of a root without changes needs no approval
-		return
+		return "", ""
 	case len(left) > 0:
 		why = "no approved plan has the change " + left[0].Action + " " + left[0].Address
 	default:
 		why = "no approved plan has it"
 	}
-	t.fail(cmp.Or(string(code), codeUncovered), fmt.Sprintf("%s is not covered in the run of %s: %s", root.Root, t.record.Timestamp, why))
+	return cmp.Or(string(code), codeUncovered), fmt.Sprintf("%s is not covered in the run of %s: %s", root.Root, t.record.Timestamp, why)
 }
 
 // without removes the changes that the plan has. If it could not plan the root, a later plan decided.

@@ -131,7 +131,11 @@ func (t *tracer) checkDeployedGate(g record.DeployedGate) error {
 func (t *tracer) releaseRule(g record.Gate, merges []record.Merge) *gate.ReviewRule {
 	doc := gating.ApprovedDocument(t.snap, t.prefix, gate.Record{Op: g.Op, Gate: g.Gate, Environment: t.name, PlanDigest: g.Digest})
 	rule := &gate.ReviewRule{}
-	for _, m := range lineage.Carried(t.span(merges), gates.MembersOf(doc)) {
+	span := t.span(merges)
+	for _, m := range lineage.Carried(span, gates.MembersOf(doc)) {
+		if !slices.ContainsFunc(gates.MembersOf(doc), func(root string) bool { return span.Carries(m, root) && !span.Cancelled(m, root) }) && doc != nil {
+			continue
+		}
 		m.Authors = gates.AuthorsRule(m.Authors).Authors // only the forge can resolve an address
 		rule.Merges = append(rule.Merges, gates.Unapproved(m, m.Approved != nil)...)
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/guards/history"
@@ -63,35 +64,65 @@ func (t *tracer) progress() rootstate.Range {
 func (t *tracer) reviewRule(g record.Gate, merges []record.Merge) (*gate.ReviewRule, error) {
 	if !t.byRoot() {
 		var authors []string
+		span := t.span(merges)
 		for _, m := range merges {
-			authors = append(authors, m.Authors...)
+			if !span.Cancelled(m, "") {
+				authors = append(authors, m.Authors...)
+			}
 		}
 		return excluding(authors), nil
 	}
 	plan, err := gating.ApprovedSide(t.snap, t.prefix, g.Digest, "")
+	if err != nil {
+		return nil, err
+	}
+	return t.rootsRule(gates.MembersOf(plan.Doc), merges)
+}
+
+// rootsRule gives each merge that some roots carry its own quorum.
+func (t *tracer) rootsRule(roots []string, merges []record.Merge) (_ *gate.ReviewRule, err error) {
 	rule := &gate.ReviewRule{Carried: map[string][]string{}}
 	span := t.span(merges)
-	for _, member := range gates.MembersOf(plan.Doc) {
-		rule.Carried[member] = nil
-		for _, m := range lineage.Carried(span, []string{member}) {
-			rule.Carried[member] = append(rule.Carried[member], m.Commit)
+	var carried []string
+	for _, root := range roots {
+		rule.Carried[root] = nil
+		for _, m := range lineage.Carried(span, []string{root}) {
+			if !span.Cancelled(span.Merges[span.Position(m.Commit)], root) {
+				rule.Carried[root] = append(rule.Carried[root], m.Commit)
+				carried = append(carried, m.Commit)
+			}
 		}
 	}
-	for _, m := range lineage.Carried(span, gates.MembersOf(plan.Doc)) {
-		m.Authors = excluding(m.Authors).Authors // only the forge knows who has linked an address since
-		rule.Merges = append(rule.Merges, gates.AsIncluded(m))
+	for _, m := range merges {
+		if slices.Contains(carried, m.Commit) {
+			m.Authors = excluding(m.Authors).Authors // only the forge knows who has linked an address since
+			rule.Merges = append(rule.Merges, gates.AsIncluded(m))
+		}
 	}
+	votes := sync.OnceValues(func() (rootstate.Votes, error) { return t.allVotes(merges) })
 	gates.ClearAuthors(rule.Merges, rule.Carried, nil, func(commit string) bool {
-		m := merges[slices.IndexFunc(merges, func(m record.Merge) bool { return m.Commit == commit })]
-		if !gates.WhollyApproved(m) {
-			return false
-		}
-		q, facts := history.MergeQuery(t.policy, m)
-		v, mergeErr := t.decide(q, facts, excluding(m.Authors))
+		valid, mergeErr := t.keepsApproval(*span.Record(commit))
 		err = cmp.Or(err, mergeErr)
-		return v.Open && len(v.Lacks) == 0
+		if valid {
+			return true
+		}
+		all, votesErr := votes()
+		err = cmp.Or(err, votesErr)
+		m := span.Merges[span.Position(commit)]
+		m.Authors = excluding(m.Authors).Authors
+		return len(gates.ApprovedAtGates(span, t.quorumOf(all), m, roots)) > 0
 	})
 	return rule, err
+}
+
+// keepsApproval reports whether a merge's own approval was valid for all that it changed.
+func (t *tracer) keepsApproval(m record.Merge) (bool, error) {
+	if !gates.WhollyApproved(m) {
+		return false, nil
+	}
+	q, facts := history.MergeQuery(t.policy, m)
+	v, err := t.decide(q, facts, excluding(m.Authors))
+	return v.Open && len(v.Lacks) == 0, err
 }
 
 func excluding(authors []string) *gate.ReviewRule {
@@ -104,25 +135,15 @@ func (t *tracer) isRootsGate(g record.Gate) bool {
 }
 
 // cover decides each member that the apply finished, by the approved plans since the member's own commit.
-func (t *tracer) cover(approved []cover.Merge, plan cover.Side) (verdicts []cover.Verdict) {
-	if len(t.ahead) == 0 && !t.byRoot() {
-		return cover.Decide(approved, plan, nil).Members
+func (t *tracer) cover(approved []cover.Merge, plan cover.Side, merges []record.Merge) ([]cover.Verdict, error) {
+	if len(t.ahead) > 0 || t.byRoot() {
+		plan.Doc = new(*plan.Doc)
+		plan.Doc.Members = slices.DeleteFunc(slices.Clone(plan.Doc.Members), func(m changeset.Member) bool { return !slices.Contains(t.members, m.Member) })
 	}
-	decide := cover.Decide
-	if t.byRoot() {
-		decide = cover.Sum
-	}
-	progress := t.progress()
-	all, doc := plan.Doc.Members, *plan.Doc
-	plan.Doc = &doc
-	for _, m := range all {
-		if slices.Contains(t.members, m.Member) {
-			doc.Members = []changeset.Member{m}
-			unused := slices.DeleteFunc(slices.Clone(approved), func(p cover.Merge) bool { return progress.HasApplied(m.Member, p.Commit) })
-			verdicts = append(verdicts, decide(unused, plan, nil).Members...)
-		}
-	}
-	return verdicts
+	quorum, err := t.quorumFor(t.votes, gates.MembersOf(plan.Doc), merges)
+	apply := rootstate.Apply{Range: t.span(merges).Range, ByRoot: t.byRoot(), Quorum: quorum}
+	apply.Unfinished = t.record.Commit // the ledger has only the last attempt
+	return apply.Cover(approved, plan, nil).Members, err
 }
 
 // advance notes the members that a partial apply brought to its commit.

@@ -36,6 +36,8 @@ type tracer struct {
 	problems map[string]gate.Reason
 	// earlier are the plans approved at the gates of earlier commits of the range.
 	earlier []cover.Merge
+	// votes are the approvals of single people that the record names.
+	votes rootstate.Votes
 	// ops are those whose gates an unfinished run may have passed.
 	ops []string
 	// members are those that the apply finished. It is empty if all applied together.
@@ -163,7 +165,7 @@ func (t *tracer) approvedAnywhere(who string, merges []record.Merge) (bool, erro
 		ops = append(ops, project.OpGreen(commit, t.member))
 	}
 	for _, m := range merges {
-		if m.Approved != nil {
+		if m.PR != nil {
 			ops = append(ops, m.Op)
 		}
 	}
@@ -187,6 +189,12 @@ func (t *tracer) readMerges() []record.Merge {
 	return merges
 }
 
+// recorded is readMerges without its gaps.
+func (t *tracer) recorded() []record.Merge {
+	merges, _ := t.records().Merges(t.applied())
+	return merges
+}
+
 func (t *tracer) applied() []string {
 	return repository.SHAs(t.line[t.index[t.record.Commit]:t.index[t.record.Base]])
 }
@@ -199,6 +207,12 @@ func (t *tracer) checkGates(merges []record.Merge) (gated map[string]bool, err e
 	}
 	gated = map[string]bool{}
 	for i, g := range slices.Concat(inferred, t.record.Gates) {
+		if g.Approver != "" {
+			if err := t.checkVote(g, t.recorded()); err != nil {
+				return nil, err
+			}
+			continue
+		}
 		if at := slices.IndexFunc(t.applied(), func(c string) bool { return project.OpGreen(c, t.member) == g.Op }); at > 0 {
 			if err := t.checkEarlierGate(g, t.applied()[at], merges); err != nil {
 				return nil, err
@@ -391,12 +405,18 @@ func (t *tracer) checkCoverage(merges []record.Merge, gated map[string]bool) err
 	approved = slices.Concat(t.earlier, approved)
 	slices.SortStableFunc(approved, func(a, b cover.Merge) int { return t.index[a.Commit] - t.index[b.Commit] })
 	var sides []cover.Side
-	for i := range approved {
-		approved[i].Attempted = true // the ledger has only the last attempt
-		sides = append(sides, approved[i].Side)
+	for _, p := range approved {
+		sides = append(sides, p.Side)
+	}
+	for _, v := range t.votes {
+		sides = append(sides, v.Side)
 	}
 	plan = plan.AssumingUnhidden(sides...)
-	for _, v := range t.cover(approved, plan) {
+	verdicts, err := t.cover(approved, plan, merges)
+	if err != nil {
+		return err
+	}
+	for _, v := range verdicts {
 		m, _ := plan.Doc.Member(v.Member)
 		if v.By == nil && !gated[v.Member] && !m.ReadsUnknown() && !m.Provisional && !cover.Nothing(plan.Doc, v.Member, true) {
 			t.uncovered(v, approved)

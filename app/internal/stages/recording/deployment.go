@@ -158,8 +158,16 @@ func (r *deploymentReader) carried(ctx context.Context, root string, deployed []
 		if err != nil {
 			return nil, err
 		}
+		added := rootstate.Range{Upstream: r.Upstream}
 		for _, m := range merges {
-			if r.Op || rootstate.Concerns(m, root, r.Upstream[root]) > rootstate.Unconcerned {
+			if !slices.Contains(r.undone, m.Commit) {
+				added.Commits = append(added.Commits, m.Commit)
+				added.Merges = append(added.Merges, m)
+			}
+		}
+		cancelled := lists.Without(added.Carried(root), added.Effective(root))
+		for _, m := range merges {
+			if r.Op || rootstate.Concerns(m, root, r.Upstream[root]) > rootstate.Unconcerned && !slices.Contains(cancelled, m.Commit) {
 				carried = append(carried, m)
 			}
 		}

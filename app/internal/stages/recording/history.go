@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/lineage"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/lists"
@@ -34,6 +35,7 @@ type tracer struct {
 	since                     []lineage.Landing // newest first
 	valid                     map[record.Reliance]bool
 	merges                    map[string]gate.Verdict // by commit
+	votes                     *rootstate.Quorum       // nil until byQuorum needs them
 }
 
 type trace struct {
@@ -158,12 +160,17 @@ func (t *tracer) others(ctx context.Context, member string) (all []otherChange, 
 		edits = append(edits, edit)
 		all = append(all, otherChange{cover.Other{Approved: side.Doc, Evidence: side.Evidence[member], Pending: pending}, edit, files, reliesOn})
 	}
-	if !slices.ContainsFunc(all, func(o otherChange) bool { return o.Approved == nil }) {
+	if len(all) < 2 {
 		return all, nil
 	}
 	left, err := t.revs.Uncancelled(ctx, t.now, member, edits)
 	cancelled := func(o otherChange) bool {
-		return o.Approved == nil && !slices.ContainsFunc(left, func(m record.Merge) bool { return m.Commit == o.edit.Commit })
+		return !slices.ContainsFunc(left, func(m record.Merge) bool { return m.Commit == o.edit.Commit })
 	}
-	return slices.DeleteFunc(all, cancelled), err
+	for i, o := range all {
+		if cancelled(o) && (o.Evidence == nil || len(o.Evidence.Downloads) == 0) { // nothing depends on its approval
+			all[i].reliesOn = nil
+		}
+	}
+	return slices.DeleteFunc(all, func(o otherChange) bool { return o.Approved == nil && cancelled(o) }), err
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
@@ -39,59 +40,103 @@ type below struct {
 	unapproved, unreviewed []cover.Included
 }
 
-func (q PullQuestion) below(ctx context.Context, snap *ledger.Snapshot) (b below, _ error) {
+func (q PullQuestion) below(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot) (b below, _ error) {
 	base, err := q.base(ctx, snap)
 	if err != nil {
 		return b, err
 	}
-	b.unreviewedRows, b.unreviewed, err = q.unreviewed(ctx, snap, base)
+	atGates, err := q.atGates(ctx, st, snap, base)
+	if err != nil {
+		return b, err
+	}
+	b.unreviewedRows, b.unreviewed, err = q.unreviewed(ctx, snap, base, atGates)
 	if err != nil || q.Plan.Document == nil {
 		return b, err
 	}
-	b.rows, b.unapproved, err = q.included(ctx, snap, base)
+	merged, err := q.asMerged(ctx, st, snap, base)
+	if err != nil {
+		return b, err
+	}
+	b.rows, b.unapproved, err = q.included(ctx, snap, merged, atGates)
 	return b, err
+}
+
+// atGates returns the approvals at the gates of the commits below the question's plan.
+func (q PullQuestion) atGates(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, base rootstate.Span) (rootstate.Quorum, error) {
+	scope := gates.Scope{Span: base, Member: q.Member, Env: q.Policy.Env, ReviewRules: q.Policy.ReviewRules, Path: rootstate.GreenApply}
+	votes, err := history.Approvals{Stage: st, Site: q.Site, Policy: q.Policy, Scope: scope}.Quorum(ctx, snap, nil, cover.Side{})
+	if errors.Is(err, history.ErrNoForge) || errors.Is(err, repository.ErrNoReviews) { // they cannot be checked here
+		return rootstate.Quorum{}, nil
+	}
+	return votes, err
 }
 
 // included lists the unapplied merges that changed a member which the question's plan changes, newest
 // first. Under the review rule, it also returns those that need an approver who did not write them.
-func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span) (rows []report.Merge, unapproved []cover.Included, err error) {
-	origin := planning.OriginOf(q.Plan.Shown)
-	planned := func(in cover.Included) bool {
-		return slices.ContainsFunc(q.Plan.Document.Members, func(m changeset.Member) bool {
-			return in.Changed(m.Member) && !origin.Nothing[m.Member] && !base.HasApplied(m.Member, in.Commit)
-		})
-	}
-	for i, named := range base.Merges {
-		m := base.Records[i]
+func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span, atGates rootstate.Quorum) (rows []report.Merge, unapproved []cover.Included, err error) {
+	for _, m := range base.Records {
+		named := base.Merges[base.Position(m.Commit)]
 		readers := q.readersOf(base, named)
-		if !slices.ContainsFunc(gates.Unapproved(named, false), planned) && len(readers) == 0 {
+		if len(q.planned(base, gates.Unapproved(named, false))) == 0 && len(readers) == 0 {
 			continue
 		}
-		row := report.Merge{Commit: m.Commit, PR: m.PR}
-		if m.Approved != nil {
-			v, err := history.CheckMerge(ctx, q.Site, snap, q.prefix(), q.Policy, m)
-			if err != nil && !errors.Is(err, history.ErrNoForge) {
-				return nil, nil, err
-			}
-			if !v.Open || !v.LacksWaiverFor(q.Plan.side()) {
-				row = RowOf(m, v.Open || err != nil, v.Message)
-			}
+		row, err := q.rowOf(ctx, snap, m)
+		if err != nil {
+			return nil, nil, err
 		}
-		if in := gates.WithReaders(gates.Unapproved(named, row.Approved != nil), named, readers); q.Policy.ReviewRules && slices.ContainsFunc(in, planned) {
+		row.Missing, err = q.unaskedOwners(ctx, snap, base, atGates, named, row.Approved != nil)
+		if err != nil {
+			return nil, nil, err
+		}
+		in := q.planned(base, gates.WithReaders(gates.Unapproved(named, row.Approved != nil), named, readers))
+		if q.Policy.ReviewRules && len(in) > 0 {
 			in[0].Authors, err = q.authorsBelow(ctx, m)
 			if err != nil {
 				return nil, nil, err
 			}
+		}
+		in, votes := base.StillUnapproved(atGates, in)
+		in = q.planned(base, in)
+		switch {
+		case len(in) == 0 && len(votes) > 0 && row.Approved == nil:
+			row = report.Merge{Commit: m.Commit, PR: m.PR, Approved: &votes[0].Digest, ApprovedBy: votes.Names()}
+		case len(in) > 0 && q.Policy.ReviewRules:
 			unapproved = append(unapproved, in...)
 			row.Authors = gates.AuthorsRule(in[0].Authors).Authors
-		}
-		row.Missing, err = q.unaskedOwners(ctx, snap, base, named, row.Approved != nil)
-		if err != nil {
-			return nil, nil, err
 		}
 		rows = append(rows, row)
 	}
 	return rows, unapproved, nil
+}
+
+// planned returns those of some merges whose code the question's plan runs, with the members that run it.
+func (q PullQuestion) planned(base rootstate.Span, merges []cover.Included) (planned []cover.Included) {
+	nothing := planning.OriginOf(q.Plan.Shown).Nothing
+	for _, in := range merges {
+		in.Members = slices.DeleteFunc(gates.MembersOf(q.Plan.Document), func(root string) bool {
+			return !in.Changed(root) || base.HasApplied(root, in.Commit) || base.Cancels(in.Commit, root)
+		})
+		if slices.ContainsFunc(in.Members, func(root string) bool { return !nothing[root] }) {
+			planned = append(planned, in)
+		}
+	}
+	return planned
+}
+
+// rowOf describes a merge by its own approval.
+func (q PullQuestion) rowOf(ctx context.Context, snap *ledger.Snapshot, m record.Merge) (report.Merge, error) {
+	row := report.Merge{Commit: m.Commit, PR: m.PR}
+	if m.Approved == nil {
+		return row, nil
+	}
+	v, err := history.CheckMerge(ctx, q.Site, snap, q.prefix(), q.Policy, m)
+	if err != nil && !errors.Is(err, history.ErrNoForge) {
+		return row, err
+	}
+	if !v.Open || !v.LacksWaiverFor(q.Plan.side()) {
+		row = RowOf(m, v.Open || err != nil, v.Message)
+	}
+	return row, nil
 }
 
 // readersOf returns the roots in which the question's plan may have a change that a merge causes through an output.
@@ -99,13 +144,13 @@ func (q PullQuestion) readersOf(base rootstate.Span, m record.Merge) []string {
 	nothing := planning.OriginOf(q.Plan.Shown).Nothing
 	return slices.DeleteFunc(slices.Clone(m.Readers), func(root string) bool {
 		planned, found := q.Plan.Document.Member(root)
-		return !found || planned.ReadsUnknown() || nothing[root] || !lineage.Includes(lineage.Causes(base.Range, root), m)
+		return !found || planned.ReadsUnknown() || nothing[root] || base.Cancelled(m, root) || !lineage.Includes(lineage.Causes(base.Range, root), m)
 	})
 }
 
 // unaskedOwners returns [report.Merge.Missing] for an included merge, given whether its approval is valid.
-func (q PullQuestion) unaskedOwners(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span, m record.Merge, valid bool) (needs []gate.Need, _ error) {
-	unapproved := gates.Unapproved(m, valid)
+func (q PullQuestion) unaskedOwners(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span, atGates rootstate.Quorum, m record.Merge, valid bool) (needs []gate.Need, _ error) {
+	unapproved, _ := base.StillUnapproved(atGates, gates.Unapproved(m, valid))
 	if q.Who == nil || len(m.OwnedInputs) == 0 || len(unapproved) == 0 {
 		return nil, nil
 	}
@@ -119,11 +164,13 @@ func (q PullQuestion) unaskedOwners(ctx context.Context, snap *ledger.Snapshot, 
 }
 
 // unreviewed is included for the unapproved merges that a member has passed or adopts, and for those without a record.
-func (q PullQuestion) unreviewed(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span) (rows []report.Unreviewed, unapproved []cover.Included, _ error) {
+func (q PullQuestion) unreviewed(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span, atGates rootstate.Quorum) (rows []report.Unreviewed, unapproved []cover.Included, _ error) {
 	origin := planning.OriginOf(q.Plan.Shown)
 	running := gates.Running(q.Plan.Document, origin.Nothing)
 	idle, err := q.records(snap).NotRunBelow(ctx, q.Site, base, origin)
-	for _, m := range (rootstate.Range{}).Unreviewed(idle, running) {
+	base.Idle = idle
+	left, _ := base.StillUnapproved(atGates, rootstate.Range{}.Unreviewed(idle, running))
+	for _, m := range left {
 		rows = append(rows, gates.UnreviewedRow(m, idle))
 		if q.Policy.ReviewRules {
 			unapproved = append(unapproved, m)
@@ -144,7 +191,7 @@ func Unreviewed(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) ([]r
 	if err != nil {
 		return nil, err
 	}
-	rows, _, err := q.unreviewed(ctx, snap, base)
+	rows, _, err := q.unreviewed(ctx, snap, base, rootstate.Quorum{})
 	return rows, err
 }
 
@@ -155,7 +202,7 @@ func ApprovedPlans(snap *ledger.Snapshot, q PullQuestion, rows []report.Merge) (
 		if err != nil {
 			return nil, err
 		}
-		if row.Approved == nil || m == nil || m.Approved == nil {
+		if row.Approved == nil || m == nil || m.Approved == nil || *m.Approved != *row.Approved {
 			continue
 		}
 		plan, err := history.MergeSide(snap, q.prefix(), q.Policy, *m)
@@ -177,7 +224,7 @@ func RowOf(m record.Merge, valid bool, why string) report.Merge {
 
 // PullRule returns the review rule for a new approval of a pull request's plan. It counts as authors
 // those who wrote every unapproved merge that the plan includes, because their approval cannot help.
-func PullRule(ctx context.Context, change engine.Change, base string, q PullQuestion) (*gate.ReviewRule, error) {
+func PullRule(ctx context.Context, st *stage.Stage, change engine.Change, base string, q PullQuestion) (*gate.ReviewRule, error) {
 	rule, err := q.Site.ReviewRule(ctx, change, base)
 	if err != nil {
 		return nil, err
@@ -186,7 +233,7 @@ func PullRule(ctx context.Context, change engine.Change, base string, q PullQues
 	if err != nil {
 		return rule, err
 	}
-	b, err := q.below(ctx, snap)
+	b, err := q.below(ctx, st, snap)
 	rule.Unreviewed = b.unreviewed
 	unapproved := b.unapproved
 	if err != nil || len(unapproved) == 0 || q.Policy.Env.ByRoot && q.changesBeside(unapproved) {

@@ -6,7 +6,10 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/lineage"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
@@ -31,7 +34,44 @@ func (t *tracer) approvalOf(ctx context.Context, at int, member string, files []
 			return side, reliesOn, err
 		}
 	}
-	return cover.Side{}, nil, nil
+	return t.byQuorum(ctx, *change.Merge, member, files)
+}
+
+// byQuorum tries the approvals of several plans, each of which lacks its quorum.
+func (t *tracer) byQuorum(ctx context.Context, m record.Merge, member string, files []string) (none cover.Side, reliesOn []record.Reliance, err error) {
+	if t.Policy.Env.MinApprovals < 2 {
+		return none, nil, nil
+	}
+	var since rootstate.Span
+	for _, l := range t.since {
+		since.Commits = append(since.Commits, l.To)
+		if l.Merge != nil {
+			since.Records = append(since.Records, *l.Merge)
+		}
+	}
+	since = since.WithMerges(since.Commits, since.Records)
+	if t.votes == nil {
+		t.votes = new(rootstate.Quorum)
+		*t.votes, err = t.atGates(ctx, t.Stage, t.snap, since)
+		if err != nil {
+			return none, nil, err
+		}
+	}
+	if t.Policy.ReviewRules {
+		m.Authors, err = repository.ResolveAuthors(ctx, t.Site, m)
+	}
+	votes := since.Approving(*t.votes, gates.AsIncluded(m), member)
+	if err != nil || len(votes) == 0 {
+		return none, nil, err
+	}
+	for _, v := range votes {
+		r := record.Reliance{Commit: m.Commit, Op: v.Op, Gate: v.Gate, Digest: v.Digest, Approver: v.Approval.ResolvedBy}
+		if ok, err := t.vouches(ctx, r, v.Commit, member, files); err != nil || !ok {
+			return none, nil, err
+		}
+		reliesOn = append(reliesOn, r)
+	}
+	return votes[0].Side, reliesOn, nil
 }
 
 // byPull tries the approval of the pull request that made later, which may be the change itself.

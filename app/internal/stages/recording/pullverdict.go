@@ -89,7 +89,7 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 		return v, err
 	}
 	approval := cover.Merge{History: map[string]cover.History{}, Quorum: v.query.Rule.MinApprovals}
-	v.below, err = q.below(ctx, snap)
+	v.below, err = q.below(ctx, st, snap)
 	if err != nil {
 		return v, err
 	}

@@ -46,7 +46,7 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 				m.Own, err = r.ownChanges(ctx, snap, d)
 			}
 			if err == nil {
-				err = errors.Join(r.addSameCode(ctx, &m, d.plan), r.addAdopted(ctx, snap, &m, d), r.addNeeds(ctx, snap, &m, d))
+				err = errors.Join(r.addSameCode(ctx, &m, d.plan), r.addAdopted(ctx, snap, &m, d), r.addNeeds(ctx, snap, &m, d), r.addReverts(ctx, snap, &m, d))
 			}
 			if err != nil {
 				return nil, err

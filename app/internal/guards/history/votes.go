@@ -1,0 +1,276 @@
+package history
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards/signing"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// voteMark precedes the person in the key of a vote.
+const voteMark = " by "
+
+// IsVoteKey reports whether a key is that of one person's approval.
+func IsVoteKey(key string) bool { return strings.Contains(key, voteMark) }
+
+// NameOfVote returns the op, the gate and the person in the key of a vote.
+func NameOfVote(key string) string { return key[:strings.LastIndexByte(key, ' ')] }
+
+// KeyOfGate returns the key of an approval that an apply record names.
+func KeyOfGate(g record.Gate) string {
+	return KeyOf(&cover.Merge{AtGate: true, Partial: g.Approver != "", Op: g.Op, Gate: g.Gate, Digest: g.Digest, Approvers: []string{g.Approver}})
+}
+
+// ballot is a line that may be a vote, with the position of its commit.
+type ballot struct {
+	gate.Record
+
+	position int
+	// merge is set for an approval of a pull request.
+	merge *record.Merge
+}
+
+func (b ballot) key() string {
+	return KeyOfGate(record.Gate{Op: b.Op, Gate: b.Gate, Digest: b.PlanDigest, Approver: b.ResolvedBy})
+}
+
+// ballots returns the approvals of plans at the gates of a scope's commits and on their pull requests, newest first.
+func (r Records) ballots(scope gates.Scope) (all []ballot, _ error) {
+	if scope.Path != rootstate.GreenApply {
+		return nil, nil
+	}
+	add := func(op string, b ballot) error {
+		lines, err := r.lines(op)
+		for _, b.Record = range slices.Backward(lines) {
+			ofPlan := b.merge == nil && scope.KindOf(b.Gate).OutlivesCommit() || b.merge != nil && b.Gate == b.merge.Gate
+			if ofPlan && gates.MayVote(b.Record, r.env) {
+				all = append(all, b)
+			}
+		}
+		return err
+	}
+	for i, named := range scope.Merges {
+		err := add(scope.OpAt(i), ballot{position: i})
+		if m := scope.Record(named.Commit); err == nil && m != nil && m.PR != nil {
+			err = add(m.Op, ballot{position: i, merge: m})
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// Quorum returns the votes behind the commit that may add to some approved plans, with the rules for a fresh plan.
+// fresh has no document if the votes are only to approve merges.
+func (a Approvals) Quorum(ctx context.Context, snap *ledger.Snapshot, approved []cover.Merge, fresh cover.Side) (rootstate.Quorum, error) {
+	q := rootstate.Quorum{Needed: a.Needed(), ReviewRules: a.Policy.ReviewRules}
+	all, err := a.records(snap).ballots(a.Scope)
+	atGate := slices.ContainsFunc(all, func(b ballot) bool { return b.merge == nil })
+	if err != nil || !atGate && (q.Needed == 1 || fresh.Doc == nil) {
+		return q, err
+	}
+	all = slices.DeleteFunc(all, func(b ballot) bool { // its plan counts whole
+		return b.merge != nil && gates.WhollyApproved(*b.merge) && (q.Needed == 1 ||
+			slices.ContainsFunc(approved, func(p cover.Merge) bool { return !p.AtGate && p.Commit == b.merge.Commit && !p.Revoked }))
+	})
+	if len(all) == 0 {
+		return q, nil
+	}
+	a.Scope, err = withAccounts(ctx, a.Site, a.Scope)
+	if err != nil {
+		return q, err
+	}
+	q.Votes, err = a.votes(ctx, snap, all, fresh)
+	if err != nil || fresh.Doc == nil || !q.ReviewRules {
+		return q, err
+	}
+	q.Rules, err = a.quorumRules(ctx, snap, q, fresh)
+	return q, err
+}
+
+// Needed returns how many people must approve a plan of the commit.
+func (a Approvals) Needed() int {
+	if len(a.Scope.Merges) == 0 {
+		return 1
+	}
+	return max(1, a.Policy.Rule(a.Scope.OpAt(0), a.Policy.Env.Gate).MinApprovals)
+}
+
+// Votes returns those with some keys that are still valid.
+func (a Approvals) Votes(ctx context.Context, snap *ledger.Snapshot, keys []string, fresh cover.Side) (rootstate.Votes, error) {
+	if len(keys) == 0 {
+		return nil, nil
+	}
+	all, err := a.records(snap).ballots(a.Scope)
+	if err != nil {
+		return nil, err
+	}
+	return a.votes(ctx, snap, slices.DeleteFunc(all, func(b ballot) bool { return !slices.Contains(keys, b.key()) }), fresh)
+}
+
+func (a Approvals) quorumRules(ctx context.Context, snap *ledger.Snapshot, q rootstate.Quorum, fresh cover.Side) (map[string]*gate.ReviewRule, error) {
+	var failed error
+	valid := map[string]bool{}
+	a.Scope.AtGates = olderThan(q, a.Scope)
+	a.Scope.Approved = func(m record.Merge) bool {
+		if _, known := valid[m.Commit]; !known && slices.ContainsFunc(q.Votes.Names(), gates.AuthorsRule(m.Authors).Wrote) {
+			v, err := CheckMerge(ctx, a.Site, snap, a.records(snap).prefix, a.Policy, m)
+			valid[m.Commit] = v.Open && len(v.Lacks) == 0
+			failed = cmp.Or(failed, err)
+		}
+		return valid[m.Commit]
+	}
+	rules := map[string]*gate.ReviewRule{}
+	for _, m := range fresh.Doc.Members {
+		if slices.ContainsFunc(q.Votes, func(v rootstate.Vote) bool { return cover.Shows(v.Doc, m.Member) }) {
+			rules[m.Member] = a.Scope.QuorumRule(fresh.Doc, m)
+		}
+	}
+	return rules, failed
+}
+
+// olderThan keeps the votes from before the gates of a scope's commit.
+func olderThan(q rootstate.Quorum, scope gates.Scope) rootstate.Quorum {
+	q.Votes = q.Votes.Where(func(v rootstate.Vote) bool { return scope.Position(v.Commit) > 0 })
+	return q
+}
+
+// votes decides each plan that some ballots approve once, and returns the ballots that count there.
+func (a Approvals) votes(ctx context.Context, snap *ledger.Snapshot, ballots []ballot, fresh cover.Side) (votes rootstate.Votes, _ error) {
+	r := planReader{Approvals: a, Records: a.records(snap)}
+	r.ownOnly = true
+	var decided []ballot
+	for _, b := range ballots {
+		samePlan := func(other ballot) bool {
+			return other.Op == b.Op && other.Gate == b.Gate && other.PlanDigest == b.PlanDigest && other.Sources == b.Sources
+		}
+		if slices.ContainsFunc(decided, samePlan) {
+			continue
+		}
+		decided = append(decided, b)
+		found, err := r.votesFor(ctx, b, fresh)
+		if err != nil {
+			return nil, err
+		}
+		votes = append(votes, found.Where(func(v rootstate.Vote) bool {
+			return slices.ContainsFunc(ballots, func(other ballot) bool { return samePlan(other) && other.ResolvedBy == v.Approval.ResolvedBy })
+		})...)
+	}
+	return votes, nil
+}
+
+// votesFor returns the valid approvals of a ballot's plan. A plan that the ledger lacks has none.
+func (r planReader) votesFor(ctx context.Context, b ballot, fresh cover.Side) (votes rootstate.Votes, err error) {
+	rule := r.Policy.Rule(b.Op, b.Gate)
+	plan := cover.Merge{Partial: true, AtGate: b.merge == nil, Commit: r.Scope.Merges[b.position].Commit, Op: b.Op, Gate: b.Gate, Digest: b.PlanDigest}
+	plan.Side, err = gating.SideUnder(rule, r.snap, r.prefix, b.Record)
+	if err != nil || plan.Doc == nil || plan.Sources == nil {
+		return nil, err
+	}
+	var v gate.Verdict
+	if plan.AtGate {
+		v, err = r.decideAtGate(ctx, b, &plan)
+	} else {
+		v, err = r.decideOnPull(ctx, b, &plan, fresh)
+	}
+	if err != nil || len(v.ByDigest.Unenforced) > 0 {
+		return nil, err
+	}
+	for _, approval := range slices.Concat(v.Counted, v.Partial) {
+		revoked, err := r.revokedAfter(r.Scope, b.position, approval, plan.Doc)
+		if err != nil {
+			return nil, err
+		}
+		if revoked != "" || approval.Sources != b.Sources || approval.ByMerge() {
+			continue
+		}
+		vote := rootstate.Vote{Merge: plan, Approval: approval}
+		vote.Approvers = []string{approval.ResolvedBy}
+		vote.Timestamp = approval.Timestamp
+		vote.Base = approval.Base
+		if plan.AtGate {
+			vote.Base = plan.Commit
+		}
+		vote.OnTopOf = lineage.OnTopOf(r.Scope.Commits, vote.Base)
+		vote.Applied = AppliedUnder(r.snap, r.prefix, r.Policy, approval, vote.Base, plan.Commit)
+		if rule.Signed() {
+			vote.Key = signing.Verify(approval, r.Scope.Member)
+		}
+		votes = append(votes, vote)
+	}
+	return votes, nil
+}
+
+// decideAtGate decides a ballot's gate, and adds the owners that its plan has and lacks.
+func (r planReader) decideAtGate(ctx context.Context, b ballot, plan *cover.Merge) (gate.Verdict, error) {
+	v, err := r.decideGate(ctx, b.position, b.Record, plan.Doc, b.Sources, gate.Plan{Side: plan.Side})
+	plan.Lacks = map[string]string{}
+	for _, n := range v.Missing {
+		plan.Lacks[n.Member] = cmp.Or(plan.Lacks[n.Member], n.String())
+	}
+	plan.Owners = ownersOf(v)
+	return v, err
+}
+
+// decideOnPull decides a ballot's pull request. That did not ask the owners of other merges, so the plan lacks
+// every owner and waiver that the fresh one needs.
+func (r planReader) decideOnPull(ctx context.Context, b ballot, plan *cover.Merge, fresh cover.Side) (none gate.Verdict, _ error) {
+	m := *b.merge
+	m.Approved = &b.PlanDigest
+	m.Evidence = b.Sources
+	q, facts := MergeQuery(r.Policy, m)
+	if q.Rule.Signed() {
+		confirmed, err := confirmMerge(ctx, r.Site, m)
+		if errors.Is(err, ErrNoForge) {
+			return none, nil
+		}
+		if err != nil || !confirmed {
+			return none, err
+		}
+	}
+	rule, err := gating.CurrentRule(ctx, r.Site, r.Policy, m)
+	if errors.Is(err, repository.ErrNoReviews) {
+		return none, nil
+	}
+	if err != nil {
+		return none, err
+	}
+	who := r.Site.Approvers(r.Policy.Env, rule)
+	rules, _, err := repository.OwnerRules(ctx, who, r.snap, r.Scope.Member)
+	if err != nil {
+		return none, err
+	}
+	if fresh.Doc == nil {
+		fresh = plan.Side
+	}
+	plan.Lacks = map[string]string{}
+	for _, n := range (gate.Plan{Side: fresh}).Needs(rules) {
+		plan.Lacks[n.Member] = cmp.Or(plan.Lacks[n.Member], n.String())
+	}
+	return gating.Decide(ctx, r.snap, r.prefix, q, who, facts)
+}
+
+// ownersOf returns, by member, who approved as its owners.
+func ownersOf(v gate.Verdict) map[string][]string {
+	owners := map[string][]string{}
+	for _, e := range v.Endorsed {
+		if e.Waives == "" {
+			owners[e.Need.Member] = lists.Union(owners[e.Need.Member], []string{e.ResolvedBy})
+		}
+	}
+	return owners
+}

@@ -1,0 +1,50 @@
+package rootstate
+
+import (
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Cancels reports whether a commit is one of a merge and its exact revert, and a root has run neither.
+func (r Range) Cancels(commit, root string) bool {
+	return slices.ContainsFunc(r.Merges, func(revert record.Merge) bool {
+		reverted := revert.Reverts[root]
+		if reverted == "" || commit != reverted && commit != revert.Commit {
+			return false
+		}
+		from := slices.Index(r.Commits, reverted)
+		started := slices.Index(r.Commits, r.StartedAt(root))
+		halfApplied := started <= from && started > slices.Index(r.Commits, revert.Commit)
+		return from >= 0 && !halfApplied && !r.HasApplied(root, reverted)
+	})
+}
+
+// Cancelled reports whether nothing of a merge can reach a root, not even through an upstream root. For the
+// root "", it reports whether nothing of the merge is left at all.
+func (r Range) Cancelled(m record.Merge, root string) bool {
+	changed := m.Changed
+	if slices.Contains(changed, root) {
+		changed = lists.Among(changed, append([]string{root}, r.Upstream[root]...))
+	}
+	return len(changed) > 0 && !slices.ContainsFunc(changed, func(name string) bool { return !r.Cancels(m.Commit, name) })
+}
+
+// Effective is Carried without the merges that cancel. A root that carries no others keeps them, because they are
+// then the only known cause of its changes.
+func (r Range) Effective(roots ...string) []string {
+	carried := r.Carried(roots...)
+	if !slices.ContainsFunc(r.Merges, func(m record.Merge) bool { return len(m.Reverts) > 0 }) {
+		return carried
+	}
+	var left []string
+	for _, root := range roots {
+		own := slices.DeleteFunc(r.Carried(root), func(commit string) bool { return r.Cancelled(r.Merges[indexOfMerge(r.Merges, commit)], root) })
+		if len(own) == 0 {
+			own = r.Carried(root)
+		}
+		left = lists.Union(left, own)
+	}
+	return lists.Among(carried, left)
+}

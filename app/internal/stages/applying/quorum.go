@@ -1,0 +1,125 @@
+package applying
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+)
+
+// votesKey is where Apply.Approvers has the keys of the votes that count for a member. Only notes read them, because
+// a stored run does not know which holds and revocations void a vote.
+func votesKey(member string) string { return "votes for " + member }
+
+// readQuorum reads the approvals of single people, and notes the merges that older gates have approved.
+func (a *attempt) readQuorum(ctx context.Context, approvals history.Approvals, snap *ledger.Snapshot, approved []cover.Merge) (err error) {
+	if a.Set == nil || a.Set.Document == nil {
+		return nil
+	}
+	a.quorum, err = approvals.Quorum(ctx, snap, approved, a.Set.Side())
+	included := a.span()
+	older := a.quorum
+	older.Votes = older.Votes.Where(func(v rootstate.Vote) bool { return included.Position(v.Commit) > 0 })
+	for _, m := range included.Merges {
+		if _, own := a.mergeApprovers[m.Commit]; !own {
+			a.setApprovedAtGates(m.Commit, gates.ApprovedAtGates(included, older, m, m.Changed).Names())
+		}
+	}
+	return err
+}
+
+// noteVotes stores the votes that count for each member that is uncovered, or covered by them.
+func (a *attempt) noteVotes(covered cover.Report) {
+	if len(a.quorum.Votes) == 0 {
+		return
+	}
+	if a.Approvers == nil {
+		a.Approvers = map[string][]string{}
+	}
+	facts := a.facts()
+	side := a.sideOf(a.Set)
+	for _, v := range covered.Members {
+		var votes []*cover.Merge
+		if v.Status == cover.Uncovered {
+			votes = facts.Counting(a.quorum.Votes, side, v.Member, false).Plans()
+		}
+		for _, by := range slices.Concat(votes, []*cover.Merge{v.By}, covered.Also[v.Member]) {
+			if by != nil && by.Partial {
+				a.Approvers[votesKey(v.Member)] = lists.Union(a.Approvers[votesKey(v.Member)], []string{history.KeyOf(by)})
+			}
+		}
+	}
+}
+
+// voteKeys returns those that noteVotes has stored for some members.
+func (a *Apply) voteKeys(members []string) (keys []string) {
+	for _, member := range members {
+		keys = lists.Union(keys, a.Approvers[votesKey(member)])
+	}
+	return keys
+}
+
+// awaitingVotes returns the members of a gate's plan for which approvals of other plans can count.
+func (a *attempt) awaitingVotes(g GatedPlan) (members []string) {
+	if g.Kind != gates.Main && g.Kind != gates.Root {
+		return nil
+	}
+	for _, v := range a.covered.Uncovered() {
+		if g.Plan.Members[v.Member] != nil && !a.isHole(v.Member) {
+			members = append(members, v.Member)
+		}
+	}
+	return members
+}
+
+// withVotes calls [gates.WithVotes] with those of some valid votes that count at a gate.
+func (a *attempt) withVotes(v gate.Verdict, g GatedPlan, valid rootstate.Votes) gate.Verdict {
+	counting := map[string]rootstate.Votes{}
+	for _, member := range a.awaitingVotes(g) {
+		keys := a.voteKeys([]string{member})
+		counting[member] = valid.Where(func(vote rootstate.Vote) bool { return slices.Contains(keys, history.KeyOf(&vote.Merge)) })
+	}
+	return gates.WithVotes(v, counting, max(1, a.approvalRule(g.Op, g.Name).MinApprovals))
+}
+
+// checkVotes returns why the votes that count no longer let their members apply, or "".
+func (k asker) checkVotes(ctx context.Context, snap *ledger.Snapshot, counts func(key string) bool) (string, error) {
+	a := k.apply
+	covering := a.current().Covering
+	keys := slices.Concat(slices.Collect(maps.Keys(covering)), slices.Collect(maps.Keys(a.Covering)), a.Before.Covering)
+	keys = slices.DeleteFunc(keys, func(key string) bool { return !history.IsVoteKey(key) || !counts(key) })
+	if len(keys) == 0 {
+		return "", nil
+	}
+	approvals := k.approvals()
+	valid, err := approvals.Votes(ctx, snap, keys, a.current().Set.Side())
+	if err != nil {
+		return "", err
+	}
+	slices.Sort(keys)
+	for _, key := range keys {
+		if !slices.ContainsFunc(valid, func(v rootstate.Vote) bool { return history.KeyOf(&v.Merge) == key }) {
+			return "the approval at " + history.NameOfVote(key) + " is no longer valid", nil
+		}
+	}
+	return a.lacksQuorum(valid, approvals.Needed()), nil
+}
+
+// lacksQuorum names an unfinished member of the current pass whose votes do not suffice, or returns "".
+func (a *attempt) lacksQuorum(valid rootstate.Votes, needed int) string {
+	p := a.current()
+	for _, member := range p.State.Order {
+		own := valid.Where(func(v rootstate.Vote) bool { return slices.Contains(p.Covering[history.KeyOf(&v.Merge)], member) })
+		if len(own) > 0 && !p.State.Members[member].Status.Final() && !own.Suffice(member, needed) {
+			return "the approvals of " + member + " are no longer enough"
+		}
+	}
+	return ""
+}

@@ -1,0 +1,97 @@
+package recording
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/lineage"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// reverts returns [record.Merge.Reverts] for the question's plan, which is that of a merge onto base.
+func (q PullQuestion) reverts(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, base rootstate.Span, merge func() (record.Merge, error)) (map[string]string, error) {
+	candidates, err := q.revertible(ctx, snap, base)
+	if err != nil || len(candidates) == 0 {
+		return nil, err
+	}
+	revert, err := merge()
+	if err != nil || revert.Commit == "" {
+		return nil, err
+	}
+	revs := planning.NewRevisions(st, q.Site, q.Policy.Env, q.Member, q.Plan.Shown)
+	now, err := revs.At(ctx, revert.Commit)
+	if err != nil {
+		return nil, err
+	}
+	reverts := map[string]string{}
+	for root, merges := range candidates {
+		for _, m := range merges {
+			left, err := revs.Uncancelled(ctx, now, root, []record.Merge{m, revert})
+			if err != nil {
+				return nil, err
+			}
+			if len(left) == 0 {
+				reverts[root] = m.Commit
+				break
+			}
+		}
+	}
+	return reverts, nil
+}
+
+// revertible returns, by root and oldest first, the unapplied merges that the question's plan may revert. Comparing
+// code is slow, so it leaves out the roots in which the plan has a change of its own.
+func (q PullQuestion) revertible(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span) (map[string][]record.Merge, error) {
+	candidates := map[string][]record.Merge{}
+	for _, root := range planning.OriginOf(q.Plan.Shown).Changed {
+		for _, m := range slices.Backward(base.Merges) {
+			if slices.Contains(m.Changed, root) && !base.HasApplied(root, m.Commit) && !base.Cancels(m.Commit, root) && cover.Shows(q.Plan.Document, root) {
+				candidates[root] = append(candidates[root], m)
+			}
+		}
+	}
+	if len(candidates) == 0 {
+		return nil, nil
+	}
+	own, _, err := Split(ctx, snap, q)
+	maps.DeleteFunc(candidates, func(root string, _ []record.Merge) bool { return !lineage.OnlyUndoes(base.Range, own, root) })
+	return candidates, err
+}
+
+// asMerged returns base with the pull request on top, if it reverts some of those merges.
+func (q PullQuestion) asMerged(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, base rootstate.Span) (_ rootstate.Span, err error) {
+	origin := planning.OriginOf(q.Plan.Shown)
+	if !slices.ContainsFunc(origin.Changed, func(root string) bool { return !origin.Nothing[root] }) { // no merge runs with it
+		return base, nil
+	}
+	m := record.Merge{Base: origin.Base, Commit: origin.Head}
+	m.Reverts, err = q.reverts(ctx, st, snap, base, func() (record.Merge, error) {
+		commit, err := q.Site.PlannedCommit(ctx, q.Number, origin.Base, origin.Head)
+		return record.Merge{Base: origin.Base, Commit: commit}, err
+	})
+	if len(m.Reverts) > 0 {
+		base.Commits = slices.Concat([]string{m.Commit}, base.Commits)
+		base.Merges = slices.Concat([]record.Merge{m}, base.Merges)
+	}
+	return base, err
+}
+
+// addReverts finds the unapplied merges that a commit reverts exactly.
+func (r *recording) addReverts(ctx context.Context, snap *ledger.Snapshot, m *record.Merge, d draftRecord) error {
+	if d.plan.Document == nil {
+		return nil
+	}
+	q := r.question(d)
+	base, err := q.base(ctx, snap)
+	if err != nil {
+		return err
+	}
+	m.Reverts, err = q.reverts(ctx, r.Stage, snap, base, func() (record.Merge, error) { return *m, nil })
+	return err
+}
