@@ -31,7 +31,7 @@ var overlapping = []mutant{
 	{name: "a plan vouches for files that it did not read", function: "vouches", old: "if len(files) > 0 {", new: "if false {", killers: "./app/usecase", run: overlaps},
 	{name: "a head alone vouches for unpinned modules", function: "onlyPinned", old: "terraform.OnlyPinned(all)", new: "all", killers: "./app/usecase", run: overlaps},
 	{name: "the apply ignores included merges", function: "read", old: "append(unapproved, gates.Unapproved(named, valid)...)", new: "append(unapproved, gates.Unapproved(named, valid)[:0]...)", killers: "./app/usecase", run: overlaps},
-	{name: "the record ignores included merges", function: "included", old: "q.Policy.ReviewRules && slices", new: "false && slices", killers: "./app/usecase", run: overlaps},
+	{name: "the record ignores included merges", function: "included", old: "len(in) > 0 && q.Policy.ReviewRules", new: "false", killers: "./app/usecase", run: overlaps},
 	{name: "a revocation misses an overtaken gate", function: "revokedAfter", old: "if scope.Revokes(", new: "if false && scope.Revokes(", killers: "./app/usecase", run: overlaps},
 	{name: "a line that is read late outlives its revocation", function: "checkRevocations", old: "if in.Scope.RevokesUnread(", new: "if false && in.Scope.RevokesUnread(", killers: "./app/internal/e2e/scenarios", run: "TestALostLine", slow: true},
 	{name: "approvals are checked once for a wave", function: "ready", old: "ex.ask(ctx, unit)", new: "error(nil)", killers: "./app/usecase", run: overlaps},

@@ -267,6 +267,7 @@ var declared = levels{
 		},
 		scenarios: {
 			"TestAHigherOrderWaitsForALowerOne",
+			"TestNotesCountApprovalsOfEarlierPlans",
 			// CI plays these on the server.
 			"TestAFailedVerifyStaysDue/job",
 			"TestAHotfixByComment/job",

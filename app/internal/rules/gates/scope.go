@@ -97,6 +97,7 @@ func (s Scope) Related(position int) (r gate.Related) {
 func (s Scope) RevokingOps(position int, approval gate.Record, doc *changeset.Document) (ops []string) {
 	members := MembersOf(doc)
 	_, _, ofPull := project.PullOf(approval.Op)
+	then := s.At(position)
 	for i, merge := range s.Merges {
 		if i < position || i == position && (ofPull || s.KindOf(approval.Gate).SelectsRoots()) {
 			ops = append(ops, s.OpAt(i))
@@ -105,7 +106,7 @@ func (s Scope) RevokingOps(position int, approval gate.Record, doc *changeset.Do
 		if i < position || m == nil || m.PR == nil {
 			continue
 		}
-		leftOut := s.ByRoot() && doc != nil && !s.Carries(*m, members...) || s.At(position).isCancelled(merge, doc)
+		leftOut := s.ByRoot() && doc != nil && !s.Carries(*m, members...) || then.isCancelled(merge, doc)
 		if !leftOut {
 			ops = append(ops, project.OpPull(*m.PR, s.Member))
 		}

@@ -84,7 +84,7 @@ func (a Apply) coverRoot(approved []cover.Merge, plan cover.Side, notRun map[str
 	}
 	root := plan.Doc.Members[0].Member
 	first := decide(approved, plan, notRun)
-	if first.Complete() {
+	if first.Complete() || len(a.Quorum.Votes) == 0 && !a.hasReverts() {
 		return first.Members[0], first.Also[root]
 	}
 	approved, atGates := a.withoutSettled(root, approved)

@@ -35,7 +35,7 @@ func (r Range) Cancelled(m record.Merge, root string) bool {
 // then the only known cause of its changes.
 func (r Range) Effective(roots ...string) []string {
 	carried := r.Carried(roots...)
-	if !slices.ContainsFunc(r.Merges, func(m record.Merge) bool { return len(m.Reverts) > 0 }) {
+	if !r.hasReverts() {
 		return carried
 	}
 	var left []string
@@ -47,4 +47,8 @@ func (r Range) Effective(roots ...string) []string {
 		left = lists.Union(left, own)
 	}
 	return lists.Among(carried, left)
+}
+
+func (r Range) hasReverts() bool {
+	return slices.ContainsFunc(r.Merges, func(m record.Merge) bool { return len(m.Reverts) > 0 })
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -35,7 +36,8 @@ func (rn *runner) decideRoots(ctx context.Context) (err error) {
 	if a.hasNothingLeft(covered, rn.Now()) {
 		return rn.nothingToApply(ctx)
 	}
-	if err := rn.coverByRootGates(ctx, covered); err != nil {
+	soFar, err := rn.coverByRootGates(ctx, covered)
+	if err != nil {
 		return err
 	}
 	a.setCover(covered)
@@ -56,12 +58,13 @@ func (rn *runner) decideRoots(ctx context.Context) (err error) {
 	if len(a.Covering) == 0 {
 		a.setApproval(report.Approval{Status: report.Pending})
 	}
+	a.setPartial(soFar)
 	return nil
 }
 
 // coverByRootGates updates the verdicts of the uncovered members whose gate is open: that of all of them or,
-// if there are several, their own.
-func (rn *runner) coverByRootGates(ctx context.Context, covered cover.Report) error {
+// if there are several, their own. It returns who counts so far at the gate of all that remain.
+func (rn *runner) coverByRootGates(ctx context.Context, covered cover.Report) (soFar []string, _ error) {
 	a := rn.apply
 	var waiting []string
 	facts := a.facts()
@@ -72,11 +75,14 @@ func (rn *runner) coverByRootGates(ctx context.Context, covered cover.Report) er
 	}
 	requests, err := a.rootRequests(a.Set.WithGroups(waiting), covered)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	answers, err := rn.asker().ask(ctx, requests...)
 	if err != nil {
-		return err
+		return nil, err
+	}
+	if len(answers) > 0 && answers[0].Code == gate.CodeTooFew {
+		soFar = gate.Names(answers[0].outcome.Partial)
 	}
 	opened := false
 	for _, g := range answers {
@@ -85,13 +91,13 @@ func (rn *runner) coverByRootGates(ctx context.Context, covered cover.Report) er
 		}
 	}
 	if !opened {
-		return nil
+		return soFar, nil
 	}
 	open := slices.DeleteFunc(a.RootGates, (*Pass).waits)
 	a.RootGates = nil
-	err = rn.coverByRootGates(ctx, covered) // for the members that remain
+	soFar, err = rn.coverByRootGates(ctx, covered) // for the members that remain
 	a.RootGates = slices.Concat(a.RootGates, open)
-	return err
+	return soFar, err
 }
 
 // rootRequests returns the gate of all waiting members, then that of each member or group.

@@ -82,6 +82,9 @@ func (a *attempt) setApproval(approval report.Approval) {
 	a.Report.Approval = approval
 }
 
+// setPartial names who counts so far for the members that wait for an approval.
+func (a *attempt) setPartial(names []string) { a.Report.Approval.Partial = names }
+
 func (a *attempt) addApprovers(names []string) {
 	a.approvedBy = slices.Compact(slices.Sorted(slices.Values(slices.Concat(a.approvedBy, names))))
 	a.Report.Approval.ApprovedBy = a.approvedBy

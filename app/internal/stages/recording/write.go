@@ -177,7 +177,8 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 		if v.ByDigest.Mismatch != nil {
 			m.Approval.Status = "changed"
 		}
-		return m, nil, nil
+		files, err := q.partlyApproved(snap, v.Partial)
+		return m, files, err
 	}
 	m.Approved, m.Sources, m.Code = &v.Basis.PlanDigest, v.approved.Sources, v.approved.Code
 	m.ApprovedSources, m.ReliesOn = v.facts.Pull.Sources, v.reliesOn
@@ -190,6 +191,21 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	}
 	files, _, err := gating.ApprovalFiles(q.prefix(), v.approved.Doc, gating.ShownOf(v.approved))
 	return m, files, err
+}
+
+// partlyApproved returns the files of the question's plan if it has part of a quorum, and the ledger lacks it. Those
+// approvals count at the green gate only with their plan.
+func (q PullQuestion) partlyApproved(snap *ledger.Snapshot, partial []gate.Record) ([]ledger.File, error) {
+	plan := q.Plan
+	if len(partial) == 0 || partial[0].Sources != plan.Shown.Hash() || gating.NotStored(snap, q.prefix(), plan.Document, plan.Shown) {
+		return nil, nil
+	}
+	stored, err := gating.ApprovedSide(snap, q.prefix(), plan.Document.Digest, partial[0].Sources)
+	if err != nil || stored.Sources != nil {
+		return nil, err
+	}
+	files, _, err := gating.ApprovalFiles(q.prefix(), plan.Document, plan.Shown)
+	return files, err
 }
 
 // reproduce plans the approved head again, if its approval stored no plan and the merge has
