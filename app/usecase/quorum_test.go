@@ -382,6 +382,32 @@ func TestARevertCancelsAMergeForItsAuthors(t *testing.T) {
 			e.merge(3)
 			e.opensWith("21111")
 		},
+		"code that was deployed with an empty plan": func(e *estate) {
+			e.by("carol", 1, estateTF, "runs reviewed", "runs other")
+			e.merge(1)
+			e.ends(0, "11111")
+			e.mergeApproved(2, estateTF, "x = 1", "x = 2")
+			e.mergeApproved(3, estateTF, "runs other", "runs reviewed")
+			e.edit(4, estateTF, "z = 1", "z = 2")
+			e.check(e.approvePull("carol", 4))
+			e.merge(4)
+			e.opensWith("21211")
+		},
+		"not for a file that the root begins to use": func(e *estate) {
+			e.mergeApproved(1, estateTF, "x = 1", "x = 2")
+			e.by("carol", 2, estateTF, "y = 1", "y = 2")
+			e.mergeUnapproved(2, sharedScript, "reviewed", "edited")
+			e.mergeApproved(3, estateTF, "y = 2", "y = 1")
+			e.write(4, "roots/app/script.tf", readsScript)
+			if e.approvePull("carol", 4) == nil {
+				e.t.Error("carol approved her own merge")
+			}
+			e.merge(4)
+			a := e.ends(3, "11111")
+			e.vote("alice", a)
+			e.changeApprover(a.Op, "alice", "carol")
+			e.ends(3, "11111")
+		},
 		"not if it is inexact": func(e *estate) {
 			revoked(e, "y = 1\n# runs more")
 			e.approveAndMerge(3)

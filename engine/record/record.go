@@ -85,7 +85,7 @@ type Merge struct {
 	OwnedInputs map[string][]string `json:"ownedInputs,omitempty"`
 	// Readers are the roots whose changes its plan could not show, because they read an output that was unknown.
 	Readers []string `json:"readers,omitempty"`
-	// Reverts has, by root, the unapplied merge whose edits to that root the commit undoes exactly.
+	// Reverts has, by root, the merge whose edits to that root the commit undoes exactly, before they have run.
 	Reverts map[string]string `json:"reverts,omitempty"`
 	// Own is nil if the merge's changes are not listed.
 	Own OwnChanges `json:"own,omitzero"`

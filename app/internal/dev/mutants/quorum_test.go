@@ -67,6 +67,10 @@ var quorums = []mutant{
 		old: "effect != record.Undone &&", new: "false &&", killers: "./app/usecase", run: "TestARevertCancelsAMergeForItsAuthors/not_if_the_merge_was_deployed",
 	},
 	{
+		name: "revert: it cancels the edit of a new input", function: "Adopt",
+		old: "|| s.IsReverted(m.Commit, root)", new: "", killers: "./app/usecase", run: "TestARevertCancelsAMergeForItsAuthors/not_for_a_file",
+	},
+	{
 		name: "revert: it cancels an applied merge", function: "Cancels",
 		old: "&& !r.HasApplied(root, reverted)", new: "", killers: rootRules, run: "TestARevertCancelsOnlyWhatHasNotRun",
 	},

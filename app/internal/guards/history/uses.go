@@ -68,7 +68,7 @@ type usesReader struct {
 
 func (u usesReader) uses(ctx context.Context, m record.Merge, root string) bool {
 	switch {
-	case slices.Contains(m.Changed, root):
+	case slices.Contains(m.Changed, root) && !u.Below.IsReverted(m.Commit, root):
 		return false
 	case !u.edits.canRead(ctx, m): // it may have edited anything that a new root uses
 		return u.Roots[root]

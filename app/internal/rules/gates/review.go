@@ -114,7 +114,7 @@ func (s Scope) QuorumRule(doc *changeset.Document, m changeset.Member) *gate.Rev
 			rule.Authors = lists.Union(rule.Authors, merge.Authors)
 		}
 	}
-	rule.Unreviewed = s.UnreviewedIn([]string{m.Member})
+	rule.Unreviewed, _ = s.StillUnapproved(s.AtGates, s.UnreviewedIn([]string{m.Member}))
 	return rule
 }
 

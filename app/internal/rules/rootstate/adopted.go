@@ -88,7 +88,7 @@ func (s Span) Adopt(commits map[string][]string) map[string][]record.IdleMerge {
 	for _, m := range s.Adoptable() {
 		at := s.Position(m.Commit)
 		for root, used := range commits {
-			if slices.Contains(used, m.Commit) && (at < 0 || Concerns(s.Merges[at], root, nil) != Direct || s.Cancels(m.Commit, root)) {
+			if slices.Contains(used, m.Commit) && (at < 0 || Concerns(s.Merges[at], root, nil) != Direct || s.IsReverted(m.Commit, root)) {
 				adopted[root] = append(adopted[root], m)
 			}
 		}

@@ -42,7 +42,7 @@ func (s Span) StillUnapproved(q Quorum, merges []cover.Included) (left []cover.I
 	for _, m := range merges {
 		known := m.Members != nil
 		m.Members = slices.DeleteFunc(slices.Clone(m.Members), func(root string) bool {
-			if !m.Deployed && s.Cancels(m.Commit, root) {
+			if s.Cancels(m.Commit, root) || m.Deployed && s.IsReverted(m.Commit, root) && !s.adopts(m.Commit, root) {
 				return true
 			}
 			votes := s.Approving(q, m, root)

@@ -17,7 +17,24 @@ func (r Range) Cancels(commit, root string) bool {
 		from := slices.Index(r.Commits, reverted)
 		started := slices.Index(r.Commits, r.StartedAt(root))
 		halfApplied := started <= from && started > slices.Index(r.Commits, revert.Commit)
-		return from >= 0 && !halfApplied && !r.HasApplied(root, reverted)
+		return from >= 0 && !halfApplied && !r.HasApplied(root, reverted) && !r.adopts(reverted, root)
+	})
+}
+
+// IsReverted reports whether a merge has undone exactly what a commit did to the inputs that a root had then.
+func (r Range) IsReverted(commit, root string) bool {
+	return slices.ContainsFunc(r.Merges, func(revert record.Merge) bool { return revert.Reverts[root] == commit })
+}
+
+// adopts reports whether a root begins to use a file that a commit edited. No revert has compared that file.
+func (r Range) adopts(commit, root string) bool {
+	return slices.ContainsFunc(r.Merges, func(m record.Merge) bool { return indexOfIdle(m.Adopted[root], commit) >= 0 })
+}
+
+// Revertible returns those of NotRun that no merge has reverted, and that revert none.
+func (r Range) Revertible(root string, passed record.Idle) []record.Merge {
+	return slices.DeleteFunc(r.NotRun(root, passed), func(m record.Merge) bool {
+		return m.Base == "" || m.Reverts[root] != "" || r.IsReverted(m.Commit, root)
 	})
 }
 

@@ -49,15 +49,15 @@ func (q PullQuestion) below(ctx context.Context, st *stage.Stage, snap *ledger.S
 	if err != nil {
 		return b, err
 	}
+	base, err = q.asMerged(ctx, st, snap, base)
+	if err != nil {
+		return b, err
+	}
 	b.unreviewedRows, b.unreviewed, err = q.unreviewed(ctx, snap, base, atGates)
 	if err != nil || q.Plan.Document == nil {
 		return b, err
 	}
-	merged, err := q.asMerged(ctx, st, snap, base)
-	if err != nil {
-		return b, err
-	}
-	b.rows, b.unapproved, err = q.included(ctx, snap, merged, atGates)
+	b.rows, b.unapproved, err = q.included(ctx, snap, base, atGates)
 	return b, err
 }
 

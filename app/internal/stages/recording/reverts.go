@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // reverts returns [record.Merge.Reverts] for the question's plan, which is that of a merge onto base.
@@ -45,15 +46,21 @@ func (q PullQuestion) reverts(ctx context.Context, st *stage.Stage, snap *ledger
 	return reverts, nil
 }
 
-// revertible returns, by root and oldest first, the unapplied merges that the question's plan may revert. Comparing
-// code is slow, so it leaves out the roots in which the plan has a change of its own.
+// revertible returns, by root and oldest first, the unreviewed and unapplied merges that the question's plan may revert.
+// Comparing code is slow, so it leaves out the roots in which the plan has a change of its own.
 func (q PullQuestion) revertible(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span) (map[string][]record.Merge, error) {
+	passed, err := q.records(snap).Idle(nil, nil)
+	if err != nil {
+		return nil, err
+	}
+	idle, err := q.records(snap).NotRun(rootstate.Span{Idle: passed})
+	if err != nil {
+		return nil, err
+	}
 	candidates := map[string][]record.Merge{}
 	for _, root := range planning.OriginOf(q.Plan.Shown).Changed {
-		for _, m := range slices.Backward(base.Merges) {
-			if slices.Contains(m.Changed, root) && !base.HasApplied(root, m.Commit) && !base.Cancels(m.Commit, root) && cover.Shows(q.Plan.Document, root) {
-				candidates[root] = append(candidates[root], m)
-			}
+		if merges := base.Revertible(root, idle[root]); len(merges) > 0 && cover.Shows(q.Plan.Document, root) {
+			candidates[root] = merges
 		}
 	}
 	if len(candidates) == 0 {
@@ -64,18 +71,25 @@ func (q PullQuestion) revertible(ctx context.Context, snap *ledger.Snapshot, bas
 	return candidates, err
 }
 
-// asMerged returns base with the pull request on top, if it reverts some of those merges.
+// asMerged returns base with the pull request on top, which may revert those merges or begin to use their files.
 func (q PullQuestion) asMerged(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, base rootstate.Span) (_ rootstate.Span, err error) {
 	origin := planning.OriginOf(q.Plan.Shown)
 	if !slices.ContainsFunc(origin.Changed, func(root string) bool { return !origin.Nothing[root] }) { // no merge runs with it
 		return base, nil
 	}
-	m := record.Merge{Base: origin.Base, Commit: origin.Head}
+	m := record.Merge{Base: origin.Base, Commit: origin.Head, Status: string(report.Nothing), Adopted: map[string][]record.IdleMerge{}}
+	for root, commits := range origin.Uses {
+		for _, commit := range commits {
+			if base.IsReverted(commit, root) {
+				m.Adopted[root] = append(m.Adopted[root], record.IdleMerge{Commit: commit, Adopted: true})
+			}
+		}
+	}
 	m.Reverts, err = q.reverts(ctx, st, snap, base, func() (record.Merge, error) {
 		commit, err := q.Site.PlannedCommit(ctx, q.Number, origin.Base, origin.Head)
 		return record.Merge{Base: origin.Base, Commit: commit}, err
 	})
-	if len(m.Reverts) > 0 {
+	if len(m.Reverts)+len(m.Adopted) > 0 {
 		base.Commits = slices.Concat([]string{m.Commit}, base.Commits)
 		base.Merges = slices.Concat([]record.Merge{m}, base.Merges)
 	}
