@@ -5,6 +5,7 @@ package histories
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"regexp"
@@ -92,6 +93,22 @@ func (w *world) apply(s step) *fault {
 	}
 	if f == nil && w.judge.byRoot {
 		f = missingLine(lines.all, lines.alone)
+	}
+	return cmp.Or(f, w.judgeAsks(lines))
+}
+
+// judgeAsks names the reason for each approval that a job asks for.
+func (w *world) judgeAsks(lines offers) (f *fault) {
+	for _, line := range append(slices.Collect(maps.Values(lines.alone)), lines.all) {
+		if line == nil {
+			continue
+		}
+		for root, why := range w.judge.reasons(line.showing) {
+			w.seconds.add(why, root)
+			if why == noReason && !onlyCounts() {
+				f = &fault{needless, root + " waits at " + line.gate}
+			}
+		}
 	}
 	return f
 }

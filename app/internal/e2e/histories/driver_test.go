@@ -22,11 +22,12 @@ type world struct {
 	*suite
 	machine
 
-	forge *forgetest.Forge
-	repo  *forgetest.Repo
-	token string
-	judge judge
-	log   strings.Builder
+	forge   *forgetest.Forge
+	repo    *forgetest.Repo
+	token   string
+	judge   judge
+	log     strings.Builder
+	seconds secondApprovals
 
 	history    history
 	main       tree
@@ -64,8 +65,8 @@ type pull struct {
 	base, head tree
 }
 
-// play returns the first fault of a history, or nil, and what chant printed.
-func (s *suite) play(t *testing.T, h history) (*fault, string) {
+// play returns the first fault of a history, or nil, its second approvals, and what chant printed.
+func (s *suite) play(t *testing.T, h history) (*fault, secondApprovals, string) {
 	t.Helper()
 	w := &world{suite: s, machine: machine{t, t.TempDir()}, history: h, main: h.first, pulls: map[string]*pull{}}
 	w.judge = judge{review: h.review, byRoot: h.byRoot, rules: h.rules, guardHistory: guardHistory{first: h.first, main: h.first}}
@@ -76,7 +77,7 @@ func (s *suite) play(t *testing.T, h history) (*fault, string) {
 	for _, step := range h.steps {
 		fmt.Fprintln(&w.log, "#", step)
 		if f := w.do(step); f != nil {
-			return f, w.log.String()
+			return f, w.seconds, w.log.String()
 		}
 	}
 	fmt.Fprintln(&w.log, "#", outsider, "approves whatever waits")
@@ -84,7 +85,7 @@ func (s *suite) play(t *testing.T, h history) (*fault, string) {
 	if f == nil && h.byRoot {
 		f = w.audit(h)
 	}
-	return f, w.log.String()
+	return f, w.seconds, w.log.String()
 }
 
 // audit requires that chant can trace what the judge has accepted. An approval that was revoked during
@@ -152,7 +153,7 @@ func (w *world) do(s step) *fault {
 	case moveModule:
 		w.module = s.version
 		w.unsettle()
-		w.judge.tick()
+		w.judge.moduleMoved = w.judge.tick()
 		w.judge.edit("job")
 		w.must("module", "git", "branch", "-f", "main", fmt.Sprint("v", s.version))
 	case record:
@@ -220,7 +221,13 @@ func (w *world) push(s step) {
 	if p.landed != 0 || !w.commit(s.pull, s.who, p.head, s.edit) {
 		return
 	}
-	p.head, p.pushed = p.head.with(s.edit), w.judge.tick()
+	p.pushed = w.judge.tick()
+	for _, root := range roots {
+		if len(p.head.with(s.edit).since(p.head).concerning(root)) > 0 {
+			p.pushedTo.put(p.pushed, root)
+		}
+	}
+	p.head = p.head.with(s.edit)
 	if p.Pull == nil {
 		p.Pull = forgetest.Must(w.repo.OpenPullRequest(w.forge.User(s.who), s.pull, "main", s.pull))
 		w.pulls[s.pull] = p
@@ -319,7 +326,7 @@ var waiveWords = regexp.MustCompile(`waive [0-9a-f]{16}`)
 func (w *world) approveAll(o *offer, s step) bool {
 	if words := strings.Fields(waiveWords.FindString(w.log.String())); s.waiver != "" && len(words) > 0 && w.typed(s.waiver, append(words, o.args[1:]...)...) {
 		job := &w.judge.jobs[o.env]
-		w.judge.waivers, job.gateApproved = append(w.judge.waivers, &approval{showing: o.showing, by: s.waiver}), job.gateApproved || w.judge.isAwaited(o.showing)
+		w.judge.waivers, job.gateApproved = append(w.judge.waivers, &approval{showing: o.showing, by: s.waiver, given: w.judge.tick()}), job.gateApproved || w.judge.isAwaited(o.showing)
 	}
 	return w.approve(o, s.who) && (!s.withOwner || w.approve(o, owner))
 }

@@ -46,10 +46,12 @@ type fault struct {
 
 // A proposal is a pull request or a direct push.
 type proposal struct {
-	author string
-	pushed int      // the judge's time of its last push
-	landed int      // the judge's time when it reached main, or 0
-	roots  []string // whose inputs it changed and that have not applied it
+	author   string
+	pushed   int            // the judge's time of its last push
+	landed   int            // the judge's time when it reached main, or 0
+	revoked  [len(envs)]int // the judge's time
+	pushedTo times          // when a push last concerned a root
+	roots    []string       // whose inputs it changed and that have not applied it
 
 	before, edit tree           // main before it landed, and what it changed there
 	finished     set            // the roots that were seen to be up to date and checked since
@@ -74,9 +76,12 @@ type showing struct {
 	made  int       // the judge's time
 	plans map[string]plan
 	code  map[string][]string // the versions of scripts and modules, by root
-	bare  bool                // approved without the report
-	env   env
-	path  path
+	// effects are the plans as a note should show them. They differ if it left a reader of a known output unplanned.
+	effects map[string]plan
+	denied  bool // it came with a line for a waiver
+	bare    bool // approved without the report
+	env     env
+	path    path
 
 	commit       tree
 	changesRules bool
@@ -85,9 +90,10 @@ type showing struct {
 type approval struct {
 	showing
 
-	by      string
-	given   int
-	revoked bool
+	by       string
+	given    int
+	revoked  bool
+	unlisted bool // its giver was no approver then
 }
 
 // An outcome is what can be seen of one run of a job.
@@ -109,11 +115,11 @@ type outcome struct {
 	started          []string // the roots that were applying by then
 }
 
-// The judge knows only what people did and what Terraform did. By environment, it never requires
-// that an approval is enough, so chant may always ask for another.
+// The judge knows only what people did and what Terraform did.
 type judge struct {
 	rootHistory
 	guardHistory
+	askHistory
 
 	review, byRoot bool
 	rules          bool
@@ -188,7 +194,7 @@ func (j *judge) approve(s showing, by string) {
 	job.gateApproved = job.gateApproved || j.isAwaited(s) && !slices.ContainsFunc(j.approvals, func(a *approval) bool {
 		return a.gate == s.gate && a.by == by && !a.revoked && reflect.DeepEqual(a.plans, s.plans)
 	})
-	j.approvals = append(j.approvals, &approval{showing: s, by: by, given: j.tick()})
+	j.approvals = append(j.approvals, &approval{showing: s, by: by, given: j.tick(), unlisted: s.env == prod && !j.isListed(by)})
 	if s.pull == nil {
 		j.accept(j.approvals[len(j.approvals)-1])
 	}
@@ -200,6 +206,9 @@ func (j *judge) revoke(gate string) {
 	}
 	for _, a := range slices.Concat(j.approvals, j.waivers) {
 		a.revoked = a.revoked || a.gate == gate
+		if a.gate == gate {
+			j.rememberRevocation(a)
+		}
 	}
 }
 
@@ -292,6 +301,7 @@ func (j *judge) applied(o outcome) *fault {
 	for later := range o.env {
 		j.jobs[later].released = true
 	}
+	j.remember(o)
 	return j.advance(o)
 }
 

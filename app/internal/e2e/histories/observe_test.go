@@ -41,7 +41,10 @@ func (m machine) configure(planner string, t tree, root string) {
 }
 
 // plan asks Terraform, not chant, what a tree would do to the current state of a root.
-func (w *world) plan(t tree, root string) plan {
+func (w *world) plan(t tree, root string) plan { return w.planWith(t, root, "") }
+
+// planWith gives app a zone in place of the one in the state of net, unless that is "".
+func (w *world) planWith(t tree, root, zone string) plan {
 	inputs, states := tree{}, w.states()
 	if !t.declares(root) {
 		return difference(states[root], nil)
@@ -51,7 +54,7 @@ func (w *world) plan(t tree, root string) plan {
 			inputs[name] = t[name]
 		}
 	}
-	key := fmt.Sprint(root, inputs, string(w.read(stateFile(root))))
+	key := fmt.Sprint(root, zone, inputs, string(w.read(stateFile(root))))
 	if root == "app" {
 		key += fmt.Sprint(states["net"][outputPrefix+"zone"])
 	}
@@ -63,6 +66,9 @@ func (w *world) plan(t tree, root string) plan {
 	}
 	dir := "judge/" + root
 	w.configure(w.planner, t, root)
+	if zone != "" {
+		w.write(dir, map[string]string{"main.tf": site(zone)})
+	}
 	w.must(dir, w.planner, "plan", "-lock=false", "-out=plan", "-state="+w.path(stateFile(root)))
 	p = forgetest.Must(parsePlan(w.must(dir, w.planner, "show", "-json", "plan")))
 	w.mu.Lock()
@@ -95,7 +101,7 @@ type offers struct {
 	alone       map[string]*offer
 }
 
-// offered reads a job's output. Of chant's report it uses only the names of the roots.
+// offered reads a job's output. Of chant's report it uses only the names of the roots, and which have no plan.
 func (w *world) offered(e env, out, report string, t tree) offers {
 	found := offers{alone: map[string]*offer{}}
 	var args []string
@@ -110,17 +116,29 @@ func (w *world) offered(e env, out, report string, t tree) offers {
 		}
 	}
 	if args != nil {
-		found.all = w.show(e, args, t, w.shownRoots(e, report, args))
+		names, holes := w.shownRoots(e, report, args)
+		found.all = w.show(e, args, t, names)
+		if slices.Contains(holes, "app") { // nobody saw what follows for it
+			found.all.plans["app"] = w.plan(t, "app")
+		}
 	} else if len(found.alone) == 1 { // the only waiting root needs no second line
 		found.all = slices.Collect(maps.Values(found.alone))[0]
+	}
+	for _, o := range append(slices.Collect(maps.Values(found.alone)), found.all, found.hotfix) {
+		if o != nil {
+			o.denied = waiveWords.MatchString(out)
+		}
 	}
 	return found
 }
 
-func (w *world) shownRoots(e env, report string, args []string) (names []string) {
+func (w *world) shownRoots(e env, report string, args []string) (names, holes []string) {
 	type shown struct {
 		Gate    string
-		Members []struct{ Member string }
+		Members []struct {
+			Member string
+			Holes  []json.RawMessage
+		}
 	}
 	read := func(dir, name string) []byte {
 		return w.read(filepath.Join(forgetest.Must(filepath.Rel(w.dir, dir)), name))
@@ -140,8 +158,11 @@ func (w *world) shownRoots(e env, report string, args []string) (names []string)
 	}
 	for _, m := range document.Members {
 		names = append(names, m.Member)
+		if len(m.Holes) > 0 {
+			holes = append(holes, m.Member)
+		}
 	}
-	return names
+	return names, holes
 }
 
 // show plans the named roots. It ignores the names of commands.
@@ -153,11 +174,16 @@ func (w *world) show(e env, args []string, t tree, names []string) *offer {
 		if !slices.Contains(e.roots(), root) {
 			continue
 		}
-		s.plans[root] = w.plan(t, root)
+		zone := "" // a pull request plans net only if it has to
+		if root == "app" && t["unlinked"] == 0 && (slices.Contains(names, "net") || strings.HasPrefix(args[1], "green-")) {
+			zone = w.plan(t, "net")[outputPrefix+"zone"].after[""]
+		}
+		s.plans[root] = w.planWith(t, root, zone)
 		s.code[root] = []string{fmt.Sprint("script ", t["script"])}
 		if t["module"] != 0 {
 			s.code[root] = append(s.code[root], fmt.Sprint("module ", w.module))
 		}
 	}
+	s.effects = maps.Clone(s.plans)
 	return &offer{s, args}
 }

@@ -52,6 +52,7 @@ func (w *world) tamper(s step) {
 	w.configure(w.planner, p.applied.with(s.edit), s.root)
 	w.must("judge/"+s.root, w.planner, "apply", "-auto-approve", "-state="+w.path(stateFile(s.root)))
 	w.drifted.put(true, s.root)
+	w.judge.bypassed.put(w.judge.tick(), s.root)
 }
 
 func (w *world) correctDrift() *fault {
@@ -92,5 +93,6 @@ func (w *world) deploy(root string) *fault {
 	o.left = map[string]plan{root: w.plan(w.main, root)}
 	w.unsettle()
 	w.newChanges()
+	w.judge.bypassed.put(w.judge.tick(), root)
 	return w.judge.deployed(o, root)
 }

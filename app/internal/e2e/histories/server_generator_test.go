@@ -25,6 +25,9 @@ func generateServerHistory(seed uint64) serverHistory {
 	if seed%5 == 4 {
 		g.traits = append(g.traits, separately)
 	}
+	if g.has(withReader) && seed >= 10_000 && seed%2 == 0 { // lower seeds stay as they were
+		g.traits = append(g.traits, withKnownOutput)
+	}
 	if seed%7 == 2 {
 		const name = "notes"
 		g.moves = g.mix(g.moves, []move{{who: authors[0], act: switchesNotes, pull: name}, {who: outsider, act: approves, pull: name}, {who: authors[0], act: squashes, pull: name}})

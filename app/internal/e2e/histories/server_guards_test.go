@@ -75,24 +75,6 @@ func (r *request) roots() (roots []string) {
 	if slices.Contains(roots, readerRoot) {
 		roots = append(roots, upstreamRoot)
 	}
-	return roots
-}
-
-// landScript notes the merge of an edit with an empty plan. If it was approved, it ends no approval of the roots in that plan.
-func (j *serverJudge) landScript(merged *request) {
-	if !j.isVouched(merged) {
-		j.doubt()
-	}
-	isNew := len(inputsOf(secondTenant, j.deployed)) == 0
-	for _, r := range j.requests {
-		r.asked = r.asked && (!isNew || len(inputsOf(secondTenant, r.inputs)) == 0)
-	}
-}
-
-// withdraw notes that a pull request has lost its approval. Other approvals may have relied on that of a script.
-func (j *serverJudge) withdraw(r *request) {
-	r.asked = false
-	if r.merged && r.script != "" {
-		j.doubt()
-	}
+	slices.Sort(roots)
+	return slices.Compact(roots)
 }

@@ -89,19 +89,20 @@ var twists = []twist{lost, repeated, delayed, late, offline, hurried, checksFail
 type trait string
 
 const (
-	withCI      trait = "ci"     // a check is required
-	withDev     trait = "dev"    // there is a second environment
-	manually    trait = "manual" // applyOnMerge is off in prod
-	withTenants trait = "tenants"
-	withOwners  trait = "owners"   // prod-db and the list of tenants have code owners
-	withPolicy  trait = "policy"   // it denies every change to deniedResource
-	withReader  trait = "reader"   // prod-dns reads an output of prod-db that is unknown until the apply
-	withQuorum  trait = "quorum"   // two people must approve
-	separately  trait = "separate" // each environment has its own note and statuses
-	withPools   trait = "pools"    // a worker for each of two pools, and a server that runs no repository code
+	withCI          trait = "ci"     // a check is required
+	withDev         trait = "dev"    // there is a second environment
+	manually        trait = "manual" // applyOnMerge is off in prod
+	withTenants     trait = "tenants"
+	withOwners      trait = "owners"       // prod-db and the list of tenants have code owners
+	withPolicy      trait = "policy"       // it denies every change to deniedResource
+	withReader      trait = "reader"       // prod-dns reads an output of prod-db that is unknown until the apply
+	withKnownOutput trait = "known-output" // with a reader: the plan of prod-db has that value
+	withQuorum      trait = "quorum"       // two people must approve
+	separately      trait = "separate"     // each environment has its own note and statuses
+	withPools       trait = "pools"        // a worker for each of two pools, and a server that runs no repository code
 )
 
-var traits = []trait{withCI, withDev, manually, withTenants, withOwners, withPolicy, withReader, withQuorum, separately, withPools}
+var traits = []trait{withCI, withDev, manually, withTenants, withOwners, withPolicy, withReader, withKnownOutput, withQuorum, separately, withPools}
 
 // A move is a step of a server history. One that is not possible does nothing, so any can be dropped.
 type move struct {

@@ -8,7 +8,6 @@ import (
 const (
 	notGreen    rule = "state of no green commit"
 	notOnMerge  rule = "applied without applyOnMerge"
-	needless    rule = "approved change waits"
 	falseStatus rule = "success while changes wait"
 	noNextStep  rule = "no next step"
 	untrue      rule = "untrue reason"
@@ -28,23 +27,23 @@ type revision struct {
 	envs        map[string]declaredEnv // by root
 	request     *request               // nil unless a merge made it
 	removed     bool                   // by a rewrite or a reset
+	landed      int                    // the judge's time
 }
 
 // A request is what the judge knows of a pull request.
 type request struct {
-	author  string
-	inputs  []input // that it wrote
-	script  input   // that it wrote, or ""
-	merged  bool
-	order   int  // among the revisions, once it is merged
-	dropped bool // by a reset
-	revoked int  // the judge's time
-	// cancelled is the judge's time too, until a person resumes it.
-	cancelled int
-	// vouchers gave the reviews that vouched for it.
-	vouchers []string
-	// asked says that they approved as its note asked, and that nothing since gives a reason to ask again.
-	asked bool
+	author     string
+	inputs     []input // that it wrote
+	script     input   // that it wrote, or ""
+	merged     bool
+	order      int  // among the revisions, once it is merged
+	dropped    bool // by a reset
+	declares   bool // it edits the declaration
+	askedAgain bool // for an approval
+
+	// These are the judge's times. It is moved when it is closed, retargeted or updated.
+	pushed, moved, landed, revoked, dismissed int
+	cancelled                                 int // until a person resumes it
 }
 
 // A consent is a review, or an approve or waive line. It covers the inputs that its giver saw in the notes.
@@ -56,6 +55,13 @@ type consent struct {
 	dismissed bool
 	review    bool
 	waiver    bool
+	stale     bool // the head had no plan yet, so the note was of an earlier commit
+	alone     bool // the note asked for it, and its plan had no other merge
+
+	saw []input // shown, also once it has applied
+	// The notes were last known to be current at the judge's time planned, and the states then had deployed.
+	planned  int
+	deployed []input
 }
 
 // The serverJudge knows what people did and saw, the commits, and the states.
@@ -77,11 +83,21 @@ type serverJudge struct {
 	applied  []input        // in a state at some time
 	failed   []input        // whose apply has failed at some time
 	offered  []input        // shown beside the lines that were posted in this step
-	doubted  set            // roots that may ask again after a change of the declaration or the branch
+	fragile  []input        // whose resource has a provisioner
+
+	appliedAt  map[input]int
+	stopped    map[string]int // when a root failed or was cancelled, until it agrees with a commit again
+	rewritten  set            // roots that have had no approval of the branch's new history
+	gatePassed set            // environments in which a line was posted since the server was informed
+	known      []input        // deployed, when the server was last informed
+
+	// These are the judge's times. branchRenamed is when the server was last informed before that.
+	informed, rewrittenAt, branchRenamed, mergeRevoked int
 }
 
 func newServerJudge(first revision) *serverJudge {
-	j := &serverJudge{revisions: []revision{first}, deployed: first.inputs, reached: map[string]int{}}
+	j := &serverJudge{revisions: []revision{first}, deployed: first.inputs, reached: map[string]int{}, stopped: map[string]int{}, appliedAt: map[input]int{}}
+	j.inform()
 	j.onMerge.put(true, "test-app", secondTenant)
 	for root, e := range first.envs {
 		j.onMerge.put(e.ApplyOnMerge, root)
@@ -98,25 +114,10 @@ func (j *serverJudge) tick() int {
 
 func (j *serverJudge) consent(c consent) {
 	c.given = j.tick()
+	c.saw = c.shown
+	c.planned = j.informed
+	c.deployed = j.known
 	j.consents = append(j.consents, &c)
-}
-
-// vouch notes a review that the notes asked for, if only the pull request's own changes are due in its roots.
-func (j *serverJudge) vouch(r *request, by string) {
-	troubled := func(root string) bool { return j.doubted[root] || !j.onMerge[root] || !j.agrees(root) }
-	needsMore := func(i input) bool {
-		return j.isDenied(i) || j.isOwned(i) && !slices.Contains(guardians, by) || i.resource() == readResource
-	}
-	if by == r.author || by == reader || slices.ContainsFunc(r.roots(), troubled) || slices.ContainsFunc(r.inputs, needsMore) {
-		return
-	}
-	if !r.asked {
-		r.vouchers = nil
-	}
-	r.asked = true
-	if !slices.Contains(r.vouchers, by) {
-		r.vouchers = append(r.vouchers, by)
-	}
 }
 
 func (j *serverJudge) quorum() int {
@@ -126,13 +127,12 @@ func (j *serverJudge) quorum() int {
 	return 1
 }
 
-// isVouched reports whether enough people approved a pull request as its note asked.
-func (j *serverJudge) isVouched(r *request) bool { return r.asked && len(r.vouchers) >= j.quorum() }
-
 func (j *serverJudge) cancel(r *request) {
 	r.cancelled = j.tick()
 	j.everCancelled = true
-	j.doubt()
+	for _, i := range j.waiting(r) {
+		j.stop(i.root())
+	}
 }
 
 // resume notes a request to apply. The judge does not work out which cancelled roots it names.
@@ -148,11 +148,13 @@ func (j *serverJudge) agrees(root string) bool {
 
 func (j *serverJudge) revoke(r *request) {
 	r.revoked = j.tick()
-	j.withdraw(r)
+	if r.merged {
+		j.mergeRevoked = r.revoked
+	}
 }
 
 func (j *serverJudge) dismiss(r *request) {
-	j.withdraw(r)
+	r.dismissed = j.tick()
 	if r.merged && r.script != "" { // once an empty plan has passed, only a revocation ends its approval
 		return
 	}
@@ -161,18 +163,11 @@ func (j *serverJudge) dismiss(r *request) {
 	}
 }
 
-// doubt lets chant ask for another approval in every root.
-func (j *serverJudge) doubt() {
-	j.doubted.put(true, serverRoots...)
-	for _, r := range j.requests {
-		r.asked = false
-	}
-}
-
 // land notes a new tip.
 func (j *serverJudge) land(next revision) {
 	old := j.tip()
 	merged := next.request
+	next.landed = j.tick()
 	j.revisions[len(j.revisions)-1].removed = merged == nil
 	j.revisions = append(j.revisions, next)
 	j.ended = append(j.ended, without(old.inputs, next.inputs)...)
@@ -180,24 +175,15 @@ func (j *serverJudge) land(next revision) {
 		j.ended = without(j.ended, without(without(merged.inputs, old.inputs), j.deployed))
 	}
 	if merged == nil {
-		j.unowned = append(j.unowned, old.inputs...)
-		j.doubt()
+		j.rewrite(old, next)
 		return
 	}
 	merged.merged = true
+	merged.landed = next.landed
 	merged.order = len(j.revisions)
-	if merged.script != "" {
-		j.landScript(merged)
-	}
-	for _, r := range j.requests {
-		for _, i := range without(next.inputs, old.inputs) {
-			r.asked = r.asked && (r == merged || !slices.Contains(r.roots(), i.root()))
-		}
-	}
 	if next.declaration == old.declaration {
 		return
 	}
-	j.doubt()
 	approved := slices.ContainsFunc(j.consents, func(c *consent) bool { return c.request == merged && c.void() == "" })
 	for root, e := range next.envs {
 		j.onMerge.put(j.onMerge[root] || e.ApplyOnMerge && approved, root)
@@ -279,7 +265,10 @@ func (j *serverJudge) observe(deployed []input) *fault {
 		}
 	}
 	j.deployed = deployed
-	j.applied = append(j.applied, without(deployed, j.applied)...)
+	for _, i := range without(deployed, j.applied) {
+		j.applied = append(j.applied, i)
+		j.appliedAt[i] = j.tick()
+	}
 	j.ended = append(j.ended, without(deployed, j.ended)...)
 	for _, c := range j.consents { // an approval is used up by its apply
 		c.shown = without(c.shown, deployed)
@@ -311,7 +300,10 @@ func (j *serverJudge) advance(root string, before, after []input) rule {
 		return notOffered
 	}
 	j.reached[root] += ahead
-	j.doubted.put(j.doubted[root] && j.reached[root] < len(j.revisions)-1, root)
+	if reached := j.revisions[j.reached[root]]; slices.Equal(inputsOf(root, reached.inputs), after) {
+		delete(j.stopped, root)
+		j.rewritten.put(j.rewritten[root] && reached.landed < j.rewrittenAt, root)
+	}
 	return ""
 }
 

@@ -115,10 +115,11 @@ func (w *serverWorld) settle() *fault {
 	if f := w.judgePassingStatuses(); f != nil {
 		return f
 	}
-	w.judge.failed = w.failedInputs()
+	w.judge.observeFailures(w.failedInputs())
 	if f := w.judge.observe(w.deployed()); f != nil || !w.isInformed() {
 		return f
 	}
+	w.judge.inform()
 	if f := w.progress(); f != nil {
 		return f
 	}

@@ -23,6 +23,7 @@ var (
 	askedReview  = regexp.MustCompile(`review it on \[its run page\]\(http://[^/]+(/runs/\d+)\), and post the approve line from there`)
 	earlierEnv   = regexp.MustCompile(`waits for \x60(\w+)\x60 to apply|\| waits for (\w+) \|`)
 	namedFreeze  = regexp.MustCompile(`chant unfreeze |is frozen|roots? frozen`)
+	noteMarker   = regexp.MustCompile(`^<!-- chant-pr:(\w+)`)
 	blockingPull = regexp.MustCompile(`\*\*Blocked:\*\*.* #(\d+)`)
 )
 
@@ -32,6 +33,14 @@ func (s sight) shown() (inputs []input) {
 		inputs = append(inputs, input(match[1]))
 	}
 	return inputs
+}
+
+// env returns the environment that a note is about, or "".
+func (s sight) env() string {
+	if match := noteMarker.FindStringSubmatch(string(s)); match != nil {
+		return match[1]
+	}
+	return ""
 }
 
 func (s sight) says(words string) bool { return strings.Contains(string(s), words) }

@@ -32,7 +32,7 @@ func (w *serverWorld) do(m move) {
 		if w.branch == "main" {
 			w.branch = "trunk"
 			w.check(w.repo.RenameBranch("main", w.branch, w.forge.User(m.who)))
-			w.judge.doubt()
+			w.judge.branchRenamed = w.judge.informed
 		}
 	case passesChecks:
 		w.runChecks(w.judge.tip().commit, move{})
@@ -89,10 +89,10 @@ func (w *serverWorld) actOn(m move, p *serverPull) {
 		w.approve(m.who, p)
 	case m.act == closes:
 		w.check(p.Close(by))
-		p.asked = false
+		p.moved = w.judge.tick()
 	case m.act == retargetsPull:
 		p.elsewhere = !p.elsewhere
-		p.asked = false
+		p.moved = w.judge.tick()
 		w.check(p.Retarget(map[bool]string{false: w.branch, true: otherBranch}[p.elsewhere], by))
 	case p.elsewhere:
 	case m.act == updates:
@@ -134,7 +134,10 @@ func (w *serverWorld) push(m move, p *serverPull) {
 		p.script = after.script()
 	}
 	p.declares = p.declares || !slices.Contains(resourceActs, m.act) && m.act != addsTenant && m.act != switchesNotes
-	p.asked = false
+	p.pushed = w.judge.tick()
+	if m.act == breaks {
+		w.judge.fragile = append(w.judge.fragile, p.inputs...)
+	}
 	if p.Pull == nil {
 		p.Pull = forgetest.Must(w.repo.OpenPullRequest(author, p.name, w.branch, "Change "+p.name))
 		w.pulls = append(w.pulls, p)
@@ -175,10 +178,8 @@ func (w *serverWorld) approve(who string, p *serverPull) {
 			asked = append(asked, w.seen(p, note)...)
 		}
 	}
-	if w.wasInformed && !p.declares && len(asked) > 0 && len(without(p.inputs, asked)) == 0 {
-		w.judge.vouch(p.request, who)
-	}
-	w.judge.consent(consent{by: who, request: p.request, shown: shown, review: true})
+	alone := w.wasInformed && !p.declares && len(asked) > 0 && len(without(p.inputs, asked)) == 0 && w.judge.isAlone(p.request, who)
+	w.judge.consent(consent{by: who, request: p.request, shown: shown, review: true, alone: alone, stale: w.repo.Status(p.Head(), planStatus).State == ""})
 	forgetest.Must(w.forge.As(w.forge.User(who)).Review(p.Pull, "APPROVE", ""))
 }
 
@@ -207,6 +208,9 @@ func (w *serverWorld) comment(who string, p *serverPull, note sight, text string
 			c.request = p.request
 		}
 		w.judge.consent(c)
+		if p.merged && !waiver && who == outsider {
+			w.judge.passGate(note.env())
+		}
 		if p.merged && !waiver && w.wasInformed {
 			w.judge.offered = append(w.judge.offered, note.shown()...)
 		}
@@ -228,7 +232,7 @@ func (w *serverWorld) update(who string, p *serverPull) {
 	if conflict == nil && !w.isAncestor(w.branch, p.name) {
 		commit := forgetest.Must(w.git(who, "commit-tree", "-m", "Merge "+w.branch, "-p", p.name, "-p", w.branch, tree))
 		w.check(w.repo.ForcePush(p.name, commit, w.forge.User(who)))
-		p.asked = false
+		p.moved = w.judge.tick()
 	}
 }
 

@@ -37,7 +37,7 @@ func (w *serverWorld) progress() *fault {
 		case p.State() == "open" && !p.elsewhere:
 			f = w.openProgress(p)
 		}
-		if f != nil {
+		if f = cmp.Or(f, w.judgeAsks(p)); f != nil {
 			return &fault{f.rule, p.name + ": " + f.detail}
 		}
 	}
@@ -109,9 +109,6 @@ func (w *serverWorld) mergedProgress(p *serverPull) *fault {
 				return &fault{falseStatus, fmt.Sprintf("%s has not applied, and %s says %q", i, s.Context, s.Description)}
 			}
 		}
-	}
-	if len(waiting) > 0 && w.judge.isVouched(p.request) && w.judge.isGreen(p.request) && !w.judge.isHeld(p.request) {
-		return &fault{needless, fmt.Sprint(waiting, " was approved as the note asked")}
 	}
 	if w.isFinished(p) {
 		return nil

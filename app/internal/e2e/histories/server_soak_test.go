@@ -10,6 +10,7 @@ import (
 func TestRandomServerHistories(t *testing.T) {
 	t.Parallel()
 	s := newServerSuite(t)
+	t.Cleanup(func() { t.Log(&s.tally) })
 	onlyPools := setting("HISTORIES_POOLS", 0) == 1
 	left := setting("HISTORIES_SERVER", setting("HISTORIES", 200))
 	for seed := setting("RAPID_SEED", 1); left > 0; seed++ {

@@ -15,6 +15,7 @@ import (
 type serverSuite struct {
 	chant, planner string
 	template       string // the first states
+	tally          tally
 }
 
 func newServerSuite(t *testing.T) *serverSuite {
@@ -55,13 +56,15 @@ func (s *serverSuite) replay(t *testing.T, file string) {
 // try plays a history. If it fails, up to budget shorter ones are played.
 func (s *serverSuite) try(t *testing.T, h serverHistory, budget int) {
 	t.Helper()
-	f, log := s.play(t, h)
+	f, seconds, log := s.play(t, h)
+	s.tally.add(seconds)
+	t.Log(seconds)
 	if f == nil {
 		t.Log(log)
 		return
 	}
 	h.moves = dropSteps(h.moves, budget, func(fewer []move) bool {
-		again, itsLog := s.play(t, serverHistory{h.traits, fewer})
+		again, _, itsLog := s.play(t, serverHistory{h.traits, fewer})
 		if again == nil || again.rule != f.rule {
 			return false
 		}

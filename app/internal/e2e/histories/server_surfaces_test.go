@@ -191,10 +191,10 @@ func (w *serverWorld) judgeResult(p *serverPull) *fault {
 		case state != "success" || len(j.unowned) > 0:
 		case strings.HasPrefix(string(description), "superseded") && slices.Contains(j.deployed, i) && j.originOf(i).order == p.order:
 			return &fault{falseResult, fmt.Sprintf("%s has applied, and the status says %q", i, description)}
-		case isApplied.MatchString(string(description)) && ran && j.isVouched(p.request):
+		case isApplied.MatchString(string(description)) && ran:
 			text := fmt.Sprint(w.notes(p))
-			if missing := slices.DeleteFunc(slices.Clone(p.vouchers), func(who string) bool { return strings.Contains(text, who) }); len(missing) > 0 {
-				return &fault{unnamed, fmt.Sprint(p.vouchers, " approved, and the note omits ", missing)}
+			if missing := slices.DeleteFunc(j.credited(p.request), func(who string) bool { return strings.Contains(text, who) }); len(missing) > 0 {
+				return &fault{unnamed, fmt.Sprint(j.credited(p.request), " approved, and the note omits ", missing)}
 			}
 		}
 	}
@@ -225,20 +225,21 @@ func (w *serverWorld) judgeFailure(p *serverPull) *fault {
 
 var awaitedApprovals = regexp.MustCompile(`waits for \d+ approval`)
 
+func asksAgain(s forgetest.Status) bool {
+	return strings.Contains(s.Description, "needs a new approval") || strings.Contains(s.Description, "changed after review")
+}
+
 // judgePassingStatuses reads the statuses that open pull requests had while the server was busy.
 func (w *serverWorld) judgePassingStatuses() *fault {
 	approved := len(w.judge.consents) > w.consentsAtRest
 	w.consentsAtRest = len(w.judge.consents)
-	asksAgain := func(s forgetest.Status) bool {
-		return strings.Contains(s.Description, "needs a new approval") || strings.Contains(s.Description, "changed after review")
-	}
 	for _, p := range w.pulls {
 		all := w.repo.AllStatuses(p.Head())
 		since := all[:len(all)-p.statusesAtRest[p.Head()]]
 		p.statusesAtRest = map[string]int{p.Head(): len(all)}
-		withdrawn := w.judge.isWithdrawn(p.request) // then the status has no review to refer to
+		hasNone := w.judge.isWithdrawn(p.request) // then the status has no review to refer to
 		stillAsks := func(s forgetest.Status) bool {
-			return asksAgain(s) || withdrawn && awaitedApprovals.MatchString(s.Description)
+			return asksAgain(s) || hasNone && awaitedApprovals.MatchString(s.Description)
 		}
 		if p.State() == "open" && !approved && slices.ContainsFunc(since, asksAgain) && !slices.ContainsFunc(w.repo.Statuses(p.Head()), stillAsks) {
 			return &fault{takenBack, p.name + " asked for one, and nobody has given it"}

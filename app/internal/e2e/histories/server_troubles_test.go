@@ -15,6 +15,7 @@ const (
 	outputFile   = "envs/prod/db/output.tf"
 	readerFile   = "envs/prod/dns/record.tf"
 	outputText   = "output \"disk\" {\n  value = terraform_data.disk.output\n}\n"
+	knownOutput  = "output \"disk\" {\n  value = terraform_data.disk.input\n}\n"
 	outageFile   = "state/outage"
 )
 
@@ -32,7 +33,11 @@ func (c checkout) readerInput() input {
 	if c[readerFile] == "" {
 		return ""
 	}
-	return input(readResource + diskVersion.FindStringSubmatch(c["envs/prod/db/disk.tf"])[1])
+	return readerInputOf(input(c["envs/prod/db/disk.tf"]))
+}
+
+func readerInputOf(disk input) input {
+	return input(readResource + diskVersion.FindStringSubmatch(string(disk))[1])
 }
 
 // failureLog has the inputs of a root that have ever failed to apply.
@@ -58,18 +63,4 @@ resource "terraform_data" "%[1]s_check" {
 // hasFailed reports whether a root failed to apply a value that is still due.
 func (j *serverJudge) hasFailed(root string) bool {
 	return slices.ContainsFunc(inputsOf(root, without(j.failed, j.deployed)), func(i input) bool { return slices.Contains(j.tip().inputs, i) })
-}
-
-// isHeld reports whether something other than an approval may hold a pull request: one of its roots is frozen, has
-// failed or is behind its upstream, or an earlier environment has not finished.
-func (j *serverJudge) isHeld(r *request) bool {
-	return !j.agrees("dev-app") && j.isDevHeld() || slices.ContainsFunc(r.roots(), func(root string) bool {
-		return j.frozen[root] || len(inputsOf(root, j.failed)) > 0 || root == readerRoot && !j.agrees(upstreamRoot)
-	})
-}
-
-func (j *serverJudge) isDevHeld() bool {
-	return j.frozen["dev-app"] || len(inputsOf("dev-app", j.failed)) > 0 || slices.ContainsFunc(j.requests, func(r *request) bool {
-		return !j.isVouched(r) && len(inputsOf("dev-app", j.waiting(r))) > 0
-	})
 }

@@ -31,6 +31,8 @@ type serverWorld struct {
 	pulls        []*serverPull
 	version      int // of the newest input
 	log          strings.Builder
+	seconds      secondApprovals
+	onlyCounts   bool // a needless approval is no fault
 }
 
 type serverPull struct {
@@ -39,15 +41,14 @@ type serverPull struct {
 
 	name      string
 	elsewhere bool // its base is otherBranch
-	declares  bool // it edits the declaration
 
 	statusesAtRest map[string]int // how many its head had when the server was last idle
 }
 
-// play returns the first fault of a history, or nil, and what its people saw.
-func (s *serverSuite) play(t *testing.T, h serverHistory) (*fault, string) {
+// play returns the first fault of a history, or nil, its second approvals, and what its people saw.
+func (s *serverSuite) play(t *testing.T, h serverHistory) (*fault, secondApprovals, string) {
 	t.Helper()
-	w := &serverWorld{machine: machine{t, t.TempDir()}, history: h, branch: "main"}
+	w := &serverWorld{machine: machine{t, t.TempDir()}, history: h, branch: "main", onlyCounts: onlyCounts()}
 	w.check(os.CopyFS(w.dir, os.DirFS(s.template)))
 	w.forge = forgetest.Must(forgetest.NewGitHub(forgetest.Options{Dir: w.path("forge")}))
 	defer w.forge.Close()
@@ -60,7 +61,7 @@ func (s *serverSuite) play(t *testing.T, h serverHistory) (*fault, string) {
 	f := w.run()
 	w.logPulls()
 	fmt.Fprintf(&w.log, "\n# the server's warnings and errors\n%s", w.complaints())
-	return f, w.log.String()
+	return f, w.seconds, w.log.String()
 }
 
 func (w *serverWorld) run() *fault {
@@ -100,7 +101,7 @@ func (w *serverWorld) adopt(s *serverSuite) {
 	} else {
 		w.check(os.Remove(w.path(stateFile("dev-app"))))
 	}
-	files[outputFile] = outputText
+	files[outputFile] = map[bool]string{false: outputText, true: knownOutput}[w.history.has(withKnownOutput)]
 	if w.history.has(withReader) {
 		maps.Copy(files, newReader(w.dir))
 	} else {

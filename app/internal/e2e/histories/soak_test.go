@@ -11,6 +11,7 @@ import (
 func TestRandomHistories(t *testing.T) {
 	t.Parallel()
 	s := newSuite(t)
+	t.Cleanup(func() { t.Log(&s.tally) })
 	only := os.Getenv("HISTORIES_APPLY_BY")
 	if only != "" && only != "root" && only != "environment" {
 		t.Fatalf("HISTORIES_APPLY_BY is %q, want root or environment", only)

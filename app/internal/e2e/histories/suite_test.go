@@ -18,6 +18,8 @@ type suite struct {
 	chant, planner, taskset string
 	template                string // the first states and the module's repository
 
+	tally tally
+
 	mu     sync.Mutex
 	plans  map[string]plan // by configuration and states
 	shrunk map[rule]bool
@@ -55,8 +57,13 @@ func newSuite(t *testing.T) *suite {
 func (s *suite) try(t *testing.T, seed uint64) {
 	t.Helper()
 	h := generate(seed)
-	f, log := s.play(t, h)
+	f, seconds, log := s.play(t, h)
+	s.tally.add(seconds)
+	t.Log(seconds)
 	if f == nil {
+		if len(seconds[noReason]) > 0 {
+			t.Logf("%s\n%s", h, log)
+		}
 		return
 	}
 	s.mu.Lock()
@@ -65,7 +72,7 @@ func (s *suite) try(t *testing.T, seed uint64) {
 	s.mu.Unlock()
 	if first {
 		h = shrink(h, int(setting("HISTORIES_SHRINK", 20)), func(shorter history) bool {
-			again, itsLog := s.play(t, shorter)
+			again, _, itsLog := s.play(t, shorter)
 			if again == nil || again.rule != f.rule {
 				return false
 			}
@@ -83,3 +90,6 @@ func setting(name string, fallback uint64) uint64 {
 	}
 	return fallback
 }
+
+// onlyCounts reports whether a history goes on after a needless approval, to measure a program that has them.
+func onlyCounts() bool { return setting("HISTORIES_COUNT_NEEDLESS", 0) == 1 }

@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"fmt"
+	"maps"
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
@@ -15,6 +16,9 @@ type approval struct {
 	cover.Merge
 
 	valid bool
+	// lookup and cloud are the world's when its plan was made.
+	lookup int
+	cloud  map[string]values
 }
 
 const gateName = "pr-apply"
@@ -44,7 +48,11 @@ func (w *world) isOpen(e *environment, op string) bool {
 func (w *world) addApproval(e *environment, m cover.Merge, valid bool) {
 	w.note(fmt.Sprintf("approved in %s at %s: %v", e.Name, m.Commit, m.Sources))
 	m.Timestamp = gate.Timestamp(w.now)
-	e.approvals = append(e.approvals, &approval{m, valid})
+	cloud := map[string]values{}
+	for _, root := range e.roots {
+		cloud[root] = maps.Clone(w.cloud[root])
+	}
+	e.approvals = append(e.approvals, &approval{m, valid, w.lookup, cloud})
 }
 
 func (w *world) approveGate(e *environment, roots ...string) {

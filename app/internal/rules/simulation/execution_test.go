@@ -71,6 +71,12 @@ func (x *execution) run(roots []string, beside []*execution) (again bool) {
 	own := e.Own(a, x.token)
 	for _, root := range roots {
 		e.failed[root] = e.failed[root] && (left[root].Cause != "" || !own(root))
+		if x.end.Cancelled != "" || x.started[root] && e.failed[root] && a.ByRoot {
+			e.stopped[root] = gate.Timestamp(x.now)
+		}
+		if x.started[root] && !e.failed[root] && (a.ByRoot || len(left) == 0) {
+			e.ranAt[root] = x.index(x.commit.id)
+		}
 	}
 	e.After(a, end)
 	x.logApplied(left)
@@ -187,6 +193,7 @@ func (x *execution) step(root string) bool {
 	if hole && !x.isUpToDate(root, x.commit) {
 		x.note(root + " waits for a round")
 		x.counts["round"]++
+		x.judgeRound(root)
 		x.round = x.plan(x.commit.files, roots).Doc
 		x.must(x.state.HoldBack(root, nil))
 		return true

@@ -165,6 +165,7 @@ func (w *world) apply(e *environment, c *commit, beside []*execution) (again boo
 	}
 	stored := &storedRun{facts: a, roots: selected, side: plan, covered: covered, stops: end.Stops, refused: refused}
 	e.runs = append(e.runs, stored)
+	w.judgeAsks(e, c, stored)
 	if !a.ByRoot && len(end.Stops) > 0 {
 		e.After(a, end)
 		return false

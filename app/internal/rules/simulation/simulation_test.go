@@ -11,11 +11,11 @@ import (
 func TestRandomHistories(t *testing.T) {
 	t.Parallel()
 	counts := playAll(t, 0, 3000)
-	for _, event := range []string{
+	for _, event := range append([]string{
 		"applied", "crash", "not-approved", "frozen", "after", "failed", "cancelled", "dependency", "not-started", "guard green", "guard freezes", "guard approvals",
 		"guard attempt", "revert", "unreviewed", "group", "resumed", "beside", "applying", "queued", "started beside", "round",
 		"next approve", "next retry", "next unfreeze", "next fix", "next wait", "failed earlier", "credited output",
-	} {
+	}, acceptedReasons...) {
 		if counts[event] < 100 {
 			t.Errorf("%q happened only %d times", event, counts[event])
 		}
@@ -33,6 +33,7 @@ func playAll(t *testing.T, first, n uint64) map[string]int {
 			t.Fatalf("seed %d: %s\nIts steps, for a file in testdata:\n%s", first+i, h.play(map[string]int{}).report(), h)
 		}
 	}
+	t.Log(shares(counts, n))
 	return counts
 }
 

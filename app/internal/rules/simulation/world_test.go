@@ -64,6 +64,7 @@ type world struct {
 	calm    bool                     // no faults happen
 	log     []string
 	faults  []string
+	asked   []string // the reasons for second approvals so far
 	counts  map[string]int
 }
 
@@ -87,6 +88,7 @@ type environment struct {
 	newest    *execution
 	started   int
 	startedAt map[string]int // by root
+	ranAt     map[string]int // by root, the commit of its last apply that was recorded as complete
 	// running are the applies that have not ended. leftBusy is what a server knows from its newest run.
 	running  []*execution
 	leftBusy bool
@@ -99,6 +101,8 @@ type environment struct {
 	final     map[string]bool
 	// failed is the judge's knowledge of the roots that have started, and that no apply has finished since.
 	failed map[string]bool
+	// stopped has when a root was cancelled, or failed in an apply by root, until someone requests one.
+	stopped map[string]string
 }
 
 func newWorld(seed uint64, counts map[string]int) *world {
@@ -117,8 +121,8 @@ func newWorld(seed uint64, counts map[string]int) *world {
 func (w *world) newEnvironment(name string, roots ...string) *environment {
 	e := &environment{
 		Env: rootstate.Env{Name: name, Applied: &record.Apply{Commit: "c0"}}, roots: roots, byRoot: w.chance(2),
-		applied: map[string]time.Time{}, revoked: map[string]rootstate.Revocation{}, frozen: map[string]bool{}, startedAt: map[string]int{}, reached: map[string]map[string]time.Time{},
-		merges: map[string]record.Merge{}, appliedBy: map[string]string{}, final: map[string]bool{}, failed: map[string]bool{},
+		applied: map[string]time.Time{}, revoked: map[string]rootstate.Revocation{}, frozen: map[string]bool{}, startedAt: map[string]int{}, ranAt: map[string]int{}, reached: map[string]map[string]time.Time{},
+		merges: map[string]record.Merge{}, appliedBy: map[string]string{}, final: map[string]bool{}, failed: map[string]bool{}, stopped: map[string]string{},
 	}
 	for _, root := range roots {
 		w.cloud[root] = values{}
@@ -200,6 +204,7 @@ func (w *world) freeze(e *environment, root string, frozen bool) {
 func (w *world) request(e *environment) {
 	w.note("an apply of " + e.Name + " is requested")
 	e.mark = new(rootstate.RequestMark(w.tip().id))
+	clear(e.stopped)
 	e.Retry(rootstate.Scope{All: true})
 }
 
