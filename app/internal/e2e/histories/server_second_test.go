@@ -128,7 +128,7 @@ func (w wait) has(m landing, counts func(*consent, landing) bool) bool {
 }
 
 // approval returns when the newest plan was made that included a merge and had enough consents. People add up if they
-// saw one plan, or if each saw all that is due.
+// saw one plan, or if each saw all that is due. A waiver counts only at its own gate.
 func (w wait) approval(m landing, counts func(*consent, landing) bool) (planned int, exists bool) {
 	plans := map[string][]*consent{}
 	for _, c := range w.consents {
@@ -137,7 +137,7 @@ func (w wait) approval(m landing, counts func(*consent, landing) bool) (planned 
 		}
 		one := fmt.Sprintf("%p %v", c.request, inputsOf(w.root, c.saw))
 		plans[one] = append(plans[one], c)
-		if len(without(w.due, c.saw)) == 0 {
+		if !c.waiver && len(without(w.due, c.saw)) == 0 {
 			plans["all"] = append(plans["all"], c)
 		}
 	}
@@ -156,14 +156,16 @@ func (w wait) approval(m landing, counts func(*consent, landing) bool) (planned 
 func (w wait) isEnough(m landing, given []*consent) bool {
 	var people set
 	waived := false
+	denied := slices.ContainsFunc(m.to, w.isDenied)
 	for _, c := range given {
+		denied = denied || slices.ContainsFunc(inputsOf(w.root, c.saw), w.isDenied)
 		if c.waiver {
 			waived = waived || slices.Contains(guardians, c.by)
 		} else {
 			people.put(true, c.by)
 		}
 	}
-	return len(people) >= w.quorum() && (people.hasAny(guardians...) || !slices.ContainsFunc(m.to, w.isOwned)) && (waived || !slices.ContainsFunc(m.to, w.isDenied))
+	return len(people) >= w.quorum() && (people.hasAny(guardians...) || !slices.ContainsFunc(m.to, w.isOwned)) && (waived || !denied)
 }
 
 // wasValid reports whether a consent could count for a merge when it was given.
