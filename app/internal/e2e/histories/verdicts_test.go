@@ -195,3 +195,42 @@ func TestShrinkKeepsWhatFails(t *testing.T) {
 		t.Errorf("one seed gave\n%s\nand\n%s", h, again)
 	}
 }
+
+func TestJudgeNamesOnlyTheReasonsOfARoot(t *testing.T) {
+	t.Parallel()
+	update := func(address string, from, to int) plan {
+		object := func(input int) state { return state{address: value(fmt.Sprintf(`{"id": "a", "input": %d}`, input))} }
+		return difference(object(from), object(to))
+	}
+	merged := func(j *judge, gate string, edit tree, shown plan) {
+		p := &proposal{author: "alice"}
+		j.approve(showing{gate: gate, pull: p, made: j.tick(), effects: map[string]plan{"db": shown}}, "bob")
+		j.land(p, edit)
+	}
+	for _, c := range []struct {
+		name string
+		play func(*judge) // after a change from 1 to 2 in db was approved and merged
+		from int          // in the plan at the gate
+		want reason
+	}{
+		{"nothing", func(*judge) {}, 1, noReason},
+		{"another plan", func(*judge) {}, 7, noReason},
+		{"revoked", func(j *judge) { j.revoke("pr-1") }, 1, withdrawn},
+		{"another's revoked", func(j *judge) { merged(j, "pr-2", tree{"label": 1}, nil); j.revoke("pr-2") }, 1, noReason},
+		{"pushed to", func(j *judge) { j.landed[0].pushedTo.put(j.tick(), "db") }, 1, newPush},
+		{"pushed elsewhere", func(j *judge) { j.landed[0].pushedTo.put(j.tick(), "job") }, 1, noReason},
+		{"an unapproved merge", func(j *judge) { j.land(&proposal{}, tree{"names": 1}) }, 1, otherMerge},
+		{"one in another root", func(j *judge) { j.land(&proposal{}, tree{"label": 1}) }, 1, noReason},
+		{"an approved merge", func(j *judge) { merged(j, "pr-2", tree{"names": 1}, update("y", 1, 2)) }, 1, noReason},
+		{"one that changes the plan", func(j *judge) { merged(j, "pr-2", tree{"names": 1}, update("y", 1, 2)) }, 7, overlap},
+		{"drift", func(j *judge) { j.bypassed.put(j.tick(), "db") }, 7, outsideChange},
+		{"drift that the plan lacks", func(j *judge) { j.bypassed.put(j.tick(), "db") }, 1, noReason},
+	} {
+		j := &judge{byRoot: true}
+		merged(j, "pr-1", tree{"keep": 1}, update("x", 1, 2))
+		c.play(j)
+		if got := j.reasons(showing{effects: map[string]plan{"db": update("x", c.from, 2)}})["db"]; got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
+}
