@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
@@ -15,6 +16,9 @@ type change struct {
 
 	object string
 	values []terraform.ValueEvidence
+	// computed and stable are as in terraform.ResourceEvidence.
+	computed digest.Value
+	stable   string
 	// hasEvidence is that of the whole plan: an entry whose document shows everything has no values.
 	hasEvidence, attempted bool
 	// created identifies the object that its apply made. earlier are the changes at its address that applied first.
@@ -32,6 +36,8 @@ func (p memberPlan) changes() map[address]change {
 	for _, r := range cmp.Or(p.evidence, &terraform.Evidence{}).Resources {
 		if c, found := all[address{r.Address, r.Deposed}]; found {
 			c.object, c.values = r.Object, r.Values
+			c.computed = r.Computed
+			c.stable = r.Stable
 			all[address{r.Address, r.Deposed}] = c
 		}
 	}
@@ -129,7 +135,7 @@ func otherObject(then, now change) string {
 			return "it is not known which object was approved" + lacksEvidence
 		}
 	}
-	if approved != "" && now.object != "" && approved != now.object {
+	if approved != "" && now.object != "" && approved != now.object && !sameStableValues(then, now) {
 		return fmt.Sprintf("the object is %s now, %s was approved", shownObject(now.object), shownObject(approved))
 	}
 	return ""
@@ -144,7 +150,8 @@ func uncoveredAttributes(then, now change, half bool) string {
 		case now.hasEvidence && !then.hasEvidence && approved.after.isUnknown() && fresh.after.hasParts():
 			return fmt.Sprintf("it is not known which parts of `%s` were shown%s", a.Path, lacksEvidence)
 		}
-		approved.before = then.oldValue(approved, fresh)
+		approved.before = now.comparedPart(a.Path, then.oldValue(approved, fresh))
+		fresh.before = now.comparedPart(a.Path, fresh.before)
 		if reason := uncoveredAttribute(approved, fresh, !half); reason != "" {
 			return reason
 		}

@@ -68,7 +68,7 @@ func (s Side) Fingerprint(member string) string {
 	p := s.plan(member)
 	p.Member.PlanDigest = nil // in a group it is also the other members'
 	part := changeset.Document{Members: []changeset.Member{p.Member}, Entries: p.Entries, SideEffects: p.SideEffects, Inexact: p.Inexact}
-	evidence := Side{Sources: map[string]string{member: p.source}, Evidence: map[string]*terraform.Evidence{member: p.evidence}}.Hash()
+	evidence := Side{Sources: map[string]string{member: p.source}, Evidence: map[string]*terraform.Evidence{member: p.evidence}}.withoutStable().Hash()
 	text, err := json.Marshal(part)
 	if err != nil || p.source == "" || evidence == "" {
 		return ""

@@ -39,7 +39,7 @@ func (s Side) Hash() string {
 	if sources == "" || len(s.Evidence) == 0 {
 		return sources
 	}
-	text, err := json.Marshal(s.Evidence)
+	text, err := json.Marshal(s.withoutComputed().Evidence)
 	if err != nil {
 		return ""
 	}
@@ -54,7 +54,8 @@ func (s Side) Hash() string {
 func (s Side) Has(hash string) bool {
 	earlier := s.WithChangedInputs(nil)
 	return hash != "" && (hash == s.Hash() || hash == SourcesHash(s.Sources) || hash == SourcesHash(s.SourcesV1) ||
-		hash == earlier.Hash() || hash == earlier.withoutActions().Hash() || len(s.unhidden) > 0 && s.withUnhiddenEvidence().Has(hash))
+		hash == earlier.Hash() || hash == earlier.withoutActions().Hash() ||
+		s.hasResource(isStable) && s.withoutStable().Has(hash) || len(s.unhidden) > 0 && s.withUnhiddenEvidence().Has(hash))
 }
 
 // withoutActions returns the evidence as earlier releases had it.

@@ -28,7 +28,7 @@ func (d *Driver) describe(p engine.Planned, made madePlan, downloads []plans.Dow
 	}
 	r := planReader{
 		target: t, options: plans.Options{Planner: d.planner, Scope: cmp.Or(t.Root.Estate, t.Root.Workspace)},
-		digest: planDigest, downloads: downloads, secrets: made.secrets, hideAll: len(t.Secrets) > 0,
+		digest: planDigest, downloads: downloads, schemas: made.schemas, secrets: made.secrets, hideAll: len(t.Secrets) > 0,
 	}
 	if err := r.read(plan, &p); err != nil {
 		return unreadable(err)
@@ -42,6 +42,7 @@ type planReader struct {
 	options   plans.Options
 	digest    digest.Digest // also of what is not shown
 	downloads []plans.Download
+	schemas   digest.Value
 	secrets   []secrets.Secret
 	// hideAll is set if the root reads a sensitive output, from which any of its values may derive.
 	hideAll bool
@@ -79,6 +80,7 @@ func (r planReader) readChanges(plan, shown digest.Value, p *engine.Planned) (er
 	p.Part, err = plans.Part(r.target.Member, shown, r.options)
 	p.Part.Member.PlanDigest = &r.digest
 	p.Evidence = plans.EvidenceOf(plan, shown, r.target.Root.Volatile, r.downloads)
+	p.Evidence.AddComputed(plan, r.schemas, r.target.Root.Volatile)
 	return err
 }
 

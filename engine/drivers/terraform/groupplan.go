@@ -288,7 +288,7 @@ func (grp *group) describe(p *engine.PlannedGroup, made madePlan, all []*surveye
 	grp.hides = grp.hidden(all)
 	known := grp.memberSecrets(made.secrets, own)
 	for i, m := range grp.members {
-		planned, err := m.describe(m.w.d, own[i], p, known[i], grp.hides[m.Target.Member])
+		planned, err := m.describe(m.w.d, own[i], made.schemas, p, known[i], grp.hides[m.Target.Member])
 		if err != nil {
 			return engine.Tell(fmt.Errorf("reading the plan of root %s: %w", m.w.t.Root.Name, err))
 		}
@@ -344,11 +344,11 @@ func (grp *group) memberSecrets(all []secrets.Secret, memberPlans []digest.Value
 	return own
 }
 
-func (m *member) describe(d *Driver, plan digest.Value, p *engine.PlannedGroup, known []secrets.Secret, hideAll bool) (engine.PlannedMember, error) {
+func (m *member) describe(d *Driver, plan, schemas digest.Value, p *engine.PlannedGroup, known []secrets.Secret, hideAll bool) (engine.PlannedMember, error) {
 	read := engine.Planned{NoChanges: p.NoChanges || plans.Unchanged(plan)}
 	r := planReader{
 		target: m.Target, options: plans.Options{Planner: d.planner, Scope: m.Target.Root.Workspace},
-		digest: p.Digest, downloads: m.downloads, secrets: known, hideAll: hideAll,
+		digest: p.Digest, downloads: m.downloads, schemas: schemas, secrets: known, hideAll: hideAll,
 	}
 	if err := r.read(plan, &read); err != nil {
 		return engine.PlannedMember{}, err

@@ -45,7 +45,7 @@ func TestNoSecretReachesAPartialValue(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		grouped, err := new(member).describe(new(Driver), plan, &engine.PlannedGroup{}, secrets.InPlan(plan), tt.readsSecrets)
+		grouped, err := new(member).describe(new(Driver), plan, digest.Value{}, &engine.PlannedGroup{}, secrets.InPlan(plan), tt.readsSecrets)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -114,6 +114,7 @@ type madePlan struct {
 	file, hash string
 	noChanges  bool // exit code 0 under -detailed-exitcode
 	json       digest.Value
+	schemas    digest.Value     // see schemasFor
 	secrets    []secrets.Secret // of the plan, and of the remote states that it reads
 	failure    string           // unmasked errors of a plan through proxies
 }
@@ -187,6 +188,7 @@ func (w *workdir) planThrough(ctx context.Context, through proxies, name string,
 		made.secrets = append(made.secrets, w.remoteSecrets(ctx, made.json)...)
 	}
 	w.addSecrets(secrets.Texts(withFormer(made.json, made.secrets, w.t)))
+	made.schemas = w.schemasFor(ctx, made.json, through, sink)
 	return made, err
 }
 

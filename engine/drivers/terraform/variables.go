@@ -44,15 +44,15 @@ func (w *workdir) withEarlyVariables(args []string) []string {
 	var commands []string
 	switch {
 	case w.rereadsVariables():
-		commands = []string{"init", "show", "validate", "console", "state", "workspace", "output", "untaint", "force-unlock"}
+		commands = []string{"init", "show", "validate", "console", "state", "workspace", "output", "untaint", "force-unlock", "providers"}
 	case len(w.config.Const) > 0:
-		commands = []string{"init", "show", "validate", "console", "state"}
+		commands = []string{"init", "show", "validate", "console", "state", "providers"}
 	}
 	if !slices.Contains(commands, args[0]) {
 		return args
 	}
 	words := 1
-	if args[0] == "state" || args[0] == "workspace" {
+	if args[0] == "state" || args[0] == "workspace" || args[0] == "providers" {
 		words = 2
 	}
 	return slices.Concat(args[:words], w.earlyVars, args[words:])

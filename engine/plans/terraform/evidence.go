@@ -33,6 +33,10 @@ type ResourceEvidence struct {
 	// Values are the attributes with unknown or volatile parts, and those that a replacement does
 	// not change.
 	Values []ValueEvidence `json:"values,omitempty"`
+	// Computed marks, for a replacement, the attributes that only the provider sets and that do not identify the object.
+	Computed digest.Value `json:"computed,omitzero"`
+	// Stable is set with Computed if Object is a hash of the old values. It is that hash without the computed ones.
+	Stable string `json:"stable,omitempty"`
 }
 
 // ValueEvidence is a top-level attribute or an output.
@@ -122,12 +126,20 @@ func resourceEvidence(resource digest.Value, own marks, volatile volatileMatcher
 
 func objectOf(address string, before digest.Value, own, shown marks) string {
 	switch id := textOf(before, "id"); {
-	case id == "" || own.hide("id"):
+	case !hasUsableID(before, own):
+		return hashOfValues(before, own)
 	case shown.hide("id"):
 		return ObjectHash(address, id)
 	default:
 		return id
 	}
+}
+
+func hasUsableID(before digest.Value, own marks) bool {
+	return textOf(before, "id") != "" && !own.hide("id")
+}
+
+func hashOfValues(before digest.Value, own marks) string {
 	values := map[string]digest.Value{}
 	for _, key := range before.Keys() {
 		if !own.hide(key) && !before.Get(key).IsNull() {

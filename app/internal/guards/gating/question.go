@@ -69,7 +69,7 @@ type Outcome struct {
 	Warning string       // from writing the ledger
 	// Difference is a sentence, with a leading space, on how the plan differs from the approved one.
 	Difference string
-	// Earlier is the digest of the approved plan, if that is an earlier one. See Question.Members.
+	// Earlier is the digest of the approved plan, if that is an earlier one. See Question.Members and beforeRefresh.
 	Earlier digest.Digest
 }
 
@@ -127,6 +127,9 @@ func (q Question) decide(ctx context.Context, snap *ledger.Snapshot, out *Outcom
 	v := gate.Decide(q.Query, facts)
 	if !v.Open {
 		*out, err = q.beforeHiding(ctx, snap)
+		if err == nil && !out.Open {
+			*out, err = q.beforeRefresh(ctx, snap, v)
+		}
 		if err != nil || out.Open {
 			return nil, err
 		}

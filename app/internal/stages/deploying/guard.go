@@ -4,13 +4,11 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -64,8 +62,8 @@ func (j *job) readLedger(ctx context.Context, forStep bool) (env rootstate.Env, 
 		return env, rootstate.Checked(""), err
 	}
 	q := j.passed(gates)
-	v, err := gating.Decide(ctx, snap, prefix, q.Query, q.Approvers, gate.Facts{Plan: q.Plan})
-	if !v.Open {
+	open, err := q.StillOpen(ctx, snap)
+	if !open {
 		return env, rootstate.Checked(fmt.Sprintf("the approval at %s %s is no longer valid", q.Query.Op, q.Query.Gate)), err
 	}
 	return env, rootstate.Checked(""), err
