@@ -5,11 +5,12 @@ import (
 	"context"
 	"fmt"
 	"path"
-	"slices"
 	"strings"
 	"sync"
 
+	"github.com/chant-bot/chant/app/internal/rules/relocation"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -94,7 +95,7 @@ func (in PlanInput) predatesDeclaration(ctx context.Context, anchor string) (boo
 	return !known.at[added][anchor], nil
 }
 
-// mayHaveMovedTo reports whether a commit deletes a file with the name of one that it adds at a path.
+// mayHaveMovedTo reports whether the commit that adds a path may have moved a root there.
 func (in PlanInput) mayHaveMovedTo(ctx context.Context, c git.Commit, anchor string) (bool, error) {
 	if c.Parent == "" {
 		return false, nil
@@ -103,13 +104,36 @@ func (in PlanInput) mayHaveMovedTo(ctx context.Context, c git.Commit, anchor str
 	if err != nil {
 		return false, err
 	}
-	added := map[string]bool{}
-	for _, file := range files {
-		added[path.Base(file)] = added[path.Base(file)] || strings.HasPrefix(file+"/", anchor+"/")
-	}
-	files = slices.DeleteFunc(files, func(file string) bool { return !added[path.Base(file)] })
 	remaining, err := in.Site.Clone.ObjectIDs(ctx, c.SHA, files...)
-	return len(remaining) < len(files), err
+	if err != nil || len(remaining) == len(files) {
+		return false, err
+	}
+	var added, deleted []relocation.File
+	for _, file := range files {
+		switch {
+		case remaining[file] == "":
+			deleted = append(deleted, in.fileAt(ctx, c.Parent, file))
+		case strings.HasPrefix(file+"/", anchor+"/"):
+			added = append(added, in.fileAt(ctx, c.SHA, file))
+		}
+	}
+	return relocation.MayHaveMoved(added, deleted), context.Cause(ctx)
+}
+
+func (in PlanInput) fileAt(ctx context.Context, commit, name string) relocation.File {
+	file := relocation.File{Path: name, Config: tfscan.IsConfig(name)}
+	if !file.Config && !relocation.IsSettings(name) {
+		return file
+	}
+	text, _, err := in.Site.Clone.ReadFile(ctx, commit, name)
+	valid := err == nil // a link has no text
+	if valid && file.Config {
+		file.Addresses, valid = tfscan.Addresses(name, text)
+	} else {
+		file.Text = string(text)
+	}
+	file.Opaque = !valid
+	return file
 }
 
 func (in PlanInput) anchorsAt(ctx context.Context, commit string) (map[string]bool, error) {
