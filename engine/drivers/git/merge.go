@@ -13,6 +13,16 @@ import (
 // the same commit. On a conflict, commit and tree are empty and conflicts names
 // the files, sorted.
 func (c *Clone) MergeResult(ctx context.Context, base, head string) (commit, tree string, conflicts []string, err error) {
+	commit, tree, conflicts, err = c.DraftMerge(ctx, base, head)
+	if len(conflicts) > 0 {
+		return "", "", conflicts, err
+	}
+	return commit, tree, nil, err
+}
+
+// DraftMerge is MergeResult that also stores a merge with conflicts. Those files are as git leaves them for a
+// person to resolve, so their content means nothing.
+func (c *Clone) DraftMerge(ctx context.Context, base, head string) (commit, tree string, conflicts []string, err error) {
 	if base, head, err = c.resolveTwo(ctx, base, head); err != nil {
 		return "", "", nil, err
 	}
@@ -26,11 +36,8 @@ func (c *Clone) MergeResult(ctx context.Context, base, head string) (commit, tre
 	if tree, conflicts, err = c.mergeTree(ctx, base, head); err != nil {
 		return "", "", nil, fmt.Errorf("merging %s into %s: %w", head, base, err)
 	}
-	if len(conflicts) > 0 {
-		return "", "", conflicts, nil
-	}
 	commit, err = c.mergeCommit(ctx, base, head, tree)
-	return commit, tree, nil, err
+	return commit, tree, conflicts, err
 }
 
 // mergeTree is the tree of a merge. A head that stands on top of base has nothing
@@ -43,7 +50,10 @@ func (c *Clone) mergeTree(ctx context.Context, base, head string) (tree string, 
 	out, err := c.git(ctx, "merge-tree", "--write-tree", "-z", "--name-only", "--no-messages", base, head)
 	fields := strings.Split(strings.TrimRight(string(out), "\x00"), "\x00")
 	if isExit(err, 1) && len(fields) > 1 {
-		return "", slices.Compact(slices.Sorted(slices.Values(fields[1:]))), nil
+		for _, file := range fields[1:] { // git renames a file that is in the way of a directory or a link
+			conflicts = append(conflicts, strings.TrimSuffix(strings.TrimSuffix(file, "~"+base), "~"+head))
+		}
+		return fields[0], slices.Compact(slices.Sorted(slices.Values(conflicts))), nil
 	}
 	return fields[0], nil, err
 }

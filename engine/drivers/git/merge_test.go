@@ -123,3 +123,20 @@ func TestMergeResultOfAHeadOnTopOfBaseIsGitsOwn(t *testing.T) {
 		t.Errorf("merge base %s (%v), want %s", got, err, base)
 	}
 }
+
+// Git leaves the edited file in place, so the tree alone does not show that a person decided.
+func TestResolvingAConflictIsMoreThanAMerge(t *testing.T) {
+	t.Parallel()
+	remote := gittest.Bare(t)
+	base := write(t, remote, "main", "a", "1", "b", "1")
+	head := gittest.Write(t, remote, gittest.Commit{Branch: "pr", From: base, Files: files("a", "2")})
+	tip := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": nil}})
+	c := openClone(t, remote)
+	draft, _, conflicts, err := c.DraftMerge(t.Context(), head, tip)
+	if err != nil || !cmp.Equal(conflicts, []string{"a"}) {
+		t.Fatalf("conflicts %v, error %v", conflicts, err)
+	}
+	if c.OnlyMerges(t.Context(), must[Commit](t)(c.Commit(t.Context(), draft)), tip) {
+		t.Error("the resolution has no author")
+	}
+}

@@ -23,22 +23,31 @@ func (c *Clone) Authorship(ctx context.Context, commit string) (string, error) {
 // Replay applies the difference between two commits to a descendant of the first, and
 // returns the resulting commit. That is "" if the difference conflicts.
 func (c *Clone) Replay(ctx context.Context, from, to, onto string) (string, error) {
+	commit, conflicts, err := c.DraftReplay(ctx, from, to, onto)
+	if len(conflicts) > 0 {
+		return "", err
+	}
+	return commit, err
+}
+
+// DraftReplay is Replay that treats conflicts as [Clone.DraftMerge] does.
+func (c *Clone) DraftReplay(ctx context.Context, from, to, onto string) (commit string, conflicts []string, err error) {
 	tree, err := c.TreeOf(ctx, to)
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
 	at, err := c.committedAt(ctx, from)
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
 	// With one parent, the history of "to" cannot choose another merge base.
 	by := Signature{Person: Person{Name: "chant", Email: "chant@localhost"}, At: at}
 	squashed, err := c.WriteCommit(CommitSpec{Tree: tree, Parents: []string{from}, Author: by, Committer: by, Message: "Squash " + to})
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
-	commit, _, _, err := c.MergeResult(ctx, onto, squashed)
-	return commit, err
+	commit, _, conflicts, err = c.DraftMerge(ctx, onto, squashed)
+	return commit, conflicts, err
 }
 
 // IsCommitID reports whether s has the form of a full commit ID.
@@ -75,6 +84,6 @@ func (c *Clone) OnlyMerges(ctx context.Context, commit Commit, base string) bool
 	if onBase, _ := c.IsAncestor(ctx, commit.Parents[1], base); !onBase {
 		return false
 	}
-	tree, _, err := c.mergeTree(ctx, commit.Parents[0], commit.Parents[1])
-	return err == nil && tree == commit.Tree
+	tree, conflicts, err := c.mergeTree(ctx, commit.Parents[0], commit.Parents[1])
+	return err == nil && len(conflicts) == 0 && tree == commit.Tree
 }

@@ -37,24 +37,30 @@ func (s *Site) GreenSince(ctx context.Context, branch, commit string) (bool, err
 	return last != "" && (last == commit || Older(line, commit, last)), err
 }
 
-// PlannedCommit returns the merge that a plan of a pull request was made of. It is "" on a
-// conflict, and if a force push removed one of the commits.
+// PlannedCommit returns the merge that a plan of a pull request was made of. It is "" if a force push
+// removed one of the commits.
 func (s *Site) PlannedCommit(ctx context.Context, number int, base, head string) (string, error) {
+	commit, _, err := s.PlannedMerge(ctx, number, base, head)
+	return commit, err
+}
+
+// PlannedMerge is PlannedCommit with the files that conflict.
+func (s *Site) PlannedMerge(ctx context.Context, number int, base, head string) (commit string, conflicts []string, err error) {
 	if !git.IsCommitID(base) || !git.IsCommitID(head) {
-		return "", nil
+		return "", nil, nil
 	}
-	err := s.FetchHead(ctx, number, head)
+	err = s.FetchHead(ctx, number, head)
 	if err == nil {
 		_, err = s.Clone.MergeBase(ctx, base, head)
 	}
 	if errors.Is(err, git.ErrUnknownRevision) {
-		return "", nil
+		return "", nil, nil
 	}
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
-	commit, _, _, err := s.Clone.MergeResult(ctx, base, head)
-	return commit, err
+	commit, _, conflicts, err = s.Clone.DraftMerge(ctx, base, head)
+	return commit, conflicts, err
 }
 
 // History is a fetched branch's tip and mainline, newest first. An environment has its own; see MainlineOf.

@@ -30,12 +30,9 @@ func OpenParts(ctx context.Context, st *stage.Stage, in PullInput, like Part) (*
 	if err != nil {
 		return nil, err
 	}
-	commit, _, conflicts, err := in.Site.Clone.MergeResult(ctx, in.BaseTip, in.Head)
+	commit, _, _, err := in.Site.Clone.DraftMerge(ctx, in.BaseTip, in.Head) // the whole plan has checked its conflicts
 	if err != nil {
 		return nil, err
-	}
-	if len(conflicts) > 0 {
-		return nil, ErrOtherBasis
 	}
 	trust, err := in.trust(ctx, commit)
 	if err != nil {

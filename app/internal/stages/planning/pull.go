@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
-	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
@@ -44,7 +43,7 @@ type PullPlan struct {
 	Policy gating.Policy
 	Member string
 	Set    *PlanSet // nil when nothing was planned
-	Tree   string   // git tree planned, "" on a conflict
+	Tree   string   // git tree planned, "" if a conflict prevents a plan
 	Report report.Report
 }
 
@@ -58,23 +57,21 @@ type Trust struct {
 	commit string // the source of Declaration
 }
 
-// PlanPull plans a pull request's merge result for each environment and project. A conflict or
-// invalid declaration gives a failed report, not an error.
+// PlanPull plans a pull request's merge result for each environment and project. A conflict in a file
+// that plans read, or an invalid declaration, gives a failed report, not an error.
 func PlanPull(ctx context.Context, st *stage.Stage, in PullInput) ([]PullPlan, Trust, error) {
 	mergeBase, err := in.Site.Clone.MergeBase(ctx, in.BaseTip, in.Head)
 	if err != nil {
 		return nil, Trust{}, err
 	}
-	commit, tree, conflicts, err := in.Site.Clone.MergeResult(ctx, in.BaseTip, in.Head)
+	commit, tree, conflicts, err := in.Site.Clone.DraftMerge(ctx, in.BaseTip, in.Head)
 	if err != nil {
 		return nil, Trust{}, err
 	}
 	trust, problem := in.trust(ctx, commit)
-	if len(conflicts) == 0 && problem != nil && failure.ForUser(problem) == nil {
+	problem = cmp.Or(in.checkConflicts(ctx, st, commit, conflicts), problem)
+	if problem != nil && failure.ForUser(problem) == nil {
 		return nil, Trust{}, problem
-	}
-	if len(conflicts) > 0 {
-		problem = fmt.Errorf("does not merge into %s: conflict in %s; merge or rebase the branch and push", in.BaseBranch, strings.Join(conflicts, ", "))
 	}
 	if problem != nil {
 		return in.failedPlans(ctx, trust, st.DefaultEnv, mergeBase, problem)
@@ -100,6 +97,7 @@ func PlanPull(ctx context.Context, st *stage.Stage, in PullInput) ([]PullPlan, T
 		}
 		plan.Tree = tree
 		plan.addStateChanges(removedMembers(trust.Declaration, checkout.Workspace.Projects))
+		plan.Report.Warnings = append(in.conflictWarnings(conflicts), plan.Report.Warnings...)
 		plans = append(plans, plan)
 	}
 	return plans, trust, nil
@@ -279,12 +277,12 @@ func (in PullInput) bound(ctx context.Context, trust Trust) (repository.Bound, e
 
 // Bound returns the declaration whose environments PlanPull plans.
 func (in PullInput) Bound(ctx context.Context) (repository.Bound, error) {
-	commit, _, conflicts, err := in.Site.Clone.MergeResult(ctx, in.BaseTip, in.Head)
+	commit, _, _, err := in.Site.Clone.DraftMerge(ctx, in.BaseTip, in.Head)
 	if err != nil {
 		return repository.Bound{}, err
 	}
 	trust, problem := in.trust(ctx, commit)
-	if len(conflicts) == 0 && problem != nil && failure.ForUser(problem) == nil {
+	if problem != nil && failure.ForUser(problem) == nil {
 		return repository.Bound{}, problem
 	}
 	return in.bound(ctx, trust)

@@ -43,6 +43,11 @@ type Revision struct {
 	declares func(file string) bool
 }
 
+// Reads reports whether one of some files is an input of a member, or a declaration.
+func (r Revision) Reads(member string, files []string) bool {
+	return slices.ContainsFunc(files, r.declares) || r.inputs[member] != nil && r.inputs[member].Touched(files)
+}
+
 // Revisions computes the sources that a plan's members have at other commits, without
 // running a planner.
 type Revisions struct {

@@ -36,6 +36,7 @@ type tracer struct {
 	valid                     map[record.Reliance]bool
 	merges                    map[string]gate.Verdict // by commit
 	votes                     *rootstate.Quorum       // nil until byQuorum needs them
+	conflicts                 []string                // of replayedCommit
 }
 
 type trace struct {
@@ -68,7 +69,7 @@ func (t *tracer) load(ctx context.Context) error {
 	if reached, err := t.walk(ctx, base, origin.Base); err != nil || !reached {
 		return err
 	}
-	if t.replayedCommit, err = t.Site.Clone.Replay(ctx, base, then, origin.Base); err == nil {
+	if t.replayedCommit, t.conflicts, err = t.Site.Clone.DraftReplay(ctx, base, then, origin.Base); err == nil {
 		t.replayed, err = t.revs.At(ctx, t.replayedCommit)
 	}
 	return err
@@ -101,7 +102,7 @@ func (t *tracer) trace(ctx context.Context, member, approved string) (tr trace, 
 	case t.then.Sources[member] != approved:
 		tr.cause.Reason = "the planner's version or the environment's settings changed after the approval"
 		return tr, nil
-	case t.replayedCommit == "":
+	case t.replayedCommit == "" || t.then.Reads(member, t.conflicts) || t.now.Reads(member, t.conflicts):
 		tr.cause.Reason = "the approved changes no longer merge into the base branch"
 		return tr, nil
 	case t.replayed.Sources[member] != t.Plan.Shown.Sources[member]:

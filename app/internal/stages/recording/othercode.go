@@ -140,12 +140,12 @@ func (t *tracer) pushedLate(ctx context.Context, change lineage.Landing, approva
 	if err != nil || planned == "" {
 		return files, err
 	}
-	replayed, err := t.Site.Clone.Replay(ctx, approval.Base, planned, change.From)
-	if err != nil || replayed == "" {
+	replayed, conflicts, err := t.Site.Clone.DraftReplay(ctx, approval.Base, planned, change.From)
+	if err != nil {
 		return files, err
 	}
 	differing, err := t.Site.Clone.ChangedFiles(ctx, replayed, change.To)
-	return lists.Among(files, differing), err
+	return lists.Among(files, append(differing, conflicts...)), err
 }
 
 // vouches reports whether an approval is valid, and its plan at a commit had the files as inputs.

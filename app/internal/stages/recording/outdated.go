@@ -20,11 +20,16 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// SourcesMoved reports whether a plan's members have other sources if its head is merged into tip.
+// SourcesMoved reports whether a plan's members have other sources if its head is merged into tip, or other
+// files conflict than its note says.
 func SourcesMoved(ctx context.Context, st *stage.Stage, q PullQuestion, head, tip string) (bool, error) {
-	commit, err := q.Site.PlannedCommit(ctx, q.Number, tip, head)
+	commit, conflicts, err := q.Site.PlannedMerge(ctx, q.Number, tip, head)
 	if err != nil {
 		return false, err
+	}
+	_, noted, err := q.Site.PlannedMerge(ctx, q.Number, planning.OriginOf(q.Plan.Shown).Base, head)
+	if err != nil || !slices.Equal(conflicts, noted) {
+		return err == nil, err
 	}
 	now, err := planning.NewRevisions(st, q.Site, q.Policy.Env, q.Member, q.Plan.Shown).At(ctx, commit)
 	then := maps.Clone(q.Plan.Shown.Sources)

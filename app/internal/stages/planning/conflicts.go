@@ -1,0 +1,93 @@
+package planning
+
+import (
+	"context"
+	"fmt"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// checkoutFiles tell git what a checkout contains.
+var checkoutFiles = []string{".gitattributes", ".gitmodules", ".lfsconfig"}
+
+// checkConflicts refuses a merge if its conflicts could change a plan, in any environment or project. It also asks
+// both sides, because a conflict can hide a root that only one of them has.
+func (in PullInput) checkConflicts(ctx context.Context, st *stage.Stage, merged string, conflicts []string) error {
+	if len(conflicts) == 0 {
+		return nil
+	}
+	refusal := failure.Refusef("does not merge into %s: conflict in %s; merge or rebase the branch and push", in.BaseBranch, strings.Join(conflicts, ", "))
+	if slices.ContainsFunc(conflicts, func(file string) bool {
+		return project.IsDeclaration(file) || slices.Contains(checkoutFiles, path.Base(file))
+	}) {
+		return refusal
+	}
+	for _, commit := range []string{merged, in.BaseTip, in.Head} {
+		read, err := in.readsAny(ctx, st, commit, conflicts)
+		switch invalid := failure.ForUser(err) != nil; {
+		case read, invalid && commit == merged:
+			return refusal
+		case err != nil && !invalid: // the other side may add or repair the declaration
+			return err
+		}
+	}
+	return nil
+}
+
+// readsAny reports whether a commit has one of some files as an input or a declaration.
+func (in PullInput) readsAny(ctx context.Context, st *stage.Stage, commit string, files []string) (bool, error) {
+	checkout, release, err := repository.Borrow(ctx, in.Site, commit, filepath.Join(in.Dir, "conflicts"))
+	if err != nil {
+		return false, err
+	}
+	defer release()
+	envs := checkout.Workspace.Declaration.EnvsOf(in.BaseBranch, st.DefaultEnv)
+	if len(envs) == 0 { // the base branch may still have some
+		envs = []project.Env{{Name: st.DefaultEnv}}
+	}
+	for _, at := range (PullInput{}).wanted(envs, checkout.Workspace.Projects) {
+		s, err := PlanInput{Site: in.Site, Env: at.env, kinds: st.Kinds}.scan(checkout, at.project)
+		if err != nil {
+			return false, err
+		}
+		if declares, err := s.declarationAmong(files); err != nil || declares || s.inputAmong(files) {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
+
+func (s *scanned) inputAmong(files []string) bool {
+	for _, root := range s.roots {
+		if root.Inputs.Touched(files) {
+			return true
+		}
+	}
+	for _, step := range s.steps {
+		if step.files.Touched(files) {
+			return true
+		}
+	}
+	return false
+}
+
+// conflictWarnings names the base's commit, so that the warning stays true when the branch moves.
+func (in PullInput) conflictWarnings(conflicts []string) []string {
+	if len(conflicts) == 0 {
+		return nil
+	}
+	const most = 5
+	names := strings.Join(conflicts[:min(len(conflicts), most)], ", ")
+	if len(conflicts) > most {
+		names += fmt.Sprintf(" and %d more", len(conflicts)-most)
+	}
+	return []string{fmt.Sprintf("this branch has a conflict with %s at %s, in %s, which no plan reads; merge or rebase the branch and push",
+		in.BaseBranch, project.Short(in.BaseTip), names)}
+}
