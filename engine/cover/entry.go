@@ -127,6 +127,9 @@ func uncoveredChange(then, now change) string {
 const lacksEvidence = ", because an earlier version of chant stored the approval"
 
 func otherObject(then, now change) string {
+	if sameStableValues(then, now) {
+		return ""
+	}
 	approved := then.object
 	if approved == "" && now.hasEvidence && !then.hasEvidence {
 		// The document has the ID of a replaced object, and the old values of an updated one.
@@ -135,7 +138,7 @@ func otherObject(then, now change) string {
 			return "it is not known which object was approved" + lacksEvidence
 		}
 	}
-	if approved != "" && now.object != "" && approved != now.object && !sameStableValues(then, now) {
+	if approved != "" && now.object != "" && approved != now.object {
 		return fmt.Sprintf("the object is %s now, %s was approved", shownObject(now.object), shownObject(approved))
 	}
 	return ""

@@ -384,6 +384,9 @@ var declared = levels{
 			"TestAQuorumAddsUpAcrossPlans",
 			"TestAQuorumAddsUpRootByRoot",
 			"TestARevertCancelsAMergeForItsAuthors",
+			"TestAGateOpensAlthoughAComputedValueMoves",
+			"TestAnApprovalAndAConflict",
+			"TestTheAuditTracesARefreshedReplacement",
 			"TestDevDropsASharedFileOnlyForTheRootsThatItTries",
 			"TestDevRevertsOneOfTwoRoots",
 			"TestHalvesOfAHotfixAddUp",
@@ -489,6 +492,7 @@ var declared = levels{
 			"TestScripts/wave_jobs",
 		},
 		"engine/drivers/terraform": {
+			"TestOnlyAReplacementHasComputedValues",
 			"TestALostSupervisorLeavesWhatHadCompleted",
 			"TestTheStateShowsMovesImportsAndForgets",
 			"TestABackendWithANamedProfile",

@@ -145,7 +145,8 @@ func (t *tracer) pushedLate(ctx context.Context, change lineage.Landing, approva
 		return files, err
 	}
 	differing, err := t.Site.Clone.ChangedFiles(ctx, replayed, change.To)
-	return lists.Among(files, append(differing, conflicts...)), err
+	differing = append(differing, conflicts...)
+	return lists.Among(files, differing), err
 }
 
 // vouches reports whether an approval is valid, and its plan at a commit had the files as inputs.
