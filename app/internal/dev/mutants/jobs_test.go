@@ -26,6 +26,6 @@ var jobs = []mutant{
 	},
 	{
 		name: "comments: revoking a merged pull request misses its green gate", function: "revoke",
-		old: "q.pull().Revokes(", new: "pullOf(engine.Change{}).Revokes(", killers: "./app/internal/e2e/scenarios", run: "TestScenarios/a_revocation/job",
+		old: "q.pull().Revokes(", new: "gather.PullOf(engine.Change{}).Revokes(", killers: "./app/internal/e2e/scenarios", run: "TestScenarios/a_revocation/job",
 	},
 }
