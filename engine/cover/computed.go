@@ -5,7 +5,6 @@ import (
 
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
-	"github.com/chant-bot/chant/engine/internal/computed"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
@@ -18,7 +17,7 @@ func (c change) comparedPart(path string, before digest.Value) digest.Value {
 	if c.Action != changeset.Replace {
 		return before
 	}
-	return computed.AttributeWithout(before, c.computed.Get(path))
+	return terraform.WithoutComputed(c.computed, path, before)
 }
 
 // sameStableValues reports whether two replacements are of an object without an ID that differs only in computed values.

@@ -3,7 +3,7 @@ package terraform
 import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
-	"github.com/chant-bot/chant/engine/internal/computed"
+	"github.com/chant-bot/chant/engine/plans/internal/computed"
 )
 
 // builtIn is the provider of terraform_data, whose values no refresh changes.
@@ -21,6 +21,11 @@ func replacements(plan digest.Value) map[string]digest.Value {
 		}
 	}
 	return found
+}
+
+// WithoutComputed returns the value of an attribute without the parts that mask, a ResourceEvidence.Computed, marks.
+func WithoutComputed(mask digest.Value, attribute string, v digest.Value) digest.Value {
+	return computed.AttributeWithout(v, mask.Get(attribute))
 }
 
 // AddComputed sets Computed and Stable for each replacement. plan and volatile are as for [EvidenceOf], and

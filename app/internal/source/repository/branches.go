@@ -40,12 +40,12 @@ func (s *Site) GreenSince(ctx context.Context, branch, commit string) (bool, err
 // PlannedCommit returns the merge that a plan of a pull request was made of. It is "" if a force push
 // removed one of the commits.
 func (s *Site) PlannedCommit(ctx context.Context, number int, base, head string) (string, error) {
-	commit, _, err := s.PlannedMerge(ctx, number, base, head)
+	commit, _, err := PlannedMerge(ctx, s, number, base, head)
 	return commit, err
 }
 
 // PlannedMerge is PlannedCommit with the files that conflict.
-func (s *Site) PlannedMerge(ctx context.Context, number int, base, head string) (commit string, conflicts []string, err error) {
+func PlannedMerge(ctx context.Context, s *Site, number int, base, head string) (commit string, conflicts []string, err error) {
 	if !git.IsCommitID(base) || !git.IsCommitID(head) {
 		return "", nil, nil
 	}

@@ -97,7 +97,9 @@ func PlanPull(ctx context.Context, st *stage.Stage, in PullInput) ([]PullPlan, T
 		}
 		plan.Tree = tree
 		plan.addStateChanges(removedMembers(trust.Declaration, checkout.Workspace.Projects))
-		plan.Report.Warnings = append(in.conflictWarnings(conflicts), plan.Report.Warnings...)
+		if plan.Report.Status != report.Nothing { // a warning would give an untouched environment a note
+			plan.Report.Warnings = append(in.conflictWarnings(conflicts), plan.Report.Warnings...)
+		}
 		plans = append(plans, plan)
 	}
 	return plans, trust, nil

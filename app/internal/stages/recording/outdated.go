@@ -23,11 +23,11 @@ import (
 // SourcesMoved reports whether a plan's members have other sources if its head is merged into tip, or other
 // files conflict than its note says.
 func SourcesMoved(ctx context.Context, st *stage.Stage, q PullQuestion, head, tip string) (bool, error) {
-	commit, conflicts, err := q.Site.PlannedMerge(ctx, q.Number, tip, head)
+	commit, conflicts, err := repository.PlannedMerge(ctx, q.Site, q.Number, tip, head)
 	if err != nil {
 		return false, err
 	}
-	_, noted, err := q.Site.PlannedMerge(ctx, q.Number, planning.OriginOf(q.Plan.Shown).Base, head)
+	_, noted, err := repository.PlannedMerge(ctx, q.Site, q.Number, planning.OriginOf(q.Plan.Shown).Base, head)
 	if err != nil || !slices.Equal(conflicts, noted) {
 		return err == nil, err
 	}
