@@ -57,8 +57,8 @@ var composed = []mutant{
 		old: "if stays && !hasTrue(unknown) {", new: "if stays {", killers: "./engine/plans/terraform",
 	},
 	{
-		name: "compose: a reader keeps the plan with the value that moves", function: "planSelection",
-		old: "p.makeHoles(ctx, members, moved)", new: "", killers: "./app/internal/stages/planning", run: "TestReaderOfChangingOutputIsAHole",
+		name: "compose: a reader keeps the plan with the value that moves", function: "followOutputs",
+		old: "p.makeHoles(ctx, readers, c.moved)", new: "", killers: "./app/internal/stages/planning", run: "TestReaderOfChangingOutputIsAHole",
 	},
 	{
 		name: "compose: a group that reads what moves stays", function: "planSelection",

@@ -177,7 +177,6 @@ var declared = levels{
 			"TestEveryKindOfGateOpensAfterInit",
 		},
 		"engine/drivers/terraform": {
-			"TestAPlanSaysWhichOutputsItMoves",
 			"TestTheProxyChangesNoPlanOfRealProviders",
 		},
 	},
@@ -492,6 +491,7 @@ var declared = levels{
 			"TestScripts/wave_jobs",
 		},
 		"engine/drivers/terraform": {
+			"TestAPlanSaysWhichOutputsItMoves",
 			"TestOnlyAReplacementHasComputedValues",
 			"TestALostSupervisorLeavesWhatHadCompleted",
 			"TestTheStateShowsMovesImportsAndForgets",
