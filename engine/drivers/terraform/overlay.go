@@ -8,6 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/chant-bot/chant/engine"
@@ -169,12 +170,12 @@ func (w *workdir) writeTable(block int, reads []overlay.Entry, other overlay.Ent
 // entry returns the outputs of some overlays together.
 func (w *workdir) entry(overlays ...int) overlay.Entry {
 	e := overlay.Entry{Source: digest.NullValue(), Outputs: map[string]engine.Output{}}
-	name := "overlay"
+	name := []string{"overlay"}
 	for _, i := range overlays {
 		maps.Copy(e.Outputs, w.t.Overlays[i].Outputs)
-		name += fmt.Sprintf("-%d", i)
+		name = append(name, strconv.Itoa(i))
 	}
-	e.Path = filepath.Join(w.scratch, name+".tfstate")
+	e.Path = filepath.Join(w.scratch, strings.Join(name, "-")+".tfstate")
 	return e
 }
 

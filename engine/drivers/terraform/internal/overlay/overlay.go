@@ -103,10 +103,10 @@ func (b Block) override(table string, readReal bool) string {
 	entry := entries + ".other"
 	defaults := ""
 	if readReal {
-		real := "data." + dataSource + "." + b.name + Suffix + b.instance()
-		source := fmt.Sprintf("nonsensitive(sensitive(jsonencode([%[1]s.backend, %[1]s.workspace, %[1]s.config])))", real)
+		copied := "data." + dataSource + "." + b.name + Suffix + b.instance()
+		source := fmt.Sprintf("nonsensitive(sensitive(jsonencode([%[1]s.backend, %[1]s.workspace, %[1]s.config])))", copied)
 		entry = fmt.Sprintf("try([for e in %s.reads : e if jsonencode(e.source) == %s][0], %s)", entries, source, entry)
-		defaults = fmt.Sprintf("  defaults = merge(%[1]s.defaults, { for name, value in %[1]s.outputs : name => value if !contains(%[2]s.removed, name) })\n", real, entry)
+		defaults = fmt.Sprintf("  defaults = merge(%[1]s.defaults, { for name, value in %[1]s.outputs : name => value if !contains(%[2]s.removed, name) })\n", copied, entry)
 	}
 	return fmt.Sprintf("data %q %q {\n  backend = \"local\"\n  workspace = \"default\"\n  config = { path = %s.path }\n%s}\n", dataSource, b.name, entry, defaults)
 }
