@@ -381,7 +381,11 @@ var declared = levels{
 		"app/usecase": {
 			"TestAGateApprovesTheMergesInItsPlan",
 			"TestAQuorumAddsUpAcrossPlans",
-			"TestAQuorumAddsUpRootByRoot",
+			"TestAFollowUpNeedsNoSecondApproval",
+			"TestALeftOutStateStaysInItsEnvironment",
+			"TestARequestedCorrection",
+			"TestPeopleAreCountedMergeByMerge",
+			"TestTheAuditListsFailedReleasesAndRepairs",
 			"TestARevertCancelsAMergeForItsAuthors",
 			"TestAGateOpensAlthoughAComputedValueMoves",
 			"TestAnApprovalAndAConflict",
