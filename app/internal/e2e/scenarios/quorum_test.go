@@ -2,6 +2,18 @@ package scenarios_test
 
 import "testing"
 
+func TestANoteDropsARevokedHalf(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, "server", []string{`"prod", "minApprovals": 2, "applyBy": "root"`})
+	w.react = hosts["server"](w)
+	p := w.propose("a", "second")
+	w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")})
+	w.merge(p)
+	w.noted(p, "prod", "1 of 2 approvals, by alice")
+	w.say(p, remark{"bob", "chant revoke", counted("")})
+	w.lacks(w.noted(p, "prod", "waits for 2 approvals"), "1 of 2 approvals")
+}
+
 func TestNotesCountApprovalsOfEarlierPlans(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []string{"root", "environment"} {

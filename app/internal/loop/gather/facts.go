@@ -323,7 +323,7 @@ func (m *merge) readVerdict(ctx context.Context) error {
 	elsewhere := slices.DeleteFunc(slices.Clone(v.Note.Ask.Missing), func(n gate.Need) bool { return closed[0].Plan.Members[n.Member] != nil })
 	v.Note.Ask.Missing = slices.Concat(now.Missing, elsewhere)
 	if now.Code == gate.CodeTooFew || !now.Open && len(now.Partial) == 0 {
-		v.Note.Report.Approval.Partial = gate.Names(now.Partial)
+		v.Note.Report = withCount(v.Note.Report, gate.Names(now.Partial))
 	}
 	if len(now.Rejected) > 0 {
 		v.Note.Report.Approval.Rejected = now.Rejected
@@ -331,6 +331,21 @@ func (m *merge) readVerdict(ctx context.Context) error {
 	m.sources[standing.FromRun] = v
 	m.facts.Run.Shown = v.Note
 	return err
+}
+
+// withCount names the people who count now. If the run counted others, it drops the reasons that name them.
+func withCount(r report.Report, people []string) report.Report {
+	if slices.Equal(r.Approval.Partial, people) {
+		return r
+	}
+	r.Approval.Partial = people
+	r.Rounds = slices.Clone(r.Rounds)
+	for i := range r.Rounds {
+		if r.Rounds[i].Code == gate.CodeTooFew {
+			r.Rounds[i].Reason = ""
+		}
+	}
+	return r
 }
 
 // readResult reads what the ledger says of the merge's changes, up to the apply of a commit.

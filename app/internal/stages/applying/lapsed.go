@@ -75,11 +75,14 @@ func (a *attempt) countedFor(of record.Merge) func(key string) bool {
 	}
 }
 
-// uncover gives the members that were covered and have not applied their present verdict, if that is another.
+// uncover gives the members that had approvals and have not applied their present verdict, if they are uncovered.
 func (a *attempt) uncover(now cover.Report) {
 	rows := slices.Clone(a.Report.Green.Cover)
 	for _, row := range coverRows(now) {
-		i := slices.IndexFunc(rows, func(old report.Cover) bool { return old.Member == row.Member && old.Status == report.Covered })
+		hadVotes := len(a.voteKeys([]string{row.Member})) > 0 // its reason counts them
+		i := slices.IndexFunc(rows, func(old report.Cover) bool {
+			return old.Member == row.Member && (old.Status == report.Covered || hadVotes)
+		})
 		applied := slices.ContainsFunc(a.Report.Members, func(m report.Member) bool { return m.Member == row.Member && m.Status == report.MemberApplied })
 		if i >= 0 && !applied && row.Status == report.Uncovered {
 			rows[i] = row
