@@ -85,6 +85,8 @@ type Merge struct {
 	OwnedInputs map[string][]string `json:"ownedInputs,omitempty"`
 	// Readers are the roots whose changes its plan could not show, because they read an output that was unknown.
 	Readers []string `json:"readers,omitempty"`
+	// Feeds are the roots that it planned with the new value of an output.
+	Feeds []string `json:"feeds,omitempty"`
 	// Reverts has, by root, the merge whose edits to that root the commit undoes exactly, before they have run.
 	Reverts map[string]string `json:"reverts,omitempty"`
 	// Own is nil if the merge's changes are not listed.

@@ -23,6 +23,19 @@ var readers = []mutant{
 		killers: "./app/internal/e2e/soundness", run: "TestReadersOfAKnownOutputNeedOneApproval", slow: true,
 	},
 	{
+		name: "overlay: a revoked output reaches its readers", function: "revokedOutputs",
+		old: "!slices.Contains(Readers(m), root)", new: "!slices.Contains(m.Changed, root)", killers: rootRules, run: "TestARevokedOutputVoids",
+	},
+	{
+		name: "overlay: an author approves the readers", function: "Unapproved",
+		old: "lists.Union(in.Members, m.Feeds)", new: "lists.Union(in.Members, nil)", killers: "./app/internal/rules/gates", run: "TestAMergeIsUnapprovedFor",
+	},
+	{
+		name: "overlay: a merge does not record its readers", function: "Feeds",
+		old: "len(e.Overlay) > 0", new: "len(e.Overlay) < 0",
+		killers: "./app/internal/e2e/soundness", run: "TestAnAuthorDoesNotApproveTheReadersOfTheirOutput", slow: true,
+	},
+	{
 		name: "overlay: a secret is supplied", function: "plannedOutputs",
 		old: "value.String() == o.After.String()", new: "true",
 		killers: "./engine/drivers/terraform", run: "TestAReaderIsPlannedWithPlannedOutputs", slow: true,

@@ -266,6 +266,7 @@ var declared = levels{
 		},
 		scenarios: {
 			"TestAHigherOrderWaitsForALowerOne",
+			"TestANoteDropsARevokedHalf",
 			"TestNotesCountApprovalsOfEarlierPlans",
 			// CI plays these on the server.
 			"TestAFailedVerifyStaysDue/job",
@@ -309,6 +310,9 @@ var declared = levels{
 			"TestACancelSparesTheApplyOfAnotherPullRequest",
 			"TestAChainOfReadsTakesOneRoundALink",
 			"TestAReaderOfARevokedRoundWaits",
+			"TestARevokedOutputStopsItsReaders",
+			"TestAnAuthorDoesNotApproveTheReadersOfTheirOutput",
+			"TestAnOutputAndAnEarlierApprovalOfItsReaderAddUp",
 			"TestAReaderThatFailsOnANewOutputGetsARound",
 			"TestAReaderWaitsForAValueThatWasApprovedWithoutIt",
 			"TestAnOutputAndALaterChangeOfItsReaderAddUp",

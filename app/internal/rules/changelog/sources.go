@@ -74,7 +74,7 @@ func (x *index) carried(run record.Changes, root string) (merges []record.Merge)
 			break
 		}
 		seen[m.Commit] = true
-		if roots, known := rootstate.ChangedRoots(m); !known || slices.Contains(roots, root) || slices.Contains(m.Readers, root) {
+		if roots, known := rootstate.ChangedRoots(m); !known || slices.Contains(roots, root) || slices.Contains(rootstate.Readers(m), root) {
 			merges = append(merges, m)
 		}
 	}

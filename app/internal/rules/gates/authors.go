@@ -45,13 +45,17 @@ func FoundAtGates(r report.Report, commit string) bool {
 	})
 }
 
-// Unapproved returns what a merge changed without a valid approval, if anything. valid is that of the
+// Unapproved returns what a merge changed or feeds without a valid approval, if anything. valid is that of the
 // approval in its record.
 func Unapproved(m record.Merge, valid bool) []cover.Included {
 	in := AsIncluded(m)
 	in.Members = slices.DeleteFunc(slices.Clone(m.Changed), func(member string) bool {
-		return valid && m.ApprovedSources[member] != "" || m.SameCode[member].After != "" || slices.Contains(m.Reviewed, member)
+		return m.SameCode[member].After != "" || slices.Contains(m.Reviewed, member)
 	})
+	if len(in.Members) > 0 {
+		in.Members = lists.Union(in.Members, m.Feeds)
+	}
+	in.Members = slices.DeleteFunc(in.Members, func(member string) bool { return valid && m.ApprovedSources[member] != "" })
 	if m.Status == string(report.Nothing) || len(in.Members) == 0 && (valid || len(m.Changed) > 0) {
 		return nil
 	}

@@ -42,10 +42,10 @@ func (s Scope) approvedFor(commit string, members []string) bool {
 	return WhollyApproved(*m) && s.Approved(*m) || len(ApprovedAtGates(s.Span, s.AtGates, s.Merges[s.Position(commit)], members)) > 0 || s.Settled != nil && s.Settled(commit)
 }
 
-// ApprovedAtGates returns who has approved a merge at gates for all of some roots that it changed and that have
-// yet to apply it. It returns nil if one lacks that, or if there is none.
+// ApprovedAtGates returns who has approved a merge at gates for all of some roots that it changed or feeds, and that
+// have yet to apply it. It returns nil if one lacks that, or if there is none.
 func ApprovedAtGates(s rootstate.Span, q rootstate.Quorum, m record.Merge, roots []string) (by rootstate.Votes) {
-	for _, root := range lists.Among(m.Changed, roots) {
+	for _, root := range lists.Among(lists.Union(slices.Clone(m.Changed), m.Feeds), roots) {
 		if s.HasApplied(root, m.Commit) {
 			continue
 		}

@@ -4,12 +4,14 @@ package lineage
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -53,6 +55,16 @@ func Readers(doc *changeset.Document) (roots []string) {
 	for _, m := range cmp.Or(doc, &changeset.Document{}).Members {
 		if m.ReadsUnknown() || m.Provisional {
 			roots = append(roots, m.Member)
+		}
+	}
+	return roots
+}
+
+// Feeds returns [record.Merge.Feeds] for a plan.
+func Feeds(plan cover.Side) (roots []string) {
+	for _, root := range slices.Sorted(maps.Keys(plan.Evidence)) {
+		if e := plan.Evidence[root]; e != nil && len(e.Overlay) > 0 {
+			roots = append(roots, root)
 		}
 	}
 	return roots

@@ -69,7 +69,7 @@ func (a Apply) Trace(past Past) map[string]History {
 	all := make(map[string]History, len(a.Plans))
 	for root := range a.Plans {
 		carried := a.carried(past, root)
-		h := History{Revoked: past.revoked(carried), Idle: a.idle(past, root, carried)}
+		h := History{Revoked: past.revoked(slices.Concat(carried, a.revokedOutputs(past, root))), Idle: a.idle(past, root, carried)}
 		for _, m := range a.untried(past, root) {
 			if dropped := past.dropped(m, root); dropped.Reason != "" {
 				h.Dropped = append(h.Dropped, dropped)
@@ -154,6 +154,20 @@ func (a Apply) carried(past Past, root string) (merges []record.Merge) {
 	return slices.DeleteFunc(past.uncancelled(merges, root), func(m record.Merge) bool {
 		return matters(m) && !past.Code.Changes(m, root)
 	})
+}
+
+// revokedOutputs returns the revoked merges that change a root through an output, and that it has yet to apply. The
+// upstream may have applied them, so any later plan of the root can have that change.
+func (a Apply) revokedOutputs(past Past, root string) []record.Merge {
+	other := func(m record.Merge) bool {
+		_, revoked := past.Revoked[m.Commit]
+		return !revoked || !slices.Contains(Readers(m), root)
+	}
+	merges := past.oldestFirst(func(m record.Merge) bool { return a.unapplied(m, root) > Unconcerned })
+	if len(slices.DeleteFunc(slices.Clone(merges), other)) == 0 { // reading the code is slow
+		return nil
+	}
+	return slices.DeleteFunc(past.uncancelled(merges, a.Upstream[root]...), other)
 }
 
 // untried returns the merges whose code a root would run for the first time: those that it carries or has passed

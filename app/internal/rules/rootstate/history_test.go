@@ -257,3 +257,34 @@ func TestAFailedCommandOfACorrectionStaysDue(t *testing.T) {
 		t.Errorf("stopped after it passed: %+v", e.Holds.Stopped)
 	}
 }
+
+func TestARevokedOutputVoidsTheApprovalsOfItsReaders(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		merges  string
+		planned record.Merge
+		applied string
+		counts  bool
+	}{
+		"its value was known":       {merges: "a b", planned: record.Merge{Feeds: []string{"app"}}},
+		"its value was unknown":     {merges: "a b", planned: record.Merge{Readers: []string{"app"}}},
+		"it changes no such output": {merges: "a b", counts: true},
+		"it is reverted":            {merges: "a A b", planned: record.Merge{Feeds: []string{"app"}}, counts: true},
+		"the reader has applied it": {merges: "a b", planned: record.Merge{Feeds: []string{"app"}}, applied: "a", counts: true},
+	} {
+		a := newTraced("", tt.merges)
+		a.Upstream = map[string][]string{"app": {"net"}}
+		a.Ahead = map[string]string{"app": tt.applied}
+		for i := range a.past.Merges[1:] {
+			m := &a.past.Merges[i+1]
+			m.Changed = []string{"net"}
+			m.Feeds = tt.planned.Feeds
+			m.Readers = tt.planned.Readers
+		}
+		a.past.Revoked = map[string]Revocation{"a": {By: "alice", Timestamp: "5"}}
+		a.history()
+		if why := a.voided(cover.Merge{Commit: "b", Timestamp: "4"}, "app"); (why == "") != tt.counts {
+			t.Errorf("%s: the reason is %q", name, why)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -34,6 +35,9 @@ func Concerns(m record.Merge, root string, upstream []string) Concern {
 	}
 	return Unconcerned
 }
+
+// Readers returns the roots that a merge changes through an output, whether or not its plan knew the value.
+func Readers(m record.Merge) []string { return lists.Union(slices.Clone(m.Readers), m.Feeds) }
 
 // namesRoots reports whether a record lists every root that its merge changed.
 func namesRoots(m record.Merge) bool { return len(m.Changed) > 0 || m.Status == string(report.Nothing) }

@@ -65,6 +65,7 @@ func renamed(m record.Merge, name func(string) string) record.Merge {
 	m.Changed, m.Reviewed = renameAll(m.Changed, name), renameAll(m.Reviewed, name)
 	m.Sources, m.ApprovedSources, m.SameCode = renameKeys(m.Sources, name), renameKeys(m.ApprovedSources, name), renameKeys(m.SameCode, name)
 	m.Readers = renameAll(m.Readers, name)
+	m.Feeds = renameAll(m.Feeds, name)
 	m.Reverts = renameKeys(m.Reverts, name)
 	m.Adopted = renameKeys(m.Adopted, name)
 	m.OwnedInputs = renameKeys(m.OwnedInputs, name)

@@ -9,6 +9,24 @@ import (
 
 // Cancels reports whether a commit is one of a merge and its exact revert, and a root has run neither.
 func (r Range) Cancels(commit, root string) bool {
+	if i := indexOfMerge(r.Merges, commit); i >= 0 && slices.Contains(r.Merges[i].Feeds, root) {
+		m := r.Merges[i]
+		upstream := lists.Without(m.Changed, []string{root})
+		if known, found := r.Upstream[root]; found {
+			upstream = lists.Among(upstream, known)
+		}
+		if slices.ContainsFunc(upstream, func(name string) bool { return !r.cancelsEdits(commit, name) }) {
+			return false
+		}
+		if !slices.Contains(m.Changed, root) {
+			return len(upstream) > 0
+		}
+	}
+	return r.cancelsEdits(commit, root)
+}
+
+// cancelsEdits is Cancels for the root's own inputs.
+func (r Range) cancelsEdits(commit, root string) bool {
 	return slices.ContainsFunc(r.Merges, func(revert record.Merge) bool {
 		reverted := revert.Reverts[root]
 		if reverted == "" || commit != reverted && commit != revert.Commit {

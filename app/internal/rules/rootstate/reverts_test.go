@@ -37,3 +37,30 @@ func TestARevertCancelsOnlyWhatHasNotRun(t *testing.T) {
 		}
 	}
 }
+
+func TestARevertCancelsAnOutputForItsReaders(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		changed, reverted, ahead string
+		want                     bool
+	}{
+		"its upstream is reverted":         {changed: "net", reverted: "net", want: true},
+		"its upstream has applied":         {changed: "net", reverted: "net", ahead: "merge"},
+		"only its own edit is reverted":    {changed: "net app", reverted: "app"},
+		"only its upstream's edit is":      {changed: "net app", reverted: "net"},
+		"both are":                         {changed: "net app", reverted: "net app", want: true},
+		"an unrelated root keeps its edit": {changed: "net db", reverted: "net", want: true},
+	} {
+		revert := record.Merge{Commit: "revert", Changed: strings.Fields(tt.reverted), Reverts: map[string]string{}}
+		for _, root := range revert.Changed {
+			revert.Reverts[root] = "merge"
+		}
+		r := rootstate.Range{
+			Commits: []string{"revert", "merge"}, Upstream: map[string][]string{"app": {"net"}}, Ahead: map[string]string{"net": tt.ahead},
+			Merges: []record.Merge{revert, {Commit: "merge", Changed: strings.Fields(tt.changed), Feeds: []string{"app"}}},
+		}
+		if got := r.Cancels("merge", "app"); got != tt.want {
+			t.Errorf("%s: got %t", name, got)
+		}
+	}
+}

@@ -66,7 +66,7 @@ func (p *progress) merge(commit string, later rootstate.Renames) (_ Merge, roots
 		return Merge{Commit: commit, Unsure: true}, []string{anyRoot}, false, err
 	}
 	changed, known := rootstate.ChangedRoots(*m)
-	for _, root := range lists.Union(changed, m.Readers) {
+	for _, root := range lists.Union(changed, rootstate.Readers(*m)) {
 		roots = append(roots, later.Of(root))
 	}
 	if !known {

@@ -29,7 +29,7 @@ func (a *attempt) readQuorum(ctx context.Context, approvals history.Approvals, s
 	older.Votes = older.Votes.Where(func(v rootstate.Vote) bool { return included.Position(v.Commit) > 0 })
 	for _, m := range included.Merges {
 		if _, own := a.mergeApprovers[m.Commit]; !own {
-			a.setApprovedAtGates(m.Commit, gates.ApprovedAtGates(included, older, m, m.Changed).Names())
+			a.setApprovedAtGates(m.Commit, gates.ApprovedAtGates(included, older, m, a.Members).Names())
 		}
 	}
 	return err

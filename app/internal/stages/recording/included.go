@@ -33,6 +33,7 @@ func (q PullQuestion) base(ctx context.Context, snap *ledger.Snapshot) (rootstat
 
 // below are the merges whose code a plan would run besides its own.
 type below struct {
+	span rootstate.Span
 	// rows are the unapplied ones, newest first. unreviewedRows are the unapproved ones among the rest.
 	rows           []report.Merge
 	unreviewedRows []report.Unreviewed
@@ -53,6 +54,7 @@ func (q PullQuestion) below(ctx context.Context, st *stage.Stage, snap *ledger.S
 	if err != nil {
 		return b, err
 	}
+	b.span = base
 	b.unreviewedRows, b.unreviewed, err = q.unreviewed(ctx, snap, base, atGates)
 	if err != nil || q.Plan.Document == nil {
 		return b, err

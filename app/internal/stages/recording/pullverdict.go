@@ -117,6 +117,9 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 		}
 		approval.History[name] = traces[name].History
 	}
+	if err := q.addFeeding(snap, v.below, approval.History); err != nil {
+		return v, fmt.Errorf("reading the merges that change outputs: %w", err)
+	}
 	own := v.ofBasis()
 	approval.Reviewers = own.Reviewers
 	approval.Applied = history.AppliedUnder(snap, q.prefix(), q.Policy, *v.Basis, v.Basis.Base, planning.OriginOf(q.Plan.Shown).Base)

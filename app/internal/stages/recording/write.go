@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -136,7 +137,7 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 		Gate: r.policy.Env.Gate, Status: d.plan.Status, Message: d.message, Authors: r.authors,
 		Approval: record.Approval{Status: "pending"}, Timestamp: gate.Timestamp(r.Now()),
 		Changed: planning.OriginOf(d.plan.Shown).Changed, Renamed: planning.OriginOf(d.plan.Shown).Renamed, Provisional: r.provisional(d),
-		Readers: lineage.Readers(d.plan.Document),
+		Readers: lineage.Readers(d.plan.Document), Feeds: lineage.Feeds(d.plan.side()),
 	}
 	if d.plan.Document != nil {
 		m.Digest = d.plan.Document.Digest
@@ -182,6 +183,7 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	}
 	m.Approved, m.Sources, m.Code = &v.Basis.PlanDigest, v.approved.Sources, v.approved.Code
 	m.ApprovedSources, m.ReliesOn = v.facts.Pull.Sources, v.reliesOn
+	m.Readers = lists.Union(m.Readers, lists.Among(lineage.Readers(v.approved.Doc), m.Feeds)) // approved before the value was known
 	m.Approval = record.Approval{Status: "approved", ApprovedBy: v.ApprovedBy()}
 	if m.Downloads = v.facts.Pull.Downloads; len(v.approved.Evidence) > 0 {
 		m.Evidence = v.approved.Hash()
