@@ -146,6 +146,8 @@ func (k ask) difference(valid []*approval, since int) reason {
 	})
 	switch {
 	case !waived || !k.areShown(due, valid):
+	case others && !k.main.declares(k.root): // a destroy runs the deployed code, which another merge can change
+		return overlap
 	case !k.areShown(due, stored):
 		return planNotStored
 	case !k.byRoot && !k.isWhole(valid):

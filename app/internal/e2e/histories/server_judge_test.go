@@ -39,6 +39,7 @@ type request struct {
 	order      int  // among the revisions, once it is merged
 	dropped    bool // by a reset
 	declares   bool // it edits the declaration
+	configures bool // it edits the settings of roots
 	askedAgain bool // for an approval
 
 	// These are the judge's times. It is moved when it is closed, retargeted or updated.
@@ -55,7 +56,7 @@ type consent struct {
 	dismissed bool
 	review    bool
 	waiver    bool
-	stale     bool // the head had no plan yet, so the note was of an earlier commit
+	stale     bool // the head had no plan yet, or moved before the server could have read the review
 	alone     bool // the note asked for it, and its plan had no other merge
 
 	saw []input // shown, also once it has applied
@@ -118,6 +119,13 @@ func (j *serverJudge) consent(c consent) {
 	c.planned = j.informed
 	c.deployed = j.known
 	j.consents = append(j.consents, &c)
+}
+
+// moveHead notes a new commit on a pull request. A review counts only if the server reads it while its commit is the head.
+func (j *serverJudge) moveHead(r *request) {
+	for _, c := range j.consents {
+		c.stale = c.stale || c.review && c.request == r && c.given > j.informed
+	}
 }
 
 func (j *serverJudge) quorum() int {

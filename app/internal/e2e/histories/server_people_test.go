@@ -134,7 +134,9 @@ func (w *serverWorld) push(m move, p *serverPull) {
 		p.script = after.script()
 	}
 	p.declares = p.declares || !slices.Contains(resourceActs, m.act) && m.act != addsTenant && m.act != switchesNotes
+	p.configures = p.configures || after[configFile] != before[configFile]
 	p.pushed = w.judge.tick()
+	w.judge.moveHead(p.request)
 	if m.act == breaks {
 		w.judge.fragile = append(w.judge.fragile, p.inputs...)
 	}
@@ -233,6 +235,7 @@ func (w *serverWorld) update(who string, p *serverPull) {
 		commit := forgetest.Must(w.git(who, "commit-tree", "-m", "Merge "+w.branch, "-p", p.name, "-p", w.branch, tree))
 		w.check(w.repo.ForcePush(p.name, commit, w.forge.User(who)))
 		p.moved = w.judge.tick()
+		w.judge.moveHead(p.request)
 	}
 }
 

@@ -98,7 +98,7 @@ func (w wait) reason() reason {
 		return newName
 	case w.stopped[w.root] > since && (len(inputsOf(w.root, w.failed)) > 0 || slices.ContainsFunc(approved, isCancelled)):
 		return stoppedApply
-	case w.carriesUnapproved(since):
+	case w.carriesUnapproved(since), w.hasUnapprovedSettings(since):
 		return otherMerge
 	case w.readsAnotherValue():
 		return unknownOutput
@@ -177,6 +177,8 @@ func (w wait) wasValid(c *consent, m landing) bool {
 		return true
 	case !r.merged && r != w.line[len(w.line)-1].request, r.author == c.by:
 		return false
+	case r.order > len(w.line): // its merge is not green yet
+		return false
 	}
 	return c.waiver || w.reviewOf(c) != nil
 }
@@ -249,6 +251,25 @@ func (w wait) carriesUnapproved(since int) bool {
 		}
 	}
 	return false
+}
+
+// hasUnapprovedSettings reports whether a merge has edited the settings of roots without an approval, and has either
+// landed since a plan or is by someone who approved one.
+func (w wait) hasUnapprovedSettings(since int) bool {
+	return slices.ContainsFunc(w.line, func(v revision) bool {
+		if v.request == nil || !v.request.configures {
+			return false
+		}
+		var approvers set
+		byAuthor := false
+		for _, c := range w.consents {
+			if c.request == v.request && !c.stale && c.void() == "" {
+				approvers.put(true, c.by)
+			}
+			byAuthor = byAuthor || c.by == v.request.author && c.planned >= since && len(inputsOf(w.root, c.saw)) > 0
+		}
+		return len(approvers) < w.quorum() && (v.landed > since || byAuthor)
+	})
 }
 
 func (m landing) reverts(earlier landing) bool {

@@ -36,6 +36,12 @@ func (s script) approved(author string, inputs ...input) *request {
 	return r
 }
 
+func (s script) configures(author string) *request {
+	r := s.opens(author)
+	r.configures = true
+	return r
+}
+
 func (s script) merges(requests ...*request) {
 	for _, r := range requests {
 		next := s.ifMerged(r)[len(s.revisions)]
@@ -75,6 +81,10 @@ func TestServerJudgeNamesOnlyTheReasonsOfARoot(t *testing.T) {
 			r.pushed = s.tick()
 			s.merges(r)
 		}, newPush},
+		{"updated", "prod-app", nil, func(s script) { r := s.approved("alice", web); s.inform(); s.moveHead(r); s.merges(r) }, noReason},
+		{"updated before the review was read", "prod-app", nil, func(s script) { r := s.approved("alice", web); s.moveHead(r); s.merges(r) }, newPush},
+		{"on top of its approver's settings", "prod-app", nil, func(s script) { s.merges(s.configures(outsider)); s.merges(s.approved("alice", web)) }, otherMerge},
+		{"on top of another's settings", "prod-app", nil, func(s script) { s.merges(s.configures("bob")); s.merges(s.approved("alice", web)) }, noReason},
 		{"beside an approved merge", "prod-app", nil, func(s script) { s.merges(s.approved("alice", web), s.approved("bob", worker)) }, noReason},
 		{"beside an unapproved merge", "prod-app", nil, func(s script) { s.merges(s.approved("alice", web), s.opens("bob", worker)) }, otherMerge},
 		{"beside another root's", "prod-app", nil, func(s script) { s.merges(s.approved("alice", web), s.opens("bob", disk)) }, noReason},

@@ -223,6 +223,7 @@ func TestJudgeNamesOnlyTheReasonsOfARoot(t *testing.T) {
 		{"one in another root", func(j *judge) { j.land(&proposal{}, tree{"label": 1}) }, 1, noReason},
 		{"an approved merge", func(j *judge) { merged(j, "pr-2", tree{"names": 1}, update("y", 1, 2)) }, 1, noReason},
 		{"one that changes the plan", func(j *judge) { merged(j, "pr-2", tree{"names": 1}, update("y", 1, 2)) }, 7, overlap},
+		{"one that removes the root", func(j *judge) { merged(j, "pr-2", tree{withoutDB: 1}, nil) }, 1, overlap},
 		{"drift", func(j *judge) { j.bypassed.put(j.tick(), "db") }, 7, outsideChange},
 		{"drift that the plan lacks", func(j *judge) { j.bypassed.put(j.tick(), "db") }, 1, noReason},
 	} {
