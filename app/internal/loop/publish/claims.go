@@ -28,6 +28,9 @@ type Claim struct {
 	Merged      bool   `json:"merged,omitempty"`
 	// Declined reports that chant does not plan the pull request.
 	Declined bool `json:"declined,omitempty"`
+	// Released marks a pending plan status that its pull request has left on the forge. Any new claim replaces it. It is
+	// stored so that it still ends if that pull request is reopened and merged before its next plan.
+	Released bool `json:"released,omitempty"`
 }
 
 // claims are by the name of the status, and then by pull request.
@@ -36,8 +39,8 @@ type claims map[string]map[int]Claim
 // namesOf returns the statuses of a stage in which a pull request has a say.
 func (all claims) namesOf(number int, stage string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool {
-		_, had := all[name][number]
-		return !had || pullview.StageOf(name) != stage
+		c, had := all[name][number]
+		return !had || c.Released || pullview.StageOf(name) != stage
 	})
 }
 
@@ -100,6 +103,7 @@ func (w Writer) ClaimStatuses(ctx context.Context, client *repository.Client, ch
 			}
 			c.Merged = change.State == engine.Merged
 			changed = changed || all[name][change.Number] != c
+			maps.DeleteFunc(all[name], func(_ int, other Claim) bool { return other.Released })
 			all[name][change.Number] = c
 		}
 		return changed
@@ -121,12 +125,20 @@ func (w Writer) releaseClaims(ctx context.Context, client *repository.Client, sh
 	var shared []string
 	all, err := w.editClaims(ctx, client.Repo, sha, func(all claims) (changed bool) {
 		for _, name := range slices.Sorted(maps.Keys(all)) {
-			if _, had := all[name][number]; had {
+			c, had := all[name][number]
+			switch {
+			case !had || c.Released:
+				continue
+			case len(all[name]) == 1 && c.State == note.Pending && pullview.StageOf(name) == project.StagePlan:
+				c.Released = true
+				all[name][number] = c
+			default:
 				delete(all[name], number)
 				shared = append(shared, name)
 			}
+			changed = true
 		}
-		return len(shared) > 0
+		return changed
 	})
 	if err != nil {
 		return err
