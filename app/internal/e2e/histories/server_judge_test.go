@@ -244,7 +244,7 @@ func (j *serverJudge) uncovered(i input, quorum int, ofKind func(*consent) bool)
 			why = revoked
 		case origin.author == c.by && !slices.Contains(j.unowned, i):
 			why = ineligible
-		case origin.cancelled > c.given:
+		case origin.cancelled > c.given && !j.isApprovedSince(origin.cancelled, i):
 			why = resumed
 		default:
 			approvers.put(true, c.by)
@@ -258,6 +258,17 @@ func (j *serverJudge) uncovered(i input, quorum int, ofKind func(*consent) bool)
 		}
 	}
 	return nearest
+}
+
+// isApprovedSince reports whether a quorum has approved a plan with an input after some time. That ends a cancel.
+func (j *serverJudge) isApprovedSince(at int, i input) bool {
+	var people set
+	for _, c := range j.consents {
+		if c.given > at && !c.waiver && c.void() == "" && slices.Contains(c.shown, i) {
+			people.put(true, c.by)
+		}
+	}
+	return len(people) >= j.quorum()
 }
 
 // observe judges what the states hold now.
