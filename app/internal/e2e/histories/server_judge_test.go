@@ -56,7 +56,8 @@ type consent struct {
 	dismissed bool
 	review    bool
 	waiver    bool
-	stale     bool // the head had no plan yet, or moved before the server could have read the review
+	stale     bool // the head had no plan yet, or needed a new one before the server could have read the review
+	unasked   bool // a review, although the note asked for its line
 	alone     bool // the note asked for it, and its plan had no other merge
 
 	saw []input // shown, also once it has applied
@@ -121,8 +122,8 @@ func (j *serverJudge) consent(c consent) {
 	j.consents = append(j.consents, &c)
 }
 
-// moveHead notes a new commit on a pull request. A review counts only if the server reads it while its commit is the head.
-func (j *serverJudge) moveHead(r *request) {
+// outdate notes that a pull request needs a new plan. A review counts only if the server has read it by then.
+func (j *serverJudge) outdate(r *request) {
 	for _, c := range j.consents {
 		c.stale = c.stale || c.review && c.request == r && c.given > j.informed
 	}

@@ -35,6 +35,14 @@ func (s sight) shown() (inputs []input) {
 	return inputs
 }
 
+// offered is shown without a reader that only waits for its upstream. The note's line does not approve that.
+func (s sight) offered() []input {
+	if s.says("`" + readerRoot + "` is not covered") {
+		return s.shown()
+	}
+	return without(s.shown(), inputsOf(readerRoot, s.shown()))
+}
+
 // env returns the environment that a note is about, or "".
 func (s sight) env() string {
 	if match := noteMarker.FindStringSubmatch(string(s)); match != nil {

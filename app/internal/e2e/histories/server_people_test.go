@@ -89,9 +89,11 @@ func (w *serverWorld) actOn(m move, p *serverPull) {
 		w.approve(m.who, p)
 	case m.act == closes:
 		w.check(p.Close(by))
+		w.judge.outdate(p.request)
 		p.moved = w.judge.tick()
 	case m.act == retargetsPull:
 		p.elsewhere = !p.elsewhere
+		w.judge.outdate(p.request)
 		p.moved = w.judge.tick()
 		w.check(p.Retarget(map[bool]string{false: w.branch, true: otherBranch}[p.elsewhere], by))
 	case p.elsewhere:
@@ -136,7 +138,7 @@ func (w *serverWorld) push(m move, p *serverPull) {
 	p.declares = p.declares || !slices.Contains(resourceActs, m.act) && m.act != addsTenant && m.act != switchesNotes
 	p.configures = p.configures || after[configFile] != before[configFile]
 	p.pushed = w.judge.tick()
-	w.judge.moveHead(p.request)
+	w.judge.outdate(p.request)
 	if m.act == breaks {
 		w.judge.fragile = append(w.judge.fragile, p.inputs...)
 	}
@@ -174,14 +176,16 @@ func (w *serverWorld) freeze(p *serverPull, root string, frozen bool) {
 
 func (w *serverWorld) approve(who string, p *serverPull) {
 	var shown, asked []input
+	unasked := false
 	for _, note := range w.notes(p) {
 		shown = append(shown, w.seen(p, note)...)
 		if note.says("Press **Approve**") {
 			asked = append(asked, w.seen(p, note)...)
 		}
+		unasked = unasked || note.says("Review, then approve as shown below")
 	}
 	alone := w.wasInformed && !p.declares && len(asked) > 0 && len(without(p.inputs, asked)) == 0 && w.judge.isAlone(p.request, who)
-	w.judge.consent(consent{by: who, request: p.request, shown: shown, review: true, alone: alone, stale: w.repo.Status(p.Head(), planStatus).State == ""})
+	w.judge.consent(consent{by: who, request: p.request, shown: shown, review: true, alone: alone, unasked: unasked, stale: w.repo.Status(p.Head(), planStatus).State == ""})
 	forgetest.Must(w.forge.As(w.forge.User(who)).Review(p.Pull, "APPROVE", ""))
 }
 
@@ -214,7 +218,7 @@ func (w *serverWorld) comment(who string, p *serverPull, note sight, text string
 			w.judge.passGate(note.env())
 		}
 		if p.merged && !waiver && w.wasInformed {
-			w.judge.offered = append(w.judge.offered, note.shown()...)
+			w.judge.offered = append(w.judge.offered, note.offered()...)
 		}
 	}
 	if strings.HasPrefix(text, "chant apply") {
@@ -235,7 +239,7 @@ func (w *serverWorld) update(who string, p *serverPull) {
 		commit := forgetest.Must(w.git(who, "commit-tree", "-m", "Merge "+w.branch, "-p", p.name, "-p", w.branch, tree))
 		w.check(w.repo.ForcePush(p.name, commit, w.forge.User(who)))
 		p.moved = w.judge.tick()
-		w.judge.moveHead(p.request)
+		w.judge.outdate(p.request)
 	}
 }
 

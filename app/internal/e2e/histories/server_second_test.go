@@ -171,7 +171,7 @@ func (w wait) isEnough(m landing, given []*consent) bool {
 // wasValid reports whether a consent could count for a merge when it was given.
 func (w wait) wasValid(c *consent, m landing) bool {
 	switch r := c.request; {
-	case c.by == reader, c.by == m.author:
+	case c.by == reader, c.by == m.author, c.unasked:
 		return false
 	case r == nil:
 		return true

@@ -81,8 +81,8 @@ func TestServerJudgeNamesOnlyTheReasonsOfARoot(t *testing.T) {
 			r.pushed = s.tick()
 			s.merges(r)
 		}, newPush},
-		{"updated", "prod-app", nil, func(s script) { r := s.approved("alice", web); s.inform(); s.moveHead(r); s.merges(r) }, noReason},
-		{"updated before the review was read", "prod-app", nil, func(s script) { r := s.approved("alice", web); s.moveHead(r); s.merges(r) }, newPush},
+		{"updated", "prod-app", nil, func(s script) { r := s.approved("alice", web); s.inform(); s.outdate(r); s.merges(r) }, noReason},
+		{"updated before the review was read", "prod-app", nil, func(s script) { r := s.approved("alice", web); s.outdate(r); s.merges(r) }, newPush},
 		{"on top of its approver's settings", "prod-app", nil, func(s script) { s.merges(s.configures(outsider)); s.merges(s.approved("alice", web)) }, otherMerge},
 		{"on top of another's settings", "prod-app", nil, func(s script) { s.merges(s.configures("bob")); s.merges(s.approved("alice", web)) }, noReason},
 		{"beside an approved merge", "prod-app", nil, func(s script) { s.merges(s.approved("alice", web), s.approved("bob", worker)) }, noReason},

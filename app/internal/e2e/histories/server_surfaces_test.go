@@ -104,7 +104,7 @@ func (w *serverWorld) judgeRoots(rows []listing) *fault {
 			truth = "its state is behind the branch"
 		case root.Status == "applying":
 			truth = "the server is idle"
-		case root.Status != "up-to-date" && root.Status != "not-applied" && len(inEnv) == 0 && j.agrees(root.Name) && j.green[j.tip().commit]:
+		case root.Status != "up-to-date" && root.Status != "not-applied" && len(inEnv) == 0 && j.agrees(root.Name) && j.green[j.tip().commit] && !j.isRewritten(root.Name):
 			truth = "no merge waits"
 		case root.Status == "failed" && len(inputsOf(root.Name, j.failed)) == 0 && !checksFailed && !saysFailed.MatchString(root.Reason):
 			truth = "it has not failed"
