@@ -174,7 +174,7 @@ func (w *serverWorld) isReason(p *serverPull, row listing) bool {
 	case "checks", "checks-failed", "checks-missing":
 		return !j.green[j.tip().commit]
 	case "earlier-environment":
-		return !w.isFinishedIn("dev")
+		return !w.isFinishedIn("dev") || j.isRewritten("dev-app")
 	}
 	return true
 }
