@@ -12,6 +12,7 @@ type askHistory struct {
 	synced    times // it had nothing left to apply
 	ran       times // it completed an apply
 	stoppedAt times // its apply failed or was cancelled
+	cancelled times // unlike the judge's held, a job that is run again does not clear it
 	bypassed  times // something other than an apply job changed its state
 
 	moduleMoved  int
@@ -35,6 +36,9 @@ func (j *judge) remember(o outcome) {
 		tried := slices.Contains(o.tried, root)
 		if tried && len(o.left[root]) > 0 || o.canceled {
 			j.stoppedAt.put(j.tick(), root)
+		}
+		if o.canceled {
+			j.cancelled.put(j.now, root)
 		}
 		if len(o.left[root])+len(o.left[upstream[root]]) > 0 {
 			continue
@@ -122,7 +126,7 @@ func (k ask) reason() reason {
 		}
 	}
 	switch {
-	case !k.byRoot && !slices.ContainsFunc(valid, func(a *approval) bool { return a.given > k.held[k.root] }) && k.held[k.root] > 0:
+	case !k.byRoot && !slices.ContainsFunc(valid, func(a *approval) bool { return a.given > k.cancelled[k.root] }) && k.cancelled[k.root] > k.synced[k.root]:
 		return stoppedApply
 	case k.carriesUnapproved(since):
 		return otherMerge
@@ -190,7 +194,9 @@ func (k ask) areShown(due plan, approvals []*approval) bool {
 // isWhole reports whether the newest approval has shown the whole plan. One at a gate is for the plan of every root.
 func (k ask) isWhole(valid []*approval) bool {
 	newest := slices.MaxFunc(valid, func(a, b *approval) int { return a.effective() - b.effective() })
-	wrote := func(p *proposal) bool { return k.review && p.author == newest.by && len(p.roots) > 0 }
+	wrote := func(p *proposal) bool {
+		return k.review && p.author == newest.by && (len(p.roots) > 0 || p.landed > k.synced[k.root])
+	}
 	return k.areShown(k.gate.effects[k.root], []*approval{newest}) &&
 		(newest.pull != nil || reflect.DeepEqual(newest.effects, k.gate.effects) && !slices.ContainsFunc(k.landed, wrote))
 }
