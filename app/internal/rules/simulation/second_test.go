@@ -143,7 +143,7 @@ func (k ask) reason() string {
 	switch {
 	case newest.Timestamp < k.env.stopped[k.root]:
 		return stoppedApply
-	case !last.valid && len(last.Doc.EntriesOf(k.root)) > 0:
+	case !last.valid && len(last.Doc.EntriesOf(k.root)) > 0, k.readsRevoked(position+1, valid):
 		return withdrawn
 	case isHole(last.Side, k.root):
 		return unknownOutput
@@ -160,6 +160,21 @@ func (k ask) reason() string {
 		return asAWhole
 	}
 	return noReason
+}
+
+// readsRevoked reports whether a merge of the upstream, from a position on, was revoked after one of some approvals,
+// and its plan had a new value of the output that the root reads.
+func (k ask) readsRevoked(first int, valid []*approval) bool {
+	if len(upstream[k.root]) == 0 {
+		return false
+	}
+	reader := k.root
+	k.root = upstream[reader][0]
+	return slices.ContainsFunc(k.merges(first), func(c *commit) bool {
+		older := func(m *approval) bool { return m.Timestamp <= k.env.revoked[c.id].Timestamp }
+		waited := func(m *approval) bool { return m.Commit == c.id && isHole(m.Side, reader) }
+		return (c.changesOutput || slices.ContainsFunc(k.env.approvals, waited)) && slices.ContainsFunc(valid, older)
+	})
 }
 
 func (k ask) byAge(a, b *approval) int {
