@@ -28,6 +28,13 @@ func WithVotes(v gate.Verdict, counting map[string]rootstate.Votes, quorum int) 
 	if len(people) == len(v.Partial) || len(people) >= quorum && !atGate {
 		return v
 	}
+	// A whole quorum for one plan adds up with nothing, so the verdict already says why it does not count.
+	other := func(r gate.Record) bool {
+		return r.Op != people[0].Op || r.Gate != people[0].Gate || r.PlanDigest != people[0].PlanDigest
+	}
+	if len(people) >= quorum && !slices.ContainsFunc(people, other) {
+		return v
+	}
 	v.Partial = people
 	names := gate.Names(people)
 	message := fmt.Sprintf("%d of %d approvals, by %s", len(names), quorum, strings.Join(names, ", "))
