@@ -71,11 +71,11 @@ var quorums = []mutant{
 		old: "|| s.IsReverted(m.Commit, root)", new: "", killers: "./app/usecase", run: "TestARevertCancelsAMergeForItsAuthors/not_for_a_file",
 	},
 	{
-		name: "revert: it cancels an applied merge", function: "Cancels",
+		name: "revert: it cancels an applied merge", function: "cancelsEdits",
 		old: "&& !r.HasApplied(root, reverted)", new: "", killers: rootRules, run: "TestARevertCancelsOnlyWhatHasNotRun",
 	},
 	{
-		name: "revert: it cancels half an apply", function: "Cancels",
+		name: "revert: it cancels half an apply", function: "cancelsEdits",
 		old: "started <= from &&", new: "false &&", killers: rootRules, run: "TestARevertCancelsOnlyWhatHasNotRun",
 	},
 	{
