@@ -54,7 +54,8 @@ func (r Records) ballots(scope gates.Scope) (all []ballot, _ error) {
 	}
 	add := func(op string, b ballot) error {
 		lines, err := r.lines(op)
-		for _, b.Record = range slices.Backward(lines) {
+		for _, line := range slices.Backward(lines) {
+			b.Record = line
 			ofPlan := b.merge == nil && scope.KindOf(b.Gate).OutlivesCommit() || b.merge != nil && b.Gate == b.merge.Gate
 			if ofPlan && gates.MayVote(b.Record, r.env) {
 				all = append(all, b)

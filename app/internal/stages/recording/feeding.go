@@ -13,7 +13,7 @@ import (
 func (q PullQuestion) addFeeding(snap *ledger.Snapshot, b below, histories map[string]cover.History) error {
 	for _, row := range slices.Backward(b.rows) {
 		m := b.span.Record(row.Commit)
-		if len(m.Feeds) == 0 || row.Approved == nil || m.Approved == nil || *m.Approved != *row.Approved {
+		if len(m.Feeds) == 0 || !hasOwnApproval(row, m) {
 			continue
 		}
 		plan, err := history.MergeSide(snap, q.prefix(), q.Policy, *m)

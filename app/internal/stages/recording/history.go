@@ -69,9 +69,11 @@ func (t *tracer) load(ctx context.Context) error {
 	if reached, err := t.walk(ctx, base, origin.Base); err != nil || !reached {
 		return err
 	}
-	if t.replayedCommit, t.conflicts, err = t.Site.Clone.DraftReplay(ctx, base, then, origin.Base); err == nil {
-		t.replayed, err = t.revs.At(ctx, t.replayedCommit)
+	t.replayedCommit, t.conflicts, err = t.Site.Clone.DraftReplay(ctx, base, then, origin.Base)
+	if err != nil {
+		return err
 	}
+	t.replayed, err = t.revs.At(ctx, t.replayedCommit)
 	return err
 }
 

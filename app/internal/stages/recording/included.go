@@ -204,7 +204,7 @@ func ApprovedPlans(snap *ledger.Snapshot, q PullQuestion, rows []report.Merge) (
 		if err != nil {
 			return nil, err
 		}
-		if row.Approved == nil || m == nil || m.Approved == nil || *m.Approved != *row.Approved {
+		if !hasOwnApproval(row, m) {
 			continue
 		}
 		plan, err := history.MergeSide(snap, q.prefix(), q.Policy, *m)
@@ -214,6 +214,11 @@ func ApprovedPlans(snap *ledger.Snapshot, q PullQuestion, rows []report.Merge) (
 		plans = append(plans, plan)
 	}
 	return plans, nil
+}
+
+// hasOwnApproval reports whether a row's valid approval is that of its merge, which may be nil, and not one at a gate.
+func hasOwnApproval(row report.Merge, m *record.Merge) bool {
+	return row.Approved != nil && m != nil && m.Approved != nil && *m.Approved == *row.Approved
 }
 
 // RowOf describes an approved merge, given whether its approval is valid and why not.
