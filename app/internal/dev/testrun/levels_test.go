@@ -23,6 +23,8 @@ func module(t *testing.T) packages {
 	return all
 }
 
+const subjectsFile = "app/internal/dev/testrun/subjects.go"
+
 // files returns the paths of the module's files and directories, without those that tools or builds write.
 func files(t *testing.T) (paths []string) {
 	t.Helper()
@@ -136,7 +138,7 @@ func TestEverySubjectExistsAndEveryPackageHasOne(t *testing.T) {
 	run, _ := declared.inCI(all)
 	for _, path := range slices.AppendSeq(slices.Clone(declared.approving), maps.Keys(declared.subjects)) {
 		if !slices.Contains(paths, path) {
-			t.Errorf("%s names %s, which does not exist", levelsFile, path)
+			t.Errorf("%s names %s, which does not exist", subjectsFile, path)
 		}
 	}
 	for path, s := range declared.subjects {
@@ -153,7 +155,7 @@ func TestEverySubjectExistsAndEveryPackageHasOne(t *testing.T) {
 	}
 	for _, path := range paths {
 		if _, found := declared.subjectOf(path); !found && strings.HasSuffix(path, ".go") && !isTest(path) {
-			t.Errorf("no entry of subjects in %s has %s", levelsFile, path)
+			t.Errorf("no entry of subjects in %s has %s", subjectsFile, path)
 		}
 	}
 }
