@@ -184,6 +184,7 @@ func (s *Server) wireJobs(where *sites, kept *facts.Facts, st *stage.Stage, notI
 		Settles: 8, Plans: jobs.Places(s.config.Workers), Applies: jobs.Places(s.config.Workers), Parts: s.config.Workers,
 		Sweep: s.config.SweepInterval.Std(), PlanTimeout: s.config.Timeouts.Plan.Std(), ApplyTimeout: s.config.Timeouts.Apply.Std(),
 		LogBytes: s.config.Logs.MaxBytes, LogRetention: s.config.Logs.Retention.Std(), DriftInterval: s.config.Drift.Interval.Std(),
+		NoPlanReuse: s.config.NoPlanReuse,
 	})
 }
 

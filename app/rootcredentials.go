@@ -21,7 +21,10 @@ type rootCredentials struct {
 	modules *modules.Tokens
 }
 
-var _ stage.RootCredentials = rootCredentials{}
+var (
+	_ stage.RootCredentials = rootCredentials{}
+	_ stage.Identifier      = rootCredentials{}
+)
 
 // Entries implements stage.RootCredentials.
 func (c rootCredentials) Entries(repo engine.Repo, env string) (entries []stage.Entry) {
@@ -49,6 +52,16 @@ func (c rootCredentials) Open(ctx context.Context, a stage.Access) ([]string, fu
 		return pairs, func() {}, err
 	}
 	return c.issuer.Login(ctx, set, a, pairs)
+}
+
+// Identity implements stage.Identifier.
+func (c rootCredentials) Identity(_ context.Context, a stage.Access) (string, error) {
+	a.Repo, _ = c.listedAs(a.Repo)
+	set := c.setOf(a)
+	pairs, err := storedPairs(set)
+	roles := []string{set.AWSRole, set.GoogleProvider, set.GoogleServiceAccount, set.AzureTenant, set.AzureClient, set.VaultRole}
+	// A command and a role may give each root other rights.
+	return fmt.Sprintf("%q %q %q %q %q", a.Entry, a.Roots, set.Command, roles, pairs), err
 }
 
 // StoredForApply implements stage.RootCredentials.

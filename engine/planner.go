@@ -102,6 +102,8 @@ type Target struct {
 	Claimed func(context.Context) (map[string]string, error) `json:"-"`
 	// Followed says that another environment comes after this one.
 	Followed bool `json:"-"`
+	// Reuse is nil for a plan that shares nothing with others.
+	Reuse *Reuse `json:"-"`
 }
 
 // EarlierStep is a step with the fields and files of an earlier commit, and with today's credentials.
@@ -177,6 +179,8 @@ type Planned struct {
 	// Unhidden has the Part and the Evidence from before copies of sensitive values were hidden, or is nil if there
 	// were none. It is for comparing with older approvals, and must never be stored or shown.
 	Unhidden *Planned `json:"-"`
+	// Reused says that it is the result of an earlier plan, after Reuse.Mask. It has no File.
+	Reused bool `json:"-"`
 }
 
 // Output is one output value standing now.

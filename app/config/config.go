@@ -53,6 +53,7 @@ type Config struct {
 	TerraformDownload bool     `yaml:"terraformDownload" help:"Download and verify a version that a root needs and that is not installed."`
 	TerraformMirror   string   `yaml:"terraformMirror" help:"URL to download versions from. Empty: the vendors' release sites."`
 	NoSchemaCache     bool     `yaml:"noSchemaCache" help:"Start providers directly, without the proxy that caches their schemas. Plans take longer."`
+	NoPlanReuse       bool     `yaml:"noPlanReuse" help:"Read the cloud in full for every plan of a pull request, and reuse no plan."`
 	PolicyNetwork     bool     `yaml:"policyNetwork" help:"Let policy checks use the network. They read whole plans, with their secrets."`
 
 	ProviderCacheMegabytes int `yaml:"providerCacheMegabytes" help:"Size limit of all cached providers. The least recently used are removed first. 0: no limit."`

@@ -35,8 +35,10 @@ func (j *Jobs) startLogs(ctx context.Context) (stop func()) {
 	})
 }
 
-func (j *Jobs) timeouts() runctl.Options {
+// options are those of every job that plans. With them it reads the cloud in full, and tells other plans what it found.
+func (j *Jobs) options() runctl.Options {
 	return runctl.Options{
+		Cache: j.planCache(), Started: j.Stage.Now(),
 		PlanTimeout:  runctl.Timeout{After: j.config.PlanTimeout, Setting: "timeouts.plan"},
 		ApplyTimeout: runctl.Timeout{After: j.config.ApplyTimeout, Setting: "timeouts.apply"},
 	}
@@ -67,7 +69,7 @@ func (j *Jobs) control(ctx context.Context, job *rivertype.JobRow) (context.Cont
 			_ = c.poll(polling, j.DB, job) // the next poll retries
 		}
 	}()
-	o := j.timeouts()
+	o := j.options()
 	o.Cancel = c.signal
 	o.Log = func(phase runctl.Phase, name string) runctl.StepLog {
 		return j.recorder.Open(c.subject, name+": "+string(phase))

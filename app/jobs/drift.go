@@ -161,7 +161,7 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 	dir := filepath.Join(w.RunsDir, "plan-"+w.Stage.NewID())
 	defer os.RemoveAll(dir)
 	result, err := parallel.Catch(func() (*drift.Result, error) {
-		result, err := drift.Check(runctl.With(ctx, w.timeouts()), w.Reconciler.Stage, drift.Input{
+		result, err := drift.Check(runctl.With(ctx, w.options()), w.Reconciler.Stage, drift.Input{
 			Site: site, Branch: branch, Env: at.Env.Name, Member: at.Member, Dir: dir,
 		})
 		return &result, err

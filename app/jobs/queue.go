@@ -116,6 +116,7 @@ type Config struct {
 	LogBytes                  int           // stored of one step
 	LogRetention              time.Duration // zero: logs are never deleted
 	DriftInterval             time.Duration // zero: drift is not checked
+	NoPlanReuse               bool          // every plan reads the cloud in full
 }
 
 // Open registers the workers. Nothing runs before Start.

@@ -59,6 +59,7 @@ func (w *sweepWorker) forget(ctx context.Context) error {
 		w.DB.InTx(ctx, func(tx *sql.Tx) error {
 			return store.Retention{}.Subjects(ctx, tx, now.Add(-runRetention))
 		}),
+		store.NewPlanCache(w.DB).DeleteExpired(ctx, now),
 		store.NewPosts(w.DB).DeleteBefore(ctx, now.Add(-runRetention), reconciling.Expires),
 	}
 	if w.config.LogRetention > 0 {

@@ -29,6 +29,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/app/logs"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/sql/store"
@@ -276,7 +277,9 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 		Site:     site, Branch: a.Branch, Tip: a.Tip, Env: a.Env, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= doubtTime,
 	}
 	records, err := parallel.Catch(func() ([]record.Merge, error) {
-		return recording.Record(runctl.With(ctx, w.timeouts()), w.Reconciler.Stage, in)
+		o := w.options()
+		o.Reuse.Accepts = engine.RecentReads
+		return recording.Record(runctl.With(ctx, o), w.Reconciler.Stage, in)
 	})
 	for _, m := range records {
 		w.Log.InfoContext(ctx, "record", "env", m.Env, "commit", m.Commit, "status", m.Status)

@@ -74,6 +74,9 @@ func remark(r report.Report, m report.Member, approvers []string) string {
 		for _, u := range m.UnknownInputs {
 			parts = append(parts, "inputs from "+u.From+"; re-checked on apply ("+u.From+"."+u.Output+")")
 		}
+		if !m.CloudReadAt.IsZero() {
+			parts = append(parts, "an earlier plan read the cloud at "+m.CloudReadAt.UTC().Format("2006-01-02 15:04")+" UTC")
+		}
 		if m.WaitReason != "" {
 			parts = append(parts, m.WaitReason)
 		}

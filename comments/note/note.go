@@ -161,7 +161,7 @@ func Render(in Input, limit int) string {
 	alike := shared(changes.Shared(in.Report.ChangeSet))
 	top := head(in)
 	rows, foldedRows := memberRows(in, alike)
-	tail := groups(in) + waves(in) + rounds(in) + approveBlock(in) + unclaimed(in.Report) + placeLine(in)
+	tail := groups(in) + waves(in) + rounds(in) + approveBlock(in) + unclaimed(in.Report) + in.cloudRead() + placeLine(in)
 	budget := limit - length(in.Marker) - length(top) - length(tail) - length(footer(in)) - reserve
 
 	inherited, inheritedRoom := in.inheritedMain(), 0

@@ -42,7 +42,7 @@ func RenderPull(p Pull, limit int) string {
 	hidden := p.hiddenLines(limit / 4)
 	top := "### chant: " + p.heading() + "\n\n" + p.table(limit/8)
 	approve := p.approveBlock(limit / 8)
-	closing := p.closingLine()
+	closing := p.cloudRead() + p.closingLine()
 	end := p.footer()
 	budget := limit - length(hidden+top+approve+closing+end) - reserve - 2*noticeRoom
 

@@ -173,6 +173,9 @@ terraformDownload: false
 # Start providers directly, without the proxy that caches their schemas. See schema-cache.md.
 noSchemaCache: false
 
+# Read the cloud in full for every plan of a pull request, and reuse no plan. See ../concepts/cloud-reads.md.
+noPlanReuse: false
+
 # Size limit of all cached providers. The least recently used are removed first. 0: no limit.
 providerCacheMegabytes: 8000
 

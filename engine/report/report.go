@@ -5,6 +5,8 @@
 package report
 
 import (
+	"time"
+
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
@@ -178,6 +180,8 @@ type Member struct {
 	PlannedInputs []string `json:"plannedInputs,omitempty"`
 	// WaitReason says why a reader of remote state has UnknownInputs instead.
 	WaitReason string `json:"waitReason,omitempty"`
+	// CloudReadAt is when the cloud was last read, if that was for an earlier plan.
+	CloudReadAt time.Time `json:"cloudReadAt,omitzero"`
 	// Provisional says that a hole is shown with a plan on mock values.
 	Provisional bool   `json:"provisional,omitempty"`
 	Error       string `json:"error,omitempty"`

@@ -79,6 +79,13 @@ func OnWait(ctx context.Context, begin func() (end func())) context.Context {
 	return context.WithValue(ctx, waitKey{}, begin)
 }
 
+// Wait sleeps for some time, which counts as waiting for a slot. It returns the cause of ctx when that ends first.
+func Wait(ctx context.Context, d time.Duration) error {
+	over := make(chan struct{})
+	defer time.AfterFunc(d, func() { close(over) }).Stop()
+	return await(ctx, over)
+}
+
 // NewPool makes a pool of size slots; a size below one is one.
 func NewPool(size int) *Pool { return &Pool{size: max(size, 1), line: &line{}} }
 

@@ -249,6 +249,7 @@ func (grp *group) plan(ctx context.Context, p *engine.PlannedGroup, all []*surve
 		}
 		m.downloads = append(m.downloads, m.w.installedProviders()...)
 	}
+	w.startReuse(grp.members[0].Target.Reuse, w.modulesByKey, func() (digest.Value, error) { return grp.joined, nil })
 	made, err := grp.planInOrder(ctx)
 	if err != nil {
 		return whole(report.FallbackPlan, err)
@@ -261,7 +262,7 @@ func (grp *group) plan(ctx context.Context, p *engine.PlannedGroup, all []*surve
 	}
 	if err = grp.describe(p, made, all); err == nil {
 		readsSecrets := slices.ContainsFunc(grp.members, func(m *member) bool { return grp.hides[m.Target.Member] })
-		w.offerText(ctx, made, readsSecrets, grp.names, grp.sink)
+		w.offerText(ctx, "", made, readsSecrets, grp.names, grp.sink)
 	}
 	return whole(report.FallbackPlan, err)
 }
@@ -296,6 +297,7 @@ func (grp *group) describe(p *engine.PlannedGroup, made madePlan, all []*surveye
 			return err
 		}
 		planned.Warnings = slices.Concat(identityWarnings(m.Target, m.w.planIdentityUses().Identities, plan, own[i]), grp.warningsOf(m), planned.Warnings)
+		planned.Details.CloudReadAt = grp.root.earlierRead(made)
 		stored := plans.StoredIn(all[i].state)
 		planned.Place, planned.Stored = all[i].place, plans.StoredBefore(own[i], stored.Lineage)
 		planned.Stored.Empty, planned.Stored.Locks = stored.Empty, m.w.locksState()

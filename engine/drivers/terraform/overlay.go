@@ -74,15 +74,15 @@ func (w *workdir) planOverlaid(ctx context.Context, sink engine.Sink) (madePlan,
 	return made, w.checkOverlays(blocks, made.json)
 }
 
-// withoutOverlays deletes a plan that was made with overlays, so that nothing can apply it.
-func (w *workdir) withoutOverlays(p engine.Planned) (engine.Planned, error) {
+// withoutOverlays returns a plan that was made with overlays without its file.
+func withoutOverlays(p engine.Planned) engine.Planned {
 	p.File = ""
 	p.Hash = ""
 	for i, text := range p.Warnings {
 		p.Warnings[i] = withoutCopies(text)
 	}
 	p.Warnings = slices.Compact(p.Warnings)
-	return p, w.runDir.Remove(planFile)
+	return p
 }
 
 // withoutCopies names a block in place of its copy.

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
+	"time"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
@@ -60,6 +62,29 @@ func (d *Driver) planIn(ctx context.Context, t engine.Target, maySpare bool, sin
 	if err != nil {
 		return engine.Planned{}, err
 	}
+	modules := sync.OnceValue(w.modulesByKey)
+	w.startReuse(t.Reuse, modules, func() (digest.Value, error) { return w.stateToPlan(ctx) })
+	key := w.reusableKey(p, modules, downloads)
+	if earlier, reused := w.reusePlan(ctx, key, p, sink); reused {
+		return earlier, nil
+	}
+	return w.planAnew(ctx, p, key, downloads, sink)
+}
+
+// stateToPlan returns the state of an initialised root. It reads the backend only if no earlier call has.
+func (w *workdir) stateToPlan(ctx context.Context) (digest.Value, error) {
+	switch {
+	case w.reuse != nil:
+		return w.reuse.state, nil
+	case w.newWorkspace:
+		return digest.Value{}, nil
+	}
+	return w.pull(ctx)
+}
+
+// planAnew completes p with a new plan. key is that of reusePlan.
+func (w *workdir) planAnew(ctx context.Context, p engine.Planned, key string, downloads []plans.Download, sink engine.Sink) (engine.Planned, error) {
+	t := p.Target
 	uses := w.planIdentityUses()
 	if w.newWorkspace {
 		defer func() { _ = w.tree.Remove(filepath.Join(w.rel, emptyBackendFile)) }()
@@ -93,7 +118,7 @@ func (d *Driver) planIn(ctx context.Context, t engine.Target, maySpare bool, sin
 		p.Stored.Locks = w.locksState()
 	}
 	p.Warnings = append(w.render(append(w.variableWarnings(), w.warnings...)), p.Warnings...)
-	w.offerText(ctx, made, len(t.Secrets) > 0, strings.NewReplacer(), sink)
+	w.offerText(ctx, textKey(key, p), made, len(t.Secrets) > 0, strings.NewReplacer(), sink)
 	h := handover{NoOutputs: made.json.Get("output_changes").Len() == 0}
 	h.noteGenerated(made.json)
 	var tokenWarnings []string
@@ -103,9 +128,13 @@ func (d *Driver) planIn(ctx context.Context, t engine.Target, maySpare bool, sin
 	if w.newWorkspace {
 		h.NewWorkspace = p.Part.Member.PlanDigest
 	}
+	p.Details.CloudReadAt = w.earlierRead(made)
 	if len(t.Overlays) > 0 {
-		return w.withoutOverlays(p)
+		p = withoutOverlays(p)
+		w.storePlan(ctx, key, p, made)
+		return p, w.runDir.Remove(planFile) // so that nothing can apply it
 	}
+	w.storePlan(ctx, key, p, made)
 	return p, w.afterPlan(before, h)
 }
 
@@ -117,14 +146,17 @@ type madePlan struct {
 	schemas    digest.Value     // see schemasFor
 	secrets    []secrets.Secret // of the plan, and of the remote states that it reads
 	failure    string           // unmasked errors of a plan through proxies
+	through    proxies
+	// readAt is when the refresh began that the plan relies on, and drift is what that found. Both need Target.Reuse.
+	readAt      time.Time
+	drift       string
+	unrefreshed bool
 }
 
-// plan saves a plan under a name in the run directory. A proxy that lacks a type makes the plan
-// fail, so only a failure without proxies is reported.
-func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (madePlan, error) {
-	var through proxies
+// planFully is plan with a refresh. A proxy that lacks a type makes the plan fail, so only a failure
+// without proxies is reported.
+func (w *workdir) planFully(ctx context.Context, through proxies, name string, sink engine.Sink) (madePlan, error) {
 	warnings := w.warnings
-	through, w.types = w.planProxies(ctx, sink)
 	made, err := w.planThrough(ctx, through, name, sink)
 	if err == nil || len(through) == 0 || ctx.Err() != nil {
 		return made, err
@@ -143,13 +175,13 @@ func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (made
 
 // planThrough takes no state lock, so read-only credentials are enough. Diagnostics are logged at
 // the end, when the plan's secrets are known.
-func (w *workdir) planThrough(ctx context.Context, through proxies, name string, sink engine.Sink) (made madePlan, err error) {
+func (w *workdir) planThrough(ctx context.Context, through proxies, name string, sink engine.Sink, flags ...string) (made madePlan, err error) {
 	args, err := w.planArgs()
 	if err != nil {
 		return madePlan{}, err
 	}
 	out := filepath.Join(w.scratch, savedPlan)
-	c := call{args: append(args, "-out="+out), exact: true, sink: w.planProgress(sink), proxies: through, env: w.readerSettings()}
+	c := call{args: slices.Concat(args, flags, []string{"-out=" + out}), exact: true, sink: w.planProgress(sink), proxies: through, env: w.readerSettings()}
 	res, err := w.run(ctx, c)
 	if err != nil {
 		return madePlan{}, err
@@ -175,7 +207,7 @@ func (w *workdir) planThrough(ctx context.Context, through proxies, name string,
 		res.Stderr = append(res.Stderr, errs...)
 		return madePlan{}, w.failure(c, res)
 	}
-	made = madePlan{file: filepath.Join(w.t.RunDir, name), noChanges: res.ExitCode == 0}
+	made = madePlan{file: filepath.Join(w.t.RunDir, name), noChanges: res.ExitCode == 0, through: through}
 	if made.hash, err = takeFile(w.private, savedPlan, w.runDir, name); err != nil {
 		return madePlan{}, fmt.Errorf("saving the plan of root %s: %w", w.t.Root.Name, err)
 	}

@@ -83,7 +83,7 @@ func (w *workdir) possibleTypes(ctx context.Context) (map[string]bool, error) {
 			}
 		}
 	}
-	state, err := w.pull(ctx)
+	state, err := w.stateToPlan(ctx)
 	for _, r := range itemsOf(state.Get("resources")) {
 		words[textIn(r, "type")] = true
 	}

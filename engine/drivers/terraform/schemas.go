@@ -14,9 +14,13 @@ func (w *workdir) schemasFor(ctx context.Context, plan digest.Value, through pro
 	if !plans.NeedsSchemas(plan) {
 		return digest.Value{}
 	}
-	schemas, err := w.document(ctx, call{args: []string{"providers", "schema", "-json"}, exact: true, proxies: through})
+	schemas, err := w.readSchemas(ctx, through)
 	if err != nil {
 		w.log(sink, "chant: the providers' schemas could not be read, so every old value of a replacement must match the approved one: "+oneLine(err.Error()))
 	}
 	return schemas
+}
+
+func (w *workdir) readSchemas(ctx context.Context, through proxies) (digest.Value, error) {
+	return w.document(ctx, call{args: []string{"providers", "schema", "-json"}, exact: true, proxies: through})
 }

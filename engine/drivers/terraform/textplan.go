@@ -21,6 +21,9 @@ import (
 // chooses when.
 type TextPlan struct {
 	Name string // member or group
+	// Key identifies a plan that may be reused, or is empty. With Reused, only Name and Key are set.
+	Key    string
+	Reused bool
 
 	driver      *Driver
 	engine      string
@@ -45,13 +48,13 @@ func WithTextPlans(ctx context.Context, f TextPlanFunc) context.Context {
 
 // offerText passes a plan to the context's TextPlanFunc. A plan that reads another root's
 // sensitive output has no text, because Terraform does not know which values derive from it.
-func (w *workdir) offerText(ctx context.Context, made madePlan, readsSecrets bool, names *strings.Replacer, sink engine.Sink) {
+func (w *workdir) offerText(ctx context.Context, key string, made madePlan, readsSecrets bool, names *strings.Replacer, sink engine.Sink) {
 	receive, wanted := ctx.Value(textPlanKey{}).(TextPlanFunc)
 	if !wanted || made.noChanges {
 		return
 	}
 	if readsSecrets {
-		w.log(sink, "chant: no text plan: this plan reads a sensitive output of another root")
+		w.log(sink, noTextOfSecrets)
 		return
 	}
 	file, err := os.ReadFile(made.file)
@@ -60,9 +63,23 @@ func (w *workdir) offerText(ctx context.Context, made madePlan, readsSecrets boo
 		return
 	}
 	receive(&TextPlan{
-		Name: w.t.Member, driver: w.d, engine: w.engine, file: file, constants: w.constants(made.json), pins: w.pins, types: w.types,
+		Name: w.t.Member, Key: key, driver: w.d, engine: w.engine, file: file, constants: w.constants(made.json), pins: w.pins, types: w.types,
 		credentials: w.t.Credentials, secrets: slices.Clone(w.secrets), names: names,
 	}, made.json)
+}
+
+const noTextOfSecrets = "chant: no text plan: this plan reads a sensitive output of another root"
+
+// offerStoredText is offerText for a reused plan.
+func (w *workdir) offerStoredText(ctx context.Context, key string, sink engine.Sink) {
+	receive, wanted := ctx.Value(textPlanKey{}).(TextPlanFunc)
+	switch {
+	case !wanted:
+	case len(w.t.Secrets) > 0:
+		w.log(sink, noTextOfSecrets)
+	default:
+		receive(&TextPlan{Name: w.t.Member, Key: key, Reused: true}, digest.Value{})
+	}
 }
 
 // Size is the number of bytes that the plan holds in memory.

@@ -54,6 +54,7 @@ type workdir struct {
 	generated    []plans.Download   // the configuration that hooks wrote
 	warnings     []warning
 	handover     handover // from the plan, when applying
+	reuse        *reuser  // nil unless the plan shares its refresh
 	unit         *unit    // nil unless the root is a Terragrunt unit
 	defaultTofu  bool     // only the operator's default chose OpenTofu
 	grouped      bool     // a member of a group

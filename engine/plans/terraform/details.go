@@ -1,6 +1,8 @@
 package terraform
 
 import (
+	"time"
+
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 )
@@ -20,6 +22,8 @@ type Details struct {
 	Unchecked bool `json:"unchecked,omitempty"`
 	// WaitReason says why a root cannot be planned with the new outputs that it reads.
 	WaitReason string `json:"waitReason,omitempty"`
+	// CloudReadAt is when the cloud was last read, if that was for an earlier plan.
+	CloudReadAt time.Time `json:"cloudReadAt,omitzero"`
 	// Causes and Resources are by address. They are stored for notes, and left out of report files.
 	Causes    map[string]Cause    `json:"causes,omitempty"`
 	Resources map[string]Resource `json:"resources,omitempty"`

@@ -46,6 +46,12 @@ type Options struct {
 	Held func(ctx context.Context, pulls []int) (string, error)
 	// AwaitCancel waits until someone cancels one step of an apply, and returns who. It returns "" when ctx ends.
 	AwaitCancel func(ctx context.Context, step string) (by string)
+
+	// Cache stores what plans read from the cloud. It may be nil.
+	Cache engine.Cache
+	Reuse Reuse
+	// Started is when the job began.
+	Started time.Time
 }
 
 type optionsKey struct{}

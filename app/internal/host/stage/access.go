@@ -26,6 +26,12 @@ type Entry struct {
 	Roots, Owners []string
 }
 
+// Identifier is implemented by Credentials that can say whether two steps act as the same identity.
+type Identifier interface {
+	// Identity is equal for equal settings, whatever tokens they lead to. It may contain secrets.
+	Identity(ctx context.Context, a Access) (string, error)
+}
+
 // RootCredentials are Credentials that depend on the root.
 type RootCredentials interface {
 	// Entries returns an environment's restricted entries. A root gets the first that selects it.

@@ -41,20 +41,27 @@ func (t *TextPlans) Wait() { t.all.Wait() }
 
 // With returns a context whose plans are rendered into the logs that open returns.
 func (t *TextPlans) With(ctx context.Context, open func(name string) runctl.StepLog) context.Context {
+	cache := runctl.From(ctx).Cache
 	return terraform.WithTextPlans(ctx, func(plan *terraform.TextPlan, planJSON digest.Value) { //nolint:contextcheck // see TextPlans.ctx
 		log := open(plan.Name)
 		t.all.Go(func() {
 			defer log.Close()
 			hidden := hiddenAttributes(planJSON)
 			planJSON = digest.Value{} // large, and no longer needed
-			if err := t.render(plan, hidden, log); err != nil {
+			var err error
+			if plan.Reused {
+				err = t.copyStored(cache, plan, log)
+			} else {
+				err = t.render(cache, plan, hidden, log)
+			}
+			if err != nil {
 				log.Line("chant: no text plan: " + t.reason(err))
 			}
 		})
 	})
 }
 
-func (t *TextPlans) render(plan *terraform.TextPlan, hidden map[attribute]bool, log runctl.StepLog) error {
+func (t *TextPlans) render(cache engine.Cache, plan *terraform.TextPlan, hidden map[attribute]bool, log runctl.StepLog) error {
 	defer t.waiting.Add(-int64(plan.Size()))
 	if t.waiting.Add(int64(plan.Size())) > maxWaitingBytes {
 		return engine.Tell(errors.New("too many plans are waiting to be rendered"))
@@ -68,9 +75,11 @@ func (t *TextPlans) render(plan *terraform.TextPlan, hidden map[attribute]bool, 
 		if err != nil {
 			return err
 		}
-		for _, line := range redactPlan(text, hidden) {
+		lines := redactPlan(text, hidden)
+		for _, line := range lines {
 			log.Line(plan.WithMemberNames(line))
 		}
+		t.store(cache, plan, lines)
 		return nil
 	})
 }

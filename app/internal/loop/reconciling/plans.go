@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
@@ -75,12 +76,12 @@ func (r *Reconciler) PlanChange(ctx context.Context, client *repository.Client, 
 
 // PlanShared is PlanChange with the help of workers, which may be nil.
 func (r *Reconciler) PlanShared(ctx context.Context, client *repository.Client, request hosting.PlanRequest, dir string, workers planning.Workers) (*PlannedChange, error) {
-	return r.planChange(ctx, client, request, dir, func(in planning.PullInput) ([]planning.PullPlan, planning.Trust, error) {
+	return r.planChange(ctx, client, request, dir, func(ctx context.Context, in planning.PullInput) ([]planning.PullPlan, planning.Trust, error) {
 		return planning.PlanPull(ctx, r.Stage, planning.Shared(in, workers))
 	})
 }
 
-type pullPlanner func(planning.PullInput) ([]planning.PullPlan, planning.Trust, error)
+type pullPlanner func(context.Context, planning.PullInput) ([]planning.PullPlan, planning.Trust, error)
 
 func (r *Reconciler) planChange(ctx context.Context, client *repository.Client, request hosting.PlanRequest, dir string, plan pullPlanner) (*PlannedChange, error) {
 	read, may, err := r.mayPlan(ctx, client, request)
@@ -98,6 +99,11 @@ func (r *Reconciler) planChange(ctx context.Context, client *repository.Client, 
 	if err := client.FetchHead(ctx, change.Number, change.Head); err != nil {
 		return nil, err
 	}
+	places := r.OfServer(base.Places(change.BaseBranch, r.DefaultEnv))
+	reuse, err := r.reuseOf(ctx, client.Repo, change, request, places)
+	if err != nil {
+		return nil, err
+	}
 	defer r.announcePlan(ctx, client.Repo, change)()
 	done := &PlannedChange{BaseTip: tip, prefetched: &prefetched{reading: read}}
 	in := planning.PullInput{
@@ -105,11 +111,9 @@ func (r *Reconciler) planChange(ctx context.Context, client *repository.Client, 
 		Env: r.OnlyEnv,
 	}
 	if r.OnlyEnv == "" { // otherwise another process writes the note
-		in.Ending = func() {
-			r.prefetch(ctx, client, change, r.OfServer(base.Places(change.BaseBranch, r.DefaultEnv)), done.prefetched)
-		}
+		in.Ending = func() { r.prefetch(ctx, client, change, places, done.prefetched) }
 	}
-	done.Plans, done.Trust, err = plan(in)
+	done.Plans, done.Trust, err = plan(runctl.WithReuse(ctx, reuse), in)
 	if err == nil && len(done.Plans) == 0 {
 		done.Plans, err = r.emptyPlan(ctx, in, done.Trust.Declaration)
 	}

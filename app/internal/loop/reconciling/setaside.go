@@ -22,7 +22,7 @@ func (r *Reconciler) PlanSetAside(ctx context.Context, client *repository.Client
 
 // FailPlan is PlanChange for a plan that must not run. It reads no root and needs no credentials.
 func (r *Reconciler) FailPlan(ctx context.Context, client *repository.Client, request hosting.PlanRequest, problem error) (*PlannedChange, error) {
-	return r.planChange(ctx, client, request, "", func(in planning.PullInput) ([]planning.PullPlan, planning.Trust, error) {
+	return r.planChange(ctx, client, request, "", func(ctx context.Context, in planning.PullInput) ([]planning.PullPlan, planning.Trust, error) {
 		return in.Fail(ctx, r.Stage, problem)
 	})
 }

@@ -56,6 +56,7 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 	if len(one.refused) > 0 {
 		return &plannedGroup{refused: one.refused}
 	}
+	targets[0].Reuse = p.reuseFor(ctx, one.members...)
 	planned, err := p.callPlanGroup(ctx, one.plan, targets)
 	if errors.Is(err, runctl.ErrCancelled) || errors.Is(err, runctl.ErrTimedOut) {
 		return &plannedGroup{interrupted: err}

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/graph"
@@ -85,7 +86,7 @@ func (pp *PartPlanner) planner() *planner {
 func (pp *PartPlanner) Plan(ctx context.Context, part Part) ([]byte, error) {
 	p, selection, started := pp.planner(), pp.selection, pp.session.Now()
 	selection.Waves = filterWaves(selection.Waves, func(name string) bool { return slices.Contains(part.Components, name) })
-	groups, members, err := p.planSelection(ctx, selection)
+	groups, members, err := p.planSelection(runctl.WithReuse(ctx, part.Reuse), selection)
 	if err != nil {
 		return nil, err
 	}

@@ -256,9 +256,10 @@ func (p *planner) compose(members []*member) (*PlanSet, error) {
 		unit.Order = orders[m.Component.Name]
 		unit.Group = m.planned.Group
 		m.planned.Planned.Details.Unchecked = p.unchecked(m)
-		if !m.elsewhere { // masking twice would hash the hashes
+		if !m.elsewhere && !m.planned.Planned.Reused { // masking twice would hash the hashes
 			m.planned.Planned.Evidence = m.planned.Planned.Evidence.Masked(gating.LooksSecret, redact.Replace)
-		} else if set.started.IsZero() || m.started.Before(set.started) {
+		}
+		if m.elsewhere && (set.started.IsZero() || m.started.Before(set.started)) {
 			set.started = m.started
 		}
 		set.Members[m.name], set.Positions[m.name] = m.planned, m.Position()

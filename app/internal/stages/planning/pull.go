@@ -308,6 +308,7 @@ func (p *PlanSet) Report(stage report.Stage) (report.Report, error) {
 		planned, _ := p.Document.Member(row.Member)
 		r.Members[i].Previewed, r.Members[i].Provisional = m.Previewed, planned.Provisional
 		r.Members[i].PlannedInputs = overlaidInputs(m)
+		r.Members[i].CloudReadAt = m.Planned.Details.CloudReadAt
 		r.Members[i].WaitReason = m.Planned.Details.WaitReason
 		if stored := m.Planned.Stored; stored != nil && stored.Empty && !m.Planned.NoChanges {
 			r.NoState = append(r.NoState, row.Member)

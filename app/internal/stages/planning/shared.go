@@ -8,6 +8,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/rules/pools"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/compose"
@@ -22,7 +23,8 @@ type Part struct {
 	BaseTip    string   `json:"baseTip"`
 	Components []string `json:"components"`
 	// Basis identifies the commit, rules and selection, on which all who plan a part must agree.
-	Basis string `json:"basis"`
+	Basis string       `json:"basis"`
+	Reuse runctl.Reuse `json:"reuse,omitzero"`
 }
 
 // Workers plan parts on other machines.
@@ -84,7 +86,7 @@ func (p *planner) planParts(ctx context.Context, selection graph.Selection) (pla
 	basis := p.basis(selection)
 	for _, components := range pools.Parts(selection.Order(), p.readsOrFollows) {
 		if !slices.ContainsFunc(components, p.needsIdentities) {
-			parts = append(parts, Part{Env: p.in.Env.Name, Member: p.in.Project.Member, BaseTip: p.in.Onto, Components: components, Basis: basis})
+			parts = append(parts, Part{Env: p.in.Env.Name, Member: p.in.Project.Member, BaseTip: p.in.Onto, Components: components, Basis: basis, Reuse: runctl.From(ctx).Reuse})
 		}
 	}
 	results, err := p.in.workers.Plan(ctx, parts)

@@ -1,0 +1,43 @@
+package reconciling
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+)
+
+// reuseOf says which earlier reads of the cloud may serve a plan. A person who asks for a plan, or reopens
+// a pull request, gets a new read.
+func (r *Reconciler) reuseOf(ctx context.Context, repo engine.Repo, change engine.Change, request hosting.PlanRequest, places []place) (runctl.Reuse, error) {
+	reuse := runctl.Reuse{Accepts: engine.RecentReads}
+	if change.Fork {
+		reuse.Fork = change.Number
+	}
+	reopened, err := r.justReopened(ctx, repo, change.Number, places)
+	if request.Again || reopened {
+		reuse.Accepts = engine.OwnReads
+	}
+	return reuse, err
+}
+
+// justReopened reports whether a pull request was closed, and has had no plan since.
+func (r *Reconciler) justReopened(ctx context.Context, repo engine.Repo, number int, places []place) (bool, error) {
+	retired, err := posting.Load[int64](ctx, r.Poster.Posts, repo, hosting.ClosedTarget(number))
+	if err != nil || retired == 0 {
+		return false, err
+	}
+	for _, at := range places {
+		if r.OnlyEnv != "" && at.Env.Name != r.OnlyEnv {
+			continue
+		}
+		plans, err := r.Store.Earlier(ctx, repo, number, at.Env.Name, at.Member, digest.Digest{})
+		if err != nil || len(plans) > 0 && plans[0].ID > retired {
+			return false, err
+		}
+	}
+	return true, nil
+}

@@ -1,0 +1,84 @@
+package planning
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
+)
+
+// reuseFor returns what the plan of a root, or of the roots of a group, shares with other plans. It is nil if
+// the host stores nothing, or if an input cannot be read, which fails the plan later.
+func (p *planner) reuseFor(ctx context.Context, members ...*member) *engine.Reuse {
+	o := runctl.From(ctx)
+	if o.Cache == nil || p.in.instance != nil || members[0].Step().RootOf() == "" {
+		return nil
+	}
+	identity, known := p.identityOf(ctx, members[0].name)
+	if !known {
+		return nil
+	}
+	reuse := &engine.Reuse{
+		Cache: o.Cache, Now: p.Now, Started: o.Started, Accepts: o.Reuse.Accepts, Mask: maskedPlan,
+		Scope: fmt.Sprintf("%q %q %q %q %d", p.Version, p.in.Site.Repo.Key(), p.in.Env.Name, identity, o.Reuse.Fork),
+	}
+	for _, m := range members {
+		source, files, err := p.sourceBeforePlan(m)
+		if err != nil {
+			return nil
+		}
+		maps.DeleteFunc(files, func(name, _ string) bool { return tffiles.IsConfig(name) })
+		reuse.Files += textMap(files).String()
+		// An apply's plan has no use for others, and a stored plan lacks the identities of objects.
+		if reuse.Accepts != engine.NoReads && len(members) == 1 && !p.needsIdentities(m.Component.Name) {
+			reuse.Source = p.in.Project.Member + " " + source
+		}
+	}
+	return reuse
+}
+
+// identityOf identifies the credentials that a member plans with.
+func (s *Session) identityOf(ctx context.Context, member string) (identity string, known bool) {
+	host, can := s.Credentials.(stage.Identifier)
+	if !can {
+		return "", false
+	}
+	identity, err := host.Identity(ctx, stage.Access{Repo: s.in.Site.Repo, Env: s.in.Env.Name, Kind: s.purpose, Entry: s.entryOf(member).Name, Roots: []string{s.qualified(member)}})
+	return identity, err == nil
+}
+
+// sourceBeforePlan is a root's source hash without its tool, and the hashes of its files.
+func (s *Session) sourceBeforePlan(m *member) (source string, files map[string]string, _ error) {
+	root, inputs := s.in.scope.inputsOf(m.StepRef)
+	if inputs == nil {
+		return "", nil, fmt.Errorf("root %s has no inputs", m.name)
+	}
+	files, err := inputs.Hashes()
+	if err != nil {
+		return "", nil, err
+	}
+	settings, err := sourceSettings(root, newMember(m.StepRef), s.in.Env)
+	if err != nil {
+		return "", nil, err
+	}
+	source, err = sourceV2(settings, root, files, "")
+	return source, files, err
+}
+
+// maskedPlan masks a copy of a plan as a set does.
+func maskedPlan(p engine.Planned) engine.Planned {
+	p.Details.Findings = slices.Clone(p.Details.Findings)
+	p.Evidence = p.Evidence.Masked(gating.LooksSecret, redact.Replace)
+	if p.Evidence != nil {
+		p.Evidence.Objections = slices.Clone(p.Evidence.Objections)
+	}
+	redactFindings(&p)
+	return p
+}

@@ -1,0 +1,195 @@
+package terraform
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/rootconfig"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/plans/terraform/states"
+)
+
+const (
+	// readLife is how long a read of the cloud serves other plans.
+	readLife = 30 * time.Minute
+	// refreshPatience is how long a plan waits for the refresh of another, which may hang.
+	refreshPatience = 10 * time.Minute
+	refreshPoll     = 200 * time.Millisecond
+)
+
+// reuser shares the refresh of one state.
+type reuser struct {
+	*engine.Reuse
+
+	key     string
+	state   digest.Value
+	outputs []rootconfig.RemoteOutput // that configure providers
+}
+
+// storedRefresh is the last full refresh of a state.
+type storedRefresh struct {
+	plans.Refresh
+
+	ReadAt time.Time `json:"readAt"`
+	// Outputs is a hash of the values that the providers took from remote states.
+	Outputs string `json:"outputs"`
+}
+
+// startReuse prepares an initialised root to share its refresh. state returns what it is planned against.
+func (w *workdir) startReuse(reuse *engine.Reuse, modules func() rootconfig.Modules, state func() (digest.Value, error)) {
+	// Without a provider nothing reads a cloud. A live root has no state.
+	if reuse == nil || len(w.pins) == 0 || w.live() || w.t.Destroy || len(w.t.Replace) > 0 {
+		return
+	}
+	stored, err := state()
+	if err != nil { // the plan reports it better
+		return
+	}
+	providers := modules().Providers()
+	w.reuse = &reuser{Reuse: reuse, key: w.refreshKey(reuse, stored, providers), state: stored, outputs: providers.Outputs}
+}
+
+// mayReuse reports whether a read of some time can replace the plan's own. A plan that can be applied makes its own.
+func (w *workdir) mayReuse(readAt time.Time) bool {
+	r := w.reuse
+	accepted := r.Accepts == engine.RecentReads || r.Accepts == engine.OwnReads && readAt.After(r.Started)
+	return accepted && w.t.PlanOnly && r.Now().Sub(readAt) < readLife
+}
+
+// earlier returns a time for the note, which is zero for a read of this job.
+func (r *reuser) earlier(readAt time.Time) time.Time {
+	if readAt.After(r.Started) {
+		return time.Time{}
+	}
+	return readAt.UTC()
+}
+
+func (w *workdir) earlierRead(made madePlan) time.Time {
+	if !made.unrefreshed {
+		return time.Time{}
+	}
+	return w.reuse.earlier(made.readAt)
+}
+
+func (r *reuser) last(ctx context.Context) (last storedRefresh, found bool) {
+	text, found := r.Cache.Get(ctx, r.key)
+	return last, found && json.Unmarshal(text, &last) == nil
+}
+
+// plan saves a plan under a name in the run directory. It skips the refresh if a recent one shows that it changes nothing.
+func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (madePlan, error) {
+	var through proxies
+	through, w.types = w.planProxies(ctx, sink)
+	r := w.reuse
+	if r == nil {
+		return w.planFully(ctx, through, name, sink)
+	}
+	last, unlock := w.awaitRefresh(ctx, sink)
+	defer unlock()
+	if last != nil && last.Drift == "" {
+		if made, sufficed, err := w.planWithoutRefresh(ctx, *last, through, name, sink); sufficed || err != nil {
+			return made, err
+		}
+	}
+	started := r.Now()
+	made, err := w.planFully(ctx, through, name, sink)
+	if err != nil {
+		return made, err
+	}
+	made.readAt = started
+	if plans.RefreshesAll(made.json) {
+		made.drift = w.storeRefresh(ctx, made)
+	}
+	return made, nil
+}
+
+// awaitRefresh returns a refresh that the plan may use. If there is none, others wait for the plan until unlock is called.
+func (w *workdir) awaitRefresh(ctx context.Context, sink engine.Sink) (_ *storedRefresh, unlock func()) {
+	r := w.reuse
+	unlock = func() {}
+	if plans.StoredIn(r.state).Resources == 0 {
+		return nil, unlock
+	}
+	for waited := time.Duration(0); waited < refreshPatience; waited += refreshPoll {
+		unlock, busy := r.Cache.TryLock(ctx, r.key)
+		if last, found := r.last(ctx); found && w.mayReuse(last.ReadAt) {
+			unlock()
+			return &last, func() {}
+		}
+		if !busy || r.Accepts != engine.RecentReads {
+			return nil, unlock
+		}
+		if waited == 0 {
+			w.log(sink, "chant: waiting for another plan that is refreshing this state")
+		}
+		if exec.Wait(ctx, refreshPoll) != nil {
+			break
+		}
+	}
+	return nil, unlock
+}
+
+// planWithoutRefresh discards a plan that fails, or that the state's stale values may have changed.
+func (w *workdir) planWithoutRefresh(ctx context.Context, last storedRefresh, through proxies, name string, sink engine.Sink) (_ madePlan, sufficed bool, _ error) {
+	w.log(sink, "chant: planning without a refresh, because the one at "+clock(last.ReadAt)+" found no drift")
+	warnings := w.warnings
+	made, err := w.planThrough(ctx, through, name, sink, "-refresh=false")
+	if ctx.Err() != nil {
+		return made, false, errors.Join(err, context.Cause(ctx))
+	}
+	if err == nil && last.Suffices(made.json) && last.Outputs == w.reuse.outputsIn(made.json) {
+		made.readAt = last.ReadAt
+		made.unrefreshed = true
+		return made, true, nil
+	}
+	w.log(sink, "chant: planning again with a refresh, because the result may depend on it")
+	w.warnings = warnings
+	if err := errors.Join(w.private.RemoveAll(savedPlan), w.runDir.RemoveAll(name)); err != nil {
+		return madePlan{}, false, fmt.Errorf("preparing root %s: %w", w.t.Root.Name, err)
+	}
+	return madePlan{}, false, nil
+}
+
+func clock(t time.Time) string { return t.UTC().Format("15:04:05 UTC") }
+
+// storeRefresh returns the hash of the drift that a full plan has found.
+func (w *workdir) storeRefresh(ctx context.Context, made madePlan) (drift string) {
+	r := w.reuse
+	refresh := plans.RefreshOf(made.json, func() digest.Value {
+		if !made.schemas.IsAbsent() {
+			return made.schemas
+		}
+		schemas, _ := w.readSchemas(ctx, made.through) // without them, every difference is drift
+		return schemas
+	})
+	if text, err := json.Marshal(storedRefresh{Refresh: refresh, ReadAt: made.readAt, Outputs: r.outputsIn(made.json)}); err == nil {
+		r.Cache.Put(ctx, r.key, text, made.readAt.Add(readLife))
+	}
+	return refresh.Drift
+}
+
+// outputsIn hashes the values that a plan's providers took from remote states.
+func (r *reuser) outputsIn(plan digest.Value) string {
+	values := []string{r.key}
+	for _, data := range secrets.Resources(plan.Get("prior_state").Get("values").Get("root_module")) {
+		outputs := data.Get("values").Get("outputs")
+		for _, read := range r.outputs {
+			switch {
+			case read.Address != states.WithoutKeys(textAt(data, "address")):
+			case read.Name == "":
+				values = append(values, outputs.String())
+			default:
+				values = append(values, outputs.Get(read.Name).String())
+			}
+		}
+	}
+	return hashOf(slices.Sorted(slices.Values(values))...)
+}

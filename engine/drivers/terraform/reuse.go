@@ -1,0 +1,198 @@
+package terraform
+
+import (
+	"context"
+	"encoding/json"
+	"regexp"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/rootconfig"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
+)
+
+// storedPlan is the masked result of a plan. It has no plan file, and no identity of an object.
+type storedPlan struct {
+	ReadAt time.Time `json:"readAt"`
+	// Drift is what its refresh found. A later refresh that finds something else outdates the plan.
+	Drift string       `json:"drift"`
+	Reads []storedRead `json:"reads"`
+
+	Document  json.RawMessage         `json:"document"`
+	NoChanges bool                    `json:"noChanges"`
+	Code      plans.RunsCode          `json:"code"`
+	Moves     []string                `json:"moves"`
+	Outputs   map[string]storedOutput `json:"outputs"`
+	Warnings  []string                `json:"warnings"`
+	Details   plans.Details           `json:"details"`
+	Evidence  *plans.Evidence         `json:"evidence"`
+	Stored    *plans.Stored           `json:"stored"`
+}
+
+type storedOutput struct {
+	Value digest.Value `json:"value,omitzero"`
+	Type  digest.Value `json:"type,omitzero"`
+}
+
+// storedRead is a remote state that a plan has read: the arguments that locate it, and a hash of its outputs.
+type storedRead struct {
+	Arguments digest.Value `json:"arguments"`
+	Outputs   string       `json:"outputs"`
+}
+
+// reusableKey returns the key of a root's plan, or "" if something outside the key can change the result.
+func (w *workdir) reusableKey(p engine.Planned, modules func() rootconfig.Modules, downloads []plans.Download) string {
+	if w.reuse == nil || w.reuse.Source == "" || w.t.Root.Hooks.Any() || w.unit != nil && !w.t.PlainUnit {
+		return ""
+	}
+	return w.planKey(p, modules(), downloads)
+}
+
+// reusePlan completes p with the result that is stored under a key, if that is still valid.
+func (w *workdir) reusePlan(ctx context.Context, key string, p engine.Planned, sink engine.Sink) (_ engine.Planned, reused bool) {
+	if key == "" {
+		return p, false
+	}
+	r := w.reuse
+	var stored storedPlan
+	text, found := r.Cache.Get(ctx, key)
+	if !found || json.Unmarshal(text, &stored) != nil || !w.mayReuse(stored.ReadAt) {
+		return p, false
+	}
+	if last, found := r.last(ctx); found && last.ReadAt.After(stored.ReadAt) && last.Drift != stored.Drift {
+		return p, false
+	}
+	doc, err := changeset.Parse(stored.Document)
+	if err != nil || len(doc.Members) != 1 || !w.statesAreAs(ctx, key, stored.Reads) {
+		return p, false
+	}
+	w.log(sink, "chant: reusing the plan that read the cloud at "+clock(stored.ReadAt)+", because its inputs and its state are the same")
+	p = stored.complete(p, doc)
+	p.Stored.Objects = plans.StoredIn(r.state).Objects
+	p.Details.CloudReadAt = r.earlier(stored.ReadAt)
+	if !p.NoChanges {
+		w.offerStoredText(ctx, textKey(key, p), sink)
+	}
+	return p, true
+}
+
+// textKey includes the digest, because a later plan with the same key may have found drift.
+func textKey(key string, p engine.Planned) string {
+	if key == "" {
+		return ""
+	}
+	return key + " " + p.Part.Member.PlanDigest.Hex()
+}
+
+func (s storedPlan) complete(p engine.Planned, doc *changeset.Document) engine.Planned {
+	name := doc.Members[0].Member
+	outputs := map[string]engine.Output{}
+	for name, o := range s.Outputs {
+		outputs[name] = engine.Output{Value: o.Value, Type: o.Type}
+	}
+	return engine.Planned{
+		Target: p.Target, Engine: p.Engine, State: p.State, Reused: true,
+		Part:      changeset.Part{Member: doc.Members[0], Entries: doc.EntriesOf(name), SideEffects: doc.SideEffectsOf(name), Inexact: doc.InexactOf(name)},
+		NoChanges: s.NoChanges, Code: s.Code, Moves: s.Moves, Outputs: outputs,
+		Warnings: s.Warnings, Details: s.Details, Evidence: s.Evidence, Stored: s.Stored,
+	}
+}
+
+// statesAreAs reads the remote states of a stored plan again, and reports whether their outputs are the same.
+func (w *workdir) statesAreAs(ctx context.Context, key string, stored []storedRead) bool {
+	if len(stored) == 0 {
+		return true
+	}
+	reads := make([]remoteRead, len(stored))
+	for i, read := range stored {
+		reads[i].attributes = read.Arguments
+	}
+	now, err := w.readAgain(ctx, reads)
+	for i, read := range stored {
+		if err != nil || read.Outputs != hashOf(key, now[remoteStateAddress+"s"+strconv.Itoa(i)].String()) {
+			return false
+		}
+	}
+	return true
+}
+
+// storePlan offers a plan's result to later plans with its key.
+func (w *workdir) storePlan(ctx context.Context, key string, p engine.Planned, made madePlan) {
+	if key == "" || hasOutsideInput(made.json, p.Code) {
+		return
+	}
+	reads, storable := w.storableReads(key, made)
+	p = w.reuse.Mask(p)
+	doc, err := changeset.Compose([]changeset.Part{p.Part}, "cache")
+	if err != nil || !storable {
+		return
+	}
+	stored := storedPlan{
+		ReadAt: made.readAt, Drift: made.drift, Reads: reads, Document: doc.JSON(), NoChanges: p.NoChanges, Code: p.Code, Moves: p.Moves,
+		Outputs: map[string]storedOutput{}, Warnings: p.Warnings, Details: p.Details, Evidence: p.Evidence, Stored: p.Stored,
+	}
+	for name, o := range p.Outputs {
+		stored.Outputs[name] = storedOutput{o.Value, o.Type}
+	}
+	if text, err := json.Marshal(stored); err == nil {
+		w.reuse.Cache.Put(ctx, key, text, made.readAt.Add(readLife))
+	}
+}
+
+// hasOutsideInput reports whether a plan ran a program, or read a state in a way that cannot be repeated.
+func hasOutsideInput(plan digest.Value, code plans.RunsCode) bool {
+	readsState := func(r digest.Value) bool { return textAt(r, "type") == "tfe_outputs" }
+	return len(code.External) > 0 || slices.ContainsFunc(secrets.Resources(plan.Get("prior_state").Get("values").Get("root_module")), readsState)
+}
+
+// storableReads returns the remote states that a plan has read, unless an argument of one may be secret.
+func (w *workdir) storableReads(key string, made madePlan) (stored []storedRead, storable bool) {
+	isRemote := func(r digest.Value) bool { return textAt(r, "type") == "terraform_remote_state" }
+	if !slices.ContainsFunc(secrets.Resources(made.json.Get("prior_state").Get("values").Get("root_module")), isRemote) {
+		return nil, true
+	}
+	reads, err := plannedReads(made.file, "")
+	if err != nil || len(reads) == 0 { // the plan is encrypted
+		return nil, false
+	}
+	for _, read := range reads {
+		config := read.dynamic("config")
+		if within(w.scratch, textAt(config, "path")) { // an overlay, which the key has
+			continue
+		}
+		arguments := digest.ObjectOf(map[string]digest.Value{
+			"backend": read.attributes.Get("backend"), "workspace": read.attributes.Get("workspace"),
+			"config": read.attributes.Get("config"), "defaults": read.attributes.Get("defaults"),
+		})
+		if text := arguments.String(); !onlyLocates(config) || w.mask(text) != text {
+			return nil, false
+		}
+		stored = append(stored, storedRead{arguments, hashOf(key, read.dynamic("outputs").String())})
+	}
+	return stored, true
+}
+
+// locating matches the backend settings that say where a state is, or who reads it. Any other text may be a credential.
+var locating = regexp.MustCompile(`^(bucket|key|path|prefix|region|profile|hostname|organization|workspaces|name|namespace|secret_suffix|` +
+	`endpoints?|s3|sts|iam|sso|dynamodb|dynamodb_table|assume_role|role_arn|session_name|kms_key_id|acl|workspace_(dir|key_prefix)|` +
+	`(resource_group|storage_account|container|schema)_name|(subscription|tenant|client)_id|impersonate_service_account)$`)
+
+var urlWithUser = regexp.MustCompile(`://[^/]*@|\?`)
+
+func onlyLocates(config digest.Value) bool {
+	for i, key := range config.Keys() {
+		v := config.At(i)
+		if v.IsNull() || v.Kind() == digest.Bool || v.Kind() == digest.Number {
+			continue
+		}
+		if !locating.MatchString(key) || urlWithUser.MatchString(v.String()) || v.Kind() == digest.Array || !onlyLocates(v) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,117 @@
+package terraform
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/rootconfig"
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+func hashOf(texts ...string) string {
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", texts)))
+}
+
+// refreshKey is equal for the plans that would read the same objects with the same providers.
+func (w *workdir) refreshKey(reuse *engine.Reuse, state digest.Value, providers rootconfig.Providers) string {
+	unused := func(pair string) bool {
+		key, _, _ := strings.Cut(pair, "=")
+		name, isVariable := strings.CutPrefix(key, "TF_VAR_")
+		return isVariable && !slices.Contains(providers.Variables, name)
+	}
+	stored, _ := stateDigest(state) // it cannot fail for text
+	parts := []string{reuse.Scope, w.engine, w.t.Root.Workspace, stored.String(), providers.Text}
+	for _, provider := range w.installedProviders() {
+		parts = append(parts, provider.Name, provider.Content)
+	}
+	parts = slices.Concat(parts, slices.DeleteFunc(w.ownEnv(), unused), w.valuesOf(providers.Variables))
+	if providers.ReadsFiles || w.unitMayConfigure() {
+		parts = append(parts, reuse.Files)
+	}
+	return "refresh " + hashOf(parts...)
+}
+
+// temporaryRole has the variables of a role that Terragrunt assumes, which differ in every run.
+var temporaryRole = []string{"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_SECURITY_TOKEN"}
+
+func isTemporary(pair string) bool {
+	key, _, _ := strings.Cut(pair, "=")
+	return slices.Contains(temporaryRole, key)
+}
+
+// ownEnv returns the variables that a plan gets from its root, and those that set Terraform variables.
+func (w *workdir) ownEnv() (pairs []string) {
+	for _, pair := range w.env {
+		key, _, _ := strings.Cut(pair, "=")
+		_, declared := w.t.Root.EnvVars[key]
+		if declared || strings.HasPrefix(key, "TF_VAR_") || w.isFromUnit(pair) && !isTemporary(pair) {
+			pairs = append(pairs, w.withoutPaths(pair))
+		}
+	}
+	slices.Sort(pairs)
+	return pairs
+}
+
+func (w *workdir) isFromUnit(pair string) bool {
+	return w.unit != nil && !slices.Contains(w.unit.env, pair)
+}
+
+// unitMayConfigure reports whether Terragrunt's files can configure a provider in a way that only they show.
+func (w *workdir) unitMayConfigure() bool {
+	return w.unit != nil && !w.t.PlainUnit || slices.ContainsFunc(w.env, func(pair string) bool { return w.isFromUnit(pair) && isTemporary(pair) })
+}
+
+// valuesOf returns what the variable files and the step assign to some variables.
+func (w *workdir) valuesOf(variables []string) (values []string) {
+	if len(variables) == 0 {
+		return nil
+	}
+	for _, tree := range []fs.FS{w.base.FS(), w.tree.FS()} { // Terragrunt and hooks write to the second
+		names, _ := tffiles.Names(tree, filepath.ToSlash(w.rel))
+		for _, name := range slices.Concat(tffiles.VarFiles(names), w.varFiles()) {
+			text, _ := tffiles.Read(tree, filepath.ToSlash(filepath.Join(w.rel, name))) // the plan reports a failure
+			values = append(values, rootconfig.Assignments(name, text, variables))
+		}
+	}
+	for _, name := range variables {
+		values = append(values, w.t.Vars[name].String())
+	}
+	return values
+}
+
+// planKey is equal for plans that differ only in what they read from the cloud and from remote states.
+func (w *workdir) planKey(p engine.Planned, modules rootconfig.Modules, downloads []plans.Download) string {
+	t := w.t
+	root := t.Root
+	root.Line = 0
+	root.Origin = project.Origin{}
+	settings, _ := json.Marshal(root) //nolint:errchkjson,musttag // it has only text, and Vars is left out
+	parts := []string{
+		w.reuse.key, t.Reuse.Source, t.Member, string(settings), p.State, t.CheckoutName, digest.ObjectOf(t.Vars).String(),
+		digest.ArrayOf(t.Secrets...).String(), fmt.Sprintf("%q", slices.Sorted(slices.Values(repeatsFor(t)))),
+		fmt.Sprintf("%q %v %q %v %+v", t.DifferingVars, t.OtherIdentity, t.SameIdentityIn, w.newWorkspace, downloads),
+	}
+	parts = append(parts, w.ownEnv()...)
+	for _, key := range slices.Sorted(maps.Keys(modules)) { // Terragrunt generates some
+		for _, file := range modules[key] {
+			parts = append(parts, key, filepath.Base(file.Path), string(file.Text))
+		}
+	}
+	for _, c := range t.Checks {
+		parts = append(parts, fmt.Sprint(c.Key(), c.Replaced, c.Err))
+	}
+	for _, o := range t.Overlays {
+		parts = append(parts, fmt.Sprint(o.Blocks, o.Empty, o.Outputs))
+	}
+	return "plan " + hashOf(parts...)
+}
