@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/rules/unread"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // inboxPage is how many unprocessed deliveries an apply examines. With more, it waits for them.
@@ -109,4 +110,48 @@ func (w *applyWorker) holdSteps(steps context.Context, site *repository.Client, 
 		}
 	}
 	return runctl.With(steps, o)
+}
+
+// awaitUnread snoozes a record while something that gives or ends an approval may be about to be read.
+func (w *recordWorker) awaitUnread(ctx context.Context, site *repository.Client) error {
+	inInbox, inboxErr := w.stopInInbox(ctx, site)
+	items, err := w.Reconciler.Unread(ctx, site.Repo)
+	if err := errors.Join(inboxErr, err); err != nil {
+		return w.later(err)
+	}
+	if inInbox || items.DelaysRecords(w.Stage.Now()) {
+		return river.JobSnooze(lockWait)
+	}
+	return nil
+}
+
+// controls are those of a record job, which asks about each merge whether an objection is still unread.
+func (w *recordWorker) controls(site *repository.Client) runctl.Options {
+	o := w.timeouts()
+	o.Held = func(ctx context.Context, pulls []int) (string, error) {
+		items, err := w.Reconciler.Unread(ctx, site.Repo)
+		if held := items.Objections(pulls...); len(held) > 0 {
+			return gather.HeldBy(held[0]), err
+		}
+		return "", err
+	}
+	return o
+}
+
+// finishHeld completes a record job that has stopped at a held merge. The end of the hold queues the next one.
+func (w *recordWorker) finishHeld(ctx context.Context, site *repository.Client, job *river.Job[RecordArgs], records []record.Merge, pull int) error {
+	err := finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
+		if len(records) == 0 { // reconciling the branch would queue this job again at once
+			return nil
+		}
+		return w.recorded(ctx, tx, job.Args, records)
+	})
+	if err != nil {
+		return err
+	}
+	// If the hold has ended meanwhile, this job prevented the next one from being queued.
+	if items, err := w.Reconciler.Unread(ctx, site.Repo); err != nil || len(items.Objections(pull)) > 0 {
+		return err
+	}
+	return w.Raise(ctx, site.Repo, hosting.BranchOf(job.Args.Branch))
 }

@@ -229,15 +229,6 @@ func (s *repoSweep) visitUnread(ctx context.Context) error {
 	return err
 }
 
-// awaitApprovals snoozes a record while an approving review may be about to be listed.
-func (j *Jobs) awaitApprovals(ctx context.Context, repo engine.Repo) error {
-	items, err := j.Reconciler.Unread(ctx, repo)
-	if slices.ContainsFunc(items, func(i unread.Item) bool { return i.Kind == unread.Approval && !i.Overdue(j.Stage.Now()) }) {
-		return river.JobSnooze(lockWait)
-	}
-	return err
-}
-
 // awaitPull snoozes the first reconciliation of a pull request that the forge does not return yet.
 func (j *Jobs) awaitPull(ctx context.Context, site *repository.Client, number int, since time.Time) error {
 	due := since.Add(j.readLag())

@@ -268,7 +268,7 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 	if w.ByEnv() && a.Env == "" {
 		return w.divide(ctx, site, job)
 	}
-	if err := w.awaitApprovals(ctx, site.Repo); err != nil {
+	if err := w.awaitUnread(ctx, site); err != nil {
 		return err
 	}
 	in := recording.RecordInput{
@@ -276,10 +276,14 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 		Site:     site, Branch: a.Branch, Tip: a.Tip, Env: a.Env, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= doubtTime,
 	}
 	records, err := parallel.Catch(func() ([]record.Merge, error) {
-		return recording.Record(runctl.With(ctx, w.timeouts()), w.Reconciler.Stage, in)
+		return recording.Record(runctl.With(ctx, w.controls(site)), w.Reconciler.Stage, in)
 	})
 	for _, m := range records {
 		w.Log.InfoContext(ctx, "record", "env", m.Env, "commit", m.Commit, "status", m.Status)
+	}
+	if held, ok := errors.AsType[*recording.HeldError](err); ok {
+		w.Log.InfoContext(ctx, "a change of the rules is not recorded yet", "pull", held.Pull, "why", held.Why)
+		return w.finishHeld(ctx, site, job, records, held.Pull)
 	}
 	if unplanned, ok := errors.AsType[*recording.Unplanned](err); ok {
 		return w.doubted(ctx, site, job, records, unplanned)

@@ -42,7 +42,7 @@ type Options struct {
 	ApplyTimeout Timeout
 	Cancel       *Signal
 	// Held is asked before each step of an apply that includes some pull requests. It may wait, and
-	// returns why no step may start, or "".
+	// returns why no step may start, or "". Recording asks it about each merged pull request.
 	Held func(ctx context.Context, pulls []int) (string, error)
 	// AwaitCancel waits until someone cancels one step of an apply, and returns who. It returns "" when ctx ends.
 	AwaitCancel func(ctx context.Context, step string) (by string)

@@ -2,6 +2,7 @@ package commands
 
 import (
 	"context"
+	"errors"
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
@@ -69,9 +70,13 @@ func (q *request) endUnreadHolds(ctx context.Context) (unread.List, error) {
 	var asked []unread.Apply
 	for _, at := range q.places {
 		if at.Env.Name == q.cmd.Env || q.cmd.Env == "" && (q.change.Number == 0 || q.change.State == engine.Merged) {
-			next, err := q.read().NextApply(ctx, q.client, at)
-			if err != nil {
+			next, nextErr := q.read().NextApply(ctx, q.client, at)
+			unrecorded, err := q.read().RecordHolds(ctx, q.client, at)
+			if err := errors.Join(nextErr, err); err != nil {
 				return nil, err
+			}
+			for _, item := range unrecorded {
+				next.Pulls = append(next.Pulls, item.Ref.Number)
 			}
 			asked = append(asked, next)
 		}

@@ -385,7 +385,7 @@ func (m *merge) readObstacles(ctx context.Context) error {
 		return nil
 	}
 	blocked, blockedErr := m.blocked(ctx)
-	held, heldErr := m.HeldUnread(ctx, m.client, m.at)
+	held, heldErr := m.heldUnread(ctx)
 	idle, idleErr := m.idlePools(ctx)
 	troubles, err := m.troubles(ctx)
 	m.facts.Obstacles = standing.Obstacles{Blocked: blocked, Unread: held, Idle: idle, Troubles: troubles}

@@ -11,9 +11,12 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
 )
 
 // UnreadHold is unread.List.Hold for the next apply of an environment and project.
@@ -54,11 +57,61 @@ func (r Reader) HeldUnread(ctx context.Context, client *repository.Client, at pl
 		return waiting.Wait{}, nil
 	}
 	held, _, err := r.UnreadHold(ctx, client, at.Env.Branch, at.Env.Name, at.Member)
+	return r.waitFor(held), err
+}
+
+func (r Reader) waitFor(held unread.List) waiting.Wait {
 	held = held.Where(func(i unread.Item) bool { return i.Overdue(r.Now()) })
-	if err != nil || len(held) == 0 {
-		return waiting.Wait{}, err
+	if len(held) == 0 {
+		return waiting.Wait{}
 	}
-	return waiting.Wait{Reason: waiting.Unread, Description: HeldBy(held[0]), Details: UnreadDetails(held[0])}, nil
+	return waiting.Wait{Reason: waiting.Unread, Description: HeldBy(held[0]), Details: UnreadDetails(held[0])}
+}
+
+// RecordHolds returns the items that may hold the records of a place. NextApply knows only the recorded merges.
+func (r Reader) RecordHolds(ctx context.Context, client *repository.Client, at place) (held unread.List, _ error) {
+	items, err := r.Unread(ctx, client.Repo)
+	if err != nil {
+		return nil, err
+	}
+	for _, item := range items.Where(unread.Item.Objects) {
+		due, err := approvalUnrecorded(ctx, client, at, item.Ref.Number)
+		if err != nil {
+			return nil, err
+		}
+		if due {
+			held = append(held, item)
+		}
+	}
+	return held, nil
+}
+
+// approvalUnrecorded reports whether a pull request is merged into a place that is still to record its approvals.
+func approvalUnrecorded(ctx context.Context, client *repository.Client, at place, number int) (bool, error) {
+	change, err := client.Forge.Change(ctx, client.Repo, number)
+	if errors.Is(err, forges.ErrNotFound) {
+		return false, nil
+	}
+	if err != nil || change.State != engine.Merged || change.BaseBranch != at.Env.Branch {
+		return false, err
+	}
+	commit, commitErr := repository.MergeCommit(ctx, client, change)
+	snap, err := client.Snapshot(ctx)
+	if err := errors.Join(commitErr, err); err != nil {
+		return false, err
+	}
+	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
+	return m == nil || recording.ReviewedLate(snap, m), err
+}
+
+// heldUnread is HeldUnread, or the hold of the records if the merge waits for its own.
+func (m *merge) heldUnread(ctx context.Context) (waiting.Wait, error) {
+	wait, err := m.HeldUnread(ctx, m.client, m.at)
+	if err != nil || wait.Reason != "" || !m.facts.Progress.RecordDue {
+		return wait, err
+	}
+	held, err := m.RecordHolds(ctx, m.client, m.at)
+	return m.waitFor(held), err
 }
 
 // DescribeUnread names an item, such as "the revoke by ana on #3". quote makes a login inert.

@@ -1,5 +1,5 @@
 // Package unread decides about the comments and reviews that a webhook has announced and that the server
-// has not read from the forge yet. A webhook's text can delay an apply, and never starts or approves one.
+// has not read from the forge yet. A webhook's text can delay a record or an apply, and never starts or approves one.
 package unread
 
 import (
@@ -43,6 +43,7 @@ type Stop struct {
 const (
 	Cancel  = "cancel"
 	Dismiss = "dismiss"
+	Revoke  = "revoke"
 )
 
 // Apply is an apply that may be held, with the pull requests that it includes.
@@ -65,6 +66,12 @@ func (i Item) Overdue(now time.Time) bool { return !now.Before(i.Due) }
 // Cancels reports whether the item may be a `chant cancel`.
 func (i Item) Cancels() bool {
 	return slices.ContainsFunc(i.Stops, func(s Stop) bool { return s.Verb == Cancel })
+}
+
+// Objects reports whether the item may end an approval of the pull request that it is on. The scope of its stops
+// does not tell: a revoke from before the merge has the whole branch if its webhook was processed after the merge.
+func (i Item) Objects() bool {
+	return i.Ref.Number != 0 && slices.ContainsFunc(i.Stops, func(s Stop) bool { return s.Verb == Revoke || s.Verb == Dismiss })
 }
 
 // Abandoned reports whether the sweep no longer asks for the item. Most likely it was deleted.
@@ -125,6 +132,16 @@ func (l List) Released(item Item, end func(Stop) bool) List {
 func (l List) Hold(a Apply, now time.Time) (held List, wait bool) {
 	held = l.Where(func(i Item) bool { return i.Holds(a) })
 	return held, slices.ContainsFunc(held, func(i Item) bool { return !i.Overdue(now) || i.Cancels() })
+}
+
+// DelaysRecords reports whether an item that gives or ends an approval may soon be read.
+func (l List) DelaysRecords(now time.Time) bool {
+	return slices.ContainsFunc(l, func(i Item) bool { return (i.Kind == Approval || i.Objects()) && !i.Overdue(now) })
+}
+
+// Objections returns the items that may end an approval of some pull requests.
+func (l List) Objections(pulls ...int) List {
+	return l.Where(func(i Item) bool { return i.Objects() && slices.Contains(pulls, i.Ref.Number) })
 }
 
 // EndedBy returns the holds that a `chant apply` on a pull request ends: those of that pull request, and those

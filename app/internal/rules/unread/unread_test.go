@@ -31,6 +31,34 @@ func TestAnItemHoldsOnlyWhatItCouldStop(t *testing.T) {
 	}
 }
 
+func TestARecordWaitsOnlyForWhatGivesOrEndsAnApproval(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		item            Item
+		delays, objects bool
+	}{
+		"a revoke":                 {comment(2, Stop{Verb: Revoke, Pull: 2}), true, true},
+		"one seen after the merge": {comment(2, Stop{Verb: Revoke, Branch: "main"}), true, true},
+		"one on another merge":     {comment(3, Stop{Verb: Revoke, Branch: "main"}), true, false},
+		"one on a commit":          {comment(0, Stop{Verb: Revoke, Branch: "main"}), false, false},
+		"one whose hold was ended": {comment(2), false, false},
+		"a dismissal":              {comment(2, Stop{Verb: Dismiss, Pull: 2}), true, true},
+		"a freeze and a cancel":    {comment(2, Stop{Verb: "freeze"}, Stop{Verb: Cancel}), false, false},
+		"an approving review":      {Item{Kind: Approval, Due: noon.Add(time.Minute)}, true, false},
+	} {
+		l := List{c.item}
+		if got := l.DelaysRecords(noon); got != c.delays {
+			t.Errorf("%s: delays is %v", name, got)
+		}
+		if l.DelaysRecords(c.item.Due) {
+			t.Errorf("%s delays every record after the retries", name)
+		}
+		if got := l.Objections(2); len(got) == 1 != c.objects {
+			t.Errorf("%s: objections are %v", name, got)
+		}
+	}
+}
+
 func TestApplyEndsOnlyAHoldThatItsAuthorCanKnowOf(t *testing.T) {
 	t.Parallel()
 	l, later := List{comment(2, Stop{Pull: 2})}, noon.Add(time.Hour)

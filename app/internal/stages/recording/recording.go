@@ -152,6 +152,10 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 		return nil, repository.ErrNoReviews // a record that names no author would let them approve
 	}
 	r := &recording{Stage: st, in: in, landing: l}
+	// First, because what ends the hold has to be among the reviews and ledger lines that are read.
+	if err := r.readHold(ctx); err != nil {
+		return nil, err
+	}
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
 		return nil, err
@@ -230,6 +234,8 @@ type recording struct {
 	drafts  []draftRecord
 	// rewrite is set for the first landing after one.
 	rewrite *record.Rewrite
+	// hold is nil unless the pull request may have lost an approval.
+	hold *HeldError
 }
 
 // draftRecord is the plan of one project of the commit.

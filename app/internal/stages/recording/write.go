@@ -39,6 +39,9 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 				continue
 			}
 			m, supplied, err := r.record(ctx, snap, d, earlier)
+			if err == nil && r.hold != nil && approvesRules(m) {
+				return nil, r.hold
+			}
 			var rules []ledger.File
 			if err == nil {
 				m.HeldRules, rules, err = r.heldRules(ctx, snap, m)

@@ -1,0 +1,28 @@
+package recording
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/host/runctl"
+)
+
+// HeldError means that recording has stopped at an approved change of the rules, because the host has heard of a
+// revocation or a dismissal that it has not read. An apply checks other approvals again, but this one is final.
+type HeldError struct {
+	Pull int
+	Why  string
+}
+
+func (h *HeldError) Error() string { return h.Why }
+
+func (r *recording) readHold(ctx context.Context) error {
+	held := runctl.From(ctx).Held
+	if held == nil || !r.merged {
+		return nil
+	}
+	why, err := held(ctx, []int{r.change.Number})
+	if why != "" {
+		r.hold = &HeldError{Pull: r.change.Number, Why: why}
+	}
+	return err
+}
