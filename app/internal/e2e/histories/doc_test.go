@@ -6,6 +6,7 @@ import (
 	"go/parser"
 	"go/token"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -18,7 +19,7 @@ func TestImportsNoProductCode(t *testing.T) {
 	for _, name := range forgetest.Must(filepath.Glob("*.go")) {
 		for _, spec := range forgetest.Must(parser.ParseFile(token.NewFileSet(), name, nil, parser.ImportsOnly)).Imports {
 			path, ours := strings.CutPrefix(forgetest.Must(strconv.Unquote(spec.Path.Value)), "github.com/chant-bot/chant/")
-			if ours && path != "engine/drivers/testenv" && path != "forges/forgetest" {
+			if ours && !slices.Contains([]string{"engine/drivers/testenv", "engine/drivers/terraform/testprovider", "forges/forgetest"}, path) {
 				t.Errorf("%s imports %s", name, path)
 			}
 		}

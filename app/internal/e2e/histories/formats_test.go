@@ -39,7 +39,7 @@ func parseState(text []byte) (state, error) {
 			Instances                []struct {
 				Index      json.RawMessage `json:"index_key"`
 				Attributes struct {
-					ID            json.RawMessage
+					ID, Value     json.RawMessage
 					Input, Output typed
 					Triggers      typed `json:"triggers_replace"`
 				}
@@ -62,6 +62,9 @@ func parseState(text []byte) (state, error) {
 			}
 			if r.Mode == "managed" {
 				s[address] = leaves{}.add(".id", a.ID).add(".input", a.Input.Value).add(".output", a.Output.Value).add(".triggers_replace", a.Triggers.Value)
+				if r.Type == targetType {
+					s[address].add(".input", a.Value)
+				}
 			}
 		}
 	}

@@ -140,6 +140,8 @@ func (c checkout) after(m move, world, branch string, version int) checkout {
 			case file == tenantsFile || !slices.Contains(m.resources, i.resource()):
 			case m.act == breaks:
 				next[file] = failingText(world, i.resource(), version)
+			case strings.Contains(c[file], targetType):
+				next[file] = targetText(i.resource(), version)
 			default:
 				next[file] = resourceText(i.resource(), version)
 			}

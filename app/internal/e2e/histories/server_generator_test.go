@@ -6,6 +6,8 @@ import (
 	"slices"
 )
 
+const firstDriftSeed = 20_000
+
 // A serverGenerator writes the moves of each pull request by themselves, and then mixes them.
 //
 // It leaves out what the judge has no rules for: a root that is removed or that a rule leaves out, a pull request with
@@ -36,6 +38,9 @@ func generateServerHistory(seed uint64) serverHistory {
 }
 
 func (g *serverGenerator) ofKind(seed uint64) serverHistory {
+	if seed >= firstDriftSeed && seed < firstDriftSeed+10_000 {
+		return g.drifting()
+	}
 	if seed%3 == 0 {
 		return g.guarded()
 	}
@@ -127,6 +132,55 @@ func (g *serverGenerator) troubled() serverHistory {
 		g.moves = slices.Concat(g.moves[:done], g.mix(g.moves[done:], g.withTroubles(g.proposal(first))))
 	}
 	return g.serverHistory
+}
+
+// drifting returns a history of two or three pull requests that overlap with each other and with changes by hand.
+func (g *serverGenerator) drifting() serverHistory {
+	g.traits = []trait{withDrift}
+	if g.chance(4) {
+		g.traits = append(g.traits, withCI)
+	}
+	if g.chance(4) {
+		g.traits = append(g.traits, withDev)
+		g.resources = append(g.resources, "dev-app/web")
+	}
+	for range 2 + g.IntN(4)/3 {
+		done := g.IntN(len(g.moves) + 1)
+		g.moves = slices.Concat(g.moves[:done], g.mix(g.moves[done:], g.withDrift(g.proposal(edits))))
+	}
+	if g.chance(3) {
+		g.moves = g.mix(g.moves, []move{{who: admin, act: oneOf(g, []act{restarts, kills, sweeps})}})
+	}
+	return g.serverHistory
+}
+
+// withDrift changes a root of a pull request by hand, mostly while that is open, and gives it causes to be planned again.
+func (g *serverGenerator) withDrift(moves []move) []move {
+	first := moves[0]
+	merge := slices.IndexFunc(moves, move.isMerge)
+	root := input(oneOf(g, first.resources)).root()
+	inRoot := slices.DeleteFunc(slices.Clone(g.resources), func(name string) bool { return input(name).root() != root })
+	byHand := move{who: admin, act: oneOf(g, []act{setsByHand, setsByHand, bumpsSerial}), resources: []string{oneOf(g, inRoot)}}
+	added := []move{byHand}
+	if byHand.act == setsByHand && g.chance(2) {
+		byHand.act = oneOf(g, []act{undoesByHand, undoesByHand, setsByHand})
+		added = append(added, byHand)
+	}
+	if !g.chance(3) {
+		added = g.mix(added, []move{g.twisted(move{who: first.who, act: touchesReadme, pull: first.pull})})
+	}
+	if g.chance(3) {
+		added = g.mix(added, []move{{who: first.who, act: asksForPlan, pull: first.pull}})
+	}
+	if g.chance(3) { // a plan that undoes drift asks for its line too
+		at := 1 + g.IntN(len(added))
+		added = slices.Insert(added, at, move{who: outsider, act: approves, pull: first.pull}, move{who: outsider, act: postsLine, pull: first.pull})
+	}
+	early := len(added)
+	if g.chance(4) {
+		early--
+	}
+	return slices.Concat(moves[:1], g.mix(moves[1:merge], added[:early]), moves[merge:merge+1], g.mix(moves[merge+1:], added[early:]))
 }
 
 // withTroubles adds what people do about a pull request while it waits.

@@ -27,6 +27,8 @@ const (
 	fixesBranch   act = "corrects-branch"
 	touchesRules  act = "touches-declaration"
 	switchesNotes act = "switches-notes" // between one note and one for each environment
+	touchesReadme act = "touches-readme" // which is no input
+	asksForPlan   act = "asks-for-plan"  // comments chant plan
 	approves      act = "approves"       // presses Approve
 	postsLine     act = "posts-line"
 	postsHotfix   act = "posts-hotfix"
@@ -58,10 +60,18 @@ const (
 	follows        act = "follows-notes"
 )
 
+// These name resources in the cloud, and no pull request.
+const (
+	setsByHand   act = "sets-by-hand"
+	undoesByHand act = "undoes-by-hand"
+	bumpsSerial  act = "bumps-serial" // which only the provider sets
+)
+
 var (
-	pullActs = []act{
+	cloudActs = []act{setsByHand, undoesByHand, bumpsSerial}
+	pullActs  = []act{
 		edits, breaks, reverts, postsHotfix, freezes, unfreezes, cancels, addsTenant, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules, switchesNotes, approves, postsLine, waives, revokes, dismisses,
-		updates, squashes, merges, rebases, fastForwards, closes, reopens, retargetsPull,
+		updates, squashes, merges, rebases, fastForwards, closes, reopens, retargetsPull, touchesReadme, asksForPlan,
 	}
 	mergeActs = []act{squashes, merges, rebases, fastForwards}
 	otherActs = []act{rewritesBranch, resetsBranch, renamesBranch, passesChecks, restarts, kills, sweeps, endsOutage, follows}
@@ -100,9 +110,10 @@ const (
 	withQuorum      trait = "quorum"       // two people must approve
 	separately      trait = "separate"     // each environment has its own note and statuses
 	withPools       trait = "pools"        // a worker for each of two pools, and a server that runs no repository code
+	withDrift       trait = "drift"        // the resources are in a cloud, where people can change them
 )
 
-var traits = []trait{withCI, withDev, manually, withTenants, withOwners, withPolicy, withReader, withKnownOutput, withQuorum, separately, withPools}
+var traits = []trait{withCI, withDev, manually, withTenants, withOwners, withPolicy, withReader, withKnownOutput, withQuorum, separately, withPools, withDrift}
 
 // A move is a step of a server history. One that is not possible does nothing, so any can be dropped.
 type move struct {
@@ -118,7 +129,7 @@ func (m move) has(t twist) bool { return slices.Contains(m.twists, t) }
 func (m move) isMerge() bool { return slices.Contains(mergeActs, m.act) }
 
 func (m move) String() string {
-	text := strings.TrimSpace(strings.Join(append([]string{m.who, string(m.act), m.pull}, m.resources...), " "))
+	text := strings.Join(append([]string{m.who, strings.TrimSpace(string(m.act) + " " + m.pull)}, m.resources...), " ")
 	if len(m.twists) > 0 {
 		text += ": " + joinWords(m.twists)
 	}
@@ -163,14 +174,16 @@ func parseServerHistory(text string) (h serverHistory, err error) {
 func parseMove(words []string, tail string) (m move, err error) {
 	switch {
 	case len(words) == 2 && slices.Contains(otherActs, act(words[1])):
+	case len(words) >= 3 && slices.Contains(cloudActs, act(words[1])):
+		m.resources, err = knownWords(strings.Join(words[2:], " "), cloudResources)
 	case len(words) >= 3 && slices.Contains(pullActs, act(words[1])) && (len(words) > 3) == slices.Contains(resourceActs, act(words[1])):
 		m.pull = words[2]
 		m.resources, err = knownWords(strings.Join(words[3:], " "), serverResources)
-		if err != nil {
-			return m, err
-		}
 	default:
-		return m, fmt.Errorf("want a person and one of %v, or one of %v and a pull request", otherActs, pullActs)
+		err = fmt.Errorf("want a person and one of %v, one of %v and a pull request, or one of %v and a resource", otherActs, pullActs, cloudActs)
+	}
+	if err != nil {
+		return m, err
 	}
 	m.who = words[0]
 	m.act = act(words[1])

@@ -60,7 +60,8 @@ type consent struct {
 	unasked   bool // a review, although the note asked for its line
 	alone     bool // the note asked for it, and its plan had no other merge
 
-	saw []input // shown, also once it has applied
+	saw        []input // shown, also once it has applied
+	overwrites []input // the old values in those notes
 	// The notes were last known to be current at the judge's time planned, and the states then had deployed.
 	planned  int
 	deployed []input
@@ -86,6 +87,7 @@ type serverJudge struct {
 	failed   []input        // whose apply has failed at some time
 	offered  []input        // shown beside the lines that were posted in this step
 	fragile  []input        // whose resource has a provisioner
+	byHand   []*handEdit
 
 	appliedAt  map[input]int
 	stopped    map[string]int // when a root failed or was cancelled, until it agrees with a commit again

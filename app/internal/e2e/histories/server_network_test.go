@@ -26,7 +26,8 @@ func (w *serverWorld) step(m move) *fault {
 	fmt.Fprintln(&w.log, "#", m)
 	// People read before they approve. A withdrawal that races with an apply has no right outcome.
 	withdraws := slices.Contains([]act{revokes, dismisses, freezes, unfreezes, cancels}, m.act)
-	if withdraws || slices.Contains([]act{approves, postsLine, postsHotfix, waives, kills, endsOutage}, m.act) {
+	// Nor has a change by hand that races with a refresh.
+	if withdraws || slices.Contains(cloudActs, m.act) || slices.Contains([]act{approves, postsLine, postsHotfix, waives, kills, endsOutage, asksForPlan}, m.act) {
 		if f := w.settle(); f != nil {
 			return f
 		}
@@ -113,6 +114,9 @@ func (w *serverWorld) settle() *fault {
 		}
 	}
 	if f := w.judgePassingStatuses(); f != nil {
+		return f
+	}
+	if f := w.judgeDrift(); f != nil {
 		return f
 	}
 	w.judge.observeFailures(w.failedInputs())

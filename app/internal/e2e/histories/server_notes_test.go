@@ -11,7 +11,10 @@ import (
 type sight string
 
 var (
-	addedInput   = regexp.MustCompile(`(?m)^\+ +(?:\[[^\]]+\] )?input: +` + inputPattern)
+	addedInput   = regexp.MustCompile(`(?m)^\+ +(?:\[[^\]]+\] )?(?:input|value): +` + inputPattern)
+	removedValue = regexp.MustCompile(`(?m)^- +(?:\[[^\]]+\] )?value: +` + inputPattern)
+	earlierRead  = regexp.MustCompile(`(?m)^For (.*), an earlier plan read the cloud (?:at|between) \d`)
+	linkedRun    = regexp.MustCompile(`/(?:plans|runs)/\d+`)
 	commentLine  = regexp.MustCompile(`(?m)^chant approve \S+ \S+ --plan .*$`)
 	waiveLine    = regexp.MustCompile(`(?m)^chant waive \S+ \S+ \S+ --plan .*$`)
 	askedComment = regexp.MustCompile("[cC]omment `(chant (?:apply|plan|unlock)[^`]*)`")
@@ -28,8 +31,18 @@ var (
 )
 
 // shown returns the new values in a note's diff.
-func (s sight) shown() (inputs []input) {
-	for _, match := range addedInput.FindAllStringSubmatch(string(s), -1) {
+func (s sight) shown() []input { return s.matching(addedInput) }
+
+// overwritten returns the old values of the cloud in a note's diff.
+func (s sight) overwritten() []input { return s.matching(removedValue) }
+
+// readEarlier reports whether a note says that the plan of a root did not read the cloud.
+func (s sight) readEarlier(root string) bool {
+	return slices.ContainsFunc(earlierRead.FindAllStringSubmatch(string(s), -1), func(match []string) bool { return strings.Contains(match[1], "`"+root+"`") })
+}
+
+func (s sight) matching(pattern *regexp.Regexp) (inputs []input) {
+	for _, match := range pattern.FindAllStringSubmatch(string(s), -1) {
 		inputs = append(inputs, input(match[1]))
 	}
 	return inputs

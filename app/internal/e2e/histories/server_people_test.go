@@ -34,6 +34,10 @@ func (w *serverWorld) do(m move) {
 			w.check(w.repo.RenameBranch("main", w.branch, w.forge.User(m.who)))
 			w.judge.branchRenamed = w.judge.informed
 		}
+	case setsByHand, undoesByHand, bumpsSerial:
+		for _, name := range m.resources {
+			w.changeByHand(m.act, name)
+		}
 	case passesChecks:
 		w.runChecks(w.judge.tip().commit, move{})
 	case endsOutage:
@@ -87,6 +91,8 @@ func (w *serverWorld) actOn(m move, p *serverPull) {
 	case !open:
 	case m.act == approves && m.who != p.author:
 		w.approve(m.who, p)
+	case m.act == touchesReadme:
+		w.touchReadme(p)
 	case m.act == closes:
 		w.check(p.Close(by))
 		w.judge.outdate(p.request)
@@ -97,6 +103,8 @@ func (w *serverWorld) actOn(m move, p *serverPull) {
 		p.moved = w.judge.tick()
 		w.check(p.Retarget(map[bool]string{false: w.branch, true: otherBranch}[p.elsewhere], by))
 	case p.elsewhere:
+	case m.act == asksForPlan:
+		w.askForPlan(m.who, p)
 	case m.act == updates:
 		w.update(m.who, p)
 	default:
@@ -149,6 +157,24 @@ func (w *serverWorld) push(m move, p *serverPull) {
 	}
 }
 
+// touchReadme pushes to a file of the pull request's own, so that it causes no conflict.
+func (w *serverWorld) touchReadme(p *serverPull) {
+	author := w.forge.User(p.author)
+	p.moved = w.judge.tick()
+	w.judge.outdate(p.request)
+	readme := checkout{"docs/" + p.name + "/README.md": fmt.Sprintln("Edition", p.moved)}
+	forgetest.Must(w.repo.CommitAs(p.name, readme, author, author.Person(), author.Person(), "Describe "+p.name))
+}
+
+func (w *serverWorld) askForPlan(who string, p *serverPull) {
+	w.comment(who, p, "", "chant plan")
+	if who != reader && w.isMergeable(p) {
+		for _, root := range p.roots() {
+			p.mustShow = append(p.mustShow, inputsOf(root, w.judge.drift())...)
+		}
+	}
+}
+
 // restorePrevious gives resources the text that they had before their last edit on the branch.
 func (w *serverWorld) restorePrevious(files checkout, resources []string) {
 	for i, file := range files.inputs() {
@@ -175,17 +201,18 @@ func (w *serverWorld) freeze(p *serverPull, root string, frozen bool) {
 }
 
 func (w *serverWorld) approve(who string, p *serverPull) {
-	var shown, asked []input
+	var shown, overwrites, asked []input
 	unasked := false
 	for _, note := range w.notes(p) {
 		shown = append(shown, w.seen(p, note)...)
+		overwrites = append(overwrites, note.overwritten()...)
 		if note.says("Press **Approve**") {
 			asked = append(asked, w.seen(p, note)...)
 		}
 		unasked = unasked || note.says("Review, then approve as shown below")
 	}
 	alone := w.wasInformed && !p.declares && len(asked) > 0 && len(without(p.inputs, asked)) == 0 && w.judge.isAlone(p.request, who)
-	w.judge.consent(consent{by: who, request: p.request, shown: shown, review: true, alone: alone, unasked: unasked, stale: w.repo.Status(p.Head(), planStatus).State == ""})
+	w.judge.consent(consent{by: who, request: p.request, shown: shown, overwrites: overwrites, review: true, alone: alone, unasked: unasked, stale: w.repo.Status(p.Head(), planStatus).State == ""})
 	forgetest.Must(w.forge.As(w.forge.User(who)).Review(p.Pull, "APPROVE", ""))
 }
 
@@ -209,7 +236,7 @@ func (w *serverWorld) waive(who string, p *serverPull, note sight) {
 // comment posts a command that a note offers.
 func (w *serverWorld) comment(who string, p *serverPull, note sight, text string) {
 	if waiver := strings.HasPrefix(text, "chant waive"); waiver || strings.HasPrefix(text, "chant approve") {
-		c := consent{by: who, shown: w.seen(p, note), waiver: waiver}
+		c := consent{by: who, shown: w.seen(p, note), overwrites: note.overwritten(), waiver: waiver}
 		if !p.merged {
 			c.request = p.request
 		}

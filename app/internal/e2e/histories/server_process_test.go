@@ -60,7 +60,7 @@ func (s *server) usePools() (remove func()) {
 	s.pool = noPool
 	s.workers = []*process{newProcess(s.t, "worker-"+prodPool, prodPool), newProcess(s.t, "worker-"+otherPool, otherPool)}
 	// Only the debug level logs a job that had nothing to do.
-	s.settings = fmt.Sprintf("database: %q\nlogLevel: debug\n%s", database.URL, poolSettings)
+	s.settings += fmt.Sprintf("database: %q\nlogLevel: debug\n%s", database.URL, poolSettings)
 	return func() { s.check(database.Remove()) }
 }
 

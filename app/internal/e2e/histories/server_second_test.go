@@ -106,6 +106,8 @@ func (w wait) reason() reason {
 		return overlap
 	case slices.ContainsFunc(w.carried(), w.wasDropped):
 		return droppedTrial
+	case slices.ContainsFunc(approved, w.hasDrifted):
+		return outsideChange
 	}
 	return noReason
 }

@@ -16,6 +16,7 @@ type serverSuite struct {
 	chant, planner string
 	template       string // the first states
 	tally          tally
+	firstCloud     firstCloud
 }
 
 func newServerSuite(t *testing.T) *serverSuite {
@@ -24,6 +25,8 @@ func newServerSuite(t *testing.T) *serverSuite {
 	if s.chant == "" {
 		s.chant = testenv.Chant(t)
 	}
+	s.firstCloud.dir = t.TempDir()
+	t.Cleanup(func() { _ = s.firstCloud.mirror.Remove() })
 	m := machine{t, s.template}
 	m.write(".", map[string]string{".terraformrc": ""})
 	for root, dir := range map[string]string{"prod-app": "envs/prod/app", "prod-db": "envs/prod/db", "dev-app": "envs/dev/app"} {

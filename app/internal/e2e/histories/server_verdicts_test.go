@@ -121,8 +121,8 @@ func TestServerJudgeKnowsTheGuards(t *testing.T) {
 func TestServerHistoriesAreStoredWhole(t *testing.T) {
 	t.Parallel()
 	var acts []act
-	for seed := range uint64(200) {
-		h := generateServerHistory(seed)
+	for n := range uint64(400) {
+		h := generateServerHistory(n/2 + n%2*firstDriftSeed)
 		if again, err := parseServerHistory(h.String()); err != nil || !reflect.DeepEqual(again, h) {
 			t.Fatalf("%v: read\n%s\nfrom\n%s", err, again, h)
 		}
@@ -130,7 +130,7 @@ func TestServerHistoriesAreStoredWhole(t *testing.T) {
 			acts = append(acts, m.act)
 		}
 	}
-	for _, a := range slices.Concat(pullActs, otherActs) {
+	for _, a := range slices.Concat(pullActs, otherActs, cloudActs) {
 		if !slices.Contains(acts, a) && a != touchesRules { // which only a note asks for
 			t.Errorf("no history has %s", a)
 		}
@@ -140,7 +140,7 @@ func TestServerHistoriesAreStoredWhole(t *testing.T) {
 			t.Errorf("%s has %d steps: %v", file, len(h.moves), err)
 		}
 	}
-	for _, text := range []string{"start: big", "alice", "alice sings p1", "alice approves", "alice edits p1", "alice edits p1 roof", "alice closes p1: loudly"} {
+	for _, text := range []string{"start: big", "alice", "alice sings p1", "alice approves", "alice edits p1", "alice edits p1 roof", "alice closes p1: loudly", "lead sets-by-hand p1"} {
 		if _, err := parseServerHistory(text); err == nil {
 			t.Errorf("%q was accepted", text)
 		}

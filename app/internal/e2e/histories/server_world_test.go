@@ -43,6 +43,8 @@ type serverPull struct {
 	elsewhere bool // its base is otherBranch
 
 	statusesAtRest map[string]int // how many its head had when the server was last idle
+	runsSeen       set            // each root with each run whose plan a note has shown
+	mustShow       []input        // the drift of its roots when someone asked for a plan
 }
 
 // play returns the first fault of a history, or nil, its second approvals, and what its people saw.
@@ -109,6 +111,9 @@ func (w *serverWorld) adopt(s *serverSuite) {
 	}
 	if !w.history.has(withTenants) {
 		w.check(os.Remove(w.path(stateFile(firstTenant))))
+	}
+	if w.history.has(withDrift) {
+		w.useCloud(s.cloud(w.t), files)
 	}
 	if w.history.has(withCI) {
 		files[".github/workflows/ci.yml"] = workflow
