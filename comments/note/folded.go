@@ -121,7 +121,7 @@ func nameOf(r report.Report, gate string) string {
 	if isHotfix(r, gate) {
 		return "a hotfix"
 	}
-	return "the approved plan"
+	return "this plan"
 }
 
 // titlesPerBlock keeps the summary of one large member from being all or nothing.
