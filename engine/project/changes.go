@@ -66,6 +66,7 @@ func (p Project) effective(name string) Root {
 	root.Dir, root.File, root.Line = path.Join(p.Dir, root.Dir), "", 0
 	root.Vars, root.Origin = nil, Origin{}
 	root.Order = 0
+	root.Parallelism = 0
 	if root.Binary == "" && p.Config != nil && p.Config.Terraform != nil {
 		root.Binary = p.Config.Terraform.Binary
 	}

@@ -52,6 +52,8 @@ type Root struct {
 	DependsOn []string `json:"dependsOn,omitempty"`
 	// Order makes the root wait for those of a lower order in the same run. It selects nothing.
 	Order int `json:"order,omitempty"`
+	// Parallelism is Terraform's -parallelism for its plans and applies; 0 is the default.
+	Parallelism int `json:"parallelism,omitempty"`
 	// Hooks prepare the root's files. Each call of a driver then needs a fresh worktree.
 	Hooks Hooks `json:"hooks,omitzero"`
 	// Plain says that the root's component is implied by PlainRoots.

@@ -82,7 +82,7 @@ const maxRootRules = 200
 
 var rootFields = []string{
 	"dir", "workspace", "varFiles", "backendConfig", "delete", "estate", "binary", "version", "watch", "volatile",
-	"backendFiles", "dependsOn", "order", "hooks", "env", "vars", "envVars", "guess",
+	"backendFiles", "dependsOn", "order", "hooks", "env", "vars", "envVars", "guess", "parallelism",
 }
 
 func (r *reader) root(f Field, field, binary string) (Root, bool) {
@@ -106,6 +106,7 @@ func (r *reader) root(f Field, field, binary string) (Root, bool) {
 	root.BackendFiles = o.words("backendFiles", badRootFile)
 	root.DependsOn = o.words("dependsOn", badDependency(f.Name))
 	root.Order = o.rootOrder()
+	root.Parallelism = o.rootParallelism()
 	root.BackendConfig = r.settings(o, "backendConfig")
 	root.Env, root.EnvVars, root.Guess = o.name("env", envPattern, envWords), r.envVars(o), o.words("guess", badGuess)
 	if vars := f.Value.Get("vars"); r.is(vars, Object, o.field("vars")) {

@@ -344,7 +344,7 @@ func (x *expander) entry(rule RootRule, in instance) *Node {
 		case "match", "each", "exclude", "name":
 			continue
 		case "hooks":
-		case "order":
+		case "order", "parallelism":
 			f.Value = asNumber(x.fill(rule, in, f.Value))
 		case "vars":
 			f.Value = x.fillValues(rule, in, f.Value)

@@ -52,6 +52,8 @@ func TestConfigProblemsNameFieldAndFix(t *testing.T) {
 		"dir absolute":           {`{"terraform":{"roots":{"net":{"dir":"/net"}}}}`, []string{"terraform.roots.net.dir", "relative"}},
 		"var file absolute":      {root(`,"varFiles":["/x"]`), []string{"terraform.roots.net.varFiles[0]", "relative"}},
 		"workspace":              {root(`,"workspace":"a b"`), []string{"terraform.roots.net.workspace"}},
+		"no parallelism":         {root(`,"parallelism":0`), []string{"terraform.roots.net.parallelism", "from 1 to 1000"}},
+		"parallelism as text":    {root(`,"parallelism":"3"`), []string{"terraform.roots.net.parallelism", "number"}},
 		"backend config":         {root(`,"backendConfig":{"a":{}}`), []string{"terraform.roots.net.backendConfig.a", "not an object"}},
 		"delete without effect":  {root(`,"delete":"never"`), []string{"terraform.roots.net.delete", "choudoufu", "no effect"}},
 		"delete value":           {`{"terraform":{"binary":"choudoufu","roots":{"net":{"dir":"net","delete":"nevr"}}}}`, []string{"terraform.roots.net.delete", `"never"`}},

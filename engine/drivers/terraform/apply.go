@@ -9,6 +9,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
@@ -118,7 +119,7 @@ func (w *workdir) supervise(ctx context.Context, supervised, hold string, sink e
 	if err != nil {
 		return false, res, err
 	}
-	args := append([]string{"apply", "-input=false", "-no-color", "-lock=true", w.lockTimeout()}, again...)
+	args := slices.Concat([]string{"apply", "-input=false", "-no-color", "-lock=true", w.lockTimeout()}, parallelismFlag(w.t.Root.Parallelism), again)
 	cmd, err := w.command(call{args: append(args, filepath.Join(w.scratch, savedPlan)), sink: sink, detached: true, proxies: w.savedProxies(ctx, w.types, sink)})
 	if err != nil {
 		return false, res, err

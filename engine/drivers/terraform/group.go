@@ -176,6 +176,7 @@ func (grp *group) openDirs(ctx context.Context, planned string) error {
 		Root: project.Root{
 			Name: grp.t.Group, Dir: composeDir + "/" + grp.t.Group, Workspace: first.Root.Workspace, File: composeDir,
 			BackendConfig: map[string]string{"path": grp.statePath(), "workspace_dir": grp.stateDir()},
+			Parallelism:   grp.parallelism(),
 		},
 		ProjectDir: first.ProjectDir, Worktree: first.Worktree, RunDir: grp.t.RunDir, Credentials: first.Credentials, Ready: grp.t.Ready,
 		PlanOnly: first.PlanOnly, OtherIdentity: first.OtherIdentity,

@@ -7,10 +7,6 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// localOnly makes Terraform refuse a remote run before it uploads anything: those accept only the default
-// of 10. A remote run would be outside the sandbox, with the workspace's credentials.
-const localOnly = "-parallelism=11"
-
 // remoteRunErrors are the errors that only a workspace with remote or agent execution gives.
 var remoteRunErrors = []string{
 	"custom parallelism values are currently not supported",

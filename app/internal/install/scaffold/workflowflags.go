@@ -43,6 +43,8 @@ func (s *workflowStage) importFlags(source string, args []string) {
 				s.lose(s.what+": -"+flag+" "+name, why)
 				s.missing = append(s.missing, "-"+flag+" "+name)
 			}
+		case flag == "parallelism":
+			s.lose(s.what+": "+cmp.Or(source, "run")+" -"+flag, `set the root's "parallelism"`)
 		case matters, source != "":
 			s.lose(s.what+": "+cmp.Or(source, "run")+" -"+flag, "chant passes only var files and backend settings")
 			if matters {
