@@ -65,6 +65,9 @@ func installed(t *testing.T, d *store.DB) {
 	if err := store.NewSessions(d).Add(ctx, "hash", store.Session{Instance: repo.Instance, Login: "alice", Expires: at.Add(time.Hour)}, at); err != nil {
 		t.Fatal(err)
 	}
+	if err := store.NewPlanCache(d).Put(ctx, "plan", []byte("{}"), at); err != nil {
+		t.Fatal(err)
+	}
 	execute(t, d, `UPDATE river_job SET state = 'completed', finalized_at = datetime('now') WHERE id = 2`)
 }
 

@@ -235,9 +235,7 @@ func (w *workdir) planArgs() ([]string, error) {
 	for _, address := range w.t.Replace {
 		args = append(args, "-replace="+address)
 	}
-	if w.config.Backend == "cloud" {
-		args = append(args, localOnly)
-	}
+	args = append(args, w.planParallelism()...)
 	vars, err := w.variables()
 	return append(args, vars...), err
 }

@@ -94,7 +94,7 @@ func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (made
 	}
 	last, unlock := w.awaitRefresh(ctx, sink)
 	defer unlock()
-	if last != nil && last.Drift == "" {
+	if last != nil && last.Clean() {
 		if made, sufficed, err := w.planWithoutRefresh(ctx, *last, through, name, sink); sufficed || err != nil {
 			return made, err
 		}

@@ -3,7 +3,6 @@ package terraform
 import (
 	"context"
 	"encoding/json"
-	"regexp"
 	"slices"
 	"strconv"
 	"time"
@@ -169,30 +168,10 @@ func (w *workdir) storableReads(key string, made madePlan) (stored []storedRead,
 			"backend": read.attributes.Get("backend"), "workspace": read.attributes.Get("workspace"),
 			"config": read.attributes.Get("config"), "defaults": read.attributes.Get("defaults"),
 		})
-		if text := arguments.String(); !onlyLocates(config) || w.mask(text) != text {
+		if text := arguments.String(); !secrets.OnlyLocates(config) || w.mask(text) != text {
 			return nil, false
 		}
 		stored = append(stored, storedRead{arguments, hashOf(key, read.dynamic("outputs").String())})
 	}
 	return stored, true
-}
-
-// locating matches the backend settings that say where a state is, or who reads it. Any other text may be a credential.
-var locating = regexp.MustCompile(`^(bucket|key|path|prefix|region|profile|hostname|organization|workspaces|name|namespace|secret_suffix|` +
-	`endpoints?|s3|sts|iam|sso|dynamodb|dynamodb_table|assume_role|role_arn|session_name|kms_key_id|acl|workspace_(dir|key_prefix)|` +
-	`(resource_group|storage_account|container|schema)_name|(subscription|tenant|client)_id|impersonate_service_account)$`)
-
-var urlWithUser = regexp.MustCompile(`://[^/]*@|\?`)
-
-func onlyLocates(config digest.Value) bool {
-	for i, key := range config.Keys() {
-		v := config.At(i)
-		if v.IsNull() || v.Kind() == digest.Bool || v.Kind() == digest.Number {
-			continue
-		}
-		if !locating.MatchString(key) || urlWithUser.MatchString(v.String()) || v.Kind() == digest.Array || !onlyLocates(v) {
-			return false
-		}
-	}
-	return true
 }

@@ -94,6 +94,8 @@ func (w *workdir) planKey(p engine.Planned, modules rootconfig.Modules, download
 	t := w.t
 	root := t.Root
 	root.Line = 0
+	root.Order = 0
+	root.Parallelism = 0
 	root.Origin = project.Origin{}
 	settings, _ := json.Marshal(root) //nolint:errchkjson,musttag // it has only text, and Vars is left out
 	parts := []string{

@@ -14,6 +14,8 @@ import (
 type Refresh struct {
 	// Drift is a hash of the differences that could change what a plan does, or "" if there are none.
 	Drift string `json:"drift,omitempty"`
+	// Mattered says that the plan's own changes involved a difference, even if that is no drift.
+	Mattered bool `json:"mattered,omitempty"`
 	// Stale has the attributes that differ, also harmlessly, by hash of the instance's address
 	// and of that address without keys.
 	Stale map[string][]string `json:"stale,omitempty"`
@@ -41,15 +43,15 @@ func RefreshOf(plan digest.Value, schemas func() digest.Value) Refresh {
 			changed = append(changed, resource)
 		}
 	}
-	if !r.Suffices(plan) {
-		r.Drift = hashOf(driftText(changed, digest.Value{}))
-	} else if len(changed) > 0 {
-		if text := driftText(changed, schemas()); text != "" {
-			r.Drift = hashOf(text)
-		}
+	r.Mattered = !r.Suffices(plan)
+	if len(changed) > 0 {
+		r.Drift = driftOf(changed, schemas())
 	}
 	return r
 }
+
+// Clean reports whether other plans may try to do without a refresh.
+func (r Refresh) Clean() bool { return r.Drift == "" && !r.Mattered }
 
 func (r Refresh) addStale(address, attribute string) {
 	key := hashOf(address)
@@ -66,8 +68,8 @@ func storedAddress(resource digest.Value) string {
 	return textOf(resource, "address")
 }
 
-// driftText lists the objects that differ in a value that not only their provider sets.
-func driftText(changed []digest.Value, schemas digest.Value) string {
+// driftOf hashes the objects that differ in a value that not only their provider sets. It returns "" if none does.
+func driftOf(changed []digest.Value, schemas digest.Value) string {
 	var lines []string
 	for _, resource := range changed {
 		types := schemas.Get("provider_schemas").Get(textOf(resource, "provider_name")).Get("resource_schemas")
@@ -79,8 +81,11 @@ func driftText(changed []digest.Value, schemas digest.Value) string {
 			lines = append(lines, storedAddress(resource)+" "+now.String())
 		}
 	}
+	if len(lines) == 0 {
+		return ""
+	}
 	slices.Sort(lines)
-	return strings.Join(lines, "\n")
+	return hashOf(strings.Join(lines, "\n"))
 }
 
 // normalised undoes what providers change by themselves in a refresh: null to a zero value, and the format of JSON.
@@ -112,7 +117,7 @@ func normalised(v digest.Value) digest.Value {
 	return v
 }
 
-// Suffices reports whether a plan's changes neither overwrite nor read a stale value. Unless there is Drift,
+// Suffices reports whether a plan's changes neither overwrite nor read a stale value. After a Clean refresh,
 // such a plan has the same changes with a refresh as without one.
 func (r Refresh) Suffices(plan digest.Value) bool {
 	renamed := map[string]string{}

@@ -34,16 +34,17 @@ func TestOnlyADifferenceThatCanChangeAPlanIsDrift(t *testing.T) {
 		before, after  string
 		drift, schemas bool
 	}{
-		"null against empty":      {`{"tags": null, "rules": null, "on": null}`, `{"tags": {}, "rules": [], "on": false}`, false, false},
-		"the format of JSON":      {`{"policy": "{\"a\":1,\"b\":2}"}`, `{"policy": "{ \"b\": 2, \"a\": 1 }"}`, false, false},
-		"set by the provider":     {`{"used": 1}`, `{"used": 2}`, false, true},
-		"an argument":             {`{"size": 1}`, `{"size": 2}`, true, true},
-		"an argument with a zero": {`{"size": 1}`, `{"size": 0}`, true, true},
-		"optional and computed":   {`{"zone": "a"}`, `{"zone": "b"}`, true, true},
-		"another object":          {`{"id": "a"}`, `{"id": "b"}`, true, true},
-		"the order of a list":     {`{"rules": ["a", "b"]}`, `{"rules": ["b", "a"]}`, true, true},
-		"a value inside JSON":     {`{"policy": "{\"a\":false}"}`, `{"policy": "{\"a\":null}"}`, true, true},
-		"a deleted object":        {`{"used": 1}`, `null`, true, true},
+		"null against empty":                 {`{"tags": null, "rules": null, "on": null}`, `{"tags": {}, "rules": [], "on": false}`, false, false},
+		"the format of JSON":                 {`{"policy": "{\"a\":1,\"b\":2}"}`, `{"policy": "{ \"b\": 2, \"a\": 1 }"}`, false, false},
+		"set by the provider":                {`{"used": 1}`, `{"used": 2}`, false, true},
+		"an argument":                        {`{"size": 1}`, `{"size": 2}`, true, true},
+		"an argument with a zero":            {`{"size": 1}`, `{"size": 0}`, true, true},
+		"optional and computed":              {`{"zone": "a"}`, `{"zone": "b"}`, true, true},
+		"another object":                     {`{"id": "a"}`, `{"id": "b"}`, true, true},
+		"the order of a list":                {`{"rules": ["a", "b"]}`, `{"rules": ["b", "a"]}`, true, true},
+		"a value inside JSON":                {`{"policy": "{\"a\":false}"}`, `{"policy": "{\"a\":null}"}`, true, true},
+		"a deleted object":                   {`{"size": 1}`, `null`, true, true},
+		"deleted, with only computed values": {`{"used": 1, "size": 0}`, `null`, true, true},
 	} {
 		r, schemas := refreshOf(t, c.before, c.after)
 		if drift := r.Drift != ""; drift != c.drift || schemas != c.schemas {
@@ -89,12 +90,12 @@ func TestAPlanThatUsesAStaleValueNeedsARefresh(t *testing.T) {
 	}
 }
 
-func TestAHarmlessDifferenceThatCausesAChangeIsDrift(t *testing.T) {
+func TestAHarmlessDifferenceThatCausesAChangeNeedsARefresh(t *testing.T) {
 	t.Parallel()
 	plan := decode(t, `{"resource_drift": [`+diskChange("disk.a", `"update"`, `{"used": 1}`, `{"used": 2}`)+`],
 		"resource_changes": [`+diskChange("disk.a", `"no-op"`, `{}`, `{}`)+`], "relevant_attributes": [{"resource": "disk.a", "attribute": ["used"]}]}`)
-	if terraform.RefreshOf(plan, func() digest.Value { return decode(t, diskSchema) }).Drift == "" {
-		t.Error("an output of the value would change only with a refresh")
+	if r := terraform.RefreshOf(plan, func() digest.Value { return decode(t, diskSchema) }); r.Clean() || r.Drift != "" {
+		t.Errorf("an output of the value would change only with a refresh: %+v", r)
 	}
 }
 

@@ -495,6 +495,12 @@ var declared = levels{
 		"engine/drivers/terraform": {
 			"TestAPlanSaysWhichOutputsItMoves",
 			"TestOnlyAReplacementHasComputedValues",
+			"TestAReusedPlanHasReadTheSameRemoteStates",
+			"TestAUnitAndAGroupShareARefresh",
+			"TestNothingIsReusedAfterItsBasisHasChanged",
+			"TestPlansWaitForOneRefresh",
+			"TestAValueThatOnlyTheProviderSetsCostsNoApproval",
+			"TestARootSetsItsParallelism",
 			"TestALostSupervisorLeavesWhatHadCompleted",
 			"TestTheStateShowsMovesImportsAndForgets",
 			"TestABackendWithANamedProfile",

@@ -1,4 +1,4 @@
-package terraform
+package secrets
 
 import (
 	"testing"
@@ -6,7 +6,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-func TestOnlyTheLocationOfARemoteStateIsStored(t *testing.T) {
+func TestABackendSettingIsSecretUnlessItIsALocation(t *testing.T) {
 	t.Parallel()
 	for config, want := range map[string]bool{
 		`{"bucket": "b", "key": "k", "use_path_style": true, "token": null, "endpoints": {"s3": "https://s3.example"}}`: true,
@@ -17,7 +17,7 @@ func TestOnlyTheLocationOfARemoteStateIsStored(t *testing.T) {
 		`{"endpoints": {"s3": "https://user:password@s3.example"}}`:                                                     false,
 	} {
 		v, err := digest.Decode([]byte(config))
-		if err != nil || onlyLocates(v) != want {
+		if err != nil || OnlyLocates(v) != want {
 			t.Errorf("%s: want %v: %v", config, want, err)
 		}
 	}

@@ -1,0 +1,28 @@
+//go:build e2e || soak
+
+package mutants
+
+const (
+	driverPackage = "./engine/drivers/terraform"
+	plansPackage  = "./engine/plans/terraform"
+	reliesOnRead  = "TestOnlyAPlanOfAPullRequestReliesOnAnEarlierRead"
+)
+
+// reusing break the rules for plans that rely on an earlier read of the cloud.
+var reusing = []mutant{
+	{name: "reuse: the apply skips its refresh", function: "mayReuse", old: "accepted && w.t.PlanOnly &&", new: "(accepted || true) &&", killers: "./app", run: reliesOnRead, slow: true},
+	{name: "reuse: a plan that can be applied skips its refresh", function: "mayReuse", old: "w.t.PlanOnly &&", new: "", killers: driverPackage, run: "TestARecentRead", slow: true},
+	{name: "reuse: a read never expires", function: "mayReuse", old: "r.Now().Sub(readAt) < readLife", new: "true", killers: driverPackage, run: "TestARecentRead", slow: true},
+	{name: "reuse: drift does not need a refresh", function: "plan", old: "last != nil && last.Clean()", new: "last != nil", killers: driverPackage, run: "TestARecentRead", slow: true},
+	{name: "reuse: a plan outlives the drift that another found", function: "reusePlan", old: "last.Drift != stored.Drift", new: "false", killers: driverPackage, run: "TestARecentRead", slow: true},
+	{name: "reuse: a refresh serves another state", function: "refreshKey", old: "stored.String()", new: "stored.String()[:0]", killers: driverPackage, run: "TestNothingIsReused", slow: true},
+	{name: "reuse: a refresh serves another provider configuration", function: "refreshKey", old: ", w.valuesOf(providers.Variables)", new: "", killers: driverPackage, run: "TestNothingIsReused", slow: true},
+	{name: "reuse: a plan outlives its policy", function: "planKey", old: "range t.Checks", new: "range t.Checks[:0]", killers: driverPackage, run: "TestNothingIsReused", slow: true},
+	{name: "reuse: a plan outlives a remote state", function: "statesAreAs", old: "len(stored) == 0", new: "true", killers: driverPackage, run: "TestAReusedPlanHasRead", slow: true},
+	{name: "reuse: a plan shows a stale value", function: "planWithoutRefresh", old: "last.Suffices(made.json) &&", new: "", killers: driverPackage, run: "TestAValueThatOnlyTheProviderSets", slow: true},
+	{name: "reuse: plans do not wait for one refresh", function: "awaitRefresh", old: "!busy ||", new: "!busy || true ||", killers: driverPackage, run: "TestPlansWaitForOneRefresh", slow: true},
+	{name: "reuse: a deleted object is no drift", function: "driftOf", old: "after.IsNull() ||", new: "", killers: plansPackage},
+	{name: "reuse: a fork shares its refresh", function: "reuseOf", old: "if change.Fork {", new: "if false {", killers: "./app", run: reliesOnRead, slow: true},
+	{name: "reuse: chant plan does not refresh", function: "reuseOf", old: "request.Again ||", new: "", killers: "./app", run: reliesOnRead, slow: true},
+	{name: "reuse: reopening does not refresh", function: "reuseOf", old: "|| reopened {", new: "|| reopened && false {", killers: "./app", run: reliesOnRead, slow: true},
+}
