@@ -74,12 +74,9 @@ func (w *world) timeBusyCheck(ctx context.Context, pr *forgetest.Pull, merge str
 	if err := w.forge.Quiesce(ctx); err != nil {
 		return 0, err
 	}
-	w.post.hold(nil)
 	begin := time.Now()
-	for _, l := range w.post.fetch() {
-		if _, err := w.post.hand(ctx, l); err != nil {
-			return 0, err
-		}
+	if err := w.post.release(ctx); err != nil {
+		return 0, err
 	}
 	err := w.awaitApplied(ctx, pr)
 	return time.Since(begin), err

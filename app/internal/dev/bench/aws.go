@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/chant-bot/chant/engine/drivers/testenv"
+	"github.com/chant-bot/chant/forges/forgetest"
 )
 
 // awsLoad is a workload of roots that use the real AWS provider against moto.
@@ -22,31 +22,13 @@ type awsLoad struct {
 }
 
 func (load awsLoad) measure(ctx context.Context, b *bench) error {
-	binary, noProvider := awsProvider()
-	program, noMoto := testenv.Find("moto_server")
-	dir, err := b.tempDir("aws")
-	if err := errors.Join(noProvider, noMoto, err); err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	moto, err := testenv.RunMoto(ctx, program)
+	aws, err := startAWS(ctx, b)
 	if err != nil {
 		return err
 	}
-	defer moto.Stop()
-	reg, err := newRegistry(dir, binary)
-	if err != nil {
-		return err
-	}
-	defer reg.Close()
-	s := settings{roots: load.roots, terraform: b.terraform, credentials: append(moto.Env(), "SSL_CERT_FILE="+reg.caFile)}
-	s.code = func(root, value string) map[string]string {
-		files := map[string]string{"main.tf": fmt.Sprintf(awsRoot, reg.source, root, value) + load.more}
-		if !load.noLock {
-			files[".terraform.lock.hcl"] = reg.lockFile
-		}
-		return files
-	}
+	defer aws.stop()
+	s := settings{roots: load.roots, terraform: b.terraform, credentials: aws.serverEnv(aws.moto.URL)}
+	s.code = aws.code(load.more, !load.noLock)
 	w, err := newWorld(ctx, b, s)
 	if err != nil {
 		return err
@@ -56,42 +38,17 @@ func (load awsLoad) measure(ctx context.Context, b *bench) error {
 	if err != nil {
 		return err
 	}
-	config, err := mirrorConfig(dir, reg, binary)
-	if err != nil {
-		return err
-	}
-	// Another region keeps the two sides' resources apart.
-	byHand.env = append(moto.Env(), "AWS_REGION=us-east-2", "TF_CLI_CONFIG_FILE="+config)
+	byHand.env = aws.rawEnv(aws.moto.URL)
 	if err := load.compare(ctx, b, w, byHand); err != nil {
 		return err
 	}
 	if !load.noLock {
-		b.atMost("downloads per provider version", []float64{float64(reg.downloads.Load())}, 1, "")
+		b.atMost("downloads per provider version", []float64{float64(aws.registry.downloads.Load())}, 1, "")
 	}
 	if load.cold == 0 {
 		return nil
 	}
 	return load.compareCold(ctx, b, w, s)
-}
-
-func awsProvider() (string, error) {
-	mirror, err := testenv.FindProviders()
-	if err != nil {
-		return "", err
-	}
-	found, _ := filepath.Glob(filepath.Join(mirror, "*", "hashicorp", "aws", "*", platform, "terraform-provider-aws*"))
-	if len(found) == 0 {
-		return "", fmt.Errorf("%s has no AWS provider; remove it and run make tools", mirror)
-	}
-	return found[0], nil
-}
-
-// mirrorConfig gives the raw commands the provider already unpacked, so that init only links it.
-func mirrorConfig(dir string, reg *registry, binary string) (string, error) {
-	mirror, config := filepath.Join(dir, "mirror"), filepath.Join(dir, "terraformrc")
-	version := filepath.Join(mirror, reg.source, reg.version)
-	return config, errors.Join(os.MkdirAll(version, 0o700), os.Symlink(filepath.Dir(binary), filepath.Join(version, platform)),
-		os.WriteFile(config, fmt.Appendf(nil, "provider_installation {\n  filesystem_mirror {\n    path = %q\n  }\n}\n", mirror), 0o600))
 }
 
 // seconds times a change to a new value.
@@ -148,10 +105,15 @@ func (b *bench) against(figure, baseline, unit string, limit float64, ours, thei
 	if err != nil {
 		return err
 	}
-	b.atMost(figure+", of "+baseline, over(taken[0], taken[1]), limit, ratio)
-	b.note(figure, taken[0], unit)
-	b.note(baseline, taken[1], unit)
+	b.pairs(figure, baseline, unit, limit, taken[0], taken[1])
 	return nil
+}
+
+// pairs adds the ratio of samples that were taken in turn, and each side's own figure.
+func (b *bench) pairs(figure, baseline, unit string, limit float64, ours, theirs []float64) {
+	b.atMost(figure+", of "+baseline, over(ours, theirs), limit, ratio)
+	b.note(figure, ours, unit)
+	b.note(baseline, theirs, unit)
 }
 
 // timeGreen times an approved and recorded merge from its passing check to applied.
@@ -160,6 +122,11 @@ func (w *world) timeGreen(ctx context.Context, value string) (time.Duration, err
 	if err != nil {
 		return 0, err
 	}
+	return w.timeMergedCheck(ctx, pr)
+}
+
+// timeMergedCheck merges a pull request, waits for its record, and times it from its passing check to applied.
+func (w *world) timeMergedCheck(ctx context.Context, pr *forgetest.Pull) (time.Duration, error) {
 	merge, err := pr.Merge("merge", w.alice)
 	if err == nil {
 		err = w.quiet(ctx)

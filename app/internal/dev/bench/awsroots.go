@@ -72,3 +72,47 @@ resource "aws_sns_topic" "this" { count = 3 }
 resource "aws_cloudwatch_log_group" "this" { count = 3 }
 resource "aws_secretsmanager_secret" "this" { count = 3 }
 `
+
+// manyResources adds 15 resources of 8 types for each unit of size, less one for the root's own parameter.
+// moto creates these types at once, and none changes another, so a refresh finds no drift.
+const manyResources = `locals {
+  size = %d
+}
+resource "aws_ssm_parameter" "more" {
+  count          = 5 * local.size - 1
+  name           = "/bench/more/${count.index}"
+  type           = "String"
+  insecure_value = "unchanged"
+}
+resource "aws_iam_role" "this" {
+  count              = 3 * local.size
+  assume_role_policy = jsonencode({ Version = "2012-10-17", Statement = [{ Effect = "Allow", Action = "sts:AssumeRole", Principal = { Service = "ec2.amazonaws.com" } }] })
+}
+resource "aws_iam_policy" "this" {
+  count  = local.size
+  policy = jsonencode({ Version = "2012-10-17", Statement = [{ Effect = "Allow", Action = "sns:Publish", Resource = aws_sns_topic.this[count.index].arn }] })
+}
+resource "aws_ecr_repository" "this" {
+  count = local.size
+  name  = "bench-${count.index}"
+}
+resource "aws_cloudwatch_event_rule" "this" {
+  count               = local.size
+  schedule_expression = "rate(1 day)"
+}
+resource "aws_cloudwatch_log_group" "this" { count = 2 * local.size }
+resource "aws_sns_topic" "this" { count = local.size }
+resource "aws_secretsmanager_secret" "this" { count = local.size }
+`
+
+// resourcesPerSize is how many resources a root with manyResources has for each unit of size.
+const resourcesPerSize = 15
+
+// follower adds a parameter that holds the version of the root's own. The cloud sets that version, so only a
+// plan made after an apply can show the new one.
+const follower = `resource "aws_ssm_parameter" %[1]q {
+  name           = "/bench/%[1]s"
+  type           = "String"
+  insecure_value = "%[1]s follows version ${aws_ssm_parameter.this.version}."
+}
+`

@@ -52,6 +52,7 @@ func bars() []bar {
 		{"unlocked1", "1 AWS root without a lock file", awsLoad{roots: 1, noLock: true, note: 0.20}.measure},
 		{"unlocked4", "4 AWS roots without a lock file", awsLoad{roots: 4, noLock: true, note: 0.20}.measure},
 		{"aws40", "1 root with 40 AWS resources of 15 types", awsLoad{roots: 1, more: moreResources, note: 0.35}.measure},
+		{"reads", "calls to a slow cloud for 150 AWS resources: five pushes, a push without inputs, ten open pull requests", reads},
 		{"clouds", "planning 200 ARM or GCP resources", clouds},
 		{"terragrunt", "planning 10 Terragrunt units", terragruntUnits},
 		{"crash", "kill -9 with deliveries acknowledged", crash},

@@ -99,6 +99,17 @@ func (p *postOffice) fetch() []letter {
 	return kept
 }
 
+// release stops holding, and hands over what was kept.
+func (p *postOffice) release(ctx context.Context) error {
+	p.hold(nil)
+	for _, l := range p.fetch() {
+		if _, err := p.hand(ctx, l); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // hand delivers a letter and returns how long its acknowledgement took.
 func (p *postOffice) hand(ctx context.Context, l letter) (time.Duration, error) {
 	r, err := http.NewRequestWithContext(ctx, http.MethodPost, p.to, bytes.NewReader(l.body))

@@ -46,27 +46,42 @@ func (r *raw) checkout(value string) error {
 
 func (r *raw) root(i int) string { return filepath.Join(r.dir, "roots", rootName(i)) }
 
+// planning is the commands that leave a root with a saved plan.
+func (r *raw) planning(i int) [][]string {
+	return [][]string{
+		{"init", "-input=false", "-no-color", "-backend-config=path=" + filepath.Join(r.dir, rootName(i)+".tfstate")},
+		{"plan", "-input=false", "-no-color", "-out=" + savedPlan},
+	}
+}
+
+const savedPlan = "saved.tfplan"
+
+func showCommand() []string  { return []string{"show", "-json", savedPlan} }
+func applyCommand() []string { return []string{"apply", "-input=false", "-no-color", savedPlan} }
+
+// savePlan times init and plan of every root.
+func (r *raw) savePlan(ctx context.Context, value string) (time.Duration, error) {
+	return r.each(ctx, value, r.planning)
+}
+
+// applySaved applies what savePlan left.
+func (r *raw) applySaved(ctx context.Context) error {
+	for i := range r.roots {
+		if err := r.terraformIn(ctx, r.root(i), applyCommand()); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // plan times init, plan and show of every root.
 func (r *raw) plan(ctx context.Context, value string) (time.Duration, error) {
-	return r.each(ctx, value, func(i int) [][]string {
-		return [][]string{
-			{"init", "-input=false", "-no-color", "-backend-config=path=" + filepath.Join(r.dir, rootName(i)+".tfstate")},
-			{"plan", "-input=false", "-no-color", "-out=saved.tfplan"},
-			{"show", "-json", "saved.tfplan"},
-		}
-	})
+	return r.each(ctx, value, func(i int) [][]string { return append(r.planning(i), showCommand()) })
 }
 
 // apply times the same and the apply of what was planned.
 func (r *raw) apply(ctx context.Context, value string) (time.Duration, error) {
-	return r.each(ctx, value, func(i int) [][]string {
-		return [][]string{
-			{"init", "-input=false", "-no-color", "-backend-config=path=" + filepath.Join(r.dir, rootName(i)+".tfstate")},
-			{"plan", "-input=false", "-no-color", "-out=saved.tfplan"},
-			{"show", "-json", "saved.tfplan"},
-			{"apply", "-input=false", "-no-color", "saved.tfplan"},
-		}
-	})
+	return r.each(ctx, value, func(i int) [][]string { return append(r.planning(i), showCommand(), applyCommand()) })
 }
 
 func (r *raw) each(ctx context.Context, value string, commands func(int) [][]string) (time.Duration, error) {
