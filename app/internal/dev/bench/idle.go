@@ -13,39 +13,69 @@ func idle(ctx context.Context, b *bench) error {
 	if err := dropFromPageCache(ctx, b.chant); err != nil {
 		return err
 	}
-	var fresh, again, memory []float64
+	var fresh, again, floor, memory []float64
 	for range b.of(5, 2) {
-		w, err := newWorld(ctx, b, settings{roots: 2, terraform: b.terraform})
+		one, err := b.idleOnce(ctx)
 		if err != nil {
 			return err
 		}
-		err = func() error {
-			defer w.close()
-			if err := w.server.stop(); err != nil {
-				return err
-			}
-			took, err := w.server.start(ctx)
-			if err != nil {
-				return err
-			}
-			again = append(again, took.Seconds())
-			if err := w.quiet(ctx); err != nil {
-				return err
-			}
-			time.Sleep(time.Duration(b.of(10, 1)) * time.Second)
-			held, err := w.server.memory()
-			memory = append(memory, held/1e6)
-			return err
-		}()
-		if err != nil {
-			return err
-		}
-		fresh = append(fresh, w.firstStart.Seconds())
+		fresh = append(fresh, one.fresh.Seconds())
+		again = append(again, one.again.Seconds())
+		floor = append(floor, one.floor.Seconds())
+		memory = append(memory, one.memory/1e6)
 	}
-	b.atMost("start with an empty state directory", fresh, 0.4, " s")
-	b.atMost("start again", again, 0.4, " s")
+	b.atMost("start with an empty state directory, of chant version", over(fresh, floor), 3.5, ratio)
+	b.atMost("start again, of chant version", over(again, floor), 2.5, ratio)
+	b.note("start with an empty state directory", fresh, " s")
+	b.note("start again", again, " s")
+	b.note("chant version", floor, " s")
 	b.atMost("memory when idle", memory, 80, " MB")
 	return nil
+}
+
+// idleRound is what one server took to start, and what it held afterwards.
+type idleRound struct {
+	fresh, again time.Duration
+	floor        time.Duration // of chant version, between the two starts
+	memory       float64       // bytes
+}
+
+func (b *bench) idleOnce(ctx context.Context) (idleRound, error) {
+	w, err := newWorld(ctx, b, settings{roots: 2, terraform: b.terraform})
+	if err != nil {
+		return idleRound{}, err
+	}
+	defer w.close()
+	if err := w.server.stop(); err != nil {
+		return idleRound{}, err
+	}
+	floor, err := timeVersion(ctx, b.chant)
+	if err != nil {
+		return idleRound{}, err
+	}
+	again, err := w.server.start(ctx)
+	if err != nil {
+		return idleRound{}, err
+	}
+	if err := w.quiet(ctx); err != nil {
+		return idleRound{}, err
+	}
+	time.Sleep(time.Duration(b.of(10, 1)) * time.Second)
+	memory, err := w.server.memory()
+	return idleRound{fresh: w.firstStart, again: again, floor: floor, memory: memory}, err
+}
+
+// timeVersion is the floor of a start: the same program loads and initializes its packages, and does nothing else.
+// It takes the mean of a few runs, because one is short enough for the scheduler to decide it.
+func timeVersion(ctx context.Context, program string) (time.Duration, error) {
+	const runs = 5
+	begin := time.Now()
+	for range runs {
+		if out, err := exec.CommandContext(ctx, program, "version").CombinedOutput(); err != nil {
+			return 0, fmt.Errorf("%s version: %w\n%s", program, err, out)
+		}
+	}
+	return time.Since(begin) / runs, nil
 }
 
 // dropFromPageCache has a program read from disk, as an installed one is. Linux caches a file that was
