@@ -30,7 +30,7 @@ const slowRoot = `terraform {
 }
 
 data "probe_command" "wait" {
-  script = "sleep 2 && echo %s $%s >>'%s'"
+  script = "sleep %d && echo %s $%s >>'%s'"
 }
 
 resource "probe_thing" "this" {
@@ -54,8 +54,10 @@ func sharedPlan(ctx context.Context, b *bench) error {
 	s := settings{roots: b.of(100, 12), terraform: b.terraform, mirror: mirror, state: state}
 	s.planEnv = map[string]string{}
 	s.replicaIn = replicaVariable
+	// All replicas share the machine's cores. The wait must dwarf a plan's processor time, or the figure measures those.
+	wait := b.of(8, 2) // seconds
 	s.code = func(root, value string) map[string]string {
-		text := fmt.Sprintf(slowRoot, testprovider.Source, root, replicaVariable, filepath.Join(state, waitsLog), root+" "+value)
+		text := fmt.Sprintf(slowRoot, testprovider.Source, wait, root, replicaVariable, filepath.Join(state, waitsLog), root+" "+value)
 		return map[string]string{"main.tf": text}
 	}
 	many, err := b.planOn(ctx, s, sharedReplicas)
