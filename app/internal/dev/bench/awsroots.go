@@ -74,7 +74,7 @@ resource "aws_secretsmanager_secret" "this" { count = 3 }
 `
 
 // manyResources adds 15 resources of 8 types for each unit of size, less one for the root's own parameter.
-// moto creates these types at once, and none changes another, so a refresh finds no drift.
+// moto creates these types at once. None changes another, so a refresh finds only null tags that became empty.
 const manyResources = `locals {
   size = %d
 }
