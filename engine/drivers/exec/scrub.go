@@ -128,6 +128,6 @@ func (s *scrubber) drain(matches []search.Span, decided int) []byte {
 		done = m.To
 	}
 	out = append(out, s.buf[done:decided]...)
-	s.buf = s.buf[decided:]
+	s.buf = slices.Delete(s.buf, 0, decided) // the next chunk reuses the room
 	return out
 }

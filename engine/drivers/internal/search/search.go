@@ -16,7 +16,8 @@ type Span struct{ From, To int }
 type Finder struct {
 	patterns []string // sorted
 	states   []state
-	labels   []byte // the last byte of each state's prefix
+	labels   []byte    // the last byte of each state's prefix
+	starts   [256]bool // the first bytes of the patterns
 }
 
 // state is a prefix that some patterns share.
@@ -34,7 +35,11 @@ func New(patterns []string) *Finder {
 	patterns = slices.DeleteFunc(slices.Clone(patterns), func(p string) bool { return p == "" })
 	slices.Sort(patterns)
 	patterns = slices.Compact(patterns)
-	return &Finder{patterns: patterns, states: []state{{to: len(patterns)}}, labels: []byte{0}}
+	f := &Finder{patterns: patterns, states: []state{{to: len(patterns)}}, labels: []byte{0}}
+	for _, p := range patterns {
+		f.starts[p[0]] = true
+	}
+	return f
 }
 
 // Empty reports whether there is no pattern.
@@ -48,6 +53,9 @@ func (f *Finder) Find(text string) (matches []Span, open int) {
 	}
 	at := 0
 	for i := range len(text) {
+		if at == 0 && !f.starts[text[i]] { // true of most bytes, and much cheaper than a step
+			continue
+		}
 		at = f.next(at, text[i])
 		if n := f.states[at].longest; n > 0 {
 			matches = Join(matches, Span{From: i + 1 - n, To: i + 1})
