@@ -61,20 +61,8 @@ func (c *Clone) outdated(ctx context.Context, refspecs []string) ([]string, erro
 	if err != nil {
 		return refspecs, nil //nolint:nilerr // the fetch reports it
 	}
-	text := strings.ReplaceAll(string(res.Stdout), "\t", " ")
-	return slices.DeleteFunc(slices.Clone(refspecs), func(spec string) bool {
-		source, _, _ := strings.Cut(spec[1:], ":")
-		var lines strings.Builder
-		if strings.HasPrefix(source, "refs/tags/") {
-			lines.Grow(len(text)) // they are most of it
-		}
-		for line := range strings.Lines(text) {
-			if _, ref, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " "); matches(source, ref) {
-				lines.WriteString(line)
-			}
-		}
-		return c.holds(ctx, spec, listing{known: true, lines: lines.String()})
-	}), nil
+	lines := string(res.Stdout)
+	return slices.DeleteFunc(slices.Clone(refspecs), func(spec string) bool { return c.holds(ctx, spec, lines) }), nil
 }
 
 // outbox is a temporary object directory with only what one push needs, so that git skips all other refs.

@@ -119,7 +119,7 @@ func (c *Clone) fetchOutdated(ctx context.Context, refspecs []string, now []list
 		outdated, err = c.outdated(ctx, refspecs)
 	default:
 		for i, spec := range refspecs {
-			if !c.holds(ctx, spec, now[i]) {
+			if !c.holds(ctx, spec, now[i].lines) {
 				outdated = append(outdated, spec)
 			}
 		}
@@ -134,32 +134,44 @@ func (c *Clone) fetchOutdated(ctx context.Context, refspecs []string, now []list
 // where the refs here are those the remote lists.
 func (c *Clone) recall(ctx context.Context, refspecs []string, before []listing, a answer) {
 	for i, spec := range refspecs {
-		if a.now != nil && !before[i].known && c.holds(ctx, spec, a.now[i]) {
+		if a.now != nil && !before[i].known && c.holds(ctx, spec, a.now[i].lines) {
 			before[i] = a.now[i]
 			c.listed.learn(spec, a.now[i], a.moves)
 		}
 	}
 }
 
-// holds tells whether a refspec's refs here are those listed. They were written by
-// fetches and pushes that ended well, so that what they need is here too.
-func (c *Clone) holds(ctx context.Context, spec string, now listing) bool {
+// holds tells whether a refspec's refs here are those in a listing, which may have others too. They were
+// written by fetches and pushes that ended well, so that what they need is here too.
+func (c *Clone) holds(ctx context.Context, spec, lines string) bool {
 	source, target, _ := strings.Cut(strings.TrimPrefix(spec, "+"), ":")
+	there := listedRefs(lines, source)
 	source, target = strings.TrimSuffix(source, "*"), strings.TrimSuffix(target, "*")
 	if !strings.HasSuffix(spec, "*") {
 		here, err := c.Ref(ctx, target)
-		return err == nil && here != "" && here == now.object()
+		return err == nil && here != "" && len(there) > 0 && here == there[0].oid
 	}
 	here, err := c.localRefs(ctx, target)
-	for line := range strings.Lines(now.lines) {
-		object, rest, _ := strings.Cut(line, " ")
-		name, _, _ := strings.Cut(strings.TrimSpace(rest), " ")
-		if name = target + strings.TrimPrefix(name, source); here[name] != object {
-			return false
+	return err == nil && slices.EqualFunc(here, there, func(ours, theirs namedRef) bool {
+		return ours.oid == theirs.oid && ours.name[len(target):] == theirs.name[len(source):]
+	})
+}
+
+// listedRefs returns the refs within a pattern, sorted by name. The lines are those of ls-refs or of git ls-remote.
+func listedRefs(lines, pattern string) []namedRef {
+	refs := make([]namedRef, 0, strings.Count(lines, strings.TrimSuffix(pattern, "*")))
+	for line := range strings.Lines(lines) {
+		oid, name, tabbed := strings.Cut(strings.TrimSpace(line), "\t")
+		if !tabbed {
+			oid, name, _ = strings.Cut(oid, " ")
+			name, _, _ = strings.Cut(name, " ")
 		}
-		delete(here, name)
+		if matches(pattern, name) {
+			refs = append(refs, namedRef{name, oid})
+		}
 	}
-	return err == nil && len(here) == 0
+	slices.SortFunc(refs, byName)
+	return refs
 }
 
 // object is what the only ref of a listing points at, "" where there is none.

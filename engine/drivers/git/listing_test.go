@@ -287,3 +287,31 @@ func TestRemoteRefsAreThoseThatPatternsName(t *testing.T) {
 		t.Errorf("without a pattern: %v", none)
 	}
 }
+
+func TestHoldsComparesListingsInAnyOrder(t *testing.T) {
+	t.Parallel()
+	remote := gittest.Bare(t)
+	one, two := write(t, remote, "main", "a", "1"), write(t, remote, "main", "a", "2")
+	c := openClone(t, remote)
+	gittest.Run(t, c.Dir(), "update-ref", "refs/here/a", one)
+	gittest.Run(t, c.Dir(), "update-ref", "refs/here/b", two)
+	a, b := one+"\trefs/far/a\n", two+"\trefs/far/b\n"
+	for _, tt := range []struct {
+		lines string
+		want  bool
+	}{
+		{a + b, true},
+		{b + one + "\trefs/other\n" + a, true},
+		{one + " refs/far/a peeled:" + two + "\n" + two + " refs/far/b\n", true},
+		{"", false},
+		{a, false},
+		{a + a, false},
+		{a + one + "\trefs/far/b\n", false},
+		{a + two + "\trefs/far/c\n", false},
+		{a + b + two + "\trefs/far/c\n", false},
+	} {
+		if got := c.holds(t.Context(), "+refs/far/*:refs/here/*", tt.lines); got != tt.want {
+			t.Errorf("holds(%q) = %t", tt.lines, got)
+		}
+	}
+}

@@ -2,10 +2,9 @@ package git
 
 import (
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
-
-	"github.com/google/go-cmp/cmp"
 
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 )
@@ -17,19 +16,20 @@ func TestLocalRefsEqualThoseThatGitLists(t *testing.T) {
 	c := openClone(t, remote)
 	for _, command := range []string{
 		"tag ci/a " + one, "tag -m x ci/deep/b " + one, "tag cix " + one, "pack-refs --all", "tag -f ci/a " + two,
+		"tag ci/0 " + two, "tag ci/b " + two, "tag ci/deep-er " + two, "tag ci/z " + two,
 		"tag -d ci/deep/b", "symbolic-ref refs/tags/ci/link refs/tags/cix",
 	} {
 		gittest.Run(t, c.Dir(), strings.Fields(command)...)
 		gittest.Touch(t, filepath.Join(c.Dir(), "refs/tags/ci/c.lock"))
 		for _, prefix := range []string{"refs/tags/ci/", "refs/tags/ci", "refs/none/"} {
-			want := map[string]string{}
+			var want []namedRef
 			for line := range strings.Lines(gittest.Run(t, c.Dir(), "for-each-ref", "--format=%(refname) %(objectname)")) {
 				if f := strings.Fields(line); strings.HasPrefix(f[0], prefix) {
-					want[f[0]] = f[1]
+					want = append(want, namedRef{f[0], f[1]})
 				}
 			}
-			if diff := cmp.Diff(want, must[map[string]string](t)(c.localRefs(t.Context(), prefix))); diff != "" {
-				t.Errorf("%s after %s: %s", prefix, command, diff)
+			if got := must[[]namedRef](t)(c.localRefs(t.Context(), prefix)); !slices.Equal(got, want) {
+				t.Errorf("%s after %s: got %v, want %v", prefix, command, got, want)
 			}
 		}
 	}

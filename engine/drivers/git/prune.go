@@ -27,9 +27,9 @@ func (c *Clone) prune(ctx context.Context) error {
 		return err
 	}
 	var gone []Move
-	for ref, oid := range here {
-		if there["refs/heads/"+strings.TrimPrefix(ref, trackingPrefix)] == "" {
-			gone = append(gone, Move{Ref: ref, Old: oid})
+	for _, ref := range here {
+		if there["refs/heads/"+strings.TrimPrefix(ref.name, trackingPrefix)] == "" {
+			gone = append(gone, Move{Ref: ref.name, Old: ref.oid})
 		}
 	}
 	return c.MoveRefs(ctx, gone...)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -27,9 +26,10 @@ func (c *Clone) CITagsWhere(ctx context.Context, want func(name string) bool) ([
 		return nil, fmt.Errorf("listing ci tags: %w", err)
 	}
 	var tags []TagRef
-	for _, ref := range slices.Sorted(maps.Keys(refs)) {
-		tag, err := c.tagAt(ctx, refs[ref])
-		if tag.Name = strings.TrimPrefix(ref, "refs/tags/"); err != nil {
+	for _, ref := range refs {
+		tag, err := c.tagAt(ctx, ref.oid)
+		tag.Name = strings.TrimPrefix(ref.name, "refs/tags/")
+		if err != nil {
 			return nil, fmt.Errorf("reading tag %s: %w", tag.Name, err)
 		}
 		tags = append(tags, tag)
