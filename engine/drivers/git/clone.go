@@ -18,6 +18,7 @@ type Clone struct {
 	dir     string                 // where commands run
 	objects string                 // directory of loose objects
 	common  string                 // the git directory that all worktrees share
+	atTop   bool                   // dir is the git directory, or holds it as .git
 	config  []setting              // as it was when the clone was opened
 	remote  string                 // "" without a remote
 	url     atomic.Pointer[string] // of the remote; only known for a clone of ours
@@ -189,6 +190,7 @@ func (c *Clone) locate(ctx context.Context) error {
 		c.common = filepath.Join(dir, filepath.Dir(file))
 		c.objects = filepath.Join(c.common, "objects")
 		if isRepository(c.common) && absErr == nil && linkErr == nil {
+			c.atTop = true
 			c.hash, err = hashNamed("sha1")
 			return err
 		}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,6 +24,7 @@ type call struct {
 	large    bool      // its output may have a repository's files
 	index    string    // replaces the index file
 	objects  string    // replaces the object directory
+	env      []string  // more variables
 	remote   bool      // talks to the remote: credentials and a time limit
 }
 
@@ -67,6 +69,7 @@ func (c *Clone) runOnce(ctx context.Context, k call) (exec.Result, error) {
 	if k.objects != "" {
 		cmd.Env = append([]string{"GIT_OBJECT_DIRECTORY=" + k.objects}, cmd.Env...)
 	}
+	cmd.Env = slices.Concat(k.env, cmd.Env)
 	if len(k.settings) > 0 {
 		cmd.Env = withSettings(cmd.Env, k.settings)
 	}
