@@ -62,6 +62,7 @@ type runPlanCmd struct {
 
 // Run implements the command.
 func (c *runPlanCmd) Run(ctx context.Context, h *cli.Host) error {
+	delayFirstCollection()
 	return h.Control(ctx, c.PlanOptions.Run, cli.FollowOptions{}, func(ctx context.Context) error {
 		return cli.JobPlan(ctx, h, c.PlanOptions)
 	})
@@ -71,6 +72,7 @@ type runRecordCmd struct{ cli.RecordOptions }
 
 // Run implements the command.
 func (c *runRecordCmd) Run(ctx context.Context, h *cli.Host) error {
+	delayFirstCollection()
 	return h.Control(ctx, c.RecordOptions.Run, cli.FollowOptions{}, func(controlled context.Context) error {
 		// Stop at once: an interrupted plan must not be recorded as a failed one.
 		controlled, stop := context.WithCancel(controlled)
@@ -87,6 +89,7 @@ type runApplyCmd struct {
 
 // Run implements the command.
 func (c *runApplyCmd) Run(ctx context.Context, h *cli.Host) error {
+	delayFirstCollection()
 	return h.Control(ctx, c.ApplyOptions.Run, c.FollowOptions, func(ctx context.Context) error {
 		return cli.JobApply(ctx, h, c.ApplyOptions)
 	})

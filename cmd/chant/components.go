@@ -46,6 +46,7 @@ type prApplyCmd struct {
 
 // Run implements the command.
 func (c *prApplyCmd) Run(ctx context.Context, h *cli.Host) error {
+	delayFirstCollection()
 	return h.Control(ctx, c.ApplyOptions.Run, c.FollowOptions, func(ctx context.Context) error {
 		return cli.ApplyGreen(ctx, h, c.ApplyOptions)
 	})

@@ -17,6 +17,7 @@ type approveCmd struct {
 
 // Run implements the command.
 func (c *approveCmd) Run(ctx context.Context, h *cli.Host) error {
+	delayFirstCollection()
 	return cli.Approve(ctx, h, c.ApproveOptions)
 }
 
