@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	"golang.org/x/sys/unix"
@@ -52,7 +51,7 @@ func (s *inspection) directory(found inventory, parent int, name, at string) (*i
 	if err != nil {
 		return nil, err
 	}
-	f := os.NewFile(uintptr(fd), filepath.Join(s.dir, at))
+	f := os.NewFile(uintptr(fd), s.dir+"/"+at)
 	defer func() { _ = f.Close() }()
 	listed, err := f.ReadDir(-1)
 	if err != nil || at != "" && stat.Mode != s.fresh.Mode {
@@ -62,10 +61,11 @@ func (s *inspection) directory(found inventory, parent int, name, at string) (*i
 	if err := s.entries(found, fd, at, listed, dir.entries); err != nil {
 		return nil, err
 	}
-	slices.SortFunc(dir.entries, func(a, b entry) int { return strings.Compare(a.sortKey(), b.sortKey()) })
-	var raw []byte
+	slices.SortFunc(dir.entries, inTreeOrder)
+	raw := make([]byte, 0, 64*len(dir.entries))
 	for _, e := range dir.entries {
-		raw, _ = hex.AppendDecode(append(raw, e.mode+" "+e.name+"\x00"...), []byte(e.oid))
+		raw = append(append(append(append(raw, e.mode...), ' '), e.name...), 0)
+		raw, _ = hex.AppendDecode(raw, []byte(e.oid))
 	}
 	dir.oid = s.hash.id("tree", raw)
 	return dir, nil
@@ -88,7 +88,7 @@ func (s *inspection) entries(found inventory, fd int, at string, listed []fs.Dir
 	if len(listed) < wideDir {
 		return read(found, 0, len(listed))
 	}
-	half, second, done := len(listed)/2, inventory{}, make(chan error)
+	half, second, done := len(listed)/2, make(inventory, len(listed)), make(chan error)
 	go func() { done <- read(second, half, len(listed)) }()
 	err := errors.Join(read(found, 0, half), <-done)
 	maps.Copy(found, second)

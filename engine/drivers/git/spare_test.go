@@ -122,3 +122,15 @@ func TestSparesAreBounded(t *testing.T) {
 		t.Errorf("%d spares, want %d", len(kept), maxSpares)
 	}
 }
+
+func TestInventoryHasGitsOrder(t *testing.T) {
+	t.Parallel()
+	c, commits := largeCommits(t, []string{"a/x", "1", "a.b", "1", "a-/x", "1", "a0", "1", "ab/x", "1", "ab.c/x", "1"})
+	if err := borrow(t, c, commits[0]).Release(); err != nil {
+		t.Fatal(err)
+	}
+	found := must[inventory](t)(c.takeSpare(filepath.Join(t.TempDir(), "tree")))
+	if got, want := found[""].oid, must[string](t)(c.TreeOf(t.Context(), commits[0])); got != want {
+		t.Errorf("the spare has the id %s, want %s", got, want)
+	}
+}

@@ -32,11 +32,13 @@ type entry struct {
 
 func (e entry) isTree() bool { return e.mode == modeTree }
 
-func (e entry) sortKey() string {
-	if e.isTree() {
-		return e.name + "/"
+// inTreeOrder compares entries as git does: a directory as if its name ended in "/".
+func inTreeOrder(a, b entry) int {
+	shared := min(len(a.name), len(b.name))
+	if c := strings.Compare(a.name[:shared], b.name[:shared]); c != 0 {
+		return c
 	}
-	return e.name
+	return int(byteAfter(a.name, shared, a.isTree())) - int(byteAfter(b.name, shared, b.isTree()))
 }
 
 var errBadTree = errors.New("tree object is malformed")
@@ -132,7 +134,7 @@ func (t *tree) against(i int, other *tree, j int) int {
 // line is entry i as it is written.
 func (t *tree) line(i int) []byte { return t.raw[t.starts[i]:t.end(i)] }
 
-func byteAfter(name []byte, at int, isTree bool) byte {
+func byteAfter[T string | []byte](name T, at int, isTree bool) byte {
 	switch {
 	case at < len(name):
 		return name[at]
@@ -173,7 +175,7 @@ func (t *tree) edit(edits []entry) (*tree, error) {
 		changes[i] = change{entry: e, at: at, replaces: found}
 	}
 	slices.SortFunc(changes, func(a, b change) int {
-		return cmp.Or(cmp.Compare(a.at, b.at), strings.Compare(a.sortKey(), b.sortKey()))
+		return cmp.Or(cmp.Compare(a.at, b.at), inTreeOrder(a.entry, b.entry))
 	})
 	out := &tree{
 		raw: make([]byte, 0, len(t.raw)+len(edits)*128), starts: make([]int32, 0, len(t.starts)+len(edits)), idSize: t.idSize,
