@@ -2,7 +2,6 @@ package tffiles
 
 import (
 	"path"
-	"regexp"
 	"slices"
 	"strings"
 )
@@ -10,27 +9,38 @@ import (
 // AnyPlanner selects the files that Terraform or OpenTofu would read.
 const AnyPlanner = ""
 
-var configName = regexp.MustCompile(`(?s)^([^.].*)\.(tf|tofu)(\.json)?$`)
+// stemOf returns a configuration file's name without its extensions, and "" for any other name.
+func stemOf(name string) string {
+	name = strings.TrimSuffix(name, ".json")
+	stem, found := strings.CutSuffix(name, ".tf")
+	if !found {
+		stem, found = strings.CutSuffix(name, ".tofu")
+	}
+	if !found || strings.HasPrefix(stem, ".") {
+		return ""
+	}
+	return stem
+}
 
 // IsConfig reports whether a file is named like configuration.
-func IsConfig(file string) bool { return configName.MatchString(path.Base(file)) }
+func IsConfig(file string) bool { return stemOf(path.Base(file)) != "" }
 
 // IsTofu reports whether only OpenTofu reads a file.
 func IsTofu(file string) bool { return path.Ext(strings.TrimSuffix(file, ".json")) == ".tofu" }
 
 // IsOverride reports whether a file's blocks are merged into those of other files.
 func IsOverride(file string) bool {
-	m := configName.FindStringSubmatch(path.Base(file))
-	return m != nil && strings.HasSuffix("_"+m[1], "_override")
+	stem := stemOf(path.Base(file))
+	return stem == "override" || strings.HasSuffix(stem, "_override")
 }
 
 // ConfigFiles returns the files of a directory that a planner reads, with overrides last.
 func ConfigFiles(names []string, planner string) []string {
 	var files, overrides []string
 	for _, name := range slices.Sorted(slices.Values(names)) {
-		switch m := configName.FindStringSubmatch(name); {
-		case m == nil, IsTofu(name) && planner == "terraform":
-		case !IsTofu(name) && planner != "terraform" && planner != AnyPlanner && slices.Contains(names, m[1]+".tofu"+m[3]):
+		switch stem := stemOf(name); {
+		case stem == "", IsTofu(name) && planner == "terraform":
+		case !IsTofu(name) && planner != "terraform" && planner != AnyPlanner && slices.Contains(names, stem+".tofu"+name[len(stem+".tf"):]):
 		case IsOverride(name):
 			overrides = append(overrides, name)
 		default:
