@@ -1,6 +1,7 @@
 package tfscan
 
 import (
+	"bytes"
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/sha256"
@@ -28,21 +29,21 @@ type Cache struct {
 	build string
 
 	mu      sync.Mutex
-	entries map[string]string
+	entries map[string][]byte
 	order   []string // the most recently used first, as of the last Encode
 	used    map[string]bool
 	changed bool
 }
 
 // NewCache returns the cache that Encode wrote, or what is intact of it. It is empty if another
-// build of the program wrote it.
+// build of the program wrote it. It keeps encoded, which must not change.
 func NewCache(build string, encoded []byte) *Cache {
-	c := &Cache{build: build, entries: map[string]string{}, used: map[string]bool{}}
-	in := &codec{decoding: true, rest: string(encoded)}
-	var writer, name, sealed string
-	for in.text(&writer); writer == build && in.rest != ""; {
-		in.text(&name, &sealed)
-		c.entries[name], c.order = sealed, append(c.order, name)
+	c := &Cache{build: build, entries: map[string][]byte{}, used: map[string]bool{}}
+	writer, rest := cutText(encoded)
+	for string(writer) == build && len(rest) > 0 {
+		name, after := cutText(rest)
+		c.order = append(c.order, string(name))
+		c.entries[c.order[len(c.order)-1]], rest = cutText(after)
 	}
 	return c
 }
@@ -63,12 +64,21 @@ func (c *Cache) Encode() []byte {
 	out := &codec{data: make([]byte, 0, min(room, MaxCacheSize))}
 	out.text(&c.build)
 	for _, name := range c.order {
-		sealed, size := c.entries[name], len(out.data)
-		if out.text(&name, &sealed); len(out.data) > MaxCacheSize {
+		size := len(out.data)
+		out.text(&name)
+		out.data = appendText(out.data, c.entries[name])
+		if len(out.data) > MaxCacheSize {
 			out.data = out.data[:size]
 		}
 	}
 	return out.data
+}
+
+// room has the buffers that a Tree reuses from one cached scan to the next. New memory is a large part of their cost.
+type room struct {
+	request        bytes.Buffer
+	entry, answers []byte
+	reads          []read
 }
 
 // slot is the place of one root's scan.
@@ -77,28 +87,32 @@ type slot struct {
 	key  cipher.AEAD
 }
 
-func (c *Cache) get(s slot) ([]byte, error) {
+// get appends an entry to room.
+func (c *Cache) get(s slot, room []byte) ([]byte, error) {
 	c.mu.Lock()
 	sealed, found := c.entries[s.name]
 	if found {
 		c.used[s.name] = true
 	}
 	c.mu.Unlock()
-	data := []byte(sealed)
-	return s.key.Open(data[:0], nil, data, nil)
+	return s.key.Open(room, nil, sealed, nil)
 }
 
 func (c *Cache) put(s slot, data []byte) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.entries[s.name], c.used[s.name], c.changed = string(s.key.Seal(nil, nil, data, nil)), true, true // the key draws its own nonce
+	c.entries[s.name] = s.key.Seal(nil, nil, data, nil) // the key draws its own nonce
+	c.used[s.name] = true
+	c.changed = true
 }
 
 // slotOf depends on the root's own files, so that the two sides of a change do not evict each other.
 func (t *Tree) slotOf(req Request) (s slot, ok bool) {
-	req.Root.Line = 0                                              // no scan uses it, and a new root moves the others
-	request, err := json.Marshal(req)                              //nolint:musttag // only hashed
-	if err != nil || strings.Contains(string(request), `\ufffd`) { // invalid UTF-8 is lost in JSON
+	req.Root.Line = 0 // no scan uses it, and a new root moves the others
+	request := &t.room.request
+	request.Reset()
+	err := json.NewEncoder(request).Encode(&req)                         //nolint:musttag // only hashed
+	if err != nil || bytes.Contains(request.Bytes(), []byte(`\ufffd`)) { // invalid UTF-8 is lost in JSON
 		return s, false
 	}
 	dir, _ := t.resolve(path.Join(req.ProjectDir, req.Root.Dir))
@@ -111,7 +125,9 @@ func (t *Tree) slotOf(req Request) (s slot, ok bool) {
 	for _, name := range slices.Concat(req.Root.VarFiles, req.Root.BackendFiles) {
 		own = append(own, read{readText, path.Join(dir, name)})
 	}
-	key := sha256.Sum256(append(request, t.fingerprint(own)+t.cache.build...))
+	request.WriteString(t.fingerprint(own))
+	request.WriteString(t.cache.build)
+	key := sha256.Sum256(request.Bytes())
 	name := sha256.Sum256(key[:])
 	block, err := aes.NewCipher(key[:])
 	if s.name = string(name[:16]); err == nil {
@@ -136,7 +152,8 @@ func (t *Tree) cachedScan(req Request) *Root {
 }
 
 func (t *Tree) scanInto(at slot, req Request) *Root {
-	if data, err := t.cache.get(at); err == nil {
+	if data, err := t.cache.get(at, t.room.entry[:0]); err == nil {
+		t.room.entry = data
 		if e := t.decode(data); e.fingerprint == t.fingerprint(e.reads) {
 			return e.root
 		}

@@ -133,7 +133,7 @@ func TestCacheDropsUnusedEntries(t *testing.T) {
 	t.Parallel()
 	for size, want := range map[int]int{1: minUnused + 4, 1 << 20: MaxCacheSize>>20 - 1 + 4} {
 		f, requests, _ := cachedRepository(t)
-		c, filler := NewCache("1", nil), strings.Repeat("x", size)
+		c, filler := NewCache("1", nil), bytes.Repeat([]byte("x"), size)
 		for i := range want + 10 {
 			c.entries[strconv.Itoa(i)], c.order = filler, append(c.order, strconv.Itoa(i))
 		}
@@ -141,6 +141,21 @@ func TestCacheDropsUnusedEntries(t *testing.T) {
 		c = NewCache("1", c.Encode())
 		if parsed := f.scanCached(t, c, requests...); len(c.entries) != want || parsed != "" || c.Encode() != nil {
 			t.Errorf("kept %d entries and parsed %q, want %d and nothing", len(c.entries), parsed, want)
+		}
+	}
+}
+
+func TestTypeOfKnowsOnlyCleanPaths(t *testing.T) {
+	t.Parallel()
+	tree := NewTree(files{"a/b": "1", "c": "1"}.fs())
+	for range 2 { // the second time, the directories are listed
+		for name, want := range map[string]bool{
+			".": true, "a": true, "a/b": true, "c": true,
+			"": false, "./c": false, "/c": false, "a/": false, "a//b": false, "a/.": false, "a/../c": false, "c/d": false, "..": false,
+		} {
+			if _, exists := tree.typeOf(name); exists != want {
+				t.Errorf("%q exists: %t", name, exists)
+			}
 		}
 	}
 }

@@ -3,6 +3,7 @@ package tfscan
 import (
 	"encoding/binary"
 	"encoding/json"
+	"slices"
 )
 
 // entry is a scan with what it read.
@@ -18,10 +19,25 @@ func (e *entry) encode() []byte {
 	return c.data
 }
 
+// decode returns an entry whose reads are valid until the next call.
 func (t *Tree) decode(data []byte) entry {
-	e := entry{root: &Root{Inputs: &Inputs{tree: t}}}
+	e := entry{reads: t.room.reads[:0], root: &Root{Inputs: &Inputs{tree: t}}}
 	(&codec{decoding: true, rest: string(data)}).entry(&e)
+	t.room.reads = e.reads
 	return e
+}
+
+// appendText and cutText are codec.text for bytes, which cutText does not copy. Damage ends the input.
+func appendText(data, text []byte) []byte {
+	return append(binary.AppendVarint(data, int64(len(text))), text...)
+}
+
+func cutText(data []byte) (text, rest []byte) {
+	n, size := binary.Varint(data)
+	if size <= 0 || n < 0 || n > int64(len(data)-size) {
+		return nil, nil
+	}
+	return data[size:][:n], data[size:][n:]
 }
 
 // codec encodes or decodes the fields that it is given. JSON would cost much of what a scan does.
@@ -77,6 +93,11 @@ func (c *codec) number(n int) int {
 		c.data = binary.AppendVarint(c.data, int64(n))
 		return n
 	}
+	if c.rest != "" && c.rest[0]&0x81 == 0 { // nearly all numbers have one byte
+		n = int(c.rest[0] >> 1)
+		c.rest = c.rest[1:]
+		return n
+	}
 	v, size := binary.Varint([]byte(c.rest[:min(len(c.rest), binary.MaxVarintLen32)]))
 	if size <= 0 || v < 0 || v > MaxCacheSize {
 		v, size = 0, len(c.rest)
@@ -108,7 +129,7 @@ func (c *codec) flag(all ...*bool) {
 
 func codeList[T string | read | Location | *RemoteState](c *codec, list *[]T, item func(*T)) {
 	if n := c.number(len(*list)); c.decoding && n > 0 {
-		*list = make([]T, n)
+		*list = slices.Grow(*list, n)[:n]
 	}
 	for i := range *list {
 		item(&(*list)[i])

@@ -166,10 +166,10 @@ func (in *Inputs) skipsVariants(top string) bool {
 // reaches reports whether file, which is at or below top, is an input because top is.
 func (in *Inputs) reaches(top, file string) bool {
 	r := in.paths[top]
-	if in.skipsVariants(top) && IsVariantFile(file) {
+	if r == 0 || in.skipsVariants(top) && IsVariantFile(file) {
 		return false
 	}
-	return r != 0 && (top == file || r == withDocs || !project.IsDeclaration(file) && (in.runsPrograms || !isDoc(file)))
+	return top == file || r == withDocs || !project.IsDeclaration(file) && (in.runsPrograms || !isDoc(file))
 }
 
 // IsVariantFile reports whether Terraform reads a file only if a flag names it.
@@ -199,15 +199,10 @@ func (in *Inputs) Among(changed []string) []string {
 
 // above returns a test for whether an input is at or below a path. For a few questions, an index costs more than it saves.
 func (in *Inputs) above(questions int) func(file string) bool {
-	all := slices.AppendSeq(slices.AppendSeq(append(make([]string, 0, len(in.paths)+len(in.files)), in.globs...), maps.Keys(in.paths)), maps.Keys(in.files))
 	if questions < 8 {
-		return func(file string) bool {
-			return slices.ContainsFunc(all, func(p string) bool {
-				rest, ok := strings.CutPrefix(p, file)
-				return ok && (rest == "" || rest[0] == '/')
-			})
-		}
+		return in.anyBelow
 	}
+	all := slices.AppendSeq(slices.AppendSeq(slices.Clone(in.globs), maps.Keys(in.paths)), maps.Keys(in.files))
 	index := map[string]bool{}
 	for _, p := range all {
 		for dir := range ancestors(p) {
@@ -218,6 +213,24 @@ func (in *Inputs) above(questions int) func(file string) bool {
 		}
 	}
 	return func(file string) bool { return index[file] }
+}
+
+// anyBelow reports whether an input is at or below a path.
+func (in *Inputs) anyBelow(file string) bool {
+	within := func(p string) bool {
+		return (len(p) == len(file) || len(p) > len(file) && p[len(file)] == '/') && strings.HasPrefix(p, file)
+	}
+	for p := range in.paths {
+		if within(p) {
+			return true
+		}
+	}
+	for p := range in.files {
+		if within(p) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(in.globs, within)
 }
 
 func (in *Inputs) matcher(questions int) func(file string) bool {

@@ -158,7 +158,7 @@ func isSampleScript(top, file string) bool {
 }
 
 func (in *Inputs) namedByScript(file string) bool {
-	return strings.Contains(in.scripts[path.Dir(file)], path.Base(file))
+	return len(in.scripts) > 0 && strings.Contains(in.scripts[path.Dir(file)], path.Base(file))
 }
 
 // addUnparsed searches configuration as text, and assumes the most about what it does. It

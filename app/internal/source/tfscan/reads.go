@@ -33,7 +33,7 @@ func (t *Tree) note(kind readKind, name string) {
 
 // fingerprint identifies the answers to some reads.
 func (t *Tree) fingerprint(reads []read) string {
-	all := make([]byte, 0, 1024)
+	all := t.room.answers[:0]
 	for _, r := range reads {
 		if r.kind != readType {
 			sum := t.answer(r)
@@ -43,6 +43,7 @@ func (t *Tree) fingerprint(reads []read) string {
 		}
 		all = append(all, 0)
 	}
+	t.room.answers = all
 	sum := sha256.Sum256(all)
 	return string(sum[:])
 }

@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"maps"
 	"path"
-	"slices"
 	"strings"
 	"sync"
 
@@ -36,6 +35,7 @@ type Tree struct {
 	reads    map[read]bool // of the running scan, if it will be cached
 	answers  map[read][sha256.Size]byte
 	scans    map[string]*Root // by slot
+	room     room
 	second   *Tree
 }
 
@@ -60,7 +60,9 @@ type Known struct {
 // Tree is NewTree with what is known.
 func (k Known) Tree(checkout fs.FS) *Tree {
 	t := NewTree(checkout)
-	maps.Copy(t.dirs, k.Dirs)
+	if k.Dirs != nil {
+		t.dirs = maps.Clone(k.Dirs)
+	}
 	t.files, t.cache, t.answers = k.Files, k.Scans, map[read][sha256.Size]byte{}
 	t.scans = map[string]*Root{}
 	return t
@@ -109,7 +111,13 @@ func (t *Tree) entries(dir string) map[string]fs.FileMode {
 // names lists the files and links of a directory.
 func (t *Tree) names(dir string) []string {
 	entries := t.list(dir)
-	return slices.DeleteFunc(slices.Collect(maps.Keys(entries)), func(name string) bool { return entries[name].IsDir() })
+	var names []string
+	for name, mode := range entries {
+		if !mode.IsDir() {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // stat follows no link.
@@ -122,11 +130,18 @@ func (t *Tree) typeOf(name string) (mode fs.FileMode, exists bool) {
 	if name == "." {
 		return fs.ModeDir, true
 	}
-	if !fs.ValidPath(name) {
-		return 0, false
+	dir, base := ".", name
+	if i := strings.LastIndexByte(name, '/'); i >= 0 {
+		dir, base = name[:i], name[i+1:]
+		if dir == "." {
+			return 0, false
+		}
 	}
-	dir, base := path.Split(name)
-	mode, exists = t.entries(cmp.Or(strings.TrimSuffix(dir, "/"), "."))[base]
+	entries, listed := t.dirs[dir] // it has only valid names
+	if !listed && fs.ValidPath(name) {
+		entries = t.entries(dir)
+	}
+	mode, exists = entries[base]
 	return mode, exists
 }
 
