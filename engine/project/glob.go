@@ -3,6 +3,7 @@ package project
 import (
 	"path"
 	"strings"
+	"unicode/utf8"
 )
 
 // badGlob says what is wrong with a glob, "" when it is fine.
@@ -28,6 +29,11 @@ func badGlob(g string) string {
 // MatchGlob tells whether a slash-separated relative path matches a glob: "*"
 // and "?" stay inside one segment, "**" is any number of whole segments.
 func MatchGlob(glob, name string) bool {
+	// Most globs end in an extension that most names lack. Invalid UTF-8 compares as U+FFFD.
+	end := glob[strings.LastIndexAny(glob, "*?/")+1:]
+	if !strings.HasSuffix(name, end) && !strings.ContainsRune(end, utf8.RuneError) {
+		return false
+	}
 	return matchSegments(strings.Split(glob, "/"), strings.Split(name, "/"))
 }
 

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // CheckDependencies refuses a component named twice, a dependency nobody
@@ -29,7 +30,7 @@ func dependencyProblems(components []*Component) Problems {
 			Message: fmt.Sprintf("component %q is declared in %s too", c.Name, first.File),
 			Next:    "rename one of them"})
 	}
-	names := slices.Sorted(maps.Keys(byName))
+	names := sync.OnceValue(func() []string { return slices.Sorted(maps.Keys(byName)) })
 	for _, c := range components {
 		if !ps.Full() {
 			ps = append(ps, unknownDependencies(c, byName, names)...)
@@ -47,14 +48,14 @@ func dependencyProblems(components []*Component) Problems {
 	return nil
 }
 
-func unknownDependencies(c *Component, known map[string]*Component, names []string) Problems {
+func unknownDependencies(c *Component, known map[string]*Component, names func() []string) Problems {
 	var ps Problems
 	for _, dep := range c.Dependencies() {
 		if _, ok := known[dep]; ok || ps.Full() {
 			continue
 		}
 		next := "declare it or remove the dependency"
-		if s := closest(dep, names); s != "" {
+		if s := closest(dep, names()); s != "" {
 			next = fmt.Sprintf("did you mean %q?", s)
 		}
 		ps = append(ps, Problem{Code: CodeProjectInvalid, File: c.File, Line: c.dependencyLine(dep), Field: "dependsOn",
@@ -95,9 +96,11 @@ func arrows(names []string) string {
 // that the cycle named is the same every time. The path starts and ends with
 // the same name.
 func findCycle(components []*Component, byName map[string]*Component) []string {
-	names := make([]string, 0, len(components))
+	var names []string
 	for _, c := range components {
-		names = append(names, c.Name)
+		if len(c.Dependencies()) > 0 { // no other can start a cycle
+			names = append(names, c.Name)
+		}
 	}
 	slices.Sort(names)
 	const open, closed = 1, 2

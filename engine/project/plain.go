@@ -54,10 +54,13 @@ func plainComponent(root Root) *Node {
 
 // plainProblems refuses a root that cannot be plain, and settings that would have no effect.
 func (p Project) plainProblems() (ps Problems) {
-	claims := p.Claims()
+	var claims map[string]string
 	for name, root := range p.Roots {
 		if root.Plain || ps.Full() {
 			continue
+		}
+		if claims == nil {
+			claims = p.Claims()
 		}
 		problem := Problem{Code: CodeProjectInvalid, File: root.File, Line: root.Line, Field: root.Field()}
 		setting := "dependsOn"

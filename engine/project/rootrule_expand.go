@@ -58,7 +58,8 @@ type expander struct {
 	// earlier has the roots of each matched path and directory so far.
 	earlier map[[2]string][]Root
 	parsed  map[string]*Node
-	tokens  map[*Node][][]int // where the placeholders of a string are
+	matched map[string][]instance // by rule, from findModules
+	tokens  map[*Node][][]int     // where the placeholders of a string are
 	// tried counts the combinations. own and shadowed count the roots of the present rule.
 	tried, own, shadowed int
 	expanded             int           // bytes
@@ -72,6 +73,7 @@ func (c *Config) Expand(dir string, tree Tree, components []*Component) error {
 	x := &expander{
 		reader: &reader{code: CodeConfigInvalid, file: c.File}, Terraform: t, dir: dir,
 		explicit: map[string][]Root{}, earlier: map[[2]string][]Root{}, parsed: map[string]*Node{}, tokens: map[*Node][][]int{},
+		matched: map[string][]instance{},
 	}
 	t.Expansion = &Expansion{tree: tree, sources: map[string]bool{}, lists: map[string][]string{}, passedOver: map[string]bool{}, decideModules: map[string]bool{}}
 	for _, file := range tree.Sources {
@@ -116,7 +118,11 @@ func (in instance) with(name string, b binding) instance {
 func (x *expander) expandRule(rule RootRule) error {
 	x.own, x.shadowed = 0, 0
 	x.dropped = nil
-	for _, in := range x.matches(rule) {
+	matches, known := x.matched[rule.field]
+	if !known {
+		matches = x.matches(rule)
+	}
+	for _, in := range matches {
 		if x.isModule(rule, in) {
 			continue
 		}

@@ -21,8 +21,13 @@ func (x *expander) findModules() (err error) {
 	for dir := range x.explicit {
 		roots[path.Join(x.dir, dir)] = true
 	}
+	held := 0
 	for _, rule := range x.Rules {
-		for _, in := range x.matches(rule) {
+		matches := x.matches(rule)
+		if held += len(matches); held <= MaxRoots { // many wide rules would otherwise fill the memory
+			x.matched[rule.field] = matches
+		}
+		for _, in := range matches {
 			dir := x.dirOf(rule, in)
 			roots[dir] = true
 			if x.skipsModules(rule) {

@@ -38,8 +38,9 @@ func NewProject(member, dir string, config *Config, components []*Component) Pro
 
 // explicitRoots returns the roots that a config has so far, and those of inline dir steps.
 func explicitRoots(config *Config, components []*Component) map[string]Root {
-	roots := map[string]Root{}
-	maps.Copy(roots, Project{Config: config}.terraform().Roots)
+	declared := Project{Config: config}.terraform().Roots
+	roots := make(map[string]Root, len(declared))
+	maps.Copy(roots, declared)
 	for _, c := range components {
 		for _, s := range c.Steps() {
 			inline, ok := s.inlineRoot()
@@ -103,8 +104,8 @@ func (p Project) usesConfig(c *Component) bool {
 // Problems.
 func (p Project) Validate() error {
 	ps := slices.Concat(p.plainProblems(), p.orderProblems(), dependencyProblems(p.Components))
-	claimed := map[string]Step{}
-	owners := map[string]string{}
+	claimed := make(map[string]Step, len(p.Roots))
+	owners := make(map[string]string, len(p.Roots))
 	for _, c := range p.Components {
 		for _, s := range c.Steps() {
 			if s.RootOf() == "" || ps.Full() {
