@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/chant-bot/chant/app/internal/guards/statelock"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
@@ -30,9 +31,9 @@ type stateMatch struct {
 // linkRemoteStates turns each terraform_remote_state block into a dependency on the root
 // whose state it reads, and into reads of that root's outputs.
 func (s *scope) linkRemoteStates() {
-	claims := s.project.Claims()
+	claims := sync.OnceValue(s.project.Claims)
+	roots := sync.OnceValue(func() stateIndex { return s.indexStates(slices.Sorted(maps.Keys(claims()))) })
 	s.matched = map[string][]stateMatch{}
-	roots := s.indexStates(slices.Sorted(maps.Keys(claims)))
 	for _, c := range s.project.Components {
 		for _, read := range c.Reads() {
 			if s.components[read.Component] != nil && !s.together(c.Name, read.Component) {
@@ -42,7 +43,7 @@ func (s *scope) linkRemoteStates() {
 		for i, step := range c.Steps() {
 			if scan := s.roots[step.RootOf()]; scan != nil && !c.Disabled {
 				for _, state := range scan.RemoteStates {
-					s.linkReader(stateReader{state, c.Name, step.RootOf(), i}, c.DependsOn, roots, claims)
+					s.linkReader(stateReader{state, c.Name, step.RootOf(), i}, c.DependsOn, roots(), claims())
 				}
 			}
 		}

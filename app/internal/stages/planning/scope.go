@@ -194,13 +194,16 @@ func (in *PlanInput) resolve(ctx context.Context) error {
 	}
 	s := &scope{
 		scanned: found, declared: found, env: in.Env, envs: in.Envs,
-		components: map[string]*project.Component{}, unordered: map[string][]string{}, secretReaders: map[string]bool{},
+		components: make(map[string]*project.Component, len(in.Project.Components)), unordered: map[string][]string{}, secretReaders: map[string]bool{},
 		conflicts: map[string]error{}, moves: map[string]string{}, warnings: map[string][]string{}, skipped: map[string]string{},
 		removals: map[string]*removal{}, earlier: map[string]*scanned{}, sessions: map[string]*Session{},
 		left: map[string]record.LeftState{}, reachedSince: map[string]map[string]bool{}, anchors: anchors{at: map[string]map[string]bool{}},
 	}
 	for _, c := range in.Project.Components {
-		s.components[c.Name], s.warnings[c.Name] = c, c.Ignored()
+		s.components[c.Name] = c
+		if warnings := c.Ignored(); warnings != nil {
+			s.warnings[c.Name] = warnings
+		}
 		s.announceOnFailure(c)
 	}
 	if err := cmp.Or(s.assignEnvironments(ctx, *in), s.readRemote(ctx, *in)); err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/engine/digest"
@@ -14,7 +15,7 @@ import (
 // Terraform treats such a value as plain, both in the reader's plan and in its state.
 func (s *scanned) markSecretReaders(readers map[string]bool) {
 	s.markStepSecrets(s.project.Components, readers)
-	claims := s.project.Claims()
+	claims := sync.OnceValue(s.project.Claims)
 	for upstream, scan := range s.roots {
 		if len(scan.Sensitive) == 0 {
 			continue
@@ -37,7 +38,7 @@ func (s *scanned) markSecretReaders(readers map[string]bool) {
 		}
 		for _, c := range s.project.Components {
 			for _, read := range c.Reads() {
-				if read.Step >= 0 && read.Component == claims[upstream] && sensitive(read.Output) {
+				if read.Step >= 0 && read.Component == claims()[upstream] && sensitive(read.Output) {
 					readers[c.MemberOf(c.Steps()[read.Step])] = true
 				}
 			}

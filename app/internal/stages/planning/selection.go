@@ -204,14 +204,16 @@ func (s *scope) compare(before *scanned, files []string, ch *graph.Changes) {
 func (s *scope) reach(changes graph.Changes) (reached map[string]bool, indirect []string) {
 	followers, disabled := map[string][]string{}, map[string]bool{}
 	for _, c := range s.project.Components {
-		disabled[c.Name] = c.Disabled
+		if c.Disabled {
+			disabled[c.Name] = true
+		}
 		for _, upstream := range slices.Concat(s.components[c.Name].Dependencies(), s.unordered[c.Name]) {
 			followers[upstream] = append(followers[upstream], c.Name)
 		}
 	}
-	queue, claims := slices.Clone(changes.Components), s.project.Claims()
+	queue := slices.Clone(changes.Components)
 	for _, root := range changes.Roots {
-		queue = append(queue, claims[root])
+		queue = append(queue, s.claims[root])
 	}
 	reached = map[string]bool{}
 	for _, name := range queue {

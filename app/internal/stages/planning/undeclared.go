@@ -17,7 +17,7 @@ import (
 
 // usedDirs are those of roots, and those that they use.
 func (s *scanned) usedDirs() map[string]bool {
-	used := map[string]bool{}
+	used := make(map[string]bool, len(s.roots))
 	for _, p := range s.checkout.Workspace.Projects {
 		for _, root := range p.Roots {
 			used[path.Join(p.Dir, root.Dir)] = true

@@ -42,7 +42,8 @@ func (s *scope) linkUnits() {
 	s.units, s.unitErrs = map[string][]unitLink{}, map[string]error{}
 	s.claims = s.project.Claims()
 	inDir := map[string][]string{}
-	roots := slices.DeleteFunc(slices.Sorted(maps.Keys(s.claims)), func(root string) bool { return s.unitOf(root) == nil })
+	roots := slices.DeleteFunc(slices.Collect(maps.Keys(s.claims)), func(root string) bool { return s.unitOf(root) == nil })
+	slices.Sort(roots)
 	for _, root := range roots {
 		inDir[s.unitOf(root).Dir] = append(inDir[s.unitOf(root).Dir], root)
 	}
