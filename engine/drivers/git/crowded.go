@@ -101,7 +101,22 @@ func (o outbox) addCommit(ctx context.Context, sha, expected string) error {
 			return errNotOneCommit
 		}
 	}
-	return errors.Join(o.copy(ctx, sha), o.copy(ctx, commit.Parent), o.addTree(ctx, commit.Tree, parent.Tree))
+	return errors.Join(o.copy(ctx, sha), o.copy(ctx, commit.Parent), o.addTree(ctx, commit.Tree, parent.Tree), o.endHistoryAt(commit.Parent))
+}
+
+// boundaryFile lists, like the shallow file of a clone, the commit whose parents an outbox lacks.
+const boundaryFile = "boundary"
+
+func shallowAt(outbox string) string {
+	return "GIT_SHALLOW_FILE=" + filepath.Join(outbox, boundaryFile)
+}
+
+// endHistoryAt stops git's search for ancestors, in which newer versions fail at a missing commit.
+func (o outbox) endHistoryAt(id string) error {
+	if id == "" {
+		return nil
+	}
+	return os.WriteFile(filepath.Join(o.dir, boundaryFile), []byte(id+"\n"), 0o600)
 }
 
 // addTree adds what a tree has and its old version lacks. The old trees tell git what not to send.

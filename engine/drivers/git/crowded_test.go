@@ -110,3 +110,19 @@ func TestACrowdedClonePushesWholeCommits(t *testing.T) {
 		t.Errorf("a push on an old tip: %v", err)
 	}
 }
+
+func TestAnOutboxHasAllTheHistoryThatGitLooksFor(t *testing.T) {
+	t.Parallel()
+	remote, dir := crowdedCheckout(t)
+	c, _, parent := pushChild(t, dir)
+	_, _, child := pushChild(t, dir)
+	box := c.openOutbox(t.Context(), child, parent)
+	defer os.RemoveAll(box)
+	res, err := c.run(t.Context(), call{args: []string{"rev-list", child}, objects: box, env: []string{shallowAt(box)}})
+	if want := child + "\n" + parent + "\n"; err != nil || res.ExitCode != 0 || string(res.Stdout) != want {
+		t.Errorf("git lists %s%s: %v", res.Stdout, res.Stderr, err)
+	}
+	if shallow := gittest.Run(t, remote, "rev-parse", "--is-shallow-repository"); shallow != "false" {
+		t.Error("the pushes made the remote shallow")
+	}
+}

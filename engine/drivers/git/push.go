@@ -42,7 +42,7 @@ func (c *Clone) push(ctx context.Context, moves []Move, option string, settings 
 	if push.objects != "" {
 		defer os.RemoveAll(push.objects)
 		push.settings = append(slices.Clip(settings), setting{"push.negotiate", "false"})
-		push.env = c.withoutPackedRefs(push.objects, moves)
+		push.env = append(c.withoutPackedRefs(push.objects, moves), shallowAt(push.objects))
 	}
 	res, err := c.run(ctx, push)
 	if err != nil {
