@@ -8,13 +8,15 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// A computed value, such as a size, can differ at each refresh. It says nothing about what a replacement does, so
+// A computed value, such as a size, can differ at each refresh. It says nothing about what a replacement or an update does, so
 // the old one is not compared. Only the fresh plan says which values are computed, so this also holds for the
 // approvals of earlier releases.
 
 // comparedPart returns what is compared of an attribute's old value, in this change or in the approved one.
 func (c change) comparedPart(path string, before digest.Value) digest.Value {
-	if c.Action != changeset.Replace {
+	// A version that has moved is the only sign that an update overwrites a sensitive value which someone has changed.
+	overwritesUnseen := slices.ContainsFunc(c.Attributes, func(a changeset.Attribute) bool { return a.Sensitive })
+	if c.Action != changeset.Replace && (c.Action != changeset.Update || overwritesUnseen) {
 		return before
 	}
 	return terraform.WithoutComputed(c.computed, path, before)
@@ -23,7 +25,7 @@ func (c change) comparedPart(path string, before digest.Value) digest.Value {
 // sameStableValues reports whether two replacements are of an object without an ID that differs only in computed values.
 func sameStableValues(then, now change) bool { return now.stable != "" && then.stable == now.stable }
 
-// Refreshed reports whether fresh is the approved plan again, with a replacement whose computed values may have moved.
+// Refreshed reports whether fresh is the approved plan again, with changes whose computed values may have moved.
 // Its digest then differs, although neither plan has a change that the other lacks.
 func Refreshed(approved, fresh Side) bool {
 	if approved.Doc == nil || !fresh.hasResource(isComputed) || len(approved.Doc.Members) != len(fresh.Doc.Members) {

@@ -71,29 +71,29 @@ func TestComputedOldValues(t *testing.T) {
 	)
 	// In old, ? is 1 in the approved plan and 2 in the fresh one. why is "" if that is covered.
 	for name, tt := range map[string]struct{ actions, old, why string }{
-		"a size":                       {replace, db + `"size": ?`, ""},
-		"a size, creating first":       {"create,delete", db + `"size": ?`, ""},
-		"inside a computed value":      {replace, db + `"status": [{"ready": ?, "node_id": "a"}]`, ""},
-		"in a block":                   {replace, db + `"metadata": [{"generation": ?, "uid": "u", "name": "x"}]`, ""},
-		"in a nested attribute":        {replace, db + `"spec": {"k": {"used": ?, "limit": 5}}`, ""},
-		"without an ID":                {replace, `"size": ?, "class": "small"`, ""},
-		"another ID":                   {replace, `"id": "db?", "size": ?`, "the object is"},
-		"restored under its name":      {replace, db + `"size": ?, "resource_id": "db-?"`, "`resource_id` has changed"},
-		"another ARN":                  {replace, db + `"arn": "?"`, "`arn` has changed"},
-		"another UID":                  {replace, db + `"uid": "?"`, "`uid` has changed"},
-		"another self link":            {replace, db + `"self_link": "?"`, "`self_link` has changed"},
-		"another creation time":        {replace, db + `"creation_time": "?"`, "`creation_time` has changed"},
-		"the same in camel case":       {replace, db + `"createdAt": "?"`, "`createdAt` has changed"},
-		"another UID in a block":       {replace, db + `"metadata": [{"generation": 1, "uid": "?"}]`, "`metadata` has changed"},
-		"an ID in a computed value":    {replace, db + `"status": [{"node_id": "?"}]`, "`status` has changed"},
-		"restored, without an ID":      {replace, `"size": ?, "creation_time": "?"`, "the object is"},
-		"an argument changed by hand":  {replace, db + `"size": ?, "class": "?"`, "`class` has changed"},
-		"an argument in a block":       {replace, db + `"metadata": [{"generation": ?, "name": "?"}]`, "`metadata` has changed"},
-		"an argument in an attribute":  {replace, db + `"spec": {"k": {"limit": ?}}`, "`spec` has changed"},
-		"a value that no schema has":   {replace, db + `"other": ?`, "`other` has changed"},
-		"an update":                    {"update", db + `"size": ?`, "`size` has changed"},
-		"a destroy without an ID":      {"delete", `"size": ?`, "the object is"},
-		"a destroy of a deposed other": {"delete deposed k", `"size": ?`, "the object is"},
+		"a size":                        {replace, db + `"size": ?`, ""},
+		"a size, creating first":        {"create,delete", db + `"size": ?`, ""},
+		"inside a computed value":       {replace, db + `"status": [{"ready": ?, "node_id": "a"}]`, ""},
+		"in a block":                    {replace, db + `"metadata": [{"generation": ?, "uid": "u", "name": "x"}]`, ""},
+		"in a nested attribute":         {replace, db + `"spec": {"k": {"used": ?, "limit": 5}}`, ""},
+		"without an ID":                 {replace, `"size": ?, "class": "small"`, ""},
+		"another ID":                    {replace, `"id": "db?", "size": ?`, "the object is"},
+		"restored under its name":       {replace, db + `"size": ?, "resource_id": "db-?"`, "`resource_id` has changed"},
+		"another ARN":                   {replace, db + `"arn": "?"`, "`arn` has changed"},
+		"another UID":                   {replace, db + `"uid": "?"`, "`uid` has changed"},
+		"another self link":             {replace, db + `"self_link": "?"`, "`self_link` has changed"},
+		"another creation time":         {replace, db + `"creation_time": "?"`, "`creation_time` has changed"},
+		"the same in camel case":        {replace, db + `"createdAt": "?"`, "`createdAt` has changed"},
+		"another UID in a block":        {replace, db + `"metadata": [{"generation": 1, "uid": "?"}]`, "`metadata` has changed"},
+		"an ID in a computed value":     {replace, db + `"status": [{"node_id": "?"}]`, "`status` has changed"},
+		"restored, without an ID":       {replace, `"size": ?, "creation_time": "?"`, "the object is"},
+		"an argument changed by hand":   {replace, db + `"size": ?, "class": "?"`, "`class` has changed"},
+		"an argument in a block":        {replace, db + `"metadata": [{"generation": ?, "name": "?"}]`, "`metadata` has changed"},
+		"an argument in an attribute":   {replace, db + `"spec": {"k": {"limit": ?}}`, "`spec` has changed"},
+		"a value that no schema has":    {replace, db + `"other": ?`, "`other` has changed"},
+		"an update of an unknown block": {"update", db + `"size": ?`, "`size` has changed"},
+		"a destroy without an ID":       {"delete", `"size": ?`, "the object is"},
+		"a destroy of a deposed other":  {"delete deposed k", `"size": ?`, "the object is"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -106,6 +106,34 @@ func TestComputedOldValues(t *testing.T) {
 				t.Errorf("refreshed: %v", got)
 			}
 		})
+	}
+}
+
+func TestAnUpdateIgnoresOnlyWhatItLeavesToTheProvider(t *testing.T) {
+	t.Parallel()
+	// In old, ? is 1 in the approved plan and 2 in the fresh one. The block sets n and subnet.
+	for name, tt := range map[string]struct{ old, unknown, marks, why string }{
+		"a version":         {old: `"version": ?`, unknown: "version"},
+		"an argument":       {old: `"subnet": ?`, unknown: "subnet", why: "`subnet` has changed"},
+		"a dynamic block":   {old: `"rule": [?]`, unknown: "rule", why: "`rule` has changed"},
+		"another object":    {old: `"resource_id": ?`, unknown: "resource_id", why: "`resource_id` has changed"},
+		"a sensitive value": {old: `"version": ?`, unknown: "version", marks: `"n": true`, why: "`version` has changed"},
+	} {
+		side := func(digit string) Side {
+			before := `{"id": "db", "n": 0, ` + strings.ReplaceAll(tt.old, "?", digit) + "}"
+			text := resource("update", before, `{"id": "db", "n": 7}`, `{"`+tt.unknown+`": true}, "after_sensitive": {`+tt.marks+"}") +
+				`, "configuration": {"root_module": {"resources": [{"address": "a.x", "expressions": {"n": {}, "subnet": {}}}]}}`
+			s := planned(t, text)
+			released := s.Hash()
+			s.Evidence[net].AddComputed(decoded(t, "{"+text+"}"), digest.Value{}, nil)
+			if s.Hash() != released {
+				t.Errorf("%s: the hash of earlier approvals no longer matches", name)
+			}
+			return s
+		}
+		if ok, reason := PlanCoveredBy(asReleased(side("1")), side("2"), net); ok != (tt.why == "") || !strings.Contains(reason, tt.why) {
+			t.Errorf("%s: covered %v: %q", name, ok, reason)
+		}
 	}
 }
 

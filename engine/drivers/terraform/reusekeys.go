@@ -97,7 +97,7 @@ func (w *workdir) planKey(p engine.Planned, modules rootconfig.Modules, download
 	root.Order = 0
 	root.Parallelism = 0
 	root.Origin = project.Origin{}
-	settings, _ := json.Marshal(root) //nolint:errchkjson,musttag // it has only text, and Vars is left out
+	settings, _ := json.Marshal(root) //nolint:errchkjson // it has only text, and Vars is left out
 	parts := []string{
 		w.reuse.key, t.Reuse.Source, t.Member, string(settings), p.State, t.CheckoutName, digest.ObjectOf(t.Vars).String(),
 		digest.ArrayOf(t.Secrets...).String(), fmt.Sprintf("%q", slices.Sorted(slices.Values(repeatsFor(t)))),

@@ -11,7 +11,7 @@ import (
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-func TestOnlyAReplacementHasComputedValues(t *testing.T) {
+func TestAReplacementHasTheComputedValuesOfItsSchema(t *testing.T) {
 	const (
 		backend = "terraform {\n  backend \"local\" {}\n}\n"
 		want    = `{"b64_std":true,"b64_url":true,"dec":true,"hex":true}`

@@ -58,6 +58,10 @@ func TestATargetThatMovedSinceTheApprovalIsNotCovered(t *testing.T) {
 			move:    func(c cloud) { c.move("t", func(o map[string]any) { o["value"] = "somebody else's" }) },
 			entries: []string{"update probe_target.t"}, status: cover.Uncovered, why: "value",
 		},
+		"and moved it back": {
+			move:    func(c cloud) { c.put("t.json", strings.Replace(string(was), `"serial":1`, `"serial":3`, 1)) },
+			entries: []string{"update probe_target.t"}, status: cover.Covered,
+		},
 		"to the value that is wanted": {
 			move:    func(c cloud) { c.move("t", func(o map[string]any) { o["value"] = "b" }) },
 			entries: []string{"no-op probe_target.t"}, status: cover.NothingToDo,

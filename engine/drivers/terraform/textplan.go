@@ -54,7 +54,7 @@ func (w *workdir) offerText(ctx context.Context, key string, made madePlan, read
 		return
 	}
 	if readsSecrets {
-		w.log(sink, noTextOfSecrets)
+		w.log(sink, noTextPlan)
 		return
 	}
 	file, err := os.ReadFile(made.file)
@@ -68,7 +68,7 @@ func (w *workdir) offerText(ctx context.Context, key string, made madePlan, read
 	}, made.json)
 }
 
-const noTextOfSecrets = "chant: no text plan: this plan reads a sensitive output of another root"
+const noTextPlan = "chant: no text plan: this plan reads a sensitive output of another root"
 
 // offerStoredText is offerText for a reused plan.
 func (w *workdir) offerStoredText(ctx context.Context, key string, sink engine.Sink) {
@@ -76,7 +76,7 @@ func (w *workdir) offerStoredText(ctx context.Context, key string, sink engine.S
 	switch {
 	case !wanted:
 	case len(w.t.Secrets) > 0:
-		w.log(sink, noTextOfSecrets)
+		w.log(sink, noTextPlan)
 	default:
 		receive(&TextPlan{Name: w.t.Member, Key: key, Reused: true}, digest.Value{})
 	}

@@ -33,9 +33,9 @@ type ResourceEvidence struct {
 	// Values are the attributes with unknown or volatile parts, and those that a replacement does
 	// not change.
 	Values []ValueEvidence `json:"values,omitempty"`
-	// Computed marks, for a replacement, the attributes that only the provider sets and that do not identify the object.
+	// Computed marks, for an update or a replacement, the attributes that the provider sets and that do not identify the object.
 	Computed digest.Value `json:"computed,omitzero"`
-	// Stable is set with Computed if Object is a hash of the old values. It is that hash without the computed ones.
+	// Stable is set with the Computed of a replacement if Object is a hash of the old values. It is that hash without the computed ones.
 	Stable string `json:"stable,omitempty"`
 }
 

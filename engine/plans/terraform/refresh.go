@@ -145,7 +145,8 @@ func overwrites(change digest.Value, stale []string) bool {
 		return false
 	}
 	isStale := func(a changeset.Attribute) bool { return slices.Contains(stale, a.Path) }
-	return action != changeset.Update || slices.ContainsFunc(attributes(action, change), isStale)
+	// Without an ID, all old values identify the object.
+	return action != changeset.Update || !hasUsableID(change.Get("before"), marksOf(change)) || slices.ContainsFunc(attributes(action, change), isStale)
 }
 
 // RefreshesAll reports whether a plan reads every object of its state. Terraform skips one that it forgets.

@@ -73,10 +73,11 @@ func TestAPlanThatUsesAStaleValueNeedsARefresh(t *testing.T) {
 		suffices      bool
 	}{
 		"no change":                {same, "", true},
-		"another attribute":        {diskChange("disk.a[0]", `"update"`, `{"size": 1}`, `{"size": 2}`), "", true},
+		"another attribute":        {diskChange("disk.a[0]", `"update"`, `{"id": "a", "size": 1}`, `{"id": "a", "size": 2}`), "", true},
+		"an object without an ID":  {diskChange("disk.a[0]", `"update"`, `{"size": 1}`, `{"size": 2}`), "", false},
 		"another instance":         {diskChange("disk.a[1]", `"delete"`, `{}`, `null`), "", true},
 		"reads another attribute":  {same, `{"resource": "disk.a[0]", "attribute": ["id"]}`, true},
-		"overwrites it":            {diskChange("disk.a[0]", `"update"`, `{"tags": null}`, `{"tags": {"a": "b"}}`), "", false},
+		"overwrites it":            {diskChange("disk.a[0]", `"update"`, `{"id": "a", "tags": null}`, `{"id": "a", "tags": {"a": "b"}}`), "", false},
 		"replaces the object":      {diskChange("disk.a[0]", `"delete", "create"`, `{}`, `{}`), "", false},
 		"destroys the object":      {diskChange("disk.a[0]", `"delete"`, `{}`, `null`), "", false},
 		"reads it":                 {same, `{"resource": "disk.a[0]", "attribute": ["used"]}`, false},

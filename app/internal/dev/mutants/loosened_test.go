@@ -8,6 +8,8 @@ var loosened = []mutant{
 	{name: "loosened: an ID in a computed value is ignored", function: "AttributeWithout", old: "return identity(v)", new: "return digest.Value{}", killers: "./engine/cover", run: "TestComputedOldValues"},
 	{name: "loosened: an argument changed by hand is ignored", function: "Mask", old: `!isTrue(a.Get("optional"))`, new: "true", killers: "./engine/cover", run: "TestComputedOldValues"},
 	{name: "loosened: a destroy ignores computed values", function: "replacements", old: "action == changeset.Replace", new: "action != changeset.Create", killers: "./engine/cover", run: "TestComputedOldValues"},
+	{name: "loosened: an update overwrites a sensitive value unseen", function: "comparedPart", old: "|| overwritesUnseen)", new: "|| overwritesUnseen && false)", killers: "./engine/cover", run: "TestAnUpdateIgnoresOnly"},
+	{name: "loosened: an update ignores an argument", function: "recomputed", old: "arguments.Get(name).IsAbsent() &&", new: "", killers: "./engine/cover", run: "TestAnUpdateIgnoresOnly"},
 	{name: "loosened: any object without an ID is the same", function: "sameStableValues", old: "then.stable == now.stable", new: "true", killers: "./engine/cover", run: "TestComputedOldValues"},
 	{name: "loosened: a released hash is lost", function: "Has", old: "s.hasResource(isStable)", new: "false", killers: "./engine/cover", run: "TestReleasedApprovalsOfAReplacement"},
 	{name: "loosened: a smaller plan is a refreshed one", function: "Refreshed", old: "!coversAgain(fresh, approved, m.Member)", new: "false", killers: "./engine/cover", run: "TestARefreshedPlan"},

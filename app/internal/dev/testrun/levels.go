@@ -494,7 +494,7 @@ var declared = levels{
 		},
 		"engine/drivers/terraform": {
 			"TestAPlanSaysWhichOutputsItMoves",
-			"TestOnlyAReplacementHasComputedValues",
+			"TestAReplacementHasTheComputedValuesOfItsSchema",
 			"TestAReusedPlanHasReadTheSameRemoteStates",
 			"TestAUnitAndAGroupShareARefresh",
 			"TestNothingIsReusedAfterItsBasisHasChanged",

@@ -10,7 +10,7 @@ import (
 )
 
 // beforeRefresh returns an open outcome if the gate is open for the plan as an earlier refresh had it. The digest of
-// a replacement can differ each time, so its approval could otherwise never open the gate. now is the verdict on q.
+// a change can differ each time, so its approval could otherwise never open the gate. now is the verdict on q.
 func (q Question) beforeRefresh(ctx context.Context, snap *ledger.Snapshot, now gate.Verdict) (closed Outcome, _ error) {
 	if q.Plan == nil || now.Code != gate.CodeOtherDigest || now.Basis == nil {
 		return closed, nil

@@ -22,6 +22,17 @@ func identifies(name string) bool {
 	return identifying.MatchString(strings.ToLower(wordStart.ReplaceAllString(name, "${1}_$2")))
 }
 
+// MaskOf marks those of some top-level attributes that do not identify their object.
+func MaskOf(names []string) digest.Value {
+	mask := map[string]digest.Value{}
+	for _, name := range names {
+		if !identifies(name) {
+			mask[name] = digest.BoolOf(true)
+		}
+	}
+	return objectOrAbsent(mask)
+}
+
 // Mask reads a block of `providers schema -json`. The result is absent if the block has no such values.
 func Mask(block digest.Value) digest.Value {
 	mask := map[string]digest.Value{}

@@ -59,11 +59,12 @@ func providersOf(t *testing.T, root, module string) Providers {
 func TestProvidersChangeOnlyWithWhatTheyReferTo(t *testing.T) {
 	t.Parallel()
 	before := providersOf(t, providerRoot, providerModule)
+	const code = providerRoot + providerModule
 	for text, configures := range map[string]bool{
 		`"region-`: true, `= "zone`: true, `"iam-key`: true, `"eks-name`: true, `-suffix`: true, `aws.alias`: true, `[var.cluster`: true,
 		`"size`: false, `= "other`: false, `"nodes`: false, `"cidr`: false, `"group-`: false, `"unused-output`: false,
 	} {
-		if !strings.Contains(providerRoot+providerModule, text) {
+		if !strings.Contains(code, text) {
 			t.Fatalf("no file has %s", text)
 		}
 		after := providersOf(t, strings.Replace(providerRoot, text, text+"x", 1), strings.Replace(providerModule, text, text+"x", 1))
