@@ -15,6 +15,9 @@ func undone(drift, change digest.Value, written []changeset.Attribute) (paths []
 		return nil
 	}
 	for _, a := range written {
+		if onlyRegrouped(drift, a.Path) {
+			continue
+		}
 		outside, planned, unknown := leafCounts{}, leafCounts{}, leafCounts{}
 		outside.addChange(drift, a.Path)
 		planned.addChange(change, a.Path)
@@ -27,6 +30,14 @@ func undone(drift, change digest.Value, written []changeset.Attribute) (paths []
 		}
 	}
 	return paths
+}
+
+// onlyRegrouped reports whether a refresh has changed an object's own tags or labels, and not the whole set of them.
+// That follows an edit of the provider's defaults: it takes an old default for one of the object's own.
+func onlyRegrouped(drift digest.Value, attribute string) bool {
+	whole := map[string]string{"tags": "tags_all", "labels": "effective_labels", "terraform_labels": "effective_labels"}[attribute]
+	before := drift.Get("before").Get(whole)
+	return !before.IsNull() && digest.Equal(before, drift.Get("after").Get(whole))
 }
 
 // leafValue has no indexes in its path, because the elements of a set move.

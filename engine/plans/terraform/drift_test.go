@@ -34,3 +34,19 @@ func TestWhichChangesUndoDrift(t *testing.T) {
 		}
 	}
 }
+
+func TestAnEditOfDefaultTagsUndoesNothing(t *testing.T) {
+	t.Parallel()
+	// The stored default is team=core, and the new one team=edge.
+	for found, want := range map[string]bool{
+		`{"tags": {"team": "core"}, "tags_all": {"team": "core"}}`:                             false,
+		`{"tags": {"team": "core", "by": "hand"}, "tags_all": {"team": "core", "by": "hand"}}`: true,
+	} {
+		plan := planFrom(t, fmt.Sprintf(`{
+			"resource_drift": [{"address":"a.b","change":{"actions":["update"],"before":{"tags":{},"tags_all":{"team":"core"}},"after":%[1]s}}],
+			"resource_changes": [{"address":"a.b","change":{"actions":["update"],"before":%[1]s,"after":{"tags":{},"tags_all":{"team":"edge"}}}}]}`, found))
+		if got := DetailsOf(plan, nil).Resources["a.b"].UndoesDrift(); got != want {
+			t.Errorf("%s: got %t", found, got)
+		}
+	}
+}
