@@ -277,7 +277,7 @@ func storyRows(in Input) rowSet {
 	set := rowSet{noun: "change", runURL: in.RunURL}
 	for _, e := range cmp.Or(in.Report.ChangeSet, &changeset.Document{}).Entries {
 		if from := in.Story.Inherited[report.PartOf(e).Share()]; len(from) > 0 {
-			set.rows = append(set.rows, fmt.Sprintf("- **Shared with %s:** the diff of %s in %s is the sum of your changes and theirs\n", in.mergeNames(from), Inline(changes.Name(e)), Inline(e.Member)))
+			set.rows = append(set.rows, fmt.Sprintf("- **Shared with %s:** the diff of %s in %s has their changes, and any that you make to it\n", in.mergeNames(from), Inline(changes.Name(e)), Inline(e.Member)))
 		}
 	}
 	for _, root := range detailedMembers(in.Report) {
