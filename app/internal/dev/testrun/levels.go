@@ -251,6 +251,9 @@ var declared = levels{
 		histories: {
 			"TestAHistoryWithOwnersAndDenials",
 			"TestHistoriesThatFoundFaults",
+			"TestServerJudgeAcceptsOnlyDriftThatChangesAPlan",
+			"TestServerJudgeKnowsWhoSawDrift",
+			"TestServerJudgeReadsDriftInANote",
 			"TestStoredServerHistories",
 		},
 		pipelines: {
@@ -501,6 +504,10 @@ var declared = levels{
 			"TestPlansWaitForOneRefresh",
 			"TestAValueThatOnlyTheProviderSetsCostsNoApproval",
 			"TestARootSetsItsParallelism",
+			"TestAMemberOfAGroupComesAfterAnotherThatItDoesNotRead",
+			"TestAGroupOfAWorkspaceKeepsItsStatesThere",
+			"TestPlansOfRootsKeepToTheirShapes",
+			"TestWhatAGroupShowsOfAMemberIsAShape",
 			"TestALostSupervisorLeavesWhatHadCompleted",
 			"TestTheStateShowsMovesImportsAndForgets",
 			"TestABackendWithANamedProfile",
