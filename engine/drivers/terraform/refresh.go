@@ -94,10 +94,15 @@ func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (made
 	}
 	last, unlock := w.awaitRefresh(ctx, sink)
 	defer unlock()
-	if last != nil && last.Clean() {
+	switch {
+	case last != nil && last.Clean():
 		if made, sufficed, err := w.planWithoutRefresh(ctx, *last, through, name, sink); sufficed || err != nil {
 			return made, err
 		}
+	case last != nil:
+		w.log(sink, "chant: refreshing, because the refresh at "+clock(last.ReadAt)+" found differences that can change a plan")
+	case r.Accepts == engine.RecentReads:
+		w.log(sink, "chant: refreshing, because no recent plan has read this state with these providers and their configuration")
 	}
 	started := r.Now()
 	made, err := w.planFully(ctx, through, name, sink)

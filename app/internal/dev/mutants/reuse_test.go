@@ -13,7 +13,7 @@ var reusing = []mutant{
 	{name: "reuse: the apply skips its refresh", function: "mayReuse", old: "accepted && w.t.PlanOnly &&", new: "(accepted || true) &&", killers: "./app", run: reliesOnRead, slow: true},
 	{name: "reuse: a plan that can be applied skips its refresh", function: "mayReuse", old: "w.t.PlanOnly &&", new: "", killers: driverPackage, run: "TestARecentRead", slow: true},
 	{name: "reuse: a read never expires", function: "mayReuse", old: "r.Now().Sub(readAt) < readLife", new: "true", killers: driverPackage, run: "TestARecentRead", slow: true},
-	{name: "reuse: drift does not need a refresh", function: "plan", old: "last != nil && last.Clean()", new: "last != nil", killers: driverPackage, run: "TestARecentRead", slow: true},
+	{name: "reuse: drift does not need a refresh", function: "plan", old: "last != nil && last.Clean()", new: "last != nil && (last.Clean() || true)", killers: driverPackage, run: "TestARecentRead", slow: true},
 	{name: "reuse: a plan outlives the drift that another found", function: "reusePlan", old: "last.Drift != stored.Drift", new: "false", killers: driverPackage, run: "TestARecentRead", slow: true},
 	{name: "reuse: a refresh serves another state", function: "refreshKey", old: "stored.String()", new: "stored.String()[:0]", killers: driverPackage, run: "TestNothingIsReused", slow: true},
 	{name: "reuse: a refresh serves another provider configuration", function: "refreshKey", old: ", w.valuesOf(providers.Variables)", new: "", killers: driverPackage, run: "TestNothingIsReused", slow: true},
