@@ -167,7 +167,7 @@ func (r *Reconciler) emptyPlan(ctx context.Context, in planning.PullInput, d *pr
 
 // announceAfter is how long a plan runs before it is shown as running. Forges pace writes,
 // so announcing a shorter one would only delay its result.
-const announceAfter = 2 * time.Second
+const announceAfter = 5 * time.Second
 
 // announcePlan shows the head as being planned, unless stop is called first.
 func (r *Reconciler) announcePlan(ctx context.Context, repo engine.Repo, change engine.Change) (stop func()) {
