@@ -87,7 +87,7 @@ func (f *fleet) losses(ctx context.Context, unchecked string) []loss {
 			_, err := merged.Merge("merge", f.alice)
 			return err
 		}, func() bool {
-			return strings.Contains(merged.Repo.Status(merged.Head(), "chant/apply").Description, "green")
+			return strings.Contains(merged.Repo.Status(merged.Head(), "chant/apply").Description, "waits for the checks")
 		}},
 		{"ledger approval", func() error { return f.approveInClone(ctx, approved) }, func() bool { return shownApproved(approved) }},
 		{"check", func() error {
