@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -197,6 +198,13 @@ func TestNothingIsReusedAfterItsBasisHasChanged(t *testing.T) {
 		hooked := r.job("two")
 		hooked.Root.Hooks.BeforeInit = []string{"true"}
 		r.expect("a hook", unrefreshed, hooked)
+	}
+	for kind, want := range map[string]bool{"external": true, "tfe_outputs": true, "aws_ami": false} {
+		resources := `{"root_module": {"resources": [{"mode": "data", "type": "` + kind + `"}]}}`
+		plan := r.decode(`{"configuration": ` + resources + `, "prior_state": {"values": ` + resources + `}}`)
+		if code, err := plans.Code(plan); err != nil || hasOutsideInput(plan, code) != want {
+			t.Errorf("a plan that reads %s has an outside input: want %v: %v", kind, want, err)
+		}
 	}
 	r.target.Vars = map[string]digest.Value{"value": digest.StringOf("applied")}
 	r.apply(r.d, r.replan(r.d))
