@@ -31,12 +31,13 @@ type Clone struct {
 	health  health
 	hash    hashFormat
 
-	cat     *catFile
-	updater *resident
-	trees   *treeCache
-	fetches *fetchQueue
-	listed  *remoteRefs
-	account atomic.Pointer[Person] // the result of auth.Account
+	cat       *catFile
+	updater   *resident
+	residents *residentSet
+	trees     *treeCache
+	fetches   *fetchQueue
+	listed    *remoteRefs
+	account   atomic.Pointer[Person] // the result of auth.Account
 
 	submodules sync.Map                            // a *sync.Mutex for each cache directory
 	missing    atomic.Pointer[func(*ContentError)] // see SkipMissingContent
@@ -168,6 +169,7 @@ func (c *Clone) prepare(ctx context.Context) error {
 	if err := c.locate(ctx); err != nil {
 		return fmt.Errorf("opening the repository in %s: %w", c.dir, err)
 	}
+	c.residents = allResidents
 	c.cat = newCatFile(c)
 	c.updater = &resident{clone: c, args: []string{"update-ref", "--no-deref", "--stdin", "-z"}}
 	c.trees = newTreeCache(treeCacheSize)

@@ -77,21 +77,31 @@ func (r *resident) talk(ctx context.Context, exchange func(*conversation) error)
 	return err
 }
 
-// used postpones the idle end. The caller holds mu.
+// used postpones the idle end, and ends the least recently used process if there are too many. The caller holds mu.
 func (r *resident) used() {
 	if r.idle == nil {
 		r.idle = time.AfterFunc(idleTime, r.end)
 	}
 	r.idle.Reset(idleTime)
+	// One that is locked is in use, and its idle timer ends it later.
+	if surplus := r.clone.residents.touch(r); surplus != nil && surplus.mu.TryLock() {
+		defer surplus.mu.Unlock()
+		surplus.endLocked()
+	}
 }
 
 // end ends the process. A later request starts another.
 func (r *resident) end() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	r.endLocked()
+}
+
+func (r *resident) endLocked() {
 	if r.idle != nil {
 		r.idle.Stop()
 	}
+	r.clone.residents.remove(r)
 	r.drop()
 }
 

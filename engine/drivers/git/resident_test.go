@@ -79,6 +79,48 @@ func TestIdleProcessesEndWithoutClose(t *testing.T) {
 	move(t, c, Move{Ref: "refs/heads/x", Old: sha})
 }
 
+func TestTheLeastRecentlyUsedProcessMakesRoom(t *testing.T) {
+	t.Parallel()
+	remote := gittest.Bare(t)
+	sha := write(t, remote, "main", "a", "1")
+	shared := &residentSet{limit: 2}
+	var clones [3]*Clone
+	for i := range clones {
+		clones[i] = openClone(t, remote)
+		clones[i].cat.end()
+		clones[i].updater.end()
+		clones[i].residents = shared
+	}
+	read := func(i int) {
+		t.Helper()
+		if got := must[object](t)(clones[i].cat.info(t.Context(), sha)); got.oid != sha {
+			t.Fatalf("read %s, want %s", got.oid, sha)
+		}
+	}
+	expect := func(want [3]bool) {
+		t.Helper()
+		var got [3]bool
+		for i, c := range clones {
+			got[i] = running(&c.cat.resident) != nil
+		}
+		if got != want {
+			t.Fatalf("running: %v, want %v", got, want)
+		}
+	}
+	read(0)
+	read(1)
+	second := running(&clones[1].cat.resident)
+	read(0)
+	read(2)
+	expect([3]bool{true, false, true})
+	_ = second.wait() // returns only once the process has ended
+
+	clones[0].cat.mu.Lock() // as during a request
+	read(1)
+	clones[0].cat.mu.Unlock()
+	expect([3]bool{true, true, true})
+}
+
 func TestAProcessThatDiedWhileIdleIsReplaced(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
