@@ -10,9 +10,6 @@ import (
 // idle starts a server on an empty state directory and again on the one it
 // left, and reads what memory it holds when nothing is left to do.
 func idle(ctx context.Context, b *bench) error {
-	if err := dropFromPageCache(ctx, b.chant); err != nil {
-		return err
-	}
 	var fresh, again, floor, memory []float64
 	for range b.of(5, 2) {
 		one, err := b.idleOnce(ctx)
@@ -76,14 +73,4 @@ func timeVersion(ctx context.Context, program string) (time.Duration, error) {
 		}
 	}
 	return time.Since(begin) / runs, nil
-}
-
-// dropFromPageCache has a program read from disk, as an installed one is. Linux caches a file that was
-// just written in large pieces, and counts a whole piece as resident once a process reads one page of it.
-func dropFromPageCache(ctx context.Context, program string) error {
-	const script = `sync "$0" && dd if="$0" iflag=nocache count=0`
-	if out, err := exec.CommandContext(ctx, "sh", "-c", script, program).CombinedOutput(); err != nil {
-		return fmt.Errorf("dropping %s from the page cache: %w\n%s", program, err, out)
-	}
-	return nil
 }

@@ -114,6 +114,9 @@ func run(ctx context.Context, args []string, out, progress io.Writer) error {
 	if err != nil {
 		return err
 	}
+	if err := dropFromPageCache(ctx, b.chant); err != nil {
+		return err
+	}
 	for _, one := range chosen {
 		fmt.Fprintf(progress, "%s: %s\n", one.name, one.about)
 		b.bar = one.name

@@ -1,7 +1,10 @@
 package main
 
 import (
+	"context"
+	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -43,4 +46,14 @@ func childrenOf(pid string) (children []string) {
 		children = append(children, strings.Fields(string(text))...)
 	}
 	return children
+}
+
+// dropFromPageCache has a program read from disk, as an installed one is. Linux caches a file that was
+// just written in large pieces, and counts a whole piece as resident once a process reads one page of it.
+func dropFromPageCache(ctx context.Context, program string) error {
+	const script = `sync "$0" && dd if="$0" iflag=nocache count=0`
+	if out, err := exec.CommandContext(ctx, "sh", "-c", script, program).CombinedOutput(); err != nil {
+		return fmt.Errorf("dropping %s from the page cache: %w\n%s", program, err, out)
+	}
+	return nil
 }
