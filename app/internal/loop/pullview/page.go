@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/chant-bot/chant/comments/note"
@@ -50,7 +51,8 @@ func (p Page) Timeline(change engine.Change, views []View, before []PullState, n
 	}
 	for _, v := range Shown(views, before) {
 		last, _ := StateAt(before, v.At.Env.Name, v.At.Member)
-		for _, e := range v.eventsSince(last, change.State == engine.Open, now) {
+		told := cmp.Or(lastApproval(events, v.At), approvalEvent(last.Row))
+		for _, e := range v.eventsSince(last, told, change.State == engine.Open, now) {
 			e.Env = v.At.Env.Name
 			e.Member = v.At.Member
 			e.URL = v.Row.URL
@@ -77,7 +79,32 @@ func by(login string) string {
 	return " by " + note.Inline(login)
 }
 
-func (v View) eventsSince(last PullState, open bool, now time.Time) (events []Event) {
+// The events of an open pull request's approvals.
+const (
+	approvedEvent   = "approved by "
+	unapprovedEvent = "no longer approved"
+)
+
+// lastApproval returns the newest event about a place's approvals, or "". The stored row is not enough,
+// because a row has no approvers while a push is planned.
+func lastApproval(events []Event, at place) string {
+	for _, e := range slices.Backward(events) {
+		aboutApproval := strings.HasPrefix(e.Text, approvedEvent) || e.Text == unapprovedEvent
+		if aboutApproval && e.Env == at.Env.Name && e.Member == at.Member {
+			return e.Text
+		}
+	}
+	return ""
+}
+
+func approvalEvent(row note.Row) string {
+	if row.ApprovedBy == "" {
+		return unapprovedEvent
+	}
+	return approvedEvent + row.ApproverNames()
+}
+
+func (v View) eventsSince(last PullState, toldApproval string, open bool, now time.Time) (events []Event) {
 	row, was := v.Row, last.Row
 	switch {
 	case v.Frozen || row.Phase == note.PhaseUnchanged:
@@ -89,10 +116,8 @@ func (v View) eventsSince(last PullState, open bool, now time.Time) (events []Ev
 	}
 	switch {
 	case open && v.Plan.ID == 0: // the next plan shows whether its approvals still count
-	case open && row.ApprovedBy != was.ApprovedBy && row.ApprovedBy != "":
-		events = append(events, Event{At: now, Text: "approved by " + row.ApproverNames()})
-	case open && row.ApprovedBy != was.ApprovedBy:
-		events = append(events, Event{At: now, Text: "no longer approved"})
+	case open && approvalEvent(row) != toldApproval:
+		events = append(events, Event{At: now, Text: approvalEvent(row)})
 	case open || v.Standing.State == "" || row.State == was.State && row.Phase == was.Phase:
 	case row.Phase == note.PhaseApplied:
 		events = append(events, Event{At: cmp.Or(v.AppliedAt, now).UTC(), Text: "applied: " + row.ChangesText() + approvedBy(row)})
