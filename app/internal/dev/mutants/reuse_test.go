@@ -6,6 +6,7 @@ const (
 	driverPackage = "./engine/drivers/terraform"
 	plansPackage  = "./engine/plans/terraform"
 	reliesOnRead  = "TestOnlyAPlanOfAPullRequestReliesOnAnEarlierRead"
+	reusesParts   = "TestThePartsOfASharedPlanAreReused"
 )
 
 // reusing break the rules for plans that rely on an earlier read of the cloud.
@@ -25,4 +26,6 @@ var reusing = []mutant{
 	{name: "reuse: a fork shares its refresh", function: "reuseOf", old: "if change.Fork {", new: "if false {", killers: "./app", run: reliesOnRead, slow: true},
 	{name: "reuse: chant plan does not refresh", function: "reuseOf", old: "request.Again ||", new: "", killers: "./app", run: reliesOnRead, slow: true},
 	{name: "reuse: reopening does not refresh", function: "reuseOf", old: "|| reopened {", new: "|| reopened && false {", killers: "./app", run: reliesOnRead, slow: true},
+	{name: "reuse: a plan serves other credentials", function: "reuseFor", old: "identity, o.Reuse.Fork", new: "identity[:0], o.Reuse.Fork", killers: soundnessPackage, run: reusesParts, slow: true},
+	{name: "reuse: a reused plan is masked twice", function: "compose", old: " && !m.planned.Planned.Reused", new: "", killers: soundnessPackage, run: reusesParts, slow: true},
 }

@@ -159,6 +159,7 @@ var declared = levels{
 			"TestAnotherReplicaFinishesTheApplyOfOneThatStops",
 			"TestASharedPlanEqualsThatOfOneMachine",
 			"TestEachPoolRunsOnlyItsOwnJobs",
+			"TestThePartsOfASharedPlanAreReusedWithTheSameCredentials",
 		},
 		"app/internal/kinds/cfn": {
 			"TestAnArtifactAndAStackReachMoto",
