@@ -1,6 +1,10 @@
 package terraform
 
-import "regexp"
+import (
+	"fmt"
+	"regexp"
+	"syscall"
+)
 
 // inPlaceOfTarget fits before and after the merge, because a driver does not know which it is.
 const inPlaceOfTarget = "chant has no `-target` or `-exclude`. Merge the resources that the unknown value comes from in a pull request of their own, " +
@@ -63,4 +67,15 @@ func adviceFor(text string) (advice []string) {
 		}
 	}
 	return advice
+}
+
+// socketAdvice explains a provider that did not start because the path of its socket in tmp is too long.
+// Terraform does not show the provider's own error.
+func socketAdvice(text, tmp string) (advice string, applies bool) {
+	const longestName = len("/plugin4294967295")
+	excess := len(tmp) + longestName - (len(syscall.RawSockaddrUnix{}.Path) - 1)
+	if excess <= 0 || !says(text, "unrecognized remote plugin message") {
+		return "", false
+	}
+	return fmt.Sprintf("The path of chant's temporary directory is too long for a provider's socket. Start chant with a TMPDIR that is shorter by %d or more characters.", excess), true
 }

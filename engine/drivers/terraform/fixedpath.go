@@ -132,8 +132,16 @@ func (w *workdir) showFixed(cmd *exec.Cmd, view *exec.View, rel string) {
 		view.Moved, view.Tmp = exec.Mount{From: w.t.Worktree, At: w.top()}, filepath.Join(w.scratch, "tmp")
 		cmd.Env = append(cmd.Env, "TMPDIR=/tmp")
 	case w.fixed != nil:
-		cmd.Env = append(cmd.Env, "PWD="+filepath.Join(w.top(), rel), "TMPDIR="+filepath.Join(w.fixed.dir, "tmp"))
+		cmd.Env = append(cmd.Env, "PWD="+filepath.Join(w.top(), rel), "TMPDIR="+w.fixed.tmp())
 	}
+}
+
+// tmp is the TMPDIR of a root's commands, or "" without a fixed path.
+func (f *fixedPath) tmp() string {
+	if f == nil {
+		return ""
+	}
+	return filepath.Join(f.dir, "tmp")
 }
 
 func (f *fixedPath) release(inUse bool) {

@@ -110,6 +110,20 @@ func TestAdviceForMissingRights(t *testing.T) {
 	}
 }
 
+func TestALongTemporaryDirectoryIsNamedAsTheCause(t *testing.T) {
+	t.Parallel()
+	const silent = "failed to instantiate provider: Unrecognized remote\nplugin message: "
+	long := "/" + strings.Repeat("d", 99)
+	for _, c := range []struct {
+		text, tmp string
+		want      bool
+	}{{silent, long, true}, {silent, long[:80], false}, {silent, "", false}, {"Error: Invalid reference", long, false}} {
+		if advice, got := socketAdvice(c.text, c.tmp); got != c.want || got && !strings.Contains(advice, "TMPDIR") {
+			t.Errorf("%q in %q: got %q, want advice: %v", c.text, c.tmp, advice, c.want)
+		}
+	}
+}
+
 func TestAzurePlansRegisterNothingUnlessSomeoneChose(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ env, code, want string }{

@@ -399,6 +399,9 @@ func (w *workdir) failure(c call, res exec.Result) error {
 	if res.ExitCode == killedCode+int(syscall.SIGKILL) {
 		text = report.WithAdvice(text, ifKilled)
 	}
+	if advice, applies := socketAdvice(text, w.fixed.tmp()); applies {
+		text = report.WithAdvice(text, advice)
+	}
 	for _, advice := range adviceFor(text) {
 		text = report.WithAdvice(text, advice)
 	}
