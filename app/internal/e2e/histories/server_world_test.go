@@ -50,7 +50,9 @@ type serverPull struct {
 // play returns the first fault of a history, or nil, its second approvals, and what its people saw.
 func (s *serverSuite) play(t *testing.T, h serverHistory) (*fault, secondApprovals, string) {
 	t.Helper()
-	w := &serverWorld{machine: machine{t, t.TempDir()}, history: h, branch: "main", onlyCounts: onlyCounts()}
+	dir := forgetest.Must(os.MkdirTemp("", "history-")) //nolint:usetesting // with the test's name, it is too long for a provider's socket
+	t.Cleanup(func() { machine{t, dir}.check(os.RemoveAll(dir)) })
+	w := &serverWorld{machine: machine{t, dir}, history: h, branch: "main", onlyCounts: onlyCounts()}
 	w.check(os.CopyFS(w.dir, os.DirFS(s.template)))
 	w.forge = forgetest.Must(forgetest.NewGitHub(forgetest.Options{Dir: w.path("forge")}))
 	defer w.forge.Close()
