@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -43,7 +42,7 @@ func (g *grouping) fallbacks(takenBack map[int]Refusal) []report.Fallback {
 	out := []report.Fallback{}
 	beyond := map[string][]bool{}
 	for i, c := range g.components {
-		kind := g.wouldBe(c)
+		kind := g.wouldBe(i)
 		linked := len(g.reads[i]) + len(g.readers[i])
 		if g.in.Refused[c.Name].Kind == report.FallbackEngine { // it may read through its own tool
 			linked += len(g.deps[i]) + len(g.followers[i])
@@ -70,10 +69,10 @@ func (g *grouping) fallbacks(takenBack map[int]Refusal) []report.Fallback {
 }
 
 // wouldBe is the first kind of a component's steps that groups, "" for none.
-func (g *grouping) wouldBe(c *project.Component) string {
-	for _, s := range c.Steps() {
-		if g.in.Kinds[s.Kind].Groups {
-			return s.Kind
+func (g *grouping) wouldBe(i int) string {
+	for _, kind := range g.stepKinds[i] {
+		if g.in.Kinds[kind].Groups {
+			return kind
 		}
 	}
 	return ""
@@ -82,7 +81,7 @@ func (g *grouping) wouldBe(c *project.Component) string {
 // ownReason is what keeps a component itself from joining any group.
 func (g *grouping) ownReason(i int) (Refusal, bool) {
 	c := g.components[i]
-	if n := len(c.Steps()); n != 1 {
+	if n := len(g.stepKinds[i]); n != 1 {
 		return Refusal{report.FallbackSteps, fmt.Sprintf("it has %d steps, counting gates, and only single-step components can be grouped", n)}, true
 	}
 	if g.in.Live[c.Name] {
@@ -127,15 +126,10 @@ func (g *grouping) apartFrom(i int, beyond []bool) Refusal {
 // apartBy names what stands between a component and what it would be planned with.
 func (g *grouping) apartBy(i, x int) Refusal {
 	c := g.components[x]
-	var kinds []string
-	same := false
-	for _, s := range c.Steps() {
-		kinds = append(kinds, s.Kind)
-		same = same || s.Kind == g.kind[i]
-	}
-	slices.Sort(kinds)
-	reason := fmt.Sprintf("%s (%s) must run between it and the rest of the group", c.Name, strings.Join(slices.Compact(kinds), ", "))
-	if same {
+	kinds := slices.Sorted(slices.Values(g.stepKinds[x]))
+	kinds = slices.Compact(kinds)
+	reason := fmt.Sprintf("%s (%s) must run between it and the rest of the group", c.Name, strings.Join(kinds, ", "))
+	if slices.Contains(kinds, g.kind[i]) {
 		return Refusal{report.FallbackAlone, reason}
 	}
 	return Refusal{report.FallbackCapability, reason}
@@ -145,8 +139,8 @@ func (g *grouping) apartBy(i, x int) Refusal {
 // components, lead up and down to one of the kind.
 func (g *grouping) reachesBeyond(kind string) []bool {
 	of := make([]bool, len(g.components))
-	for i, c := range g.components {
-		of[i] = slices.ContainsFunc(c.Steps(), func(s project.Step) bool { return s.Kind == kind })
+	for i, kinds := range g.stepKinds {
+		of[i] = slices.Contains(kinds, kind)
 	}
 	n := len(g.components)
 	up, down, both := make([]bool, n), make([]bool, n), make([]bool, n)

@@ -23,6 +23,9 @@ type grouping struct {
 	followers  [][]int
 	reads      [][]int // those whose outputs it reads
 	readers    [][]int
+	// Every pass needs these, and a component computes them anew for each call.
+	stepKinds [][]string
+	unknown   [][]unknownRead
 
 	kind []string // the step kind it can group by, "" for none
 	// cluster is the lowest number of those it is grouped with.
@@ -34,12 +37,19 @@ type grouping struct {
 	missing map[int]report.UnknownInput
 }
 
+// unknownRead is a step's read of an output that has no value.
+type unknownRead struct {
+	step  int
+	input report.UnknownInput
+}
+
 func newGrouping(in Input) (*grouping, error) {
 	order := in.Selection.Order()
 	g := &grouping{
 		in: in, orders: graph.Orders(in.Components), number: make(map[string]int, len(order)), components: make([]*project.Component, len(order)),
 		deps: make([][]int, len(order)), followers: make([][]int, len(order)),
 		reads: make([][]int, len(order)), readers: make([][]int, len(order)),
+		stepKinds: make([][]string, len(order)), unknown: make([][]unknownRead, len(order)),
 		kind: make([]string, len(order)), cluster: make([]int, len(order)),
 		level: make([]int, len(order)), between: make([]int, len(order)), missing: map[int]report.UnknownInput{},
 	}
@@ -59,7 +69,10 @@ func newGrouping(in Input) (*grouping, error) {
 		if err := g.link(i, c); err != nil {
 			return nil, err
 		}
-		g.kind[i] = g.groupKind(c)
+		for _, step := range c.Steps() {
+			g.stepKinds[i] = append(g.stepKinds[i], step.Kind)
+		}
+		g.kind[i] = g.groupKind(c, g.stepKinds[i])
 	}
 	return g, nil
 }
@@ -80,19 +93,21 @@ func (g *grouping) link(i int, c *project.Component) error {
 			g.reads[i] = append(g.reads[i], j)
 			g.readers[j] = append(g.readers[j], i)
 		}
+		if input := (report.UnknownInput{From: read.Component, Output: read.Output}); read.Step >= 0 && g.in.Unknown[input] {
+			g.unknown[i] = append(g.unknown[i], unknownRead{read.Step, input})
+		}
 	}
 	return nil
 }
 
 // groupKind is the kind of the only step of a component, gates counted, if it may
 // join a group.
-func (g *grouping) groupKind(c *project.Component) string {
-	steps := c.Steps()
+func (g *grouping) groupKind(c *project.Component, kinds []string) string {
 	_, refused := g.in.Refused[c.Name]
-	if len(steps) != 1 || refused || g.in.Live[c.Name] || slices.Contains(g.in.Canary, c.Name) || !g.in.Kinds[steps[0].Kind].Groups {
+	if len(kinds) != 1 || refused || g.in.Live[c.Name] || slices.Contains(g.in.Canary, c.Name) || !g.in.Kinds[kinds[0]].Groups {
 		return ""
 	}
-	return steps[0].Kind
+	return kinds[0]
 }
 
 // settle finds the groups: what is connected through reads, split until no path
@@ -180,17 +195,16 @@ func (g *grouping) clusters() [][]int {
 // (reads). In run order, so that what reads one that is taken out goes with it.
 func (g *grouping) dropUnknown() bool {
 	dropped := false
-	for i, c := range g.components {
+	for i := range g.components {
 		if g.cluster[i] == alone {
 			continue
 		}
-		for _, read := range c.Reads() {
-			from, selected := g.number[read.Component]
-			input := report.UnknownInput{From: read.Component, Output: read.Output}
-			if read.Step < 0 || !g.in.Unknown[input] || selected && g.cluster[from] == g.cluster[i] {
+		for _, read := range g.unknown[i] {
+			if from, selected := g.number[read.input.From]; selected && g.cluster[from] == g.cluster[i] {
 				continue
 			}
-			g.missing[i], g.cluster[i] = input, alone
+			g.missing[i] = read.input
+			g.cluster[i] = alone
 			dropped = true
 			break
 		}

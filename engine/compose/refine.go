@@ -71,7 +71,7 @@ func (g *grouping) delay(part []int) {
 // for each component the number of its part, alone where the part is a single
 // cluster or component.
 func (g *grouping) parts() []int {
-	t := tarjan{g: g, members: make(map[int][]int), index: make([]int, len(g.components)), low: make([]int, len(g.components)), part: make([]int, len(g.components))}
+	t := tarjan{g: g, members: make([][]int, len(g.components)), index: make([]int, len(g.components)), low: make([]int, len(g.components)), part: make([]int, len(g.components))}
 	for i := range g.components {
 		t.part[i] = alone
 		t.members[g.one(i)] = append(t.members[g.one(i)], i)
@@ -95,7 +95,7 @@ func (g *grouping) one(i int) int {
 // tarjan finds strongly connected parts, by his algorithm.
 type tarjan struct {
 	g       *grouping
-	members map[int][]int
+	members [][]int
 	visited int
 	index   []int // order of the visit, 0 before it
 	low     []int // lowest index on the stack that is reached

@@ -1,11 +1,6 @@
 package compose
 
-import (
-	"slices"
-
-	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/report"
-)
+import "slices"
 
 // waves layers the selection with each cluster as one, the canaries before all else.
 func (g *grouping) waves() [][]string {
@@ -72,19 +67,17 @@ func (g *grouping) released(members, waiting []int) []int {
 func (g *grouping) ways() map[string][]Way {
 	ways := make(map[string][]Way, len(g.components))
 	for i, c := range g.components {
-		steps := c.Steps()
-		of := make([]Way, len(steps))
+		of := make([]Way, len(g.stepKinds[i]))
 		for k := range of {
 			of[k] = Plain
 			if g.cluster[i] != alone {
 				of[k] = Grouped
 			}
 		}
-		for _, read := range c.Reads() {
-			if read.Step < 0 || of[read.Step] == Grouped || !g.in.Unknown[report.UnknownInput{From: read.Component, Output: read.Output}] {
-				continue
+		for _, read := range g.unknown[i] {
+			if of[read.step] != Grouped {
+				of[read.step] = g.withoutValue(g.stepKinds[i][read.step])
 			}
-			of[read.Step] = g.withoutValue(steps[read.Step])
 		}
 		ways[c.Name] = of
 	}
@@ -92,8 +85,8 @@ func (g *grouping) ways() map[string][]Way {
 }
 
 // withoutValue is how a step is planned that waits for a value by itself.
-func (g *grouping) withoutValue(s project.Step) Way {
-	if g.in.Kinds[s.Kind].Previews {
+func (g *grouping) withoutValue(kind string) Way {
+	if g.in.Kinds[kind].Previews {
 		return Preview
 	}
 	return Hole
