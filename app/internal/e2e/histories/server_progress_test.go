@@ -257,13 +257,16 @@ func (w *serverWorld) finished() *fault {
 }
 
 // isPastChecks reports whether a merge has no checks to wait for. One that a reset has removed waits for the tip's.
-// One whose environment has a new name waits for a commit that declares it.
+// One whose environment has a new name or branch waits for a commit that declares it.
 func (j *serverJudge) isPastChecks(r *request) bool {
 	if r.dropped {
 		return j.green[j.tip().commit]
 	}
 	return slices.ContainsFunc(j.since(r), func(v revision) bool {
-		renamed := slices.ContainsFunc(r.roots(), func(root string) bool { return v.envs[root].Name != j.tip().envs[root].Name })
+		renamed := slices.ContainsFunc(r.roots(), func(root string) bool {
+			then, now := v.envs[root], j.tip().envs[root]
+			return then.Name != now.Name || then.Branch != now.Branch
+		})
 		return j.green[v.commit] && !v.removed && !renamed
 	})
 }
