@@ -159,7 +159,6 @@ var declared = levels{
 			"TestAnotherReplicaFinishesTheApplyOfOneThatStops",
 			"TestASharedPlanEqualsThatOfOneMachine",
 			"TestEachPoolRunsOnlyItsOwnJobs",
-			"TestThePartsOfASharedPlanAreReusedWithTheSameCredentials",
 		},
 		"app/internal/kinds/cfn": {
 			"TestAnArtifactAndAStackReachMoto",
@@ -306,6 +305,7 @@ var declared = levels{
 		soundness: {
 			"TestABranchPushedOverWhatWasAppliedSaysWhyItWaits",
 			"TestACancelSparesTheApplyOfAnotherPullRequest",
+			"TestThePartsOfASharedPlanAreReusedWithTheSameCredentials",
 			"TestAChainOfReadsTakesOneRoundALink",
 			"TestAReaderOfARevokedRoundWaits",
 			"TestARevokedOutputStopsItsReaders",
@@ -497,6 +497,7 @@ var declared = levels{
 			"TestScripts/wave_jobs",
 		},
 		"engine/drivers/terraform": {
+			"TestALongTemporaryDirectoryIsNamedAsTheCause",
 			"TestAPlanSaysWhichOutputsItMoves",
 			"TestAReplacementHasTheComputedValuesOfItsSchema",
 			"TestAReusedPlanHasReadTheSameRemoteStates",
