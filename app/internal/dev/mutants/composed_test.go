@@ -6,11 +6,11 @@ package mutants
 var composed = []mutant{
 	{
 		name: "compose: a component with more than one step joins", function: "groupKind",
-		old: "if len(steps) != 1 || refused ||", new: "if len(steps) == 0 || refused ||", killers: "./engine/compose",
+		old: "if len(kinds) != 1 || refused ||", new: "if len(kinds) == 0 || refused ||", killers: "./engine/compose",
 	},
 	{
 		name: "compose: what a driver refuses joins", function: "groupKind",
-		old: "if len(steps) != 1 || refused ||", new: "if len(steps) != 1 || refused && false ||", killers: "./engine/compose",
+		old: "if len(kinds) != 1 || refused ||", new: "if len(kinds) != 1 || refused && false ||", killers: "./engine/compose",
 	},
 	{
 		name: "compose: a live component joins", function: "groupKind",
@@ -74,11 +74,11 @@ var composed = []mutant{
 	},
 	{
 		name: "compose: a step without its value is plain", function: "ways",
-		old: "of[read.Step] = g.withoutValue(steps[read.Step])", new: "_ = g.withoutValue(steps[read.Step])", killers: "./engine/compose",
+		old: "of[read.step] = g.withoutValue(g.stepKinds[i][read.step])", new: "_ = g.withoutValue(g.stepKinds[i][read.step])", killers: "./engine/compose",
 	},
 	{
 		name: "compose: what cannot preview does", function: "withoutValue",
-		old: "if g.in.Kinds[s.Kind].Previews {", new: "if true {", killers: "./engine/compose",
+		old: "if g.in.Kinds[kind].Previews {", new: "if true {", killers: "./engine/compose",
 	},
 	{
 		name: "compose: a group starts before what it follows", function: "waves",
