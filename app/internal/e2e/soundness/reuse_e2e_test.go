@@ -44,7 +44,7 @@ var partDone = regexp.MustCompile(`msg="job done" .* kind=part `)
 func TestThePartsOfASharedPlanAreReusedWithTheSameCredentials(t *testing.T) {
 	t.Parallel()
 	const earlierRead = "an earlier plan read the cloud at"
-	names := []string{"a", "b", "c", "d", "e"} // more than one worker plans at once
+	names := []string{"a", "b", "c", "d", "e"} // too many for one worker, so the plan is divided
 	var p project
 	for _, name := range names {
 		p.roots = append(p.roots, root{name: name, tf: plain("old")})
