@@ -16,31 +16,38 @@ func CheckDependencies(components []*Component) error {
 }
 
 func dependencyProblems(components []*Component) Problems {
-	byName := make(map[string]*Component, len(components))
+	byName := make(map[string]int, len(components))
 	var ps Problems
-	for _, c := range components {
+	for i, c := range components {
 		first, dup := byName[c.Name]
 		if !dup {
-			byName[c.Name] = c
+			byName[c.Name] = i
 		}
 		if !dup || ps.Full() {
 			continue
 		}
 		ps = append(ps, Problem{Code: CodeProjectInvalid, File: c.File, Line: c.Line, Field: "name",
-			Message: fmt.Sprintf("component %q is declared in %s too", c.Name, first.File),
+			Message: fmt.Sprintf("component %q is declared in %s too", c.Name, components[first].File),
 			Next:    "rename one of them"})
 	}
 	names := sync.OnceValue(func() []string { return slices.Sorted(maps.Keys(byName)) })
-	for _, c := range components {
-		if !ps.Full() {
-			ps = append(ps, unknownDependencies(c, byName, names)...)
+	edges := make([][]int, len(components))
+	for i, c := range components {
+		deps := c.Dependencies()
+		edges[i] = make([]int, 0, len(deps))
+		for _, dep := range deps {
+			if j, known := byName[dep]; known {
+				edges[i] = append(edges[i], j)
+			} else if !ps.Full() {
+				ps = append(ps, unknownDependency(c, dep, names()))
+			}
 		}
 	}
 	if len(ps) > 0 {
 		return ps
 	}
-	if cycle := findCycle(components, byName); cycle != nil {
-		c := byName[cycle[0]]
+	if cycle := findCycle(components, edges); cycle != nil {
+		c := components[byName[cycle[0]]]
 		return Problems{{Code: CodeProjectInvalid, File: c.File, Line: c.dependencyLine(cycle[1]), Field: "dependsOn",
 			Message: "components depend on each other in a cycle: " + arrows(cycle),
 			Next:    "remove one of these dependencies"}}
@@ -48,21 +55,14 @@ func dependencyProblems(components []*Component) Problems {
 	return nil
 }
 
-func unknownDependencies(c *Component, known map[string]*Component, names func() []string) Problems {
-	var ps Problems
-	for _, dep := range c.Dependencies() {
-		if _, ok := known[dep]; ok || ps.Full() {
-			continue
-		}
-		next := "declare it or remove the dependency"
-		if s := closest(dep, names()); s != "" {
-			next = fmt.Sprintf("did you mean %q?", s)
-		}
-		ps = append(ps, Problem{Code: CodeProjectInvalid, File: c.File, Line: c.dependencyLine(dep), Field: "dependsOn",
-			Message: fmt.Sprintf("component %q depends on %q, which is not declared in this project", c.Name, dep),
-			Next:    next})
+func unknownDependency(c *Component, dep string, declared []string) Problem {
+	next := "declare it or remove the dependency"
+	if s := closest(dep, declared); s != "" {
+		next = fmt.Sprintf("did you mean %q?", s)
 	}
-	return ps
+	return Problem{Code: CodeProjectInvalid, File: c.File, Line: c.dependencyLine(dep), Field: "dependsOn",
+		Message: fmt.Sprintf("component %q depends on %q, which is not declared in this project", c.Name, dep),
+		Next:    next}
 }
 
 // dependencyLine is where the component names dep: in dependsOn, else in the
@@ -95,30 +95,31 @@ func arrows(names []string) string {
 // findCycle walks dependencies depth first without recursion, in name order so
 // that the cycle named is the same every time. The path starts and ends with
 // the same name.
-func findCycle(components []*Component, byName map[string]*Component) []string {
-	var names []string
-	for _, c := range components {
-		if len(c.Dependencies()) > 0 { // no other can start a cycle
-			names = append(names, c.Name)
+func findCycle(components []*Component, edges [][]int) []string {
+	var starts []int
+	for i := range components {
+		if len(edges[i]) > 0 { // no other can start a cycle
+			starts = append(starts, i)
 		}
 	}
-	slices.Sort(names)
+	slices.SortFunc(starts, func(a, b int) int { return strings.Compare(components[a].Name, components[b].Name) })
 	const open, closed = 1, 2
-	state := make(map[string]int, len(names))
+	state := make([]int, len(components))
 	type frame struct {
-		name string
-		deps []string
+		at   int
+		deps []int
 	}
-	for _, start := range names {
+	var stack []frame
+	for _, start := range starts {
 		if state[start] != 0 {
 			continue
 		}
 		state[start] = open
-		stack := []frame{{start, byName[start].Dependencies()}}
+		stack = append(stack, frame{start, edges[start]})
 		for len(stack) > 0 {
 			top := &stack[len(stack)-1]
 			if len(top.deps) == 0 {
-				state[top.name] = closed
+				state[top.at] = closed
 				stack = stack[:len(stack)-1]
 				continue
 			}
@@ -127,14 +128,14 @@ func findCycle(components []*Component, byName map[string]*Component) []string {
 			switch state[dep] {
 			case 0:
 				state[dep] = open
-				stack = append(stack, frame{dep, byName[dep].Dependencies()})
+				stack = append(stack, frame{dep, edges[dep]})
 			case open:
-				i := slices.IndexFunc(stack, func(f frame) bool { return f.name == dep })
+				i := slices.IndexFunc(stack, func(f frame) bool { return f.at == dep })
 				path := make([]string, 0, len(stack)-i+1)
 				for _, f := range stack[i:] {
-					path = append(path, f.name)
+					path = append(path, components[f.at].Name)
 				}
-				return append(path, dep)
+				return append(path, components[dep].Name)
 			}
 		}
 	}
