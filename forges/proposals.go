@@ -21,3 +21,22 @@ type Proposer interface {
 	// The branch may have been deleted.
 	ChangesFrom(ctx context.Context, repo engine.Repo, branch string) ([]engine.Change, error)
 }
+
+// NewBranch is a branch with one commit on top of Parent, whose tree is ParentTree.
+type NewBranch struct {
+	Name, Message      string
+	Parent, ParentTree string
+	Files              []BranchFile
+}
+
+// BranchFile is a file that a commit writes. Exists reports that the parent has it.
+type BranchFile struct {
+	Path, Content string
+	Exists        bool
+}
+
+// BranchCreator is a forge that commits for chant's account. Unlike a pushed one, such a commit passes a rule that requires signatures.
+type BranchCreator interface {
+	// CreateBranch fails if the branch exists.
+	CreateBranch(ctx context.Context, repo engine.Repo, b NewBranch) error
+}

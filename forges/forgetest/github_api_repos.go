@@ -21,6 +21,8 @@ func (d github) gitRoutes() []route {
 		{method: "GET", path: "/git/ref/{ref...}", repo: true, needs: "contents:read", handle: d.gitRef},
 		{method: "GET", path: "/git/matching-refs/{ref...}", repo: true, needs: "contents:read", handle: d.gitRefs},
 		{method: "GET", path: "/git/trees/{ref}", repo: true, needs: "contents:read", handle: githubTree},
+		{method: "POST", path: "/git/trees", repo: true, needs: "contents:write", handle: d.createTree},
+		{method: "POST", path: "/git/commits", repo: true, needs: "contents:write", handle: d.createCommit},
 		{method: "POST", path: "/git/refs", repo: true, needs: "contents:write", unlocked: true, handle: d.createRef},
 		{method: "DELETE", path: "/git/refs/{ref...}", repo: true, needs: "contents:write", unlocked: true, handle: d.deleteRef},
 	}

@@ -15,6 +15,7 @@ func (d gitlab) mergeRequestRoutes() []route {
 		{method: "GET", path: "/merge_requests/{number}/commits", repo: true, handle: d.mergeRequestCommits},
 		{method: "GET", path: "/merge_requests/{number}/approvals", repo: true, handle: d.approvals},
 		{method: "GET", path: "/merge_requests/{number}/reviewers", repo: true, handle: d.reviewers},
+		{method: "POST", path: "/repository/commits", repo: true, needs: "write", unlocked: true, handle: d.createCommit},
 		{method: "GET", path: "/repository/commits/{sha}/merge_requests", repo: true, handle: d.commitMergeRequests},
 	}
 }

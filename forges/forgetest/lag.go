@@ -1,14 +1,17 @@
 package forgetest
 
-// lag is how far GitHub's API is behind its webhooks.
+// lag is how far a forge's API is behind its webhooks and its git server.
 type lag struct {
 	after  int64 // the last ID that is not affected
 	reads  int
 	missed map[int64]int
+	// proposals counts the requests for a merge request that were refused.
+	proposals int
 }
 
 // LagReads makes GitHub's API miss each comment and review that a person writes from now on, in
 // its first reads: a list lacks it, and a request for it gets 404. Its webhook is sent at once.
+// GitLab instead refuses so many requests for a merge request, because it does not see the branch yet.
 // Each call replaces the one before, so 0 ends the lag.
 func (f *Forge) LagReads(reads int) {
 	f.mu.Lock()

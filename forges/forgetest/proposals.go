@@ -76,6 +76,10 @@ func (d gitlab) createMergeRequest(c *call) (int, any, *APIError) {
 	if err := c.decode(&sent); err != nil {
 		return 0, nil, err
 	}
+	if c.repo.refs["refs/heads/"+sent.Source].commit == "" || c.f.lag.proposals < c.f.lag.reads {
+		c.f.lag.proposals++
+		return http.StatusBadRequest, object{"message": object{"source_branch": []string{"does not exist"}}}, nil
+	}
 	ask := proposal{Head: sent.Source, Base: sent.Target, Title: sent.Title, Body: sent.Description}
 	if p := c.repo.duplicate(ask); p != nil {
 		return 0, nil, conflict(fmt.Sprintf("Another open merge request already exists for this source branch: !%d", p.Number))

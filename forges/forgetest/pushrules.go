@@ -20,6 +20,8 @@ type PushRules struct {
 	Protected, Message string
 	// OwnCommits requires a branch's new tip to have the pusher's address as its committer.
 	OwnCommits bool
+	// Signed requires a branch's new tip to have a signature.
+	Signed bool
 }
 
 const hookDeclined = "pre-receive hook declined"
@@ -81,6 +83,8 @@ func (r *Repo) checkPush(ctx context.Context, g *grant, p pushRequest) (reason, 
 		case r.rulesetRefuses(g, name):
 			return "push declined due to repository rule violations", "error: GH013: Repository rule violations found for " + name + ".", nil
 		case object == zeroSHA:
+		case rules.Signed && strings.HasPrefix(name, "refs/heads/") && !r.isSigned(ctx, p, object):
+			return hookDeclined, "Commit must be signed", nil
 		case rules.OwnCommits && strings.HasPrefix(name, "refs/heads/"):
 			email, err := r.inspect(ctx, p, "log", "-1", "--format=%ce", object)
 			if err != nil || email != g.user.Person().Email {
@@ -93,6 +97,11 @@ func (r *Repo) checkPush(ctx context.Context, g *grant, p pushRequest) (reason, 
 		}
 	}
 	return "", "", nil
+}
+
+func (r *Repo) isSigned(ctx context.Context, p pushRequest, commit string) bool {
+	text, err := r.inspect(ctx, p, "cat-file", "commit", commit)
+	return err == nil && strings.Contains(text, "\ngpgsig")
 }
 
 // inspect runs a git command that can read the pushed objects.

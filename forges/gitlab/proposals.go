@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
+	"time"
 
 	gogitlab "gitlab.com/gitlab-org/api/client-go"
 
@@ -22,9 +24,7 @@ func (c *Conn) OpenChange(ctx context.Context, repo engine.Repo, p forges.Propos
 		return engine.Change{}, err
 	}
 	what := fmt.Sprintf("opening a merge request from %s in %s", p.Branch, repo.FullName())
-	mr, _, err := c.client.MergeRequests.CreateMergeRequest(pid, &gogitlab.CreateMergeRequestOptions{
-		SourceBranch: &p.Branch, TargetBranch: &p.Base, Title: &p.Title, Description: &p.Body,
-	}, with(ctx))
+	mr, err := c.createMergeRequest(ctx, pid, p)
 	if refused, ok := errors.AsType[*gogitlab.ErrorResponse](err); ok && refused.HasStatusCode(http.StatusConflict) {
 		return engine.Change{}, &forges.Rejected{Call: what, Message: refused.Message}
 	}
@@ -32,6 +32,31 @@ func (c *Conn) OpenChange(ctx context.Context, repo engine.Repo, p forges.Propos
 		return engine.Change{}, typed(what, "the scope api and the role Developer", err)
 	}
 	return c.change(repo, &mr.BasicMergeRequest), written(what, mr.IID)
+}
+
+// A new branch can be unknown to the API for more than half a minute.
+const branchLag, longestPause = 90 * time.Second, 5 * time.Second
+
+// createMergeRequest waits until GitLab sees the branch.
+func (c *Conn) createMergeRequest(ctx context.Context, pid int64, p forges.Proposal) (*gogitlab.MergeRequest, error) {
+	options := &gogitlab.CreateMergeRequestOptions{SourceBranch: &p.Branch, TargetBranch: &p.Base, Title: &p.Title, Description: &p.Body}
+	end := time.Now().Add(branchLag)
+	for pause := 100 * time.Millisecond; ; pause = min(2*pause, longestPause) {
+		mr, _, err := c.client.MergeRequests.CreateMergeRequest(pid, options, with(ctx))
+		if !lacksBranch(err) || time.Now().After(end) {
+			return mr, err
+		}
+		select {
+		case <-ctx.Done():
+			return nil, err
+		case <-time.After(pause):
+		}
+	}
+}
+
+func lacksBranch(err error) bool {
+	refused, ok := errors.AsType[*gogitlab.ErrorResponse](err)
+	return ok && refused.HasStatusCode(http.StatusBadRequest) && strings.Contains(refused.Message, "source_branch: [does not exist]")
 }
 
 // ChangesFrom lists the merge requests from a branch, newest first.

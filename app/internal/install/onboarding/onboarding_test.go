@@ -30,6 +30,7 @@ type fixture struct {
 	*onboarding.Repository
 
 	t     *testing.T
+	fake  *forgetest.Forge
 	repo  *forgetest.Repo
 	alice *forgetest.User
 }
@@ -63,7 +64,7 @@ func eachForge(t *testing.T, test func(f fixture)) {
 			case engine.Forgejo:
 				forge = must(forgejo.New(forgejo.Config{Instance: named.Instance, APIURL: fake.APIURL(), Token: token}))
 			}
-			test(fixture{must(onboarding.Find(t.Context(), forge, named, c)), t, repo, fake.User("alice")})
+			test(fixture{must(onboarding.Find(t.Context(), forge, named, c)), t, fake, repo, fake.User("alice")})
 			if left := must(os.ReadDir(filepath.Join(c.StateDir, "runs"))); len(left) > 0 {
 				t.Errorf("left behind: %v", left)
 			}
@@ -161,6 +162,28 @@ func TestOnlyAnUneditedBranchIsReused(t *testing.T) {
 		undone := must(f.repo.Remove(onboarding.Branch, f.alice, "notes"))
 		if f.opens().Head() != undone {
 			f.t.Error("the branch moved")
+		}
+	})
+}
+
+func TestThePullRequestOpensDespiteALagOrARuleAboutSignatures(t *testing.T) {
+	t.Parallel()
+	eachForge(t, func(f fixture) {
+		const config = `{"terraform": {"plainRoots": true}}`
+		base := f.commit("main", map[string]string{"app/main.tf": root("app"), "chant.config.json": config})
+		f.fake.LagReads(2)
+		if f.Repo.Instance.Kind != engine.Forgejo { // it has no rule that refuses the push of a new branch
+			must(0, f.repo.SetPushRules(forgetest.PushRules{Signed: true}))
+		}
+		head := f.opens().Head()
+		if got := must(f.repo.Files(head)); !slices.Equal(got, []string{"app/main.tf", "chant.config.json", "chant.workspace.json"}) {
+			f.t.Errorf("the branch has %q", got)
+		}
+		if got := must(f.repo.ReadFile(head, "chant.config.json")); !strings.Contains(got, `"dir": "app"`) {
+			f.t.Errorf("the existing file was not extended: %s", got)
+		}
+		if got := must(f.repo.ReadFile(head+"^", "chant.config.json")); got != config || must(f.repo.Head("main")) != base {
+			f.t.Errorf("the commit is not on top of main: %s", got)
 		}
 	})
 }

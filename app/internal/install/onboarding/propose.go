@@ -6,12 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/chant-bot/chant/app/internal/install/scaffold"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -41,7 +39,7 @@ func (r *Repository) propose(ctx context.Context) (pull engine.Change, _ error) 
 		return stillOpen(earlier)
 	}
 	err = r.withScan(ctx, func(s scan) error {
-		err := r.push(ctx, s)
+		err := r.ensureBranch(ctx, s)
 		if err == nil {
 			s.Repository = r.configuredName()
 			body := describe(s.Result, r.withCredentials(s.Envs), note.Limit(r.Repo.Instance.Kind))
@@ -84,51 +82,4 @@ func (r *Repository) configuredName() string {
 		return repo.Instance.Host + "/" + repo.FullName()
 	}
 	return repo.FullName()
-}
-
-// push creates the branch, and never moves it. One with the same files is left from an interrupted try.
-func (r *Repository) push(ctx context.Context, s scan) error {
-	commit, tree, err := r.commit(ctx, s)
-	if err != nil {
-		return err
-	}
-	err = s.clone.PushRef(ctx, commit, "refs/heads/"+Branch, "")
-	if rejected, ok := errors.AsType[*git.Rejected](err); !ok || !rejected.Stale {
-		return err
-	}
-	existing, err := s.clone.FetchOnlyTip(ctx, Branch)
-	if err != nil {
-		return err
-	}
-	if existingTree, err := s.clone.TreeOf(ctx, existing); err != nil || existingTree == tree {
-		return err
-	}
-	return fmt.Errorf("the branch %s exists, and chant does not overwrite it; open its pull request yourself, or delete it and ask again", Branch)
-}
-
-// commit uses the address of chant's account, because nobody can approve the change of an unknown author.
-func (r *Repository) commit(ctx context.Context, s scan) (commit, tree string, _ error) {
-	account, ok := r.Forge.(forges.Committers)
-	if !ok {
-		return "", "", forges.ErrNotSupported
-	}
-	name, email, err := account.Committer(ctx)
-	if err != nil {
-		return "", "", err
-	}
-	base, err := s.clone.TreeOf(ctx, s.tip)
-	if err != nil {
-		return "", "", err
-	}
-	files := map[string][]byte{}
-	for _, f := range s.Files {
-		files[f.Name] = []byte(f.Content)
-	}
-	tree, err = s.clone.WriteTree(ctx, base, files)
-	if err != nil {
-		return "", "", err
-	}
-	by := git.Signature{Person: git.Person{Name: name, Email: email}, At: time.Now()}
-	commit, err = s.clone.WriteCommit(git.CommitSpec{Tree: tree, Parents: []string{s.tip}, Author: by, Committer: by, Message: Title + "\n"})
-	return commit, tree, err
 }
