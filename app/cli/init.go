@@ -77,13 +77,20 @@ func Init(ctx context.Context, h *Host, o InitOptions) error {
 }
 
 func (h *Host) sayInferred(r *scaffold.Result, dryRun bool) {
-	h.sayRoots(r)
+	if len(r.Manifests) > 0 {
+		h.sayManifests(r)
+	} else {
+		h.sayRoots(r)
+	}
 	h.sayEnvs(r)
 	switch {
 	case r.GreenOnMerge:
 		h.sayf("\nChecks: none is required, so every commit on %s may apply (greenOnMerge).", r.Branch)
 	case len(r.Required) > 0:
 		h.sayf("\nChecks that a commit on %s must pass:\n  %s", r.Branch, strings.Join(r.Required, "\n  "))
+	}
+	if r.CodeOwners != "" {
+		h.sayf(`The owners in %s must approve too. If you do not want that, delete "owners" from %s.`, r.CodeOwners, r.WorkspaceFile)
 	}
 	if r.ReviewRules {
 		h.sayf("Review rules are on: an approver must have reviewed the pull request and must not be its author.")
@@ -116,8 +123,17 @@ func (h *Host) sayInferred(r *scaffold.Result, dryRun bool) {
 	}
 	if len(r.Files) == 0 {
 		h.sayf("Nothing to add.")
+	} else if !dryRun && len(r.Manifests) > 0 {
+		h.sayf("Next: open a pull request into %s with these files. Their rules hold once it is merged.", r.Branch)
 	} else if !dryRun {
 		h.sayf("Next: compare the roots with their backends (chant roots --check), and open a pull request into %s with these files. Their rules hold once it is merged.", r.Branch)
+	}
+}
+
+func (h *Host) sayManifests(r *scaffold.Result) {
+	h.sayf("Kubernetes manifests: %d", len(r.Manifests))
+	for _, m := range r.Manifests {
+		h.sayf("  %s in %s: %s", m.Name, m.Env, m.Dir)
 	}
 }
 

@@ -63,7 +63,7 @@ func TestVisibleFactsAreUsedOrNamed(t *testing.T) {
 		{"a b", []string{"a/run.sh", `tofu "$@"`}, `warning binary ["b"]`},
 		{"a", []string{".tool-versions", "\ufeffterraform 1.5.7\r\nterraform-docs 1\r\n"}, `[".tool-versions (terraform 1.5.7)"]`},
 		{"a", []string{".config/mise.toml", "[tools]\n\"aqua:opentofu/opentofu\" = { version = \"1.8\" }"}, `(opentofu 1.8)`},
-		{"a", []string{".github/CODEOWNERS", "* @x"}, `warning codeowners`},
+		{"a", []string{".github/CODEOWNERS", "* @x"}, `"codeowners": ".github/CODEOWNERS"`},
 		{"envs/dev/a envs/prod/a envs/prod02-eu/a", nil, `{"dir": "envs/prod02-eu/a", "env": "prod", "guess": ["env"]}`},
 		{"a", []string{"common/x.tf", `output "x" { value = 1 }`, "a/x.tf", "->../common/x.tf"}, `skipped common: module`},
 		{"a b", []string{"b/x.tf", "", "a/x.tf", "->../b/x.tf"}, `{"match": "{app}", "name"`},

@@ -83,7 +83,7 @@ func (s *scanner) scanDirs() error {
 	}
 	s.markLinked()
 	maps.DeleteFunc(s.dirs, func(_ string, d *directory) bool { return s.onlySettings(d) })
-	s.indexFamilies()
+	s.indexFamilies(maps.Keys(s.dirs))
 	s.indexLooseFiles()
 	return nil
 }
@@ -140,7 +140,8 @@ func matchesDir(globs []string, dir string) bool {
 func (s *scanner) checkGlobs() error {
 	var errs []error
 	for _, glob := range s.Include {
-		if !slices.ContainsFunc(s.sortedDirs(), func(d *directory) bool { return matchesDir([]string{glob}, d.path) }) {
+		matches := func(dir string) bool { return matchesDir([]string{glob}, dir) }
+		if !slices.ContainsFunc(slices.Collect(maps.Keys(s.dirs)), matches) && !s.includesManifests(matches) {
 			errs = append(errs, fmt.Errorf("--include %q matches no directory with Terraform or Terragrunt files", glob))
 		}
 	}

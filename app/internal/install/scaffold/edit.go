@@ -14,7 +14,7 @@ import (
 )
 
 // encode returns JSON on one line, with a space after each comma and colon.
-func encode[T string | []string | map[string]string | rootEntry | ruleEntry | envEntry | envSettings | policyEntry](v T) string {
+func encode[T string | []string | map[string]string | rootEntry | ruleEntry | envEntry | envSettings | policyEntry | ownersRule](v T) string {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)

@@ -64,6 +64,9 @@ func (s *scanner) undeclaredEnvs() map[string][]string {
 	for _, r := range s.added() {
 		envs[r.Env] = nil
 	}
+	for _, m := range s.result.Manifests {
+		envs[m.Env] = nil
+	}
 	for _, r := range s.result.Roots {
 		if name := s.component(r); r.Declared && name != "" && roots[r.Name].Env == "" {
 			envs[r.Env] = append(envs[r.Env], name)
@@ -84,7 +87,7 @@ func (s *scanner) newEnvs() (envs []envEntry) {
 			env.envSettings = s.ownSettings()
 			env.Gate = project.DefaultGate + "-" + name
 		} else if alone || slices.Equal(env.Components, []string{name + "-*"}) {
-			env.Components = nil
+			env.Components = s.manifestsOf(name)
 		}
 		if alone { // scripts that approve after init rely on this name
 			env.Gate = project.DefaultGate
@@ -154,15 +157,5 @@ func (s *scanner) describeRules(d *project.Declaration) {
 	if len(open) > 0 {
 		s.warn("new-environment", "Anyone with write access may approve in these new environments. To narrow that, "+s.result.ApproversBlock(open...).Add(), open...)
 	}
-	if slices.ContainsFunc(d.Bot.Rules, func(r project.Rule) bool { return r.CodeOwners != nil }) {
-		return
-	}
-	for _, dir := range []string{".github/", ".gitlab/", ".gitea/", ".forgejo/", "", "docs/"} {
-		if file := dir + "CODEOWNERS"; s.has(file) {
-			rule := settings.Object(settings.Set("name", settings.Text("teams")), settings.Set("codeowners", settings.Text(file)))
-			block := settings.In(d.File, settings.Set("x-bot.owners", settings.List(rule)))
-			s.warn("codeowners", "chant does not use this file yet. To have owners approve the plans of their roots, "+block.Add(), file)
-			return
-		}
-	}
+	s.adviseOwners(d)
 }

@@ -2,6 +2,7 @@ package scaffold
 
 import (
 	"cmp"
+	"iter"
 	"path"
 	"regexp"
 	"strconv"
@@ -71,10 +72,10 @@ func family(dir string) (key, env string) {
 
 // indexFamilies finds the directories that differ only in an environment's name, such as
 // app-dev and app-prod.
-func (s *scanner) indexFamilies() {
+func (s *scanner) indexFamilies(dirs iter.Seq[string]) {
 	first := map[string]string{}
 	s.families = map[string]bool{}
-	for dir := range s.dirs {
+	for dir := range dirs {
 		for ; dir != "."; dir = path.Dir(dir) {
 			if key, env := family(dir); env != "" {
 				first[key] = cmp.Or(first[key], env)

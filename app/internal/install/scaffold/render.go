@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // rootEntry is an item of terraform.roots.
@@ -22,21 +23,24 @@ type rootEntry struct {
 
 // render fills in the files, and checks that they load and deploy every new root.
 func (s *scanner) render() error {
-	if err := s.renderWorkspace(); err != nil {
+	policies, err := s.newPolicies()
+	if err != nil {
+		return err
+	}
+	if err := s.renderWorkspace(policies); err != nil {
 		return err
 	}
 	if err := s.renderRoots(); err != nil {
 		return err
 	}
-	pending := map[string][]byte{}
-	for _, f := range s.result.Files {
-		pending[f.Name] = []byte(f.Content)
-	}
-	w, err := tfscan.Load(s.Dir, declare.Options{Pending: pending})
+	s.renderManifests()
+	s.proposeOwners(policies)
+	w, err := s.load(s.pending())
 	if err != nil {
 		return fmt.Errorf("nothing was written, because the inferred declaration does not load\n%w", err)
 	}
 	s.describeRules(w.Declaration)
+	s.describeNeeds(w)
 	claims := map[string]string{}
 	for _, p := range w.Projects {
 		if p.Dir == "." {
@@ -51,8 +55,26 @@ func (s *scanner) render() error {
 	return nil
 }
 
-// put records a file's new content, unless that is what it has.
+func (s *scanner) pending() map[string][]byte {
+	pending := map[string][]byte{}
+	for _, f := range s.result.Files {
+		pending[f.Name] = []byte(f.Content)
+	}
+	return pending
+}
+
+func (s *scanner) load(pending map[string][]byte) (*project.Workspace, error) {
+	return tfscan.Load(s.Dir, declare.Options{Pending: pending})
+}
+
+// put records a file's new content, unless that is what it has. It replaces an earlier record.
 func (s *scanner) put(name, content string) {
+	at := slices.IndexFunc(s.result.Files, func(f File) bool { return f.Name == name })
+	if at >= 0 {
+		s.result.Files = slices.Delete(s.result.Files, at, at+1)
+	} else {
+		at = len(s.result.Files)
+	}
 	action := "create"
 	if old, exists := s.existing.present[name]; exists && string(old) == content {
 		return
@@ -61,7 +83,7 @@ func (s *scanner) put(name, content string) {
 	} else if exists {
 		action = "update"
 	}
-	s.result.Files = append(s.result.Files, File{name, action, content})
+	s.result.Files = slices.Insert(s.result.Files, at, File{name, action, content})
 }
 
 // block writes a JSON object or list with one item on each line.
@@ -71,14 +93,16 @@ func block(brackets, indent string, items ...string) string {
 
 func member(name, value string) string { return encode(name) + ": " + value }
 
-func (s *scanner) renderWorkspace() error {
-	policies, err := s.newPolicies()
-	if err != nil {
-		return err
-	}
+func (s *scanner) renderWorkspace(policies []string) error {
 	if s.existing.workspace != nil {
 		return s.extendWorkspace(policies)
 	}
+	s.put(s.existing.workspaceFile, s.workspaceText(policies))
+	return nil
+}
+
+// workspaceText is a new declaration.
+func (s *scanner) workspaceText(policies []string, owners ...string) string {
 	var envs []string
 	for _, env := range s.newEnvs() {
 		envs = append(envs, encode(env))
@@ -89,6 +113,9 @@ func (s *scanner) renderWorkspace() error {
 		member("schema", "1"), member("security", `["review-rules"]`),
 	}
 	bot := []string{member("note", `"combined"`), member("defaults", encode(s.newDefaults())), member("envs", block("[]", "    ", envs...))}
+	if len(owners) > 0 {
+		bot = append(bot, member("owners", block("[]", "    ", owners...)))
+	}
 	if len(policies) > 0 {
 		bot = append(bot, member("policies", block("[]", "    ", policies...)))
 	}
@@ -99,8 +126,7 @@ func (s *scanner) renderWorkspace() error {
 			member("branch", encode(s.result.Branch)), member("phases", `{"ci": `+encode(s.result.Required)+"}"), member("require", `["ci"]`))))))
 	}
 	top = append(top, member("x-bot", block("{}", "  ", bot...)))
-	s.put(s.existing.workspaceFile, block("{}", "", top...)+"\n")
-	return nil
+	return block("{}", "", top...) + "\n"
 }
 
 func (s *scanner) extendWorkspace(policies []string) error {
@@ -118,7 +144,7 @@ func (s *scanner) extendWorkspace(policies []string) error {
 // file for each new root, because the setting would also deploy the roots that it leaves unclaimed.
 func (s *scanner) renderRoots() error {
 	config, added := s.existing.project.Config, s.added()
-	if len(added)+len(s.exclude) == 0 {
+	if len(added)+len(s.exclude) == 0 || len(s.result.Manifests) > 0 {
 		return nil
 	}
 	plain := config == nil || config.Terraform != nil && config.Terraform.PlainRoots

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+	"sync"
 
 	"github.com/chant-bot/chant/app/internal/install/cifiles"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
@@ -49,6 +50,12 @@ type Result struct {
 	Appliers []Finding `json:"appliers"`
 	// Envs are all environments of the resulting declaration.
 	Envs []Env `json:"envs"`
+	// Manifests are declared only in a repository without roots.
+	Manifests []*Manifest `json:"manifests,omitempty"`
+	// CodeOwners is the file whose owners a new declaration asks for, or "".
+	CodeOwners string `json:"codeowners,omitempty"`
+	// Needs is by environment.
+	Needs map[string]Need `json:"-"`
 	// Credentials has, by environment, the providers and backends that need some.
 	Credentials map[string][]string `json:"-"`
 	// WorkspaceFile and ConfigFile hold the declaration, and Repository is owner/name as far as the remote tells.
@@ -138,7 +145,7 @@ type File struct {
 }
 
 // ErrNoRoots is returned with a Result that says what was skipped.
-var ErrNoRoots = errors.New("found no Terraform root or Terragrunt unit to declare")
+var ErrNoRoots = errors.New("found no Terraform root, Terragrunt unit or Kubernetes manifest to declare")
 
 // scanner is the state of one call of Infer.
 type scanner struct {
@@ -164,6 +171,9 @@ type scanner struct {
 
 	families  map[string]bool // see family
 	namesEnvs bool            // some root's path or files name an environment
+
+	kubernetes     func() map[string]string // manifestDirs, which reads every YAML file
+	ownersProblems []string                 // why CODEOWNERS is not used
 }
 
 // Infer scans a checkout and writes nothing. The files of the result are known to load.
@@ -179,6 +189,7 @@ func Infer(o Options) (*Result, error) {
 		Skipped: []Finding{}, Unparsed: []Finding{}, NotCarried: []Finding{}, Warnings: []Warning{}, Files: []File{},
 	}}
 	s.tree = tfscan.NewTree(root.FS()) // it has its own limits
+	s.kubernetes = sync.OnceValue(s.manifestDirs)
 	for _, step := range []func() error{s.readExisting, s.chooseBranch, s.scanDirs, s.checkGlobs} {
 		if err := step(); err != nil {
 			return nil, err
@@ -192,7 +203,10 @@ func Infer(o Options) (*Result, error) {
 	if err := s.findRoots(); err != nil {
 		return nil, err
 	}
-	if len(s.result.Roots) == 0 && s.existing.workspace == nil {
+	if s.isEmpty() && len(s.result.Unparsed)+len(s.existing.components) == 0 {
+		s.findManifests()
+	}
+	if s.isEmpty() {
 		return s.result, ErrNoRoots
 	}
 	s.assignEnvs()
@@ -205,6 +219,7 @@ func Infer(o Options) (*Result, error) {
 	s.proposeRules()
 	s.link()
 	s.warnAboutRoots()
+	s.warnAboutCredentials()
 	s.warnAboutPins()
 	s.warnAboutBinaries()
 	s.warnAboutUnused()
@@ -212,6 +227,10 @@ func Infer(o Options) (*Result, error) {
 		return nil, err
 	}
 	return s.result, nil
+}
+
+func (s *scanner) isEmpty() bool {
+	return len(s.result.Roots)+len(s.result.Manifests) == 0 && s.existing.workspace == nil
 }
 
 func (s *scanner) chooseBranch() error {

@@ -11,7 +11,7 @@ const partialBackend = `The backend of these roots does not say where the state 
 
 // warnAboutRoots says what would stop the first plan or apply of the new roots.
 func (s *scanner) warnAboutRoots() {
-	owners, providers := map[stateID]*Root{}, map[string][]string{}
+	owners := map[stateID]*Root{}
 	for _, r := range s.result.Roots {
 		first := owners[r.state()]
 		if owners[r.state()] = r; r.Declared {
@@ -49,14 +49,6 @@ func (s *scanner) warnAboutRoots() {
 			s.warn("terragrunt", "These units have an exclude block that affects only run --all, so chant plans and applies them. Set no_run = true in the block to skip them.", r.Name)
 		}
 		s.warnAboutVersion(r)
-		providers[r.Env] = append(providers[r.Env], r.needsCredentials()...)
-	}
-	s.result.Credentials = map[string][]string{}
-	for _, env := range slices.Sorted(maps.Keys(providers)) {
-		if names := sortedSet(providers[env]); len(names) > 0 {
-			s.result.Credentials[env] = names
-			s.warn(CredentialsWarning, "These environments need plan and apply credentials on the server.", strings.TrimSpace(env+" ("+strings.Join(names, ", ")+")"))
-		}
 	}
 }
 
@@ -92,14 +84,4 @@ func (s *scanner) warnUnused(file string) {
 		return
 	}
 	s.warnAboutEntry("unused-var-file", `No root uses these var files. Add them to a root's "varFiles" in FILE if they are needed.`, file)
-}
-
-// needsCredentials lists the providers and the backend of a root that talk to a service.
-func (r *Root) needsCredentials() []string {
-	offline := strings.Fields("terraform null random local tls time archive external http template cloudinit")
-	names := slices.DeleteFunc(slices.Clone(r.outline.Providers), func(name string) bool { return slices.Contains(offline, name) })
-	if backend := r.outline.State.Backend(); backend != "" && backend != "local" {
-		names = append(names, backend+" backend")
-	}
-	return names
 }

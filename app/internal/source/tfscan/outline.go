@@ -24,6 +24,8 @@ type Outline struct {
 	VarProblem string
 	// Modules are the local modules that it calls at any depth, and a unit's local source.
 	Modules []string
+	// CallsRemote says that it calls a module that the scan did not read.
+	CallsRemote bool
 	// Backend is the type of its backend block.
 	Backend string
 	// BackendLacks are the required settings that the backend does not have.
@@ -73,7 +75,9 @@ func (t *Tree) Outline(req Request) (*Outline, error) {
 		o.Backend, _ = top.keys(declared).certain()
 		o.BackendLacks = settings{module: top, config: top.elements(declared), overrides: req.Root.BackendConfig}.lacks(o.Backend)
 	}
+	calls := 0
 	for _, m := range s.modules {
+		calls += len(m.config.ofKind("module"))
 		if m != top {
 			o.Modules = append(o.Modules, m.dir)
 		}
@@ -81,6 +85,7 @@ func (t *Tree) Outline(req Request) (*Outline, error) {
 			o.addBlock(m, b, m == top)
 		}
 	}
+	o.CallsRemote = calls > len(o.Modules)
 	for _, list := range []*[]string{&o.Modules, &o.Providers, &o.Workspaces} {
 		slices.Sort(*list)
 		*list = slices.Compact(*list)
