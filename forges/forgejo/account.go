@@ -29,8 +29,8 @@ func (c *Conn) CreateAccount(ctx context.Context, login string) (string, error) 
 			Name: "chant", Scopes: []gitea.AccessTokenScope{"write:repository", "write:issue", "write:user", "read:organization"},
 		})
 	})
-	if err != nil {
-		return "", fmt.Errorf("the account %s now exists, but you must set its password and generate its token yourself: %w", login, err)
+	if err != nil { // not wrapped: a refusal here does not mean that the connection may create no account
+		return "", fmt.Errorf("the account %s now exists, but you must set its password and generate its token yourself: %s", login, err.Error())
 	}
 	return token.Token, nil
 }

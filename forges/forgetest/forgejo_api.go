@@ -9,6 +9,9 @@ import (
 func (d forgejo) repoRoutes() []route {
 	return []route{
 		{method: "GET", path: "/repositories/{id}", needs: "repository", handle: d.repoByID},
+		{method: "POST", path: "/admin/users", handle: func(*call) (int, any, *APIError) {
+			return 0, nil, forbidden() // no account is a site administrator
+		}},
 		{method: "GET", path: "/user/repos", needs: "user", handle: d.ownRepos},
 		{method: "GET", path: "/", repo: true, needs: "repository", handle: func(c *call) (int, any, *APIError) {
 			return 200, d.renderRepo(c.repo), nil

@@ -16,7 +16,7 @@ import (
 // notActions are the starts of the only steps that do not count. Each excuses one step.
 var notActions = []string{
 	// Filling in the two setup pages. Submitting each is an action.
-	"opening ", "clicking [value=forgejo]", "filling in #webUrl", "filling in #token", "filling in #account",
+	"opening ", "clicking [value=forgejo]", "filling in #webUrl", "filling in #token",
 	"clicking [name=onboard]", "filling in #c0awsAccount", "filling in #c0planvars", "filling in #c0applyvars",
 	// Preparing tofu apply and chant init.
 	"copying ", "cat > chant.tf", "tofu init", "copying ",

@@ -150,7 +150,7 @@ func TestFromTheArchiveToAnApplyInTenActions(t *testing.T) {
 	b.Open(link)
 	b.Click(`[value=forgejo]`)
 	b.Look("setup-start")
-	connect(token, "chant")
+	connect(token, "")
 
 	b.Click("[name=onboard]") // this user runs chant init
 	b.Fill("#c0awsAccount", "123456789012")

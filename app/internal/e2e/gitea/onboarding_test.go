@@ -89,10 +89,9 @@ func TestOnboardingTakesSixActionsAndThenThree(t *testing.T) {
 	b.Click(`[value=forgejo]`)
 	b.Fill("#webUrl", w.URL)
 	b.Fill("#token", token)
-	b.Fill("#account", "chant")
 	b.Follow("button")
 	b.Click(`[value="acme/*"]`)
-	b.WaitText("acme/infra in dev")
+	b.WaitText("roots: 2")
 	b.Look("onboarding-repositories")
 	b.Follow("button")
 	b.WaitText("the pull request that configures acme/infra")
@@ -102,7 +101,7 @@ func TestOnboardingTakesSixActionsAndThenThree(t *testing.T) {
 	w.idle()
 	w.status(earlier.head, "chant/plan", "success", "no chant.workspace.json") // the new rule requires it
 	w.approveAndMerge(b, 2)
-	fillingIn := []string{"opening ", "clicking [value=forgejo]", "filling in #webUrl", "filling in #token", "filling in #account", `clicking [value="acme/*"]`}
+	fillingIn := []string{"opening ", "clicking [value=forgejo]", "filling in #webUrl", "filling in #token", `clicking [value="acme/*"]`}
 	if done := actions(slices.Concat(fillingIn, reviewSteps)); len(done) > 6 {
 		t.Errorf("the first repository took %d actions", len(done))
 	}

@@ -24,12 +24,13 @@ type description struct {
 func describe(scan *scaffold.Result, withCredentials []string, limit int) string {
 	for most := 40; ; most /= 2 {
 		d := &description{scan: scan, most: most}
-		d.linef("This pull request declares the repository's Terraform roots, so that chant plans pull requests and applies what was approved.")
+		d.linef("This pull request declares what the repository deploys, so that chant plans pull requests and applies what was approved.")
 		d.linef("\nchant plans it like any other. For existing infrastructure, the plans should show no changes. " +
 			"**If a plan creates resources that exist already, do not approve it:** that root points to the wrong state.")
 		d.appliers()
 		d.credentials(withCredentials)
 		d.roots()
+		d.manifests()
 		d.envs()
 		d.warnings()
 		d.findings("Roots that do not parse, and are not declared", scan.Unparsed)
@@ -101,7 +102,21 @@ func (d *description) credentials(given []string) {
 	d.block("yaml", settings.Server("").NewCredentials(d.scan.Repository, envs[:min(len(envs), max(d.most, 1))]).YAML())
 }
 
+func (d *description) manifests() {
+	var rows []string
+	for _, m := range d.scan.Manifests {
+		rows = append(rows, fmt.Sprintf("| %s | %s | %s |", note.Inline(m.Name), note.Inline(m.Env), note.Inline(m.Dir)))
+	}
+	if len(rows) > 0 {
+		d.linef("\n### Kubernetes manifests\n\n| Component | Environment | Directory |\n|---|---|---|")
+		d.lines(rows)
+	}
+}
+
 func (d *description) roots() {
+	if len(d.scan.Roots) == 0 {
+		return
+	}
 	var guessed, certain []string
 	for _, r := range d.scan.Roots {
 		row := fmt.Sprintf("| %s | %s | %s | %s | %s |", note.Inline(r.Name), note.Inline(r.Env), note.Inline(r.Dir), note.Inline(cmp.Or(r.Workspace, "default")), d.names(r.Guess))
@@ -132,6 +147,9 @@ func (d *description) envs() {
 	}
 	d.linef("\n### Environments\n\n| Environment | Applies | Who may approve |\n|---|---|---|")
 	d.lines(rows)
+	if file := d.scan.CodeOwners; file != "" {
+		d.linef("\nThe owners in %s must approve too. If you do not want that, delete `owners` from %s before you merge.", note.Inline(file), note.Inline(d.scan.WorkspaceFile))
+	}
 	d.linef("\nTo limit who may approve, keep your settings and add this to %s:", note.Inline(d.scan.WorkspaceFile))
 	d.block("json", d.scan.ApproversBlock(names[:min(len(names), max(d.most, 1))]...).JSON())
 	if d.scan.ReviewRules {

@@ -44,6 +44,8 @@ type Request struct {
 	Pull bool
 	// Refs reserves chant's branch and tags. Review requires a review and a plan on the default branch.
 	Refs, Review bool
+	// ReviewNew is Review for a repository whose onboarding pull request is open.
+	ReviewNew bool
 }
 
 // Result is what was done. Its texts are for the administrator.

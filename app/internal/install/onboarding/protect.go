@@ -27,7 +27,7 @@ func (r *Repository) Protect(ctx context.Context, request Request, result *Resul
 		report("the branch "+ledger.Branch, f.ReserveBranch(ctx, r.Repo, ledger.Branch))
 		report("the ci/ tags", f.ReserveTags(ctx, r.Repo, "ci/"))
 	}
-	if f, ok := r.Forge.(*forgejo.Conn); ok && request.Review {
+	if f, ok := r.Forge.(*forgejo.Conn); ok && (request.Review || request.ReviewNew && result.Number > 0) {
 		report("the branch "+r.Info.DefaultBranch, f.RequireReview(ctx, r.Repo, r.Info.DefaultBranch, "chant/plan*"))
 	}
 }

@@ -39,7 +39,7 @@ func (r *Repository) withScan(ctx context.Context, use func(scan) error) error {
 	defer clone.Close()
 	tip, err := clone.FetchOnlyTip(ctx, r.Info.DefaultBranch)
 	if errors.Is(err, git.ErrUnknownRevision) || r.Info.DefaultBranch == "" {
-		return errors.New("it has no commit yet; push its Terraform files first")
+		return errors.New("it has no commit yet; push its files first")
 	}
 	if err != nil {
 		return err
@@ -77,6 +77,10 @@ type Summary struct {
 	Declared bool     `json:"declared"`
 	Roots    int      `json:"roots"`
 	Envs     []string `json:"envs"`
+	// Manifests counts the directories of Kubernetes objects.
+	Manifests int `json:"manifests,omitempty"`
+	// Needs is by environment. One that it lacks may need credentials.
+	Needs map[string]scaffold.Need `json:"needs,omitempty"`
 	// Problem says why the scan found nothing.
 	Problem string `json:"problem"`
 }
@@ -88,6 +92,8 @@ func (r *Repository) Summarize(ctx context.Context) (summary Summary) {
 	if err == nil {
 		err = r.withScan(ctx, func(s scan) error {
 			summary.Roots = len(s.Roots)
+			summary.Manifests = len(s.Manifests)
+			summary.Needs = s.Needs
 			for _, env := range s.Envs {
 				summary.Envs = append(summary.Envs, cmp.Or(env.Name, r.Config.DefaultEnv))
 			}

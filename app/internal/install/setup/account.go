@@ -1,9 +1,11 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -13,18 +15,36 @@ import (
 	"github.com/chant-bot/chant/forges/forgejo"
 )
 
-// createAccount replaces a site administrator's token with that of a new account.
-func (f *Forge) createAccount(ctx context.Context, admin *forgejo.Conn, login string, old Forge) (err error) {
-	f.AdminToken, f.Account = f.Token, login
-	if old.WebURL == f.WebURL && old.Account == login { // this setup has created it already
-		f.Token = old.Token
-		return nil
+const suggestedAccount = "chant"
+
+// accountField is the name that a form shows. A server that has been connected has its account already.
+func accountField(r *http.Request, v *session) string {
+	if r.PostForm.Has("account") || v.Again {
+		return field(r, "account")
 	}
-	f.Token, err = admin.CreateAccount(ctx, login)
+	return cmp.Or(v.Draft.Forge.Account, suggestedAccount)
+}
+
+// createAccount replaces a site administrator's token with that of a new account.
+// The suggested name does not apply to any other token.
+func (f *Forge) createAccount(ctx context.Context, admin *forgejo.Conn, login string, old Forge) (err error) {
+	token := old.Token
+	if old.WebURL != f.WebURL || old.Account != login { // otherwise this setup has created it already
+		token, err = admin.CreateAccount(ctx, login)
+	}
 	if _, rejected := errors.AsType[*forges.Rejected](err); rejected {
 		return fmt.Errorf("%w; choose another name, or leave it empty and paste that account's own token", err)
 	}
-	return err
+	if _, denied := errors.AsType[*forges.Forbidden](err); denied && login == suggestedAccount {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	f.AdminToken = f.Token
+	f.Account = login
+	f.Token = token
+	return nil
 }
 
 // asAdmin sees the repositories to which a new account has no access yet.

@@ -26,7 +26,7 @@ type connectView struct {
 
 // forgejoScopes goes with every refusal, because the forge reveals missing scopes one request at a time.
 const forgejoScopes = "chant needs a token with all of the scopes write:repository, write:issue, write:user and read:organization. " +
-	"With an administrator's token, name an account to create on the first page instead"
+	"An administrator's token needs write:admin, and an account to create on the first page"
 
 var forgeNames = map[engine.ForgeKind]string{engine.GitHub: "GitHub", engine.GitLab: "GitLab", engine.Forgejo: "Forgejo or Gitea"}
 
@@ -41,7 +41,7 @@ func (p *Pages) connectForm(r *http.Request, v *session) (view, error) {
 	}
 	return view{template: "connect", Title: "Connect " + forgeNames[kind], Connect: connectView{
 		Kind: kind, WebURL: cmp.Or(r.PostFormValue("webUrl"), address), Callback: v.Draft.callback(),
-		Organisation: field(r, "organisation"), Visibility: field(r, "visibility"), ClientID: field(r, "clientId"), Account: field(r, "account"),
+		Organisation: field(r, "organisation"), Visibility: field(r, "visibility"), ClientID: field(r, "clientId"), Account: accountField(r, v),
 	}}, nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/install/scaffold"
 	"github.com/chant-bot/chant/app/internal/util/dotenv"
 )
 
@@ -62,6 +63,7 @@ type entryView struct {
 	// Found marks an empty entry for an environment that the scan found.
 	Saved, Found, Open bool
 	Sets               []setView
+	Need               scaffold.Need
 }
 
 type setView struct {
@@ -73,19 +75,21 @@ type setView struct {
 
 func entryID(i int) string { return "c" + strconv.Itoa(i) }
 
-// entryViews adds an empty entry for each scanned environment without one, and a last one for any other.
+// entryViews adds an empty entry for each scanned environment that may need one, and a last one for any other.
 func entryViews(entries []entry, found scans, selected []string, defaultEnv string) (views []entryView) {
 	show := func(id, title string, s set) setView {
 		return setView{id, title, s.fields(), s.roles != roles{}, slices.Sorted(maps.Keys(s.Env))}
 	}
 	all := slices.Concat(entries, missingEntries(entries, found, selected), []entry{{Env: defaultEnv}})
+	onlyPlace := len(all) == 1 && !found.needNothing(selected)
 	for i, e := range all {
 		id := entryID(i)
 		saved := i < len(entries)
 		views = append(views, entryView{
 			ID: id, Repository: e.Repository, Env: e.Env, AWSAccount: e.AWSAccount,
-			Saved: saved, Found: !saved && e.Repository != "", Open: saved || len(all) == 1 || hasName(selected, e.Repository),
+			Saved: saved, Found: !saved && e.Repository != "", Open: saved || onlyPlace || hasName(selected, e.Repository),
 			Sets: []setView{show(id+"plan", "Plan", e.Plan), show(id+"apply", "Apply", e.Apply)},
+			Need: found.needOf(e.Repository, e.Env),
 		})
 	}
 	return views
@@ -97,6 +101,7 @@ func missingEntries(entries []entry, found scans, selected []string) []entry {
 	for _, name := range slices.Sorted(maps.Keys(found)) {
 		for _, env := range found[name].Envs {
 			switch {
+			case found.needOf(name, env).None:
 			case slices.ContainsFunc(entries, func(e entry) bool { return strings.EqualFold(e.Repository, name) && e.Env == env }):
 			case hasName(selected, name):
 				first = append(first, entry{Repository: name, Env: env})

@@ -37,6 +37,23 @@ func TestSetupScansAndOpensThePullRequest(t *testing.T) {
 	await(t, "the server to find the pull request", func() bool { return len(f.infra.Comments(1)) > 0 })
 }
 
+func TestSetupAsksOnlyForCredentialsThatAreNeeded(t *testing.T) {
+	t.Parallel()
+	f, s := newForge(t, forgetest.NewGitLab), newServer(t, "")
+	const offline, cloud = `resource "terraform_data" "x" {}`, `resource "aws_iam_role" "x" {}`
+	must(f.infra.Commit("main", map[string]string{"envs/dev/app/main.tf": offline, "envs/prod/app/main.tf": cloud, "global/iam/main.tf": cloud}, f.User("alice")))
+	b := s.connect(s.link(), "gitlab", f, f.Token(f.User("chant"))).
+		shows(ok, "acme/infra in prod", "It uses aws.", "acme/infra in shared", "This environment is a guess, for global/iam.")
+	if strings.Contains(b.page, "acme/infra in dev") || strings.Count(b.page, "is a guess") != 1 {
+		t.Errorf("dev needs nothing, and only shared is a guess:\n%s", b.page)
+	}
+
+	must(f.infra.Remove("main", f.User("alice"), "envs/prod/app/main.tf", "global/iam/main.tf"))
+	if b.open(s.url+"/setup/repositories").shows(ok, "New entry"); strings.Contains(b.page, `class="entry" open`) {
+		t.Errorf("the page asks for credentials:\n%s", b.page)
+	}
+}
+
 func TestAMatchWithADeclarationGetsItsWebhook(t *testing.T) {
 	t.Parallel()
 	for name, file := range map[string]string{"from the page": "", "from the file": "repositories: [acme/*]"} {

@@ -2,6 +2,7 @@ package setup_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/chant-bot/chant/forges/forgetest"
@@ -31,5 +32,19 @@ func TestRulesAreAddedOnlyWhereThereAreNone(t *testing.T) {
 				"acme/apps: no rule was added for the branch", "acme/apps: no rule was added for the ci/ tags")
 			again(2).shows(ok, "acme/infra: no rule was added for the branch", "acme/infra: no rule was added for the ci/ tags")
 		})
+	}
+}
+
+func TestALaterSetupRequiresAReviewInTheNewRepository(t *testing.T) {
+	t.Parallel()
+	f, s := newForge(t, forgetest.NewGitea), newServer(t, "")
+	f.declare(f.infra)
+	f.addRoots(f.apps)
+	b := s.connect(s.link(), "forgejo", f, f.Token(f.User("chant"))).submit("repository", "acme/infra") // declines
+	s.awaitLog(serving, 1)
+	b.open(s.newLink(false)).submit("externalUrl", s.url, "forge", "keep").shows(ok, `"review">`, `"reviewNew" checked`).
+		submit("repository", "acme/infra", "repository", "acme/apps", "onboard", "on", "reviewNew", "on").shows(ok, "Protected the branch main of acme/apps")
+	if strings.Contains(b.page, "main of acme/infra") {
+		t.Errorf("the declined rule was added:\n%s", b.page)
 	}
 }

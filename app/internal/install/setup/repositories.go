@@ -22,6 +22,7 @@ type chooseView struct {
 	Request                onboarding.Request
 	Credentials            []entryView
 	Revision               int
+	Again                  bool // an earlier setup has finished
 
 	matched []string // by a fixed pattern
 	scans   scans
@@ -54,7 +55,7 @@ func (p *Pages) repositories(r *http.Request, v *session) (view, error) {
 	}
 	page := view{template: "repositories", Title: "Choose repositories", Choose: chooseView{
 		HasToken: v.Draft.PagesToken != "", NewToken: r.PostForm.Has("newToken"), Kind: f.Kind, Account: f.Account,
-		Request: requestOf(r, v), Revision: v.Revision,
+		Request: requestOf(r, v), Revision: v.Revision, Again: v.Again,
 	}}
 	if f.AppURL != "" {
 		page.Choose.InstallURL = f.AppURL + "/installations/new"
@@ -89,12 +90,12 @@ func (p *Pages) repositories(r *http.Request, v *session) (view, error) {
 	return page, nil
 }
 
-// requestOf reads the form. Only a first setup suggests the review rule, which a later one may have declined.
+// requestOf reads the form. A later setup suggests the review rule only for new repositories, because the others may have declined it.
 func requestOf(r *http.Request, v *session) onboarding.Request {
 	if r.Method == http.MethodGet {
-		return onboarding.Request{Pull: true, Refs: true, Review: !v.Again}
+		return onboarding.Request{Pull: true, Refs: true, Review: !v.Again, ReviewNew: v.Again}
 	}
-	return onboarding.Request{Pull: r.PostForm.Has("onboard"), Refs: r.PostForm.Has("protect"), Review: r.PostForm.Has("review")}
+	return onboarding.Request{Pull: r.PostForm.Has("onboard"), Refs: r.PostForm.Has("protect"), Review: r.PostForm.Has("review"), ReviewNew: r.PostForm.Has("reviewNew")}
 }
 
 // selection returns the names and patterns of the form, or else of the settings.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/install/onboarding"
+	"github.com/chant-bot/chant/app/internal/install/scaffold"
 	"github.com/chant-bot/chant/engine"
 )
 
@@ -70,7 +71,7 @@ func (s scans) suggest(repos []engine.Repo) []string {
 			return nil
 		case scan != nil && scan.Declared:
 			declared = append(declared, repo.FullName())
-		case scan == nil || scan.Roots > 0 || len(repos) == 1:
+		case scan == nil || scan.Roots+scan.Manifests > 0 || len(repos) == 1:
 			possible = append(possible, repo.FullName())
 		}
 	}
@@ -78,6 +79,24 @@ func (s scans) suggest(repos []engine.Repo) []string {
 		return possible
 	}
 	return declared
+}
+
+func (s scans) needOf(repository, env string) scaffold.Need {
+	if scan := s[repository]; scan != nil {
+		return scan.Needs[env]
+	}
+	return scaffold.Need{}
+}
+
+// needNothing reports whether the scans show that no environment of the repositories needs credentials.
+func (s scans) needNothing(repositories []string) bool {
+	for _, name := range repositories {
+		scan := s[name]
+		if scan == nil || len(scan.Envs) == 0 || slices.ContainsFunc(scan.Envs, func(env string) bool { return !scan.Needs[env].None }) {
+			return false
+		}
+	}
+	return len(repositories) > 0
 }
 
 // unknownEnvs warns of credentials for an environment that the scan did not find.

@@ -159,11 +159,13 @@ func TestMissingAccessChangesNothing(t *testing.T) {
 	b.submit("webUrl", f.URL(), "token", "x", "clientId", "only-the-id").shows(refused, "both the client ID")
 	const scopes = "write:repository, write:issue, write:user and read:organization"
 	b.submit("webUrl", f.URL(), "token", f.ScopedToken(f.User("chant"), "read:issue")).shows(refused, scopes)
-	b.submit("webUrl", f.URL(), "token", f.ScopedToken(f.User("chant"), "write:repository", "read:user")).shows(ok, `"acme/infra" checked`)
+	own := f.ScopedToken(f.User("chant"), "write:repository", "read:user")
+	b.shows(refused, `name="account" value="chant"`).submit("webUrl", f.URL(), "token", own, "account", "typed").shows(refused, "creating the account typed")
+	b.submit("webUrl", f.URL(), "token", own, "account", "chant").shows(ok, `"acme/infra" checked`, "chant acts as the token")
 	b.submit("repository", "other/repo").shows(refused, "at least one")
 	b.submit("repository", "acme/apps").shows(refused, `credentials[0].repository: "acme/infra" is not among repositories`)
 	b.submit("repository", "acme/infra", "repository", "acme/apps").
-		shows(refused, "acme/infra: chant needs the scope write:issue", "acme/apps: chant needs administrator access for chant", scopes, "name an account to create")
+		shows(refused, "acme/infra: chant needs the scope write:issue", "acme/apps: chant needs administrator access for chant", scopes, "an account to create")
 	if len(f.infra.WebhookURLs()) > 0 || strings.Contains(s.output(), serving) {
 		t.Error("a refused setup took effect")
 	}

@@ -36,7 +36,7 @@ func (p *Pages) startPage(r *http.Request, v *session) view {
 	if v.Draft.Forge.connected() {
 		s.Current, s.Forge = v.Draft.Forge.WebURL, "keep"
 	}
-	return view{template: "start", Title: "Set up chant", Start: s, Connect: connectView{WebURL: field(r, "webUrl"), Account: field(r, "account")}}
+	return view{template: "start", Title: "Set up chant", Start: s, Connect: connectView{WebURL: field(r, "webUrl"), Account: accountField(r, v)}}
 }
 
 func (p *Pages) start(r *http.Request, v *session) (view, error) { return p.startPage(r, v), nil }
