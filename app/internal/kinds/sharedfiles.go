@@ -1,9 +1,7 @@
 package kinds
 
 import (
-	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -14,21 +12,23 @@ import (
 
 // SharedFiles lets a sandboxed program read the files that its credentials name.
 type SharedFiles struct {
-	Runtime  Runtime
-	Dir      string   // the program's own
-	Readable []string // for its exec.View
+	exec.CredentialFiles
+
+	private []string
+}
+
+// NewSharedFiles returns an empty set. The caller must remove it.
+func NewSharedFiles(rt Runtime) *SharedFiles {
+	return &SharedFiles{CredentialFiles: exec.CredentialFiles{Sandbox: rt.Sandbox, Writable: rt.Writable}, private: rt.Private}
 }
 
 // Env shares the files that KEY=VALUE pairs name, and returns the pairs for the program.
 func (s *SharedFiles) Env(pairs ...string) (env []string, _ error) {
 	for _, pair := range pairs {
 		key, value, _ := strings.Cut(pair, "=")
-		for _, path := range terraform.CredentialPaths(key, value) {
-			shared, err := s.Share(key, path)
-			if err != nil {
-				return nil, err
-			}
-			value = strings.ReplaceAll(value, path, shared)
+		value, err := s.Share(key, value, terraform.CredentialPaths(key, value)...)
+		if err != nil {
+			return nil, err
 		}
 		env = append(env, key+"="+value)
 	}
@@ -41,7 +41,7 @@ func (s *SharedFiles) Check(setting, path string) error {
 	if err != nil || !filepath.IsAbs(path) {
 		return engine.Tell(fmt.Errorf("%s must be the absolute path of an existing file; correct the credentials", setting))
 	}
-	for _, private := range append([]string{"/proc"}, s.Runtime.Private...) {
+	for _, private := range append([]string{"/proc"}, s.private...) {
 		abs, err := filepath.Abs(private)
 		if err == nil {
 			abs, err = filepath.EvalSymlinks(abs)
@@ -58,24 +58,12 @@ func within(dir, path string) bool {
 	return err == nil && filepath.IsLocal(rel)
 }
 
-// Share returns the path at which the program can read a file. Isolation by user gets a copy,
-// because a file can be lent to only one user at a time.
-func (s *SharedFiles) Share(setting, path string) (string, error) {
-	if err := s.Check(setting, path); err != nil {
-		return "", err
+// Share checks the paths that a setting's value names, and returns the value for the program.
+func (s *SharedFiles) Share(setting, value string, paths ...string) (string, error) {
+	for _, path := range paths {
+		if err := s.Check(setting, path); err != nil {
+			return "", err
+		}
 	}
-	info, err := os.Stat(path)
-	if err != nil {
-		return "", err
-	}
-	if s.Runtime.Sandbox.Name() != exec.WallUser || exec.IsTokenFile(path) || !info.Mode().IsRegular() {
-		s.Readable = append(s.Readable, filepath.Clean(path))
-		return path, nil
-	}
-	data, err := os.ReadFile(path)
-	if err != nil {
-		return "", err
-	}
-	path = filepath.Join(s.Dir, "files", path)
-	return path, errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, data, 0o700)) //nolint:gosec // may be a credential helper
+	return s.CredentialFiles.Share(value, paths...)
 }

@@ -153,7 +153,11 @@ func viewBinds(view View) []string {
 	}
 	for _, p := range view.ReadOnly {
 		p = behindSystemLinks(p)
-		binds = append(binds, bind{"--ro-bind", p, view.seen(p)})
+		from := p
+		if i := slices.IndexFunc(view.copies, func(c fileCopy) bool { return c.From == p }); i >= 0 {
+			from = view.copies[i].To
+		}
+		binds = append(binds, bind{"--ro-bind", from, view.seen(p)})
 	}
 	for _, p := range slices.Concat(view.ReadWrite, view.Shared) {
 		binds = append(binds, bind{"--bind", p, view.seen(p)})
@@ -163,7 +167,7 @@ func viewBinds(view View) []string {
 	for i, b := range binds {
 		// Bubblewrap reads the whole mount table for each mount, so a needless one is worth skipping.
 		covered := slices.ContainsFunc(binds[:i], func(outer bind) bool { return outer != b && below(outer.at, b.at) })
-		if b.flag == "--ro-bind" && b.from == b.at && !covered && (inSystem(b.at) || slices.Contains(binds[:i], b)) {
+		if b.flag == "--ro-bind" && !covered && (b.from == b.at && inSystem(b.at) || slices.Contains(binds[:i], b)) {
 			continue
 		}
 		args = append(args, b.flag, b.from, b.at)

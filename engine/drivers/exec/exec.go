@@ -62,6 +62,8 @@ type Cmd struct {
 	// until the last of them has ended; a second StartSupervised with the same
 	// path is refused with ErrRunning. Run ignores it.
 	Hold string `json:"hold"`
+
+	renewal renewal
 }
 
 // Result is what a finished child left.
@@ -199,9 +201,11 @@ func start(c Cmd, stdout, stderr io.Writer, extra ...*os.File) (*process, error)
 	if p.grace <= 0 {
 		p.grace = defaultGrace
 	}
+	c.renewal.start(p.done)
 	begun := make(chan error)
 	go p.live(begun)
 	if err := <-begun; err != nil {
+		close(p.done)
 		return nil, fmt.Errorf("starting %s: %w", c.name(), err)
 	}
 	return p, nil

@@ -68,6 +68,9 @@ func pathFlags(view View) ([]string, error) {
 		}
 		flags = append(flags, "-read="+path)
 	}
+	for _, c := range view.copies {
+		flags = append(flags, "-read="+c.To)
+	}
 	return flags, nil
 }
 

@@ -127,7 +127,7 @@ func exists(dir, name string) (bool, error) {
 }
 
 func spawn(dir string, c Cmd, locks []*os.File) (*Supervised, error) {
-	spec, err := json.Marshal(supervision{Dir: dir, Cmd: c})
+	spec, err := json.Marshal(supervision{Dir: dir, Cmd: c, Renewal: c.renewal})
 	if err != nil {
 		return nil, fmt.Errorf("starting %s: %w", c.name(), err)
 	}

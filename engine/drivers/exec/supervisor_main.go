@@ -15,8 +15,9 @@ import (
 
 // supervision is what a supervisor is told to run.
 type supervision struct {
-	Dir string `json:"dir"`
-	Cmd Cmd    `json:"cmd"`
+	Dir     string  `json:"dir"`
+	Cmd     Cmd     `json:"cmd"`
+	Renewal renewal `json:"renewal"`
 }
 
 // relayedLine is one line of the child on its way to the server.
@@ -70,6 +71,7 @@ func supervise(spec io.Reader) error {
 		return err
 	}
 	rec := statusRecord{}
+	s.Cmd.renewal = s.Renewal
 	p, err := start(s.Cmd, stdout, stderr, childLocks...)
 	for _, f := range childLocks {
 		_ = f.Close() // the child's copies hold the locks on

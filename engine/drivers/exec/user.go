@@ -53,6 +53,11 @@ func (w otherUser) Wrap(cmd Cmd, view View) (Cmd, error) {
 			return Cmd{}, fmt.Errorf("lending %s to uid %d: %w", path, uid, err)
 		}
 	}
+	for _, c := range view.copies {
+		if err := own(c.To, uid); err != nil {
+			return Cmd{}, fmt.Errorf("giving the copy of %s to uid %d: %w", c.From, uid, err)
+		}
+	}
 	for _, path := range view.paths() {
 		if err := reachable(path); err != nil {
 			return Cmd{}, err

@@ -45,6 +45,8 @@ type View struct {
 	Limits   Limits
 	// NoNetwork leaves the command at most its own loopback. Without a sandbox it has no effect.
 	NoNetwork bool
+
+	copies []fileCopy // of credential files
 }
 
 // Mount is the directory From, seen as At.

@@ -112,13 +112,15 @@ func (w *workdir) checkProcess(ctx context.Context, c engine.Check, file string,
 		return res, err
 	}
 	defer func() { _ = own.private.Close() }()
+	own.files = w.newFiles()
+	defer own.files.Remove()
 	own.env = append(own.env, collector...)
 	if own.addPrograms(); cfg.PolicyNetwork {
 		if err := own.addEnv(exec.NetworkEnv(cfg.Env)); err != nil {
 			return res, err
 		}
 	}
-	cmd, err := cfg.Wall.Wrap(exec.Cmd{Args: args, Dir: c.Dir, Env: own.env, Grace: time.Second}, exec.View{
+	cmd, err := own.files.Wrap(exec.Cmd{Args: args, Dir: c.Dir, Env: own.env, Grace: time.Second}, exec.View{
 		ReadOnly: append(own.readable, c.Dir), ReadWrite: []string{home}, Limits: cfg.Limits, NoNetwork: !cfg.PolicyNetwork,
 	})
 	if err != nil {

@@ -41,38 +41,37 @@ func namedPaths(key, value string) []string {
 func (w *workdir) addEnv(pairs []string) error {
 	for _, pair := range pairs {
 		key, value, _ := strings.Cut(pair, "=")
-		for _, path := range namedPaths(key, value) {
-			if w.d.isPrivate(path) {
-				return engine.Tell(fmt.Errorf("root %s: %s names one of chant's own files, which planned code must not read; move the file out of chant's state directory and configuration", w.t.Root.Name, key))
-			}
-			seen, err := w.share(key, path)
-			if err == nil && key == "NETRC" { // git reads only ~/.netrc
-				err = errors.Join(w.private.RemoveAll("home/.netrc"), w.private.Symlink(seen, "home/.netrc"))
-			}
-			if err != nil {
-				return fmt.Errorf("sharing the file that %s names with root %s: %w", key, w.t.Root.Name, err)
-			}
-			value = strings.ReplaceAll(value, path, seen)
+		paths := namedPaths(key, value)
+		if slices.ContainsFunc(paths, w.d.isPrivate) {
+			return engine.Tell(fmt.Errorf("root %s: %s names one of chant's own files, which planned code must not read; move the file out of chant's state directory and configuration", w.t.Root.Name, key))
+		}
+		value, err := w.share(key, value, paths)
+		if err == nil && key == "NETRC" && len(paths) > 0 { // git reads only ~/.netrc
+			err = errors.Join(w.private.RemoveAll("home/.netrc"), w.private.Symlink(value, "home/.netrc"))
+		}
+		if err != nil {
+			return fmt.Errorf("sharing the file that %s names with root %s: %w", key, w.t.Root.Name, err)
 		}
 		w.env = append(w.env, key+"="+value)
 	}
 	return nil
 }
 
-// share returns the path at which the runs can read a file. Isolation by user gets a copy,
-// because a file can be lent to only one user at a time. An input variable keeps its
-// value, which is part of the plan.
-func (w *workdir) share(key, path string) (string, error) {
-	if w.d.cfg.Wall.Name() != exec.WallUser || exec.IsTokenFile(path) || strings.HasPrefix(key, "TF_VAR_") || slices.Contains(directoryKeys, key) {
+// share returns the value under which the runs can read a variable's files. An input variable
+// keeps its value, which is part of the plan.
+func (w *workdir) share(key, value string, paths []string) (string, error) {
+	if !strings.HasPrefix(key, "TF_VAR_") || w.d.cfg.Wall.Mounts() {
+		return w.files.Share(value, paths...)
+	}
+	for _, path := range paths {
 		w.readable = append(w.readable, filepath.Clean(path))
-		return path, nil
 	}
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return "", err
-	}
-	name := filepath.Join("files", path)
-	return filepath.Join(w.scratch, name), errors.Join(w.private.MkdirAll(filepath.Dir(name), 0o700), w.private.WriteFile(name, text, 0o700))
+	return value, nil
+}
+
+func (w *workdir) newFiles() exec.CredentialFiles {
+	cfg := w.d.cfg
+	return exec.CredentialFiles{Sandbox: cfg.Wall, TempDir: cfg.TempDir, Writable: append([]string{w.t.Worktree, w.t.RunDir}, cfg.Writable...)}
 }
 
 // isPrivate reports whether opening a path would expose the server's own files.

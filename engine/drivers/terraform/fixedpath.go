@@ -62,7 +62,20 @@ func (w *workdir) takePath(ctx context.Context, id string, spare bool) error {
 		return err
 	}
 	w.fixed = fixed
-	return nil
+	return w.fixCopies()
+}
+
+// fixCopies names the copies of credential files by the fixed path, because Terragrunt or a hook
+// may write a variable's value into the plan.
+func (w *workdir) fixCopies() error {
+	if w.files.Dir() == "" {
+		return nil
+	}
+	link := filepath.Join(w.fixed.dir, "files")
+	for i, pair := range w.env {
+		w.env[i] = strings.ReplaceAll(pair, w.files.Dir(), link)
+	}
+	return os.Symlink(w.files.Dir(), link)
 }
 
 // lockPath waits for a path. A plan that may use the spare one gets exec.ErrRunning instead of waiting for an apply.

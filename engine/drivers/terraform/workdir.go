@@ -40,7 +40,8 @@ type workdir struct {
 
 	engine       string // name and version of the root's binary
 	config       rootconfig.Root
-	readable     []string // files that the environment names
+	readable     []string // programs, and files that input variables name
+	files        exec.CredentialFiles
 	fixed        *fixedPath
 	maySpare     bool               // see planIn
 	pins         providers.Lock     // the selected providers with their checksums; nil before init
@@ -78,6 +79,7 @@ func (d *Driver) openFor(ctx context.Context, p engine.Planned, sink engine.Sink
 
 func (w *workdir) openFor(ctx context.Context, p engine.Planned, sink engine.Sink) (*workdir, error) {
 	d, t := w.d, w.t
+	w.files = w.newFiles()
 	for _, secret := range t.Secrets {
 		w.secrets = append(w.secrets, textsIn(secret)...)
 	}
@@ -253,6 +255,7 @@ func (w *workdir) close() {
 	}
 	if !inUse {
 		_ = os.RemoveAll(w.scratch)
+		w.files.Remove()
 	}
 	for _, dir := range []*os.Root{w.tree, w.base, w.private, w.runDir} {
 		if dir != nil {
@@ -330,7 +333,7 @@ func (w *workdir) command(c call) (exec.Cmd, error) {
 		}
 	}
 	w.showFixed(&cmd, &view, rel)
-	cmd, err = cfg.Wall.Wrap(cmd, view)
+	cmd, err = w.files.Wrap(cmd, view)
 	if err != nil {
 		return exec.Cmd{}, fmt.Errorf("isolating root %s: %w", w.t.Root.Name, err)
 	}

@@ -45,7 +45,9 @@ func Run(ctx context.Context, rt kinds.Runtime, c Call, sink engine.Sink) error 
 		return err
 	}
 	defer os.RemoveAll(scratch)
-	cmd, err := c.prepare(rt, scratch)
+	files := kinds.NewSharedFiles(rt)
+	defer files.Remove()
+	cmd, err := c.prepare(rt, scratch, files)
 	if err != nil {
 		return err
 	}
@@ -91,25 +93,26 @@ func excerpt(lines []string) string {
 	return b.String()
 }
 
-func (c Call) prepare(rt kinds.Runtime, scratch string) (exec.Cmd, error) {
+func (c Call) prepare(rt kinds.Runtime, scratch string, files *kinds.SharedFiles) (exec.Cmd, error) {
 	repo, home, tmp := filepath.Join(scratch, "repo"), filepath.Join(scratch, "home"), filepath.Join(scratch, "tmp")
 	dir := filepath.Join(repo, c.Dir)
 	if err := errors.Join(os.MkdirAll(dir, 0o700), os.Mkdir(home, 0o700), os.Mkdir(tmp, 0o700), c.copyFiles(repo)); err != nil {
 		return exec.Cmd{}, fmt.Errorf("copying the command's files: %w", err)
 	}
-	pairs, files := slices.Concat(rt.Env, c.Credentials), &kinds.SharedFiles{Runtime: rt, Dir: scratch}
+	pairs := slices.Concat(rt.Env, c.Credentials)
 	base := exec.BaseEnv(home, tmp)
+	var programs []string
 	if rt.WithPrograms != nil {
-		base, files.Readable = rt.WithPrograms(base)
+		base, programs = rt.WithPrograms(base)
 	}
 	env, err := files.Env(pairs...)
 	if err != nil {
 		return exec.Cmd{}, err
 	}
-	return rt.Sandbox.Wrap(exec.Cmd{
+	return files.Wrap(exec.Cmd{
 		Args: []string{"/bin/sh", "-ec", c.Run}, Dir: dir, Env: slices.Concat(base, env, c.Env),
 		Scrub: slices.Concat(terraform.CredentialSecrets(pairs), c.Secrets),
-	}, exec.View{ReadWrite: []string{scratch}, ReadOnly: files.Readable, Shared: rt.Writable, Limits: exec.DefaultLimits()})
+	}, exec.View{ReadWrite: []string{scratch}, ReadOnly: programs, Shared: rt.Writable, Limits: exec.DefaultLimits()})
 }
 
 func (c Call) copyFiles(to string) error {

@@ -25,7 +25,7 @@ type client struct {
 	sink              engine.Sink
 	dir               string
 	env               []string
-	files             kinds.SharedFiles
+	files             *kinds.SharedFiles
 	server, namespace string
 	serverPath        string
 	types             map[string]resource // set by discover
@@ -43,7 +43,8 @@ func (d driver) connect(t engine.Target, p *plan, sink engine.Sink, f func(*clie
 		return err
 	}
 	defer os.RemoveAll(dir)
-	c := &client{rt: d.rt, sink: sink, dir: dir, upstream: p.Upstream, files: kinds.SharedFiles{Runtime: d.rt, Dir: dir}}
+	c := &client{rt: d.rt, sink: sink, dir: dir, upstream: p.Upstream, files: kinds.NewSharedFiles(d.rt)}
+	defer c.files.Remove()
 	if err := c.configure(t.Credentials, p.Context); err != nil {
 		return err
 	}
@@ -116,9 +117,9 @@ func (c *client) run(ctx context.Context, objects []object, args ...string) (exe
 		input.WriteString(o.String() + "\n")
 		c.secrets = append(c.secrets, o.secrets()...)
 	}
-	cmd, err := c.rt.Sandbox.Wrap(
+	cmd, err := c.files.Wrap(
 		exec.Cmd{Args: append([]string{program}, args...), Dir: c.dir, Env: c.env, Stdin: strings.NewReader(input.String())},
-		exec.View{ReadWrite: []string{c.dir}, ReadOnly: append([]string{program}, c.files.Readable...), Limits: exec.DefaultLimits()})
+		exec.View{ReadWrite: []string{c.dir}, ReadOnly: []string{program}, Limits: exec.DefaultLimits()})
 	if err != nil {
 		return exec.Result{}, err
 	}

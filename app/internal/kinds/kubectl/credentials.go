@@ -135,7 +135,7 @@ func (c *client) shareFiles(e configEntry, keys ...string) (digest.Value, error)
 		if !filepath.IsAbs(path) {
 			path = filepath.Join(e.dir, path)
 		}
-		path, err := c.files.Share("the kubeconfig's "+key, path)
+		path, err := c.files.Share("the kubeconfig's "+key, path, path)
 		if err != nil {
 			return digest.Value{}, err
 		}
