@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/jackc/pgx/v5/stdlib"
 	"github.com/pressly/goose/v3"
@@ -21,13 +22,16 @@ import (
 	"github.com/chant-bot/chant/sql/migrations"
 )
 
-// Connections of one process: four replicas fit into the hundred that PostgreSQL
-// allows by default. The rest are one that listens, and one for bulk copies.
+// Connections of one process. With the one that listens, they fit into the 20 that PgBouncer
+// allows by default, and four replicas fit into PostgreSQL's hundred. The other is for bulk copies.
 const (
-	postgresWriters = 14
-	postgresReaders = 6
-	postgresOthers  = 2
+	postgresWriters = 13
+	postgresReaders = 5
+	postgresOthers  = 1
 )
+
+// idleTime frees a pooler's places for other processes, before those give up waiting after two minutes.
+const idleTime = time.Minute
 
 // connectTime is how long one connection may take to be made, unless the URL
 // says otherwise.
@@ -43,9 +47,17 @@ const (
 func openPostgres(ctx context.Context, source string) (*DB, error) {
 	d := &DB{wake: make(chan struct{}, 1)}
 	if err := d.connect(ctx, source); err != nil {
-		return nil, errors.Join(fmt.Errorf("opening database %s: %w", shown(source), err), d.Close())
+		return nil, errors.Join(fmt.Errorf("opening database %s: %w", shown(source), withPoolerAdvice(err)), d.Close())
 	}
 	return d, nil
+}
+
+// withPoolerAdvice explains a setting that the URL or PGOPTIONS adds, and that PgBouncer refuses.
+func withPoolerAdvice(err error) error {
+	if refusal, ok := errors.AsType[*pgconn.PgError](err); ok && strings.HasPrefix(refusal.Message, "unsupported startup parameter") {
+		return fmt.Errorf("%w; remove it from the database URL or PGOPTIONS, and set it with ALTER ROLE instead", err)
+	}
+	return err
 }
 
 func (d *DB) connect(ctx context.Context, source string) error {
@@ -61,14 +73,15 @@ func (d *DB) connect(ctx context.Context, source string) error {
 		return err
 	}
 	d.Write = poolOf(*config.ConnConfig, postgresWriters)
-	d.Read = poolOf(*readOnly(config.ConnConfig), postgresReaders)
+	d.Read = poolOf(*config.ConnConfig, postgresReaders, stdlib.OptionAfterConnect(readOnly))
 	return migratePostgres(ctx, d.Write)
 }
 
-func poolOf(config pgx.ConnConfig, conns int) *sql.DB {
-	pool := sql.OpenDB(textConnector{stdlib.GetConnector(config)})
+func poolOf(config pgx.ConnConfig, conns int, options ...stdlib.OptionOpenDB) *sql.DB {
+	pool := sql.OpenDB(textConnector{stdlib.GetConnector(config, options...)})
 	pool.SetMaxOpenConns(conns)
 	pool.SetMaxIdleConns(conns)
+	pool.SetConnMaxIdleTime(idleTime)
 	return pool
 }
 
@@ -104,10 +117,12 @@ func plainText(text string) string {
 	return strings.ReplaceAll(strings.ToValidUTF8(text, "\uFFFD"), "\x00", "\uFFFD")
 }
 
-func readOnly(config *pgx.ConnConfig) *pgx.ConnConfig {
-	config = config.Copy()
-	config.RuntimeParams["default_transaction_read_only"] = "on"
-	return config
+// readOnly uses a statement, because PgBouncer refuses or drops the setting as a startup parameter.
+func readOnly(ctx context.Context, conn *pgx.Conn) error {
+	if _, err := conn.Exec(ctx, "SET default_transaction_read_only = on"); err != nil {
+		return errors.Join(err, conn.Close(ctx))
+	}
+	return nil
 }
 
 // shown is the URL of a database without its password.
