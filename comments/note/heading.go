@@ -45,10 +45,20 @@ func resumedLine(r report.Report) string {
 const nextStart = "\n**Next:** "
 
 func nextLine(in Input) string {
-	if step := nextStep(in); step != "" {
+	if step := strings.TrimSpace(nextStep(in) + in.notForUnplanned()); step != "" {
 		return nextStart + step + "\n"
 	}
 	return ""
+}
+
+// notForUnplanned says, after a space, where the approval that a note offers would not count.
+func (in Input) notForUnplanned() string {
+	_, asks := AskedLine(in)
+	optional := in.hasOptionalApproval() && in.Report.Approval.Status != report.Approved
+	if len(in.Unplanned) == 0 || in.Progress != "" || !asks && !optional {
+		return ""
+	}
+	return " An approval now does not count for " + nameList(in.Unplanned, 5) + ", where there is no plan to approve."
 }
 
 // nextStep says what to do. A failed or blocked apply says so in its message.
@@ -73,9 +83,6 @@ func nextStep(in Input) string {
 		next = in.reviewStep()
 	case asks && in.ByReview:
 		next = "Press **Approve**."
-		if len(in.Unplanned) > 0 {
-			next += " A review does not approve " + nameList(in.Unplanned, 5) + " until that is planned too."
-		}
 	case asks:
 		next = "Review, then approve as shown below."
 	case r.Stage == report.Plan && r.Status == report.Planned && !in.NothingDue && !needsApproval(in):

@@ -60,7 +60,7 @@ type Input struct {
 	Again string
 	// ByReview: an approving review given from now on approves the plan.
 	ByReview bool
-	// Unplanned are the other environments that such a review would approve if they were planned.
+	// Unplanned are the other environments of an open pull request whose plan has failed or is still to come.
 	Unplanned []string
 	// ApplyOnMerge tells what follows the merge.
 	ApplyOnMerge bool

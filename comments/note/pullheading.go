@@ -1,6 +1,7 @@
 package note
 
 import (
+	"path"
 	"slices"
 	"strings"
 
@@ -16,6 +17,13 @@ func PullSummary(p Pull) string {
 	lead := p.lead()
 	if len(lead) == 0 || lead[0].Row.Phase == PhaseUnchanged {
 		return "nothing to plan"
+	}
+	// An approval would not count for them, so a status must not ask for one.
+	unplanned := p.where(func(at Place) bool {
+		return at.Progress != "" && slices.Contains(lead[0].Unplanned, path.Join(at.Report.Env, at.Report.Member))
+	})
+	if len(unplanned) > 0 && lead[0].Row.Phase == PhaseApproval {
+		lead = unplanned
 	}
 	summary := p.stateOf(lead)
 	if p.hasPlans() {
@@ -177,6 +185,16 @@ func (p Pull) nextLine(explained bool) string {
 }
 
 func (p Pull) nextStep(explained bool) string {
+	step := p.steps(explained)
+	for _, at := range p.Places {
+		if caveat := at.notForUnplanned(); caveat != "" {
+			return strings.TrimSpace(step + caveat)
+		}
+	}
+	return step
+}
+
+func (p Pull) steps(explained bool) string {
 	const shown = 4
 	var steps []string
 	places := map[string][]Place{}

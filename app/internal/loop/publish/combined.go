@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
@@ -95,21 +96,30 @@ func (w Writer) combine(ctx context.Context, client *repository.Client, change e
 	return nil
 }
 
+// worstStatus is the first failure, or else the first wait. A wait for an approval comes last, because an
+// approval does not count where the plan is still to come.
 func worstStatus(places []place, of func(place) pullview.Status) pullview.Status {
-	worst := pullview.Status{Stage: project.StagePlan, State: note.Success, Description: "see the status of each environment"}
+	var waits, approvals []pullview.Status
 	for _, at := range places {
 		s := of(at)
 		if s.State == "" {
 			s.State = note.Pending
 			s.Description = "not planned yet"
 		}
+		asks := strings.Contains(s.Description, "approv") // of another job's status, only its words are known
 		s.Description = note.Description("in " + at.Env.Name + ", " + s.Description)
-		if s.State != note.Success && s.State != note.Pending {
+		switch {
+		case s.State == note.Success:
+		case s.State != note.Pending:
 			return pullview.Status{Stage: project.StagePlan, State: note.Failure, Description: s.Description}
-		}
-		if s.State == note.Pending && worst.State == note.Success {
-			worst = s
+		case asks:
+			approvals = append(approvals, s)
+		default:
+			waits = append(waits, s)
 		}
 	}
-	return worst
+	if pending := slices.Concat(waits, approvals); len(pending) > 0 {
+		return pending[0]
+	}
+	return pullview.Status{Stage: project.StagePlan, State: note.Success, Description: "see the status of each environment"}
 }

@@ -48,15 +48,19 @@ func HistoryTarget(number int, v pullview.View) string {
 	return fmt.Sprintf("history:%d:%s", number, v.Note.Marker)
 }
 
-// unplannedIn returns the other environments that a review would approve, and that have no plan to approve yet.
-func unplannedIn(views []pullview.View, except place) (envs []string) {
+// unplannedIn names the other places of an open pull request that have no plan to approve. It leaves out
+// those of CI jobs, because their views do not tell.
+func unplannedIn(views []pullview.View, except place) (names []string) {
 	for _, v := range views {
-		unplanned := v.Note.Progress != "" || v.Note.Report.Status == report.PlanFailed
-		if unplanned && !v.Done && !v.Declined && v.At.Env.ReviewApproves() && v.At.Env.Name != except.Env.Name {
-			envs = lists.Union(envs, []string{v.At.Env.Name})
+		if v.Done || v.Former || v.At.Env.InCI() || v.IsAt(except.Env.Name, except.Member) {
+			continue
+		}
+		awaited := v.Note.Progress != "" && len(v.Statuses) > 0 && v.Statuses[0].State != note.Success
+		if awaited || v.Note.Report.Status == report.PlanFailed {
+			names = lists.Union(names, []string{pullview.NameOf(v.At.Env.Name, v.At.Member)})
 		}
 	}
-	return envs
+	return names
 }
 
 // add records that the note is about to show the view, and reports whether h changed.

@@ -37,7 +37,9 @@ func (w Writer) Publish(ctx context.Context, client *repository.Client, change e
 	form := pullview.FormOf(views, before)
 	for _, v := range views {
 		v.At.Env.Combined = form
-		v.Note.Unplanned = unplannedIn(views, v.At)
+		if change.State == engine.Open {
+			v.Note.Unplanned = unplannedIn(views, v.At)
+		}
 		p.views = append(p.views, v.WithRow(before))
 	}
 	show := p.showSeparateNotes
