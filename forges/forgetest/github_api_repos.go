@@ -52,9 +52,10 @@ func (d github) branch(c *call) (int, any, *APIError) {
 	if err != nil {
 		return 0, nil, fault500(err)
 	}
+	byRuleset, classic := c.repo.branchRules(c.params["branch"])
 	return 200, object{
-		"name": c.params["branch"], "commit": d.renderCommit(c.repo, commits[0]), "protected": false,
-		"_links": object{}, "protection": object{"enabled": false}, "protection_url": d.apiURL(c.repo, "/branches/x/protection"),
+		"name": c.params["branch"], "commit": d.renderCommit(c.repo, commits[0]), "protected": byRuleset || classic,
+		"_links": object{}, "protection": object{"enabled": classic}, "protection_url": d.apiURL(c.repo, "/branches/x/protection"),
 	}, nil
 }
 

@@ -39,3 +39,21 @@ func (r *Repo) rulesetRefuses(g *grant, ref string) bool {
 			slices.ContainsFunc(set.Conditions.RefName.Include, func(pattern string) bool { return refglob.GitHub(pattern, ref) })
 	})
 }
+
+// branchRules reports which kinds of rule cover a branch. Classic ones are the list "branch_protection_rules",
+// in which each has a "pattern". The caller holds the lock.
+func (r *Repo) branchRules(branch string) (byRuleset, classic bool) {
+	var sets []ruleset
+	_ = json.Unmarshal(Must(json.Marshal(r.settings.protections["rulesets"])), &sets) // an invalid list covers nothing
+	covers := func(pattern string) bool {
+		return pattern == "~ALL" || pattern == "~DEFAULT_BRANCH" && branch == r.defaultBranch || refglob.GitHub(pattern, "refs/heads/"+branch)
+	}
+	byRuleset = slices.ContainsFunc(sets, func(set ruleset) bool {
+		return set.Enforcement == "active" && slices.ContainsFunc(set.Conditions.RefName.Include, covers)
+	})
+	classic = slices.ContainsFunc(r.settings.protections["branch_protection_rules"], func(rule object) bool {
+		pattern, _ := rule["pattern"].(string)
+		return refglob.GitHub(pattern, branch)
+	})
+	return byRuleset, classic
+}

@@ -41,13 +41,28 @@ type ruleset struct {
 // blockingRules reject chant's pushes unless it may bypass them.
 var blockingRules = []string{"creation", "update", "pull_request", "required_signatures", "required_status_checks", "required_deployments", "merge_queue", "workflows"}
 
-// Protection implements forges.Inspector.
+// errClassic means that the answer depends on a rule which needs administration:read.
+var errClassic = errors.New("it has a classic branch protection rule, which chant may not read")
+
+// Protection implements forges.Inspector. Rulesets and a classic rule both apply, so what a ruleset
+// forbids is certain, and what it allows is not.
 func (c *Conn) Protection(ctx context.Context, repo engine.Repo, ref string) (forges.Protection, error) {
 	sets, err := c.rulesets(ctx, repo, ref, false)
 	if err != nil {
 		return forges.Protection{}, err
 	}
-	return protection(sets, c.all.config.AppID), nil
+	p := protection(sets, c.all.config.AppID)
+	classic, err := c.hasClassicRule(ctx, repo, ref, sets)
+	switch {
+	case err != nil || !classic:
+		return p, err
+	case p.Open != "" && p.Blocked != "":
+		return p, fmt.Errorf("%w, and %s", errClassic, p.Blocked)
+	case p.Open != "":
+		return p, errClassic
+	}
+	p.Unsure = "a classic branch protection rule, which chant may not read, also applies"
+	return p, nil
 }
 
 // Unreviewed implements forges.ReviewInspector.
@@ -56,7 +71,11 @@ func (c *Conn) Unreviewed(ctx context.Context, repo engine.Repo, branch string) 
 	if err != nil {
 		return "", err
 	}
-	sets, err := c.rulesets(ctx, repo, "refs/heads/"+branch, branch == info.DefaultBranch)
+	ref := "refs/heads/" + branch
+	sets, err := c.rulesets(ctx, repo, ref, branch == info.DefaultBranch)
+	if err != nil {
+		return "", err
+	}
 	for _, set := range sets {
 		for _, rule := range set.Rules {
 			if rule.Parameters.Reviews > 0 {
@@ -64,7 +83,31 @@ func (c *Conn) Unreviewed(ctx context.Context, repo engine.Repo, branch string) 
 			}
 		}
 	}
+	classic, err := c.hasClassicRule(ctx, repo, ref, sets)
+	if classic {
+		return "", errClassic
+	}
 	return "no active ruleset requires an approval", err
+}
+
+// hasClassicRule reports whether classic branch protection covers a ref, besides its rulesets.
+func (c *Conn) hasClassicRule(ctx context.Context, repo engine.Repo, ref string, sets []ruleset) (bool, error) {
+	path, err := repoPath(repo)
+	branch, isBranch := strings.CutPrefix(ref, "refs/heads/")
+	if err != nil || !isBranch {
+		return false, err
+	}
+	var found struct {
+		Protected bool `json:"protected"` // also by a ruleset
+		Classic   struct {
+			Enabled bool `json:"enabled"`
+		} `json:"protection"`
+	}
+	err = c.get(ctx, "reading the branch "+branch, "contents:read", path+"/branches/"+branch, &found)
+	if errors.Is(err, forges.ErrNotFound) {
+		return false, nil
+	}
+	return found.Classic.Enabled || found.Protected && len(sets) == 0, err
 }
 
 // rulesets returns the active rulesets that cover a ref.
@@ -81,7 +124,7 @@ func (c *Conn) rulesets(ctx context.Context, repo engine.Repo, ref string, isDef
 	if err != nil {
 		return nil, err
 	}
-	branch, isBranch := strings.CutPrefix(ref, "refs/heads/")
+	isBranch := strings.HasPrefix(ref, "refs/heads/")
 	matches := func(pattern string) bool {
 		return pattern == "~ALL" || pattern == "~DEFAULT_BRANCH" && isDefault || refglob.GitHub(pattern, ref)
 	}
@@ -95,18 +138,6 @@ func (c *Conn) rulesets(ctx context.Context, repo engine.Repo, ref string, isDef
 		}
 		if names := r.Conditions.RefName; slices.ContainsFunc(names.Include, matches) && !slices.ContainsFunc(names.Exclude, matches) {
 			sets = append(sets, r)
-		}
-	}
-	if isBranch && len(sets) == 0 {
-		var found struct {
-			Protected bool `json:"protected"`
-		}
-		err := c.get(ctx, "reading the branch "+branch, "contents:read", path+"/branches/"+branch, &found)
-		if found.Protected {
-			err = errors.New("it has a classic branch protection rule, which chant may not read")
-		}
-		if err != nil && !errors.Is(err, forges.ErrNotFound) {
-			return nil, err
 		}
 	}
 	return sets, nil
