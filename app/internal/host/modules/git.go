@@ -18,7 +18,7 @@ type setting struct{ key, value string }
 func settingsFor(m config.ModuleRepository, token string, hasSSHKey bool) (all []setting) {
 	web, host := strings.TrimRight(m.WebURL, "/"), m.Repo.Instance.Host
 	if u, err := url.Parse(web); err == nil {
-		host = u.Hostname()
+		host = strings.ToLower(u.Hostname())
 	}
 	// The driver masks what follows "password=".
 	helper := "!f() { echo username=x-access-token; echo 'password=" + token + "'; }; f"
@@ -29,9 +29,19 @@ func settingsFor(m config.ModuleRepository, token string, hasSSHKey bool) (all [
 			name, address = name+".git", address+".git"
 		}
 		rewrite := "url." + address + ".insteadOf"
-		all = append(all, setting{rewrite, "ssh://git@" + host + "/" + name}, setting{rewrite, "git@" + host + ":" + name})
+		for _, user := range sshUsers(host) {
+			all = append(all, setting{rewrite, "ssh://" + user + "@" + host + "/" + name}, setting{rewrite, user + "@" + host + ":" + name})
+		}
 	}
 	return all
+}
+
+// sshUsers are those of a host's ssh addresses. On ghe.com, the user is the subdomain.
+func sshUsers(host string) []string {
+	if subdomain, ok := strings.CutSuffix(host, ".ghe.com"); ok {
+		return []string{"git", subdomain}
+	}
+	return []string{"git"}
 }
 
 func hasSSHKey(pairs []string) bool {

@@ -94,6 +94,18 @@ func TestTheOperatorsGitSettingsAndKeyKeepWorking(t *testing.T) {
 	}
 }
 
+func TestOnGHEComTheSSHUserIsTheSubdomain(t *testing.T) {
+	t.Parallel()
+	_, tokens := start(t, "acme/modules")
+	tokens.Listed[0].WebURL = "https://Octo.ghe.com"
+	pairs := forgetest.Must(tokens.Add(t.Context(), nil))
+	for _, address := range []string{"octo@octo.ghe.com:acme/modules.git", "ssh://octo@octo.ghe.com/acme/modules.git", "git@octo.ghe.com:acme/modules.git"} {
+		if got, err := git(t, pairs, "", "ls-remote", "--get-url", address); got != "https://Octo.ghe.com/acme/modules.git\n" {
+			t.Errorf("%s: %q, %v", address, got, err)
+		}
+	}
+}
+
 func TestATokenIsReusedOnlyWhileMostOfItsHourIsLeft(t *testing.T) {
 	t.Parallel()
 	_, tokens := start(t, "acme/modules")
