@@ -72,12 +72,16 @@ func TestBadManifests(t *testing.T) {
 	const secret = "apiVersion: v1\nkind: Secret\nmetadata: {name: a}\n"
 	for manifest, want := range (texts{
 		secret + "---\nstringData: {a: hunter2}":           "a.yaml:5: apiVersion must be set",
-		secret + secret:                                    "already defined at line 1",
+		secret + secret:                                    `a.yaml:4: mapping key "apiVersion" already defined at line 1`,
 		secret + "stringData: {a: 1}":                      "stringData.a must be a string",
 		secret + "stringData: hunter2":                     "must be maps",
-		secret + "stringData: {a: *hunter2}":               "unknown anchor",
-		secret + "stringData: {a: !!int hunter2}":          "cannot",
-		secret + "data: {{ .Values.data }}":                "line 4: a key must be a string",
+		secret + "stringData: {a: *hunter2}":               `unknown anchor; quote a value that starts with "*"`,
+		secret + "stringData: {a: !!int hunter2}":          "remove its tag",
+		secret + "data: {{ .Values.data }}":                "a.yaml:4: a key must be a string; if this is a template",
+		secret + "{{- if .Values.on }}\ndata: {}":          "render it first; otherwise",
+		secret + "data:\n\ta: b":                           "line 5 is indented with a tab; use spaces",
+		secret + "type: a: hunter2":                        "a.yaml:4: mapping values are not allowed in this context; check the indentation",
+		secret + "data: {a: b}\ndata: {}":                  `add the missing "---"`,
 		strings.Replace(secret, "}", ", namespace: 7}", 1): "namespace must be a string",
 	}) {
 		_, err := render(t, manifest)

@@ -48,11 +48,44 @@ func parseDocuments(name string, data []byte) ([]document, error) {
 			v, err = nodeValue(&node)
 		}
 		if err != nil {
-			return nil, userError("%s: %s", name, quotedValue.ReplaceAllString(err.Error(), ""))
+			return nil, yamlError(name, data, err)
 		}
 		docs = append(docs, expand(v, fmt.Sprintf("%s:%d", name, node.Content[0].Line))...)
 	}
 }
+
+// yamlError gives the library's words a position and a next step.
+func yamlError(name string, data []byte, err error) error {
+	problem := strings.Join(strings.Fields(quotedValue.ReplaceAllString(err.Error(), "")), " ")
+	m := yamlProblem.FindStringSubmatch(problem)
+	if m[1] != "" {
+		name += ":" + m[1]
+	}
+	return userError("%s: %s; %s", name, m[2], yamlAdvice(m[2], data))
+}
+
+var yamlProblem = regexp.MustCompile(`^(?:yaml: )?(?:unmarshal errors: )?(?:line (\d+): )?(.*)`)
+
+func yamlAdvice(problem string, data []byte) string {
+	const template = "if this is a template, render it first"
+	switch hint := declare.YAMLHint(data); {
+	case strings.Contains(problem, "already defined"):
+		return `remove one of them, or add the missing "---" between objects or "-" before a list item`
+	case strings.Contains(problem, "unknown anchor"):
+		return `quote a value that starts with "*", or define its anchor first`
+	case strings.Contains(problem, "cannot decode"), strings.Contains(problem, "unsupported value"):
+		return "quote the value, and remove its tag if it has one"
+	case problem == errComplexKey.Error():
+		return template
+	case hint != "":
+		return hint
+	case bytes.Contains(data, []byte("{{")):
+		return template + "; otherwise check the indentation, quotes and brackets"
+	}
+	return `check the indentation, quotes and brackets, and quote values that contain ": " or start with a symbol`
+}
+
+var errComplexKey = errors.New("a key must be a string")
 
 func expand(v digest.Value, position string) []document {
 	if v.IsNull() {
@@ -92,7 +125,7 @@ func retag(n *yaml.Node) error {
 		var truth bool
 		switch isKey := n.Kind == yaml.MappingNode && i%2 == 0; {
 		case isKey && len(child.Content) > 0:
-			return fmt.Errorf("line %d: a key must be a string; if this is a template, render it first", child.Line)
+			return fmt.Errorf("line %d: %w", child.Line, errComplexKey)
 		case child.Kind != yaml.ScalarNode:
 			if n.Kind != yaml.DocumentNode && child.Kind == yaml.MappingNode {
 				dropOverridden(child)
