@@ -93,7 +93,7 @@ func readCredential(path string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
+	defer func() { _ = f.Close() }()
 	info, err := f.Stat()
 	if err != nil || !info.Mode().IsRegular() || info.Size() > maxCredential {
 		return nil, errors.Join(errNoCredential, err)
@@ -106,7 +106,7 @@ func overwrite(path string, text []byte) error {
 	if old, err := readCredential(path); err == nil && bytes.Equal(old, text) {
 		return nil
 	}
-	f, err := os.OpenFile(path, os.O_WRONLY, 0)
+	f, err := os.OpenFile(path, os.O_WRONLY|syscall.O_NOFOLLOW, 0)
 	if err != nil {
 		return err
 	}
