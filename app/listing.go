@@ -41,7 +41,11 @@ func (s *sites) askByKey(ctx context.Context, key string) (store.Repo, error) {
 	if err != nil {
 		return store.Repo{}, err
 	}
-	return s.lookUp(ctx, stored.Repo)
+	forge, err := s.forges.For(ctx, stored.Repo)
+	if err != nil {
+		return store.Repo{}, err
+	}
+	return s.askAndNote(ctx, forge, stored.Repo)
 }
 
 // lookUp reads a repository from its forge.

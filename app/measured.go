@@ -28,9 +28,10 @@ func (s *Server) measured(where *sites, planners *drivers) http.Handler {
 		}
 		var driftErr, unappliedErr, poolsErr error
 		now.Queues, now.Workers, poolsErr = s.poolMetrics(ctx)
-		now.Drift, driftErr = s.driftMetrics(ctx)
-		now.Unapplied, unappliedErr = s.unappliedMetrics(ctx)
-		return now, errors.Join(err, pendingErr, driftErr, unappliedErr, poolsErr)
+		repos, reposErr := where.active(ctx)
+		now.Drift, driftErr = s.driftMetrics(ctx, repos)
+		now.Unapplied, unappliedErr = s.unappliedMetrics(ctx, repos)
+		return now, errors.Join(err, pendingErr, reposErr, driftErr, unappliedErr, poolsErr)
 	}
 	return s.metrics.Handler(look, func(ctx context.Context, err error) {
 		s.log.WarnContext(ctx, "cannot read the database metrics", "error", err)
@@ -38,12 +39,11 @@ func (s *Server) measured(where *sites, planners *drivers) http.Handler {
 }
 
 // driftMetrics returns the stored drift checks of the served repositories.
-func (s *Server) driftMetrics(ctx context.Context) (all []metrics.Drift, err error) {
-	repos, err := store.NewRepos(s.db).List(ctx)
+func (s *Server) driftMetrics(ctx context.Context, repos []store.Repo) (all []metrics.Drift, _ error) {
 	seen := map[string]bool{} // a deleted repository keeps its row, and another can take its name
 	for _, repo := range repos {
 		name := repo.Instance.Host + "/" + repo.FullName()
-		if !s.config.Allows(repo.Repo) || seen[name] {
+		if seen[name] {
 			continue
 		}
 		checks, err := s.jobs.Facts.Drift(ctx, repo.Key())
@@ -55,18 +55,15 @@ func (s *Server) driftMetrics(ctx context.Context) (all []metrics.Drift, err err
 			all = append(all, metrics.Drift{Repository: name, Env: d.Env, Member: d.Member, Roots: len(d.Roots), Failed: d.Error != "", CheckedAt: d.CheckedAt})
 		}
 	}
-	return all, err
+	return all, nil
 }
 
 // unappliedMetrics returns the oldest waiting merges of the served repositories.
-func (s *Server) unappliedMetrics(ctx context.Context) (all []metrics.Unapplied, _ error) {
-	repos, reposErr := store.NewRepos(s.db).List(ctx)
+func (s *Server) unappliedMetrics(ctx context.Context, repos []store.Repo) (all []metrics.Unapplied, _ error) {
 	merges, err := facts.Unapplied(ctx, s.db)
 	names := map[string]string{}
 	for _, repo := range repos {
-		if s.config.Allows(repo.Repo) {
-			names[repo.Key()] = repo.Instance.Host + "/" + repo.FullName()
-		}
+		names[repo.Key()] = repo.Instance.Host + "/" + repo.FullName()
 	}
 	for i, u := range merges { // a deleted repository keeps its rows, and another can take its name
 		merges[i].RepoKey = names[u.RepoKey]
@@ -76,5 +73,5 @@ func (s *Server) unappliedMetrics(ctx context.Context) (all []metrics.Unapplied,
 			all = append(all, metrics.Unapplied{Repository: u.RepoKey, Env: u.Env, Member: u.Member, Reason: string(u.Reason), Age: time.Since(u.MergedAt)})
 		}
 	}
-	return all, errors.Join(reposErr, err)
+	return all, err
 }

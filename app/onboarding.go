@@ -33,7 +33,7 @@ func (o *onboarder) Undeclared(ctx context.Context) ([]engine.Repo, error) {
 	repos, err := o.matches.Recent(ctx)
 	for _, known := range stored {
 		repos = slices.DeleteFunc(repos, func(repo engine.Repo) bool { return repo.Key() == known.Key() })
-		if o.serves(known.Repo) && o.lacksDeclaration(ctx, known) {
+		if o.serves(known.Repo) && o.refuseArchived(ctx, known.Repo) == nil && o.lacksDeclaration(ctx, known) {
 			repos = append(repos, known.Repo)
 		}
 	}

@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"errors"
 	"net/http"
 	"sync"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
+	"github.com/chant-bot/chant/app/internal/server/matching"
 	"github.com/chant-bot/chant/app/internal/server/signin"
 	"github.com/chant-bot/chant/app/internal/server/subpath"
 	"github.com/chant-bot/chant/app/web"
@@ -29,7 +31,8 @@ func (s *Server) wireHTTP(where *sites, kept *facts.Facts, planners *drivers, no
 		PagesToken: s.config.Pages.Token.Value(), Loopback: s.config.OnLoopback(), NotIsolated: notIsolated,
 		Ready: s.ready, Log: s.log, Metrics: s.measured(where, planners), Ticks: httpd.EverySecond,
 		ReportsToken: s.config.Reports.Token.Value(), Reports: store.NewReports(s.db), Closing: closing,
-		Roots:      &inventory.Reader{Stage: s.jobs.Reconciler.Stage, Open: where.Open},
+		Roots:      &inventory.Reader{Stage: s.jobs.Reconciler.Stage, Open: where.read},
+		Served:     where.shown,
 		Onboarding: &onboarder{sites: where, jobs: s.jobs},
 		API:        &api.Options{ExternalURL: s.config.ExternalURL, Tokens: signin.NewTokens(s.config.Forges(), time.Now)},
 	}
@@ -61,13 +64,16 @@ func (s *Server) wireSignIn(server *httpd.Server, where *sites) {
 	server.Permissions = &signin.Permissions{Forge: s.forges.For, Now: time.Now}
 	server.Press = func(ctx context.Context, repoKey string, p commands.Press) (string, error) {
 		site, err := where.Open(ctx, repoKey)
+		if errors.Is(err, matching.ErrArchived) {
+			return "The repository is archived. Unarchive it on the forge first.", nil
+		}
 		if err != nil {
 			return "", err
 		}
 		return s.jobs.Reconciler.Press(ctx, site, p)
 	}
 	server.Offers = func(ctx context.Context, repoKey string, about commands.Press) (commands.Offers, error) {
-		site, err := where.Open(ctx, repoKey)
+		site, err := where.read(ctx, repoKey)
 		if err != nil {
 			return commands.Offers{}, err
 		}

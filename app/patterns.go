@@ -78,20 +78,46 @@ func (s *sites) Matched(ctx context.Context) ([]string, error) {
 		return nil, nil
 	}
 	findErr := s.findMatches(ctx)
-	stored, err := s.repos.List(ctx)
+	stored, err := s.storedMatches(ctx)
 	if err != nil {
 		return nil, err
 	}
 	matched := map[string]string{}
 	for _, repo := range stored {
-		if s.onlyMatches(repo.Repo) {
-			matched[repo.Instance.Host+"/"+repo.FullName()] = repo.Key()
-		}
+		matched[repo.Instance.Host+"/"+repo.FullName()] = repo.Key()
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.matched = matched
 	return slices.Sorted(maps.Keys(matched)), findErr
+}
+
+// storedMatches leaves out the archived ones.
+func (s *sites) storedMatches(ctx context.Context) ([]store.Repo, error) {
+	stored, err := s.active(ctx)
+	return slices.DeleteFunc(stored, func(repo store.Repo) bool { return !s.onlyMatches(repo.Repo) }), err
+}
+
+// recheckUnlisted asks about the stored matches that the forge no longer lists, because it leaves out archived ones.
+func (s *sites) recheckUnlisted(ctx context.Context, matches []engine.Repo) error {
+	listed := map[string]bool{}
+	for _, repo := range matches {
+		listed[repo.Key()] = true
+	}
+	stored, err := s.storedMatches(ctx)
+	errs := []error{err}
+	for _, repo := range stored {
+		s.mu.Lock()
+		gone := errors.Is(s.asked[repo.Instance.Host+"/"+repo.FullName()], forges.ErrNotFound) // its own sweep goes on asking
+		s.mu.Unlock()
+		if listed[repo.Key()] || gone {
+			continue
+		}
+		if _, err := s.askByKey(ctx, repo.Key()); !errors.Is(err, forges.ErrNotFound) {
+			errs = append(errs, err)
+		}
+	}
+	return errors.Join(errs...)
 }
 
 // findTimeout leaves a sweep enough time for its other work.
@@ -103,6 +129,9 @@ func (s *sites) findMatches(ctx context.Context) error {
 	defer cancel()
 	matches, err := s.matches.Refresh(ctx)
 	errs := []error{err}
+	if err == nil {
+		errs = append(errs, s.recheckUnlisted(ctx, matches))
+	}
 	serve := func(repo engine.Repo) error { return errors.Join(s.Know(ctx, repo), s.addWebhook(ctx, repo)) }
 	var unused []engine.Repo
 	for _, repo := range matches {

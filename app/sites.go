@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -40,9 +41,21 @@ type sites struct {
 	matched map[string]string
 }
 
-// Open implements jobs.Sites. A repository that is not known or no longer
-// allowed is store.ErrNotFound.
+// Open implements jobs.Sites. It is read, but refuses an archived repository.
 func (s *sites) Open(ctx context.Context, key string) (*repository.Client, error) {
+	site, err := s.read(ctx, key)
+	if err == nil {
+		err = s.refuseArchived(ctx, site.Repo)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return site, nil
+}
+
+// read opens a repository for the pages. One that is not known or no longer
+// allowed is store.ErrNotFound.
+func (s *sites) read(ctx context.Context, key string) (*repository.Client, error) {
 	repo, err := s.repos.Get(ctx, key)
 	if err == nil && !layoutOf(s.config).Serves() { // a worker resolves no names itself
 		err = s.recallUnknown(ctx, repo.Repo)
@@ -92,20 +105,25 @@ func (s *sites) openClone(ctx context.Context, repo store.Repo) (*opened, error)
 // ask reads what the forge says a repository is called and where it is cloned
 // from.
 func (s *sites) ask(ctx context.Context, forge forges.Forge, repo engine.Repo) (store.Repo, error) {
+	known, _, err := s.describe(ctx, forge, repo)
+	return known, err
+}
+
+func (s *sites) describe(ctx context.Context, forge forges.Forge, repo engine.Repo) (_ store.Repo, archived bool, _ error) {
 	current, info, err := forge.Repository(ctx, repo)
 	if err != nil {
-		return store.Repo{}, fmt.Errorf("reading repository %s: %w", repo.FullName(), err)
+		return store.Repo{}, false, fmt.Errorf("reading repository %s: %w", repo.FullName(), err)
 	}
 	return store.Repo{
 		Repo: current, DefaultBranch: info.DefaultBranch, CloneURL: info.CloneURL, HTMLURL: info.HTMLURL, UpdatedAt: s.now(),
-	}, nil
+	}, info.Archived, nil
 }
 
 // learn remembers what the forge says of a repository. One that is on the
 // allow-list by the name it was asked by is served from then on, whatever it is
 // called later. If that name still refers to another one, learn returns that.
 func (s *sites) learn(ctx context.Context, forge forges.Forge, repo engine.Repo) (store.Repo, error) {
-	known, err := s.ask(ctx, forge, repo)
+	known, err := s.askAndNote(ctx, forge, repo)
 	if err != nil {
 		return store.Repo{}, err
 	}
@@ -186,6 +204,9 @@ func (s *sites) Discover(ctx context.Context, name string) (store.Repo, error) {
 		}
 		return s.learn(ctx, forge, repo)
 	}()
+	if err == nil {
+		err = s.refuseArchived(ctx, known.Repo)
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.asked[name] = err
@@ -231,6 +252,29 @@ func (s *sites) serves(repo engine.Repo) bool {
 	return named || s.config.OnlyMatches(repo)
 }
 
+// shown filters stored repositories for lists. One that is named stays when it is archived, so that the overview can say so.
+func (s *sites) shown(ctx context.Context, stored []store.Repo) (shown []store.Repo, _ error) {
+	if slices.ContainsFunc(stored, func(repo store.Repo) bool { return !s.serves(repo.Repo) }) {
+		if err := s.recall(ctx); err != nil { // another replica may know it by its listed name
+			return nil, err
+		}
+	}
+	for _, repo := range stored {
+		_, served := s.listedAs(repo.Repo)
+		if !served && s.config.OnlyMatches(repo.Repo) {
+			archived, err := s.isArchived(ctx, repo.Repo)
+			if err != nil {
+				return nil, err
+			}
+			served = !archived
+		}
+		if served {
+			shown = append(shown, repo)
+		}
+	}
+	return shown, nil
+}
+
 // listedAs is a repository by the name that the configuration has for it. One that
 // it does not name gets none, so that it matches no credentials.
 func (s *sites) listedAs(repo engine.Repo) (listed engine.Repo, served bool) {
@@ -248,11 +292,13 @@ func (s *sites) listedAs(repo engine.Repo) (listed engine.Repo, served bool) {
 }
 
 // Know implements jobs.Sites: a repository seen for the first time, or under a
-// name it did not have before, is read from the forge by its id.
+// name it did not have before, is read from the forge by its id. So is an archived one, which may be in use again.
 func (s *sites) Know(ctx context.Context, repo engine.Repo) error {
 	known, err := s.repos.Get(ctx, repo.Key())
 	if err == nil && known.Owner == repo.Owner && known.Name == repo.Name && known.CloneURL != "" {
-		return nil
+		if archived, err := s.isArchived(ctx, repo); err != nil || !archived {
+			return err
+		}
 	}
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return err

@@ -76,7 +76,7 @@ type Repos interface {
 	// Repository reads a repository by ID when set, else by owner and name;
 	// the answer carries the current names.
 	Repository(ctx context.Context, repo engine.Repo) (engine.Repo, RepoInfo, error)
-	// Installed lists every repository this connection may serve.
+	// Installed lists every repository this connection may serve. It leaves out archived ones.
 	Installed(ctx context.Context) ([]engine.Repo, error)
 }
 
@@ -85,6 +85,7 @@ type RepoInfo struct {
 	DefaultBranch string
 	CloneURL      string // https, without credentials
 	HTMLURL       string
+	Archived      bool // and so read-only
 }
 
 // ReviewState is a review's verdict, upper case as GitHub's REST API spells it.

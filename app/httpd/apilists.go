@@ -42,7 +42,7 @@ func (s *Server) apiGates(r *http.Request, q *api.Query) (api.Page[api.Gate], er
 	repos, reposErr := s.readableRepos(r)
 	newest, runsErr := s.allNewestRuns(r)
 	_, ofPulls, pullsErr := s.openPulls(r, repos)
-	ofRuns, err := s.waiting(r, newest)
+	ofRuns, err := s.waiting(r, repos, newest)
 	byRepo := map[string][]waitingGate{}
 	for _, g := range slices.Concat(ofPulls, ofRuns) {
 		if q.HasEnv(g.at.Env) {

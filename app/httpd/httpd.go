@@ -62,6 +62,8 @@ type Server struct {
 	Press func(ctx context.Context, repoKey string, p commands.Press) (refused string, err error)
 	// Offers says which buttons would work for a person. If it is nil, pages offer none that need a check.
 	Offers func(ctx context.Context, repoKey string, about commands.Press) (commands.Offers, error)
+	// Served leaves out the repositories that are no longer served. Their runs, deliveries and audit rows stay. It may be nil.
+	Served func(context.Context, []store.Repo) ([]store.Repo, error)
 	// Onboarding may be nil.
 	Onboarding Onboarding
 	// API enables the read-only JSON API. It may be nil.

@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/rules/changed"
 	"github.com/chant-bot/chant/app/internal/server/api"
+	"github.com/chant-bot/chant/app/internal/server/matching"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/note"
@@ -81,14 +82,19 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 		return nil, err
 	}
 	s.addUndeclared(r, &page)
-	gates, err := s.waiting(r, newest)
+	gates, err := s.waiting(r, repos, newest)
 	page.Gates = shownGates(gates)
 	return page, err
 }
 
+// readableRepos lists the served repositories that the viewer may read.
 func (s *Server) readableRepos(r *http.Request) ([]store.Repo, error) {
 	repos, err := s.Repos.List(r.Context())
-	return slices.DeleteFunc(repos, func(repo store.Repo) bool { return !viewerOf(r).reads(repo.Key()) }), err
+	repos = slices.DeleteFunc(repos, func(repo store.Repo) bool { return !viewerOf(r).reads(repo.Key()) })
+	if err != nil || s.Served == nil {
+		return repos, err
+	}
+	return s.Served(r.Context(), repos)
 }
 
 // problemsOf returns the configured repositories that the forge never resolved, and the problems of
@@ -101,6 +107,8 @@ func problemsOf(listed []Listed, v *viewer) (unresolved []web.Repo, byKey map[st
 			unresolved = append(unresolved, web.Repo{Name: l.Name, Problem: l.problem()})
 		case v.operator:
 			byKey[l.Key] = l.problem()
+		case errors.Is(l.Err, matching.ErrArchived):
+			byKey[l.Key] = archivedProblem
 		case l.Err != nil:
 			byKey[l.Key] = "The last check of this repository failed. The server log has the reason."
 		}
@@ -108,11 +116,15 @@ func problemsOf(listed []Listed, v *viewer) (unresolved []web.Repo, byKey map[st
 	return unresolved, byKey
 }
 
+const archivedProblem = "The repository is archived, so chant runs nothing for it."
+
 // problem is what keeps a repository from being served, "" for nothing known.
 func (l Listed) problem() string {
 	switch {
 	case errors.Is(l.Err, forges.ErrNotFound):
 		return "The repository does not exist, or chant has no access to it."
+	case errors.Is(l.Err, matching.ErrArchived):
+		return strings.TrimSpace(archivedProblem + " Unarchive it, or remove its name from the server's settings. " + l.Conflict)
 	case l.Err != nil:
 		return "The forge request failed: " + l.Err.Error()
 	case l.Key == "" && !l.Asked:
@@ -147,12 +159,13 @@ func envOf(n facts.ListedRun, applied store.Run, roots changed.Roots) web.Env {
 }
 
 // waiting are the gates that the newest runs and repairs wait at. Those runs alone are read whole.
-func (s *Server) waiting(r *http.Request, newest []facts.ListedRun) ([]waitingGate, error) {
-	runs := slices.DeleteFunc(slices.Clone(newest), func(n facts.ListedRun) bool { return !n.Waits })
-	repos, err := s.reposByKey(r.Context())
-	if err != nil {
-		return nil, err
+func (s *Server) waiting(r *http.Request, served []store.Repo, newest []facts.ListedRun) ([]waitingGate, error) {
+	repos := map[string]store.Repo{}
+	for _, repo := range served {
+		repos[repo.Key()] = repo
 	}
+	newest = slices.DeleteFunc(slices.Clone(newest), func(n facts.ListedRun) bool { return repos[n.RepoKey].ID == 0 })
+	runs := slices.DeleteFunc(slices.Clone(newest), func(n facts.ListedRun) bool { return !n.Waits })
 	pulls, err := s.gatePulls(r.Context(), repos, runs...)
 	if err != nil {
 		return nil, err
@@ -197,7 +210,7 @@ func (s *Server) gates(r *http.Request) (web.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	ofRuns, err := s.waiting(r, newest)
+	ofRuns, err := s.waiting(r, repos, newest)
 	page := web.Gates{Frame: s.frame(r, "Waiting gates", "gates"), Gates: shownGates(ofRuns), PullGates: shownGates(ofPulls)}
 	words := filterOf(r)
 	other := func(g web.Gate) bool { return !words.matches(g.Pulls, g.Title, g.Repo, g.Env, g.Op, g.Name, g.Digest) }

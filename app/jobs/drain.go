@@ -14,6 +14,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/server/matching"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/logs"
 	"github.com/chant-bot/chant/engine"
@@ -272,9 +273,13 @@ func (g *gathering) from(ctx context.Context, repo engine.Repo) *sender {
 		// From here on comments are read, whether or not their delivery comes.
 		_, s.err = g.jobs.Facts.ServedSince(ctx, s.site.Repo)
 	}
-	if errors.Is(s.err, store.ErrNotFound) || errors.Is(s.err, forges.ErrNotFound) {
+	switch {
+	case errors.Is(s.err, store.ErrNotFound) || errors.Is(s.err, forges.ErrNotFound):
 		s.why, s.err = "the repository is not installed or not visible", nil
-	} else if s.err == nil {
+	case errors.Is(s.err, matching.ErrArchived):
+		s.why = matching.ErrArchived.Error()
+		s.err = nil
+	case s.err == nil:
 		s.self, s.err = g.jobs.SelfID(ctx, s.site.Repo)
 	}
 	return s

@@ -23,6 +23,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/server/matching"
 	"github.com/chant-bot/chant/app/internal/server/notify"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/metrics"
@@ -347,8 +348,11 @@ func (j *Jobs) commandTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, ref 
 
 // later turns a forge's rate limit, a remote that does not answer, or a lease that
 // was not renewed in time, into a later try of the job, which keeps its reason for
-// the log.
+// the log. A job of an archived repository ends: the sweep finds its work once that is in use again.
 func (j *Jobs) later(err error) error {
+	if errors.Is(err, matching.ErrArchived) {
+		return nil
+	}
 	if wait, ok := waits(err); ok {
 		return fmt.Errorf("%w (%w)", err, river.JobSnooze(wait))
 	}

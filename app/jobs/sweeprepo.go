@@ -12,6 +12,7 @@ import (
 	"github.com/riverqueue/river"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/server/matching"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -45,6 +46,11 @@ func (w *sweepRepoWorker) Work(ctx context.Context, job *river.Job[SweepRepoArgs
 	s := &repoSweep{Jobs: w.Jobs, name: job.Args.Name, visits: w.swept.take(job.Args.Name)}
 	defer w.swept.put(s.name, s.visits)
 	err := s.run(ctx)
+	if errors.Is(err, matching.ErrArchived) { // each sweep then asks the forge, and visits everything once it is in use again
+		s.visits.repoKey = ""
+		clear(s.visits.last)
+		return nil
+	}
 	if s.missing {
 		return nil // listed, and not installed yet
 	}

@@ -23,7 +23,7 @@ func (c *Conn) Repository(ctx context.Context, repo engine.Repo) (engine.Repo, f
 		return engine.Repo{}, forges.RepoInfo{}, fmt.Errorf("reading %s: %q is not a clone address", repo.Key(), found.CloneURL)
 	}
 	return c.repo(found), forges.RepoInfo{
-		DefaultBranch: found.DefaultBranch, CloneURL: found.CloneURL, HTMLURL: found.HTMLURL,
+		DefaultBranch: found.DefaultBranch, CloneURL: found.CloneURL, HTMLURL: found.HTMLURL, Archived: found.Archived,
 	}, nil
 }
 
@@ -35,7 +35,9 @@ func (c *Conn) Installed(ctx context.Context) ([]engine.Repo, error) {
 	})
 	var repos []engine.Repo
 	for _, f := range found {
-		repos = append(repos, c.repo(f))
+		if !f.Archived {
+			repos = append(repos, c.repo(f))
+		}
 	}
 	return repos, err
 }

@@ -38,7 +38,7 @@ func (d forgejo) renderRepo(r *Repo) object {
 		"size": 25, "language": "", "languages_url": api + "/languages", "html_url": web, "url": api, "link": "",
 		"ssh_url": "ssh://git@localhost/" + r.fullName() + ".git", "clone_url": r.cloneURL(), "original_url": "", "website": "",
 		"stars_count": 0, "forks_count": 0, "watchers_count": 1, "open_issues_count": 0, "open_pr_counter": 0, "release_counter": 0,
-		"default_branch": r.defaultBranch, "archived": false, "created_at": stamp(r.created), "updated_at": stamp(r.created),
+		"default_branch": r.defaultBranch, "archived": r.archived, "created_at": stamp(r.created), "updated_at": stamp(r.created),
 		"archived_at": "1970-01-01T00:00:00Z", "permissions": object{"admin": false, "push": false, "pull": false}, "has_issues": true,
 		"internal_tracker": object{"enable_time_tracker": true, "allow_only_contributors_to_track_time": true, "enable_issue_dependencies": true},
 		"has_wiki":         true, "wiki_branch": "main", "globally_editable_wiki": false, "has_pull_requests": true, "has_projects": true,

@@ -77,7 +77,7 @@ func (d github) renderRepo(r *Repo) object {
 		"ssh_url": "git@127.0.0.1:" + r.fullName() + ".git", "svn_url": web, "homepage": nil, "language": nil,
 		"forks_count": 0, "stargazers_count": 0, "watchers_count": 0, "size": 0, "open_issues_count": 0,
 		"forks": 0, "open_issues": 0, "watchers": 0, "has_issues": true, "has_projects": true, "has_wiki": false,
-		"has_pages": false, "has_downloads": true, "has_discussions": false, "archived": false, "disabled": false,
+		"has_pages": false, "has_downloads": true, "has_discussions": false, "archived": r.archived, "disabled": false,
 		"visibility": "private", "is_template": false, "license": nil, "mirror_url": nil, "topics": []string{},
 		"allow_forking": true, "web_commit_signoff_required": false, "subscribers_count": 0, "network_count": 0,
 		"created_at": stamp(r.created), "updated_at": stamp(r.created), "pushed_at": stamp(r.created),

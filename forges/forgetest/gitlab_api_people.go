@@ -93,9 +93,10 @@ func accessLevel(role string) int {
 
 func (d gitlab) listProjects(c *call) (int, any, *APIError) {
 	least := bounded(c.r.URL.Query().Get("min_access_level"), 0, 60)
+	archived := c.r.URL.Query().Get("archived")
 	repos := slices.DeleteFunc(d.sortedRepos(), func(r *Repo) bool {
 		level := d.memberLevel(r, c.grant.user)
-		return level == 0 || level < least
+		return level == 0 || level < least || archived == "false" && r.archived || archived == "true" && !r.archived
 	})
 	return 200, eachOf(c, repos, d.renderProject), nil
 }
@@ -112,7 +113,7 @@ func (d gitlab) renderProject(r *Repo) object {
 	full := r.fullName()
 	return object{
 		"id": r.ID, "name": r.name, "path": nameOf(full), "path_with_namespace": full, "name_with_namespace": full,
-		"default_branch": r.defaultBranch, "visibility": visibility, "archived": false, "empty_repo": len(r.refs) == 0,
+		"default_branch": r.defaultBranch, "visibility": visibility, "archived": r.archived, "empty_repo": len(r.refs) == 0,
 		"http_url_to_repo": r.cloneURL(), "ssh_url_to_repo": "git@127.0.0.1:" + full + ".git", "web_url": d.web(r),
 		"created_at": stamp(r.created),
 		"namespace":  object{"id": r.owner.ID, "path": nameOf(namespaceOf(full)), "full_path": namespaceOf(full), "kind": "group"},

@@ -22,6 +22,7 @@ type Repo struct {
 	owner         *User
 	name          string
 	public        bool
+	archived      bool
 	parent        *Repo
 	defaultBranch string
 	created       time.Time
@@ -114,6 +115,13 @@ func (r *Repo) SetPublic(public bool) {
 	r.f.mu.Lock()
 	defer r.f.mu.Unlock()
 	r.public = public
+}
+
+// SetArchived changes what the API says of the repository. Lists still have it, unless a request filters it out.
+func (r *Repo) SetArchived(archived bool) {
+	r.f.mu.Lock()
+	defer r.f.mu.Unlock()
+	r.archived = archived
 }
 
 // SetPermission gives a person a role: none, read, triage, write, maintain,

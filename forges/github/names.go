@@ -51,13 +51,13 @@ func (c *Conn) locate(ctx context.Context, repo engine.Repo) (*gogithub.Reposito
 	if repo.ID <= 0 || !errors.Is(missing, forges.ErrNotFound) {
 		return found, missing
 	}
-	all, err := c.Installed(ctx)
+	all, err := c.accessible(ctx)
 	if _, forbidden := errors.AsType[*forges.Forbidden](err); err != nil && !forbidden { // a job's token cannot list
 		return nil, err
 	}
 	for _, other := range all {
-		if other.ID == repo.ID {
-			return c.readRepo(ctx, other)
+		if other.GetID() == repo.ID {
+			return c.readRepo(ctx, c.repo(other))
 		}
 	}
 	return nil, missing

@@ -23,30 +23,34 @@ func (c *Conn) Repository(ctx context.Context, repo engine.Repo) (engine.Repo, f
 		return engine.Repo{}, forges.RepoInfo{}, fmt.Errorf("reading %s: the response has no repository", repo.Key())
 	}
 	return c.repo(found), forges.RepoInfo{
-		DefaultBranch: found.GetDefaultBranch(), CloneURL: found.GetCloneURL(), HTMLURL: found.GetHTMLURL(),
+		DefaultBranch: found.GetDefaultBranch(), CloneURL: found.GetCloneURL(), HTMLURL: found.GetHTMLURL(), Archived: found.GetArchived(),
 	}, nil
 }
 
 // Installed lists the repositories of the installation, or those the token's
 // account has access to.
-func (c *Conn) Installed(ctx context.Context) ([]engine.Repo, error) {
-	const what = "listing repositories"
-	var repos []engine.Repo
-	if c.all.app == nil {
-		found, err := list[*gogithub.Repository](ctx, c, what, "", "user/repos", nil)
-		for _, r := range found {
+func (c *Conn) Installed(ctx context.Context) (repos []engine.Repo, _ error) {
+	found, err := c.accessible(ctx)
+	for _, r := range found {
+		if !r.GetArchived() {
 			repos = append(repos, c.repo(r))
 		}
-		return repos, err
+	}
+	return repos, err
+}
+
+// accessible includes archived repositories.
+func (c *Conn) accessible(ctx context.Context) (repos []*gogithub.Repository, _ error) {
+	const what = "listing repositories"
+	if c.all.app == nil {
+		return list[*gogithub.Repository](ctx, c, what, "", "user/repos", nil)
 	}
 	err := c.pages(ctx, what, "metadata:read", "installation/repositories", nil, maxPages, func(data json.RawMessage) error {
 		var page gogithub.ListRepositories
 		if err := json.Unmarshal(data, &page); err != nil {
 			return err
 		}
-		for _, r := range page.Repositories {
-			repos = append(repos, c.repo(r))
-		}
+		repos = append(repos, page.Repositories...)
 		return nil
 	})
 	return repos, err

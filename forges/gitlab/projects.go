@@ -28,7 +28,7 @@ func (c *Conn) Repository(ctx context.Context, repo engine.Repo) (engine.Repo, f
 		return engine.Repo{}, forges.RepoInfo{}, fmt.Errorf("reading %s: the response has no clone address", repo.Key())
 	}
 	return c.named(found.ID, found.PathWithNamespace), forges.RepoInfo{
-		DefaultBranch: found.DefaultBranch, CloneURL: found.HTTPURLToRepo, HTMLURL: found.WebURL,
+		DefaultBranch: found.DefaultBranch, CloneURL: found.HTTPURLToRepo, HTMLURL: found.WebURL, Archived: found.Archived,
 	}, nil
 }
 

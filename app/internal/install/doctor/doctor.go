@@ -95,6 +95,9 @@ func (r *repository) run(ctx context.Context) {
 		defer r.clone.Close()
 	}
 	r.add("repository", access)
+	if r.info.Archived {
+		return
+	}
 	if r.inspector != nil {
 		r.add("permissions", r.permissions(ctx)...)
 		r.add("teams", r.teams(ctx)...)
@@ -140,6 +143,12 @@ func (r *repository) open(ctx context.Context, dir string) finding {
 	}
 	if err != nil {
 		return failed("%v", err).fixBy("check the forge's address and credentials; `chant setup` replaces stored ones")
+	}
+	if r.info.Archived && r.Config.Names(r.listed) {
+		return warning("it is archived, so chant runs nothing for it").fixBy("unarchive it, or remove its name from the server's settings")
+	}
+	if r.info.Archived {
+		return warning("it is archived, so chant runs nothing for it").fixBy("unarchive it to have it served again")
 	}
 	var ok bool
 	if r.inspector, ok = r.forge.(forges.Inspector); !ok {

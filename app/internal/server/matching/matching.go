@@ -22,6 +22,9 @@ const (
 	listAge = 200 * time.Millisecond
 )
 
+// ErrArchived is the error of work on a repository that its forge has archived.
+var ErrArchived = errors.New("the repository is archived")
+
 // Finder is safe for concurrent use.
 type Finder struct {
 	// List asks the forges for the matches.

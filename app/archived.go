@@ -1,0 +1,71 @@
+package app
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+
+	"github.com/chant-bot/chant/app/internal/server/matching"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// archivedRow is the setting with what the forge said last. It is stored, because workers do not ask.
+func archivedRow(repo engine.Repo) string { return "archived " + repo.Key() }
+
+func (s *sites) isArchived(ctx context.Context, repo engine.Repo) (bool, error) {
+	value, err := s.settings.Get(ctx, archivedRow(repo))
+	if errors.Is(err, store.ErrNotFound) {
+		return false, nil
+	}
+	return string(value) == "true", err
+}
+
+// askAndNote is ask that stores whether the repository is archived.
+func (s *sites) askAndNote(ctx context.Context, forge forges.Forge, repo engine.Repo) (store.Repo, error) {
+	known, archived, err := s.describe(ctx, forge, repo)
+	if err != nil {
+		return known, err
+	}
+	if was, err := s.isArchived(ctx, known.Repo); err != nil || was == archived {
+		return known, err
+	}
+	message := "the repository is no longer archived"
+	if archived {
+		message = "the repository is archived, so chant runs nothing for it"
+	}
+	s.log.InfoContext(ctx, message, "repository", known.FullName())
+	return known, s.settings.Put(ctx, s.db.Write, archivedRow(known.Repo), []byte(strconv.FormatBool(archived)), s.now())
+}
+
+// refuseArchived returns matching.ErrArchived for an archived repository.
+func (s *sites) refuseArchived(ctx context.Context, repo engine.Repo) error {
+	archived, err := s.isArchived(ctx, repo)
+	if archived {
+		return fmt.Errorf("%s: %w", repo.FullName(), matching.ErrArchived)
+	}
+	return err
+}
+
+// active lists the stored repositories that are served and not archived.
+func (s *sites) active(ctx context.Context) (active []store.Repo, _ error) {
+	stored, err := s.repos.List(ctx)
+	if err == nil {
+		stored, err = s.shown(ctx, stored)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, repo := range stored {
+		archived, err := s.isArchived(ctx, repo.Repo)
+		if err != nil {
+			return nil, err
+		}
+		if !archived {
+			active = append(active, repo)
+		}
+	}
+	return active, nil
+}
