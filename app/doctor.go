@@ -52,7 +52,7 @@ func Doctor(ctx context.Context, c *config.Config, o DoctorOptions) (report Doct
 	d := &doctor.Doctor{
 		Config: c, Prerequisites: func() error { return prerequisites(c) }, Forge: connections.For, GitAuth: where.gitAuth,
 		Credentials: load, Wait: o.Wait, Progress: o.Progress,
-		Branch: o.Branch,
+		Branch: o.Branch, Partial: len(o.Repositories) > 0,
 		Planner: func(binary string) terraform.Config {
 			return planners.settings(engine.Repo{}, "", binary, stage.ForPlan)
 		},
@@ -62,8 +62,11 @@ func Doctor(ctx context.Context, c *config.Config, o DoctorOptions) (report Doct
 		where.settings = store.NewSettings(d.DB)
 		_ = where.recall(ctx) // it only adds renamed repositories, and a check reports the database
 	}
-	if len(o.Repositories) == 0 {
-		matches, err := where.declaredMatches(ctx)
+	if !d.Partial {
+		var matches []string
+		if d.Matches, err = where.installedMatches(ctx); err == nil {
+			matches, err = where.declaredAmong(ctx, d.Matches)
+		}
 		if err != nil {
 			return report, fmt.Errorf("finding the repositories that match a pattern: %w; name a repository to check it", err)
 		}

@@ -25,6 +25,7 @@ func (s *Server) wireHTTP(where *sites, kept *facts.Facts, planners *drivers, no
 		return nil, err
 	}
 	closing := make(chan struct{})
+	check := &settingsCheck{sites: where, stage: s.jobs.Reconciler.Stage, envs: map[string]envsAt{}}
 	server := &httpd.Server{
 		Webhooks: s.receivers(where),
 		Listed:   where.reached, Facts: kept, Repos: where.repos, Deliveries: store.NewDeliveries(s.db), Pages: pages,
@@ -33,6 +34,7 @@ func (s *Server) wireHTTP(where *sites, kept *facts.Facts, planners *drivers, no
 		ReportsToken: s.config.Reports.Token.Value(), Reports: store.NewReports(s.db), Closing: closing,
 		Roots:      &inventory.Reader{Stage: s.jobs.Reconciler.Stage, Open: where.read},
 		Served:     where.shown,
+		Unmatched:  check.Unmatched,
 		Onboarding: &onboarder{sites: where, jobs: s.jobs},
 		API:        &api.Options{ExternalURL: s.config.ExternalURL, Tokens: signin.NewTokens(s.config.Forges(), time.Now)},
 	}

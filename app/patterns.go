@@ -171,12 +171,8 @@ func (s *sites) addWebhook(ctx context.Context, repo engine.Repo) error {
 	return s.settings.Put(ctx, s.db.Write, row, want[:], s.now())
 }
 
-// declaredMatches lists the matches with a declaration on their default branch.
-func (s *sites) declaredMatches(ctx context.Context) (names []string, _ error) {
-	matches, err := s.installedMatches(ctx)
-	if err != nil {
-		return nil, err
-	}
+// declaredAmong names the matches with a declaration on their default branch.
+func (s *sites) declaredAmong(ctx context.Context, matches []engine.Repo) (names []string, _ error) {
 	for _, repo := range matches {
 		declared, err := s.declared(ctx, repo, "")
 		if err != nil {

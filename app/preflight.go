@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/issuing"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/pools"
+	"github.com/chant-bot/chant/app/internal/rules/selectors"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
@@ -44,14 +45,8 @@ func prerequisites(c *config.Config) error {
 	if _, _, err := terraform.Find(c.Terraform); err != nil && c.Terraform != noTerraform {
 		errs = append(errs, fmt.Errorf("terraform: %w; install it, or set this to the name or path of a terraform or tofu, or to none if every environment has execution: ci", err))
 	}
-	for i, path := range c.WritablePaths {
-		errs = append(errs, under(fmt.Sprintf("writablePaths[%d]", i), isDirectory(path)))
-	}
-	for i, path := range c.TerraformDirs {
-		errs = append(errs, under(fmt.Sprintf("terraformDirs[%d]", i), isDirectory(path)))
-	}
-	if c.ProviderMirror != "" {
-		errs = append(errs, under("providerMirror", isDirectory(c.ProviderMirror)))
+	for _, dir := range selectors.Items(selectors.Entries(c), selectors.Directories) {
+		errs = append(errs, under(dir.Key, isDirectory(dir.Text)))
 	}
 	for i, set := range c.Credentials {
 		if !c.Uses(set) {

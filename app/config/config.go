@@ -26,7 +26,7 @@ type Config struct {
 	StateDir       string          `yaml:"stateDir" help:"Directory for the database, clones, worktrees and plans. Nothing else may write there. If the default is not writable, chant uses ~/.local/state/chant."`
 	Database       string          `yaml:"database" help:"Path of an SQLite database, or the postgres:// URL of a PostgreSQL database, without its password. Empty: chant.db in the state directory."`
 	DBPassword     Secret          `yaml:"databasePassword" help:"Password of the PostgreSQL database's user."`
-	Repositories   []string        `yaml:"repositories" help:"Repositories served, as owner/name, host/owner/name, or a pattern such as acme/*. Required, here or on the setup page. Webhooks of other repositories are ignored."`
+	Repositories   []string        `yaml:"repositories" selects:"repositories" help:"Repositories served, as owner/name, host/owner/name, or a pattern such as acme/*. Required, here or on the setup page. Webhooks of other repositories are ignored."`
 	DefaultEnv     string          `yaml:"defaultEnv" help:"Environment of a repository that declares none."`
 	GitHub         Forge           `yaml:"github" help:"The connection to GitHub."`
 	GitLab         Forge           `yaml:"gitlab" help:"The connection to GitLab."`
@@ -34,8 +34,8 @@ type Config struct {
 	OtherForges    OtherForges     `yaml:"otherForges" help:"Additional forge instances."`
 	Credentials    []Credentials   `yaml:"credentials" help:"Credentials for plans and applies, per repository and environment. Default: none."`
 	Isolation      string          `yaml:"isolation" help:"Sandbox for repository code: auto, bwrap, landlock, user or none. auto uses the first available sandbox and never falls back to none."`
-	WritablePaths  []string        `yaml:"writablePaths" help:"Absolute paths outside the worktree that repository code may write, such as a local state directory. Never the state directory."`
-	ProviderMirror string          `yaml:"providerMirror" help:"Absolute path of a Terraform filesystem mirror, used as the only source of providers. Empty: their registries."`
+	WritablePaths  []string        `yaml:"writablePaths" selects:"directories" help:"Absolute paths outside the worktree that repository code may write, such as a local state directory. Never the state directory."`
+	ProviderMirror string          `yaml:"providerMirror" selects:"directories" help:"Absolute path of a Terraform filesystem mirror, used as the only source of providers. Empty: their registries."`
 	GroupKey       Secret          `yaml:"groupKey" help:"Key of 64 hexadecimal digits that encrypts the recovery journal of group applies. Empty: generated in the state directory."`
 	Workers        int             `yaml:"workers" help:"Number of Terraform commands that plan at once, and separately that apply. Pull requests take turns, and a merge never waits for other work."`
 	Terraform      string          `yaml:"terraform" help:"terraform or tofu: a name on PATH or an absolute path. none if every environment runs in CI. By default, tofu is used if terraform is not on PATH."`
@@ -46,10 +46,10 @@ type Config struct {
 	LogLevel       string          `yaml:"logLevel" help:"debug, info, warn or error."`
 	allowed        map[string]bool // of repositories, by foldRepo
 
-	SubmoduleRepositories []string `yaml:"submoduleRepositories" help:"Repositories, besides those named in repositories, that submodules and LFS content are fetched from with the forge token. Any pull request of a named repository can read them."`
-	ModuleRepositories    []string `yaml:"moduleRepositories" help:"Private repositories that modules are fetched from with a read-only token of the GitHub App. Any pull request of a repository named in repositories can read them."`
+	SubmoduleRepositories []string `yaml:"submoduleRepositories" selects:"repositories" help:"Repositories, besides those named in repositories, that submodules and LFS content are fetched from with the forge token. Any pull request of a named repository can read them."`
+	ModuleRepositories    []string `yaml:"moduleRepositories" selects:"repositories" help:"Private repositories that modules are fetched from with a read-only token of the GitHub App. Any pull request of a repository named in repositories can read them."`
 
-	TerraformDirs     []string `yaml:"terraformDirs" help:"Absolute paths of directories with further terraform and tofu versions, for roots that need one."`
+	TerraformDirs     []string `yaml:"terraformDirs" selects:"directories" help:"Absolute paths of directories with further terraform and tofu versions, for roots that need one."`
 	TerraformDownload bool     `yaml:"terraformDownload" help:"Download and verify a version that a root needs and that is not installed."`
 	TerraformMirror   string   `yaml:"terraformMirror" help:"URL to download versions from. Empty: the vendors' release sites."`
 	NoSchemaCache     bool     `yaml:"noSchemaCache" help:"Start providers directly, without the proxy that caches their schemas. Plans take longer."`
@@ -82,13 +82,13 @@ type Config struct {
 // Credentials are the two sets of one repository and environment. A plan runs
 // code of a pull request: its set should only be able to read.
 type Credentials struct {
-	Repository string         `yaml:"repository" help:"Name of one served repository, not a pattern."`
-	Env        string         `yaml:"env" help:"Environment."`
+	Repository string         `yaml:"repository" selects:"repositories" help:"Name of one served repository, not a pattern."`
+	Env        string         `yaml:"env" selects:"envs" help:"Environment."`
 	Plan       CredentialsSet `yaml:"plan" help:"For plans, which run unapproved code."`
 	Apply      CredentialsSet `yaml:"apply" help:"For applying an approved plan only."`
 
 	Name   string   `yaml:"name" help:"Name of an entry with roots, in tokens and grants."`
-	Roots  []string `yaml:"roots" help:"Names or globs of the roots that get this entry. Empty: the roots that no other entry selects."`
+	Roots  []string `yaml:"roots" selects:"roots,first" help:"Names or globs of the roots that get this entry. Empty: the roots that no other entry selects."`
 	Owners []string `yaml:"owners" help:"People and teams who let a new, renamed or moved root use this entry. Required with roots."`
 }
 

@@ -1,11 +1,11 @@
 package config
 
 import (
-	"path"
 	"regexp"
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/rules/selectors"
 	"github.com/chant-bot/chant/engine"
 )
 
@@ -13,7 +13,7 @@ import (
 var ownerPattern = regexp.MustCompile(`^(?:[A-Za-z0-9.-]+(?::\d+)?/)?(?:[A-Za-z0-9_.-]+/)+[A-Za-z0-9_.*-]+$`)
 
 // IsPattern reports whether an entry of repositories is a pattern, such as acme/*.
-func IsPattern(name string) bool { return strings.Contains(name, "*") }
+func IsPattern(name string) bool { return selectors.IsPattern(name) }
 
 // NamedRepositories lists the repositories that the operator names, under repositories, credentials or pools.
 func (c *Config) NamedRepositories() []string {
@@ -33,7 +33,7 @@ func (c *Config) Lists(r engine.Repo) bool {
 
 // OnlyMatches reports whether a name is served through a pattern alone.
 func (c *Config) OnlyMatches(r engine.Repo) bool {
-	return !c.Names(r) && slices.ContainsFunc(c.Patterns(), func(pattern engine.Repo) bool { return matches(pattern, r) })
+	return !c.Names(r) && slices.ContainsFunc(c.Patterns(), func(pattern engine.Repo) bool { return selectors.Matches(pattern, r) })
 }
 
 // Patterns returns the patterns among repositories. The Name of each is a glob.
@@ -47,13 +47,6 @@ func (c *Config) Patterns() (patterns []engine.Repo) {
 		}
 	}
 	return patterns
-}
-
-// matches ignores case, as the forges do. The name ** includes GitLab's subgroups.
-func matches(pattern, r engine.Repo) bool {
-	inSubgroup := pattern.Name == "**" && strings.HasPrefix(foldRepo(r.Owner), foldRepo(pattern.Owner)+"/")
-	sameName, _ := path.Match(foldRepo(pattern.Name), foldRepo(r.Name)) // it has no other wildcard than *
-	return pattern.Instance == r.Instance && sameName && !IsPattern(r.Name) && (inSubgroup || strings.EqualFold(pattern.Owner, r.Owner))
 }
 
 // matchesName is OnlyMatches for a name of the configuration.

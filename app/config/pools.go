@@ -7,14 +7,15 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/rules/pools"
+	"github.com/chant-bot/chant/app/internal/rules/selectors"
 	"github.com/chant-bot/chant/engine"
 )
 
 // Pool sends the jobs of some environments to one pool of workers.
 type Pool struct {
 	Name         string   `yaml:"name" help:"Name of the pool. Several entries may have the same one."`
-	Repositories []string `yaml:"repositories" help:"Names of served repositories, or patterns such as acme/*. Required."`
-	Envs         []string `yaml:"envs" help:"Names of environments, in which * stands for any text. Empty: all."`
+	Repositories []string `yaml:"repositories" selects:"repositories" help:"Names of served repositories, or patterns such as acme/*. Required."`
+	Envs         []string `yaml:"envs" selects:"envs,first" help:"Names of environments, in which * stands for any text. Empty: all."`
 }
 
 var (
@@ -48,7 +49,7 @@ func (p Pool) hasEnv(env string) bool {
 // selects reports whether a name or pattern stands for a repository.
 func (c *Config) selects(name string, r engine.Repo) bool {
 	pattern, err := c.Named(name)
-	return err == nil && matches(pattern, r)
+	return err == nil && selectors.Matches(pattern, r)
 }
 
 // PoolNames lists the pools, beginning with the default one.
@@ -106,9 +107,9 @@ func (c *Config) servesAny(name string) bool {
 		other, err := c.Named(listed)
 		anyName := engine.Repo{Instance: repo.Instance, Owner: repo.Owner, Name: "x"}
 		if IsPattern(listed) { // two patterns may overlap if they have one owner
-			return err == nil && (foldRepo(other.Owner) == foldRepo(repo.Owner) && other.Instance == repo.Instance || matches(other, anyName) || repo.Name == "**")
+			return err == nil && (foldRepo(other.Owner) == foldRepo(repo.Owner) && other.Instance == repo.Instance || selectors.Matches(other, anyName) || repo.Name == "**")
 		}
-		return err == nil && matches(repo, other)
+		return err == nil && selectors.Matches(repo, other)
 	})
 }
 

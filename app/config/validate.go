@@ -35,6 +35,7 @@ func (c *Config) mistakes() []error {
 	c.credentials(v)
 	c.validatePools(v)
 	c.Notifications.validate(v)
+	c.forms(v)
 	return v.errs
 }
 

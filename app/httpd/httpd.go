@@ -19,6 +19,7 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/loop/commands"
+	"github.com/chant-bot/chant/app/internal/rules/selectors"
 	"github.com/chant-bot/chant/app/internal/server/api"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/server/signin"
@@ -64,6 +65,8 @@ type Server struct {
 	Offers func(ctx context.Context, repoKey string, about commands.Press) (commands.Offers, error)
 	// Served leaves out the repositories that are no longer served. Their runs, deliveries and audit rows stay. It may be nil.
 	Served func(context.Context, []store.Repo) ([]store.Repo, error)
+	// Unmatched finds the settings that select nothing. It may be nil.
+	Unmatched func(context.Context) ([]selectors.Finding, error)
 	// Onboarding may be nil.
 	Onboarding Onboarding
 	// API enables the read-only JSON API. It may be nil.

@@ -82,6 +82,7 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 		return nil, err
 	}
 	s.addUndeclared(r, &page)
+	page.Unmatched = s.unmatched(r)
 	gates, err := s.waiting(r, repos, newest)
 	page.Gates = shownGates(gates)
 	return page, err

@@ -3,6 +3,7 @@ package web
 import (
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/server/pageview"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -45,6 +46,8 @@ type Home struct {
 	// Undeclared are the repositories without a declaration. FindUndeclared reports that there are too many to list.
 	Undeclared     []Undeclared
 	FindUndeclared bool
+	// Unmatched are the server's settings that select nothing.
+	Unmatched []pageview.Unmatched
 }
 
 // Unapplied is a merged pull request that waits in an environment.

@@ -29,6 +29,7 @@ type ownersEntry struct {
 	Count   int
 	Owners  []string // such as @alice and @org/team
 
+	line              int
 	pattern           string
 	expression        func(file string) bool // nil for a glob
 	negated, advisory bool
@@ -38,6 +39,8 @@ var (
 	sectionLine = regexp.MustCompile(`^(\^?)(\[[^\]]+\])(?:\[(\d+)\])?(\s.*)?$`)
 	patternLine = regexp.MustCompile(`^(!?)((?:\\.|\S)+)(.*)$`)
 	ownerName   = regexp.MustCompile(`^@[\w.-]+(/[\w.-]+)*$`)
+	// likeExpression leaves out the dotfiles of the top directory and of all directories, and names such as main.*.
+	likeExpression = regexp.MustCompile(`^\^|\$$|\(.*\|.*\)|[^/*]/\.[*+]$`)
 )
 
 // Parse is ParseWith for the regular expressions of Go.
@@ -72,6 +75,7 @@ func (c *CodeOwners) ParseWith(text string, compile func(expr string) (matches f
 			continue
 		}
 		m, e := patternLine.FindStringSubmatch(line), section
+		e.line = i + 1
 		e.negated, e.pattern = m[1] != "", strings.NewReplacer(`\ `, " ", `\#`, "#", `\\`, `\`).Replace(m[2])
 		if owners := c.ownersIn(i+1, m[3]); len(owners) > 0 {
 			e.Owners = owners
@@ -174,6 +178,9 @@ func (c *CodeOwners) usable(line int, e ownersEntry) bool {
 		c.warn(line, "add one, or remove the line", "%q has no owner", e.pattern)
 	case c.Regexp && strings.HasSuffix(e.pattern, "/") && !e.negated:
 		c.warn(line, `end it with .* to match a directory, or set "syntax": "glob"`, "the regular expression %q matches no file", e.pattern)
+	case strings.HasPrefix(e.pattern, `"`) || strings.HasPrefix(e.pattern, "'"):
+		c.warn(line, `remove them, and write a space as "\ "`, "the quotes of %s are read as a part of the path", e.pattern)
+		return true
 	case c.Regexp:
 		return true
 	case e.negated && c.forGitHub():
@@ -183,6 +190,9 @@ func (c *CodeOwners) usable(line int, e ownersEntry) bool {
 		return true
 	case strings.HasPrefix(e.pattern, "./") || strings.ContainsAny(e.pattern, `[{\`):
 		c.warn(line, "write a path from the top of the repository, with /; only *, ** and ? are wildcards", "%q is read as a literal path", e.pattern)
+		return true
+	case likeExpression.MatchString(e.pattern):
+		c.warn(line, `end a directory with /, or set "syntax": "regexp"`, "%q is read as a glob, not as a regular expression", e.pattern)
 		return true
 	default:
 		return true

@@ -33,8 +33,7 @@ func (e ownersEntry) fixedNames() []string {
 		}
 		pattern = fixedDir(strings.TrimPrefix(pattern, "^"))
 	}
-	// Any invalid byte matches any other, and counts as U+FFFD here too.
-	return slices.DeleteFunc(strings.Split(pattern, "/"), func(name string) bool { return name == "" || strings.ContainsAny(name, "*?\ufffd") })
+	return fixedSegments(pattern)
 }
 
 // fixedDir returns the directories that a regular expression without alternatives starts with.

@@ -1,7 +1,9 @@
 package project
 
 import (
+	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 )
@@ -31,15 +33,15 @@ func RuleWarnings(w *Workspace, exists func(path string) bool) (warnings []strin
 			warnings = append(warnings, where+"the plans that it checks fail: "+problem)
 		}
 		if r.CodeOwners != nil {
-			warnings = append(warnings, r.codeOwnersWarnings(owned)...)
+			warnings = append(warnings, r.codeOwnersWarnings(owned, mainFiles(w))...)
 		}
 	}
 	return warnings
 }
 
-func (r Rule) codeOwnersWarnings(owned []Rule) (warnings []string) {
+func (r Rule) codeOwnersWarnings(owned []Rule, mains []string) (warnings []string) {
 	const shown = 10
-	for i, p := range r.CodeOwners.unusable {
+	for i, p := range slices.Concat(r.CodeOwners.unusable, r.CodeOwners.miscased(mains)) {
 		if i == shown {
 			warnings = append(warnings, r.CodeOwners.File+" has more such lines, which are listed as these are corrected")
 			break
@@ -55,4 +57,42 @@ func (r Rule) codeOwnersWarnings(owned []Rule) (warnings []string) {
 		}
 	}
 	return warnings
+}
+
+// mainFiles returns the paths whose owners are those of the roots.
+func mainFiles(w *Workspace) (files []string) {
+	for _, p := range w.Projects {
+		for _, at := range Locations(p) {
+			files = append(files, path.Join(at.Dir, "main.tf"))
+		}
+	}
+	slices.Sort(files)
+	return slices.Compact(files)
+}
+
+// miscased returns the globs that own no root, and would own one if case did not count.
+func (c *CodeOwners) miscased(mains []string) (ps Problems) {
+	folded := make([]string, len(mains))
+	for i, file := range mains {
+		folded[i] = strings.ToLower(file)
+	}
+	exact, loose := indexPaths(mains), indexPaths(folded)
+	for _, e := range c.entries {
+		if c.Regexp || ps.Full() || exact.has(e.fixedNames(), func(file string) bool { return c.matches(e, file) }) {
+			continue
+		}
+		lower := e
+		lower.pattern = strings.ToLower(e.pattern)
+		var meant string
+		matches := func(file string) bool {
+			meant = file
+			return c.matches(lower, file)
+		}
+		if loose.has(lower.fixedNames(), matches) {
+			dir := path.Dir(mains[slices.Index(folded, meant)])
+			message := fmt.Sprintf("%q does not own the root in %s, because paths are case-sensitive", e.pattern, dir)
+			ps = append(ps, Problem{Code: CodeInvalid, File: c.File, Line: e.line, Message: message, Next: "write it as the directory is named"})
+		}
+	}
+	return ps
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/chant-bot/chant/app/config"
@@ -36,6 +37,9 @@ type Doctor struct {
 	// DB is nil if it could not be opened, and DBErr says why.
 	DB    *store.DB
 	DBErr error
+	// Partial reports that not all repositories are checked. Otherwise Matches has all that match a pattern.
+	Partial bool
+	Matches []engine.Repo
 	// Branch has the files to check. Empty means the default branch.
 	Branch string
 	// Wait is how long a webhook may take to arrive.
@@ -50,6 +54,8 @@ func (d *Doctor) Run(ctx context.Context, repositories []string) Report {
 	report.add("", "prerequisites", d.prerequisites(ctx))
 	report.add("", "database", d.database())
 	report.add("", "sandbox", d.sandbox(ctx))
+	ofServer := len(report.Checks)
+	var checked []*repository
 	for _, name := range repositories {
 		if ctx.Err() != nil {
 			break
@@ -57,7 +63,11 @@ func (d *Doctor) Run(ctx context.Context, repositories []string) Report {
 		d.Progress("checking " + name)
 		r := &repository{Doctor: d, name: name, file: file, report: &report}
 		r.run(ctx)
+		checked = append(checked, r)
 	}
+	var ofSettings Report
+	ofSettings.add("", "settings", d.settings(ctx, checked)...)
+	report.Checks = slices.Insert(report.Checks, ofServer, ofSettings.Checks...)
 	report.addCredentials(file)
 	return report
 }
@@ -79,6 +89,8 @@ type repository struct {
 	checkout     string // of branch
 	workspace    *project.Workspace
 	loaded       [][]string // the sets of credentials
+
+	missing, undeclared bool
 }
 
 func (r *repository) add(check string, findings ...finding) { r.report.add(r.name, check, findings...) }
@@ -136,6 +148,7 @@ func (r *repository) open(ctx context.Context, dir string) finding {
 		r.repo, r.info, err = r.forge.Repository(ctx, r.listed)
 	}
 	if errors.Is(err, forges.ErrNotFound) {
+		r.missing = true
 		return failed("the forge does not show it to chant").fixBy("correct the name, and give chant's account access to it or install the app on it")
 	}
 	if denied, ok := errors.AsType[*forges.Forbidden](err); ok && denied.Advice != "" {
@@ -168,6 +181,7 @@ func (r *repository) open(ctx context.Context, dir string) finding {
 		return failed("it has no branch %q", r.Branch).fixBy("push the branch, correct --branch, or name only the repositories that have it")
 	}
 	if err == nil && tip == "" {
+		r.undeclared = true
 		return failed("it has no default branch yet").fixBy("push a first commit")
 	}
 	r.checkout = filepath.Join(dir, "checkout")
@@ -206,6 +220,7 @@ func (r *repository) permissions(ctx context.Context) (out []finding) {
 func (r *repository) declaration() finding {
 	w, err := tfscan.Load(r.checkout, declare.Options{})
 	if errors.Is(err, project.ErrNoDeclaration) {
+		r.undeclared = true
 		return failed("%s has no chant.workspace.json", r.branch).fixBy("run `chant init` in a checkout, and merge its files; --branch NAME checks them before the merge")
 	}
 	if err != nil {

@@ -210,8 +210,8 @@ func TestOnGitea(t *testing.T) {
 		{Repository: "acme/infra", Env: "prod", Name: "data", Roots: []string{"absent"}},
 	}
 	w.expect(
-		"credentials: warning…data of prod has none", "credentials: warning…gets no root by",
-		"prerequisites: failed…line 1", "sandbox: failed…plan.env", "credentials: failed: prod…line 1", "credentials: warning…production is unused",
+		"credentials: warning…data of prod has none", `settings: warning: credentials[2].roots: "absent" matches no root`,
+		"prerequisites: failed…line 1", "sandbox: failed…plan.env", "credentials: failed: prod…line 1", `settings: warning: credentials[1].env: "production" matches no`,
 		"webhook: failed…URL is not", "webhook: failed…not active", "webhook: failed…content type", "webhook: failed…pull_request_comment",
 		"webhook: warning…status", "webhook-delivery: failed…ALLOWED_HOST_LIST",
 		"push-ledger: failed…not on the rule's allowlist", "push-lease: failed…no custom refs",
@@ -270,7 +270,7 @@ func TestOnGitHub(t *testing.T) {
 
 	w.installation.Uninstall()
 	w.config.StateDir = t.TempDir()
-	w.expect("database: failed", "repository: failed…install the app", "other checks: unchecked")
+	w.expect("settings: warning…is no repository", "database: failed", "repository: failed…install the app", "other checks: unchecked")
 }
 
 func TestOnGitLab(t *testing.T) {
@@ -282,7 +282,7 @@ func TestOnGitLab(t *testing.T) {
 	w.repo.SetPermission(w.forge.User("chant"), "write")
 	w.protect("protected_branches", `[{"name": "chant/*", "push_access_levels": [{"access_level": 40, "access_level_description": "Maintainers"}]}]`)
 	w.commit(map[string]string{"chant.workspace.json": `{"name": 7}`})
-	w.expect(
+	w.expect("settings: unchecked", 
 		"permissions: warning…Maintainer", "push-ledger: failed…no rule lets chant push", "push-tag: unchecked…not pushed",
 		"webhook: unchecked", "webhook-delivery: unchecked", "ledger-protection: warning…Maintainers", "tag-protection: unchecked", "branch-review: unchecked",
 		"declaration: failed: chant.workspace.json", "ci-on-tags: unchecked", "check-names: unchecked", "planners: unchecked", "credentials: unchecked",
@@ -293,7 +293,7 @@ func TestABranchBeforeItIsMerged(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, engine.GitLab)
 	w.branch = "add-chant"
-	w.expect(`repository: failed: it has no branch "add-chant"`, "other checks: unchecked")
+	w.expect("settings: unchecked", `repository: failed: it has no branch "add-chant"`, "other checks: unchecked")
 	must(w.repo.Remove("main", w.forge.User("alice"), "chant.workspace.json"))
 	must(w.repo.Commit(w.branch, map[string]string{"chant.workspace.json": declaration, ".terraform-version": "1.9.1"}, w.forge.User("alice")))
 	w.protect("approval_rules", `[{"approvals_required": 1, "protected_branches": [{"name": "add-*"}]}]`)

@@ -3,10 +3,8 @@ package doctor
 import (
 	"cmp"
 	"context"
-	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/pools"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/sql/queue"
 )
@@ -36,7 +34,7 @@ func (r *repository) pools(ctx context.Context) (out []finding) {
 	if r.workspace == nil {
 		return append(out, unchecked("without a valid declaration, an environment may also be in the pool default"))
 	}
-	return append(out, r.unusedPoolEnvs()...)
+	return out
 }
 
 // envsByPool takes the names from the mapping while there is no declaration, because the pull request that adds one needs the workers.
@@ -53,22 +51,6 @@ func (r *repository) envsByPool() map[string][]string {
 		envs[pool] = append(envs[pool], env.Name)
 	}
 	return envs
-}
-
-// unusedPoolEnvs warns because the environment that a name was meant for runs in another pool.
-func (r *repository) unusedPoolEnvs() (out []finding) {
-	for _, entry := range r.Config.Pools {
-		repo, err := r.Config.Named(entry.Repositories[0])
-		if err != nil || len(entry.Repositories) > 1 || repo.Instance != r.listed.Instance || !strings.EqualFold(repo.FullName(), r.listed.FullName()) {
-			continue // another repository may have the environment
-		}
-		for _, glob := range entry.Envs {
-			if !slices.ContainsFunc(r.envs(), func(env project.Env) bool { return pools.Matches(glob, env.Name) }) {
-				out = append(out, warning("the pool %s gets no environment by %q", entry.Name, glob).fixBy("correct it in pools, or remove it"))
-			}
-		}
-	}
-	return out
 }
 
 // elsewhere says that a check of an environment needs a machine of its pool.

@@ -86,14 +86,6 @@ func (r *repository) credentials(ctx context.Context) (out []finding) {
 				out = append(out, r.credentialsEntry(ctx, env, e.Name)...)
 			}
 		}
-		out = append(out, r.unusedGlobs(env)...)
-	}
-	for _, set := range r.Config.Credentials {
-		repo, err := r.Config.Named(set.Repository)
-		ours := err == nil && repo.Instance == r.listed.Instance && strings.EqualFold(repo.FullName(), r.listed.FullName())
-		if ours && !slices.ContainsFunc(r.envs(), func(e project.Env) bool { return e.Name == set.Env }) {
-			out = append(out, warning("the entry for %s is unused: no such environment is declared", set.Env).fixBy("correct its env, or remove it"))
-		}
 	}
 	if len(out) == 0 {
 		return []finding{unchecked("every environment runs in CI, with the credentials stored there")}
@@ -125,23 +117,4 @@ func (r *repository) judgeSets(env project.Env, entry, what string, plan, apply 
 	default:
 		return passed("%s loads; variables for plan: %d, for apply: %d", what, len(plan), len(apply))
 	}
-}
-
-// unusedGlobs warns because the roots that a glob was meant for get other credentials.
-func (r *repository) unusedGlobs(env project.Env) (out []finding) {
-	var left []string
-	for _, p := range r.workspace.Projects {
-		for name := range project.Locations(p) {
-			left = append(left, strings.TrimPrefix(p.Member+"/", "/")+name)
-		}
-	}
-	for _, e := range r.Config.EntriesOf(r.listed, env.Name) {
-		for _, glob := range e.Roots {
-			before := len(left)
-			if left = slices.DeleteFunc(left, project.Rule{Roots: []string{glob}}.Selects); len(left) == before {
-				out = append(out, warning("the entry %s of %s gets no root by %q", e.Name, env.Name, glob).fixBy("correct its spelling, or move it above the entry that has those roots"))
-			}
-		}
-	}
-	return out
 }

@@ -43,6 +43,7 @@ func (s Search) Find(ctx context.Context) ([]deployable.Finding, error) {
 	facts := deployable.Facts{
 		Declaration: d, Envs: s.Envs, Projects: projects, Pipelines: s.Pipelines,
 		Unlisted: s.unlisted(survey.Files), Unreported: unreported(os.DirFS(s.Checkout.Dir), d.Green),
+		Unmatched: project.Unmatched(s.Checkout.Workspace, survey.Files),
 	}
 	if survey.Remote != "" && !survey.BranchGuessed { // a CI job's checkout may have no branches
 		facts.Branches = append([]string{survey.Branch}, survey.Branches...)

@@ -110,7 +110,7 @@ func TestRoots(t *testing.T) {
 		"sound":              {},
 		"without plainRoots": {files: files{config: unclaimed}, want: "not-deployed: .*root app; .*plainRoots.*\nnever-applies: .*has no roots.*"},
 		"only in an Op":      {files: files{config: unclaimed, workspace: bot(""), "look.op.yaml": op}},
-		"in no environment":  {files: files{workspace: envs(prod + `, "components": ["prod-*"]}`)}, want: "not-deployed: app belongs to no environment.*\n.*has no roots.*"},
+		"in no environment":  {files: files{workspace: envs(prod + `, "components": ["prod-*"]}`)}, want: "not-deployed: app belongs to no environment.*\n.*has no roots.*\nunmatched: .*"},
 		"disabled": {
 			files: files{"app/main.tf": "{", "app.component.json": component(`"enabled": false,`, `{"kind": "terraform-apply", "root": "app"}`)},
 			want:  "info not-deployed: app is disabled.*\n.*has no roots.*",
@@ -143,7 +143,7 @@ func TestRoots(t *testing.T) {
 		"missing module": {files: files{"app/main.tf": calls}, want: "cannot-plan: .*module m does not exist.*"},
 		"over a limit":   {files: files{"app/deep.tf": "locals { a = " + strings.Repeat("[", 5000) + strings.Repeat("]", 5000) + " }"}, want: "cannot-plan: .*deep.tf.*nest.*"},
 		"outside link":   {script: "ln -s ../../absent.tf app/link.tf", want: "cannot-plan: .*link.tf is a link.*"},
-		"filtered out":   {files: files{workspace: bot(`"plan": {"paths": ["infra/**"]}, "envs": [` + prod + `}]`)}, want: `cannot-plan: x-bot.plan.paths .*\["infra/\*\*","app/\*\*"\]}}}`},
+		"filtered out":   {files: files{workspace: bot(`"plan": {"paths": ["infra/**"]}, "envs": [` + prod + `}]`)}, want: `cannot-plan: x-bot.plan.paths .*\["infra/\*\*","app/\*\*"\]}}}\nunmatched: .*`},
 		"filtered in":    {files: files{workspace: bot(`"plan": {"paths": ["**/*.tf"]}, "envs": [` + prod + `}]`)}},
 	} {
 		t.Run(name, e.run)

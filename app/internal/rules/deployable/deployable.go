@@ -17,6 +17,7 @@ const (
 	neverApplies = "never-applies"
 	neverGreen   = "never-green"
 	approval     = "approval"
+	unmatched    = "unmatched"
 )
 
 // Facts are a declaration and what its working tree shows.
@@ -30,6 +31,8 @@ type Facts struct {
 	Pipelines map[string]bool
 	// Unreported says, by required check, why no push reports it.
 	Unreported map[string]string
+	// Unmatched are the entries that select nothing.
+	Unmatched project.Problems
 	// Branches is nil if they are not known.
 	Branches []string
 	// Forge is "github" or "gitlab" if the remote is that hosted service.
@@ -82,7 +85,7 @@ func Check(f Facts) (all []Finding) {
 		all = append(all, f.applying(env)...)
 		all = append(all, f.approving(env)...)
 	}
-	return slices.Concat(all, f.owners(), f.green())
+	return slices.Concat(all, f.owners(), f.green(), f.unmatched())
 }
 
 func warn(check, file, format string, args ...any) Finding {

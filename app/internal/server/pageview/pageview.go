@@ -92,3 +92,6 @@ type Row struct {
 	Root, Address, Action, Remark string
 	Lost                          bool
 }
+
+// Unmatched is a setting of the server that selects nothing.
+type Unmatched struct{ Message, Fix string }

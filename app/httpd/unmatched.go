@@ -1,0 +1,34 @@
+package httpd
+
+import (
+	"context"
+	"maps"
+	"net/http"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/server/pageview"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+)
+
+// unmatched lists the settings that select nothing. The overview works without them.
+// Besides operators, only an administrator of every repository that one is about sees it.
+func (s *Server) unmatched(r *http.Request) (shown []pageview.Unmatched) {
+	v := viewerOf(r)
+	if s.Unmatched == nil || !v.operator && !slices.Contains(slices.Collect(maps.Values(v.permissions)), forges.Admin) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(r.Context(), listTimeout)
+	defer cancel()
+	findings, err := s.Unmatched(ctx)
+	if err != nil {
+		s.Log.Warn("cannot compare every setting with the repositories", "error", err)
+	}
+	foreign := func(repo engine.Repo) bool { return v.permissions[repo.Key()] != forges.Admin }
+	for _, f := range findings {
+		if v.operator || len(f.About) > 0 && !slices.ContainsFunc(f.About, foreign) {
+			shown = append(shown, pageview.Unmatched{Message: f.Message, Fix: f.Fix})
+		}
+	}
+	return shown
+}

@@ -1,0 +1,28 @@
+package deployable
+
+import (
+	"fmt"
+	"strings"
+)
+
+// unmatched lists the first entries of each file that select nothing.
+func (f Facts) unmatched() (all []Finding) {
+	const most = 20
+	counts := map[string]int{}
+	for _, p := range f.Unmatched {
+		counts[p.File]++
+		member, _ := f.Declaration.MemberOf(p.File)
+		found := Finding{Check: unmatched, Member: member.Name, File: p.File, Message: strings.TrimPrefix(p.Field+": ", ": ") + p.Message + "; " + p.Next}
+		if p.Line > 0 {
+			found.Message = fmt.Sprintf("line %d: %s", p.Line, found.Message)
+		}
+		switch n := counts[p.File]; {
+		case n > most+1:
+			continue
+		case n > most:
+			found.Message = "more entries match nothing, and are listed as these are corrected"
+		}
+		all = append(all, found)
+	}
+	return all
+}
