@@ -17,6 +17,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/server/matching"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/util/failure"
@@ -57,6 +58,9 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 	}
 	defer seat.leave()
 	site, err := w.Sites.Open(ctx, a.RepoKey)
+	if errors.Is(err, matching.ErrArchived) {
+		return w.keepIfInterrupted(ctx, a)
+	}
 	if err != nil {
 		return w.later(err)
 	}
@@ -95,6 +99,15 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 	}
 	applying.MarkCancelled(done, runctl.Cancelled(steps))
 	return w.save(ctx, site, job, done, journal, time.Since(start))
+}
+
+// keepIfInterrupted ends the job of an archived repository, unless it has a run to resume once that is in use again.
+func (w *applyWorker) keepIfInterrupted(ctx context.Context, a ApplyArgs) error {
+	running, err := w.runningIDs(ctx, a)
+	if err != nil || len(running) == 0 {
+		return err
+	}
+	return river.JobSnooze(w.config.Sweep)
 }
 
 // save stores the result and completes the job.

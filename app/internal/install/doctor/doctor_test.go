@@ -282,8 +282,8 @@ func TestOnGitLab(t *testing.T) {
 	w.repo.SetPermission(w.forge.User("chant"), "write")
 	w.protect("protected_branches", `[{"name": "chant/*", "push_access_levels": [{"access_level": 40, "access_level_description": "Maintainers"}]}]`)
 	w.commit(map[string]string{"chant.workspace.json": `{"name": 7}`})
-	w.expect("settings: unchecked", 
-		"permissions: warning…Maintainer", "push-ledger: failed…no rule lets chant push", "push-tag: unchecked…not pushed",
+	w.expect(
+		"settings: unchecked", "permissions: warning…Maintainer", "push-ledger: failed…no rule lets chant push", "push-tag: unchecked…not pushed",
 		"webhook: unchecked", "webhook-delivery: unchecked", "ledger-protection: warning…Maintainers", "tag-protection: unchecked", "branch-review: unchecked",
 		"declaration: failed: chant.workspace.json", "ci-on-tags: unchecked", "check-names: unchecked", "planners: unchecked", "credentials: unchecked",
 	)
