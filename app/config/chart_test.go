@@ -23,9 +23,12 @@ var secretFile = regexp.MustCompile(`(/etc/chant/(?:secrets|pools/[\w-]+))/[\w.-
 // manifest has the fields of the chart's objects that the tests read.
 type manifest struct {
 	Kind     string
-	Metadata struct{ Name string }
-	Data     map[string]string
-	Spec     struct {
+	Metadata struct {
+		Name        string
+		Annotations map[string]string
+	}
+	Data map[string]string
+	Spec struct {
 		Replicas    *int
 		Selector    map[string]any
 		PodSelector map[string]any `yaml:"podSelector"`
@@ -55,6 +58,27 @@ func (c container) variables() map[string]string {
 	vars := map[string]string{}
 	for _, v := range c.Env {
 		vars[v.Name] = v.Value
+	}
+	return vars
+}
+
+// admitted returns a pod's variables, with those that the identity webhooks of EKS and AKS add.
+func admitted(objects []manifest, workload manifest) map[string]string {
+	pod := workload.Spec.Template
+	vars := pod.Spec.Containers[0].variables()
+	for _, account := range objects {
+		if account.Kind != "ServiceAccount" || account.Metadata.Name != pod.Spec.Account {
+			continue
+		}
+		if role := account.Metadata.Annotations["eks.amazonaws.com/role-arn"]; role != "" {
+			vars["AWS_ROLE_ARN"] = role
+			vars["AWS_WEB_IDENTITY_TOKEN_FILE"] = "/var/run/secrets/eks.amazonaws.com/serviceaccount/token"
+		}
+		if pod.Metadata.Labels["azure.workload.identity/use"] == "true" {
+			vars["AZURE_CLIENT_ID"] = account.Metadata.Annotations["azure.workload.identity/client-id"]
+			vars["AZURE_TENANT_ID"] = "tenant"
+			vars["AZURE_FEDERATED_TOKEN_FILE"] = "/var/run/secrets/azure/wi/token/azure-identity-token"
+		}
 	}
 	return vars
 }
@@ -109,7 +133,7 @@ func TestTheChartWritesAConfigurationThatLoads(t *testing.T) {
 			t.Run(name+"/"+workload.Metadata.Name, func(t *testing.T) {
 				t.Parallel()
 				pod := workload.Spec.Template.Spec.Containers[0]
-				text, vars := pod.mount(t, shared), pod.variables()
+				text, vars := pod.mount(t, shared), admitted(objects, workload)
 				if name == "setup" {
 					awaitsSetup(t, text)
 					return
@@ -121,13 +145,32 @@ func TestTheChartWritesAConfigurationThatLoads(t *testing.T) {
 				if c.OnLoopback() || c.Pages.Token.IsZero() {
 					t.Error("nobody reaches the server, or everybody reads its pages")
 				}
-				if (name == "sqlite") != c.DBPassword.IsZero() {
+				if strings.HasPrefix(c.Database, "postgres") == c.DBPassword.IsZero() {
 					t.Errorf("database %q, its password is set: %v", c.Database, !c.DBPassword.IsZero())
 				}
 				if c.Pool != vars["CHANT_POOL"] {
 					t.Errorf("the pool is %q with the variables %v", c.Pool, vars)
 				}
 			})
+		}
+	}
+}
+
+// With the apply's token, a plan could assume the apply's role.
+func TestTheChartExamplesGiveOnlyAppliesTheMountedToken(t *testing.T) {
+	t.Parallel()
+	for name, variable := range map[string]string{"eks": "AWS_WEB_IDENTITY_TOKEN_FILE", "aks": "ARM_OIDC_TOKEN_FILE_PATH"} {
+		objects := manifests(t, "../../charts/testdata/"+name+".golden.yaml")
+		server := workloads(t, objects)[0]
+		pod := server.Spec.Template.Spec.Containers[0]
+		c, err := load(t, pod.mount(t, renderedConfig(t, objects)), admitted(objects, server), nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		mounted := pod.Mounts[len(pod.Mounts)-1].Path + "/token"
+		plan, apply := string(c.Credentials[0].Plan.Env[variable].Value()), string(c.Credentials[0].Apply.Env[variable].Value())
+		if apply != mounted || plan == "" || plan == mounted {
+			t.Errorf("%s: plans get %q, applies get %q, and the pod mounts %q", name, plan, apply, mounted)
 		}
 	}
 }
@@ -139,11 +182,17 @@ func TestTheChartKeepsPoolsApart(t *testing.T) {
 		Pool, Account       string
 		Replicas            any
 		Secrets, SelectedBy []string
+		Proxy               string
+		HasToken            bool
 	}
 	got := map[string]pods{}
 	for _, workload := range workloads(t, objects) {
 		spec := workload.Spec.Template.Spec
 		p := pods{Pool: spec.Containers[0].variables()["CHANT_POOL"], Account: spec.Account}
+		p.Proxy = spec.Containers[0].variables()["HTTPS_PROXY"]
+		for _, mount := range spec.Containers[0].Mounts {
+			p.HasToken = p.HasToken || mount.Path == "/var/run/secrets/prod"
+		}
 		if workload.Spec.Replicas != nil {
 			p.Replicas = *workload.Spec.Replicas
 		}
@@ -161,15 +210,16 @@ func TestTheChartKeepsPoolsApart(t *testing.T) {
 	}
 	want := map[string]pods{
 		"chant": {
-			Pool: "none", Account: "chant", Replicas: 1, Secrets: []string{"chant"},
+			Pool: "none", Account: "chant", Replicas: 1, Secrets: []string{"chant"}, Proxy: "http://proxy.example.com:8443",
 			SelectedBy: []string{"NetworkPolicy/chant", "Service/chant", "StatefulSet/chant"},
 		},
 		"chant-pool-default": {
-			Pool: "default", Account: "chant-pool-default", Secrets: []string{"chant", "chant-dev"},
+			Pool: "default", Account: "chant-pool-default", Secrets: []string{"chant", "chant-dev"}, Proxy: "http://proxy.example.com:8443",
 			SelectedBy: []string{"NetworkPolicy/chant-pool-default", "Deployment/chant-pool-default"},
 		},
 		"chant-pool-prod": {
 			Pool: "prod", Account: "chant-pool-prod", Replicas: 0, Secrets: []string{"chant", "chant-prod"},
+			Proxy: "http://prod-proxy.example.com:8443", HasToken: true,
 			SelectedBy: []string{"NetworkPolicy/chant-pool-prod", "Deployment/chant-pool-prod"},
 		},
 	}

@@ -57,8 +57,25 @@ resources:
 terminationGracePeriodSeconds: 21600
 
 serviceAccount:
-  # For cloud workload identity. No service account token is mounted.
+  # For cloud workload identity; see charts/examples. No service account token is mounted.
   annotations: {}
+
+service:
+  annotations: {}
+
+# For every object and pod, but not for volume claims.
+commonLabels: {}
+commonAnnotations: {}
+# For the server's pods only.
+podLabels: {}
+podAnnotations: {}
+
+# For every pod, in the format of a container's env, envFrom and volumeMounts, and a pod's volumes. Terraform gets
+# only the variables for proxies and CAs. To pass it another, refer to it as env:NAME in config.credentials.
+extraEnv: []
+extraEnvFrom: []
+extraVolumes: []
+extraVolumeMounts: []
 
 networkPolicy:
   enabled: true
@@ -70,6 +87,9 @@ networkPolicy:
 nodeSelector: {}
 tolerations: []
 affinity: {}
+# A constraint without labelSelector counts the pods of its own StatefulSet or Deployment.
+topologySpreadConstraints: []
+priorityClassName: ""
 
 # Workers, by the name of their pool. Each pool gets a Deployment and a service account. Every name
 # in config.pools but default needs an entry. With an entry for default, the StatefulSet runs no plans
@@ -82,10 +102,15 @@ pools: {}
 #    replicas: null
 #    # An existing Secret that only this pool mounts. config refers to its keys as /etc/chant/pools/prod/KEY.
 #    secretName: ""
-#    serviceAccount:
-#      # The top-level annotations do not apply to a pool.
-#      annotations: {}
+#    # The top-level values of these three do not apply to a pool.
+#    serviceAccount: {annotations: {}}
 #    podLabels: {}
+#    podAnnotations: {}
+#    # Each of these adds to the top-level list. An item replaces one with the same name, or a mount at the same path.
+#    extraEnv: []
+#    extraEnvFrom: []
+#    extraVolumes: []
+#    extraVolumeMounts: []
 #    networkPolicy:
 #      # Who may reach /metrics, as NetworkPolicyPeers; empty: nobody.
 #      metricsFrom: []
@@ -98,3 +123,5 @@ pools: {}
 #    nodeSelector: {}
 #    tolerations: []
 #    affinity: {}
+#    topologySpreadConstraints: []
+#    priorityClassName: ""

@@ -9,6 +9,9 @@ metadata:
     app.kubernetes.io/instance: chant
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: chant-0.1.0
+    example.com/team: platform
+  annotations:
+    example.com/contact: platform@example.com
 spec:
   podSelector:
     matchLabels:
@@ -54,6 +57,9 @@ metadata:
     app.kubernetes.io/component: "default"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: chant-0.1.0
+    example.com/team: platform
+  annotations:
+    example.com/contact: platform@example.com
 spec:
   podSelector:
     matchLabels:
@@ -97,6 +103,9 @@ metadata:
     app.kubernetes.io/component: "prod"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: chant-0.1.0
+    example.com/team: platform
+  annotations:
+    example.com/contact: platform@example.com
 spec:
   podSelector:
     matchLabels:
@@ -150,6 +159,9 @@ metadata:
     app.kubernetes.io/component: "default"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: chant-0.1.0
+    example.com/team: platform
+  annotations:
+    example.com/contact: platform@example.com
 automountServiceAccountToken: false
 ---
 # Source: chant/templates/pools.yaml
@@ -163,7 +175,9 @@ metadata:
     app.kubernetes.io/component: "prod"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: chant-0.1.0
+    example.com/team: platform
   annotations:
+    example.com/contact: platform@example.com
     iam.example.com/role: chant-prod
 automountServiceAccountToken: false
 ---
@@ -177,7 +191,9 @@ metadata:
     app.kubernetes.io/instance: chant
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: chant-0.1.0
+    example.com/team: platform
   annotations:
+    example.com/contact: platform@example.com
     iam.example.com/role: chant-server
 automountServiceAccountToken: false
 ---
@@ -191,6 +207,9 @@ metadata:
     app.kubernetes.io/instance: chant
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: chant-0.1.0
+    example.com/team: platform
+  annotations:
+    example.com/contact: platform@example.com
 data:
   chant.yaml: |
     credentials:
@@ -253,6 +272,10 @@ metadata:
     app.kubernetes.io/instance: chant
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: chant-0.1.0
+    example.com/team: platform
+  annotations:
+    example.com/contact: platform@example.com
+    example.com/internal: "true"
 spec:
   # A terminating pod serves until its steps end, and there is no other.
   publishNotReadyAddresses: true
@@ -275,6 +298,9 @@ metadata:
     app.kubernetes.io/component: "default"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: chant-0.1.0
+    example.com/team: platform
+  annotations:
+    example.com/contact: platform@example.com
 spec:
   selector:
     matchLabels:
@@ -289,8 +315,10 @@ spec:
         app.kubernetes.io/component: "default"
         app.kubernetes.io/managed-by: Helm
         helm.sh/chart: chant-0.1.0
+        example.com/team: platform
       annotations:
         checksum/config: 992bddf655073041f3968d0fcb485725bed07d44f962c8b89ec3bdc8fad4d0ec
+        example.com/contact: platform@example.com
     spec:
       serviceAccountName: chant-pool-default
       automountServiceAccountToken: false
@@ -312,6 +340,13 @@ spec:
               value: /etc/chant/chant.yaml
             - name: CHANT_POOL
               value: "default"
+            - name: HTTPS_PROXY
+              value: http://proxy.example.com:8443
+            - name: SSL_CERT_FILE
+              value: /etc/chant/ca/ca.pem
+          envFrom:
+            - configMapRef:
+                name: chant-tuning
           ports:
             - name: http
               containerPort: 8080
@@ -356,6 +391,9 @@ spec:
             - name: pool-secrets
               mountPath: /etc/chant/pools/default
               readOnly: true
+            - mountPath: /etc/chant/ca
+              name: ca
+              readOnly: true
       volumes:
         - name: state
           ephemeral:
@@ -379,11 +417,23 @@ spec:
           secret:
             secretName: "chant-dev"
             defaultMode: 0440
+        - configMap:
+            name: chant-ca
+          name: ca
       nodeSelector:
         kubernetes.io/os: linux
       tolerations:
         - key: shared
           operator: Exists
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/component: default
+              app.kubernetes.io/instance: chant
+              app.kubernetes.io/name: chant-worker
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
 ---
 # Source: chant/templates/pools.yaml
 apiVersion: apps/v1
@@ -396,6 +446,9 @@ metadata:
     app.kubernetes.io/component: "prod"
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: chant-0.1.0
+    example.com/team: platform
+  annotations:
+    example.com/contact: platform@example.com
 spec:
   replicas: 0
   selector:
@@ -411,9 +464,12 @@ spec:
         app.kubernetes.io/component: "prod"
         app.kubernetes.io/managed-by: Helm
         helm.sh/chart: chant-0.1.0
+        example.com/team: ""
         iam.example.com/use: "true"
       annotations:
         checksum/config: 992bddf655073041f3968d0fcb485725bed07d44f962c8b89ec3bdc8fad4d0ec
+        cluster-autoscaler.kubernetes.io/safe-to-evict: "false"
+        example.com/contact: platform@example.com
     spec:
       serviceAccountName: chant-pool-prod
       automountServiceAccountToken: false
@@ -435,6 +491,15 @@ spec:
               value: /etc/chant/chant.yaml
             - name: CHANT_POOL
               value: "prod"
+            - name: SSL_CERT_FILE
+              value: /etc/chant/ca/ca.pem
+            - name: HTTPS_PROXY
+              value: http://prod-proxy.example.com:8443
+          envFrom:
+            - configMapRef:
+                name: chant-tuning
+            - secretRef:
+                name: chant-prod-env
           ports:
             - name: http
               containerPort: 8080
@@ -476,6 +541,12 @@ spec:
             - name: pool-secrets
               mountPath: /etc/chant/pools/prod
               readOnly: true
+            - mountPath: /etc/chant/ca
+              name: ca
+              readOnly: true
+            - mountPath: /var/run/secrets/prod
+              name: token
+              readOnly: true
       volumes:
         - name: state
           ephemeral:
@@ -499,6 +570,15 @@ spec:
           secret:
             secretName: "chant-prod"
             defaultMode: 0440
+        - configMap:
+            name: prod-ca
+          name: ca
+        - name: token
+          projected:
+            sources:
+            - serviceAccountToken:
+                audience: prod
+                path: token
       nodeSelector:
         example.com/nodes: prod
       affinity:
@@ -508,6 +588,7 @@ spec:
             - matchExpressions:
               - key: example.com/spot
                 operator: DoesNotExist
+      priorityClassName: "chant-prod"
 ---
 # Source: chant/templates/statefulset.yaml
 # Always a StatefulSet: to resume an apply, a replica needs its own state directory and
@@ -521,6 +602,9 @@ metadata:
     app.kubernetes.io/instance: chant
     app.kubernetes.io/managed-by: Helm
     helm.sh/chart: chant-0.1.0
+    example.com/team: platform
+  annotations:
+    example.com/contact: platform@example.com
 spec:
   replicas: 1
   serviceName: chant
@@ -536,8 +620,12 @@ spec:
         app.kubernetes.io/instance: chant
         app.kubernetes.io/managed-by: Helm
         helm.sh/chart: chant-0.1.0
+        example.com/team: platform
+        iam.example.com/server: "true"
       annotations:
         checksum/config: 992bddf655073041f3968d0fcb485725bed07d44f962c8b89ec3bdc8fad4d0ec
+        example.com/contact: platform@example.com
+        iam.example.com/role: chant-server
     spec:
       serviceAccountName: chant
       automountServiceAccountToken: false
@@ -559,6 +647,13 @@ spec:
               value: /etc/chant/chant.yaml
             - name: CHANT_POOL
               value: "none"
+            - name: HTTPS_PROXY
+              value: http://proxy.example.com:8443
+            - name: SSL_CERT_FILE
+              value: /etc/chant/ca/ca.pem
+          envFrom:
+            - configMapRef:
+                name: chant-tuning
           ports:
             - name: http
               containerPort: 8080
@@ -600,6 +695,9 @@ spec:
             - name: secrets
               mountPath: /etc/chant/secrets
               readOnly: true
+            - mountPath: /etc/chant/ca
+              name: ca
+              readOnly: true
       volumes:
         - name: tmp
           emptyDir: {}
@@ -610,11 +708,22 @@ spec:
           secret:
             secretName: chant
             defaultMode: 0440
+        - configMap:
+            name: chant-ca
+          name: ca
       nodeSelector:
         kubernetes.io/os: linux
       tolerations:
         - key: shared
           operator: Exists
+      topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/instance: chant
+              app.kubernetes.io/name: chant
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
+          whenUnsatisfiable: ScheduleAnyway
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

@@ -8,6 +8,18 @@ networkPolicy:
   egress: [{ports: [{port: 8443, protocol: TCP}]}]
 nodeSelector: {kubernetes.io/os: linux}
 tolerations: [{key: shared, operator: Exists}]
+service: {annotations: {example.com/internal: "true"}}
+commonLabels: {example.com/team: platform}
+commonAnnotations: {example.com/contact: platform@example.com}
+podLabels: {iam.example.com/server: "true"}
+podAnnotations: {iam.example.com/role: chant-server}
+extraEnv:
+  - {name: HTTPS_PROXY, value: "http://proxy.example.com:8443"}
+  - {name: SSL_CERT_FILE, value: /etc/chant/ca/ca.pem}
+extraEnvFrom: [{configMapRef: {name: chant-tuning}}]
+extraVolumes: [{name: ca, configMap: {name: chant-ca}}]
+extraVolumeMounts: [{name: ca, mountPath: /etc/chant/ca, readOnly: true}]
+topologySpreadConstraints: [{maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway}]
 pools:
   default:
     replicas: null
@@ -16,7 +28,16 @@ pools:
     replicas: 0
     secretName: chant-prod
     serviceAccount: {annotations: {iam.example.com/role: chant-prod}}
-    podLabels: {iam.example.com/use: "true"}
+    podLabels: {iam.example.com/use: "true", example.com/team: ""}
+    podAnnotations: {cluster-autoscaler.kubernetes.io/safe-to-evict: "false"}
+    extraEnv: [{name: HTTPS_PROXY, value: "http://prod-proxy.example.com:8443"}]
+    extraEnvFrom: [{secretRef: {name: chant-prod-env}}]
+    extraVolumes:
+      - {name: ca, configMap: {name: prod-ca}}
+      - {name: token, projected: {sources: [{serviceAccountToken: {audience: prod, path: token}}]}}
+    extraVolumeMounts: [{name: token, mountPath: /var/run/secrets/prod, readOnly: true}]
+    topologySpreadConstraints: []
+    priorityClassName: chant-prod
     networkPolicy:
       metricsFrom: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: monitoring}}}]
       egress: [{ports: [{port: 6443, protocol: TCP}]}]

@@ -56,6 +56,7 @@ landlock
 {{- if and (not $forge) (gt (int .Values.replicas) 1) (not .Values.config.setupKey) }}
 {{- fail "set config.setupKey to a file: reference: replicas must share the key of the setup page's settings" }}
 {{- end }}
+{{- include "chant.checkPod" (dict "root" .) }}
 {{- include "chant.validatePools" . }}
 {{- end }}
 

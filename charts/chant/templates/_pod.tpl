@@ -2,7 +2,8 @@
 The spec of every pod, so that all have the same security context and sandbox. It takes:
   root            the chart's context
   serviceAccount  its name
-  own             the values with resources, nodeSelector, tolerations and affinity
+  own             the result of chant.podValues
+  selector        the labels that select the workload's pods, as YAML
   pool            the setting pool, if any
   poolSecret      the name of the pool's Secret, if any
   storage         the size and class of the state volume, unless a StatefulSet adds it
@@ -37,6 +38,12 @@ containers:
       - name: CHANT_POOL
         value: {{ quote . }}
       {{- end }}
+      {{- with $.own.extraEnv }}
+      {{- toYaml . | nindent 6 }}
+      {{- end }}
+    {{- with $.own.extraEnvFrom }}
+    envFrom: {{- toYaml . | nindent 6 }}
+    {{- end }}
     ports:
       - name: http
         containerPort: 8080
@@ -87,6 +94,9 @@ containers:
         mountPath: /etc/chant/pools/{{ $.pool }}
         readOnly: true
       {{- end }}
+      {{- with $.own.extraVolumeMounts }}
+      {{- toYaml . | nindent 6 }}
+      {{- end }}
 volumes:
   {{- with $.storage }}
   - name: state
@@ -111,6 +121,9 @@ volumes:
       secretName: {{ quote . }}
       defaultMode: 0440
   {{- end }}
+  {{- with $.own.extraVolumes }}
+  {{- toYaml . | nindent 2 }}
+  {{- end }}
 {{- with $.own.nodeSelector }}
 nodeSelector: {{- toYaml . | nindent 2 }}
 {{- end }}
@@ -119,6 +132,19 @@ tolerations: {{- toYaml . | nindent 2 }}
 {{- end }}
 {{- with $.own.affinity }}
 affinity: {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with $.own.topologySpreadConstraints }}
+topologySpreadConstraints:
+  {{- /* Without a selector, a constraint would count no pods. */}}
+  {{- range . }}
+  {{- if not (hasKey . "labelSelector") }}
+  {{- $_ := set . "labelSelector" (dict "matchLabels" (fromYaml $.selector)) }}
+  {{- end }}
+  {{- end }}
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+{{- with $.own.priorityClassName }}
+priorityClassName: {{ quote . }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -62,10 +62,8 @@ app.kubernetes.io/component: {{ quote .pool }}
 {{- fail (printf "remove pools.%s.networkPolicy, or set networkPolicy.enabled to true" $pool) }}
 {{- end }}
 {{- end }}
-{{- range $label, $_ := include "chant.poolLabels" (dict "root" $ "pool" $pool) | fromYaml }}
-{{- if hasKey ($values.podLabels | default dict) $label }}
-{{- fail (printf "remove %s from pools.%s.podLabels: the chart sets that label" $label $pool) }}
-{{- end }}
+{{- if not $values.external }}
+{{- include "chant.checkPod" (dict "root" $ "pool" $pool) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -2,7 +2,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "chant.name" . }}
-  labels: {{- include "chant.labels" . | nindent 4 }}
+  {{- include "chant.metadata" (dict "root" . "labels" (include "chant.labels" .)) | nindent 2 }}
 data:
   chant.yaml: |
     {{- include "chant.config" . | nindent 4 }}

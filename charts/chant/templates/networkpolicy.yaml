@@ -3,7 +3,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ include "chant.name" . }}
-  labels: {{- include "chant.labels" . | nindent 4 }}
+  {{- include "chant.metadata" (dict "root" . "labels" (include "chant.labels" .)) | nindent 2 }}
 spec:
   podSelector:
     matchLabels: {{- include "chant.selector" . | nindent 6 }}

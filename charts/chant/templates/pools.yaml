@@ -2,11 +2,8 @@
 {{- if not $values.external }}
 {{- $this := dict "root" $ "pool" $pool }}
 {{- $name := include "chant.poolName" $this }}
-{{- /* Not merge, with which an empty value could not replace the server's. */}}
-{{- $own := dict }}
-{{- range list "resources" "nodeSelector" "tolerations" "affinity" }}
-{{- $_ := set $own . (get (hasKey $values . | ternary $values $.Values) .) }}
-{{- end }}
+{{- $labels := include "chant.poolLabels" $this }}
+{{- $own := include "chant.podValues" $this | fromYaml }}
 {{- $storage := dict }}
 {{- range list "size" "className" }}
 {{- $_ := set $storage . (dig "storage" . (get $.Values.storage .) $values) }}
@@ -16,17 +13,14 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ $name }}
-  labels: {{- include "chant.poolLabels" $this | nindent 4 }}
-  {{- with dig "serviceAccount" "annotations" dict $values }}
-  annotations: {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "chant.metadata" (dict "root" $ "labels" $labels "annotations" (dig "serviceAccount" "annotations" dict $values)) | nindent 2 }}
 automountServiceAccountToken: false
 ---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ $name }}
-  labels: {{- include "chant.poolLabels" $this | nindent 4 }}
+  {{- include "chant.metadata" (dict "root" $ "labels" $labels) | nindent 2 }}
 spec:
   {{- if not (kindIs "invalid" $values.replicas) }}
   replicas: {{ int $values.replicas }}
@@ -35,21 +29,16 @@ spec:
     matchLabels: {{- include "chant.poolSelector" $this | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "chant.poolLabels" $this | nindent 8 }}
-        {{- with $values.podLabels }}
-        {{- toYaml . | nindent 8 }}
-        {{- end }}
-      annotations:
-        checksum/config: {{ include "chant.config" $ | sha256sum }}
+      {{- include "chant.podMetadata" (dict "root" $ "labels" $labels "own" $own) | nindent 6 }}
     spec:
-      {{- include "chant.podSpec" (dict "root" $ "serviceAccount" $name "own" $own "pool" $pool "poolSecret" $values.secretName "storage" $storage) | nindent 6 }}
+      {{- include "chant.podSpec" (dict "root" $ "serviceAccount" $name "own" $own "selector" (include "chant.poolSelector" $this) "pool" $pool "poolSecret" $values.secretName "storage" $storage) | nindent 6 }}
 {{- if $.Values.networkPolicy.enabled }}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ $name }}
-  labels: {{- include "chant.poolLabels" $this | nindent 4 }}
+  {{- include "chant.metadata" (dict "root" $ "labels" $labels) | nindent 2 }}
 spec:
   podSelector:
     matchLabels: {{- include "chant.poolSelector" $this | nindent 6 }}

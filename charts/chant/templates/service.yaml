@@ -2,7 +2,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ include "chant.name" . }}
-  labels: {{- include "chant.labels" . | nindent 4 }}
+  {{- include "chant.metadata" (dict "root" . "labels" (include "chant.labels" .) "annotations" (.Values.service | default dict).annotations) | nindent 2 }}
 spec:
   {{- if eq (int .Values.replicas) 1 }}
   # A terminating pod serves until its steps end, and there is no other.

@@ -2,8 +2,5 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: {{ include "chant.name" . }}
-  labels: {{- include "chant.labels" . | nindent 4 }}
-  {{- with .Values.serviceAccount.annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
-  {{- end }}
+  {{- include "chant.metadata" (dict "root" . "labels" (include "chant.labels" .) "annotations" .Values.serviceAccount.annotations) | nindent 2 }}
 automountServiceAccountToken: false

@@ -4,7 +4,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ include "chant.name" . }}
-  labels: {{- include "chant.labels" . | nindent 4 }}
+  {{- include "chant.metadata" (dict "root" . "labels" (include "chant.labels" .)) | nindent 2 }}
 spec:
   replicas: {{ .Values.replicas }}
   serviceName: {{ include "chant.name" . }}
@@ -13,12 +13,11 @@ spec:
     matchLabels: {{- include "chant.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "chant.labels" . | nindent 8 }}
-      annotations:
-        checksum/config: {{ include "chant.config" . | sha256sum }}
+      {{- $own := include "chant.podValues" (dict "root" .) | fromYaml }}
+      {{- include "chant.podMetadata" (dict "root" . "labels" (include "chant.labels" .) "own" $own) | nindent 6 }}
     spec:
       {{- $pool := hasKey (.Values.pools | default dict) "default" | ternary "none" "" }}
-      {{- include "chant.podSpec" (dict "root" . "serviceAccount" (include "chant.name" .) "own" .Values "pool" $pool) | nindent 6 }}
+      {{- include "chant.podSpec" (dict "root" . "serviceAccount" (include "chant.name" .) "own" $own "selector" (include "chant.selector" .) "pool" $pool) | nindent 6 }}
   volumeClaimTemplates:
     - apiVersion: v1
       kind: PersistentVolumeClaim

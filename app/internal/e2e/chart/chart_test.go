@@ -16,8 +16,9 @@ import (
 )
 
 const (
-	charts = "../../../../charts/"
-	values = charts + "testdata/"
+	charts   = "../../../../charts/"
+	values   = charts + "testdata/"
+	examples = charts + "examples/"
 )
 
 // namespace is one namespace of the cluster.
@@ -93,6 +94,7 @@ func (n namespace) upgradesToPools() {
 	upgrade := []string{"upgrade", "chant", charts + "chant", "-f", values + "pools.values.yaml"}
 	n.helm(upgrade...)
 	expect("none", "statefulset", "chant", "-o", pool)
+	n.cluster.Kubectl(n.t, "create", "priorityclass", "chant-prod", "--value=1")
 	if out, err := n.createWorker("chant-pool-prod"); err != nil {
 		n.t.Errorf("creating a worker: %v\n%s", err, out)
 	}
@@ -151,6 +153,10 @@ func TestChart(t *testing.T) {
 		"bwrap-baseline":      {"baseline", []string{"-f", values + "sqlite.values.yaml", "--set", "isolation=bwrap"}, `violates PodSecurity "baseline`},
 		"default-restricted":  {"restricted", []string{"-f", values + "sqlite.values.yaml"}, ""},
 		"landlock-restricted": {"restricted", []string{"-f", values + "postgresql.values.yaml"}, ""},
+		"aks-restricted":      {"restricted", []string{"-f", values + "sqlite.values.yaml", "-f", examples + "aks.yaml"}, ""},
+		"eks-restricted":      {"restricted", []string{"-f", values + "sqlite.values.yaml", "-f", examples + "eks.yaml"}, ""},
+		"gke-restricted":      {"restricted", []string{"-f", values + "sqlite.values.yaml", "-f", examples + "gke.yaml"}, ""},
+		"ca-restricted":       {"restricted", []string{"-f", values + "sqlite.values.yaml", "-f", examples + "private-ca.yaml"}, ""},
 		"setup-restricted":    {"restricted", []string{"-f", values + "setup.values.yaml", "--set", "isolation=none"}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
