@@ -34,12 +34,16 @@ jobs:
           persist-credentials: false
       - name: Prepare the container
         run: |
-          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+          # git refuses another user's checkout, and tests do not read the system's safe.directory.
+          chown -R root: "$GITHUB_WORKSPACE"
+          # Tests create user namespaces as an ordinary user, which the runner's Ubuntu restricts.
+          sysctl -e -w kernel.apparmor_restrict_unprivileged_userns=0
           apt-get update
           apt-get install -y --no-install-recommends bzip2
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: .ci/run ${{ inputs.targets }}
+      # On the checkout's mount, conda links its packages instead of copying them, which saves 3 GB of the runner's 14.
+      - run: CONDA_PKGS_DIRS="$RUNNER_TEMP/conda" .ci/run ${{ inputs.targets }}
         env:
           MUTANTS_PART: ${{ inputs.mutants }}

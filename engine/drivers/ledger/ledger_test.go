@@ -25,8 +25,8 @@ func TestAppendKeepsEveryLineAndWritesNoLastLineEnd(t *testing.T) {
 	if !w.Pushed || w.Warning != "" {
 		t.Errorf("written %+v, want pushed", w)
 	}
-	commit := gittest.Run(t, remote, "log", "-1", "--format=%an <%ae> %cn <%ce> %cI %B", w.Tip)
-	if want := "chant <chant@localhost> chant <chant@localhost> 2026-11-30T10:00:00+00:00 Gate resolution record\n\n[skip ci]"; strings.TrimSpace(commit) != want {
+	commit := gittest.Run(t, remote, "log", "-1", "--format=%an <%ae> %cn <%ce> %ci %B", w.Tip)
+	if want := "chant <chant@localhost> chant <chant@localhost> 2026-11-30 10:00:00 +0000 Gate resolution record\n\n[skip ci]"; strings.TrimSpace(commit) != want {
 		t.Errorf("commit is %q, want %q", commit, want)
 	}
 	if out := gittest.Run(t, remote, "fsck", "--strict", "--no-dangling"); out != "" {

@@ -18,7 +18,9 @@ type workflow struct {
 		Strategy struct {
 			Matrix map[string][]string `yaml:"matrix"`
 		} `yaml:"strategy"`
-		With map[string]string `yaml:"with"`
+		With      map[string]string        `yaml:"with"`
+		Container struct{ Options string } `yaml:"container"`
+		Steps     []struct{ Run string }   `yaml:"steps"`
 	} `yaml:"jobs"`
 }
 
@@ -62,6 +64,19 @@ func TestTheWorkflowsRunEveryLevel(t *testing.T) {
 				t.Errorf("%s does not run %s", tc.file, target)
 			}
 		}
+	}
+}
+
+func TestTheHostedRunnerAllowsTheSandbox(t *testing.T) {
+	t.Parallel()
+	job := readWorkflow(t, "level.yml").Jobs["run"]
+	var script strings.Builder
+	for _, step := range job.Steps {
+		script.WriteString(step.Run)
+	}
+	before, _, _ := strings.Cut(script.String(), ".ci/run")
+	if !strings.Contains(before, "kernel.apparmor_restrict_unprivileged_userns=0") || !strings.Contains(job.Container.Options, "--privileged") {
+		t.Error("level.yml does not let an ordinary user create user namespaces before .ci/run")
 	}
 }
 
