@@ -57,7 +57,7 @@ resources:
 terminationGracePeriodSeconds: 21600
 
 serviceAccount:
-  # For cloud workload identity; see charts/examples. No service account token is mounted.
+  # For cloud workload identity; see charts/examples. No token for the Kubernetes API is mounted.
   annotations: {}
 
 service:
