@@ -202,6 +202,7 @@ var declared = levels{
 			"TestAMergeIntoABranchThatWasDeletedIsLeftAlone",
 			"TestAMergeThatDoesNotPlanIsShownAndDelaysNoRecord",
 			"TestSlackAndPagesNameThePullRequestsOfEachRoot",
+			"TestWhatIsServedFollowsTheForgeAndTheSettings",
 		},
 		"app/cli": {
 			"TestAMoveToConfigConnectorDeletesNothing",
