@@ -44,6 +44,6 @@ jobs:
         with:
           init-shell: none
       # On the checkout's mount, conda links its packages instead of copying them, which saves 3 GB of the runner's 14.
-      - run: CONDA_PKGS_DIRS="$RUNNER_TEMP/conda" .ci/run ${{ inputs.targets }}
+      - run: CONDA_PKGS_DIRS="$GITHUB_WORKSPACE/.cache/conda" .ci/run ${{ inputs.targets }}
         env:
           MUTANTS_PART: ${{ inputs.mutants }}

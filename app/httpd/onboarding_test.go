@@ -57,7 +57,7 @@ func TestAdministratorsFindTheirUndeclaredRepositories(t *testing.T) {
 	}
 	press(elsewhere).want(t, http.StatusForbidden, "Only an administrator")
 	press(shop).want(t, http.StatusOK, `href="https://forge.test/pulls/1"`)
-	if got := <-fake.started; got != "shop alice {Pull:true Refs:true Review:false}" {
+	if got := <-fake.started; got != "shop alice {Pull:true Refs:true Review:false ReviewNew:false}" {
 		t.Errorf("started %s", got)
 	}
 }

@@ -3,13 +3,18 @@
 # Give two managed identities a federated credential for the cluster's issuer and the subject
 # system:serviceaccount:NAMESPACE:chant. The plan identity's has the default audience, api://AzureADTokenExchange.
 # The apply identity's must have the audience chant-apply. With the default, any pull request can use that identity.
+# If your tenant refuses that audience, give applies one of chant's cloud roles instead.
+#
+# The tokens last a day, because the provider reads its token only once.
 serviceAccount:
-  annotations: {azure.workload.identity/client-id: 11111111-1111-1111-1111-111111111111} # the plan identity
+  annotations:
+    azure.workload.identity/client-id: 11111111-1111-1111-1111-111111111111 # the plan identity
+    azure.workload.identity/service-account-token-expiration: "86400"
 podLabels: {azure.workload.identity/use: "true"}
 extraVolumes:
   - name: apply-token
     projected:
-      sources: [{serviceAccountToken: {audience: chant-apply, path: token}}]
+      sources: [{serviceAccountToken: {audience: chant-apply, expirationSeconds: 86400, path: token}}]
 extraVolumeMounts:
   - {name: apply-token, mountPath: /var/run/secrets/chant-apply, readOnly: true}
 config:

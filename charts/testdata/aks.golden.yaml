@@ -49,6 +49,7 @@ metadata:
     helm.sh/chart: chant-0.1.0
   annotations:
     azure.workload.identity/client-id: 11111111-1111-1111-1111-111111111111
+    azure.workload.identity/service-account-token-expiration: "86400"
 automountServiceAccountToken: false
 ---
 # Source: chant/templates/configmap.yaml
@@ -223,6 +224,7 @@ spec:
             sources:
             - serviceAccountToken:
                 audience: chant-apply
+                expirationSeconds: 86400
                 path: token
   volumeClaimTemplates:
     - apiVersion: v1

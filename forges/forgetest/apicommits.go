@@ -58,7 +58,7 @@ func (d github) createTree(c *call) (int, any, *APIError) {
 	return http.StatusCreated, object{"sha": tree, "url": d.apiURL(c.repo, "/git/trees/"+tree), "truncated": false, "tree": []object{}}, nil
 }
 
-// createCommit has GitHub's own committer, who signs, unless the request names a person.
+// createCommit has GitHub's own committer, who signs, only for an app that names no person.
 func (d github) createCommit(c *call) (int, any, *APIError) {
 	var ask struct {
 		Message, Tree string
@@ -69,10 +69,12 @@ func (d github) createCommit(c *call) (int, any, *APIError) {
 		return 0, nil, err
 	}
 	author := c.grant.user.Person()
-	committer := c.f.presser(c.grant.user)
 	if ask.Author != nil {
 		author = *ask.Author
-		committer = author
+	}
+	committer := author
+	if ask.Author == nil && c.grant.installation != nil {
+		committer = c.f.presser(c.grant.user)
 	}
 	sha, err := c.repo.commitTree(c.r.Context(), ask.Tree, ask.Parents, author, committer, c.f.now(), ask.Message)
 	if err != nil {
