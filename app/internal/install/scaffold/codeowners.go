@@ -45,6 +45,7 @@ func (s *scanner) ownersRules() []ownersRule {
 }
 
 // proposeOwners renders a new declaration again with the repository's CODEOWNERS, unless that would leave a plan that nobody can approve.
+// Of two ways to read the file, it takes the one under which fewer lines have no effect.
 func (s *scanner) proposeOwners(policies []string) {
 	rules := s.ownersRules()
 	if s.existing.workspace != nil || len(rules) == 0 {
@@ -67,9 +68,7 @@ func (s *scanner) proposeOwners(policies []string) {
 	s.put(s.existing.workspaceFile, s.workspaceText(policies, encode(*best)))
 	s.result.CodeOwners = best.CodeOwners
 	s.warn("codeowners", "A plan that changes something needs the owners that this file names. An owner cannot approve their own change, so give each line a team or two people.", best.CodeOwners)
-	for _, problem := range fewest {
-		s.warn("codeowners", problem)
-	}
+	s.warnAboutLines("", fewest)
 	s.warnAboutTeams(best.CodeOwners)
 }
 
@@ -93,7 +92,11 @@ func (s *scanner) tryOwners(policies []string, rule ownersRule) (problems []stri
 		first, _, _ := strings.Cut(err.Error(), "\n")
 		return []string{first}, false
 	}
-	problems = slices.DeleteFunc(declare.RuleWarnings(s.Dir, w), func(text string) bool { return !strings.HasPrefix(text, rule.CodeOwners) })
+	problems = declare.RuleWarnings(s.Dir, w)
+	for _, p := range project.Unmatched(w, s.Survey.Files) {
+		problems = append(problems, p.String())
+	}
+	problems = slices.DeleteFunc(problems, func(text string) bool { return !strings.HasPrefix(text, rule.CodeOwners) })
 	return problems, !slices.ContainsFunc(problems, func(text string) bool { return strings.Contains(text, "nobody can approve") })
 }
 
@@ -107,7 +110,15 @@ func (s *scanner) adviseOwners(d *project.Declaration) {
 	fields := settings.Object(settings.Set("name", settings.Text(rule.Name)), settings.Set("codeowners", settings.Text(rule.CodeOwners)), settings.Set("syntax", settings.Text(rule.Syntax)))
 	block := settings.In(d.File, settings.Set("x-bot.owners", settings.List(fields)))
 	s.warn("codeowners", "chant does not use this file yet. To have owners approve the plans of their roots, "+block.Add(), rule.CodeOwners)
-	for _, problem := range s.ownersProblems {
-		s.warn("codeowners", "Correct this first: "+problem)
+	s.warnAboutLines("Correct this first: ", s.ownersProblems)
+}
+
+func (s *scanner) warnAboutLines(prefix string, problems []string) {
+	const shown = 10
+	for _, problem := range problems[:min(len(problems), shown)] {
+		s.warn("codeowners", prefix+problem)
+	}
+	if len(problems) > shown {
+		s.warn("codeowners", "CODEOWNERS has more such lines. Once the declaration uses it, chant workspace check lists them.")
 	}
 }

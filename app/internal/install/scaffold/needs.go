@@ -92,7 +92,7 @@ func (s *scanner) needOf(env string) Need {
 	}
 	for _, m := range s.result.Manifests {
 		if m.Env == env {
-			services = append(services, "Kubernetes")
+			services = append(services, "Kubernetes, through the variable KUBECONFIG")
 			dirs = append(dirs, m.Dir)
 			certain = certain || !m.guessed
 		}

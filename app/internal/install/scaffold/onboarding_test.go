@@ -7,6 +7,9 @@ import (
 	"testing"
 
 	gocmp "github.com/google/go-cmp/cmp"
+
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/engine/drivers/declare"
 )
 
 func TestANewDeclarationUsesCodeOwnersIfSomeoneCanApprove(t *testing.T) {
@@ -22,6 +25,8 @@ func TestANewDeclarationUsesCodeOwnersIfSomeoneCanApprove(t *testing.T) {
 		{"gitea", []string{"CODEOWNERS", "a/.* @a @b"}, `"codeowners": "CODEOWNERS", "syntax": "regexp"}`},
 		{"gitea", []string{"CODEOWNERS", "**/*.tf @a @b"}, `"codeowners": "CODEOWNERS"}`},
 		{"gitea", []string{".gitea/CODEOWNERS", ".* @acme/ops"}, "Add chant's account to each of these teams, or it cannot see their members, and nobody can approve for them. [@acme/ops]"},
+		{"gitea", []string{"CODEOWNERS", "* @a @b\n/a @c @d"}, `"codeowners": "CODEOWNERS"}`},
+		{"github", []string{"CODEOWNERS", "* @a @b\n/gone/ @c @d"}, `CODEOWNERS:2: "/gone/" matches no file`},
 		{"forgejo", []string{"docs/CODEOWNERS", "/a/ @a @b"}, `"codeowners": "docs/CODEOWNERS"}`},
 		{"github", []string{"CODEOWNERS", "* ops@example.com"}, `Correct this first: CODEOWNERS:1: nobody can approve as "ops@example.com"`},
 		{"gitea", []string{".gitea/CODEOWNERS", "a/( @a"}, "Correct this first: .gitea/CODEOWNERS:1"},
@@ -103,5 +108,18 @@ func TestManifests(t *testing.T) {
 		if r := mustRun(t, o); len(r.Manifests) != 1 || r.Manifests[0].Dir != "examples" {
 			t.Errorf("with the flags: %s", describe(r))
 		}
+	}
+}
+
+func TestALaterModuleDoesNotBecomeARoot(t *testing.T) {
+	t.Parallel()
+	o := fill(t, t.TempDir(), "src/a/dev src/a/prod src/b/dev src/b/prod", "src/_modules/m/main.tf", plainCode, "src/a/dev/m.tf", `module "m" { source = "../../_modules/m" }`)
+	if got := describe(mustRun(t, o)); !strings.Contains(got, `"match": "src/{app}/{env}"`) {
+		t.Fatalf("want a rule that reaches the modules:\n%s", got)
+	}
+	write(t, o.Dir, "src/_modules/later/main.tf", plainCode)
+	w, err := tfscan.Load(o.Dir, declare.Options{})
+	if err != nil || len(w.Projects[0].Roots) != 4 {
+		t.Errorf("want the four roots, got %v", err)
 	}
 }

@@ -65,11 +65,12 @@ func (s *scanner) proposeRules() {
 }
 
 // excludeNonRoots lists the examples and modules that have a backend or a unit, which a plan would otherwise report.
+// It also lists a folder such as _modules, whose later modules a rule would take for roots.
 func (s *scanner) excludeNonRoots() {
 	for _, f := range s.result.Skipped {
 		d := s.dirs[f.What]
 		isSample := f.Why == sampleReason || strings.HasPrefix(f.Why, "module")
-		if d == nil || !isSample || d.called || !d.Deployable() || matchesDir(s.exclude, d.path) {
+		if d == nil || !isSample || matchesDir(s.exclude, d.path) {
 			continue
 		}
 		top := ""
@@ -78,7 +79,9 @@ func (s *scanner) excludeNonRoots() {
 				top = dir
 			}
 		}
-		if top != "" && isGlob(top) {
+		reported := !d.called && d.Deployable()
+		reachable := path.Base(top) != "modules" && modulesDir.MatchString(path.Base(top))
+		if top != "" && isGlob(top) && (reported || reachable) {
 			s.exclude = append(s.exclude, top)
 		}
 	}
