@@ -36,8 +36,21 @@ func (s *sites) askAndNote(ctx context.Context, forge forges.Forge, repo engine.
 	if archived {
 		message = "the repository is archived, so chant runs nothing for it"
 	}
+	s.forgetRefusal(known.Repo)
 	s.log.InfoContext(ctx, message, "repository", known.FullName())
 	return known, s.settings.Put(ctx, s.db.Write, archivedRow(known.Repo), []byte(strconv.FormatBool(archived)), s.now())
+}
+
+// forgetRefusal ends the overview's notice at once, because a webhook can show the change before the next sweep.
+func (s *sites) forgetRefusal(repo engine.Repo) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for name, err := range s.asked {
+		named, _ := s.config.Named(name) // an invalid name has no key
+		if errors.Is(err, matching.ErrArchived) && s.served[listing(named)] == repo.Key() {
+			s.asked[name] = nil
+		}
+	}
 }
 
 // refuseArchived returns matching.ErrArchived for an archived repository.

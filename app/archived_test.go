@@ -69,6 +69,12 @@ func TestWhatIsServedFollowsTheForgeAndTheSettings(t *testing.T) {
 			}
 			fakes["infra"].SetArchived(false)
 			fakes["old"].SetArchived(false)
+			for _, repo := range forgetest.Must(s.repos.List(t.Context())) { // as a webhook does
+				forgetest.Must(0, s.Know(t.Context(), repo.Repo))
+			}
+			if got := s.reached()[0]; got.Err != nil {
+				t.Errorf("before the next sweep, the overview says of %s: %v", got.Name, got.Err)
+			}
 			sweep(s, both)
 
 			host := strings.TrimPrefix(f.URL(), "http://")
