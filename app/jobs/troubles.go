@@ -52,6 +52,9 @@ func troubleOf(job *rivertype.JobRow, err error, now time.Time) waiting.Trouble 
 		if _, network := errors.AsType[*net.OpError](err); network {
 			t.Cause = "network error"
 		}
+		if refusal, denied := errors.AsType[*forges.Forbidden](err); denied && refusal.Permission != "" {
+			t.Cause = "for " + refusal.Call + ", chant's account needs " + refusal.Permission
+		}
 	default:
 		return waiting.Trouble{}
 	}

@@ -30,6 +30,7 @@ func TestTroubleOf(t *testing.T) {
 		{broken, patience - 1, time.Hour, ""},
 		{broken, patience, 0, "internal error"},
 		{fmt.Errorf("reading #1: %w", &net.OpError{Op: "dial", Err: broken}), patience, 0, "network error"},
+		{&forges.Forbidden{Call: "reading a team", Permission: "members:read", Reason: broken.Error()}, patience, 0, "for reading a team, chant's account needs members:read"},
 		{river.JobSnooze(time.Second), patience, time.Hour, ""},
 		{snoozed(git.ErrUnreachable), patience, time.Second, ""},
 		{snoozed(git.ErrUnreachable), 1, outagePatience, "git cannot reach the repository"},

@@ -27,7 +27,7 @@ func (t Trouble) Wait() Wait {
 			"Another command holds this environment's lease, on " + note.Inline(t.Holder) + ". The apply starts when that ends, or stops renewing the lease.\n"}
 	}
 	return Wait{JobFailing, true, "the server's " + t.Kind + " job keeps failing: " + t.Cause + ", ref " + t.Ref + "; retrying",
-		"The server's " + t.Kind + " job keeps failing: " + t.Cause + ". It is retried automatically. The operator finds the error in the log, as " + note.Inline(t.Ref) + ".\n"}
+		"The server's " + t.Kind + " job keeps failing: " + note.Text(t.Cause) + ". It is retried automatically. The operator finds the error in the log, as " + note.Inline(t.Ref) + ".\n"}
 }
 
 // ForLedger describes a ledger that "was rewound" or "has diverged".
