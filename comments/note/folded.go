@@ -252,6 +252,9 @@ func earlier(in Input) foldedPart {
 }
 
 func sinceLines(e Earlier, now *changeset.Document) string {
+	if e.Failed {
+		return "- it failed, so it cannot be compared\n"
+	}
 	if e.Document == nil {
 		return "- its change set is no longer stored\n"
 	}

@@ -114,6 +114,9 @@ func codeWords(s string, limit int) string {
 	if trimmed := strings.TrimSuffix(core, "."); !strings.HasSuffix(trimmed, ".") {
 		core = trimmed
 	}
+	if strings.Count(core, ")") > strings.Count(core, "(") { // its opening bracket is in the prose
+		core = strings.TrimSuffix(core, ")")
+	}
 	if core == "" {
 		return span(s, limit)
 	}

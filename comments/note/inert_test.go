@@ -283,6 +283,7 @@ func TestProseStaysProse(t *testing.T) {
 		"`input` of `a.b`: update, `x`.":                                          "`input` of `a.b`: update, `x`.",
 		"a `b c` and a``d":                                                        "a `b c` and ```a``d```",
 		"comment `chant apply` to try again, `chant plan`, or `chant":             "comment `chant apply` to try again, `chant plan`, or `` `chant ``",
+		"wrong (for envs/dev); call f(x)":                                         "wrong (for `envs/dev`); call `f(x)`",
 		"3 of 5 members, 2 failed":                                                "3 of 5 members, 2 failed",
 		"":                                                                        "",
 	} {

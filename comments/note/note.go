@@ -134,6 +134,7 @@ type Earlier struct {
 	Head     string
 	At       time.Time
 	Document *changeset.Document // nil when it is no longer kept
+	Failed   bool
 }
 
 // Limit is the longest body a forge takes, in code points.

@@ -339,3 +339,11 @@ func TestTheBudgetCountsCodePoints(t *testing.T) {
 		t.Errorf("%d code points, %d bytes", n, len(got))
 	}
 }
+
+func TestAPlanIsNotComparedWithOneThatFailed(t *testing.T) {
+	t.Parallel()
+	empty := &changeset.Document{}
+	if got := sinceLines(Earlier{Document: empty, Failed: true}, empty); !strings.Contains(got, "it failed") {
+		t.Errorf("got %q", got)
+	}
+}

@@ -259,7 +259,7 @@ func (r Reader) addAge(ctx context.Context, snap *ledger.Snapshot, q recording.P
 	}
 	earlier, err := r.Store.Earlier(ctx, q.Site.Repo, q.Number, plan.Env, plan.Member, plan.Report.Digest)
 	for _, p := range earlier {
-		in.Earlier = append(in.Earlier, note.Earlier{Digest: p.Report.Digest, Head: p.Head, At: p.PlannedAt, Document: p.Document})
+		in.Earlier = append(in.Earlier, note.Earlier{Digest: p.Report.Digest, Head: p.Head, At: p.PlannedAt, Document: p.Document, Failed: p.Report.Status == report.PlanFailed})
 	}
 	return earlier, err
 }
