@@ -121,11 +121,13 @@ func (h *Host) sayInferred(r *scaffold.Result, dryRun bool) {
 			h.sayf("%sd %s.", strings.ToUpper(f.Action[:1])+f.Action[1:], f.Name)
 		}
 	}
-	if len(r.Files) == 0 {
+	switch {
+	case len(r.Files) == 0:
 		h.sayf("Nothing to add.")
-	} else if !dryRun && len(r.Manifests) > 0 {
+	case dryRun:
+	case len(r.Manifests) > 0:
 		h.sayf("Next: open a pull request into %s with these files. Their rules hold once it is merged.", r.Branch)
-	} else if !dryRun {
+	default:
 		h.sayf("Next: compare the roots with their backends (chant roots --check), and open a pull request into %s with these files. Their rules hold once it is merged.", r.Branch)
 	}
 }

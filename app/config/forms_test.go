@@ -78,9 +78,9 @@ func TestAnAddressIsRefusedWithTheName(t *testing.T) {
 	t.Parallel()
 	const secret = "hunter2"
 	for typed, right := range map[string]string{
-		"acme/infra/":                       "acme/infra",
-		" acme/infra":                       "acme/infra",
-		"https://gitlab.com/acme/infra.git": "acme/infra",
+		"acme/infra/":                                          "acme/infra",
+		" " + "acme/infra":                                     "acme/infra",
+		"https://gitlab.com/acme/infra.git":                    "acme/infra",
 		"https://GitLab.com/acme/it/infra/-/tree/main":         "acme/it/infra",
 		"https://oauth2:" + secret + "@gitlab.com/acme/infra/": "acme/infra",
 		"git@gitlab.com:acme/infra.git":                        "acme/infra",
