@@ -63,22 +63,36 @@ func (s *sites) refuseArchived(ctx context.Context, repo engine.Repo) error {
 }
 
 // active lists the stored repositories that are served and not archived.
-func (s *sites) active(ctx context.Context) (active []store.Repo, _ error) {
+func (s *sites) active(ctx context.Context) ([]store.Repo, error) {
 	stored, err := s.repos.List(ctx)
-	if err == nil {
-		stored, err = s.shown(ctx, stored)
-	}
 	if err != nil {
 		return nil, err
 	}
-	for _, repo := range stored {
-		archived, err := s.isArchived(ctx, repo.Repo)
+	return s.withoutArchived(ctx, stored, s.serves)
+}
+
+// shown filters stored repositories for lists. One that is named stays when it is archived, so that the overview can say so.
+func (s *sites) shown(ctx context.Context, stored []store.Repo) ([]store.Repo, error) {
+	return s.withoutArchived(ctx, stored, s.onlyMatches)
+}
+
+// withoutArchived returns the served repositories, except the archived ones for which leavesOut holds.
+func (s *sites) withoutArchived(ctx context.Context, stored []store.Repo, leavesOut func(engine.Repo) bool) (rest []store.Repo, _ error) {
+	served, err := s.stillServed(ctx, stored)
+	if err != nil {
+		return nil, err
+	}
+	for _, repo := range served {
+		archived := false
+		if leavesOut(repo.Repo) {
+			archived, err = s.isArchived(ctx, repo.Repo)
+		}
 		if err != nil {
 			return nil, err
 		}
 		if !archived {
-			active = append(active, repo)
+			rest = append(rest, repo)
 		}
 	}
-	return active, nil
+	return rest, nil
 }

@@ -64,7 +64,8 @@ func Doctor(ctx context.Context, c *config.Config, o DoctorOptions) (report Doct
 	}
 	if !d.Partial {
 		var matches []string
-		if d.Matches, err = where.installedMatches(ctx); err == nil {
+		d.Matches, err = where.installedMatches(ctx)
+		if err == nil {
 			matches, err = where.declaredAmong(ctx, d.Matches)
 		}
 		if err != nil {

@@ -252,27 +252,15 @@ func (s *sites) serves(repo engine.Repo) bool {
 	return named || s.config.OnlyMatches(repo)
 }
 
-// shown filters stored repositories for lists. One that is named stays when it is archived, so that the overview can say so.
-func (s *sites) shown(ctx context.Context, stored []store.Repo) (shown []store.Repo, _ error) {
-	if slices.ContainsFunc(stored, func(repo store.Repo) bool { return !s.serves(repo.Repo) }) {
+// stillServed filters stored repositories.
+func (s *sites) stillServed(ctx context.Context, stored []store.Repo) ([]store.Repo, error) {
+	unserved := func(repo store.Repo) bool { return !s.serves(repo.Repo) }
+	if slices.ContainsFunc(stored, unserved) {
 		if err := s.recall(ctx); err != nil { // another replica may know it by its listed name
 			return nil, err
 		}
 	}
-	for _, repo := range stored {
-		_, served := s.listedAs(repo.Repo)
-		if !served && s.config.OnlyMatches(repo.Repo) {
-			archived, err := s.isArchived(ctx, repo.Repo)
-			if err != nil {
-				return nil, err
-			}
-			served = !archived
-		}
-		if served {
-			shown = append(shown, repo)
-		}
-	}
-	return shown, nil
+	return slices.DeleteFunc(slices.Clone(stored), unserved), nil
 }
 
 // listedAs is a repository by the name that the configuration has for it. One that

@@ -198,8 +198,7 @@ func (s *scanner) nameManifests() {
 
 func (s *scanner) findClusterAppliers() {
 	for _, file := range s.Survey.Files {
-		name := strings.ToLower(path.Base(file))
-		if otherCI[file]+taskRunners[name]+taskRunners[path.Ext(name)] == "" && !wrapperFile.MatchString(file) || s.isSample(path.Dir(file)) {
+		if _, runs := runnerOf(file); !runs || s.isSample(path.Dir(file)) {
 			continue
 		}
 		if data, err := fs.ReadFile(s.fsys, file); err == nil && clusterChange.Match(data) {

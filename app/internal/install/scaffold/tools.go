@@ -53,14 +53,13 @@ func (s *scanner) findTools() {
 		}
 	}
 	for _, file := range s.Survey.Files {
-		name := strings.ToLower(path.Base(file))
-		ext := path.Ext(name)
+		ext := strings.ToLower(path.Ext(file))
 		if tool := toolFiles[strings.TrimSuffix(file, ext)]; tool != "" && (ext == ".yml" || ext == ".yaml") {
 			s.addApplier(tool, file)
 		}
-		runner := otherCI[file] + taskRunners[name] + taskRunners[ext]
+		runner, runs := runnerOf(file)
 		dir := path.Dir(file)
-		if runner == "" && !wrapperFile.MatchString(file) || cacheDir.MatchString(file) || s.isSample(dir) || s.matchesExclude(dir) {
+		if !runs || cacheDir.MatchString(file) || s.isSample(dir) || s.matchesExclude(dir) {
 			continue
 		}
 		for !served[dir] {
@@ -68,6 +67,13 @@ func (s *scanner) findTools() {
 		}
 		s.readWrapper(dir, file, runner)
 	}
+}
+
+// runnerOf reports whether a file has commands, and names the task runner or other CI system that runs them, if any.
+func runnerOf(file string) (runner string, runs bool) {
+	name := strings.ToLower(path.Base(file))
+	runner = otherCI[file] + taskRunners[name] + taskRunners[path.Ext(name)]
+	return runner, runner != "" || wrapperFile.MatchString(file)
 }
 
 func (s *scanner) readWrapper(dir, file, runner string) {
