@@ -2,6 +2,7 @@ package app
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -45,5 +46,17 @@ func AcceptLedger(ctx context.Context, c *config.Config, repository string) (tip
 	if err != nil {
 		return "", err
 	}
-	return snap.Tip(), nil
+	return snap.Tip(), acceptRecords(ctx, c, known.Key(), snap.Tip())
+}
+
+// acceptRecords ends the stop that an edit by someone else causes under the server's rules.
+func acceptRecords(ctx context.Context, c *config.Config, repoKey, tip string) error {
+	if len(c.Rules) == 0 {
+		return nil
+	}
+	db, err := openExisting(ctx, c)
+	if err != nil {
+		return err
+	}
+	return errors.Join(ledgerScans{db, repoKey}.accept(ctx, tip), db.Close())
 }

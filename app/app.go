@@ -158,7 +158,8 @@ func (s *Server) wireSites(ctx context.Context) (*sites, error) {
 		conflicts: map[string]string{}, log: s.log,
 	}
 	where.matches = where.newFinder()
-	return where, where.recall(ctx)
+	where.clones.seal, err = sealKey(ctx, where.settings)
+	return where, errors.Join(err, s.announceRules(ctx), where.recall(ctx))
 }
 
 func (s *Server) wireJobs(where *sites, kept *facts.Facts, st *stage.Stage, notIsolated bool) (*jobs.Jobs, error) {

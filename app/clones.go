@@ -21,6 +21,7 @@ type clones struct {
 	stateDir string
 	holder   string // of leases
 	now      func() time.Time
+	seal     []byte // nil for a command, which writes no ledger
 
 	mu   sync.Mutex // never held while git runs
 	open map[string]*opened
@@ -65,7 +66,7 @@ func (c *clones) get(ctx context.Context, repo store.Repo, auth git.Auth) (*open
 	if err != nil {
 		return nil, err
 	}
-	o.ledger = ledger.Open(clone, c.now)
+	o.ledger = ledger.OpenSealed(clone, c.now, c.keyOf(repo.Repo))
 	o.leases = lease.Open(clone, c.holder, lease.SystemClock())
 	o.url = repo.CloneURL
 	o.clone = clone

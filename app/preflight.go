@@ -29,6 +29,9 @@ func preflight(ctx context.Context, c *config.Config, through via) (exec.Wall, c
 		forges, forgeErr = connect(c, through)
 	}
 	errs := []error{under("git", git.Check(ctx)), under("isolation", wallErr), forgeErr, prerequisites(c)}
+	if wallErr == nil {
+		errs = append(errs, tryPolicies(ctx, c, wall))
+	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, nil, &config.Invalid{What: "startup checks failed", Err: err}
 	}

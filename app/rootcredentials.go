@@ -42,6 +42,11 @@ func (c rootCredentials) Open(ctx context.Context, a stage.Access) ([]string, fu
 	if !c.config.Runs(poolName(c.listedAs, a.Repo), a.Env) { // every step asks, even one without credentials
 		return nil, func() {}, fmt.Errorf("the environment %s is not in the pool of this process", a.Env)
 	}
+	if a.Kind == stage.ForApply {
+		if err := c.checkRules(ctx); err != nil {
+			return nil, func() {}, err
+		}
+	}
 	a.Repo, _ = c.listedAs(a.Repo)
 	set := c.setOf(a)
 	pairs, err := c.load(ctx, set, a)

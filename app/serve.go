@@ -24,10 +24,12 @@ type ServeOptions struct {
 	Version string
 	// Output gets the log and the setup link.
 	Output io.Writer
+	// Reload makes the server read its settings again. It may be nil.
+	Reload <-chan os.Signal
 }
 
 // Serve runs the server until ctx is done. Without a forge it serves the setup pages first.
-// Whenever they store new settings, it starts over with them on the same socket.
+// Whenever they store new settings, and on a reload, it starts over with them on the same socket.
 func Serve(ctx context.Context, o ServeOptions) error {
 	o.Source.AllowSetup = true
 	c, err := setup.Load(ctx, o.Source)
@@ -71,14 +73,15 @@ func (l *lifecycle) run(ctx context.Context, c *config.Config) (next *config.Con
 		return nil, err
 	}
 	defer listener.Close()
+	serve := func(ctx context.Context) error { return s.serve(ctx, listener, func(string) {}) }
 	if len(c.StoredKeys()) == 0 {
-		return nil, s.serve(ctx, listener, func(string) {})
+		return l.untilChanged(ctx, func(context.Context) (bool, error) { return false, nil }, serve)
 	}
 	stored := setup.Store{DB: s.db, Config: c}
 	if s.http.Handler, err = l.pages(ctx, stored, s.http.Handler); err != nil {
 		return nil, err
 	}
-	return l.untilChanged(ctx, stored, func(ctx context.Context) error { return s.serve(ctx, listener, func(string) {}) })
+	return l.untilChanged(ctx, stored.Changed, serve)
 }
 
 func (l *lifecycle) logNotes(c *config.Config) {
@@ -116,7 +119,7 @@ func (l *lifecycle) awaitSetup(ctx context.Context, c *config.Config) (next *con
 	l.log.Info("waiting for setup", "address", listener.Addr().String(), "terraform", c.Terraform, "state", c.StateDir)
 	fmt.Fprintln(l.Output, "\n"+invitation)
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute}
-	return l.untilChanged(ctx, stored, func(ctx context.Context) error {
+	return l.untilChanged(ctx, stored.Changed, func(ctx context.Context) error {
 		served := make(chan error, 1)
 		go func() { served <- server.Serve(listener) }()
 		select {
@@ -211,8 +214,8 @@ func keyIsPrivate(ctx context.Context, c *config.Config) error {
 // settingsPoll is how soon a replica notices that another one has stored new settings.
 const settingsPoll = 3 * time.Second
 
-// untilChanged serves until ctx is done or the stored settings are no longer those in use.
-func (l *lifecycle) untilChanged(ctx context.Context, stored setup.Store, serve func(context.Context) error) (*config.Config, error) {
+// untilChanged serves until ctx is done or there are new settings. stored reports whether the setup pages have stored any.
+func (l *lifecycle) untilChanged(ctx context.Context, stored func(context.Context) (bool, error), serve func(context.Context) error) (*config.Config, error) {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	changed := make(chan *config.Config, 1)
@@ -226,23 +229,31 @@ func (l *lifecycle) untilChanged(ctx context.Context, stored setup.Store, serve 
 }
 
 // nextConfig waits for new settings that the server can start with. It returns nil once ctx is done.
-func (l *lifecycle) nextConfig(ctx context.Context, stored setup.Store) *config.Config {
+func (l *lifecycle) nextConfig(ctx context.Context, stored func(context.Context) (bool, error)) *config.Config {
 	tick := time.NewTicker(settingsPoll)
 	defer tick.Stop()
 	reported := ""
 	for {
+		asked := false
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-tick.C:
 		case <-l.saved:
+		case <-l.Reload:
+			asked = true
+			reported = ""
 		}
-		if changed, err := stored.Changed(ctx); err != nil || !changed {
+		if changed, err := stored(ctx); !asked && (err != nil || !changed) {
 			continue // readyz reports a database that is down
 		}
 		next, err := setup.Load(ctx, l.Source)
 		if err == nil && !next.NeedsSetup() {
 			_, _, err = preflight(ctx, next, direct)
+		}
+		if err == nil && asked {
+			l.log.Info("reloading the settings")
+			return next
 		}
 		if err == nil {
 			l.log.Info("the stored settings have changed; reloading")

@@ -91,11 +91,11 @@ func (s *sites) read(ctx context.Context, key string) (*repository.Client, error
 	if err != nil {
 		return nil, err
 	}
-	return &repository.Client{
+	return repository.OnServer(&repository.Client{
 		Repo: repo.Repo, DefaultBranch: repo.DefaultBranch,
 		Clone: o.clone, Ledger: o.ledger, Leases: o.leases, Forge: forge,
 		SharedAccount: connection.shared,
-	}, nil
+	}, s.serverOf(repo.Repo)), nil
 }
 
 func (s *sites) openClone(ctx context.Context, repo store.Repo) (*opened, error) {

@@ -69,6 +69,8 @@ type Config struct {
 	Pools []Pool `yaml:"pools" help:"Pools of workers for some repositories and environments. The first entry that matches counts. All others are in the pool named default."`
 	Pool  string `yaml:"pool" help:"The pool whose jobs this process runs. It then serves no webhooks or pages. none: only webhooks and pages. Empty: those, and the default pool."`
 
+	Rules []Rule `yaml:"rules" help:"Requirements that hold beside those of each repository, and that it cannot change. Every entry that matches counts."`
+
 	pinned []string // names that repositories has only as a pattern
 
 	privateFiles []string

@@ -22,6 +22,11 @@ var selectsNothing = map[string]string{
 	"credentials[].plan.command":  "the server does not start without it",
 	"credentials[].apply.command": "the server does not start without it",
 	"notifications.events":        "an unknown one is refused",
+	"rules[].approvalFrom":        "they are people",
+	"rules[].authors":             "they are people",
+	"rules[].policy.waivedBy":     "they are people",
+	"rules[].policy.dir":          "the server does not start without it",
+	"rules[].policy.args":         "the server does not start if conftest refuses one",
 }
 
 var likeSelector = regexp.MustCompile(`(?i)(repo|repos|repository|env|environment|root|path|dir|directory|file|glob|pattern|match)$`)

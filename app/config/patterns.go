@@ -15,7 +15,7 @@ var ownerPattern = regexp.MustCompile(`^(?:[A-Za-z0-9.-]+(?::\d+)?/)?(?:[A-Za-z0
 // IsPattern reports whether an entry of repositories is a pattern, such as acme/*.
 func IsPattern(name string) bool { return selectors.IsPattern(name) }
 
-// NamedRepositories lists the repositories that the operator names, under repositories, credentials or pools.
+// NamedRepositories lists the repositories that the operator names, under repositories, credentials, pools or rules.
 func (c *Config) NamedRepositories() []string {
 	return append(slices.DeleteFunc(slices.Clone(c.Repositories), IsPattern), c.pinned...)
 }
@@ -55,8 +55,8 @@ func (c *Config) matchesName(name string) bool {
 	return err == nil && repoPattern.MatchString(name) && c.OnlyMatches(repo)
 }
 
-// nameMatches adds the matches that have credentials or a pool to the named repositories. A name follows
-// its repository through a rename, so that another one cannot get those by taking it.
+// nameMatches adds the matches that have credentials, a pool or a rule to the named repositories. A name follows
+// its repository through a rename, so that it keeps those, and another one cannot get them by taking the name.
 func (c *Config) nameMatches() {
 	c.pinned = nil
 	var names []string
@@ -64,6 +64,9 @@ func (c *Config) nameMatches() {
 		names = append(names, entry.Repository)
 	}
 	for _, entry := range c.Pools {
+		names = append(names, entry.Repositories...)
+	}
+	for _, entry := range c.Rules {
 		names = append(names, entry.Repositories...)
 	}
 	for _, name := range names {

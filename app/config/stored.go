@@ -197,7 +197,7 @@ func (c *Config) suppliedBySetup(err error) bool {
 	}
 	// Repository names mean nothing until the forge is known. Setup checks them before it saves.
 	return strings.HasPrefix(key, "repositories") || strings.HasPrefix(key, "submoduleRepositories") || strings.HasPrefix(key, "moduleRepositories") ||
-		strings.HasPrefix(key, "pools[") && strings.HasSuffix(key, "].repositories") ||
+		(strings.HasPrefix(key, "pools[") || strings.HasPrefix(key, "rules[")) && strings.HasSuffix(key, "].repositories") ||
 		strings.HasPrefix(key, "credentials[") && (strings.HasSuffix(key, "].repository") || strings.HasSuffix(key, "].owners"))
 }
 

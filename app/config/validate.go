@@ -34,6 +34,7 @@ func (c *Config) mistakes() []error {
 	c.terraformVersions(v)
 	c.credentials(v)
 	c.validatePools(v)
+	c.validateRules(v)
 	c.Notifications.validate(v)
 	c.forms(v)
 	return v.errs

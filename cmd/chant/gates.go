@@ -43,7 +43,7 @@ func (c *gatesCmd) Run(ctx context.Context, h *cli.Host) error {
 }
 
 type ledgerCmd struct {
-	Accept ledgerAcceptCmd `cmd:"" help:"Accept the remote ledger after it was rewound or diverged. Find the cause first. After a redaction, it also deletes the earlier history from the clone."`
+	Accept ledgerAcceptCmd `cmd:"" help:"Accept the remote ledger after it was rewound or diverged, or was edited by someone else under the server's rules. Find the cause first. After a redaction, it also deletes the earlier history from the clone."`
 	Redact ledgerRedactCmd `cmd:"" help:"Rewrite the ledger's history without the values on standard input, one on each line."`
 }
 

@@ -5,6 +5,9 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"os/signal"
+	"syscall"
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/cli"
@@ -17,7 +20,7 @@ type Serve struct {
 	Pool   string            `help:"Run only this pool's plans and applies, and serve no webhooks or pages. With none, serve only those. The same as --set pool=NAME." placeholder:"NAME"`
 }
 
-// Run implements the command. SIGTERM and SIGINT stop it gracefully.
+// Run implements the command. SIGTERM and SIGINT stop it gracefully, and SIGHUP reloads its settings.
 func (s *Serve) Run(ctx context.Context, h *cli.Host) error {
 	set := map[string]string{}
 	maps.Copy(set, s.Set)
@@ -27,7 +30,10 @@ func (s *Serve) Run(ctx context.Context, h *cli.Host) error {
 	if s.Pool != "" {
 		set["pool"] = s.Pool
 	}
-	return app.Serve(ctx, app.ServeOptions{Source: h.Source(s.Config, set), Version: h.Version, Output: h.Stderr})
+	reload := make(chan os.Signal, 1)
+	signal.Notify(reload, syscall.SIGHUP)
+	defer signal.Stop(reload)
+	return app.Serve(ctx, app.ServeOptions{Source: h.Source(s.Config, set), Version: h.Version, Output: h.Stderr, Reload: reload})
 }
 
 // setupCmd writes to the server's database, so it needs the server's configuration.

@@ -26,9 +26,13 @@ func (in Input) unknownAuthors() []string {
 func (in Input) whyUnknown() string {
 	addresses := in.unknownAuthors()
 	account := strings.Replace(in.placeholder(), "<you>", "<login>", 1)
-	text := "No account is known for " + nameList(addresses, 5) + ", so any approver could be that author, and no approval counts for their changes. " +
-		"Link the address to its account, or use a separate pull request to add " + authorsBlock(addresses, account) + " to " +
-		Inline(cmp.Or(in.Ask.DeclaredIn, "chant.workspace.json")) + ". For an address that belongs to no person, write `tool`."
+	text := "No account is known for " + nameList(addresses, 5) + ", so any approver could be that author, and no approval counts for their changes. "
+	if contact := mapsAuthors(in.Ask.Central); contact != "" {
+		text += "Link the address to its account, or ask " + contact + " to map it on the server."
+	} else {
+		text += "Link the address to its account, or use a separate pull request to add " + authorsBlock(addresses, account) + " to " +
+			Inline(cmp.Or(in.Ask.DeclaredIn, "chant.workspace.json")) + ". For an address that belongs to no person, write `tool`."
+	}
 	switch {
 	case in.Report.Stage != report.Plan:
 		return text + " Then approve."

@@ -364,6 +364,7 @@ func notices(in Input) []string {
 			out = append(out, why)
 		}
 	}
+	out = append(out, in.centralNotices()...)
 	for _, w := range in.Warnings[:min(len(in.Warnings), 10)] {
 		out = append(out, "Warning: "+shortenText(w, 500))
 	}

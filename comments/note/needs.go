@@ -111,6 +111,9 @@ func (in Input) needsList(approve string) string {
 			who += " (so far " + nameList(people(n.Given), 10) + ")"
 		}
 		switch {
+		case n.Final():
+			rows = append(rows, fmt.Sprintf("**Denied** in %s by policy %s: %s\n\n%sChange the plan. Nobody can waive this.\n",
+				Inline(n.Member), Inline(n.Rule), shortenText(n.Message, 300), in.otherCause(n.Member)))
 		case n.Denied:
 			rows = append(rows, fmt.Sprintf("**Denied** in %s by policy %s: %s\n\n%sChange the plan, or have %s waive this with:\n\n%s",
 				Inline(n.Member), Inline(n.Rule), shortenText(n.Message, 300), in.otherCause(n.Member), who, Fence("", waiver(approve, n.Finding))))

@@ -18,6 +18,7 @@ import (
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -126,6 +127,8 @@ type Ask struct {
 	Missing []gate.Need
 	// Reviewers have approved the pull request on the forge. They are mentioned at a gate that lists no approvers.
 	Reviewers []string
+	// Central are the server's rules that hold. The other fields include what they require.
+	Central []project.CentralRule
 }
 
 // Earlier is a plan this one replaced.

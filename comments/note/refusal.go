@@ -71,6 +71,9 @@ const (
 
 // Refused is one answer that says no. Fields a kind does not mention are ignored.
 type Refused struct {
+	// Central are the server's rules at the gate.
+	Central []project.CentralRule
+
 	Kind     Kind
 	Op, Gate string
 	Given    digest.Digest // the digest the person named
@@ -276,8 +279,12 @@ func (r Refused) explainPerson() (what, next string) {
 		return "Not counted: " + nameList(handles(r.Names), 5) + " wrote part of this change or of an unapproved merge in it, and authors cannot approve it.",
 			"Ask another approver. A reviewer whose suggestion was committed is a co-author; to undo that, replace the commit with one that does not name them."
 	case AuthorsUnknown:
+		mapIt := "map it in `x-bot.authors` with a separate pull request"
+		if contact := mapsAuthors(r.Central); contact != "" {
+			mapIt = "ask " + contact + " to map it on the server"
+		}
 		return "Not counted: cannot identify the author for " + nameList(r.Names, 5) + ".",
-			"Link each address to its account, map it in `x-bot.authors` with a separate pull request, or rewrite the commits before the merge. Then approve again."
+			"Link each address to its account, " + mapIt + ", or rewrite the commits before the merge. Then approve again."
 	case NotRecorded:
 		return "Not counted: there is no merge record yet for " + nameList(r.Names, 5) + ", so the authors are unknown.", "Merges are recorded automatically. Comment again once that is done."
 	case NoPermission:

@@ -36,7 +36,7 @@ repositories:
   - github.com/acme/network
 
 # Repositories, besides those above, that submodules and Git LFS content are fetched
-# from with the forge token. Any pull request can read them. See checkout.md.
+# from with the forge token. Any pull request can read them. See terraform.md.
 submoduleRepositories:
   - acme/modules
 
@@ -159,6 +159,28 @@ pools: []
 # and pages. Empty: those, and the default pool.
 pool: ""
 
+# Requirements that hold beside those of each repository, and that it cannot change; see central-rules.md.
+# Every entry that matches counts. Without repositories or envs, an entry selects all.
+# rules:
+#   - name: production
+#     contact: "#platform on Slack"
+#     repositories: [acme/*]
+#     envs: [prod, prod-*]
+#     warnOnly: false
+#     minApprovals: 2
+#     requireReview: true
+#     approvalFrom: ["github:@acme/security"]
+#     requireSignatures: false
+#     signers: /etc/chant/allowed_signers
+#     authors: {alice@laptop.local: "github:alice"}
+#     blockMerge: true
+#     policy:
+#       dir: /etc/chant/policy
+#       args: [--all-namespaces]
+#       input: terraform
+#       waivedBy: ["github:@acme/security"]
+rules: []
+
 # terraform or tofu: a name on PATH, or an absolute path. none if every environment runs in CI.
 terraform: terraform
 
@@ -170,10 +192,10 @@ terraform: terraform
 terraformDownload: false
 # terraformMirror: https://mirror.example.com/releases
 
-# Start providers directly, without the proxy that caches their schemas. See schema-cache.md.
+# Start providers directly, without the proxy that caches their schemas.
 noSchemaCache: false
 
-# Read the cloud in full for every plan of a pull request, and reuse no plan. See ../concepts/cloud-reads.md.
+# Read the cloud in full for every plan of a pull request, and reuse no plan. See inputs.md.
 noPlanReuse: false
 
 # Size limit of all cached providers. The least recently used are removed first. 0: no limit.

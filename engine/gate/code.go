@@ -40,6 +40,7 @@ const (
 	CodeBadSignature    Code = "bad-signature"
 	CodeUnknownSigner   Code = "unknown-signer"
 	CodeSignerClass     Code = "signer-class"
+	CodeUnconfirmed     Code = "unconfirmed"
 	CodeByMerge         Code = "by-merge"
 	CodeExcluded        Code = "excluded" // by Query.Exclude
 )

@@ -50,10 +50,15 @@ func (n Need) who() string {
 	return who
 }
 
+// Final reports a denial that nobody can waive.
+func (n Need) Final() bool { return n.Denied && slices.Equal(n.Owners, []string{project.Nobody}) }
+
 // String describes a need that is not met.
 func (n Need) String() string {
 	who := n.who()
 	switch {
+	case n.Final():
+		return fmt.Sprintf("policy %s denies %s: %s; nobody can waive that, so change the plan", n.Rule, n.Member, n.Message)
 	case n.Denied:
 		return fmt.Sprintf("policy %s denies %s: %s; %s can waive that with `chant waive %s` and the arguments of the approve line", n.Rule, n.Member, n.Message, who, n.Finding)
 	case n.Rule == project.LostRulesName && n.Finding != "":

@@ -151,7 +151,7 @@ func (q Query) saw(f Facts, r Record, n Need, subjects []Record) bool {
 	if slices.ContainsFunc(subjects, func(s Record) bool { return sameSubject(r, s) }) {
 		return true
 	}
-	return n.Fingerprint != "" && (!q.Rule.Signed() && slices.Contains(strings.Fields(r.Fingerprints), n.Fingerprint) ||
+	return n.Fingerprint != "" && (q.trustsFingerprints(r) && slices.Contains(strings.Fields(r.Fingerprints), n.Fingerprint) ||
 		slices.ContainsFunc(f.Owners.NeedsOf(r), func(then Need) bool { return then.Fingerprint == n.Fingerprint }))
 }
 
@@ -187,6 +187,8 @@ func WhyNoWaiver(a Approval, needs []Need) Reason {
 	switch {
 	case len(needs) == 0:
 		return reasonf(CodeDenied, "the plan has no finding %s", a.Waives)
+	case needs[0].Final():
+		return reasonf(CodeDenied, "nobody can waive a denial of policy %s; change the plan", needs[0].Rule)
 	case !needs[0].Denied:
 		return reasonf(CodeDenied, "only an administrator of the repository can waive the approval of a change to rule %s", needs[0].Rule)
 	}

@@ -62,6 +62,8 @@ type Record struct {
 	Waives string
 	// Fingerprints are those of the plan's needs, separated by spaces, if the plan itself could not be stored.
 	Fingerprints string
+	// Confirmation is the seal of the server that read the approval from the forge.
+	Confirmation string
 }
 
 // HeadOnly reports that an approval names the planned commits and stored no plan.
@@ -153,6 +155,7 @@ func ParseLine(text []byte) (Record, error) {
 		ResolvedBy: p.optional("resolvedBy"), PolicyDecision: v.Get("policyDecision"), Seal: v.Get("seal"),
 		RelayedBy: p.optional("relayedBy"), Sources: p.optional("sources"), Approver: approverOf(v.Get("approver")),
 		Head: p.optional("head"), Base: p.optional("base"), Waives: p.optional("waives"), Fingerprints: p.optional("fingerprints"),
+		Confirmation: p.optional("confirmation"),
 	}
 	r.SameOriginOverride, _ = v.Get("sameOriginOverride").Bool()
 	r.PlanDigest, r.OtherDigest = p.planDigest()
@@ -284,6 +287,7 @@ func (r Record) Line() []byte {
 	text("base", r.Base)
 	text("waives", r.Waives)
 	text("fingerprints", r.Fingerprints)
+	text("confirmation", r.Confirmation)
 	text("expiresAt", r.ExpiresAt)
 	// What a reader requires is written even when it is empty.
 	switch {

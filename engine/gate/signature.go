@@ -59,7 +59,7 @@ func CheckIdentity(rule project.ApprovalRule, r Record, key string) Reason {
 	switch {
 	case rule.Identified() && !forgeAccount.MatchString(who) && !slices.Contains(rule.Identity.Named, who):
 		return reasonf(CodeUnidentified, "identity.attribution is identified, and %s is not a forge account such as github:alice, a signer or the holder of a role", r.ResolvedBy)
-	case !rule.Signed():
+	case len(rule.SignedBy) == 0:
 		return Reason{}
 	case r.Signature() == "":
 		return reasonf(CodeUnsigned, "the approval of %s is not signed, which identity.gates.%s requires; approve with --sign", r.ResolvedBy, rule.SignedBy[0])

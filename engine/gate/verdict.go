@@ -22,6 +22,8 @@ type Facts struct {
 	// SignedWith returns the fingerprint of the key that validly signed an approval, or "". If it is
 	// nil, no signature is valid.
 	SignedWith func(Record) string
+	// Confirmed reports whether the forge has confirmed who gave an approval. Only the server's rules ask.
+	Confirmed func(Record) bool
 	// Sources is set to check an earlier decision again: approvals of other sources do not count.
 	Sources string
 
@@ -179,7 +181,7 @@ func (q Query) ballots(f Facts) []ballot {
 
 func (q Query) ballotOf(r *Record, f Facts) ballot {
 	b := ballot{Record: r}
-	if q.Rule.Signed() && f.SignedWith != nil {
+	if (q.Rule.Signed() || len(q.Rule.Central) > 0) && f.SignedWith != nil {
 		b.key = f.SignedWith(*r)
 	}
 	b.problem = q.ineligible(*r, b.key, f)
@@ -222,7 +224,7 @@ func (q Query) ineligible(r Record, key string, f Facts) Reason {
 		}
 		return f.inadmissible(r)
 	}
-	reason := firstReason(f.inadmissible(r), CheckIdentity(q.Rule, r, key), f.Approvers.checkRecord(r))
+	reason := firstReason(f.inadmissible(r), CheckIdentity(q.Rule, r, key), q.checkCentral(r, key, f), q.withCentralAdvice(f.Approvers.checkRecord(r)))
 	if reason.Code == "" && q.Exclude != nil {
 		if message := q.Exclude(r); message != "" {
 			return Reason{Code: CodeExcluded, Message: message}

@@ -146,4 +146,6 @@ type Env struct {
 	DeclaredIn string `json:"-"`
 	// Combined is the same in every environment of a declaration.
 	Combined Combined `json:"-"`
+	// Central are the server's rules that hold here. The other settings include what they require.
+	Central []CentralRule `json:"central,omitempty"`
 }

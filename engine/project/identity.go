@@ -108,10 +108,14 @@ type ApprovalRule struct {
 	// Classes are those that a signer must have.
 	Classes  []string
 	Identity *Identity
+	// Central are the server's rules. Under any, an approval counts only if it is signed or confirmed.
+	Central []CentralRule
 }
 
 // Signed reports whether only signed approvals count.
-func (r ApprovalRule) Signed() bool { return len(r.SignedBy) > 0 }
+func (r ApprovalRule) Signed() bool {
+	return len(r.SignedBy) > 0 || slices.ContainsFunc(r.Central, func(c CentralRule) bool { return c.RequireSignatures })
+}
 
 // Identified reports whether an approver must be a forge account, a signer or the holder of a role.
 func (r ApprovalRule) Identified() bool {
@@ -121,7 +125,7 @@ func (r ApprovalRule) Identified() bool {
 // Rule returns the rule that satisfies all the named gates. An entry of identity.gates holds for a
 // gate's rounds and waves, and one for the environment's gate or wave gate holds for both.
 func (e Env) Rule(id *Identity, gates ...string) ApprovalRule {
-	rule := ApprovalRule{MinApprovals: e.MinApprovals, Identity: id}
+	rule := ApprovalRule{MinApprovals: e.MinApprovals, Identity: id, Central: e.Central}
 	if e.MergeApproves {
 		rule.MinApprovals, rule.MergeApproves = 1, true
 	}

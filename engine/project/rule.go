@@ -44,6 +44,8 @@ type Check struct {
 	Timeout time.Duration `json:"timeout,omitempty"`
 	// ChangeSet says that it reads a member's change-set part, and not Terraform's plan. It then checks every kind of step.
 	ChangeSet bool `json:"changeSet,omitempty"`
+	// WarnOnly turns denials, and a check that cannot run, into warnings. Only the server's rules set it.
+	WarnOnly bool `json:"warnOnly,omitempty"`
 	// Content lists the Git hashes of Paths, so that editing a file changes the rule.
 	Content string `json:"content,omitempty"`
 	// Commit is the commit that those files are read from. Users set neither field.

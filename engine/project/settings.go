@@ -176,6 +176,7 @@ func moreSigners(old, now approvalSettings) bool {
 // LostRules names the approval rules of old, under the identity block oldID, that e lacks under id.
 // If there are none, an approval for e is also one under the rules of old.
 func LostRules(old Env, oldID *Identity, e Env, id *Identity) (lost []string) {
+	e.Central = nil // a server's signers are not those of the identity block
 	then, now := approvalSettings{Env: old, id: oldID}, approvalSettings{Env: e, id: id}
 	for _, s := range whoApproves {
 		if s.weaker(then, now) {
@@ -231,7 +232,7 @@ func (e Env) Beside(id *Identity, earlier *Declaration) (Env, *Identity) {
 	if !had {
 		return e, id
 	}
-	if rule := old.Rule(old.id, old.Gate); rule.Signed() && !e.owns(old.Gate) { // the gate has a new name
+	if rule := old.Rule(old.id, old.Gate); len(rule.SignedBy) > 0 && !e.owns(old.Gate) { // the gate has a new name
 		old.id = new(*old.id)
 		old.id.Gates = maps.Clone(old.id.Gates)
 		old.id.Gates[e.Gate] = GateRule{Class: strings.Join(rule.Classes, bothClasses)}

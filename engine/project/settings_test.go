@@ -40,6 +40,7 @@ var notRules = map[string]string{
 	"says which commits are green":        "Declaration.Green Bot.Tick Bot.GreenOnMerge Bot.GitLabTagPipelines Bot.GreenTagRetention",
 	"says what runs, and where":           "Bot.Plan Env.Execution Env.ByRoot",
 	"leaves the apply's gate as it is":    "Env.BlockMerge",
+	"comes from the server":               "Env.Central",
 }
 
 func strictDeclaration() *Declaration {

@@ -3,6 +3,8 @@ package record
 import (
 	"errors"
 	"fmt"
+
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // Changes lists what one run did to each resource, without values. It is
@@ -17,6 +19,8 @@ type Changes struct {
 	Roots []RootChanges `json:"roots,omitempty"`
 	// Ended reports that the run is over. Earlier releases did not write it.
 	Ended bool `json:"ended,omitempty"`
+	// Central are the rules of the server that held.
+	Central []project.CentralRule `json:"central,omitempty"`
 	// Notices has, for each member that the run has finished, what its plan said about destroyed or abandoned
 	// states and resources. Later plans no longer say it. Those about no member are under "".
 	Notices map[string][]string `json:"notices,omitempty"`

@@ -15,6 +15,7 @@ import (
 
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // Version is the version of every record here.
@@ -150,6 +151,8 @@ type Apply struct {
 	Gates   []Gate `json:"gates,omitempty"`
 	// Rules is the tip of the branch, whose approval rules held, if that was not Commit.
 	Rules string `json:"rules,omitempty"`
+	// Central are the rules of the server that held.
+	Central []project.CentralRule `json:"central,omitempty"`
 	// Correction numbers the drift corrections of Commit, from 1. Their Base is Commit too.
 	Correction int `json:"correction,omitempty"`
 	// Ahead has the members that are up to date at a newer commit than Commit; see Roots.

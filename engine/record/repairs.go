@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // Repair is a request to replace resources of a root, correct its drift or release its state lock, and what became of it.
@@ -42,6 +44,8 @@ type PassedGate struct {
 
 	Commit string    `json:"commit"`
 	At     time.Time `json:"at"`
+	// Central are the rules of the server that held.
+	Central []project.CentralRule `json:"central,omitempty"`
 }
 
 // RepairStatus says how far a repair is.

@@ -32,17 +32,17 @@ func loadSigners(id *project.Identity, read func(path string) ([]byte, bool, err
 	if data, _, err = read(trust.Signers); err != nil {
 		return err
 	}
-	signers, err := parseSigners(string(UTF8(data)), trust.Signers)
+	signers, err := ParseSigners(string(UTF8(data)), trust.Signers)
 	id.SetSigners(signers, trust)
 	return err
 }
 
-// parseSigners reads the allowed signers format of ssh-keygen(1). The file is often shared with
+// ParseSigners reads the allowed signers format of ssh-keygen(1). The file is often shared with
 // git, so a line that chant cannot honour is an error only for the person who signs with it.
-func parseSigners(text, file string) ([]project.Signer, error) {
+func ParseSigners(text, file string) ([]project.Signer, error) {
 	// CR ends lines only in a file without LF: elsewhere it could hide a key in a comment.
 	if body := strings.TrimSpace(text); strings.Contains(body, "\r") && !strings.Contains(body, "\n") {
-		if signers, err := parseSigners(strings.ReplaceAll(text, "\r", "\n"), file); err == nil {
+		if signers, err := ParseSigners(strings.ReplaceAll(text, "\r", "\n"), file); err == nil {
 			return signers, nil
 		}
 	}

@@ -44,7 +44,7 @@ func TestSignersFile(t *testing.T) {
 func TestSignersWithBareCR(t *testing.T) {
 	t.Parallel()
 	for text, want := range map[string]int{"# keys\ra KEY\rb KEY\r": 2, "a KEY\n# old\rb KEY\n": 1, "# keys\rnote": 0} {
-		if got, err := parseSigners(strings.ReplaceAll(text, "KEY", publicKey), "keys"); err != nil || len(got) != want {
+		if got, err := ParseSigners(strings.ReplaceAll(text, "KEY", publicKey), "keys"); err != nil || len(got) != want {
 			t.Errorf("%q: %v, %v", text, got, err)
 		}
 	}

@@ -138,6 +138,16 @@ func (c *Clone) Commit(ctx context.Context, rev string) (Commit, error) {
 	return commits[0], nil
 }
 
+// Message returns the message of the commit with an ID.
+func (c *Clone) Message(ctx context.Context, sha string) (string, error) {
+	o, err := c.cat.contents(ctx, sha)
+	if err != nil {
+		return "", fmt.Errorf("reading commit %s: %w", sha, err)
+	}
+	_, message, _ := strings.Cut(string(o.data), "\n\n")
+	return message, nil
+}
+
 // logFields is the number of fields logFormat prints for a commit.
 const logFields = 5
 

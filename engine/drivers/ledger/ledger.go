@@ -45,6 +45,7 @@ var ErrContended = errors.New("too many concurrent writes to the ledger")
 type Ledger struct {
 	clone *git.Clone
 	now   func() time.Time
+	key   []byte // see OpenSealed
 
 	mu      sync.Mutex
 	waiting []*request

@@ -222,7 +222,7 @@ func (l *Ledger) write(ctx context.Context, at state, base *Snapshot, files map[
 		return Written{}, err
 	}
 	by := git.Signature{Person: who, At: l.now()}
-	spec := git.CommitSpec{Tree: tree, Author: by, Committer: by, Message: skippingCI(message)}
+	spec := git.CommitSpec{Tree: tree, Author: by, Committer: by, Message: l.sealed(skippingCI(message), tree, at.tip)}
 	if at.tip != "" {
 		spec.Parents = []string{at.tip}
 	}

@@ -48,12 +48,18 @@ func (w *workdir) runChecks(ctx context.Context, p *engine.Planned, plan digest.
 		switch {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
+		case err != nil && c.Check.WarnOnly:
+			findings = []plans.Finding{{Level: plans.Warned, Message: "It could not run. Once it is enforced, that fails the plan.", Output: err.Error()}}
 		case err != nil && !c.Replaced:
 			return engine.Tell(fmt.Errorf("policy %s could not check root %s: %s", c.Name, w.t.Root.Name, w.checkText(err.Error())))
 		case err != nil:
 			findings = []plans.Finding{{Level: plans.Warned, Message: "It could not run, and this pull request changes it. The apply is checked again.", Output: err.Error()}}
 		}
 		for _, f := range findings {
+			if c.Check.WarnOnly && f.Level == plans.Denied {
+				f.Level = plans.Warned
+				f.Message = "Once it is enforced, it denies this plan: " + f.Message
+			}
 			w.log(sink, strings.TrimSpace(fmt.Sprintf("policy %s: %s %s\n%s", c.Name, f.Level, f.Message, f.Output)))
 			f.Policy, f.Message, f.Output = c.Name, w.checkText(f.Message), w.checkText(f.Output)
 			if !slices.Contains(p.Details.Findings, f) {

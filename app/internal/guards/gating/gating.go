@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/signing"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/central"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -71,10 +72,20 @@ func PolicyOf(d *project.Declaration, env project.Env) Policy {
 	}
 }
 
-// InForce returns a policy with the earlier rules that hold beside it, because nobody approved their change.
+// InForce returns a policy with the rules that hold beside it: the server's, and the earlier ones whose change
+// nobody has approved.
 func InForce(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, p Policy, member string) (Policy, error) {
 	held, err := repository.HeldDeclarations(ctx, site, snap, p.Env, member)
-	return Beside(p, held...), err
+	return Under(Beside(p, held...), repository.Enforced(site, p.Env.Name)), err
+}
+
+// Under returns a policy under which some rules of the server hold too.
+func Under(p Policy, rules []project.CentralRule) Policy {
+	if len(rules) > 0 {
+		p.Env = central.Tighten(p.Env, rules)
+		p.ReviewRules = p.ReviewRules || p.Env.RequireReview
+	}
+	return p
 }
 
 // Beside returns a policy under which the rules of some earlier declarations hold too.
@@ -116,11 +127,16 @@ func ReadFacts(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate
 // ReadPeople is ReadFacts for the lines that f already has.
 func ReadPeople(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts, known ...gate.Plan) (_ gate.Facts, err error) {
 	f.SignedWith = func(r gate.Record) string { return signing.Verify(r, project.MemberOfPrefix(prefix)) }
-	if who != nil {
-		f, err = readOwners(ctx, snap, prefix, q, who, f, known)
+	if who == nil {
+		f.Confirmed = func(gate.Record) bool { return true }
+		return f, nil
 	}
-	if err == nil && who != nil {
+	f, err = readOwners(ctx, snap, prefix, q, who, f, known)
+	if err == nil {
 		f.Approvers, err = repository.ReadApprovers(ctx, who, gate.Candidates(q, f))
+	}
+	if err == nil && len(q.Rule.Central) > 0 {
+		f.Confirmed, err = repository.ReadConfirmed(ctx, who, project.MemberOfPrefix(prefix), gate.Candidates(q, f))
 	}
 	if err != nil {
 		return gate.Facts{}, err

@@ -42,7 +42,9 @@ func (q *request) renewLine(ctx context.Context, gates []openGate) error {
 	isNamed := func(g openGate) bool {
 		return digest.Same(g.line.Digest, q.cmd.Digest) && cmp.Or(q.cmd.Sources, g.line.Sources) == g.line.Sources
 	}
-	if len(gates) == 0 || q.aboutPull() || slices.ContainsFunc(gates, isNamed) {
+	// A renewal is read from the ledger, which the server's rules do not trust to say what a line approves.
+	underRules := func(g openGate) bool { return len(g.policy.Env.Central) > 0 }
+	if len(gates) == 0 || q.aboutPull() || slices.ContainsFunc(gates, isNamed) || slices.ContainsFunc(gates, underRules) {
 		return nil
 	}
 	snap, err := q.client.Snapshot(ctx)
@@ -78,7 +80,7 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 	}
 	offer := note.Refused{
 		Op: g.line.Op, Gate: g.line.Gate, Given: q.cmd.Digest, Now: g.line.Digest, Sources: g.line.Sources, RunURL: g.pageURL,
-		Names: g.policy.Refuse, Forge: q.client.Repo.Instance,
+		Names: g.policy.Refuse, Forge: q.client.Repo.Instance, Central: g.policy.Env.Central,
 	}
 	needs, err := q.findings(ctx, g)
 	g.needs = needs

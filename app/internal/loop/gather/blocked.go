@@ -116,10 +116,13 @@ func (m *merge) awaitingTip(ctx context.Context, t applying.Target) (waiting.Wai
 	return w, err
 }
 
-// blocked is whyBlocked, read once.
+// blocked is whyBlocked, unless the server cannot enforce its rules. It is read once.
 func (m *merge) blocked(ctx context.Context) (waiting.Wait, error) {
 	if m.block == nil {
-		w, err := m.whyBlocked(ctx, m.client, m.change, m.checksAreLate)
+		w, err := repository.Unenforceable(ctx, m.client, m.snap, m.at.Env)
+		if err == nil && w.Reason == "" {
+			w, err = m.whyBlocked(ctx, m.client, m.change, m.checksAreLate)
+		}
 		if err != nil {
 			return w, err
 		}

@@ -80,6 +80,10 @@ func (r Reader) ofRun(ctx context.Context, client *repository.Client, run hostin
 	if apply.Last == reconcile.Interrupted || a.Report.Status != report.PlanFailed && !atGate && len(a.Open) == 0 {
 		return apply, nil
 	}
+	if (atGate || a.Report.Status == report.PlanFailed) && applying.CentralChanged(client, a) {
+		apply.Changed = true
+		return apply, nil
+	}
 	snap, err := client.Snapshot(ctx)
 	if err == nil {
 		apply.Changed, err = a.Relinked(snap)

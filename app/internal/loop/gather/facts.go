@@ -399,7 +399,9 @@ func (r Reader) Fingerprint(ctx context.Context, client *repository.Client, bran
 	tip, _ := client.TipOf(ctx, branch)
 	ledgerTip := ""
 	if snap, unusable := client.Snapshot(ctx); unusable == nil {
-		ledgerTip = snap.Tip()
+		rules, rulesErr := CentralKey(ctx, client, snap)
+		ledgerTip = snap.Tip() + rules
+		err = errors.Join(err, rulesErr)
 	}
 	return posting.Hash(news.Hash, tip, ledgerTip), err
 }

@@ -62,6 +62,9 @@ func (r Reader) OpenViews(ctx context.Context, client *repository.Client, change
 		if err == nil {
 			err = errors.Join(AddOutlook(ctx, client, change.Number, policy.Env, plan, plans, &in), objected.AddTo(ctx, &in), r.addApplying(ctx, client.Repo, plan, &in))
 		}
+		if err == nil {
+			err = r.addCentralWarnings(ctx, client, change, policy, plan, &in)
+		}
 		var below []cover.Side
 		if err == nil && len(earlier) > 0 {
 			below, err = recording.ApprovedPlans(snap, hosting.QuestionOf(plan, client, change, policy, nil), in.Report.Approval.Includes)
@@ -112,6 +115,7 @@ func (r Reader) PlanNote(repo engine.Repo, change engine.Change, policy gating.P
 		Ask:          note.Ask{MinApprovals: env.MinApprovals, Approvers: approvers.Common(), Deadlock: approvers.Deadlock() != "", Review: policy.ReviewRules, Unenforced: policy.Refuse, SignFlags: gating.PullSignFlags(policy)},
 	}
 	in.Ask.DeclaredIn = env.DeclaredIn
+	in.Ask.Central = env.Central
 	in.Report.Sources = plan.Shown.Hash() // a report of an earlier release lacks it
 	switch {
 	case plan.Report.Status == report.Planned:
@@ -203,6 +207,10 @@ func restViews(places []place, plans []hosting.Plan, shown map[string]bool) (vie
 // plan's status, and only when it ends, so a job that dies leaves none pending.
 func (r Reader) jobViews(ctx context.Context, client *repository.Client, change engine.Change, tip string, places []place) (views []pullview.View, err error) {
 	for _, at := range r.OfJobs(places) {
+		if v, refused := refusedInCI(ctx, client, change, at); refused {
+			views = append(views, v)
+			continue
+		}
 		problem, err := whyNoPlanJob(ctx, client, change, tip, at)
 		if err != nil {
 			return views, err

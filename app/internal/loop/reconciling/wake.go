@@ -189,7 +189,11 @@ func (w *waker) changedOnLedger(ctx context.Context, tip string) (files []string
 func (r *Reconciler) raiseOpenPulls(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, branch, tip string, places []place) error {
 	target := "open-pulls:" + branch
 	var state strings.Builder
-	state.WriteString(tip)
+	rules, err := gather.CentralKey(ctx, client, snap)
+	if err != nil {
+		return err
+	}
+	state.WriteString(tip + rules)
 	for _, at := range places {
 		deployed, deployedErr := repository.ReadDeployed(snap, project.LedgerPrefix(at.Member), at.Env.Name)
 		held, err := gather.HoldsKey(snap, at.Member, at.Env.Name)

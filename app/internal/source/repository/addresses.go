@@ -94,9 +94,10 @@ func (s *Site) resolveAgain(ctx context.Context, m record.Merge) ([]string, erro
 	return WithMapped(ctx, s, cmp.Or(change.BaseBranch, s.DefaultBranch), gates.Resolve(m.Authors, linked))
 }
 
-// WithMapped resolves addresses by the entries of x-bot.authors that are approved on a branch.
+// WithMapped resolves addresses by the server's rules, and by the entries of x-bot.authors that are approved on a branch.
 func WithMapped(ctx context.Context, s *Client, branch string, authors []string) ([]string, error) {
-	if !gates.HasUnknown(authors) || branch == "" {
+	authors, final := s.mappedByServer(authors)
+	if final || !gates.HasUnknown(authors) || branch == "" {
 		return authors, nil
 	}
 	b, _, err := s.BoundNow(ctx, branch)
@@ -111,6 +112,16 @@ func WithMapped(ctx context.Context, s *Client, branch string, authors []string)
 		return nil, err
 	}
 	return gates.Resolve(authors, gates.MappedAuthors(s.Repo.Instance.Login, b.Declaration, held...)), nil
+}
+
+// mappedByServer resolves addresses by the server's rules. final reports that x-bot.authors does not count.
+func (s *Site) mappedByServer(authors []string) (_ []string, final bool) {
+	owners, final := Central(s).Authors()
+	if len(owners) == 0 {
+		return authors, final
+	}
+	declared := &project.Declaration{Bot: &project.Bot{Authors: owners}}
+	return gates.Resolve(authors, gates.MappedAuthors(s.Repo.Instance.Login, declared)), final
 }
 
 // heldOnBranch returns the earlier declarations that still hold in any environment of a branch.

@@ -116,7 +116,7 @@ func (s *Site) CommitAuthors(ctx context.Context, sha string) ([]string, error) 
 	if err != nil {
 		return nil, err
 	}
-	authors := s.principals(found)
+	authors, _ := s.mappedByServer(s.principals(found))
 	if !gates.HasUnknown(authors) {
 		return authors, nil
 	}

@@ -29,6 +29,7 @@ type Client struct {
 	// Pipeline is the GitLab head pipeline of the open pull request being settled, or 0.
 	Pipeline int64
 
+	server    Server
 	fetched   map[string]bool
 	Bare      map[string]bool // markers of notes that did not exist at the last check
 	snap      *ledger.Snapshot

@@ -23,6 +23,8 @@ import (
 type Rules struct {
 	project.Rulebook
 
+	// central are the server's. They are in no set of the Rulebook, so no commit changes or retires them.
+	central     []project.Rule
 	site        *Client
 	snap        *ledger.Snapshot
 	env, member string
@@ -30,7 +32,7 @@ type Rules struct {
 
 // ReadRules returns the rules of the commit that declared env, and the earlier ones that still hold there.
 func ReadRules(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env, member string) (Rules, error) {
-	r := Rules{site: s, snap: snap, env: env.Name, member: member}
+	r := Rules{site: s, snap: snap, env: env.Name, member: member, central: Central(s).In(env.Name).Rules()}
 	if env.DeclaredAt == "" {
 		return r, nil
 	}
@@ -40,6 +42,22 @@ func ReadRules(ctx context.Context, s *Client, snap *ledger.Snapshot, env projec
 		r.Rulebook, err = append(r.Rulebook, set), errors.Join(err, readErr)
 	}
 	return r, err
+}
+
+// For is [project.Rulebook.For] with the server's rules.
+func (r Rules) For(planned project.RuleSet) []project.Rule {
+	return slices.Concat(r.Rulebook.For(planned), r.central)
+}
+
+// Owners is [project.Rulebook.Owners] with the server's rules.
+func (r Rules) Owners() []string {
+	return lists.Union(r.Rulebook.Owners(), project.Rulebook{{Rules: r.central}}.Owners())
+}
+
+// Key is [project.Rulebook.Key] with the server's policies. Its owners are read at each gate, so they need no new plan.
+func (r Rules) Key() string {
+	policies := slices.DeleteFunc(slices.Clone(r.central), func(rule project.Rule) bool { return !rule.IsPolicy() })
+	return r.Rulebook.Key() + project.Rulebook{{Rules: policies}}.Key()
 }
 
 // HeldDeclarations returns the earlier declarations whose rules still hold at the commit that declared env.

@@ -34,7 +34,7 @@ func (a *attempt) changesFiles(snap *ledger.Snapshot, at progress) ([]ledger.Fil
 }
 
 func (a *attempt) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.File, error) {
-	c := record.Changes{Env: a.Policy.Env.Name, Commit: a.commit, Timestamp: a.StartedAt, Cause: a.cause(), Ended: at == ended}
+	c := record.Changes{Env: a.Policy.Env.Name, Commit: a.commit, Timestamp: a.StartedAt, Cause: a.cause(), Ended: at == ended, Central: a.Policy.Env.Central}
 	origins, err := a.records(snap).Origins(a.Merges)
 	if err != nil || a.StartedAt == "" { // an earlier version started it
 		return nil, err

@@ -64,7 +64,7 @@ func (a *Apply) hasUnknown() bool {
 func (a *attempt) applyRecord(snap *ledger.Snapshot, via, timestamp string) record.Apply {
 	done := record.Apply{
 		Env: a.Policy.Env.Name, Commit: a.commit, Base: a.base, Digest: a.digest(),
-		ApprovedBy: a.approvers(), Via: via, Timestamp: timestamp,
+		ApprovedBy: a.approvers(), Via: via, Timestamp: timestamp, Central: a.Policy.Env.Central,
 	}
 	if tip := a.Policy.Env.DeclaredAt; tip != done.Commit {
 		done.Rules = tip

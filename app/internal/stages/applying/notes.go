@@ -57,6 +57,7 @@ func SignFlags(a *Apply, p gating.Policy) string {
 // review at a round or wave. p is the branch's policy; the apply's own also has the rules of its base.
 func (a *Apply) Ask(p gating.Policy) note.Ask {
 	ask := note.Ask{MinApprovals: max(p.Env.MinApprovals, a.Policy.Env.MinApprovals), Unenforced: p.Refuse, SignFlags: SignFlags(a, p), DeclaredIn: p.Env.DeclaredIn}
+	ask.Central = p.Env.Central
 	approvers := gate.Approvers{Env: p.Env}
 	ask.Approvers, ask.Deadlock = approvers.Common(), approvers.Deadlock() != ""
 	closed := ClosedGates(a)

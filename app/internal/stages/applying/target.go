@@ -141,6 +141,9 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 	if err := t.bind(in, st.DefaultEnv, declaration); err != nil {
 		return err
 	}
+	if err := refuseUnenforceable(ctx, in.Site, snap, t.Policy.Env); err != nil {
+		return err
+	}
 	if err := t.holdRules(ctx, in, snap, declaration); err != nil {
 		return err
 	}
@@ -188,7 +191,7 @@ func (t *Target) bind(in ApplyInput, defaultEnv string, tip *project.Declaration
 		return failure.Refusef("env %s declares the wave gate %s; omit --wave-gate", env.Name, env.WaveGate)
 	}
 	env.Gate, env.WaveGate = cmp.Or(in.Gate, env.Gate), cmp.Or(in.WaveGate, env.WaveGate)
-	t.Policy = gating.PolicyOf(tip, env)
+	t.Policy = gating.Under(gating.PolicyOf(tip, env), repository.Enforced(in.Site, env.Name))
 	t.Policy.ReviewRules = t.Policy.ReviewRules || in.RequireReview
 	return nil
 }

@@ -81,6 +81,9 @@ func (k asker) stricterSince(ctx context.Context, snap *ledger.Snapshot, commit 
 func (ex *execution) checkRules(ctx context.Context, snap *ledger.Snapshot) (rootstate.Check, error) {
 	a := ex.apply
 	members := ex.unfinished()
+	if why, err := ex.checkCentral(ctx, snap); err != nil || why != "" && len(members) > 0 {
+		return rootstate.Checked(why), err
+	}
 	if !ex.tip.stricter.Any() || len(members) == 0 {
 		return rootstate.Checked(""), nil
 	}

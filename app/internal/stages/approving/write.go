@@ -49,6 +49,8 @@ func write(ctx context.Context, st *stage.Stage, client *repository.Client, memb
 			err = &failure.Refusal{Message: err.Error()}
 		} else if e.finish != nil {
 			line, err = e.finish(line)
+		} else {
+			line = repository.Confirm(client, member, line)
 		}
 		if err != nil {
 			return nil, err

@@ -52,6 +52,8 @@ type Apply struct {
 	Members []string `json:"members,omitempty"`
 	// Changed is nil if the ledger does not say.
 	Changed changed.Roots `json:"changed,omitzero"`
+	// Central are the rules of the server that the apply recorded.
+	Central []project.CentralRule `json:"central,omitempty"`
 }
 
 // Approval is one that was valid at the time of an apply.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/rules/central"
 	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -57,6 +58,7 @@ func (e *environment) newTracer(ctx context.Context, r record.Apply) (t *tracer,
 	}
 	if err == nil {
 		t.rules, _, err = repository.OwnerRules(ctx, e.site.Approvers(t.policy.Env, nil), e.snap, e.member)
+		t.rules = append(t.rules, central.Owners(r.Central)...)
 	}
 	return t, err
 }
@@ -74,7 +76,7 @@ func (e *environment) trace(ctx context.Context, r record.Apply) error {
 	e.traced = append(e.traced, r)
 	e.report.Applies = append(e.report.Applies, Apply{
 		Env: e.name, Member: e.member, Commit: r.Commit, Base: r.Base, Timestamp: r.Timestamp, Via: r.Via, Approvals: t.approvals,
-		Correction: r.Correction, Partial: isPart(r), Members: t.members, Waivers: t.waivers, Changed: roots,
+		Correction: r.Correction, Partial: isPart(r), Members: t.members, Waivers: t.waivers, Changed: roots, Central: r.Central,
 	})
 	return cmp.Or(err, rootsErr)
 }
@@ -101,7 +103,7 @@ func (e *environment) policyOf(ctx context.Context, r record.Apply) (gating.Poli
 		held = m.HeldRules
 	}
 	earlier, err := repository.DeclarationsAt(ctx, e.site, e.snap, e.name, e.member, held)
-	return gating.Beside(p, earlier...), err
+	return gating.Under(gating.Beside(p, earlier...), r.Central), err
 }
 
 func (t *tracer) fail(code, message string) { t.gap(t.record.Commit, code, message) }

@@ -50,7 +50,7 @@ func (e *environment) checkUnfinished(ctx context.Context) error {
 
 // rewindTo sets ahead to what it was when a run started, and returns the record that the run would have left.
 func (e *environment) rewindTo(run *loggedRun) record.Apply {
-	r := record.Apply{Env: e.name, Commit: run.Commit, Base: run.Commit, Timestamp: run.Timestamp, ApprovedBy: run.left.Approvers(), Via: record.ViaMerges}
+	r := record.Apply{Env: e.name, Commit: run.Commit, Base: run.Commit, Timestamp: run.Timestamp, ApprovedBy: run.left.Approvers(), Via: record.ViaMerges, Central: run.Central}
 	switch run.Cause {
 	case "":
 		r.Base = e.baseOf(run.Commit)

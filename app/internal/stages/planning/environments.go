@@ -22,6 +22,7 @@ import (
 // assignEnvironments excludes the components of other environments, and finds states that
 // are shared with one or are moving to or from one.
 func (s *scope) assignEnvironments(ctx context.Context, in PlanInput) error {
+	s.central = repository.Central(in.Site)
 	for _, c := range s.project.Components {
 		if s.env.Deploys(c) {
 			if c.Disabled {
@@ -122,7 +123,9 @@ func (s *scope) findConflicts(other project.Env, theirs *scanned) {
 	for _, c := range s.project.Components {
 		for _, root := range c.Roots() {
 			switch with := states[s.stateOf(root)]; {
-			case with == nil, !s.env.Deploys(c), s.env.Lists(c.Name) && other.Lists(c.Name):
+			case with == nil, !s.env.Deploys(c):
+			case s.env.Lists(c.Name) && other.Lists(c.Name):
+				s.refuseShared(c, root, other.Name)
 			case with.Name == c.Name:
 				s.conflicts[c.Name] = failure.Refusef("environments %s and %s would both apply the state of root %s; list each environment's components in x-bot.envs[].components and merge that first, or list %s in both if they are meant to share it", s.env.Name, other.Name, root, c.Name)
 			default:
@@ -257,6 +260,7 @@ func (s *scope) awaitMove(c *project.Component, owner string) {
 
 // move selects a component, so that this environment approves the move of its state.
 func (s *scope) move(c *project.Component, root, from string) {
+	s.refuseEscape(c, root, from)
 	s.components[c.Name], s.moves[c.Name] = c, "["+strings.Join(envsWith(s.envs, c), ", ")+"]"
 	if !c.Disabled {
 		delete(s.skipped, c.Name)

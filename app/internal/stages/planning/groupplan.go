@@ -39,7 +39,7 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 			one.refused[name] = compose.Refusal{Kind: report.FallbackPlan, Reason: "an earlier apply left it without its state"}
 			continue
 		}
-		if len(p.in.checksOf(m.name)) > 0 {
+		if slices.ContainsFunc(p.in.checksOf(m.name), isEnforced) {
 			one.refused[name] = compose.Refusal{Kind: report.FallbackConfig, Reason: "a policy checks its own plan"}
 			continue
 		}

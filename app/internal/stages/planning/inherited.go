@@ -137,7 +137,10 @@ func (s *scope) dropOwned(ctx context.Context, in PlanInput, snap *ledger.Snapsh
 
 // inherit lets this environment approve a move, unless it lacks rules that the former owner had.
 func (s *scope) inherit(c *project.Component, root, former string, lost []string) {
-	switch {
+	switch escape := s.whyEscapes(root, former, s.env.Name); {
+	case escape != nil:
+		s.held = escape
+		s.exclude(c, escape.Error())
 	case len(lost) > 0:
 		why := fmt.Sprintf("%s: the state of root %s keeps the approval rules of environment %s, which x-bot.envs no longer has on this branch, and %s lacks some: %s. "+
 			`Declare %[3]s again with "components": ["none"] and a gate of its own; its approvers can then approve the move, and once that has applied you can delete it. `+

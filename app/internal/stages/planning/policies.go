@@ -65,7 +65,7 @@ func (s *Session) readRules(ctx context.Context) (err error) {
 			continue
 		}
 		c := engine.Check{Rule: rule, Dir: filepath.Join(in.RunDir, "policy-"+s.NewID())}
-		c.Err = repository.WritePolicy(ctx, in.Site, rule.Check, c.Dir)
+		c.Err = repository.WriteRule(ctx, in.Site, rule, c.Dir)
 		c.Replaced = slices.ContainsFunc(r.changes, func(change project.RuleChange) bool { return change.Old.Key() == rule.Key() })
 		r.checks = append(r.checks, c)
 	}
@@ -78,7 +78,7 @@ func (s *Session) readRules(ctx context.Context) (err error) {
 // unlessWithoutRules lets a pull request be planned without the ledger if its base declares no rules.
 // The apply checks any earlier ones that still hold.
 func (in PlanInput) unlessWithoutRules(ctx context.Context, ledgerErr error) error {
-	if d, err := in.Site.Declaration(ctx, in.Env.DeclaredAt); err == nil && !in.KeepTrees && len(d.RulesOf(in.Env.Name)) == 0 {
+	if d, err := in.Site.Declaration(ctx, in.Env.DeclaredAt); err == nil && !in.KeepTrees && len(d.RulesOf(in.Env.Name))+len(repository.Central(in.Site).In(in.Env.Name)) == 0 {
 		return nil
 	}
 	return ledgerErr
@@ -116,6 +116,9 @@ func (in PlanInput) checksOf(root string) []engine.Check {
 	}
 	return slices.DeleteFunc(slices.Clone(in.scope.rules.checks), func(c engine.Check) bool { return !c.Selects(root) })
 }
+
+// isEnforced is false for a policy on trial, which must not change how roots are planned.
+func isEnforced(c engine.Check) bool { return !c.Check.WarnOnly }
 
 // checkPart runs the policies of a member that is not a root. Terraform's driver runs those of a root.
 func (s *Session) checkPart(ctx context.Context, m *member, planned *engine.Planned, sink engine.Sink) error {

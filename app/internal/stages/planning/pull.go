@@ -164,6 +164,9 @@ func (in PullInput) trust(ctx context.Context, mergeResult string) (Trust, error
 	if headErr != nil {
 		return Trust{Declaration: base, commit: in.BaseTip}, headErr
 	}
+	if err := refuseCI(in.Site, base, head); err != nil {
+		return Trust{Declaration: base, commit: in.BaseTip}, err
+	}
 	if baseErr != nil {
 		if failure.ForUser(baseErr) == nil {
 			return Trust{}, baseErr
@@ -211,7 +214,7 @@ func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p gatin
 func (in PullInput) inForce(ctx context.Context, p gating.Policy, member string) (gating.Policy, error) {
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
-		return p, nil //nolint:nilerr // the record and the apply still check
+		return gating.Under(p, repository.Enforced(in.Site, p.Env.Name)), nil //nolint:nilerr // the record and the apply still check
 	}
 	return gating.InForce(ctx, in.Site, snap, p, member)
 }

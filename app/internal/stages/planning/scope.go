@@ -11,6 +11,7 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/chant-bot/chant/app/internal/rules/central"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/app/internal/util/failure"
@@ -133,6 +134,7 @@ type scope struct {
 	declared *scanned
 	env      project.Env
 	envs     []project.Env
+	central  central.Set
 
 	// components have their remote state reads; those of other environments are excluded.
 	components map[string]*project.Component

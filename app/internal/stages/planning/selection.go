@@ -82,6 +82,7 @@ func (in PlanInput) selectChanged(ctx context.Context) (graph.Selection, []strin
 	}
 	if s.deletesEnv {
 		warnings = append(warnings, fmt.Sprintf("x-bot.envs no longer has environment %s. Its states keep its approval rules until their move is approved; move them first, unless the environment that gets them has the same rules", s.env.Name))
+		warnings = append(warnings, s.centralWarnings()...)
 	}
 	for _, name := range s.removed {
 		if !in.tracksStates() { // otherwise see findRemovedSteps

@@ -165,6 +165,7 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 	}
 	merged, err := r.policyAtBase(ctx, b, p)
 	if err == nil {
+		merged = gating.Under(merged, repository.Enforced(in.Site, p.Env.Name))
 		r.policy, _, err = gating.WithContents(ctx, in.Site, merged, l.commit.SHA) // as its apply will
 	}
 	if err != nil {

@@ -4,20 +4,15 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/comments/command"
-	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/forges"
 )
 
 // policyAtBase returns the rules that the commit was merged under. A commit is not checked by its own rules,
@@ -71,29 +66,13 @@ func (r *recording) rulesWaivedBy(ctx context.Context, v pullVerdict) ([]string,
 		return nil, nil
 	}
 	if v.query.Rule.Signed() {
-		comments, err := r.in.Site.Forge.RecentComments(ctx, r.in.Site.Repo, r.change.Number)
+		commented, err := repository.ReadCommented(ctx, r.in.Site, r.change.Number)
 		if err != nil {
 			return nil, err
 		}
-		self, err := r.in.Site.Forge.Self(ctx)
-		if err != nil {
-			return nil, err
-		}
-		v.facts.Owners.Confirmed = func(waiver gate.Record) bool {
-			return slices.ContainsFunc(comments, func(c forges.Comment) bool { return r.wrote(c, waiver, self) })
-		}
+		v.facts.Owners.Confirmed = commented
 	}
 	return gate.RulesWaivedBy(v.query, v.facts), nil
-}
-
-// wrote reports whether a comment is a person's own, unedited, and asks for a waiver.
-func (r *recording) wrote(c forges.Comment, waiver gate.Record, self engine.Actor) bool {
-	if c.Edited || repository.ByMachine(c) || !strings.EqualFold(r.in.Site.Repo.Instance.Principal(c.Author.Login), waiver.ResolvedBy) {
-		return false
-	}
-	return slices.ContainsFunc(command.Parse(c.Body, strings.TrimSuffix(self.Login, "[bot]")).Commands, func(cmd command.Command) bool {
-		return cmd.Finding == waiver.Waives && digest.Same(cmd.Digest, waiver.PlanDigest) && cmp.Or(cmd.Sources, waiver.Sources) == waiver.Sources
-	})
 }
 
 func approvesRules(m record.Merge) bool {

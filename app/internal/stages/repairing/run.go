@@ -47,6 +47,9 @@ func Due(ctx context.Context, client *repository.Client, member, env string, now
 		if lost := records.Lost(); len(approvals) > 0 && len(lost) > 0 {
 			frozen = append(frozen, lost)
 		}
+		if rules := repository.Central(client).In(env).Enforced(); len(approvals) > 0 && len(rules) > 0 { // a looser rule may be met
+			frozen = append(frozen, []string{rules.Key()})
+		}
 		if seen := fmt.Sprintf("%.8x", sha256.Sum256(fmt.Append(nil, r.Number, r.Status, len(approvals), frozen, r.Expired(now)))); seen != r.Seen {
 			r.Seen = seen
 			return &r, nil
@@ -165,7 +168,7 @@ func statusOf(a *applying.Apply) record.RepairStatus {
 func (r *runner) addGates(a *applying.Apply) {
 	for _, g := range applying.PassedGates(a) {
 		if !slices.ContainsFunc(r.Passed, func(p record.PassedGate) bool { return p.Gate == g }) {
-			r.Passed = append(r.Passed, record.PassedGate{Gate: g, Commit: a.Report.Head, At: r.st.Now().UTC()})
+			r.Passed = append(r.Passed, record.PassedGate{Gate: g, Commit: a.Report.Head, At: r.st.Now().UTC(), Central: a.Policy.Env.Central})
 		}
 	}
 }
@@ -176,6 +179,9 @@ func (r *runner) releaseLock(ctx context.Context) error {
 	env, envErr := repository.EnvOf(ctx, in.Site, in.Member, in.Env)
 	line, err := repository.MainlineOf(in.Site, nil, in.Env, in.Member).Of(ctx, in.Branch)
 	if err := errors.Join(envErr, err); err != nil {
+		return err
+	}
+	if err := applying.RefuseUnenforceable(ctx, in.Site, project.Env{Name: in.Env}); err != nil {
 		return err
 	}
 	commit := env.LockedAt(r.Root)

@@ -1,0 +1,183 @@
+package app
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/central"
+	"github.com/chant-bot/chant/app/internal/rules/pools"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// serverOf returns what a repository's client needs to enforce the rules. They select it by its present name and by the
+// name that its credentials have, so a rename ends none.
+func (s *sites) serverOf(repo engine.Repo) repository.Server {
+	server := repository.Server{Key: s.clones.keyOf(repo), Scans: ledgerScans{s.db, repo.Key()}}
+	if len(s.config.Rules) > 0 {
+		server.Rules = s.config.RulesOf(repo, poolName(s.listedAs, repo))
+	}
+	return server
+}
+
+// sealRow has the key from which those of the repositories are derived. It is in the database, so that replicas share it.
+const sealRow = "ledger seal"
+
+// sealKey exists without rules too, so that a later rule can trust the approvals that are given now.
+func sealKey(ctx context.Context, settings store.Settings) ([]byte, error) {
+	if err := settings.Add(ctx, sealRow, []byte(rand.Text()), time.Now()); err != nil {
+		return nil, err
+	}
+	return settings.Get(ctx, sealRow)
+}
+
+func (c *clones) keyOf(repo engine.Repo) []byte {
+	if c.seal == nil {
+		return nil
+	}
+	mac := hmac.New(sha256.New, c.seal)
+	mac.Write([]byte(repo.Key()))
+	return mac.Sum(nil)
+}
+
+// ledgerScans has two rows, so that a scan which ends late cannot undo what the operator has accepted.
+type ledgerScans struct {
+	db      *store.DB
+	repoKey string
+}
+
+func (l ledgerScans) acceptedRow() string { return "ledger accepted " + l.repoKey }
+func (l ledgerScans) scanRow() string     { return "ledger scan " + l.repoKey }
+
+// Load implements repository.Scans.
+func (l ledgerScans) Load(ctx context.Context) (*central.Scan, error) {
+	settings := store.NewSettings(l.db)
+	accepted, err := settings.Get(ctx, l.acceptedRow())
+	if errors.Is(err, store.ErrNotFound) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	data, err := settings.Get(ctx, l.scanRow())
+	if err != nil && !errors.Is(err, store.ErrNotFound) {
+		return nil, err
+	}
+	var scan central.Scan
+	if json.Unmarshal(data, &scan) != nil || scan.Accepted != string(accepted) {
+		scan = central.Scan{Accepted: string(accepted), Tip: string(accepted)}
+	}
+	return &scan, nil
+}
+
+// Start implements repository.Scans.
+func (l ledgerScans) Start(ctx context.Context, tip string) error {
+	return store.NewSettings(l.db).Add(ctx, l.acceptedRow(), []byte(tip), time.Now())
+}
+
+// Save implements repository.Scans.
+func (l ledgerScans) Save(ctx context.Context, scan central.Scan) error {
+	data, err := json.Marshal(scan)
+	if err != nil {
+		return err
+	}
+	return store.NewSettings(l.db).Put(ctx, l.db.Write, l.scanRow(), data, time.Now())
+}
+
+// accept trusts the records up to a commit, if the repository has been under a rule.
+func (l ledgerScans) accept(ctx context.Context, tip string) error {
+	if scan, err := l.Load(ctx); err != nil || scan == nil {
+		return err
+	}
+	return store.NewSettings(l.db).Put(ctx, l.db.Write, l.acceptedRow(), []byte(tip), time.Now())
+}
+
+// rulesRow has the key of the rules with which a process that serves webhooks started last.
+const rulesRow = "central rules"
+
+func enforcedKey(c *config.Config) string {
+	var key strings.Builder
+	for i, rule := range c.RulesOf() {
+		if !rule.WarnOnly {
+			fmt.Fprintf(&key, "%s %q\n", central.Set{rule}.Key(), c.Rules[i].Repositories)
+		}
+	}
+	return key.String()
+}
+
+// announceRules lets the other processes notice that they have other rules.
+func (s *Server) announceRules(ctx context.Context) error {
+	if !layoutOf(s.config).Serves() {
+		return nil
+	}
+	return store.NewSettings(s.db).Put(ctx, s.db.Write, rulesRow, []byte(enforcedKey(s.config)), time.Now())
+}
+
+// checkRules keeps a worker or a replica whose settings lack a rule from applying without it.
+func (c rootCredentials) checkRules(ctx context.Context) error {
+	key, err := store.NewSettings(c.db).Get(ctx, rulesRow)
+	switch {
+	case errors.Is(err, store.ErrNotFound):
+		return nil
+	case err == nil && len(key) > 0 && string(key) != enforcedKey(c.config):
+		return errors.New("this process has other rules than the server that started last; give every replica and worker the same rules, and reload them")
+	}
+	return err
+}
+
+// tryPolicies runs each rule's policy once, as a plan would, so that a broken one fails no pull request.
+func tryPolicies(ctx context.Context, c *config.Config, wall exec.Wall) error {
+	if c.Pool == pools.None { // it runs no check
+		return nil
+	}
+	var errs []error
+	for i, rule := range c.RulesOf().Enforcing("") {
+		if rule.Policy != "" {
+			err := tryPolicy(ctx, newDrivers(c, wall), rule)
+			errs = append(errs, under(fmt.Sprintf("rules[%d].policy", i), inFolder(err, c.Rules[i].Policy.Dir)))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func tryPolicy(ctx context.Context, d *drivers, rule central.Rule) error {
+	dir, err := os.MkdirTemp("", "chant-rule-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	check := engine.Check{Rule: project.Rule{Name: rule.Name, Check: rule.Check}, Dir: filepath.Join(dir, "check")}
+	if err := errors.Join(os.Chmod(dir, 0o711), repository.WriteCentralPolicy(rule.Files, check.Dir)); err != nil { //nolint:gosec // a directory
+		return err
+	}
+	check.Check.ChangeSet = true // that input needs no planner
+	return d.Runtime(stage.ForPlan).RunChecks(ctx, engine.Target{Member: "(empty)", Checks: []engine.Check{check}}, &engine.Planned{}, nil)
+}
+
+// inFolder names the operator's files in an error about their copies.
+func inFolder(err error, dir string) error {
+	if err == nil {
+		return nil
+	}
+	_, why, _ := strings.Cut(err.Error(), "(empty): ")
+	if why == "" {
+		return err
+	}
+	why = strings.ReplaceAll(why, " "+central.PolicyDir+"/", " "+filepath.Clean(dir)+"/")
+	why, _, _ = strings.Cut(why, ", or list a script in") // only a repository's policy can
+	return fmt.Errorf("%s cannot be used: %s", dir, strings.Replace(why, `the policy's "args"`, "policy.args", 1))
+}

@@ -1,0 +1,114 @@
+package gather
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// CentralKey changes with the server's rules, and with what keeps it from enforcing them. It is "" without any.
+// snap is nil for a branch without a declaration.
+func CentralKey(ctx context.Context, client *repository.Client, snap *ledger.Snapshot) (string, error) {
+	key := repository.Central(client).Key()
+	if snap == nil {
+		return key, nil
+	}
+	scan, err := repository.ScanLedger(ctx, client, snap)
+	for _, edit := range scan.Edits {
+		key += " " + edit.Commit
+	}
+	return key, err
+}
+
+// ApprovalUnder returns the approval of an open pull request's plan under the server's rules that a client has.
+// policy is the declared one.
+func (r Reader) ApprovalUnder(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, plan hosting.Plan) (report.Approval, error) {
+	snap, err := client.Snapshot(ctx)
+	if err == nil {
+		policy, err = gating.InForce(ctx, client, snap, policy, plan.Member)
+	}
+	if err != nil {
+		return report.Approval{}, err
+	}
+	who := client.Approvers(policy.Env, nil)
+	if policy.ReviewRules { // the cached authors are mapped by the rules in force
+		authors, err := client.Authors(ctx, change, plan.Report.Base)
+		if err != nil {
+			return report.Approval{}, err
+		}
+		_, who = client.ApproversOf(policy.Env, change.Number, authors)
+	}
+	return recording.ApprovalOfPull(ctx, r.Stage, snap, hosting.QuestionOf(plan, client, change, policy, who))
+}
+
+// addCentralWarnings warns of a ledger that stops applies, and of each rule on trial that a plan does not meet.
+func (r Reader) addCentralWarnings(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, plan hosting.Plan, in *note.Input) error {
+	rules := repository.Central(client)
+	if len(rules.In(plan.Env)) == 0 || plan.Report.Status != report.Planned || plan.NothingDue {
+		return nil
+	}
+	snap, err := client.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	stop, err := repository.Unenforceable(ctx, client, snap, policy.Env)
+	if err != nil {
+		return err
+	}
+	if stop.Reason != "" {
+		in.Warnings = append(in.Warnings, "nothing applies in "+plan.Env+" for now: "+stop.Description+".")
+	}
+	for _, rule := range rules.In(plan.Env).OnTrial() {
+		rule.Policy = "" // its findings are in the plan
+		required := rule.Requires(func(people []string) string { return peopleOf(client.Repo.Instance, people) })
+		if required == "" {
+			continue
+		}
+		approval, err := r.ApprovalUnder(ctx, repository.UnderRules(client, rules.Enforcing(rule.Name)), change, policy, plan)
+		if err != nil {
+			return err
+		}
+		if approval.Status != report.Approved || len(approval.Missing) > 0 {
+			in.Warnings = append(in.Warnings, "the server's rule "+rule.Name+" is not enforced yet, and this plan does not meet it. It requires "+required+". Ask "+rule.Contact+".")
+		}
+	}
+	return nil
+}
+
+func peopleOf(forge engine.Instance, principals []string) string {
+	names := make([]string, len(principals))
+	for i, who := range principals {
+		names[i] = forge.ShortName(who)
+	}
+	return strings.Join(names, " or ")
+}
+
+// refusedInCI returns the view of an environment that runs in CI under a rule of the server, unless the pull request ends that.
+func refusedInCI(ctx context.Context, client *repository.Client, change engine.Change, at place) (_ pullview.View, refused bool) {
+	rules := repository.Enforced(client, at.Env.Name)
+	if len(rules) == 0 || movesToServer(ctx, client, change, at.Env.Name) {
+		return pullview.View{}, false
+	}
+	return pullview.ProgressView(at, project.StagePlan, note.Failure, waiting.ForCI(at.Env.Name, rules[0]).Description).WithApply(pullview.BeforeMerge), true
+}
+
+// movesToServer is false in doubt.
+func movesToServer(ctx context.Context, client *repository.Client, change engine.Change, env string) bool {
+	if client.FetchHead(ctx, change.Number, change.Head) != nil {
+		return false
+	}
+	head, err := client.Declaration(ctx, change.Head)
+	return err == nil && slices.ContainsFunc(head.Envs(env), func(e project.Env) bool { return e.Name == env && !e.InCI() })
+}

@@ -1,0 +1,100 @@
+package central
+
+import (
+	"bytes"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Edit is a change to a file of the ledger that the server did not make.
+type Edit struct {
+	Commit string `json:"commit"`
+	Path   string `json:"path"`
+	// Env is the environment whose gates it could open, or "" for all.
+	Env string `json:"env,omitempty"`
+}
+
+// unauthorising are the directories whose files approve nothing, or are checked against the hash in their name.
+var unauthorising = []string{"_documents", "_sources", "_waiting", "_refused", "_groups", "_apply-jobs", "_deployments", "_last-deployments", "_pull-envs"}
+
+// Affected returns the environments whose gates an edit could open, where "" is all of them. Gates trust the records
+// of merges and applies, and that a revocation stays. read returns the file before and after the edit, without
+// what others may change in it.
+func Affected(path string, read func() (before, after []byte, _ error)) ([]string, error) {
+	parts := strings.Split(path, "/")
+	for len(parts) > 2 && parts[0] == "_members" {
+		parts = parts[2:]
+	}
+	dir := parts[0]
+	if len(parts) < 2 || !strings.HasPrefix(dir, "_") || slices.Contains(unauthorising, dir) {
+		return nil, nil
+	}
+	before, after, err := read()
+	switch {
+	case err != nil:
+		return nil, err
+	case bytes.Equal(before, after), dir == "_gates" && onlyAppends(before, after):
+		return nil, nil
+	case dir == "_gates":
+		return []string{""}, nil
+	case dir == "_repairs":
+		return slices.Compact(slices.Concat(repairEnv(before), repairEnv(after))), nil
+	}
+	return []string{envOf(parts[1:])}, nil
+}
+
+// envOf reads the environment from the rest of a record's path, which is ENV/... or a file named after it.
+func envOf(parts []string) string {
+	name := parts[0]
+	if len(parts) == 1 {
+		name = strings.TrimSuffix(name, ".json")
+		name = strings.TrimSuffix(strings.TrimSuffix(name, ".attempt"), ".base")
+	}
+	env, _ := url.PathUnescape(name) // a name that no record has concerns all
+	return env
+}
+
+// onlyAppends reports whether every earlier line is intact. New lines count only if they are confirmed.
+func onlyAppends(before, after []byte) bool {
+	before = bytes.TrimSuffix(before, []byte("\n"))
+	rest, intact := bytes.CutPrefix(after, before)
+	return intact && (len(before) == 0 || len(rest) == 0 || rest[0] == '\n')
+}
+
+func repairEnv(data []byte) []string {
+	if data == nil {
+		return nil
+	}
+	repair, _ := record.ParseRepair(data) // an invalid one concerns all
+	return []string{repair.Env}
+}
+
+// Scan is how far the server has looked through a ledger for the edits of others.
+type Scan struct {
+	// Accepted is the commit up to which the ledger is trusted, and Tip the newest one that was looked at.
+	Accepted string `json:"accepted"`
+	Tip      string `json:"tip"`
+	// Edits has the first one for each environment.
+	Edits []Edit `json:"edits,omitempty"`
+}
+
+// Add notes an edit, if it is the first that concerns its environment and an enforced rule selects that.
+func (s *Scan) Add(edit Edit, rules Set) {
+	known := slices.ContainsFunc(s.Edits, func(e Edit) bool { return e.Env == edit.Env })
+	if !known && (edit.Env == "" || len(rules.In(edit.Env).Enforced()) > 0) {
+		s.Edits = append(s.Edits, edit)
+	}
+}
+
+// EditOf returns the first edit that concerns an environment.
+func (s *Scan) EditOf(env string) (edit Edit, found bool) {
+	for _, e := range s.Edits {
+		if e.Env == "" || e.Env == env {
+			return e, true
+		}
+	}
+	return Edit{}, false
+}

@@ -1,0 +1,23 @@
+package waiting
+
+import (
+	"github.com/chant-bot/chant/app/internal/rules/central"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// ForCI describes an environment that runs in CI under a rule of the server.
+func ForCI(env string, rule project.CentralRule) Wait {
+	return Wait{Declaration, true, "the server's rule " + rule.Name + " cannot be enforced in CI; remove \"execution\": \"ci\" from " + env + ", or ask " + rule.Contact,
+		"The server's rule " + note.Inline(rule.Name) + " holds in " + note.Inline(env) + ", and the server cannot enforce it on CI jobs, so it starts none. " +
+			"Remove `\"execution\": \"ci\"` from that environment, or ask " + note.Text(rule.Contact) + ".\n"}
+}
+
+// ForEdit describes a ledger whose records someone else has changed under a rule of the server.
+func ForEdit(edit central.Edit, rule project.CentralRule) Wait {
+	commit := project.Short(edit.Commit)
+	return Wait{Ledger, true, "someone else edited the ledger in " + commit + ", which the server's rule " + rule.Name + " does not trust; ask " + rule.Contact,
+		"Commit " + note.Inline(commit) + " of `chant/lifecycle` changes " + note.Inline(edit.Path) + ", and the server did not write it. " +
+			"Under its rule " + note.Inline(rule.Name) + ", nothing applies here until the operator has checked that commit and run `chant ledger accept`. " +
+			"Ask " + note.Text(rule.Contact) + ". See docs/guides/central-rules.md.\n"}
+}

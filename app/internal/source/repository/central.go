@@ -1,0 +1,84 @@
+package repository
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+
+	"github.com/chant-bot/chant/app/internal/rules/central"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Server is what only the server knows about a repository. Other hosts have the zero value.
+type Server struct {
+	Rules central.Set
+	// Key seals what the server writes to the ledger.
+	Key []byte
+	// Scans stores how far the ledger is trusted.
+	Scans Scans
+}
+
+// OnServer returns a copy of a client that has a server's rules.
+func OnServer(s *Client, server Server) *Client {
+	own := *s
+	own.server = server
+	return &own
+}
+
+// UnderRules returns a copy of a client, for reading, with other rules of the server.
+func UnderRules(s *Client, rules central.Set) *Client {
+	server := s.server
+	server.Rules = rules
+	return OnServer(s, server)
+}
+
+// Central returns the server's rules for the repository.
+func Central(s *Client) central.Set {
+	if s == nil {
+		return nil
+	}
+	return s.server.Rules
+}
+
+// Enforced returns the server's rules that hold in an environment.
+func Enforced(s *Client, env string) []project.CentralRule {
+	return Central(s).In(env).Enforced().Requirements()
+}
+
+// Unenforceable says why the server cannot enforce its rules in an environment, so that nothing may apply there.
+// The Wait is zero if it can, or if it has none.
+func Unenforceable(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env) (waiting.Wait, error) {
+	rules := Enforced(s, env.Name)
+	if len(rules) == 0 {
+		return waiting.Wait{}, nil
+	}
+	if env.InCI() {
+		return waiting.ForCI(env.Name, rules[0]), nil
+	}
+	scan, err := ScanLedger(ctx, s, snap)
+	if edit, found := scan.EditOf(env.Name); found && err == nil {
+		return waiting.ForEdit(edit, rules[0]), nil
+	}
+	return waiting.Wait{}, err
+}
+
+// WriteRule writes the files of a policy, which is the repository's or the server's, into the directory of its check.
+func WriteRule(ctx context.Context, s *Client, policy project.Rule, dir string) error {
+	files := Central(s).PolicyFiles(policy)
+	if files == nil {
+		return WritePolicy(ctx, s, policy.Check, dir)
+	}
+	return WriteCentralPolicy(files, dir)
+}
+
+// WriteCentralPolicy writes a server's policy from the files that it loaded, so that later edits to them change nothing.
+func WriteCentralPolicy(files map[string][]byte, dir string) (err error) {
+	for name, data := range files {
+		to := filepath.Join(dir, central.PolicyDir, name)
+		err = errors.Join(err, os.MkdirAll(filepath.Dir(to), 0o755), os.WriteFile(to, data, 0o644)) //nolint:gosec // the sandbox's user reads it
+	}
+	return err
+}

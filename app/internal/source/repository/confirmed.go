@@ -1,0 +1,124 @@
+package repository
+
+import (
+	"cmp"
+	"context"
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/hex"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/comments/command"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
+)
+
+// Confirm seals an approval that the server has just read from the forge, or from a user who has signed in there.
+// Other hosts return it unchanged.
+func Confirm(s *Client, member string, r gate.Record) gate.Record {
+	r.Confirmation = s.confirmation(member, r)
+	return r
+}
+
+func (s *Site) confirmation(member string, r gate.Record) string {
+	if s.server.Key == nil {
+		return ""
+	}
+	r.Confirmation = ""
+	mac := hmac.New(sha256.New, s.server.Key)
+	mac.Write([]byte("approval " + member + "\n"))
+	mac.Write(r.Line())
+	return hex.EncodeToString(mac.Sum(nil))
+}
+
+// ReadConfirmed returns [gate.Facts.Confirmed] for some approvals and waivers.
+func ReadConfirmed(ctx context.Context, a *Approvers, member string, candidates []gate.Record) (func(gate.Record) bool, error) {
+	s := a.site
+	sealed := func(r gate.Record) bool {
+		return r.Confirmation != "" && hmac.Equal([]byte(r.Confirmation), []byte(s.confirmation(member, r)))
+	}
+	shown := map[string]bool{}
+	for _, r := range candidates {
+		if sealed(r) {
+			continue
+		}
+		onForge, err := s.olderOnForge(ctx, member, r)
+		if err != nil {
+			return nil, err
+		}
+		shown[string(r.Line())] = onForge
+	}
+	return func(r gate.Record) bool { return sealed(r) || shown[string(r.Line())] }, nil
+}
+
+// olderOnForge confirms an approval of a pull request that an earlier release wrote, or a server whose database is lost.
+// A review does not name its plan, so it confirms no line that was added since the first rule.
+func (s *Site) olderOnForge(ctx context.Context, member string, r gate.Record) (bool, error) {
+	number, _, ofPull := project.PullOf(r.Op)
+	if !ofPull || r.Origin != "forge" || s.Forge == nil || s.server.Scans == nil {
+		return false, nil
+	}
+	if older, err := s.predatesRules(ctx, member, r); err != nil || !older {
+		return false, err
+	}
+	if _, id, byReview := r.Review(); byReview {
+		reviews, err := ApprovingReviews(ctx, s.Forge, s.Repo, number)
+		return slices.ContainsFunc(reviews, func(review forges.Review) bool {
+			return review.ID == id && s.isAccount(review.Author, r.ResolvedBy) && cmp.Or(review.Commit, r.Head) == r.Head
+		}), err
+	}
+	commented, err := ReadCommented(ctx, s, number)
+	if errors.Is(err, forges.ErrNotFound) {
+		return false, nil
+	}
+	return err == nil && commented(r), err
+}
+
+func (s *Site) predatesRules(ctx context.Context, member string, r gate.Record) (bool, error) {
+	scan, err := s.server.Scans.Load(ctx)
+	if err != nil || scan == nil || scan.Accepted == "" {
+		return scan == nil, err
+	}
+	if lacks(ctx, s, scan.Accepted+"^{commit}") {
+		return false, nil
+	}
+	data, _, err := s.Clone.ReadFile(ctx, scan.Accepted, gate.Path(project.LedgerPrefix(member), r.Op))
+	lines, _ := gate.ParseFile(data)
+	return slices.ContainsFunc(lines, func(l gate.Record) bool { return slices.Equal(l.Line(), r.Line()) }), err
+}
+
+// ReadCommented returns a function that reports whether a pull request has an approval or a waiver as the person's
+// own, unedited comment.
+func ReadCommented(ctx context.Context, s *Client, number int) (func(gate.Record) bool, error) {
+	comments, err := s.Forge.RecentComments(ctx, s.Repo, number)
+	if err != nil {
+		return nil, err
+	}
+	self, err := s.Forge.Self(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return func(r gate.Record) bool {
+		return slices.ContainsFunc(comments, func(c forges.Comment) bool {
+			own := !c.Edited && !ByMachine(c) && s.isAccount(c.Author, r.ResolvedBy)
+			return own && slices.ContainsFunc(command.Parse(c.Body, strings.TrimSuffix(self.Login, "[bot]")).Commands, asksFor(r))
+		})
+	}, nil
+}
+
+func asksFor(r gate.Record) func(command.Command) bool {
+	return func(c command.Command) bool {
+		sameGate := cmp.Or(c.Gate, r.Gate) == r.Gate
+		samePlan := digest.Same(c.Digest, r.PlanDigest) && cmp.Or(c.Sources, r.Sources) == r.Sources
+		return (c.Verb == command.Approve || c.Verb == command.Waive) && c.Finding == r.Waives && sameGate && samePlan
+	}
+}
+
+func (s *Site) isAccount(actor engine.Actor, principal string) bool {
+	return strings.EqualFold(s.Repo.Instance.Principal(actor.Login), principal)
+}

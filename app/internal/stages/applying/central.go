@@ -1,0 +1,44 @@
+package applying
+
+import (
+	"context"
+
+	"github.com/chant-bot/chant/app/internal/rules/central"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// RefuseUnenforceable returns a refusal if the server cannot enforce its rules in an environment.
+func RefuseUnenforceable(ctx context.Context, site *repository.Site, env project.Env) error {
+	snap, err := site.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	return refuseUnenforceable(ctx, site, snap, env)
+}
+
+func refuseUnenforceable(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, env project.Env) error {
+	wait, err := repository.Unenforceable(ctx, site, snap, env)
+	if err != nil || wait.Reason == "" {
+		return err
+	}
+	return &failure.Refusal{Message: wait.Description}
+}
+
+// CentralChanged reports whether the server has other rules now than an apply was decided by.
+func CentralChanged(site *repository.Site, a *Apply) bool {
+	return central.Differ(a.Policy.Env.Central, repository.Enforced(site, a.Policy.Env.Name))
+}
+
+// checkCentral returns why the server's rules let no further step start, or "". They change only with a restart
+// or a reload, after which a stored apply resumes.
+func (ex *execution) checkCentral(ctx context.Context, snap *ledger.Snapshot) (string, error) {
+	site, env := ex.in.Site, ex.apply.Policy.Env
+	if len(repository.Enforced(site, env.Name)) > 0 && CentralChanged(site, ex.apply.Apply) {
+		return "the server's rules changed; the next apply checks the approvals again", nil
+	}
+	wait, err := repository.Unenforceable(ctx, site, snap, env)
+	return wait.Description, err
+}

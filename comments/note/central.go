@@ -1,0 +1,37 @@
+package note
+
+import (
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// centralNotices say which requirements come from the server, wherever a plan is to be approved.
+func (in Input) centralNotices() (notices []string) {
+	_, waits := in.waiting()
+	open := in.Report.Stage == report.Plan && in.Report.Status == report.Planned && !in.NothingDue
+	if in.Progress != "" || !waits && !open {
+		return nil
+	}
+	people := func(principals []string) string { return oneOf(handles(in.here(principals))) }
+	for _, rule := range in.Ask.Central {
+		notices = append(notices, "The server's rule "+Inline(rule.Name)+" requires "+rule.Requires(people)+". This repository cannot change that; ask "+Text(rule.Contact)+".")
+	}
+	return notices
+}
+
+func oneOf(names []string) string {
+	if len(names) > 1 {
+		return "one of " + nameList(names, 10)
+	}
+	return nameList(names, 1)
+}
+
+// mapsAuthors returns whom to ask for the mapping of an address, or "" if the declaration can map it.
+func mapsAuthors(rules []project.CentralRule) string {
+	for _, rule := range rules {
+		if rule.RequireReview {
+			return Text(rule.Contact)
+		}
+	}
+	return ""
+}

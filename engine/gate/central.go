@@ -1,0 +1,50 @@
+package gate
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// checkCentral returns why an approval or a waiver does not count under the server's rules. Anyone who can
+// push can write a name on the ledger, so it needs a key that the server lists, or the forge's confirmation.
+func (q Query) checkCentral(r Record, key string, f Facts) Reason {
+	rules := q.Rule.Central
+	if len(rules) == 0 {
+		return Reason{}
+	}
+	who := canonical(r.ResolvedBy)
+	signs := func(s project.Signer) bool { return s.Key == key && s.Principal == who && s.Unusable == "" }
+	if slices.ContainsFunc(rules, func(c project.CentralRule) bool { return slices.ContainsFunc(c.Signers, signs) }) {
+		return Reason{}
+	}
+	signing := slices.IndexFunc(rules, func(c project.CentralRule) bool { return c.RequireSignatures })
+	rule := rules[max(0, signing)]
+	switch {
+	case r.Signature() != "" && key == "":
+		return reasonf(CodeBadSignature, "the signature on the approval of %s is not valid for that approval", r.ResolvedBy)
+	case r.Signature() != "":
+		return reasonf(CodeUnknownSigner, "the server's rule %s does not list the key %s for %s; ask %s to add it", rule.Name, key, r.ResolvedBy, rule.Contact)
+	case signing >= 0:
+		return reasonf(CodeUnsigned, "the approval of %s is not signed, which the server's rule %s requires; approve with --sign", r.ResolvedBy, rule.Name)
+	case f.Confirmed == nil || !f.Confirmed(r):
+		return reasonf(CodeUnconfirmed, "the forge does not confirm the approval of %s, which the server's rule %s requires; approve with a new comment", r.ResolvedBy, rule.Name)
+	}
+	return Reason{}
+}
+
+// withCentralAdvice replaces the advice to map an address in the declaration, if a server's rule ignores that.
+func (q Query) withCentralAdvice(reason Reason) Reason {
+	i := slices.IndexFunc(q.Rule.Central, func(c project.CentralRule) bool { return c.RequireReview })
+	if i < 0 || reason.Code != CodeUnknownAuthor {
+		return reason
+	}
+	return reasonf(CodeUnknownAuthor, "the account of %s, who wrote part of the change, is not known, so any approver could be an author; "+
+		"link the address to its account, or ask %s to map it", strings.Join(reason.Names, ", "), q.Rule.Central[i].Contact).about(reason.Names...)
+}
+
+// trustsFingerprints reports whether those in an approval can be used. No signature covers them.
+func (q Query) trustsFingerprints(r Record) bool {
+	return !q.Rule.Signed() && (len(q.Rule.Central) == 0 || r.Signature() == "")
+}
