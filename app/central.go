@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -168,6 +169,8 @@ func tryPolicy(ctx context.Context, d *drivers, rule central.Rule) error {
 	return d.Runtime(stage.ForPlan).RunChecks(ctx, engine.Target{Member: "(empty)", Checks: []engine.Check{check}}, &engine.Planned{}, nil)
 }
 
+var copiedFile = regexp.MustCompile(`\s` + central.PolicyDir + `/`)
+
 // inFolder names the operator's files in an error about their copies.
 func inFolder(err error, dir string) error {
 	if err == nil {
@@ -177,7 +180,7 @@ func inFolder(err error, dir string) error {
 	if why == "" {
 		return err
 	}
-	why = strings.ReplaceAll(why, " "+central.PolicyDir+"/", " "+filepath.Clean(dir)+"/")
+	why = copiedFile.ReplaceAllStringFunc(why, func(start string) string { return start[:1] + filepath.Clean(dir) + "/" })
 	why, _, _ = strings.Cut(why, ", or list a script in") // only a repository's policy can
 	return fmt.Errorf("%s cannot be used: %s", dir, strings.Replace(why, `the policy's "args"`, "policy.args", 1))
 }

@@ -46,26 +46,45 @@ func onHosts(t *testing.T, names string, test func(t *testing.T, host string)) {
 
 // server is driven by the forge's webhooks.
 func server(w *world) func(event, *forgetest.Pull) {
-	dir := w.t.TempDir()
+	w.serverDir = w.t.TempDir()
+	w.t.Cleanup(func() { w.stop() })
+	w.start()
+	return func(event, *forgetest.Pull) {}
+}
+
+// serverConfig writes the server's settings, and loads them.
+func (w *world) serverConfig() *config.Config {
 	settings := fmt.Sprintf(`{listen: "127.0.0.1:0", externalUrl: "http://chant.test", stateDir: %q, terraform: %q, writablePaths: [%q],
 		isolation: none, sweepInterval: 24h, repositories: [%q], github: {token: %q, webUrl: %q, apiUrl: %q, webhookSecrets: [secret]}, %s}`,
-		filepath.Join(dir, "state"), w.terraform, w.dir, strings.TrimPrefix(w.forge.URL(), "http://")+"/acme/infra", w.token, w.forge.URL(), strings.TrimSuffix(w.forge.APIURL(), "/"), w.settings)
-	file := filepath.Join(dir, "chant.yaml")
+		filepath.Join(w.serverDir, "state"), w.terraform, w.dir, w.served(), w.token, w.forge.URL(), strings.TrimSuffix(w.forge.APIURL(), "/"), w.settings)
+	file := filepath.Join(w.serverDir, "chant.yaml")
 	w.check(os.WriteFile(file, []byte(settings), 0o600))
+	return forgetest.Must(config.LoadServer(config.ServerSource{Source: config.Source{Path: file}}))
+}
+
+func (w *world) served() string { return strings.TrimPrefix(w.forge.URL(), "http://") + "/acme/infra" }
+
+func (w *world) start() {
+	w.stop = func() {}
 	log := slog.New(slog.NewTextHandler(w.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
-	s := forgetest.Must(app.New(w.t.Context(), forgetest.Must(config.LoadServer(config.ServerSource{Source: config.Source{Path: file}})), "test", log))
+	s := forgetest.Must(app.New(w.t.Context(), w.serverConfig(), "test", log))
+	ctx, cancel := context.WithCancel(w.t.Context())
 	address, done := make(chan string), make(chan error, 1)
-	go func() { done <- s.Run(w.t.Context(), func(listening string) { address <- listening }) }() //nolint:staticcheck // Serve does not report its address
+	go func() { done <- s.Run(ctx, func(listening string) { address <- listening }) }() //nolint:staticcheck // Serve does not report its address
 	select {
 	case listening := <-address:
 		w.forge.Deliver("http://"+listening+"/webhooks/github", "secret")
 	case err := <-done:
+		cancel()
 		w.t.Fatal(err)
 	}
-	w.t.Cleanup(func() { w.check(<-done) })
-	w.watch = &servertest.Server{Database: filepath.Join(dir, "state", "chant.db"), Deliver: w.forge.Quiesce}
+	w.stop = func() {
+		w.stop = func() {}
+		cancel()
+		w.check(<-done)
+	}
+	w.watch = &servertest.Server{Database: filepath.Join(w.serverDir, "state", "chant.db"), Deliver: w.forge.Quiesce}
 	w.check(w.watch.Idle(w.t.Context()))
-	return func(event, *forgetest.Pull) {}
 }
 
 // jobs runs the jobs of a generated pipeline for each environment.

@@ -36,8 +36,10 @@ type world struct {
 	pulls map[*forgetest.Pull]map[string]string
 	// opening guards pulls against the forge's request handlers.
 	opening sync.Mutex
-	// watch is nil unless the host is the server.
-	watch *servertest.Server
+	// watch, serverDir and stop are set only if the host is the server.
+	watch     *servertest.Server
+	serverDir string
+	stop      func()
 	// react does what the host does after an event.
 	react func(event, *forgetest.Pull)
 }

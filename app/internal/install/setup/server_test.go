@@ -47,6 +47,7 @@ type server struct {
 	url    string
 	source config.ServerSource
 	stop   func()
+	reload chan os.Signal
 
 	mu  sync.Mutex
 	log bytes.Buffer
@@ -68,7 +69,7 @@ func newServer(t *testing.T, file string) *server {
 	t.Helper()
 	dir := t.TempDir()
 	address := "127.0.0.1:" + testenv.Port(t)
-	s := &server{t: t, url: "http://" + address, stop: func() {}}
+	s := &server{t: t, url: "http://" + address, stop: func() {}, reload: make(chan os.Signal)}
 	s.source.Path = filepath.Join(dir, "chant.yaml")
 	s.source.Set = map[string]string{"listen": address, "stateDir": filepath.Join(dir, "state"), "isolation": "none", "terraform": "none"}
 	check(t, os.WriteFile(s.source.Path, []byte(file), 0o600))
@@ -86,7 +87,7 @@ func (s *server) start(logged string) {
 	before := strings.Count(s.output(), logged)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(s.t.Context()))
 	done := make(chan error, 1)
-	go func() { done <- app.Serve(ctx, app.ServeOptions{Source: s.source, Version: "test", Output: s}) }()
+	go func() { done <- app.Serve(ctx, app.ServeOptions{Source: s.source, Version: "test", Output: s, Reload: s.reload}) }()
 	await(s.t, logged, func() bool { return len(done) > 0 || strings.Count(s.output(), logged) > before })
 	if len(done) > 0 {
 		s.t.Fatal(<-done)
