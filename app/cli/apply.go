@@ -25,7 +25,7 @@ type ApplyOptions struct {
 	Base          string `env:"BASE_SHA" placeholder:"REF" help:"Commit to compare with for the first apply. Default: the previous green commit, or else the parent."`
 	Head          string `env:"GREEN_SHA" placeholder:"REF" help:"Commit to apply. Default: HEAD, or the newest green commit for ci run apply."`
 	WaveGate      string `placeholder:"GATE" help:"Plan each wave after the first again before it applies. Wave N waits at GATE-wave-N if no approval covers that plan."`
-	Wave          int    `placeholder:"N" help:"Apply only this wave, counting from 1. Needs --resume with the record of the earlier waves."`
+	Wave          int    `placeholder:"N" help:"Apply only this wave, counting from 1. Needs the record of the earlier waves, from --resume or CHANT_RESUME_KEY."`
 	LastWave      bool   `help:"Fail if waves remain after --wave. For the last wave job of a pipeline."`
 	RequireReview bool   `help:"Ignore approvals by authors of the commit's pull requests. Needs --forge."`
 	IfDue         bool   `env:"CHANT_IF_DUE" help:"Do nothing if an apply job already ran for this commit and there is no new approval. For scheduled jobs."`

@@ -12,7 +12,7 @@ const (
 	insteadOfTarget      = "a root is always planned in full; to apply part of a change first, put that part in a pull request of its own"
 	insteadOfDestroy     = "to destroy resources, delete them or their root from the code in a pull request"
 	insteadOfVariable    = "variables come from the repository; commit the value in a var file that the root declares"
-	insteadOfRefresh     = "every plan refreshes the state; to undo drift, comment `chant correct ENV ROOT`"
+	insteadOfRefresh     = "the plan of every apply refreshes the state; to undo drift, comment `chant correct ENV ROOT`"
 	insteadOfReplace     = "to replace a resource, " + replaceUsage
 	insteadOfImport      = "add an import block to the root in a pull request; the import is then planned, approved and applied like any change"
 	insteadOfStateRm     = "to forget a resource without destroying it, replace it in the code with a removed block that sets destroy to false"

@@ -156,7 +156,7 @@ func TestBadRulesAreRefusedByName(t *testing.T) {
 		`dir: api, each: {t: {file: tenants.json, field: all}}, name: "{t.id}"`: "{t.id} has no text for the item at tenants.json:1",
 		`dir: api, each: {a: ` + many + `, b: ` + many + `, c: ` + many + `}`:   "terraform.rules[0]: brings the project to more than 20000 roots",
 
-		`match: api, envVars: {PATH: x}`:                  "envVars.PATH: is not allowed (for api); it controls",
+		`match: api, envVars: {PATH: x}`:                  `envVars: "PATH" is not allowed (for api); it controls`,
 		`match: api, envVars: {TF_CLI_ARGS_plan: x}`:      "it controls",
 		`match: api, envVars: {https_proxy: x}`:           "it controls",
 		`match: api, envVars: {CHANT_ENV: x}`:             "it controls",

@@ -22,7 +22,7 @@ type mutant struct {
 const root = "../../../.."
 
 func mutants() []mutant {
-	return slices.Concat(aged, gates, inCI, verdicts, previews, stacks, jobs, reviewed, approveLines, coverage, composed, grouped, decided, resumed, deployed, fences, drivers, played, carried, overlapping, byRoot, hooks, states, scoped, environments, executed, cached, ruled, adopted, verified, limits, restarts, rewrites, readers, quorums, loosened, reusing, corrections())
+	return slices.Concat(aged, gates, inCI, verdicts, previews, stacks, jobs, reviewed, approveLines, coverage, composed, grouped, decided, resumed, deployed, fences, drivers, played, carried, overlapping, byRoot, hooks, states, scoped, environments, executed, cached, ruled, adopted, verified, limits, restarts, rewrites, readers, quorums, loosened, reusing, central, corrections())
 }
 
 func TestEveryMutantHasItsLine(t *testing.T) {

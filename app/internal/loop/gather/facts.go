@@ -81,8 +81,9 @@ func (b *branchFacts) board() standing.Board {
 }
 
 func (b *branchFacts) read(ctx context.Context, change engine.Change, at place, brief bool) (*merge, error) {
+	policy := gating.Under(gating.PolicyOf(b.declaration, at.Env), repository.Enforced(b.client, at.Env.Name))
 	m := &merge{
-		Reader: b.Reader, client: b.client, snap: b.snap, change: change, policy: gating.PolicyOf(b.declaration, at.Env), at: at, brief: brief,
+		Reader: b.Reader, client: b.client, snap: b.snap, change: change, policy: policy, at: at, brief: brief,
 		sources: map[standing.Source]pullview.View{},
 	}
 	m.facts = standing.Merge{

@@ -28,9 +28,13 @@ func ScanLedger(ctx context.Context, s *Client, snap *ledger.Snapshot) (central.
 		return central.Scan{}, nil
 	}
 	scans, tip := s.server.Scans, snap.Tip()
+	pushed, err := s.Ledger.Offline(ctx)
+	if err != nil {
+		return central.Scan{}, err
+	}
 	stored, err := scans.Load(ctx)
 	if err == nil && stored == nil {
-		err = scans.Start(ctx, tip)
+		err = scans.Start(ctx, pushed.Tip())
 		if err == nil {
 			stored, err = scans.Load(ctx)
 		}
@@ -47,6 +51,9 @@ func ScanLedger(ctx context.Context, s *Client, snap *ledger.Snapshot) (central.
 		scan.Add(central.Edit{Commit: tip, Path: "its whole history"}, s.server.Rules)
 	} else if err != nil {
 		return scan, err
+	}
+	if tip != pushed.Tip() { // other replicas would not find a commit whose push has failed
+		return scan, nil
 	}
 	scan.Tip = tip
 	return scan, scans.Save(ctx, scan)
