@@ -3,6 +3,17 @@
 // person to act. It turns a report into text and decides nothing: no clock, no
 // forge, no ledger. Everything foreign (plans, names, errors, people) goes
 // through Inline, Fence or Text, which make it inert.
+//
+// A note has hidden lines, which later versions must still read. Below its marker, it lists
+// up to ten plans that it has shown, oldest first. A combined note uses the second form.
+//
+//	<!-- chant-shown DIGEST HEAD BASE AFTER SOURCES -->
+//	<!-- chant-shown-in ENV:MEMBER DIGEST HEAD BASE AFTER SOURCES -->
+//
+// In a job's note, two lines enclose the part that a later job replaces (restate.go).
+//
+//	<!-- chant-approval DIGEST_HEX STATE -->
+//	<!-- chant-approval DIGEST_HEX end -->
 package note
 
 import (

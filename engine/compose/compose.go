@@ -3,6 +3,9 @@
 // or as a hole that is planned once the value is there. It says why a component
 // that could have joined a group did not. It plans nothing, input order never
 // matters, and names come out in run order.
+//
+// Members that read each other's outputs form a cluster, which is split only where running it as one unit
+// would create a cycle. The splits are not minimal, because that would take quadratic time.
 package compose
 
 import (

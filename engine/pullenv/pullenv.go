@@ -1,6 +1,9 @@
 // Package pullenv decides about the environments that pull requests have of their
 // own: what they are called, which states one of them has, and in which order these
 // end. It decides on lines of the ledger; whoever applies and destroys writes them.
+//
+// Their code is unapproved, so chant chooses where the state goes: the Terraform workspace pr-N. If users
+// set a key or a path, one mistake could point that code at a real state.
 package pullenv
 
 import (

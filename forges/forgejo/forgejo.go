@@ -9,6 +9,9 @@
 // read, the names are believed for a minute.
 //
 // What the two call differently, or leave to be guessed, is in family.go.
+//
+// The adapter accepts the responses of either server and never asks for a version, because Forgejo reports
+// two. Forgejo's own SDK was not available as a Go module.
 package forgejo
 
 import (

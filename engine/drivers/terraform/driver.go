@@ -3,6 +3,10 @@
 // environment and a pool; an apply runs under a supervisor. The package may
 // start no process but through drivers/exec, and decides nothing about
 // approvals.
+//
+// Under bubblewrap, roots share one read-only checkout, and each gets copies of the directories that it
+// may write (own.go). Full copies are slow in a large repository, an overlay needs privileges that
+// containers often lack, and hard links would show one root's writes to the others.
 package terraform
 
 import (

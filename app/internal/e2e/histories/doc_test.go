@@ -1,5 +1,18 @@
 // Package histories plays random histories against the chant program and Terraform, and judges
 // from outside whether what applied was approved.
+//
+// These variables change a run:
+//
+//	HISTORIES=N                 the number of histories; HISTORIES_SERVER sets it for the server's
+//	HISTORIES_CHANT=PATH        the program to test
+//	HISTORIES_SHRINK=N          the attempts to shorten a failing history
+//	HISTORIES_APPLY_BY=MODE     the applyBy of command line histories
+//	HISTORIES_STORIES=1         play only the stories of stories_test.go
+//	HISTORIES_POOLS=1           give every server history pools, instead of every tenth
+//	HISTORIES_COUNT_NEEDLESS=1  count a needless approval, and play on
+//
+// Server seeds from 20,000 to 29,999 have drift. The generators revoke, push and fail on purpose, so the
+// share of histories with a second approval compares programs and does not predict real use.
 package histories
 
 import (

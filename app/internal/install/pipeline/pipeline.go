@@ -1,4 +1,11 @@
 // Package pipeline generates the CI pipelines that plan, record and apply. It writes no files.
+//
+// The forges force some choices:
+//   - GitHub's tick dispatches the apply workflows, because only a dispatched run can write the cache.
+//   - chant-review.yml has no permissions or secrets, because GitHub runs the pull request's copy of it.
+//   - github.com fails any job that names upload-artifact v3, so github-enterprise pipelines fail there.
+//   - Gitea 1.25 cancels a dispatched run when the next starts, so the comment job does not dispatch
+//     during an apply.
 package pipeline
 
 import (

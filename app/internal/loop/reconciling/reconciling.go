@@ -1,5 +1,8 @@
 // Package reconciling is the server's loop. For a pull request or a branch it gathers the facts, publishes the
 // views, and queues the jobs that are due. Running it twice changes nothing the second time.
+//
+// Plans are separate jobs, because a reconciliation has a time limit and holds the pull request's lock. To
+// save requests, a job hands what it has just read to the next one (cache.go). An apply never uses that.
 package reconciling
 
 import (

@@ -1,5 +1,10 @@
 // Package gates describes the gates of applies and releases: their kinds, who may approve them, and why
 // they are closed. It does no I/O.
+//
+// Every gate is a Gate, so that a new rule is written once and not for each kind. A run's list of gates is
+// derived from its released fields, because a stored copy could disagree with them. A name alone does not
+// give the kind, since a declared gate may be named like a component's. So a run knows the kind from where
+// it asked, and only readers of the ledger infer it, with KindOf.
 package gates
 
 import (

@@ -3,6 +3,10 @@
 // the results.
 //
 // A root here is any member of a change set, so it can also be a command or another kind of step.
+//
+// Start with Trace, which finds the merges that a root waits for, and Decide, which stops the planned roots
+// that may not start. MayStart checks one step just before it runs. After returns what an apply leaves in
+// the records, and Due says whether another apply is needed.
 package rootstate
 
 import (

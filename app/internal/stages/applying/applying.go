@@ -1,5 +1,12 @@
 // Package applying implements apply and promote, which plan a whole commit first and then
 // decide which approvals cover it.
+//
+// An apply finds its target (run.go), plans (plan.go), reads the history (history.go) and newer commits
+// (tip.go), decides (decide.go), executes (execution.go) and records (finish.go). A repair runs the same
+// steps. Decisions read the attempt, never the report.
+//
+// A promote shares the lease and the records of applies, so neither deploys an older commit over the
+// other's. Each of its gates binds the whole change set, so that an approver sees all that is released.
 package applying
 
 import (

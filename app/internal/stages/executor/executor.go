@@ -1,5 +1,9 @@
 // Package executor runs the steps of apply, promote, fan-out, run, pr-env and Ops. A command
 // provides the steps and a [Guard]; the executor orders, applies, stores and recovers them.
+//
+// For each step it compares the values that the plan read with their current ones, checks the component's
+// gates, and stores the step as running. It plans the step if needed, checks the lease, and asks the guard
+// with fresh facts. Then it applies the saved plan and stores the outcome.
 package executor
 
 import (

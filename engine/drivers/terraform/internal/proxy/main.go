@@ -2,6 +2,10 @@
 // and passes every other call to a process of the real provider.
 //
 // The proxy is this program, started through a link that has the provider's name.
+//
+// An answer has only the types in the root's state, and those whose name is a word in its configuration.
+// A parser would miss the next kind of block, and Terraform is slow to validate a whole schema.
+// TF_REATTACH_PROVIDERS is no alternative, because all aliases of a provider would share one process.
 package proxy
 
 import (
