@@ -244,7 +244,7 @@ func TestAnErrorQuotesNoSecret(t *testing.T) {
 	}
 }
 
-// docs/guides/postgresql.md: the password of a database comes from a file or the environment,
+// docs/guides/operations.md: the password of a database comes from a file or the environment,
 // also where a command line names the database.
 func TestTheDatabaseOfACommandLineTakesThePasswordOfTheEnvironment(t *testing.T) {
 	t.Parallel()

@@ -39,11 +39,12 @@ func TestEveryPageIsInAnIndex(t *testing.T) {
 	listed := []string{"docs/README.md"}
 	for _, index := range []string{"docs/README.md", "docs/adr/README.md"} {
 		for _, link := range all[index].links {
-			listed = append(listed, path.Join(path.Dir(index), link))
+			file, _, _ := strings.Cut(link, "#")
+			listed = append(listed, path.Join(path.Dir(index), file))
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if strings.HasPrefix(name, "docs/") && !slices.Contains(listed, name) {
+		if strings.HasPrefix(name, "docs/") && !slices.Contains(listed, name) && !slices.Contains(forwarding, name) {
 			t.Errorf("%s: add it to docs/README.md, or to docs/adr/README.md", name)
 		}
 	}
@@ -52,22 +53,24 @@ func TestEveryPageIsInAnIndex(t *testing.T) {
 // mention matches the path of a page in a message or a comment.
 var mention = regexp.MustCompile(`(?:^|[\s("` + "`" + `])(docs/[\w/.-]+\.(?:md|yaml)(?:#[\w-]+)?)`)
 
+// exists reports whether a tree has a file, and the heading that may follow its path.
+func exists(tree fs.FS, all map[string]page, target string) bool {
+	file, heading, _ := strings.Cut(target, "#")
+	_, err := fs.Stat(tree, path.Clean(file))
+	return err == nil && (heading == "" || slices.Contains(all[file].anchors, heading))
+}
+
 // brokenLinks checks the relative links of pages, and the paths of pages in other files. It fetches no URL.
 func brokenLinks(t *testing.T, tree fs.FS) (broken []string) {
 	t.Helper()
 	all := pages(t, tree)
-	exists := func(target string) bool {
-		file, heading, _ := strings.Cut(target, "#")
-		_, err := fs.Stat(tree, path.Clean(file))
-		return err == nil && (heading == "" || slices.Contains(all[file].anchors, heading))
-	}
 	for _, name := range files(t, tree) {
 		for _, link := range all[name].links {
 			target := path.Join(path.Dir(name), link)
 			if strings.HasPrefix(link, "#") {
 				target = name + link
 			}
-			if !strings.Contains(link, "://") && !exists(target) {
+			if !strings.Contains(link, "://") && !exists(tree, all, target) {
 				broken = append(broken, name+": "+link)
 			}
 		}
@@ -76,7 +79,7 @@ func brokenLinks(t *testing.T, tree fs.FS) (broken []string) {
 			continue
 		}
 		for _, match := range mention.FindAllSubmatch(read(t, tree, name), -1) {
-			if target := string(match[1]); !exists(target) {
+			if target := string(match[1]); !exists(tree, all, target) {
 				broken = append(broken, name+": "+target)
 			}
 		}

@@ -1,0 +1,1 @@
+# This file has moved to docs/reference/chant.example.yaml.
