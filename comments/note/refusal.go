@@ -343,7 +343,7 @@ func (r Refused) explainSystem() (what, next string) {
 		return "Not unlocked: the holder " + Inline(r.Holder) + " may still be running.",
 			"Wait for it, or stop it where it runs. If it has died, the apply continues by itself within ten minutes."
 	case LedgerUnusable:
-		return "Nothing was recorded: the ledger branch " + Inline("chant/lifecycle") + " cannot be trusted.", "Ask an operator to check whether it was force-pushed or reset. Once it is correct, " + Inline("chant ledger accept") + " accepts it; see docs/guides/recovery.md."
+		return "Nothing was recorded: the ledger branch " + Inline("chant/lifecycle") + " cannot be trusted.", "Ask an operator to check whether it was force-pushed or reset. Once it is correct, " + Inline("chant ledger accept") + " accepts it; see docs/guides/troubleshooting.md."
 	case Declaration:
 		return "Not planned: the declaration is not valid.", "Correct it and push."
 	case Unenforced:

@@ -101,14 +101,13 @@ func policyDir(t *testing.T) string {
 
 var waiveLine = regexp.MustCompile(`(?m)^chant waive .*`)
 
-var centralCases = []struct {
-	name string
+var centralCases = map[string]struct {
 	envs []string
 	// settings are those that the server first starts with.
 	settings func(*world) string
 	play     func(*world)
 }{
-	{"a name on the ledger is no approval", []string{`"prod", "minApprovals": 0`}, quorumOfTwo, func(w *world) {
+	"a name on the ledger is no approval": {[]string{`"prod", "minApprovals": 0`}, quorumOfTwo, func(w *world) {
 		p := w.propose("a", "second")
 		w.noted(p, "prod", "The server's rule `floor` requires 2 approvals. This repository cannot change that; ask the platform team.")
 		w.approves(p, "pr-1", "alice")
@@ -126,7 +125,7 @@ var centralCases = []struct {
 			w.t.Errorf("the audit reports %+v", report)
 		}
 	}},
-	{"the audit counts by the recorded rule", []string{`"prod"`}, quorumOfTwo, func(w *world) {
+	"the audit counts by the recorded rule": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
 		p := w.propose("a", "second")
 		w.approves(p, "pr-1", "alice", "robot-admin")
 		w.merge(p)
@@ -136,7 +135,7 @@ var centralCases = []struct {
 			w.t.Errorf("the audit reports %+v", gaps)
 		}
 	}},
-	{"overlapping merges need no second approval", []string{`"prod", "applyBy": "root"`}, quorumOfTwo, func(w *world) {
+	"overlapping merges need no second approval": {[]string{`"prod", "applyBy": "root"`}, quorumOfTwo, func(w *world) {
 		first := w.propose("a", "second")
 		second := w.open(w.forge.User("bob"), "comment", map[string]string{"roots/a/notes.tf": "# a note\n", "roots/b/main.tf": root("b", "second")["roots/b/main.tf"]})
 		w.approves(first, "pr-1", "alice", "robot-admin")
@@ -145,7 +144,7 @@ var centralCases = []struct {
 		w.status(first, "chant/apply", "success", "applied")
 		w.status(second, "chant/apply", "success", "applied")
 	}},
-	{"an edited record stops applies until it is accepted", []string{`"prod"`}, quorumOfTwo, func(w *world) {
+	"an edited record stops applies until it is accepted": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
 		p := w.propose("a", "second")
 		w.approves(p, "pr-1", "alice", "robot-admin")
 		w.say(p, remark{"alice", "chant revoke", counted("")})
@@ -159,7 +158,7 @@ var centralCases = []struct {
 		w.check(w.watch.Sweep(w.t.Context()))
 		w.status(p, "chant/apply", "success", "applied")
 	}},
-	{"a freeze from the command line stops nothing else", []string{`"prod", "applyBy": "root"`}, quorumOfTwo, func(w *world) {
+	"a freeze from the command line stops nothing else": {[]string{`"prod", "applyBy": "root"`}, quorumOfTwo, func(w *world) {
 		p := w.propose("a", "second")
 		w.approves(p, "pr-1", "alice", "robot-admin")
 		c := newCheckout(w)
@@ -168,7 +167,7 @@ var centralCases = []struct {
 		w.merge(p)
 		w.status(p, "chant/apply", "success", "applied")
 	}},
-	{"a tightened rule holds for a waiting merge", []string{`"prod"`}, noRules, func(w *world) {
+	"a tightened rule holds for a waiting merge": {[]string{`"prod"`}, noRules, func(w *world) {
 		p, open := w.propose("a", "second"), w.propose("b", "second")
 		w.approves(p, "pr-1", "alice")
 		w.approves(open, "pr-2", "alice")
@@ -185,7 +184,7 @@ var centralCases = []struct {
 		w.status(p, "chant/apply", "success", "applied")
 		w.status(open, "chant/plan", "success", "")
 	}},
-	{"the forge confirms approvals after the database is lost", []string{`"prod", "approveOnReview": true, "blockMerge": true`}, quorumOfTwo, func(w *world) {
+	"the forge confirms approvals after the database is lost": {[]string{`"prod", "approveOnReview": true, "blockMerge": true`}, quorumOfTwo, func(w *world) {
 		p := w.propose("a", "second")
 		w.approves(p, "pr-1", "alice")
 		forgetest.Must(w.forge.As(w.forge.User("robot-admin")).Review(p, "APPROVE", ""))
@@ -202,7 +201,7 @@ var centralCases = []struct {
 		w.merge(p)
 		w.status(p, "chant/apply", "success", "applied")
 	}},
-	{"a state does not leave the rule", []string{`"prod", "components": ["a"]`, `"dev", "gate": "dev", "components": ["b"]`}, quorumOfTwo, func(w *world) {
+	"a state does not leave the rule": {[]string{`"prod", "components": ["a"]`, `"dev", "gate": "dev", "components": ["b"]`}, quorumOfTwo, func(w *world) {
 		first := w.propose("a", "second")
 		w.approves(first, "pr-1", "alice", "robot-admin")
 		w.merge(first)
@@ -215,7 +214,7 @@ var centralCases = []struct {
 		w.noted(p, "prod", refusal)
 		w.holds("a", "second")
 	}},
-	{"a renamed environment does not leave the rule", []string{`"prod"`}, quorumOfTwo, func(w *world) {
+	"a renamed environment does not leave the rule": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
 		first := w.propose("a", "second")
 		w.approves(first, "pr-1", "alice", "robot-admin")
 		w.merge(first)
@@ -229,7 +228,7 @@ var centralCases = []struct {
 		w.noted(p, "live", "ask the platform team to add live to that rule")
 		w.holds("a", "second")
 	}},
-	{"CI cannot apply under a rule", []string{`"prod"`}, quorumOfTwo, func(w *world) {
+	"CI cannot apply under a rule": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
 		toCI := w.redeclare("ci", `"prod"`, `"prod", "execution": "ci"`)
 		w.status(toCI, "chant/plan", "failure", "")
 		w.noted(toCI, "prod", "the server's rule floor cannot be enforced in CI")
@@ -242,7 +241,7 @@ var centralCases = []struct {
 			w.t.Errorf("%d jobs were started", len(runs))
 		}
 	}},
-	{"the review rule ignores the repository's authors", []string{`"prod"`}, func(*world) string { return rule("requireReview: true") }, func(w *world) {
+	"the review rule ignores the repository's authors": {[]string{`"prod"`}, func(*world) string { return rule("requireReview: true") }, func(w *world) {
 		mapping := w.redeclare("map", `"greenOnMerge"`, `"authors": {"bob@laptop.local": "tool"}, "greenOnMerge"`)
 		forgetest.Must(w.forge.As(w.forge.User("alice")).Review(mapping, "APPROVE", w.line(mapping, "prod", "pr-1")))
 		w.noted(mapping, "prod", "Approved by")
@@ -254,7 +253,7 @@ var centralCases = []struct {
 		w.restart(rule(fmt.Sprintf("requireReview: true, authors: {Bob@laptop.local: %q}", w.account("bob"))))
 		w.say(p, remark{"bob", w.line(p, "prod", "pr-2"), refused("wrote part of this change")})
 	}},
-	{"a team must approve, and only the rule's people waive", []string{`"prod"`}, func(w *world) string {
+	"a team must approve, and only the rule's people waive": {[]string{`"prod"`}, func(w *world) string {
 		w.repo.SetPermission(w.forge.User("carol"), "write")
 		return rule(fmt.Sprintf("approvalFrom: [%q], policy: {dir: %q, waivedBy: [%[1]q]}", w.account("Carol"), policyDir(w.t)))
 	}, func(w *world) {
@@ -269,7 +268,7 @@ var centralCases = []struct {
 		w.approves(p, "green-", "carol")
 		w.status(p, "chant/apply", "success", "applied")
 	}},
-	{"a rule on trial only warns", []string{`"prod"`}, func(w *world) string {
+	"a rule on trial only warns": {[]string{`"prod"`}, func(w *world) string {
 		return rule(fmt.Sprintf("warnOnly: true, minApprovals: 2, policy: {dir: %q}", policyDir(w.t)))
 	}, func(w *world) {
 		p, later := w.propose("a", "open"), w.propose("b", "open")
@@ -290,8 +289,8 @@ func noRules(*world) string     { return "" }
 
 func TestCentralRules(t *testing.T) {
 	t.Parallel()
-	for _, c := range centralCases {
-		t.Run(c.name, func(t *testing.T) {
+	for name, c := range centralCases {
+		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t, "server", c.envs, func(_ *world, files map[string]string) {
 				if len(c.envs) > 1 { // each lists its own

@@ -45,7 +45,7 @@ func (r *run) changeSteps() []step {
 		{name: "merge", waitsFor: "you to merge the pull request as your team usually does", do: r.onPull(r.merged), fix: fixMerge},
 		{name: "merge-record", waitsFor: "the merge record", do: r.recorded, fix: "the forge may reject pushes to chant/lifecycle, or the webhook may lack push" + fixEvent},
 		{name: "green-tag", waitsFor: "the green tag", do: r.tagged, fix: "the forge may reject the tags ci/; " + fixPush},
-		{name: "apply", waitsFor: "the apply", do: r.applied, fix: "the pull request's note has the reason; see docs/guides/stalls.md"},
+		{name: "apply", waitsFor: "the apply", do: r.applied, fix: "the pull request's note has the reason; see docs/guides/troubleshooting.md"},
 		{name: "lease", waitsFor: "the release of the lease", do: r.released, fix: "allow chant's account to delete refs under " + leasePrefix},
 		{name: "audit", do: r.audit, fix: "run `chant audit` in a clone of the repository"},
 		{name: "ledger-protection", do: ledgerPush},

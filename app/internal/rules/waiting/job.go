@@ -34,7 +34,7 @@ func (t Trouble) Wait() Wait {
 func ForLedger(trouble string) Wait {
 	return Wait{Ledger, true, "the ledger " + trouble + ": blocked until chant's operator restores it, or runs `chant ledger accept`",
 		"The ledger " + trouble + ": someone may have reset or deleted `chant/lifecycle`, so it may lack a revocation. " +
-			"chant's operator can restore it from the server's clone, or run `chant ledger accept` on every replica and worker. See docs/guides/recovery.md.\n"}
+			"chant's operator can restore it from the server's clone, or run `chant ledger accept` on every replica and worker. See docs/guides/troubleshooting.md.\n"}
 }
 
 // ForWorker describes a job whose pool has no worker. An autoscaler may be about to start one.
