@@ -37,6 +37,7 @@ func (s *Server) apiRoutes(r chi.Router) {
 	r.Get("/pulls/{id}", call(s, []string{"forge", "repository"}, s.selected, s.apiPull))
 	r.Get("/gates", call(s, list("env"), s.selected, s.apiGates))
 	r.Get("/drift", call(s, list("env"), s.selected, s.apiDrift))
+	r.Get("/rules", call(s, list("env"), s.selected, s.apiRules))
 }
 
 // call sends what view returns, if the parameters are valid and the rule allows it.
@@ -103,7 +104,7 @@ func (s *Server) failCall(w http.ResponseWriter, r *http.Request, err error) {
 	case errors.Is(err, errUnchecked):
 		s.Log.Warn("cannot check a token's access", "path", r.URL.Path, "error", err)
 		send(http.StatusServiceUnavailable, "unavailable", "the forge did not confirm the token's access; try again in a minute")
-	case errors.Is(err, errRootsUnread):
+	case errors.Is(err, errRootsUnread), errors.Is(err, errRulesUnread):
 		send(http.StatusServiceUnavailable, "unavailable", err.Error())
 	case errors.Is(err, errNoAccess), errors.Is(err, store.ErrNotFound):
 		send(http.StatusNotFound, "not-found", "it does not exist, or the token cannot read its repository")

@@ -144,6 +144,7 @@ func TestTheDocumentHasExactlyTheFieldsOfEachType(t *testing.T) {
 		reflect.TypeFor[api.Run](), reflect.TypeFor[api.RunDetail](), reflect.TypeFor[api.Result](), reflect.TypeFor[api.Changes](),
 		reflect.TypeFor[api.PullDetail](), reflect.TypeFor[api.PullEnv](), reflect.TypeFor[api.PullChanges](), reflect.TypeFor[api.Event](),
 		reflect.TypeFor[api.Gate](), reflect.TypeFor[api.Drift](), reflect.TypeFor[api.Error](), reflect.TypeFor[api.Changed](), reflect.TypeFor[changed.Counts](),
+		reflect.TypeFor[api.Rules](), reflect.TypeFor[api.EnvRules](), reflect.TypeFor[api.Rule](),
 	} {
 		types[typ.Name()] = typ
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/dev/browsertest"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/run"
+	"github.com/chant-bot/chant/sql/store"
 )
 
 // A browser that has a run's page open fetches it again for each update, and once
@@ -108,6 +109,10 @@ func TestPagesOfBlockedRootsFitTheScreen(t *testing.T) {
 		b.WaitText("acme/infra")
 		b.Look(name)
 	}
+	s.declareUnderRules()
+	b.Open(s.url + repositoryURL(store.Repo{Repo: engine.Repo{Instance: s.instance, ID: 1}}))
+	b.WaitText("two-people")
+	b.Look("repository-rules")
 	b.Follow(`nav a[href="/roots"]`)
 	b.Look("roots-blocked")
 	b.Follow(`a[href$="name=net"]`)

@@ -65,7 +65,7 @@ func (o offered) gate(g *web.Gate, pullURL string) {
 	offer, words := o.Gates[i], wording(o.repo.Instance)
 	g.Sources, g.Needs = lines[0].Sources, words.needs(offer.Missing)
 	for i, n := range g.Needs {
-		if slices.Contains(offer.Waivable, n.Finding) {
+		if slices.Contains(offer.Waivable, n.Finding) && !offer.Missing[i].Final() {
 			g.Needs[i].Waive = o.button(actionWaive, "Waive")
 		}
 	}
@@ -109,6 +109,9 @@ func (w wording) needs(missing []gate.Need) (needs []web.Need) {
 		}
 		if len(n.Given) > 0 {
 			who += " (so far " + strings.Join(w.names(n.Given), ", ") + ")"
+		}
+		if n.Final() {
+			who = ""
 		}
 		needs = append(needs, web.Need{Member: n.Member, Rule: n.Rule, Who: who, Finding: n.Finding, Denied: n.Denied, Message: n.Message})
 	}

@@ -69,6 +69,7 @@ func lastApplied(repo repoRoots) (number int) {
 
 func addRoots(view *pageview.Repository, repo repoRoots) {
 	view.Problems = repo.Problems
+	view.Ruled = wording(repo.stored.Instance).ruled(repo.Ruled)
 	stopped := []rootstate.State{rootstate.Failed, standing.RootCancelled, rootstate.Frozen, rootstate.Unknown}
 	for _, env := range repo.Envs {
 		group := repo.view(env, pullLinks{})

@@ -65,12 +65,7 @@ func (s *Server) readRootsOf(ctx context.Context, repos []store.Repo, newest []f
 	if err := errors.Join(driftErr, subjectsErr, err); err != nil || s.Roots == nil {
 		return nil, err
 	}
-	branches := map[string][]string{}
-	for _, subject := range subjects {
-		if subject.Kind == store.SubjectBranch {
-			branches[subject.RepoKey] = append(branches[subject.RepoKey], subject.Name)
-		}
-	}
+	branches := inventory.Branches(subjects)
 	all := make([]repoRoots, len(repos))
 	var reading errgroup.Group
 	reading.SetLimit(4)
@@ -85,6 +80,8 @@ func (s *Server) readRootsOf(ctx context.Context, repos []store.Repo, newest []f
 	return all, reading.Wait()
 }
 
+const repoUnread = "Cannot read the repository. The server log has the reason."
+
 // rootsOf reports an error as a problem, so that the other repositories are still listed.
 func (s *Server) rootsOf(ctx context.Context, repo store.Repo, branches []string, newest []facts.ListedRun) repoRoots {
 	key, runs := repo.Key(), map[inventory.Place]rootstate.Run{}
@@ -98,7 +95,7 @@ func (s *Server) rootsOf(ctx context.Context, repo store.Repo, branches []string
 	if out.Repo = read; err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrNotFound) { // not found: no longer served
 		s.Log.Error("reading roots", "repository", repo.FullName(), "error", err)
 		out.err = err
-		out.Problems = append(out.Problems, "Cannot read the repository. The server log has the reason.")
+		out.Problems = append(out.Problems, repoUnread)
 	}
 	return out
 }

@@ -242,7 +242,7 @@ type Gate struct {
 	AlsoApproves       []Merge // whose code lacks an approval, and gets one here
 }
 
-// Need is an owner's approval or a waiver that a plan lacks.
+// Need is an owner's approval or a waiver that a plan lacks. Who is empty for a denial that nobody can waive.
 type Need struct {
 	Member, Rule, Who string
 	Finding           string // of a denial, or of a change to the rule

@@ -188,7 +188,7 @@ func (q *request) offerGate(ctx context.Context, g openGate, progress gateProgre
 		return o, err
 	}
 	for _, n := range o.Missing {
-		if !n.Denied || slices.Contains(n.Given, q.principal()) {
+		if !n.Denied || n.Final() || slices.Contains(n.Given, q.principal()) {
 			continue
 		}
 		act.Waives = n.Finding

@@ -3,7 +3,7 @@ info:
   title: chant
   version: "1"
   description: >-
-    Repositories, roots, runs, gates and drift, as the pages show them. A caller sees only the repositories whose code
+    Repositories, roots, runs, gates, drift and rules, as the pages show them. A caller sees only the repositories whose code
     their token can read. Later releases may add routes, fields and the values of an enum.
 servers:
   - url: /api/v1
@@ -160,6 +160,29 @@ paths:
           content:
             application/json:
               schema: {$ref: "#/components/schemas/DriftChecks"}
+        "400": {$ref: "#/components/responses/BadParameter"}
+        "401": {$ref: "#/components/responses/Unauthenticated"}
+        "403": {$ref: "#/components/responses/InsufficientScope"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+
+  /rules:
+    get:
+      operationId: listRules
+      summary: List the server's rules for each environment
+      parameters:
+        - $ref: "#/components/parameters/forge"
+        - $ref: "#/components/parameters/repository"
+        - $ref: "#/components/parameters/env"
+        - $ref: "#/components/parameters/limit"
+        - $ref: "#/components/parameters/cursor"
+      responses:
+        "200":
+          description: A page, sorted by repository and environment. It has no environment that no rule selects.
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Rules"}
         "400": {$ref: "#/components/responses/BadParameter"}
         "401": {$ref: "#/components/responses/Unauthenticated"}
         "403": {$ref: "#/components/responses/InsufficientScope"}
@@ -324,6 +347,39 @@ components:
       properties:
         items: {type: array, items: {$ref: "#/components/schemas/Drift"}}
         nextCursor: {type: string, description: "Absent on the last page."}
+
+    Rules:
+      type: object
+      required: [items, problems]
+      properties:
+        items: {type: array, items: {$ref: "#/components/schemas/EnvRules"}}
+        nextCursor: {type: string, description: "Absent on the last page."}
+        problems: {type: array, items: {$ref: "#/components/schemas/Problem"}, description: "Why this page may be incomplete or outdated."}
+
+    EnvRules:
+      type: object
+      required: [repository, env, rules]
+      properties:
+        repository: {$ref: "#/components/schemas/RepositoryRef"}
+        env: {type: string}
+        rules: {type: array, items: {$ref: "#/components/schemas/Rule"}, description: "They hold beside the repository's own, for every member of its workspace."}
+        stopped: {type: string, description: "Why nothing applies there: it runs in CI, or someone else edited the ledger. The text may change."}
+
+    Rule:
+      type: object
+      required: [name, requires, contact, warnOnly, minApprovals, requireReview, approvalFrom, requireSignatures, blockMerge, policy, waivedBy]
+      properties:
+        name: {type: string}
+        requires: {type: string, description: "All that it requires, for people. It may change."}
+        contact: {type: string, description: "Whom to ask about it."}
+        warnOnly: {type: boolean, description: "It is not enforced."}
+        minApprovals: {type: integer, description: "0 if it sets no quorum."}
+        requireReview: {type: boolean}
+        approvalFrom: {type: array, items: {type: string}, description: "Teams and people, of whom one must approve."}
+        requireSignatures: {type: boolean}
+        blockMerge: {type: boolean}
+        policy: {type: boolean, description: "A policy of the server checks every plan."}
+        waivedBy: {type: array, items: {type: string}, description: "Who can waive a denial of that policy. Empty: nobody."}
 
     RepositoryRef:
       type: object

@@ -25,6 +25,7 @@ type key []string
 func (r RepositoryRef) key() key { return key{r.Name, r.ID} }
 func (p Place) key() key         { return append(p.Repository.key(), p.Env, p.Member) }
 func (r Root) key() key          { return append(r.Place.key(), r.Name) }
+func (e EnvRules) key() key      { return append(e.Repository.key(), e.Env) }
 func (g Gate) key() key          { return append(g.Place.key(), string(g.Kind), g.Op, g.Name) }
 
 // key puts the newest run first.
@@ -37,6 +38,7 @@ var keyLengths = map[string]int{
 	Prefix + "/runs":         len(Run{}.key()),
 	Prefix + "/gates":        len(Gate{}.key()),
 	Prefix + "/drift":        len(Drift{}.key()),
+	Prefix + "/rules":        len(EnvRules{}.key()),
 }
 
 func cursorOf(k key) string {

@@ -104,7 +104,7 @@ type Root struct {
 	RunURL  string   `json:"runUrl,omitempty"`
 }
 
-// Problem says why the roots of a repository may be incomplete or outdated.
+// Problem says why the roots or rules of a repository may be incomplete or outdated.
 type Problem struct {
 	Repository RepositoryRef `json:"repository"`
 	Message    string        `json:"message"`
@@ -208,6 +208,36 @@ type Drift struct {
 	InSync      []string  `json:"inSync"`
 	Error       string    `json:"error,omitempty"`
 	RunID       int64     `json:"runId,omitempty"`
+}
+
+// Rule is a rule in the server's settings.
+type Rule struct {
+	Name              string   `json:"name"`
+	Requires          string   `json:"requires"`
+	Contact           string   `json:"contact"`
+	WarnOnly          bool     `json:"warnOnly"`
+	MinApprovals      int      `json:"minApprovals"`
+	RequireReview     bool     `json:"requireReview"`
+	ApprovalFrom      []string `json:"approvalFrom"`
+	RequireSignatures bool     `json:"requireSignatures"`
+	BlockMerge        bool     `json:"blockMerge"`
+	Policy            bool     `json:"policy"`
+	WaivedBy          []string `json:"waivedBy"`
+}
+
+// EnvRules is an environment with the server's rules that select it.
+type EnvRules struct {
+	Repository RepositoryRef `json:"repository"`
+	Env        string        `json:"env"`
+	Rules      []Rule        `json:"rules"`
+	Stopped    string        `json:"stopped,omitempty"`
+}
+
+// Rules is a page of environments under the server's rules.
+type Rules struct {
+	Page[EnvRules]
+
+	Problems []Problem `json:"problems"`
 }
 
 // Error is the body of every response that is not a success.

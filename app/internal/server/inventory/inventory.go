@@ -3,6 +3,7 @@
 package inventory
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -81,6 +82,7 @@ func (e Env) Facts() (roots []standing.Root) {
 type Repo struct {
 	Site     *repository.Site
 	Envs     []Env
+	Ruled    []Ruled
 	Problems []string
 }
 
@@ -143,7 +145,17 @@ func (r *Reader) Read(ctx context.Context, repoKey string, others []string, runs
 	if err != nil {
 		return Repo{}, err
 	}
-	repo, branches := Repo{Site: site}, append([]string{site.DefaultBranch}, others...)
+	repo := Repo{Site: site}
+	err = r.eachBranch(ctx, &repo, others, "roots", func(bound repository.Bound, branch string) error {
+		rulesErr := repo.addRules(ctx, bound.EnvsOf(branch, r.Stage.DefaultEnv))
+		return cmp.Or(r.readBranch(ctx, &repo, r.cacheOf(cacheKey{repoKey, branch}), bound, branch, runs), rulesErr)
+	})
+	return repo, err
+}
+
+// eachBranch fetches and reads the branches that Read lists. An error becomes a problem with reading what.
+func (r *Reader) eachBranch(ctx context.Context, repo *Repo, others []string, what string, read func(_ repository.Bound, branch string) error) error {
+	branches := append([]string{repo.Site.DefaultBranch}, others...)
 	for i := 0; i < len(branches); i++ {
 		branch := branches[i]
 		if slices.Index(branches, branch) < i {
@@ -154,16 +166,16 @@ func (r *Reader) Read(ctx context.Context, repoKey string, others []string, runs
 			for _, env := range bound.Envs(r.Stage.DefaultEnv) {
 				branches = append(branches, env.Branch)
 			}
-			err = r.readBranch(ctx, &repo, r.cacheOf(cacheKey{repoKey, branch}), bound, branch, runs)
+			err = read(bound, branch)
 		}
 		if ctx.Err() != nil {
-			return repo, ctx.Err()
+			return ctx.Err()
 		}
 		if err != nil && !errors.Is(err, project.ErrNoDeclaration) && !errors.Is(err, repository.ErrGone) {
-			repo.Problems = append(repo.Problems, "Cannot read the roots of "+branch+": "+r.Stage.Words(ctx, err))
+			repo.Problems = append(repo.Problems, "Cannot read the "+what+" of "+branch+": "+r.Stage.Words(ctx, err))
 		}
 	}
-	return repo, nil
+	return nil
 }
 
 // fetch updates a branch and the ledger, because CI jobs and other replicas write to them too.

@@ -7,6 +7,7 @@ type Repository struct {
 	Name, ForgeURL, ChangesURL string
 	Problems                   []string
 	Envs                       []Env
+	Ruled                      []Ruled
 	// Troubles are the roots that have failed, are frozen or have drifted. MoreTroubles counts those left out.
 	Troubles     []Trouble
 	MoreTroubles int
@@ -19,6 +20,18 @@ type Repository struct {
 type Env struct {
 	Name, URL     string
 	Roots, Behind int
+}
+
+// Ruled is an environment under rules of the server. Stopped says why nothing applies there.
+type Ruled struct {
+	Env, Stopped string
+	Rules        []Rule
+}
+
+// Rule is a rule of the server.
+type Rule struct {
+	Name, Requires, Contact string
+	WarnOnly                bool
 }
 
 // Trouble is a root that needs attention.
