@@ -34,6 +34,7 @@ type commands struct {
 	Doctor  doctorCmd  `cmd:"" group:"server" help:"Check the server's installation and name each fix."`
 	Cancel  cancelCmd  `cmd:"" group:"server" help:"Cancel a queued or running plan or apply on the server."`
 	Config  configCmd  `cmd:"" group:"server" help:"Inspect the server's configuration."`
+	Rules   rulesCmd   `cmd:"" group:"server" help:"Try rules that hold beside those of each repository."`
 	OIDC    oidcCmd    `cmd:"" group:"server" name:"oidc" help:"Manage the tokens with which runs log in to clouds."`
 	Migrate migrateCmd `cmd:"" group:"server" help:"Migrate the server's database, or move it to PostgreSQL."`
 

@@ -80,10 +80,7 @@ func printChecks[T app.DoctorReport | app.ExerciseReport](ctx context.Context, h
 		return fmt.Errorf("interrupted; %w", err)
 	}
 	if asJSON {
-		out := json.NewEncoder(h.Stdout)
-		out.SetEscapeHTML(false)
-		out.SetIndent("", "  ")
-		err = out.Encode(document)
+		err = printJSON(h, document)
 	} else {
 		_, err = fmt.Fprint(h.Stdout, report.Text())
 	}
@@ -91,4 +88,11 @@ func printChecks[T app.DoctorReport | app.ExerciseReport](ctx context.Context, h
 		return &cli.ExitError{Code: cli.Failed}
 	}
 	return err
+}
+
+func printJSON[T any](h *cli.Host, document T) error {
+	out := json.NewEncoder(h.Stdout)
+	out.SetEscapeHTML(false)
+	out.SetIndent("", "  ")
+	return out.Encode(document)
 }

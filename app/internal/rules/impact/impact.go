@@ -1,0 +1,103 @@
+// Package impact decides what other rules of the server would change in an environment. It does no I/O.
+package impact
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/rules/central"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Change is how one rule would change. A proposed rule that only warns is compared as if it were enforced.
+type Change struct {
+	Rule     string `json:"rule"`
+	WarnOnly bool   `json:"warnOnly,omitempty"`
+	// Required and NoLongerRequired are phrases, such as "2 approvals".
+	Required         []string `json:"required,omitempty"`
+	NoLongerRequired []string `json:"noLongerRequired,omitempty"`
+	// Changed names the settings that differ although the phrases do not.
+	Changed []string `json:"changed,omitempty"`
+}
+
+// Compare returns the changes from the rules that an environment has now to the proposed ones.
+func Compare(forge engine.Instance, now, proposed central.Set) (changes []Change) {
+	now = now.Enforced()
+	for _, next := range proposed {
+		old, enforced := named(now, next.Name)
+		if next.MinApprovals > old.MinApprovals { // the higher quorum still requires the lower one
+			old.MinApprovals = 0
+		}
+		was, will := phrases(forge, old), phrases(forge, next)
+		c := Change{Rule: next.Name, WarnOnly: next.WarnOnly, Required: lists.Without(will, was), NoLongerRequired: lists.Without(was, will)}
+		if enforced {
+			c.Changed = otherSettings(old, next)
+		}
+		if len(c.Required)+len(c.NoLongerRequired)+len(c.Changed) > 0 {
+			changes = append(changes, c)
+		}
+	}
+	for _, old := range now {
+		if _, stays := named(proposed, old.Name); !stays {
+			changes = append(changes, Change{Rule: old.Name, NoLongerRequired: phrases(forge, old)})
+		}
+	}
+	return changes
+}
+
+// NewPolicies names the proposed rules whose policy has not checked the stored plans in its present form.
+func NewPolicies(now, proposed central.Set) (names []string) {
+	for _, next := range proposed {
+		old, _ := named(now.Enforced(), next.Name)
+		if next.Policy != "" && next.Policy != old.Policy {
+			names = append(names, next.Name)
+		}
+	}
+	return names
+}
+
+func named(rules central.Set, name string) (central.Rule, bool) {
+	if i := slices.IndexFunc(rules, func(r central.Rule) bool { return r.Name == name }); i >= 0 {
+		return rules[i], true
+	}
+	return central.Rule{}, false
+}
+
+// phrases has one for each requirement of a rule.
+func phrases(forge engine.Instance, r central.Rule) (all []string) {
+	for _, part := range []project.CentralRule{
+		{MinApprovals: r.MinApprovals}, {RequireReview: r.RequireReview}, {ApprovalFrom: r.ApprovalFrom},
+		{RequireSignatures: r.RequireSignatures}, {BlockMerge: r.BlockMerge}, {Policy: r.Policy},
+	} {
+		if phrase := part.Requires(func(people []string) string { return strings.Join(shortNames(forge, people), " or ") }); phrase != "" {
+			all = append(all, phrase)
+		}
+	}
+	return all
+}
+
+func shortNames(forge engine.Instance, principals []string) (names []string) {
+	for _, who := range principals {
+		names = append(names, forge.ShortName(who))
+	}
+	return names
+}
+
+func otherSettings(old, next central.Rule) (keys []string) {
+	add := func(differs bool, key string) {
+		if differs {
+			keys = append(keys, key)
+		}
+	}
+	sameKey := func(a, b project.Signer) bool { return a.Principal == b.Principal && a.Key == b.Key }
+	bothCheck := old.Policy != "" && next.Policy != ""
+	add(next.WarnOnly, "warnOnly")
+	add(!slices.EqualFunc(old.Signers, next.Signers, sameKey), "signers")
+	add(!maps.Equal(old.Authors, next.Authors), "authors")
+	add(bothCheck && old.Policy != next.Policy, "policy")
+	add(bothCheck && !slices.Equal(old.WaivedBy, next.WaivedBy), "policy.waivedBy")
+	return keys
+}

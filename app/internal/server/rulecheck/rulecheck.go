@@ -1,0 +1,175 @@
+// Package rulecheck lists what other rules of the server would affect. It writes nothing to the forge or the ledger.
+package rulecheck
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/rules/central"
+	"github.com/chant-bot/chant/app/internal/rules/impact"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Check is the check of one repository.
+type Check struct {
+	Reader gather.Reader
+	// Client has the present rules.
+	Client   *repository.Client
+	Proposed central.Set
+	// Branches are read besides the default one and those that a declaration names.
+	Branches []string
+	// Unapplied may have the merges of other repositories too.
+	Unapplied []facts.UnappliedMerge
+
+	envs     []Env
+	problems []string
+	open     []engine.Change
+}
+
+// Run returns the environments to list, and the problems with reading them.
+func (c *Check) Run(ctx context.Context) ([]Env, []string) {
+	open, err := c.Client.Forge.OpenChanges(ctx, c.Client.Repo)
+	c.report("its open pull requests", err)
+	c.open = slices.SortedFunc(slices.Values(open), func(a, b engine.Change) int { return a.Number - b.Number })
+	branches := append([]string{c.Client.DefaultBranch}, c.Branches...)
+	for i := 0; i < len(branches); i++ {
+		branch := branches[i]
+		if slices.Index(branches, branch) < i {
+			continue
+		}
+		d, err := c.declarationOf(ctx, branch)
+		c.report("branch "+branch, err)
+		if d == nil {
+			continue
+		}
+		for _, env := range d.Envs(c.Reader.DefaultEnv) {
+			if env.Branch != "" {
+				branches = append(branches, env.Branch)
+			}
+		}
+		for _, env := range d.EnvsOf(branch, c.Reader.DefaultEnv) {
+			c.addEnv(ctx, gating.PolicyOf(d, env))
+		}
+	}
+	return c.envs, c.problems
+}
+
+func (c *Check) report(what string, err error) {
+	if err != nil {
+		c.problems = append(c.problems, note.Plain(what+": "+err.Error()))
+	}
+}
+
+// declarationOf returns nil for a branch that deploys nothing. A default branch without a declaration has the default
+// environment, in which the server plans the pull request that adds one.
+func (c *Check) declarationOf(ctx context.Context, branch string) (*project.Declaration, error) {
+	tip, err := c.Client.TipOf(ctx, branch)
+	var bound repository.Bound
+	if err == nil {
+		bound, err = c.Client.BoundAt(ctx, tip)
+	}
+	switch {
+	case !errors.Is(err, project.ErrNoDeclaration) && !errors.Is(err, repository.ErrGone):
+		return bound.Declaration, err
+	case branch == c.Client.DefaultBranch:
+		bound = repository.Undeclared()
+	}
+	return bound.Declaration, nil
+}
+
+func (c *Check) addEnv(ctx context.Context, policy gating.Policy) {
+	name := policy.Env.Name
+	now, proposed := repository.Central(c.Client).In(name), c.Proposed.In(name)
+	env := Env{
+		Name: name, Branch: policy.Env.Branch,
+		Changes:     impact.Compare(c.Client.Repo.Instance, now, proposed),
+		CannotApply: impact.Obstacles(policy.Env, policy.Identity, proposed.Enforcing("").Requirements()),
+	}
+	if len(env.Changes) > 0 {
+		env.Pulls = c.pullsIn(ctx, policy, impact.NewPolicies(now, proposed))
+		env.Merges = c.mergesIn(name)
+	}
+	if len(env.Changes)+len(env.CannotApply) > 0 {
+		c.envs = append(c.envs, env)
+	}
+}
+
+func (c *Check) mergesIn(env string) (merges []Merge) {
+	for _, u := range c.Unapplied {
+		if u.RepoKey == c.Client.Repo.Key() && u.Env == env {
+			merges = append(merges, Merge{Number: u.Number, Title: note.Plain(u.Title), Member: u.Member, Status: note.Plain(u.Status)})
+		}
+	}
+	return merges
+}
+
+// pullsIn leaves out the pull requests whose plan has nothing to apply in the environment.
+func (c *Check) pullsIn(ctx context.Context, policy gating.Policy, policies []string) (pulls []Pull) {
+	for _, change := range c.open {
+		if change.BaseBranch != policy.Env.Branch {
+			continue
+		}
+		what := fmt.Sprintf("#%d in %s", change.Number, policy.Env.Name)
+		plans, err := c.Reader.Store.Planned(ctx, c.Client.Repo, change.Number, change.Head, change.BaseBranch)
+		c.report(what, err)
+		unplanned := Pull{Number: change.Number, Title: note.Plain(change.Title), Plan: Unplanned, CheckedBy: policies}
+		empty := slices.ContainsFunc(plans, hosting.IsEmptyPlan) && !policy.Env.InCI()
+		plans = slices.DeleteFunc(plans, func(p hosting.Plan) bool { return p.Env != policy.Env.Name || policy.Env.InCI() })
+		if err == nil && len(plans) == 0 && !empty {
+			pulls = append(pulls, unplanned)
+		}
+		for _, plan := range plans {
+			if plan.Report.Status == report.Nothing || plan.NothingDue {
+				continue
+			}
+			pull, err := c.decide(ctx, unplanned, change, policy, plan)
+			c.report(what, err)
+			if err == nil {
+				pulls = append(pulls, pull)
+			}
+		}
+	}
+	return pulls
+}
+
+func (c *Check) decide(ctx context.Context, pull Pull, change engine.Change, policy gating.Policy, plan hosting.Plan) (Pull, error) {
+	pull.Member = plan.Member
+	if plan.Report.Status != report.Planned {
+		pull.Plan = Failed
+		return pull, nil
+	}
+	pull.Plan = Planned
+	if err := c.Client.FetchHead(ctx, change.Number, change.Head); err != nil {
+		return pull, err
+	}
+	now, err := c.lacks(ctx, c.Client, change, policy, plan)
+	if err != nil {
+		return pull, err
+	}
+	pull.ApprovedNow = len(now) == 0
+	pull.Lacks, err = c.lacks(ctx, repository.UnderRules(c.Client, c.Proposed.Enforcing("")), change, policy, plan)
+	return pull, err
+}
+
+func (c *Check) lacks(ctx context.Context, client *repository.Client, change engine.Change, declared gating.Policy, plan hosting.Plan) ([]string, error) {
+	inForce, err := gather.InForce(ctx, client, declared, plan.Member)
+	if err != nil {
+		return nil, err
+	}
+	approval, err := c.Reader.ApprovalUnder(ctx, client, change, declared, plan)
+	lacks := impact.Lacks(client.Repo.Instance, plan.Report.Digest, approval, inForce.Env.MinApprovals)
+	for i, text := range lacks {
+		lacks[i] = note.Plain(text)
+	}
+	return lacks, err
+}
