@@ -89,6 +89,7 @@ func (h *Host) printAudit(report auditing.Report, all bool) {
 		h.sayf("%s: %s at %s", auditPlace(a.Env, a.Member, a.Commit), what, a.Timestamp)
 		h.printChanged(a.Changed)
 		h.printApprovals(slices.Concat(a.Approvals, a.Waivers))
+		h.printCentral(a.Central)
 	}
 	for _, u := range unfinished {
 		h.printUnfinished(u)
@@ -213,6 +214,12 @@ func (h *Host) printApprovals(approvals []auditing.Approval) {
 			approval.Approver += " (if they had its team or role, which was not checked)"
 		}
 		h.sayf("  %s %s, plan %s: %s, %s", approval.Op, approval.Gate, approval.Digest.Short(), approval.Approver, signature)
+	}
+}
+
+func (h *Host) printCentral(rules []project.CentralRule) {
+	for _, rule := range rules {
+		h.sayf("  under the server's rule %s, which required %s", rule.Name, rule.Requires(func(people []string) string { return strings.Join(people, " or ") }))
 	}
 }
 

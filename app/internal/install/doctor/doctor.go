@@ -13,6 +13,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/central"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine"
@@ -134,6 +135,7 @@ func (r *repository) run(ctx context.Context) {
 	}
 	if r.workspace != nil {
 		r.add("issuer", r.issuer()...)
+		r.add("rules", r.centralRules()...)
 	}
 	r.add("pools", r.pools(ctx)...)
 }
@@ -234,4 +236,11 @@ func (r *repository) declaration() finding {
 	return passed("it loads; roots: %d, environments: %d", roots, len(r.envs()))
 }
 
-func (r *repository) envs() []project.Env { return r.workspace.Declaration.Envs(r.Config.DefaultEnv) }
+// envs returns the declared environments, with what the server's rules add.
+func (r *repository) envs() []project.Env {
+	envs := r.workspace.Declaration.Envs(r.Config.DefaultEnv)
+	for i, env := range envs {
+		envs[i] = central.Tighten(env, r.enforced(env.Name))
+	}
+	return envs
+}

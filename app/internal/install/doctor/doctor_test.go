@@ -238,6 +238,15 @@ func TestOnGitHub(t *testing.T) {
 	w.expect(append(inCI, "push-jobs: warning…regenerate")...)
 	w.commit(map[string]string{pipeline: "on: {push: {branches: [main]}}\nname: chant-pr-prod\nenv: {CHANT_PUSH_APP_KEY: a}" + jobs})
 	w.expect(append(inCI, "push-jobs: unchecked…CHANT_PUSH_APP_KEY")...)
+	const rule = "rules: [{name: floor, contact: ops, minApprovals: 2}, {name: trial, contact: ops, minApprovals: 9, warnOnly: true}]"
+	proposal, withoutRules := filepath.Join(t.TempDir(), "rules.yaml"), w.config
+	check(t, os.WriteFile(proposal, []byte(rule), 0o600))
+	ruled, _, err := w.config.WithRulesOf(proposal)
+	check(t, err)
+	w.config = ruled
+	w.commit(map[string]string{"chant.workspace.json": strings.Replace(declaration, `"applyOnMerge"`, `"execution": "ci", "approvers": ["github:alice"], "applyOnMerge"`, 1)})
+	w.expect(append(inCI, "push-jobs: unchecked", "rules: failed: prod runs in CI…rule floor", "rules: failed: prod needs 2 approvals")...)
+	w.config = withoutRules
 	w.commit(map[string]string{"chant.workspace.json": declaration})
 
 	w.wait = time.Second

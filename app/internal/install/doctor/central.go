@@ -1,0 +1,30 @@
+package doctor
+
+import (
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/rules/impact"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// enforced returns the server's rules that hold in an environment.
+func (r *repository) enforced(env string) []project.CentralRule {
+	return r.Config.RulesOf(r.listed, r.repo).In(env).Enforced().Requirements()
+}
+
+// centralRules reports the environments that cannot apply under the server's rules. It is silent without any.
+func (r *repository) centralRules() (out []finding) {
+	var ruled []string
+	for _, env := range r.envs() {
+		if len(env.Central) > 0 {
+			ruled = append(ruled, env.Name)
+		}
+		for _, o := range impact.Obstacles(env, r.workspace.Declaration.Identity, env.Central) {
+			out = append(out, failed("%s, so nothing applies there", o.Message).fixBy("%s", o.Fix))
+		}
+	}
+	if len(out) == 0 && len(ruled) > 0 {
+		return []finding{passed("the server's rules can be met in %s", strings.Join(ruled, ", "))}
+	}
+	return out
+}
