@@ -109,15 +109,15 @@ func TestPagesOfBlockedRootsFitTheScreen(t *testing.T) {
 		b.WaitText("acme/infra")
 		b.Look(name)
 	}
-	s.declareUnderRules()
-	b.Open(s.url + repositoryURL(store.Repo{Repo: engine.Repo{Instance: s.instance, ID: 1}}))
-	b.WaitText("two-people")
-	b.Look("repository-rules")
 	b.Follow(`nav a[href="/roots"]`)
 	b.Look("roots-blocked")
 	b.Follow(`a[href$="name=net"]`)
 	b.WaitText("the quota is exceeded")
 	b.Look("root-failed")
+	s.declareUnderRules()
+	b.Open(s.url + repositoryURL(store.Repo{Repo: engine.Repo{Instance: s.instance, ID: 1}}))
+	b.WaitText("two-people")
+	b.Look("repository-rules")
 }
 
 func TestABrowserFindsAResourceAndItsChanges(t *testing.T) {
