@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/dev/browsertest"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/run"
+	"github.com/chant-bot/chant/sql/store"
 )
 
 // A browser that has a run's page open fetches it again for each update, and once
@@ -113,6 +114,10 @@ func TestPagesOfBlockedRootsFitTheScreen(t *testing.T) {
 	b.Follow(`a[href$="name=net"]`)
 	b.WaitText("the quota is exceeded")
 	b.Look("root-failed")
+	s.declareUnderRules()
+	b.Open(s.url + repositoryURL(store.Repo{Repo: engine.Repo{Instance: s.instance, ID: 1}}))
+	b.WaitText("two-people")
+	b.Look("repository-rules")
 }
 
 func TestABrowserFindsAResourceAndItsChanges(t *testing.T) {
