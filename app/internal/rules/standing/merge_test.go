@@ -217,3 +217,13 @@ func TestARootThatWaitsTwiceNeedsItsApprovalToo(t *testing.T) {
 		}
 	}
 }
+
+func TestARootAtAGateStillAwaitsAnEarlierEnvironment(t *testing.T) {
+	t.Parallel()
+	m := waitingMerge("prod")
+	m.stop(record.Stop{Cause: record.After, By: "dev", Merges: []string{m.Commit}})
+	m.Run.Gates = []Gate{{Name: "apply", Main: true, Roots: []string{"app"}}}
+	if got := m.Awaited(); !slices.Equal(got["dev"], []string{m.Commit}) {
+		t.Errorf("got %v", got)
+	}
+}

@@ -131,7 +131,7 @@ func (a Account) reason(outcome string) (_ waiting.Reason, _ waiting.Next, root 
 	if a.Running {
 		return waiting.Applying, waiting.Await, ""
 	}
-	for _, stops := range a.stopsInOrder() {
+	for _, stops := range a.stopsInOrder(a.Calls()) {
 		roots := slices.Sorted(maps.Keys(stops))
 		for _, c := range causes {
 			if i := slices.IndexFunc(roots, func(root string) bool { return stops[root].Cause == c.cause }); i >= 0 {
@@ -145,11 +145,11 @@ func (a Account) reason(outcome string) (_ waiting.Reason, _ waiting.Next, root 
 	return waiting.Approval, waiting.Approve, ""
 }
 
-// stopsInOrder returns the stops of the own roots, and those of their blockers.
-func (a Account) stopsInOrder() [2]map[string]record.Stop {
+// stopsInOrder returns the stops of the own roots, and those of their blockers. A call replaces its root's stop.
+func (a Account) stopsInOrder(calls Calls) [2]map[string]record.Stop {
 	own := map[string]record.Stop{}
 	maps.Copy(own, a.Stops)
-	for root, call := range a.Calls() {
+	for root, call := range calls {
 		own[root] = record.Stop{Cause: call.Cause}
 	}
 	if a.Cancelled != "" {
@@ -168,7 +168,7 @@ func (a Account) stopsInOrder() [2]map[string]record.Stop {
 // awaited returns, by earlier environment, the commits that hold the own roots or their blockers.
 func (a Account) awaited() map[string][]string {
 	awaited := map[string][]string{}
-	for _, stops := range a.stopsInOrder() {
+	for _, stops := range a.stopsInOrder(nil) { // a root that also needs an approval still waits
 		for _, root := range slices.Sorted(maps.Keys(stops)) {
 			if stop := stops[root]; stop.Cause == record.After && stop.Until.IsZero() {
 				awaited[stop.By] = lists.Union(awaited[stop.By], stop.Merges)
