@@ -47,6 +47,15 @@ func LastApplied(snap *ledger.Snapshot, member, env string) (*record.Apply, erro
 // one of a plan's members. The second bound stops a clock that runs ahead from outdating every plan.
 func AppliedSince(ctx context.Context, snap *ledger.Snapshot, q PullQuestion, planned, now time.Time) (bool, error) {
 	started := cmp.Or(planning.OriginOf(q.Plan.Shown).Started, planned)
+	env, err := repository.ReadEnv(snap, q.prefix(), q.Policy.Env.Name)
+	if err != nil {
+		return false, err
+	}
+	for member := range q.Plan.Shown.Sources { // no record of an apply lists a member that failed
+		if at := env.FailedAt(member); at.After(started) && !at.After(now) {
+			return true, nil
+		}
+	}
 	applies, err := appliesSince(ctx, snap, q, started)
 	for _, a := range applies {
 		if a.Via == record.ViaNothing || a.Digest.IsZero() || !endOf(&a).After(started) || endOf(&a).After(now) {

@@ -1,0 +1,27 @@
+package rootstate
+
+import (
+	"time"
+
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// FailedAt returns when an apply last left a root partly applied, or the zero time. Without a hold, only the
+// start of that apply is known.
+func (e *Env) FailedAt(root string) time.Time {
+	stop := e.Holds.Stopped[root]
+	if stop.Started == "" || stop.Cause != record.Failed && stop.Cause != record.Cancelled && !stop.Cause.Lost() {
+		return time.Time{}
+	}
+	var timestamp string
+	if e.Attempt != nil && e.Attempt.Commit == stop.Started {
+		timestamp = e.Attempt.StartedAt
+	}
+	for _, hold := range e.Holds.Holds {
+		if hold.Cause == stop.Cause && hold.Has(root) {
+			timestamp = hold.Timestamp
+		}
+	}
+	at, _ := time.Parse(time.RFC3339Nano, timestamp) // an empty one gives the zero time
+	return at
+}
