@@ -96,7 +96,7 @@ func (in Input) optionalApproval() string {
 	}
 	byReview := in.ByReview
 	in.ByReview = false // the line is folded already
-	return strings.TrimSuffix(optionalFold(byReview, in.toApprove(exactly, in.mainOffer())+"\n"), "\n")
+	return strings.TrimSuffix(optionalFold(byReview, in.centralRequirements(), in.toApprove(exactly, in.mainOffer())+"\n"), "\n")
 }
 
 func (in Input) hasOptionalApproval() bool {
@@ -104,12 +104,12 @@ func (in Input) hasOptionalApproval() bool {
 	return in.NothingDue && in.Progress == "" && r.Stage == report.Plan && r.Status == report.Planned && !r.Digest.IsZero() && len(r.Members) > 0 && in.whyNobody() == ""
 }
 
-func optionalFold(byReview bool, lines string) string {
+func optionalFold(byReview bool, central []string, lines string) string {
 	why := "If this change merges without an approval, other pull requests for the same roots must be approved again."
 	if byReview {
 		why += " Press **Approve** to prevent that."
 	}
-	return "<details><summary>Optional: approve the code</summary>\n\n" + why + "\n\n" + lines + "</details>\n\n"
+	return "<details><summary>Optional: approve the code</summary>\n\n" + strings.Join(append([]string{why}, central...), " ") + "\n\n" + lines + "</details>\n\n"
 }
 
 func approvedLine(r report.Report) string {

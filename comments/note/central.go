@@ -6,12 +6,16 @@ import (
 )
 
 // centralNotices say which requirements come from the server, wherever a plan is to be approved.
-func (in Input) centralNotices() (notices []string) {
+func (in Input) centralNotices() []string {
 	_, waits := in.waiting()
 	open := in.Report.Stage == report.Plan && in.Report.Status == report.Planned && !in.NothingDue
 	if in.Progress != "" || !waits && !open {
 		return nil
 	}
+	return in.centralRequirements()
+}
+
+func (in Input) centralRequirements() (notices []string) {
 	people := func(principals []string) string { return oneOf(handles(in.here(principals))) }
 	for _, rule := range in.Ask.Central {
 		notices = append(notices, "The server's rule "+Inline(rule.Name)+" requires "+rule.Requires(people)+". This repository cannot change that; ask "+Text(rule.Contact)+".")

@@ -227,7 +227,15 @@ func (p Pull) optionalLines() string {
 	if len(empty) == 0 {
 		return ""
 	}
-	return optionalFold(empty[0].ByReview, p.typedLines(empty))
+	var central []string
+	for _, at := range empty {
+		for _, sentence := range at.centralRequirements() {
+			if !slices.Contains(central, sentence) {
+				central = append(central, sentence)
+			}
+		}
+	}
+	return optionalFold(empty[0].ByReview, central, p.typedLines(empty))
 }
 
 var plainName = regexp.MustCompile(`^[\w.-]+$`)
