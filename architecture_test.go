@@ -198,7 +198,7 @@ var fromOutside = []string{"Now", "Since", "Until", "After", "AfterFunc", "Tick"
 var pureInternal = []string{module + "/app/internal/rules/alerts", module + "/app/internal/rules/annotations", module + "/app/internal/rules/central", module + "/app/internal/rules/changed", module + "/app/internal/rules/changelog", module + "/app/internal/rules/resources", module + "/app/internal/rules/deployable", module + "/app/internal/rules/gates", module + "/app/internal/rules/lineage", module + "/app/internal/rules/pools", module + "/app/internal/rules/rootstate", module + "/app/internal/rules/story", module + "/app/internal/util/lists", module + "/app/internal/util/settings"}
 
 // worded are pure too, but may import the words of notes and the root of engine.
-var worded = []string{module + "/app/internal/rules/selectors", module + "/app/internal/rules/standing", module + "/app/internal/rules/waiting"}
+var worded = []string{module + "/app/internal/rules/impact", module + "/app/internal/rules/selectors", module + "/app/internal/rules/standing", module + "/app/internal/rules/waiting"}
 
 func isPure(path string) bool {
 	from, err := roomOf(path)
