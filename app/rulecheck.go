@@ -110,19 +110,26 @@ func (t *rulesTrial) run(ctx context.Context) (rulecheck.Report, error) {
 	}
 	repos = slices.DeleteFunc(append(repos, matches...), func(repo engine.Repo) bool { return !t.concerns(repo) })
 	results := make([]rulecheck.Repository, len(repos))
+	used := make([][]string, len(repos))
 	var reading errgroup.Group
 	reading.SetLimit(4)
 	for i, repo := range repos {
 		reading.Go(func() error {
-			envs, problems, err := t.check(ctx, repo)
+			found, err := t.check(ctx, repo)
 			if err != nil {
-				problems = append(problems, note.Plain(err.Error()))
+				found.Problems = append(found.Problems, note.Plain(err.Error()))
 			}
-			results[i] = rulecheck.Repository{Name: note.Plain(repo.FullName()), Forge: repo.Instance.Host, Envs: envs, Problems: problems}
+			results[i] = rulecheck.Repository{Name: note.Plain(repo.FullName()), Forge: repo.Instance.Host, Envs: found.Envs, Problems: found.Problems}
+			used[i] = found.Used
 			return ctx.Err()
 		})
 	}
 	err = reading.Wait()
+	for _, rule := range t.proposed.config.RulesOf() {
+		if !slices.Contains(slices.Concat(used...), rule.Name) {
+			report.Unused = append(report.Unused, rule.Name)
+		}
+	}
 	report.Repositories = slices.DeleteFunc(results, func(r rulecheck.Repository) bool { return len(r.Envs)+len(r.Problems) == 0 })
 	slices.SortFunc(report.Repositories, func(a, b rulecheck.Repository) int {
 		return cmp.Or(cmp.Compare(a.Forge, b.Forge), cmp.Compare(a.Name, b.Name))
@@ -182,30 +189,30 @@ func servedRules(s *sites, names ...engine.Repo) central.Set {
 }
 
 // check returns nothing for an archived repository.
-func (t *rulesTrial) check(ctx context.Context, listed engine.Repo) (_ []rulecheck.Env, problems []string, _ error) {
+func (t *rulesTrial) check(ctx context.Context, listed engine.Repo) (none rulecheck.Found, _ error) {
 	s := t.now
 	connection, err := s.forges.of(listed.Instance)
 	if err != nil {
-		return nil, nil, err
+		return none, err
 	}
 	forge, err := connection.reach(ctx, listed)
 	if err != nil {
-		return nil, nil, err
+		return none, err
 	}
 	repo, archived, err := s.describe(ctx, forge, listed)
 	if err != nil || archived {
-		return nil, nil, err
+		return none, err
 	}
 	dir, err := os.MkdirTemp("", "chant-rules-")
 	if err != nil {
-		return nil, nil, err
+		return none, err
 	}
 	defer os.RemoveAll(dir)
 	clones := newClones(dir, "")
 	clones.seal = t.seal
 	o, err := clones.get(ctx, repo, s.gitAuth(repo.Repo))
 	if err != nil {
-		return nil, nil, err
+		return none, err
 	}
 	defer o.clone.Close()
 	client := repository.OnServer(&repository.Client{
@@ -216,8 +223,7 @@ func (t *rulesTrial) check(ctx context.Context, listed engine.Repo) (_ []ruleche
 		Reader: gather.Reader{Host: &hosting.Host{Stage: st, Store: facts.New(s.db, time.Now)}},
 		Client: client, Proposed: servedRules(t.proposed, repo.Repo, listed), Branches: t.branches[repo.Key()], Unapplied: t.unapplied,
 	}
-	envs, problems := check.Run(ctx)
-	return envs, problems, nil
+	return check.Run(ctx), nil
 }
 
 // readOnlyScans keeps a trial from deciding up to which commit the server will trust a ledger.

@@ -73,6 +73,11 @@ func TestRulesCheckListsWhatProposedRulesAffect(t *testing.T) {
 		t.Errorf("no rule selects dev:\n%s", text)
 	}
 	w.checkRules("rules: []", "would change no environment")
+	w.checkRules(strings.Replace(two, "[prod]", "[production]", 1), "WARNING: rule floor selects no environment")
+	w.Forge.Faults.Forbid(forgetest.Match{Path: "/teams/"}, "Resource not accessible by integration", 0)
+	team := strings.Replace(two, "minApprovals: 2", `approvalFrom: ["github@`+strings.TrimPrefix(w.Forge.URL(), "http://")+`:@acme/security"]`, 1)
+	w.checkRules(team, "acme/infra", "COULD NOT APPLY: chant cannot see the members of the team acme/security", "Fix: give chant's account members:read")
+	w.Forge.Faults.Clear()
 	db := forgetest.Must(sql.Open("sqlite", "file:"+w.watch.Database+"?mode=ro&_pragma=busy_timeout(60000)"))
 	defer db.Close()
 	var scans int

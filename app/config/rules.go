@@ -22,7 +22,7 @@ type Rule struct {
 	WarnOnly     bool     `yaml:"warnOnly" help:"Only warn in the notes of plans that do not meet the rule."`
 
 	MinApprovals      int               `yaml:"minApprovals" help:"Number of people who must approve."`
-	RequireReview     bool              `yaml:"requireReview" help:"Count only approvers who reviewed the pull request and did not write the change."`
+	RequireReview     bool              `yaml:"requireReview" help:"Turn on the review rule, so that nobody approves their own change."`
 	ApprovalFrom      []string          `yaml:"approvalFrom" help:"Teams and people, of whom one must approve."`
 	RequireSignatures bool              `yaml:"requireSignatures" help:"Count only approvals that are signed with a key in signers."`
 	Signers           string            `yaml:"signers" help:"Absolute path of an allowed signers file. An approval from the command line counts only with one of its keys."`

@@ -31,6 +31,7 @@ import (
 	"github.com/chant-bot/chant/app/logs"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -404,6 +405,11 @@ func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) e
 	})
 	if rejected, ok := git.Forbidden(err); ok {
 		return errors.Join(err, w.Reconciler.CommentRejected(ctx, site, a.Ref, rejected))
+	}
+	if refusal, denied := errors.AsType[*forges.Forbidden](err); denied && refusal.Permission != "" {
+		return w.broken(job.JobRow, err, func(string) error {
+			return commands.CommentForbidden(ctx, w.Reconciler.Commands(), site, a.Ref, refusal)
+		})
 	}
 	if err != nil {
 		return w.broken(job.JobRow, err, func(reference string) error { return w.Reconciler.CommentFailed(ctx, site, a.Ref, reference) })

@@ -255,6 +255,9 @@ func (in Input) whyNobody() string {
 	}
 	switch {
 	case !a.tooFew(nil):
+	case a.unreachableRule() != nil:
+		rule := a.unreachableRule()
+		return only + " under the server's rule " + Inline(rule.Name) + ". Ask " + Text(rule.Contact) + " to set `warnOnly` on it until a pull request that adds approvers is approved and merged."
 	case in.repair:
 		return only + ", and nobody can approve their own request. Ask a colleague to post the same command. They need write permission, and must not be an approver."
 	case in.Report.Green != nil:

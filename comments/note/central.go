@@ -39,3 +39,13 @@ func mapsAuthors(rules []project.CentralRule) string {
 	}
 	return ""
 }
+
+// unreachableRule returns a rule of the server that needs more approvers than the declaration lists, or nil.
+func (a Ask) unreachableRule() *project.CentralRule {
+	for _, rule := range a.Central {
+		if (project.Env{Approvers: a.Approvers, MinApprovals: rule.MinApprovals}).QuorumUnreachable() {
+			return &rule
+		}
+	}
+	return nil
+}

@@ -90,7 +90,7 @@ func (in Input) mergeList(merges []report.Merge) string {
 		case m.PR == nil:
 			state = "no pull request"
 		case m.Invalid != "" && len(m.ApprovedBy) == 0:
-			state = "its approval does not count"
+			state = "no longer fully approved"
 		case m.Approved == nil && len(m.ApprovedBy) == 0: // the record does not say whether an approver, an owner or a waiver was missing
 			state = "not fully approved"
 		default:

@@ -241,6 +241,21 @@ var centralCases = map[string]struct {
 			w.t.Errorf("%d jobs were started", len(runs))
 		}
 	}},
+	"too few approvers need the operator": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
+		onlyAlice := fmt.Sprintf(`"prod", "approvers": [%q]`, w.account("alice"))
+		fewer := w.redeclare("fewer", `"prod"`, onlyAlice)
+		w.noted(fewer, "prod", "prod needs 2 approvals, but its declaration lists only 1")
+		w.merge(fewer)
+		p := w.propose("a", "second")
+		w.noted(p, "prod", "Ask the platform team to set `warnOnly` on it")
+		w.restart(rule("minApprovals: 2, warnOnly: true"))
+		more := w.redeclare("more", onlyAlice, `"prod"`)
+		w.approves(more, "pr-3", "alice")
+		w.merge(more)
+		w.status(more, "chant/apply", "success", "")
+		w.restart(quorumOfTwo(w))
+		w.noted(p, "prod", "Needs 2 from anyone with write permission")
+	}},
 	"the review rule ignores the repository's authors": {[]string{`"prod"`}, func(*world) string { return rule("requireReview: true") }, func(w *world) {
 		mapping := w.redeclare("map", `"greenOnMerge"`, `"authors": {"bob@laptop.local": "tool"}, "greenOnMerge"`)
 		forgetest.Must(w.forge.As(w.forge.User("alice")).Review(mapping, "APPROVE", w.line(mapping, "prod", "pr-1")))

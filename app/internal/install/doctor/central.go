@@ -1,9 +1,11 @@
 package doctor
 
 import (
+	"context"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/rules/impact"
+	source "github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -13,14 +15,18 @@ func (r *repository) enforced(env string) []project.CentralRule {
 }
 
 // centralRules reports the environments that cannot apply under the server's rules. It is silent without any.
-func (r *repository) centralRules() (out []finding) {
+func (r *repository) centralRules(ctx context.Context) (out []finding) {
 	var ruled []string
 	for _, env := range r.envs() {
 		if len(env.Central) > 0 {
 			ruled = append(ruled, env.Name)
 		}
-		for _, o := range impact.Obstacles(env, r.workspace.Declaration.Identity, env.Central) {
-			out = append(out, failed("%s, so nothing applies there", o.Message).fixBy("%s", o.Fix))
+		hidden, err := source.HiddenTeams(ctx, r.forge, r.repo.Instance, env.Central)
+		if err != nil {
+			out = append(out, unchecked("%v", err))
+		}
+		for _, o := range append(impact.Obstacles(env, r.workspace.Declaration.Identity, env.Central), hidden...) {
+			out = append(out, failed("%s, so nothing applies in %s", o.Message, env.Name).fixBy("%s", o.Fix))
 		}
 	}
 	if len(out) == 0 && len(ruled) > 0 {

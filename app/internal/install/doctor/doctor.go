@@ -135,7 +135,7 @@ func (r *repository) run(ctx context.Context) {
 	}
 	if r.workspace != nil {
 		r.add("issuer", r.issuer()...)
-		r.add("rules", r.centralRules()...)
+		r.add("rules", r.centralRules(ctx)...)
 	}
 	r.add("pools", r.pools(ctx)...)
 }

@@ -87,7 +87,9 @@ func (s *server) start(logged string) {
 	before := strings.Count(s.output(), logged)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(s.t.Context()))
 	done := make(chan error, 1)
-	go func() { done <- app.Serve(ctx, app.ServeOptions{Source: s.source, Version: "test", Output: s, Reload: s.reload}) }()
+	go func() {
+		done <- app.Serve(ctx, app.ServeOptions{Source: s.source, Version: "test", Output: s, Reload: s.reload})
+	}()
 	await(s.t, logged, func() bool { return len(done) > 0 || strings.Count(s.output(), logged) > before })
 	if len(done) > 0 {
 		s.t.Fatal(<-done)

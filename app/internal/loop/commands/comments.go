@@ -229,6 +229,12 @@ func (h Handler) CommentFailed(ctx context.Context, client *repository.Client, r
 	return h.replyRetrying(ctx, client, ref, "trouble", note.Refusal(note.Refused{Kind: note.Internal, Ref: reference}))
 }
 
+// CommentForbidden replies that the forge has refused a request which a command needs.
+func CommentForbidden(ctx context.Context, h Handler, client *repository.Client, ref engine.CommentRef, refusal *forges.Forbidden) error {
+	return h.replyRetrying(ctx, client, ref, "trouble",
+		"**Not recorded yet.** For "+note.Text(refusal.Call)+", chant's account needs "+note.Text(refusal.Permission)+". Ask an operator. chant will retry.")
+}
+
 // CommentRejected replies that a command could not be pushed to the ledger.
 func (h Handler) CommentRejected(ctx context.Context, client *repository.Client, ref engine.CommentRef, rejected *git.Rejected) error {
 	return h.replyRetrying(ctx, client, ref, "rejected", "**Not recorded yet.** "+gather.BlockedByPush(gather.RejectionOf(rejected)).Details)

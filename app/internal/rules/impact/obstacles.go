@@ -15,6 +15,24 @@ type Obstacle struct {
 	Fix     string `json:"fix"`
 }
 
+// InCI is the code of an environment whose applies run in CI.
+const InCI = "ci"
+
+// Added returns the obstacles of an environment of head that it does not have in base, which may be nil.
+func Added(base, head *project.Declaration, env project.Env, rules []project.CentralRule) []Obstacle {
+	var before []Obstacle
+	if base != nil {
+		for _, old := range base.Envs("") {
+			if old.Name == env.Name {
+				before = Obstacles(old, base.Identity, rules)
+			}
+		}
+	}
+	return slices.DeleteFunc(Obstacles(env, head.Identity, rules), func(o Obstacle) bool {
+		return slices.ContainsFunc(before, func(old Obstacle) bool { return old.Code == o.Code })
+	})
+}
+
 // Obstacles returns those of a declared environment under some enforced rules. identity is the declaration's, or nil.
 func Obstacles(declared project.Env, identity *project.Identity, rules []project.CentralRule) (all []Obstacle) {
 	if len(rules) == 0 {
@@ -22,7 +40,7 @@ func Obstacles(declared project.Env, identity *project.Identity, rules []project
 	}
 	env := central.Tighten(declared, rules)
 	if env.InCI() {
-		all = append(all, Obstacle{"ci", fmt.Sprintf("%s runs in CI, where the server cannot enforce its rule %s", env.Name, rules[0].Name),
+		all = append(all, Obstacle{InCI, fmt.Sprintf("%s runs in CI, where the server cannot enforce its rule %s", env.Name, rules[0].Name),
 			`remove "execution": "ci" from ` + env.Name + ", or leave that environment out of the rule"})
 	}
 	if env.QuorumUnreachable() {

@@ -15,6 +15,8 @@ type Report struct {
 	Repositories []Repository `json:"repositories"`
 	// Problems say why repositories may be missing.
 	Problems []string `json:"problems,omitempty"`
+	// Unused names the rules that select no environment.
+	Unused []string `json:"unused,omitempty"`
 }
 
 // Repository is a served repository.
@@ -112,8 +114,11 @@ func (r Report) Text() string {
 	for _, problem := range r.Problems {
 		out.addf(0, "NOT READ: %s", problem)
 	}
+	for _, rule := range r.Unused {
+		out.addf(0, "WARNING: rule %s selects no environment; check its repositories and envs", rule)
+	}
 	if len(r.Repositories)+problems == 0 {
-		return "The rules are valid, and would change no environment.\n"
+		return out.String() + "The rules are valid, and would change no environment.\n"
 	}
 	out.addf(0, "The rules are valid. Environments that would change: %d, that could not apply: %d. Open plans that would lack something: %d. Waiting merges: %d. Not read: %d.",
 		changed, stopped, lacking, waiting, problems)

@@ -31,13 +31,21 @@ type Check struct {
 	// Unapplied may have the merges of other repositories too.
 	Unapplied []facts.UnappliedMerge
 
-	envs     []Env
-	problems []string
-	open     []engine.Change
+	found Found
+	open  []engine.Change
 }
 
-// Run returns the environments to list, and the problems with reading them.
-func (c *Check) Run(ctx context.Context) ([]Env, []string) {
+// Found is the result of a Check.
+type Found struct {
+	// Envs are those to list, and Problems those with reading them.
+	Envs     []Env
+	Problems []string
+	// Used names the proposed rules that select an environment.
+	Used []string
+}
+
+// Run reads the repository.
+func (c *Check) Run(ctx context.Context) Found {
 	open, err := c.Client.Forge.OpenChanges(ctx, c.Client.Repo)
 	c.report("its open pull requests", err)
 	c.open = slices.SortedFunc(slices.Values(open), func(a, b engine.Change) int { return a.Number - b.Number })
@@ -61,12 +69,12 @@ func (c *Check) Run(ctx context.Context) ([]Env, []string) {
 			c.addEnv(ctx, gating.PolicyOf(d, env))
 		}
 	}
-	return c.envs, c.problems
+	return c.found
 }
 
 func (c *Check) report(what string, err error) {
 	if err != nil {
-		c.problems = append(c.problems, note.Plain(what+": "+err.Error()))
+		c.found.Problems = append(c.found.Problems, note.Plain(what+": "+err.Error()))
 	}
 }
 
@@ -90,17 +98,23 @@ func (c *Check) declarationOf(ctx context.Context, branch string) (*project.Decl
 func (c *Check) addEnv(ctx context.Context, policy gating.Policy) {
 	name := policy.Env.Name
 	now, proposed := repository.Central(c.Client).In(name), c.Proposed.In(name)
+	required := proposed.Enforcing("").Requirements()
+	for _, rule := range required {
+		c.found.Used = append(c.found.Used, rule.Name)
+	}
+	hidden, err := repository.HiddenTeams(ctx, c.Client.Forge, c.Client.Repo.Instance, required)
+	c.report("the teams of "+name, err)
 	env := Env{
 		Name: name, Branch: policy.Env.Branch,
 		Changes:     impact.Compare(c.Client.Repo.Instance, now, proposed),
-		CannotApply: impact.Obstacles(policy.Env, policy.Identity, proposed.Enforcing("").Requirements()),
+		CannotApply: append(impact.Obstacles(policy.Env, policy.Identity, required), hidden...),
 	}
 	if len(env.Changes) > 0 {
 		env.Pulls = c.pullsIn(ctx, policy, impact.NewPolicies(now, proposed))
 		env.Merges = c.mergesIn(name)
 	}
 	if len(env.Changes)+len(env.CannotApply) > 0 {
-		c.envs = append(c.envs, env)
+		c.found.Envs = append(c.found.Envs, env)
 	}
 }
 

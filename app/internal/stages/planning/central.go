@@ -2,8 +2,8 @@ package planning
 
 import (
 	"fmt"
-	"slices"
 
+	"github.com/chant-bot/chant/app/internal/rules/impact"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
@@ -51,13 +51,16 @@ func (s *scope) centralWarnings() (warnings []string) {
 	return warnings
 }
 
-// refuseCI refuses a pull request that moves an environment under the server's rules to CI. base may be nil.
-func refuseCI(site *repository.Site, base, head *project.Declaration) error {
+// refuseObstacles refuses a pull request after which an environment could not apply under the server's rules. base may be nil.
+func refuseObstacles(site *repository.Site, base, head *project.Declaration) error {
 	for _, env := range head.Envs("") {
 		rules := repository.Enforced(site, env.Name)
-		already := base != nil && slices.ContainsFunc(base.Envs(""), func(e project.Env) bool { return e.Name == env.Name && e.InCI() })
-		if env.InCI() && len(rules) > 0 && !already {
+		switch added := impact.Added(base, head, env, rules); {
+		case len(added) == 0:
+		case added[0].Code == impact.InCI:
 			return failure.Refusef("%s:%d: %s", head.File, env.Line, waiting.ForCI(env.Name, rules[0]).Description)
+		default:
+			return failure.Refusef("%s:%d: under the server's rules, %s; change the declaration, or ask %s", head.File, env.Line, added[0].Message, rules[0].Contact)
 		}
 	}
 	return nil

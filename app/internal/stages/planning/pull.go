@@ -164,7 +164,7 @@ func (in PullInput) trust(ctx context.Context, mergeResult string) (Trust, error
 	if headErr != nil {
 		return Trust{Declaration: base, commit: in.BaseTip}, headErr
 	}
-	if err := refuseCI(in.Site, base, head); err != nil {
+	if err := refuseObstacles(in.Site, base, head); err != nil {
 		return Trust{Declaration: base, commit: in.BaseTip}, err
 	}
 	if baseErr != nil {
