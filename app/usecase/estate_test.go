@@ -253,7 +253,7 @@ func (p *valuePlanner) Plan(_ context.Context, t engine.Target, _ engine.Sink) (
 	for _, check := range t.Checks {
 		planned.Details.Findings = append(planned.Details.Findings, terraform.Finding{Policy: check.Name, Level: terraform.Passed})
 		if t.Member == p.denied && !planned.NoChanges {
-			planned.Evidence.Objections = append(planned.Evidence.Objections, terraform.Objection{Rule: check.Name, Message: "no", Count: 1})
+			planned.Evidence.Objections = append(planned.Evidence.Objections, terraform.Objection{Rule: check.Name, Message: "no", Owners: check.Approvers, Count: 1})
 		}
 	}
 	return planned, err

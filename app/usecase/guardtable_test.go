@@ -2,6 +2,7 @@ package usecase
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"strings"
@@ -9,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/stages/deploying"
+	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
@@ -28,6 +30,12 @@ type cell struct {
 	// unapproved means that nobody approves at any gate. meanwhile runs when c waits for a worker.
 	unapproved bool
 	meanwhile  func()
+
+	// These are for a central guard. reason is what the path last said of its end.
+	guard   centralGuard
+	scans   memoryScans
+	changed bool
+	reason  string
 }
 
 // guards close themselves in a cell. The control and the met rule change close none.
@@ -61,10 +69,10 @@ func (c *cell) pushApprovers(login string) {
 // Why a guard does not apply to a path.
 var (
 	ofDeployed  = map[string]string{"after": "its commit is deployed already", "revoked request": "it carries no merge", "revert": "it carries no merge"}
-	ofAnyCommit = map[string]string{
+	ofAnyCommit = withoutServer(map[string]string{
 		"green": "it deploys any commit", "after": "it deploys any commit", "revoked request": "approvals of merges do not authorise it",
 		"revert": "it deploys any commit",
-	}
+	})
 )
 
 func with(reasons map[string]string, more map[string]string) map[string]string {
@@ -80,30 +88,43 @@ type applyingPath struct {
 	exempt  map[string]string
 }
 
+// withoutServer adds the central guards to the exemptions of a path that only the command line runs.
+func withoutServer(reasons map[string]string) map[string]string {
+	all := maps.Clone(reasons)
+	for guard := range centralGuards {
+		all[guard] = noServer
+	}
+	return all
+}
+
 const (
 	ofEveryPath  = "freeze, owners, policies, approval, component gate, rule change, new owner"
-	ofGreenApply = ofEveryPath + ", passed gate, green, after, revoked request, revert"
+	ofGreenApply = ofEveryPath + ", passed gate, green, after, revoked request, revert, " + ofServer
+	ofCorrection = ofEveryPath + ", passed gate, green, " + ofServer
+	ofServer     = "central quorum, central review, central owner, central policy, unconfirmed name, edited record, record edited meanwhile"
+
+	noServer = "it has no server"
 )
 
 var applyingPaths = map[string]applyingPath{
 	"apply":         {stops: ofGreenApply, prepare: func(c *cell) attempt { c.mergeChange(""); return c.greenApply }},
 	"apply by root": {stops: ofGreenApply, prepare: func(c *cell) attempt { c.mergeChange(`, "applyBy": "root"`); return c.greenApply }},
 	"promote": {
-		stops: ofEveryPath + ", passed gate, green, revoked request, revert", exempt: map[string]string{"after": "a person chooses when to promote"},
+		stops: ofEveryPath + ", passed gate, green, revoked request, revert", exempt: withoutServer(map[string]string{"after": "a person chooses when to promote"}),
 		prepare: func(c *cell) attempt { c.mergeChange(""); return c.promote },
 	},
-	"drift correction": {stops: ofEveryPath + ", passed gate, green", exempt: ofDeployed, prepare: func(c *cell) attempt {
+	"drift correction": {stops: ofCorrection, exempt: ofDeployed, prepare: func(c *cell) attempt {
 		c.deployChange()
 		c.planner.state["c"] = "1"
 		return func() (bool, *GateAnswer) {
 			return c.outcome(c.tryApply(ApplyInput{Env: "prod", Correct: []string{"c"}}))
 		}
 	}},
-	"replacement": {stops: ofEveryPath + ", passed gate, green", exempt: ofDeployed, prepare: func(c *cell) attempt {
+	"replacement": {stops: ofCorrection, exempt: ofDeployed, prepare: func(c *cell) attempt {
 		c.deployChange()
 		return c.repair(record.Repair{Replace: []string{"a.c"}})
 	}},
-	"requested correction": {stops: ofEveryPath + ", passed gate, green", exempt: ofDeployed, prepare: func(c *cell) attempt {
+	"requested correction": {stops: ofCorrection, exempt: ofDeployed, prepare: func(c *cell) attempt {
 		c.deployChange()
 		c.planner.state["c"] = "1"
 		return c.repair(record.Repair{Drift: true})
@@ -127,11 +148,7 @@ func TestEveryGuardOnEveryPath(t *testing.T) {
 	t.Parallel()
 	for name, path := range applyingPaths {
 		for guard, closeGuard := range guards {
-			stops, exempt := slices.Contains(strings.Split(path.stops, ", "), guard), path.exempt[guard] != "" || guard == "control" || guard == "met rule change"
-			if stops == exempt {
-				t.Errorf("%s must either be stopped by the guard %q, or say why not", name, guard)
-				continue
-			}
+			stops := path.isStoppedBy(t, name, guard)
 			t.Run(name+"/"+guard, func(t *testing.T) {
 				t.Parallel()
 				c := &cell{guardedRun: &guardedRun{estate: newEstate(t, "c")}, meanwhile: func() {}}
@@ -142,6 +159,48 @@ func TestEveryGuardOnEveryPath(t *testing.T) {
 			})
 		}
 	}
+	all := maps.Clone(applyingPaths)
+	maps.Copy(all, serverPaths)
+	for name, path := range all {
+		for guard, g := range centralGuards {
+			stops := path.isStoppedBy(t, name, guard)
+			if path.exempt[guard] == noServer {
+				continue
+			}
+			t.Run(name+"/"+guard, func(t *testing.T) {
+				t.Parallel()
+				c := &cell{guardedRun: &guardedRun{estate: newEstate(t, "b", "c")}, meanwhile: func() {}}
+				if c.tryCentral(path, g) != stops {
+					t.Errorf("stopped is %v, want %v", !stops, stops)
+				}
+			})
+		}
+	}
+}
+
+func (p applyingPath) isStoppedBy(t *testing.T, name, guard string) bool {
+	t.Helper()
+	stops := slices.Contains(strings.Split(p.stops, ", "), guard)
+	exempt := p.exempt[guard] != "" || slices.Contains([]string{"control", "met rule change", centralControl}, guard)
+	if stops == exempt {
+		t.Errorf("%s must either be stopped by the guard %q, or say why not", name, guard)
+	}
+	return stops
+}
+
+// outcome also accepts a refusal under a central guard, and stores the reason.
+func (c *cell) outcome(a *Apply, err error) (bool, *GateAnswer) {
+	if refusal, refused := errors.AsType[*failure.Refusal](err); refused && c.guard.meet != nil {
+		c.reason = refusal.Message
+		return false, nil
+	}
+	done, waits := c.estate.outcome(a, err)
+	c.reason = a.Report.Message
+	return done, waits
+}
+
+func (c *cell) greenApply() (bool, *GateAnswer) {
+	return c.outcome(c.tryApply(ApplyInput{Env: "prod"}))
 }
 
 // changesC runs the path, and approves its gates as alice, until it has reached c once or asks for nothing new.
@@ -209,9 +268,20 @@ func (c *cell) promote() (bool, *GateAnswer) {
 func (c *cell) repair(request record.Repair) attempt {
 	request.Root, request.By = "c", "github:bob"
 	c.askFor(request)
+	ended := false
 	return func() (bool, *GateAnswer) {
+		if ended { // a repair that has failed does not resume
+			c.askFor(request)
+		}
 		r, err := c.nextRepair()
-		if c.check(err); r.Apply == nil {
+		if c.check(err); r == nil {
+			c.t.Fatal("no repair is due")
+		}
+		ended = r.Status == record.RepairFailed
+		if r.Apply == nil && c.guard.rule.Name != "" {
+			c.reason = r.Problem
+			return r.Status == record.RepairDone, nil
+		} else if r.Apply == nil {
 			c.t.Fatal(r.Problem)
 		}
 		return c.outcome(r.Apply, nil)
