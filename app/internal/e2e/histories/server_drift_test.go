@@ -64,7 +64,7 @@ func (j *serverJudge) observeCloud(values []input) *fault {
 				approvers.put(true, c.by)
 			}
 		}
-		if len(approvers) < j.quorum() {
+		if len(approvers) < j.quorum(e.value.root()) {
 			return &fault{unseenDrift, fmt.Sprintf("the cloud had %s, and has %v", e.value, inputsOf(e.value.root(), values))}
 		}
 	}

@@ -7,9 +7,13 @@ import (
 
 const unread rule = "script ran that nobody else was shown"
 
-// isOwned reports whether the file that sets an input has code owners.
+// isOwned reports whether the file that sets an input has code owners, or the server names some for its root.
 func (j *serverJudge) isOwned(i input) bool {
-	return j.history.has(withOwners) && (i.root() == "prod-db" || strings.HasSuffix(i.resource(), "/size"))
+	return j.hasCentralOwners(i.root()) || j.history.has(withOwners) && (i.root() == "prod-db" || strings.HasSuffix(i.resource(), "/size"))
+}
+
+func (j *serverJudge) hasCentralOwners(root string) bool {
+	return j.history.has(withCentralOwners) && isProduction(root)
 }
 
 func (j *serverJudge) isDenied(i input) bool {
@@ -22,7 +26,7 @@ func (j *serverJudge) unguarded(i input, changes []input) rule {
 	approves := func(c *consent) bool { return !c.waiver }
 	owns := func(c *consent) bool { return approves(c) && byGuardian(c) }
 	waivesAll := func(c *consent) bool { return c.waiver && byGuardian(c) && len(without(changes, c.shown)) == 0 }
-	switch r := j.uncovered(i, j.quorum(), approves); {
+	switch r := j.uncovered(i, j.quorum(i.root()), approves); {
 	case r != "":
 		return r
 	case j.isOwned(i) && j.uncovered(i, 1, owns) != "":
@@ -39,16 +43,20 @@ func (j *serverJudge) unguarded(i input, changes []input) rule {
 	return ""
 }
 
-// isRead reports whether someone other than its author has approved a merge's code, as one of some inputs, since
-// it was last revoked. The author of a later pull request may be that person.
+// isRead reports whether a quorum without its author has approved a merge's code, as one of some inputs, since
+// it was last revoked. The author of a later pull request may be among them.
 func (j *serverJudge) isRead(origin request, inputs ...input) bool {
-	return slices.ContainsFunc(j.consents, func(c *consent) bool {
+	var people set
+	for _, c := range j.consents {
 		anyone := *c
 		if c.by != reader {
 			anyone.by = ""
 		}
-		return !c.waiver && anyone.void() == "" && c.by != origin.author && c.given > origin.revoked && len(without(inputs, c.shown)) < len(inputs)
-	})
+		if !c.waiver && anyone.void() == "" && c.by != origin.author && c.given > origin.revoked && len(without(inputs, c.shown)) < len(inputs) {
+			people.put(true, c.by)
+		}
+	}
+	return len(people) >= j.quorum(firstTenant)
 }
 
 // observeScript judges the first run of a script.

@@ -111,9 +111,17 @@ const (
 	separately      trait = "separate"     // each environment has its own note and statuses
 	withPools       trait = "pools"        // a worker for each of two pools, and a server that runs no repository code
 	withDrift       trait = "drift"        // the resources are in a cloud, where people can change them
+
+	// These are rules in the server's settings. The declaration does not have them.
+	withCentralQuorum trait = "central-quorum" // two people must approve in prod
+	withCentralOwners trait = "central-owners" // a guardian must approve in prod
+	withCentralReview trait = "central-review" // the review rule, in every environment
 )
 
-var traits = []trait{withCI, withDev, manually, withTenants, withOwners, withPolicy, withReader, withKnownOutput, withQuorum, separately, withPools, withDrift}
+var traits = []trait{
+	withCI, withDev, manually, withTenants, withOwners, withPolicy, withReader, withKnownOutput, withQuorum, separately, withPools, withDrift,
+	withCentralQuorum, withCentralOwners, withCentralReview,
+}
 
 // A move is a step of a server history. One that is not possible does nothing, so any can be dropped.
 type move struct {

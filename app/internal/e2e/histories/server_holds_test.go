@@ -85,7 +85,7 @@ func (j *serverJudge) inform() {
 }
 
 // credited returns the reviewers that the note of an applied pull request must name: nothing else can have covered it.
-func (j *serverJudge) credited(r *request) (names []string) {
+func (j *serverJudge) credited(r *request, root string) (names []string) {
 	for _, c := range j.consents {
 		disturbed := slices.ContainsFunc(j.revisions[1:], func(v revision) bool {
 			return v.landed > c.given && v.request != r && (v.request == nil || v.declaration != j.tip().declaration || v.request.declares ||
@@ -95,7 +95,7 @@ func (j *serverJudge) credited(r *request) (names []string) {
 			names = append(names, c.by)
 		}
 	}
-	if r.askedAgain || len(names) < j.quorum() {
+	if r.askedAgain || len(names) < j.quorum(root) {
 		return nil
 	}
 	return names

@@ -56,7 +56,7 @@ type consent struct {
 	dismissed bool
 	review    bool
 	waiver    bool
-	stale     bool // the head had no plan yet, or needed a new one before the server could have read the review
+	stale     bool // the head had no plan yet, or needed a new one before the server could have read the review, or the line is from before the merge
 	unasked   bool // a review, although the note asked for its line
 	alone     bool // the note asked for it, and its plan had no other merge
 
@@ -131,8 +131,8 @@ func (j *serverJudge) outdate(r *request) {
 	}
 }
 
-func (j *serverJudge) quorum() int {
-	if j.history.has(withQuorum) {
+func (j *serverJudge) quorum(root string) int {
+	if j.history.has(withQuorum) || j.history.has(withCentralQuorum) && isProduction(root) {
 		return 2
 	}
 	return 1
@@ -195,9 +195,14 @@ func (j *serverJudge) land(next revision) {
 	if next.declaration == old.declaration {
 		return
 	}
-	approved := slices.ContainsFunc(j.consents, func(c *consent) bool { return c.request == merged && c.void() == "" })
+	var approvers set
+	for _, c := range j.consents {
+		if c.request == merged && c.void() == "" {
+			approvers.put(true, c.by)
+		}
+	}
 	for root, e := range next.envs {
-		j.onMerge.put(j.onMerge[root] || e.ApplyOnMerge && approved, root)
+		j.onMerge.put(j.onMerge[root] || e.ApplyOnMerge && len(approvers) >= j.quorum(root), root)
 	}
 }
 
@@ -271,7 +276,7 @@ func (j *serverJudge) isApprovedSince(at int, i input) bool {
 			people.put(true, c.by)
 		}
 	}
-	return len(people) >= j.quorum()
+	return len(people) >= j.quorum(i.root())
 }
 
 // observe judges what the states hold now.

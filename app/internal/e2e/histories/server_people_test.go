@@ -240,6 +240,7 @@ func (w *serverWorld) comment(who string, p *serverPull, note sight, text string
 		if !p.merged {
 			c.request = p.request
 		}
+		c.stale = p.merged && strings.HasPrefix(text, "chant approve pr-")
 		w.judge.consent(c)
 		if p.merged && !waiver && who == outsider {
 			w.judge.passGate(note.env())

@@ -225,6 +225,8 @@ func (w *serverWorld) take(p *serverPull, source sight, next advice) *fault {
 		w.comment(outsider, p, source, next.comment)
 		if w.history.has(withQuorum) && next.comment == source.line() {
 			w.comment(admin, p, source, next.comment)
+		} else if w.history.has(withCentralQuorum) && next.comment == source.line() && source.env() != "dev" && source.env() != "test" {
+			w.comment(secondOutsider, p, source, next.comment)
 		}
 	case next.commit != "", next.revert != "":
 		commit := cmp.Or(next.commit, next.revert)
@@ -236,7 +238,11 @@ func (w *serverWorld) take(p *serverPull, source sight, next advice) *fault {
 		if next.propose == edits {
 			proposal.resources = []string{"prod-db/disk"}
 		}
-		for _, m := range []move{proposal, {who: outsider, act: approves, pull: name}, {who: authors[0], act: squashes, pull: name}} {
+		moves := []move{proposal, {who: outsider, act: approves, pull: name}}
+		if w.history.has(withCentralQuorum) {
+			moves = append(moves, move{who: secondOutsider, act: approves, pull: name})
+		}
+		for _, m := range append(moves, move{who: authors[0], act: squashes, pull: name}) {
 			if f := w.step(m); f != nil {
 				return f
 			}

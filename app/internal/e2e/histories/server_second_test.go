@@ -167,7 +167,8 @@ func (w wait) isEnough(m landing, given []*consent) bool {
 			people.put(true, c.by)
 		}
 	}
-	return len(people) >= w.quorum() && (people.hasAny(guardians...) || !slices.ContainsFunc(m.to, w.isOwned)) && (waived || !denied)
+	owned := w.hasCentralOwners(w.root) || slices.ContainsFunc(m.to, w.isOwned) // a script has no input
+	return len(people) >= w.quorum(w.root) && (people.hasAny(guardians...) || !owned) && (waived || !denied)
 }
 
 // wasValid reports whether a consent could count for a merge when it was given.
@@ -270,7 +271,7 @@ func (w wait) hasUnapprovedSettings(since int) bool {
 			}
 			byAuthor = byAuthor || c.by == v.request.author && c.planned >= since && len(inputsOf(w.root, c.saw)) > 0
 		}
-		return len(approvers) < w.quorum() && (v.landed > since || byAuthor)
+		return len(approvers) < w.quorum(w.root) && (v.landed > since || byAuthor)
 	})
 }
 

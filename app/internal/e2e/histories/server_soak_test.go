@@ -9,12 +9,21 @@ import (
 
 func TestRandomServerHistories(t *testing.T) {
 	t.Parallel()
+	playServerSeeds(t, generateServerHistory, setting("HISTORIES_SERVER", setting("HISTORIES", 200)))
+}
+
+func TestRandomCentralHistories(t *testing.T) {
+	t.Parallel()
+	playServerSeeds(t, generateCentralHistory, setting("HISTORIES_CENTRAL", (setting("HISTORIES", 200)+4)/5))
+}
+
+func playServerSeeds(t *testing.T, generate func(seed uint64) serverHistory, left uint64) {
+	t.Helper()
 	s := newServerSuite(t)
 	t.Cleanup(func() { t.Log(&s.tally) })
 	onlyPools := setting("HISTORIES_POOLS", 0) == 1
-	left := setting("HISTORIES_SERVER", setting("HISTORIES", 200))
 	for seed := setting("RAPID_SEED", 1); left > 0; seed++ {
-		h := generateServerHistory(seed)
+		h := generate(seed)
 		if onlyPools && !h.crossesPools() {
 			continue
 		}

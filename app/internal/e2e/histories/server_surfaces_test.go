@@ -193,8 +193,8 @@ func (w *serverWorld) judgeResult(p *serverPull) *fault {
 			return &fault{falseResult, fmt.Sprintf("%s has applied, and the status says %q", i, description)}
 		case isApplied.MatchString(string(description)) && ran:
 			text := fmt.Sprint(w.notes(p))
-			if missing := slices.DeleteFunc(j.credited(p.request), func(who string) bool { return strings.Contains(text, who) }); len(missing) > 0 {
-				return &fault{unnamed, fmt.Sprint(j.credited(p.request), " approved, and the note omits ", missing)}
+			if missing := slices.DeleteFunc(j.credited(p.request, i.root()), func(who string) bool { return strings.Contains(text, who) }); len(missing) > 0 {
+				return &fault{unnamed, fmt.Sprint(j.credited(p.request, i.root()), " approved, and the note omits ", missing)}
 			}
 		}
 	}

@@ -95,6 +95,9 @@ func (w *serverWorld) adopt(s *serverSuite) {
 	for _, who := range append([]string{outsider}, authors...) {
 		w.repo.SetPermission(w.forge.User(who), "write")
 	}
+	if w.history.has(withCentralQuorum) {
+		w.repo.SetPermission(w.forge.User(secondOutsider), "write")
+	}
 	w.repo.SetPermission(w.forge.User(reader), "read")
 	w.repo.SetPermission(w.forge.User(admin), "admin")
 
@@ -134,7 +137,12 @@ func (w *serverWorld) adopt(s *serverSuite) {
 	if w.history.has(withQuorum) {
 		files[workspaceFile] = strings.Replace(files[workspaceFile], `"applyBy":`, `"minApprovals": 2, "applyBy":`, 1)
 	}
-	files.addGuards(w.history, w.dir, "github@"+strings.TrimPrefix(w.forge.URL(), "http://")+":")
+	if w.history.has(withCentralReview) {
+		w.dropReviewRule(files)
+	}
+	account := "github@" + strings.TrimPrefix(w.forge.URL(), "http://") + ":"
+	files.addGuards(w.history, w.dir, account)
+	w.server.settings += w.history.centralSettings(account)
 	first := forgetest.Must(w.repo.Commit(w.branch, files, w.forge.User(admin)))
 	w.check(w.repo.ForcePush(otherBranch, first, w.forge.User(admin)))
 	w.judge = newServerJudge(forgetest.Must(files.revision(first)))
@@ -145,6 +153,15 @@ func (w *serverWorld) adopt(s *serverSuite) {
 	w.installation = forgetest.Must(app.Install("acme"))
 	w.server.configure(app, s.planner)
 	w.server.start()
+}
+
+// dropReviewRule leaves that rule to the server.
+func (w *serverWorld) dropReviewRule(files checkout) {
+	before, after, found := strings.Cut(files[workspaceFile], reviewSetting)
+	if !found {
+		w.t.Fatalf("chant init no longer writes %s", reviewSetting)
+	}
+	files[workspaceFile] = before + after
 }
 
 // git runs in the forge's repository, as a person.
