@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/install/doctor"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -49,8 +50,14 @@ func Doctor(ctx context.Context, c *config.Config, o DoctorOptions) (report Doct
 		}
 		return pairs, err
 	}
+	startChecks := func() error {
+		if wall, err := exec.DetectWall(ctx, c.Isolation); err == nil { // doctor reports the sandbox itself
+			return errors.Join(prerequisites(c), tryPolicies(ctx, c, wall))
+		}
+		return prerequisites(c)
+	}
 	d := &doctor.Doctor{
-		Config: c, Prerequisites: func() error { return prerequisites(c) }, Forge: connections.For, GitAuth: where.gitAuth,
+		Config: c, Prerequisites: startChecks, Forge: connections.For, GitAuth: where.gitAuth,
 		Credentials: load, Wait: o.Wait, Progress: o.Progress,
 		Branch: o.Branch, Partial: len(o.Repositories) > 0,
 		Planner: func(binary string) terraform.Config {

@@ -60,7 +60,11 @@ func (h *Host) printAudit(report auditing.Report, all bool) {
 		return idle && !all
 	}
 	unfinished := slices.Clone(report.Unfinished)
+	lastRules := map[string][]project.CentralRule{}
 	for _, a := range report.Applies {
+		place := auditPlace(a.Env, a.Member, "")
+		rulesBefore := lastRules[place]
+		lastRules[place] = a.Central
 		unfinished = slices.DeleteFunc(unfinished, func(u auditing.Unfinished) bool {
 			earlier := u.Env == a.Env && u.Member == a.Member && u.Timestamp <= a.Timestamp
 			if earlier {
@@ -89,7 +93,7 @@ func (h *Host) printAudit(report auditing.Report, all bool) {
 		h.sayf("%s: %s at %s", auditPlace(a.Env, a.Member, a.Commit), what, a.Timestamp)
 		h.printChanged(a.Changed)
 		h.printApprovals(slices.Concat(a.Approvals, a.Waivers))
-		h.printCentral(a.Central)
+		h.printCentral(a.Central, rulesBefore)
 	}
 	for _, u := range unfinished {
 		h.printUnfinished(u)
@@ -217,7 +221,13 @@ func (h *Host) printApprovals(approvals []auditing.Approval) {
 	}
 }
 
-func (h *Host) printCentral(rules []project.CentralRule) {
+// printCentral also names the rules that only the previous apply had.
+func (h *Host) printCentral(rules, before []project.CentralRule) {
+	for _, old := range before {
+		if !slices.ContainsFunc(rules, func(r project.CentralRule) bool { return r.Name == old.Name }) {
+			h.sayf("  NOT under the server's rule %s, unlike the previous apply: that rule has ended, or the server did not apply this", old.Name)
+		}
+	}
 	for _, rule := range rules {
 		h.sayf("  under the server's rule %s, which required %s", rule.Name, rule.Requires(func(people []string) string { return strings.Join(people, " or ") }))
 	}

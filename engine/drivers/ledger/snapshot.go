@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -47,6 +48,15 @@ func (l *Ledger) Offline(ctx context.Context) (*Snapshot, error) {
 // Fetched is Snapshot where Refspec was fetched a moment ago, with other things.
 func (l *Ledger) Fetched(ctx context.Context) (*Snapshot, error) {
 	return l.pinned(ctx, l.moveOn)
+}
+
+// Before returns the ledger as it was before one of its commits.
+func (l *Ledger) Before(ctx context.Context, commit string) (*Snapshot, error) {
+	parent, err := l.clone.Resolve(ctx, commit+"^")
+	if err != nil && !errors.Is(err, git.ErrUnknownRevision) { // the first commit has none
+		return nil, fmt.Errorf("reading the ledger: %w", err)
+	}
+	return l.at(ctx, parent)
 }
 
 func (l *Ledger) pinned(ctx context.Context, look func(context.Context) (state, error)) (*Snapshot, error) {

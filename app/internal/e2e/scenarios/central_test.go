@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/auditing"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
+	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -157,6 +158,20 @@ var centralCases = map[string]struct {
 		forgetest.Must(app.AcceptLedger(w.t.Context(), w.serverConfig(), w.served()))
 		w.check(w.watch.Sweep(w.t.Context()))
 		w.status(p, "chant/apply", "success", "applied")
+	}},
+	"an apply that someone else records is not confirmed": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
+		p := w.propose("a", "second")
+		w.approves(p, "pr-1", "alice")
+		base := forgetest.Must(w.repo.Head("main"))
+		w.merge(p)
+		w.noted(p, "prod", "waits for 1 approval at")
+		w.check(w.watch.Idle(w.t.Context()))
+		forged := record.Apply{Env: "prod", Base: base, Commit: forgetest.Must(w.repo.Head("main")), Via: record.ViaNothing, Timestamp: "2030-01-01T00:00:00.000Z"}
+		files := map[string]string{record.GreenApplyPath("", "prod"): string(forged.JSON()), record.AppliesPath("", "prod", forged.Commit): string(forged.JSON())}
+		forgetest.Must(w.repo.Commit(ledgerBranch, files, w.forge.User("bob")))
+		w.check(w.watch.Sweep(w.t.Context()))
+		w.noted(p, "prod", "The server cannot confirm this apply")
+		w.status(p, "chant/apply", "success", "the server cannot confirm that")
 	}},
 	"a freeze from the command line stops nothing else": {[]string{`"prod", "applyBy": "root"`}, quorumOfTwo, func(w *world) {
 		p := w.propose("a", "second")

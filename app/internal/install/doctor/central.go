@@ -30,7 +30,7 @@ func (r *repository) centralRules(ctx context.Context) (out []finding) {
 		}
 	}
 	if len(out) == 0 && len(ruled) > 0 {
-		return []finding{passed("the server's rules can be met in %s", strings.Join(ruled, ", "))}
+		return []finding{passed("the declaration fits the server's rules in %s", strings.Join(ruled, ", "))}
 	}
 	return out
 }

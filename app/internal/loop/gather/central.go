@@ -112,3 +112,25 @@ func movesToServer(ctx context.Context, client *repository.Client, change engine
 	head, err := client.Declaration(ctx, change.Head)
 	return err == nil && slices.ContainsFunc(head.Envs(env), func(e project.Env) bool { return e.Name == env && !e.InCI() })
 }
+
+// readUnconfirmed warns if only the part of the ledger that the server does not trust says that a merge has applied.
+func (m *merge) readUnconfirmed(ctx context.Context) error {
+	rules := repository.Enforced(m.client, m.at.Env.Name)
+	if len(rules) == 0 || m.facts.Applied == nil {
+		return nil
+	}
+	scan, err := repository.ScanLedger(ctx, m.client, m.snap)
+	edit, found := scan.EditOf(m.at.Env.Name)
+	if err != nil || !found {
+		return err
+	}
+	trusted, err := m.client.Ledger.Before(ctx, edit.Commit)
+	if err != nil {
+		return err
+	}
+	applied, err := m.client.AppliedWith(ctx, trusted, m.change.BaseBranch, m.at.Member, m.at.Env.Name, m.change.MergeCommit)
+	if applied == nil {
+		m.facts.Unconfirmed = waiting.ForUnconfirmedApply(edit, rules[0])
+	}
+	return err
+}

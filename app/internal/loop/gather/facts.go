@@ -90,7 +90,7 @@ func (b *branchFacts) read(ctx context.Context, change engine.Change, at place, 
 		Place: hosting.PlaceOf(at), Commit: change.MergeCommit, Pull: change.Number, Stacked: change.Layer != 0, Forge: b.client.Repo.Instance,
 		Progress: reconcile.Merge{ApplyOnMerge: at.Env.ApplyOnMerge || b.Job != nil, ByJob: b.ByJob(at)},
 	}
-	for _, step := range []func(context.Context) error{m.readRecord, m.readProgress, m.readLine, m.readSource, m.readMissed, m.readObstacles} {
+	for _, step := range []func(context.Context) error{m.readRecord, m.readProgress, m.readUnconfirmed, m.readLine, m.readSource, m.readMissed, m.readObstacles} {
 		if err := step(ctx); err != nil || m.facts.TopLayer() != 0 {
 			return m, err
 		}

@@ -1,6 +1,7 @@
 package standing
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 
@@ -39,6 +40,8 @@ type Merge struct {
 	// Applied is the apply on the ledger that includes the merge, and Result what the ledger says of its changes.
 	Applied *record.Apply
 	Result  *Account
+	// Unconfirmed is set if the server does not trust the record of Applied.
+	Unconfirmed waiting.Wait
 	// Ending reports that the run of Applied is still to be stored.
 	Ending bool
 	// Run is the newest run that includes it. Retrying reports that a retry of that one is being planned.
@@ -180,7 +183,10 @@ func (m Merge) ofProgress() Standing {
 	case reconcile.RecordedOnly:
 		return m.recordedOnly()
 	case reconcile.Applied:
-		return m.applied()
+		s := m.applied()
+		s.Summary = cmp.Or(m.Unconfirmed.Description, s.Summary)
+		s.Details += m.Unconfirmed.Details
+		return s
 	case reconcile.PlanFailed:
 		return m.planFailed()
 	case reconcile.Starting:

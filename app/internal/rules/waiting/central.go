@@ -18,6 +18,14 @@ func ForEdit(edit central.Edit, rule project.CentralRule) Wait {
 	commit := project.Short(edit.Commit)
 	return Wait{Ledger, true, "someone else edited the ledger in " + commit + ", which the server's rule " + rule.Name + " does not trust; ask " + rule.Contact,
 		"Commit " + note.Inline(commit) + " of `chant/lifecycle` changes " + note.Inline(edit.Path) + ", and the server did not write it. " +
-			"Under its rule " + note.Inline(rule.Name) + ", nothing applies here until the operator has checked that commit and run `chant ledger accept`. " +
+			"Under its rule " + note.Inline(rule.Name) + ", nothing applies here until the operator has checked that commit and the later ones, and has run `chant ledger accept`. " +
 			"Ask " + note.Text(rule.Contact) + ". See docs/guides/central-rules.md.\n"}
+}
+
+// ForUnconfirmedApply describes an apply that was recorded after someone else edited the ledger.
+func ForUnconfirmedApply(edit central.Edit, rule project.CentralRule) Wait {
+	commit := project.Short(edit.Commit)
+	return Wait{Ledger, false, "recorded as applied, but the server cannot confirm that under its rule " + rule.Name,
+		"**The server cannot confirm this apply**, because someone else edited the ledger in " + note.Inline(commit) + ". " +
+			"The change may not have met the rule " + note.Inline(rule.Name) + ". Ask " + note.Text(rule.Contact) + " to check that commit.\n"}
 }
