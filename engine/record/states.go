@@ -14,6 +14,8 @@ type States struct {
 	Rewrite *Rewrite `json:"rewrite,omitempty"`
 	// Left has the states whose roots a rule no longer declares, by a hash of their location.
 	Left map[string]LeftState `json:"left,omitempty"`
+	// Awaited has, by a hash of its location, the environment that had not yet approved the move of a state to this one.
+	Awaited map[string]string `json:"awaited,omitempty"`
 	// Missed has, by merge commit, the roots that were left out before they applied it.
 	Missed map[string][]string `json:"missed,omitempty"`
 	// Steps has what the members without a state have run since all roots last applied.

@@ -27,6 +27,10 @@ var central = []mutant{
 		old: "if !lost {", new: "if !lost || owner != \"\" {", killers: centralCases, run: "TestCentralRules/a_renamed_environment",
 	},
 	{
+		name: "central: a move that was never approved makes an owner", function: "withoutAwaited",
+		old: "if has {", new: "if has && former == \"\" {", killers: centralCases, run: "TestCentralRules/undoing_a_refused_move",
+	},
+	{
 		name: "central: the repository maps authors", function: "WithMapped",
 		old: "final || ", new: "final && branch == \"\" || ", killers: centralCases, run: "TestCentralRules/the_review_rule",
 	},

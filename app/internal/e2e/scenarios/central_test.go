@@ -229,6 +229,28 @@ var centralCases = map[string]struct {
 		w.noted(p, "prod", refusal)
 		w.holds("a", "second")
 	}},
+	"undoing a refused move does not leave the rule": {[]string{`"prod", "components": ["a"]`, `"dev", "gate": "dev", "components": ["b"]`}, quorumOfTwo, func(w *world) {
+		const file = "chant.workspace.json"
+		before := forgetest.Must(w.repo.ReadFile("main", file))
+		moved := strings.NewReplacer(`["a"]`, `["none"]`, `["b"]`, `["a", "b"]`).Replace(before)
+		move := w.open(w.forge.User("bob"), "move", map[string]string{file: moved})
+		w.merge(move)
+		other := w.propose("b", "second")
+		w.say(other, remark{"alice", w.line(other, "dev", "pr-2"), counted("")})
+		w.merge(other)
+		w.status(other, "chant/apply@dev", "success", "applied")
+		files := root("a", "edited")
+		files[file] = before
+		back := w.open(w.forge.User("bob"), "back", files)
+		w.status(back, "chant/plan@dev", "success", "no root is affected")
+		w.merge(back)
+		w.status(back, "chant/apply@dev", "success", "nothing")
+		w.noted(back, "prod", "waits for 2 approvals")
+		w.holds("a", "first")
+		w.approves(back, "green-", "alice", "robot-admin")
+		w.status(back, "chant/apply@prod", "success", "applied")
+		w.holds("a", "edited")
+	}},
 	"a renamed environment does not leave the rule": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
 		first := w.propose("a", "second")
 		w.approves(first, "pr-1", "alice", "robot-admin")

@@ -14,6 +14,8 @@ type LeftOut struct {
 	// Missed has an entry, which may be empty, for each merge of the apply.
 	Missed   map[string][]string
 	Abandons func(root string) bool
+	// Awaited has each state of the commit, with the environment that has yet to move it here, or "".
+	Awaited map[string]string
 }
 
 // KeepLeft updates the records of the roots that are left out. roots are those that the commit has.
@@ -38,6 +40,12 @@ func (e *Env) KeepLeft(now LeftOut, roots []Identity) {
 	maps.Copy(missed, now.Missed)
 	maps.DeleteFunc(missed, func(_ string, roots []string) bool { return len(roots) == 0 })
 	e.States.Missed = missed
+
+	awaited := map[string]string{}
+	maps.Copy(awaited, e.States.Awaited) // the commit that undoes a move may not apply
+	maps.Copy(awaited, now.Awaited)
+	maps.DeleteFunc(awaited, func(_, owner string) bool { return owner == "" })
+	e.States.Awaited = awaited
 }
 
 // releaseLeft ends the records of the states that a root has applied again.

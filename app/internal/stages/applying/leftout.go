@@ -22,6 +22,7 @@ import (
 func (rn *runner) findLeftOut(ctx context.Context) (rootstate.LeftOut, error) {
 	a := rn.apply
 	left := rootstate.LeftOut{States: planning.LeftStates(rn.session), Missed: map[string][]string{}, Abandons: rn.session.Input().Project.Abandons}
+	left.Awaited = planning.AwaitedStates(rn.session)
 	for _, m := range a.Merges {
 		roots, err := rn.missedRoots(ctx, m)
 		if err != nil {

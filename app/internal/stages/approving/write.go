@@ -45,11 +45,12 @@ func write(ctx context.Context, st *stage.Stage, client *repository.Client, memb
 			return nil, err
 		}
 		line, err := gate.NewResolution(e.approval, e.lines, st.Now())
-		if err != nil && e.finish != nil {
+		switch {
+		case err != nil && e.finish != nil:
 			err = &failure.Refusal{Message: err.Error()}
-		} else if e.finish != nil {
+		case e.finish != nil:
 			line, err = e.finish(line)
-		} else {
+		default:
 			line = repository.Confirm(client, member, line)
 		}
 		if err != nil {

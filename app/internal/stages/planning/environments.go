@@ -180,10 +180,12 @@ func (s *scope) movesSince(ctx context.Context, in PlanInput, snap *ledger.Snaps
 		return err
 	}
 	return in.withCommit(ctx, commit, func(before *scanned) error {
-		if before != nil {
-			s.movesFrom(owner, before, components)
+		if before == nil {
+			return nil
 		}
-		return nil
+		received, err := s.withoutAwaited(ctx, in, snap, owner.Name, before, components)
+		s.movesFrom(owner, before, received)
+		return err
 	})
 }
 
@@ -256,6 +258,7 @@ func (s *scope) movesFrom(owner project.Env, before *scanned, components []*proj
 func (s *scope) awaitMove(c *project.Component, owner string) {
 	s.skipped[c.Name] = fmt.Sprintf("component %s is not planned in environment %s: its state belongs to environment %s until that one approves and applies the move", c.Name, s.env.Name, owner)
 	s.exclude(c, s.skipped[c.Name])
+	s.awaited[c.Name] = owner
 }
 
 // move selects a component, so that this environment approves the move of its state.

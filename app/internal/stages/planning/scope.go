@@ -144,6 +144,7 @@ type scope struct {
 	matched   map[string][]stateMatch
 	conflicts map[string]error    // another environment would apply the same state
 	moves     map[string]string   // a change of environment that this one has to approve
+	awaited   map[string]string   // the environment that has to approve a move to this one
 	warnings  map[string][]string // shown when the component is selected
 	// skipped explains a component that this or any environment would be expected to apply.
 	skipped map[string]string
@@ -197,7 +198,7 @@ func (in *PlanInput) resolve(ctx context.Context) error {
 	s := &scope{
 		scanned: found, declared: found, env: in.Env, envs: in.Envs,
 		components: make(map[string]*project.Component, len(in.Project.Components)), unordered: map[string][]string{}, secretReaders: map[string]bool{},
-		conflicts: map[string]error{}, moves: map[string]string{}, warnings: map[string][]string{}, skipped: map[string]string{},
+		conflicts: map[string]error{}, moves: map[string]string{}, awaited: map[string]string{}, warnings: map[string][]string{}, skipped: map[string]string{},
 		removals: map[string]*removal{}, earlier: map[string]*scanned{}, sessions: map[string]*Session{},
 		left: map[string]record.LeftState{}, reachedSince: map[string]map[string]bool{}, anchors: anchors{at: map[string]map[string]bool{}},
 	}
