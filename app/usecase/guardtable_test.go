@@ -159,22 +159,36 @@ func TestEveryGuardOnEveryPath(t *testing.T) {
 			})
 		}
 	}
+	tryCentralColumn(t, centralQuorum)
+}
+
+func TestTheOtherCentralGuardsOnEveryPath(t *testing.T) {
+	t.Parallel()
+	for guard := range centralGuards {
+		if guard != centralQuorum {
+			tryCentralColumn(t, guard)
+		}
+	}
+}
+
+const centralQuorum = "central quorum"
+
+func tryCentralColumn(t *testing.T, guard string) {
+	t.Helper()
 	all := maps.Clone(applyingPaths)
 	maps.Copy(all, serverPaths)
 	for name, path := range all {
-		for guard, g := range centralGuards {
-			stops := path.isStoppedBy(t, name, guard)
-			if path.exempt[guard] == noServer {
-				continue
-			}
-			t.Run(name+"/"+guard, func(t *testing.T) {
-				t.Parallel()
-				c := &cell{guardedRun: &guardedRun{estate: newEstate(t, "b", "c")}, meanwhile: func() {}}
-				if c.tryCentral(path, g) != stops {
-					t.Errorf("stopped is %v, want %v", !stops, stops)
-				}
-			})
+		stops := path.isStoppedBy(t, name, guard)
+		if path.exempt[guard] == noServer {
+			continue
 		}
+		t.Run(name+"/"+guard, func(t *testing.T) {
+			t.Parallel()
+			c := &cell{guardedRun: &guardedRun{estate: newEstate(t, "b", "c")}, meanwhile: func() {}}
+			if c.tryCentral(path, centralGuards[guard]) != stops {
+				t.Errorf("stopped is %v, want %v", !stops, stops)
+			}
+		})
 	}
 }
 
