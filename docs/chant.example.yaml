@@ -1,1 +1,2 @@
 # This file has moved to docs/reference/chant.example.yaml.
+{}

@@ -38,7 +38,7 @@ type ActOptions struct {
 // act is the part of a gate's line both acts share.
 func (h *Host) act(o ActOptions, env, forge string) (gate.Act, error) {
 	if o.Op == "" || o.Gate == "" {
-		return gate.Act{}, errors.New("name the op and the gate, as in: chant approve pr-12 pr-apply --plan <digest>")
+		return gate.Act{}, errors.New("name the op and the gate, such as pr-12 pr-apply; the note of the plan has both")
 	}
 	a := gate.Act{Op: o.Op, Gate: o.Gate, Env: env, Note: o.Note, URL: o.URL, Origin: "cli"}
 	j, err := h.job(forge)

@@ -44,8 +44,8 @@ type PassedGate struct {
 
 	Commit string    `json:"commit"`
 	At     time.Time `json:"at"`
-	// Central are the rules of the server that held.
-	Central []project.CentralRule `json:"central,omitempty"`
+	// Central are the rules of the server that held, or nil. It is a pointer so that the type stays comparable.
+	Central *[]project.CentralRule `json:"central,omitempty"`
 }
 
 // RepairStatus says how far a repair is.

@@ -47,7 +47,10 @@ func (e *environment) checkRepairs(ctx context.Context) error {
 }
 
 func (t *tracer) checkRepairGate(ctx context.Context, op, requester string, g record.PassedGate) (err error) {
-	t.record = record.Apply{Commit: g.Commit, Base: g.Commit, Timestamp: gate.Timestamp(g.At), Central: g.Central}
+	t.record = record.Apply{Commit: g.Commit, Base: g.Commit, Timestamp: gate.Timestamp(g.At)}
+	if g.Central != nil {
+		t.record.Central = *g.Central
+	}
 	if _, known := t.index[g.Commit]; !known {
 		t.fail(codeOffBranch, op+" ran at a commit that is not on the environment's branch")
 		return nil

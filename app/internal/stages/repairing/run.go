@@ -168,7 +168,11 @@ func statusOf(a *applying.Apply) record.RepairStatus {
 func (r *runner) addGates(a *applying.Apply) {
 	for _, g := range applying.PassedGates(a) {
 		if !slices.ContainsFunc(r.Passed, func(p record.PassedGate) bool { return p.Gate == g }) {
-			r.Passed = append(r.Passed, record.PassedGate{Gate: g, Commit: a.Report.Head, At: r.st.Now().UTC(), Central: a.Policy.Env.Central})
+			passed := record.PassedGate{Gate: g, Commit: a.Report.Head, At: r.st.Now().UTC()}
+			if rules := a.Policy.Env.Central; len(rules) > 0 {
+				passed.Central = &rules
+			}
+			r.Passed = append(r.Passed, passed)
 		}
 	}
 }
