@@ -71,6 +71,18 @@ func TestAnInternalErrorGetsOneReply(t *testing.T) {
 	}
 }
 
+func TestAMissingPermissionIsNamedInTheReply(t *testing.T) {
+	t.Parallel()
+	forge := &replyForge{comment: forges.Comment{Body: "chant plan", Author: engine.Actor{ID: 2}}}
+	refusal := &forges.Forbidden{Call: "reading a team", Permission: "membership of the team"}
+	if err := CommentForbidden(t.Context(), Handler{Host: &hosting.Host{}}, &repository.Client{Forge: forge}, engine.CommentRef{}, refusal); err != nil {
+		t.Fatal(err)
+	}
+	if len(forge.replies) != 1 || !strings.Contains(forge.replies[0], "For reading a team, chant's account needs membership of the team.") {
+		t.Errorf("answered %q", forge.replies)
+	}
+}
+
 func TestAnAnsweredCommandRunsAgainOnlyIfItStopsSomething(t *testing.T) {
 	t.Parallel()
 	forge := &replyForge{}
