@@ -5,9 +5,9 @@ import (
 	"errors"
 	"net/http"
 	"strings"
-	"sync"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/host/stagetest"
 	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/rules/central"
 	"github.com/chant-bot/chant/app/internal/server/api"
@@ -22,34 +22,12 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-type scanInMemory struct {
-	mu   sync.Mutex
-	scan *central.Scan
-}
-
-func (m *scanInMemory) Load(context.Context) (*central.Scan, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.scan, nil
-}
-
-func (m *scanInMemory) Start(ctx context.Context, tip string) error {
-	return m.Save(ctx, central.Scan{Accepted: tip, Tip: tip})
-}
-
-func (m *scanInMemory) Save(_ context.Context, scan central.Scan) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.scan = &scan
-	return nil
-}
-
 // declareUnderRules gives every repository the environments dev, prod and staging. No rule selects dev, and staging runs in CI.
 func (s *site) declareUnderRules() (remote string) {
 	remote, _ = s.declare(nil, "net")
 	gittest.Write(s.t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"chant.workspace.json": []byte(`{"name": "w", "schema": 1, "x-bot": {"greenOnMerge": true,
 		"envs": [{"name": "dev", "branch": "main", "gate": "dev"}, {"name": "prod", "branch": "main"}, {"name": "staging", "branch": "main", "gate": "staging", "execution": "ci"}]}}`)}})
-	server := repository.Server{Scans: &scanInMemory{}, Rules: central.Set{
+	server := repository.Server{Scans: &stagetest.Scans{}, Rules: central.Set{
 		{Envs: []string{"prod", "staging"}, CentralRule: project.CentralRule{
 			Name: "two-people", Contact: "<b>#platform", MinApprovals: 2, ApprovalFrom: []string{s.instance.Principal("lead")},
 			Signers: []project.Signer{{Key: "SHA256:key"}},

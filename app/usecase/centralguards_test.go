@@ -2,7 +2,6 @@ package usecase
 
 import (
 	"cmp"
-	"context"
 	"slices"
 	"sync"
 	"time"
@@ -74,29 +73,6 @@ func withPolicy(r central.Rule) central.Rule {
 	r.Check = project.Check{Policy: []string{central.PolicyDir}, Content: r.Policy}
 	r.Files = map[string][]byte{"main.rego": []byte("package main\n")}
 	return r
-}
-
-// memoryScans is the server's database.
-type memoryScans struct {
-	mu   sync.Mutex
-	scan *central.Scan
-}
-
-func (m *memoryScans) Load(context.Context) (*central.Scan, error) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.scan, nil
-}
-
-func (m *memoryScans) Start(ctx context.Context, tip string) error {
-	return m.Save(ctx, central.Scan{Accepted: tip, Tip: tip})
-}
-
-func (m *memoryScans) Save(_ context.Context, scan central.Scan) error {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.scan = &scan
-	return nil
 }
 
 // serve makes the cell's client that of a server with some rules.

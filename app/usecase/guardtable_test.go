@@ -9,6 +9,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/host/stagetest"
 	"github.com/chant-bot/chant/app/internal/stages/deploying"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
@@ -33,7 +34,7 @@ type cell struct {
 
 	// These are for a central guard. reason is what the path last said of its end.
 	guard   centralGuard
-	scans   memoryScans
+	scans   stagetest.Scans
 	changed bool
 	reason  string
 }

@@ -25,7 +25,10 @@ func (r *repository) centralRules(ctx context.Context) (out []finding) {
 		if err != nil {
 			out = append(out, unchecked("%v", err))
 		}
-		for _, o := range append(impact.Obstacles(env, r.workspace.Declaration.Identity, env.Central), hidden...) {
+		for _, o := range hidden {
+			out = append(out, failed("%s, so it cannot count their approvals or waivers in %s", o.Message, env.Name).fixBy("%s", o.Fix))
+		}
+		for _, o := range impact.Obstacles(env, r.workspace.Declaration.Identity, env.Central) {
 			out = append(out, failed("%s, so nothing applies in %s", o.Message, env.Name).fixBy("%s", o.Fix))
 		}
 	}

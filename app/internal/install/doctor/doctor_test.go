@@ -257,13 +257,18 @@ func TestOnGitHub(t *testing.T) {
 	w.installation.SetPermissions(permissions)
 	w.rulesets("never", "refs/tags/ci/*")
 	check(t, w.forge.Quiesce(t.Context()))
+	team := "github@" + strings.TrimPrefix(w.forge.URL(), "http://") + ":@acme/security"
+	check(t, os.WriteFile(proposal, fmt.Appendf(nil, "rules: [{name: floor, contact: ops, approvalFrom: [%q]}]", team), 0o600))
+	w.config, _, err = withoutRules.WithRulesOf(proposal)
+	check(t, err)
 	w.config.Credentials = nil
 	check(t, w.repo.CreateTags(w.forge.User("alice"), must(w.repo.Head("main")), "ci"))
 	w.expect(
 		"permissions: failed…checks (read)", "permissions: warning…members", "check-names: unchecked…forbidden", "credentials: warning: prod has none",
 		"push-ledger: failed…may not bypass", "push-tag: failed…while refs/tags/ci exists", "webhook-delivery: failed…Invalid HTTP Response: 401",
-		"ledger-protection: unchecked", "tag-protection: failed…no active ruleset",
+		"ledger-protection: unchecked", "tag-protection: failed…no active ruleset", "rules: failed…cannot see the members of the team acme/security",
 	)
+	w.config.Rules = nil
 
 	w.app.Deliver("", "")
 	w.wait = time.Millisecond

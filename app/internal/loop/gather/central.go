@@ -3,11 +3,11 @@ package gather
 import (
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
+	"github.com/chant-bot/chant/app/internal/rules/impact"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
@@ -72,7 +72,7 @@ func (r Reader) addCentralWarnings(ctx context.Context, client *repository.Clien
 	}
 	for _, rule := range rules.In(plan.Env).OnTrial() {
 		rule.Policy = "" // its findings are in the plan
-		required := rule.Requires(func(people []string) string { return peopleOf(client.Repo.Instance, people) })
+		required := impact.Requires(client.Repo.Instance, rule.CentralRule)
 		if required == "" {
 			continue
 		}
@@ -85,14 +85,6 @@ func (r Reader) addCentralWarnings(ctx context.Context, client *repository.Clien
 		}
 	}
 	return nil
-}
-
-func peopleOf(forge engine.Instance, principals []string) string {
-	names := make([]string, len(principals))
-	for i, who := range principals {
-		names[i] = forge.ShortName(who)
-	}
-	return strings.Join(names, " or ")
 }
 
 // refusedInCI returns the view of an environment that runs in CI under a rule of the server, unless the pull request ends that.

@@ -72,11 +72,16 @@ func phrases(forge engine.Instance, r central.Rule) (all []string) {
 		{MinApprovals: r.MinApprovals}, {RequireReview: r.RequireReview}, {ApprovalFrom: r.ApprovalFrom},
 		{RequireSignatures: r.RequireSignatures}, {BlockMerge: r.BlockMerge}, {Policy: r.Policy},
 	} {
-		if phrase := part.Requires(func(people []string) string { return strings.Join(shortNames(forge, people), " or ") }); phrase != "" {
+		if phrase := Requires(forge, part); phrase != "" {
 			all = append(all, phrase)
 		}
 	}
 	return all
+}
+
+// Requires lists a rule's requirements as plain text, with the names that people have on a forge.
+func Requires(forge engine.Instance, r project.CentralRule) string {
+	return r.Requires(func(people []string) string { return strings.Join(shortNames(forge, people), " or ") })
 }
 
 func shortNames(forge engine.Instance, principals []string) (names []string) {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/lists"
@@ -56,7 +57,7 @@ func AppliedSince(ctx context.Context, snap *ledger.Snapshot, q PullQuestion, pl
 			return true, nil
 		}
 	}
-	applies, err := appliesSince(ctx, snap, q, started)
+	applies, err := appliesSince(ctx, snap, q, env, started)
 	for _, a := range applies {
 		if a.Via == record.ViaNothing || a.Digest.IsZero() || !endOf(&a).After(started) || endOf(&a).After(now) {
 			continue
@@ -72,9 +73,8 @@ func AppliedSince(ctx context.Context, snap *ledger.Snapshot, q PullQuestion, pl
 }
 
 // appliesSince returns the partial and complete applies after the last complete one that ended before a time.
-func appliesSince(ctx context.Context, snap *ledger.Snapshot, q PullQuestion, since time.Time) (applies []record.Apply, err error) {
+func appliesSince(ctx context.Context, snap *ledger.Snapshot, q PullQuestion, env rootstate.Env, since time.Time) (applies []record.Apply, err error) {
 	name := q.Policy.Env.Name
-	env, err := repository.ReadEnv(snap, q.prefix(), name)
 	older := env.Applied
 	for older != nil && err == nil && len(applies) < repository.SearchDepth && endOf(older).After(since) {
 		applies = append(applies, *older)

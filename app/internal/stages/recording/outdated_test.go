@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
@@ -33,7 +34,9 @@ func TestAPartialApplyIsFoundAfterALaterAttempt(t *testing.T) {
 	snap, err := site.Snapshot(t.Context())
 	stagetest.Must(t, err)
 	q := PullQuestion{Site: site, Policy: gating.Policy{Env: project.Env{Name: "prod"}}}
-	applies, err := appliesSince(t.Context(), snap, q, time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC))
+	env, err := repository.ReadEnv(snap, "", "prod")
+	stagetest.Must(t, err)
+	applies, err := appliesSince(t.Context(), snap, q, env, time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC))
 	stagetest.Must(t, err)
 	if len(applies) != 1 || !slices.Equal(applies[0].Members, part.Members) {
 		t.Errorf("got %+v", applies)
