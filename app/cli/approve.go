@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
@@ -216,11 +217,7 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 	if o.Sign.Set {
 		h.sayf("signed with %s", signing.Verify(done.Line, in.Member))
 	}
-	if strings.HasPrefix(act.Op, "green-") && done.Approvers > 0 && done.Approvers < done.Quorum {
-		h.sayf("%d of %d approvals at this gate; approvals of earlier plans that cover this one count too", done.Approvers, done.Quorum)
-	} else if done.Approvers > 0 {
-		h.sayf("%d of %d approvals", done.Approvers, done.Quorum)
-	}
+	h.sayCount(ctx, in, done)
 	if nothing := note.CoversNothing(done.Holes, done.Members); nothing != "" {
 		h.sayf("%s", strings.TrimSpace(nothing))
 	}
@@ -242,6 +239,26 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 	}
 	h.pushed(done.Written, c)
 	return nil
+}
+
+// sayCount says how far an approval has brought its gate. Under the server's rules, only the server can count.
+func (h *Host) sayCount(ctx context.Context, in approving.HandApproval, done approving.HandApproved) {
+	env := done.Line.Environment
+	rules, err := approving.LastCentralRules(ctx, in.Site, in.Member, env)
+	switch {
+	case err != nil:
+		h.warnf("cannot read whether %s is under a rule of the server: %v", env, err)
+	case len(rules) > 0 && in.Sign != nil:
+		h.sayf("%s last applied under the server's rule %s, so this counts only if the server lists that key; the note says whether it does", env, rules[0].Name)
+	case slices.ContainsFunc(rules, func(r project.CentralRule) bool { return r.RequireSignatures }):
+		h.warnf("%s last applied under a rule of the server that requires signatures, so this does not count while that rule holds; add --sign", env)
+	case len(rules) > 0:
+		h.warnf("%s last applied under the server's rule %s, so this does not count while that rule holds; comment the note's line instead", env, rules[0].Name)
+	case strings.HasPrefix(done.Line.Op, "green-") && done.Approvers > 0 && done.Approvers < done.Quorum:
+		h.sayf("%d of %d approvals at this gate; approvals of earlier plans that cover this one count too", done.Approvers, done.Quorum)
+	case done.Approvers > 0:
+		h.sayf("%d of %d approvals", done.Approvers, done.Quorum)
+	}
 }
 
 // pushed says when a write stayed here.
