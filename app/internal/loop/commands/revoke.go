@@ -24,7 +24,7 @@ import (
 // The gates are also looked up in the ledger, because the declaration may name others by now.
 func (q *request) revoke(ctx context.Context) (answer, error) {
 	snap, err := q.client.Snapshot(ctx)
-	var ofApplies, ofPull, ofRepairs, acts []approving.Revocation
+	var ofApplies, ofPull, ofRepairs []approving.Revocation
 	if err == nil && !q.aboutPull() {
 		ofApplies, err = q.applyRevocations(ctx, snap)
 	}
@@ -34,10 +34,9 @@ func (q *request) revoke(ctx context.Context) (answer, error) {
 	if err == nil {
 		ofRepairs, err = q.repairRevocations(ctx)
 	}
-	for _, r := range slices.Concat(ofApplies, ofPull, ofRepairs) {
-		if q.pull().Revokes(report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate}, report.Line{Op: r.Op, Gate: r.Gate}) && !slices.Contains(acts, r) {
-			acts = append(acts, r)
-		}
+	acts := q.selected(slices.Concat(ofApplies, ofPull, ofRepairs))
+	if err == nil && len(acts) == 0 && q.cmd.Op != "" && !q.aboutPull() {
+		acts, err = q.unappliedRevocations(ctx)
 	}
 	switch {
 	case err != nil:
@@ -59,6 +58,33 @@ func (q *request) revoke(ctx context.Context) (answer, error) {
 		return a, err
 	}
 	return a, q.raiseAffected(ctx)
+}
+
+// selected returns the revocations that the command asks for, each once.
+func (q *request) selected(all []approving.Revocation) (acts []approving.Revocation) {
+	for _, r := range all {
+		if q.pull().Revokes(report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate}, report.Line{Op: r.Op, Gate: r.Gate}) && !slices.Contains(acts, r) {
+			acts = append(acts, r)
+		}
+	}
+	return acts
+}
+
+// unappliedRevocations finds a named gate that no run waits at, such as that of a hotfix or of an earlier commit.
+func (q *request) unappliedRevocations(ctx context.Context) ([]approving.Revocation, error) {
+	var all []approving.Revocation
+	for _, at := range q.OfServer(q.places) {
+		t, _, err := q.UnappliedTarget(ctx, q.client, at)
+		if err != nil {
+			return nil, err
+		}
+		here, err := q.greenRevocations(ctx, at, applying.Range(t))
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, here...)
+	}
+	return q.selected(all), nil
 }
 
 func (q *request) revocation(member, op, gateName, env string) approving.Revocation {
@@ -141,7 +167,7 @@ func (q *request) runRevocations(ctx context.Context, at place) (out []approving
 }
 
 // jobRevocations are at the gates of the unapplied commits, and of the one that a job was last started for.
-func (q *request) jobRevocations(ctx context.Context, at place, declared bool) (out []approving.Revocation, err error) {
+func (q *request) jobRevocations(ctx context.Context, at place, declared bool) ([]approving.Revocation, error) {
 	run, err := posting.Load[gather.Dispatched](ctx, q.Poster.Posts, q.client.Repo, gather.DispatchTarget(at))
 	var commits []string
 	if run.Branch == q.branch && run.Cause.Commit != "" {
@@ -152,6 +178,12 @@ func (q *request) jobRevocations(ctx context.Context, at place, declared bool) (
 		t, _, err = q.UnappliedTarget(ctx, q.client, at)
 		commits = append(commits, applying.Range(t)...)
 	}
+	out, linesErr := q.greenRevocations(ctx, at, commits)
+	return out, errors.Join(err, linesErr)
+}
+
+// greenRevocations are at the gates that the ledger has for some commits.
+func (q *request) greenRevocations(ctx context.Context, at place, commits []string) (out []approving.Revocation, _ error) {
 	for _, commit := range commits {
 		lines, err := gather.GreenLines(ctx, q.client, at, commit)
 		if err != nil {
@@ -161,7 +193,7 @@ func (q *request) jobRevocations(ctx context.Context, at place, declared bool) (
 			out = append(out, q.revocation(at.Member, l.Op, l.Gate, at.Env.Name))
 		}
 	}
-	return out, err
+	return out, nil
 }
 
 func ledgerDirs(snap *ledger.Snapshot, dir string) (names []string, err error) {
