@@ -15,6 +15,10 @@ func (in Input) local() Input {
 		return in
 	}
 	in.Ask.Approvers, in.Ask.Excluded = in.here(in.Ask.Approvers), in.here(in.Ask.Excluded)
+	in.Warnings = slices.Clone(in.Warnings)
+	for i, warning := range in.Warnings {
+		in.Warnings[i] = in.textHere(warning)
+	}
 	r := &in.Report
 	r.Approval.ApprovedBy, r.Approval.Partial = in.here(r.Approval.ApprovedBy), in.here(r.Approval.Partial)
 	r.Rounds, r.Waves = slices.Clone(r.Rounds), slices.Clone(r.Waves)

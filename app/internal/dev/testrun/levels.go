@@ -283,6 +283,8 @@ var declared = levels{
 			"TestCentralRules/too_few_approvers_need_the_operator",
 			"TestCentralRules/the_review_rule_ignores_the_repository's_authors",
 			"TestCentralRules/a_rule_on_trial_only_warns",
+			"TestCentralRules/the_command_line_says_that_its_approval_does_not_count",
+			"TestCentralRules/the_note_counts_the_approvals_of_a_hotfix",
 			// CI plays these on the server.
 			"TestAFailedVerifyStaysDue/job",
 			"TestAHotfixByComment/job",

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/alecthomas/kong"
+
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/cli"
 	"github.com/chant-bot/chant/app/internal/stages/auditing"
@@ -73,6 +75,19 @@ func (w *world) approves(p *forgetest.Pull, op string, users ...string) {
 	}
 }
 
+// approveByHand runs a note's line on the command line, and returns what it prints.
+func (w *world) approveByHand(line, user string) string {
+	w.t.Helper()
+	var o cli.ApproveOptions
+	forgetest.Must(kong.Must(&o).Parse(append(strings.Fields(line)[2:], "--approver", w.account(user))))
+	var out strings.Builder
+	host := newCheckout(w).cliHost()
+	host.Stdout = &out
+	host.Stderr = &out
+	w.check(cli.Approve(w.t.Context(), host, o))
+	return out.String()
+}
+
 func (w *world) auditReport() (report auditing.Report) {
 	w.t.Helper()
 	c := newCheckout(w)
@@ -125,6 +140,43 @@ var centralCases = map[string]struct {
 		if len(report.Gaps) > 0 || report.Applies[len(report.Applies)-1].Central[0].MinApprovals != 2 {
 			w.t.Errorf("the audit reports %+v", report)
 		}
+		w.lacks(w.noted(p, "prod", "applied"), "cannot confirm")
+	}},
+	"the command line says that its approval does not count": {[]string{`"prod", "minApprovals": 2`}, quorumOfTwo, func(w *world) {
+		first := w.propose("a", "second")
+		w.approves(first, "pr-1", "alice", "robot-admin")
+		w.merge(first)
+		w.status(first, "chant/apply", "success", "applied")
+		p := w.propose("a", "third")
+		w.approves(p, "pr-2", "alice")
+		w.merge(p)
+		said := w.approveByHand(w.line(p, "prod", "green-"), "robot-admin")
+		if !strings.Contains(said, "the server's rule floor, so this does not count") || strings.Contains(said, "of 2 approvals") {
+			w.t.Errorf("chant approve said:\n%s", said)
+		}
+		w.check(w.watch.Sweep(w.t.Context()))
+		w.noted(p, "prod", "the forge does not confirm the approval of robot-admin")
+		w.holds("a", "second")
+	}},
+	"the note counts the approvals of a hotfix": {[]string{`"dev", "gate": "dev", "components": ["a"]`, `"prod", "after": "dev", "components": ["b"]`}, quorumOfTwo, func(w *world) {
+		p := w.proposeBoth()
+		w.approves(p, "pr-1", "alice", "robot-admin")
+		w.merge(p)
+		offered := regexp.MustCompile(`(?m)^chant approve (\S+ \S+-hotfix-\S+) .*`).FindStringSubmatch(w.noted(p, "prod", "Apply a hotfix"))
+		hotfix := func(user string) {
+			w.say(p, remark{user, strings.Replace(offered[0], "WHY", "outage", 1), counted("")})
+		}
+		hotfix("alice")
+		w.noted(p, "prod", "the hotfix of b is not approved yet: 1 of 2 approvals, by alice.")
+		w.say(p, remark{"alice", "chant revoke " + offered[1], counted("")})
+		w.lacks(w.noted(p, "prod", "Apply a hotfix"), "the hotfix of b is not approved yet")
+		hotfix("robot-admin")
+		w.noted(p, "prod", "the hotfix of b is not approved yet: 1 of 2 approvals, by robot-admin.")
+		w.holds("b", "first")
+		hotfix("alice")
+		w.status(p, "chant/apply@prod", "success", "applied")
+		w.lacks(w.noted(p, "prod", "applied"), "not approved yet")
+		w.holds("b", "second")
 	}},
 	"the audit counts by the recorded rule": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
 		p := w.propose("a", "second")

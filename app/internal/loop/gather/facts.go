@@ -301,6 +301,9 @@ func (m *merge) readStoredRun(ctx context.Context) error {
 	if err != nil || m.brief {
 		return err
 	}
+	if err := m.readHotfixes(ctx); err != nil {
+		return err
+	}
 	return m.readVerdict(ctx)
 }
 
