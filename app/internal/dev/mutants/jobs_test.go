@@ -25,7 +25,7 @@ var jobs = []mutant{
 		old: "case has < Writer:", new: "case has < Writer:\nreturn \"\"\ncase false:", killers: "./app/internal/e2e/scenarios", run: "TestScenarios/commands/job",
 	},
 	{
-		name: "comments: revoking a merged pull request misses its green gate", function: "revoke",
+		name: "comments: revoking a merged pull request misses its green gate", function: "selected",
 		old: "q.pull().Revokes(", new: "gather.PullOf(engine.Change{}).Revokes(", killers: "./app/internal/e2e/scenarios", run: "TestScenarios/a_revocation/job",
 	},
 }
