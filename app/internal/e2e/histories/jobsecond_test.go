@@ -144,7 +144,9 @@ func (k ask) reason() reason {
 func (k ask) difference(valid []*approval, since int) reason {
 	due := k.gate.effects[k.root]
 	others := len(k.merges(min(since, k.synced[k.root]))) > 1
-	stored := slices.DeleteFunc(slices.Clone(valid), func(a *approval) bool { return a.bare && (others || !reflect.DeepEqual(a.effects[k.root], due)) })
+	stored := slices.DeleteFunc(slices.Clone(valid), func(a *approval) bool {
+		return a.bare && (others || a.predatesPush() || !reflect.DeepEqual(a.effects[k.root], due))
+	})
 	waived := k.root != "net" || !k.gate.denied || slices.ContainsFunc(k.waivers, func(a *approval) bool {
 		return a.by == owner && !a.revoked && reflect.DeepEqual(a.effects[k.root], due) && !others
 	})
@@ -199,6 +201,11 @@ func (k ask) isWhole(valid []*approval) bool {
 	}
 	return k.areShown(k.gate.effects[k.root], []*approval{newest}) &&
 		(newest.pull != nil || reflect.DeepEqual(newest.effects, k.gate.effects) && !slices.ContainsFunc(k.landed, wrote))
+}
+
+// predatesPush reports whether its pull request has changed any root since.
+func (a *approval) predatesPush() bool {
+	return a.pull != nil && slices.ContainsFunc(roots, func(root string) bool { return a.pull.pushedTo[root] > a.made })
 }
 
 // effective returns when an approval began to count.

@@ -388,7 +388,7 @@ func (j *judge) isFollowUp(a *approval, root, address string, done change) bool 
 	inPlace := planned.action == "create" || planned.action == "update" && planned.before[".id"] == done.before[".id"]
 	return done.action == "update" && inPlace && slices.ContainsFunc(j.approvals, func(earlier *approval) bool {
 		isBelow := func(p *proposal) bool {
-			return p != a.pull && a.includes(p) && len(p.edit.of(root)) > 0 && (earlier.pull == p || earlier.pull == nil && earlier.includes(p))
+			return p != a.pull && a.includes(p) && len(p.edit.concerning(root)) > 0 && (earlier.pull == p || earlier.pull == nil && earlier.includes(p))
 		}
 		unapproved := func(path string) bool { return !earlier.plans[root][address].promises(path, done.before[path]) }
 		return earlier != a && slices.ContainsFunc(j.landed, isBelow) && !slices.ContainsFunc(differing(done.before, planned.before), unapproved)

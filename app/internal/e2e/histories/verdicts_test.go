@@ -115,17 +115,28 @@ func TestJudgeFollowsApprovals(t *testing.T) {
 func TestJudgeAcceptsAFollowUp(t *testing.T) {
 	t.Parallel()
 	object := func(input int) state { return state{"x": value(fmt.Sprintf(`{"id": "a", "input": %d}`, input))} }
-	for from, want := range map[int]rule{2: "", 4: otherValue, 5: otherValue} {
+	for _, c := range []struct {
+		root, edited string
+		from         int
+		want         rule
+	}{
+		{"job", "label", 2, ""},
+		{"job", "label", 4, otherValue},
+		{"job", "label", 5, otherValue},
+		{"app", "zone", 2, ""}, // an output that it reads
+		{"app", "zone", 5, otherValue},
+		{"app", "label", 2, otherValue},
+	} {
 		var j judge
 		for _, to := range []int{5, 2, 3} {
 			p := &proposal{}
-			j.approve(showing{gate: "pr", pull: p, made: j.tick(), plans: map[string]plan{"job": difference(object(1), object(to))}}, outsider)
+			j.approve(showing{gate: "pr", pull: p, made: j.tick(), plans: map[string]plan{c.root: difference(object(1), object(to))}}, outsider)
 			if to != 5 { // which stays open
-				j.land(p, tree{"label": to})
+				j.land(p, tree{c.edited: to})
 			}
 		}
-		o := outcome{before: map[string]state{"job": object(from)}, after: map[string]state{"job": object(3)}}
-		wantRule(t, fmt.Sprint("from ", from), j.applied(o), want)
+		o := outcome{before: map[string]state{c.root: object(c.from)}, after: map[string]state{c.root: object(3)}}
+		wantRule(t, fmt.Sprint(c), j.applied(o), c.want)
 	}
 }
 
@@ -219,6 +230,11 @@ func TestJudgeNamesOnlyTheReasonsOfARoot(t *testing.T) {
 		{"another's revoked", func(j *judge) { merged(j, "pr-2", tree{"label": 1}, nil); j.revoke("pr-2") }, 1, noReason},
 		{"pushed to", func(j *judge) { j.landed[0].pushedTo.put(j.tick(), "db") }, 1, newPush},
 		{"pushed elsewhere", func(j *judge) { j.landed[0].pushedTo.put(j.tick(), "job") }, 1, noReason},
+		{"without the report", func(j *judge) { j.approvals[0].bare = true }, 1, noReason},
+		{"without the report, and pushed elsewhere", func(j *judge) {
+			j.approvals[0].bare = true
+			j.landed[0].pushedTo.put(j.tick(), "job")
+		}, 1, planNotStored},
 		{"an unapproved merge", func(j *judge) { j.land(&proposal{}, tree{"names": 1}) }, 1, otherMerge},
 		{"one in another root", func(j *judge) { j.land(&proposal{}, tree{"label": 1}) }, 1, noReason},
 		{"an approved merge", func(j *judge) { merged(j, "pr-2", tree{"names": 1}, update("y", 1, 2)) }, 1, noReason},
