@@ -22,7 +22,7 @@ type Options struct {
 	Env           string   `placeholder:"ENV" help:"Environment. Default: the only one declared."`
 	Gate          string   `placeholder:"GATE" help:"Gate of the pull requests. Default: the declared one, or pr-apply."`
 	Branch        string   `placeholder:"BRANCH" help:"Target branch. Default: the declared one, or main (GitLab: the default branch)."`
-	Image         string   `placeholder:"IMAGE" help:"Container image of the jobs. Default: none on GitHub or with --install, otherwise node:22."`
+	Image         string   `placeholder:"IMAGE" help:"Container image of the jobs. Default: none on GitHub or with --install, otherwise node:26."`
 	Install       string   `placeholder:"COMMAND" help:"Shell command that puts chant and Terraform on PATH. Replaces the default download."`
 	Runner        []string `placeholder:"LABEL" help:"Runner labels or tags. Default: ubuntu-latest on GitHub and Gitea, self-hosted on Enterprise Server, docker on Forgejo."`
 	PassEnv       []string `placeholder:"NAME" help:"Variables that the jobs pass to Terraform, such as default,TF_VAR_*."`

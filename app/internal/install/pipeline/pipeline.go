@@ -140,7 +140,7 @@ func (p *pipeline) InProject(name string) string { return path.Join(p.Project.Di
 
 // Image is the jobs' container image, if any.
 func (p *pipeline) Image() string {
-	return cmp.Or(p.Options.Image, when(!p.GitHub() && p.Options.Install == "", "node:22"))
+	return cmp.Or(p.Options.Image, when(!p.GitHub() && p.Options.Install == "", "node:26"))
 }
 
 // Runner returns the labels that select the jobs' runner.
