@@ -4,6 +4,7 @@ version: "2"
 
 run:
   timeout: 0 # .ci/run gives it only the CPU time that the tests leave idle
+  go: "1.26" # see .ci/lint
   tests: true
   build-tags: [e2e, soak]
 

@@ -117,13 +117,10 @@ format: ## Fail on files gofmt would change
 vet: ## go vet alone; lint includes it
 	$(GO) vet -tags e2e,soak ./...
 
-# Cached findings hold absolute paths, which match no exclusion in another directory.
-# The cache is named after the checkout's path, so a moved or copied checkout starts a new one.
 .PHONY: lint
-lint: export GOLANGCI_LINT_CACHE := $(CURDIR)/.cache/lint$(CURDIR)
 lint: ## golangci-lint with every linter but those .golangci.yml gives a reason for
 	$(INSTALL) golangci-lint
-	GOGC=200 $(TEST_TOOLS)/env/golangci-lint/bin/golangci-lint run --allow-parallel-runners ./...
+	GO=$(GO) .ci/lint
 	$(GO) vet ./sql/db # golangci-lint vets everything but this generated package
 
 .PHONY: race

@@ -1,6 +1,6 @@
 module github.com/chant-bot/chant/tools
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	github.com/sqlc-dev/sqlc/cmd/sqlc

@@ -11,6 +11,7 @@ updates:
     ignore:
       - dependency-name: "*"
         update-types: ["version-update:semver-major"]
+      - dependency-name: github.com/bradleyfalzon/ghinstallation/v2
 
   - package-ecosystem: github-actions
     directory: /

@@ -33,7 +33,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true # as in govulncheck.yml, so that it checks the same standard library
       - uses: mamba-org/setup-micromamba@v2
         with:

@@ -19,6 +19,6 @@ jobs:
     steps:
       - uses: golang/govulncheck-action@v1
         with:
-          go-version-input: 1.26.x
+          go-version-input: 1.27.x
           check-latest: true
           go-package: ./cmd/chant

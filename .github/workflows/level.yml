@@ -25,7 +25,7 @@ jobs:
     timeout-minutes: ${{ inputs.minutes }}
     # The tests need root, Debian's Chromium, and namespaces for the sandbox.
     container:
-      image: golang:1.26-trixie
+      image: golang:1.27-trixie
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
@@ -40,6 +40,9 @@ jobs:
           sysctl -e -w kernel.apparmor_restrict_unprivileged_userns=0
           apt-get update
           apt-get install -y --no-install-recommends bzip2
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -2,7 +2,7 @@
 // built or linked.
 module github.com/chant-bot/chant/.tools/webhook-examples
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/go-playground/webhooks/v6 v6.4.0

@@ -5,78 +5,84 @@ import (
 	"fmt"
 	"html"
 	"html/template"
+	"io"
 	"regexp"
 	"strings"
 	"sync"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/renderer"
-	"github.com/yuin/goldmark/util"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
+	"github.com/yuin/goldmark/v2/renderer"
+	mdhtml "github.com/yuin/goldmark/v2/renderer/html"
 
 	"github.com/chant-bot/chant/comments/changes"
 )
 
-// converter drops raw HTML and unsafe links. The pages' content security policy forbids the styles that align cells.
-var converter = sync.OnceValue(func() goldmark.Markdown {
-	return goldmark.New(
-		goldmark.WithExtensions(extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignNone))),
-		goldmark.WithRendererOptions(renderer.WithNodeRenderers(util.Prioritized(noteBlocks{}, 0))),
-	)
+var noteParser = sync.OnceValue(func() parser.Parser {
+	return parser.New(parser.WithExtensions(extension.NewTableParser()))
+})
+
+// noteRenderer drops raw HTML and unsafe links. The pages' content security policy forbids the styles that align cells.
+var noteRenderer = sync.OnceValue(func() mdhtml.Renderer {
+	tables := extension.NewTableHTMLRenderer(extension.WithTableCellAlignMethod(extension.TableCellAlignNone))
+	return mdhtml.New(mdhtml.WithExtensions(tables, noteBlocks{}))
 })
 
 // markdown shows the text of a note.
 func markdown(text string) (template.HTML, error) {
 	var b bytes.Buffer
-	if err := converter().Convert([]byte(text), &b); err != nil {
+	source := []byte(text)
+	if err := noteRenderer().Render(&b, source, noteParser().Parse(source)); err != nil {
 		return "", fmt.Errorf("converting a note: %w", err)
 	}
-	return template.HTML(b.String()), nil //nolint:gosec // the converter escapes all text
+	return template.HTML(b.String()), nil //nolint:gosec // the renderer escapes all text
 }
 
-// noteBlocks renders the folds and the diffs of a note.
+// noteBlocks renders the folds, the diffs and the code of a note.
 type noteBlocks struct{}
 
-func (noteBlocks) RegisterFuncs(r renderer.NodeRendererFuncRegisterer) {
-	r.Register(ast.KindHTMLBlock, blockWith(foldTag))
-	r.Register(ast.KindFencedCodeBlock, func(w util.BufWriter, source []byte, n ast.Node, entering bool) (ast.WalkStatus, error) {
-		if fenced, _ := n.(*ast.FencedCodeBlock); string(fenced.Language(source)) == "diff" {
-			return blockWith(diffBlock)(w, source, n, entering)
-		}
-		return blockWith(func(lines []string) string {
-			return `<pre class="copy">` + html.EscapeString(strings.Join(lines, "\n")) + "</pre>\n"
-		})(w, source, n, entering)
-	})
+func (noteBlocks) RendererOptions(*mdhtml.Config) []mdhtml.Option {
+	render := mdhtml.NodeRendererFunc(renderBlock)
+	return []mdhtml.Option{mdhtml.WithNodeRenderer(ast.KindHTMLBlock, render), mdhtml.WithNodeRenderer(ast.KindCodeBlock, render)}
 }
 
-func blockWith(render func(lines []string) string) renderer.NodeRendererFunc {
-	return func(w util.BufWriter, source []byte, n ast.Node, entering bool) (ast.WalkStatus, error) {
-		if !entering {
-			return ast.WalkContinue, nil
-		}
-		lines := strings.Split(strings.TrimSuffix(string(n.Lines().Value(source)), "\n"), "\n")
-		_, err := w.WriteString(render(lines))
-		return ast.WalkContinue, err
+func renderBlock(w io.Writer, source []byte, n ast.Node, entering bool, _ renderer.Context) (ast.WalkStatus, error) {
+	if !entering {
+		return ast.WalkContinue, nil
 	}
+	var shown string
+	switch n := n.(type) {
+	case *ast.HTMLBlock:
+		first, _, _ := strings.Cut(n.Value.Str(source), "\n")
+		shown = foldTag(first)
+	case *ast.CodeBlock:
+		language, _ := n.Language(source)
+		shown = codeBlock(language, strings.TrimSuffix(n.Value.Str(source), "\n"))
+	}
+	_, err := io.WriteString(w, shown)
+	return ast.WalkContinue, err
 }
 
 var foldStart = regexp.MustCompile(`^<details><summary>(.*)</summary>$`)
 
 // foldTag drops any other HTML, such as a note's hidden lines.
-func foldTag(lines []string) string {
-	if match := foldStart.FindStringSubmatch(lines[0]); match != nil {
+func foldTag(line string) string {
+	if match := foldStart.FindStringSubmatch(line); match != nil {
 		return "<details><summary>" + html.EscapeString(match[1]) + "</summary>\n"
 	}
-	if lines[0] == "</details>" {
+	if line == "</details>" {
 		return "</details>\n"
 	}
 	return ""
 }
 
-func diffBlock(lines []string) string {
+func codeBlock(language, code string) string {
+	if language != "diff" {
+		return `<pre class="copy">` + html.EscapeString(code) + "</pre>\n"
+	}
 	var b strings.Builder
-	for _, line := range lines {
+	for line := range strings.SplitSeq(code, "\n") {
 		fmt.Fprintf(&b, "<span class=%q>%s</span>\n", mark(changes.Op((line + " ")[0])), html.EscapeString(line))
 	}
 	return `<pre class="diff">` + b.String() + "</pre>\n"

@@ -164,6 +164,8 @@ func TestProseAndHiddenTextGetNoAnswer(t *testing.T) {
 		"merchant apply",
 		"<!-- chant apply -->",
 		"<!--\nchant apply\n-->",
+		"[^1]: chant apply",
+		"See this.[^1]\n\n[^1]: chant apply",
 		"the chant: apply it",
 	} {
 		if p := Parse(body, "chant-app"); len(p.Commands)+len(p.Near) > 0 {

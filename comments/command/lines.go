@@ -6,10 +6,10 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	extast "github.com/yuin/goldmark/v2/extension/ast"
+	"github.com/yuin/goldmark/v2/parser"
 )
 
 const inCode = "in a code block"
@@ -27,8 +27,7 @@ type line struct {
 // hold nothing but plain text. Lines of HTML comments are not returned: nobody
 // sees them.
 func lines(src []byte) []line {
-	md := goldmark.New(goldmark.WithExtensions(extension.Table, extension.Strikethrough, extension.Footnote))
-	doc := md.Parser().Parse(text.NewReader(src))
+	doc := parser.New(parser.WithExtensions(extension.NewTableParser(), extension.NewStrikethroughParser(), extension.NewFootnoteParser())).Parse(src)
 	c := collector{src: src, starts: lineStarts(src)}
 	_ = ast.Walk(doc, c.visit)
 	sort.SliceStable(c.found, func(i, j int) bool { return c.found[i].number < c.found[j].number })
@@ -42,22 +41,24 @@ type collector struct {
 	found  []line
 }
 
-func (c *collector) visit(n ast.Node, entering bool) (ast.WalkStatus, error) {
-	if !entering || n.Type() != ast.TypeBlock {
+func (c *collector) visit(node ast.Node, entering bool) (ast.WalkStatus, error) {
+	n, isBlock := node.(ast.BlockNode)
+	if !entering || !isBlock {
 		return ast.WalkContinue, nil
 	}
 	defer c.markQuoted(n, len(c.found))
 	switch n := n.(type) {
-	case *ast.Paragraph, *ast.TextBlock, *ast.Heading:
+	case *ast.Paragraph, *ast.Heading:
 		c.paragraph(n)
 		return ast.WalkSkipChildren, nil
-	case *ast.FencedCodeBlock, *ast.CodeBlock:
-		c.raw(n, inCode)
+	case *ast.CodeBlock:
+		c.code(n)
 	case *ast.HTMLBlock:
 		c.html(n)
-	}
-	if n.Kind().String() == "TableHeader" || n.Kind().String() == "TableRow" {
+	case *extast.TableHeader, *extast.TableRow:
 		c.row(n)
+		return ast.WalkSkipChildren, nil
+	case *extast.FootnoteDefinition: // forges hide one that nothing refers to
 		return ast.WalkSkipChildren, nil
 	}
 	return ast.WalkContinue, nil
@@ -74,15 +75,13 @@ func (c *collector) markQuoted(n ast.Node, from int) {
 }
 
 // paragraph yields the lines of a block of inline text.
-func (c *collector) paragraph(n ast.Node) {
+func (c *collector) paragraph(n ast.BlockNode) {
 	where := container(n)
 	if where == "" && c.open > 0 {
 		where = "inside an HTML element"
 	}
 	plain, comments, opened := c.inlines(n)
-	segments := n.Lines()
-	for i := range segments.Len() {
-		s := segments.At(i)
+	for _, s := range n.Source() {
 		l := line{number: c.lineOf(s.Start), where: where}
 		formatted := false
 		var b strings.Builder
@@ -110,13 +109,11 @@ func (c *collector) inlines(n ast.Node) (plain, comments spans, opened int) {
 	for child := n.FirstChild(); child != nil; child = child.NextSibling() {
 		switch child := child.(type) {
 		case *ast.Text:
-			plain = append(plain, span{child.Segment.Start, child.Segment.Stop})
+			plain = append(plain, span{child.Value.Index().Start, child.Value.Index().Stop})
 		case *ast.RawHTML:
-			var all []byte
+			all := child.Value.Bytes(c.src)
 			var at spans
-			for i := range child.Segments.Len() {
-				s := child.Segments.At(i)
-				all = append(all, s.Value(c.src)...)
+			for _, s := range child.Value.Indices() {
 				at = append(at, span{s.Start, s.Stop})
 			}
 			if bytes.HasPrefix(all, []byte("<!--")) {
@@ -129,34 +126,25 @@ func (c *collector) inlines(n ast.Node) (plain, comments spans, opened int) {
 	return plain, comments, opened
 }
 
-// raw yields the lines of a block that holds no inline text.
-func (c *collector) raw(n ast.Node, where string) {
-	segments := n.Lines()
-	for i := range segments.Len() {
-		s := segments.At(i)
-		c.found = append(c.found, line{number: c.lineOf(s.Start), text: string(s.Value(c.src)), where: where})
+// code yields the lines of a code block.
+func (c *collector) code(n *ast.CodeBlock) {
+	for _, s := range n.Value.Segments() {
+		c.found = append(c.found, line{number: c.lineOf(s.Start), text: string(s.Bytes(c.src)), where: inCode})
 	}
 }
 
 var htmlComment = regexp.MustCompile(`(?s)<!--.*?(?:-->|$)`)
 
 func (c *collector) html(n *ast.HTMLBlock) {
-	var all []byte
-	for i := range n.Lines().Len() {
-		s := n.Lines().At(i)
-		all = append(all, s.Value(c.src)...)
-	}
-	if n.HasClosure() {
-		all = append(all, n.ClosureLine.Value(c.src)...)
-	}
-	visible := htmlComment.ReplaceAllFunc(all, func(m []byte) []byte {
+	visible := htmlComment.ReplaceAllFunc(n.Value.Bytes(c.src), func(m []byte) []byte {
 		return bytes.Repeat([]byte("\n"), bytes.Count(m, []byte("\n")))
 	})
 	c.open = max(0, c.open+tags(visible))
-	if n.Lines().Len() == 0 {
+	segments := n.Value.Segments()
+	if len(segments) == 0 {
 		return
 	}
-	first := c.lineOf(n.Lines().At(0).Start)
+	first := c.lineOf(segments[0].Start)
 	for i, s := range strings.Split(string(visible), "\n") {
 		if strings.TrimSpace(s) != "" {
 			c.found = append(c.found, line{number: first + i, text: s, where: "inside an HTML element"})
@@ -168,14 +156,16 @@ func (c *collector) html(n *ast.HTMLBlock) {
 func (c *collector) row(n ast.Node) {
 	var b strings.Builder
 	number := 0
-	for cell := n.FirstChild(); cell != nil; cell = cell.NextSibling() {
-		segments := cell.Lines()
-		for i := range segments.Len() {
-			s := segments.At(i)
+	for child := n.FirstChild(); child != nil; child = child.NextSibling() {
+		cell, ok := child.(*extast.TableCell)
+		if !ok {
+			continue
+		}
+		for _, s := range cell.Source() {
 			if number == 0 {
 				number = c.lineOf(s.Start)
 			}
-			b.Write(s.Value(c.src))
+			b.Write(s.Bytes(c.src))
 			b.WriteByte(' ')
 		}
 	}

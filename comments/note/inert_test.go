@@ -9,11 +9,11 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	extast "github.com/yuin/goldmark/extension/ast"
-	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	extast "github.com/yuin/goldmark/v2/extension/ast"
+	"github.com/yuin/goldmark/v2/parser"
+	mdhtml "github.com/yuin/goldmark/v2/renderer/html"
 	"pgregory.net/rapid"
 
 	"github.com/chant-bot/chant/comments/command"
@@ -49,8 +49,8 @@ func hostileString(most int) *rapid.Generator[string] {
 	})
 }
 
-func parser() goldmark.Markdown {
-	return goldmark.New(goldmark.WithExtensions(extension.GFM, extension.Footnote))
+func parseMarkdown(src []byte) ast.Node {
+	return parser.New(parser.WithExtensions(extension.NewGFMParser(), extension.NewFootnoteParser())).Parse(src)
 }
 
 var (
@@ -73,7 +73,7 @@ func checkInert(t interface{ Fatalf(string, ...any) }, body string, mayLink func
 			t.Fatalf("invisible %U in:\n%s", r, body)
 		}
 	}
-	doc := parser().Parser().Parse(text.NewReader(src))
+	doc := parseMarkdown(src)
 	opened, closed, headings := 0, 0, 0
 	_ = ast.Walk(doc, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
 		if !entering {
@@ -81,36 +81,39 @@ func checkInert(t interface{ Fatalf(string, ...any) }, body string, mayLink func
 		}
 		switch n := n.(type) {
 		case *ast.HTMLBlock:
-			html := string(n.Lines().Value(src))
-			if n.HasClosure() {
-				html += string(n.ClosureLine.Value(src))
-			}
+			html := n.Value.Str(src)
 			if !ourHTML.MatchString(html) {
 				t.Fatalf("foreign HTML %q in:\n%s", html, body)
 			}
 			opened += strings.Count(html, "<details>")
 			closed += strings.Count(html, "</details>")
-		case *ast.RawHTML, *ast.Image, *extast.Strikethrough, *extast.TaskCheckBox, *extast.FootnoteLink, *extast.FootnoteList:
+		case *ast.RawHTML, *ast.Image, *extast.Strikethrough, *extast.FootnoteReference, *extast.FootnoteDefinition:
 			t.Fatalf("%s in:\n%s", n.Kind(), body)
+		case *ast.ListItem:
+			if extension.IsTask(n) {
+				t.Fatalf("a checkbox in:\n%s", body)
+			}
 		case *ast.AutoLink:
-			t.Fatalf("link to %s in:\n%s", n.URL(src), body)
+			t.Fatalf("link to %s in:\n%s", n.Destination.Str(src), body)
 		case *ast.Link:
-			if !mayLink(string(n.Destination)) {
-				t.Fatalf("link to %s in:\n%s", n.Destination, body)
+			if !mayLink(n.Destination.Str(src)) {
+				t.Fatalf("link to %s in:\n%s", n.Destination.Str(src), body)
 			}
 			return ast.WalkSkipChildren, nil
 		case *ast.Heading:
 			headings++
 		case *ast.CodeBlock:
-			t.Fatalf("indented code in:\n%s", body)
+			if n.CodeBlockKind == ast.CodeBlockKindIndented {
+				t.Fatalf("indented code in:\n%s", body)
+			}
 		case *ast.CodeSpan:
 			return ast.WalkSkipChildren, nil
 		case *ast.Text:
-			if s := string(n.Segment.Value(src)); reach.MatchString(ourPull.ReplaceAllString(s, "")) {
+			if s := n.Value.Str(src); reach.MatchString(ourPull.ReplaceAllString(s, "")) {
 				t.Fatalf("text %q reaches out of:\n%s", s, body)
 			}
-		case *extast.Table:
-			width := n.FirstChild().ChildCount()
+		case *extast.TableBody:
+			width := n.PreviousSibling().ChildCount()
 			for row := n.FirstChild(); row != nil; row = row.NextSibling() {
 				if row.ChildCount() != width {
 					t.Fatalf("a row of %d cells under %d in:\n%s", row.ChildCount(), width, body)
@@ -212,7 +215,7 @@ func TestOneForeignStringIsOneCodeSpan(t *testing.T) {
 		s := rapid.OneOf(hostileString(8), rapid.String()).Draw(t, "s")
 		for _, body := range []string{"a " + Inline(s) + " b\n", "- **x** " + Inline(s) + "\n", "| " + Inline(s) + " | b |\n|---|---|\n| c | " + Inline(s) + " |\n"} {
 			checkInert(t, body, func(string) bool { return false })
-			doc := parser().Parser().Parse(text.NewReader([]byte(body)))
+			doc := parseMarkdown([]byte(body))
 			spans := 0
 			_ = ast.Walk(doc, func(n ast.Node, entering bool) (ast.WalkStatus, error) {
 				if entering && n.Kind() == ast.KindCodeSpan {
@@ -245,7 +248,7 @@ func FuzzForeignTextIsInert(f *testing.F) {
 		checkInert(t, "| "+Text(s)+" | "+Inline(s)+" |\n|---|---|\n", none)
 		body := "before\n\n" + Fence("diff", s) + "\nafter\n"
 		checkInert(t, body, none)
-		doc := parser().Parser().Parse(text.NewReader([]byte(body)))
+		doc := parseMarkdown([]byte(body))
 		if doc.ChildCount() != 3 || doc.LastChild().Kind() != ast.KindParagraph {
 			t.Fatalf("the fence did not hold: %q", body)
 		}
@@ -263,7 +266,8 @@ func TestTheReportedInjectionIsShownAsText(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	var html bytes.Buffer
-	if err := parser().Convert([]byte("a "+Inline("</details>")), &html); err != nil {
+	src := []byte("a " + Inline("</details>"))
+	if err := mdhtml.New().Render(&html, src, parseMarkdown(src)); err != nil {
 		t.Fatal(err)
 	}
 	if !strings.Contains(html.String(), "&lt;/details&gt;") {

@@ -17,7 +17,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/golang-jwt/jwt/v4"
+	"github.com/golang-jwt/jwt/v5"
 	gogithub "github.com/google/go-github/v62/github"
 
 	"github.com/chant-bot/chant/engine"

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	gogitlab "gitlab.com/gitlab-org/api/client-go"
+	gogitlab "gitlab.com/gitlab-org/api/client-go/v3"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
@@ -97,5 +97,5 @@ func (c *Conn) loginOf(ctx context.Context, email string) (string, error) {
 
 func (c *Conn) userByID(ctx context.Context, id int64) (*gogitlab.User, error) {
 	return answered[*gogitlab.User](fmt.Sprintf("reading account %d", id), needsRead)(
-		c.client.Users.GetUser(id, gogitlab.GetUsersOptions{}, with(ctx)))
+		c.client.Users.GetUser(id, nil, with(ctx)))
 }

@@ -5,7 +5,7 @@ import (
 	"context"
 	"net/http"
 
-	gogitlab "gitlab.com/gitlab-org/api/client-go"
+	gogitlab "gitlab.com/gitlab-org/api/client-go/v3"
 )
 
 // identity is the current user. The client library omits commit_email.

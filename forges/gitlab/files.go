@@ -3,7 +3,7 @@ package gitlab
 import (
 	"context"
 
-	gogitlab "gitlab.com/gitlab-org/api/client-go"
+	gogitlab "gitlab.com/gitlab-org/api/client-go/v3"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"

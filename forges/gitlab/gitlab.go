@@ -19,7 +19,7 @@ import (
 	"sync"
 	"time"
 
-	gogitlab "gitlab.com/gitlab-org/api/client-go"
+	gogitlab "gitlab.com/gitlab-org/api/client-go/v3"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"strings"
 
-	gogitlab "gitlab.com/gitlab-org/api/client-go"
+	gogitlab "gitlab.com/gitlab-org/api/client-go/v3"
 )
 
 // graphql asks what REST does not tell. The client's own call would leave out

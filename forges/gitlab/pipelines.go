@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	gogitlab "gitlab.com/gitlab-org/api/client-go"
+	gogitlab "gitlab.com/gitlab-org/api/client-go/v3"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/green"
@@ -54,7 +54,7 @@ func (c *Conn) childJobs(ctx context.Context, pid int64, parent *gogitlab.Pipeli
 	}
 	what := fmt.Sprintf("listing the child pipelines of pipeline %d", parent.ID)
 	triggers, err := list(what, needsRead, func(o gogitlab.ListOptions) ([]*gogitlab.Bridge, *gogitlab.Response, error) {
-		return c.client.Jobs.ListPipelineBridges(pid, parent.ID, &gogitlab.ListJobsOptions{ListOptions: o}, with(ctx))
+		return c.client.Jobs.ListPipelineBridges(pid, parent.ID, &gogitlab.ListJobsOptions{ListOptions: o}, with(ctx)) //nolint:staticcheck // older GitLab versions have only this route
 	})
 	if err != nil {
 		return nil, err

@@ -16,8 +16,8 @@ var scratch = sync.Pool{New: func() any { return new([]byte) }}
 // pack compresses a body into memory of its own, so that its caller may use the
 // body's again.
 func pack(body []byte) []byte {
-	buf := scratch.Get().(*[]byte) //nolint:forcetypeassert // its New makes no other
-	*buf = s2.Encode((*buf)[:cap(*buf)], body)
+	buf := scratch.Get().(*[]byte)             //nolint:forcetypeassert // its New makes no other
+	*buf = s2.Encode((*buf)[:cap(*buf)], body) //nolint:staticcheck // stored deliveries are in this format
 	packed := bytes.Clone(*buf)
 	if cap(*buf) <= keptScratch {
 		scratch.Put(buf)

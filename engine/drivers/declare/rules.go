@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"time"
 
-	"github.com/dlclark/regexp2"
+	"github.com/dlclark/regexp2/v2"
 
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -45,7 +45,7 @@ func compileOwnersPattern(expr string) (func(file string) bool, error) {
 	if re, err := regexp.Compile(expr); err == nil {
 		return re.MatchString, nil
 	}
-	re, err := regexp2.Compile(expr, regexp2.None)
+	re, err := regexp2.Compile(expr)
 	if err != nil {
 		return nil, err
 	}

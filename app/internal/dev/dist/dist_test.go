@@ -85,7 +85,7 @@ func TestNoticesHaveTheLicensesOfLinkedCode(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	for name, text := range map[string]string{
-		"go.mod": "module example.com/program\ngo 1.26\nrequire (\nexample.com/lib v1.0.0\nexample.com/mac v1.1.0\n)\n" +
+		"go.mod": "module example.com/program\ngo 1.27\nrequire (\nexample.com/lib v1.0.0\nexample.com/mac v1.1.0\n)\n" +
 			"replace example.com/lib => ./lib\nreplace example.com/mac => ./mac\n",
 		"main.go":                 "package main\nimport _ \"example.com/lib/copied/deep\"\n",
 		"main_darwin.go":          "package main\nimport _ \"example.com/mac\"\n",

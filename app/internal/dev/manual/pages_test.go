@@ -11,10 +11,10 @@ import (
 	"testing"
 	"unicode"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
+	"github.com/yuin/goldmark/v2/text"
 )
 
 const top = "../../../.."
@@ -79,26 +79,20 @@ func pages(t *testing.T, tree fs.FS) map[string]page {
 
 func parse(source []byte) page {
 	var p page
-	document := goldmark.New(goldmark.WithExtensions(extension.Table)).Parser().Parse(text.NewReader(source))
+	document := parser.New(parser.WithExtensions(extension.NewTableParser())).Parse(source)
 	_ = ast.Walk(document, func(n ast.Node, entering bool) (ast.WalkStatus, error) { // the visitor returns no error
 		if !entering {
 			return ast.WalkContinue, nil
 		}
 		switch n := n.(type) {
 		case *ast.Link:
-			p.links = append(p.links, string(n.Destination))
+			p.links = append(p.links, n.Destination.Value(source))
 		case *ast.Image:
-			p.links = append(p.links, string(n.Destination))
+			p.links = append(p.links, n.Destination.Value(source))
 		case *ast.Heading:
-			p.anchors = append(p.anchors, anchor(n.Lines().Value(source), p.anchors))
+			p.anchors = append(p.anchors, anchor(text.NewLinesFromSegments(n.Source()).Bytes(source), p.anchors))
 		case *ast.CodeBlock:
-			p.blocks = append(p.blocks, block{text: string(n.Lines().Value(source))})
-		case *ast.FencedCodeBlock:
-			b := block{text: string(n.Lines().Value(source))}
-			if n.Info != nil {
-				b.info = string(n.Info.Value(source))
-			}
-			p.blocks = append(p.blocks, b)
+			p.blocks = append(p.blocks, block{text: n.Value.Str(source), info: n.Info.Str(source)})
 		}
 		return ast.WalkContinue, nil
 	})

@@ -23,7 +23,7 @@ func TestSuites(t *testing.T) {
 	t.Setenv("RACE", "")
 	t.Chdir(t.TempDir())
 	err := os.CopyFS(".", fstest.MapFS{
-		"go.mod":             {Data: []byte("module example.test\ngo 1.26\n")},
+		"go.mod":             {Data: []byte("module example.test\ngo 1.27\n")},
 		"mixed/a_test.go":    file("gc", "TestFast", `t.Log("starting"); t.Skip("x is missing: install x")`),
 		"mixed/b_test.go":    file("e2e", "TestSlow", ""),
 		"only/a_test.go":     file("e2e", "TestOnly", ""),
@@ -99,7 +99,7 @@ func TestCachedResultsFollowProgramsAndSettings(t *testing.T) {
 	t.Setenv("RACE", "")
 	t.Chdir(t.TempDir())
 	err := os.CopyFS(".", fstest.MapFS{
-		"go.mod":    {Data: []byte("module example.test\ngo 1.26\n")},
+		"go.mod":    {Data: []byte("module example.test\ngo 1.27\n")},
 		"a_test.go": {Data: []byte("package p\nimport \"testing\"\nfunc TestA(t *testing.T) { t.Skip(`x is missing`) }\n")},
 	})
 	if err != nil {

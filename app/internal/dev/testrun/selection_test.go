@@ -25,7 +25,7 @@ func TestScripts(t *testing.T) {
 	t.Setenv("RACE", "")
 	t.Chdir(t.TempDir())
 	err := os.CopyFS(".", fstest.MapFS{
-		"go.mod":                             {Data: []byte("module example.test\ngo 1.26\n")},
+		"go.mod":                             {Data: []byte("module example.test\ngo 1.27\n")},
 		"app/a_test.go":                      source,
 		"cmd/chant/a_test.go":                source,
 		"cmd/chant/testdata/script/a.txtar":  {},

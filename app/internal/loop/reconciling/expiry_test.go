@@ -20,7 +20,7 @@ func TestOnlyPostsThatCanBeDerivedAgainExpire(t *testing.T) {
 		gather.ReviewedTarget(7): "7", pullview.StandingsTarget(71): "71", "note:7:<!-- chant-pr:prod -->": "7",
 		"once:" + repository.CommentMarker + "call:" + project.OpPull(7, "net") + ":pr-apply -->": "7",
 		repository.CommentMarker + "stopped:7:prod: ":                                             "7",
-		gather.TickTarget("1234"): "", "status:1234:chant/apply": "",
+		gather.TickTarget("1234"):                                                                 "", "status:1234:chant/apply": "",
 		gather.DispatchTarget(numbered): stays, gather.RequestTarget(numbered): stays, gather.RetryTarget("7", ""): stays,
 		gather.RejectedTarget("7"): stays, seenTarget("7"): stays, hosting.NewsTarget("7"): stays, pullview.PushesTarget("7"): stays, "notified:7:": stays,
 		"once:" + repository.CommentMarker + "owners:" + project.OpGreen("1234", "") + ":prod -->": stays,
