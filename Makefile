@@ -166,5 +166,5 @@ clean: ## Remove what build made; .cache stays
 $(EXAMPLES): .tools/webhook-examples/package-lock.json
 $(GITHUB_API): .tools/github-api/package-lock.json
 $(EXAMPLES) $(GITHUB_API):
-	npm ci --prefix $(@D)
+	npm ci --prefix $(@D) --ignore-scripts
 	touch $@
