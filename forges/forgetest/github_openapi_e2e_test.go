@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -140,13 +141,16 @@ func TestAnswersFollowGitHubsDocument(t *testing.T) {
 			t.Errorf("%s %s: %d", try.method, try.path, status)
 		}
 		for _, violation := range violations(t, header) {
-			if try.path == "app/installations" && strings.Contains(violation, "0.account") {
-				continue // the document asks for a user and an enterprise at once
+			if strings.Contains(try.path, "installation") && enterpriseField.MatchString(violation) {
+				continue
 			}
 			t.Errorf("%s %s: %s", try.method, try.path, violation)
 		}
 	}
 }
+
+// The document requires an installation's account to be a user and an enterprise at once.
+var enterpriseField = regexp.MustCompile(`\baccount must have required property '(name|slug|created_at|updated_at)'$`)
 
 func violations(t *testing.T, header http.Header) []string {
 	t.Helper()
