@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// library are the packages that other programs embed. Every other exported package is frozen.
+// library are the only packages that other programs may import.
 var library = []string{
 	"./engine/digest",
 	"./engine/changeset",
