@@ -166,7 +166,7 @@ func (s *Server) wireJobs(where *sites, kept *facts.Facts, st *stage.Stage, notI
 	j := &jobs.Jobs{
 		DB: s.db, Facts: kept, Subjects: store.NewSubjects(s.db), Comments: store.NewComments(s.db),
 		Deliveries: store.NewDeliveries(s.db), Repos: where.repos, Sites: where,
-		Decode: s.forges.decode, SelfID: s.forges.self, RunsDir: st.Dir, Log: s.log, Metrics: s.metrics,
+		Decode: s.forges.decode, SelfID: s.forges.self, Stage: st, RunsDir: st.Dir, Log: s.log, Metrics: s.metrics,
 		Retention: s.config.Deliveries.Retention.Std(), Pools: jobs.Pools{Layout: layoutOf(s.config), Of: where.poolOf},
 	}
 	to := s.config.Notifications

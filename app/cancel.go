@@ -15,9 +15,12 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
+// CancelFilter selects the plan of a pull request, or the applies to an environment.
+type CancelFilter = hosting.CancelFilter
+
 // Cancel asks the servers that share a database to cancel a repository's queued and running
 // plans or applies. It describes each one, and does not wait for them to stop.
-func Cancel(ctx context.Context, c *config.Config, repository string, which hosting.CancelFilter, by string) (names []string, err error) {
+func Cancel(ctx context.Context, c *config.Config, repository string, which CancelFilter, by string) (names []string, err error) {
 	named, err := c.Named(repository)
 	if err != nil {
 		return nil, fmt.Errorf("repository %q: %w", repository, err)

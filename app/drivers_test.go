@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
@@ -31,11 +31,11 @@ func repoOf(id int64) engine.Repo {
 func TestAppliesAndPlansDoNotWaitForEachOther(t *testing.T) {
 	t.Parallel()
 	d := newDrivers(&config.Config{Workers: 1, StateDir: t.TempDir()}, wallOf(t, exec.WallNone))
-	pool := func(id int64, env string, kind usecase.CredentialKind) *exec.Pool {
+	pool := func(id int64, env string, kind stage.CredentialKind) *exec.Pool {
 		return d.settings(repoOf(id), env, "terraform", kind).Pool
 	}
-	for busy, other := range map[usecase.CredentialKind]usecase.CredentialKind{
-		usecase.ForApply: usecase.ForPlan, usecase.ForPlan: usecase.ForApply,
+	for busy, other := range map[stage.CredentialKind]stage.CredentialKind{
+		stage.ForApply: stage.ForPlan, stage.ForPlan: stage.ForApply,
 	} {
 		err := pool(1, "prod", busy).Do(t.Context(), func() error {
 			ran := false
@@ -65,7 +65,7 @@ func TestProvidersAreCachedApart(t *testing.T) {
 	seen := map[string]string{}
 	for _, id := range []int64{1, 2} {
 		for _, env := range []string{"prod", "prod-plan", "../prod", "a/b"} {
-			for _, kind := range []usecase.CredentialKind{usecase.ForPlan, usecase.ForApply} {
+			for _, kind := range []stage.CredentialKind{stage.ForPlan, stage.ForApply} {
 				repo, at := repoOf(id), strings.Join([]string{repoOf(id).Key(), env, string(kind)}, " ")
 				c := d.settings(repo, env, "terraform", kind)
 				if before, taken := seen[c.CacheDir]; taken {
@@ -85,7 +85,7 @@ func TestProvidersAreCachedApart(t *testing.T) {
 		}
 	}
 	behind := newDrivers(&config.Config{Workers: 2, StateDir: state}, userWall{wallOf(t, exec.WallNone)})
-	if dir := behind.settings(repoOf(1), "prod", "terraform", usecase.ForPlan).CacheDir; dir == "" {
+	if dir := behind.settings(repoOf(1), "prod", "terraform", stage.ForPlan).CacheDir; dir == "" {
 		t.Error("isolation by user has no provider cache")
 	}
 }

@@ -18,7 +18,7 @@ func (s *Server) Press(ctx context.Context, p commands.Press) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return s.jobs.Reconciler.Press(ctx, site, p)
+	return s.jobs.Reconciler.Commands().Press(ctx, site, p)
 }
 
 // Offers says which buttons would work there.
@@ -27,7 +27,7 @@ func (s *Server) Offers(ctx context.Context, about commands.Press) (commands.Off
 	if err != nil {
 		return commands.Offers{}, err
 	}
-	return s.jobs.Reconciler.Offers(ctx, site, about)
+	return s.jobs.Reconciler.Commands().Offers(ctx, site, about)
 }
 
 func (s *Server) onlySite(ctx context.Context) (*repository.Client, error) {

@@ -25,14 +25,14 @@ func (s *Server) wireHTTP(where *sites, kept *facts.Facts, planners *drivers, no
 		return nil, err
 	}
 	closing := make(chan struct{})
-	check := &settingsCheck{sites: where, stage: s.jobs.Reconciler.Stage, envs: map[string]envsAt{}}
+	check := &settingsCheck{sites: where, stage: s.jobs.Stage, envs: map[string]envsAt{}}
 	server := &httpd.Server{
 		Webhooks: s.receivers(where),
 		Listed:   where.reached, Facts: kept, Repos: where.repos, Deliveries: store.NewDeliveries(s.db), Pages: pages,
 		PagesToken: s.config.Pages.Token.Value(), Loopback: s.config.OnLoopback(), NotIsolated: notIsolated,
 		Ready: s.ready, Log: s.log, Metrics: s.measured(where, planners), Ticks: httpd.EverySecond,
 		ReportsToken: s.config.Reports.Token.Value(), Reports: store.NewReports(s.db), Closing: closing,
-		Roots:      &inventory.Reader{Stage: s.jobs.Reconciler.Stage, Open: where.read},
+		Roots:      &inventory.Reader{Stage: s.jobs.Stage, Open: where.read},
 		Served:     where.shown,
 		Unmatched:  check.Unmatched,
 		Onboarding: &onboarder{sites: where, jobs: s.jobs},
@@ -72,13 +72,13 @@ func (s *Server) wireSignIn(server *httpd.Server, where *sites) {
 		if err != nil {
 			return "", err
 		}
-		return s.jobs.Reconciler.Press(ctx, site, p)
+		return s.jobs.Reconciler.Commands().Press(ctx, site, p)
 	}
 	server.Offers = func(ctx context.Context, repoKey string, about commands.Press) (commands.Offers, error) {
 		site, err := where.read(ctx, repoKey)
 		if err != nil {
 			return commands.Offers{}, err
 		}
-		return s.jobs.Reconciler.Offers(ctx, site, about)
+		return s.jobs.Reconciler.Commands().Offers(ctx, site, about)
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/kinds/kindtest"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -58,7 +58,7 @@ func TestEveryCommandResumesFromTheRecordThatACrashLeaves(t *testing.T) {
 			Release struct {
 				Resumed *report.Resumed `json:"resumed"`
 			} `json:"release"`
-			Results []usecase.ComponentResult `json:"results"`
+			Results []executor.ComponentResult `json:"results"`
 		}
 		err := json.Unmarshal([]byte(w.stdout), &result)
 		if resumed := result.Resumed != nil || result.Release.Resumed != nil || len(result.Results) == 1; err != nil || !resumed || !slices.Equal(applied, []string{"a", "b", "b"}) {

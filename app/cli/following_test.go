@@ -11,8 +11,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/reports"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
@@ -28,7 +29,7 @@ func followedApply(t *testing.T, f *following) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := &usecase.Apply{Op: "green-1", Pass: usecase.Pass{State: s}}
+	a := &applying.Apply{Op: "green-1", Pass: applying.Pass{State: s}}
 	for _, move := range []func() error{
 		func() error { return nil },
 		func() error { return a.State.Start("net") },
@@ -147,9 +148,9 @@ func TestAReportNamesTheRepositoryWithoutAForge(t *testing.T) {
 	t.Parallel()
 	named := engine.Repo{Owner: "acme", Name: "infra"}
 	for want, c := range map[string]checkout{
-		"acme/infra":   {site: &usecase.Site{}, job: job{repo: named}, top: "/srv/work"},
-		"acme/renamed": {site: &usecase.Site{Repo: engine.Repo{Owner: "acme", Name: "renamed"}}, job: job{repo: named}, top: "/srv/work"},
-		"work":         {site: &usecase.Site{}, job: job{repo: engine.Repo{ID: 7}}, top: "/srv/work"},
+		"acme/infra":   {site: &repository.Site{}, job: job{repo: named}, top: "/srv/work"},
+		"acme/renamed": {site: &repository.Site{Repo: engine.Repo{Owner: "acme", Name: "renamed"}}, job: job{repo: named}, top: "/srv/work"},
+		"work":         {site: &repository.Site{}, job: job{repo: engine.Repo{ID: 7}}, top: "/srv/work"},
 	} {
 		if got := c.name(); got != want {
 			t.Errorf("it is named %q, want %q", got, want)

@@ -10,9 +10,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/plans/terraform"
@@ -50,7 +51,7 @@ func TestTheApplyThatCarriesAMergeIsFoundByIt(t *testing.T) {
 			r.Green.Merges = append(r.Green.Merges, report.Merge{Commit: m})
 		}
 		j := f.NewJournal(repo, "prod", "")
-		if err := f.DB.InTx(t.Context(), func(tx *sql.Tx) error { return j.SaveTx(t.Context(), tx, &usecase.Apply{Report: r}) }); err != nil {
+		if err := f.DB.InTx(t.Context(), func(tx *sql.Tx) error { return j.SaveTx(t.Context(), tx, &applying.Apply{Report: r}) }); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -82,7 +83,7 @@ func TestAListShowsOfARunWhatItsPageSays(t *testing.T) {
 	round.Rounds = []report.Round{{Round: 2, Status: report.WaveWaiting}}
 	var want []facts.RunSummary
 	for _, r := range []report.Report{reportOf(t, report.Apply, report.Planned), reportOf(t, report.Apply, report.Applied), waiting, round} {
-		a := &usecase.Apply{Branch: "main", Report: r}
+		a := &applying.Apply{Branch: "main", Report: r}
 		if err := f.DB.InTx(t.Context(), func(tx *sql.Tx) error { return f.NewJournal(repo, "prod", "").SaveTx(t.Context(), tx, a) }); err != nil {
 			t.Fatal(err)
 		}
@@ -119,7 +120,7 @@ func TestAListShowsOfARunWhatItsPageSays(t *testing.T) {
 func TestAnApplyThatAnotherServerCarriedOnIsNotWrittenOver(t *testing.T) {
 	t.Parallel()
 	f := facts.New(sqltest.Open(t), clock)
-	apply := &usecase.Apply{Report: reportOf(t, report.Apply, report.Planned)}
+	apply := &applying.Apply{Report: reportOf(t, report.Apply, report.Planned)}
 	newest := func() hosting.Run {
 		t.Helper()
 		k, found, err := f.NewestRun(t.Context(), repo, "prod", "")
@@ -137,7 +138,7 @@ func TestAnApplyThatAnotherServerCarriedOnIsNotWrittenOver(t *testing.T) {
 	if err := other.Save(t.Context(), apply); err != nil {
 		t.Fatal(err)
 	}
-	if err := still.Save(t.Context(), &usecase.Apply{Report: apply.Report}); !errors.Is(err, store.ErrOvertaken) {
+	if err := still.Save(t.Context(), &applying.Apply{Report: apply.Report}); !errors.Is(err, store.ErrOvertaken) {
 		t.Errorf("it was saved: %v", err)
 	}
 	if k := newest(); k.Apply.Tries != 7 {
@@ -158,21 +159,21 @@ func TestAnApplyThatAnotherServerCarriedOnIsNotWrittenOver(t *testing.T) {
 func TestAPlanIsReadBackAsItWasShown(t *testing.T) {
 	t.Parallel()
 	f := facts.New(sqltest.Open(t), clock)
-	save := func(head, tip string, plans ...usecase.PullPlan) {
+	save := func(head, tip string, plans ...planning.PullPlan) {
 		t.Helper()
-		err := f.SavePlans(t.Context(), repo, 7, head, "main", tip, plans, usecase.Trust{Changed: true}, func(*sql.Tx) error { return nil })
+		err := f.SavePlans(t.Context(), repo, 7, head, "main", tip, plans, planning.Trust{Changed: true}, func(*sql.Tx) error { return nil })
 		if err != nil {
 			t.Fatal(err)
 		}
 	}
-	plan := func(env, member, hex string) usecase.PullPlan {
+	plan := func(env, member, hex string) planning.PullPlan {
 		r := reportOf(t, report.Plan, report.Planned)
 		var err error
 		if r.Digest, err = digest.Parse("jcs1-sha256:" + hex + "00112233445566778899aabbccddeeff00112233445566778899aabbccddee"); err != nil {
 			t.Fatal(err)
 		}
 		r.Env, r.Member = env, member
-		return usecase.PullPlan{Policy: usecase.Policy{Env: project.Env{Name: env}}, Member: member, Report: r, Tree: "tree of " + hex}
+		return planning.PullPlan{Policy: gating.Policy{Env: project.Env{Name: env}}, Member: member, Report: r, Tree: "tree of " + hex}
 	}
 	save("h1", "b1", plan("prod", "", "aa"))
 	save("h2", "b1", plan("prod", "", "bb"), plan("staging", "", "bb"))

@@ -19,7 +19,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/server/signin"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/graph"
@@ -37,7 +38,7 @@ func (s *site) seed(id int64, name string, status report.Status) engine.Repo {
 	head := strings.Repeat("a", 40)
 	doc, err := changeset.Compose(nil, "")
 	must(t, err)
-	a := &usecase.Apply{Pass: usecase.Pass{Set: &usecase.PlanSet{Document: doc}}, Report: report.Report{
+	a := &applying.Apply{Pass: applying.Pass{Set: &planning.PlanSet{Document: doc}}, Report: report.Report{
 		Stage: report.Apply, Env: "prod", Status: status, Head: head, Selection: graph.Selection{Waves: [][]string{{name}}},
 	}}
 	a.State, err = run.New(run.Config{Commit: head, Env: "prod", Waves: [][]string{{name}}, Units: []run.Unit{{Member: name, Component: name, Phase: "deploy", Step: "terraform-apply"}}})
@@ -58,7 +59,7 @@ func (s *site) seed(id int64, name string, status report.Status) engine.Repo {
 	plan, err := report.New(report.Plan, doc, nil)
 	must(t, err)
 	plan.Env, plan.PR, plan.Op, plan.Gate, plan.Base, plan.Head, plan.Status = "prod", new(1), "pr-1", "pr-apply", head, head, report.Planned
-	must(t, f.SavePlans(ctx, repo, 1, head, "main", head, []usecase.PullPlan{{Set: a.Set, Report: plan}}, usecase.Trust{}, func(*sql.Tx) error { return nil }))
+	must(t, f.SavePlans(ctx, repo, 1, head, "main", head, []planning.PullPlan{{Set: a.Set, Report: plan}}, planning.Trust{}, func(*sql.Tx) error { return nil }))
 	must(t, f.SavePost(ctx, repo, "state:1", posting.Post{Hash: `[{"env":"prod","title":"Title","author":"carol","gate":{"approve":"chant approve"}}]`}))
 	must(t, f.Audit(ctx, repo, hosting.AuditRow{Action: "apply"}))
 	inbox := store.NewInbox(s.db, func(context.Context, *sql.Tx) (bool, error) { return false, nil })

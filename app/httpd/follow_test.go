@@ -15,7 +15,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/graph"
@@ -30,7 +31,7 @@ type followed struct {
 	t       *testing.T
 	db      *store.DB
 	url     string
-	apply   *usecase.Apply
+	apply   *applying.Apply
 	journal *facts.Journal
 	ticks   chan time.Time
 	closing chan struct{}
@@ -51,7 +52,7 @@ func newFollowed(t *testing.T, waves [][]string, dependsOn map[string][]string) 
 	}
 	kept := facts.New(db, time.Now)
 	f := &followed{t: t, db: db, ticks: make(chan time.Time), closing: make(chan struct{}), journal: kept.NewJournal(repo.Repo, "prod", "")}
-	f.apply = &usecase.Apply{Pass: usecase.Pass{Set: &usecase.PlanSet{DependsOn: dependsOn}}, Report: report.Report{
+	f.apply = &applying.Apply{Pass: applying.Pass{Set: &planning.PlanSet{DependsOn: dependsOn}}, Report: report.Report{
 		Stage: report.Apply, Env: "prod", Status: report.Planned, Head: strings.Repeat("a", 40), Selection: graph.Selection{Waves: waves},
 	}}
 	config := run.Config{Commit: strings.Repeat("a", 40), Env: "prod", Waves: waves, DependsOn: dependsOn}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
@@ -26,7 +26,7 @@ func TestListsOfRunsReadNoStates(t *testing.T) {
 	repos, kept := store.NewRepos(db), facts.New(db, time.Now)
 	repo := engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, ID: 7, Owner: "acme", Name: "estate"}
 	for i, status := range []report.Status{report.Applied, report.Failed, report.Nothing} {
-		a := &usecase.Apply{Branch: "main", Report: report.Report{
+		a := &applying.Apply{Branch: "main", Report: report.Report{
 			Stage: report.Apply, Env: []string{"prod", "staging", "test"}[i], Head: strings.Repeat("abcdef", 7)[:40], Status: status,
 		}}
 		err := db.InTx(t.Context(), func(tx *sql.Tx) error {

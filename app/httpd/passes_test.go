@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -51,8 +52,8 @@ func TestTheRunPageShowsThePlanThatARoundAsksFor(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f.apply.Later = []*usecase.Pass{{
-		Round: 2, State: again, Asked: &usecase.Opened{Gate: "pr-apply-round-2", Digest: d}, Set: &usecase.PlanSet{Document: doc},
+	f.apply.Later = []*applying.Pass{{
+		Round: 2, State: again, Asked: &applying.Opened{Gate: "pr-apply-round-2", Digest: d}, Set: &planning.PlanSet{Document: doc},
 	}}
 	f.apply.Report.Op, f.apply.Report.Gate = "green-1", "pr-apply"
 	f.apply.Report.Rounds = []report.Round{{
@@ -170,8 +171,8 @@ func TestTheRunPageShowsHowEachGatedWaveStandsWhileItRuns(t *testing.T) {
 	if err := second.Start("app"); err != nil {
 		t.Fatal(err)
 	}
-	asked := usecase.Opened{Gate: "release-wave-2", Digest: digest.Digest{}}
-	f.apply.Later = []*usecase.Pass{{Wave: 2, State: second, Asked: &asked, Gates: []usecase.Opened{asked}, ApprovedBy: []string{"github:bob"}, Set: &usecase.PlanSet{}}}
+	asked := applying.Opened{Gate: "release-wave-2", Digest: digest.Digest{}}
+	f.apply.Later = []*applying.Pass{{Wave: 2, State: second, Asked: &asked, Gates: []applying.Opened{asked}, ApprovedBy: []string{"github:bob"}, Set: &planning.PlanSet{}}}
 	f.save()
 	html := f.page()
 	row := func(wave int, status, gate, decided, end string) string {

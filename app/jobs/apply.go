@@ -241,7 +241,7 @@ func (w *applyWorker) start(ctx context.Context, in applying.ApplyInput, a Apply
 	if found {
 		in.Earlier = kept.Apply
 	}
-	done, err := parallel.Catch(func() (*applying.Apply, error) { return applying.Run(ctx, w.Reconciler.Stage, in) })
+	done, err := parallel.Catch(func() (*applying.Apply, error) { return applying.Run(ctx, w.Stage, in) })
 	if err != nil && !j.Kept() {
 		dropRun(in.Dir) // else it is carried on, with the plans in there
 		if a.asked() {
@@ -260,7 +260,7 @@ func (w *applyWorker) resume(ctx context.Context, in applying.ApplyInput, s *sea
 	a, j := kept.Apply, w.Facts.Reopen(in.Site.Repo, kept)
 	logs.Add(ctx, slog.Any(logs.Run, j))
 	in.Journal, in.Dir = w.journal(j, s, in.Site), a.Dir
-	done, err := parallel.Catch(func() (*applying.Apply, error) { return applying.Resume(ctx, w.Reconciler.Stage, in, a) })
+	done, err := parallel.Catch(func() (*applying.Apply, error) { return applying.Resume(ctx, w.Stage, in, a) })
 	var held *lease.Held
 	var refusal *failure.Refusal
 	// A later try has a chance where nothing of this one was wrong.

@@ -8,8 +8,8 @@ import (
 	"github.com/riverqueue/river"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/sqltest"
 	"github.com/chant-bot/chant/sql/store"
@@ -43,7 +43,7 @@ func TestCancelFromAnotherProcessReachesOnlyTheSelectedJobs(t *testing.T) {
 			}
 		}
 		for i, job := range jobs {
-			ctx, c, err := (&Jobs{DB: d, Stage: &usecase.Stage{Now: time.Now}}).control(t.Context(), job.Job)
+			ctx, c, err := (&Jobs{DB: d, Stage: &stage.Stage{Now: time.Now}}).control(t.Context(), job.Job)
 			check(err)
 			c.stop()
 			if err := runctl.Cancelled(ctx); (err != nil) != (i < 2) {

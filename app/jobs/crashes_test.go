@@ -10,14 +10,14 @@ import (
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 
-	"github.com/chant-bot/chant/app/usecase"
+	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/sql/queue"
 	"github.com/chant-bot/chant/sql/sqltest"
 )
 
 func TestWhatRunsBesideASuspect(t *testing.T) {
 	t.Parallel()
-	j := &Jobs{DB: sqltest.Open(t), Log: slog.New(slog.DiscardHandler), Stage: &usecase.Stage{Now: func() time.Time { return time.Unix(1000, 0) }}}
+	j := &Jobs{DB: sqltest.Open(t), Log: slog.New(slog.DiscardHandler), Stage: &stage.Stage{Now: func() time.Time { return time.Unix(1000, 0) }}}
 	var err error
 	if j.replica, err = queue.NewReplica(j.DB, j.Log); err != nil {
 		t.Fatal(err)

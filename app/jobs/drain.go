@@ -232,7 +232,7 @@ func (g *gathering) handle(ctx context.Context, d store.Delivery) (string, store
 	if from.err != nil {
 		return "", "", from.err
 	}
-	receiver := reconciling.Receiver{Subjects: g, Commands: g, Heads: g.jobs.Reconciler}
+	receiver := reconciling.Receiver{Subjects: g, Commands: g, Heads: g.jobs.Reconciler, Reviews: g.jobs.Reconciler.Reader()}
 	outcome, err := receiver.Receive(ctx, from.site.Forge, event)
 	if e, ok := event.(engine.ChecksChanged); ok && err == nil && e.Rerun.App != "" {
 		g.insert(rerunArgs{RepoKey: from.site.Repo.Key(), Commit: e.Commit, Rerun: e.Rerun, Delivery: d.GUID})
@@ -307,7 +307,7 @@ func (g *gathering) RaiseBranches(ctx context.Context, repo engine.Repo, default
 	return err
 }
 
-// QueueCommand implements usecase.CommandQueue.
+// QueueCommand implements reconciling.CommandQueue.
 func (g *gathering) QueueCommand(_ context.Context, repo engine.Repo, ref engine.CommentRef) error {
 	guid := g.guid
 	g.writes = append(g.writes, func(ctx context.Context, tx *sql.Tx) error { return g.jobs.commandTx(ctx, tx, repo, ref, guid) })

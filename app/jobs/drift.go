@@ -161,7 +161,7 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 	dir := filepath.Join(w.RunsDir, "plan-"+w.Stage.NewID())
 	defer os.RemoveAll(dir)
 	result, err := parallel.Catch(func() (*drift.Result, error) {
-		result, err := drift.Check(runctl.With(ctx, w.options()), w.Reconciler.Stage, drift.Input{
+		result, err := drift.Check(runctl.With(ctx, w.options()), w.Stage, drift.Input{
 			Site: site, Branch: branch, Env: at.Env.Name, Member: at.Member, Dir: dir,
 		})
 		return &result, err
@@ -247,11 +247,11 @@ func (w *applyWorker) correction(ctx context.Context, in applying.ApplyInput, a 
 	if !applying.OpenCorrection(last.Apply) {
 		return nil, nil
 	}
-	t, err := applying.GreenTarget(ctx, w.Reconciler.Stage, in)
+	t, err := applying.GreenTarget(ctx, w.Stage, in)
 	if err != nil || !t.Done || t.Commit != last.Apply.Report.Head {
 		return nil, err
 	}
-	if due, err := w.Reconciler.CorrectionDue(ctx, in.Site, last); err != nil || !due && !a.asked() {
+	if due, err := w.Reconciler.Reader().CorrectionDue(ctx, in.Site, last); err != nil || !due && !a.asked() {
 		return nil, err
 	}
 	return last.Apply.Correction.Components, nil

@@ -5,19 +5,18 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine/report"
 )
 
 func TestWhichChecksStartACorrection(t *testing.T) {
 	t.Parallel()
-	correction := func(status report.Status) *usecase.Apply {
-		return &usecase.Apply{Correction: &applying.Correction{Number: 1}, Report: report.Report{Status: status}}
+	correction := func(status report.Status) *applying.Apply {
+		return &applying.Apply{Correction: &applying.Correction{Number: 1}, Report: report.Report{Status: status}}
 	}
 	drifted := facts.Drift{Roots: []string{"net"}}
 	for name, c := range map[string]struct {
 		check facts.Drift
-		last  *usecase.Apply
+		last  *applying.Apply
 		want  bool
 	}{
 		"in sync":                       {facts.Drift{}, nil, false},

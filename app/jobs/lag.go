@@ -32,7 +32,7 @@ func (j *Jobs) askAgain(due time.Time) error {
 
 // announced stores what a delivery says that the forge has, with the jobs that read it.
 func (g *gathering) announced(ctx context.Context, site *repository.Client, d store.Delivery, event engine.Event) error {
-	items, err := g.jobs.Reconciler.Announced(ctx, site, event)
+	items, err := g.jobs.Reconciler.Commands().Announced(ctx, site, event)
 	for _, item := range items {
 		item.Received = d.ReceivedAt
 		item.Due = g.jobs.Stage.Now().Add(g.jobs.readLag())
@@ -124,7 +124,7 @@ func (j *Jobs) unreadable(ctx context.Context, site *repository.Client, item unr
 	if len(item.Stops) == 0 {
 		return nil
 	}
-	if err := j.Reconciler.ReportUnread(ctx, site, item); err != nil {
+	if err := j.Reconciler.Commands().ReportUnread(ctx, site, item); err != nil {
 		return err
 	}
 	err := j.EditUnread(ctx, site.Repo, func(l unread.List) unread.List {
@@ -200,7 +200,7 @@ func (w *reviewsWorker) listed(ctx context.Context, repo engine.Repo, item unrea
 	if item.Kind == unread.Comment {
 		return w.editUnread(ctx, repo, edit, func(tx *sql.Tx) error { return w.commandTx(ctx, tx, repo, ref, delivery) })
 	}
-	if err := errors.Join(w.Reconciler.Reviewed(ctx, repo, item.Ref.Number), w.Raise(ctx, repo, hosting.PullOf(item.Ref.Number))); err != nil {
+	if err := errors.Join(w.Reconciler.Reader().Reviewed(ctx, repo, item.Ref.Number), w.Raise(ctx, repo, hosting.PullOf(item.Ref.Number))); err != nil {
 		return err
 	}
 	return w.EditUnread(ctx, repo, edit)

@@ -106,7 +106,7 @@ func (w *partWorker) checkOut(ctx context.Context, site *repository.Client, a pa
 	}
 	dir := filepath.Join(w.RunsDir, "plan-"+w.Stage.NewID())
 	in := planning.PullInput{Site: site, Head: a.Head, BaseBranch: a.BaseBranch, Number: a.Number, Dir: dir, ServerOnly: true}
-	planner, err := planning.OpenParts(ctx, w.Reconciler.Stage, in, a.Part)
+	planner, err := planning.OpenParts(ctx, w.Stage, in, a.Part)
 	if err != nil {
 		_ = os.RemoveAll(dir) // what is left goes at the next start
 		return nil, err

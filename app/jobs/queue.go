@@ -18,7 +18,6 @@ import (
 	"github.com/riverqueue/river/rivertype"
 
 	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/host/builtin"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
@@ -27,8 +26,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/server/notify"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/metrics"
-	"github.com/chant-bot/chant/app/settle"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
@@ -81,13 +78,10 @@ type Jobs struct {
 	Metrics    *metrics.Metrics
 	Retention  time.Duration
 	Notifier   notify.Sender
+	Stage      *stage.Stage
+	Reconciler *reconciling.Reconciler
 	// ReadLag is how long the forge may take to show what a webhook has announced. Zero means 20 seconds.
 	ReadLag time.Duration
-	// Set either Reconciler, or Stage, Settler and Commander. Open derives Reconciler or Stage.
-	Reconciler *reconciling.Reconciler
-	Stage      *usecase.Stage
-	Settler    *settle.Settler
-	Commander  *settle.Commander
 	// Inbox is set before Start: it wakes the queue and so comes after Open.
 	Inbox Inbox
 	Pools Pools
@@ -124,11 +118,6 @@ type Config struct {
 func (j *Jobs) Open(c Config) error {
 	j.swept, j.config, j.stopLogs = newSweepMemory(), c, func() {}
 	j.stopWatch = func() {}
-	if j.Reconciler == nil {
-		j.Reconciler = cmp.Or(j.Commander, &settle.Commander{Settler: j.Settler}).Reconciler()
-		j.Reconciler.Stage = builtin.With((*stage.Stage)(j.Stage))
-	}
-	j.Stage = (*usecase.Stage)(j.Reconciler.Stage)
 	workers := river.NewWorkers()
 	river.AddWorker(workers, &eventWorker{Jobs: j})
 	river.AddWorker(workers, &settleWorker{Jobs: j})
@@ -332,7 +321,7 @@ func (j *Jobs) RequestRoots(ctx context.Context, repo engine.Repo, branch, env, 
 	return j.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member, Only: true, Roots: strings.Join(roots, "\n")})
 }
 
-// QueueCommand implements usecase.CommandQueue: a comment is noted once, and
+// QueueCommand implements reconciling.CommandQueue: a comment is noted once, and
 // handled until it has an outcome.
 func (j *Jobs) QueueCommand(ctx context.Context, repo engine.Repo, ref engine.CommentRef, delivery string) error {
 	return j.DB.InTx(ctx, func(tx *sql.Tx) error { return j.commandTx(ctx, tx, repo, ref, delivery) })

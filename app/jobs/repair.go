@@ -24,7 +24,7 @@ import (
 func (w *applyWorker) repair(ctx context.Context, in applying.ApplyInput, a ApplyArgs) error {
 	for runctl.Cancelled(ctx) == nil {
 		in.Dir = filepath.Join(w.RunsDir, "apply-"+w.Stage.NewID())
-		result, err := parallel.Catch(func() (*repairing.Result, error) { return repairing.Next(ctx, w.Reconciler.Stage, in) })
+		result, err := parallel.Catch(func() (*repairing.Result, error) { return repairing.Next(ctx, w.Stage, in) })
 		if dropRun(in.Dir); err != nil || result == nil {
 			return err
 		}

@@ -252,7 +252,7 @@ func (s *repoSweep) visitOpen(ctx context.Context, c engine.Change) error {
 	inputs := fmt.Sprintln(updated, c.Head, c.Draft, c.BaseBranch,
 		s.refs[heads+c.BaseBranch], s.refs[heads+s.site.DefaultBranch], s.refs[heads+ledger.Branch])
 	err := s.visit(item{fmt.Sprint("pull ", c.Number), inputs, quiet, recheckPeriod}, func() (bool, error) {
-		return c.Updated.IsZero(), errors.Join(s.Reconciler.ForgetReviews(ctx, s.site.Repo, c.Number), s.Raise(ctx, s.site.Repo, hosting.PullOf(c.Number)))
+		return c.Updated.IsZero(), errors.Join(s.Reconciler.Reader().ForgetReviews(ctx, s.site.Repo, c.Number), s.Raise(ctx, s.site.Repo, hosting.PullOf(c.Number)))
 	})
 	if err != nil {
 		return err

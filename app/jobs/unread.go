@@ -33,7 +33,7 @@ func (w *unreadWorker) Work(ctx context.Context, job *river.Job[UnreadArgs]) err
 	return w.later(w.unreadOnPull(ctx, site, job.Args.Number, job.Args.Delivery))
 }
 
-// QueueUnread implements usecase.CommandQueue.
+// QueueUnread implements reconciling.CommandQueue.
 func (g *gathering) QueueUnread(_ context.Context, repo engine.Repo, number int) error {
 	g.insert(UnreadArgs{RepoKey: repo.Key(), Number: number, Delivery: g.guid})
 	return nil

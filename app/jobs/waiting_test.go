@@ -12,8 +12,8 @@ import (
 
 	"github.com/riverqueue/river"
 
+	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/metrics"
-	"github.com/chant-bot/chant/app/usecase"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/queue"
 	"github.com/chant-bot/chant/sql/sqltest"
@@ -31,7 +31,7 @@ func TestADeliveryThatBeginsToWaitAsTheJobEndsIsHandedOn(t *testing.T) {
 	decoding, goOn := make(chan struct{}, 2), make(chan struct{})
 	j := &Jobs{
 		DB: d, Deliveries: store.NewDeliveries(d), Log: slog.New(slog.DiscardHandler), Metrics: metrics.New("test"),
-		Stage: &usecase.Stage{Now: time.Now},
+		Stage: &stage.Stage{Now: time.Now},
 		Decode: func(store.Delivery) (engine.Event, error) {
 			decoding <- struct{}{}
 			<-goOn

@@ -277,7 +277,7 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 		Site:     site, Branch: a.Branch, Tip: a.Tip, Env: a.Env, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= doubtTime,
 	}
 	records, err := parallel.Catch(func() ([]record.Merge, error) {
-		return recording.Record(runctl.With(ctx, w.controls(site)), w.Reconciler.Stage, in)
+		return recording.Record(runctl.With(ctx, w.controls(site)), w.Stage, in)
 	})
 	for _, m := range records {
 		w.Log.InfoContext(ctx, "record", "env", m.Env, "commit", m.Commit, "status", m.Status)
@@ -358,7 +358,7 @@ func (w *tickWorker) Work(ctx context.Context, job *river.Job[TickArgs]) error {
 	if err != nil {
 		return w.later(err)
 	}
-	judged, err := greentag.JudgeBranch(ctx, w.Reconciler.Stage, site, a.Branch)
+	judged, err := greentag.JudgeBranch(ctx, w.Stage, site, a.Branch)
 	for _, j := range judged {
 		if j.Rejected != nil { // the next tick tries again
 			w.Log.WarnContext(ctx, "a tag was rejected", "error", j.Rejected)
@@ -367,7 +367,7 @@ func (w *tickWorker) Work(ctx context.Context, job *river.Job[TickArgs]) error {
 	if err := errors.Join(err, w.Reconciler.Ticked(ctx, site, a.Branch, judged)); err != nil {
 		return w.later(err)
 	}
-	if _, err := greentag.Prune(ctx, w.Reconciler.Stage, site, a.Branch); err != nil { // the next tick tries again
+	if _, err := greentag.Prune(ctx, w.Stage, site, a.Branch); err != nil { // the next tick tries again
 		w.Log.WarnContext(ctx, "old green tags were not pruned", "error", err)
 	}
 	return nil
@@ -404,7 +404,7 @@ func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) e
 		return commands.HandleSince(ctx, w.Reconciler.Commands(), site, a.Ref, a.Delivery, horizon)
 	})
 	if rejected, ok := git.Forbidden(err); ok {
-		return errors.Join(err, w.Reconciler.CommentRejected(ctx, site, a.Ref, rejected))
+		return errors.Join(err, w.Reconciler.Commands().CommentRejected(ctx, site, a.Ref, rejected))
 	}
 	if refusal, denied := errors.AsType[*forges.Forbidden](err); denied && refusal.Permission != "" {
 		return w.broken(job.JobRow, err, func(string) error {
@@ -412,7 +412,9 @@ func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) e
 		})
 	}
 	if err != nil {
-		return w.broken(job.JobRow, err, func(reference string) error { return w.Reconciler.CommentFailed(ctx, site, a.Ref, reference) })
+		return w.broken(job.JobRow, err, func(reference string) error {
+			return w.Reconciler.Commands().CommentFailed(ctx, site, a.Ref, reference)
+		})
 	}
 	if result == commands.Gone {
 		return w.later(w.missing(ctx, site, a.Ref, a.Delivery))

@@ -7,7 +7,6 @@ import (
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/cli"
-	"github.com/chant-bot/chant/app/settle"
 )
 
 // cancelCmd writes to the server's database, so it needs the server's configuration.
@@ -28,7 +27,7 @@ func (c *cancelCmd) Run(ctx context.Context, h *cli.Host) error {
 	if err != nil {
 		return err
 	}
-	names, err := app.Cancel(ctx, settings, c.Repository, settle.CancelFilter{Number: c.PR, Env: c.Env}, "operator:"+operator())
+	names, err := app.Cancel(ctx, settings, c.Repository, app.CancelFilter{Number: c.PR, Env: c.Env}, "operator:"+operator())
 	for _, name := range names {
 		fmt.Fprintln(h.Stdout, "cancelling", name)
 	}

@@ -6,47 +6,47 @@ package mutants
 var environments = []mutant{
 	{
 		name: "environment: its contents come from the tip", function: "WithContents",
-		old: "p.Env.Components, p.Env.Vars = own.Components, own.Vars", new: "", killers: "./app/usecase", run: "TestContentsComeFromTheAppliedCommit",
+		old: "p.Env.Components, p.Env.Vars = own.Components, own.Vars", new: "", killers: "./app/internal/e2e/stages", run: "TestContentsComeFromTheAppliedCommit",
 	},
 	{
 		name: "environment: a merge is recorded with the tip's contents", function: "planCommit",
-		old: "in.Site, merged, l.commit.SHA)", new: "in.Site, merged, in.Tip)", killers: "./app/usecase", run: "TestContentsComeFromTheAppliedCommit",
+		old: "in.Site, merged, l.commit.SHA)", new: "in.Site, merged, in.Tip)", killers: "./app/internal/e2e/stages", run: "TestContentsComeFromTheAppliedCommit",
 	},
 	{
 		name: "environment: it applies a commit that does not declare it", function: "measure",
-		old: "if !declared {", new: "if !declared && t.Done {", killers: "./app/usecase", run: "TestContentsComeFromTheAppliedCommit",
+		old: "if !declared {", new: "if !declared && t.Done {", killers: "./app/internal/e2e/stages", run: "TestContentsComeFromTheAppliedCommit",
 	},
 	{
 		name: "environment: a trial that was disabled before the merge is skipped", function: "lostSince",
-		old: "commit == m.Base", new: "true", killers: "./app/usecase", run: "TestWhatEarlierEnvironmentsHoldUp",
+		old: "commit == m.Base", new: "true", killers: "./app/internal/e2e/stages", run: "TestWhatEarlierEnvironmentsHoldUp",
 	},
 	{
 		name: "environment: a deleted one's rules are lost", function: "inherit",
-		old: "case len(lost) > 0:", new: "case len(lost) < 0:", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
+		old: "case len(lost) > 0:", new: "case len(lost) < 0:", killers: "./app/internal/e2e/stages", run: "TestAStateKeepsItsRules",
 	},
 	{
 		name: "environment: a rename needs no approval", function: "inherit",
-		old: "s.move(c, root, former)", new: "", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
+		old: "s.move(c, root, former)", new: "", killers: "./app/internal/e2e/stages", run: "TestAStateKeepsItsRules",
 	},
 	{
 		name: "environment: skipping a state makes it its owner", function: "dropOwned",
-		old: "Envs(s.env.Name), former.Name)", new: `Envs(s.env.Name), "")`, killers: "./app/usecase", run: "TestAStateKeepsItsRules",
+		old: "Envs(s.env.Name), former.Name)", new: `Envs(s.env.Name), "")`, killers: "./app/internal/e2e/stages", run: "TestAStateKeepsItsRules",
 	},
 	{
 		name: "environment: a held move does not stop the apply", function: "selectChanged",
-		old: "s.held != nil && in.KeepTrees", new: "s.held != nil && !in.KeepTrees", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
+		old: "s.held != nil && in.KeepTrees", new: "s.held != nil && !in.KeepTrees", killers: "./app/internal/e2e/stages", run: "TestAStateKeepsItsRules",
 	},
 	{
 		name: "environment: a new one had its components all along", function: "movesFrom",
-		old: "then[i].Components = []string{}", new: "", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
+		old: "then[i].Components = []string{}", new: "", killers: "./app/internal/e2e/stages", run: "TestAStateKeepsItsRules",
 	},
 	{
 		name: "environment: a disabled component moves without an approval", function: "movesFrom",
-		old: "len(gained) > 0 && c.Disabled:", new: "len(gained) < 0:", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
+		old: "len(gained) > 0 && c.Disabled:", new: "len(gained) < 0:", killers: "./app/internal/e2e/stages", run: "TestAStateKeepsItsRules",
 	},
 	{
 		name: "environment: the default one drops the rules of its name", function: "hold",
-		old: "gating.Beside(t.Policy, held...)", new: "gating.Beside(t.Policy)", killers: "./app/usecase", run: "TestAStateKeepsItsRules",
+		old: "gating.Beside(t.Policy, held...)", new: "gating.Beside(t.Policy)", killers: "./app/internal/e2e/stages", run: "TestAStateKeepsItsRules",
 	},
 	{
 		name: "environment: applyOnMerge needs no approval", function: "whenApplies",
@@ -82,14 +82,14 @@ var environments = []mutant{
 	},
 	{
 		name: "environment: a change to a disabled component is not named", function: "reach",
-		old: "reached[name] = true", new: "reached[name] = !disabled[name]", killers: "./app/usecase", run: "TestADisabledComponentIsNamed",
+		old: "reached[name] = true", new: "reached[name] = !disabled[name]", killers: "./app/internal/e2e/stages", run: "TestADisabledComponentIsNamed",
 	},
 	{
 		name: "drift: an approval outlives a check without drift", function: "endCorrection",
-		old: "len(files) == 0", new: "len(files) >= 0", killers: "./app/usecase", run: "TestACleanCheckEndsTheApprovalOfACorrection",
+		old: "len(files) == 0", new: "len(files) >= 0", killers: "./app/internal/e2e/stages", run: "TestACleanCheckEndsTheApprovalOfACorrection",
 	},
 	{
 		name: "drift: a check that finds drift ends the correction", function: "endNeedless",
-		old: "len(result.With(InSync)) == len(result.Members)", new: "len(result.Members) >= 0", killers: "./app/usecase", run: "TestACleanCheckEndsTheApprovalOfACorrection",
+		old: "len(result.With(InSync)) == len(result.Members)", new: "len(result.Members) >= 0", killers: "./app/internal/e2e/stages", run: "TestACleanCheckEndsTheApprovalOfACorrection",
 	},
 }

@@ -14,7 +14,7 @@ var executed = []mutant{
 	},
 	{
 		name: "apply: a commit is recorded before its last gate opens", function: "lastGates",
-		old: "open = open && ok", new: "_ = ok", killers: "./app/usecase", run: "TestAComponentGate",
+		old: "open = open && ok", new: "_ = ok", killers: "./app/internal/e2e/stages", run: "TestAComponentGate",
 	},
 	{
 		name: "kinds: a changed input selects nothing", function: "changes",

@@ -12,7 +12,7 @@ var restarts = []mutant{
 	{name: "an interrupted create is repeated unasked", function: "lost", old: "p.Once ||", new: "false ||", killers: "./app/internal/rules/rootstate", run: "TestAnInterruptedStep"},
 	{name: "a root starts beside a lost step that reads it", function: "stopUpstreamOfLost", old: "stop.Started == a.Commit", new: "true", killers: "./app/internal/rules/rootstate", run: "TestALostStepStops"},
 	{name: "a request releases a step that nobody was told about", function: "ReleaseLost", old: "step.Lost &&", new: "true &&", killers: "./app/internal/rules/rootstate", run: "TestARequestReleasesOnly"},
-	{name: "a wave starts after the lease is gone", function: "fetch", old: "ex.lease.Verify(ctx)", new: "ex.lease.Live()", killers: "./app/usecase", run: "TestALostLeaseStops"},
+	{name: "a wave starts after the lease is gone", function: "fetch", old: "ex.lease.Verify(ctx)", new: "ex.lease.Live()", killers: "./app/internal/e2e/stages", run: "TestALostLeaseStops"},
 	{name: "a stopping server starts its next root", function: "stop", old: "cancel(errStopping)", new: "_ = cancel", killers: soundnessPackage, run: "TestAStoppingServerServes"},
 	{name: "an unseen success stays unknown", function: "confirm", old: "root.Outcome == record.OutcomeUnknown", new: "false", killers: soundnessPackage, run: "TestAnApplyThatNobodySawSucceed"},
 	{name: "a restored run ignores the ledger", function: "catchUp", old: "recorded.Ended && open", new: "recorded.Ended && open && false", killers: soundnessPackage, run: "TestARestoredDatabase"},

@@ -16,7 +16,7 @@ func TestChangedPathsCallForTheirPackages(t *testing.T) {
 	for file, want := range map[string][]string{
 		"docs/guides/hotfix.md":                  nil,
 		"engine/gate/gate_test.go":               nil,
-		"engine/gate/new.go":                     {e2e + "app/cli", e2e + scenarios, e2e + "app/usecase", e2e + "cmd/chant", "make histories"},
+		"engine/gate/new.go":                     {e2e + "app/cli", e2e + scenarios, e2e + stages, e2e + "cmd/chant", "make histories"},
 		"go.mod":                                 {e2e + "..."},
 		"library_e2e_test.go":                    {"make e2e-moved PKG=."},
 		"charts/testdata/default.values.yaml":    {e2e + "app/internal/dev/dist", moved + "app/internal/e2e/chart"},

@@ -7,20 +7,21 @@ const (
 	pipelines   = "app/internal/e2e/pipelines"
 	scenarios   = "app/internal/e2e/scenarios"
 	soundness   = "app/internal/e2e/soundness"
+	stages      = "app/internal/e2e/stages"
 )
 
 // These lists hold patterns of package directories.
 var (
 	// integration packages start git, Terraform or a server in most tests, so make test leaves them out.
-	integration = []string{"app", "app/cli", "app/usecase", "app/internal/e2e/*", "cmd/chant", "engine/drivers/terraform"}
+	integration = []string{"app", "app/cli", "app/internal/e2e/*", "cmd/chant", "engine/drivers/terraform"}
 	// unraced packages spend their time in other processes. The race detector takes all others that start goroutines.
 	unraced = []string{"app/demo", "app/internal/dev/testrun"}
 	// hosts run whole under the race detector in the soak.
-	hosts = []string{"app", "app/cli", "app/usecase", scenarios}
+	hosts = []string{"app", "app/cli", stages, scenarios}
 	// matrices repeat their cases on more hosts and forges in the soak.
 	matrices = []string{conformance, gitea, scenarios, soundness}
 	// approvals have the rules of approvals and the executor.
-	approvals = []string{"app/usecase", scenarios, "engine/cover", "engine/gate"}
+	approvals = []string{stages, scenarios, "engine/cover", "engine/gate"}
 	judge     = []string{histories}
 	mutants   = []string{"app/internal/dev/mutants"}
 	driver    = []string{"engine/drivers/terraform"}
@@ -52,7 +53,7 @@ type levels struct {
 var declared = levels{
 	maxTests: 580,
 	maxSmoke: 32,
-	maxCases: map[string]int{"app/usecase": 400, conformance: 160, scenarios: 70},
+	maxCases: map[string]int{stages: 400, conformance: 160, scenarios: 70},
 
 	smoke: tests{
 		"app": {
@@ -166,7 +167,7 @@ var declared = levels{
 		"app/internal/kinds/kubectl": {
 			"TestCluster/conformance",
 		},
-		"app/usecase": {
+		stages: {
 			"TestEveryGuardOnEveryPath",
 			"TestEveryKindOfGateOpensAfterInit",
 		},
@@ -400,7 +401,7 @@ var declared = levels{
 			"TestCluster/ownership",
 			"TestCluster/takeover",
 		},
-		"app/usecase": {
+		stages: {
 			"TestAGateApprovesTheMergesInItsPlan",
 			"TestAQuorumAddsUpAcrossPlans",
 			"TestAFollowUpNeedsNoSecondApproval",

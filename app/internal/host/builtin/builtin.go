@@ -2,7 +2,6 @@
 package builtin
 
 import (
-	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/kinds/arm"
 	"github.com/chant-bot/chant/app/internal/kinds/artifact"
@@ -23,14 +22,4 @@ func Kinds() kinds.Registry {
 		artifact.Publish(),
 		kinds.Command(),
 	}
-}
-
-// With returns a copy of a library user's stage that has the kinds that ship, since users cannot name them.
-func With(st *stage.Stage) *stage.Stage {
-	if st == nil || st.Kinds != nil {
-		return st
-	}
-	complete := *st
-	complete.Kinds = Kinds()
-	return &complete
 }

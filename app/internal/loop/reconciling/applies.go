@@ -34,13 +34,13 @@ func (r *Reconciler) queueApplies(ctx context.Context, client *repository.Client
 }
 
 func (r *Reconciler) queueApply(ctx context.Context, client *repository.Client, at place, unrecorded []git.Commit) error {
-	commit, due, dueErr := r.read().ApplyDue(ctx, client, at)
+	commit, due, dueErr := r.Reader().ApplyDue(ctx, client, at)
 	running, runningErr := r.RunningIn(ctx, client.Repo, at.Env.Name, at.Member)
 	run, found, err := r.Store.NewestRun(ctx, client.Repo, at.Env.Name, at.Member)
 	queue := due
 	err = errors.Join(dueErr, runningErr, err)
 	if err == nil && found && run.Apply.Report.Head == commit && !due {
-		queue, err = r.read().CorrectionDue(ctx, client, run)
+		queue, err = r.Reader().CorrectionDue(ctx, client, run)
 	}
 	if err == nil && due && len(running) == 0 {
 		if held, err := r.showUnreadHold(ctx, client, at, commit); err != nil || held {
@@ -96,7 +96,7 @@ func (r *Reconciler) Ready(ctx context.Context, in applying.ApplyInput, asked bo
 	if err := r.Recorded(ctx, in, t.Commit); err != nil || asked {
 		return err
 	}
-	if due, err := r.read().TargetDue(ctx, in.Site, t, in.Member); err != nil || due {
+	if due, err := r.Reader().TargetDue(ctx, in.Site, t, in.Member); err != nil || due {
 		return err
 	}
 	return failure.Refusef("%s is skipped: another apply finished after this one was queued", project.Short(t.Commit))

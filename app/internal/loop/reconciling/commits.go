@@ -55,7 +55,7 @@ func awaitsApply(ctx context.Context, client *repository.Client, at place, sha s
 // showRuns shows the newest run on its commit, those that it overlaps on theirs, and the standing of each merge
 // that they have overtaken. due is the commit whose apply is due, or "".
 func (r *Reconciler) showRuns(ctx context.Context, client *repository.Client, at place, newest hosting.Run, due string, running []hosting.Run) error {
-	facts, err := r.read().ReadCommits(ctx, client, at, newest, due, running)
+	facts, err := r.Reader().ReadCommits(ctx, client, at, newest, due, running)
 	if err != nil {
 		return err
 	}
@@ -72,7 +72,7 @@ func (r *Reconciler) showRuns(ctx context.Context, client *repository.Client, at
 
 // storePushes stores the standings of the commits that have no pull request, and so no job of their own.
 func (r *Reconciler) storePushes(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, b repository.Bound, branch, tip string) error {
-	entries, err := r.read().Pushes(ctx, client, snap, b, branch, tip)
+	entries, err := r.Reader().Pushes(ctx, client, snap, b, branch, tip)
 	if err != nil {
 		return err
 	}

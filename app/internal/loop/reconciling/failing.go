@@ -63,7 +63,7 @@ func (r *Reconciler) showUnread(ctx context.Context, client *repository.Client, 
 	for _, v := range pullview.WaitViews(pullview.UnfinishedPlaces(states), w) {
 		plan, found := hosting.PlanAt(plans, v.At)
 		if found && plan.Report.Status != report.Nothing {
-			v = v.WithPlan(plan, r.read().PlanNote(client.Repo, change, gating.Policy{}, plan))
+			v = v.WithPlan(plan, r.Reader().PlanNote(client.Repo, change, gating.Policy{}, plan))
 		}
 		views = append(views, v)
 	}

@@ -21,10 +21,10 @@ func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, 
 	var views []pullview.View
 	var fingerprint string
 	if err == nil {
-		fingerprint, err = r.read().Fingerprint(ctx, client, change.BaseBranch)
+		fingerprint, err = r.Reader().Fingerprint(ctx, client, change.BaseBranch)
 	}
 	if err == nil {
-		views, err = r.read().MergedViews(ctx, client, change, tip)
+		views, err = r.Reader().MergedViews(ctx, client, change, tip)
 	}
 	before, statesErr := pullview.PullStates(ctx, r.Poster.Posts, client.Repo, change.Number)
 	if err != nil {

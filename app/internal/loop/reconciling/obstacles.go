@@ -18,7 +18,7 @@ import (
 
 // saveObstacle stores an obstacle, and returns the previous one.
 func (r *Reconciler) saveObstacle(ctx context.Context, client *repository.Client, target string, o gather.Obstacle) (gather.Obstacle, error) {
-	was, err := r.read().ObstacleAt(ctx, client, target)
+	was, err := r.Reader().ObstacleAt(ctx, client, target)
 	if err != nil || was.Same(o) && o.Rejected == nil {
 		return was, err
 	}
@@ -95,7 +95,7 @@ func (r *Reconciler) stopped(ctx context.Context, client *repository.Client, sha
 
 // showUnreadHold shows on a commit whose apply is due that it is held, and reports whether it is.
 func (r *Reconciler) showUnreadHold(ctx context.Context, client *repository.Client, at place, commit string) (bool, error) {
-	b, err := r.read().HeldUnread(ctx, client, at)
+	b, err := r.Reader().HeldUnread(ctx, client, at)
 	if err != nil || b.Reason == "" {
 		return false, err
 	}

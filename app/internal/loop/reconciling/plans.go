@@ -39,7 +39,7 @@ func (r *Reconciler) awaitPlan(ctx context.Context, client *repository.Client, r
 			return nil
 		},
 		func() error {
-			why, err := r.read().PlanHeld(ctx, client, change, base)
+			why, err := r.Reader().PlanHeld(ctx, client, change, base)
 			if why != "" {
 				<-fetched // heldStatus needs the head
 			} else if err == nil && planned {
@@ -53,7 +53,7 @@ func (r *Reconciler) awaitPlan(ctx context.Context, client *repository.Client, r
 			case <-fetched:
 			case <-time.After(handoverAge):
 			}
-			views, err := r.read().UnplannedViews(ctx, client, change, base, tip, why)
+			views, err := r.Reader().UnplannedViews(ctx, client, change, base, tip, why)
 			return r.showOpen(ctx, client, change, views, err)
 		},
 	)
@@ -93,7 +93,7 @@ func (r *Reconciler) planChange(ctx context.Context, client *repository.Client, 
 	if err != nil {
 		return nil, hosting.UnlessGone(err)
 	}
-	if needed, err := r.read().NeedsPlan(ctx, client, change, tip, request); err != nil || !needed {
+	if needed, err := r.Reader().NeedsPlan(ctx, client, change, tip, request); err != nil || !needed {
 		return nil, err
 	}
 	if err := client.FetchHead(ctx, change.Number, change.Head); err != nil {
@@ -146,7 +146,7 @@ func (r *Reconciler) mayPlan(ctx context.Context, client *repository.Client, req
 	if err != nil {
 		return read, false, hosting.UnlessGone(err)
 	}
-	why, err := r.read().PlanHeld(ctx, client, *change, base)
+	why, err := r.Reader().PlanHeld(ctx, client, *change, base)
 	return read, err == nil && why == "", err
 }
 

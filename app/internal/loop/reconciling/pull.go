@@ -50,7 +50,7 @@ func (r *Reconciler) Pull(ctx context.Context, client *repository.Client, number
 	if change.State == engine.Open {
 		return r.openPull(ctx, client, read)
 	}
-	views, err := r.read().ClosedViews(ctx, client, change)
+	views, err := r.Reader().ClosedViews(ctx, client, change)
 	err = errors.Join(r.write().Show(ctx, client, change, views, err), r.write().RetirePlans(ctx, client.Repo, number, views))
 	return err == nil && r.write().ResolveShown(ctx, client, change, views), err
 }
@@ -78,14 +78,14 @@ func (r *Reconciler) openPull(ctx context.Context, client *repository.Client, re
 	if err != nil {
 		return true, err
 	}
-	if views, err := r.read().BranchGoneViews(ctx, client, change, base); err != nil || len(views) > 0 {
+	if views, err := r.Reader().BranchGoneViews(ctx, client, change, base); err != nil || len(views) > 0 {
 		return true, r.write().Show(ctx, client, change, views, err)
 	}
-	plans, unplanned, err := r.read().PlansOf(ctx, client, change, tip)
+	plans, unplanned, err := r.Reader().PlansOf(ctx, client, change, tip)
 	if err != nil {
 		return true, err
 	}
-	if outside, err := r.read().OutsideChant(ctx, client, change, base); err != nil {
+	if outside, err := r.Reader().OutsideChant(ctx, client, change, base); err != nil {
 		return true, err
 	} else if outside {
 		return true, r.showOutside(ctx, client, change, plans)
@@ -97,7 +97,7 @@ func (r *Reconciler) openPull(ctx context.Context, client *repository.Client, re
 	if err != nil {
 		return true, err
 	}
-	views, err := r.read().OpenViews(ctx, client, change, tip, plans, pending...)
+	views, err := r.Reader().OpenViews(ctx, client, change, tip, plans, pending...)
 	if err := r.showOpen(ctx, client, change, views, err); err != nil {
 		return true, err
 	}
@@ -114,14 +114,14 @@ func (r *Reconciler) awaitOthers(ctx context.Context, client *repository.Client,
 	if len(unplanned) == 0 {
 		return nil, nil
 	}
-	why, err := r.read().PlanHeld(ctx, client, change, base)
+	why, err := r.Reader().PlanHeld(ctx, client, change, base)
 	if err == nil && why == "" {
 		err = r.QueuePlans(ctx, client.Repo, change, unplanned)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return r.read().PendingViews(ctx, client, change, unplanned, tip, why)
+	return r.Reader().PendingViews(ctx, client, change, unplanned, tip, why)
 }
 
 // together runs reads concurrently. Forges want writes one at a time.

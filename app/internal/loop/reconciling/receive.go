@@ -29,12 +29,18 @@ type Expecter interface {
 	Expect(repo engine.Repo, number int, head string)
 }
 
+// ReviewWatcher learns that the reviews of a pull request have changed.
+type ReviewWatcher interface {
+	Reviewed(ctx context.Context, repo engine.Repo, number int) error
+}
+
 // Receiver turns webhooks into subjects to reconcile and comments to read. It decides nothing, so a
 // lost, repeated or late event changes when that happens, never the result.
 type Receiver struct {
 	Subjects Raiser
 	Commands CommandQueue
 	Heads    Expecter
+	Reviews  ReviewWatcher
 }
 
 // Receive queues the work for an event, and describes it for the deliveries page.
@@ -99,12 +105,8 @@ func (r *Receiver) reviewed(ctx context.Context, e engine.ReviewChanged) (string
 }
 
 func (r *Receiver) raiseReviewed(ctx context.Context, repo engine.Repo, number int) error {
-	if noter, ok := r.Heads.(interface {
-		Reviewed(ctx context.Context, repo engine.Repo, number int) error
-	}); ok {
-		if err := noter.Reviewed(ctx, repo, number); err != nil {
-			return err
-		}
+	if err := r.Reviews.Reviewed(ctx, repo, number); err != nil {
+		return err
 	}
 	return r.Subjects.Raise(ctx, repo, hosting.PullOf(number))
 }

@@ -37,7 +37,8 @@ func (r *Reconciler) In(env string) *Reconciler {
 	return &job
 }
 
-func (r *Reconciler) read() gather.Reader { return gather.Reader{Host: &r.Host} }
+// Reader returns what reads the facts about pull requests and merges.
+func (r *Reconciler) Reader() gather.Reader { return gather.Reader{Host: &r.Host} }
 
 func (r *Reconciler) write() publish.Writer { return publish.Writer{Host: &r.Host} }
 

@@ -76,7 +76,7 @@ func (r *Reconciler) PublishRepair(ctx context.Context, client *repository.Clien
 	shown := note.RepairResult{Repair: result.Repair, Problem: result.Problem}
 	if a := result.Apply; a != nil {
 		shown.Behind = applying.LeftOut(a)
-		in = r.read().RunView(client.Repo, place{Env: a.Policy.Env, Member: member}, a.Policy, hosting.Run{Apply: a, Status: hosting.RunEnded}).Note
+		in = r.Reader().RunView(client.Repo, place{Env: a.Policy.Env, Member: member}, a.Policy, hosting.Run{Apply: a, Status: hosting.RunEnded}).Note
 		in.Report.Message = a.NoteMessage()
 		in.Then = "Once approved, it applies automatically."
 	}

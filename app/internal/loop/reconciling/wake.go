@@ -59,7 +59,7 @@ func (r *Reconciler) wakePulls(ctx context.Context, client *repository.Client, b
 	}
 	w := &waker{Reconciler: r, client: client, branch: branch, last: last, now: seen{Tip: tip, Ledger: last.Ledger, Bases: map[string]string{}}}
 	maps.Copy(w.now.Bases, last.Bases)
-	w.now.Facts, err = r.read().Fingerprint(ctx, client, branch)
+	w.now.Facts, err = r.Reader().Fingerprint(ctx, client, branch)
 	if err == nil {
 		err = w.wakeWaiting(ctx)
 	}

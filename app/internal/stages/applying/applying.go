@@ -34,9 +34,8 @@ type ApplyInput struct {
 	// the command line may; neither can loosen the declaration.
 	Gate          string
 	RequireReview bool
-	// Comments is nil where a server reads them. Package usecase sets it for ReadComments.
-	Comments     CommentReader
-	ReadComments bool
+	// Comments is nil where a server reads them.
+	Comments CommentReader
 	// Job records missing merges first, and leaves the mark that Due reads. OnlyMember limits that
 	// recording to Member. IfDue implies Job, and returns ErrNotDue if Due is false.
 	Job, OnlyMember, IfDue bool

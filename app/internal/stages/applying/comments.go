@@ -31,7 +31,7 @@ type RetryAnnouncer interface {
 
 func (in ApplyInput) announceRetry(ctx context.Context, st *stage.Stage, t Target) (withdraw func()) {
 	again := t.records.StoppedAt(t.Commit) && t.correction == nil && in.Wave <= 1
-	if job, ok := in.Comments.(RetryAnnouncer); ok && again && !in.ReadComments && in.Site.Forge != nil {
+	if job, ok := in.Comments.(RetryAnnouncer); ok && again && in.Site.Forge != nil {
 		return job.AnnounceRetry(ctx, st, in, t)
 	}
 	return func() {}

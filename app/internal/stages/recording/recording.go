@@ -69,9 +69,8 @@ type RecordInput struct {
 	// OnlyMember limits recording to the project Member, for a job with only its credentials.
 	OnlyMember bool
 	Member     string
-	// Comments reads only reviews where a server reads the comments. Package usecase sets it for ReadComments.
-	Comments     CommentReader
-	ReadComments bool
+	// Comments reads only reviews where a server reads the comments.
+	Comments CommentReader
 	// Since is the commit after which the first recording starts, unless the previous green commit is older.
 	Since string
 	// ServerOnly skips the environments that run in CI.

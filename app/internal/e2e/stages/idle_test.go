@@ -1,0 +1,195 @@
+package stages_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/approving"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+const unreviewedWarning = "#1 changed b with nothing to apply"
+
+// passIdle merges a change to the code of b that nobody approves, and that has nothing to apply.
+func (e *estate) passIdle() {
+	e.mergeUnapproved(1, rootB, "# b = 1", "# b = 1\n#\n#\n# runs something")
+	e.ends(0, "11111")
+}
+
+// namesIdle opens a pull request that changes b, and checks whether its plan names that merge.
+func (e *estate) namesIdle(number int, from, to string, want bool) {
+	e.t.Helper()
+	e.edit(number, rootB, from, to)
+	if warnings := strings.Join(e.plan(number).Report.Warnings, "\n"); strings.Contains(warnings, "with nothing to apply") != want {
+		e.t.Errorf("the warnings are %q", warnings)
+	}
+}
+
+func TestAnEmptyPlanApprovesNothing(t *testing.T) {
+	t.Parallel()
+	runByRoot(t, `, "requireReview": true`, map[string]func(*estate){
+		"two people review each other's code": func(e *estate) {
+			e.passIdle()
+			e.namesIdle(2, "b = 1", "b = 2", true)
+			e.forge.pulls[2].Author.Login = "alice"
+			e.check(e.approvePull("bob", 2))
+			if a := e.plan(2).Report.Approval; a.Status == report.Approved || len(a.Uncovered) != 1 || !strings.Contains(a.Uncovered[0].Reason, "unapproved code of #1") {
+				e.t.Errorf("with only its author's approval: %+v", a)
+			}
+			e.approveAndMerge(2)
+			e.ends(0, "11121")
+			e.contains(fmt.Sprintf("%+v", e.audit().Applies), "Approver:github:alice")
+			e.namesIdle(3, "b = 2", "b = 3", false)
+		},
+		"its author cannot approve a correction alone": func(e *estate) {
+			e.passIdle()
+			e.planner.state["b"] = "7"
+			a := e.correctB()
+			e.contains(strings.Join(a.AllWarnings(), ""), unreviewedWarning)
+			e.check(e.approveAs("bob", a))
+			e.contains(e.correctB().Report.Message, "did not write #1")
+			e.check(e.approveAs("alice", a))
+			if e.correctB(); e.planner.state["b"] != "1" {
+				e.t.Error("the drift remains")
+			}
+			e.namesIdle(2, "b = 1", "b = 2", false)
+		},
+		"a replacement runs it too": func(e *estate) {
+			e.passIdle()
+			e.askToReplace("a.b")
+			r := e.repairs(record.RepairWaiting, 0)
+			e.contains(strings.Join(r.Apply.AllWarnings(), ""), unreviewedWarning)
+			e.check(e.approveRepair("bob", r))
+			e.repairs(record.RepairWaiting, 0)
+			e.check(e.approveRepair("carol", r)) // who asked for it
+			e.repairs(record.RepairDone, 1)
+			e.namesIdle(2, "b = 1", "b = 2", false)
+		},
+		"a revert ends it": func(e *estate) {
+			e.passIdle()
+			e.mergeUnapproved(2, rootB, "\n#\n#\n# runs something", "")
+			e.ends(0, "11111")
+			e.namesIdle(3, "b = 1", "b = 2", false)
+		},
+		"its approval counts until it is revoked": func(e *estate) {
+			e.mergeApproved(1, rootB, "# b = 1", "# b = 1\n# runs something")
+			e.ends(0, "11111")
+			e.namesIdle(2, "b = 1", "b = 2", false)
+			e.approveAndMerge(2)
+			e.revoke("pr-1")
+			a := e.waits("111", cover.CodeHeld)
+			e.contains(strings.Join(a.AllWarnings(), ""), unreviewedWarning)
+			e.check(e.approveRoot("alice", "", a))
+			e.ends(0, "11121")
+			e.namesIdle(3, "b = 2", "b = 3", false)
+		},
+		"a revocation during the apply that would run it": func(e *estate) {
+			e.mergeApproved(1, rootC, "# c = 1", "# c = 1\n# runs something")
+			e.ends(0, "11111")
+			e.mergeForBoth(2, "= 1", "= 2")
+			e.planner.before = func(string) error {
+				e.revoke("pr-1")
+				return nil
+			}
+			e.ends(3, "11121")
+		},
+		"a plan from before its apply names it afterwards": func(e *estate) {
+			e.mergeUnapproved(1, rootB, "# b = 1", "# b = 1\n# runs something")
+			e.edit(2, rootB, "b = 1", "b = 2")
+			p := e.plan(2)
+			e.ends(0, "11111")
+			now, err := approving.PullApproval(e.t.Context(), e.Stage, e.site(), p, func() (engine.Change, error) { return *e.forge.pulls[2], nil })
+			if err != nil || len(p.Report.Approval.Includes) != 1 || len(now.Unreviewed) != 1 {
+				e.t.Errorf("before: %+v; after: %+v, %v", p.Report.Approval, now, err)
+			}
+		},
+		"a plan from before its record names it": func(e *estate) {
+			e.ends(0, "11111")
+			e.push(rootB, "# b = 1", "# b = 1\n# runs something")
+			e.edit(1, rootB, "b = 1", "b = 2")
+			e.edit(2, rootC, "c = 1", "c = 2")
+			e.contains(strings.Join(e.plan(1).Report.Warnings, ""), "changed b, and is not recorded yet")
+			if named := e.plan(2).Report.Approval.Unreviewed; len(named) > 0 {
+				e.t.Errorf("the plan of another root names %+v", named)
+			}
+		},
+		"it follows the root's state": func(e *estate) {
+			e.passIdle()
+			e.edit(2, configFile, `"b":`, `"bb":`)
+			e.mergeApproved(2, "b.component.json", `"root":"b"`, `"root":"bb"`)
+			e.ends(0, "11111")
+			e.namesIdle(3, "b = 1", "b = 2", true)
+		},
+	})
+}
+
+func (e *estate) correctB() *applying.Apply {
+	a, err := e.tryApply(applying.ApplyInput{Env: "prod", Correct: []string{"b"}})
+	e.check(err)
+	return a
+}
+
+func TestACommentIsNoCode(t *testing.T) {
+	t.Parallel()
+	const file, plain, commented = "roots/b/text.tf", "locals {", "# Ask the web team.\nlocals   {"
+	runByRoot(t, `, "requireReview": true`, map[string]func(*estate){
+		"before the approved merge": func(e *estate) {
+			e.edit(1, rootB, "1", "2")
+			e.check(e.approvePull("alice", 1))
+			e.mergeUnapproved(2, file, plain, commented)
+			e.ends(0, "11111")
+			e.namesIdle(3, "b = 1", "b = 3", false)
+			e.merge(1)
+			e.ends(0, "11121")
+		},
+		"after it": func(e *estate) {
+			e.mergeApproved(1, rootB, "1", "2")
+			e.mergeUnapproved(2, file, plain, commented)
+			if e.ends(0, "11121"); len(e.audit().Gaps) > 0 {
+				e.t.Errorf("gaps: %+v", e.audit().Gaps)
+			}
+		},
+		"pushed to it": func(e *estate) {
+			e.edit(1, rootB, "1", "2")
+			e.check(e.approvePull("alice", 1))
+			e.mergeUnapproved(1, file, plain, commented)
+			e.ends(0, "11121")
+		},
+		"with code beside it": func(e *estate) {
+			e.mergeApproved(1, rootB, "1", "2")
+			e.edit(2, file, plain, commented)
+			e.mergeUnapproved(2, file, "text =", "other =")
+			e.ends(3, "11111")
+		},
+	})
+}
+
+func TestARevertAppliesAlthoughAnotherCommandDeployedTheMerge(t *testing.T) {
+	t.Parallel()
+	e := newEstate(t, "b", "c")
+	e.mergeApproved(1, rootB, "1", "2")
+	e.planner.state["b"] = "2"
+	e.mergeApproved(2, rootB, "2", "1")
+	e.ends(0, "11111")
+}
+
+func TestAFollowUpNeedsNoSecondApproval(t *testing.T) {
+	t.Parallel()
+	for deployed, code := range map[string]int{"2": 0, "7": 3} {
+		e := newEstate(t, "b", "c")
+		e.mergeApproved(1, rootB, "1", "2")
+		e.edit(2, rootB, "2", "3")
+		e.check(e.approvePull("alice", 2))
+		e.ends(0, "11121")
+		e.planner.state["b"] = deployed
+		e.merge(2)
+		if e.ends(code, "111"+map[int]string{0: "3", 3: deployed}[code]+"1"); len(e.audit().Gaps) > 0 {
+			t.Errorf("gaps: %+v", e.audit().Gaps)
+		}
+	}
+}

@@ -1,0 +1,176 @@
+package stages_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/app/internal/stages/approving"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/gate"
+)
+
+// addRules merges fields of x-bot, and files that they need.
+func (e *estate) addRules(fields string, namesAndTexts ...string) {
+	e.write(60, namesAndTexts...)
+	e.edit(60, workspaceFile, `"tick": false`, `"tick": false, `+fields)
+	e.merge(60)
+	e.ends(0, "11111")
+}
+
+func (e *estate) addCodeOwners(text string) {
+	e.addRules(`"owners": [{"name": "teams", "codeowners": "CODEOWNERS"}]`, "CODEOWNERS", text)
+}
+
+// opensWith approves the waiting roots as each person in turn. Only the last one opens the gate.
+func (e *estate) opensWith(values string, logins ...string) {
+	e.t.Helper()
+	for _, login := range logins {
+		e.check(e.approveRoot(login, "", e.ends(3, "11111")))
+	}
+	e.ends(0, values)
+	if gaps := e.audit().Gaps; len(gaps) > 0 {
+		e.t.Errorf("gaps: %+v", gaps)
+	}
+}
+
+func TestPeopleAreCountedMergeByMerge(t *testing.T) {
+	t.Parallel()
+	const owned = `"owners": [{"name": "app", "roots": ["app"], "approvers": ["github:carol", "github:alice"]}]`
+	twoMerges := func(e *estate) {
+		e.by("alice", 1, estateTF, "x = 1", "x = 2")
+		e.check(e.approvePull("carol", 1))
+		e.merge(1)
+		e.mergeUnapproved(2, estateTF, "y = 1", "y = 2")
+	}
+	runByRoot(t, reviewed, map[string]func(*estate){
+		"an approved merge keeps its approval and its owner": func(e *estate) {
+			e.addRules(owned)
+			twoMerges(e)
+			e.opensWith("22111", "alice")
+		},
+		"a revoked one does not": func(e *estate) {
+			twoMerges(e)
+			e.revoke("pr-1")
+			e.opensWith("22111", "alice", "bob")
+		},
+		"the only author of a root does not open a joint gate for it": func(e *estate) {
+			e.by("alice", 1, rootB, "1", "2")
+			e.check(e.approvePull("carol", 1))
+			e.merge(1)
+			e.mergeUnapproved(2, rootC, "1", "2")
+			e.planner.state["b"] = "7"
+			e.check(e.approveRoot("alice", "", e.ends(3, "11171")))
+			e.ends(3, "11172")
+		},
+		"an owner's own merge at the green gate": func(e *estate) {
+			e.addRules(owned)
+			e.by("carol", 1, estateTF, "x = 1", "x = 2")
+			e.merge(1)
+			e.mergeUnapproved(2, estateTF, "y = 1", "y = 2")
+			e.opensWith("22111", "carol", "bob", "alice")
+		},
+		"an owner's own merge below a pull request": func(e *estate) {
+			e.addRules(strings.Replace(owned, "alice", "dave", 1))
+			e.by("carol", 1, estateTF, "x = 1", "x = 2")
+			e.merge(1)
+			e.edit(2, estateTF, "y = 1", "y = 2")
+			e.edit(2, rootB, "1", "2")
+			e.contains(fmt.Sprint(e.plan(2).Report.Approval.Missing), "who did not write #1")
+			e.check(e.approvePull("carol", 2))
+			e.approveAndMerge(2)
+			e.check(e.approveRoot("dave", "", e.ends(3, "11121")))
+			e.ends(0, "22121")
+		},
+		"two owners approve each other's unreviewed code": func(e *estate) {
+			e.addRules(owned)
+			e.by("carol", 1, estateTF, "runs reviewed", "runs other")
+			e.merge(1)
+			e.ends(0, "11111")
+			e.by("alice", 2, estateTF, "x = 1", "x = 2")
+			e.merge(2)
+			e.opensWith("21111", "carol", "bob", "alice")
+		},
+		"a code owner is not asked about a merge of other files": func(e *estate) {
+			e.addCodeOwners("/roots/app/text.tf @carol\n")
+			e.by("carol", 1, estateTF, "x = 1", "x = 2")
+			e.merge(1)
+			e.mergeUnapproved(2, "roots/app/text.tf", "text =", "other =")
+			e.opensWith("21111", "bob", "carol")
+		},
+	})
+}
+
+func TestAPullRequestNamesTheOwnersThatAnEarlierMergeLacks(t *testing.T) {
+	t.Parallel()
+	e := newEstateByRoot(t, "", "b", "c")
+	e.addCodeOwners("/roots/app/text.tf @carol\n")
+	e.edit(1, "roots/app/text.tf", "text =", "other =")
+	e.edit(1, rootB, "1", "2")
+	e.mergeUnapproved(1, estateTF, "x = 1", "x = 2")
+	missing := func(number int) []gate.Need { return e.plan(number).Report.Approval.Includes[0].Missing }
+
+	e.edit(2, estateTF, "y = 1", "y = 2")
+	e.contains(fmt.Sprint(missing(2)), "app needs the approval of 1 of @carol")
+	e.edit(3, rootB, "2", "3")
+	e.edit(4, "roots/app/text.tf", "other =", "third =")
+	if otherRoot, sameOwner := missing(3), missing(4); len(otherRoot)+len(sameOwner) > 0 {
+		t.Errorf("for another root: %v; with the same owner: %v", otherRoot, sameOwner)
+	}
+
+	e.check(e.approvePull("carol", 2))
+	e.approveAndMerge(2)
+	e.opensWith("22121", "carol")
+}
+
+func TestSettingsBelongToTheOwnersOfTheirFile(t *testing.T) {
+	t.Parallel()
+	e := newEstateByRoot(t, "", "b", "c")
+	e.addCodeOwners("/chant.config.json @carol\n")
+	e.edit(1, configFile, `"dir":"roots/b"`, `"dir":"roots/b","watch":["scripts/*"]`)
+	e.mergeForBoth(1, "1", "2")
+	e.check(e.approveRoot("carol", "", e.ends(3, "11112")))
+	e.ends(0, "11122")
+}
+
+// waiveApp waives the denials of app in a pull request.
+func (e *estate) waiveApp(number int) {
+	p := e.plan(number)
+	act := gate.Approval{Waives: p.Set.Side().Objections("app")[0].ID("app")}
+	_, err := e.tryApprove(p.Report.Op, p.Report.Digest, approving.HandApproval{Document: p.Set.Document, Shown: p.Set.Shown(), Approval: act})
+	e.check(err)
+}
+
+func TestOnlyTheFreshPlansDenialsCount(t *testing.T) {
+	t.Parallel()
+	denied := func(e *estate) {
+		e.addRules(`"policies": [{"name": "radius", "command": "true"}]`)
+		e.planner.denied = "app"
+		e.approved(1, "x = 1", "x = 2")
+	}
+	runByRoot(t, "", map[string]func(*estate){
+		"an approval is no waiver": func(e *estate) {
+			denied(e)
+			e.merge(1)
+			e.waits("111", cover.CodeNoOwner)
+		},
+		"waivers do not add up": func(e *estate) {
+			denied(e)
+			e.approved(2, "y = 1", "y = 2")
+			e.waiveApp(1)
+			e.waiveApp(2)
+			e.merge(1)
+			e.merge(2)
+			e.waits("111", cover.CodeDenied)
+		},
+		"an inherited denial ends with its merge": func(e *estate) {
+			denied(e)
+			e.waiveApp(1)
+			first := e.merge(1).Commit
+			e.mergeApproved(2, estateTF, "y = 1", "y = 2")
+			e.applyAt(first)
+			e.planner.denied = ""
+			e.opensWith("22111")
+		},
+	})
+}

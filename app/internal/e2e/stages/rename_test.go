@@ -1,0 +1,156 @@
+package stages_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// renameB opens a pull request that gives the root b a new name.
+func (e *estate) renameB(number int) {
+	e.edit(number, configFile, `"b":`, `"bb":`)
+	e.edit(number, "b.component.json", `"root":"b"`, `"root":"bb"`)
+}
+
+func (e *estate) mergeByAlice(number int) {
+	e.edit(number, rootB, "1", "2")
+	e.forge.pulls[number].Author.Login = "alice"
+	e.merge(number)
+}
+
+func TestARenamedRootCarriesItsMerges(t *testing.T) {
+	t.Parallel()
+	runByRoot(t, `, "requireReview": true`, map[string]func(*estate){
+		"an author cannot approve theirs with the rename": func(e *estate) {
+			e.mergeByAlice(1)
+			e.renameB(2)
+			if e.approvePull("alice", 2) == nil {
+				e.t.Error("the author approved")
+			}
+			e.check(e.approvePull("carol", 2))
+			e.merge(2)
+			e.ends(0, "11121")
+		},
+		"nor with a later pull request": func(e *estate) {
+			e.mergeByAlice(1)
+			e.renameB(2)
+			e.merge(2)
+			e.mergeApproved(3, rootB, "2", "3")
+			e.contains(e.ends(3, "11111").Report.Message, "#2 renamed it from b")
+		},
+		"the audit finds an author's approval": func(e *estate) {
+			e.mergeByAlice(1)
+			e.renameB(2)
+			e.merge(2)
+			a := e.ends(3, "11111")
+			e.check(e.approveRoot("carol", "", a))
+			e.ends(0, "11121")
+			e.changeApprover(a.Op, "carol", "alice")
+			e.contains(fmt.Sprint(e.audit().Gaps), "did not write #1")
+		},
+		"a revocation outweighs an earlier approval of the rename": func(e *estate) {
+			e.mergeApproved(1, rootB, "1", "2")
+			e.renameB(2)
+			e.check(e.approvePull("carol", 2))
+			e.merge(2)
+			e.revoke("pr-1")
+			e.check(e.approveRoot("dave", "", e.ends(3, "11111")))
+			e.ends(0, "11121")
+		},
+		"an approved merge needs no other approver": func(e *estate) {
+			e.edit(1, rootB, "1", "2")
+			e.forge.pulls[1].Author.Login = "alice"
+			e.check(e.approvePull("carol", 1))
+			e.merge(1)
+			e.renameB(2)
+			e.check(e.approvePull("alice", 2))
+			e.merge(2)
+			if e.ends(0, "11121"); len(e.audit().Gaps) > 0 {
+				e.t.Errorf("gaps: %+v", e.audit().Gaps)
+			}
+		},
+	})
+}
+
+func TestARenameDoesNotFinishAMergeInDev(t *testing.T) {
+	t.Parallel()
+	e := newEstate(t, "b", "c")
+	e.declare(`{"name": "prod", "applyOnMerge": true, "components": ["c"], "after": "dev"}`,
+		`{"name": "dev", "gate": "dev", "applyOnMerge": true, "components": ["b", "app"], "applyBy": "root"}`)
+	e.mergeForBoth(1, "1", "2")
+	e.applyIn("dev", report.Waiting)
+	e.renameB(2)
+	e.merge(2)
+	e.applyIn("dev", report.Waiting)
+	e.contains(e.ends(3, "11111").Report.Message, "c waits for dev")
+}
+
+func TestACheckIsRenamedWithItsComponent(t *testing.T) {
+	t.Parallel()
+	e := newEstate(t, "b")
+	const file, check = "b.component.json", `"verify":[{"phase":"Check","steps":[{"kind":"command","run":"true"}]}],`
+	e.push(file, `"name"`, check+`"name"`)
+	e.edit(1, file, `"name":"b"`, `"name":"bb"`)
+	if got := e.merge(1).Renamed; len(got) != 1 || got["b-verify"] != "bb-verify" {
+		e.t.Errorf("the record has %v", got)
+	}
+}
+
+// withCommands lets an estate run command steps.
+type withCommands struct {
+	stage.Drivers
+	sandbox exec.Wall
+}
+
+func (d withCommands) Runtime(stage.CredentialKind) kinds.Runtime {
+	return kinds.Runtime{Sandbox: d.sandbox}
+}
+
+func (e *estate) allowCommands() {
+	sandbox, err := exec.DetectWall(e.t.Context(), "none")
+	e.check(err)
+	e.Drivers = withCommands{e.Drivers, sandbox}
+}
+
+func TestProdWaitsForARenamedCheck(t *testing.T) {
+	t.Parallel()
+	const file, check = "b.component.json", `"verify":[{"phase":"Check","steps":[{"kind":"command","run":"true"}]}],`
+	rename := func(e *estate) {
+		e.push(file, `"name"`, check+`"name"`)
+		e.mergeForBoth(1, "1", "2")
+		e.mergeUnapproved(2, file, `"name":"b"`, `"name":"bb"`)
+	}
+	runInOrder(t, []string{"root"}, map[string]func(*estate){
+		"and needs no new approval": func(e *estate) {
+			e.allowCommands()
+			rename(e)
+			e.contains(e.ends(3, "11111").Report.Message, "c waits for dev")
+			e.shipToDev()
+			e.anHourLater()
+			e.ends(0, "11122")
+		},
+		"that fails after its root has applied": func(e *estate) {
+			e.allowCommands()
+			e.push(file, `"name"`, strings.Replace(check, "true", "false", 1)+`"name"`)
+			e.mergeForBoth(1, "1", "2")
+			e.check(e.approveAs("alice", e.applyIn("dev", report.Refused)))
+			e.applyIn("dev", report.Failed)
+			e.mergeUnapproved(2, file, `"name":"b"`, `"name":"bb"`)
+			e.contains(e.ends(3, "11121").Report.Message, "c waits for dev")
+			e.check(e.approveAs("alice", e.applyIn("dev", report.Refused)))
+			e.applyIn("dev", report.Failed)
+			e.anHourLater()
+			e.contains(e.ends(3, "11121").Report.Message, "c waits for dev")
+		},
+		"unless it is then removed": func(e *estate) {
+			rename(e)
+			e.mergeUnapproved(3, file, check, "")
+			e.contains(e.ends(3, "11111").Report.Message, "#3 removed b-verify in dev")
+		},
+	})
+}

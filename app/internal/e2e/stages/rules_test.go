@@ -1,0 +1,93 @@
+package stages_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/chant-bot/chant/app/internal/stages/approving"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+const onlyAlice = `, "approvers": ["github:alice"]`
+
+func (e *estate) mayApprove(login string, want bool) {
+	e.t.Helper()
+	number := 50 + len(e.forge.pulls)
+	e.edit(number, rootB, "# b", "# b\n# b")
+	if err := e.approvePull(login, number); (err == nil) != want {
+		e.t.Errorf("%s may approve: %v, want %v", login, err, want)
+	}
+}
+
+func (e *estate) waiveRules(login string, number int) (err error) {
+	p := e.plan(number)
+	for _, o := range p.Set.Side().Objections(project.RulesMember) {
+		in := approving.HandApproval{Document: p.Set.Document, Shown: p.Set.Shown(), Approval: gate.Approval{Act: gate.Act{By: "github:" + login}, Waives: o.ID(project.RulesMember)}}
+		_, err = e.tryApprove(p.Report.Op, p.Report.Digest, in)
+	}
+	return err
+}
+
+func TestChangingWhoApproves(t *testing.T) {
+	t.Parallel()
+	runByRoot(t, onlyAlice+`, "requireReview": true`, map[string]func(*estate){
+		"without an approval, both lists hold until a revert": func(e *estate) {
+			e.mergeUnapproved(1, workspaceFile, "github:alice", "github:carol")
+			e.ends(0, "11111")
+			e.mergeDocs(2)
+			e.ends(0, "11111")
+			e.mayApprove("alice", false)
+			e.mayApprove("carol", false)
+			e.edit(4, rootB, "1", "2")
+			e.contains(strings.Join(e.plan(4).Report.Warnings, "\n"), "no one can approve in env prod")
+			e.mergeUnapproved(3, workspaceFile, "github:carol", "github:alice")
+			e.mayApprove("alice", true)
+		},
+		"the review rule holds too": func(e *estate) {
+			e.mergeUnapproved(1, workspaceFile, `"requireReview": true`, `"requireReview": false`)
+			e.ends(0, "11111")
+			e.edit(2, rootB, "1", "2")
+			if e.forge.pulls[2].Author.Login = "alice"; e.approvePull("alice", 2) == nil {
+				e.t.Error("the author approved")
+			}
+		},
+		"the present approver hands over, while a root is frozen": func(e *estate) {
+			e.freeze("c")
+			e.mergeApproved(1, rootC, "1", "2")
+			e.mergeApproved(2, workspaceFile, "github:alice", "github:carol")
+			e.mayApprove("alice", false)
+			e.edit(3, rootB, "1", "2")
+			e.check(e.approvePull("carol", 3))
+			e.merge(3)
+			if e.ends(3, "11121"); len(e.audit().Gaps) > 0 {
+				e.t.Errorf("gaps: %+v", e.audit().Gaps)
+			}
+		},
+		"an administrator waives their own change": func(e *estate) {
+			e.edit(1, workspaceFile, "github:alice", "github:carol")
+			if e.forge.pulls[1].Author.Login = "root"; e.waiveRules("carol", 1) == nil {
+				e.t.Error("a writer waived it")
+			}
+			e.check(e.waiveRules("root", 1))
+			e.merge(1)
+			e.mayApprove("carol", true)
+			e.ends(0, "11111")
+			if applies := e.audit().Applies; len(applies[len(applies)-1].Waivers) != 1 {
+				e.t.Errorf("the audit has %+v", applies)
+			}
+		},
+	})
+}
+
+func TestRemovingAfterWithoutAnApproval(t *testing.T) {
+	t.Parallel()
+	runInOrder(t, bothModes[1:], map[string]func(*estate){
+		"from a link of the chain": func(e *estate) {
+			e.mergeUnapproved(1, workspaceFile, `, "after": "dev"`, "")
+			e.ends(0, "11111")
+			e.mergeForBoth(2, "1", "2")
+			e.contains(e.ends(3, "11111").Report.Message, "c waits for dev")
+		},
+	})
+}
