@@ -39,7 +39,7 @@ func AcceptLedger(ctx context.Context, c *config.Config, repository string) (tip
 		return "", err
 	}
 	defer o.clone.Close()
-	if err := o.ledger.Accept(ctx); err != nil {
+	if _, err := o.ledger.Accept(ctx); err != nil {
 		return "", err
 	}
 	snap, err := o.ledger.Snapshot(ctx)

@@ -202,19 +202,9 @@ func (s *Server) ready(ctx context.Context) error {
 	return errors.Join(append(errs, under("stateDir", err))...)
 }
 
-// Run serves until ctx is done and the steps that were applying then have ended. It starts
-// no further step meanwhile. listening is called with the address once deliveries are taken.
-//
-// Deprecated: Use [Serve].
-func (s *Server) Run(ctx context.Context, listening func(addr string)) error {
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", s.config.Listen)
-	if err != nil {
-		return fmt.Errorf("listening: %w", err)
-	}
-	return s.serve(ctx, listener, listening)
-}
-
-func (s *Server) serve(ctx context.Context, listener net.Listener, listening func(addr string)) (err error) {
+// Serve answers requests and runs jobs until ctx is done. It then starts no further step,
+// and returns once the steps that are applying have ended.
+func (s *Server) Serve(ctx context.Context, listener net.Listener) (err error) {
 	if err := s.jobs.Start(context.WithoutCancel(ctx)); err != nil {
 		return err
 	}
@@ -224,7 +214,6 @@ func (s *Server) serve(ctx context.Context, listener net.Listener, listening fun
 	go func() { served <- s.http.Serve(listener) }()
 	s.log.Info("serving", "address", listener.Addr().String(), "repositories", s.config.Repositories,
 		"terraform", s.config.Terraform, "isolation", s.wall, "state", s.config.StateDir, "pool", s.config.Pool)
-	listening(listener.Addr().String())
 	select {
 	case err = <-served:
 	case <-ctx.Done():

@@ -100,14 +100,13 @@ func (w *world) serveTuned(tune tuning) (stop func()) {
 	w.server = server
 	server.SetReadLag(tune.readLag)
 	ctx, cancel := context.WithCancel(w.ctx)
-	ready, done := make(chan string, 1), make(chan error, 1)
-	go func() { done <- server.Run(ctx, func(addr string) { ready <- addr }) }()
-	select {
-	case w.addr = <-ready:
-		w.App.Deliver("http://"+w.addr+"/webhooks/github", w.Secret)
-	case err := <-done:
+	addr, done, err := servertest.Start(ctx, server, c.Listen)
+	if err != nil {
+		cancel()
 		w.t.Fatal(err)
 	}
+	w.addr = addr
+	w.App.Deliver("http://"+w.addr+"/webhooks/github", w.Secret)
 	return func() {
 		cancel()
 		if err := <-done; err != nil {

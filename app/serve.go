@@ -73,7 +73,7 @@ func (l *lifecycle) run(ctx context.Context, c *config.Config) (next *config.Con
 		return nil, err
 	}
 	defer listener.Close()
-	serve := func(ctx context.Context) error { return s.serve(ctx, listener, func(string) {}) }
+	serve := func(ctx context.Context) error { return s.Serve(ctx, listener) }
 	if len(c.StoredKeys()) == 0 {
 		return l.untilChanged(ctx, func(context.Context) (bool, error) { return false, nil }, serve)
 	}

@@ -70,7 +70,7 @@ func (h *Host) open(ctx context.Context, kind string) (*checkout, error) {
 		return nil, err
 	}
 	site := &repository.Client{Repo: engine.Repo{Instance: job.repo.Instance}}
-	clone, err := git.ExistingWith(ctx, top, h.gitAccess(job, top, site))
+	clone, err := git.Existing(ctx, top, h.gitAccess(job, top, site))
 	if err != nil {
 		return nil, err
 	}

@@ -240,7 +240,7 @@ func AcceptLedger(ctx context.Context, h *Host) error {
 	if err != nil {
 		return err
 	}
-	purged, err := c.site.Ledger.AcceptAndPurge(ctx)
+	purged, err := c.site.Ledger.Accept(ctx)
 	if err != nil {
 		return err
 	}

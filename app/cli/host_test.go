@@ -69,7 +69,7 @@ func TestAMistakeInTheConfigurationNamesItsKeys(t *testing.T) {
 		t.Fatal(err)
 	}
 	h, _, errs := host()
-	h.Report(PrintConfig(h, ConfigOptions{Config: path}))
+	h.Report(PrintConfig(t.Context(), h, ConfigOptions{Config: path}))
 	for _, want := range []string{"github.privateKey: want a PEM file", "github: set appId or token, not both", "pages.token: want at least 16", "repositories[0]: want owner/name"} {
 		if !strings.Contains(errs.String(), want) {
 			t.Errorf("%q is not in\n%s", want, errs)

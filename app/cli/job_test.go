@@ -118,7 +118,7 @@ func TestNoApplyIsStartedBesideAnother(t *testing.T) {
 	w.repo.Runs()[0].End("failure")
 
 	// The run of a green tag is not listed, but has the lease.
-	leases := lease.Open(forgetest.Must(git.ExistingWith(t.Context(), w.dir, git.Access{})), forgetest.Must(lease.NewHolder()), lease.SystemClock())
+	leases := lease.Open(forgetest.Must(git.Existing(t.Context(), w.dir, git.Access{})), forgetest.Must(lease.NewHolder()), lease.SystemClock())
 	held := forgetest.Must(leases.Acquire(t.Context(), project.LeaseKey("prod", ""), "apply-prod", 5*time.Minute))
 	w.commentJob(p, "", "")
 

@@ -21,8 +21,8 @@ type ConfigOptions struct {
 }
 
 // PrintConfig prints the server's configuration in force, without its secrets.
-func PrintConfig(h *Host, o ConfigOptions) error {
-	c, err := h.Settings(o.Config, o.Set)
+func PrintConfig(ctx context.Context, h *Host, o ConfigOptions) error {
+	c, err := h.Settings(ctx, h.Source(o.Config, o.Set))
 	if err != nil {
 		return err
 	}
@@ -35,14 +35,8 @@ func PrintConfig(h *Host, o ConfigOptions) error {
 	return err
 }
 
-// Settings loads the configuration of a server, from a file if path names one, with the
-// settings that the setup page stored.
-func (h *Host) Settings(path string, set map[string]string) (*config.Config, error) {
-	return h.LoadSettings(context.Background(), h.Source(path, set)) //nolint:forbidigo // the released signature has no context
-}
-
-// LoadSettings adds the stored settings to a source, and prints the configuration's notes.
-func (h *Host) LoadSettings(ctx context.Context, src config.ServerSource) (*config.Config, error) {
+// Settings adds the stored settings to a source, and prints the configuration's notes.
+func (h *Host) Settings(ctx context.Context, src config.ServerSource) (*config.Config, error) {
 	c, err := setup.Load(ctx, src)
 	if err != nil {
 		return nil, err

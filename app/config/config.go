@@ -196,19 +196,6 @@ func (c *Config) Allows(r engine.Repo) bool {
 	return c.Names(r) || c.OnlyMatches(r)
 }
 
-// CredentialsOf finds the default sets of a repository and environment; two empty sets
-// when none are configured.
-//
-// Deprecated: Use [Config.EntriesOf], which also returns the entries for some roots.
-func (c *Config) CredentialsOf(r engine.Repo, env string) Credentials {
-	for _, set := range c.EntriesOf(r, env) {
-		if set.Name == "" {
-			return set
-		}
-	}
-	return Credentials{Repository: r.FullName(), Env: env}
-}
-
 // MiscasedEnv returns the env of a credentials entry that was probably meant for an environment
 // which has none, or "". Such an entry is not used: Prod and prod may be two environments.
 func (c *Config) MiscasedEnv(r engine.Repo, env string) (written string) {

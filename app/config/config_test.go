@@ -338,21 +338,6 @@ func TestCredentialsAreOfOneRepositoryAndEnvironment(t *testing.T) {
 	}
 }
 
-func TestDeprecatedFunctionsStillWork(t *testing.T) {
-	t.Parallel()
-	text := minimal + "credentials: [{repository: acme/infra, env: prod, plan: {file: /plan}}]\n"
-	c, err := config.Load(config.Source{Path: write(t, "chant.yaml", text), Environ: environment(nil)})
-	if err != nil {
-		t.Fatal(err)
-	}
-	repo := engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, Owner: "acme", Name: "infra"}
-	for env, want := range map[string]string{"prod": "/plan", "staging": ""} {
-		if got := c.CredentialsOf(repo, env).Plan.File; got != want {
-			t.Errorf("%s plans with %q, want %q", env, got, want)
-		}
-	}
-}
-
 func TestExampleLoadsAndNamesEverySetting(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "reference", "chant.example.yaml"))

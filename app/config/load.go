@@ -30,11 +30,6 @@ type Source struct {
 	Set map[string]string
 }
 
-// Load is LoadServer without stored settings, and with defaults that do not depend on the machine.
-//
-// Deprecated: Use [LoadServer].
-func Load(src Source) (*Config, error) { return load(src, nil) }
-
 const maxFile = 4 << 20
 
 func readFile(path string) ([]byte, error) {
@@ -46,11 +41,13 @@ func readFile(path string) ([]byte, error) {
 	return declare.ReadAll(f, path, maxFile)
 }
 
-func load(src Source, server *ServerSource) (*Config, error) {
+// LoadServer reads, merges, resolves and checks. What is wrong with the configuration
+// is an *Invalid that names every mistake, those of the file's form with their
+// line and before any other.
+func LoadServer(src ServerSource) (*Config, error) {
 	c := Default()
-	if server != nil {
-		c.StateDir, c.Terraform = unset, unset
-	}
+	c.StateDir = unset
+	c.Terraform = unset
 	what := "configuration without a file (--config or CHANT_CONFIG names one)"
 	if src.Path != "" {
 		what = "configuration " + src.Path
@@ -68,12 +65,12 @@ func load(src Source, server *ServerSource) (*Config, error) {
 	errs := slices.Concat(c.overlay(src.Set, env), resolve(c.serverSecrets, dir, env), c.strangers(env))
 	inFile := c.Credentials
 	c.adaptDefaults(env, Default())
-	if server != nil && server.Stored != nil && len(errs) > 0 && !slices.ContainsFunc(c.Forges(), isComplete) {
+	if src.Stored != nil && len(errs) > 0 && !slices.ContainsFunc(c.Forges(), isComplete) {
 		// The forge may be in the stored settings, and a mistake may hide where those are.
 		return nil, &Invalid{What: what, Err: errors.Join(errs...)}
 	}
-	if server != nil && server.Stored != nil && len(errs) == 0 {
-		values, err := server.Stored(&c)
+	if src.Stored != nil && len(errs) == 0 {
+		values, err := src.Stored(&c)
 		if err == nil {
 			err = c.addStored(values)
 		}
@@ -84,14 +81,14 @@ func load(src Source, server *ServerSource) (*Config, error) {
 	// The pools depend on the forge, which may be in the stored settings.
 	own := func(visit secretVisitor) { credentialSecrets(inFile, c.Uses, visit) }
 	errs = append(errs, resolve(own, dir, env)...)
-	awaitsSetup := server != nil && c.NeedsSetup()
+	awaitsSetup := c.NeedsSetup()
 	for _, err := range c.mistakes() {
-		excused := awaitsSetup && server.AllowSetup && c.suppliedBySetup(err)
+		excused := awaitsSetup && src.AllowSetup && c.suppliedBySetup(err)
 		if !excused && !toldAlready(errs, err) {
 			errs = append(errs, err)
 		}
 	}
-	if awaitsSetup && !server.AllowSetup && len(c.Repositories) == 0 {
+	if awaitsSetup && !src.AllowSetup && len(c.Repositories) == 0 {
 		errs = append(errs, errors.New("no forge is connected; run chant serve and open its setup link, or run this command as the server's user with the server's configuration"))
 	}
 	if len(errs) > 0 {

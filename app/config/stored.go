@@ -28,11 +28,6 @@ type ServerSource struct {
 	AllowSetup bool
 }
 
-// LoadServer reads, merges, resolves and checks. What is wrong with the configuration
-// is an *Invalid that names every mistake, those of the file's form with their
-// line and before any other.
-func LoadServer(src ServerSource) (*Config, error) { return load(src.Source, &src) }
-
 // NeedsSetup reports whether no source mentions a forge. A partly configured forge is an error instead.
 func (c *Config) NeedsSetup() bool {
 	others := c.OtherForges

@@ -116,7 +116,7 @@ func (s *Server) apiRun(r *http.Request, _ *api.Query) (api.RunDetail, error) {
 	runs, err := s.apiRunsOf(r.Context(), []facts.ListedRun{listed}, map[string]store.Repo{row.RepoKey: repo}, map[store.RunTarget]int64{row.RunTarget: newest.ID})
 	rep := reportOf(kept)
 	markRunning(rep, kept.Apply.Passes())
-	page := web.Run{Members: web.MembersWith(rep, applying.ApproversByRoot(kept.Apply))}
+	page := web.Run{Members: web.MembersOf(rep, applying.ApproversByRoot(kept.Apply))}
 	markCancelled(&page, rep)
 	wording(repo.Instance).run(&page)
 	detail := api.RunDetail{Run: runs[0], Message: note.Plain(wording(repo.Instance).text(rep.Message)), Results: make([]api.Result, len(page.Members))}

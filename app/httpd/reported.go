@@ -103,7 +103,7 @@ func (s *Server) reported(r *http.Request) (web.Page, error) {
 	page := web.Run{
 		Frame: s.frame(r, "Reported "+b.Run.Stage+" of "+b.Run.Repo, "runs"), Repo: b.Run.Repo, Env: b.Run.Env, Stage: b.Run.Stage,
 		Status: b.Status(), Verdict: reportedVerdict(b), Head: b.Run.Commit, Base: rep.Base, Digest: rep.Digest.String(), Message: rep.Message,
-		Started: row.Received, Weight: web.WeightOf(rep.ChangeSet), Waves: web.WavesOf(rep, nil), Members: web.MembersOf(rep),
+		Started: row.Received, Weight: web.WeightOf(rep.ChangeSet), Waves: web.WavesOf(rep, nil), Members: web.MembersOf(rep, nil),
 		WaveRows: web.WaveRowsOf(rep), Groups: web.GroupsOf(rep), Fallbacks: web.FallbacksOf(rep), Rounds: reportedRounds(rep),
 	}
 	page.Notice = "External run. This server only displays its report."

@@ -270,7 +270,7 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 		Frame: s.frame(r, runTitle(summary, row.Commit), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL,
 		Env: row.Env, Member: row.Member, Stage: "apply", Status: statusOf(summary), Verdict: kept.Verdict(),
 		Head: rep.Head, Base: rep.Base, Digest: rep.Digest.String(), Started: row.Created, Message: kept.Message(),
-		Weight: web.WeightOf(rep.ChangeSet), Named: web.NamedOf(rep), Members: web.MembersWith(rep, applying.ApproversByRoot(a)),
+		Weight: web.WeightOf(rep.ChangeSet), Named: web.NamedOf(rep), Members: web.MembersOf(rep, applying.ApproversByRoot(a)),
 		WaveRows: web.WaveRowsOf(rep), Groups: web.GroupsOf(rep), Fallbacks: web.FallbacksOf(rep),
 		Approvals: web.ApprovalsOf(rep, func(pr int) string { return pullURL(repo, pr) }),
 	}

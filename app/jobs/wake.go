@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -47,13 +46,6 @@ func (j *Jobs) wakeAll(ctx context.Context, repoKey string) error {
 		}
 	}
 	return j.DB.InTx(ctx, func(tx *sql.Tx) error { return j.wakeTx(ctx, tx, repoKey, branches...) })
-}
-
-// RaiseUnapplied reconciles a repository's merges that wait, whatever their reasons.
-//
-// Deprecated: chant no longer uses it.
-func (j *Jobs) RaiseUnapplied(ctx context.Context, repo engine.Repo, _ ...waiting.Reason) error {
-	return j.wakeAll(ctx, repo.Key())
 }
 
 // RaisePulls implements reconciling.PullRaiser.

@@ -167,7 +167,7 @@ func (w *planWorker) plan(ctx context.Context, site *repository.Client, job *riv
 		if job.Queue == queueCancelled {
 			return w.Reconciler.In(a.Env).FailPlan(ctx, site, wish, cmp.Or(runctl.Cancelled(ctx), runctl.ErrCancelled))
 		}
-		return w.Reconciler.In(a.Env).PlanShared(ctx, site, wish, dir, workers)
+		return w.Reconciler.In(a.Env).PlanChange(ctx, site, wish, dir, workers)
 	})
 	if done != nil {
 		defer done.Wait()
@@ -401,7 +401,7 @@ func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) e
 		return err
 	}
 	result, err := parallel.Catch(func() (commands.Outcome, error) {
-		return commands.HandleSince(ctx, w.Reconciler.Commands(), site, a.Ref, a.Delivery, horizon)
+		return w.Reconciler.Commands().Handle(ctx, site, a.Ref, a.Delivery, horizon)
 	})
 	if rejected, ok := git.Forbidden(err); ok {
 		return errors.Join(err, w.Reconciler.Commands().CommentRejected(ctx, site, a.Ref, rejected))

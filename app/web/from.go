@@ -18,11 +18,8 @@ func WeightOf(doc *changeset.Document) Weight {
 	return Weight{Destroy: t.Delete, Replace: t.Replace, Forget: t.Forget, Create: t.Create, Update: t.Update, Import: t.Import}
 }
 
-// MembersOf are the rows of a report's members, by wave and name.
-func MembersOf(r report.Report) []Member { return MembersWith(r, nil) }
-
-// MembersWith is MembersOf with the approvers of each member.
-func MembersWith(r report.Report, approvers map[string][]string) []Member {
+// MembersOf returns the rows of a report's members, by wave and name. approvers is by member, and may be nil.
+func MembersOf(r report.Report, approvers map[string][]string) []Member {
 	wave := map[string]int{}
 	for i, components := range r.Selection.Waves {
 		for _, c := range components {
@@ -152,16 +149,6 @@ const maxChanges = 1000
 
 // maxCompleteLines is the length from which a page shortens attributes as a note does.
 const maxCompleteLines = 20_000
-
-// PlanOf shows a change set by member, in document order. With a query only
-// changes whose name, type, action or attribute paths hold it, whatever the
-// case, and of the members only those with one. It returns how many changes match
-// and how many there are; the first 1000 that match are in members, with any further destroys and replacements.
-//
-// Deprecated: chant no longer uses it.
-func PlanOf(doc *changeset.Document, query string) (members []PlanMember, found, total int) {
-	return planOf(doc, changes.Renderer{}, query)
-}
 
 func planOf(doc *changeset.Document, renderer changes.Renderer, query string) (members []PlanMember, found, total int) {
 	if doc == nil {

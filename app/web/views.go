@@ -228,7 +228,6 @@ type Gate struct {
 	SignFlags          string  // ends that line if approvals must be signed
 	RunURL             string
 	PlanURL            string      // "" where the page is about that plan
-	Pull               Link        // the open pull request that waits at it
 	Pulls              []*PullLink // where a comment can approve it
 	Plan               *Plan       // nil where the page shows or links to it
 	Sources            string
@@ -394,9 +393,8 @@ type DeliveryPage struct {
 	Delivery
 	Headers    string // a line each
 	Body       string
-	LeftOut    int    // bytes of the body beyond those shown
-	Replay     string // not shown
-	Restricted bool   // the headers and the body are for operators
+	LeftOut    int  // bytes of the body beyond those shown
+	Restricted bool // the headers and the body are for operators
 }
 
 // Audit lists decisions, newest first: who did what, by which rule, with which

@@ -123,7 +123,7 @@ func runPage(t testing.TB) Run {
 		Frame: Frame{Title: "Apply of prod", Section: "runs", Refresh: 5, Follow: "/runs/812/events?after=4", NotIsolated: true},
 		Repo:  "acme/infra", RepoURL: "https://forge.example/acme/infra", Env: "prod", Stage: "apply", Status: "waiting", Verdict: "round 2 waits for 1 approval",
 		Head: strings.Repeat("1a2b3c4d5e", 4), Base: strings.Repeat("0f9e8d7c6b", 4), Digest: full, Started: at, Ended: at.Add(83 * time.Second), PlanURL: "/r/812/plan",
-		Weight: WeightOf(r.ChangeSet), Named: NamedOf(r), Waves: WavesOf(r, map[string][]string{"data": {"net", "access"}, "app": {"data", "access"}}), Members: MembersOf(r),
+		Weight: WeightOf(r.ChangeSet), Named: NamedOf(r), Waves: WavesOf(r, map[string][]string{"data": {"net", "access"}, "app": {"data", "access"}}), Members: MembersOf(r, nil),
 		Groups: GroupsOf(r), Fallbacks: FallbacksOf(r),
 		Gates:      []Gate{{Op: "green-1a2b3c4d5e6f", Name: "pr-apply", Digest: full, Status: "approved", ApprovedBy: []string{"github:alice"}}},
 		Asks:       []Gate{waitingGate()}, // of a plan that is the first here
@@ -205,7 +205,7 @@ func TestForeignTextIsEscapedAndSecretsAreHidden(t *testing.T) {
 	run.Groups[0], run.Gates[0].Named = Group{Name: evil, Digest: evil, Members: []End{{evil, evil}}}, []Named{{"destroy", evil, evil, evil}}
 	plan := planPage(t, evil)
 	plan.Members = []PlanMember{{Name: evil, Error: evil, Holes: []Hole{{evil, evil}}, Changes: []Change{{Name: evil, Lines: []changes.Line{{Op: changes.Added, Text: evil}}}}}}
-	for name, page := range map[string]Page{"run": run, "plan": plan, "gates": Gates{Gates: []Gate{{Op: evil, Approve: evil, Pull: Link{Text: evil}}}},
+	for name, page := range map[string]Page{"run": run, "plan": plan, "gates": Gates{Gates: []Gate{{Op: evil, Approve: evil}}},
 		"home":       Home{Frame: Frame{User: evil}, Pulls: []Pull{{Repo: evil, Title: evil, Author: evil, Plans: []PullPlan{{Env: evil, Member: evil, Verdict: evil}}}}},
 		"resources":  Run{Resources: Resources{Total: 1, Rows: []Resource{{evil, evil, evil, evil, evil}}}},
 		"deliveries": Deliveries{Deliveries: []Delivery{{GUID: evil, Event: evil, Outcome: evil}}}, "message": Message{Text: evil},
@@ -312,16 +312,5 @@ func TestTheStylesheetIsServedAndKept(t *testing.T) {
 	Assets().ServeHTTP(w, httptest.NewRequest(http.MethodGet, href[1], nil))
 	if w.Code != http.StatusOK || !strings.Contains(w.Header().Get("Content-Type"), "text/css") || !strings.Contains(w.Header().Get("Cache-Control"), "immutable") {
 		t.Errorf("%d %v", w.Code, w.Header())
-	}
-}
-
-func TestDeprecatedPlanOfStillWorks(t *testing.T) {
-	t.Parallel()
-	doc := &changeset.Document{
-		Members: []changeset.Member{{Member: "net"}},
-		Entries: []changeset.Entry{{Member: "net", Address: "a.kept", Action: changeset.Create}, {Member: "net", Address: "a.other", Action: changeset.Create}},
-	}
-	if members, found, total := PlanOf(doc, "kept"); len(members) != 1 || found != 1 || total != 2 {
-		t.Errorf("%d members with %d of %d changes, want 1 with 1 of 2", len(members), found, total)
 	}
 }

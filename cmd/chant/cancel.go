@@ -23,7 +23,7 @@ func (c *cancelCmd) Run(ctx context.Context, h *cli.Host) error {
 	if c.PR < 0 || (c.PR == 0) == (c.Env == "") {
 		return cli.Misuse("give either --pr NUMBER to cancel a plan, or --env ENV to cancel an apply")
 	}
-	settings, err := h.Settings(c.Config, c.Set)
+	settings, err := h.Settings(ctx, h.Source(c.Config, c.Set))
 	if err != nil {
 		return err
 	}

@@ -42,7 +42,7 @@ func (c *doctorCmd) Run(ctx context.Context, h *cli.Host) error {
 	if err := c.checkFlags(); err != nil {
 		return err
 	}
-	settings, err := h.LoadSettings(ctx, h.Source(c.Config, c.Set))
+	settings, err := h.Settings(ctx, h.Source(c.Config, c.Set))
 	if err != nil {
 		return err
 	}

@@ -66,7 +66,7 @@ func (c *ledgerAcceptCmd) Run(ctx context.Context, h *cli.Host) error {
 	if c.Config == "" {
 		return cli.AcceptLedger(ctx, h)
 	}
-	settings, err := h.Settings(c.Config, nil)
+	settings, err := h.Settings(ctx, h.Source(c.Config, nil))
 	if err != nil {
 		return err
 	}

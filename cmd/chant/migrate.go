@@ -60,7 +60,7 @@ func (c *migrateCmd) source(ctx context.Context, h *cli.Host) (string, error) {
 		// The stored settings are not in the target database yet.
 		src := h.Source(c.Config, c.Set)
 		src.AllowSetup = c.From != "" || c.Config != ""
-		settings, err := h.LoadSettings(ctx, src)
+		settings, err := h.Settings(ctx, src)
 		if err != nil {
 			return "", err
 		}

@@ -19,7 +19,7 @@ type replayCmd struct {
 
 // Run implements the command.
 func (c *replayCmd) Run(ctx context.Context, h *cli.Host) error {
-	settings, err := h.Settings(c.Config, c.Set)
+	settings, err := h.Settings(ctx, h.Source(c.Config, c.Set))
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func (c *rulesCheckCmd) Run(ctx context.Context, h *cli.Host) error {
 	if c.File == "" {
 		return cli.Misuse("name the file with the proposed settings")
 	}
-	settings, err := h.LoadSettings(ctx, h.Source(c.Config, c.Set))
+	settings, err := h.Settings(ctx, h.Source(c.Config, c.Set))
 	if err != nil {
 		return err
 	}

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"runtime/debug"
 
 	"github.com/chant-bot/chant/app/cli"
@@ -13,7 +14,9 @@ type configCmd struct {
 type configPrintCmd struct{ cli.ConfigOptions }
 
 // Run implements the command.
-func (c *configPrintCmd) Run(h *cli.Host) error { return cli.PrintConfig(h, c.ConfigOptions) }
+func (c *configPrintCmd) Run(ctx context.Context, h *cli.Host) error {
+	return cli.PrintConfig(ctx, h, c.ConfigOptions)
+}
 
 type versionCmd struct{ cli.VersionOptions }
 

@@ -128,14 +128,6 @@ func TestALongDifferenceIsBoundedAndSaysByHowMuch(t *testing.T) {
 	}
 }
 
-func TestDeprecatedCompareStillWorks(t *testing.T) {
-	t.Parallel()
-	want := []Line{{Same, "a"}, {Removed, "b"}, {Added, "c"}}
-	if diff := cmp.Diff(want, Compare([]string{"a", "b"}, []string{"a", "c"})); diff != "" {
-		t.Error(diff)
-	}
-}
-
 func TestSinceNamesWhatBecameOfEachChange(t *testing.T) {
 	t.Parallel()
 	entry := func(address string, a changeset.Action, attrs ...changeset.Attribute) changeset.Entry {

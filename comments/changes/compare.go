@@ -12,18 +12,6 @@ import (
 
 const context = 2 // unchanged lines or short elements on each side of a change
 
-// Compare is the line difference of two texts: every changed line, and a few around it.
-//
-// Deprecated: Use [Attribute], which compares a text line by line.
-func Compare(before, after []string) []Line {
-	p := printer{limit: maxLines}
-	p.sequence(place{}, matchItems(lineNodes(before, before), lineNodes(after, after)), "line")
-	if p.omittedLines > 0 {
-		return append(p.lines, Line{Hidden, "… " + plural(p.omittedLines, "more line")})
-	}
-	return p.lines
-}
-
 func (p *printer) attribute(at place, before, after *node) {
 	switch {
 	case before.hash == after.hash:

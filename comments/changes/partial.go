@@ -41,14 +41,6 @@ func PartialsOf(doc *changeset.Document, details map[string]report.Details) Part
 	return Partials{values}
 }
 
-// Has reports whether a part of an unknown attribute is known.
-//
-// Deprecated: chant no longer uses it.
-func (p Partials) Has(e changeset.Entry, a changeset.Attribute) bool {
-	_, ok := p.values[attributeKey{e.Member, e.Address, a.Path}]
-	return ok
-}
-
 // Attribute is like the function Attribute, with the known parts of an unknown value.
 func (p Partials) Attribute(e changeset.Entry, a changeset.Attribute) []Line {
 	return p.attribute(e, a).lines(maxLines)

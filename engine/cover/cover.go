@@ -208,13 +208,6 @@ func (m *Merge) objection(member string) Verdict {
 	return Verdict{}
 }
 
-// ByMerges is Decide.
-//
-// Deprecated: Use [Decide].
-func ByMerges(merges []Merge, fresh Side, nothing map[string]bool) Report {
-	return Decide(merges, fresh, nothing)
-}
-
 // UnderApproval is Decide for a plan whose own digest was approved. shown is the approval's
 // hash of sources, or "" if it names none.
 func UnderApproval(fresh Side, shown string, nothing map[string]bool) Report {

@@ -159,20 +159,3 @@ func TestSourcesHash(t *testing.T) {
 		}
 	}
 }
-
-func TestDeprecatedFunctionsStillWork(t *testing.T) {
-	t.Parallel()
-	approved := side(t, part(net, plan(t, "a"), createOf("a.x", "1")))
-	other := side(t, part(net, plan(t, "b"), createOf("a.x", "2")))
-	merges := []Merge{{PR: 1, Side: approved}}
-	if !ByMerges(merges, approved, nil).Complete() || ByMerges(merges, other, nil).Complete() {
-		t.Error("ByMerges must cover only the approved plan")
-	}
-	if !ByPull(approved, approved, nil, nil).Counts() || ByPull(approved, other, nil, nil).Counts() {
-		t.Error("ByPull must count only for the approved plan")
-	}
-	got := Differing([]changeset.Entry{createOf("a.x", "1")}, []changeset.Entry{createOf("a.x", "2")})
-	if want := "values differ in `a.x.n`"; got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}

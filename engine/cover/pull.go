@@ -94,13 +94,6 @@ func (p Pull) CoveredPart() Pull {
 	return p
 }
 
-// ByPull is ForPull for an approval that includes no other merge.
-//
-// Deprecated: Use [ForPull].
-func ByPull(approved, fresh Side, nothing map[string]bool, history map[string]History) Pull {
-	return ForPull(Merge{Side: approved, History: history}, fresh, nothing)
-}
-
 // ForPull is Decide for a later plan of an approved pull request. Members that wait for a value get
 // no verdict, because a round decides them.
 func ForPull(approved Merge, fresh Side, nothing map[string]bool) Pull {

@@ -13,7 +13,7 @@ import (
 func TestChangedInputsNeedTheirOwners(t *testing.T) {
 	t.Parallel()
 	file := &project.CodeOwners{File: "CODEOWNERS"}
-	if err := file.ParseWith("/db/ @dba\n*.tfvars @ops", nil); err != nil {
+	if err := file.Parse("/db/ @dba\n*.tfvars @ops", nil); err != nil {
 		t.Fatal(err)
 	}
 	set := project.RuleSet{Rules: []project.Rule{{Name: "teams", MinApprovals: 1, CodeOwners: file}}, Members: map[string]project.Location{"db": {Dir: "db"}}}

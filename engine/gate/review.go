@@ -91,11 +91,6 @@ func (r ReviewRule) MayReview(principal string, refused Code) bool {
 // reviewsOthers reports whether a person who is refused for a reason may still review what others have written.
 func reviewsOthers(refused Code) bool { return refused == CodeAuthor || refused == CodeNoReview }
 
-// Refuse returns why the rule rejects an approver, or "".
-//
-// Deprecated: Use [Approvers.Check].
-func (r ReviewRule) Refuse(principal string) string { return r.check(principal).Message }
-
 func (r ReviewRule) check(principal string) Reason {
 	switch {
 	case r.Wrote(principal):
@@ -115,11 +110,6 @@ func (r ReviewRule) check(principal string) Reason {
 func (r ReviewRule) Wrote(principal string) bool {
 	return containsPrincipal(r.Authors, canonical(principal))
 }
-
-// NotRecorded explains which merge records are missing, or returns "".
-//
-// Deprecated: Use [Approvers.Check], whose reason has the code [CodeUnrecorded].
-func (r ReviewRule) NotRecorded() string { return unrecorded(&r).Message }
 
 func unrecorded(r *ReviewRule) Reason {
 	if r == nil || len(r.Unrecorded) == 0 {

@@ -63,13 +63,3 @@ func TestReviewRule(t *testing.T) {
 		})
 	}
 }
-
-func TestDeprecatedReviewMethodsStillWork(t *testing.T) {
-	t.Parallel()
-	rule := ReviewRule{Unrecorded: []string{"abc"}}
-	for _, got := range []string{rule.Refuse("github:alice"), rule.NotRecorded()} {
-		if !strings.Contains(got, "who wrote abc") {
-			t.Errorf("got %q, want the merge without a record", got)
-		}
-	}
-}

@@ -78,7 +78,6 @@ type Approval struct {
 	Agent           bool   // mcp and acp are agents whatever this says
 	Roles           []string
 	AllowSameOrigin bool
-	RelayedBy       string
 	// Waives and Fingerprints are as in Record.
 	Waives, Fingerprints string
 }
@@ -110,7 +109,7 @@ func NewResolution(a Approval, lines []Record, now time.Time) (Record, error) {
 	return Record{
 		Version: 1, Op: a.Op, Gate: a.Gate, Environment: a.Env, Timestamp: Timestamp(at),
 		PlanDigest: a.Digest, ResolvedBy: a.By, Note: a.Note, URL: a.URL, Origin: a.Origin,
-		Approver: &Approver{Kind: kind, Roles: a.Roles}, SameOriginOverride: same, RelayedBy: a.RelayedBy, Sources: a.Sources,
+		Approver: &Approver{Kind: kind, Roles: a.Roles}, SameOriginOverride: same, Sources: a.Sources,
 		Head: a.Head, Base: a.Base, Waives: a.Waives, Fingerprints: a.Fingerprints,
 	}, nil
 }

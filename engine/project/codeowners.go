@@ -43,18 +43,8 @@ var (
 	likeExpression = regexp.MustCompile(`^\^|\$$|\(.*\|.*\)|[^/*]/\.[*+]$`)
 )
 
-// Parse is ParseWith for the regular expressions of Go.
-//
-// Deprecated: Use [CodeOwners.ParseWith].
-func (c *CodeOwners) Parse(text string) error {
-	return c.ParseWith(text, func(expr string) (func(string) bool, error) {
-		re, err := regexp.Compile(expr)
-		return re.MatchString, err
-	})
-}
-
-// ParseWith reads the file's content. The error is Problems.
-func (c *CodeOwners) ParseWith(text string, compile func(expr string) (matches func(string) bool, _ error)) error {
+// Parse reads the file's content. The error is Problems.
+func (c *CodeOwners) Parse(text string, compile func(expr string) (matches func(string) bool, _ error)) error {
 	r := &reader{code: CodeInvalid, file: c.File}
 	c.sum = fmt.Sprintf("%.16x", sha256.Sum256([]byte(text)))
 	if strings.ContainsRune(text, 0) {

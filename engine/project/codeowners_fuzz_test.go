@@ -3,18 +3,24 @@ package project
 import (
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
 
+func compileRegexp(expr string) (func(string) bool, error) {
+	re, err := regexp.Compile(expr)
+	return re.MatchString, err
+}
+
 func TestRepetitionsInCodeOwnersAreLimited(t *testing.T) {
 	t.Parallel()
 	c := CodeOwners{File: "CODEOWNERS", Regexp: true}
-	if err := c.Parse(strings.Repeat("[0-9]{12}/.* @a\n", 1000)); err != nil {
+	if err := c.Parse(strings.Repeat("[0-9]{12}/.* @a\n", 1000), compileRegexp); err != nil {
 		t.Error(err)
 	}
-	if err := c.Parse("(" + strings.Repeat("ab", 2000) + "){1000} @a\n"); err == nil || !strings.Contains(err.Error(), "CODEOWNERS:1") {
+	if err := c.Parse("("+strings.Repeat("ab", 2000)+"){1000} @a\n", compileRegexp); err == nil || !strings.Contains(err.Error(), "CODEOWNERS:1") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -25,7 +31,7 @@ func FuzzCodeOwners(f *testing.F) {
 	f.Add("db/.*\\.tf @a\n!(x|y){2,3} @b\n", "db/main.tf", true)
 	f.Fuzz(func(t *testing.T, text, file string, expressions bool) {
 		c := &CodeOwners{File: "CODEOWNERS", Regexp: expressions}
-		if err := c.Parse(text); err != nil {
+		if err := c.Parse(text, compileRegexp); err != nil {
 			if !errors.As(err, new(Problems)) {
 				t.Fatalf("the error has no position: %v", err)
 			}
@@ -42,7 +48,7 @@ func FuzzCodeOwners(f *testing.F) {
 			}
 		}
 		// A last line for all files gives every file an owner, unless a section or an exclusion says otherwise.
-		if all := (&CodeOwners{File: c.File}); !strings.ContainsAny(text, "[!\x00") && (all.Parse(text+"\n* @last") != nil || len(all.of(file)) != 1) {
+		if all := (&CodeOwners{File: c.File}); !strings.ContainsAny(text, "[!\x00") && (all.Parse(text+"\n* @last", compileRegexp) != nil || len(all.of(file)) != 1) {
 			t.Errorf("%q has the owners %+v", file, all.of(file))
 		}
 	})
@@ -58,7 +64,7 @@ func BenchmarkALineForEachRoot(b *testing.B) {
 			fmt.Fprintf(&text, "/r/a%d/ @owner%[1]d\n", i)
 			set.Members[fmt.Sprint("a", i)] = Location{Dir: fmt.Sprint("r/a", i)}
 		}
-		if err := c.Parse(text.String()); err != nil {
+		if err := c.Parse(text.String(), compileRegexp); err != nil {
 			b.Fatal(err)
 		}
 		b.Run(fmt.Sprint(roots), func(b *testing.B) {

@@ -1,7 +1,6 @@
 package project
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 )
@@ -48,34 +47,6 @@ func (d *Declaration) envs(defaultEnv string) []Env {
 	}
 	return envs
 }
-
-// Unenforced returns the settings that bind a gate and that a query without a Rule does not
-// enforce. Such a query must refuse them.
-//
-// Deprecated: Use [Env.Rule]. chant enforces all of these settings.
-func (e Env) Unenforced(d *Declaration, gate string) []string {
-	var names []string
-	rule := e.Rule(d.Identity, gate)
-	if rule.Identified() {
-		names = append(names, "identity.attribution: identified")
-	}
-	for _, ruled := range rule.SignedBy {
-		names = append(names, "identity.gates."+ruled)
-	}
-	for _, r := range e.Rules {
-		names = append(names, "rule "+r.Name)
-	}
-	if e.MinApprovals > 1 {
-		names = append(names, fmt.Sprintf("minApprovals: %d", e.MinApprovals))
-	}
-	slices.Sort(names)
-	return names
-}
-
-// Unsupported returns nil.
-//
-// Deprecated: No combination of settings keeps an environment's gates closed.
-func (Env) Unsupported() []string { return nil }
 
 // ReviewApproves reports whether an approving review approves a plan. The server cannot tell which
 // of a CI job's plans a reviewer saw, so those need an approve command.

@@ -208,32 +208,6 @@ func TestASignerNeedsTheClassesOfBothDeclarations(t *testing.T) {
 	}
 }
 
-func TestDeprecatedFunctionsStillWork(t *testing.T) {
-	t.Parallel()
-	base := declare(t, with(`"minReader":"0.108.0"`, green, `"identity":{"gates":{"pr-apply":{}}}`, bot(`{"name":"p","minApprovals":2}`)))
-	tip := declare(t, with(green, bot(`{"name":"p"},{"name":"new","gate":"own","applyOnMerge":true}`)))
-	both := Stricter(base, tip)
-	if diff := cmp.Diff([]string{"identity.gates.pr-apply", "minApprovals: 2"}, both.Envs("")[0].Unenforced(both, DefaultGate)); diff != "" {
-		t.Error(diff)
-	}
-	if both.Bot.Envs[1].ApplyOnMerge || !tip.Bot.Envs[1].ApplyOnMerge {
-		t.Error("a new environment must only record, and tip must stay as it is")
-	}
-}
-
-func TestBaseDecidesWhatIsTrusted(t *testing.T) {
-	t.Parallel()
-	base := declare(t, with(`"security":["review-rules"]`, bot(`{"name":"p","branch":"a"}`)))
-	head := declare(t, with(green, bot(`{"name":"mine","branch":"a"}`), `"members":[{"name":"m","dir":"m","kind":"chant"}]`))
-	got := Trusting(head, base)
-	if !got.ReviewRules || got.Bot.Envs[0].Name != "p" || got.Green == nil || len(got.Members) != 1 {
-		t.Errorf("got %+v", got)
-	}
-	if head.ReviewRules || head.Bot.Envs[0].Name != "mine" {
-		t.Error("head itself was changed")
-	}
-}
-
 // drawEnv makes an env with any mix of rules.
 func drawEnv(t *rapid.T, label string) Env {
 	e := Env{Name: "p", Branch: "main", Gate: "g", Execution: "server",

@@ -68,13 +68,6 @@ func (ps Problems) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// Has tells whether a problem has this code.
-//
-// Deprecated: chant no longer uses it. Compare the Code of each problem.
-func (ps Problems) Has(code string) bool {
-	return slices.ContainsFunc(ps, func(p Problem) bool { return p.Code == code })
-}
-
 // MaxProblems bounds a list of problems: a hostile file must not cost more than
 // the first of them do. Collectors stop there.
 const MaxProblems = 100

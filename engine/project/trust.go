@@ -8,23 +8,12 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Which part of a declaration is believed from where: identity, security and x-bot
-// come from the base, everything else from what is planned. A nil declaration is
-// one that declares nothing.
-
 // TrustChanged tells whether identity, security or x-bot mean something else in
 // head than in base. Writing a default out, or another order, changes nothing.
+// A nil declaration declares nothing.
 func TrustChanged(base, head *Declaration) bool {
 	b, h := orNothing(base), orNothing(head)
 	return b.ReviewRules != h.ReviewRules || !sameIdentity(b.Identity, h.Identity) || !sameBot(b.Bot, h.Bot)
-}
-
-// Trusting returns head with identity, security and x-bot of base.
-func Trusting(head, base *Declaration) *Declaration {
-	d, b := *orNothing(head), orNothing(base)
-	d.Identity, d.ReviewRules, d.Bot = b.Identity, b.ReviewRules, b.Bot
-	d.Commit = b.Commit
-	return &d
 }
 
 // HasEnvs reports whether x-bot.envs declares an environment. Otherwise there is only the default one.
@@ -84,42 +73,6 @@ func sameEnv(a, b Env) bool {
 		e.Components = slices.Sorted(slices.Values(e.Components))
 	}
 	return reflect.DeepEqual(a, b)
-}
-
-// Stricter returns tip's declaration with every
-// rule of identity, security and x-bot at least as strict as base's, the
-// declaration at the base of the applied range. An env the base does not
-// declare only records until a later range starts with it; an env the tip does
-// not declare is gone.
-//
-// Deprecated: Use [Env.Beside], which has the rules that chant applies.
-func Stricter(base, tip *Declaration) *Declaration {
-	b, d := orNothing(base), *orNothing(tip)
-	d.ReviewRules = b.ReviewRules || d.ReviewRules
-	d.Identity = stricterIdentity(b.Identity, d.Identity)
-	if d.Bot == nil {
-		return &d
-	}
-	bot := *d.Bot
-	bot.Envs = slices.Clone(bot.Envs)
-	for i, e := range bot.Envs {
-		bot.Envs[i].ApplyOnMerge = false
-		if b.Bot == nil {
-			continue
-		}
-		if j := slices.IndexFunc(b.Bot.Envs, func(o Env) bool { return o.Name == e.Name }); j >= 0 {
-			bot.Envs[i] = StricterEnv(b.Bot.Envs[j], e)
-		}
-	}
-	if b.Bot != nil {
-		bot.Tick = b.Bot.Tick || bot.Tick // a server that ticks judges the checks again
-		bot.Plan.Drafts = b.Bot.Plan.Drafts && bot.Plan.Drafts
-		if b.Bot.Plan.Forks == "never" {
-			bot.Plan.Forks = "never"
-		}
-	}
-	d.Bot = &bot
-	return &d
 }
 
 // StricterEnv returns e with every rule at least as strict as that of other. Its

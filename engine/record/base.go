@@ -14,14 +14,6 @@ type Base struct {
 	Commit  string `json:"commit"`
 }
 
-// JSON is the record as stored: 2 spaces and a final LF.
-//
-// Deprecated: Use [FirstRoots.JSON].
-func (b Base) JSON() []byte {
-	b.Version = Version
-	return encode(b)
-}
-
 // ParseBase reads a base.
 func ParseBase(data []byte) (Base, error) {
 	var b Base

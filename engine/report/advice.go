@@ -15,11 +15,6 @@ func WithAdvice(text, advice string) string {
 	return text + adviceStart + strings.ReplaceAll(advice, "\n", " ")
 }
 
-// Quoted returns a tool's output with no line that SplitAdvice would take for advice.
-//
-// Deprecated: chant no longer uses it.
-func Quoted(output string) string { return advicemark.Quoted(output) }
-
 // SplitAdvice separates what WithAdvice added from the rest of an error's text.
 func SplitAdvice(text string) (rest string, advice []string) {
 	parts := strings.Split(text, adviceStart)

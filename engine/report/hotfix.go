@@ -22,8 +22,3 @@ const ReasonPlaceholder = "WHY"
 func (h Hotfix) Comment() string {
 	return Line{Op: h.Op, Gate: h.Gate, Digest: h.Digest, Sources: h.Sources}.Comment() + " --reason " + ReasonPlaceholder
 }
-
-// Command returns the command that approves the hotfix in an environment.
-func (h Hotfix) Command(env string) string {
-	return Line{Op: h.Op, Gate: h.Gate, Digest: h.Digest, Sources: h.Sources, Env: env, Sign: h.Sign}.Command() + " --reason " + ReasonPlaceholder
-}

@@ -14,40 +14,12 @@ import (
 // one thing to do next. They carry text of others (reasons, names) as it is:
 // whoever renders them makes it inert.
 
-// CommentLine is Line.Comment without the hash of the sources.
-//
-// Deprecated: Use [Line.Comment].
-func CommentLine(op, gateName string, d digest.Digest) string {
-	return fmt.Sprintf("chant approve %s %s --plan %s", op, gateName, d)
-}
-
-// CommandLine approves a digest from a shell. Line.Command also names the sources.
-//
-// Deprecated: Use [Line.Command].
-func CommandLine(op, gateName string, d digest.Digest, principal string, sign bool) string {
-	if principal == "" {
-		principal = "<you>"
-	}
-	line := CommentLine(op, gateName, d) + " --approver " + principal
-	if sign {
-		line += " --sign"
-	}
-	return line
-}
-
 // SignFlags ends an approve line for a gate that requires signatures. sources may be empty.
 func SignFlags(sources string) string {
 	if sources == "" {
 		return " --sign"
 	}
 	return " --sign --sources " + sources
-}
-
-// PlanChangedMessage is Line.PlanChanged without the hash of the sources.
-//
-// Deprecated: Use [Line.PlanChanged].
-func PlanChangedMessage(op, gateName string, approved, now digest.Digest, sign bool) string {
-	return PlanChangedReason(approved, now) + advice("new plan", "it", CommandLine(op, gateName, now, "", sign))
 }
 
 // PlanChangedReason is the same without the line that approves, for who gives another.
@@ -67,13 +39,6 @@ func shownDigest(d digest.Digest) string {
 func NotEnforcedMessage(unenforced []string) string {
 	return fmt.Sprintf("Nothing was applied, since this version does not enforce: %s. Remove the setting, or use a version that enforces it.",
 		strings.Join(unenforced, "; "))
-}
-
-// NotCoveredMessage is Line.NotCovered without the hash of the sources.
-//
-// Deprecated: Use [Line.NotCovered].
-func NotCoveredMessage(op, gateName string, now digest.Digest, c cover.Report, sign bool) string {
-	return NotCoveredReason(c) + advice("plan", "all of it", CommandLine(op, gateName, now, "", sign))
 }
 
 // NotCoveredReason is the same without the line that approves, for who gives another.
@@ -112,11 +77,6 @@ const NeedsEligibleApprover = "An eligible approver must approve the same plan."
 const WithoutOutsider = "If no one else can approve, open a pull request that changes the same roots, even by a comment, " +
 	"and have it approved by someone who wrote neither it nor an unapproved merge. " +
 	"Otherwise revert all of these merges, and propose them again."
-
-// SomebodyElse is the earlier wording of NeedsEligibleApprover.
-//
-// Deprecated: Use NeedsEligibleApprover.
-const SomebodyElse = "Somebody whose approval counts has to approve the same plan."
 
 // NotGreenMessage: the commit has no counting ci/green tag; why says more, such as
 // that it was revoked.

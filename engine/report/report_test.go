@@ -301,22 +301,3 @@ func TestMessages(t *testing.T) {
 		t.Errorf("an approval without a plan: %s", got)
 	}
 }
-
-func TestDeprecatedMessagesStillWork(t *testing.T) {
-	t.Parallel()
-	then := plan(t, "d")
-	l := Line{Op: "pr-2", Gate: "pr-apply", Digest: plan(t, "c")}
-	for _, tt := range []struct{ got, want string }{
-		{CommentLine(l.Op, l.Gate, l.Digest), l.Comment()},
-		{CommandLine(l.Op, l.Gate, l.Digest, "github:alice", true), l.Comment() + " --approver github:alice --sign"},
-		{PlanChangedMessage(l.Op, l.Gate, then, l.Digest, false), l.PlanChanged(then)},
-		{NotCoveredMessage(l.Op, l.Gate, l.Digest, cover.Report{}, false), l.NotCovered(cover.Report{})},
-	} {
-		if tt.got != tt.want {
-			t.Errorf("got %q, want %q", tt.got, tt.want)
-		}
-	}
-	if _, advice := SplitAdvice(Quoted("Error" + adviceStart + "printed by a script")); len(advice) > 0 {
-		t.Errorf("quoted output has the advice %q", advice)
-	}
-}

@@ -50,7 +50,6 @@ type DB struct {
 	log         *logSync      // nil on PostgreSQL
 	checkpoints *checkpointer // nil on PostgreSQL
 	commits     atomic.Int64
-	queued      atomic.Int64  // commits that may have queued a job
 	wake        chan struct{} // holds one where there was such a commit since it was taken
 }
 
@@ -124,18 +123,11 @@ func rollback(tx *sql.Tx) error {
 	return nil
 }
 
-// Commits counts the transactions this process committed so far, but for those
-// that certainly queued no job. What is read after asking sees them all.
-//
-// Deprecated: Use [DB.Committed].
-func (d *DB) Commits() int64 { return d.queued.Load() }
-
 // Committed tells of commits that may have queued a job:
 // several at once where nobody listens.
 func (d *DB) Committed() <-chan struct{} { return d.wake }
 
 func (d *DB) mayHaveQueued() {
-	d.queued.Add(1)
 	select {
 	case d.wake <- struct{}{}:
 	default:

@@ -96,33 +96,6 @@ func LoadLinked(read, readLinked func(path string) ([]byte, bool, error)) (*proj
 	return d, err
 }
 
-// Load is Options.Load without options.
-//
-// Deprecated: Use [Options.Load].
-func Load(dir string) (*project.Workspace, error) { return LoadTrusting(dir, nil) }
-
-// LoadTrusting is Load with identity, security and x-bot taken from base, the
-// declaration at the base branch's tip; a nil base trusts the checkout itself.
-//
-// Deprecated: chant no longer uses it.
-func LoadTrusting(dir string, base *project.Declaration) (*project.Workspace, error) {
-	return (&loader{}).load(dir, base)
-}
-
-// LoadWith is Load as if the given files were at the top of the checkout.
-//
-// Deprecated: Use [Options.Load] with Pending.
-func LoadWith(dir string, files map[string][]byte) (*project.Workspace, error) {
-	return (&loader{pending: files}).load(dir, nil)
-}
-
-// LoadKnown is Load for a caller that has read some directories and regular files of the checkout already.
-//
-// Deprecated: Use [Options.Load] with Dirs and Files.
-func LoadKnown(dir string, dirs map[string]map[string]fs.FileMode, files map[string][]byte) (*project.Workspace, error) {
-	return (&loader{dirs: dirs, files: files}).load(dir, nil)
-}
-
 // Options are the optional inputs of a load.
 type Options struct {
 	// Pending are read as if they were files at the top of the checkout.
@@ -139,22 +112,15 @@ type Options struct {
 // Load reads everything the checkout at dir declares. Errors as those of
 // LoadDeclaration; Problems hold every fault of every file.
 func (o Options) Load(dir string) (*project.Workspace, error) {
-	return (&loader{pending: o.Pending, dirs: o.Dirs, files: o.Files, stack: o.Stack, modules: o.Modules}).load(dir, nil)
-}
-
-func (l *loader) load(dir string, base *project.Declaration) (*project.Workspace, error) {
 	root, err := os.OpenRoot(dir)
 	if err != nil {
 		return nil, fmt.Errorf("opening the checkout: %w", err)
 	}
 	defer root.Close()
-	l.root = root
+	l := &loader{root: root, pending: o.Pending, dirs: o.Dirs, files: o.Files, stack: o.Stack, modules: o.Modules}
 	d, err := LoadDeclaration(l.read)
 	if err != nil {
 		return nil, err
-	}
-	if base != nil {
-		d = project.Trusting(d, base)
 	}
 	return l.workspace(d)
 }

@@ -157,18 +157,6 @@ func TestGlobsOfTheDeclarationAreUsed(t *testing.T) {
 	if diff := cmp.Diff([]string{": a (infra/a.chant.jsonc)", ": b (infra/deep/b.chant.jsonc)"}, found(w)); diff != "" {
 		t.Error(diff)
 	}
-	base, err := LoadDeclaration(func(name string) ([]byte, bool, error) {
-		return []byte(`{"name":"estate","schema":1,"security":["review-rules"]}`), name == declarationJSON, nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if w, err = LoadTrusting(dir, base); err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff([]string{": d (infra/not.component.json)"}, found(w)); diff != "" || !w.Declaration.ReviewRules {
-		t.Errorf("x-bot and security come from the base: %s", diff)
-	}
 }
 
 func TestLoadRefusesWithFileAndFix(t *testing.T) {
@@ -261,20 +249,4 @@ func TestTheNearestDeclarationUpToTheRepositoryIsFound(t *testing.T) {
 
 func hasCode(ps project.Problems, code string) bool {
 	return slices.ContainsFunc(ps, func(p project.Problem) bool { return p.Code == code })
-}
-
-func TestDeprecatedLoadsStillWork(t *testing.T) {
-	t.Parallel()
-	dir := checkout(t, map[string]string{declarationJSON: `{"name":"stored","schema":1}`})
-	given := map[string][]byte{declarationJSON: []byte(`{"name":"given","schema":1}`)}
-	name := func(w *project.Workspace, err error) string {
-		if err != nil {
-			t.Fatal(err)
-		}
-		return w.Declaration.Name
-	}
-	got := []string{name(Load(dir)), name(LoadWith(dir, given)), name(LoadKnown(dir, nil, given))}
-	if diff := cmp.Diff([]string{"stored", "given", "given"}, got); diff != "" {
-		t.Error(diff)
-	}
 }

@@ -32,7 +32,7 @@ func loadRuleFiles(d *project.Declaration, read, readLinked readFunc) error {
 		if utf16Order(text) != nil { // UTF-8 keeps its byte order mark, which is part of the rule's hash
 			text = UTF8(text)
 		}
-		if err := r.CodeOwners.ParseWith(string(text), compileOwnersPattern); err != nil {
+		if err := r.CodeOwners.Parse(string(text), compileOwnersPattern); err != nil {
 			return err
 		}
 	}

@@ -22,12 +22,17 @@ type Planner interface {
 	Plan(ctx context.Context, t engine.Target, sink engine.Sink) (engine.Planned, error)
 }
 
+// Previewer plans a step with stand-ins for the inputs that have no value yet.
+type Previewer interface {
+	Preview(ctx context.Context, t engine.Target, unresolved []engine.UnresolvedInput, sink engine.Sink) (cover.PlanShape, error)
+}
+
 // Shapes holds a capability to what a run relies on when it spares a previewed member
 // its round: the shape covers the plan with the real values, and no plan that does
 // anything else.
 type Shapes struct {
 	Planner   Planner
-	Previewer engine.Previewer
+	Previewer Previewer
 	// Target is the same member each time, with files and a run directory of its own,
 	// whose step has these variables.
 	Target func(vars map[string]digest.Value) engine.Target

@@ -20,7 +20,7 @@ func vars(pairs ...string) map[string]digest.Value {
 }
 
 // shapes are those of Notes, made by a previewer that may do it wrong.
-func shapes(n Notes, p engine.Previewer) Shapes {
+func shapes(n Notes, p Previewer) Shapes {
 	return Shapes{
 		Planner: n, Previewer: p,
 		Target: func(vars map[string]digest.Value) engine.Target { return engine.Target{Member: "net", Vars: vars} },

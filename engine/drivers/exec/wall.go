@@ -92,11 +92,6 @@ const (
 	WallNone     = "none"
 )
 
-// WallSystemd names no sandbox, and DetectWall refuses it.
-//
-// Deprecated: Use WallAuto.
-const WallSystemd = "systemd"
-
 const probeTimeout = 10 * time.Second
 
 // DetectWall returns the named wall after running a command behind it, or for

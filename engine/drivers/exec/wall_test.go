@@ -282,7 +282,7 @@ func TestDetectWallNamesWhatIsWrong(t *testing.T) {
 	if w, err := DetectWall(t.Context(), WallNone); err != nil || w.Name() != WallNone {
 		t.Errorf("none gave %v, %v", w, err)
 	}
-	for want, text := range map[string]string{"docker": "unknown", WallSystemd: "use auto, bwrap, landlock, user or none"} {
+	for want, text := range map[string]string{"docker": "unknown", "systemd": "use auto, bwrap, landlock, user or none"} {
 		if w, err := DetectWall(t.Context(), want); err == nil || !strings.Contains(err.Error(), text) {
 			t.Errorf("%s gave %v, %v", want, w, err)
 		}

@@ -135,16 +135,10 @@ func (c *Clone) remoteURL() string {
 	return ""
 }
 
-// Existing opens the repository that holds dir, a checkout or a bare one, with
-// the user's own configuration and credentials. Its remote is the first line of
-// `git remote`. Hooks do not run: what chant writes are facts of its own, not the
-// user's work.
-func Existing(ctx context.Context, dir string) (*Clone, error) {
-	return ExistingWith(ctx, dir, Access{})
-}
-
-// ExistingWith is Existing with defaults for what the user's configuration lacks.
-func ExistingWith(ctx context.Context, dir string, access Access) (*Clone, error) {
+// Existing opens the repository that holds dir, a checkout or a bare one, with the user's own
+// configuration and credentials. access supplies what those lack. Its remote is the first line
+// of `git remote`. Hooks do not run, because chant writes its own records and not the user's work.
+func Existing(ctx context.Context, dir string, access Access) (*Clone, error) {
 	program, err := find()
 	if err != nil {
 		return nil, fmt.Errorf("opening the repository in %s: %w", dir, err)

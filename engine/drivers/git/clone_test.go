@@ -168,7 +168,7 @@ func TestExistingUsesTheFirstRemoteOrNone(t *testing.T) {
 	sha := write(t, remote, "main", "a", "1")
 	dir := filepath.Join(t.TempDir(), "work")
 	gittest.Run(t, remote, "clone", "--quiet", remote, dir)
-	c, err := Existing(t.Context(), dir)
+	c, err := Existing(t.Context(), dir, Access{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -179,10 +179,10 @@ func TestExistingUsesTheFirstRemoteOrNone(t *testing.T) {
 		t.Errorf("HEAD is %s, want %s", got, sha)
 	}
 	gittest.Run(t, dir, "remote", "remove", "origin")
-	if c, err = Existing(t.Context(), dir); err != nil || c.Remote() != "" {
+	if c, err = Existing(t.Context(), dir, Access{}); err != nil || c.Remote() != "" {
 		t.Errorf("remote %q, error %v; want none", c.Remote(), err)
 	}
-	if _, err := Existing(t.Context(), t.TempDir()); err == nil {
+	if _, err := Existing(t.Context(), t.TempDir(), Access{}); err == nil {
 		t.Error("a directory outside any repository opened")
 	}
 }
@@ -318,7 +318,7 @@ func TestEveryLayoutOpensAsGitSeesIt(t *testing.T) {
 	}
 	for _, name := range []string{"plain", "plain/below", "linked", "bare", "bare/refs", "long", "apart", "shared"} {
 		dir := filepath.Join(top, name)
-		c := must[*Clone](t)(Existing(t.Context(), dir))
+		c := must[*Clone](t)(Existing(t.Context(), dir, Access{}))
 		remote, _, _ := strings.Cut(gittest.Run(t, dir, "remote"), "\n")
 		want := remote + "\n" + gittest.Run(t, dir, "rev-parse", "--path-format=absolute", "--show-object-format", "--git-common-dir", "--git-path", "objects")
 		format := map[int]string{20: "sha1", 32: "sha256"}[c.hash.size]

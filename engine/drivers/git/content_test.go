@@ -69,7 +69,7 @@ func TestWorktreeConvertsWithoutRunningFilters(t *testing.T) {
 		".gitattributes", "[attr]dos text eol=crlf\n*.cmd dos filter=x\n*.ps1 working-tree-encoding=UTF-16LE\n",
 		"unix/.gitattributes", "*.cmd eol=lf\n", "a b.cmd", "a\n", "unix/a.cmd", "a\n", "a.ps1", "a")
 	gittest.Run(t, repo, "config", "filter.x.smudge", "echo filtered")
-	c := must[*Clone](t)(Existing(t.Context(), repo))
+	c := must[*Clone](t)(Existing(t.Context(), repo, Access{}))
 	defer c.Close()
 	wantFiles(t, c, sha, map[string]string{"a b.cmd": "a\r\n", "unix/a.cmd": "a\n", "a.ps1": "a\x00"})
 }
@@ -117,7 +117,7 @@ func TestCheckoutFetchesSubmoduleWithItsOwnCredentials(t *testing.T) {
 	server.Require("Bearer job")
 	sha := pin(t, top, "../", write(t, leaf, "main", "a", "1"))
 	gittest.Run(t, top, "remote", "add", "origin", server.URL+"top.git")
-	c := must[*Clone](t)(Existing(t.Context(), top))
+	c := must[*Clone](t)(Existing(t.Context(), top, Access{}))
 	defer c.Close()
 	wantContentError(t, c, sha, "mods/sub", "git submodule update")
 	gittest.Run(t, top, "config", "http."+server.URL+".extraheader", "Authorization: Bearer job")
@@ -181,7 +181,7 @@ func TestDeepenFetchesHistoryAndBranches(t *testing.T) {
 	first := write(t, repo, "main", "a", "1")
 	gittest.Write(t, repo, gittest.Commit{Branch: "change", From: first})
 	gittest.Run(t, dir, "clone", "-q", "--depth=1", "-b", "change", "file://"+repo, ".")
-	c := must[*Clone](t)(Existing(t.Context(), dir))
+	c := must[*Clone](t)(Existing(t.Context(), dir, Access{}))
 	defer c.Close()
 	if !c.Shallow() {
 		t.Fatal("not reported as shallow")

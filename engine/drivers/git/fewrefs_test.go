@@ -24,7 +24,7 @@ func crowdedCheckout(t *testing.T) (remote, dir string) {
 // pushChild opens a checkout, and pushes a new commit on top of main.
 func pushChild(t *testing.T, dir string) (c *Clone, parent, child string) {
 	t.Helper()
-	c = must[*Clone](t)(Existing(t.Context(), dir))
+	c = must[*Clone](t)(Existing(t.Context(), dir, Access{}))
 	t.Cleanup(c.Close)
 	if !c.crowded() {
 		t.Fatal("the checkout is not crowded")

@@ -23,7 +23,7 @@ func TestARejectionHasTheRemotesTextWithoutSecrets(t *testing.T) {
 		return "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("bot:"+token)), nil
 	}
 	// This remote accepts no push options, so the push is repeated without one.
-	err := c.PushTagOption(t.Context(), "ci/green/"+sha, sha, "green", time.Unix(1, 0), "ci.skip")
+	err := c.PushTag(t.Context(), "ci/green/"+sha, sha, "green", time.Unix(1, 0), "ci.skip")
 	if got, ok := Forbidden(err); !ok || got.Remote != "no tags\nsee https://***@example.com ***" {
 		t.Errorf("got %v", err)
 	}

@@ -11,7 +11,7 @@ func TestAddressHasNoCredentials(t *testing.T) {
 	dir := t.TempDir()
 	gittest.Run(t, dir, "init", "-q")
 	gittest.Run(t, dir, "remote", "add", "origin", "unset")
-	c, err := Existing(t.Context(), dir)
+	c, err := Existing(t.Context(), dir, Access{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -145,7 +145,7 @@ func TestARemovedRepositoryIsAnErrorUntilItIsBack(t *testing.T) {
 	const ref = "refs/heads/main"
 	dir := gittest.Bare(t)
 	write(t, dir, "main", "a", "1")
-	c := must[*Clone](t)(Existing(t.Context(), dir))
+	c := must[*Clone](t)(Existing(t.Context(), dir, Access{}))
 	t.Cleanup(c.Close)
 	old := must[string](t)(c.Ref(t.Context(), ref))
 	move(t, c, Move{Ref: "refs/heads/x", New: old})

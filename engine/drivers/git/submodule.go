@@ -140,7 +140,7 @@ func (c *Clone) initializedSubmodule(ctx context.Context, s submodule) *Clone {
 	if _, err := os.Lstat(filepath.Join(dir, ".git")); err != nil {
 		return nil
 	}
-	clone, err := Existing(ctx, dir)
+	clone, err := Existing(ctx, dir, Access{})
 	if err != nil {
 		return nil
 	}

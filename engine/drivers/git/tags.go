@@ -120,18 +120,11 @@ func signatureTime(signature string) time.Time {
 	return time.Unix(seconds, 0).UTC()
 }
 
-// PushTag is PushTagOption without an option.
-//
-// Deprecated: Use [Clone.PushTagOption].
-func (c *Clone) PushTag(ctx context.Context, name, commit, message string, at time.Time) error {
-	return c.PushTagOption(ctx, name, commit, message, at, "")
-}
-
-// PushTagOption makes an annotated tag on the remote, and here once it stands there: what
+// PushTag makes an annotated tag on the remote, and here once it stands there: what
 // looks at the tags of this clone meanwhile sees none that the remote may yet
 // refuse. A name that is taken is ErrTagExists: nothing is ever moved or forced.
 // option is a push option, such as GitLab's ci.skip, or empty.
-func (c *Clone) PushTagOption(ctx context.Context, name, commit, message string, at time.Time, option string) error {
+func (c *Clone) PushTag(ctx context.Context, name, commit, message string, at time.Time, option string) error {
 	oid, err := c.tagObject(ctx, name, commit, message, at)
 	if err != nil {
 		return fmt.Errorf("tagging %s: %w", name, err)

@@ -50,7 +50,7 @@ func TestPushTagKeepsTheAnnotationAndNeverMoves(t *testing.T) {
 	name := "ci/green/" + sha
 	message := "all required phases passed: check\n\n{\n  \"schema\": 1,\n  \"tag\": \"green\"\n}\n# not a comment\n"
 	at := time.Date(2026, 11, 30, 10, 0, 0, 0, time.UTC)
-	if err := c.PushTagOption(t.Context(), name, sha, message, at, ""); err != nil {
+	if err := c.PushTag(t.Context(), name, sha, message, at, ""); err != nil {
 		t.Fatal(err)
 	}
 	tag := must[[]TagRef](t)(c.CITags(t.Context()))[0]
@@ -60,16 +60,13 @@ func TestPushTagKeepsTheAnnotationAndNeverMoves(t *testing.T) {
 	if who := gittest.Run(t, c.Dir(), "for-each-ref", "--format=%(taggername) %(taggeremail)", "refs/tags/"+name); who != "chant <chant@localhost>" {
 		t.Errorf("tagger %s", who)
 	}
-	if err := c.PushTagOption(t.Context(), name, sha, "again", at, ""); !errors.Is(err, ErrTagExists) {
+	if err := c.PushTag(t.Context(), name, sha, "again", at, ""); !errors.Is(err, ErrTagExists) {
 		t.Errorf("second tag of the name: %v", err)
-	}
-	if err := c.PushTag(t.Context(), name, sha, "again", at); !errors.Is(err, ErrTagExists) {
-		t.Errorf("second tag of the name, by the deprecated method: %v", err)
 	}
 	if got := gittest.Run(t, remote, "rev-parse", name+"^{commit}"); got != sha {
 		t.Errorf("the remote's tag peels to %s", got)
 	}
-	if err := c.PushTagOption(t.Context(), "ci/green/a..b", sha, "x", at, ""); err == nil {
+	if err := c.PushTag(t.Context(), "ci/green/a..b", sha, "x", at, ""); err == nil {
 		t.Error("a name that is no ref name was taken")
 	}
 	if out := gittest.Run(t, c.Dir(), "fsck", "--strict", "--no-dangling"); out != "" {
@@ -84,7 +81,7 @@ func TestATagTheRemoteRefusesIsNotMadeHereEither(t *testing.T) {
 	c := openClone(t, remote)
 	name, at := "ci/green/"+sha, time.Date(2026, 11, 30, 10, 0, 0, 0, time.UTC)
 	gittest.Hook(t, remote, "pre-receive", "exit 1")
-	if _, refused := errors.AsType[*Rejected](c.PushTagOption(t.Context(), name, sha, "green", at, "")); !refused {
+	if _, refused := errors.AsType[*Rejected](c.PushTag(t.Context(), name, sha, "green", at, "")); !refused {
 		t.Error("the remote's refusal was not told")
 	}
 	if tags := must[[]TagRef](t)(c.CITags(t.Context())); len(tags) > 0 {

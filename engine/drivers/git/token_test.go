@@ -22,7 +22,7 @@ func basicAuth(pair string) string { return "Basic " + base64.StdEncoding.Encode
 
 func checkoutWith(t *testing.T, dir string, access Access) *Clone {
 	t.Helper()
-	c := must[*Clone](t)(ExistingWith(t.Context(), dir, access))
+	c := must[*Clone](t)(Existing(t.Context(), dir, access))
 	c.env = append(c.env, "GIT_CONFIG_GLOBAL=/dev/null", "GIT_CONFIG_NOSYSTEM=1", "GIT_ASKPASS=")
 	if err := c.locate(t.Context()); err != nil { // again, without this machine's configuration
 		t.Fatal(err)
@@ -133,7 +133,7 @@ func TestCheckoutOfAnotherUserMustBeTrusted(t *testing.T) {
 	dir := t.TempDir()
 	gittest.Run(t, dir, "init", "-q")
 	t.Setenv("GIT_TEST_ASSUME_DIFFERENT_OWNER", "1")
-	if _, err := Existing(t.Context(), dir); err == nil {
+	if _, err := Existing(t.Context(), dir, Access{}); err == nil {
 		t.Error("an untrusted checkout was opened")
 	}
 	checkoutWith(t, dir, Access{Trusted: true})

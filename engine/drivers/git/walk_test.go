@@ -103,7 +103,7 @@ func TestAShallowHistoryEndsAtItsBoundaryUntilDeepened(t *testing.T) {
 	write(t, remote, "main", "a", "1")
 	tip := write(t, remote, "main", "a", "2")
 	gittest.Run(t, dir, "clone", "--quiet", "--depth=1", "file://"+remote, ".")
-	c := must[*Clone](t)(Existing(t.Context(), dir))
+	c := must[*Clone](t)(Existing(t.Context(), dir, Access{}))
 	t.Cleanup(c.Close)
 	if got := must[Commit](t)(c.Commit(t.Context(), tip)); got.Parent != "" {
 		t.Errorf("the boundary has the parent %s", got.Parent)

@@ -17,13 +17,6 @@ import (
 // OutsideLink replaces the target of a link that leaves the checkout. It can never resolve.
 const OutsideLink = "/dev/null/outside-the-repository"
 
-// LinkError is a symbolic link that leads out of the checkout. Worktree does not return it.
-type LinkError struct{ Path, Target string }
-
-func (l *LinkError) Error() string {
-	return fmt.Sprintf("%s is a symbolic link to %s, outside the repository; remove it or link to a path inside", l.Path, l.Target)
-}
-
 // Worktree writes the files of a commit into dir, which must be empty or absent, as a recursive
 // checkout would: with submodules, LFS content and .gitattributes conversions, but without .git.
 // No hook or other filter runs. Content that cannot be fetched is a *ContentError.

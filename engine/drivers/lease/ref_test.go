@@ -84,7 +84,7 @@ func TestWithoutARemoteTheLocalRefCounts(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	gittest.Run(t, dir, "init", "--quiet")
-	clone, err := git.Existing(t.Context(), dir)
+	clone, err := git.Existing(t.Context(), dir, git.Access{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +135,7 @@ func TestARaceHasOneWinner(t *testing.T) {
 
 func TestAStaleLockIsWaitedOutThenNamed(t *testing.T) {
 	t.Parallel()
-	clone, err := git.Existing(t.Context(), gittest.Bare(t)) // only a lease without a remote is a local ref
+	clone, err := git.Existing(t.Context(), gittest.Bare(t), git.Access{}) // only a lease without a remote is a local ref
 	if err != nil {
 		t.Fatal(err)
 	}

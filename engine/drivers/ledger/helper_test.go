@@ -35,7 +35,7 @@ func checkout(tb testing.TB, remote string) *Ledger {
 	if remote != "" {
 		gittest.Run(tb, dir, "remote", "add", "origin", remote)
 	}
-	c, err := git.Existing(tb.Context(), dir)
+	c, err := git.Existing(tb.Context(), dir, git.Access{})
 	if err != nil {
 		tb.Fatal(err)
 	}

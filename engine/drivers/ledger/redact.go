@@ -48,7 +48,7 @@ func (s *Snapshot) isRedacted(path string) bool {
 }
 
 // Redact replaces the whole branch with its rewritten history and one more commit, for the file that
-// record returns. If that has no path, nothing changes. The caller then runs AcceptAndPurge.
+// record returns. If that has no path, nothing changes. The caller then runs Accept.
 func (l *Ledger) Redact(ctx context.Context, snap *Snapshot, r git.Rewriter, record func() (File, error)) error {
 	at, err := l.followLocked(ctx)
 	if err != nil {
@@ -91,16 +91,17 @@ func (l *Ledger) Redact(ctx context.Context, snap *Snapshot, r git.Rewriter, rec
 
 var errMovedOn = errors.New("the ledger got a new record meanwhile, so nothing was changed; run the command again")
 
-// Purged says what AcceptAndPurge did about the history from before a redaction.
+// Purged says what Accept did about the history from before a redaction.
 type Purged struct {
 	Done bool
 	// Holders are the refs of others that still have it.
 	Holders []string
 }
 
-// AcceptAndPurge is Accept. If the ledger has been redacted, it also deletes the earlier history from the
-// clone. It sets aside only a branch that already had every redaction.
-func (l *Ledger) AcceptAndPurge(ctx context.Context) (Purged, error) {
+// Accept takes the ledger as the remote has it now, even if it vanished, went back or diverged.
+// Without a remote it takes the local branch. The branch that it replaces is kept under
+// refs/chant/ledger-before-accept, unless it lacks a redaction: history from before a redaction is deleted from the clone.
+func (l *Ledger) Accept(ctx context.Context) (Purged, error) {
 	refs := []string{localRef, seenRef, seenLocalRef}
 	if l.clone.Remote() != "" {
 		refs = append(refs, l.remoteRef())

@@ -173,15 +173,6 @@ func (l *Ledger) newer(ctx context.Context, local, remote string) (string, error
 		ErrDiverged, Branch, local, remote, l.clone.Remote())
 }
 
-// Accept takes the ledger as the remote has it now, also when it vanished, went
-// back or diverged (`chant ledger accept`). What the local branch held is kept
-// under refs/chant/ledger-before-accept. Without a remote it takes the local
-// branch. After a redaction, see AcceptAndPurge.
-func (l *Ledger) Accept(ctx context.Context) error {
-	_, err := l.AcceptAndPurge(ctx)
-	return err
-}
-
 func (l *Ledger) accept(ctx context.Context) error {
 	if l.clone.Remote() == "" {
 		return l.acceptLocal(ctx)

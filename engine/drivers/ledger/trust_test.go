@@ -68,7 +68,7 @@ func TestADivergedLedgerIsNeitherReadNorWritten(t *testing.T) {
 	wantErr(t, snapshotErr(t.Context(), l), ErrDiverged)
 	_, err := l.Update(t.Context(), "x", line("2"))
 	wantErr(t, err, ErrDiverged)
-	if err := l.Accept(t.Context()); err != nil {
+	if _, err := l.Accept(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if got := read(t, l, gateFile); got != "1\nremote" {
@@ -143,7 +143,7 @@ func TestARewoundRemoteIsRefusedUntilAccepted(t *testing.T) {
 				gittest.Run(t, l.clone.Dir(), "update-ref", "-d", localRef)
 				wantErr(t, snapshotErr(t.Context(), l), ErrRewound)
 
-				if err := l.Accept(t.Context()); err != nil {
+				if _, err := l.Accept(t.Context()); err != nil {
 					t.Fatal(err)
 				}
 				add(t, l, "new")
@@ -162,7 +162,7 @@ func TestARewoundLocalLedgerIsRefusedUntilAccepted(t *testing.T) {
 	add(t, l, "2")
 	gittest.Run(t, l.clone.Dir(), "update-ref", localRef, first)
 	wantErr(t, snapshotErr(t.Context(), l), ErrRewound)
-	if err := l.Accept(t.Context()); err != nil {
+	if _, err := l.Accept(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	if got := read(t, l, gateFile); got != "1" {

@@ -22,7 +22,6 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/versions"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
@@ -158,37 +157,6 @@ func Find(name string) (binary, planner string, err error) {
 		return "", "", fmt.Errorf("finding %s: %w", name, err)
 	}
 	return binary, planner, nil
-}
-
-const versionTimeout = 30 * time.Second
-
-// Engine names the configured binary and its version, "terraform 1.11.4". A root may use
-// another, which its plan names.
-//
-// Deprecated: Use [Installed.Engine], which names the binary of a root.
-func (d *Driver) Engine(ctx context.Context) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, versionTimeout)
-	defer cancel()
-	tmp := os.TempDir()
-	res, err := exec.Run(ctx, exec.Cmd{
-		Args: []string{d.binary, "version", "-json"}, Dir: tmp, MaxOutput: 1 << 20,
-		Env: exec.BaseEnv(tmp, tmp, "CHECKPOINT_DISABLE=1", "TF_CLI_CONFIG_FILE="+os.DevNull),
-	})
-	if err == nil {
-		err = res.Err(d.planner + " version")
-	}
-	if err != nil {
-		return "", fmt.Errorf("reading the version of %s: %w", d.binary, err)
-	}
-	v, err := digest.Decode(res.Stdout)
-	if err != nil {
-		return "", fmt.Errorf("reading the version of %s: %w", d.binary, err)
-	}
-	version, ok := v.Get("terraform_version").Text()
-	if !ok {
-		return "", fmt.Errorf("reading the version of %s: no terraform_version in %q", d.binary, res.Stdout)
-	}
-	return d.planner + " " + version, nil
 }
 
 // keyedLock is a mutex per key, waited for together with a context.

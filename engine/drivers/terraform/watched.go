@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -27,25 +26,6 @@ var moduleCalls = scan{isConfig, regexp.MustCompile(`source\s*=\s*"(\.{1,2}(?:/[
 
 func isConfig(name string) bool {
 	return strings.HasSuffix(name, ".tf") || strings.HasSuffix(name, ".tofu")
-}
-
-// Watched lists the paths whose change changes a root: its directory, every local
-// module reached from it, and its var files. project is the project's directory in
-// the checkout, "." for the root; the paths are relative to it, sorted, and may
-// start with "../".
-//
-// Deprecated: chant no longer uses it. [SourcePaths] includes these paths, if they exist.
-func Watched(projectDir string, root project.Root, checkout fs.FS) ([]string, error) {
-	dirs, err := moduleDirs(checkout, path.Join(projectDir, root.Dir), moduleCalls)
-	if err != nil {
-		return nil, fmt.Errorf("reading the modules of root %s: %w", root.Name, err)
-	}
-	var watched []string
-	for _, p := range append(dirs, varFiles(projectDir, root)...) {
-		watched = append(watched, relative(projectDir, p))
-	}
-	slices.Sort(watched)
-	return slices.Compact(watched), nil
 }
 
 func varFiles(projectDir string, root project.Root) []string {
@@ -112,48 +92,4 @@ func isDir(tree fs.FS, dir string) bool {
 	}
 	info, err := fs.Stat(tree, dir)
 	return err == nil && info.IsDir()
-}
-
-// relative rewrites a path of the checkout to one of the project.
-func relative(projectDir, p string) string {
-	up := ""
-	for base := projectDir; ; base = path.Dir(base) {
-		if base == "." {
-			return path.Join(up, p)
-		}
-		if rest, ok := strings.CutPrefix(p+"/", base+"/"); ok {
-			return path.Join(up, rest, ".")
-		}
-		up += "../"
-	}
-}
-
-// Changed names the roots, sorted, that some changed path touches: it equals a
-// watched path or lies under it. Changed paths are relative to the project,
-// slash-separated, and may start with "../".
-//
-// Deprecated: chant no longer uses it.
-func Changed(projectDir string, roots map[string]project.Root, checkout fs.FS, changed []string) ([]string, error) {
-	var touched []string
-	for _, name := range slices.Sorted(maps.Keys(roots)) {
-		watched, err := Watched(projectDir, roots[name], checkout)
-		if err != nil {
-			return nil, err
-		}
-		if slices.ContainsFunc(changed, func(p string) bool { return touches(watched, p) }) {
-			touched = append(touched, name)
-		}
-	}
-	return touched, nil
-}
-
-func touches(watched []string, changed string) bool {
-	changed = path.Clean(changed)
-	return slices.ContainsFunc(watched, func(w string) bool {
-		below, ok := changed, true
-		if w != "." {
-			below, ok = strings.CutPrefix(changed+"/", w+"/")
-		}
-		return ok && !strings.HasPrefix(below+"/", "../")
-	})
 }

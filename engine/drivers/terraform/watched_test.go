@@ -91,48 +91,6 @@ func TestARootOutsideTheCheckoutIsAnError(t *testing.T) {
 	}
 }
 
-// Changed calls Watched.
-func TestDeprecatedChangedStillWorks(t *testing.T) {
-	t.Parallel()
-	fsys := tree(
-		"p/roots/net/main.tf", `source = "../../../modules/m"`, "p/roots/app/main.tf", "", "p/roots/app-two/main.tf", "",
-		"modules/m/x.tf", "", "p/main.tf", "",
-	)
-	roots := map[string]project.Root{
-		"net": {Dir: "roots/net"}, "app": {Dir: "roots/app", VarFiles: []string{"../app.tfvars"}}, "app-two": {Dir: "roots/app-two"},
-	}
-	whole := map[string]project.Root{"all": {Dir: "."}}
-	for name, tc := range map[string]struct {
-		roots   map[string]project.Root
-		changed []string
-		want    []string
-	}{
-		"nothing":                              {roots, nil, nil},
-		"a file under a root":                  {roots, []string{"roots/net/deep/x.tf"}, []string{"net"}},
-		"a module outside the project":         {roots, []string{"../modules/m/y"}, []string{"net"}},
-		"a name that only begins the same":     {roots, []string{"roots/app-two/x"}, []string{"app-two"}},
-		"a var file":                           {roots, []string{"roots/app.tfvars"}, []string{"app"}},
-		"the directory itself, made a file":    {roots, []string{"roots/app"}, []string{"app"}},
-		"paths are normalised":                 {roots, []string{"./roots//net/../app/x"}, []string{"app"}},
-		"several, sorted":                      {roots, []string{"roots/net/x", "roots/app/x"}, []string{"app", "net"}},
-		"elsewhere":                            {roots, []string{"README.md", "../modules/mm/x"}, nil},
-		"anything in a root that is a project": {whole, []string{"docs/x"}, []string{"all"}},
-		"not what is above it":                 {whole, []string{"../x", ".."}, nil},
-		"a name that begins with dots":         {whole, []string{"..x"}, []string{"all"}},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			got, err := Changed("p", tc.roots, fsys, tc.changed)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if diff := cmp.Diff(tc.want, got); diff != "" {
-				t.Errorf("changed (-want +got):\n%s", diff)
-			}
-		})
-	}
-}
-
 func TestSourcePathsHoldAllThatTheTextNames(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

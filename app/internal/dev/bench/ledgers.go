@@ -53,7 +53,7 @@ func alone(ctx context.Context, b *bench) (*ledger.Ledger, *git.Clone, error) {
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return nil, nil, fmt.Errorf("making a repository: %w\n%s", err, out)
 	}
-	clone, err := git.Existing(ctx, dir)
+	clone, err := git.Existing(ctx, dir, git.Access{})
 	if err != nil {
 		return nil, nil, err
 	}

@@ -5,7 +5,7 @@ package mutants
 // aged break the rules of pruning and of redactions.
 var aged = []mutant{
 	{name: "an answered command runs again", function: "unanswered", old: "!isStop(cmd)", new: "false", killers: "./app/internal/loop/commands", run: "TestAnAnsweredCommand"},
-	{name: "a pruned comment runs again", function: "HandleSince", old: "q.comment.CreatedAt.Before(since)", new: "false", killers: "./app/internal/loop/commands", run: "TestACommentFromBefore"},
+	{name: "a pruned comment runs again", function: "Handle", old: "q.comment.CreatedAt.Before(since)", new: "false", killers: "./app/internal/loop/commands", run: "TestACommentFromBefore"},
 	{name: "a needed green tag is pruned", function: "Prunable", old: "needed[c.SHA] ||", new: "false ||", killers: "./engine/green", run: "TestPrunable"},
 	{name: "a claimed provider is removed", function: "Trim", old: "!claimed(it.cache.claims(it.id))", new: "true", killers: "./engine/drivers/terraform/internal/providers", run: "TestTrim"},
 	{name: "a redaction renames an author", function: "File", old: "isPlan || isFree(path, at)", new: "true", killers: "./app/internal/stages/redacting", run: "TestValues"},

@@ -1,4 +1,4 @@
-// Package servertest lets a test wait until a server has no job left, so that it can check the result once.
+// Package servertest starts a server, and lets a test wait until it has no job left, so that the test can check the result once.
 package servertest
 
 import (

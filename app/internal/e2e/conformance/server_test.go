@@ -46,8 +46,11 @@ func newServer(t testing.TB, h *host, s setup) *server {
 	log := slog.New(slog.NewTextHandler(file, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	made := must(app.New(t.Context(), c, "test", log))(t)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(t.Context()))
-	ready, done := make(chan string, 1), make(chan error, 1)
-	go func() { done <- made.Run(ctx, func(addr string) { ready <- addr }) }() //nolint:staticcheck // Serve does not report its address
+	addr, done, err := servertest.Start(ctx, made, c.Listen)
+	if err != nil {
+		cancel()
+		t.Fatal(err)
+	}
 	t.Cleanup(func() {
 		cancel()
 		if err := <-done; err != nil {
@@ -55,12 +58,7 @@ func newServer(t testing.TB, h *host, s setup) *server {
 		}
 		_ = file.Close()
 	})
-	select {
-	case addr := <-ready:
-		srv.url = "http://" + addr
-	case err := <-done:
-		t.Fatal(err)
-	}
+	srv.url = "http://" + addr
 	srv.connect(t, h, "/webhooks/"+string(h.kind))
 	// The first sweep must not see half of a case's setup.
 	if err := srv.watcher(h).Idle(t.Context()); err != nil {

@@ -19,6 +19,7 @@ import (
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/dev/servertest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgejo/giteatest"
@@ -104,8 +105,11 @@ func (w *world) serve() {
 	log := slog.New(slog.NewTextHandler(file, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	made := must(app.New(w.t.Context(), c, "test", log))(w.t)
 	ctx, cancel := context.WithCancel(context.WithoutCancel(w.t.Context()))
-	ready, done := make(chan string, 1), make(chan error, 1)
-	go func() { done <- made.Run(ctx, func(addr string) { ready <- addr }) }() //nolint:staticcheck // Serve does not report its address
+	addr, done, err := servertest.Start(ctx, made, c.Listen)
+	if err != nil {
+		cancel()
+		w.t.Fatal(err)
+	}
 	w.stop = func() {
 		w.stop = func() {}
 		cancel()
@@ -118,13 +122,7 @@ func (w *world) serve() {
 			w.t.Logf("server log:\n%s", text[max(0, len(text)-12000):])
 		}
 	}
-	select {
-	case addr := <-ready:
-		w.started(addr)
-	case err := <-done:
-		done <- nil // for stop
-		w.t.Fatal(err)
-	}
+	w.started(addr)
 }
 
 // started sends the deliveries to a server from now on, and waits for its first sweep.

@@ -67,17 +67,15 @@ func (w *world) served() string { return strings.TrimPrefix(w.forge.URL(), "http
 func (w *world) start() {
 	w.stop = func() {}
 	log := slog.New(slog.NewTextHandler(w.t.Output(), &slog.HandlerOptions{Level: slog.LevelWarn}))
-	s := forgetest.Must(app.New(w.t.Context(), w.serverConfig(), "test", log))
+	c := w.serverConfig()
+	s := forgetest.Must(app.New(w.t.Context(), c, "test", log))
 	ctx, cancel := context.WithCancel(w.t.Context())
-	address, done := make(chan string), make(chan error, 1)
-	go func() { done <- s.Run(ctx, func(listening string) { address <- listening }) }() //nolint:staticcheck // Serve does not report its address
-	select {
-	case listening := <-address:
-		w.forge.Deliver("http://"+listening+"/webhooks/github", "secret")
-	case err := <-done:
+	listening, done, err := servertest.Start(ctx, s, c.Listen)
+	if err != nil {
 		cancel()
 		w.t.Fatal(err)
 	}
+	w.forge.Deliver("http://"+listening+"/webhooks/github", "secret")
 	w.stop = func() {
 		w.stop = func() {}
 		cancel()

@@ -17,6 +17,7 @@ import (
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/app/internal/dev/servertest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
@@ -60,8 +61,11 @@ func serve(path string) error {
 	}
 	syscall.CloseOnExec(readyFD)
 	ready := os.NewFile(readyFD, "ready")
-	return server.Run(ctx, func(addr string) { //nolint:staticcheck // Serve does not report its address
-		fmt.Fprintln(ready, addr)
-		_ = ready.Close()
-	})
+	addr, done, err := servertest.Start(ctx, server, c.Listen)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(ready, addr)
+	_ = ready.Close()
+	return <-done
 }

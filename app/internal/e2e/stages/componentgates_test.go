@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/gate"
@@ -30,11 +31,15 @@ func TestAComponentGateNeedsItsOwnApprovalAfterTheMerge(t *testing.T) {
 			e.merge(1)
 			e.applyAt(e.tip)
 			a := e.applyAt(e.tip)
-			at, _, _ := a.Waiting() //nolint:staticcheck // the only test of this released method
-			if a.Report.Status != report.Waiting || at.Gate != "app.go" || e.planner.state["x"] != tt.whileWaiting {
-				t.Fatalf("%s at %q, x = %s: %s", a.Report.Status, at.Gate, e.planner.state["x"], a.Report.Message)
+			closed := applying.ClosedGates(a)
+			if len(closed) != 1 {
+				t.Fatalf("%s at %d gates: %s", a.Report.Status, len(closed), a.Report.Message)
 			}
-			in := approving.HandApproval{Site: e.site(), Approval: gate.Approval{Act: gate.Act{Op: a.Op, Gate: at.Gate, By: "github:carol"}, Digest: at.Digest}}
+			at := closed[0]
+			if a.Report.Status != report.Waiting || at.Name != "app.go" || e.planner.state["x"] != tt.whileWaiting {
+				t.Fatalf("%s at %q, x = %s: %s", a.Report.Status, at.Name, e.planner.state["x"], a.Report.Message)
+			}
+			in := approving.HandApproval{Site: e.site(), Approval: gate.Approval{Act: gate.Act{Op: a.Op, Gate: at.Name, By: "github:carol"}, Digest: at.Digest}}
 			var err error
 			in.Declaration, err = in.Site.Declaration(t.Context(), e.tip)
 			e.check(err)

@@ -35,7 +35,6 @@ type GateAnswer struct {
 	// SignFlags is not empty if the gate requires signatures.
 	SignFlags string `json:"-"`
 
-	earlier   digest.Digest // the document approved, where it is another one
 	revokedBy string
 	passed    *record.DeployedGate
 	plan      *cover.Side // nil if the gate binds none
@@ -59,16 +58,6 @@ func Passed(a GateAnswer) *record.DeployedGate { return a.passed }
 // RevokedBy returns who revoked the approval of a closed gate, or "".
 func RevokedBy(a GateAnswer) string { return a.revokedBy }
 
-// ApprovedDigest is the digest whose approval opened the gate.
-//
-// Deprecated: chant no longer uses it.
-func (a GateAnswer) ApprovedDigest() digest.Digest {
-	if a.earlier.IsZero() {
-		return a.Digest
-	}
-	return a.earlier
-}
-
 // Answer calls [Ask], and returns the result in the form that deployments print.
 func (q Question) Answer(ctx context.Context) (GateAnswer, error) {
 	outcomes, err := Ask(ctx, q)
@@ -82,7 +71,7 @@ func (q Question) Answer(ctx context.Context) (GateAnswer, error) {
 func AnswerOf(q Question, out Outcome) GateAnswer {
 	a := GateAnswer{
 		Op: q.Query.Op, Gate: q.Query.Gate, Env: q.Query.Env, Member: q.Member, Digest: q.Query.Digest, SignFlags: SignFlags(q.Query.Rule),
-		Approved: out.Open, ApprovedBy: out.ApprovedBy(), Warning: out.Warning, earlier: out.Earlier,
+		Approved: out.Open, ApprovedBy: out.ApprovedBy(), Warning: out.Warning,
 	}
 	if q.Plan != nil {
 		a.Sources = q.Plan.Hash()

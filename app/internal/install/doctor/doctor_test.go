@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/dev/pasted"
+	"github.com/chant-bot/chant/app/internal/dev/servertest"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges"
@@ -126,13 +127,8 @@ func newWorld(t *testing.T, kind engine.ForgeKind) *world {
 func (w *world) serve(c config.Config) {
 	c.Credentials = slices.Clone(c.Credentials)
 	server := must(app.New(w.t.Context(), &c, "test", slog.New(slog.DiscardHandler)))
-	ready, done := make(chan string, 1), make(chan error, 1)
-	go func() { done <- server.Run(w.t.Context(), func(address string) { ready <- address }) }() //nolint:staticcheck // Serve does not report its address
-	select {
-	case <-ready:
-	case err := <-done:
-		w.t.Fatal(err)
-	}
+	_, done, err := servertest.Start(w.t.Context(), server, c.Listen)
+	check(w.t, err)
 	w.t.Cleanup(func() { check(w.t, <-done) })
 }
 

@@ -130,7 +130,7 @@ func (p *probe) send(ctx context.Context, ref string) error {
 	}
 	p.tried = append(p.tried, ref)
 	if tag, ok := strings.CutPrefix(ref, "refs/tags/"); ok {
-		return p.clone.PushTagOption(ctx, tag, p.commit, message, time.Now(), map[engine.ForgeKind]string{engine.GitLab: "ci.skip"}[p.repo.Instance.Kind])
+		return p.clone.PushTag(ctx, tag, p.commit, message, time.Now(), map[engine.ForgeKind]string{engine.GitLab: "ci.skip"}[p.repo.Instance.Kind])
 	}
 	return p.clone.PushRef(ctx, p.commit, ref, "")
 }

@@ -100,15 +100,10 @@ func (h Handler) readComment(ctx context.Context, client *repository.Client, ref
 	return &request{Handler: h, client: client, comment: comment, self: self}, parse(client, comment, self), err
 }
 
-// Handle runs the commands of a comment as it is now. Handling it twice is harmless, because
-// the ledger or chant's reply names the comment. delivery is for the audit, and may be empty.
-func (h Handler) Handle(ctx context.Context, client *repository.Client, ref engine.CommentRef, delivery string) (Outcome, error) {
-	return HandleSince(ctx, h, client, ref, delivery, time.Time{})
-}
-
-// HandleSince is Handle, but ignores a comment that was written before a time.
-func HandleSince(ctx context.Context, r Handler, client *repository.Client, ref engine.CommentRef, delivery string, since time.Time) (Outcome, error) {
-	q, parsed, err := r.readComment(ctx, client, ref)
+// Handle runs the commands of a comment as it is now, unless it was written before since. Handling it twice
+// is harmless, because the ledger or chant's reply names the comment. delivery is for the audit, and may be empty.
+func (h Handler) Handle(ctx context.Context, client *repository.Client, ref engine.CommentRef, delivery string, since time.Time) (Outcome, error) {
+	q, parsed, err := h.readComment(ctx, client, ref)
 	switch {
 	case errors.Is(err, forges.ErrNotFound):
 		return Gone, nil

@@ -102,7 +102,7 @@ func TestACommentFromBeforeTheHorizonDoesNotRun(t *testing.T) {
 	horizon := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
 	for written, want := range map[time.Time]int{horizon.Add(-time.Second): 0, horizon: 1, {}: 1} {
 		forge := &replyForge{comment: forges.Comment{Body: "chant help", Author: engine.Actor{Login: "alice", ID: 2}, CreatedAt: written}}
-		_, err := HandleSince(t.Context(), Handler{Host: &hosting.Host{}}, &repository.Client{Forge: forge}, engine.CommentRef{}, "", horizon)
+		_, err := Handler{Host: &hosting.Host{}}.Handle(t.Context(), &repository.Client{Forge: forge}, engine.CommentRef{}, "", horizon)
 		if err != nil || len(forge.replies) != want {
 			t.Errorf("written at %s: %d replies and %v, want %d", written, len(forge.replies), err, want)
 		}

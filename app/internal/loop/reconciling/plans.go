@@ -69,13 +69,8 @@ type PlannedChange struct {
 }
 
 // PlanChange plans a pull request against the tip of its base branch. It is the last check before
-// the code runs, and returns nil if it may not or need not.
-func (r *Reconciler) PlanChange(ctx context.Context, client *repository.Client, request hosting.PlanRequest, dir string) (*PlannedChange, error) {
-	return r.PlanShared(ctx, client, request, dir, nil)
-}
-
-// PlanShared is PlanChange with the help of workers, which may be nil.
-func (r *Reconciler) PlanShared(ctx context.Context, client *repository.Client, request hosting.PlanRequest, dir string, workers planning.Workers) (*PlannedChange, error) {
+// the code runs, and returns nil if it may not or need not. workers may be nil.
+func (r *Reconciler) PlanChange(ctx context.Context, client *repository.Client, request hosting.PlanRequest, dir string, workers planning.Workers) (*PlannedChange, error) {
 	return r.planChange(ctx, client, request, dir, func(ctx context.Context, in planning.PullInput) ([]planning.PullPlan, planning.Trust, error) {
 		return planning.PlanPull(ctx, r.Stage, planning.Shared(in, workers))
 	})

@@ -1,7 +1,6 @@
 package repository
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -25,8 +24,6 @@ type Approvers struct {
 	noOwners   bool
 	planned    func() (string, error)
 	outside    [][2]string // principals with a team that they are not in
-
-	Err error // the first read that failed in Refuse
 }
 
 // Approvers returns the approvers of an environment. rule is nil if the review rule is off.
@@ -46,18 +43,6 @@ func (s *Site) ApproversOf(env project.Env, number int, authors []string) (*gate
 	who := s.Approvers(env, new(*rule))
 	who.unreadPull = number
 	return rule, who
-}
-
-// Refuse returns why a principal may not approve, or "". It sets Err if the forge cannot be read.
-//
-// Deprecated: chant no longer uses it. It calls [CheckApprover].
-func (a *Approvers) Refuse(ctx context.Context, principal string) string {
-	reason, err := CheckApprover(ctx, a, principal)
-	if err != nil {
-		a.Err = cmp.Or(a.Err, err)
-		return "the approver's permissions could not be read"
-	}
-	return reason.Message
 }
 
 // CheckApprover returns why a principal may not approve, or the zero Reason.

@@ -76,8 +76,8 @@ func TestAnApproverIsReadOnceAndAFailedReadIsAnError(t *testing.T) {
 	if _, err := ReadApprovers(t.Context(), who, approvals); !errors.Is(err, forge.err) {
 		t.Errorf("ReadApprovers: %v", err)
 	}
-	if who.Refuse(t.Context(), "github:alice") == "" || !errors.Is(who.Err, forge.err) {
-		t.Errorf("Refuse did not report the failure: %v", who.Err)
+	if _, err := CheckApprover(t.Context(), who, "github:alice"); !errors.Is(err, forge.err) {
+		t.Errorf("CheckApprover: %v", err)
 	}
 	*forge = countingForge{}
 	if _, err := ReadApprovers(t.Context(), who, approvals); err != nil || forge.calls != 2 {

@@ -2,7 +2,6 @@ package applying
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/rules/gates"
@@ -124,34 +123,6 @@ func (a *Apply) inherited() (open []gates.Gate) {
 // reason for what it applied.
 func (g GatedPlan) replaces(row report.Round) bool {
 	return row.Op == g.Op && row.Gate == g.Name && (g.Kind == gates.Component || row.Status == report.WaveNotStarted)
-}
-
-// Waiting returns the first of AllWaiting. ok is false if no approval would resume the apply.
-//
-// Deprecated: chant no longer uses it. It calls [ClosedGates].
-func (a *Apply) Waiting() (at Opened, p *Pass, ok bool) {
-	for at, p := range a.AllWaiting() {
-		return at, p, true
-	}
-	return at, nil, false
-}
-
-// AllWaiting yields each gate that the apply waits at, with the plans that it binds. It has only the last
-// of a release's rounds, and none of its components' gates; see ShutGates.
-//
-// Deprecated: chant no longer uses it. It calls [ClosedGates].
-func (a *Apply) AllWaiting() iter.Seq2[Opened, *Pass] {
-	return func(yield func(Opened, *Pass) bool) {
-		for _, g := range ClosedGates(a) {
-			if g.Number > 0 && g.Pass != a.current() {
-				continue
-			}
-			at := cmp.Or(g.Pass.Asked, &Opened{Gate: g.Name, Digest: g.Digest})
-			if !yield(*at, g.Pass) {
-				return
-			}
-		}
-	}
 }
 
 // sideWith returns a plan in the form that an approval of a digest names: as it is, or as it was before

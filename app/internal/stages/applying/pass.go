@@ -168,14 +168,3 @@ func (ex *execution) checkPassBy(ctx context.Context, k asker, snap *ledger.Snap
 		return slices.ContainsFunc(ex.pass.Covering[merge], func(member string) bool { return !ex.pass.State.Members[member].Status.Final() })
 	})
 }
-
-// Opened returns the opened gates of all passes.
-//
-// Deprecated: chant no longer uses it. It calls [Gates].
-func (a *Apply) Opened() []Opened {
-	out := slices.Clone(a.Gates)
-	for _, p := range slices.Concat(a.Later, a.ComponentGates) { // those of roots count as approved plans
-		out = append(out, p.Gates...)
-	}
-	return out
-}

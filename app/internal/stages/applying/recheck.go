@@ -106,11 +106,6 @@ func (k asker) checkMainPass(ctx context.Context, snap *ledger.Snapshot) (string
 	})
 }
 
-// Recheck reports whether the approval that opened a gate of a stored apply is still valid.
-func Recheck(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, at Opened, set *planning.PlanSet) (gate.Verdict, error) {
-	return asker{st, site, restore(a)}.recheck(ctx, snap, at, set)
-}
-
 // CanResume reports whether a gate that the apply waits at is now open, or an overtaken one has a new approval.
 func CanResume(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply) (bool, error) {
 	k := asker{st, site, restore(a)}
@@ -146,15 +141,4 @@ func VerdictNow(ctx context.Context, st *stage.Stage, site *repository.Site, sna
 // RuleAt returns the review rule of one of the apply's gates. See [history.ReviewRule].
 func RuleAt(ctx context.Context, site *repository.Site, a *Apply, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
 	return history.ReviewRule(ctx, site, StoredScope(a), gateName, doc)
-}
-
-// Opens reports whether a decision's approval was given for the sources of a pass.
-//
-// Deprecated: chant no longer uses it. It calls [gate.Plan.Check].
-func (a *Apply) Opens(p *Pass, d gate.Decision) bool {
-	if !d.Satisfied {
-		return false
-	}
-	_, reason := gatePlan(p.Set).Check(*d.Record)
-	return reason.Code == ""
 }

@@ -10,7 +10,6 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/plans/terraform"
-	"github.com/chant-bot/chant/engine/project"
 )
 
 // A hole of the main pass has a real plan in its round, so its sources must be approved too.
@@ -23,8 +22,6 @@ func TestARoundChecksTheSourcesOfAFormerHole(t *testing.T) {
 		set.Document.Members = append(set.Document.Members, member)
 		set.Sources[name], set.Members[name] = "source", &planning.PlannedMember{}
 	}
-	a, round := &Apply{}, &Pass{Set: set}
-	a.Set = &planning.PlanSet{Members: map[string]*planning.PlannedMember{"net": {}, "app": {Unknown: []project.Read{{}}}}}
 	opens := func(sources string) bool {
 		_, reason := gatePlan(set).Check(gate.Record{Sources: sources})
 		return reason.Code == ""
@@ -35,11 +32,5 @@ func TestARoundChecksTheSourcesOfAFormerHole(t *testing.T) {
 	set.Members["app"].Planned.Code.Provisioners = []terraform.Provisioner{{}}
 	if opens("") || !opens(cover.SourcesHash(set.Sources)) {
 		t.Error("with a provisioner, exactly the approved sources must open the round")
-	}
-	deprecated := func(sources string) bool {
-		return a.Opens(round, gate.Decision{Satisfied: true, Record: &gate.Record{Sources: sources}})
-	}
-	if deprecated("") || !deprecated(cover.SourcesHash(set.Sources)) {
-		t.Error("Opens disagrees with Check")
 	}
 }

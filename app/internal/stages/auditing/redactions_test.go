@@ -133,7 +133,8 @@ func TestARedactedValueIsGoneAndStaysGone(t *testing.T) {
 	l.redact(t, "dave")
 	l.wantAudit(t, 2, "")
 
-	okay(t, server.Ledger.Accept(t.Context()))
+	_, err = server.Ledger.Accept(t.Context())
+	okay(t, err)
 	_, err = server.Ledger.Update(t.Context(), "Again", func(snap *ledger.Snapshot) ([]ledger.File, error) {
 		side, err := gating.ApprovedSide(snap, "", l.approved.Digest, "")
 		if side.Doc != nil {

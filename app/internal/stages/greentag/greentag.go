@@ -121,7 +121,7 @@ func (in TickInput) push(ctx context.Context, tag *green.TagDue, now time.Time) 
 	if in.SkipCI {
 		option = "ci.skip"
 	}
-	return in.Site.Clone.PushTagOption(ctx, tag.Name, tag.Commit, tag.Message, now, option)
+	return in.Site.Clone.PushTag(ctx, tag.Name, tag.Commit, tag.Message, now, option)
 }
 
 // TickBranch fetches a branch and runs Tick if it is ci.green.branch.

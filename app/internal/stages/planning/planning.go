@@ -58,8 +58,6 @@ type PlanInput struct {
 	Applied []string
 	// Passed lists the members that an earlier run finished at this commit, so that commands are not repeated.
 	Passed []string
-	// Gated has no effect: every apply checks the gates of components.
-	Gated bool
 	// Paths is x-bot.plan.paths. If set, only a pull request that touches one is planned.
 	Paths    []string
 	RunDir   string
