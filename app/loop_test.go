@@ -15,13 +15,13 @@ import (
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/demo"
 	"github.com/chant-bot/chant/app/internal/dev/servertest"
-	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
 func TestMain(m *testing.M) {
-	exec.SupervisorMain(os.Args)
+	terraform.ProxyMain(os.Args)
 	code := m.Run()
 	if err := mirror.Remove(); err != nil {
 		fmt.Fprintln(os.Stderr, err)

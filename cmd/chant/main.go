@@ -15,9 +15,11 @@ import (
 	"github.com/alecthomas/kong"
 
 	"github.com/chant-bot/chant/app/cli"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
 )
 
 func main() {
+	terraform.ProxyMain(os.Args)
 	os.Exit(chant())
 }
 

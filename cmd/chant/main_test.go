@@ -10,12 +10,12 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 func TestMain(m *testing.M) {
-	exec.SupervisorMain(os.Args)
+	terraform.ProxyMain(os.Args)
 	testscript.Main(m, map[string]func(){"chant": func() { os.Exit(chant()) }})
 }
 

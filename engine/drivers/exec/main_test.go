@@ -15,7 +15,6 @@ import (
 const parentArg = "__test-parent"
 
 func TestMain(m *testing.M) {
-	SupervisorMain(os.Args)
 	if len(os.Args) > 2 && os.Args[1] == parentArg {
 		actAsParent(os.Args[2], os.Args[3:])
 	}

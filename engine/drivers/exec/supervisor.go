@@ -60,7 +60,7 @@ type Supervised struct {
 }
 
 // StartSupervised starts the command under a supervisor: a process in a
-// session of its own, running this program's SupervisorMain. dir is private to
+// session of its own, which runs this program again. dir is private to
 // this one command and is made if absent. Cmd.Stdin is not passed on. A stream
 // above MaxOutput is cut, not stopped: an apply must end by itself.
 // ErrRunning and ErrStarted refuse it; then nothing was started.

@@ -27,12 +27,8 @@ type relayedLine struct {
 }
 
 // A supervisor starts for every apply, and the initialisation of the other packages would be most of its work.
-func init() { SupervisorMain(os.Args) } //nolint:gochecknoinits // see above
-
-// SupervisorMain returns at once unless this process was started as a supervisor; then it never
-// returns. Importing the package calls it, so a program need not.
-func SupervisorMain(args []string) {
-	if len(args) != 2 || args[1] != supervisorArg {
+func init() { //nolint:gochecknoinits // see above
+	if len(os.Args) != 2 || os.Args[1] != supervisorArg {
 		return
 	}
 	if err := supervise(os.Stdin); err != nil {

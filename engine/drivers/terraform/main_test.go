@@ -28,7 +28,7 @@ import (
 const serverArg = "__test-server"
 
 func TestMain(m *testing.M) {
-	exec.SupervisorMain(os.Args)
+	ProxyMain(os.Args)
 	if len(os.Args) == 3 && os.Args[1] == serverArg {
 		if err := actAsServer(os.Args[2]); err != nil {
 			fmt.Fprintln(os.Stderr, err)

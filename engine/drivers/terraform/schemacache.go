@@ -15,6 +15,10 @@ import (
 
 const schemaTimeout = 2 * time.Minute
 
+// ProxyMain serves a provider's cached schema if this process was started for that, and then exits.
+// The driver starts its own program as that proxy, so main and TestMain must call this first.
+func ProxyMain(args []string) { proxy.Main(args) }
+
 // proxyFor returns a proxy with the whole schema of a verified package.
 func (d *Driver) proxyFor(ctx context.Context, pkg providers.Package) (p proxy.Proxy, err error) {
 	if p.Self, err = proxy.Self(); err != nil {

@@ -17,11 +17,11 @@ import (
 	"os"
 	"testing"
 
-	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
 )
 
 func TestMain(m *testing.M) {
-	exec.SupervisorMain(os.Args)
+	terraform.ProxyMain(os.Args)
 	flag.Parse()
 	given := false
 	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })

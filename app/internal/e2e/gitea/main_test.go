@@ -11,7 +11,7 @@ import (
 	"os"
 	"testing"
 
-	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/forges/forgejo/giteatest"
 )
 
@@ -19,7 +19,7 @@ import (
 var gitea giteatest.Shared
 
 func TestMain(m *testing.M) {
-	exec.SupervisorMain(os.Args)
+	terraform.ProxyMain(os.Args)
 	defer gitea.Stop()
 	m.Run()
 }

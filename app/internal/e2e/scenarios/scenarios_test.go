@@ -9,12 +9,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
 func TestMain(m *testing.M) {
-	exec.SupervisorMain(os.Args)
+	terraform.ProxyMain(os.Args)
 	os.Exit(m.Run())
 }
 

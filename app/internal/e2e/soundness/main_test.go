@@ -18,7 +18,7 @@ import (
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/dev/servertest"
-	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform"
 )
 
 // serveArg makes this test binary the server: the process that gets killed.
@@ -28,7 +28,7 @@ const serveArg = "__serve"
 const readyFD = 3
 
 func TestMain(m *testing.M) {
-	exec.SupervisorMain(os.Args)
+	terraform.ProxyMain(os.Args)
 	if len(os.Args) == 3 && os.Args[1] == serveArg {
 		if err := serve(os.Args[2]); err != nil {
 			fmt.Fprintln(os.Stderr, err)

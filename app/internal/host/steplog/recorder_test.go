@@ -9,13 +9,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/sql/sqltest"
 	"github.com/chant-bot/chant/sql/store"
 )
 
 func TestMain(m *testing.M) {
-	exec.SupervisorMain(os.Args)
 	os.Exit(sqltest.Main(m))
 }
 

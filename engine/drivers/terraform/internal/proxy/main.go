@@ -28,12 +28,12 @@ const (
 	providerFile = "chant-provider"
 )
 
-// Programs that embed the driver were released without a call to this package in main.
+// Main returns at once unless this process was started as a proxy, or to print a schema. Then it never returns.
 //
-//nolint:gochecknoinits,forbidigo // this is the main function of the proxy
-func init() {
+//nolint:forbidigo // this is the main function of the proxy
+func Main(args []string) {
 	var err error
-	switch args := os.Args; {
+	switch {
 	case len(args) == 3 && args[1] == DumpArg:
 		err = dump(context.Background(), args[2], os.Stdout)
 	case len(args) == 1 && strings.HasPrefix(filepath.Base(args[0]), programPrefix):
