@@ -1,10 +1,9 @@
 # Every linter is on; each one that is off, and each exclusion, says why.
-# Run by `make check`.
+# Run by `make lint`.
 version: "2"
 
 run:
   timeout: 0 # .ci/run gives it only the CPU time that the tests leave idle
-  go: "1.26" # see .ci/lint
   tests: true
   build-tags: [e2e, soak]
 
@@ -41,6 +40,7 @@ linters:
     - wrapcheck
     # Zero values are the defaults here; naming every field hides those set.
     - exhaustruct
+    - exhaustruct_v5
     # Alike table rows and adapters read better apart than behind a parameter.
     - dupl
     - goconst
@@ -146,6 +146,8 @@ linters:
       ignore: [plan] # the verb and what it does, in one line of help
     staticcheck:
       checks: [all, -ST1000, -ST1003, -ST1016, -ST1020, -ST1021, -ST1022, -QF1008] # as by default; naming the embedded field can help
+    modernize:
+      disable: [embedlit] # likewise
     thelper:
       tb: {name: false, first: false}
     govet:
@@ -288,14 +290,6 @@ linters:
         linters: [funlen, errcheck, forcetypeassert, gosec, noctx, bodyclose, unparam, errchkjson, musttag, containedctx, sqlclosecheck, unqueryvet, inamedparam, dupword, misspell]
       - path: _test\.go$
         linters: [forbidigo]
-      # Tests join a few short strings.
-      - path: _test\.go$
-        linters: [modernize]
-        text: ^stringsbuilder
-      # These loops need the index.
-      - path: ^(comments/changes/compare|engine/compose/refine|engine/gate/evaluate)\.go$
-        linters: [modernize]
-        text: ^slicesbackward
       # Packages that only tests and the demo use stop in the same way.
       - path: (gittest|forgetest|sqltest|hooktest|testenv)/
         linters: [gosec, forcetypeassert, noctx, errchkjson, musttag]
@@ -321,11 +315,19 @@ linters:
       - path: ^(cmd/|app/internal/dev/testrun/|engine/drivers/exec/(supervisor_main|launcher_linux)\.go)
         linters: [forbidigo]
         text: (take the caller's context|only a program reads)
-      # The runner passes the developer's own arguments to go and git. The taint
-      # analysis reports that only in some runs, so a nolint would be unused in others.
-      - path: ^app/internal/dev/testrun/
+      # The runner passes the developer's own arguments to go and git, and the proxy starts its provider inside
+      # the sandbox. The taint analysis reports that only in some runs, so a nolint would be unused in others.
+      - path: ^(app/internal/dev/testrun|engine/drivers/terraform/internal/proxy)/
         linters: [gosec]
         text: G702
+      # cipher.NewGCMWithRandomNonce draws the nonce itself, and requires the argument to be nil.
+      - path: ^(app/internal/source/tfscan/cache|engine/drivers/sealed/sealed)\.go$
+        linters: [gosec]
+        text: G407
+      # The analysis misses the check for an empty path at the top of withField.
+      - path: ^app/internal/kinds/arm/live\.go$
+        linters: [gosec]
+        text: G602
       # The demo plays a person at a terminal.
       - path: ^app/demo/
         linters: [noctx, forcetypeassert, musttag]

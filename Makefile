@@ -6,10 +6,13 @@ SHELL := bash
 .DEFAULT_GOAL := help
 
 GO ?= go
-# sqlc has no package. It runs for a second, so it is built for compile speed:
+# sqlc runs for a second, so it is built for compile speed:
 # without cgo, and optimised only where it runs its WebAssembly parser.
 SQLC = CGO_ENABLED=0 GOGC=400 $(GO) run -modfile=tools.mod -gcflags='all=-N -l -dwarf=false' -gcflags=std= \
 	-gcflags=github.com/tetratelabs/...= github.com/sqlc-dev/sqlc/cmd/sqlc
+# The linter's cached findings hold absolute paths, which match no exclusion in another directory.
+# Its cache is named after the checkout's path, so a moved or copied checkout starts a new one.
+LINT = GOLANGCI_LINT_CACHE=$(CURDIR)/.cache/lint$(CURDIR) GOGC=200 $(GO) tool -modfile=tools.mod golangci-lint
 
 export TEST_TOOLS ?= $(CURDIR)/.cache/tools
 export PATH := $(PATH):$(TEST_TOOLS)/bin
@@ -119,8 +122,7 @@ vet: ## go vet alone; lint includes it
 
 .PHONY: lint
 lint: ## golangci-lint with every linter but those .golangci.yml gives a reason for
-	$(INSTALL) golangci-lint
-	GO=$(GO) .ci/lint
+	$(LINT) run --allow-parallel-runners $(PKG)
 	$(GO) vet ./sql/db # golangci-lint vets everything but this generated package
 
 .PHONY: race
@@ -131,7 +133,7 @@ race: runner ## Test the packages that start goroutines under the race detector
 	else $(SUITE) race $(PKG); fi
 
 .PHONY: verify
-verify: ## Check the workflows, that generated files are current, and that the Go API is compatible with every release
+verify: ## Check the workflows, that generated files are current, and that the Go library is compatible with its releases
 	$(INSTALL) helm actionlint
 	actionlint .github/workflows/*.yml
 	$(SQLC) diff -f sql/sqlc.yaml

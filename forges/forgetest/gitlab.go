@@ -104,8 +104,8 @@ func (d gitlab) place(path []string, params map[string]string) ([]string, bool) 
 	switch {
 	case path[0] == "projects" && len(path) >= 2:
 		full := unescape(path[1])
-		if slash := strings.LastIndexByte(full, '/'); slash >= 0 {
-			params["owner"], params["repo"] = full[:slash], full[slash+1:]
+		if owner, repo, found := strings.CutLast(full, "/"); found {
+			params["owner"], params["repo"] = owner, repo
 		} else {
 			params["repository"] = full
 		}

@@ -28,7 +28,7 @@ func fromMillis(ms int64) time.Time {
 	return time.UnixMilli(ms).UTC()
 }
 
-func clampLimit(n int) int32 { return int32(max(1, min(n, maxPage))) } //nolint:gosec // at most maxPage
+func clampLimit(n int) int32 { return int32(max(1, min(n, maxPage))) }
 
 // notFound tells a missing row from a fault.
 func notFound(err error, what string, args ...any) error {

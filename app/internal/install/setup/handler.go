@@ -116,7 +116,7 @@ func (p *Pages) run(w http.ResponseWriter, r *http.Request, s step) (view, error
 	if err != nil {
 		return view{}, err
 	}
-	refused := func(why error) (view, error) { //nolint:unparam // it has the results of run
+	refused := func(why error) (view, error) {
 		page := view{template: "refused", Title: "Setup"}.refuse(why)
 		page.status = http.StatusForbidden
 		return page, nil

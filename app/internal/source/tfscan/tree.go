@@ -131,8 +131,8 @@ func (t *Tree) typeOf(name string) (mode fs.FileMode, exists bool) {
 		return fs.ModeDir, true
 	}
 	dir, base := ".", name
-	if i := strings.LastIndexByte(name, '/'); i >= 0 {
-		dir, base = name[:i], name[i+1:]
+	if before, after, found := strings.CutLast(name, "/"); found {
+		dir, base = before, after
 		if dir == "." {
 			return 0, false
 		}

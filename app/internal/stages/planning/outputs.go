@@ -58,7 +58,7 @@ func (o *Outputs) Applied(ref StepRef, values map[string]engine.Output) {
 	defer o.mu.Unlock()
 	delete(o.steps, ref.id())
 	if values != nil {
-		o.steps[ref.id()] = func() (outputs, error) { return values, nil } //nolint:unparam // other steps can fail
+		o.steps[ref.id()] = func() (outputs, error) { return values, nil }
 	}
 }
 

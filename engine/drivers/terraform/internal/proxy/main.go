@@ -42,7 +42,7 @@ func Main(args []string) {
 			return
 		}
 		if os.Getenv("TG_CTX_HOOK_NAME") != "" { // a Terragrunt hook may need any type
-			err = syscall.Exec(string(program), []string{string(program)}, os.Environ()) //nolint:gosec // inside the sandbox
+			err = syscall.Exec(string(program), []string{string(program)}, os.Environ())
 		} else {
 			err = serve(context.Background(), string(program), filepath.Join(filepath.Dir(args[0]), schemaFile))
 		}

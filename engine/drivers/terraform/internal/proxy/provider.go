@@ -47,7 +47,7 @@ type provider struct {
 // newProvider starts nothing. The provider's log and panics go to this process's standard error.
 func newProvider(ctx context.Context, program string, protocols ...int) provider {
 	config := &plugin.ClientConfig{
-		HandshakeConfig: handshake, VersionedPlugins: plugins(protocols...), Cmd: exec.CommandContext(ctx, program), //nolint:gosec // inside the sandbox
+		HandshakeConfig: handshake, VersionedPlugins: plugins(protocols...), Cmd: exec.CommandContext(ctx, program),
 		AllowedProtocols: []plugin.Protocol{plugin.ProtocolGRPC}, AutoMTLS: true, Logger: silent(), Stderr: os.Stderr,
 	}
 	return provider{plugin.NewClient(config), config}
