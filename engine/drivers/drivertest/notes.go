@@ -70,7 +70,7 @@ func change(name string, before, after digest.Value) changeset.Entry {
 }
 
 // Preview plans with the stand-ins as values. It knows whole variables only.
-func (n Notes) Preview(ctx context.Context, t engine.Target, unresolved []engine.UnresolvedInput, sink engine.Sink) (cover.PlanShape, error) {
+func (n Notes) Preview(ctx context.Context, t engine.Target, unresolved []UnresolvedInput, sink engine.Sink) (cover.PlanShape, error) {
 	vars := maps.Clone(t.Vars)
 	if vars == nil {
 		vars = map[string]digest.Value{}

@@ -24,7 +24,7 @@ type Planner interface {
 
 // Previewer plans a step with stand-ins for the inputs that have no value yet.
 type Previewer interface {
-	Preview(ctx context.Context, t engine.Target, unresolved []engine.UnresolvedInput, sink engine.Sink) (cover.PlanShape, error)
+	Preview(ctx context.Context, t engine.Target, unresolved []UnresolvedInput, sink engine.Sink) (cover.PlanShape, error)
 }
 
 // Shapes holds a capability to what a run relies on when it spares a previewed member
@@ -152,9 +152,9 @@ func (s Shapes) plan(ctx context.Context, known map[string]digest.Value) (change
 }
 
 func (s Shapes) preview(ctx context.Context, standIn string) (cover.PlanShape, error) {
-	var unresolved []engine.UnresolvedInput
+	var unresolved []UnresolvedInput
 	for _, name := range slices.Sorted(maps.Keys(s.Later)) {
-		unresolved = append(unresolved, engine.UnresolvedInput{Path: []string{name}, Reads: "upstream." + name, StandIn: standIn + name})
+		unresolved = append(unresolved, UnresolvedInput{Path: []string{name}, Reads: "upstream." + name, StandIn: standIn + name})
 	}
 	return s.Previewer.Preview(ctx, s.Target(maps.Clone(s.Known)), unresolved, func(string) {})
 }

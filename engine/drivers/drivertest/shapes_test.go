@@ -43,9 +43,9 @@ func TestNotesKeepToTheirShapes(t *testing.T) {
 }
 
 // asked previews as it is told to.
-type asked func(ctx context.Context, t engine.Target, unresolved []engine.UnresolvedInput) (cover.PlanShape, error)
+type asked func(ctx context.Context, t engine.Target, unresolved []UnresolvedInput) (cover.PlanShape, error)
 
-func (a asked) Preview(ctx context.Context, t engine.Target, unresolved []engine.UnresolvedInput, _ engine.Sink) (cover.PlanShape, error) {
+func (a asked) Preview(ctx context.Context, t engine.Target, unresolved []UnresolvedInput, _ engine.Sink) (cover.PlanShape, error) {
 	return a(ctx, t, unresolved)
 }
 
@@ -53,7 +53,7 @@ func TestAWrongShapeIsFound(t *testing.T) {
 	t.Parallel()
 	n := Notes{"net": vars("size", "1")}
 	previewed := func(change func(*cover.PlanShape)) asked {
-		return func(ctx context.Context, t engine.Target, unresolved []engine.UnresolvedInput) (cover.PlanShape, error) {
+		return func(ctx context.Context, t engine.Target, unresolved []UnresolvedInput) (cover.PlanShape, error) {
 			s, err := n.Preview(ctx, t, unresolved, nil)
 			change(&s)
 			return s, err
@@ -63,16 +63,16 @@ func TestAWrongShapeIsFound(t *testing.T) {
 		preview asked
 		problem string
 	}{
-		"the stand-in is shown": {func(ctx context.Context, t engine.Target, unresolved []engine.UnresolvedInput) (cover.PlanShape, error) {
+		"the stand-in is shown": {func(ctx context.Context, t engine.Target, unresolved []UnresolvedInput) (cover.PlanShape, error) {
 			t.Vars["cidr"] = digest.StringOf(unresolved[0].StandIn)
 			p, err := n.Plan(ctx, t, nil)
 			return cover.PlanShape{Part: p.Part}, err
 		}, "shows a stand-in"},
-		"something follows from the stand-in": {func(ctx context.Context, t engine.Target, unresolved []engine.UnresolvedInput) (cover.PlanShape, error) {
+		"something follows from the stand-in": {func(ctx context.Context, t engine.Target, unresolved []UnresolvedInput) (cover.PlanShape, error) {
 			t.Vars["length"] = digest.IntOf(int64(len(unresolved[0].StandIn)))
 			return n.Preview(ctx, t, unresolved, nil)
 		}, "follows from the stand-in"},
-		"the input is left out": {func(ctx context.Context, t engine.Target, _ []engine.UnresolvedInput) (cover.PlanShape, error) {
+		"the input is left out": {func(ctx context.Context, t engine.Target, _ []UnresolvedInput) (cover.PlanShape, error) {
 			return n.Preview(ctx, t, nil, nil)
 		}, "leaves nothing open"},
 		"no digest binds it":    {previewed(func(s *cover.PlanShape) { s.Member.PlanDigest = nil }), "would not bind"},
@@ -99,7 +99,7 @@ func TestAWrongShapeIsFound(t *testing.T) {
 
 func TestAPartOfAVariableIsNotPreviewed(t *testing.T) {
 	t.Parallel()
-	_, err := Notes{}.Preview(t.Context(), engine.Target{Member: "net"}, []engine.UnresolvedInput{{Path: []string{"a", "b"}, Reads: "net.id", StandIn: "x"}}, nil)
+	_, err := Notes{}.Preview(t.Context(), engine.Target{Member: "net"}, []UnresolvedInput{{Path: []string{"a", "b"}, Reads: "net.id", StandIn: "x"}}, nil)
 	if err == nil || !strings.Contains(err.Error(), "net.id") {
 		t.Error(err)
 	}

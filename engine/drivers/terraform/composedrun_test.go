@@ -135,7 +135,7 @@ func TestARunOfAGroupAPreviewAndAHole(t *testing.T) {
 	planned := r.planGroup(g, r.group(c.Groups[0]))
 	notes := drivertest.Notes{}
 	vars, missing := r.resolve("note")
-	shape, err := notes.Preview(t.Context(), engine.Target{Member: "note", Vars: vars}, []engine.UnresolvedInput{
+	shape, err := notes.Preview(t.Context(), engine.Target{Member: "note", Vars: vars}, []drivertest.UnresolvedInput{
 		{Path: missing[0].Path[1:], Reads: missing[0].String(), StandIn: "chant-unknown-5f3a09c1"},
 	}, nil)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 // variables. No run does: a root joins a group, or is a hole.
 type standIns struct{ *Driver }
 
-func (d standIns) Preview(ctx context.Context, t engine.Target, unresolved []engine.UnresolvedInput, sink engine.Sink) (cover.PlanShape, error) {
+func (d standIns) Preview(ctx context.Context, t engine.Target, unresolved []drivertest.UnresolvedInput, sink engine.Sink) (cover.PlanShape, error) {
 	t.Vars = maps.Clone(t.Vars)
 	var texts []string
 	for _, u := range unresolved {
@@ -73,7 +73,7 @@ type inGroup struct {
 	runDir   func() string
 }
 
-func (g inGroup) Preview(ctx context.Context, t engine.Target, unresolved []engine.UnresolvedInput, sink engine.Sink) (cover.PlanShape, error) {
+func (g inGroup) Preview(ctx context.Context, t engine.Target, unresolved []drivertest.UnresolvedInput, sink engine.Sink) (cover.PlanShape, error) {
 	reader := engine.GroupMember{Target: t}
 	for _, u := range unresolved {
 		reader.Reads = append(reader.Reads, engine.GroupRead{Member: "net", Output: "cidr", Path: u.Path})

@@ -1,4 +1,4 @@
-package engine
+package drivertest
 
 // UnresolvedInput is an input of a step that has no value yet.
 type UnresolvedInput struct {
