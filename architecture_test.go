@@ -194,7 +194,7 @@ var impure = []string{
 // fromOutside are functions of `time` that read or wait for the clock.
 var fromOutside = []string{"Now", "Since", "Until", "After", "AfterFunc", "Tick", "NewTimer", "NewTicker", "Sleep"}
 
-// pureInternal are held to the rules of engine. They are not in it, because its API cannot change.
+// pureInternal are held to the rules of engine.
 var pureInternal = []string{module + "/app/internal/rules/alerts", module + "/app/internal/rules/annotations", module + "/app/internal/rules/central", module + "/app/internal/rules/changed", module + "/app/internal/rules/changelog", module + "/app/internal/rules/resources", module + "/app/internal/rules/deployable", module + "/app/internal/rules/gates", module + "/app/internal/rules/lineage", module + "/app/internal/rules/pools", module + "/app/internal/rules/rootstate", module + "/app/internal/rules/story", module + "/app/internal/util/lists", module + "/app/internal/util/settings"}
 
 // worded are pure too, but may import the words of notes and the root of engine.

@@ -1,4 +1,4 @@
-// Package pageview has parts of the views of package web, whose own exported names cannot change once released.
+// Package pageview has parts of the views of package web.
 package pageview
 
 import "time"
