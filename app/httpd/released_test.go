@@ -37,7 +37,7 @@ import (
 
 const releasedFixtures = "../../cmd/chant/testdata/released"
 
-var apiReleases = []string{"fe3da051"}
+var apiReleases = []string{"fe3da051", "8deae10d"}
 
 func TestReleasedAPIAnswersAreTheSame(t *testing.T) {
 	t.Parallel()
@@ -132,6 +132,13 @@ func writeAPI(t *testing.T, dir string) {
 	for _, run := range runs.Items {
 		paths = append(paths, fmt.Sprint("/runs/", run.ID))
 	}
+	document := askAPI(t, server, "/openapi.yaml").Body
+	if bytes.Contains(document, []byte("/pulls/{id}:")) { // fe3da051 lacks these routes
+		paths = append(paths, "/rules")
+		for number := 1; number <= 6; number++ { // the demo has five
+			paths = append(paths, fmt.Sprintf("/pulls/%d?repository=acme/infra", number))
+		}
+	}
 	answers := map[string]apiAnswer{}
 	for _, path := range paths {
 		answers[path] = askAPI(t, server, path)
@@ -139,11 +146,16 @@ func writeAPI(t *testing.T, dir string) {
 	text, err := json.MarshalIndent(answers, "", " ")
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(dir, "answers.json"), append(text, '\n'), 0o644))
-	must(t, os.WriteFile(filepath.Join(dir, "openapi.yaml"), askAPI(t, server, "/openapi.yaml").Body, 0o644))
+	must(t, os.WriteFile(filepath.Join(dir, "openapi.yaml"), document, 0o644))
 }
 
 // freeFields are for people, or opaque. They must stay, but their text may change.
-var freeFields = []string{"message", "nextCursor", "reason", "remark", "title", "verdict"}
+var freeFields = []string{"message", "next", "nextCursor", "reason", "remark", "summary", "text", "title", "verdict"}
+
+func isFree(at, name string) bool {
+	// The state of a pull request is an enum, but that of its environments is for people.
+	return slices.Contains(freeFields, name) || name == "state" && strings.Contains(at, ".envs[")
+}
 
 // compareAnswer allows new fields, and no other difference.
 func compareAnswer(t *testing.T, at string, released, now json.RawMessage) {
@@ -158,7 +170,7 @@ func compareAnswer(t *testing.T, at string, released, now json.RawMessage) {
 		must(t, json.Unmarshal(released, &before))
 		must(t, json.Unmarshal(now, &after))
 		for name, value := range before {
-			if after[name] == nil || !slices.Contains(freeFields, name) {
+			if after[name] == nil || !isFree(at, name) {
 				compareAnswer(t, at+"."+name, value, after[name])
 			}
 		}

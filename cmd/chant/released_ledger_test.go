@@ -15,7 +15,9 @@ import (
 func TestReleasedRecordsAreReadWhole(t *testing.T) {
 	t.Parallel()
 	var ledgers []fs.FS
-	for _, snapshot := range []string{"ff5245b1/killed", "ff5245b1/later", "fe3da051/rewritten", "fe3da051/deployed"} {
+	for _, snapshot := range []string{
+		"ff5245b1/killed", "ff5245b1/later", "fe3da051/rewritten", "fe3da051/deployed", "8deae10d/server/ruled", "8deae10d/server/other",
+	} {
 		ledgers = append(ledgers, releasedLedger(t, "testdata/released/"+snapshot+".bundle"))
 	}
 	for _, kind := range []struct {
@@ -24,13 +26,14 @@ func TestReleasedRecordsAreReadWhole(t *testing.T) {
 		// fields must be in some file, or the fixtures would not test them.
 		fields []string
 	}{
-		{"_merges/prod/*/*", readsWhole(record.ParseMerge), []string{"own", "renamed", "sameCode", "reviewed", "heldRules"}},
-		{"_applies/prod/*/*", readsWhole(record.ParseApply), []string{"rules"}},
-		{"_changes/prod/*/*", readsWhole(record.ParseChanges), []string{"ended", "created"}},
+		{"_merges/prod/*/*", readsWhole(record.ParseMerge), []string{"own", "renamed", "sameCode", "reviewed", "heldRules", "feeds", "readers", "reverts"}},
+		{"_applies/prod/*/*", readsWhole(record.ParseApply), []string{"rules", "central"}},
+		{"_applies/dev/*/*", readsWhole(record.ParseApply), []string{"approver"}},
+		{"_changes/prod/*/*", readsWhole(record.ParseChanges), []string{"ended", "created", "central", "notices"}},
 		{"_green-applies/prod.attempt.json", readsWhole(record.ParseAttempt), []string{"token", "void"}},
-		{"_green-applies/prod.json", readsWhole(record.ParseApply), []string{"void"}},
+		{"_green-applies/prod.json", readsWhole(record.ParseApply), []string{"void", "central"}},
 		{"_holds/prod.json", readsWhole(record.ParseHolds), []string{"running", "states", "keepsRoots"}},
-		{"_repairs/*", readsWhole(record.ParseRepair), []string{"drift"}},
+		{"_repairs/*", readsWhole(record.ParseRepair), []string{"drift", "central"}},
 		{"_states/prod.json", readsWhole(record.ParseStates), []string{"idle", "unreviewed", "rewrite"}},
 		{"_rewrites/prod/*/*", readsWhole(record.ParseRewrite), []string{"replaced", "rules"}},
 		{"_deployments/prod/*/*", readsWhole(record.ParseDeployment), []string{"rules", "resources", "gates", "authors", "merges"}},

@@ -27,6 +27,8 @@ var releasedDatabases = []struct {
 	{"7da1af66", "testdata/released/7da1af66/chant.db.gz", 17},
 	{"ff5245b1", "testdata/released/ff5245b1/chant.db.gz", 17},
 	{"fe3da051", "testdata/released/fe3da051/chant.db.gz", 18},
+	{"8deae10d", "testdata/released/8deae10d/chant.db.gz", 19},
+	{"8deae10d server", "testdata/released/8deae10d/server/chant.db.gz", 19},
 }
 
 func noError(t *testing.T, err error) {

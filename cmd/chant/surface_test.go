@@ -32,7 +32,7 @@ func TestReleasedSurfaceStillExists(t *testing.T) {
 	}
 	for _, file := range []string{
 		"testdata/released/surface.txt", "testdata/released/ec6d493/surface.txt", "testdata/released/7da1af66/surface.txt",
-		"testdata/released/ff5245b1/surface.txt", "testdata/released/fe3da051/surface.txt",
+		"testdata/released/ff5245b1/surface.txt", "testdata/released/fe3da051/surface.txt", "testdata/released/8deae10d/surface.txt",
 	} {
 		released, err := os.ReadFile(file)
 		if err != nil {

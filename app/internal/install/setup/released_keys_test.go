@@ -33,7 +33,7 @@ func TestReleasedOIDCKeysStillSign(t *testing.T) {
 		newServer(t, "").writeKeys(filepath.Join(dir, "oidc"))
 		return
 	}
-	for _, release := range []string{"7da1af66", "ff5245b1", "fe3da051"} {
+	for _, release := range []string{"7da1af66", "ff5245b1", "fe3da051", "8deae10d"} {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
 			keysStillSign(t, release)

@@ -25,7 +25,7 @@ func TestReleasedSettingsStillLoad(t *testing.T) {
 			newServer(t, "").writeFixture(kind, filepath.Join(dir, kind))
 			continue
 		}
-		for _, release := range []string{"ec6d493", "7da1af66", "ff5245b1", "fe3da051"} {
+		for _, release := range []string{"ec6d493", "7da1af66", "ff5245b1", "fe3da051", "8deae10d"} {
 			t.Run(release+"/"+kind, func(t *testing.T) {
 				t.Parallel()
 				s := releasedServer(t, release, kind)
