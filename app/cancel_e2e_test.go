@@ -90,7 +90,7 @@ func TestPlanIsCancelledByOperatorPushAndClose(t *testing.T) {
 	superseded(1)
 	running()
 
-	c := must(t)(config.LoadServer(config.ServerSource{Source: config.Source{Path: must(t)(w.Config(anyPort)).(string)}})).(*config.Config)
+	c := must(t)(config.Load(config.ServerSource{Source: config.Source{Path: must(t)(w.Config(anyPort)).(string)}})).(*config.Config)
 	must(t)(app.Cancel(w.ctx, c, c.Repositories[0], hosting.CancelFilter{Number: pr.Number}, "operator:root"))
 	w.watch.Busy = false
 	w.awaitStatus(pr.Head(), "chant/plan", "failure", "cancelled by operator:root; push, or comment `chant plan`")

@@ -22,7 +22,7 @@ func withRules(t *testing.T, rules string) *config.Config {
 	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	return forgetest.Must(config.LoadServer(config.ServerSource{Source: config.Source{Path: file}}))
+	return forgetest.Must(config.Load(config.ServerSource{Source: config.Source{Path: file}}))
 }
 
 func TestNoProcessRunsWithoutItsRules(t *testing.T) {

@@ -82,7 +82,7 @@ func (w *world) serveTuned(tune tuning) (stop func()) {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	c, err := config.LoadServer(config.ServerSource{Source: config.Source{Path: path}})
+	c, err := config.Load(config.ServerSource{Source: config.Source{Path: path}})
 	if err != nil {
 		w.t.Fatal(err)
 	}

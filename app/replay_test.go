@@ -22,7 +22,7 @@ func TestADeliveryWorkedOffAgainDoesNothingTwice(t *testing.T) {
 	w := newWorld(t)
 	defer w.serve()()
 	w.busy()
-	c, err := config.LoadServer(config.ServerSource{Source: config.Source{Path: filepath.Join(w.Dir, "chant.yaml")}})
+	c, err := config.Load(config.ServerSource{Source: config.Source{Path: filepath.Join(w.Dir, "chant.yaml")}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ func configured(t *testing.T, repositories, more string) (*config.Config, connec
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "chant.yaml")
 	writeFile(t, path, "externalUrl: https://chant.example.com\nrepositories: ["+repositories+"]\n"+more)
-	c := forgetest.Must(config.LoadServer(config.ServerSource{Source: config.Source{Path: path}}))
+	c := forgetest.Must(config.Load(config.ServerSource{Source: config.Source{Path: path}}))
 	return c, forgetest.Must(connect(c, direct))
 }
 

@@ -18,7 +18,7 @@ func (w *world) checkRules(proposal string, want ...string) string {
 	w.t.Helper()
 	file := filepath.Join(w.Dir, "proposed.yaml")
 	must(w.t)(nil, os.WriteFile(file, []byte(proposal), 0o600))
-	c := forgetest.Must(config.LoadServer(config.ServerSource{Source: config.Source{Path: w.configFile()}}))
+	c := forgetest.Must(config.Load(config.ServerSource{Source: config.Source{Path: w.configFile()}}))
 	state := func() string {
 		return string(forgetest.Must(exec.CommandContext(w.ctx, "git", "-C", w.Repo.Dir(), "for-each-ref").Output())) + w.notes()
 	}

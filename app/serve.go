@@ -301,7 +301,7 @@ func SetupLink(ctx context.Context, src config.ServerSource, reset bool) (invita
 	src.AllowSetup = true
 	var c *config.Config
 	if reset {
-		c, err = config.LoadServer(src) // the stored settings may be unreadable
+		c, err = config.Load(src) // the stored settings may be unreadable
 	} else {
 		c, err = setup.Load(ctx, src)
 	}

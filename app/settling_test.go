@@ -288,7 +288,7 @@ func TestALedgerThatWentBackIsSaidEverywhereUntilItIsAccepted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := config.LoadServer(config.ServerSource{Source: config.Source{Path: path}})
+	c, err := config.Load(config.ServerSource{Source: config.Source{Path: path}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -110,7 +110,7 @@ func TestARenamedRepositoryKeepsItsCredentials(t *testing.T) {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c, err := config.LoadServer(config.ServerSource{Source: config.Source{Path: path}})
+	c, err := config.Load(config.ServerSource{Source: config.Source{Path: path}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -234,7 +234,7 @@ func awaitsSetup(t *testing.T, text string) {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	c, err := config.LoadServer(config.ServerSource{Source: config.Source{Path: path}, AllowSetup: true})
+	c, err := config.Load(config.ServerSource{Source: config.Source{Path: path}, AllowSetup: true})
 	if err != nil || !c.NeedsSetup() || c.OnLoopback() {
 		t.Errorf("the server does not offer its setup page: %v\n%s", err, text)
 	}

@@ -39,7 +39,7 @@ func environment(vars map[string]string) []string {
 
 func load(t *testing.T, text string, vars, set map[string]string) (*config.Config, error) {
 	t.Helper()
-	return config.LoadServer(config.ServerSource{Source: config.Source{Path: write(t, "chant.yaml", text), Environ: environment(vars), Set: set}})
+	return config.Load(config.ServerSource{Source: config.Source{Path: write(t, "chant.yaml", text), Environ: environment(vars), Set: set}})
 }
 
 func TestFlagsWinOverEnvironmentWinsOverFile(t *testing.T) {

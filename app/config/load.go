@@ -41,10 +41,10 @@ func readFile(path string) ([]byte, error) {
 	return declare.ReadAll(f, path, maxFile)
 }
 
-// LoadServer reads, merges, resolves and checks. What is wrong with the configuration
+// Load reads, merges, resolves and checks. What is wrong with the configuration
 // is an *Invalid that names every mistake, those of the file's form with their
 // line and before any other.
-func LoadServer(src ServerSource) (*Config, error) {
+func Load(src ServerSource) (*Config, error) {
 	c := Default()
 	c.StateDir = unset
 	c.Terraform = unset

@@ -86,7 +86,7 @@ credentials:
 		t.Fatal(err)
 	}
 	for pool, want := range map[string]string{"": "[d ]", "default": "[d ]", "prod": "[ p]", "none": "[ ]"} {
-		c, err := LoadServer(ServerSource{Source: Source{Path: path, Environ: []string{"CHANT_POOL=" + pool, "DEV_KEY=d", "PROD_KEY=p"}}})
+		c, err := Load(ServerSource{Source: Source{Path: path, Environ: []string{"CHANT_POOL=" + pool, "DEV_KEY=d", "PROD_KEY=p"}}})
 		if err != nil {
 			t.Fatalf("pool %q: %v", pool, err)
 		}
@@ -94,7 +94,7 @@ credentials:
 			t.Errorf("pool %q has %s, want %s", pool, got, want)
 		}
 	}
-	_, err := LoadServer(ServerSource{Source: Source{Path: path, Environ: []string{"CHANT_POOL=prod"}}})
+	_, err := Load(ServerSource{Source: Source{Path: path, Environ: []string{"CHANT_POOL=prod"}}})
 	if err == nil || !strings.Contains(err.Error(), "PROD_KEY") || strings.Contains(err.Error(), "DEV_KEY") {
 		t.Errorf("without any key, the pool prod gets %v", err)
 	}

@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// ServerSource is a Source on the server's machine. LoadServer adapts the defaults to that machine.
+// ServerSource is a Source on the server's machine. Load adapts the defaults to that machine.
 type ServerSource struct {
 	Source
 

@@ -26,7 +26,7 @@ func TestStoredSettingsYieldToOtherSources(t *testing.T) {
 		},
 		"another forge": {map[string]string{"github.token": "flag", "github.webhookSecrets": "flag"}, "https://git.test", "stored", "git.test/acme/infra", ""},
 	} {
-		c, err := LoadServer(ServerSource{
+		c, err := Load(ServerSource{
 			Source: Source{Set: tt.set, Environ: []string{"CHANT_TERRAFORM=none"}},
 			Stored: func(*Config) (map[string]string, error) { return stored, nil },
 		})
@@ -71,7 +71,7 @@ func TestDefaultsAdaptToTheMachine(t *testing.T) {
 func TestAMistakeDoesNotBlameStoredSettings(t *testing.T) {
 	t.Parallel()
 	for _, variable := range []string{"CHANT_DRIFT_INTERVALL=1h", "CHANT_DRIFT_INTERVAL=soon", "CHANT_DATABASE_PASSWORD=env:NOT_SET"} {
-		_, err := LoadServer(ServerSource{
+		_, err := Load(ServerSource{
 			Source: Source{Environ: []string{variable}},
 			Stored: func(*Config) (map[string]string, error) { return map[string]string{"gitlab.token": "stored"}, nil },
 		})
@@ -83,7 +83,7 @@ func TestAMistakeDoesNotBlameStoredSettings(t *testing.T) {
 
 func TestAServerWithItsOwnForgeIsToldEveryMistake(t *testing.T) {
 	t.Parallel()
-	_, err := LoadServer(ServerSource{
+	_, err := Load(ServerSource{
 		Source: Source{Environ: []string{"CHANT_DRIFT_INTERVALL=1h", "CHANT_GITLAB_TOKEN=t", "CHANT_GITLAB_WEBHOOK_SECRETS=s", "CHANT_EXTERNAL_URL=ftp://a"}},
 		Stored: func(*Config) (map[string]string, error) { return map[string]string{}, nil },
 	})

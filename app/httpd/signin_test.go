@@ -80,7 +80,7 @@ func newSite(t *testing.T, kind engine.ForgeKind) *site {
 	t.Cleanup(func() { front.Close(); forge.Close() })
 	prefix := "CHANT_" + strings.ToUpper(string(kind))
 	var err error
-	s.config, err = config.LoadServer(config.ServerSource{Source: config.Source{Environ: []string{
+	s.config, err = config.Load(config.ServerSource{Source: config.Source{Environ: []string{
 		"CHANT_EXTERNAL_URL=" + front.URL, "CHANT_REPOSITORIES=acme/infra", "CHANT_LISTEN=:8080", prefix + "_WEB_URL=" + forge.URL,
 		prefix + "_TOKEN=t", prefix + "_WEBHOOK_SECRETS=s", prefix + "_CLIENT_ID=id", prefix + "_CLIENT_SECRET=secret",
 	}}})

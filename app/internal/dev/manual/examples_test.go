@@ -164,6 +164,6 @@ func loadServer(t *testing.T, text string) error {
 	if err := os.WriteFile(source.Path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, err := config.LoadServer(config.ServerSource{Source: source, AllowSetup: true})
+	_, err := config.Load(config.ServerSource{Source: source, AllowSetup: true})
 	return err
 }

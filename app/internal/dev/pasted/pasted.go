@@ -39,7 +39,7 @@ func Server(t *testing.T, text, block string) *config.Config {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "server.yaml")
 	write(t, file, text+"\n"+block+"\n")
-	c, err := config.LoadServer(config.ServerSource{Source: config.Source{Path: file}})
+	c, err := config.Load(config.ServerSource{Source: config.Source{Path: file}})
 	if err != nil {
 		t.Fatalf("%v\nwith the block:\n%s", err, block)
 	}

@@ -105,7 +105,7 @@ func TestOneBlockHasAllThatAServerLacks(t *testing.T) {
 		file := filepath.Join(t.TempDir(), "bot.yml")
 		write(t, file, "")
 		src := config.ServerSource{Source: config.Source{Path: file, Environ: environ}}
-		_, problem := config.LoadServer(src)
+		_, problem := config.Load(src)
 		if problem == nil {
 			t.Fatalf("%v loads", environ)
 		}
@@ -114,7 +114,7 @@ func TestOneBlockHasAllThatAServerLacks(t *testing.T) {
 			write(t, m[1], "-----BEGIN a secret of some length")
 		}
 		write(t, file, block)
-		if _, err := config.LoadServer(src); err != nil {
+		if _, err := config.Load(src); err != nil {
 			t.Errorf("after %v\ngot %v", problem, err)
 		}
 	}

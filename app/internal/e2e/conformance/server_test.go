@@ -41,7 +41,7 @@ func newServer(t testing.TB, h *host, s setup) *server {
 	dir := t.TempDir()
 	srv := &server{dir: dir, relays: map[*host]*relay{}, log: filepath.Join(dir, "server.log")}
 	path := srv.configure(t, h, s)
-	c := must(config.LoadServer(config.ServerSource{Source: config.Source{Path: path}}))(t)
+	c := must(config.Load(config.ServerSource{Source: config.Source{Path: path}}))(t)
 	file := must(os.Create(srv.log))(t)
 	log := slog.New(slog.NewTextHandler(file, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	made := must(app.New(t.Context(), c, "test", log))(t)

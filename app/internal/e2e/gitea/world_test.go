@@ -100,7 +100,7 @@ func (w *world) hook() {
 // serve starts the server.
 func (w *world) serve() {
 	w.t.Helper()
-	c := must(config.LoadServer(config.ServerSource{Source: config.Source{Path: w.configure(w.settings)}}))(w.t)
+	c := must(config.Load(config.ServerSource{Source: config.Source{Path: w.configure(w.settings)}}))(w.t)
 	file := must(os.OpenFile(w.logPath(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600))(w.t)
 	log := slog.New(slog.NewTextHandler(file, &slog.HandlerOptions{Level: slog.LevelDebug}))
 	made := must(app.New(w.t.Context(), c, "test", log))(w.t)

@@ -59,7 +59,7 @@ func (w *world) serverConfig() *config.Config {
 		filepath.Join(w.serverDir, "state"), w.terraform, w.dir, w.served(), w.token, w.forge.URL(), strings.TrimSuffix(w.forge.APIURL(), "/"), w.settings)
 	file := filepath.Join(w.serverDir, "chant.yaml")
 	w.check(os.WriteFile(file, []byte(settings), 0o600))
-	return forgetest.Must(config.LoadServer(config.ServerSource{Source: config.Source{Path: file}}))
+	return forgetest.Must(config.Load(config.ServerSource{Source: config.Source{Path: file}}))
 }
 
 func (w *world) served() string { return strings.TrimPrefix(w.forge.URL(), "http://") + "/acme/infra" }

@@ -181,7 +181,7 @@ func TestARewoundLedgerIsRefusedUntilItIsAccepted(t *testing.T) {
 			}
 			w.holds("app", "")
 
-			c := must(config.LoadServer(config.ServerSource{Source: config.Source{Path: w.config}}))(t)
+			c := must(config.Load(config.ServerSource{Source: config.Source{Path: w.config}}))(t)
 			if tip := must(app.AcceptLedger(w.ctx, c, "acme/infra"))(t); how == "rewound" && tip == "" {
 				t.Error("the accepted ledger is empty")
 			}

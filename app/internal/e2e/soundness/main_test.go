@@ -47,7 +47,7 @@ func TestMain(m *testing.M) {
 
 // serve is `chant serve` with an address told through a pipe.
 func serve(path string) error {
-	c, err := config.LoadServer(config.ServerSource{Source: config.Source{Path: path, Environ: os.Environ()}})
+	c, err := config.Load(config.ServerSource{Source: config.Source{Path: path, Environ: os.Environ()}})
 	if err != nil {
 		return err
 	}

@@ -108,7 +108,7 @@ func newWorld(t *testing.T, kind engine.ForgeKind) *world {
 	if err := os.WriteFile(file, []byte("{}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	w.config = must(config.LoadServer(config.ServerSource{Source: config.Source{Path: file, Set: set}}))
+	w.config = must(config.Load(config.ServerSource{Source: config.Source{Path: file, Set: set}}))
 	w.config.Credentials = []config.Credentials{{
 		Repository: "acme/infra", Env: "prod",
 		Plan:  config.CredentialsSet{Command: []string{"echo", "KEY=read-" + secret}},

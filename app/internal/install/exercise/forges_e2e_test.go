@@ -66,7 +66,7 @@ func newWorld(t *testing.T, kind engine.ForgeKind) *world {
 	} else {
 		set[key+"token"], _ = w.repo.AccessToken("maintain", "api")
 	}
-	w.config = must(config.LoadServer(config.ServerSource{Source: config.Source{Set: set}}))
+	w.config = must(config.Load(config.ServerSource{Source: config.Source{Set: set}}))
 	w.serve(*w.config)
 	deliver("http://"+address+"/webhooks/"+string(kind), secret)
 	return w

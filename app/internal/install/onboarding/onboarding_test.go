@@ -49,7 +49,7 @@ func eachForge(t *testing.T, test func(f fixture)) {
 			repo.SetPermission(fake.User("chant"), "admin")
 			repo.SetPermission(fake.User("alice"), "admin")
 			token := fake.Token(fake.User("chant"))
-			c := must(config.LoadServer(config.ServerSource{Source: config.Source{Set: map[string]string{
+			c := must(config.Load(config.ServerSource{Source: config.Source{Set: map[string]string{
 				"externalUrl": "http://chant.test", "stateDir": t.TempDir(), "repositories": "acme/infra", string(kind) + ".webUrl": fake.URL(),
 			}, Environ: []string{"CHANT_" + strings.ToUpper(string(kind)) + "_TOKEN=" + token, "CHANT_" + strings.ToUpper(string(kind)) + "_WEBHOOK_SECRETS=s"}}}))
 			c.Credentials = []config.Credentials{{Repository: "acme/infra", Env: "dev"}}

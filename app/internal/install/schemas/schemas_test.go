@@ -127,7 +127,7 @@ func loadsServer(t *testing.T, text string) error {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, err := config.LoadServer(config.ServerSource{Source: config.Source{Path: path}})
+	_, err := config.Load(config.ServerSource{Source: config.Source{Path: path}})
 	return err
 }
 

@@ -106,5 +106,5 @@ func (p *Pages) load(s Settings) (*config.Config, error) {
 	src := p.Source
 	src.AllowSetup = false
 	src.Stored = func(*config.Config) (map[string]string, error) { return s.values(), nil }
-	return config.LoadServer(src)
+	return config.Load(src)
 }

@@ -50,7 +50,7 @@ func Load(ctx context.Context, src config.ServerSource) (*config.Config, error) 
 		}
 		return s.values(), nil
 	}
-	return config.LoadServer(src)
+	return config.Load(src)
 }
 
 // Used reports whether a server has a key for stored settings. Without one, loading its
