@@ -532,6 +532,8 @@ var declared = levels{
 			"TestAGroupOfAWorkspaceKeepsItsStatesThere",
 			"TestPlansOfRootsKeepToTheirShapes",
 			"TestWhatAGroupShowsOfAMemberIsAShape",
+			"TestARunOfAGroupAPreviewAndAHole",
+			"TestALocalModuleBesideTheRootAndAFreshCheckoutAtApply",
 			"TestALostSupervisorLeavesWhatHadCompleted",
 			"TestTheStateShowsMovesImportsAndForgets",
 			"TestABackendWithANamedProfile",

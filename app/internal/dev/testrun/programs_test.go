@@ -23,12 +23,15 @@ var programArgument = map[string]int{
 	"exec.Command": 0, "exec.CommandContext": 1, "osexec.Command": 0, "osexec.CommandContext": 1,
 }
 
+// generators excludes the code that writes the fixtures of a release. It runs by hand, in that release's source tree.
+const generators = ":!cmd/chant/testdata/released"
+
 // A developer's machine has programs that the workflows' container lacks, so a missing one would show only there.
 func TestCIInstallsEveryProgramThatATestNames(t *testing.T) {
 	t.Parallel()
 	installed := slices.Concat(essential, matches(t, ".ci/run", `(?m)^need (\S+)`), matches(t, "Makefile", `(?m)^\w+_PROGRAMS := (.*)`))
 	installed = append(installed, "moto_server") // from moto
-	files, err := git(t.Context(), "-C", root, "ls-files", "*_test.go", "*test/*.go", "engine/drivers/testenv/*.go")
+	files, err := git(t.Context(), "-C", root, "ls-files", "*_test.go", "*test/*.go", "engine/drivers/testenv/*.go", generators)
 	if err != nil {
 		t.Fatal(err)
 	}
