@@ -326,6 +326,10 @@ func (f *memoryForge) RecentComments(_ context.Context, _ engine.Repo, number in
 	return append([]forges.Comment(nil), f.comments...), nil
 }
 
+func (*memoryForge) FindNote(context.Context, engine.Repo, int, string) (forges.Note, error) {
+	return forges.Note{}, forges.ErrNotFound
+}
+
 func (*memoryForge) React(context.Context, engine.Repo, engine.CommentRef, forges.Reaction) error {
 	return nil
 }
