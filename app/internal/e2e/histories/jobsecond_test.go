@@ -50,6 +50,17 @@ func (j *judge) remember(o outcome) {
 	}
 }
 
+// stateChangedSince reports whether any root of a plan has changed its state since. A plan's digest
+// also covers unchanged resources, so no later plan can have the same one.
+func (j *judge) stateChangedSince(s showing) bool {
+	for root := range s.effects {
+		if max(j.ran[root], j.stoppedAt[root], j.bypassed[root]) > s.made {
+			return true
+		}
+	}
+	return false
+}
+
 func (j *judge) rememberRevocation(a *approval) {
 	if a.pull != nil {
 		a.pull.revoked[a.env] = j.now
@@ -145,7 +156,7 @@ func (k ask) difference(valid []*approval, since int) reason {
 	due := k.gate.effects[k.root]
 	others := len(k.merges(min(since, k.synced[k.root]))) > 1
 	stored := slices.DeleteFunc(slices.Clone(valid), func(a *approval) bool {
-		return a.bare && (others || a.predatesPush() || !reflect.DeepEqual(a.effects[k.root], due))
+		return a.bare && (others || a.stale || a.predatesPush() || !reflect.DeepEqual(a.effects[k.root], due))
 	})
 	waived := k.root != "net" || !k.gate.denied || slices.ContainsFunc(k.waivers, func(a *approval) bool {
 		return a.by == owner && !a.revoked && reflect.DeepEqual(a.effects[k.root], due) && !others

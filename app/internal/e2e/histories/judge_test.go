@@ -94,6 +94,7 @@ type approval struct {
 	given    int
 	revoked  bool
 	unlisted bool // its giver was no approver then
+	stale    bool // the state of a root in its plan changed before its pull request merged
 }
 
 // An outcome is what can be seen of one run of a job.
@@ -167,6 +168,7 @@ func (j *judge) land(p *proposal, edit tree) {
 	for _, a := range j.approvals {
 		if a.pull == p {
 			j.accept(a)
+			a.stale = j.stateChangedSince(a.showing)
 		}
 	}
 	p.landed, p.before, p.edit, p.dropped = j.tick(), j.main, edit, map[string]int{}

@@ -250,4 +250,33 @@ func TestJudgeNamesOnlyTheReasonsOfARoot(t *testing.T) {
 			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
 		}
 	}
+
+	// A plan that was not stored cannot be made again once one of its roots has another state.
+	due := update("x", 1, 2)
+	for _, c := range []struct {
+		name       string
+		bare       bool
+		applied    string // the root that applies after the approval
+		afterMerge bool
+		want       reason
+	}{
+		{name: "a root of the plan applies", bare: true, applied: "app", want: planNotStored},
+		{name: "it applies after the merge", bare: true, applied: "app", afterMerge: true, want: noReason},
+		{name: "another root applies", bare: true, applied: "job", want: noReason},
+		{name: "the plan is stored", applied: "app", want: noReason},
+	} {
+		j := &judge{byRoot: true}
+		p := &proposal{author: "alice"}
+		j.approve(showing{gate: "pr-1", pull: p, made: j.tick(), bare: c.bare, effects: map[string]plan{"net": due, "app": nil}}, "bob")
+		if !c.afterMerge {
+			j.ran.put(j.tick(), c.applied)
+		}
+		j.land(p, tree{"range": 1})
+		if c.afterMerge {
+			j.ran.put(j.tick(), c.applied)
+		}
+		if got := j.reasons(showing{effects: map[string]plan{"net": due}})["net"]; got != c.want {
+			t.Errorf("%s: got %q, want %q", c.name, got, c.want)
+		}
+	}
 }
