@@ -11,6 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/forges/internal/people"
 )
 
 // Self is the account of the token.
@@ -40,8 +41,32 @@ func (c *Conn) Self(ctx context.Context) (engine.Actor, error) {
 // Permission is the highest grant of an account, teams and ownership counted.
 // What is none of the levels known is read as no access.
 func (c *Conn) Permission(ctx context.Context, repo engine.Repo, login string) (forges.Permission, error) {
+	_, permission, err := c.Access(ctx, repo, engine.Actor{Login: login})
+	return permission, err
+}
+
+// Access implements forges.Accounts.
+func (c *Conn) Access(ctx context.Context, repo engine.Repo, who engine.Actor) (engine.Actor, forges.Permission, error) {
+	byLogin := func(login string) (engine.Actor, forges.Permission, error) { return c.collaborator(ctx, repo, login) }
+	return people.Access(who, byLogin, func(id int64) (string, error) {
+		r := request{fmt.Sprintf("reading account %d", id), "scope read:user"}
+		found, err := call(ctx, c, r, func(client *gitea.Client) ([]*gitea.User, *gitea.Response, error) {
+			return client.SearchUsers(gitea.SearchUsersOption{UID: id})
+		})
+		if err != nil {
+			return "", err
+		}
+		if len(found) != 1 || found[0].ID != id {
+			return "", fmt.Errorf("%s: %w", r.what, forges.ErrNotFound)
+		}
+		return found[0].UserName, nil
+	})
+}
+
+func (c *Conn) collaborator(ctx context.Context, repo engine.Repo, login string) (engine.Actor, forges.Permission, error) {
+	who := engine.Actor{Login: login}
 	if err := checkName("login", login); err != nil {
-		return forges.NoAccess, err
+		return who, forges.NoAccess, err
 	}
 	r := request{
 		fmt.Sprintf("reading the permission of %s in %s", login, repo.FullName()),
@@ -51,25 +76,29 @@ func (c *Conn) Permission(ctx context.Context, repo engine.Repo, login string) (
 		return client.CollaboratorPermission(owner, name, login)
 	})
 	if err != nil {
-		return forges.NoAccess, err
+		return who, forges.NoAccess, err
+	}
+	who.ID = actor(level.User).ID
+	if level.User != nil && level.User.ProhibitLogin { // only a site administrator is told
+		return who, forges.NoAccess, nil
 	}
 	if !writes(level.Permission) {
 		if member, err := c.writesThroughTeam(ctx, repo, login); member {
-			return forges.Write, nil
+			return who, forges.Write, nil
 		} else if err != nil && !refused(err) {
-			return forges.NoAccess, err
+			return who, forges.NoAccess, err
 		}
 	}
 	switch level.Permission {
 	case gitea.AccessModeOwner, gitea.AccessModeAdmin:
-		return forges.Admin, nil
+		return who, forges.Admin, nil
 	case gitea.AccessModeWrite:
-		return forges.Write, nil
+		return who, forges.Write, nil
 	case gitea.AccessModeRead:
-		return forges.Read, nil
+		return who, forges.Read, nil
 	case gitea.AccessModeNone:
 	}
-	return forges.NoAccess, nil
+	return who, forges.NoAccess, nil
 }
 
 // TeamMember tells members. Only who is in a team, or owns its organisation, may

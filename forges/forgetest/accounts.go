@@ -21,6 +21,7 @@ type User struct {
 	f           *Forge
 	gone        bool
 	publicEmail string
+	hidesPushes bool
 }
 
 // Person is who a commit names.
@@ -85,6 +86,15 @@ func (f *Forge) account(login, kind string) *User {
 	f.accounts[lower(login)] = u
 	f.emails[lower(u.Person().Email)] = u
 	return u
+}
+
+func (f *Forge) accountWithID(id int64) *User {
+	for _, u := range f.accounts {
+		if u.ID == id && u.Type != typeOrg {
+			return u
+		}
+	}
+	return nil
 }
 
 // presser is who commits when somebody pressed a button: that person, or an

@@ -2,6 +2,7 @@ package forgetest
 
 import (
 	"regexp"
+	"strconv"
 	"strings"
 )
 
@@ -88,5 +89,13 @@ func (d forgejo) singleCommit(c *call) (int, any, *APIError) {
 }
 
 func (d forgejo) userSearch(c *call) (int, any, *APIError) {
-	return 200, object{"ok": true, "data": eachOf(c, d.searchUsers(c.r.URL.Query().Get("q")), d.renderUser)}, nil
+	query := c.r.URL.Query()
+	found := d.searchUsers(query.Get("q"))
+	if id, err := strconv.ParseInt(query.Get("uid"), 10, 64); err == nil {
+		found = nil
+		if u := d.accountWithID(id); u != nil {
+			found = []*User{u}
+		}
+	}
+	return 200, object{"ok": true, "data": eachOf(c, found, d.renderUser)}, nil
 }

@@ -73,6 +73,7 @@ func (d forgejo) peopleRoutes() []route {
 			return 200, d.renderUser(c.grant.user), nil
 		}},
 		{method: "GET", path: "/collaborators/{login}/permission", repo: true, needs: "repository", handle: d.permission},
+		{method: "GET", path: "/activities/feeds", repo: true, needs: "repository", handle: d.feed},
 		{method: "GET", path: "/users/search", needs: "user", handle: d.userSearch},
 		{method: "GET", path: "/git/commits/{sha}", repo: true, needs: "repository", handle: d.singleCommit},
 		{method: "GET", path: "/orgs/{org}/teams", needs: "organization", handle: d.orgTeams},

@@ -13,6 +13,8 @@ func (d github) peopleRoutes() []route {
 	return []route{
 		{method: "GET", path: "/user", handle: d.self},
 		{method: "GET", path: "/user/repos", handle: d.ownRepos},
+		{method: "GET", path: "/user/{id}", handle: d.userWithID},
+		{method: "GET", path: "/activity", repo: true, needs: "contents:read", handle: d.activity},
 		{method: "GET", path: "/users/{login}", handle: d.user},
 		{method: "GET", path: "/orgs/{org}/teams/{team}/memberships/{login}", needs: "members:read", handle: d.teamMembership},
 		{method: "GET", path: "/collaborators/{login}/permission", repo: true, needs: "metadata:read", handle: d.permission},
@@ -37,6 +39,14 @@ func (d github) ownRepos(c *call) (int, any, *APIError) {
 
 func (d github) user(c *call) (int, any, *APIError) {
 	u := c.f.accounts[lower(c.params["login"])]
+	if u == nil {
+		return 0, nil, notFound()
+	}
+	return 200, d.profile(c, u), nil
+}
+
+func (d github) userWithID(c *call) (int, any, *APIError) {
+	u := c.f.accountWithID(c.id("id"))
 	if u == nil {
 		return 0, nil, notFound()
 	}

@@ -12,6 +12,7 @@ func (d gitlab) peopleRoutes() []route {
 		{method: "GET", path: "/users", handle: d.listUsers},
 		{method: "GET", path: "/users/{user}", handle: d.getUser},
 		{method: "GET", path: "/repository/commits/{sha}", repo: true, handle: d.singleCommit},
+		{method: "GET", path: "/events", repo: true, handle: d.pushEvents},
 		{method: "GET", path: "/projects", handle: d.listProjects},
 		{method: "GET", path: "/", repo: true, handle: d.getProject},
 		{method: "GET", path: "/members/all/{user}", repo: true, handle: d.getMember},
@@ -37,20 +38,11 @@ func (d gitlab) listUsers(c *call) (int, any, *APIError) {
 }
 
 func (d gitlab) getUser(c *call) (int, any, *APIError) {
-	u := d.userByID(c.id("user"))
+	u := d.accountWithID(c.id("user"))
 	if u == nil {
 		return 0, nil, notFoundAs("User")
 	}
 	return 200, d.renderFullUser(u), nil
-}
-
-func (d gitlab) userByID(id int64) *User {
-	for _, u := range d.accounts {
-		if u.ID == id && u.Type != typeOrg {
-			return u
-		}
-	}
-	return nil
 }
 
 // ghost is who wrote what a deleted account wrote.
@@ -132,7 +124,7 @@ func (d gitlab) memberLevel(r *Repo, u *User) int {
 // getMember shows a membership, also one that has ended or whose account is
 // blocked.
 func (d gitlab) getMember(c *call) (int, any, *APIError) {
-	u := d.userByID(c.id("user"))
+	u := d.accountWithID(c.id("user"))
 	if u == nil || d.memberLevel(c.repo, u) == 0 {
 		return 0, nil, notFoundAs("Member")
 	}
@@ -147,7 +139,7 @@ func (d gitlab) getMember(c *call) (int, any, *APIError) {
 // getGroupMember shows direct members. Who was only invited is none; who cannot
 // see the group gets the same answer.
 func (d gitlab) getGroupMember(c *call) (int, any, *APIError) {
-	t, u := d.teams[lower(c.params["group"])], d.userByID(c.id("user"))
+	t, u := d.teams[lower(c.params["group"])], d.accountWithID(c.id("user"))
 	if t == nil || u == nil || t.members[u.ID] != "active" {
 		return 0, nil, notFoundAs("Member")
 	}

@@ -70,6 +70,7 @@ func (r *Repo) refsMoved(ctx context.Context, by *User) error {
 func (r *Repo) announce(ctx context.Context, by *User, changes []refChange) error {
 	var errs []error
 	for _, c := range changes {
+		r.logPush(by, c)
 		if r.f.dialect.loud(changes, c) {
 			errs = append(errs, r.f.emit(ctx, event{kind: pushEvent, repo: r, by: by, ref: c}))
 		}

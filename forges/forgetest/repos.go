@@ -31,6 +31,7 @@ type Repo struct {
 	access        map[int64]string // account id to role
 	teamAccess    map[*Team]string
 	refs          map[string]ref // as last seen, for events
+	pushes        []pushed       // oldest first
 	lastNumber    int
 	pulls         map[int]*Pull
 	comments      map[int64]*comment // every kind

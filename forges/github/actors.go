@@ -10,6 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/forges/internal/people"
 )
 
 // Self is the account this connection writes as.
@@ -59,29 +60,50 @@ func (c *Conn) selfPath(ctx context.Context) (string, error) {
 // write and triage as read; what it does not know as one of the four is read
 // as no access.
 func (c *Conn) Permission(ctx context.Context, repo engine.Repo, login string) (forges.Permission, error) {
+	_, permission, err := c.Access(ctx, repo, engine.Actor{Login: login})
+	return permission, err
+}
+
+// Access implements forges.Accounts.
+func (c *Conn) Access(ctx context.Context, repo engine.Repo, who engine.Actor) (engine.Actor, forges.Permission, error) {
+	byLogin := func(login string) (engine.Actor, forges.Permission, error) { return c.collaborator(ctx, repo, login) }
+	return people.Access(who, byLogin, func(id int64) (string, error) {
+		var user gogithub.User
+		err := c.get(ctx, fmt.Sprintf("reading account %d", id), "", fmt.Sprintf("user/%d", id), &user)
+		return user.GetLogin(), err
+	})
+}
+
+func (c *Conn) collaborator(ctx context.Context, repo engine.Repo, login string) (engine.Actor, forges.Permission, error) {
+	who := engine.Actor{Login: login}
 	if !loginPattern.MatchString(login) {
-		return forges.NoAccess, fmt.Errorf("github: %q is not a login", login)
+		return who, forges.NoAccess, fmt.Errorf("github: %q is not a login", login)
 	}
 	path, err := c.route(ctx, repo, "/collaborators/%s/permission", url.PathEscape(login))
 	if err != nil {
-		return forges.NoAccess, err
+		return who, forges.NoAccess, err
 	}
 	var level struct {
-		Permission string `json:"permission"`
+		Permission string        `json:"permission"`
+		User       gogithub.User `json:"user"`
 	}
 	what := fmt.Sprintf("reading the permission of %s in %s", login, repo.FullName())
 	if err := c.get(ctx, what, "metadata:read", path, &level); err != nil {
-		return forges.NoAccess, err
+		return who, forges.NoAccess, err
+	}
+	who.ID = level.User.GetID()
+	if level.User.SuspendedAt != nil {
+		return who, forges.NoAccess, nil
 	}
 	switch level.Permission {
 	case "admin":
-		return forges.Admin, nil
+		return who, forges.Admin, nil
 	case "write", "maintain":
-		return forges.Write, nil
+		return who, forges.Write, nil
 	case "read", "triage":
-		return forges.Read, nil
+		return who, forges.Read, nil
 	}
-	return forges.NoAccess, nil
+	return who, forges.NoAccess, nil
 }
 
 // TeamMember tells members: somebody who has not accepted the invitation is

@@ -51,7 +51,7 @@ func (c *Conn) ownRole(ctx context.Context, repo engine.Repo) (engine.Actor, for
 	if err != nil {
 		return self, forges.NoAccess, err
 	}
-	role, _, err := c.granted(ctx, repo, self.Login, self.ID)
+	_, role, _, err := c.granted(ctx, repo, self)
 	return self, role, err
 }
 

@@ -1,6 +1,7 @@
 package gitlab
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -113,6 +114,7 @@ func (c *Conn) sawJustNow(login string) (id int64, ok bool) {
 
 // member is a membership, decoded by hand: client-go drops membership_state.
 type member struct {
+	Username        string            `json:"username"`
 	AccessLevel     int               `json:"access_level"`
 	State           string            `json:"state"`            // of the account
 	MembershipState string            `json:"membership_state"` // newer versions
@@ -154,37 +156,55 @@ func (c *Conn) member(ctx context.Context, what, path string) (member, error) {
 // Permission is the highest grant of an account, through groups too. Whoever
 // sees a public project without being a member of it may read.
 func (c *Conn) Permission(ctx context.Context, repo engine.Repo, login string) (forges.Permission, error) {
-	if id, ok := c.sawJustNow(login); ok {
+	_, permission, err := c.Access(ctx, repo, engine.Actor{Login: login})
+	return permission, err
+}
+
+// Access implements forges.Accounts.
+func (c *Conn) Access(ctx context.Context, repo engine.Repo, who engine.Actor) (engine.Actor, forges.Permission, error) {
+	known := who
+	if id, ok := c.sawJustNow(who.Login); ok && who.ID <= 0 {
+		known.ID = id
+	}
+	if known.ID > 0 {
 		// Who turns out to be no member is looked up all the same.
-		granted, _, err := c.granted(ctx, repo, login, id)
+		now, granted, _, err := c.granted(ctx, repo, known)
 		if err != nil || granted != forges.NoAccess {
-			return granted, err
+			return now, granted, err
 		}
 	}
-	user, err := c.user(ctx, login)
+	user, err := c.account(ctx, who)
 	if err != nil {
-		return forges.NoAccess, err
+		return who, forges.NoAccess, err
 	}
-	granted, pid, err := c.granted(ctx, repo, login, user.ID)
+	now, granted, pid, err := c.granted(ctx, repo, engine.Actor{ID: user.ID, Login: user.Username})
 	if err != nil || granted != forges.NoAccess || user.State != active {
-		return granted, err
+		return now, granted, err
 	}
 	found, err := c.readProject(ctx, engine.Repo{Instance: repo.Instance, ID: pid})
 	if err == nil && found.Visibility == gogitlab.PublicVisibility {
-		return forges.Read, nil
+		return now, forges.Read, nil
 	}
-	return forges.NoAccess, err
+	return now, forges.NoAccess, err
 }
 
-// granted is what memberships grant an account in a project.
-func (c *Conn) granted(ctx context.Context, repo engine.Repo, login string, id int64) (forges.Permission, int64, error) {
+func (c *Conn) account(ctx context.Context, who engine.Actor) (*gogitlab.User, error) {
+	if who.ID > 0 {
+		return c.userByID(ctx, who.ID)
+	}
+	return c.user(ctx, who.Login)
+}
+
+// granted is what memberships grant an account in a project. It also returns a member's present login.
+func (c *Conn) granted(ctx context.Context, repo engine.Repo, who engine.Actor) (_ engine.Actor, _ forges.Permission, pid int64, _ error) {
 	pid, err := c.project(ctx, repo)
 	if err != nil {
-		return forges.NoAccess, 0, err
+		return who, forges.NoAccess, 0, err
 	}
-	what := fmt.Sprintf("reading the permission of %s in %s", login, repo.FullName())
-	m, err := c.member(ctx, what, fmt.Sprintf("projects/%d/members/all/%d", pid, id))
-	return permission(m.level(c.config.Now())), pid, err
+	what := fmt.Sprintf("reading the permission of %s in %s", who.Login, repo.FullName())
+	m, err := c.member(ctx, what, fmt.Sprintf("projects/%d/members/all/%d", pid, who.ID))
+	who.Login = cmp.Or(m.Username, who.Login)
+	return who, permission(m.level(c.config.Now())), pid, err
 }
 
 // permission of an access level, compared as a number for the sake of roles we

@@ -1,0 +1,28 @@
+package forges
+
+import (
+	"context"
+	"iter"
+
+	"github.com/chant-bot/chant/engine"
+)
+
+// Accounts is implemented by forges that can follow an account through a rename.
+type Accounts interface {
+	// Access returns an account as it is now, and its permission. It goes by the ID, or by the login if the ID is 0.
+	// The error is ErrNotFound for an account that was deleted.
+	Access(ctx context.Context, repo engine.Repo, who engine.Actor) (engine.Actor, Permission, error)
+}
+
+// Push is one move of a branch.
+type Push struct {
+	// Before is "" if the push created the branch.
+	Before, After string
+	By            engine.Actor
+}
+
+// Pushes is implemented by forges that log who pushed.
+type Pushes interface {
+	// Pushes yields the recent pushes to a branch, newest first. A push may appear a moment after it has ended.
+	Pushes(ctx context.Context, repo engine.Repo, branch string) iter.Seq2[Push, error]
+}

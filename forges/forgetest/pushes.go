@@ -1,0 +1,92 @@
+package forgetest
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"strings"
+	"time"
+)
+
+// pushed is an entry in a repository's log of pushes.
+type pushed struct {
+	id     int64
+	change refChange
+	by     *User
+	at     time.Time
+}
+
+// HidePushes leaves an account's pushes out of the forge's log, as if it kept its activity private.
+func (u *User) HidePushes() {
+	u.f.mu.Lock()
+	defer u.f.mu.Unlock()
+	u.hidesPushes = true
+}
+
+func (r *Repo) logPush(by *User, c refChange) {
+	if by != nil && !by.hidesPushes && c.new.commit != "" {
+		r.pushes = append(r.pushes, pushed{id: int64(len(r.pushes) + 1), change: c, by: by, at: r.f.now()})
+	}
+}
+
+func (r *Repo) newestPushes() []pushed {
+	log := slices.Clone(r.pushes)
+	slices.Reverse(log)
+	return log
+}
+
+// activity lists branches only. It takes a ref with or without refs/heads/.
+func (d github) activity(c *call) (int, any, *APIError) {
+	wanted := strings.TrimPrefix(c.r.URL.Query().Get("ref"), "refs/heads/")
+	log := slices.DeleteFunc(c.repo.newestPushes(), func(p pushed) bool {
+		return isTag(p.change.name) || wanted != "" && p.change.name != "refs/heads/"+wanted
+	})
+	return 200, eachOf(c, log, func(p pushed) object {
+		kind := "push"
+		if p.change.old.commit == "" {
+			kind = "branch_creation"
+		}
+		return object{
+			"id": p.id, "node_id": "PSH_" + p.change.new.commit, "ref": p.change.name, "timestamp": stamp(p.at), "activity_type": kind,
+			"before": cmp.Or(p.change.old.commit, zeroSHA), "after": p.change.new.commit, "actor": d.renderUser(p.by),
+		}
+	}), nil
+}
+
+// pushEvents has tags too, and a null commit_from for a new ref.
+func (d gitlab) pushEvents(c *call) (int, any, *APIError) {
+	return 200, eachOf(c, c.repo.newestPushes(), func(p pushed) object {
+		data := object{"commit_count": 1, "action": "created", "ref_type": "tag", "commit_from": nil, "commit_to": p.change.new.commit}
+		data["ref"] = strings.TrimPrefix(p.change.name, "refs/tags/")
+		if !isTag(p.change.name) {
+			data["ref_type"] = "branch"
+			data["ref"] = strings.TrimPrefix(p.change.name, "refs/heads/")
+		}
+		if p.change.old.commit != "" {
+			data["action"] = "pushed"
+			data["commit_from"] = p.change.old.commit
+		}
+		return object{
+			"id": p.id, "project_id": c.repo.ID, "action_name": "pushed to", "created_at": stamp(p.at),
+			"author_id": p.by.ID, "author_username": p.by.Login, "author": d.renderUser(p.by), "push_data": data,
+		}
+	}), nil
+}
+
+// feed has the commits as JSON inside a string. A new branch is compared with the default branch, by name.
+func (d forgejo) feed(c *call) (int, any, *APIError) {
+	return 200, eachOf(c, c.repo.newestPushes(), func(p pushed) object {
+		entry := object{
+			"id": p.id, "act_user_id": p.by.ID, "act_user": d.renderUser(p.by), "repo_id": c.repo.ID, "created": stamp(p.at),
+			"op_type": "push_tag", "ref_name": p.change.name, "content": "",
+		}
+		if isTag(p.change.name) {
+			return entry
+		}
+		compare := c.repo.fullName() + "/compare/" + cmp.Or(p.change.old.commit, c.repo.defaultBranch) + "..." + p.change.new.commit
+		content, _ := json.Marshal(object{"HeadCommit": object{"Sha1": p.change.new.commit}, "CompareURL": compare}) //nolint:errchkjson // only strings
+		entry["op_type"] = "commit_repo"
+		entry["content"] = string(content)
+		return entry
+	}), nil
+}
