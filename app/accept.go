@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/sql/store"
 )
 
 // AcceptLedger takes the ledger of one served repository as its remote has it
@@ -39,24 +40,52 @@ func AcceptLedger(ctx context.Context, c *config.Config, repository string) (tip
 		return "", err
 	}
 	defer o.clone.Close()
-	if _, err := o.ledger.Accept(ctx); err != nil {
+	if err := o.clone.Fetch(ctx, o.ledger.Refspec()); err != nil {
 		return "", err
 	}
-	snap, err := o.ledger.Snapshot(ctx)
+	snap, err := o.ledger.Offline(ctx)
 	if err != nil {
 		return "", err
 	}
-	return snap.Tip(), acceptRecords(ctx, c, known.Key(), snap.Tip())
+	// The database goes first. Otherwise a running server could undo the records that are being accepted.
+	if err := acceptRecords(ctx, c, known.Key(), snap.Tip()); err != nil {
+		return "", err
+	}
+	_, err = o.ledger.Accept(ctx)
+	return snap.Tip(), err
 }
 
-// acceptRecords ends the stop that an edit by someone else causes under the server's rules.
+// acceptRecords makes the server believe the records of others up to a commit.
 func acceptRecords(ctx context.Context, c *config.Config, repoKey, tip string) error {
-	if len(c.Rules) == 0 {
-		return nil
-	}
 	db, err := openExisting(ctx, c)
 	if err != nil {
 		return err
 	}
-	return errors.Join(ledgerScans{db, repoKey}.accept(ctx, tip), db.Close())
+	return errors.Join(acceptedLedger{db, repoKey}.accept(ctx, tip), ledgerScans{db, repoKey}.accept(ctx, tip), db.Close())
+}
+
+// acceptedLedger stores the commit up to which the server believes the records of others.
+type acceptedLedger struct {
+	db      *store.DB
+	repoKey string
+}
+
+func (a acceptedLedger) row() string { return "ledger believed " + a.repoKey }
+
+// Load implements ledger.Accepted.
+func (a acceptedLedger) Load(ctx context.Context) (commit string, known bool, _ error) {
+	value, err := store.NewSettings(a.db).Get(ctx, a.row())
+	if errors.Is(err, store.ErrNotFound) {
+		return "", false, nil
+	}
+	return string(value), err == nil, err
+}
+
+// Start implements ledger.Accepted.
+func (a acceptedLedger) Start(ctx context.Context, commit string) error {
+	return store.NewSettings(a.db).Add(ctx, a.row(), []byte(commit), time.Now())
+}
+
+func (a acceptedLedger) accept(ctx context.Context, commit string) error {
+	return store.NewSettings(a.db).Put(ctx, a.db.Write, a.row(), []byte(commit), time.Now())
 }

@@ -33,6 +33,7 @@ import (
 	"github.com/chant-bot/chant/app/metrics"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -158,6 +159,7 @@ func (s *Server) wireSites(ctx context.Context) (*sites, error) {
 		conflicts: map[string]string{}, log: s.log,
 	}
 	where.matches = where.newFinder()
+	where.clones.accepted = func(repoKey string) ledger.Accepted { return acceptedLedger{s.db, repoKey} }
 	where.clones.seal, err = sealKey(ctx, where.settings)
 	return where, errors.Join(err, s.announceRules(ctx), where.recall(ctx))
 }

@@ -22,6 +22,8 @@ type clones struct {
 	holder   string // of leases
 	now      func() time.Time
 	seal     []byte // nil for a command, which writes no ledger
+	// accepted is needed with a seal.
+	accepted func(repoKey string) ledger.Accepted
 
 	mu   sync.Mutex // never held while git runs
 	open map[string]*opened
@@ -66,7 +68,10 @@ func (c *clones) get(ctx context.Context, repo store.Repo, auth git.Auth) (*open
 	if err != nil {
 		return nil, err
 	}
-	o.ledger = ledger.OpenSealed(clone, c.now, c.keyOf(repo.Repo))
+	o.ledger = ledger.Open(clone, c.now)
+	if c.seal != nil {
+		o.ledger = ledger.OpenSealed(clone, c.now, c.keyOf(repo.Repo), c.accepted(repo.Key()))
+	}
 	o.leases = lease.Open(clone, c.holder, lease.SystemClock())
 	o.url = repo.CloneURL
 	o.clone = clone

@@ -26,6 +26,7 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -210,6 +211,7 @@ func (t *rulesTrial) check(ctx context.Context, listed engine.Repo) (none rulech
 	defer os.RemoveAll(dir)
 	clones := newClones(dir, "")
 	clones.seal = t.seal
+	clones.accepted = func(repoKey string) ledger.Accepted { return readOnlyAccepted{acceptedLedger{s.db, repoKey}} }
 	o, err := clones.get(ctx, repo, s.gitAuth(repo.Repo))
 	if err != nil {
 		return none, err
@@ -236,3 +238,9 @@ func (readOnlyScans) Start(context.Context, string) error { return errScanInTria
 
 // Save implements repository.Scans.
 func (readOnlyScans) Save(context.Context, central.Scan) error { return errScanInTrial }
+
+// readOnlyAccepted is readOnlyScans for the commit that the server accepts without rules.
+type readOnlyAccepted struct{ acceptedLedger }
+
+// Start implements ledger.Accepted.
+func (readOnlyAccepted) Start(context.Context, string) error { return nil }

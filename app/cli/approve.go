@@ -13,11 +13,13 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/guards/signing"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/custody"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -241,19 +243,25 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 	return nil
 }
 
-// sayCount says how far an approval has brought its gate. Under the server's rules, only the server can count.
+// sayCount says how far an approval has brought its gate, or that a server will not count it.
 func (h *Host) sayCount(ctx context.Context, in approving.HandApproval, done approving.HandApproved) {
 	env := done.Line.Environment
-	rules, err := approving.LastCentralRules(ctx, in.Site, in.Member, env)
-	switch {
+	rules, rulesErr := approving.LastCentralRules(ctx, in.Site, in.Member, env)
+	role, roleErr := repository.ServerRole(ctx, in.Site, env)
+	served := role != custody.None && project.OfChange(done.Line.Op)
+	switch err := errors.Join(rulesErr, roleErr); {
 	case err != nil:
-		h.warnf("cannot read whether %s is under a rule of the server: %v", env, err)
+		h.warnf("cannot read whether a server decides in %s: %v", env, err)
 	case len(rules) > 0 && in.Sign != nil:
 		h.sayf("%s last applied under the server's rule %s, so this counts only if the server lists that key; the note says whether it does", env, rules[0].Name)
 	case slices.ContainsFunc(rules, func(r project.CentralRule) bool { return r.RequireSignatures }):
 		h.warnf("%s last applied under a rule of the server that requires signatures, so this does not count while that rule holds; add --sign", env)
 	case len(rules) > 0:
 		h.warnf("%s last applied under the server's rule %s, so this does not count while that rule holds; comment the note's line instead", env, rules[0].Name)
+	case served && in.Sign == nil:
+		h.warnf("the server will not count this in %s, because it cannot tell who ran the command; post the line as a comment on a pull request, or add --sign", env)
+	case served && done.Unlisted != "":
+		h.warnf("the server will not count this in %s: %s", env, done.Unlisted)
 	case strings.HasPrefix(done.Line.Op, "green-") && done.Approvers > 0 && done.Approvers < done.Quorum:
 		h.sayf("%d of %d approvals at this gate; approvals of earlier plans that cover this one count too", done.Approvers, done.Quorum)
 	case done.Approvers > 0:

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
 	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/custody"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -47,6 +49,9 @@ func (h *Host) freeze(ctx context.Context, o FreezeOptions, ends bool) error {
 	}
 	for _, line := range lines {
 		h.sayf("%s", line)
+	}
+	if role, _ := repository.ServerRole(ctx, c.site, o.Env); err == nil && ends && role != custody.None { // the write has just read that ledger
+		h.warnf("the server will not count this and restores the freeze, because it cannot tell who ran the command; post `chant unfreeze %s` as a comment on a pull request", strings.Join(append([]string{o.Env}, o.Roots...), " "))
 	}
 	if err == nil && c.site.Clone.Remote() == "" {
 		h.progress("local only: the checkout has no remote")

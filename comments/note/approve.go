@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
@@ -298,10 +299,17 @@ func (in Input) needs(a Ask) string {
 	} else if a.Review {
 		b.WriteString(", with an approving review")
 	}
-	if len(a.Excluded) > 0 {
-		b.WriteString(", not " + nameList(handles(a.Excluded), 10) + " (wrote the change)")
+	if authors := withoutUnknownPusher(a.Excluded); len(authors) > 0 {
+		b.WriteString(", not " + nameList(handles(authors), 10) + " (wrote the change)")
+	}
+	if slices.Contains(a.Excluded, cover.UnknownPusher) {
+		b.WriteString(", and one more, because the forge does not say who pushed this change")
 	}
 	return b.String() + "."
+}
+
+func withoutUnknownPusher(authors []string) []string {
+	return slices.DeleteFunc(slices.Clone(authors), func(author string) bool { return author == cover.UnknownPusher })
 }
 
 // holesOf are the members that read what has no value yet, of so many.

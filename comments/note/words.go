@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -94,6 +95,9 @@ func handles(names []string) []string {
 	out := make([]string, len(names))
 	for i, n := range names {
 		out[i] = "@" + strings.TrimPrefix(short(n), "@")
+		if n == cover.UnknownPusher {
+			out[i] = n
+		}
 	}
 	return out
 }

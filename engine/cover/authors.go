@@ -5,6 +5,9 @@ import "strings"
 // UnknownAuthor starts, in a list of authors, an address that belongs to no known account.
 const UnknownAuthor = "unresolved:"
 
+// UnknownPusher stands, in a list of authors, for the account behind a direct push if the forge does not name it.
+const UnknownPusher = "an unknown pusher"
+
 // Unknown returns the addresses among the merge's authors that belong to no known account.
 func (i Included) Unknown() (addresses []string) {
 	for _, author := range i.Authors {

@@ -86,7 +86,11 @@ func (i Included) ApprovedBy(approvers []string, quorum int) bool {
 		same := func(author string) bool { return strings.EqualFold(author, approver) }
 		return slices.ContainsFunc(i.Authors, same) && !slices.ContainsFunc(i.Cleared, same)
 	})
-	return len(outsiders) >= max(1, quorum) && len(i.Unknown()) == 0
+	needed := max(1, quorum)
+	if slices.Contains(i.Authors, UnknownPusher) && !slices.Contains(i.Cleared, UnknownPusher) {
+		needed++ // one of them may be that person
+	}
+	return len(outsiders) >= needed && len(i.Unknown()) == 0
 }
 
 // Name identifies the approval in messages.

@@ -22,6 +22,8 @@ type Forge struct {
 	Host, Repo, Placeholder string
 	// Accounts are by principal. A principal of another forge has none.
 	Accounts map[string]Account
+	// Names has the present principal of each account that an approval has an ID of. It is "" for a deleted one.
+	Names map[int64]string
 	// Reviews are the IDs of the pull request's valid approving reviews.
 	Reviews []string
 }
@@ -79,7 +81,29 @@ func (a Approvers) narrowed(list []string) []string {
 }
 
 // Check returns why a principal may not approve, or the zero Reason.
-func (a Approvers) Check(principal string) Reason {
+func (a Approvers) Check(principal string) Reason { return a.check(principal, principal) }
+
+// CheckPerson is Check for the account behind an approval, which may have been renamed since.
+func (a Approvers) CheckPerson(r Record) Reason {
+	name := a.nameNow(r)
+	if name == "" && r.Account != 0 && a.Forge != nil {
+		return reasonf(CodeNoPermission, "%s has no write permission on %s", r.ResolvedBy, a.Forge.Repo)
+	}
+	return a.check(name, r.ResolvedBy)
+}
+
+func (a Approvers) nameNow(r Record) string {
+	if a.Forge == nil || r.Account == 0 {
+		return r.ResolvedBy
+	}
+	if name, read := a.Forge.Names[r.Account]; read {
+		return name
+	}
+	return r.ResolvedBy
+}
+
+// check takes an account's present name, and the one under which it approved. Lists may still have that one.
+func (a Approvers) check(principal, former string) Reason {
 	var account Account
 	if f := a.Forge; f != nil {
 		var known bool
@@ -91,7 +115,7 @@ func (a Approvers) Check(principal string) Reason {
 		}
 	}
 	for _, list := range a.Lists() {
-		if !account.Listed(principal, list) {
+		if !account.Listed(principal, list) && !account.Listed(former, list) {
 			if why := a.Deadlock(); why != "" {
 				return reasonf(CodeNotListed, "%s", why)
 			}
@@ -99,15 +123,18 @@ func (a Approvers) Check(principal string) Reason {
 			return reasonf(CodeNotListed, "%s is not among the approvers of env %s: %s", principal, a.Env.Name, strings.Join(names, ", ")).about(slices.Sorted(slices.Values(names))...)
 		}
 	}
-	if a.Review != nil {
-		return a.Review.check(principal)
+	switch {
+	case a.Review == nil:
+		return Reason{}
+	case a.Review.Wrote(former):
+		return a.Review.check(former)
 	}
-	return Reason{}
+	return a.Review.check(principal)
 }
 
 // checkRecord is Check, plus the check of the review that gave an approval.
 func (a Approvers) checkRecord(r Record) Reason {
-	reason := a.Check(r.ResolvedBy)
+	reason := a.CheckPerson(r)
 	switch _, id, byReview := r.Review(); {
 	case reason.Code != "" || !byReview || !a.CheckReviews:
 		return reason

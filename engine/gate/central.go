@@ -7,13 +7,25 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// checkCentral returns why an approval or a waiver does not count under the server's rules. Anyone who can
-// push can write a name on the ledger, so it needs a key that the server lists, or the forge's confirmation.
+// checkClaim returns why the name on an approval or a waiver is not believed. Anyone who can push can write a name on
+// the ledger, so a server needs the forge's confirmation or a listed key.
+func (q Query) checkClaim(r Record, key string, f Facts) Reason {
+	switch {
+	case len(q.Rule.Central) > 0:
+		return q.checkCentral(r, key, f)
+	case f.Confirmed == nil, f.Confirmed(r):
+		return Reason{}
+	case r.Signature() == "":
+		return reasonf(CodeUnconfirmed, "the approval of %s is not from a comment, a review or a button, and is not signed; approve with a new comment", r.ResolvedBy)
+	case key == "":
+		return reasonf(CodeBadSignature, "the signature on the approval of %s is not valid for that approval", r.ResolvedBy)
+	}
+	return CheckSigner(q.Rule, r.ResolvedBy, key)
+}
+
+// checkCentral is checkClaim under the server's rules, which list their own keys.
 func (q Query) checkCentral(r Record, key string, f Facts) Reason {
 	rules := q.Rule.Central
-	if len(rules) == 0 {
-		return Reason{}
-	}
 	who := canonical(r.ResolvedBy)
 	signs := func(s project.Signer) bool { return s.Key == key && s.Principal == who && s.Unusable == "" }
 	if slices.ContainsFunc(rules, func(c project.CentralRule) bool { return slices.ContainsFunc(c.Signers, signs) }) {
@@ -45,6 +57,7 @@ func (q Query) withCentralAdvice(reason Reason) Reason {
 }
 
 // trustsFingerprints reports whether those in an approval can be used. No signature covers them.
-func (q Query) trustsFingerprints(r Record) bool {
-	return !q.Rule.Signed() && (len(q.Rule.Central) == 0 || r.Signature() == "")
+func (q Query) trustsFingerprints(r Record, f Facts) bool {
+	countsByKey := r.Signature() != "" && (f.Confirmed != nil || len(q.Rule.Central) > 0)
+	return !q.Rule.Signed() && !countsByKey
 }

@@ -58,3 +58,31 @@ func TestASignatureDoesNotVouchForFingerprints(t *testing.T) {
 		t.Error("anyone could have added them to a signed approval")
 	}
 }
+
+func TestAServerCountsOnlySignedOrConfirmedApprovals(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		confirmed bool
+		key       string
+		want      Code
+	}{
+		"confirmed":           {confirmed: true},
+		"only a name":         {want: CodeUnconfirmed},
+		"a listed key":        {key: "a"},
+		"a key nobody listed": {key: "server", want: CodeUnknownSigner},
+		"a forged signature":  {key: "forged", want: CodeBadSignature},
+	} {
+		q, f := signedGate(t)
+		q.Rule = project.ApprovalRule{Identity: &project.Identity{Signers: q.Rule.Identity.Signers}}
+		line := f.Lines[0]
+		line.ResolvedBy = ann
+		f.Lines = []Record{line.WithSignature("", tt.key)}
+		if v := Decide(q, f); !v.Open {
+			t.Errorf("%s: without a server, got %q", name, v.Code)
+		}
+		f.Confirmed = func(Record) bool { return tt.confirmed }
+		if v := Decide(q, f); v.Code != tt.want || v.Open != (tt.want == "") {
+			t.Errorf("%s: open %v, code %q, want %q", name, v.Open, v.Code, tt.want)
+		}
+	}
+}

@@ -223,7 +223,7 @@ func (r Record) RevokedBefore() (latest time.Time, ok bool) {
 // Revoked reports that this very act, known by its address, was written before.
 func Revoked(lines []Record, act Act) bool {
 	for _, r := range lines {
-		if act.URL != "" && r.URL == act.URL && r.revokes(act.Op, act.Gate, act.Env) {
+		if act.URL != "" && r.URL == act.URL && r.Origin == act.Origin && r.revokes(act.Op, act.Gate, act.Env) {
 			return true
 		}
 	}

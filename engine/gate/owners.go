@@ -71,7 +71,7 @@ func (q Query) mayWaiveRules(b ballot, f Facts) bool {
 	case b.Waives == "":
 		return false
 	case code == CodeUnsigned:
-		return f.Owners.Confirmed != nil && f.Owners.Confirmed(*b.Record) && f.Approvers.Check(b.ResolvedBy).Code == ""
+		return f.Owners.Confirmed != nil && f.Owners.Confirmed(*b.Record) && f.Approvers.CheckPerson(*b.Record).Code == ""
 	default:
 		return code == ""
 	}
@@ -125,7 +125,8 @@ func (q Query) endorsements(f Facts, n Need, ballots []ballot, subjects []Record
 	var keys []string
 	for _, b := range ballots {
 		override := !n.Denied && b.Waives != ""
-		counted := slices.Contains(endorsersOf(given), canonical(b.ResolvedBy)) || b.key != "" && slices.Contains(keys, b.key)
+		byThem := func(e Endorsement) bool { return b.SamePerson(e.Record) }
+		counted := slices.ContainsFunc(given, byThem) || b.key != "" && slices.Contains(keys, b.key)
 		if (counted || b.onlyRules) && !override || !f.MayMeet(n, *b.Record) || !q.saw(f, *b.Record, n, subjects) {
 			continue
 		}
@@ -151,13 +152,15 @@ func (q Query) saw(f Facts, r Record, n Need, subjects []Record) bool {
 	if slices.ContainsFunc(subjects, func(s Record) bool { return sameSubject(r, s) }) {
 		return true
 	}
-	return n.Fingerprint != "" && (q.trustsFingerprints(r) && slices.Contains(strings.Fields(r.Fingerprints), n.Fingerprint) ||
+	return n.Fingerprint != "" && (q.trustsFingerprints(r, f) && slices.Contains(strings.Fields(r.Fingerprints), n.Fingerprint) ||
 		slices.ContainsFunc(f.Owners.NeedsOf(r), func(then Need) bool { return then.Fingerprint == n.Fingerprint }))
 }
 
 // MayMeet reports whether an approval or a waiver is of the kind, and by one of the people, that a need asks for.
 func (f Facts) MayMeet(n Need, r Record) bool {
-	account, lists := cmp.Or(f.Approvers.Forge, &Forge{}).Accounts[r.ResolvedBy], [][]string{n.Owners}
+	name := f.Approvers.nameNow(r)
+	account := cmp.Or(f.Approvers.Forge, &Forge{}).Accounts[name]
+	lists := [][]string{n.Owners}
 	switch {
 	case (n.Denied || r.Waives != "") && r.Waives != n.Finding:
 		return false
@@ -167,7 +170,8 @@ func (f Facts) MayMeet(n Need, r Record) bool {
 		lists = f.Approvers.Lists()
 	}
 	return !slices.ContainsFunc(lists, func(list []string) bool {
-		return !account.Listed(r.ResolvedBy, list) && (!f.Owners.Offline || !hasTeam(list))
+		listed := account.Listed(name, list) || account.Listed(r.ResolvedBy, list)
+		return !listed && (!f.Owners.Offline || !hasTeam(list))
 	})
 }
 

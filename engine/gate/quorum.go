@@ -20,13 +20,14 @@ type ballot struct {
 // with one key are one person.
 func supporters(r Record, ballots []ballot) []Record {
 	var out []Record
-	var names, keys []string
+	var keys []string
 	for _, b := range ballots {
-		name := canonical(b.ResolvedBy)
-		if b.problem.Code != "" || !sameSubject(*b.Record, r) || slices.Contains(names, name) || b.key != "" && slices.Contains(keys, b.key) {
+		counted := slices.ContainsFunc(out, b.SamePerson) || b.key != "" && slices.Contains(keys, b.key)
+		if b.problem.Code != "" || !sameSubject(*b.Record, r) || counted {
 			continue
 		}
-		out, names, keys = append(out, *b.Record), append(names, name), append(keys, b.key)
+		out = append(out, *b.Record)
+		keys = append(keys, b.key)
 	}
 	return out
 }

@@ -19,6 +19,12 @@ const (
 	KindResolution = "resolution"
 )
 
+// The origins of a line that a person wrote.
+const (
+	OriginCLI   = "cli"
+	OriginForge = "forge"
+)
+
 // Record is one line of a gate file: a pending fact, which says that a run
 // reached the gate and voids every approval before it, or a resolution, which is
 // an approval. Lines are never rewritten.
@@ -49,7 +55,9 @@ type Record struct {
 	Signed       bool
 
 	// Of a resolution.
-	ResolvedBy         string // principal
+	ResolvedBy string // principal
+	// Account is the ID of the approver on the forge, or 0. It stays when they are renamed.
+	Account            int64
 	SameOriginOverride bool
 	Approver           *Approver
 	PolicyDecision     digest.Value
@@ -64,6 +72,14 @@ type Record struct {
 	Fingerprints string
 	// Confirmation is the seal of the server that read the approval from the forge.
 	Confirmation string
+}
+
+// SamePerson reports whether two approvals have one account or one name.
+func (r Record) SamePerson(other Record) bool {
+	if r.Account != 0 && r.Account == other.Account {
+		return true
+	}
+	return canonical(r.ResolvedBy) == canonical(other.ResolvedBy)
 }
 
 // HeadOnly reports that an approval names the planned commits and stored no plan.
@@ -160,9 +176,9 @@ func ParseLine(text []byte) (Record, error) {
 	r.SameOriginOverride, _ = v.Get("sameOriginOverride").Bool()
 	r.PlanDigest, r.OtherDigest = p.planDigest()
 	r.Signed, _ = v.Get("signed").Bool()
-	if n := v.Get("minApprovals"); n.Kind() == digest.Number {
-		text, _ := n.MarshalJSON()
-		r.MinApprovals, _ = strconv.Atoi(string(text))
+	r.MinApprovals = int(p.number("minApprovals"))
+	if r.Origin == OriginForge { // no signature covers it
+		r.Account = p.number("account")
 	}
 	switch {
 	case r.IsResolution():
@@ -210,6 +226,13 @@ func (p *fieldReader) required(name string) string {
 func (p *fieldReader) optional(name string) string {
 	s, _ := p.v.Get(name).Text()
 	return s
+}
+
+// number is 0 for a field that is missing or no integer.
+func (p *fieldReader) number(name string) int64 {
+	text, _ := p.v.Get(name).MarshalJSON()
+	n, _ := strconv.ParseInt(string(text), 10, 64)
+	return n
 }
 
 // kind is empty only where the line has none, so that a kind of another type is
@@ -298,6 +321,9 @@ func (r Record) Line() []byte {
 	}
 	if r.SameOriginOverride {
 		fields["sameOriginOverride"] = digest.BoolOf(true)
+	}
+	if r.Account != 0 {
+		fields["account"] = digest.IntOf(r.Account)
 	}
 	if r.MinApprovals != 0 {
 		fields["minApprovals"] = digest.IntOf(int64(r.MinApprovals))

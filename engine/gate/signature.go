@@ -66,16 +66,19 @@ func CheckIdentity(rule project.ApprovalRule, r Record, key string) Reason {
 	case key == "":
 		return reasonf(CodeBadSignature, "the signature on the approval of %s is not valid for that approval", r.ResolvedBy)
 	}
-	return checkSigner(rule, who, key)
+	return CheckSigner(rule, who, key)
 }
 
-func checkSigner(rule project.ApprovalRule, who, key string) Reason {
-	file := cmp.Or(rule.Identity.SignersFile, project.SignersFile)
+// CheckSigner returns why the base branch does not list a key for a principal, or the zero Reason.
+func CheckSigner(rule project.ApprovalRule, principal, key string) Reason {
+	who := canonical(principal)
+	id := cmp.Or(rule.Identity, &project.Identity{})
+	file := cmp.Or(id.SignersFile, project.SignersFile)
 	reason := reasonf(CodeUnknownSigner, "%s on the base branch does not list the key %s for %s", file, key, who)
-	if len(rule.Identity.Signers) == 0 {
+	if len(id.Signers) == 0 {
 		reason.Message = file + " is missing or empty on the base branch; commit it, and check that .gitignore does not exclude it"
 	}
-	for _, s := range rule.Identity.Signers {
+	for _, s := range id.Signers {
 		missing := slices.IndexFunc(rule.Classes, func(class string) bool { return !slices.Contains(s.Classes, class) })
 		switch {
 		case s.Key != key:

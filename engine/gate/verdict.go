@@ -22,7 +22,8 @@ type Facts struct {
 	// SignedWith returns the fingerprint of the key that validly signed an approval, or "". If it is
 	// nil, no signature is valid.
 	SignedWith func(Record) string
-	// Confirmed reports whether the forge has confirmed who gave an approval. Only the server's rules ask.
+	// Confirmed reports whether the forge has confirmed who gave an approval. It is nil on a host that believes
+	// every name, as the command line does.
 	Confirmed func(Record) bool
 	// Sources is set to check an earlier decision again: approvals of other sources do not count.
 	Sources string
@@ -160,7 +161,7 @@ func (q Query) verdict(f Facts) Verdict {
 
 // repeatedBy reports whether another approval is by the same person, and for the same plan.
 func (b ballot) repeatedBy(other *Record) bool {
-	return canonical(other.ResolvedBy) == canonical(b.ResolvedBy) && sameSubject(*other, *b.Record)
+	return b.SamePerson(*other) && sameSubject(*other, *b.Record)
 }
 
 // ballots checks each approval of the gate, newest first.
@@ -181,7 +182,8 @@ func (q Query) ballots(f Facts) []ballot {
 
 func (q Query) ballotOf(r *Record, f Facts) ballot {
 	b := ballot{Record: r}
-	if (q.Rule.Signed() || len(q.Rule.Central) > 0) && f.SignedWith != nil {
+	keysCount := q.Rule.Signed() || len(q.Rule.Central) > 0 || f.Confirmed != nil
+	if keysCount && f.SignedWith != nil {
 		b.key = f.SignedWith(*r)
 	}
 	b.problem = q.ineligible(*r, b.key, f)
@@ -224,7 +226,7 @@ func (q Query) ineligible(r Record, key string, f Facts) Reason {
 		}
 		return f.inadmissible(r)
 	}
-	reason := firstReason(f.inadmissible(r), CheckIdentity(q.Rule, r, key), q.checkCentral(r, key, f), q.withCentralAdvice(f.Approvers.checkRecord(r)))
+	reason := firstReason(f.inadmissible(r), CheckIdentity(q.Rule, r, key), q.checkClaim(r, key, f), q.withCentralAdvice(f.Approvers.checkRecord(r)))
 	if reason.Code == "" && q.Exclude != nil {
 		if message := q.Exclude(r); message != "" {
 			return Reason{Code: CodeExcluded, Message: message}

@@ -63,6 +63,7 @@ func NewPending(q Query, lines []Record, timeout time.Duration, description stri
 type Act struct {
 	Op, Gate, Env string
 	By            string // principal
+	Account       int64  // its ID on the forge, or 0
 	Note, URL     string // URL of the comment, or absolute http(s) address given
 	Origin        string // cli, forge, mcp or acp
 	// At is when it was made by the forge's clock; zero where no forge says.
@@ -108,7 +109,7 @@ func NewResolution(a Approval, lines []Record, now time.Time) (Record, error) {
 	}
 	return Record{
 		Version: 1, Op: a.Op, Gate: a.Gate, Environment: a.Env, Timestamp: Timestamp(at),
-		PlanDigest: a.Digest, ResolvedBy: a.By, Note: a.Note, URL: a.URL, Origin: a.Origin,
+		PlanDigest: a.Digest, ResolvedBy: a.By, Account: a.Account, Note: a.Note, URL: a.URL, Origin: a.Origin,
 		Approver: &Approver{Kind: kind, Roles: a.Roles}, SameOriginOverride: same, Sources: a.Sources,
 		Head: a.Head, Base: a.Base, Waives: a.Waives, Fingerprints: a.Fingerprints,
 	}, nil

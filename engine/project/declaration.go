@@ -24,6 +24,8 @@ type Declaration struct {
 	// DefaultBranch is the repository's, for envs that name no branch. It is not
 	// declared: who reads a declaration fills it in where it is known.
 	DefaultBranch string
+	// OnServer reports that a server has read the declaration.
+	OnServer bool
 	// Commit is the one that it was read from, if any. Policies and owners are enforced only with it.
 	Commit string
 }
@@ -140,6 +142,8 @@ type Env struct {
 	MergeApproves bool `json:"mergeApproves,omitempty"`
 	// DeclaredAt is the Commit of its declaration, which has its policies and owners.
 	DeclaredAt string `json:"declaredAt,omitempty"`
+	// OnServer reports that a server decides its gates, where a new key lets someone approve who could not before.
+	OnServer bool `json:"onServer,omitempty"`
 	// Rules are as declared. A gate decides by a Rulebook, which also has earlier ones.
 	Rules []Rule `json:"-"`
 	// DeclaredIn is the file of its declaration. A stored environment lacks it.

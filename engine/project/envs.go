@@ -36,6 +36,7 @@ func (d *Declaration) envs(defaultEnv string) []Env {
 	for i := range envs {
 		envs[i].Combined = combined
 		envs[i].DeclaredIn = d.File
+		envs[i].OnServer = d.OnServer && !envs[i].InCI()
 		if envs[i].Branch == "" && d.Green != nil {
 			envs[i].Branch = d.Green.Branch
 		}

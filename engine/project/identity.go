@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// The files that say who may sign approvals. They are read only if identity needs them.
+// The files that say who may sign approvals.
 const (
 	SignersFile = ".chant/allowed_signers"
 	TrustFile   = ".chant/trust.json"
@@ -90,7 +90,7 @@ func commonSigners(base, tip []Signer) []Signer {
 	for i, s := range out {
 		j := slices.IndexFunc(base, func(b Signer) bool { return b.Principal == s.Principal && b.Key == s.Key && b.Unusable == "" })
 		if j < 0 {
-			out[i].Unusable = cmp.Or(s.Unusable, "it was added without an approval, so an earlier signer has to approve that change")
+			out[i].Unusable = cmp.Or(s.Unusable, "it was added without an approval, so that change has to be approved first")
 			continue
 		}
 		out[i].Classes = slices.DeleteFunc(slices.Clone(s.Classes), func(c string) bool { return !slices.Contains(base[j].Classes, c) })
@@ -108,7 +108,7 @@ type ApprovalRule struct {
 	// Classes are those that a signer must have.
 	Classes  []string
 	Identity *Identity
-	// Central are the server's rules. Under any, an approval counts only if it is signed or confirmed.
+	// Central are the server's rules. Under any, only their signers count.
 	Central []CentralRule
 }
 

@@ -104,7 +104,7 @@ var whoApproves = []setting{
 		},
 	},
 	{"identity.gates", showSigned, fewerSigned},
-	{"signers", showSigners, moreSigners},
+	{"signers", showSigners, func(old, now approvalSettings) bool { return moreSigners(old, now) || opensFirstSigners(old, now) }},
 	{AuthorsSetting, showAuthors, moreAuthors},
 }
 
@@ -165,12 +165,28 @@ func showSigners(s approvalSettings) string {
 	return cmp.Or(strings.Join(signers, ", "), "none")
 }
 
-// moreSigners lets the first signers be added, because nobody could sign for that.
 func moreSigners(old, now approvalSettings) bool {
-	if len(old.signed()) == 0 || len(old.id.Signers) == 0 || now.id == nil {
+	if now.id == nil || old.admitsAnyKey(now.OnServer) {
 		return false
 	}
-	return !reflect.DeepEqual(commonSigners(old.id.Signers, now.id.Signers), now.id.Signers)
+	before := cmp.Or(old.id, &Identity{}).Signers
+	return len(now.id.Signers) > 0 && !reflect.DeepEqual(commonSigners(before, now.id.Signers), now.id.Signers)
+}
+
+// admitsAnyKey reports whether keys can be added without an approval. That is so for the first ones of a signed gate,
+// because nobody could sign for them, and where every name is believed anyway.
+func (s approvalSettings) admitsAnyKey(onServer bool) bool {
+	unlisted := len(cmp.Or(s.id, &Identity{}).Signers) == 0
+	if onServer || s.OnServer {
+		return unlisted && len(s.Rule(s.id, s.Gate).SignedBy) > 0
+	}
+	return unlisted || len(s.signed()) == 0
+}
+
+// opensFirstSigners reports a change after which anyone who can push could list a key in another's name.
+func opensFirstSigners(old, now approvalSettings) bool {
+	onServer := old.OnServer || now.OnServer
+	return onServer && !old.admitsAnyKey(onServer) && now.admitsAnyKey(onServer)
 }
 
 // LostRules names the approval rules of old, under the identity block oldID, that e lacks under id.
@@ -240,5 +256,5 @@ func (e Env) Beside(id *Identity, earlier *Declaration) (Env, *Identity) {
 	both := StricterEnv(old.Env, e)
 	both.BlockMerge = e.BlockMerge
 	both.After, both.Wait = cmp.Or(e.After, old.After), max(e.Wait, old.Wait)
-	return both, stricterIdentity(old.id, id)
+	return both, stricterIdentity(old.id, id, old.admitsAnyKey(e.OnServer))
 }

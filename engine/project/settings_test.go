@@ -40,7 +40,7 @@ var notRules = map[string]string{
 	"says which commits are green":        "Declaration.Green Bot.Tick Bot.GreenOnMerge Bot.GitLabTagPipelines Bot.GreenTagRetention",
 	"says what runs, and where":           "Bot.Plan Env.Execution Env.ByRoot",
 	"leaves the apply's gate as it is":    "Env.BlockMerge",
-	"comes from the server":               "Env.Central",
+	"comes from the server":               "Env.Central Env.OnServer Declaration.OnServer",
 }
 
 func strictDeclaration() *Declaration {
@@ -162,5 +162,47 @@ func TestRenamingTheOnlyEnvironmentWithoutASecondPersonIsNoChange(t *testing.T) 
 	}
 	if changes := rules("old").Changes(rules("new")); len(changes) > 0 {
 		t.Errorf("changes: %+v", changes)
+	}
+}
+
+// onServer returns the rules of prod on a server, with a gate that may need signatures, and some keys.
+func onServer(commit string, signed bool, keys ...string) RuleSet {
+	return prodRules(commit, func(d *Declaration, _ *Env) {
+		d.OnServer = true
+		d.Identity = nil
+		if signed || len(keys) > 0 {
+			d.Identity = &Identity{Gates: map[string]GateRule{}}
+		}
+		if signed {
+			d.Identity.Gates["prod"] = GateRule{}
+		}
+		for _, key := range keys {
+			d.Identity.Signers = append(d.Identity.Signers, Signer{Principal: "a", Key: key})
+		}
+	})
+}
+
+func TestOnAServerNobodyListsAKeyWithoutAnApproval(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		old, now RuleSet
+		held     bool
+	}{
+		"the first key":                            {onServer("old", false), onServer("now", false, "new"), true},
+		"the first key, with a signed gate":        {onServer("old", false), onServer("now", true, "new"), true},
+		"another key":                              {onServer("old", false, "k"), onServer("now", false, "k", "new"), true},
+		"a signed gate without keys":               {onServer("old", false), onServer("now", true), true},
+		"the removal of a signed gate's last key":  {onServer("old", true, "k"), onServer("now", true), true},
+		"the removal of a key that no gate needs":  {onServer("old", false, "k"), onServer("now", false), false},
+		"the first key of a gate that needs a key": {onServer("old", true), onServer("now", true, "new"), false},
+	} {
+		if _, held := (Rulebook{tt.old}).Changes(tt.now); (len(held) > 0) != tt.held {
+			t.Errorf("%s: holds %v", name, held)
+		}
+		_, id := tt.now.Declaration.Envs("")[2].Beside(tt.now.Declaration.Identity, tt.old.Declaration)
+		counts := id != nil && slices.ContainsFunc(id.Signers, func(s Signer) bool { return s.Key == "new" && s.Unusable == "" })
+		if tt.held && counts {
+			t.Errorf("%s: the key counts before its approval", name)
+		}
 	}
 }

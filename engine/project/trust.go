@@ -102,20 +102,22 @@ func StricterEnv(other, e Env) Env {
 	return e
 }
 
-// stricterIdentity joins two identity blocks. A signer needs both classes of a gate, and a key
-// that both blocks list.
-func stricterIdentity(a, b *Identity) *Identity {
-	if a == nil || b == nil {
-		if a == nil {
-			return b
-		}
+// stricterIdentity joins an identity block with a later one. A signer needs both classes of a gate and, unless anyKey is
+// true, a key that both blocks list.
+func stricterIdentity(a, b *Identity, anyKey bool) *Identity {
+	switch {
+	case b == nil:
 		return a
+	case a == nil && anyKey:
+		return b
+	case a == nil:
+		a = &Identity{}
 	}
 	id := &Identity{Attribution: "any", Gates: maps.Clone(b.Gates), Signers: b.Signers, SignersFile: b.SignersFile, Named: b.Named}
 	switch {
-	case !b.NeedsSigners():
+	case !b.NeedsSigners() && len(b.Signers) == 0:
 		id.Signers, id.SignersFile, id.Named = a.Signers, a.SignersFile, a.Named
-	case len(a.Gates) > 0 && len(a.Signers) > 0: // otherwise a forgotten file could never be added
+	case !anyKey:
 		id.Signers = commonSigners(a.Signers, b.Signers)
 	}
 	if a.Attribution == "identified" || b.Attribution == "identified" {

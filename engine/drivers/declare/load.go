@@ -83,8 +83,8 @@ func LoadLinked(read, readLinked func(path string) ([]byte, bool, error)) (*proj
 		return nil, err
 	}
 	d, err := project.ParseDeclaration(n)
-	if err == nil && d.Identity.NeedsSigners() {
-		if err := loadSigners(d.Identity, read); err != nil {
+	if err == nil {
+		if err := addSigners(d, read); err != nil {
 			return nil, err
 		}
 	}

@@ -2,6 +2,7 @@ package declare
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"path"
 	"strings"
@@ -11,6 +12,23 @@ import (
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 )
+
+// addSigners reads the signers, whose approvals a server counts at every gate. Invalid files are an error only if a gate
+// depends on them.
+func addSigners(d *project.Declaration, read func(path string) ([]byte, bool, error)) error {
+	if d.Identity.NeedsSigners() {
+		return loadSigners(d.Identity, read)
+	}
+	id := *cmp.Or(d.Identity, &project.Identity{})
+	err := loadSigners(&id, read)
+	if _, invalid := errors.AsType[project.Problems](err); invalid {
+		return nil
+	}
+	if len(id.Signers) > 0 {
+		d.Identity = &id
+	}
+	return err
+}
 
 // loadSigners completes an identity block with the signers and their roles. Without a signers
 // file, no signature counts.

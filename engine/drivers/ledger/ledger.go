@@ -45,7 +45,12 @@ var ErrContended = errors.New("too many concurrent writes to the ledger")
 type Ledger struct {
 	clone *git.Clone
 	now   func() time.Time
-	key   []byte // see OpenSealed
+
+	// These are used only after OpenSealed.
+	key       []byte
+	accepted  Accepted
+	started   atomic.Bool
+	corrected atomic.Pointer[corrections] // of the last snapshot
 
 	mu      sync.Mutex
 	waiting []*request

@@ -12,11 +12,49 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// OpenSealed is Open for a writer that has to recognise its own commits. It ends each message with a seal under key.
-func OpenSealed(clone *git.Clone, now func() time.Time, key []byte) *Ledger {
+// Accepted stores, outside of the ledger, the commit up to which a sealing writer believes the records of others.
+type Accepted interface {
+	// Load returns that commit, which is "" if there was no ledger. known is false before Start.
+	Load(ctx context.Context) (commit string, known bool, err error)
+	// Start stores the commit, unless one is known.
+	Start(ctx context.Context, commit string) error
+}
+
+// OpenSealed is Open for a writer that does not trust the others. It ends each commit message with a seal under key,
+// and its snapshots have only what [custody.Claims.Keep] keeps of other commits.
+func OpenSealed(clone *git.Clone, now func() time.Time, key []byte, accepted Accepted) *Ledger {
 	l := Open(clone, now)
 	l.key = key
+	l.accepted = accepted
 	return l
+}
+
+// start accepts the ledger as a sealing writer first finds it.
+func (l *Ledger) start(ctx context.Context, tip string) error {
+	if l.key == nil || l.started.Load() {
+		return nil
+	}
+	err := l.accepted.Start(ctx, tip)
+	l.started.Store(err == nil)
+	return err
+}
+
+// AcceptedCommit returns the commit up to which a sealing writer believes the records of others, or "".
+func (l *Ledger) AcceptedCommit(ctx context.Context) (commit string, known bool, err error) {
+	if l.key == nil {
+		return "", false, nil
+	}
+	return l.accepted.Load(ctx)
+}
+
+// isSealed reports whether this writer made a commit. It never makes a merge.
+func (l *Ledger) isSealed(ctx context.Context, c git.Commit) (bool, error) {
+	if l.key == nil || len(c.Parents) > 1 {
+		return false, nil
+	}
+	message, err := l.clone.Message(ctx, c.SHA)
+	lines := strings.Split(strings.TrimSpace(message), "\n")
+	return hmac.Equal([]byte(lines[len(lines)-1]), []byte(l.seal(c.Tree, c.Parent))), err
 }
 
 // seal returns the last line of the message of a commit with a tree and a parent.
@@ -42,13 +80,12 @@ func (l *Ledger) Unsealed(ctx context.Context, since, tip string) (unsealed []gi
 	}
 	parent := since
 	for _, c := range slices.Backward(line) {
-		message, err := l.clone.Message(ctx, c.SHA)
+		c.Parent = parent
+		sealed, err := l.isSealed(ctx, c)
 		if err != nil {
 			return nil, err
 		}
-		lines := strings.Split(strings.TrimSpace(message), "\n")
-		if l.key == nil || !hmac.Equal([]byte(lines[len(lines)-1]), []byte(l.seal(c.Tree, parent))) {
-			c.Parent = parent
+		if !sealed {
 			unsealed = append(unsealed, c)
 		}
 		parent = c.SHA

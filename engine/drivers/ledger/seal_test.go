@@ -10,11 +10,11 @@ import (
 func TestAWriterRecognisesItsOwnCommits(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
-	own := OpenSealed(server(t, remote).clone, clock, []byte("key"))
+	own := OpenSealed(server(t, remote).clone, clock, []byte("key"), &acceptedInMemory{})
 	first := add(t, own, "a").Tip
 	pushed := foreign(t, remote, "file", "text")
 	second := add(t, own, "b").Tip
-	otherKey := add(t, OpenSealed(server(t, remote).clone, clock, []byte("other")), "c").Tip
+	otherKey := add(t, OpenSealed(server(t, remote).clone, clock, []byte("other"), &acceptedInMemory{}), "c").Tip
 	message := gittest.Run(t, remote, "log", "-1", "--format=%B", second)
 	copied := gittest.Write(t, remote, gittest.Commit{Branch: Branch, Message: message, Files: map[string][]byte{"file": []byte("edited")}})
 	tip := add(t, own, "d").Tip
@@ -35,7 +35,7 @@ func TestAWriterRecognisesItsOwnCommits(t *testing.T) {
 func TestAMergeCannotHideAnEdit(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
-	own := OpenSealed(server(t, remote).clone, clock, []byte("key"))
+	own := OpenSealed(server(t, remote).clone, clock, []byte("key"), &acceptedInMemory{})
 	older := add(t, own, "approval").Tip
 	trusted := add(t, own, "revocation").Tip
 	merge := gittest.Write(t, remote, gittest.Commit{Branch: Branch, Message: "Merge", From: older, Merge: []string{trusted}})

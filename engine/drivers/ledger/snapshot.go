@@ -21,6 +21,10 @@ type Snapshot struct {
 	tree  string
 	added map[string][]byte // by writers before this one in the same group
 
+	// restored and ignored correct what others wrote; see OpenSealed.
+	restored map[string][]byte
+	ignored  map[string]bool
+
 	vouched map[string]bool // see Vouching
 }
 
@@ -42,7 +46,7 @@ func (l *Ledger) Offline(ctx context.Context) (*Snapshot, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the ledger: %w", err)
 	}
-	return l.at(ctx, tip)
+	return l.believed(ctx, tip)
 }
 
 // Fetched is Snapshot where Refspec was fetched a moment ago, with other things.
@@ -64,7 +68,7 @@ func (l *Ledger) pinned(ctx context.Context, look func(context.Context) (state, 
 	if err != nil {
 		return nil, fmt.Errorf("reading the ledger: %w", err)
 	}
-	return l.at(ctx, s.tip)
+	return l.believed(ctx, s.tip)
 }
 
 func (l *Ledger) at(ctx context.Context, tip string) (*Snapshot, error) {
@@ -87,7 +91,10 @@ func (s *Snapshot) Read(path string) ([]byte, bool, error) {
 	if content, found := s.added[path]; found {
 		return slices.Clone(content), true, nil
 	}
-	if s.tree == "" {
+	if content, found := s.restored[path]; found {
+		return slices.Clone(content), true, nil
+	}
+	if s.tree == "" || s.ignored[path] {
 		return nil, false, nil
 	}
 	content, found, err := s.clone.ReadTreeFile(s.ctx, s.tree, path)
@@ -111,13 +118,16 @@ func (s *Snapshot) List(dir string) ([]string, error) {
 	}
 	names := map[string]bool{}
 	for _, e := range entries {
+		if s.ignored[e.Path] {
+			continue
+		}
 		name := strings.TrimPrefix(e.Path, prefix)
 		if e.Type == "tree" {
 			name += "/"
 		}
 		names[name] = true
 	}
-	for path := range s.added {
+	for _, path := range slices.AppendSeq(slices.Collect(maps.Keys(s.added)), maps.Keys(s.restored)) {
 		if rest, below := strings.CutPrefix(path, prefix); below {
 			if first, _, deeper := strings.Cut(rest, "/"); deeper {
 				names[first+"/"] = true

@@ -21,7 +21,8 @@ type state struct {
 // assume returns the state as it was last fetched or written. If that cannot be trusted, a fetch decides.
 func (l *Ledger) assume(ctx context.Context) (state, error) {
 	s, err := l.followLocked(ctx)
-	if err != nil {
+	unstarted := l.key != nil && !l.started.Load()
+	if err != nil || unstarted {
 		return state{}, errAgain
 	}
 	s.assumed = true
@@ -53,6 +54,14 @@ func (l *Ledger) sync(ctx context.Context) (state, error) {
 
 // moveOn takes what was fetched for the ledger, where it can be trusted.
 func (l *Ledger) moveOn(ctx context.Context) (state, error) {
+	s, err := l.followFetched(ctx)
+	if err != nil {
+		return state{}, err
+	}
+	return s, l.start(ctx, s.tip)
+}
+
+func (l *Ledger) followFetched(ctx context.Context) (state, error) {
 	s, err := l.followLocked(ctx)
 	if !errors.Is(err, ErrRewound) || l.clone.Remote() == "" {
 		return s, err

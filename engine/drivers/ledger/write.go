@@ -98,7 +98,7 @@ func (l *Ledger) round(ctx context.Context, group []*request, look func(context.
 	if err != nil {
 		return err
 	}
-	base, err := l.at(ctx, at.tip)
+	base, err := l.believed(ctx, at.tip)
 	if err != nil {
 		return err
 	}
@@ -210,7 +210,11 @@ var errBadGroup = errors.New("these files can't be written")
 
 // write makes one commit on exactly the tip that was decided on, and lands it.
 func (l *Ledger) write(ctx context.Context, at state, base *Snapshot, files map[string][]byte, message string) (Written, error) {
-	tree, err := l.clone.WriteTree(ctx, base.tree, files)
+	all, err := base.withCorrections(files)
+	if err != nil {
+		return Written{}, err
+	}
+	tree, err := l.clone.WriteTree(ctx, base.tree, all)
 	if err != nil {
 		return Written{}, fmt.Errorf("%w: %w", errBadGroup, err)
 	}

@@ -135,8 +135,8 @@ func ReadPeople(ctx context.Context, snap *ledger.Snapshot, prefix string, q gat
 	if err == nil {
 		f.Approvers, err = repository.ReadApprovers(ctx, who, gate.Candidates(q, f))
 	}
-	if err == nil && len(q.Rule.Central) > 0 {
-		f.Confirmed, err = repository.ReadConfirmed(ctx, who, project.MemberOfPrefix(prefix), gate.Candidates(q, f))
+	if err == nil {
+		f.Confirmed, err = repository.ReadConfirmed(ctx, who, q.Rule, project.MemberOfPrefix(prefix), gate.Candidates(q, f))
 	}
 	if err != nil {
 		return gate.Facts{}, err

@@ -99,7 +99,7 @@ func readOwners(ctx context.Context, snap *ledger.Snapshot, prefix string, q gat
 		needs = slices.Concat(needs, f.Owners.NeedsOf(r))
 	}
 	for _, r := range candidates {
-		if err := repository.ReadOwners(ctx, who, r.ResolvedBy, needs); err != nil {
+		if err := repository.ReadOwners(ctx, who, r, needs); err != nil {
 			return f, err
 		}
 	}

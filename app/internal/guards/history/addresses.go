@@ -7,7 +7,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 )
 
-// withAccounts returns a scope in which the authors' unknown addresses have been looked up again.
+// withAccounts returns a scope with the authors' other names, and their unknown addresses looked up again.
 func withAccounts(ctx context.Context, site *repository.Site, scope gates.Scope) (_ gates.Scope, err error) {
 	if !scope.ReviewRules {
 		return scope, nil
@@ -17,6 +17,12 @@ func withAccounts(ctx context.Context, site *repository.Site, scope gates.Scope)
 		return scope, err
 	}
 	scope.Merges, err = repository.ResolveMerges(ctx, site, scope.Merges)
+	if err != nil {
+		return scope, err
+	}
+	if scope.Repair != nil {
+		scope.Requester, err = repository.WithOtherNames(ctx, site, []string{scope.Repair.By})
+	}
 	if err != nil {
 		return scope, err
 	}

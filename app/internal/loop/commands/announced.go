@@ -168,7 +168,7 @@ func approvalsBy(ctx context.Context, client *repository.Client, number int, who
 		lines, linesErr := gather.GateLines(ctx, client, member, project.OpPull(number, member))
 		err = errors.Join(err, linesErr)
 		for _, l := range lines {
-			if strings.EqualFold(l.ResolvedBy, client.Repo.Instance.Principal(who.Login)) {
+			if l.SamePerson(gate.Record{ResolvedBy: client.Repo.Instance.Principal(who.Login), Account: who.ID}) {
 				all = append(all, l)
 			}
 		}

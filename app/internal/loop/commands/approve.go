@@ -139,6 +139,9 @@ func (q *request) findings(ctx context.Context, g openGate) ([]gate.Need, error)
 
 // record checks the approver and writes the approval. It adds the details of a refusal to offer.
 func (q *request) record(ctx context.Context, g openGate, ledgerNote string, offer *note.Refused) (note.Kind, error) {
+	if err := repository.NoteRename(ctx, q.client, q.comment.Author); err != nil {
+		return "", err
+	}
 	rule, err := g.rule(ctx)
 	if err != nil {
 		return "", err
@@ -179,7 +182,10 @@ func (q *request) record(ctx context.Context, g openGate, ledgerNote string, off
 }
 
 func (q *request) act(op, gateName, env string) gate.Act {
-	return gate.Act{Op: op, Gate: gateName, Env: env, By: q.principal(), URL: q.comment.URL, Origin: "forge", At: repository.CommentTime(q.comment)}
+	return gate.Act{
+		Op: op, Gate: gateName, Env: env, By: q.principal(), Account: q.comment.Author.ID,
+		URL: q.comment.URL, Origin: gate.OriginForge, At: repository.CommentTime(q.comment),
+	}
 }
 
 // acceptedReply is empty unless the comment cannot have a reaction, no note shows its gate, or the
@@ -245,7 +251,7 @@ func (q *request) unlessRecorded(ctx context.Context, a answer, err error) (answ
 // recorded reports whether a comment's approval or revocation is on the ledger under one of some ops.
 func (h Handler) recorded(ctx context.Context, client *repository.Client, c forges.Comment, cmd command.Command, ops []string) (bool, error) {
 	isLine := func(l gate.Record) bool {
-		if l.URL != c.URL || cmd.Gate != "" && cmd.Gate != l.Gate {
+		if l.Origin != gate.OriginForge || l.URL != c.URL || cmd.Gate != "" && cmd.Gate != l.Gate {
 			return false
 		}
 		if cmd.Verb != command.Revoke {

@@ -20,7 +20,9 @@ import (
 
 // Press is a press of a button on a page.
 type Press struct {
-	Login string
+	// Login is the one with which the Account signed in. Account is 0 if its ID is not known.
+	Login   string
+	Account int64
 	// Approve is the line that the page displayed. Without it, Freeze, Drift and Cancel, the button retries.
 	Approve report.Line
 	// Finding makes Approve a waiver.
@@ -62,7 +64,7 @@ func (p Press) command() command.Command {
 }
 
 func (h Handler) requestOf(client *repository.Client, p Press) *request {
-	comment := forges.Comment{Ref: engine.CommentRef{Number: p.Number}, Author: engine.Actor{Login: p.Login}, URL: p.URL}
+	comment := forges.Comment{Ref: engine.CommentRef{Number: p.Number}, Author: engine.Actor{ID: p.Account, Login: p.Login}, URL: p.URL}
 	q := &request{Handler: h, client: client, comment: comment, cmd: p.command()}
 	if p.Run.Apply != nil {
 		q.branch = p.Run.Apply.Branch
@@ -98,8 +100,10 @@ var link = regexp.MustCompile(`\[([^\]]*)\]\((\S*)\)`)
 const ruleOutdated = "outdated page"
 
 func (q *request) press(ctx context.Context, p Press) (answer, error) {
-	switch may, err := repository.CanWrite(ctx, q.client, p.Login); {
-	case err != nil || !may:
+	who, permission, err := repository.AccessOf(ctx, q.client.Forge, q.client.Repo, q.comment.Author)
+	q.comment.Author.Login = cmp.Or(who.Login, p.Login)
+	switch {
+	case err != nil, permission != forges.Write && permission != forges.Admin:
 		return answer{rule: string(note.NoPermission), reply: "Refused: this requires write permission on the repository, which your account does not have."}, err
 	case q.cmd.Verb != "":
 		return q.pressCommand(ctx, p)

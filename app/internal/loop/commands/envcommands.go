@@ -93,7 +93,7 @@ func (q *request) repair(ctx context.Context, env repairing.Env) (answer, error)
 		Root: q.cmd.Root, Replace: q.cmd.Names(), Drift: q.cmd.Verb == command.Correct, LockID: q.cmd.LockID,
 		By: q.principal(), PR: q.change.Number, Comment: q.commentLine(), At: repository.CommentTime(q.comment).UTC(),
 	}
-	if err := env.Request(ctx, member, r); err != nil {
+	if err := env.Request(ctx, member, r, repository.AccountOf(q.client, q.comment.Author)); err != nil {
 		return answer{}, err
 	}
 	next := "Its plan will be posted here, and needs an approval."

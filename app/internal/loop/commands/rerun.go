@@ -23,7 +23,7 @@ func Rerun(ctx context.Context, r Handler, client *repository.Client, sha string
 		numbers, err = openWithHead(ctx, client, sha)
 	}
 	for i := 0; i < len(numbers) && err == nil; i++ {
-		err = r.rerunPull(ctx, client, sha, Press{Login: asked.By.Login, Number: numbers[i]}, delivery)
+		err = r.rerunPull(ctx, client, sha, Press{Login: asked.By.Login, Account: asked.By.ID, Number: numbers[i]}, delivery)
 	}
 	if errors.Is(err, forges.ErrNotFound) {
 		return nil

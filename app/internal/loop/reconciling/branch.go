@@ -28,7 +28,7 @@ import (
 func (r *Reconciler) Branch(ctx context.Context, client *repository.Client, branch string) (open bool, err error) {
 	tip, err := client.TipOf(ctx, branch)
 	if errors.Is(err, repository.ErrGone) {
-		return false, r.wakePulls(ctx, client, branch, "", nil)
+		return false, errors.Join(r.wakePulls(ctx, client, branch, "", nil), releaseClaims(ctx, client, branch))
 	} else if err != nil {
 		return true, err
 	}
@@ -57,9 +57,9 @@ func (r *Reconciler) advance(ctx context.Context, client *repository.Client, bra
 	}
 	places := b.Places(branch, r.DefaultEnv)
 	if len(places) == 0 {
-		return false, nil
+		return false, releaseClaims(ctx, client, branch)
 	}
-	snap, err := client.Snapshot(ctx)
+	snap, err := claim(ctx, client, branch, places)
 	if trouble := pullview.LedgerTrouble(err); trouble != "" {
 		return true, errors.Join(err, r.saveTrouble(ctx, client, branch, tip), r.write().SetStatuses(ctx, client, tip, r.OfServer(places), pullview.WaitStatus(waiting.ForLedger(trouble))))
 	} else if err != nil {

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/rules/central"
+	"github.com/chant-bot/chant/engine/custody"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -124,9 +125,9 @@ func TestWhichEditsConcernAnEnvironment(t *testing.T) {
 			}
 			return []byte(text)
 		}
-		got, err := central.Affected(tt.path, func() ([]byte, []byte, error) { return version(tt.before), version(tt.after), nil })
-		if err != nil || !slices.Equal(got, tt.want) {
-			t.Errorf("%s from %q to %q: got %q, %v, want %q", tt.path, tt.before, tt.after, got, err, tt.want)
+		got := central.Affected(custody.Change{Path: tt.path, Before: version(tt.before), After: version(tt.after)})
+		if !slices.Equal(got, tt.want) {
+			t.Errorf("%s from %q to %q: got %q, want %q", tt.path, tt.before, tt.after, got, tt.want)
 		}
 	}
 }

@@ -2,10 +2,10 @@ package central
 
 import (
 	"bytes"
-	"net/url"
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/engine/custody"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -20,41 +20,42 @@ type Edit struct {
 // unauthorising are the directories whose files approve nothing, or are checked against the hash in their name.
 var unauthorising = []string{"_documents", "_sources", "_waiting", "_refused", "_groups", "_apply-jobs", "_deployments", "_last-deployments", "_pull-envs"}
 
-// Affected returns the environments whose gates an edit could open, where "" is all of them. Gates trust the records
-// of merges and applies, and that a revocation stays. read returns the file before and after the edit, without
-// what others may change in it.
-func Affected(path string, read func() (before, after []byte, _ error)) ([]string, error) {
-	parts := strings.Split(path, "/")
-	for len(parts) > 2 && parts[0] == "_members" {
-		parts = parts[2:]
-	}
-	dir := parts[0]
-	if len(parts) < 2 || !strings.HasPrefix(dir, "_") || slices.Contains(unauthorising, dir) {
-		return nil, nil
-	}
-	before, after, err := read()
-	switch {
-	case err != nil:
-		return nil, err
-	case bytes.Equal(before, after), dir == "_gates" && onlyAppends(before, after):
-		return nil, nil
-	case dir == "_gates":
-		return []string{""}, nil
-	case dir == "_repairs":
-		return slices.Compact(slices.Concat(repairEnv(before), repairEnv(after))), nil
-	}
-	return []string{envOf(parts[1:])}, nil
+// Concerns reports whether an edit to a file could open a gate.
+func Concerns(path string) bool {
+	dir, _ := record.Locate(path)
+	return strings.HasPrefix(dir, "_") && !slices.Contains(unauthorising, dir)
 }
 
-// envOf reads the environment from the rest of a record's path, which is ENV/... or a file named after it.
-func envOf(parts []string) string {
-	name := parts[0]
-	if len(parts) == 1 {
-		name = strings.TrimSuffix(name, ".json")
-		name = strings.TrimSuffix(strings.TrimSuffix(name, ".attempt"), ".base")
+// Affected returns the environments whose gates an edit could open, where "" is all of them. Gates trust the records
+// of merges and applies, and that a revocation stays.
+func Affected(change custody.Change) []string {
+	dir, env := record.Locate(change.Path)
+	before, after := change.Before, change.After
+	if dir == "_holds" {
+		before = withoutFreezes(before)
+		after = withoutFreezes(after)
 	}
-	env, _ := url.PathUnescape(name) // a name that no record has concerns all
-	return env
+	switch {
+	case !Concerns(change.Path), bytes.Equal(before, after), dir == "_gates" && onlyAppends(before, after):
+		return nil
+	case dir == "_gates":
+		return []string{""}
+	case dir == "_repairs":
+		return slices.Compact(slices.Concat(repairEnv(before), repairEnv(after)))
+	}
+	return []string{env}
+}
+
+// withoutFreezes leaves out what chant freeze and chant unfreeze write to an environment's holds.
+func withoutFreezes(data []byte) []byte {
+	holds, err := record.ParseHolds(data)
+	if err != nil && data != nil {
+		return data
+	}
+	holds.Holds = slices.DeleteFunc(holds.Holds, func(h record.Hold) bool { return h.Cause == record.Frozen })
+	holds.Acts = nil
+	holds.Env = ""
+	return holds.JSON()
 }
 
 // onlyAppends reports whether every earlier line is intact. New lines count only if they are confirmed.

@@ -25,6 +25,9 @@ func AuthorsRule(authors []string) *gate.ReviewRule {
 			rule.Authors = append(rule.Authors, a)
 		}
 	}
+	if slices.Contains(authors, cover.UnknownPusher) {
+		rule.Merges = []cover.Included{{Name: "a direct push", Authors: []string{cover.UnknownPusher}}}
+	}
 	return rule
 }
 

@@ -50,7 +50,7 @@ func (s Scope) WholeRule() *gate.ReviewRule {
 	case !s.ReviewRules:
 		return nil
 	case s.Repair != nil:
-		return AuthorsRule([]string{s.Repair.By})
+		return AuthorsRule(lists.Union([]string{s.Repair.By}, s.Requester))
 	case s.Path == rootstate.Correction:
 		return nil
 	}

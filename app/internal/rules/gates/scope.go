@@ -22,6 +22,8 @@ type Scope struct {
 	Path        rootstate.Path
 	// Repair is the request that a correction carries out, or nil.
 	Repair *record.Repair
+	// Requester has the other names of the account that asked for it.
+	Requester []string
 	// Approved reports whether the approval in a merge's record is valid, with its owners and waivers. If it is nil, none is.
 	Approved func(record.Merge) bool
 	// AtGates has the approvals at the gates of older commits. They approve the merges in their plans.

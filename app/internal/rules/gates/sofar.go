@@ -20,7 +20,7 @@ func WithVotes(v gate.Verdict, counting map[string]rootstate.Votes, quorum int) 
 	atGate := len(people) > 0
 	for _, vote := range commonTo(counting) {
 		atGate = atGate || vote.AtGate
-		if !slices.ContainsFunc(people, func(r gate.Record) bool { return strings.EqualFold(r.ResolvedBy, vote.Approval.ResolvedBy) }) {
+		if !slices.ContainsFunc(people, vote.Approval.SamePerson) {
 			people = append(people, vote.Approval)
 		}
 	}

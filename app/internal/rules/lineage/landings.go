@@ -72,7 +72,7 @@ func Revocation(m record.Merge, lines []gate.Record) (last rootstate.Revocation,
 		case l.Gate != m.Gate || cmp.Or(l.Environment, m.Env) != m.Env:
 		case l.RevokedBy != "":
 			last = rootstate.Revocation{By: l.RevokedBy, Timestamp: l.Timestamp}
-		case l.IsResolution() && l.Timestamp <= m.Timestamp:
+		case l.IsResolution() && l.Timestamp > last.Timestamp && l.Timestamp <= m.Timestamp:
 			last = rootstate.Revocation{}
 		}
 	}

@@ -45,7 +45,7 @@ func (vs Votes) People(root string) (people Votes) {
 	complete := vs.Where(func(v Vote) bool { return v.Lacks[root] == "" })
 	for _, v := range slices.Concat(complete, vs) {
 		same := func(other Vote) bool {
-			return strings.EqualFold(other.Approval.ResolvedBy, v.Approval.ResolvedBy) || v.Key != "" && other.Key == v.Key
+			return v.Approval.SamePerson(other.Approval) || v.Key != "" && other.Key == v.Key
 		}
 		if !slices.ContainsFunc(people, same) {
 			people = append(people, v)

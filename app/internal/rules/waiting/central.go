@@ -22,6 +22,15 @@ func ForEdit(edit central.Edit, rule project.CentralRule) Wait {
 			"Ask " + note.Text(rule.Contact) + ". See docs/guides/central-rules.md.\n"}
 }
 
+// ForOthersRecords describes an environment that comes to the server with records which another host wrote.
+func ForOthersRecords(env string, edit central.Edit) Wait {
+	commit := project.Short(edit.Commit)
+	return Wait{Ledger, true, env + " has records that the server did not write, since ledger commit " + commit + "; its operator must run chant ledger accept",
+		"Commit " + note.Inline(commit) + " of `chant/lifecycle` changed " + note.Inline(edit.Path) + " before the server took over " + note.Inline(env) + ". " +
+			"Nothing applies here until the server's operator has checked that commit and the later ones, and has run `chant ledger accept`. " +
+			"See docs/guides/execution-ci.md.\n"}
+}
+
 // ForUnconfirmedApply describes an apply that was recorded after someone else edited the ledger.
 func ForUnconfirmedApply(edit central.Edit, rule project.CentralRule) Wait {
 	commit := project.Short(edit.Commit)

@@ -22,9 +22,22 @@ import (
 // resolvedMu is not a field, because a Client may be copied.
 var resolvedMu sync.Mutex
 
-// ResolveAuthors returns the recorded authors of a merge, with the addresses resolved that have been
-// linked or mapped since. It reads nothing unless one is unknown.
+// ResolveAuthors returns the recorded authors of a merge, with the other names of their accounts, and with the addresses
+// resolved that have been linked or mapped since. It asks the forge only if one is unknown.
 func ResolveAuthors(ctx context.Context, s *Client, m record.Merge) ([]string, error) {
+	known, err := s.knownAccounts(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return s.resolveAuthors(ctx, known, m)
+}
+
+func (s *Client) resolveAuthors(ctx context.Context, known record.Accounts, m record.Merge) ([]string, error) {
+	authors, err := s.resolveAddresses(ctx, m)
+	return known.WithOtherNames(authors), err
+}
+
+func (s *Client) resolveAddresses(ctx context.Context, m record.Merge) ([]string, error) {
 	if !gates.HasUnknown(m.Authors) || m.PR == nil || s.Forge == nil {
 		return m.Authors, nil
 	}
@@ -49,24 +62,30 @@ func ResolveAuthors(ctx context.Context, s *Client, m record.Merge) ([]string, e
 }
 
 // ResolveMerges returns a copy of some records, with ResolveAuthors applied to each.
-func ResolveMerges(ctx context.Context, s *Client, merges []record.Merge) (_ []record.Merge, err error) {
+func ResolveMerges(ctx context.Context, s *Client, merges []record.Merge) ([]record.Merge, error) {
+	known, err := s.knownAccounts(ctx)
 	merges = slices.Clone(merges)
 	for i := 0; i < len(merges) && err == nil; i++ {
-		merges[i].Authors, err = ResolveAuthors(ctx, s, merges[i])
+		merges[i].Authors, err = s.resolveAuthors(ctx, known, merges[i])
 	}
 	return merges, err
 }
 
 // ResolveIdle is ResolveMerges for the merges that roots have passed with an empty plan.
 func ResolveIdle(ctx context.Context, s *Client, byRoot map[string]record.Idle) (map[string]record.Idle, error) {
+	known, err := s.knownAccounts(ctx)
+	if err != nil {
+		return nil, err
+	}
 	byRoot = maps.Clone(byRoot)
 	for root, idle := range byRoot {
 		idle.Merges = slices.Clone(idle.Merges)
 		for i, m := range idle.Merges {
-			if m.PR == 0 {
-				continue
+			merge := record.Merge{Commit: m.Commit, Base: m.Base, Authors: m.Authors}
+			if m.PR != 0 {
+				merge.PR = &m.PR
 			}
-			authors, err := ResolveAuthors(ctx, s, record.Merge{PR: &m.PR, Commit: m.Commit, Base: m.Base, Authors: m.Authors})
+			authors, err := s.resolveAuthors(ctx, known, merge)
 			if err != nil {
 				return nil, err
 			}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -30,7 +31,7 @@ type Approvers struct {
 func (s *Site) Approvers(env project.Env, rule *gate.ReviewRule) *Approvers {
 	a := &Approvers{site: s, rules: gate.Approvers{Env: env, Review: rule, CheckReviews: true}}
 	if instance := s.Repo.Instance; s.Forge != nil {
-		a.rules.Forge = &gate.Forge{Host: instance.Host, Repo: s.Repo.FullName(), Placeholder: instance.Principal("<you>"), Accounts: map[string]gate.Account{}}
+		a.rules.Forge = &gate.Forge{Host: instance.Host, Repo: s.Repo.FullName(), Placeholder: instance.Principal("<you>"), Accounts: map[string]gate.Account{}, Names: map[int64]string{}}
 	}
 	return a
 }
@@ -61,10 +62,14 @@ func CheckApprover(ctx context.Context, a *Approvers, principal string) (gate.Re
 func ReadApprovers(ctx context.Context, a *Approvers, candidates []gate.Record) (gate.Approvers, error) {
 	reviewed := 0
 	for _, r := range candidates {
-		reason, err := CheckApprover(ctx, a, r.ResolvedBy)
-		if err != nil {
-			return a.rules, err
+		err := a.readReviewers(ctx)
+		if err == nil {
+			_, err = a.readPerson(ctx, r)
 		}
+		if err != nil {
+			return a.rules, fmt.Errorf("reading whether %s may approve: %w", r.ResolvedBy, err)
+		}
+		reason := a.rules.CheckPerson(r)
 		if pull, _, ok := r.Review(); ok && (reason.Code == "" || reason.Code == gate.CodeNotListed) {
 			reviewed = pull
 		}
@@ -96,24 +101,51 @@ func (a *Approvers) readReviewers(ctx context.Context) error {
 	return nil
 }
 
-func (a *Approvers) readAccount(ctx context.Context, principal string) (err error) {
-	if a.rules.Forge == nil {
-		return nil
-	}
-	login, ours := a.site.Repo.Instance.Login(principal)
-	account, cached := a.rules.Forge.Accounts[principal]
-	if cached || !ours {
-		return nil
-	}
-	permission, err := PermissionOf(ctx, a.site.Forge, a.site.Repo, login)
-	account.Admin = permission == forges.Admin
-	if account.CanWrite = account.Admin || permission == forges.Write; account.CanWrite && err == nil {
-		err = a.readTeams(ctx, &account, principal)
-	}
-	if err == nil {
-		a.rules.Forge.Accounts[principal] = account
-	}
+func (a *Approvers) readAccount(ctx context.Context, principal string) error {
+	_, err := a.readPerson(ctx, gate.Record{ResolvedBy: principal})
 	return err
+}
+
+// readPerson reads the account behind an approval, and returns its present principal. That is "" if it can do nothing.
+func (a *Approvers) readPerson(ctx context.Context, r gate.Record) (string, error) {
+	forge := a.rules.Forge
+	instance := a.site.Repo.Instance
+	login, ours := instance.Login(r.ResolvedBy)
+	if forge == nil || !ours {
+		return r.ResolvedBy, nil
+	}
+	if name, cached := forge.Names[r.Account]; cached {
+		return name, nil
+	}
+	if _, cached := forge.Accounts[r.ResolvedBy]; cached && r.Account == 0 {
+		return r.ResolvedBy, nil
+	}
+	who, permission, err := AccessOf(ctx, a.site.Forge, a.site.Repo, engine.Actor{ID: r.Account, Login: login})
+	if err != nil {
+		return "", err
+	}
+	account := gate.Account{Admin: permission == forges.Admin}
+	account.CanWrite = account.Admin || permission == forges.Write
+	if r.Account != 0 && !account.CanWrite { // its login may be another account's now
+		forge.Names[r.Account] = ""
+		return "", nil
+	}
+	name := r.ResolvedBy
+	if r.Account != 0 {
+		name = instance.Principal(who.Login)
+	}
+	if account.CanWrite {
+		err = a.readTeams(ctx, &account, name)
+	}
+	if err != nil {
+		return "", err
+	}
+	account.Teams = lists.Union(forge.Accounts[name].Teams, account.Teams)
+	forge.Accounts[name] = account
+	if r.Account != 0 {
+		forge.Names[r.Account] = name
+	}
+	return name, nil
 }
 
 // readTeams reads only the memberships that can change the result.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/rules/central"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/engine/custody"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -48,12 +49,12 @@ func Enforced(s *Client, env string) []project.CentralRule {
 	return Central(s).In(env).Enforced().Requirements()
 }
 
-// Unenforceable says why the server cannot enforce its rules in an environment, so that nothing may apply there.
-// The Wait is zero if it can, or if it has none.
+// Unenforceable says why the server cannot trust an environment's records or enforce its rules there, so that nothing
+// may apply. The Wait is zero if it can.
 func Unenforceable(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env) (waiting.Wait, error) {
 	rules := Enforced(s, env.Name)
 	if len(rules) == 0 {
-		return waiting.Wait{}, nil
+		return s.unclaimable(ctx, snap, env)
 	}
 	if env.InCI() {
 		return waiting.ForCI(env.Name, rules[0]), nil
@@ -62,7 +63,25 @@ func Unenforceable(ctx context.Context, s *Client, snap *ledger.Snapshot, env pr
 	if edit, found := scan.EditOf(env.Name); found && err == nil {
 		return waiting.ForEdit(edit, rules[0]), nil
 	}
-	return waiting.Wait{}, err
+	if err != nil {
+		return waiting.Wait{}, err
+	}
+	return s.unclaimable(ctx, snap, env)
+}
+
+func (s *Client) unclaimable(ctx context.Context, snap *ledger.Snapshot, env project.Env) (waiting.Wait, error) {
+	if !IsServer(s) || custody.RoleOf(env) != custody.Applies {
+		return waiting.Wait{}, nil
+	}
+	claims, err := snap.Claims()
+	if err != nil {
+		return waiting.Wait{}, err
+	}
+	edit, found, err := s.doubtfulEdit(ctx, snap, claims, env.Name)
+	if !found {
+		return waiting.Wait{}, err
+	}
+	return waiting.ForOthersRecords(env.Name, edit), nil
 }
 
 // WriteRule writes the files of a policy, which is the repository's or the server's, into the directory of its check.

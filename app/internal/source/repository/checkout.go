@@ -132,6 +132,7 @@ func loadDeclaration(ctx context.Context, s *Site, commit string, seen func(name
 		return nil, err
 	}
 	d.DefaultBranch, d.Commit = s.DefaultBranch, commit
+	d.OnServer = IsServer(s)
 	return d, nil
 }
 

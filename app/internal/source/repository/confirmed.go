@@ -36,18 +36,26 @@ func (s *Site) confirmation(member string, r gate.Record) string {
 	return hex.EncodeToString(mac.Sum(nil))
 }
 
-// ReadConfirmed returns [gate.Facts.Confirmed] for some approvals and waivers.
-func ReadConfirmed(ctx context.Context, a *Approvers, member string, candidates []gate.Record) (func(gate.Record) bool, error) {
+// ReadConfirmed returns [gate.Facts.Confirmed] for some approvals and waivers. That is nil where a CI job decides, so that
+// the server's notes say what the job will do.
+func ReadConfirmed(ctx context.Context, a *Approvers, rule project.ApprovalRule, member string, candidates []gate.Record) (func(gate.Record) bool, error) {
 	s := a.site
+	confirmOlder := s.wasAccepted
+	switch {
+	case len(rule.Central) > 0:
+		confirmOlder = s.olderOnForge
+	case !IsServer(s), a.rules.Env.InCI():
+		return nil, nil
+	}
 	sealed := func(r gate.Record) bool {
 		return r.Confirmation != "" && hmac.Equal([]byte(r.Confirmation), []byte(s.confirmation(member, r)))
 	}
 	shown := map[string]bool{}
 	for _, r := range candidates {
-		if sealed(r) {
+		if sealed(r) || r.Origin != gate.OriginForge {
 			continue
 		}
-		onForge, err := s.olderOnForge(ctx, member, r)
+		onForge, err := confirmOlder(ctx, member, r)
 		if err != nil {
 			return nil, err
 		}
@@ -56,11 +64,20 @@ func ReadConfirmed(ctx context.Context, a *Approvers, member string, candidates 
 	return func(r gate.Record) bool { return sealed(r) || shown[string(r.Line())] }, nil
 }
 
-// olderOnForge confirms an approval of a pull request that an earlier release wrote, or a server whose database is lost.
+// wasAccepted confirms a comment or a review that an earlier release wrote, or a server whose database is lost.
+func (s *Site) wasAccepted(ctx context.Context, member string, r gate.Record) (bool, error) {
+	accepted, known, err := s.Ledger.AcceptedCommit(ctx)
+	if err != nil || !known {
+		return !known, err
+	}
+	return s.hadLine(ctx, accepted, member, r)
+}
+
+// olderOnForge is wasAccepted under the server's rules. It confirms only what a pull request still shows.
 // A review does not name its plan, so it confirms no line that was added since the first rule.
 func (s *Site) olderOnForge(ctx context.Context, member string, r gate.Record) (bool, error) {
 	number, _, ofPull := project.PullOf(r.Op)
-	if !ofPull || r.Origin != "forge" || s.Forge == nil || s.server.Scans == nil {
+	if !ofPull || s.Forge == nil || s.server.Scans == nil {
 		return false, nil
 	}
 	if older, err := s.predatesRules(ctx, member, r); err != nil || !older {
@@ -69,7 +86,7 @@ func (s *Site) olderOnForge(ctx context.Context, member string, r gate.Record) (
 	if _, id, byReview := r.Review(); byReview {
 		reviews, err := ApprovingReviews(ctx, s.Forge, s.Repo, number)
 		return slices.ContainsFunc(reviews, func(review forges.Review) bool {
-			return review.ID == id && s.isAccount(review.Author, r.ResolvedBy) && cmp.Or(review.Commit, r.Head) == r.Head
+			return review.ID == id && s.isAccount(review.Author, r) && cmp.Or(review.Commit, r.Head) == r.Head
 		}), err
 	}
 	commented, err := ReadCommented(ctx, s, number)
@@ -84,10 +101,15 @@ func (s *Site) predatesRules(ctx context.Context, member string, r gate.Record) 
 	if err != nil || scan == nil || scan.Accepted == "" {
 		return scan == nil, err
 	}
-	if lacks(ctx, s, scan.Accepted+"^{commit}") {
+	return s.hadLine(ctx, scan.Accepted, member, r)
+}
+
+// hadLine reports whether a commit of the ledger has a gate's line.
+func (s *Site) hadLine(ctx context.Context, commit, member string, r gate.Record) (bool, error) {
+	if commit == "" || lacks(ctx, s, commit+"^{commit}") {
 		return false, nil
 	}
-	data, _, err := s.Clone.ReadFile(ctx, scan.Accepted, gate.Path(project.LedgerPrefix(member), r.Op))
+	data, _, err := s.Clone.ReadFile(ctx, commit, gate.Path(project.LedgerPrefix(member), r.Op))
 	lines, _ := gate.ParseFile(data)
 	return slices.ContainsFunc(lines, func(l gate.Record) bool { return slices.Equal(l.Line(), r.Line()) }), err
 }
@@ -105,7 +127,7 @@ func ReadCommented(ctx context.Context, s *Client, number int) (func(gate.Record
 	}
 	return func(r gate.Record) bool {
 		return slices.ContainsFunc(comments, func(c forges.Comment) bool {
-			own := !c.Edited && !ByMachine(c) && s.isAccount(c.Author, r.ResolvedBy)
+			own := !c.Edited && !ByMachine(c) && s.isAccount(c.Author, r)
 			return own && slices.ContainsFunc(command.Parse(c.Body, strings.TrimSuffix(self.Login, "[bot]")).Commands, asksFor(r))
 		})
 	}, nil
@@ -119,6 +141,6 @@ func asksFor(r gate.Record) func(command.Command) bool {
 	}
 }
 
-func (s *Site) isAccount(actor engine.Actor, principal string) bool {
-	return strings.EqualFold(s.Repo.Instance.Principal(actor.Login), principal)
+func (s *Site) isAccount(actor engine.Actor, r gate.Record) bool {
+	return r.SamePerson(gate.Record{ResolvedBy: s.Repo.Instance.Principal(actor.Login), Account: actor.ID})
 }

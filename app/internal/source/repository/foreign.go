@@ -3,13 +3,10 @@ package repository
 import (
 	"context"
 	"errors"
-	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/app/internal/rules/central"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/record"
 )
 
 // Scans stores the scan of one repository's ledger outside of that ledger.
@@ -78,66 +75,15 @@ func (s *Site) scanUpTo(ctx context.Context, scan *central.Scan, tip string) err
 		return err
 	}
 	for _, c := range commits {
-		paths, err := s.ledgerChanges(ctx, c)
+		changes, err := s.Ledger.Changes(ctx, c, central.Concerns)
 		if err != nil {
 			return err
 		}
-		for _, path := range paths {
-			envs, err := central.Affected(path, func() (before, after []byte, _ error) { return s.ledgerVersions(ctx, c, path) })
-			if errors.As(err, new(*git.UnfitError)) {
-				envs = []string{""}
-			} else if err != nil {
-				return err
-			}
-			for _, env := range envs {
-				scan.Add(central.Edit{Commit: c.SHA, Path: path, Env: env}, s.server.Rules)
+		for _, change := range changes {
+			for _, env := range central.Affected(change) {
+				scan.Add(central.Edit{Commit: c.SHA, Path: change.Path, Env: env}, s.server.Rules)
 			}
 		}
 	}
 	return nil
-}
-
-func (s *Site) ledgerChanges(ctx context.Context, c git.Commit) ([]string, error) {
-	if c.Parent != "" {
-		return s.Clone.ChangedFiles(ctx, c.Parent, c.SHA)
-	}
-	return s.filesBelow(ctx, c.SHA, "")
-}
-
-func (s *Site) filesBelow(ctx context.Context, commit, dir string) (paths []string, _ error) {
-	entries, err := s.Clone.ListTree(ctx, commit, dir)
-	for i := 0; i < len(entries) && err == nil; i++ {
-		below := []string{entries[i].Path}
-		if entries[i].Type == "tree" {
-			below, err = s.filesBelow(ctx, commit, entries[i].Path)
-		}
-		paths = append(paths, below...)
-	}
-	return paths, err
-}
-
-// ledgerVersions returns nil for a version in which the file does not exist.
-func (s *Site) ledgerVersions(ctx context.Context, c git.Commit, path string) (before, after []byte, err error) {
-	if c.Parent != "" {
-		before, _, err = s.Clone.ReadFile(ctx, c.Parent, path)
-	}
-	if err == nil {
-		after, _, err = s.Clone.ReadFile(ctx, c.SHA, path)
-	}
-	if strings.Contains("/"+path, "/_holds/") {
-		return withoutFreezes(before), withoutFreezes(after), err
-	}
-	return before, after, err
-}
-
-// withoutFreezes leaves out what chant freeze and chant unfreeze write to an environment's holds.
-func withoutFreezes(data []byte) []byte {
-	holds, err := record.ParseHolds(data)
-	if err != nil && data != nil {
-		return data
-	}
-	holds.Holds = slices.DeleteFunc(holds.Holds, func(h record.Hold) bool { return h.Cause == record.Frozen })
-	holds.Acts = nil
-	holds.Env = ""
-	return holds.JSON()
 }

@@ -32,9 +32,10 @@ func OwnerRules(ctx context.Context, a *Approvers, snap *ledger.Snapshot, member
 	return rules.For(planned), true, err
 }
 
-// ReadOwners reads which of the needs' teams a principal is in.
-func ReadOwners(ctx context.Context, a *Approvers, principal string, needs []gate.Need) error {
-	if err := a.readAccount(ctx, principal); err != nil || a.rules.Forge == nil || !a.rules.Forge.Accounts[principal].CanWrite {
+// ReadOwners reads which of the needs' teams the account behind an approval is in.
+func ReadOwners(ctx context.Context, a *Approvers, r gate.Record, needs []gate.Need) error {
+	principal, err := a.readPerson(ctx, r)
+	if err != nil || a.rules.Forge == nil || !a.rules.Forge.Accounts[principal].CanWrite {
 		return err
 	}
 	account := a.rules.Forge.Accounts[principal]
@@ -70,7 +71,7 @@ func CheckAct(ctx context.Context, a *Approvers, member string, act gate.Approva
 			return refusal, err
 		}
 	}
-	err = ReadOwners(ctx, a, act.By, needs)
+	err = ReadOwners(ctx, a, gate.Record{ResolvedBy: act.By}, needs)
 	facts := gate.Facts{Approvers: a.rules, Owners: gate.Owners{Offline: a.rules.Forge == nil}}
 	if err != nil || needs != nil && !slices.ContainsFunc(needs, func(n gate.Need) bool {
 		return facts.MayMeet(n, gate.Record{ResolvedBy: act.By, Waives: act.Waives})

@@ -62,6 +62,8 @@ type HandApproved struct {
 	Members int
 	// Approvers is how many people have approved this plan, if the gate needs Quorum of them.
 	Approvers, Quorum int
+	// Unlisted says why the key that signed the approval is not among the signers, if it is not.
+	Unlisted string
 }
 
 // Approve appends one approval. A *failure.Refusal explains why nothing was written.
@@ -127,6 +129,9 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		}
 		return &entry{approval, lines, plan.files, func(line gate.Record) (_ gate.Record, err error) {
 			out.Line, err = in.sign(ctx, line, rule)
+			if in.Sign != nil {
+				out.Unlisted = gate.CheckSigner(rule, line.ResolvedBy, signing.Verify(out.Line, in.Member)).Message
+			}
 			if out.Quorum = rule.MinApprovals; out.Quorum > 1 && !approval.Agent && approval.Waives == "" {
 				v := gate.Decide(gate.Query{Op: approval.Op, Gate: approval.Gate, Env: approval.Env, Digest: approval.Digest, Rule: rule}, gate.Facts{
 					Lines: append(lines, out.Line), Sources: approval.Sources, SignedWith: func(r gate.Record) string { return signing.Verify(r, in.Member) },

@@ -116,7 +116,7 @@ func FromForge(ctx context.Context, st *stage.Stage, client *repository.Client, 
 	return repository.Pushed(write(ctx, st, client, in.Member, false, func(snap *ledger.Snapshot) (*entry, error) {
 		lines, err := gating.GateLines(snap, prefix, in.Op)
 		if err != nil || slices.ContainsFunc(lines, func(l gate.Record) bool {
-			return l.IsResolution() && l.URL == in.URL && l.Gate == in.Gate && l.Waives == in.Waives && digest.Same(l.PlanDigest, in.Digest)
+			return l.IsResolution() && l.Origin == in.Origin && l.URL == in.URL && l.Gate == in.Gate && l.Waives == in.Waives && digest.Same(l.PlanDigest, in.Digest)
 		}) {
 			return nil, err
 		}

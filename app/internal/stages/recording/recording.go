@@ -14,7 +14,6 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/util/failure"
@@ -25,7 +24,6 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
-	"github.com/chant-bot/chant/forges"
 )
 
 // StoredPlan is a saved plan of a pull request.
@@ -200,29 +198,6 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 	return r, err
 }
 
-// readPeople reads the authors, and the reviewers if the review rule holds before or after the commit.
-func (r *recording) readPeople(ctx context.Context, reviewed bool) (err error) {
-	site := r.in.Site
-	if reviewed && site.Forge == nil {
-		return repository.ErrNoReviews
-	}
-	if !r.merged {
-		if reviewed {
-			r.authors, err = repository.PushAuthors(ctx, site, r.commit)
-		}
-		// A pushed commit cannot be rewritten, so an unknown address would close the gate for good.
-		r.authors = gates.AuthorsRule(r.authors).Authors
-		if errors.Is(err, forges.ErrNotSupported) {
-			return nil
-		}
-		return err
-	}
-	if r.authors, err = site.Authors(ctx, r.change, r.base()); err == nil && reviewed {
-		r.rule, err = site.ReviewRule(ctx, r.change, r.base())
-	}
-	return err
-}
-
 // recording is the state of recording one commit in one environment.
 type recording struct {
 	*stage.Stage
@@ -230,8 +205,10 @@ type recording struct {
 	in      RecordInput
 	policy  gating.Policy
 	authors []string
-	rule    *gate.ReviewRule
-	drafts  []draftRecord
+	// accounts are those of the authors, as far as they are known.
+	accounts record.Accounts
+	rule     *gate.ReviewRule
+	drafts   []draftRecord
 	// rewrite is set for the first landing after one.
 	rewrite *record.Rewrite
 	// hold is nil unless the pull request may have lost an approval.

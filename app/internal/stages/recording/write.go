@@ -62,7 +62,11 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 			out = append(out, m)
 			files = slices.Concat(files, supplied, rules, own)
 		}
-		return files, nil
+		if len(files) == 0 {
+			return nil, nil
+		}
+		accounts, err := repository.AccountFiles(snap, r.accounts...)
+		return append(files, accounts...), err
 	})
 	if err := repository.Pushed(written, err); err != nil || len(out) == 0 {
 		return out, err

@@ -40,7 +40,7 @@ func (e Env) ProjectOf(ctx context.Context, root, member string) (string, error)
 }
 
 // Request stores a repair for the next apply job, once for each line of a comment.
-func (e Env) Request(ctx context.Context, member string, r record.Repair) error {
+func (e Env) Request(ctx context.Context, member string, r record.Repair, by record.Account) error {
 	defer repository.SetSnapshot(e.site, nil)
 	prefix := project.LedgerPrefix(member)
 	return repository.Pushed(e.site.Ledger.Update(ctx, "Repair requested", func(snap *ledger.Snapshot) ([]ledger.File, error) {
@@ -49,6 +49,11 @@ func (e Env) Request(ctx context.Context, member string, r record.Repair) error 
 			return nil, err
 		}
 		r.Number, r.Env, r.Status = len(all)+1, e.Name, record.RepairWaiting
-		return repository.RepairFiles(snap, prefix, r)
+		files, err := repository.RepairFiles(snap, prefix, r)
+		if err != nil {
+			return nil, err
+		}
+		account, err := repository.AccountFiles(snap, by)
+		return append(files, account...), err
 	}))
 }

@@ -185,7 +185,7 @@ func (r *runner) releaseLock(ctx context.Context) error {
 	if err := errors.Join(envErr, err); err != nil {
 		return err
 	}
-	if err := applying.RefuseUnenforceable(ctx, in.Site, project.Env{Name: in.Env}); err != nil {
+	if err := applying.RefuseUnenforceable(ctx, in.Site, project.Env{Name: in.Env, ApplyOnMerge: true}); err != nil {
 		return err
 	}
 	commit := env.LockedAt(r.Root)

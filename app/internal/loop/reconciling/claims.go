@@ -1,0 +1,71 @@
+package reconciling
+
+import (
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/custody"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// claim takes the records of a branch's environments for the server, and returns the ledger as it is then.
+func claim(ctx context.Context, client *repository.Client, branch string, places []place) (*ledger.Snapshot, error) {
+	snap, err := client.Snapshot(ctx)
+	if err != nil || !repository.IsServer(client) {
+		return snap, err
+	}
+	envs, err := envsInForce(ctx, client, snap, places)
+	if err != nil {
+		return nil, err
+	}
+	err = repository.Claim(ctx, client, snap, branch, envs)
+	if _, refused := git.Forbidden(err); err != nil && !refused { // the next record shows a refusal on its commit
+		return nil, err
+	}
+	return client.Snapshot(ctx)
+}
+
+// envsInForce returns the environments of some places. One whose applyOnMerge is not approved yet has it off, because
+// people still deploy it by hand.
+func envsInForce(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, places []place) ([]project.Env, error) {
+	claims, err := snap.Claims()
+	if err != nil {
+		return nil, err
+	}
+	var envs []project.Env
+	for _, at := range places {
+		env := at.Env
+		if slices.ContainsFunc(envs, func(e project.Env) bool { return e.Name == env.Name }) {
+			continue
+		}
+		if env.ApplyOnMerge && claims.In(env.Name) == custody.Records {
+			policy, err := gating.InForce(ctx, client, snap, gating.Policy{Env: env}, at.Member)
+			if err != nil {
+				return nil, err
+			}
+			env.ApplyOnMerge = policy.Env.ApplyOnMerge
+		}
+		envs = append(envs, env)
+	}
+	return envs, nil
+}
+
+// releaseClaims ends those of a branch that has no environment now. Most branches never had one, so it fetches nothing.
+func releaseClaims(ctx context.Context, client *repository.Client, branch string) error {
+	if !repository.IsServer(client) {
+		return nil
+	}
+	snap, err := client.Ledger.Offline(ctx)
+	if err != nil {
+		return err
+	}
+	claims, err := snap.Claims()
+	if err != nil || len(claims.Branches[branch]) == 0 {
+		return err
+	}
+	return repository.Claim(ctx, client, snap, branch, nil)
+}

@@ -1,0 +1,69 @@
+package repository
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+)
+
+// A forge logs a push a moment after it has moved the branch.
+const (
+	pusherTries = 4
+	pusherPause = time.Second
+)
+
+// Pusher returns the person who pushed a commit to a branch, or the zero Actor if the forge does not say. Anyone who can
+// edit a pipeline can push as a bot, so that names no person either.
+func Pusher(ctx context.Context, s *Client, branch, commit string) (engine.Actor, error) {
+	log, logs := s.Forge.(forges.Pushes)
+	if !logs {
+		return engine.Actor{}, nil
+	}
+	for try := 1; ; try++ {
+		push, found, err := s.pushOf(ctx, log, branch, commit)
+		_, refused := errors.AsType[*forges.Forbidden](err)
+		switch {
+		case refused, errors.Is(err, forges.ErrNotFound), push.By.Bot:
+			return engine.Actor{}, nil
+		case err != nil, found, try == pusherTries:
+			return push.By, err
+		}
+		select {
+		case <-ctx.Done():
+			return engine.Actor{}, ctx.Err()
+		case <-time.After(pusherPause):
+		}
+	}
+}
+
+// pushOf finds the newest push that added a commit to a branch, or moved the branch back to it.
+func (s *Client) pushOf(ctx context.Context, log forges.Pushes, branch, commit string) (none forges.Push, found bool, _ error) {
+	for push, err := range log.Pushes(ctx, s.Repo, branch) {
+		if err != nil {
+			return none, false, err
+		}
+		if push.After == commit {
+			return push, true, nil
+		}
+		after, afterErr := s.includes(ctx, push.After, commit)
+		before, beforeErr := s.includes(ctx, push.Before, commit)
+		if err := errors.Join(afterErr, beforeErr); err != nil {
+			return none, false, err
+		}
+		if after && !before {
+			return push, true, nil
+		}
+	}
+	return none, false, nil
+}
+
+// includes is false for a tip that a force push removed before this clone saw it.
+func (s *Client) includes(ctx context.Context, tip, commit string) (bool, error) {
+	if tip == "" || lacks(ctx, s, tip+"^{commit}") {
+		return false, nil
+	}
+	return s.Clone.IsAncestor(ctx, commit, tip)
+}

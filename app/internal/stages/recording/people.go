@@ -1,0 +1,73 @@
+package recording
+
+import (
+	"context"
+	"errors"
+
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/forges"
+)
+
+// readPeople reads the authors, and the reviewers if the review rule holds before or after the commit.
+func (r *recording) readPeople(ctx context.Context, reviewed bool) error {
+	site := r.in.Site
+	if reviewed && site.Forge == nil {
+		return repository.ErrNoReviews
+	}
+	var err error
+	if r.merged {
+		err = r.readPullPeople(ctx, reviewed)
+	} else if reviewed {
+		err = r.readPushPeople(ctx)
+	}
+	if err != nil || !reviewed {
+		return err
+	}
+	r.accounts, err = repository.FindAccounts(ctx, site, r.accounts, r.authors)
+	return err
+}
+
+func (r *recording) readPullPeople(ctx context.Context, reviewed bool) (err error) {
+	site := r.in.Site
+	r.authors, err = site.Authors(ctx, r.change, r.base())
+	if err != nil || !reviewed {
+		return err
+	}
+	r.accounts = append(r.accounts, repository.AccountOf(site, r.change.Author))
+	r.rule, err = site.ReviewRule(ctx, r.change, r.base())
+	return err
+}
+
+func (r *recording) readPushPeople(ctx context.Context) error {
+	site := r.in.Site
+	claimed, err := repository.PushAuthors(ctx, site, r.commit)
+	if err != nil && !errors.Is(err, forges.ErrNotSupported) {
+		return err
+	}
+	// A pushed commit cannot be rewritten, so an unknown address would close the gate for good.
+	r.authors = gates.AuthorsRule(claimed).Authors
+	if !repository.IsServer(site) {
+		return nil
+	}
+	pusher, err := repository.Pusher(ctx, site, r.in.Branch, r.commit.SHA)
+	if err != nil {
+		return err
+	}
+	r.addPusher(pusher)
+	return nil
+}
+
+// addPusher makes the pusher an author, because git does not verify the addresses in a commit. Without a pusher those
+// say nothing, and any two people will do.
+func (r *recording) addPusher(pusher engine.Actor) {
+	if pusher.Login == "" {
+		r.authors = []string{cover.UnknownPusher}
+		return
+	}
+	account := repository.AccountOf(r.in.Site, pusher)
+	r.accounts = append(r.accounts, account)
+	r.addAuthors([]string{account.Name})
+}

@@ -1,0 +1,70 @@
+package custody
+
+import (
+	"reflect"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// keepHolds adds the new freezes of a change, and ends none. The other holds are those of the host that applies.
+func (c Claims) keepHolds(env string, own []byte, change Change) []byte {
+	after, err := record.ParseHolds(change.After)
+	if err != nil {
+		return own
+	}
+	ours := holdsOf(env, own)
+	before := holdsOf(env, change.Before)
+	kept := ours
+	if c.In(env) != Applies {
+		kept = after
+		kept.Acts = ours.Acts
+		kept.Holds = slices.Concat(ours.Freezes(), slices.DeleteFunc(slices.Clone(after.Holds), isFreeze))
+	}
+	for _, freeze := range after.Freezes() {
+		if !has(before.Holds, freeze) && !has(kept.Holds, freeze) && !narrows(freeze, before) {
+			kept.Holds = append(kept.Holds, freeze)
+		}
+	}
+	for _, act := range after.Acts {
+		if has(before.Acts, act) || act.Ends {
+			continue
+		}
+		act.Comment = "" // the server would take that comment for answered
+		if !has(kept.Acts, act) {
+			kept.Acts = append(kept.Acts, act)
+		}
+	}
+	if reflect.DeepEqual(kept, ours) {
+		return own
+	}
+	return kept.JSON()
+}
+
+// narrows reports whether a freeze is what an unfreeze has left of an earlier one.
+func narrows(freeze record.Hold, before record.Holds) bool {
+	return slices.ContainsFunc(before.Freezes(), func(earlier record.Hold) bool {
+		if earlier.By != freeze.By || earlier.Timestamp != freeze.Timestamp {
+			return false
+		}
+		if len(freeze.Members) == 0 {
+			return len(earlier.Members) == 0 && len(freeze.Except) > len(earlier.Except)
+		}
+		return !slices.ContainsFunc(freeze.Members, func(member string) bool { return !earlier.Has(member) })
+	})
+}
+
+// holdsOf returns no holds for a missing or invalid file.
+func holdsOf(env string, data []byte) record.Holds {
+	holds, err := record.ParseHolds(data)
+	if err != nil {
+		return record.Holds{Env: env}
+	}
+	return holds
+}
+
+func isFreeze(hold record.Hold) bool { return hold.Cause == record.Frozen }
+
+func has[T record.Hold | record.FreezeAct](list []T, item T) bool {
+	return slices.ContainsFunc(list, func(other T) bool { return reflect.DeepEqual(other, item) })
+}

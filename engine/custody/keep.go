@@ -1,0 +1,84 @@
+package custody
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Change is what someone other than the server did to a file. A nil version means that the file does not exist.
+type Change struct {
+	Path          string
+	Before, After []byte
+}
+
+// The directories that the server keeps to itself, by the role that it needs for that.
+var (
+	mergeDirs = []string{"_merges", "_rewrites", "_rules"}
+	applyDirs = []string{"_applies", "_changes", "_corrections", "_green-applies", "_partial-applies", "_states"}
+)
+
+// Guards reports whether the server may disbelieve a change to a file.
+func (c Claims) Guards(path string) bool {
+	dir, env := record.Locate(path)
+	switch {
+	case path == Path, path == record.AccountsPath, dir == "_gates":
+		return true
+	case dir == "_waiting", dir == "_repairs":
+		return c.In("") == Applies
+	case dir == "_holds", slices.Contains(mergeDirs, dir):
+		return c.In(env) != None
+	case slices.Contains(applyDirs, dir):
+		return c.In(env) == Applies
+	}
+	return false
+}
+
+// Keep returns the version of a file that the server believes after a change. own is the one that it believed before.
+func (c Claims) Keep(own []byte, change Change) []byte {
+	if !c.Guards(change.Path) {
+		return change.After
+	}
+	if change.Path == record.AccountsPath { // another name can only keep someone from approving
+		return keepLines(own, change, func(_, line []byte) []byte { return line })
+	}
+	switch dir, env := record.Locate(change.Path); dir {
+	case "_gates":
+		return keepLines(own, change, c.gateLine)
+	case "_waiting":
+		return keepLines(own, change, c.waitingLine)
+	case "_holds":
+		return c.keepHolds(env, own, change)
+	case "_repairs":
+		if c.leavesRepair(own) && c.leavesRepair(change.After) {
+			return change.After
+		}
+	}
+	return own
+}
+
+// Doubts reports whether a change, made while an environment was not claimed, would be ignored if the server applied there.
+// A line at a gate is checked when it is counted, so it raises no doubt.
+func Doubts(env string, change Change) bool {
+	if !Concerns(env, change.Path) {
+		return false
+	}
+	applying := Claims{Branches: map[string]map[string]Role{"": {env: Applies}}}
+	return !bytes.Equal(applying.Keep(change.Before, change), change.After)
+}
+
+// Concerns reports whether Doubts needs the content of a file.
+func Concerns(env, path string) bool {
+	dir, name := record.Locate(path)
+	return name == env && dir != "_gates" && dir != "_waiting" || dir == "_repairs"
+}
+
+// leavesRepair reports whether a repair is absent, or in an environment that the server does not apply.
+func (c Claims) leavesRepair(data []byte) bool {
+	if data == nil {
+		return true
+	}
+	repair, err := record.ParseRepair(data)
+	return err == nil && c.In(repair.Env) != Applies
+}

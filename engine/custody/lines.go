@@ -1,0 +1,69 @@
+package custody
+
+import (
+	"bytes"
+	"encoding/json"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// keepLines appends the lines that a change adds to those of own, so none is ever lost. admit returns the form in
+// which a line is kept, or nil.
+func keepLines(own []byte, change Change, admit func(own, line []byte) []byte) []byte {
+	earlier := map[string]int{}
+	for _, line := range linesOf(change.Before) {
+		earlier[string(line)]++
+	}
+	kept := own
+	for _, line := range linesOf(change.After) {
+		if earlier[string(line)] > 0 {
+			earlier[string(line)]--
+			continue
+		}
+		if admitted := admit(kept, line); admitted != nil {
+			kept = gate.AppendLine(kept, admitted)
+		}
+	}
+	return kept
+}
+
+func linesOf(file []byte) [][]byte {
+	var lines [][]byte
+	for line := range bytes.Lines(file) {
+		if line = bytes.TrimSpace(line); len(line) > 0 {
+			lines = append(lines, line)
+		}
+	}
+	return lines
+}
+
+// gateLine keeps a line from passing for one that the server read from the forge. The server would take the comment
+// that it names for answered.
+func (c Claims) gateLine(own, line []byte) []byte {
+	if slices.ContainsFunc(linesOf(own), func(kept []byte) bool { return bytes.Equal(kept, line) }) {
+		return nil // put back after a deletion that was never believed
+	}
+	r, err := gate.ParseLine(line)
+	if err != nil || r.Origin != gate.OriginForge || c.In(r.Environment) == None {
+		return line
+	}
+	r.Origin = gate.OriginCLI
+	return r.Line()
+}
+
+// waitingLine refuses a line that says which plan an approval at the server's own gates is for.
+func (c Claims) waitingLine(_, line []byte) []byte {
+	var waiting struct {
+		Op  string `json:"op"`
+		Env string `json:"env"`
+	}
+	if json.Unmarshal(line, &waiting) != nil {
+		return nil
+	}
+	if project.OfChange(waiting.Op) && c.In(waiting.Env) == Applies {
+		return nil
+	}
+	return line
+}
