@@ -83,7 +83,9 @@ func (s *Server) press(w http.ResponseWriter, r *http.Request, repo store.Repo, 
 		back, _ = url.Parse(hosting.PullPath(repo.Key(), number))
 	}
 	back.Path, back.Fragment = cmp.Or(back.Path, "/"), ""
-	p.Login, p.Cancel = user.Login, action == actionCancel
+	p.Login = user.Login
+	p.Account = user.Account
+	p.Cancel = action == actionCancel
 	status, refused := http.StatusBadRequest, readForm(r, action, &p)
 	if refused == "" {
 		var err error

@@ -135,10 +135,12 @@ type RunEvent struct {
 }
 
 type Session struct {
-	TokenHash string
-	Instance  string
-	Login     string
-	ExpiresAt int64
+	TokenHash  string
+	Instance   string
+	Login      string
+	ExpiresAt  int64
+	AccountID  int64
+	OauthGrant string
 }
 
 type StepLog struct {

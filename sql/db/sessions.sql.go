@@ -28,7 +28,7 @@ func (q *Queries) DeleteSession(ctx context.Context, db DBTX, tokenHash string) 
 }
 
 const getSession = `-- name: GetSession :one
-SELECT token_hash, instance, login, expires_at FROM sessions WHERE token_hash = $1
+SELECT token_hash, instance, login, expires_at, account_id, oauth_grant FROM sessions WHERE token_hash = $1
 `
 
 func (q *Queries) GetSession(ctx context.Context, db DBTX, tokenHash string) (Session, error) {
@@ -39,19 +39,23 @@ func (q *Queries) GetSession(ctx context.Context, db DBTX, tokenHash string) (Se
 		&i.Instance,
 		&i.Login,
 		&i.ExpiresAt,
+		&i.AccountID,
+		&i.OauthGrant,
 	)
 	return i, err
 }
 
 const insertSession = `-- name: InsertSession :exec
-INSERT INTO sessions (token_hash, instance, login, expires_at) VALUES ($1, $2, $3, $4)
+INSERT INTO sessions (token_hash, instance, login, expires_at, account_id, oauth_grant) VALUES ($1, $2, $3, $4, $5, $6)
 `
 
 type InsertSessionParams struct {
-	TokenHash string
-	Instance  string
-	Login     string
-	ExpiresAt int64
+	TokenHash  string
+	Instance   string
+	Login      string
+	ExpiresAt  int64
+	AccountID  int64
+	OauthGrant string
 }
 
 func (q *Queries) InsertSession(ctx context.Context, db DBTX, arg InsertSessionParams) error {
@@ -60,6 +64,22 @@ func (q *Queries) InsertSession(ctx context.Context, db DBTX, arg InsertSessionP
 		arg.Instance,
 		arg.Login,
 		arg.ExpiresAt,
+		arg.AccountID,
+		arg.OauthGrant,
 	)
+	return err
+}
+
+const updateSessionGrant = `-- name: UpdateSessionGrant :exec
+UPDATE sessions SET oauth_grant = $1 WHERE token_hash = $2
+`
+
+type UpdateSessionGrantParams struct {
+	OauthGrant string
+	TokenHash  string
+}
+
+func (q *Queries) UpdateSessionGrant(ctx context.Context, db DBTX, arg UpdateSessionGrantParams) error {
+	_, err := db.ExecContext(ctx, updateSessionGrant, arg.OauthGrant, arg.TokenHash)
 	return err
 }

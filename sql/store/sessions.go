@@ -15,6 +15,10 @@ type Session struct {
 	Instance engine.Instance
 	Login    string
 	Expires  time.Time
+	// Account is the ID on the forge, or 0 in a session that an earlier release started.
+	Account int64
+	// Grant is the encrypted OAuth token, on a forge that has to be asked with it.
+	Grant string
 }
 
 // Sessions stores sessions by the hash of their token.
@@ -32,6 +36,7 @@ func (s Sessions) Add(ctx context.Context, hash string, session Session, now tim
 		}
 		return q.InsertSession(ctx, tx, db.InsertSessionParams{
 			TokenHash: hash, Instance: session.Instance.String(), Login: session.Login, ExpiresAt: millis(session.Expires),
+			AccountID: session.Account, OauthGrant: session.Grant,
 		})
 	})
 }
@@ -42,7 +47,14 @@ func (s Sessions) Get(ctx context.Context, hash string) (Session, error) {
 	if err != nil {
 		return Session{}, notFound(err, "reading a session")
 	}
-	return Session{Instance: parseInstance(row.Instance), Login: row.Login, Expires: fromMillis(row.ExpiresAt)}, nil
+	return Session{Instance: parseInstance(row.Instance), Login: row.Login, Expires: fromMillis(row.ExpiresAt), Account: row.AccountID, Grant: row.OauthGrant}, nil
+}
+
+// SetGrant replaces a session's token after it was refreshed.
+func (s Sessions) SetGrant(ctx context.Context, hash, grant string) error {
+	return s.db.InTx(ctx, func(tx *sql.Tx) error {
+		return new(db.Queries).UpdateSessionGrant(ctx, tx, db.UpdateSessionGrantParams{OauthGrant: grant, TokenHash: hash})
+	})
 }
 
 // Delete ends a session.

@@ -28,7 +28,10 @@ type Permissions struct {
 	pruned time.Time
 }
 
-type grant struct{ repoKey, login string }
+type grant struct {
+	repoKey string
+	who     engine.Actor
+}
 
 type answer struct {
 	permission forges.Permission
@@ -55,14 +58,15 @@ func (p *Permissions) Of(ctx context.Context, user *User, repo engine.Repo) (for
 	if user.Instance != repo.Instance {
 		return forges.NoAccess, nil
 	}
-	key, now := grant{repo.Key(), user.Login}, p.Now()
+	who := engine.Actor{ID: user.Account, Login: user.Login}
+	key, now := grant{repo.Key(), who}, p.Now()
 	p.mu.Lock()
 	cached, found := p.cache[key]
 	p.mu.Unlock()
 	if found && now.Sub(cached.at) < PermissionAge {
 		return cached.permission, nil
 	}
-	permission, err := p.ask(ctx, repo, user.Login)
+	permission, err := p.ask(ctx, repo, who)
 	if errors.Is(err, forges.ErrNotFound) || errors.Is(err, store.ErrNotFound) { // chant itself has no access any more
 		permission, err = forges.NoAccess, nil
 	}
@@ -73,20 +77,21 @@ func (p *Permissions) Of(ctx context.Context, user *User, repo engine.Repo) (for
 	return permission, nil
 }
 
-func (p *Permissions) ask(ctx context.Context, repo engine.Repo, login string) (forges.Permission, error) {
+func (p *Permissions) ask(ctx context.Context, repo engine.Repo, who engine.Actor) (forges.Permission, error) {
 	ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 	defer cancel()
 	forge, err := p.Forge(ctx, repo)
 	if err != nil {
 		return forges.NoAccess, err
 	}
-	permission, err := repository.PermissionOf(ctx, forge, repo, login)
+	now, permission, err := repository.AccessOf(ctx, forge, repo, who)
+	login := now.Login
 	if reader, ok := forge.(codeReader); ok && err == nil && permission == forges.Read {
 		if can, err := reader.CanReadCode(ctx, repo, login); !can {
 			return forges.NoAccess, err
 		}
 	}
-	if lister, ok := forge.(reviewerLister); ok && err == nil && permission == forges.NoAccess {
+	if lister, ok := forge.(reviewerLister); ok && err == nil && login != "" && permission == forges.NoAccess {
 		if can, err := lister.CanReview(ctx, repo, login); !can {
 			return forges.NoAccess, err
 		}

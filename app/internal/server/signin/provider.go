@@ -62,35 +62,68 @@ func apiURL(f config.Connection) string {
 	return strings.TrimRight(cmp.Or(f.APIURL, usual), "/")
 }
 
-// identify exchanges a code for the user's login. The access token is not stored.
-func (p Provider) identify(ctx context.Context, code, verifier string) (string, error) {
-	ctx, cancel := context.WithTimeout(ctx, 30*time.Second)
+// requestTimeout limits the requests for one token and its account.
+const requestTimeout = 30 * time.Second
+
+// errRefused means that the forge no longer accepts a user's token.
+var errRefused = errors.New("the forge refused the user's token")
+
+// identify exchanges a code for the user's account and token.
+func (p Provider) identify(ctx context.Context, code, verifier string) (engine.Actor, *oauth2.Token, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	token, err := p.oauth.Exchange(ctx, code, oauth2.VerifierOption(verifier))
 	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
 		// The error's own text may quote the whole response.
-		return "", fmt.Errorf("%s refused the code: %s", p.Instance.Host, cmp.Or(refused.ErrorCode, refused.Response.Status))
+		return engine.Actor{}, nil, fmt.Errorf("%s refused the code: %s", p.Instance.Host, cmp.Or(refused.ErrorCode, refused.Response.Status))
 	}
 	if err != nil {
-		return "", err
+		return engine.Actor{}, nil, err
 	}
+	who, _, err := p.account(ctx, token)
+	return who, token, err
+}
+
+// confirm asks the forge whether a token's account can still sign in. It returns the token, refreshed if that was due.
+func (p Provider) confirm(ctx context.Context, token *oauth2.Token) (*oauth2.Token, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	token, err := p.oauth.TokenSource(ctx, token).Token()
+	if refused, ok := errors.AsType[*oauth2.RetrieveError](err); ok {
+		if refused.Response.StatusCode < http.StatusInternalServerError {
+			return nil, errRefused
+		}
+		return nil, fmt.Errorf("%s answered %s to the refresh of a token", p.Instance.Host, refused.Response.Status)
+	}
+	if err != nil {
+		return nil, err
+	}
+	_, status, err := p.account(ctx, token)
+	if status == http.StatusUnauthorized || status == http.StatusForbidden {
+		return nil, errRefused
+	}
+	return token, err
+}
+
+func (p Provider) account(ctx context.Context, token *oauth2.Token) (who engine.Actor, status int, _ error) {
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, p.userURL, http.NoBody)
 	if err != nil {
-		return "", err
+		return who, 0, err
 	}
 	token.SetAuthHeader(req)
 	resp, err := http.DefaultClient.Do(req)
 	if err != nil {
-		return "", err
+		return who, 0, err
 	}
 	defer func() { _ = resp.Body.Close() }()
 	var user struct {
+		ID       int64  `json:"id"`
 		Login    string `json:"login"`
 		Username string `json:"username"` // GitLab
 	}
 	err = json.NewDecoder(io.LimitReader(resp.Body, 1<<20)).Decode(&user)
 	if resp.StatusCode != http.StatusOK || err != nil || user.Login+user.Username == "" {
-		return "", fmt.Errorf("%s answered %s without an account", p.userURL, resp.Status)
+		return who, resp.StatusCode, fmt.Errorf("%s answered %s without an account", p.userURL, resp.Status)
 	}
-	return cmp.Or(user.Login, user.Username), nil
+	return engine.Actor{ID: user.ID, Login: cmp.Or(user.Login, user.Username)}, resp.StatusCode, nil
 }

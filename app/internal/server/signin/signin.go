@@ -13,6 +13,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/oauth2"
@@ -42,12 +43,16 @@ var (
 	ErrDenied       = errors.New("the user did not authorize the sign-in")
 )
 
-// Service signs users in and out.
+// Service signs users in and out. It must not be copied.
 type Service struct {
 	Providers   []Provider
 	ExternalURL string
 	Sessions    store.Sessions
 	Now         func() time.Time
+
+	mu sync.Mutex
+	// confirmed has when the forge last accepted the token of each session.
+	confirmed map[string]time.Time
 }
 
 // User is a signed-in user.
@@ -92,12 +97,18 @@ func (s *Service) Finish(w http.ResponseWriter, r *http.Request) (next string, e
 	default:
 		return "", errors.New(p.Instance.Host + " refused the sign-in: " + refusal)
 	}
-	login, err := p.identify(r.Context(), answer.Get("code"), attempt.Get("verifier"))
+	who, grant, err := p.identify(r.Context(), answer.Get("code"), attempt.Get("verifier"))
 	if err != nil {
 		return "", err
 	}
 	token, now := rand.Text(), s.Now()
-	session := store.Session{Instance: p.Instance, Login: login, Expires: now.Add(Lifetime)}
+	session := store.Session{Instance: p.Instance, Login: who.Login, Account: who.ID, Expires: now.Add(Lifetime)}
+	if p.hidesDisabled() {
+		session.Grant, err = sealGrant(token, grant)
+	}
+	if err != nil {
+		return "", err
+	}
 	if err := s.Sessions.Add(r.Context(), derive("session", token), session, now); err != nil {
 		return "", err
 	}
@@ -115,8 +126,12 @@ func (s *Service) User(r *http.Request) (*User, error) {
 	if err != nil && !errors.Is(err, store.ErrNotFound) {
 		return nil, err
 	}
-	if _, configured := s.provider(session.Instance.Host); !configured || !s.Now().Before(session.Expires) {
+	p, configured := s.provider(session.Instance.Host)
+	if !configured || !s.Now().Before(session.Expires) {
 		return nil, ErrExpired
+	}
+	if err := s.checkEnabled(r, p, token, session); err != nil {
+		return nil, err
 	}
 	return &User{Session: session, CSRF: derive("csrf", token)}, nil
 }
