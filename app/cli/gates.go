@@ -37,7 +37,7 @@ type waitingGate struct {
 	Description string        `json:"description,omitempty"`
 	Approve     string        `json:"approve,omitempty"`
 	Missing     string        `json:"missing,omitempty"`
-	// Includes is what the plan destroys, replaces, forgets, imports and runs.
+	// Includes is what the plan changes and runs.
 	Includes []string `json:"includes,omitempty"`
 	// NotStored reports that the ledger lacks the plan, so Includes is not known.
 	NotStored bool `json:"notStored,omitempty"`
@@ -134,7 +134,7 @@ func (h *Host) waitingUnder(snap *ledger.Snapshot, prefix, member string, all *w
 			all.Gates = append(all.Gates, waitingGate{
 				Op: r.Op, Gate: r.Gate, Env: r.Environment, Member: member, Digest: r.PlanDigest,
 				Since: r.Timestamp, ExpiresAt: r.ExpiresAt, Description: r.Description,
-				Approve: offer.Command(), Missing: g.Unmet, Includes: offer.Text(), NotStored: !stored,
+				Approve: offer.Command(), Missing: g.Unmet, Includes: offer.Contents(), NotStored: !stored,
 			})
 		}
 	}

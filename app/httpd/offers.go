@@ -11,8 +11,10 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/command"
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -74,6 +76,13 @@ func (o offered) gate(g *web.Gate, pullURL string) {
 	} else if offer.Refusal.Code == gate.CodeNoReview && pullURL != "" {
 		g.Review = web.Link{Text: "Approve the pull request", URL: pullURL}
 	}
+}
+
+// byReview reports whether an approving review approves the plan of a line.
+func (o offered) byReview(line report.Line) bool {
+	return slices.ContainsFunc(o.Gates, func(g commands.GateOffer) bool {
+		return g.ByReview && g.Line.Op == line.Op && g.Line.Gate == line.Gate && digest.Same(g.Line.Digest, line.Digest)
+	})
 }
 
 // insteadOfApproval says why a person gets no button to approve, or returns "".

@@ -12,7 +12,9 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -76,6 +78,28 @@ func TestAPlanThatAReviewApprovesLinksToItsPullRequest(t *testing.T) {
 	page := alice.get("/plans/1")
 	page.want(t, http.StatusOK, `href="https://forge.test/acme/infra/pull/1">Approve the pull request</a> Your approving review there also approves this plan.`)
 	page.lacks(t, "Approve this plan")
+	page.lacks(t, "A review approves more")
+
+	doc, err := changeset.Compose([]changeset.Part{{
+		Member:  changeset.Member{Member: "db", Lexicon: "terraform", Planner: "terraform", Status: changeset.Planned, PlanDigest: &line.Digest},
+		Entries: []changeset.Entry{{Member: "db", Lexicon: "terraform", Planner: "terraform", Address: "terraform_data.access", Type: "terraform_data", Action: changeset.Update}},
+	}}, "")
+	must(t, err)
+	dev := planning.PullPlan{Set: &planning.PlanSet{Document: doc}, Report: plan.Report}
+	dev.Policy.Env.Name = "dev"
+	dev.Report.Gate = "pr-apply-dev"
+	must(t, s.server.Facts.SavePlans(t.Context(), repo, 1, plan.Head, "main", plan.BaseTip, []planning.PullPlan{dev}, planning.Trust{}, func(*sql.Tx) error { return nil }))
+	for _, byReview := range []bool{true, false} {
+		s.offer(commands.Offers{Gates: []commands.GateOffer{
+			{Line: line, ByReview: true, Refusal: gate.Reason{Code: gate.CodeNoReview}}, {Line: dev.Report.Line(), ByReview: byReview},
+		}}, nil)
+		if page := alice.get("/plans/1"); byReview {
+			page.want(t, http.StatusOK, "A review also approves dev")
+			page.want(t, http.StatusOK, "terraform_data.access")
+		} else {
+			page.lacks(t, "terraform_data.access")
+		}
+	}
 }
 
 func TestEachDenialHasItsOwnWaiver(t *testing.T) {

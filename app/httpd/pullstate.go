@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/sql/store"
 )
 
 func planURL(id int64) string { return fmt.Sprintf("/plans/%d", id) }
@@ -39,6 +40,30 @@ func (s *Server) addPullState(ctx context.Context, page *web.Plan, repo engine.R
 	}
 	if state.RunID != 0 {
 		page.State.RunURL = runURL(state.RunID)
+	}
+	return nil
+}
+
+// addSameReview adds the other plans that a review of the pull request would approve.
+func (s *Server) addSameReview(ctx context.Context, page *web.Plan, shown store.Plan, offers offered) error {
+	repo := offers.repo.Repo
+	plans, err := s.Facts.Planned(ctx, repo, shown.Number, shown.Head, shown.BaseBranch)
+	if err != nil {
+		return err
+	}
+	for _, p := range plans {
+		if p.ID == shown.ID || p.Document == nil || len(p.Document.Members) == 0 || !offers.byReview(p.Report.Line()) {
+			continue
+		}
+		asked, err := gather.PullPlan(ctx, s.Facts, repo, shown.Number, p)
+		if err != nil {
+			return err
+		}
+		other := &web.Plan{Env: pullview.NameOf(p.Env, p.Member), Digest: p.Report.Digest.String(), Warnings: p.Report.Warnings}
+		other.State.PlanURL = planURL(p.ID)
+		other.Fill(p.Document, p.Report.Details)
+		other.Named = namedIn(note.NewOffer(p.Report.Line(), asked))
+		page.SameReview = append(page.SameReview, other)
 	}
 	return nil
 }

@@ -312,6 +312,8 @@ type Plan struct {
 	Expanded           bool   // the viewer asked to unfold every change
 	OtherSteps         bool   // some members are not roots
 	Asks               []Gate // what the pull request waits at with this plan
+	// SameReview are the pull request's other plans, if the page leads to a review that approves them too.
+	SameReview []*Plan
 }
 
 // SharedChange is a change that several members take.

@@ -100,9 +100,33 @@ func (o Offer) Highlights() []Highlight {
 	return highlights(o.withOrigins(slices.Concat(lossNames(o.plan), codeNames(o.plan), nameSet{importNames(o.plan)})))
 }
 
-// Text returns the Highlights as lines for a terminal.
-func (o Offer) Text() (lines []string) {
-	for _, h := range o.Highlights() {
+// Text returns the Highlights as lines for a terminal that shows the plan too.
+func (o Offer) Text() []string { return plainLines(o.Highlights()) }
+
+// Contents is Text with every other change, for a line that has no plan beside it.
+func (o Offer) Contents() []string { return plainLines(highlights(o.everyName())) }
+
+func (o Offer) everyName() nameSet {
+	return o.withOrigins(slices.Concat(lossNames(o.plan), codeNames(o.plan), editNames(o.plan), otherNames(o.plan)))
+}
+
+// editNames are the updates and creates, which a note shows only in its diff.
+func editNames(r report.Report) nameSet {
+	update := namedKind{verb: "update", noun: "to update"}
+	create := namedKind{verb: "create", noun: "to create"}
+	for _, e := range cmp.Or(r.ChangeSet, &changeset.Document{}).Entries {
+		if e.Action == changeset.Update {
+			update.items = append(update.items, changeNamed(e, ""))
+		}
+		if e.Action == changeset.Create {
+			create.items = append(create.items, changeNamed(e, ""))
+		}
+	}
+	return nonEmpty(update, create)
+}
+
+func plainLines(all []Highlight) (lines []string) {
+	for _, h := range all {
 		line := h.What + " " + h.Name + " in " + h.Member
 		if h.Extra != "" {
 			line += " (" + h.Extra + ")"
@@ -112,10 +136,10 @@ func (o Offer) Text() (lines []string) {
 	return lines
 }
 
-// Summary returns the first Highlights as a sentence of plain text, or "" if there are none.
+// Summary returns the first Contents as a sentence of plain text, or "" if there are none.
 func (o Offer) Summary() string {
 	const shown = 20
-	lines := o.Text()
+	lines := o.Contents()
 	if len(lines) == 0 {
 		return ""
 	}
@@ -131,7 +155,30 @@ func (o Offer) names(room int, planURL string) string {
 	return o.withOrigins(slices.Concat(lossNames(o.plan), codeNames(o.plan))).render(room, planURL)
 }
 
-// inComment is names for a comment other than the note, after a line that introduces them.
+// besideLine shows all that the line approves, for a comment that offers it. The pull request's note may show
+// only a part of that plan.
+func (o Offer) besideLine(planURL string) string {
+	const shownRoots = 20
+	if len(o.plan.Members) == 0 {
+		return o.inComment(planURL)
+	}
+	var roots []string
+	for _, m := range o.plan.Members[:min(len(o.plan.Members), shownRoots)] {
+		name := Inline(m.Member)
+		if from := o.origins.Parts[Part{Root: m.Member}]; len(from) > 0 {
+			name += " from " + o.origins.describe(from)
+		}
+		roots = append(roots, name)
+	}
+	if rest := len(o.plan.Members) - shownRoots; rest > 0 {
+		roots = append(roots, fmt.Sprintf("and %d more", rest))
+	}
+	text := "\nThe line approves the plan and the code of " + strings.Join(roots, "; ") + ".\n\n"
+	text += o.everyName().render(askedRoom, planURL) + diffOf(o.plan.ChangeSet, o.plan.Details, askedRoom).text
+	return strings.TrimRight(text, "\n") + "\n"
+}
+
+// inComment is names for a comment that points to the note, after a line that introduces them.
 func (o Offer) inComment(planURL string) string {
 	names := o.names(askedRoom, planURL)
 	if names == "" {

@@ -94,6 +94,8 @@ type Refused struct {
 	Ref      string
 	// ByReview reports that a new approving review would count.
 	ByReview bool
+	// Overtaken reports that the pull request was merged before the comment was read, so its own line is of no use.
+	Overtaken bool
 }
 
 // Problem is one thing wrong in a declaration.
@@ -109,6 +111,9 @@ type Problem struct {
 func Refusal(r Refused) string {
 	r.Names = here(r.Forge, r.Names)
 	what, next := r.explain()
+	if r.Overtaken {
+		what, next = r.explainOvertaken(what)
+	}
 	var b strings.Builder
 	b.WriteString(what)
 	if r.Detail != "" && r.Kind != NotDone && r.Kind != NotWaived {
@@ -122,7 +127,7 @@ func Refusal(r Refused) string {
 	if r.offersLine() && r.lacksPlan() {
 		next = strings.Replace(strings.TrimSuffix(next, ":"), "this line", "the line", 1) + ". The note has the line for the current plan."
 	}
-	b.WriteString(r.offer().inComment(r.RunURL))
+	b.WriteString(r.offer().besideLine(r.RunURL))
 	if next != "" {
 		b.WriteString("\n" + next + "\n")
 	}
@@ -181,6 +186,9 @@ func (r Refused) line() string {
 
 // offersLine reports whether the next step is to approve the plan that waits.
 func (r Refused) offersLine() bool {
+	if r.Overtaken {
+		return false
+	}
 	switch r.Kind {
 	case OlderPlan, UnknownPlan, OtherSources, NotShown, NeedsReport, NoDigest, Ambiguous, NothingWaits, PlanMoved, TargetMoved, MergedAlready, Edited, Revoked, RevokedByHand, ClockAhead:
 		return !r.Now.IsZero()
@@ -262,6 +270,14 @@ func (r Refused) explain() (what, next string) {
 		return what, next
 	}
 	return r.explainSystem()
+}
+
+// explainOvertaken keeps the reason, and replaces a step that needs an open pull request.
+func (r Refused) explainOvertaken(reason string) (what, next string) {
+	if r.Kind == NothingWaits {
+		reason = "Not counted: chant read this comment after the merge, and has no plan from before the merge that it can count for."
+	}
+	return reason, "This pull request has been merged since. If its apply waits for an approval, the note has the line to post."
 }
 
 // explainPerson: refusals that depend on who wrote the comment, and how.
