@@ -101,6 +101,15 @@ func (f *Facts) Planned(ctx context.Context, repo engine.Repo, number int, head,
 	return f.keptAll(ctx, ids)
 }
 
+// PlannedBefore implements hosting.Store.
+func (f *Facts) PlannedBefore(ctx context.Context, repo engine.Repo, number int, baseBranch string, t time.Time) ([]hosting.Plan, error) {
+	ids, err := f.Plans.Before(ctx, repo.Key(), number, baseBranch, t)
+	if err != nil {
+		return nil, err
+	}
+	return f.keptAll(ctx, ids)
+}
+
 // Generation implements hosting.Store.
 func (f *Facts) Generation(ctx context.Context, repo engine.Repo, s hosting.Subject) (int64, error) {
 	state, err := f.Subjects.Get(ctx, store.Subject{RepoKey: repo.Key(), Kind: store.SubjectKind(s.Kind), Name: s.Name})

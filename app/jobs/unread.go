@@ -12,7 +12,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
-	"github.com/chant-bot/chant/sql/store"
 )
 
 // unreadWorker does for one pull request what the sweep does for all.
@@ -39,12 +38,15 @@ func (g *gathering) QueueUnread(_ context.Context, repo engine.Repo, number int)
 	return nil
 }
 
-func (j *Jobs) unreadOnPull(ctx context.Context, site *repository.Client, number int, delivery string) error {
-	list := site.Forge.RecentComments
+func listComments(ctx context.Context, site *repository.Client, number int) ([]forges.Comment, error) {
 	if cheap, ok := site.Forge.(forges.CommentLister); ok {
-		list = cheap.ListComments
+		return cheap.ListComments(ctx, site.Repo, number)
 	}
-	comments, err := list(ctx, site.Repo, number)
+	return site.Forge.RecentComments(ctx, site.Repo, number)
+}
+
+func (j *Jobs) unreadOnPull(ctx context.Context, site *repository.Client, number int, delivery string) error {
+	comments, err := listComments(ctx, site, number)
 	if errors.Is(err, forges.ErrNotFound) {
 		return nil
 	}
@@ -85,32 +87,42 @@ func mayBeCommand(c forges.Comment, self engine.Actor) bool {
 	return strings.Contains(body, "chant") || strings.Contains(body, mention)
 }
 
-// unread queues the commands without an outcome that were written since the repository is
-// served. delivery is what hinted at them, "" for a sweep.
+// unread queues the commands without an outcome. delivery is what hinted at them, "" for a sweep.
 func (j *Jobs) unread(ctx context.Context, site *repository.Client, comments []forges.Comment, delivery string) error {
-	since, sinceErr := j.Facts.ServedSince(ctx, site.Repo)
-	horizon, err := j.Comments.Horizon(ctx)
-	if err := errors.Join(sinceErr, err); err != nil {
-		return err
-	}
-	self, err := site.Forge.Self(ctx)
+	comments, err := j.undecided(ctx, site, comments)
 	if err != nil {
 		return err
 	}
 	for _, c := range comments {
-		if c.CreatedAt.Before(since) || c.CreatedAt.Before(horizon) || !mayBeCommand(c, self) {
-			continue
-		}
-		outcome, _, err := j.Comments.Outcome(ctx, site.Repo.Key(), c.Ref)
-		if err != nil && !errors.Is(err, store.ErrNotFound) {
-			return err
-		}
-		if err == nil && outcome != store.CommentReceived {
-			continue
-		}
 		if err := j.QueueCommand(ctx, site.Repo, c.Ref, delivery); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// undecided returns the commands without an outcome that were written since the repository is served.
+func (j *Jobs) undecided(ctx context.Context, site *repository.Client, comments []forges.Comment) (left []forges.Comment, _ error) {
+	since, sinceErr := j.Facts.ServedSince(ctx, site.Repo)
+	horizon, err := j.Comments.Horizon(ctx)
+	if err := errors.Join(sinceErr, err); err != nil {
+		return nil, err
+	}
+	self, err := site.Forge.Self(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, c := range comments {
+		if c.CreatedAt.Before(since) || c.CreatedAt.Before(horizon) || !mayBeCommand(c, self) {
+			continue
+		}
+		decided, err := j.hasOutcome(ctx, site.Repo.Key(), c.Ref)
+		if err != nil {
+			return nil, err
+		}
+		if !decided {
+			left = append(left, c)
+		}
+	}
+	return left, nil
 }

@@ -18,11 +18,9 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
-	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
-	"github.com/chant-bot/chant/app/internal/rules/unread"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/greentag"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
@@ -31,7 +29,6 @@ import (
 	"github.com/chant-bot/chant/app/logs"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/record"
-	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -273,7 +270,7 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 		return err
 	}
 	in := recording.RecordInput{
-		Comments: commands.MergedReviews{Handler: w.Reconciler.Commands()},
+		Comments: &mergeReader{jobs: w.Jobs},
 		Site:     site, Branch: a.Branch, Tip: a.Tip, Env: a.Env, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= doubtTime,
 	}
 	records, err := parallel.Catch(func() ([]record.Merge, error) {
@@ -285,6 +282,9 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 	if held, ok := errors.AsType[*recording.HeldError](err); ok {
 		w.Log.InfoContext(ctx, "a change of the rules is not recorded yet", "pull", held.Pull, "why", held.Why)
 		return w.finishHeld(ctx, site, job, records, held.Pull)
+	}
+	if errors.Is(err, &river.JobSnoozeError{}) { // a comment is being read
+		return cmp.Or(w.showRecorded(ctx, a, records), err)
 	}
 	if unplanned, ok := errors.AsType[*recording.Unplanned](err); ok {
 		return w.doubted(ctx, site, job, records, unplanned)
@@ -306,6 +306,14 @@ func (w *recordWorker) recorded(ctx context.Context, tx *sql.Tx, a RecordArgs, r
 	return w.raiseTx(ctx, tx, subjects...)
 }
 
+// showRecorded is recorded for a job that will run again.
+func (w *recordWorker) showRecorded(ctx context.Context, a RecordArgs, records []record.Merge) error {
+	if len(records) == 0 {
+		return nil
+	}
+	return w.DB.InTx(ctx, func(tx *sql.Tx) error { return w.recorded(ctx, tx, a, records) })
+}
+
 // How long it is tried to plan a merge that the planner fails on, where nothing
 // tells whose fault it is: longer than most outages of what planners need. What
 // fails for a moment is not worth a word.
@@ -324,10 +332,8 @@ func doubtWait(tried time.Duration) time.Duration {
 func (w *recordWorker) doubted(ctx context.Context, site *repository.Client, job *river.Job[RecordArgs], records []record.Merge, u *recording.Unplanned) error {
 	tried := w.Stage.Now().Sub(job.CreatedAt)
 	w.Log.WarnContext(ctx, "a merge failed to plan and is tried again", "commit", u.Commit, "why", u.Message, "tried", tried)
-	if len(records) > 0 {
-		if err := w.DB.InTx(ctx, func(tx *sql.Tx) error { return w.recorded(ctx, tx, job.Args, records) }); err != nil {
-			return err
-		}
+	if err := w.showRecorded(ctx, job.Args, records); err != nil {
+		return err
 	}
 	if tried >= doubtQuiet {
 		if err := w.Reconciler.Unplanned(ctx, site, job.Args.Branch, u, job.CreatedAt.Add(doubtTime)); err != nil {
@@ -371,76 +377,4 @@ func (w *tickWorker) Work(ctx context.Context, job *river.Job[TickArgs]) error {
 		w.Log.WarnContext(ctx, "old green tags were not pruned", "error", err)
 	}
 	return nil
-}
-
-// commandWorker reads comments.
-type commandWorker struct {
-	river.WorkerDefaults[CommandArgs]
-	*Jobs
-}
-
-// Timeout implements river.Worker.
-func (*commandWorker) Timeout(*river.Job[CommandArgs]) time.Duration { return settleTimeout }
-
-// Work gives the comment its one outcome.
-func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) error {
-	a := job.Args
-	outcome, _, err := w.Comments.Outcome(ctx, a.RepoKey, a.Ref)
-	if err != nil {
-		return err
-	}
-	site, err := w.Sites.Open(ctx, a.RepoKey)
-	if err != nil {
-		return w.later(err)
-	}
-	if outcome != store.CommentReceived { // its webhook was late or repeated
-		return w.decided(ctx, site, job, commands.Done)
-	}
-	horizon, err := w.Comments.Horizon(ctx)
-	if err != nil {
-		return err
-	}
-	result, err := parallel.Catch(func() (commands.Outcome, error) {
-		return w.Reconciler.Commands().Handle(ctx, site, a.Ref, a.Delivery, horizon)
-	})
-	if rejected, ok := git.Forbidden(err); ok {
-		return errors.Join(err, w.Reconciler.Commands().CommentRejected(ctx, site, a.Ref, rejected))
-	}
-	if refusal, denied := errors.AsType[*forges.Forbidden](err); denied && refusal.Permission != "" {
-		return w.broken(job.JobRow, err, func(string) error {
-			return commands.CommentForbidden(ctx, w.Reconciler.Commands(), site, a.Ref, refusal)
-		})
-	}
-	if err != nil {
-		return w.broken(job.JobRow, err, func(reference string) error {
-			return w.Reconciler.Commands().CommentFailed(ctx, site, a.Ref, reference)
-		})
-	}
-	if result == commands.Gone {
-		return w.later(w.missing(ctx, site, a.Ref, a.Delivery))
-	}
-	if len(job.Errors) > 0 {
-		commands.CommentRetried(ctx, w.Reconciler.Commands(), site, a.Ref)
-	}
-	return w.decided(ctx, site, job, result)
-}
-
-// decided stores a comment's outcome unless it has one, ends its hold, and completes the job.
-func (w *commandWorker) decided(ctx context.Context, site *repository.Client, job *river.Job[CommandArgs], result commands.Outcome) error {
-	a := job.Args
-	read := func(l unread.List) unread.List { return l.Without(unread.Item{Kind: unread.Comment, Ref: a.Ref}) }
-	return w.editUnread(ctx, site.Repo, read, func(tx *sql.Tx) error {
-		if _, err := w.Comments.Decide(ctx, tx, a.RepoKey, a.Ref, outcomeOf(result), string(result), w.Stage.Now()); err != nil {
-			return err
-		}
-		_, err := river.JobCompleteTx[driver](ctx, tx, job)
-		return err
-	})
-}
-
-func outcomeOf(o commands.Outcome) store.CommentOutcome {
-	if o == commands.Refused {
-		return store.CommentRefused
-	}
-	return store.CommentDone
 }

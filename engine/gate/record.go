@@ -72,6 +72,16 @@ type Record struct {
 	Fingerprints string
 	// Confirmation is the seal of the server that read the approval from the forge.
 	Confirmation string
+	// NotBefore is the earliest time at which it can have been given, if it was read only after the merge.
+	NotBefore string
+}
+
+// GivenAt is the timestamp to compare with that of a hold, or of another merge's revocation.
+func (r Record) GivenAt() string {
+	if r.NotBefore == "" {
+		return r.Timestamp
+	}
+	return min(r.NotBefore, r.Timestamp)
 }
 
 // SamePerson reports whether two approvals have one account or one name.
@@ -171,7 +181,7 @@ func ParseLine(text []byte) (Record, error) {
 		ResolvedBy: p.optional("resolvedBy"), PolicyDecision: v.Get("policyDecision"), Seal: v.Get("seal"),
 		RelayedBy: p.optional("relayedBy"), Sources: p.optional("sources"), Approver: approverOf(v.Get("approver")),
 		Head: p.optional("head"), Base: p.optional("base"), Waives: p.optional("waives"), Fingerprints: p.optional("fingerprints"),
-		Confirmation: p.optional("confirmation"),
+		Confirmation: p.optional("confirmation"), NotBefore: p.optional("notBefore"),
 	}
 	r.SameOriginOverride, _ = v.Get("sameOriginOverride").Bool()
 	r.PlanDigest, r.OtherDigest = p.planDigest()
@@ -304,6 +314,7 @@ func (r Record) Line() []byte {
 	text("runId", r.RunID)
 	text("revokedBy", r.RevokedBy)
 	text("actedAt", r.ActedAt)
+	text("notBefore", r.NotBefore)
 	text("relayedBy", r.RelayedBy)
 	text("sources", r.Sources)
 	text("head", r.Head)

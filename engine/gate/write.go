@@ -79,8 +79,8 @@ type Approval struct {
 	Agent           bool   // mcp and acp are agents whatever this says
 	Roles           []string
 	AllowSameOrigin bool
-	// Waives and Fingerprints are as in Record.
-	Waives, Fingerprints string
+	// These are as in Record.
+	Waives, Fingerprints, NotBefore string
 }
 
 // NewResolution is the line that records an approval, unsealed. It is refused when
@@ -111,7 +111,7 @@ func NewResolution(a Approval, lines []Record, now time.Time) (Record, error) {
 		Version: 1, Op: a.Op, Gate: a.Gate, Environment: a.Env, Timestamp: Timestamp(at),
 		PlanDigest: a.Digest, ResolvedBy: a.By, Account: a.Account, Note: a.Note, URL: a.URL, Origin: a.Origin,
 		Approver: &Approver{Kind: kind, Roles: a.Roles}, SameOriginOverride: same, Sources: a.Sources,
-		Head: a.Head, Base: a.Base, Waives: a.Waives, Fingerprints: a.Fingerprints,
+		Head: a.Head, Base: a.Base, Waives: a.Waives, Fingerprints: a.Fingerprints, NotBefore: a.NotBefore,
 	}, nil
 }
 

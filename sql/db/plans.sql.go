@@ -205,6 +205,49 @@ func (q *Queries) NewestPlanOfHead(ctx context.Context, db DBTX, arg NewestPlanO
 	return i, err
 }
 
+const newestPlansBefore = `-- name: NewestPlansBefore :many
+SELECT CAST(max(id) AS BIGINT) AS id FROM plans
+WHERE repo_key = $1 AND number = $2 AND base_branch = $3 AND finished_at < $4 AND status = 'done'
+GROUP BY env, member
+ORDER BY 1
+`
+
+type NewestPlansBeforeParams struct {
+	RepoKey    string
+	Number     int64
+	BaseBranch string
+	FinishedAt int64
+}
+
+// The newest plan of every env and member that was finished before a time, of any head, oldest first.
+func (q *Queries) NewestPlansBefore(ctx context.Context, db DBTX, arg NewestPlansBeforeParams) ([]int64, error) {
+	rows, err := db.QueryContext(ctx, newestPlansBefore,
+		arg.RepoKey,
+		arg.Number,
+		arg.BaseBranch,
+		arg.FinishedAt,
+	)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	var items []int64
+	for rows.Next() {
+		var id int64
+		if err := rows.Scan(&id); err != nil {
+			return nil, err
+		}
+		items = append(items, id)
+	}
+	if err := rows.Close(); err != nil {
+		return nil, err
+	}
+	if err := rows.Err(); err != nil {
+		return nil, err
+	}
+	return items, nil
+}
+
 const newestPlansOfHead = `-- name: NewestPlansOfHead :many
 SELECT CAST(max(id) AS BIGINT) AS id FROM plans
 WHERE repo_key = $1 AND number = $2 AND head = $3 AND base_branch = $4 AND status = 'done'

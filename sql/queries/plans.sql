@@ -24,6 +24,13 @@ WHERE repo_key = $1 AND number = $2 AND head = $3 AND base_branch = $4 AND statu
 GROUP BY env, member
 ORDER BY 1;
 
+-- name: NewestPlansBefore :many
+-- The newest plan of every env and member that was finished before a time, of any head, oldest first.
+SELECT CAST(max(id) AS BIGINT) AS id FROM plans
+WHERE repo_key = $1 AND number = $2 AND base_branch = $3 AND finished_at < $4 AND status = 'done'
+GROUP BY env, member
+ORDER BY 1;
+
 -- name: NewestPlanOfHead :one
 -- Whatever its base branch.
 SELECT * FROM plans

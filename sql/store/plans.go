@@ -82,6 +82,17 @@ func (s Plans) OfHead(ctx context.Context, repoKey string, number int, head, bas
 	return ids, nil
 }
 
+// Before is OfHead for the plans that were finished before a time, whatever their head.
+func (s Plans) Before(ctx context.Context, repoKey string, number int, baseBranch string, t time.Time) ([]int64, error) {
+	ids, err := new(db.Queries).NewestPlansBefore(ctx, s.db.Read, db.NewestPlansBeforeParams{
+		RepoKey: repoKey, Number: int64(number), BaseBranch: baseBranch, FinishedAt: millis(t),
+	})
+	if err != nil {
+		return nil, fmt.Errorf("listing earlier plans of pull request %d: %w", number, err)
+	}
+	return ids, nil
+}
+
 // Newest reads the newest finished plan of a head, whatever its base;
 // ErrNotFound. The target's base branch is not looked at.
 func (s Plans) Newest(ctx context.Context, t PlanTarget) (Plan, error) {

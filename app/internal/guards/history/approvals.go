@@ -196,7 +196,7 @@ func (r planReader) complete(plan *cover.Merge, v gate.Verdict) {
 		return
 	}
 	plan.Owners = ownersOf(v)
-	plan.Timestamp = v.Basis.Timestamp
+	plan.Timestamp = v.Basis.GivenAt()
 	plan.Base = v.Basis.Base
 	if plan.AtGate {
 		plan.Base = plan.Commit

@@ -201,7 +201,7 @@ func (r planReader) votesFor(ctx context.Context, b ballot, fresh cover.Side) (v
 		}
 		vote := rootstate.Vote{Merge: plan, Approval: approval}
 		vote.Approvers = []string{approval.ResolvedBy}
-		vote.Timestamp = approval.Timestamp
+		vote.Timestamp = approval.GivenAt()
 		vote.Base = approval.Base
 		if plan.AtGate {
 			vote.Base = plan.Commit

@@ -40,13 +40,18 @@ type openGate struct {
 	scope    gaterules.Scope // of an apply's gate
 	// plan reads the plan for a reply that offers its line. It is nil if only the ledger may have that.
 	plan func(context.Context) (note.Asked, error)
+	// plannedAt is zero unless a server has stored the plan of a pull request.
+	plannedAt time.Time
 }
 
-// aboutPull reports whether a comment is about its pull request's own gates. A job may read one
-// from before the merge only afterwards. It counts if that is before the commit is green.
+// aboutPull reports whether a comment is about its pull request's own gates. A job that reads one
+// from before the merge only afterwards counts it until the commit is green.
 func (q *request) aboutPull() bool {
+	if q.Job == nil {
+		return q.change.State == engine.Open || q.overtaken()
+	}
 	early := q.change.State == engine.Merged && !repository.CommentTime(q.comment).After(q.change.MergedAt)
-	return q.change.State == engine.Open || early && q.Job != nil && q.Job.Applying == nil
+	return q.change.State == engine.Open || early && q.Job.Applying == nil
 }
 
 // pull is the pull request as the comment's author saw it.
@@ -91,11 +96,11 @@ func (q *request) storedPlans(ctx context.Context) ([]hosting.Plan, error) {
 }
 
 func (q *request) planGates(ctx context.Context) (gates []openGate, err error) {
-	plans, err := q.storedPlans(ctx)
+	plans, err := q.approvablePlans(ctx)
 	if err != nil || len(plans) == 0 {
 		return nil, err
 	}
-	tip, err := q.client.TipOf(ctx, q.branch)
+	tip, err := q.baseTip(ctx, plans)
 	if err != nil {
 		return nil, hosting.UnlessGone(err)
 	}
@@ -109,7 +114,9 @@ func (q *request) planGates(ctx context.Context) (gates []openGate, err error) {
 			if err != nil {
 				return nil, err
 			}
-			gates = append(gates, q.pullGate(policy, plan))
+			g := q.pullGate(policy, plan.Plan)
+			g.since = plan.since
+			gates = append(gates, g)
 		}
 	}
 	return gates, nil
@@ -126,7 +133,7 @@ func (q *request) pullGate(policy gating.Policy, plan hosting.Plan) openGate {
 		}
 	}
 	return openGate{
-		plan: asked,
+		plan: asked, plannedAt: plan.PlannedAt,
 		line: line, policy: policy, document: plan.Document, shown: plan.Shown, pageURL: q.PageURL("plans", plan.ID),
 		rule: func(ctx context.Context) (*gate.ReviewRule, error) {
 			if !policy.ReviewRules {
@@ -142,6 +149,9 @@ func (q *request) pullGate(policy gating.Policy, plan hosting.Plan) openGate {
 
 // noteGates returns the plan in a job's note, and the one that it showed when the comment was written.
 func (q *request) noteGates(ctx context.Context, at place) (gates []openGate, err error) {
+	if recorded, err := q.recordedByJob(ctx, at); err != nil || recorded {
+		return nil, err
+	}
 	if q.comments == nil {
 		q.comments, err = q.client.Forge.RecentComments(ctx, q.client.Repo, q.change.Number)
 		if err != nil {

@@ -30,10 +30,10 @@ func (m MergedReviews) ReadPull(ctx context.Context, _ *stage.Stage, in recordin
 }
 
 // TakeLateReviews takes the reviews that the forge lists only after the merge was recorded without an
-// approval, and has that record written again.
+// approval. It has a record written again that such a review or a comment came too late for.
 func (h Handler) TakeLateReviews(ctx context.Context, client *repository.Client, change engine.Change, tip string, views []pullview.View) (err error) {
 	for _, v := range views {
-		if !v.Done && v.At.Env.ReviewApproves() && !h.ByJob(v.At) {
+		if !v.Done && !h.ByJob(v.At) {
 			err = errors.Join(err, h.takeLateReviewsAt(ctx, client, change, tip, v.At))
 		}
 	}
@@ -47,11 +47,13 @@ func (h Handler) takeLateReviewsAt(ctx context.Context, client *repository.Clien
 		return err
 	}
 	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
-	if err != nil || m == nil || m.Approved != nil {
+	if err != nil || m == nil {
 		return err
 	}
-	if err := h.takeMergedReviews(ctx, client, change, at); err != nil {
-		return err
+	if m.Approved == nil && at.Env.ReviewApproves() {
+		if err := h.takeMergedReviews(ctx, client, change, at); err != nil {
+			return err
+		}
 	}
 	snap, err = client.Snapshot(ctx)
 	if err != nil || !recording.ReviewedLate(snap, m) {

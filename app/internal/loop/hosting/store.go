@@ -65,6 +65,8 @@ type Store interface {
 	recording.PullPlans
 	// Planned lists the newest plan of each environment and project for a head.
 	Planned(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) ([]Plan, error)
+	// PlannedBefore lists the plan that each environment and project had at a time, whatever its head.
+	PlannedBefore(ctx context.Context, repo engine.Repo, number int, baseBranch string, t time.Time) ([]Plan, error)
 	// Earlier lists the plans that the current one replaced, newest first.
 	Earlier(ctx context.Context, repo engine.Repo, number int, env, member string, current digest.Digest) ([]Plan, error)
 	// NewestRun returns the newest apply of an environment and project.

@@ -61,12 +61,12 @@ func offered(a *Apply) (all []GatedPlan) {
 }
 
 // Relinked reports whether a merge record has been written or completed since the apply read it: a
-// direct push has got its pull request, a provisional record is final, its base is corrected, or a late review counts.
+// direct push has got its pull request, a provisional record is final, its base is corrected, or a late approval counts.
 func (a *Apply) Relinked(snap *ledger.Snapshot) (bool, error) {
 	for _, row := range cmp.Or(a.Report.Green, &report.Green{}).Merges {
 		then := a.mergeAt(row.Commit)
 		now, err := repository.ReadMerge(snap, a.Prefix, a.Report.Env, row.Commit)
-		if err != nil || now != nil && (then == nil || then.Direct() && !now.Direct() || then.Provisional && !now.Provisional || then.Base != now.Base || then.Approved == nil && now.Approved != nil) {
+		if err != nil || now != nil && (then == nil || then.Direct() && !now.Direct() || then.Provisional && !now.Provisional || then.Base != now.Base || now.Approved != nil && (then.Approved == nil || then.Timestamp < now.Timestamp)) {
 			return err == nil, err
 		}
 	}

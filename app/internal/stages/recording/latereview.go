@@ -8,25 +8,36 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// ReviewedLate reports whether a merge was recorded as unapproved before the server read a review from
+// ReviewedLate reports whether a merge was recorded before chant read a review, an approval or a waiver from
 // before the merge. Its record is then written again. m may be nil.
 func ReviewedLate(snap *ledger.Snapshot, m *record.Merge) bool {
-	if m == nil || m.PR == nil || m.Approved != nil || m.Digest.IsZero() {
+	if m == nil || m.PR == nil || m.Digest.IsZero() {
 		return false
 	}
 	lines, err := gating.GateLines(snap, project.LedgerPrefix(m.Member), m.Op)
-	return err == nil && onlyReviewsSince(lines, *m)
+	return err == nil && onlyFromForgeSince(lines, *m)
 }
 
-// onlyReviewsSince is false after any other approval, because a newer record would make that count too.
-func onlyReviewsSince(lines []gate.Record, m record.Merge) (found bool) {
+// onlyFromForgeSince is false after any other approval, because a newer record would make that count too. From the
+// forge, a pull request's gate takes only what was posted before the merge.
+func onlyFromForgeSince(lines []gate.Record, m record.Merge) (found bool) {
 	for _, l := range lines {
 		if !l.IsResolution() || l.Timestamp <= m.Timestamp || l.Environment != "" && l.Environment != m.Env {
 			continue
 		}
-		if _, _, found = l.Review(); !found {
+		if l.Origin != "forge" {
 			return false
 		}
+		found = true
 	}
 	return found
+}
+
+// renewed returns an approved record with a later timestamp, so that the late approvals and waivers of its plan
+// count. The rest stays, because its apply may have begun to change what a new plan would read.
+func (r *recording) renewed(snap *ledger.Snapshot, m record.Merge) (record.Merge, error) {
+	lines, err := gating.GateLines(snap, project.LedgerPrefix(m.Member), m.Op)
+	at, _ := gate.Stamp(lines, r.Now())
+	m.Timestamp = gate.Timestamp(at)
+	return m, err
 }

@@ -32,8 +32,18 @@ func (r *recording) write(ctx context.Context) ([]record.Merge, error) {
 			if err != nil {
 				return nil, err
 			}
-			if ReviewedLate(snap, earlier) && d.plan.Document != nil {
-				earlier = nil // the new record is later than the review's approval
+			late := ReviewedLate(snap, earlier)
+			if late && earlier.Approved != nil && !r.replaces(*earlier, d) {
+				m, err := r.renewed(snap, *earlier)
+				if err != nil {
+					return nil, err
+				}
+				out = append(out, m)
+				files = append(files, r.files(m)[0])
+				continue
+			}
+			if late && d.plan.Document != nil {
+				earlier = nil // the new record is later than the approval
 			}
 			if earlier != nil && !r.replaces(*earlier, d) {
 				continue

@@ -1,0 +1,99 @@
+package commands
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/rules/unread"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/forges"
+)
+
+// PostedBeforeMerge reports whether a comment is older than the merge of its pull request, by the forge's clock.
+// A press of a button has no ID, and no time from the forge.
+func PostedBeforeMerge(c forges.Comment, change engine.Change) bool {
+	return change.State == engine.Merged && c.Ref.ID != 0 && unread.BeforeMerge(c.CreatedAt, change.MergedAt, false)
+}
+
+// overtaken reports whether a server reads the comment after a merge that followed it.
+func (q *request) overtaken() bool { return q.Job == nil && PostedBeforeMerge(q.comment, q.change) }
+
+// datedPlan is a plan that a comment may name. since is zero if the comment cannot be too early for it.
+type datedPlan struct {
+	hosting.Plan
+
+	since time.Time
+}
+
+// approvablePlans returns the plans of the head. After the merge it adds those that the comment's author saw,
+// because the author can no longer approve the head.
+func (q *request) approvablePlans(ctx context.Context) ([]datedPlan, error) {
+	current, err := q.storedPlans(ctx)
+	if err != nil || q.Job != nil {
+		return nil, err
+	}
+	then := current
+	// A whole line on an open pull request names the changes and the code, so it need not depend on two clocks.
+	if q.overtaken() || q.comment.Ref.ID != 0 && q.cmd.Sources == "" {
+		nextSecond := repository.CommentTime(q.comment).Add(time.Second)
+		then, err = q.Store.PlannedBefore(ctx, q.client.Repo, q.change.Number, q.branch, nextSecond)
+	}
+	return datePlans(current, then, q.overtaken()), err
+}
+
+// datePlans dates the current plans that were not shown then. If merged, those that they replaced come first.
+func datePlans(current, then []hosting.Plan, merged bool) (plans []datedPlan) {
+	for _, p := range then {
+		if merged && !hasSameLine(current, p) {
+			plans = append(plans, datedPlan{Plan: p})
+		}
+	}
+	for _, p := range current {
+		dated := datedPlan{Plan: p}
+		if !hasSameLine(then, p) {
+			dated.since = p.PlannedAt
+		}
+		plans = append(plans, dated)
+	}
+	return plans
+}
+
+func hasSameLine(plans []hosting.Plan, p hosting.Plan) bool {
+	return slices.ContainsFunc(plans, func(other hosting.Plan) bool {
+		samePlace := other.Env == p.Env && other.Member == p.Member
+		return samePlace && digest.Same(other.Report.Digest, p.Report.Digest) && other.Shown.Hash() == p.Shown.Hash()
+	})
+}
+
+// baseTip returns the commit whose declaration says who approves. After the merge, the branch's tip has the
+// pull request's own edits of it.
+func (q *request) baseTip(ctx context.Context, plans []datedPlan) (string, error) {
+	tip, err := q.client.TipOf(ctx, q.branch)
+	if q.overtaken() {
+		return plans[len(plans)-1].BaseTip, err
+	}
+	return tip, err
+}
+
+// recordedByJob reports whether a CI job has recorded the merge that overtook the comment. No job would start for
+// an approval at the pull request's gate then.
+func (q *request) recordedByJob(ctx context.Context, at place) (bool, error) {
+	if !q.overtaken() {
+		return false, nil
+	}
+	commit, err := repository.MergeCommit(ctx, q.client, q.change)
+	if err != nil {
+		return false, err
+	}
+	snap, err := q.client.Snapshot(ctx)
+	if err != nil {
+		return false, err
+	}
+	m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
+	return m != nil, err
+}
