@@ -59,6 +59,7 @@ type site struct {
 	login       string                       // who is signed in on the forge; empty denies the authorization
 	codes       map[string]url.Values        // unused codes, with their requests
 	permissions map[string]forges.Permission // by "LOGIN REPOSITORY"
+	disabled    string                       // a login whose tokens the forge refuses
 	forgeErr    error
 	presses     []commands.Press
 	offers      commands.Offers
@@ -159,6 +160,10 @@ func (s *site) serveForge(w http.ResponseWriter, r *http.Request) {
 		login, found := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer token-of-")
 		if !found {
 			w.WriteHeader(http.StatusUnauthorized)
+			return
+		}
+		if login == s.disabled {
+			w.WriteHeader(http.StatusForbidden)
 			return
 		}
 		fmt.Fprintf(w, `{"id":1,%q:%q}`, api.field, login)
@@ -316,4 +321,20 @@ func TestSessionSurvivesARestartUntilItExpiresOrSignsOut(t *testing.T) {
 	alice.get("/").want(t, http.StatusOK, "<span>alice</span>")
 	s.advance(time.Second)
 	alice.get("/").want(t, http.StatusUnauthorized, "Your sign-in has expired")
+}
+
+func TestADisabledAccountLosesItsSession(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []engine.ForgeKind{engine.GitHub, engine.Forgejo} {
+		s := newSite(t, kind)
+		reading, pressing := s.signedIn("alice"), s.signedIn("alice")
+		csrf := pressing.csrf()
+		s.locked(func() { s.disabled = "alice" })
+		pressing.do(http.MethodPost, "/pulls/1/retry", url.Values{"csrf": {csrf}}).want(t, http.StatusUnauthorized, "Sign in with")
+		s.advance(signin.PermissionAge)
+		reading.get("/").want(t, http.StatusUnauthorized, "Sign in with")
+
+		s.locked(func() { s.disabled = "" })
+		reading.get("/").want(t, http.StatusUnauthorized, "Sign in with")
+	}
 }

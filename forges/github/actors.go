@@ -92,9 +92,6 @@ func (c *Conn) collaborator(ctx context.Context, repo engine.Repo, login string)
 		return who, forges.NoAccess, err
 	}
 	who.ID = level.User.GetID()
-	if level.User.SuspendedAt != nil {
-		return who, forges.NoAccess, nil
-	}
 	switch level.Permission {
 	case "admin":
 		return who, forges.Admin, nil

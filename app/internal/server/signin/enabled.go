@@ -17,7 +17,10 @@ import (
 
 // hidesDisabled reports whether a disabled account keeps its permission in the forge's answers to chant. Only the
 // user's own token then shows that the account is disabled.
-func (p Provider) hidesDisabled() bool { return p.Instance.Kind == engine.Forgejo }
+func (p Provider) hidesDisabled() bool {
+	selfHostedGitHub := p.Instance.Kind == engine.GitHub && p.Instance.Host != "github.com"
+	return p.Instance.Kind == engine.Forgejo || selfHostedGitHub
+}
 
 // checkEnabled ends a session whose account can no longer sign in. It asks the forge before every press of a button.
 func (s *Service) checkEnabled(r *http.Request, p Provider, cookie string, session store.Session) error {
