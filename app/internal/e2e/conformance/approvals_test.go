@@ -19,18 +19,15 @@ func approvals() []conform {
 			w.unapproved(pr)
 			w.waitsAtGreen(pr)
 		}},
-		{name: "an approval pushed to the ledger updates the note without a sweep", anyForge: true, run: func(w *world) {
+		{name: "a revocation pushed to the ledger updates the note without a sweep", anyForge: true, run: func(w *world) {
 			pr := w.propose("second")
 			w.approved(pr)
-			path := "_gates/" + opOf(pr) + ".jsonl"
-			line := must(w.repo.ReadFile("chant/lifecycle", path))(w.t)
-			w.says(w.alice, pr, "chant revoke")
+			path := gate.Path("", opOf(pr))
+			lines, _ := gate.ParseFile([]byte(w.onLedger(path)))
+			act := gate.Act{Op: opOf(pr), Gate: lines[0].Gate, By: w.instance().Principal("bob"), Origin: gate.OriginCLI}
+			revocation := must(gate.NewRevocation(act, lines, time.Now()))(w.t)
+			w.forges(map[string]string{path: w.onLedger(path) + "\n" + string(revocation.Line())})
 			w.unapproved(pr)
-			lines := must(w.repo.ReadFile("chant/lifecycle", path))(w.t)
-			again := must(gate.ParseLine([]byte(line)))(w.t)
-			again.Origin, again.URL, again.Timestamp = "cli", "", gate.Timestamp(time.Now().Add(time.Hour))
-			must(w.repo.Commit("chant/lifecycle", map[string]string{path: lines + "\n" + string(again.Line())}, w.alice))(w.t)
-			w.noted(pr, "Approved by")
 		}},
 		{name: "a quorum needs two people", anyForge: true, policy: policy{env: object{"minApprovals": 2}}, run: func(w *world) {
 			pr := w.propose("second")

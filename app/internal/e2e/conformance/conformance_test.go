@@ -34,7 +34,7 @@ type lacking map[engine.ForgeKind]string
 
 // cases are all of them, in the order they are printed.
 func cases() []conform {
-	return slices.Concat(journeys(), approvals(), lateComments(), approvers(), accounts(), githubAPI(), sweeps(), changes(), writes(), deliveries(), doors(), greens(), mergeCases(), numbers(), stacks(), privateModules())
+	return slices.Concat(journeys(), approvals(), lateComments(), approvers(), accounts(), claims(), githubAPI(), sweeps(), changes(), writes(), deliveries(), doors(), greens(), mergeCases(), numbers(), stacks(), privateModules())
 }
 
 // slug is the name of a case's repository.

@@ -100,15 +100,24 @@ func TestOnlyTeamsThatReadCodeSeeThePages(t *testing.T) {
 
 func TestAButtonNeedsWritePermissionWhenItIsPressed(t *testing.T) {
 	t.Parallel()
-	u := newPagesUser(t, "alice")
+	w := newJourney(t)
+	gitea.Get(t, "grace") // no other test uses this account, which ends disabled
+	w.as(giteatest.Admin, "PUT", "collaborators/grace", object{"permission": "write"}, nil)
+	u := signInTo(t, w, "grace")
 	p := u.propose("wider", "Serve", u.edits(appTF, "listens in", "serves"))
 	u.Open(u.pages)
-	u.as(giteatest.Admin, "PUT", "collaborators/alice", object{"permission": "read"}, nil)
+	u.as(giteatest.Admin, "PUT", "collaborators/grace", object{"permission": "read"}, nil)
 	u.press(`form[action="/pulls/1/retry"] button`, "Nothing was done", "write")
 	u.Look("refused")
 
-	u.as(giteatest.Admin, "PUT", "collaborators/alice", object{"permission": "write"}, nil)
+	u.as(giteatest.Admin, "PUT", "collaborators/grace", object{"permission": "write"}, nil)
 	u.approved(p)
 	u.Open(u.pages + "/audit")
-	u.shows("button retry", "\talice\t", "refused")
+	u.shows("button retry", "\tgrace\t", "refused")
+
+	// Gitea still reports the permission of an account that may not sign in.
+	u.Open(u.pages)
+	u.Do(t, giteatest.Admin, "PATCH", "admin/users/grace", object{"login_name": "grace", "prohibit_login": true}, nil)
+	u.Follow(`form[action="/pulls/1/retry"] button`)
+	u.shows("Sign in with")
 }

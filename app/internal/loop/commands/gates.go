@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
@@ -47,6 +48,9 @@ type openGate struct {
 // aboutPull reports whether a comment is about its pull request's own gates. A job that reads one
 // from before the merge only afterwards counts it until the commit is green.
 func (q *request) aboutPull() bool {
+	if q.Job == nil && strings.HasPrefix(q.cmd.Op, "green-") { // a direct push has no pull request of its own
+		return false
+	}
 	if q.Job == nil {
 		return q.change.State == engine.Open || q.overtaken()
 	}

@@ -17,6 +17,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // ReadCommits reads what the statuses of a place's commits are derived from. due is the commit whose apply is due, or "".
@@ -32,6 +34,7 @@ func (r Reader) ReadCommits(ctx context.Context, client *repository.Client, at p
 	hint := strings.Replace(hosting.RetryHint, "chant apply", "chant apply "+at.Env.Name, 1) // which works on any pull request
 	for _, run := range append(awaited, newest) {
 		s := hosting.RunCommitStatus(run, hint)
+		s.Summary = withPushHint(s.Summary, run.Apply)
 		s.URL = r.RunURL(run.ID)
 		facts.Runs[run.Apply.Report.Head] = s
 	}
@@ -55,6 +58,17 @@ func (r Reader) ReadCommits(ctx context.Context, client *repository.Client, at p
 	facts.Line = repository.SHAs(line)
 	facts.Stored, err = r.storedOf(ctx, client, at, overtaken)
 	return facts, errors.Join(lineErr, err)
+}
+
+// withPushHint says how to see and approve a waiting plan that has a direct push, which has no note.
+func withPushHint(summary string, a *applying.Apply) string {
+	closed := applying.ClosedGates(a)
+	pushed := func(m record.Merge) bool { return m.Direct() && m.Status == string(report.Planned) }
+	waits := a.Report.Status == report.Waiting || a.Report.Status == report.Refused
+	if !waits || len(closed) == 0 || !slices.ContainsFunc(applying.RangeOf(a).Merges, pushed) {
+		return summary
+	}
+	return note.WithHint(summary, "comment `chant approve "+a.Report.Op+" "+closed[0].Name+"` on any pull request")
 }
 
 // storedOf returns the stored standings of the merges at some commits, among others.

@@ -3,10 +3,10 @@ package recording
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/forges"
 )
@@ -38,7 +38,15 @@ func (r *recording) readPullPeople(ctx context.Context, reviewed bool) (err erro
 	}
 	r.accounts = append(r.accounts, repository.AccountOf(site, r.change.Author))
 	r.rule, err = site.ReviewRule(ctx, r.change, r.base())
-	return err
+	if err != nil || !repository.IsServer(site) {
+		return err
+	}
+	// A forge takes any pushed commit that has the head for the merge, whatever else is in it.
+	_, tree, _, err := site.Clone.DraftMerge(ctx, r.base(), r.change.Head)
+	if err != nil || tree == r.commit.Tree {
+		return err
+	}
+	return r.addPusher(ctx)
 }
 
 func (r *recording) readPushPeople(ctx context.Context) error {
@@ -52,22 +60,27 @@ func (r *recording) readPushPeople(ctx context.Context) error {
 	if !repository.IsServer(site) {
 		return nil
 	}
-	pusher, err := repository.Pusher(ctx, site, r.in.Branch, r.commit.SHA)
-	if err != nil {
+	if err := r.addPusher(ctx); err != nil {
 		return err
 	}
-	r.addPusher(pusher)
+	if slices.Contains(r.authors, cover.UnknownPusher) { // the addresses alone say nothing, so any two people will do
+		r.authors = []string{cover.UnknownPusher}
+	}
 	return nil
 }
 
-// addPusher makes the pusher an author, because git does not verify the addresses in a commit. Without a pusher those
-// say nothing, and any two people will do.
-func (r *recording) addPusher(pusher engine.Actor) {
+// addPusher makes the pusher an author, because git does not verify the addresses in a commit.
+func (r *recording) addPusher(ctx context.Context) error {
+	pusher, err := repository.Pusher(ctx, r.in.Site, r.in.Branch, r.commit.SHA)
+	if err != nil {
+		return err
+	}
 	if pusher.Login == "" {
-		r.authors = []string{cover.UnknownPusher}
-		return
+		r.addAuthors([]string{cover.UnknownPusher})
+		return nil
 	}
 	account := repository.AccountOf(r.in.Site, pusher)
 	r.accounts = append(r.accounts, account)
 	r.addAuthors([]string{account.Name})
+	return nil
 }
