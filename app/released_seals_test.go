@@ -96,7 +96,8 @@ func (l sealedLedger) resolutions() (all []gate.Record) {
 
 func (l sealedLedger) confirms(member string, r gate.Record) bool {
 	approvers := l.client.Approvers(project.Env{Name: r.Environment}, nil)
-	confirmed := forgetest.Must(repository.ReadConfirmed(l.t.Context(), approvers, member, []gate.Record{r}))
+	rule := project.ApprovalRule{Central: []project.CentralRule{{Name: "any"}}}
+	confirmed := forgetest.Must(repository.ReadConfirmed(l.t.Context(), approvers, rule, member, []gate.Record{r}))
 	return confirmed(r)
 }
 

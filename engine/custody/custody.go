@@ -16,6 +16,12 @@ import (
 // Path is the ledger file of the Claims.
 const Path = "_server.json"
 
+// copiesDir has the server's own versions of the files in Claims.Copied.
+const copiesDir = "_server"
+
+// CopyPath returns where the server keeps its own version of a file.
+func CopyPath(path string) string { return copiesDir + "/" + path }
+
 // Role is what the server does in an environment.
 type Role string
 
@@ -49,6 +55,8 @@ type Claims struct {
 	Released map[string]string `json:"released,omitempty"`
 	// Ignored are the files that others added and the server does not read. They stay on the ledger for the audit.
 	Ignored []string `json:"ignored,omitempty"`
+	// Copied are the files that others changed, and that the server reads at their CopyPath.
+	Copied []string `json:"copied,omitempty"`
 }
 
 const version = 1
@@ -106,6 +114,8 @@ func (c Claims) With(branch string, roles map[string]Role, tip string) Claims {
 	for env := range roles {
 		delete(next.Released, env)
 	}
-	next.Ignored = slices.DeleteFunc(slices.Clone(c.Ignored), func(path string) bool { return !next.Guards(path) })
+	unguarded := func(path string) bool { return !next.Guards(path) }
+	next.Ignored = slices.DeleteFunc(slices.Clone(c.Ignored), unguarded)
+	next.Copied = slices.DeleteFunc(slices.Clone(c.Copied), unguarded)
 	return next
 }

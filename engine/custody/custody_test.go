@@ -39,7 +39,7 @@ func TestWhichRecordsOthersMayWrite(t *testing.T) {
 		record.GreenApplyPath("", "stage"):                true,
 		record.GreenApplyPath("", "prod.base"):            true,
 		record.RepairPath("", 1):                          false,
-		"_documents/ab/ab.json":                           true,
+		"_documents/ab/ab.json":                           false,
 		"_groups/prod.json":                               true,
 		"prod/releases.jsonl":                             true,
 	} {
@@ -47,6 +47,13 @@ func TestWhichRecordsOthersMayWrite(t *testing.T) {
 		if got := string(kept) == "theirs"; got != believed {
 			t.Errorf("%s: kept %q", path, kept)
 		}
+	}
+}
+
+func TestOthersMayAddAPlan(t *testing.T) {
+	t.Parallel()
+	if kept := served().Keep(nil, custody.Change{Path: "_sources/ab/ab.json", After: []byte("{}")}); string(kept) != "{}" {
+		t.Errorf("kept %q", kept)
 	}
 }
 

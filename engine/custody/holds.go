@@ -63,6 +63,10 @@ func holdsOf(env string, data []byte) record.Holds {
 	return holds
 }
 
+func freezesOf(env string, data []byte) []record.Hold {
+	return append([]record.Hold{}, holdsOf(env, data).Freezes()...)
+}
+
 func isFreeze(hold record.Hold) bool { return hold.Cause == record.Frozen }
 
 func has[T record.Hold | record.FreezeAct](list []T, item T) bool {

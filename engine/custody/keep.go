@@ -2,6 +2,7 @@ package custody
 
 import (
 	"bytes"
+	"reflect"
 	"slices"
 
 	"github.com/chant-bot/chant/engine/record"
@@ -23,9 +24,9 @@ var (
 func (c Claims) Guards(path string) bool {
 	dir, env := record.Locate(path)
 	switch {
-	case path == Path, path == record.AccountsPath, dir == "_gates":
+	case path == Path, path == record.AccountsPath, dir == copiesDir, dir == "_gates":
 		return true
-	case dir == "_waiting", dir == "_repairs":
+	case dir == "_waiting", dir == "_repairs", dir == "_documents", dir == "_sources":
 		return c.In("") == Applies
 	case dir == "_holds", slices.Contains(mergeDirs, dir):
 		return c.In(env) != None
@@ -50,12 +51,26 @@ func (c Claims) Keep(own []byte, change Change) []byte {
 		return keepLines(own, change, c.waitingLine)
 	case "_holds":
 		return c.keepHolds(env, own, change)
+	case "_documents", "_sources":
+		if own == nil { // the hash in the name does not cover every field, so a stored plan stays as it is
+			return change.After
+		}
 	case "_repairs":
 		if c.leavesRepair(own) && c.leavesRepair(change.After) {
 			return change.After
 		}
 	}
 	return own
+}
+
+// Leaves reports whether the version of others stays on the ledger, although the server believes another. A deployment
+// from the command line reads its own records again, and would stop if the server replaced them.
+func Leaves(path string, kept, theirs []byte) bool {
+	dir, env := record.Locate(path)
+	if dir == "_holds" {
+		return reflect.DeepEqual(freezesOf(env, kept), freezesOf(env, theirs))
+	}
+	return dir == "_waiting" || slices.Contains(applyDirs, dir)
 }
 
 // Doubts reports whether a change, made while an environment was not claimed, would be ignored if the server applied there.
@@ -71,7 +86,8 @@ func Doubts(env string, change Change) bool {
 // Concerns reports whether Doubts needs the content of a file.
 func Concerns(env, path string) bool {
 	dir, name := record.Locate(path)
-	return name == env && dir != "_gates" && dir != "_waiting" || dir == "_repairs"
+	ofEnv := dir == "_holds" || slices.Contains(mergeDirs, dir) || slices.Contains(applyDirs, dir)
+	return ofEnv && name == env || dir == "_repairs"
 }
 
 // leavesRepair reports whether a repair is absent, or in an environment that the server does not apply.

@@ -12,11 +12,11 @@ import (
 )
 
 // corrections turn the files of a commit into those that a sealing writer believes. Its next commit stores them, so
-// the tree of a sealed commit needs none but the files that its claims ignore.
+// the tree of a sealed commit needs none but those that its claims list.
 type corrections struct {
-	tip, accepted string // that they were made for
-	restored      map[string][]byte
-	ignored       map[string]bool
+	tip, accepted   string // that they were made for
+	restored        map[string][]byte
+	ignored, copied map[string]bool
 }
 
 // believed returns the ledger at a tip as this writer believes it.
@@ -31,6 +31,7 @@ func (l *Ledger) believed(ctx context.Context, tip string) (*Snapshot, error) {
 	}
 	snap.restored = c.restored
 	snap.ignored = c.ignored
+	snap.copied = c.copied
 	return snap, nil
 }
 
@@ -135,27 +136,39 @@ func (l *Ledger) correct(ctx context.Context, trusted string, tip *Snapshot) (*c
 		return nil, err
 	}
 	base.ignored = setOf(claims.Ignored)
+	base.copied = setOf(claims.Copied)
 	kept, err := l.replay(ctx, claims, base, tip.tip)
 	if err != nil {
 		return nil, err
 	}
-	c := &corrections{restored: map[string][]byte{}, ignored: setOf(claims.Ignored)}
+	c := &corrections{restored: map[string][]byte{}, ignored: setOf(claims.Ignored), copied: setOf(claims.Copied)}
+	copies := map[string][]byte{}
 	for path, want := range kept {
-		have, err := l.version(ctx, tip.tip, path)
-		if err != nil {
+		have, haveErr := version(ctx, l.clone, tip.tip, path)
+		had, _, hadErr := base.Read(path)
+		if err := errors.Join(haveErr, hadErr); err != nil {
 			return nil, err
 		}
 		delete(c.ignored, path)
+		delete(c.copied, path)
 		switch {
-		case want == nil && have != nil:
+		case bytes.Equal(want, have):
+		case want == nil:
 			c.ignored[path] = true
-		case !bytes.Equal(want, have):
+		case have == nil, !custody.Leaves(path, want, have):
 			c.restored[path] = want
+		case base.copied[path] && bytes.Equal(want, had):
+			c.copied[path] = true
+		default:
+			c.copied[path] = true
+			copies[custody.CopyPath(path)] = want
 		}
 	}
-	if c.ignored[custody.Path] || !maps.Equal(c.ignored, base.ignored) {
+	maps.Copy(c.restored, copies)
+	if !maps.Equal(c.ignored, base.ignored) || !maps.Equal(c.copied, base.copied) {
 		delete(c.ignored, custody.Path)
 		claims.Ignored = slices.Sorted(maps.Keys(c.ignored))
+		claims.Copied = slices.Sorted(maps.Keys(c.copied))
 		c.restored[custody.Path] = claims.JSON()
 	}
 	return c, nil
@@ -206,8 +219,8 @@ func (l *Ledger) Changes(ctx context.Context, c git.Commit, wanted func(path str
 		if !wanted(path) {
 			continue
 		}
-		before, beforeErr := l.version(ctx, c.Parent, path)
-		after, afterErr := l.version(ctx, c.SHA, path)
+		before, beforeErr := version(ctx, l.clone, c.Parent, path)
+		after, afterErr := version(ctx, l.clone, c.SHA, path)
 		if err := errors.Join(beforeErr, afterErr); err != nil {
 			return nil, err
 		}
@@ -246,11 +259,11 @@ func (l *Ledger) filesBelow(ctx context.Context, commit, dir string) ([]string, 
 const unreadable = "not a record"
 
 // version returns a file of a commit, or nil if there is none.
-func (l *Ledger) version(ctx context.Context, commit, path string) ([]byte, error) {
+func version(ctx context.Context, clone *git.Clone, commit, path string) ([]byte, error) {
 	if commit == "" {
 		return nil, nil
 	}
-	data, found, err := l.clone.ReadFile(ctx, commit, path)
+	data, found, err := clone.ReadFile(ctx, commit, path)
 	_, unfit := errors.AsType[*git.UnfitError](err)
 	if unfit || found && len(data) == 0 {
 		return []byte(unreadable), nil
@@ -260,7 +273,7 @@ func (l *Ledger) version(ctx context.Context, commit, path string) ([]byte, erro
 
 // withCorrections adds to the files of a commit what makes its tree the believed one.
 func (s *Snapshot) withCorrections(files map[string][]byte) (map[string][]byte, error) {
-	if len(s.restored)+len(s.ignored) == 0 {
+	if len(s.restored)+len(s.ignored)+len(s.copied) == 0 {
 		return files, nil
 	}
 	all := map[string][]byte{}
@@ -270,10 +283,12 @@ func (s *Snapshot) withCorrections(files map[string][]byte) (map[string][]byte, 
 	if err != nil {
 		return nil, err
 	}
-	claims.Ignored = slices.DeleteFunc(claims.Ignored, func(path string) bool {
+	isWritten := func(path string) bool {
 		_, written := all[path]
 		return written
-	})
+	}
+	claims.Ignored = slices.DeleteFunc(claims.Ignored, isWritten)
+	claims.Copied = slices.DeleteFunc(claims.Copied, isWritten)
 	all[custody.Path] = claims.JSON()
 	return all, nil
 }
@@ -285,6 +300,14 @@ func (s *Snapshot) Claims() (custody.Claims, error) {
 		return custody.Claims{}, err
 	}
 	return custody.Parse(data)
+}
+
+// Disbelieved returns what someone else has written to a file that the snapshot reads otherwise, or nil.
+func (s *Snapshot) Disbelieved(path string) ([]byte, error) {
+	if !s.ignored[path] && !s.copied[path] {
+		return nil, nil
+	}
+	return version(s.ctx, s.clone, s.tip, path)
 }
 
 // Corrected reports whether the snapshot differs from the branch in a way that the next write will store.

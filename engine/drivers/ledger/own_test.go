@@ -83,7 +83,7 @@ func TestAServerBelievesOnlyItsOwnRecords(t *testing.T) {
 	put(t, own, "other", "text")
 	replica := OpenSealed(server(t, remote).clone, clock, []byte("key"), accepted)
 	wantFiles(t, replica, believed)
-	wantFiles(t, server(t, remote), map[string]string{prodMerge: "forged", prodApply: "own", gateFile: "revocation"})
+	wantFiles(t, server(t, remote), map[string]string{prodMerge: "forged", prodApply: "forged", gateFile: "revocation"})
 	snap, err := replica.Snapshot(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -92,8 +92,13 @@ func TestAServerBelievesOnlyItsOwnRecords(t *testing.T) {
 		t.Errorf("listed %q, %v; corrected: %t", listed, err, snap.Corrected())
 	}
 
+	gittest.Write(t, remote, gittest.Commit{Branch: Branch, Files: map[string][]byte{prodApply: []byte("again"), custody.CopyPath(prodApply): []byte("again")}})
+	put(t, own, "other", "more text")
+	wantFiles(t, replica, believed)
+
 	put(t, replica, prodMerge, "recorded")
-	wantFiles(t, own, map[string]string{prodMerge: "recorded"})
+	put(t, replica, prodApply, "applied")
+	wantFiles(t, own, map[string]string{prodMerge: "recorded", prodApply: "applied"})
 }
 
 func TestALineCountsThoughItWasDeletedUnseen(t *testing.T) {

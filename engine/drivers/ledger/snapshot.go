@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/engine/custody"
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
@@ -21,9 +22,10 @@ type Snapshot struct {
 	tree  string
 	added map[string][]byte // by writers before this one in the same group
 
-	// restored and ignored correct what others wrote; see OpenSealed.
+	// restored, ignored and copied correct what others wrote; see OpenSealed.
 	restored map[string][]byte
 	ignored  map[string]bool
+	copied   map[string]bool
 
 	vouched map[string]bool // see Vouching
 }
@@ -93,6 +95,9 @@ func (s *Snapshot) Read(path string) ([]byte, bool, error) {
 	}
 	if content, found := s.restored[path]; found {
 		return slices.Clone(content), true, nil
+	}
+	if s.copied[path] {
+		return s.Read(custody.CopyPath(path))
 	}
 	if s.tree == "" || s.ignored[path] {
 		return nil, false, nil

@@ -128,7 +128,9 @@ func ReadFacts(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate
 func ReadPeople(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts, known ...gate.Plan) (_ gate.Facts, err error) {
 	f.SignedWith = func(r gate.Record) string { return signing.Verify(r, project.MemberOfPrefix(prefix)) }
 	if who == nil {
-		f.Confirmed = func(gate.Record) bool { return true }
+		if len(q.Rule.Central) > 0 {
+			f.Confirmed = func(gate.Record) bool { return true }
+		}
 		return f, nil
 	}
 	f, err = readOwners(ctx, snap, prefix, q, who, f, known)

@@ -82,8 +82,13 @@ func readNews(snap *ledger.Snapshot, t Target, scope gates.Scope, now time.Time)
 
 func newsIn(snap *ledger.Snapshot, t Target, scope gates.Scope, env rootstate.Env, now time.Time) (rootstate.News, error) {
 	approvals, approvalsErr := listApprovals(snap, t, scope, env)
+	// Someone says that they have deployed by hand. A new plan shows whether anything is left.
+	byHand, byHandErr := snap.Disbelieved(record.GreenApplyPath(t.Prefix, env.Name))
+	if byHand != nil {
+		approvals = append(approvals, rootstate.Approval{ID: rootstate.ShortHash(string(byHand))})
+	}
 	earlier, err := history.In(snap, t.Prefix, env.Name).Chain(t.earlier, t.Policy.Env.Wait, t.line, env.Awaited())
-	return env.News(t.Commit, approvals, earlier, now), errors.Join(approvalsErr, err)
+	return env.News(t.Commit, approvals, earlier, now), errors.Join(approvalsErr, byHandErr, err)
 }
 
 // listApprovals returns those of the range's merges, and those at the gates of its commits.

@@ -65,7 +65,9 @@ func (t *tracer) decide(q gate.Query, f gate.Facts, rule *gate.ReviewRule) (gate
 	f.Lines = t.untilApply(approvals, file.revocations)
 	slices.SortStableFunc(f.Lines, func(a, b gate.Record) int { return strings.Compare(a.Timestamp, b.Timestamp) })
 	f.SignedWith = func(r gate.Record) string { return signing.Verify(r, t.member) }
-	f.Confirmed = func(r gate.Record) bool { return r.Origin == "forge" } // only the server can verify its seal
+	if len(q.Rule.Central) > 0 {
+		f.Confirmed = func(r gate.Record) bool { return r.Origin == gate.OriginForge } // only the server can verify its seal
+	}
 	if t.policy.ReviewRules {
 		f.Approvers.Review = rule
 	}
