@@ -65,7 +65,7 @@ func (r *repository) pushChecks(ctx context.Context) {
 		p.webhookChecks(ctx, after, markErr)
 	}()
 	kind := r.repo.Instance.Kind
-	r.add("ledger-protection", protection(ledger.Branch, "forge an approval", ledgerRules, protectLedger[kind]))
+	r.add("ledger-protection", protection(ledger.Branch, "stop applies or forge an approval for a CI job", ledgerRules, protectLedger[kind]))
 	r.add("tag-protection", protection("ci/ tags", "mark a commit green", tagRules, protectTags[kind]))
 }
 
