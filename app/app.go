@@ -73,6 +73,7 @@ func New(ctx context.Context, c *config.Config, version string, log *slog.Logger
 	}
 	kept := facts.New(s.db, time.Now)
 	drivers := newDrivers(c, wall)
+	drivers.sealKey = where.clones.keyOf
 	if err := s.lookForGroups(ctx, drivers); err != nil {
 		return nil, err
 	}

@@ -31,8 +31,10 @@ type Target struct {
 	Vars map[string]digest.Value `json:"vars"`
 	// Secrets are the sensitive outputs of others among the values of Vars, to which
 	// the planner's own code sees them as plain values: the part of a plan made with any
-	// shows no attribute, and no line of it or of its apply shows one of them.
+	// hides what may derive from them, and no line of it or of its apply shows one of them.
 	Secrets []digest.Value `json:"-"`
+	// Inflow is for the plan of a root. Without it, any value may derive from Secrets.
+	Inflow *Inflow `json:"-"`
 	// Repeats are the [Output.Repeats] of the outputs among the values of Vars. A plan hides only that text.
 	Repeats []digest.Value `json:"-"`
 	// Credentials are KEY=VALUE pairs of exactly one set, plan or apply, never

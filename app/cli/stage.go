@@ -107,6 +107,9 @@ func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, default
 	d := &drivers{
 		options: o, state: c.state, wall: wall, pool: exec.NewPool(runtime.NumCPU()), env: exec.NetworkEnv(h.Environ), path: h.env("PATH"),
 	}
+	if d.compareKey, err = h.compareKey(); err != nil {
+		return nil, nil, err
+	}
 	d.Settings, d.Hint = d.settings, "; install it, or name another with --terraform"
 	d.Key = func() (sealed.Key, error) { return sealed.OwnKey(filepath.Join(c.state, "groups.key")) }
 	for _, dir := range o.Writable {
@@ -125,6 +128,16 @@ func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, default
 	st.Drivers, st.Credentials, st.Dir, st.DefaultEnv, st.Fault = d, credentials, filepath.Join(c.state, "runs"), defaultEnv, h.fault
 	st.ShowGroup = func(projectDir, group, text string) { h.showGroup(c, projectDir, group, text) }
 	return st, d, nil
+}
+
+// compareKey is empty unless the jobs are given one, because they share nothing else that stays off the ledger.
+func (h *Host) compareKey() (plans.Key, error) {
+	const shortest = 32
+	key := strings.TrimSpace(h.env("CHANT_COMPARE_KEY"))
+	if key != "" && len(key) < shortest {
+		return nil, Misuse("CHANT_COMPARE_KEY has fewer than %d characters; make one with openssl rand -hex 32", shortest)
+	}
+	return plans.Key(key), nil
 }
 
 // newStage returns a stage that can read and write the ledger, but has no drivers.
@@ -169,6 +182,7 @@ type drivers struct {
 
 	binaryDirs []string
 	downloads  string // "" forbids downloads
+	compareKey plans.Key
 }
 
 // notIsolated tells that nothing stands between planned code and this process.
@@ -182,7 +196,7 @@ func (d *drivers) settings(_ engine.Repo, env, binary string, kind stage.Credent
 	// The state directory belongs to this checkout alone, so the env is scope
 	// enough, with and without a forge.
 	return terraform.Config{
-		Binary: binary, ProjectBinary: named, StateDir: filepath.Join(d.state, "locks"), Scope: "checkout " + env,
+		Binary: binary, ProjectBinary: named, StateDir: filepath.Join(d.state, "locks"), Scope: "checkout " + env, CompareKey: d.compareKey,
 		Wall: d.wall, Pool: d.pool, Limits: exec.DefaultLimits(), Env: d.env, Path: d.path,
 		Writable: d.writable, CacheDir: d.cacheDir(env, kind), Mirror: d.mirror,
 		PeerCaches: filepath.Dir(d.cacheDir(env, kind)), NoSchemaCache: d.options.NoSchemaCache, PolicyNetwork: d.options.PolicyNetwork,

@@ -22,7 +22,7 @@ func variables(environ []string) map[string]string {
 // flags of commands, the forge's token, and who commits.
 func ProgramVariables() []string {
 	return []string{
-		"CHANT_CONFIG", "CHANT_ENV", "CHANT_FORGE_TOKEN", "CHANT_LIFECYCLE_COMMITTER_EMAIL",
+		"CHANT_COMPARE_KEY", "CHANT_CONFIG", "CHANT_ENV", "CHANT_FORGE_TOKEN", "CHANT_LIFECYCLE_COMMITTER_EMAIL",
 		"CHANT_LIFECYCLE_COMMITTER_NAME", "CHANT_PASS_ENV", "CHANT_PR_ENV_CREDENTIALS", "CHANT_REPORT_TOKEN",
 		"CHANT_FORGE_LOGIN", "CHANT_IF_DUE", "CHANT_PUSH_APP_ID", "CHANT_PUSH_APP_KEY", "CHANT_RESUME_KEY", "CHANT_WRITABLE",
 	}

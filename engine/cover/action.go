@@ -47,7 +47,7 @@ func otherAction(then, now memberPlan, effect changeset.SideEffect) string {
 func (p memberPlan) arguments(effect changeset.SideEffect) (_ change, recorded bool) {
 	for _, a := range cmp.Or(p.evidence, &terraform.Evidence{}).Actions {
 		if a.Address == effect.Address && a.Trigger == effect.Trigger && a.Event == effect.Event {
-			return change{values: a.Values}, true
+			return change{values: a.Values, hashed: p.hashes()[address{resource: a.Address}]}, true
 		}
 	}
 	return change{}, false

@@ -17,6 +17,7 @@ type attribute struct {
 	after     value
 	sensitive bool
 	written   bool // otherwise a replacement retains the value
+	hashed    hashed
 }
 
 func (c change) attribute(path string) (a attribute) {
@@ -33,7 +34,7 @@ func (c change) attribute(path string) (a attribute) {
 			a.before = withoutEmpty(v.Before)
 		}
 	}
-	return a
+	return a.with(c.hashed[path])
 }
 
 // withoutEmpty treats an object that had only volatile keys as not set.
@@ -59,6 +60,9 @@ func (a attribute) String() string {
 	if a.sensitive {
 		return "sensitive"
 	}
+	if a.hashed.HidesAfter {
+		return "hidden"
+	}
 	return a.after.String()
 }
 
@@ -68,12 +72,27 @@ func uncoveredAttribute(then, now attribute, compareBefore bool) string {
 	switch {
 	case now.sensitive || then.sensitive:
 		return otherSensitivity(then, now)
-	case compareBefore && !equalOrNull(then.before, now.before):
-		return fmt.Sprintf("`%s` has changed: it goes from %s to %s now, and from %s to %s in the approved plan", now.path, shown(now.before), now, shown(then.before), then)
-	case !then.after.covers(now.after):
-		return otherValue(now.path, then.after, now.after)
+	case compareBefore && !sameBefore(then, now):
+		return otherBefore(then, now)
 	}
-	return ""
+	return uncoveredAfter(then, now)
+}
+
+func otherBefore(then, now attribute) string {
+	if then.hashed.HidesBefore || now.hashed.HidesBefore {
+		return otherHidden("the old value of `"+now.path+"`", then.hashed, now.hashed)
+	}
+	return fmt.Sprintf("`%s` has changed: it goes from %s to %s now, and from %s to %s in the approved plan", now.path, shown(now.before), now, shown(then.before), then)
+}
+
+func uncoveredAfter(then, now attribute) string {
+	switch {
+	case coversAfter(then, now):
+		return ""
+	case then.hashed.HidesAfter || now.hashed.HidesAfter:
+		return otherHidden("the new value of `"+now.path+"`", then.hashed, now.hashed)
+	}
+	return otherValue(now.path, then.after, now.after)
 }
 
 // otherSensitivity lets a sensitive value match another, because the code behind it is approved.
@@ -101,23 +120,28 @@ func otherValue(path string, then, now value) string {
 
 // uncoveredOutput returns the first changed part of an output that none of the plans showed, or "".
 func uncoveredOutput(approved []memberPlan, fresh memberPlan) string {
-	for _, o := range fresh.outputs() {
-		now := outputOf(o)
+	var earlier []attribute
+	for _, p := range approved {
+		earlier = append(earlier, p.outputAttributes()...)
+	}
+	for _, now := range fresh.outputAttributes() {
 		var shown []value
 		reason := fmt.Sprintf("`%s` is %s now, and the approved plan did not change it", now.path, now)
 		if approved[0].evidence == nil {
 			reason = fmt.Sprintf("it is not known which value of `%s` was shown%s", now.path, lacksEvidence)
 		}
-		for _, p := range approved {
-			for _, other := range p.outputs() {
-				if then := outputOf(other); then.path == now.path && then.sensitive == now.sensitive {
-					shown = append(shown, then.after)
-				} else if then.path == now.path {
-					reason = otherSensitivity(then, now)
-				}
+		for _, then := range earlier {
+			switch {
+			case then.path != now.path || reason == "":
+			case then.sensitive != now.sensitive:
+				reason = otherSensitivity(then, now)
+			case then.hashed.HidesAfter || now.hashed.HidesAfter:
+				reason = uncoveredAfter(then, now)
+			default:
+				shown = append(shown, then.after)
 			}
 		}
-		if len(shown) > 0 {
+		if reason != "" && len(shown) > 0 {
 			reason = unshownPart(now.path, shown, value{known: now.before}, now.after)
 		}
 		if reason != "" {
@@ -127,8 +151,13 @@ func uncoveredOutput(approved []memberPlan, fresh memberPlan) string {
 	return ""
 }
 
-func outputOf(o terraform.ValueEvidence) attribute {
-	return attribute{path: "output." + o.Path, before: o.Before, after: value{o.After, o.Unknown}, sensitive: o.Sensitive}
+func (p memberPlan) outputAttributes() (all []attribute) {
+	hashes := p.hashes()[address{resource: terraform.OutputsAddress}]
+	for _, o := range p.outputs() {
+		a := attribute{path: "output." + o.Path, before: o.Before, after: value{o.After, o.Unknown}, sensitive: o.Sensitive}
+		all = append(all, a.with(hashes[o.Path]))
+	}
+	return all
 }
 
 // unshownPart compares only the parts that change, because one output often collects the values of

@@ -15,7 +15,7 @@ import (
 // comparedPart returns what is compared of an attribute's old value, in this change or in the approved one.
 func (c change) comparedPart(path string, before digest.Value) digest.Value {
 	// A version that has moved is the only sign that an update overwrites a sensitive value which someone has changed.
-	overwritesUnseen := slices.ContainsFunc(c.Attributes, func(a changeset.Attribute) bool { return a.Sensitive })
+	overwritesUnseen := slices.ContainsFunc(c.Attributes, func(a changeset.Attribute) bool { return a.Sensitive && !c.hashed[a.Path].exists() })
 	if c.Action != changeset.Replace && (c.Action != changeset.Update || overwritesUnseen) {
 		return before
 	}

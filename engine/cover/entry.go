@@ -16,6 +16,7 @@ type change struct {
 
 	object string
 	values []terraform.ValueEvidence
+	hashed map[string]hashed // by path
 	// computed and stable are as in terraform.ResourceEvidence.
 	computed digest.Value
 	stable   string
@@ -30,8 +31,10 @@ type address struct{ resource, deposed string }
 
 func (p memberPlan) changes() map[address]change {
 	all := make(map[address]change, len(p.Entries))
+	hashes := p.hashes()
 	for _, e := range p.Entries {
-		all[address{e.Address, e.Deposed}] = change{Entry: e, object: e.ID, hasEvidence: p.evidence != nil, attempted: p.attempted, created: p.created[e.Address]}
+		at := address{e.Address, e.Deposed}
+		all[at] = change{Entry: e, object: e.ID, hashed: hashes[at], hasEvidence: p.evidence != nil, attempted: p.attempted, created: p.created[e.Address]}
 	}
 	for _, r := range cmp.Or(p.evidence, &terraform.Evidence{}).Resources {
 		if c, found := all[address{r.Address, r.Deposed}]; found {
@@ -120,7 +123,7 @@ func uncoveredChange(then, now change) string {
 	case now.Scope != then.Scope:
 		return fmt.Sprintf("in %q now, %q was approved", now.Scope, then.Scope)
 	}
-	return cmp.Or(otherObject(then, now), uncoveredAttributes(then, now, half))
+	return cmp.Or(otherHiddenRegion(then, now), otherObject(then, now), uncoveredAttributes(then, now, half))
 }
 
 // lacksEvidence ends the reason for a difference that an earlier release's approval cannot rule out.
@@ -130,6 +133,9 @@ func otherObject(then, now change) string {
 	if sameStableValues(then, now) {
 		return ""
 	}
+	if then.hashed[objectPath].HidesBefore || now.hashed[objectPath].HidesBefore {
+		return otherHiddenObject(then, now)
+	}
 	approved := then.object
 	if approved == "" && now.hasEvidence && !then.hasEvidence {
 		// The document has the ID of a replaced object, and the old values of an updated one.
@@ -138,7 +144,7 @@ func otherObject(then, now change) string {
 			return "it is not known which object was approved" + lacksEvidence
 		}
 	}
-	if approved != "" && now.object != "" && approved != now.object {
+	if approved != "" && now.object != "" && approved != now.object && approved != terraform.ObjectHash(now.Address, now.object) {
 		return fmt.Sprintf("the object is %s now, %s was approved", shownObject(now.object), shownObject(approved))
 	}
 	return ""
@@ -153,7 +159,8 @@ func uncoveredAttributes(then, now change, half bool) string {
 		case now.hasEvidence && !then.hasEvidence && approved.after.isUnknown() && fresh.after.hasParts():
 			return fmt.Sprintf("it is not known which parts of `%s` were shown%s", a.Path, lacksEvidence)
 		}
-		approved.before = now.comparedPart(a.Path, then.oldValue(approved, fresh))
+		approved = then.afterEarlier(approved, fresh)
+		approved.before = now.comparedPart(a.Path, approved.before)
 		fresh.before = now.comparedPart(a.Path, fresh.before)
 		if reason := uncoveredAttribute(approved, fresh, !half); reason != "" {
 			return reason
@@ -163,7 +170,7 @@ func uncoveredAttributes(then, now change, half bool) string {
 		return "" // an attribute that is left out retains its value, which is fewer changes
 	}
 	for _, path := range then.paths() {
-		if approved := then.attribute(path); !now.attribute(path).written && !approved.sensitive && !approved.after.covers(value{}) {
+		if approved := then.attribute(path); !now.attribute(path).written && !approved.sensitive && !coversAfter(approved, attribute{}) {
 			return fmt.Sprintf("`%s` is not set now, %s was approved", path, approved)
 		}
 	}

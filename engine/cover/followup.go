@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/engine/changeset"
-	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
@@ -38,22 +37,24 @@ func followsUp(then, now change) bool {
 			return false
 		}
 		then.Action, then.Disruption, then.object = now.Action, now.Disruption, now.object
+		then.hashed = withObjectOf(then.hashed, now.hashed)
 	}
 	return uncoveredChange(then, now) == ""
 }
 
 // made reports whether the apply of a change created the object that a later one acts on.
 func (c change) made(later change) bool {
-	return c.created != "" && (c.created == later.object || c.created == terraform.ObjectHash(c.Address, later.object))
+	names := []string{later.object, terraform.ObjectHash(c.Address, later.object), later.hashed[objectPath].Before}
+	return c.created != "" && slices.Contains(names, c.created)
 }
 
-// oldValue returns what an attribute of an approved change is compared with: its own old value, or the
-// fresh one if an earlier change has turned the first into the second.
-func (c change) oldValue(then, now attribute) digest.Value {
+// afterEarlier returns an attribute of an approved change with the fresh old value, if an earlier change has turned
+// its own into that.
+func (c change) afterEarlier(then, now attribute) attribute {
 	for _, earlier := range c.earlier {
-		if a := earlier.attribute(now.path); a.written && !a.sensitive && equalOrNull(a.before, then.before) && a.after.covers(value{known: now.before}) {
-			return now.before
+		if a := earlier.attribute(now.path); a.written && !a.sensitive && sameBefore(a, then) && coversAfter(a, now.oldAsNew()) {
+			return then.withBeforeOf(now)
 		}
 	}
-	return then.before
+	return then
 }

@@ -11,7 +11,7 @@ import (
 // otherEffects returns the first effect of the fresh plan that was not approved, or "". Effects
 // that a pending plan shows are left to that plan.
 func otherEffects(then, now memberPlan, pending []memberPlan) string {
-	if reason := otherInputs(then, now, pending); reason != "" {
+	if reason := cmp.Or(otherInputs(then, now, pending), otherUnshownInput(append([]memberPlan{then}, pending...), now)); reason != "" {
 		return reason
 	}
 	reason := otherShownEffects(then, now, pending)

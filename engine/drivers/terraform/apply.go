@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -209,7 +210,19 @@ func (w *workdir) settle(ctx context.Context, res applyResult, interrupted error
 	} else { // the plan had every secret
 		markRepeats(outputs, asSecrets("", w.secrets))
 	}
-	return engine.Outcome{Outputs: outputs, Created: plans.Created(string(res.Stdout))}
+	return engine.Outcome{Outputs: outputs, Created: w.created(string(res.Stdout))}
+}
+
+// created returns the hashes of the new objects. One whose ID may derive from a secret has a keyed hash, or none.
+func (w *workdir) created(output string) map[string]string {
+	objects := plans.Created(output)
+	for _, address := range w.handover.HiddenIDs {
+		if hash, made := objects[address]; made {
+			objects[address] = w.d.cfg.CompareKey.Hash(hash)
+		}
+	}
+	maps.DeleteFunc(objects, func(_, hash string) bool { return hash == "" })
+	return objects
 }
 
 // Recover waits for an apply that a dead server left running, then tells how

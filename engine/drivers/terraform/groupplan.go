@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -260,7 +261,7 @@ func (grp *group) plan(ctx context.Context, p *engine.PlannedGroup, all []*surve
 	if err := w.afterPlan(before, h); err != nil {
 		return nil, err
 	}
-	if err = grp.describe(p, made, all); err == nil {
+	if err = grp.describe(ctx, p, made, all); err == nil {
 		readsSecrets := slices.ContainsFunc(grp.members, func(m *member) bool { return grp.hides[m.Target.Member] })
 		w.offerText(ctx, "", made, readsSecrets, grp.names, grp.sink)
 	}
@@ -268,7 +269,7 @@ func (grp *group) plan(ctx context.Context, p *engine.PlannedGroup, all []*surve
 }
 
 // describe fills in what the plan JSON says of each member.
-func (grp *group) describe(p *engine.PlannedGroup, made madePlan, all []*surveyed) error {
+func (grp *group) describe(ctx context.Context, p *engine.PlannedGroup, made madePlan, all []*surveyed) error {
 	plan := made.json
 	ids := make([]string, len(grp.members))
 	for i, m := range grp.members {
@@ -288,8 +289,19 @@ func (grp *group) describe(p *engine.PlannedGroup, made madePlan, all []*surveye
 	}
 	grp.hides = grp.hidden(all)
 	known := grp.memberSecrets(made.secrets, own)
-	for i, m := range grp.members {
-		planned, err := m.describe(m.w.d, own[i], made.schemas, p, known[i], grp.hides[m.Target.Member])
+	upstream := map[string]passedOn{}
+	for i, m := range grp.members { // each after those it reads
+		f := m.inflow(plan, upstream)
+		r := planReader{
+			target: m.Target, options: plans.Options{Planner: m.w.d.planner, Scope: m.Target.Root.Workspace},
+			digest: p.Digest, downloads: m.downloads, schemas: made.schemas, secrets: known[i], binder: grp.root.binder(ctx, m.Target.Member, f),
+		}
+		if grp.hides[m.Target.Member] {
+			f.SecretVariables = f.SecretVariables || slices.ContainsFunc(m.Reads, func(read engine.GroupRead) bool { return grp.hides[read.Member] })
+			r.exposures = sync.OnceValue(func() plans.Exposures { return f.exposures(all[i].state) })
+		}
+		upstream[m.Target.Member] = passedOnBy(own[i], r, all[i].config.Outputs)
+		planned, err := m.describe(r, own[i], p.NoChanges)
 		if err != nil {
 			return engine.Tell(fmt.Errorf("reading the plan of root %s: %w", m.w.t.Root.Name, err))
 		}
@@ -346,12 +358,8 @@ func (grp *group) memberSecrets(all []secrets.Secret, memberPlans []digest.Value
 	return own
 }
 
-func (m *member) describe(d *Driver, plan, schemas digest.Value, p *engine.PlannedGroup, known []secrets.Secret, hideAll bool) (engine.PlannedMember, error) {
-	read := engine.Planned{NoChanges: p.NoChanges || plans.Unchanged(plan)}
-	r := planReader{
-		target: m.Target, options: plans.Options{Planner: d.planner, Scope: m.Target.Root.Workspace},
-		digest: p.Digest, downloads: m.downloads, schemas: schemas, secrets: known, hideAll: hideAll,
-	}
+func (m *member) describe(r planReader, plan digest.Value, noChanges bool) (engine.PlannedMember, error) {
+	read := engine.Planned{NoChanges: noChanges || plans.Unchanged(plan)}
 	if err := r.read(plan, &read); err != nil {
 		return engine.PlannedMember{}, err
 	}

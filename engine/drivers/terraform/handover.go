@@ -39,6 +39,11 @@ type handover struct {
 	SecretIDs bool `json:"secretIds,omitempty"`
 	// Repeats are the secrets in the unmarked outputs that the plan was given.
 	Repeats []string `json:"repeats,omitempty"`
+	// Inflow and SecretReader are for a second plan, whose target does not have them.
+	Inflow       *engine.Inflow `json:"inflow,omitempty"`
+	SecretReader bool           `json:"secretReader,omitempty"`
+	// HiddenIDs are the new objects whose ID may derive from a secret.
+	HiddenIDs []string `json:"hiddenIds,omitempty"`
 	// NoOutputs spares the process that reads outputs.
 	NoOutputs bool `json:"noOutputs"`
 	// Download is the directory in which Terragrunt put the source together.
@@ -111,6 +116,8 @@ func (w *workdir) afterPlan(before listings, h handover) error {
 	// The sandbox's mount point for the saved plan is not the plan's work.
 	temporary = slices.DeleteFunc(temporary, func(name string) bool { return within("/"+name, filepath.Join(w.t.RunDir, planFile)) })
 	h.Repeats = repeatsFor(w.t)
+	h.Inflow = w.t.Inflow
+	h.SecretReader = len(w.t.Secrets) > 0
 	h.Lock, h.StepVars, h.Secrets, h.Removed = w.lockText, w.stepVars, w.secrets, slices.DeleteFunc(removed, protected)
 	h.Types = w.types
 	text, err := json.Marshal(h)

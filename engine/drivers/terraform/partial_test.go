@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/origins"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
@@ -41,11 +42,13 @@ func TestNoSecretReachesAPartialValue(t *testing.T) {
 		if tt.readsSecrets {
 			p.Target.Secrets = []digest.Value{digest.StringOf(secret)}
 		}
-		alone, err := new(Driver).describe(p, madePlan{json: plan, secrets: secrets.InPlan(plan)}, nil)
+		reader := (&workdir{d: new(Driver)}).planReader(t.Context(), p.Target, madePlan{json: plan, secrets: secrets.InPlan(plan)})
+		reader.binder.config = func() *origins.Config { return nil }
+		alone, err := reader.describe(p, plan, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		grouped, err := new(member).describe(new(Driver), plan, digest.Value{}, &engine.PlannedGroup{}, secrets.InPlan(plan), tt.readsSecrets)
+		grouped, err := new(member).describe(reader, plan, false)
 		if err != nil {
 			t.Fatal(err)
 		}

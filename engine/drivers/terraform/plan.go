@@ -104,7 +104,8 @@ func (w *workdir) planAnew(ctx context.Context, p engine.Planned, key string, do
 		return engine.Planned{}, err
 	}
 	p.File, p.Hash, p.NoChanges = made.file, made.hash, made.noChanges
-	if p, err = w.d.describe(p, made, downloads); err != nil {
+	reader := w.planReader(ctx, p.Target, made)
+	if p, err = reader.describe(p, made.json, downloads); err != nil {
 		return engine.Planned{}, err
 	}
 	if err := w.checkLive(p.Part); err != nil {
@@ -121,6 +122,7 @@ func (w *workdir) planAnew(ctx context.Context, p engine.Planned, key string, do
 	w.offerText(ctx, textKey(key, p), made, len(t.Secrets) > 0, strings.NewReplacer(), sink)
 	h := handover{NoOutputs: made.json.Get("output_changes").Len() == 0}
 	h.noteGenerated(made.json)
+	h.HiddenIDs = reader.hiddenIDs(made.json)
 	var tokenWarnings []string
 	if h.Tokens, tokenWarnings = judgeTokens(uses.Tokens, plans.Volatile(made.json, t.Root.Volatile)); !p.NoChanges {
 		p.Warnings = slices.Concat(identityWarnings(t, uses.Identities, made.json, made.json), p.Warnings, tokenWarnings)

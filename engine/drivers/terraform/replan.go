@@ -37,7 +37,12 @@ func (w *workdir) replan(ctx context.Context, approved engine.Planned, sink engi
 	if err != nil {
 		return err
 	}
-	p, err := w.d.describe(engine.Planned{Target: approved.Target, File: made.file, Hash: made.hash}, made, nil)
+	target := approved.Target
+	target.Inflow = w.handover.Inflow
+	if w.handover.SecretReader && len(target.Secrets) == 0 {
+		target.Secrets = []digest.Value{digest.NullValue()}
+	}
+	p, err := w.planReader(ctx, target, made).describe(engine.Planned{Target: approved.Target, File: made.file, Hash: made.hash}, made.json, nil)
 	if err == nil && w.handover.Tokens {
 		err = w.runChecks(ctx, &p, made.json, sink)
 	}

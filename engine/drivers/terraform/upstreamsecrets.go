@@ -75,17 +75,17 @@ func asSecrets(address string, texts []string) []secrets.Secret {
 
 // remoteSecrets returns the secrets in the outputs that a plan has read through terraform_remote_state.
 func (w *workdir) remoteSecrets(ctx context.Context, plan digest.Value) (found []secrets.Secret) {
-	bySource := map[string][]string{} // several modules may read one state
+	bySource := map[string][]string{}
 	for _, r := range secrets.Resources(plan.Get("prior_state").Get("values").Get("root_module")) {
 		read := r.Get("values")
 		if kind, _ := r.Get("type").Text(); kind != "terraform_remote_state" || !secrets.MayRepeat(digest.ArrayOf(itemsOf(read.Get("outputs"))...)) {
 			continue
 		}
 		address, _ := r.Get("address").Text()
-		source := digest.ArrayOf(read.Get("backend"), read.Get("config"), read.Get("workspace")).String()
+		source := sourceOf(read)
 		if _, known := bySource[source]; !known {
-			state, err := w.pullRemote(ctx, read)
-			if err != nil {
+			state := w.remoteState(ctx, read)
+			if state.IsAbsent() {
 				w.warnings = append(w.warnings, warning{address: address, text: "chant could not read which outputs of " + address + " are sensitive, so the plan may show them."})
 			}
 			bySource[source] = secrets.Copies(secrets.InState(state))(read.Get("outputs"))
@@ -93,6 +93,36 @@ func (w *workdir) remoteSecrets(ctx context.Context, plan digest.Value) (found [
 		found = append(found, asSecrets(address, bySource[source])...)
 	}
 	return found
+}
+
+// remoteStates has the states that a root reads, by sourceOf, because several modules may read one.
+type remoteStates map[string]digest.Value
+
+func sourceOf(read digest.Value) string {
+	return digest.ArrayOf(read.Get("backend"), read.Get("config"), read.Get("workspace")).String()
+}
+
+// remoteState returns an absent value if the state cannot be read.
+func (w *workdir) remoteState(ctx context.Context, read digest.Value) digest.Value {
+	if w.remotes == nil {
+		w.remotes = remoteStates{}
+	}
+	source := sourceOf(read)
+	if _, pulled := w.remotes[source]; !pulled {
+		w.remotes[source], _ = w.pullRemote(ctx, read)
+	}
+	return w.remotes[source]
+}
+
+// isPlainOutput reports whether a remote state shows that an output is no secret. If its root reads other states,
+// one may have lost its mark on the way.
+func (w *workdir) isPlainOutput(ctx context.Context, read digest.Value, output string) bool {
+	state := w.remoteState(ctx, read)
+	readsOthers := slices.ContainsFunc(itemsOf(state.Get("resources")), func(r digest.Value) bool { return textAt(r, "type") == "terraform_remote_state" })
+	if state.IsAbsent() || readsOthers || anyTrue(state.Get("outputs").Get(output).Get("sensitive")) {
+		return false
+	}
+	return len(secrets.Copies(secrets.InState(state))(read.Get("outputs").Get(output))) == 0
 }
 
 // pullRemote reads the state behind a terraform_remote_state data source, in a directory that has only its backend.

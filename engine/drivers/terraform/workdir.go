@@ -55,11 +55,12 @@ type workdir struct {
 	generated    []plans.Download   // the configuration that hooks wrote
 	warnings     []warning
 	handover     handover // from the plan, when applying
-	reuse        *reuser  // nil unless the plan shares its refresh
-	unit         *unit    // nil unless the root is a Terragrunt unit
-	defaultTofu  bool     // only the operator's default chose OpenTofu
-	grouped      bool     // a member of a group
-	newWorkspace bool     // the backend does not have the workspace yet
+	remotes      remoteStates
+	reuse        *reuser // nil unless the plan shares its refresh
+	unit         *unit   // nil unless the root is a Terragrunt unit
+	defaultTofu  bool    // only the operator's default chose OpenTofu
+	grouped      bool    // a member of a group
+	newWorkspace bool    // the backend does not have the workspace yet
 }
 
 // open validates the target. The caller must close the workdir.

@@ -20,6 +20,13 @@ type Evidence struct {
 	Actions []ActionEvidence `json:"actions,omitempty"`
 	// Overlay has a hash of each upstream output that the plan took from the upstream's plan, by component.output.
 	Overlay map[string]string `json:"overlay,omitempty"`
+	// Hashed is set in a reader of a secret. Key is the [Key.ID] of its hashes, and of the keyed ones in Inputs.
+	Hashed []HashedValue `json:"hashed,omitempty"`
+	Key    string        `json:"key,omitempty"`
+	Inputs []Input       `json:"inputs,omitempty"`
+	// AtGate is set if a plan with [Evidence.Uncomparable] inputs was made to be applied. Only such a plan's approval
+	// accepts those inputs.
+	AtGate bool `json:"atGate,omitempty"`
 	// Changed has the changed inputs of all members. It is no member's own; see cover.Side.ChangedInputs.
 	Changed map[string][]string `json:"changed,omitempty"`
 }
@@ -162,7 +169,10 @@ func (e *Evidence) Masked(secret func(key, text string) bool, replace func(diges
 		}
 		return values
 	}
-	out := &Evidence{Outputs: mask(e.Outputs), Downloads: e.Downloads, Objections: e.Objections, Overlay: e.Overlay}
+	out := &Evidence{
+		Outputs: mask(e.Outputs), Downloads: e.Downloads, Objections: e.Objections, Overlay: e.Overlay,
+		Hashed: e.Hashed, Key: e.Key, Inputs: e.Inputs, AtGate: e.AtGate,
+	}
 	for _, r := range e.Resources {
 		if r.Values = mask(r.Values); secret("id", r.Object) {
 			r.Object = hashOf(r.Object)

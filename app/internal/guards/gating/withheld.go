@@ -46,8 +46,8 @@ func Withheld(doc *changeset.Document) string {
 	return "the plan"
 }
 
-// placeholder matches what a driver leaves of a sensitive value that a provider has copied.
-var placeholder = regexp.MustCompile(`\((old )?sensitive( \d+)?\)`)
+// placeholder matches what a driver leaves of a sensitive value that a provider has copied, or of a hidden old value.
+var placeholder = regexp.MustCompile(`\((old )?sensitive( \d+)?\)|\(hidden\)`)
 
 // withoutPlaceholders replaces those in a JSON text with what redaction leaves alone.
 func withoutPlaceholders(text string) string {

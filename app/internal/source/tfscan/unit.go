@@ -33,6 +33,10 @@ type Unit struct {
 	Empty bool
 	// Plain says that Terragrunt only prepares a directory and an environment for its plan.
 	Plain bool
+	// OpenInputs are the inputs whose values are not in the repository. OnlyInputs says that the outputs of
+	// dependencies can reach the module in no other way.
+	OpenInputs []string
+	OnlyInputs bool
 	// OnlyAlone says that an exclude block may leave it out of run --all, but lets it run by itself.
 	OnlyAlone bool
 	// Protected says that prevent_destroy may be set.
@@ -94,7 +98,7 @@ func (s *scan) scanUnit(root *Root, own *module, stack *Stack) []*module {
 	c := u.load(path.Join(u.dir, unitName))
 	unit := &Unit{Dir: u.dir, Empty: true, Plain: true, Stack: stack}
 	generated := &module{scan: s, dir: u.dir, config: &config{blocks: map[string]*block{}}, values: map[string]value{}, children: map[string][]*module{}}
-	var source, inputs, state, exclude, protected value
+	var source, inputs, state, exclude, protected, generate value
 	for _, m := range c.merged {
 		m.exposed()
 		inputs = append(inputs, m.setting("inputs")...)
@@ -113,6 +117,7 @@ func (s *scan) scanUnit(root *Root, own *module, stack *Stack) []*module {
 		for _, t := range field(m.elements(m.setting("generate")), "path") {
 			unit.Generated = append(unit.Generated, path.Clean(t.text))
 		}
+		generate = append(generate, m.setting("generate")...)
 		state = lastSet(state, m.setting("remote_state"))
 		exclude, protected = lastSet(exclude, m.setting("exclude")), lastSet(protected, m.setting("prevent_destroy"))
 		if binary, _ := m.setting("terraform_binary").certain(); path.Base(binary) == "terraform" || path.Base(binary) == "tofu" {
@@ -129,6 +134,8 @@ func (s *scan) scanUnit(root *Root, own *module, stack *Stack) []*module {
 		}
 	}
 	unit.OnlyAlone, unit.Protected = onlyAlone(exclude), mayBeTrue(protected)
+	unit.OpenInputs, unit.OnlyInputs = openKeys(inputs)
+	unit.OnlyInputs = unit.OnlyInputs && unit.Plain && !slices.ContainsFunc(generate, isOpen)
 	generated.config.sort()
 	modules = append(append(modules, generated), u.sources(unit, source)...)
 	for _, m := range modules {
@@ -188,6 +195,48 @@ func field(v value, name string) value {
 		found = append(found, t.items[name]...)
 	}
 	return found
+}
+
+// openKeys returns the keys of some maps whose values are not known. listed is false if a key is not known.
+func openKeys(all value) (keys []string, listed bool) {
+	for _, t := range all {
+		if t.kind != mapTerm && t.kind != nullTerm {
+			return nil, false
+		}
+		for _, key := range t.keys() {
+			if strings.ContainsAny(key, markers) {
+				return nil, false
+			}
+			if isOpenValue(t.items[key]) && !slices.Contains(keys, key) {
+				keys = append(keys, key)
+			}
+		}
+	}
+	return keys, true
+}
+
+func isOpenValue(v value) bool { return len(v) != 1 || isOpen(v[0]) }
+
+// isOpen reports whether a term has a part that is not known, or that has alternatives.
+func isOpen(t *term) bool {
+	seen := map[*term]bool{}
+	for due := []*term{t}; len(due) > 0; due = due[1:] {
+		next := due[0]
+		if seen[next] {
+			continue
+		}
+		seen[next] = true
+		if next.state != nil || strings.ContainsAny(next.text, markers) {
+			return true
+		}
+		for key, item := range next.items {
+			if len(item) != 1 || strings.ContainsAny(key, markers) {
+				return true
+			}
+			due = append(due, item[0])
+		}
+	}
+	return false
 }
 
 // markStates counts every output as used of the dependencies that a setting has as a whole.

@@ -48,6 +48,7 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 			targets[i], err = p.in.bareTarget(m.StepRef, vars)
 			targets[i].Secrets = p.in.scope.secrets(m.StepRef, outside)
 			targets[i].Repeats = outside.repeats(m.StepRef)
+			targets[i].Inflow = p.in.scope.inflow(m.StepRef, outside)
 		}
 		if err != nil {
 			one.refused[name] = compose.Refusal{Kind: report.FallbackReads, Reason: p.Words(ctx, err)}

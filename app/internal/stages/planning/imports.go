@@ -60,7 +60,7 @@ func (s *scope) visibleTo(reader StepRef, exporters []StepRef) []StepRef {
 
 // markStepSecrets adds the members that read an output which is declared sensitive, where the
 // reader or the source is not a root.
-func (s *scanned) markStepSecrets(components []*project.Component, readers map[string]bool) {
+func (s *scanned) markStepSecrets(components []*project.Component, readers map[string]secretRoutes) {
 	if len(s.steps) == 0 {
 		return
 	}
@@ -82,7 +82,7 @@ func (s *scanned) markStepSecrets(components []*project.Component, readers map[s
 					sensitive = root.Sensitive
 				}
 				if slices.ContainsFunc(sensitive, func(name string) bool { return strings.HasPrefix(read.Output+".", prefix+name+".") }) {
-					readers[ref.Member()] = true
+					readers[ref.Member()] |= throughVariable
 				}
 			}
 		}

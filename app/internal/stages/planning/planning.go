@@ -257,6 +257,9 @@ func (p *planner) compose(members []*member) (*PlanSet, error) {
 		if !m.elsewhere && !m.planned.Planned.Reused { // masking twice would hash the hashes
 			m.planned.Planned.Evidence = m.planned.Planned.Evidence.Masked(gating.LooksSecret, redact.Replace)
 		}
+		if e := m.planned.Planned.Evidence; p.in.KeepTrees && len(e.Uncomparable()) > 0 {
+			e.AtGate = true
+		}
 		if m.elsewhere && (set.started.IsZero() || m.started.Before(set.started)) {
 			set.started = m.started
 		}

@@ -149,7 +149,7 @@ type scope struct {
 	// skipped explains a component that this or any environment would be expected to apply.
 	skipped map[string]string
 	// secretReaders are the roots that read a sensitive output, or did before the change.
-	secretReaders map[string]bool
+	secretReaders map[string]secretRoutes
 	// units has the dependencies of Terragrunt units, and unitErrs why one cannot be planned, by root.
 	units    map[string][]unitLink
 	unitErrs map[string]error
@@ -197,7 +197,7 @@ func (in *PlanInput) resolve(ctx context.Context) error {
 	}
 	s := &scope{
 		scanned: found, declared: found, env: in.Env, envs: in.Envs,
-		components: make(map[string]*project.Component, len(in.Project.Components)), unordered: map[string][]string{}, secretReaders: map[string]bool{},
+		components: make(map[string]*project.Component, len(in.Project.Components)), unordered: map[string][]string{}, secretReaders: map[string]secretRoutes{},
 		conflicts: map[string]error{}, moves: map[string]string{}, awaited: map[string]string{}, warnings: map[string][]string{}, skipped: map[string]string{},
 		removals: map[string]*removal{}, earlier: map[string]*scanned{}, sessions: map[string]*Session{},
 		left: map[string]record.LeftState{}, reachedSince: map[string]map[string]bool{}, anchors: anchors{at: map[string]map[string]bool{}},

@@ -9,11 +9,20 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// secretRoutes are the ways by which a member gets sensitive outputs. It is zero for one that gets none.
+type secretRoutes int
+
+const (
+	throughState secretRoutes = 1 << iota
+	throughVariable
 )
 
 // markSecretReaders adds the roots that read an output which its root declares sensitive.
 // Terraform treats such a value as plain, both in the reader's plan and in its state.
-func (s *scanned) markSecretReaders(readers map[string]bool) {
+func (s *scanned) markSecretReaders(readers map[string]secretRoutes) {
 	s.markStepSecrets(s.project.Components, readers)
 	claims := sync.OnceValue(s.project.Claims)
 	for upstream, scan := range s.roots {
@@ -28,22 +37,29 @@ func (s *scanned) markSecretReaders(readers map[string]bool) {
 			if root.Unit != nil && scan.Unit != nil && slices.ContainsFunc(root.Unit.Dependencies, func(d tfscan.Dependency) bool {
 				return d.Dir == scan.Unit.Dir && (d.All || slices.ContainsFunc(d.Outputs, sensitive))
 			}) {
-				readers[name] = true
+				readers[name] |= throughVariable
 			}
 			for _, state := range root.RemoteStates {
 				if names, all := state.Outputs(); slices.ContainsFunc(state.Locations, scan.State.MayBe) && (all || slices.ContainsFunc(names, sensitive)) {
-					readers[name] = true
+					readers[name] |= throughState
 				}
 			}
 		}
 		for _, c := range s.project.Components {
 			for _, read := range c.Reads() {
 				if read.Step >= 0 && read.Component == claims()[upstream] && sensitive(read.Output) {
-					readers[c.MemberOf(c.Steps()[read.Step])] = true
+					readers[c.MemberOf(c.Steps()[read.Step])] |= routeOf(read)
 				}
 			}
 		}
 	}
+}
+
+func routeOf(read project.Read) secretRoutes {
+	if strings.Contains(read.State, "data.terraform_remote_state.") {
+		return throughState
+	}
+	return throughVariable
 }
 
 // mayDropStateRead reports whether a change to these roots can have removed a remote state
@@ -69,7 +85,7 @@ func (in PlanInput) mayDropStateRead(ctx context.Context, from string, roots, fi
 	})
 }
 
-// secrets returns the values for Target.Secrets. Any entry hides the plan's attributes, so
+// secrets returns the values for Target.Secrets. Any entry makes the step a reader of a secret, so
 // a secret whose value is not known here is represented by null.
 func (s *scope) secrets(ref StepRef, u upstream) []digest.Value {
 	lookup := u.lookupAsText
@@ -82,7 +98,7 @@ func (s *scope) secrets(ref StepRef, u upstream) []digest.Value {
 			secrets = append(secrets, secretsIn(value, u.values)...)
 		}
 	}
-	if len(secrets) == 0 && s.secretReaders[ref.Member()] {
+	if len(secrets) == 0 && s.secretReaders[ref.Member()] != 0 {
 		return []digest.Value{digest.NullValue()}
 	}
 	return secrets

@@ -124,6 +124,7 @@ func (p *planner) callDriver(ctx context.Context, m *member, u upstream, target 
 	}
 	target.Secrets = p.in.scope.secrets(m.StepRef, u)
 	target.Repeats = u.repeats(m.StepRef)
+	target.Inflow = p.in.scope.inflow(m.StepRef, u)
 	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
 	target.Reuse = p.reuseFor(ctx, m)
 	known, err := p.withEarlier(ctx, m, target)

@@ -1,0 +1,225 @@
+package terraform
+
+import (
+	"archive/zip"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/origins"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/plans/terraform/states"
+)
+
+// inflow is what the plan of one root has got from other roots.
+type inflow struct {
+	engine.Inflow
+
+	// config returns nil if the root's references cannot be followed.
+	config func() *origins.Config
+	// reads has the values of each terraform_remote_state block, by its address and then by that of the instance.
+	reads map[string]map[string]digest.Value
+	// deferred are the blocks that Terraform reads only during the apply.
+	deferred []string
+}
+
+// newInflow reads a root's remote states from a plan, in which its addresses start with prefix.
+func newInflow(t engine.Target, plan digest.Value, prefix string, config func() *origins.Config) inflow {
+	f := inflow{config: config, reads: map[string]map[string]digest.Value{}}
+	switch {
+	case t.Inflow != nil:
+		f.Inflow = *t.Inflow
+	case len(t.Secrets) > 0:
+		f.Outputs = []engine.Received{{Secrecy: engine.Secret}}
+	}
+	ownRead := func(r digest.Value) (instance string, is bool) {
+		instance, isOwn := strings.CutPrefix(textAt(r, "address"), prefix)
+		return instance, isOwn && textAt(r, "type") == "terraform_remote_state" && withoutCopies(instance) == instance
+	}
+	for _, r := range secrets.Resources(plan.Get("prior_state").Get("values").Get("root_module")) {
+		if instance, is := ownRead(r); is {
+			f.addRead(instance, r.Get("values"))
+		}
+	}
+	for _, r := range itemsOf(plan.Get("resource_changes")) {
+		if instance, is := ownRead(r); is && r.Get("change").Get("actions").String() == `["read"]` {
+			f.deferred = append(f.deferred, states.WithoutKeys(instance))
+		}
+	}
+	return f
+}
+
+func (f inflow) addRead(instance string, values digest.Value) {
+	block := states.WithoutKeys(instance)
+	if f.reads[block] == nil {
+		f.reads[block] = map[string]digest.Value{}
+	}
+	f.reads[block][instance] = values
+}
+
+// references indexes the installed modules of a root. It returns nil if one cannot be read.
+func (w *workdir) references() *origins.Config {
+	modules, byDir := map[string]tffiles.Module{}, map[string]tffiles.Module{}
+	for key, dir := range w.moduleDirs() {
+		if byDir[dir] == nil {
+			module, err := w.loadModule(dir)
+			if err != nil {
+				return nil
+			}
+			byDir[dir] = module
+		}
+		modules[key] = byDir[dir]
+	}
+	if config, ok := origins.Read(modules); ok {
+		return config
+	}
+	return nil
+}
+
+func entersAnywhere(r engine.Received) bool { return r.State == "" && len(r.Path) == 0 }
+
+func entersAt(r engine.Received, variable string) bool {
+	return len(r.Path) > 0 && r.Path[0] == variable
+}
+
+// outputsOf returns the names of the outputs that an input of a remote state stands for.
+func (f inflow) outputsOf(in origins.Input) (names []string) {
+	if in.Output != "" {
+		return []string{in.Output}
+	}
+	for _, read := range f.reads[in.State] {
+		names = append(names, read.Get("outputs").Keys()...)
+	}
+	return names
+}
+
+// secrecyOf returns that of a remote state's output, if the project has it.
+func (f inflow) secrecyOf(state, output string) (_ engine.Secrecy, known bool) {
+	i := slices.IndexFunc(f.Outputs, func(r engine.Received) bool { return r.State == state && r.Output == output })
+	if i < 0 {
+		return engine.Secret, false
+	}
+	return f.Outputs[i].Secrecy, true
+}
+
+func (f inflow) hasSecret(state string, outputs []string) bool {
+	return slices.ContainsFunc(outputs, func(output string) bool {
+		secrecy, _ := f.secrecyOf(state, output)
+		return secrecy == engine.Secret
+	})
+}
+
+// isSecret counts every output that the project does not know as secret.
+func (f inflow) isSecret(in origins.Input) bool {
+	if in.State != "" {
+		return f.hasSecret(in.State, f.outputsOf(in))
+	}
+	return slices.ContainsFunc(f.Outputs, func(r engine.Received) bool { return r.Secrecy == engine.Secret && entersAt(r, in.Variable) })
+}
+
+// allExposed is the answer for a plan whose values cannot be followed.
+func allExposed() plans.Exposures {
+	return plans.Exposures{
+		Attribute: func(digest.Value, string) plans.Exposure { return plans.BothExposed },
+		Output:    func(string) plans.Exposure { return plans.BothExposed },
+		Imports:   true,
+	}
+}
+
+// exposures says which values of a reader's plan may derive from a secret. state is the one before the plan, and
+// may be absent.
+func (f inflow) exposures(state digest.Value) plans.Exposures {
+	untraced := slices.ContainsFunc(f.Outputs, func(r engine.Received) bool { return r.Secrecy == engine.Secret && entersAnywhere(r) })
+	if untraced || f.config() == nil {
+		return allExposed()
+	}
+	derived := f.config().Derived(f.isSecret)
+	harmless := f.withoutOldSecrets(state, derived)
+	attribute := func(resource digest.Value, name string) plans.Exposure {
+		address := states.WithoutKeys(textAt(resource, "address"))
+		change := resource.Get("change")
+		isNew := change.Get("before").IsNull() || !change.Get("importing").IsNull()
+		stored := address
+		if previous := textAt(resource, "previous_address"); previous != "" && !hasKey(harmless, address) {
+			stored = states.WithoutKeys(previous)
+		}
+		switch {
+		case derived.Attribute(address, name):
+			return plans.BothExposed
+		case isNew || harmless[stored]:
+			return plans.NotExposed
+		case derived.Sets(address, name):
+			return plans.OldExposed
+		}
+		return plans.BothExposed // the new value may be the old one
+	}
+	output := func(name string) plans.Exposure {
+		if derived.Output(name) {
+			return plans.BothExposed
+		}
+		return plans.OldExposed // a state does not record what an output was made of
+	}
+	return plans.Exposures{Attribute: attribute, Output: output, Imports: derived.Imports()}
+}
+
+func hasKey(m map[string]bool, key string) bool {
+	_, has := m[key]
+	return has
+}
+
+// withoutOldSecrets reports, for each resource of a state, whether no secret can have reached it. The code that set
+// its values is gone, but the state lists all that it has depended on, directly or not.
+func (f inflow) withoutOldSecrets(state digest.Value, derived *origins.Derived) map[string]bool {
+	harmless := map[string]bool{}
+	if f.SecretVariables || slices.ContainsFunc(f.Outputs, func(r engine.Received) bool { return r.Secrecy == engine.Secret && r.State == "" }) {
+		return harmless
+	}
+	dependencies, outputs := map[string][]string{}, map[string][]string{}
+	for _, r := range itemsOf(state.Get("resources")) {
+		address := storedAddress(r)
+		for _, instance := range itemsOf(r.Get("instances")) {
+			dependencies[address] = append(dependencies[address], scalarsIn(instance.Get("dependencies"))...)
+			outputs[address] = append(outputs[address], instance.Get("attributes").Get("outputs").Get("value").Keys()...)
+		}
+	}
+	mayHaveSecret := func(address string) bool {
+		if strings.Contains("."+address, "."+remoteStateAddress) {
+			names, stored := outputs[address]
+			return !stored || f.hasSecret(address, names)
+		}
+		return derived.Attribute(address, "")
+	}
+	for address, own := range dependencies {
+		harmless[address] = !slices.ContainsFunc(own, mayHaveSecret)
+	}
+	return harmless
+}
+
+// stateBefore returns the state in a saved plan as it was before the refresh, or an absent value if that is encrypted.
+func stateBefore(file string) digest.Value {
+	plan, err := zip.OpenReader(file)
+	if err != nil {
+		return digest.Value{}
+	}
+	defer func() { _ = plan.Close() }()
+	stored, err := plan.Open("tfstate-prev")
+	if err != nil {
+		return digest.Value{}
+	}
+	defer stored.Close()
+	text, _ := readAtMost(stored, maxState)
+	state, _ := digest.Decode(text)
+	return state
+}
+
+// storedAddress returns that of a resource in a state file, without instance keys.
+func storedAddress(r digest.Value) string {
+	address := textAt(r, "type") + "." + textAt(r, "name")
+	if textAt(r, "mode") == "data" {
+		address = "data." + address
+	}
+	return strings.TrimPrefix(states.WithoutKeys(textAt(r, "module"))+"."+address, ".")
+}
