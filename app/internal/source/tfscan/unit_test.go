@@ -121,3 +121,23 @@ func TestExcludeThatOnlyRunAllObeys(t *testing.T) {
 		}
 	}
 }
+
+func TestWhereDependenciesCanReachAUnit(t *testing.T) {
+	const net = "dependency \"net\" { config_path = \"../net\" }\n"
+	for text, want := range map[string]string{
+		`inputs = { size = 1, tags = { a = "b" }, pw = dependency.net.outputs.pw }`:                          "[pw] true",
+		`inputs = { a = { b = [upper(dependency.net.outputs.pw)] }, c = dependency.net.outputs }`:            "[a c] true",
+		`inputs = { a = try(dependency.net.outputs.pw, "x"), b = dependency.net.outputs.on ? 1 : 2 }`:        "[a b] true",
+		`inputs = { a = lookup(dependency.net.outputs, "pw", "x"), b = { (dependency.net.outputs.k) = 1 } }`: "[a b] true",
+		`generate "g" { contents = "locals { a = 1 }" }`:                                                     "[] true",
+		`generate "g" { contents = "locals { a = \"${dependency.net.outputs.pw}\" }" }`:                      "[] false",
+		`inputs = merge(dependency.net.outputs, { size = 1 })`:                                               "[] false",
+		`inputs = dependency.net.outputs`:                                                                    "[] false",
+		"terraform {\n extra_arguments \"v\" { arguments = [dependency.net.outputs.pw] }\n}":                 "[] false",
+	} {
+		unit := files{unitFileName: net + text}.scan(t, Request{}).Unit
+		if got := fmt.Sprint(unit.OpenInputs, unit.OnlyInputs); got != want {
+			t.Errorf("%s\ngot %s, want %s", text, got, want)
+		}
+	}
+}
