@@ -73,7 +73,6 @@ func New(ctx context.Context, c *config.Config, version string, log *slog.Logger
 	}
 	kept := facts.New(s.db, time.Now)
 	drivers := newDrivers(c, wall)
-	drivers.sealKey = where.clones.keyOf
 	if err := s.lookForGroups(ctx, drivers); err != nil {
 		return nil, err
 	}
@@ -88,6 +87,7 @@ func New(ctx context.Context, c *config.Config, version string, log *slog.Logger
 	st := &stage.Stage{
 		Drivers: drivers, Credentials: rootCredentials{credentials{c, where.listedAs, s.log}, issuer, s.db, readers}, Dir: filepath.Join(c.StateDir, "runs"),
 		Version: version, DefaultEnv: c.DefaultEnv, Now: time.Now, NewID: uuid.NewString, Fault: s.fault, Kinds: builtin.Kinds(),
+		CompareKey: where.clones.compareKey,
 	}
 	s.groups = &groupEnder{drivers: drivers, sites: where, facts: kept, stage: st, log: s.log, every: c.SweepInterval.Std()}
 	notIsolated := s.wall == exec.WallNone

@@ -15,7 +15,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/sealed"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
-	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
 // drivers makes two terraform drivers a repository and env, one that plans and
@@ -27,8 +26,6 @@ type drivers struct {
 	config *config.Config
 	wall   exec.Wall
 	pools  map[stage.CredentialKind]*exec.Pool
-	// sealKey returns a repository's key from the database. It is nil where nothing is planned.
-	sealKey func(engine.Repo) []byte
 }
 
 func newDrivers(c *config.Config, wall exec.Wall) *drivers {
@@ -108,7 +105,7 @@ func (d *drivers) settings(repo engine.Repo, env, binary string, kind stage.Cred
 		downloads = filepath.Join(d.config.StateDir, "terraform")
 	}
 	return terraform.Config{
-		Binary: binary, ProjectBinary: named, StateDir: d.locksDir(), CompareKey: d.compareKey(repo),
+		Binary: binary, ProjectBinary: named, StateDir: d.locksDir(),
 		Scope: repo.Key() + " " + env, Wall: d.wall, Pool: d.pools[kind], Limits: exec.DefaultLimits(),
 		Writable: d.config.WritablePaths, CacheDir: d.cacheDir(repo, env, kind), Mirror: d.config.ProviderMirror,
 		PeerCaches: filepath.Dir(d.cacheDir(repo, env, kind)), NoSchemaCache: d.config.NoSchemaCache, PolicyNetwork: d.config.PolicyNetwork,
@@ -117,14 +114,6 @@ func (d *drivers) settings(repo engine.Repo, env, binary string, kind stage.Cred
 		Env:  exec.NetworkEnv(os.Environ()), //nolint:forbidigo // the same proxy and CA settings as net/http reads
 		Path: os.Getenv("PATH"),             //nolint:forbidigo // the same as exec.LookPath reads
 	}
-}
-
-// compareKey is derived from the seal's key, so that all replicas have it and a hash can never pass for a seal.
-func (d *drivers) compareKey(repo engine.Repo) plans.Key {
-	if d.sealKey == nil {
-		return nil
-	}
-	return plans.Key(plans.Key(d.sealKey(repo)).Hash("compare"))
 }
 
 // cacheDir keeps the providers that inits downloaded, apart for every repository

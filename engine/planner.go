@@ -35,6 +35,8 @@ type Target struct {
 	Secrets []digest.Value `json:"-"`
 	// Inflow is for the plan of a root. Without it, any value may derive from Secrets.
 	Inflow *Inflow `json:"-"`
+	// CompareKey makes the hashes by which hidden values are compared. It may be empty.
+	CompareKey terraform.Key `json:"-"`
 	// Repeats are the [Output.Repeats] of the outputs among the values of Vars. A plan hides only that text.
 	Repeats []digest.Value `json:"-"`
 	// Credentials are KEY=VALUE pairs of exactly one set, plan or apply, never

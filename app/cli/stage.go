@@ -100,15 +100,16 @@ func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, default
 	if err := o.check(h); err != nil {
 		return nil, nil, err
 	}
+	key, err := h.compareKey()
+	if err != nil {
+		return nil, nil, err
+	}
 	wall, err := h.wall(ctx, o.Isolation)
 	if err != nil {
 		return nil, nil, err
 	}
 	d := &drivers{
 		options: o, state: c.state, wall: wall, pool: exec.NewPool(runtime.NumCPU()), env: exec.NetworkEnv(h.Environ), path: h.env("PATH"),
-	}
-	if d.compareKey, err = h.compareKey(); err != nil {
-		return nil, nil, err
 	}
 	d.Settings, d.Hint = d.settings, "; install it, or name another with --terraform"
 	d.Key = func() (sealed.Key, error) { return sealed.OwnKey(filepath.Join(c.state, "groups.key")) }
@@ -126,18 +127,19 @@ func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, default
 	}
 	st := h.newStage()
 	st.Drivers, st.Credentials, st.Dir, st.DefaultEnv, st.Fault = d, credentials, filepath.Join(c.state, "runs"), defaultEnv, h.fault
+	st.CompareKey = func(engine.Repo) []byte { return key }
 	st.ShowGroup = func(projectDir, group, text string) { h.showGroup(c, projectDir, group, text) }
 	return st, d, nil
 }
 
 // compareKey is empty unless the jobs are given one, because they share nothing else that stays off the ledger.
-func (h *Host) compareKey() (plans.Key, error) {
+func (h *Host) compareKey() ([]byte, error) {
 	const shortest = 32
 	key := strings.TrimSpace(h.env("CHANT_COMPARE_KEY"))
 	if key != "" && len(key) < shortest {
 		return nil, Misuse("CHANT_COMPARE_KEY has fewer than %d characters; make one with openssl rand -hex 32", shortest)
 	}
-	return plans.Key(key), nil
+	return []byte(key), nil
 }
 
 // newStage returns a stage that can read and write the ledger, but has no drivers.
@@ -182,7 +184,6 @@ type drivers struct {
 
 	binaryDirs []string
 	downloads  string // "" forbids downloads
-	compareKey plans.Key
 }
 
 // notIsolated tells that nothing stands between planned code and this process.
@@ -196,7 +197,7 @@ func (d *drivers) settings(_ engine.Repo, env, binary string, kind stage.Credent
 	// The state directory belongs to this checkout alone, so the env is scope
 	// enough, with and without a forge.
 	return terraform.Config{
-		Binary: binary, ProjectBinary: named, StateDir: filepath.Join(d.state, "locks"), Scope: "checkout " + env, CompareKey: d.compareKey,
+		Binary: binary, ProjectBinary: named, StateDir: filepath.Join(d.state, "locks"), Scope: "checkout " + env,
 		Wall: d.wall, Pool: d.pool, Limits: exec.DefaultLimits(), Env: d.env, Path: d.path,
 		Writable: d.writable, CacheDir: d.cacheDir(env, kind), Mirror: d.mirror,
 		PeerCaches: filepath.Dir(d.cacheDir(env, kind)), NoSchemaCache: d.options.NoSchemaCache, PolicyNetwork: d.options.PolicyNetwork,

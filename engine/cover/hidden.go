@@ -1,7 +1,6 @@
 package cover
 
 import (
-	"fmt"
 	"maps"
 	"slices"
 
@@ -140,15 +139,14 @@ func otherHiddenRegion(then, now change) string {
 	return otherHidden("the region", approved, fresh)
 }
 
-// otherUnshownInput names an output of another root that the fresh plan passes to a provider or a provisioner, and
-// whose value no approved plan had.
+// otherUnshownInput names a value that the fresh plan uses without showing it, and that no approved plan had.
 func otherUnshownInput(approved []memberPlan, now memberPlan) string {
 	if now.evidence == nil {
 		return ""
 	}
 	for _, in := range now.evidence.Inputs {
-		if in.UsedBy != "" && !slices.ContainsFunc(approved, func(p memberPlan) bool { return p.approvesInput(in, now.evidence) }) {
-			return fmt.Sprintf("`%s` reaches %s, and %s", in.Name, in.UsedBy, approved[0].otherInput(in, now.evidence))
+		if in.IsUsed() && !slices.ContainsFunc(approved, func(p memberPlan) bool { return p.approvesInput(in, now.evidence) }) {
+			return in.Describe() + ", and " + approved[0].otherInput(in, now.evidence)
 		}
 	}
 	return ""
@@ -193,5 +191,5 @@ func (p memberPlan) otherInput(in terraform.Input, now *terraform.Evidence) stri
 	case then.Hash == "", then.IsKeyed() != in.IsKeyed(), in.IsKeyed() && p.evidence.Key != now.Key:
 		return "cannot be compared with the approved plan"
 	}
-	return "has another value than the approved plan was made with"
+	return "has another value than in the approved plan"
 }

@@ -218,7 +218,7 @@ func (w *workdir) created(output string) map[string]string {
 	objects := plans.Created(output)
 	for _, address := range w.handover.HiddenIDs {
 		if hash, made := objects[address]; made {
-			objects[address] = w.d.cfg.CompareKey.Hash(hash)
+			objects[address] = w.t.CompareKey.Hash(hash)
 		}
 	}
 	maps.DeleteFunc(objects, func(_, hash string) bool { return hash == "" })

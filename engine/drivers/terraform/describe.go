@@ -31,7 +31,7 @@ func (w *workdir) planReader(ctx context.Context, t engine.Target, made madePlan
 	f := newInflow(t, made.json, "", sync.OnceValue(w.references))
 	r := planReader{
 		target: t, options: plans.Options{Planner: w.d.planner, Scope: cmp.Or(t.Root.Estate, t.Root.Workspace)},
-		schemas: made.schemas, secrets: made.secrets, binder: w.binder(ctx, t.Member, f),
+		schemas: made.schemas, secrets: made.secrets, binder: w.binder(ctx, t, f),
 	}
 	if len(t.Secrets) > 0 {
 		r.exposures = sync.OnceValue(func() plans.Exposures { return f.exposures(stateBefore(made.file)) })
@@ -39,9 +39,9 @@ func (w *workdir) planReader(ctx context.Context, t engine.Target, made madePlan
 	return r
 }
 
-func (w *workdir) binder(ctx context.Context, member string, f inflow) binder {
+func (w *workdir) binder(ctx context.Context, t engine.Target, f inflow) binder {
 	isPlain := func(read digest.Value, output string) bool { return w.isPlainOutput(ctx, read, output) }
-	return binder{inflow: f, member: member, key: w.d.cfg.CompareKey, isPlain: isPlain}
+	return binder{inflow: f, member: t.Member, key: t.CompareKey, isPlain: isPlain}
 }
 
 // describe fills in what the plan JSON says.
@@ -84,7 +84,7 @@ func (r planReader) read(plan digest.Value, p *engine.Planned) (err error) {
 		r.bindInputs(plan, p)
 	}
 	if !p.NoChanges {
-		p.Warnings = slices.Concat(unpinnedWarnings(p.Evidence), uncomparableWarnings(p.Evidence))
+		p.Warnings = unpinnedWarnings(p.Evidence)
 	}
 	p.Code, err = plans.Code(plan)
 	return err

@@ -49,8 +49,6 @@ type Config struct {
 	// Per scope and member one apply runs at a time on this machine, orphans
 	// counted. Empty leaves that out.
 	Scope string
-	// CompareKey makes the hashes by which hidden values are compared. It may be empty.
-	CompareKey plans.Key
 	// CacheDir keeps providers that inits downloaded; empty for none. Walled
 	// code only reads it. It is not to be shared between code of different
 	// trust, such as pull requests and applies: what one init was given by its

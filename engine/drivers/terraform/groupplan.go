@@ -294,7 +294,7 @@ func (grp *group) describe(ctx context.Context, p *engine.PlannedGroup, made mad
 		f := m.inflow(plan, upstream)
 		r := planReader{
 			target: m.Target, options: plans.Options{Planner: m.w.d.planner, Scope: m.Target.Root.Workspace},
-			digest: p.Digest, downloads: m.downloads, schemas: made.schemas, secrets: known[i], binder: grp.root.binder(ctx, m.Target.Member, f),
+			digest: p.Digest, downloads: m.downloads, schemas: made.schemas, secrets: known[i], binder: grp.root.binder(ctx, m.Target, f),
 		}
 		if grp.hides[m.Target.Member] {
 			f.SecretVariables = f.SecretVariables || slices.ContainsFunc(m.Reads, func(read engine.GroupRead) bool { return grp.hides[read.Member] })

@@ -171,7 +171,7 @@ func hasKey(m map[string]bool, key string) bool {
 }
 
 // withoutOldSecrets reports, for each resource of a state, whether no secret can have reached it. The code that set
-// its values is gone, but the state lists all that it has depended on, directly or not.
+// its values is gone, but the state lists what it has depended on.
 func (f inflow) withoutOldSecrets(state digest.Value, derived *origins.Derived) map[string]bool {
 	harmless := map[string]bool{}
 	if f.SecretVariables || slices.ContainsFunc(f.Outputs, func(r engine.Received) bool { return r.Secrecy == engine.Secret && r.State == "" }) {
@@ -192,8 +192,24 @@ func (f inflow) withoutOldSecrets(state digest.Value, derived *origins.Derived) 
 		}
 		return derived.Attribute(address, "")
 	}
+	users := map[string][]string{}
+	var reached []string
 	for address, own := range dependencies {
-		harmless[address] = !slices.ContainsFunc(own, mayHaveSecret)
+		harmless[address] = true
+		for _, dependency := range own {
+			users[dependency] = append(users[dependency], address)
+		}
+	}
+	for dependency, own := range users {
+		if mayHaveSecret(dependency) {
+			reached = append(reached, own...)
+		}
+	}
+	for ; len(reached) > 0; reached = reached[1:] {
+		if address := reached[0]; harmless[address] {
+			harmless[address] = false
+			reached = append(reached, users[address]...)
+		}
 	}
 	return harmless
 }

@@ -103,7 +103,7 @@ func (w *workdir) planKey(p engine.Planned, modules rootconfig.Modules, download
 		digest.ArrayOf(t.Secrets...).String(), fmt.Sprintf("%q", slices.Sorted(slices.Values(repeatsFor(t)))),
 		fmt.Sprintf("%q %v %q %v %+v", t.DifferingVars, t.OtherIdentity, t.SameIdentityIn, w.newWorkspace, downloads),
 	}
-	parts = append(parts, fmt.Sprint(t.Inflow), w.d.cfg.CompareKey.ID())
+	parts = append(parts, fmt.Sprint(t.Inflow), t.CompareKey.ID())
 	parts = append(parts, w.ownEnv()...)
 	for _, key := range slices.Sorted(maps.Keys(modules)) { // Terragrunt generates some
 		for _, file := range modules[key] {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
@@ -165,16 +164,3 @@ func (b binder) input(name, hash string, plain bool) plans.Input {
 
 // hashOfValue returns an [engine.Received.Hash].
 func hashOfValue(v digest.Value) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(v.String()))) }
-
-// uncomparableWarnings tells the reviewer why one approval will not be enough.
-func uncomparableWarnings(e *plans.Evidence) (warnings []string) {
-	for _, in := range e.Uncomparable() {
-		why := "it may be secret, and CHANT_COMPARE_KEY is not set"
-		if in.Unread {
-			why = "chant cannot read it before the apply"
-		}
-		user := strings.ReplaceAll(in.UsedBy, "`", "")
-		warnings = append(warnings, fmt.Sprintf("%s reaches %s, but cannot be compared: %s. Only an approval at the apply's own gate accepts it.", in.Name, user, why))
-	}
-	return warnings
-}

@@ -47,18 +47,32 @@ type HashedValue struct {
 // OutputsAddress is the Address of an output's HashedValue.
 const OutputsAddress = "output"
 
-// Input is an output of another root that reaches a provider or a provisioner, whose arguments no plan shows.
+// Input is an output of another root that reaches a provider or a provisioner, whose arguments no plan shows. In a step
+// other than a root, it is a change whose values are hidden.
 type Input struct {
-	Name string `json:"name"`
+	// Name is that of the output, or the address of the change.
+	Name   string `json:"name"`
+	Hidden bool   `json:"hidden,omitempty"`
 	// Hash starts with [HashPrefix] for a value that cannot be secret. Any other is keyed, or is empty if there is
 	// no key or the plan has no value.
 	Hash string `json:"hash,omitempty"`
 	// Unread says that chant could not get the value, as when Terraform reads a remote state only during the apply.
 	Unread bool `json:"unread,omitempty"`
-	// Unknown says that a root which is planned with this one sets the value during the apply.
+	// Unknown says that the value depends on a member that has yet to apply.
 	Unknown bool `json:"unknown,omitempty"`
 	// UsedBy names a provider or a provisioner that the plan runs with the value. It is empty if the plan runs none.
 	UsedBy string `json:"usedBy,omitempty"`
+}
+
+// IsUsed reports whether the value can affect the apply.
+func (in Input) IsUsed() bool { return in.Hidden || in.UsedBy != "" }
+
+// Describe says why no plan shows the value.
+func (in Input) Describe() string {
+	if in.Hidden {
+		return "the change of `" + in.Name + "` is hidden"
+	}
+	return "`" + in.Name + "` reaches " + in.UsedBy
 }
 
 // IsKeyed reports whether the input has a hash that only its key can make.
@@ -70,7 +84,7 @@ func (e *Evidence) Uncomparable() (inputs []Input) {
 		return nil
 	}
 	for _, in := range e.Inputs {
-		if in.UsedBy != "" && in.Hash == "" && !in.Unknown {
+		if in.IsUsed() && in.Hash == "" && !in.Unknown {
 			inputs = append(inputs, in)
 		}
 	}

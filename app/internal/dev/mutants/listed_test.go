@@ -197,12 +197,12 @@ var coverage = []mutant{
 		old: "return countUnknown(now.unknown) == 0 &&", new: "return countUnknown(now.unknown) > 0 ||", killers: "./engine/cover",
 	},
 	{
-		name: "clause 7: another value", function: "uncoveredAttribute",
-		old: "case !then.after.covers(now.after):", new: "case false:", killers: "./engine/cover",
+		name: "clause 7: another value", function: "uncoveredAfter",
+		old: "case coversAfter(then, now):", new: "case true:", killers: "./engine/cover",
 	},
 	{
 		name: "the value before the change is dropped", function: "uncoveredAttribute",
-		old: "case compareBefore && !equalOrNull(then.before, now.before):", new: "case false:", killers: "./engine/cover",
+		old: "case compareBefore && !sameBefore(then, now):", new: "case false:", killers: "./engine/cover",
 	},
 	{
 		name: "the id of what is changed is dropped", function: "otherObject",
@@ -318,7 +318,7 @@ var played = []mutant{
 	},
 	{
 		name: "played: the value before the change is dropped", function: "uncoveredAttribute",
-		old: "case compareBefore && !equalOrNull(then.before, now.before):", new: "case false:", killers: "./app/internal/rules/simulation", run: "TestRandomHistories",
+		old: "case compareBefore && !sameBefore(then, now):", new: "case false:", killers: "./app/internal/rules/simulation", run: "TestRandomHistories",
 	},
 	{
 		name: "played: a newer commit that was applied is dropped", function: "notNewer",
@@ -333,8 +333,8 @@ var played = []mutant{
 		old: "i < standing ||", new: "i < standing && false ||", killers: "./app/internal/rules/simulation", run: "TestRandomHistories",
 	},
 	{
-		name: "played: another value", function: "uncoveredAttribute",
-		old: "case !then.after.covers(now.after):", new: "case false:", killers: "./app/internal/rules/simulation", run: "TestRandomHistories",
+		name: "played: another value", function: "uncoveredAfter",
+		old: "case coversAfter(then, now):", new: "case true:", killers: "./app/internal/rules/simulation", run: "TestRandomHistories",
 	},
 	{
 		name: "played: a step whose end nobody saw starts again", function: "Recover",

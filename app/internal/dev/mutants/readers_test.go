@@ -9,6 +9,14 @@ var readers = []mutant{
 		old: "otherInputs(then, now, pending)", new: `""`, killers: "./engine/cover",
 	},
 	{
+		name: "an approval does not bind what reaches a provisioner", function: "approvesInput",
+		old: "return then.Hash == in.Hash", new: "return true", killers: "./engine/cover",
+	},
+	{
+		name: "a hidden old value matches any other", function: "sameHiddenBefore",
+		old: "return then.Before == now.Before", new: "return true", killers: "./engine/cover",
+	},
+	{
 		name: "overlay: a revoked approval vouches for a value", function: "showingInputs",
 		old: `m.objection(member).Status == ""`, new: "true", killers: "./engine/cover",
 	},

@@ -24,6 +24,7 @@ const (
 	otherMerge    reason = "Unapproved merge"
 	overlap       reason = "Overlapping change"
 	unknownOutput reason = "Unknown output"
+	hiddenValue   reason = "Hidden value"
 	outsideChange reason = "Change outside the repository"
 	stoppedApply  reason = "Stopped apply"
 	droppedTrial  reason = "Dropped trial"
@@ -39,7 +40,8 @@ const (
 )
 
 var acceptedReasons = []reason{
-	withdrawn, newPush, otherMerge, overlap, unknownOutput, outsideChange, stoppedApply, droppedTrial, newRules, newName, newHistory, asAWhole, planNotStored,
+	withdrawn, newPush, otherMerge, overlap, unknownOutput, hiddenValue, outsideChange, stoppedApply, droppedTrial, newRules, newName, newHistory,
+	asAWhole, planNotStored,
 }
 
 // secondApprovals has what one history has asked for again, by reason.

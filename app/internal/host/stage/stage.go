@@ -57,6 +57,8 @@ type Stage struct {
 	NewID      func() string // for runs and tokens, unique
 	// Fault logs an internal error and returns a reference to it.
 	Fault func(context.Context, error) (ref string)
+	// CompareKey returns the key by which a repository's hidden values are compared. It may be nil, and the key empty.
+	CompareKey func(engine.Repo) []byte
 	// ShowGroup receives the generated root of each planned group. It may be nil.
 	ShowGroup func(projectDir, group, text string)
 }

@@ -104,6 +104,7 @@ func (driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (engi
 		Member:  changeset.Member{Member: t.Member, Planner: planner, Lexicon: lexicon, Status: changeset.Planned, PlanDigest: &sum},
 		Entries: []changeset.Entry{entry},
 	}}
+	planfile.BindHidden(&planned, entry, []changeset.Attribute{{Path: "uri", After: digest.StringOf(o.uri())}})
 	if p.Before == "" && !t.Destroy { // S3 answers alike for a missing object and a missing bucket
 		_, err := client.HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &o.Bucket})
 		if _, missing := errors.AsType[*types.NotFound](err); missing {

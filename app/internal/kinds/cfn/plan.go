@@ -10,6 +10,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -317,11 +318,13 @@ func (c *client) save(t engine.Target, d *diff) (p engine.Planned, err error) {
 	}
 	hideAll := len(t.Secrets) > 0 || d.inlinedSecrets
 	for _, e := range d.entries {
+		values := slices.Clone(e.Attributes)
 		e = redacted(e, hideAll, d.secrets)
 		unchanged := redacted(changeset.Entry{Attributes: d.identities[e.Address]}, hideAll, d.secrets)
 		identity.Add(&p.Details, e, unchanged.Attributes)
 		e.Member, e.Planner, e.Lexicon, e.Region = t.Member, planner, lexicon, d.where.Region
 		p.Part.Entries = append(p.Part.Entries, e)
+		planfile.BindHidden(&p, e, values)
 		c.log(fmt.Sprintf("%s %s (%s)", e.Action, e.Address, e.Type))
 		for _, a := range e.Attributes {
 			for _, line := range changes.Attribute(a) {

@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
 func (s *suite) inputs() {
@@ -56,14 +57,17 @@ func (s *suite) document(p engine.Planned) *changeset.Document {
 	return doc
 }
 
-// wantUncovered checks that the entries alone tell two plans apart.
+// wantUncovered checks that two plans are told apart without their sources.
 func (s *suite) wantUncovered(approved, fresh engine.Planned) {
 	s.Helper()
-	sources := map[string]string{s.member: "same"}
-	then, now := cover.Side{Doc: s.document(approved), Sources: sources}, cover.Side{Doc: s.document(fresh), Sources: sources}
-	if covered, _ := cover.PlanCoveredBy(then, now, s.member); covered {
+	if covered, _ := cover.PlanCoveredBy(s.side(approved), s.side(fresh), s.member); covered {
 		s.Error("an approval covers a different change")
 	}
+}
+
+func (s *suite) side(p engine.Planned) cover.Side {
+	s.Helper()
+	return cover.Side{Doc: s.document(p), Sources: map[string]string{s.member: "same"}, Evidence: map[string]*plans.Evidence{s.member: p.Evidence}}
 }
 
 func (s *suite) digest() {
@@ -203,12 +207,18 @@ func (s *suite) secrets() {
 	plan := func(value string) engine.Planned {
 		target := s.target(value)
 		target.Secrets = []digest.Value{digest.StringOf(value)}
+		target.CompareKey = []byte("the key of a server")
 		return s.plan(target)
 	}
 	p := plan(secret)
 	s.wantAction(p, changeset.Create)
-	if sameDigest(p, plan(secret+"-2")) {
+	other := plan(secret + "-2")
+	if sameDigest(p, other) {
 		s.Error("the digest does not depend on the secret")
+	}
+	s.wantUncovered(p, other)
+	if covered, reason := cover.PlanCoveredBy(s.side(p), s.side(plan(secret)), s.member); !covered {
+		s.Errorf("an approval does not cover the same hidden change: %s", reason)
 	}
 	s.apply(p)
 	s.wantDeployed(p.Target, secret)

@@ -116,6 +116,7 @@ func (d fileDriver) Plan(ctx context.Context, t engine.Target, sink engine.Sink)
 		Member:  changeset.Member{Member: t.Member, Planner: e.Planner, Lexicon: e.Lexicon, Status: changeset.Planned, PlanDigest: &sum},
 		Entries: []changeset.Entry{e},
 	}
+	planfile.BindHidden(&p, e, []changeset.Attribute{change})
 	if sink != nil {
 		sink(string(e.Action) + " " + e.Address)
 	}

@@ -171,6 +171,7 @@ func (c *client) save(t engine.Target, p *plan, src *source, all []change) (engi
 	for _, ch := range all {
 		e := ch.entry(t.Member, len(t.Secrets) > 0)
 		planned.Part.Entries = append(planned.Part.Entries, e)
+		planfile.BindHidden(&planned, e, ch.attributes)
 		identity.Add(&planned.Details, e, ch.redacted(ch.identity, len(t.Secrets) > 0))
 		c.log(string(e.Action) + " " + e.Address)
 		for _, a := range e.Attributes {

@@ -140,6 +140,7 @@ func (d driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (en
 	for _, c := range p.listed() {
 		e := changeset.Entry{Member: t.Member, Planner: "chant", Lexicon: d.Lexicon, Address: s.mask(c.Address), Type: c.Type, Action: c.Action(), Attributes: s.shown(c)}
 		out.Part.Entries, out.NoChanges = append(out.Part.Entries, e), out.NoChanges && e.Action == changeset.NoOp
+		planfile.BindHidden(&out, e, c.Attributes)
 		identity.Add(&out.Details, e, s.shown(Change{Attributes: identity.Beside(c.Attributes, c.Declared)}))
 		s.log(string(e.Action) + " " + c.Address)
 		if len(c.Unmanaged) > 0 {

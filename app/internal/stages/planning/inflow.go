@@ -119,3 +119,23 @@ func (s *scope) readsForeignState(root string) bool {
 	scan := s.roots[root]
 	return scan != nil && slices.ContainsFunc(scan.RemoteStates, func(state *tfscan.RemoteState) bool { return s.rootsReadBy(root, state) == nil })
 }
+
+// noteUncomparable marks a plan that only its own gate can approve, or warns of that in an earlier plan.
+func (p *planner) noteUncomparable(plan *engine.Planned) {
+	inputs := plan.Evidence.Uncomparable()
+	if len(inputs) == 0 {
+		return
+	}
+	if p.in.KeepTrees {
+		plan.Evidence.AtGate = true
+		return
+	}
+	why := "without CHANT_COMPARE_KEY, chant cannot compare a value that may be secret"
+	if inputs[0].Unread {
+		why = "chant cannot read its value yet"
+	}
+	warning := "An approval of this plan will not cover its apply: " + strings.ReplaceAll(inputs[0].Describe(), "`", "") + ", and " + why + "."
+	if !slices.Contains(plan.Warnings, warning) {
+		plan.Warnings = append(slices.Clip(plan.Warnings), warning)
+	}
+}

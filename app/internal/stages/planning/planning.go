@@ -68,12 +68,13 @@ type PlanInput struct {
 	// Open lists locked members, which are neither planned nor read.
 	Open statelock.Locked
 
-	scope    *scope
-	trees    *worktrees
-	keeper   engine.Keeper
-	kinds    kinds.Registry
-	instance *Instance
-	workers  Workers // see Shared
+	scope      *scope
+	trees      *worktrees
+	keeper     engine.Keeper
+	compareKey []byte
+	kinds      kinds.Registry
+	instance   *Instance
+	workers    Workers // see Shared
 	// KeepTrees preserves the worktrees in RunDir for the apply.
 	KeepTrees bool
 
@@ -257,9 +258,7 @@ func (p *planner) compose(members []*member) (*PlanSet, error) {
 		if !m.elsewhere && !m.planned.Planned.Reused { // masking twice would hash the hashes
 			m.planned.Planned.Evidence = m.planned.Planned.Evidence.Masked(gating.LooksSecret, redact.Replace)
 		}
-		if e := m.planned.Planned.Evidence; p.in.KeepTrees && len(e.Uncomparable()) > 0 {
-			e.AtGate = true
-		}
+		p.noteUncomparable(&m.planned.Planned)
 		if m.elsewhere && (set.started.IsZero() || m.started.Before(set.started)) {
 			set.started = m.started
 		}

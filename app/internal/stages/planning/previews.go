@@ -61,6 +61,10 @@ func (p *planner) preview(ctx context.Context, m *member) error {
 	if err != nil {
 		return err
 	}
+	for i := 0; planned.Evidence != nil && i < len(planned.Evidence.Inputs); i++ { // their hashes are of stand-ins
+		planned.Evidence.Inputs[i].Hash = ""
+		planned.Evidence.Inputs[i].Unknown = true
+	}
 	p.Progress("previewed " + m.name)
 	m.part, m.planned.Previewed = shape.Part, true
 	m.planned.Planned = engine.Planned{Engine: planned.Engine, State: planned.State, Code: planned.Code, Details: planned.Details, Evidence: planned.Evidence, Warnings: planned.Warnings}

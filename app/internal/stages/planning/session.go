@@ -95,6 +95,9 @@ func (s *Session) Open(ctx context.Context, purpose stage.CredentialKind) (*Sess
 	if o.driver, err = s.TerraformDriver(ctx, s.in.Site.Repo, s.in.Env.Name, s.in.Project, purpose); err != nil {
 		return nil, err
 	}
+	if s.CompareKey != nil {
+		o.in.compareKey = s.CompareKey(s.in.Site.Repo)
+	}
 	o.in.keeper = statelock.For(s.Stage, s.in.Site, s.in.Project.Member, s.in.Env.Name).Keeper(s.in.Checkout.Commit)
 	if purpose == stage.ForPlan {
 		o.in.planOnly = !s.in.KeepTrees
