@@ -79,6 +79,9 @@ func (r planReader) read(plan digest.Value, p *engine.Planned) (err error) {
 		}
 	}
 	p.Details = plans.DetailsOf(shown, r.target.Root.Volatile)
+	if r.exposures != nil {
+		p.Details.AddDrift(plan)
+	}
 	p.Outputs = plannedOutputs(plan, p.Details.Outputs)
 	if !p.NoChanges || len(r.target.Overlays) > 0 {
 		r.bindInputs(plan, p)
@@ -119,6 +122,7 @@ func (r planReader) readChanges(plan, hidden, shown digest.Value, p *engine.Plan
 
 func (r planReader) bindInputs(plan digest.Value, p *engine.Planned) {
 	r.binder.plan = plan
+	r.binder.known = r.secrets
 	p.Evidence.Inputs = r.binder.inputs()
 	if slices.ContainsFunc(p.Evidence.Inputs, plans.Input.IsKeyed) {
 		p.Evidence.Key = r.binder.key.ID()

@@ -241,7 +241,7 @@ func TestAGroupOfAWorkspaceKeepsItsStatesThere(t *testing.T) {
 	}
 }
 
-// What reads a secret, or hands it on unmarked, shows none of its attributes, and its
+// What reads a secret, or hands it on unmarked, shows nothing that derives from it, and its
 // provisioners say nothing.
 func TestWhatReadsASecretIsHidden(t *testing.T) {
 	t.Parallel()
@@ -253,6 +253,7 @@ func TestWhatReadsASecretIsHidden(t *testing.T) {
   input `, 1)
 	files["roots/edge/main.tf"] = backend + `
 variable "apps" { type = list(string) }
+resource "terraform_data" "beside" { input = "nothing secret" }
 resource "terraform_data" "edge" {
   input = join(" ", var.apps)
   lifecycle {
@@ -268,7 +269,11 @@ resource "terraform_data" "edge" {
 	target.Members[1].Reads = []engine.GroupRead{reads("net", "secret", "net")}
 	target.Members = append(target.Members, s.member("edge", "", reads("app", "apps", "apps")))
 	g := s.grouper()
-	s.applyGroup(g, s.planGroup(g, target))
+	first := s.planGroup(g, target)
+	if shown := fmt.Sprintf("%+v", first.Members[2].Part); !strings.Contains(shown, "nothing secret") {
+		t.Errorf("edge hides a value that does not derive from the secret: %s", shown)
+	}
+	s.applyGroup(g, first)
 	s.write(s.checkout, map[string]string{"roots/net/net.auto.tfvars": `cidr = "10.9.0.0/16"` + "\n"})
 	target.RunDir = shortDir(t)
 	p := s.planGroup(g, target)
@@ -294,6 +299,8 @@ resource "terraform_data" "edge" {
 // shown, and what is approved is the plan with it.
 func TestAPlanWithASecretShowsNone(t *testing.T) {
 	t.Parallel()
+	t.Run("providers", providersBindRemoteOutputs)
+	t.Run("another project's outputs", foreignOutputsAreKeyedUnlessPlain)
 	s := newSite(t, map[string]string{"roots/net/main.tf": backend + `
 variable "from" { type = string }
 resource "terraform_data" "net" {

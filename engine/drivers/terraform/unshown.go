@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/origins"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
 )
@@ -22,6 +23,7 @@ type binder struct {
 	plan   digest.Value
 	member string
 	key    plans.Key
+	known  []secrets.Secret
 	// isPlain answers for an output that the project does not know. It is given the values of its data source.
 	isPlain func(read digest.Value, output string) bool
 }
@@ -151,7 +153,8 @@ func (b binder) remote(in origins.Input) plans.Input {
 			plain = plain && (secrecy == engine.Plain || !known && b.isPlain(read, output))
 		}
 	}
-	return b.input(name, hashOfValue(digest.ObjectOf(values)), plain)
+	value := digest.ObjectOf(values)
+	return b.input(name, hashOfValue(value), plain && len(secrets.Copies(b.known)(value)) == 0)
 }
 
 // input leaves the hash of a plain value unkeyed, so that every host can compare it.

@@ -119,7 +119,9 @@ func (w *workdir) remoteState(ctx context.Context, read digest.Value) digest.Val
 func (w *workdir) isPlainOutput(ctx context.Context, read digest.Value, output string) bool {
 	state := w.remoteState(ctx, read)
 	readsOthers := slices.ContainsFunc(itemsOf(state.Get("resources")), func(r digest.Value) bool { return textAt(r, "type") == "terraform_remote_state" })
-	if state.IsAbsent() || readsOthers || anyTrue(state.Get("outputs").Get(output).Get("sensitive")) {
+	stored := state.Get("outputs").Get(output)
+	isDefault := stored.IsAbsent() && !read.Get("outputs").Get(output).IsNull()
+	if state.IsAbsent() || readsOthers || isDefault || anyTrue(stored.Get("sensitive")) {
 		return false
 	}
 	return len(secrets.Copies(secrets.InState(state))(read.Get("outputs").Get(output))) == 0

@@ -163,3 +163,19 @@ func withoutNestedForcing(change digest.Value, key string) digest.Value {
 	}
 	return replaced(change, "replace_paths", digest.ArrayOf(paths...))
 }
+
+// AddDrift says again which changes undo drift, from the plan before [Conceal]. A hidden old value cannot show that.
+func (d *Details) AddDrift(plan digest.Value) {
+	for address, own := range resources(plan) {
+		if len(own.Undone) == 0 {
+			continue
+		}
+		if d.Resources == nil {
+			d.Resources = map[string]Resource{}
+		}
+		shown := d.Resources[address]
+		shown.Action = own.Action
+		shown.Undone = own.Undone
+		d.Resources[address] = shown
+	}
+}

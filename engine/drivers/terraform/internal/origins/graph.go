@@ -101,6 +101,7 @@ func (c *Config) sourcesInBlock(b *block, n node) []node {
 	}
 	reads := !b.isManaged() && !b.is("provider") && !b.is("action")
 	all := c.sourcesOf(b, slices.Concat(slices.Collect(maps.Values(b.arguments))...), reads)
+	all = append(all, c.sourcesOf(b, b.forEach, reads)...) // the keys of its instances
 	if reads {
 		all = append(all, c.sourcesOf(b, b.dependsOn, true)...)
 	}
@@ -165,7 +166,7 @@ func (c *Config) resolveCall(n name, path []string, locates bool) (all []node) {
 	for _, output := range c.outputs[called] {
 		all = append(all, nodeAt(name{called, "output." + output}, nil, locates))
 	}
-	return all
+	return append(all, node{module: n.module, object: "module." + n.object})
 }
 
 // withinInstance drops the step that selects an instance.

@@ -157,6 +157,7 @@ func (c *Config) addCall(call *block, b *hcl.Block) {
 		case "for_each":
 			call.repeated = true
 			call.forEach = append(call.forEach, expressions...)
+			c.define(name{call.module, "module." + call.object}, &block{module: call.module}, expressions...) // the keys of its instances
 		case "providers":
 			pairs, _ := hcl.ExprMap(expressions[0])
 			for _, pair := range pairs {

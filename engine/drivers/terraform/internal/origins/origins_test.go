@@ -53,6 +53,7 @@ resource "db" "many" {
   size     = 1
   password = var.pw
 }
+resource "db" "keyed" { for_each = toset([var.pw]) }
 resource "db" "plain" { size = 1 }
 resource "local_file" "key" {
   filename = "key"
@@ -93,7 +94,7 @@ func TestExpressionsThatDeriveFromASecret(t *testing.T) {
 		`local.mixed`, `local.mixed.pw`, `local.mixed.inner`, `local.mixed.inner.pw`, `local.mixed[var.name]`, `local.mixed[*].pw`, `local.keyed.a`, `local.loop`,
 		`"a${base64encode(var.pw)}"`, `"%{ for c in var.pw }${c}%{ endfor }"`, `var.pw == "" ? 1 : 2`, `-length(var.pw)`, `{ a = 1 }[var.pw]`,
 		`[for k, v in var.states : v if v != var.pw]`, `merge(local.mixed, {}).size`, `var.states[*].a[var.pw]`,
-		`db.main.password`, `db.main.id`, `db.main`, `resource.db.main.password`, `db.many[0].password`, `db.many[*].password`, `db.many`,
+		`db.main.password`, `db.main.id`, `db.main`, `resource.db.main.password`, `db.many[0].password`, `db.many[*].password`, `db.many`, `keys(db.keyed)`,
 		`file(local_file.key.filename)`, `data.lookup.by_secret.id`, `data.lookup.by_name.id`, `data.lookup.later.id`, `vault_mount.a.id`, `other.aliased.id`,
 		`module.m.pw`, `module.m["pw"]`, `module.m`, `module.m[var.name]`, `module.m.id`, `module.each["size"].pw`, `module.each.size.pw`, `module.each`,
 	}
