@@ -134,7 +134,7 @@ func decode(text []byte, c *Config) error {
 	if err := dec.Decode(new(yaml.Node)); !errors.Is(err, io.EOF) {
 		return errors.New("it contains more than one document")
 	}
-	return nil
+	return emptyGuards(text)
 }
 
 var (
