@@ -7,6 +7,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/issuing"
 	"github.com/chant-bot/chant/app/internal/host/modules"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -39,6 +40,9 @@ func (c rootCredentials) Entries(repo engine.Repo, env string) (entries []stage.
 
 // Open implements stage.RootCredentials.
 func (c rootCredentials) Open(ctx context.Context, a stage.Access) ([]string, func(), error) {
+	if err := c.config.CheckPool(poolName(c.listedAs, a.Repo), a.Env); err != nil {
+		return nil, func() {}, failure.Refusef("%v", err)
+	}
 	if !c.config.Runs(poolName(c.listedAs, a.Repo), a.Env) { // every step asks, even one without credentials
 		return nil, func() {}, fmt.Errorf("the environment %s is not in the pool of this process", a.Env)
 	}

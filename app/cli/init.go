@@ -185,8 +185,8 @@ func (h *Host) sayEnvs(r *scaffold.Result) {
 		if !env.ApplyOnMerge {
 			when = "only plans"
 		}
-		if env.After != "" {
-			when += "; comes after " + env.After
+		if len(env.After) > 0 {
+			when += "; comes after " + strings.Join(env.After, ", ")
 		}
 		h.sayf("  %s: %s; %s may approve", env.Name, when, cmp.Or(strings.Join(env.Approvers, ", "), "anyone with write access"))
 	}

@@ -47,7 +47,10 @@ func Workspace(ctx context.Context, h *Host, o WorkspaceOptions, parseBuild func
 	for _, warning := range declare.RuleWarnings(w.dir, w.Workspace) {
 		c.findings = append(c.findings, finding{Check: "rules", Severity: "warning", Path: w.Declaration.File, Message: warning})
 	}
-	for _, warning := range declare.IdentityWarnings(w.dir, w.Workspace) {
+	for _, gate := range declare.UndeclaredGates(w.dir, w.Workspace) {
+		c.findings = append(c.findings, problemFindings(project.Problems{gate.Problem})...)
+	}
+	for _, warning := range declare.IdentityWarnings(w.Workspace) {
 		c.findings = append(c.findings, finding{Check: "identity", Severity: "warning", Path: w.Declaration.File, Message: warning})
 	}
 	checkout := repository.Unpacked(w.dir, w.Workspace)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/rules/pools"
 	"github.com/chant-bot/chant/app/internal/rules/selectors"
@@ -33,6 +34,26 @@ func (c *Config) PoolOf(r engine.Repo, env string) string {
 		}
 	}
 	return pools.Default
+}
+
+// CheckPool returns an error if an entry misses an environment only by letter case. Such an environment runs nowhere:
+// another pool may lack the entry's protection, and a repository must not reach this pool by naming a lookalike.
+func (c *Config) CheckPool(r engine.Repo, env string) error {
+	entries := c.PoolsOf(r)
+	if slices.ContainsFunc(entries, func(entry Pool) bool { return entry.Name == c.PoolOf(r, env) && slices.Contains(entry.Envs, env) }) {
+		return nil
+	}
+	for _, entry := range entries {
+		if entry.hasEnv(env) {
+			return nil
+		}
+		for _, glob := range entry.Envs {
+			if pools.Matches(strings.ToLower(glob), strings.ToLower(env)) && entry.Name != c.PoolOf(r, env) {
+				return fmt.Errorf("pools: %q in the envs of pool %s differs in case from the environment %s, which therefore runs in no pool; write the name as it is declared", glob, entry.Name, env)
+			}
+		}
+	}
+	return nil
 }
 
 // PoolsOf returns the entries that have a repository.

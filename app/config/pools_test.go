@@ -99,3 +99,22 @@ credentials:
 		t.Errorf("without any key, the pool prod gets %v", err)
 	}
 }
+
+func TestAnEnvironmentThatAPoolMissesByCaseRunsNowhere(t *testing.T) {
+	t.Parallel()
+	infra := []string{"acme/infra"}
+	c := withPools(
+		Pool{Name: "vault", Repositories: infra, Envs: []string{"Prod", "live-*", "QA"}},
+		Pool{Name: "tests", Repositories: infra, Envs: []string{"qa"}},
+		Pool{Name: "rest", Repositories: infra},
+	)
+	repo, _ := c.Named("acme/infra")
+	for env, refused := range map[string]bool{"prod": true, "Live-eu": true, "Qa": true, "Prod": false, "live-EU": false, "qa": false, "dev": false} {
+		if err := c.CheckPool(repo, env); (err != nil) != refused {
+			t.Errorf("%s: got %v", env, err)
+		}
+		if refused && c.PoolOf(repo, env) == "vault" {
+			t.Errorf("%s reaches the pool vault", env)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -103,16 +104,13 @@ func (p Pull) prepared() Pull {
 }
 
 // before returns the environments that apply before a place, nearest first.
-func (p Pull) before(at Place) (envs []string) {
-	for env := at.Row.After; env != "" && !slices.Contains(envs, env); {
-		envs = append(envs, env)
-		i := slices.IndexFunc(p.Places, func(other Place) bool { return other.Report.Env == env })
-		if i < 0 {
-			break
-		}
-		env = p.Places[i].Row.After
+func (p Pull) before(at Place) []string {
+	order := project.EnvOrder{}
+	for _, other := range slices.Backward(p.Places) {
+		order[other.Report.Env] = strings.Fields(other.Row.After)
 	}
-	return envs
+	order[at.Report.Env] = strings.Fields(at.Row.After)
+	return order.Earlier(at.Report.Env)
 }
 
 // where returns the places that pass a test.
@@ -203,8 +201,12 @@ func (p Pull) order() string {
 		chain = chain && at.ApplyOnMerge && (last == "" || slices.Contains(p.before(at), last))
 		last = at.Report.Env
 		envs = append(envs, Text(last))
-		if at.Row.After != "" {
-			pairs = append(pairs, Text(last)+" applies after "+Text(at.Row.After))
+		var first []string
+		for name := range strings.FieldsSeq(at.Row.After) {
+			first = append(first, Text(name))
+		}
+		if len(first) > 0 {
+			pairs = append(pairs, Text(last)+" applies after "+andList(first))
 		}
 	}
 	switch {

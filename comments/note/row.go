@@ -50,7 +50,7 @@ type Row struct {
 	State   string `json:"state"`
 	Changes Counts `json:"changes,omitzero"`
 	URL     string `json:"url,omitempty"`
-	// After is the environment that applies first, or "".
+	// After has the environments that apply first, with spaces between them.
 	After string `json:"after,omitempty"`
 	// ApprovedBy, Approvers and Authors have names with spaces between them. Without Approvers, anyone who can write may approve.
 	ApprovedBy string `json:"approvedBy,omitempty"`

@@ -32,6 +32,7 @@ type ownersEntry struct {
 	line              int
 	pattern           string
 	expression        func(file string) bool // nil for a glob
+	anyCase           func(file string) bool // expression, ignoring case
 	negated, advisory bool
 }
 
@@ -76,7 +77,12 @@ func (c *CodeOwners) Parse(text string, compile func(expr string) (matches func(
 				break
 			}
 			var err error
-			if e.expression, err = compile("^" + strings.TrimPrefix(e.pattern, "/") + "$"); err != nil {
+			expression := "^" + strings.TrimPrefix(e.pattern, "/") + "$"
+			e.expression, err = compile(expression)
+			if err == nil {
+				e.anyCase, err = compile("(?i)" + expression)
+			}
+			if err != nil {
 				r.fail(i+1, "", `correct it, or set "syntax": "glob"`, "%q is not a regular expression", e.pattern)
 			}
 		}
@@ -193,24 +199,61 @@ func (c *CodeOwners) usable(line int, e ownersEntry) bool {
 // ofRoot returns the owners of a directory's main.tf, whether or not that exists.
 func (c *CodeOwners) ofRoot(dir string) []ownersEntry { return c.of(path.Join(dir, "main.tf")) }
 
-// of returns the owners of a file: those of each section's last matching line or, with regular
-// expressions, of all matching lines together.
-func (c *CodeOwners) of(file string) (found []ownersEntry) {
+// of returns the lines that each need one of their owners for a file: every matching regular expression, or the
+// last matching glob of each section. A line in the wrong case adds its owners, and never replaces others.
+func (c *CodeOwners) of(file string) []ownersEntry {
+	var exact, anyCase []ownersEntry
 	for _, at := range c.candidates(file) {
-		e := c.entries[at]
-		if e.advisory || !c.matches(e, file) {
-			continue
-		}
-		switch i := slices.IndexFunc(found, func(f ownersEntry) bool { return f.Section == e.Section }); {
-		case i < 0:
-			found = append(found, e)
-		case c.Regexp:
-			found[i].Owners = slices.Compact(slices.Sorted(slices.Values(slices.Concat(found[i].Owners, e.Owners))))
-		case !found[i].negated:
-			found[i] = e
+		switch e := c.entries[at]; {
+		case e.advisory:
+		case c.matches(e, file):
+			exact = append(exact, e)
+			anyCase = append(anyCase, e)
+		case c.matchesInAnyCase(e, file):
+			anyCase = append(anyCase, e)
 		}
 	}
-	return slices.DeleteFunc(found, func(e ownersEntry) bool { return len(e.Owners) == 0 || e.negated && !c.Regexp })
+	if c.Regexp {
+		return withDistinctOwners(anyCase)
+	}
+	return withDistinctOwners(slices.Concat(lastOfEachSection(exact), lastOfEachSection(anyCase)))
+}
+
+// lastOfEachSection leaves out a section that has an exclusion.
+func lastOfEachSection(matching []ownersEntry) (last []ownersEntry) {
+	for _, e := range matching {
+		switch i := slices.IndexFunc(last, func(other ownersEntry) bool { return other.Section == e.Section }); {
+		case i < 0:
+			last = append(last, e)
+		case !last[i].negated:
+			last[i] = e
+		}
+	}
+	return slices.DeleteFunc(last, func(e ownersEntry) bool { return e.negated })
+}
+
+func withDistinctOwners(entries []ownersEntry) (distinct []ownersEntry) {
+	for _, e := range entries {
+		same := func(other ownersEntry) bool {
+			return other.Section == e.Section && slices.Equal(other.Owners, e.Owners)
+		}
+		if len(e.Owners) > 0 && !slices.ContainsFunc(distinct, same) {
+			distinct = append(distinct, e)
+		}
+	}
+	return distinct
+}
+
+// matchesInAnyCase is false for an exclusion, which would exempt more files.
+func (c *CodeOwners) matchesInAnyCase(e ownersEntry, file string) bool {
+	switch {
+	case e.negated:
+		return false
+	case e.anyCase != nil:
+		return e.anyCase(file)
+	}
+	e.pattern = strings.ToLower(e.pattern)
+	return c.matches(e, strings.ToLower(file))
 }
 
 func (c *CodeOwners) matches(e ownersEntry, file string) bool {

@@ -6,18 +6,20 @@ import (
 )
 
 // indexEntries files each entry under the rarest name that a matching path must contain, or under "" if there is none.
+// The names are in lower case.
 func indexEntries(entries []ownersEntry) map[string][]int {
 	uses := map[string]int{}
 	for _, e := range entries {
 		for _, name := range e.fixedNames() {
-			uses[name]++
+			uses[strings.ToLower(name)]++
 		}
 	}
 	index := map[string][]int{}
 	for i, e := range entries {
 		rarest := ""
 		if names := e.fixedNames(); len(names) > 0 {
-			rarest = slices.MinFunc(names, func(a, b string) int { return uses[a] - uses[b] })
+			rarest = slices.MinFunc(names, func(a, b string) int { return uses[strings.ToLower(a)] - uses[strings.ToLower(b)] })
+			rarest = strings.ToLower(rarest)
 		}
 		index[rarest] = append(index[rarest], i)
 	}
@@ -50,7 +52,7 @@ func fixedDir(expression string) string {
 // candidates returns the indexes of the entries that may match a file, in order.
 func (c *CodeOwners) candidates(file string) []int {
 	found := slices.Clone(c.index[""])
-	for name := range strings.SplitSeq(file, "/") {
+	for name := range strings.SplitSeq(strings.ToLower(file), "/") {
 		found = append(found, c.index[name]...)
 	}
 	slices.Sort(found)

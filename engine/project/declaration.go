@@ -71,6 +71,8 @@ type Identity struct {
 // listed signer.
 type GateRule struct {
 	Class string `json:"class,omitempty"`
+	// CommandLine says that only a command's flag names the gate.
+	CommandLine bool `json:"commandLine,omitempty"`
 }
 
 // Bot is x-bot, defaults filled.
@@ -135,8 +137,8 @@ type Env struct {
 	Components []string `json:"components,omitempty"`
 	// ByRoot is "applyBy": "root", under which roots advance separately.
 	ByRoot bool `json:"byRoot,omitempty"`
-	// After names the environment that applies each change first, and Wait is the time after that.
-	After string        `json:"after,omitempty"`
+	// After names the environments that apply each change first, and Wait is the time after those.
+	After EnvNames      `json:"after,omitempty"`
 	Wait  time.Duration `json:"wait,omitempty"`
 	// MergeApproves is "minApprovals": 0. Without it, 0 counts as 1.
 	MergeApproves bool `json:"mergeApproves,omitempty"`

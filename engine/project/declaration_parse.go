@@ -268,8 +268,8 @@ func (r *reader) identity(top object) *Identity {
 		if !gatePattern.MatchString(f.Name) {
 			r.fail(f.Line, field, "use "+gateWords, "gate name %q is not allowed", f.Name)
 		}
-		if rule, ok := r.object(f.Value, field, false, "class"); ok {
-			id.Gates[f.Name] = GateRule{Class: rule.name("class", classPattern, envWords)}
+		if rule, ok := r.object(f.Value, field, false, "class", "commandLine"); ok {
+			id.Gates[f.Name] = GateRule{Class: rule.name("class", classPattern, envWords), CommandLine: rule.boolean("commandLine", false)}
 		}
 	}
 	return id

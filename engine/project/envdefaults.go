@@ -61,11 +61,13 @@ func (e *Env) derive(alone bool) {
 // That happens when a team turns them on in the wrong order.
 func (r *reader) checkEarlierApply(envs []Env, written []*Node) {
 	for i, e := range envs {
-		first := slices.IndexFunc(envs, func(other Env) bool { return other.Name == e.After })
-		if e.ApplyOnMerge && first >= 0 && !envs[first].ApplyOnMerge && written[first].Get("applyOnMerge") == nil {
-			r.fail(e.Line, fmt.Sprintf("x-bot.envs[%d].after", i),
-				fmt.Sprintf(`turn on applyOnMerge for %s too, or remove after; to wait for its releases, give it "applyOnMerge": false`, e.After),
-				"env %q would wait for %q, which does not apply on merge", e.Name, e.After)
+		for _, name := range e.After {
+			first := slices.IndexFunc(envs, func(other Env) bool { return other.Name == name })
+			if e.ApplyOnMerge && first >= 0 && !envs[first].ApplyOnMerge && written[first].Get("applyOnMerge") == nil {
+				r.fail(e.Line, fmt.Sprintf("x-bot.envs[%d].after", i),
+					fmt.Sprintf(`turn on applyOnMerge for %s too, or remove after; to wait for its releases, give it "applyOnMerge": false`, name),
+					"env %q would wait for %q, which does not apply on merge", e.Name, name)
+			}
 		}
 	}
 }

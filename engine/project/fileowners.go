@@ -16,6 +16,7 @@ func (r Rule) forFiles() Rule {
 func (r Rule) withEntry(member, of string, entry ownersEntry) Rule {
 	r.Name, r.Roots, r.CodeOwners = strings.TrimSpace(r.Name+" of "+of+" "+entry.Section), []string{member}, nil
 	r.Approvers, r.MinApprovals, r.also = entry.Owners, max(r.MinApprovals, entry.Count), nil
+	r.exact = true
 	return r
 }
 
@@ -85,11 +86,13 @@ func (s RuleSet) ownersOf(member, file string) (rules []Rule) {
 }
 
 // restoresFile is restores for the owners of a file, whichever line names them in each set.
-func (b Rulebook) restoresFile(unapproved Rule, member, file string, later RuleSet) bool {
+func (b Rulebook) restoresFile(rule, member, file string, unapproved, later RuleSet) bool {
+	asks := func(s RuleSet, held Rule) bool {
+		return slices.ContainsFunc(s.ownersOf(member, file), func(r Rule) bool { return r.asksAsMuch(held) })
+	}
 	return slices.ContainsFunc(b, func(s RuleSet) bool {
 		return slices.ContainsFunc(s.ownersOf(member, file), func(held Rule) bool {
-			return held.Name == unapproved.Name && !unapproved.asksAsMuch(held) &&
-				slices.ContainsFunc(later.ownersOf(member, file), func(now Rule) bool { return now.asksAsMuch(held) })
+			return held.Name == rule && !asks(unapproved, held) && asks(later, held)
 		})
 	})
 }
@@ -113,19 +116,23 @@ func (s RuleSet) fileChanges(later RuleSet, earlier Rulebook) (changes []RuleCha
 		for _, member := range slices.DeleteFunc(slices.Sorted(maps.Keys(s.Inputs)), func(name string) bool { return !r.files.Selects(name) }) {
 			asked := slices.Concat(s.rulesOf(member), later.rulesOf(member)) // a root's owners are compared by themselves
 			for _, file := range s.Inputs[member] {
+				before := s.ownersOf(member, file)
 				now := FileOwners(ofLaterFiles, member, []string{file})
 				for _, entry := range r.files.CodeOwners.of(file) {
 					old := r.files.withEntry(member, entry.pattern, entry)
 					old.Roots = r.files.Roots
+					old.exact = false
+					name := r.files.withEntry(member, file, entry).Name
 					if slices.ContainsFunc(slices.Concat(asked, now), func(other Rule) bool { return other.asksAsMuch(old) }) ||
 						slices.ContainsFunc(changes, func(c RuleChange) bool { return hasRule([]Rule{c.Old}, old) }) ||
-						earlier.restoresFile(r.files.withEntry(member, file, entry), member, file, later) {
+						earlier.restoresFile(name, member, file, s, later) {
 						continue
 					}
 					c := RuleChange{Old: old}
-					if i := slices.IndexFunc(now, func(n Rule) bool { return n.Name == r.files.withEntry(member, file, entry).Name }); i >= 0 {
-						c.New = &now[i]
+					if i := slices.IndexFunc(now, func(n Rule) bool { return n.Name == name && !hasRule(before, n) }); i >= 0 {
+						c.New = new(now[i])
 						c.New.Roots = old.Roots
+						c.New.exact = false
 					}
 					changes = append(changes, c)
 				}

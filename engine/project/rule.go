@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -33,6 +34,8 @@ type Rule struct {
 
 	also  []string // the commands of selected roots, and members that may be one under another name
 	files *Rule    // see forFiles
+	// exact says that chant has filled in Roots, so their case is right.
+	exact bool
 }
 
 // Check is what a policy runs: conftest on the paths in Policy, or Command.
@@ -80,7 +83,16 @@ func (r Rule) IsPolicy() bool { return r.Check.Command != "" || len(r.Check.Poli
 
 // Selects reports whether the rule is about a member.
 func (r Rule) Selects(member string) bool {
-	return member != RulesMember && (matchesAny(r.Roots, member) || slices.Contains(r.also, member))
+	if member == RulesMember {
+		return false
+	}
+	if slices.Contains(r.also, member) {
+		return true
+	}
+	if r.exact {
+		return slices.Contains(r.Roots, member)
+	}
+	return matchesAny(r.Roots, member)
 }
 
 // SelectsChange reports whether the rule is about one of some actions on a resource type.
@@ -88,10 +100,16 @@ func (r Rule) SelectsChange(resourceType string, actions ...string) bool {
 	return matchesAny(r.Types, resourceType) && slices.ContainsFunc(actions, func(action string) bool { return matchesAny(r.Actions, action) })
 }
 
+// matchesAny ignores case, so that a rule for Prod guards prod.
 func matchesAny(globs []string, name string) bool {
 	return globs == nil || slices.ContainsFunc(globs, func(glob string) bool {
-		return glob == name || matchSegment([]rune(glob), []rune(name))
+		return MatchName(strings.ToLower(glob), strings.ToLower(name))
 	})
+}
+
+// MatchName reports whether a name matches a glob with * and ?. Case counts, as it must in a selector that grants.
+func MatchName(glob, name string) bool {
+	return glob == name || matchSegment([]rune(glob), []rune(name))
 }
 
 // Key is equal for equal rules.

@@ -70,7 +70,7 @@ func mainFiles(w *Workspace) (files []string) {
 	return slices.Compact(files)
 }
 
-// miscased returns the globs that own no root, and would own one if case did not count.
+// miscased returns the globs that match a root only because case is ignored.
 func (c *CodeOwners) miscased(mains []string) (ps Problems) {
 	folded := make([]string, len(mains))
 	for i, file := range mains {
@@ -90,7 +90,7 @@ func (c *CodeOwners) miscased(mains []string) (ps Problems) {
 		}
 		if loose.has(lower.fixedNames(), matches) {
 			dir := path.Dir(mains[slices.Index(folded, meant)])
-			message := fmt.Sprintf("%q does not own the root in %s, because paths are case-sensitive", e.pattern, dir)
+			message := fmt.Sprintf("%q differs in case from the root in %s, so the forge may ignore this line, which chant enforces", e.pattern, dir)
 			ps = append(ps, Problem{Code: CodeInvalid, File: c.File, Line: e.line, Message: message, Next: "write it as the directory is named"})
 		}
 	}

@@ -121,16 +121,29 @@ func (s RuleSet) changes(later RuleSet, earlier Rulebook) (changes []RuleChange)
 	for _, r := range now {
 		named[r.Name] = append(named[r.Name], r)
 	}
-	for _, r := range slices.Concat(s.expand(s.Members), s.lostQuorum(later)) {
+	before := slices.Concat(s.expand(s.Members), s.lostQuorum(later))
+	for _, r := range before {
 		c := RuleChange{Old: r, Moved: slices.DeleteFunc(slices.Clone(moved), func(name string) bool { return r.Roots == nil || !r.Selects(name) })}
-		if same := named[r.Name]; len(same) > 0 {
-			c.New = &same[0]
-		}
 		if len(c.Moved) > 0 || !hasRule(named[r.Name], r) {
+			c.New = successor(r, before, named[r.Name])
 			changes = append(changes, c)
 		}
 	}
 	return slices.Concat(changes, s.fileChanges(later, earlier), s.weakenedSettings(later))
+}
+
+// successor returns what has become of a rule among the later ones of its name, or nil. The lines of a
+// CODEOWNERS file that match one root share a name.
+func successor(r Rule, before, later []Rule) *Rule {
+	if hasRule(later, r) {
+		return &r
+	}
+	for i := range later {
+		if !hasRule(before, later[i]) {
+			return &later[i]
+		}
+	}
+	return nil
 }
 
 // Rulebook is the rules of the base branch, then those of earlier commits that still hold.

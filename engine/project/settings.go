@@ -58,18 +58,6 @@ func sharedGates(id *Identity, envs []Env) (gates []string) {
 	return gates
 }
 
-// Earlier returns the environments that apply each change before one does, nearest first.
-func (d *Declaration) Earlier(env string) (names []string) {
-	after := map[string]string{}
-	for _, e := range d.Envs(env) {
-		after[e.Name] = e.After
-	}
-	for name := after[env]; name != "" && !slices.Contains(names, name); name = after[name] {
-		names = append(names, name)
-	}
-	return names
-}
-
 // setting is one of approvalSettings.
 type setting struct {
 	name   string
@@ -255,6 +243,9 @@ func (e Env) Beside(id *Identity, earlier *Declaration) (Env, *Identity) {
 	}
 	both := StricterEnv(old.Env, e)
 	both.BlockMerge = e.BlockMerge
-	both.After, both.Wait = cmp.Or(e.After, old.After), max(e.Wait, old.Wait)
+	both.Wait = max(e.Wait, old.Wait)
+	if within(e.After, old.After) {
+		both.After = old.After
+	}
 	return both, stricterIdentity(old.id, id, old.admitsAnyKey(e.OnServer))
 }

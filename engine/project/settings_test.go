@@ -24,7 +24,7 @@ var weakenings = map[string]func(d *Declaration, prod *Env){
 	"Env.MinApprovals":        func(_ *Declaration, e *Env) { e.MinApprovals = 1 },
 	"Env.MergeApproves":       func(_ *Declaration, e *Env) { e.MergeApproves = true },
 	"Env.ApplyOnMerge":        func(_ *Declaration, e *Env) { e.ApplyOnMerge = true },
-	"Env.After":               func(d *Declaration, _ *Env) { d.Bot.Envs[1].After = "" },
+	"Env.After":               func(d *Declaration, _ *Env) { d.Bot.Envs[1].After = nil },
 	"Env.Wait":                func(_ *Declaration, e *Env) { e.Wait = time.Minute },
 }
 
@@ -49,8 +49,8 @@ func strictDeclaration() *Declaration {
 		Identity:    &Identity{Attribution: "identified", Gates: map[string]GateRule{"prod": {}, "release": {}}, Signers: []Signer{{Principal: "a", Key: "k"}}},
 		Bot: &Bot{Rules: []Rule{{Name: "owners"}}, Envs: []Env{
 			{Name: "dev", Gate: "dev"},
-			{Name: "staging", Gate: "staging", After: "dev"},
-			{Name: "prod", Gate: "prod", WaveGate: "waves", Approvers: []string{"a", "b"}, MinApprovals: 2, After: "staging", Wait: time.Hour},
+			{Name: "staging", Gate: "staging", After: EnvNames{"dev"}},
+			{Name: "prod", Gate: "prod", WaveGate: "waves", Approvers: []string{"a", "b"}, MinApprovals: 2, After: EnvNames{"staging"}, Wait: time.Hour},
 		}},
 	}
 }

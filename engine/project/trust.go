@@ -71,6 +71,7 @@ func sameEnv(a, b Env) bool {
 	for _, e := range []*Env{&a, &b} {
 		e.Vars, e.Approvers, e.Line = nil, nil, 0
 		e.Components = slices.Sorted(slices.Values(e.Components))
+		e.After = slices.Sorted(slices.Values(e.After))
 	}
 	return reflect.DeepEqual(a, b)
 }

@@ -9,21 +9,25 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// IdentityWarnings returns the entries of identity.gates that protect no gate, and those that too few
-// signers can meet. dir is the workspace's checkout.
-func IdentityWarnings(dir string, w *project.Workspace) (warnings []string) {
+// UndeclaredGates returns the entries of identity.gates that guard nothing. given are the gates that the running command names.
+func UndeclaredGates(dir string, w *project.Workspace, given ...string) []project.UndeclaredGate {
+	if !w.Declaration.Identity.NeedsSigners() {
+		return nil
+	}
+	return w.Declaration.UndeclaredGates(append(stepGates(dir, w), given...))
+}
+
+// IdentityWarnings returns the entries of identity.gates that too few signers can meet.
+func IdentityWarnings(w *project.Workspace) (warnings []string) {
 	id := w.Declaration.Identity
 	if id == nil || len(id.Gates) == 0 {
 		return nil
 	}
-	gates, quorum := declaredGates(dir, w), 1
+	quorum := 1
 	for _, e := range w.Declaration.Envs("") {
 		quorum = max(quorum, e.MinApprovals)
 	}
 	for _, name := range slices.Sorted(maps.Keys(id.Gates)) {
-		if !slices.ContainsFunc(gates, func(gate string) bool { return project.BaseGate(gate) == project.BaseGate(name) }) {
-			warnings = append(warnings, fmt.Sprintf("identity.gates.%s matches no declared gate, so it requires no signature unless a command's --gate or --wave-gate names it; check its spelling", name))
-		}
 		if n, why := countSigners(id, id.Gates[name].Class); n < quorum {
 			warnings = append(warnings, fmt.Sprintf("identity.gates.%s cannot be met: it needs %d and has %d usable signers in %s; %s", name, quorum, n, id.SignersFile, why))
 		}
@@ -47,11 +51,8 @@ func countSigners(id *project.Identity, class string) (n int, why string) {
 	return min(len(names), len(keys)), cmp.Or(why, "add a key for each approver, and commit the file")
 }
 
-// declaredGates lists the gates of environments, components and Ops. An invalid Op is reported elsewhere.
-func declaredGates(dir string, w *project.Workspace) (gates []string) {
-	for _, e := range w.Declaration.Envs("") {
-		gates = append(gates, e.Gate, e.WaveGate)
-	}
+// stepGates lists the gates of components and Ops. An invalid Op is reported elsewhere.
+func stepGates(dir string, w *project.Workspace) (gates []string) {
 	for _, p := range w.Projects {
 		components := slices.Clone(p.Components)
 		files, _ := OpFiles(dir, w, p)

@@ -69,7 +69,7 @@ func TestCodeOwners(t *testing.T) {
 		{"", "* @all\r/infra/db/ @dba\r", "1 [@dba]"},
 		{"", "\xff\xfe*\x00 \x00@\x00a\x00\r\x00\n\x00", "1 [@a]"},
 		{"", "\xfe\xff\x00*\x00 \x00@\x00a", "1 [@a]"},
-		{".gitea/", "other/.*|infra/.* @a\ninfra/d/?b/.* @b\n(?i)INFRA/.* @c\n^infra/db/main.tf @d", "1 [@a @b @c @d]"},
+		{".gitea/", "other/.*|infra/.* @a\ninfra/d/?b/.* @b\n(?i)INFRA/.* @c\n^infra/db/main.tf @d", "1 [@a]1 [@b]1 [@c]1 [@d]"},
 		{"", "db/ @dba\n*.tf @all", "1 [@all]"},
 		{"", "* @all\ndb @dba", "1 [@dba]"},
 		{"", "* @all\n/db @dba\ninfra/* @top\ninfra/d @d", "1 [@all]"},
@@ -79,7 +79,12 @@ func TestCodeOwners(t *testing.T) {
 		{"", "* @all\n/infra/db", ""},
 		{"", "* @all\n[Data team][2] @a @b\n/infra/\n^[Docs]\n* @writer", "1 [@all]2 [@a @b]"},
 		{"", "!/infra/db/\n* @all", ""},
-		{".gitea/", "infra/db/.* @dba\n.*\\\\.tf @all\n!infra/.* @other", "1 [@all @dba]"},
+		{".gitea/", "infra/db/.* @dba\n.*\\\\.tf @all\n!infra/.* @other", "1 [@dba]1 [@all]"},
+		{".gitea/", "infra/.* @a @b\n.* @b @a", "1 [@a @b]"},
+		{".gitea/", "Infra/DB/.* @dba\n!INFRA/.* @other", "1 [@dba]1 [@other]"},
+		{"", "* @all\n/Infra/DB/ @dba", "1 [@all]1 [@dba]"},
+		{"", "* @all\n/Infra/", "1 [@all]"},
+		{".gitlab/", "* @all\n!/Infra/", "1 [@all]"},
 		{".gitea/", "/infra/(?!app/).* @dba\n(?!infra/db/).* @other", "1 [@dba]"},
 		{".github/", "* @all\ndb/*.tf @dba\n!/infra/", "1 [@all]"},
 		{".gitlab/", "* @all\ndb/*.tf @dba", "1 [@dba]"},
@@ -243,6 +248,48 @@ func TestUnusableCodeOwnersLines(t *testing.T) {
 		}
 		if got := strings.Join(declare.RuleWarnings(t.TempDir(), &project.Workspace{Declaration: d}), "\n"); !strings.Contains(got, c[2]) {
 			t.Errorf("%q: got %q, want %q", c[1], got, c[2])
+		}
+	}
+}
+
+func TestRulesIgnoreCase(t *testing.T) {
+	t.Parallel()
+	const rule = `"envs": [{"name": "prod"}], "owners": [{"name": "o", "envs": ["PROD"], "roots": ["Prod-*"], "types": ["AWS_DB_*"], "approvers": ["github:dba"]}]`
+	set := ruleSet(t, rule, "", "prod-db=db")
+	rules := project.Rulebook{set}.For(set)
+	if len(rules) != 1 || !rules[0].Selects("prod-db") || rules[0].Selects("dev-db") || !rules[0].SelectsChange("aws_db_instance", "update") {
+		t.Errorf("got %+v", rules)
+	}
+	if project.MatchName("Prod-*", "prod-db") {
+		t.Error("a selector that grants ignores case")
+	}
+	twins := ruleSet(t, `"owners": [{"name": "c", "codeowners": "CODEOWNERS"}]`, "/a/ @a\n/b/ @b", "app=a", "App=b")
+	if got := ownersOf(project.Rulebook{twins}.For(twins), "app"); got != "1 [@a]" {
+		t.Errorf("app has the owners %s", got)
+	}
+}
+
+func TestEachLineOfGiteasCodeOwnersGuardsItself(t *testing.T) {
+	t.Parallel()
+	const rule, platform, dba = `"owners": [{"name": "c", "codeowners": ".gitea/CODEOWNERS"}]`, "live/.* @platform\n", "live/db/.* @dba\n"
+	set := ruleSet(t, rule, platform+dba, "db=live/db")
+	for file, want := range map[string]string{
+		dba + platform:                 "",
+		".* @sec\n" + platform + dba:   "",
+		platform:                       "[@dba] removed",
+		dba:                            "[@platform] removed",
+		platform + "live/db/.* @other": "[@dba] [@other]",
+	} {
+		got := ""
+		for _, c := range set.Changes(ruleSet(t, rule, file, "db=live/db")) {
+			if c.New == nil {
+				got += fmt.Sprint(c.Old.Approvers, " removed")
+			} else {
+				got += fmt.Sprint(c.Old.Approvers, c.New.Approvers)
+			}
+		}
+		if got != want {
+			t.Errorf("%q: got %q, want %q", file, got, want)
 		}
 	}
 }

@@ -77,7 +77,6 @@ func TestIdentityWarnings(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ gate, class, signers, want string }{
 		{"pr-apply", "", "a " + publicKey, ""},
-		{"pr-aply", "", "a " + publicKey, "matches no declared gate"},
 		{"pr-apply", "", "", "has 0 usable signers"},
 		{"pr-apply", "", `a namespaces="git" ` + publicKey, "for a, line 1 limits the key"},
 		{"pr-apply", "dba", "a " + publicKey, "grant roles"},
@@ -87,7 +86,7 @@ func TestIdentityWarnings(t *testing.T) {
 			t.Fatal(err)
 		}
 		d.Identity.Gates = map[string]project.GateRule{tt.gate: {Class: tt.class}}
-		got := strings.Join(IdentityWarnings(t.TempDir(), &project.Workspace{Declaration: d}), "\n")
+		got := strings.Join(IdentityWarnings(&project.Workspace{Declaration: d}), "\n")
 		if !strings.Contains(got, tt.want) || (got == "") != (tt.want == "") {
 			t.Errorf("%+v: %q", tt, got)
 		}

@@ -22,6 +22,13 @@ func (r *repository) pools(ctx context.Context) (out []finding) {
 		return []finding{unchecked("%v", err)}
 	}
 	envs := r.envsByPool()
+	if r.workspace != nil {
+		for _, env := range r.serverEnvs() {
+			if err := r.Config.CheckPool(r.listed, env.Name); err != nil {
+				out = append(out, failed("%v", err))
+			}
+		}
+	}
 	for _, pool := range r.Config.PoolNames() {
 		switch names := strings.Join(envs[pool], ", "); {
 		case names == "":
@@ -47,6 +54,9 @@ func (r *repository) envsByPool() map[string][]string {
 		return envs
 	}
 	for _, env := range r.serverEnvs() {
+		if r.Config.CheckPool(r.listed, env.Name) != nil {
+			continue
+		}
 		pool := r.Config.PoolOf(r.listed, env.Name)
 		envs[pool] = append(envs[pool], env.Name)
 	}

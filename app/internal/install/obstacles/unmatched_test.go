@@ -197,7 +197,7 @@ func TestEntriesThatMatchNothing(t *testing.T) {
 		"paths that match":      {owners("CODEOWNERS", "* @a\n/app/ @b\n*.md @c\ndocs/ @d\n/.* @e\n/vendor/lib/x.tf @f", "a/docs/x.md", "vendor/lib"), ""},
 		"a stale path":          {owners("CODEOWNERS", "* @a\n/old/ @b"), `unmatched: line 2: "/old/" matches no file; .*`},
 		"a stale expression":    {owners(".gitea/CODEOWNERS", ".* @a\nApp/.* @b"), `unmatched: line 2: "App/.\*" matches no file; .*`},
-		"other capitals":        {owners("CODEOWNERS", "* @a\n/App/ @b"), `CODEOWNERS:2: "/App/" does not own the root in app, .*`},
+		"other capitals":        {owners("CODEOWNERS", "* @a\n/App/ @b"), `CODEOWNERS:2: "/App/" differs in case from the root in app, .*`},
 		"quotes":                {owners("CODEOWNERS", "* @a\n\"/app/\" @b"), `CODEOWNERS:2: the quotes of .*`},
 		"an expression as glob": {owners("CODEOWNERS", "* @a\n/app/.* @b", "app/.terraform.lock.hcl"), `CODEOWNERS:2: .* not as a regular expression.*`},
 		"many stale paths":      {owners("CODEOWNERS", "* @a"+strings.Repeat("\n/old/ @b", 30)), `(unmatched: line .*\n){20}unmatched: more entries .*`},

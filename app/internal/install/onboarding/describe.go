@@ -140,8 +140,8 @@ func (d *description) envs() {
 		when := "after the merge"
 		if !env.ApplyOnMerge {
 			when = "not yet"
-		} else if env.After != "" {
-			when = "after " + note.Inline(env.After)
+		} else if len(env.After) > 0 {
+			when = "after " + d.names(env.After)
 		}
 		rows = append(rows, fmt.Sprintf("| %s | %s | %s |", note.Inline(env.Name), when, cmp.Or(d.names(env.Approvers), "anyone with write access")))
 	}

@@ -2,6 +2,7 @@ package onboarding
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -18,7 +19,7 @@ func TestTheDescriptionIsInertAndFits(t *testing.T) {
 	finding := []scaffold.Finding{{What: hostile, Why: hostile}}
 	scan := &scaffold.Result{
 		Required: []string{hostile}, Appliers: finding, Skipped: finding, Unparsed: finding, NotCarried: finding,
-		Envs:        []scaffold.Env{{Name: hostile, After: hostile, Approvers: []string{hostile}, ApplyOnMerge: true}},
+		Envs:        []scaffold.Env{{Name: hostile, After: []string{hostile}, Approvers: []string{hostile}, ApplyOnMerge: true}},
 		Warnings:    []scaffold.Warning{{Message: hostile, About: []string{hostile}}},
 		Credentials: map[string][]string{hostile: {hostile}},
 	}
@@ -42,7 +43,7 @@ func TestTheBlocksOfADescriptionLoad(t *testing.T) {
 	t.Parallel()
 	scan := &scaffold.Result{
 		Forge: "gitlab", Repository: "acme/infra", WorkspaceFile: "chant.workspace.jsonc", Appliers: []scaffold.Finding{{What: "Atlantis"}},
-		Envs: []scaffold.Env{{Name: "dev"}, {Name: "prod", After: "dev"}}, Credentials: map[string][]string{"dev": {"aws"}, "prod": {"aws"}, "qa": {"aws"}},
+		Envs: []scaffold.Env{{Name: "dev"}, {Name: "prod", After: []string{"dev"}}}, Credentials: map[string][]string{"dev": {"aws"}, "prod": {"aws"}, "qa": {"aws"}},
 	}
 	text := describe(scan, []string{"qa"}, 8000)
 	server := regexp.MustCompile("```yaml\n([^`]*)```").FindAllStringSubmatch(text, -1)
@@ -57,7 +58,7 @@ func TestTheBlocksOfADescriptionLoad(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if env := w.Declaration.Bot.Envs[1]; blocks != 3 || !env.ApplyOnMerge || !env.BlockMerge || len(env.Approvers) != 1 || env.After != "dev" {
+	if env := w.Declaration.Bot.Envs[1]; blocks != 3 || !env.ApplyOnMerge || !env.BlockMerge || len(env.Approvers) != 1 || !slices.Equal(env.After, []string{"dev"}) {
 		t.Errorf("got %+v from:\n%s", env, text)
 	}
 }

@@ -47,11 +47,14 @@ func TestVisibleFactsAreUsedOrNamed(t *testing.T) {
 		files []string
 		want  string
 	}{
-		{"prod staging dev", nil, `[{dev  [] true} {staging dev [] true} {prod staging [] true}]`},
+		{"prod staging dev", nil, `[{dev [] [] true} {staging [dev] [] true} {prod [staging] [] true}]`},
 		{"envs/dev/a envs/prod/a", nil, `{"match": "envs/{env}/{app}", "env": "{env}"}`},
 		{"envs/dev/a envs/prod/prod", nil, `"envs/`},
-		{"prod staging uat dev", nil, `{prod dev [] true}`},
-		{"prod dev", []string{"dev/read.tf", readsProd}, `{prod  [] true}`},
+		{"prod staging uat dev", nil, `{staging [dev] [] true} {uat [dev] [] true} {prod [staging uat] [] true}`},
+		{"prod staging uat", nil, `{"name": "prod", "after": ["staging", "uat"]}`},
+		{"envs/dev1/a envs/dev2/a envs/prod/a", nil, `{prod [dev1 dev2] [] true}`},
+		{"prod staging dev", []string{"dev/read.tf", strings.Replace(readsProd, "prod", "staging", 1)}, `{prod [dev staging] [] true}`},
+		{"prod dev", []string{"dev/read.tf", readsProd}, `{prod [] [] true}`},
 		{"a", []string{".terrateam/config.yml", ""}, `"applyOnMerge": false, "blockMerge": false`},
 		{"a", []string{".spacelift/config.yml", ""}, `"guess": ["workspace"]`},
 		{"a", []string{"Makefile", "up:\n\tterraform apply"}, `applier make: Makefile`},

@@ -61,13 +61,20 @@ func (r *Result) ApproversBlock(envs ...string) settings.Block {
 	}
 	var entries []settings.Value
 	for _, name := range envs {
-		var after string // someone who replaces the list with this one must not lose the order
+		var after []string // someone who replaces the list with this one must not lose the order
 		if i := slices.IndexFunc(r.Envs, func(env Env) bool { return env.Name == name }); i >= 0 {
 			after = r.Envs[i].After
 		}
-		entries = append(entries, settings.Env(name, settings.Set("after", settings.Text(after)), settings.Set("approvers", settings.Texts(who))))
+		entries = append(entries, settings.Env(name, settings.Set("after", nameOrList(after)), settings.Set("approvers", settings.Texts(who))))
 	}
 	return settings.In(r.WorkspaceFile, settings.Envs(entries...))
+}
+
+func nameOrList(names []string) settings.Value {
+	if len(names) == 1 {
+		return settings.Text(names[0])
+	}
+	return settings.Texts(names...)
 }
 
 // warnAboutEntry is for a fix in the entry or rule of a root, whose value only a person knows. Its message has FILE for their file.

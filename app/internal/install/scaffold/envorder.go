@@ -5,54 +5,57 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/project"
 )
 
 // stages are the names whose order is a convention, earliest first.
 var stages = []*regexp.Regexp{
-	regexp.MustCompile(`^(development|develop|devel|dev|non-?prod(uction)?)$`),
-	regexp.MustCompile(`^(testing|test|tst|qa|sit|integration)$`),
-	regexp.MustCompile(`^(staging|stage|stg|uat|pre-?prod(uction)?)$`),
+	regexp.MustCompile(`^(development|develop|devel|dev|non-?prod(uction)?)\d*$`),
+	regexp.MustCompile(`^(testing|test|tst|qa|sit|integration)\d*$`),
+	regexp.MustCompile(`^(staging|stage|stg|uat|pre-?prod(uction)?)\d*$`),
 	production,
 }
 
-// stageOf returns an index of stages, or -1.
+// stageOf returns an index of stages, or -1. The stage may be one word of the name, as in prod-eu.
 func stageOf(env string) int {
-	return slices.IndexFunc(stages, func(stage *regexp.Regexp) bool { return stage.MatchString(env) })
+	word := envOfLabel(env)
+	return slices.IndexFunc(stages, func(stage *regexp.Regexp) bool { return stage.MatchString(word) })
 }
 
 func byStage(a, b string) int { return cmp.Or(cmp.Compare(stageOf(a), stageOf(b)), cmp.Compare(a, b)) }
 
-// predecessor returns the environment of the nearest earlier stage that has exactly one, or "".
-func predecessor(env string, others []string) string {
-	for stage := stageOf(env) - 1; stage >= 0; stage-- {
-		if found := slices.DeleteFunc(slices.Clone(others), func(name string) bool { return stageOf(name) != stage }); len(found) == 1 {
-			return found[0]
-		}
+// predecessors returns the environments of all earlier stages, without those that another of them waits for.
+func predecessors(env string, others []string, order project.EnvOrder) []string {
+	earlier := slices.DeleteFunc(slices.Clone(others), func(name string) bool { return stageOf(name) < 0 || stageOf(name) >= stageOf(env) })
+	var implied []string
+	for _, name := range earlier {
+		implied = append(implied, order.Earlier(name)...)
 	}
-	return ""
+	return slices.SortedFunc(slices.Values(lists.Without(earlier, implied)), byStage)
 }
 
-// envOrder returns the "after" of new environments. Declared ones that have no order get no follower.
-func (s *scanner) envOrder(added []string) map[string]string {
+// envOrder returns the "after" of new environments, which are sorted by stage. Declared ones that have no order get no follower.
+func (s *scanner) envOrder(added []string) project.EnvOrder {
 	declared := s.existing.envs()
-	if len(declared) > 1 && !slices.ContainsFunc(declared, func(e project.Env) bool { return e.After != "" }) {
+	if len(declared) > 1 && !slices.ContainsFunc(declared, func(e project.Env) bool { return len(e.After) > 0 }) {
 		return nil
 	}
+	order := project.EnvOrder{}
 	others := slices.Clone(added)
 	for _, e := range declared {
+		order[e.Name] = e.After
 		if e.ApplyOnMerge && e.Branch == s.result.Branch {
 			others = append(others, e.Name)
 		}
 	}
-	after := map[string]string{}
 	needed := s.neededEarlier()
 	for _, env := range added {
 		if !needed[env] {
-			after[env] = predecessor(env, others)
+			order[env] = predecessors(env, others, order)
 		}
 	}
-	return after
+	return order
 }
 
 // neededEarlier returns the environments whose outputs an earlier stage reads. If one waited for its reader, neither could apply.

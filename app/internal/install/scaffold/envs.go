@@ -23,9 +23,9 @@ type envSettings struct {
 type envEntry struct {
 	Name string `json:"name"`
 	*envSettings
-	After      string   `json:"after,omitempty"`
-	Gate       string   `json:"gate,omitempty"`
-	Components []string `json:"components,omitempty"`
+	After      project.EnvNames `json:"after,omitempty"`
+	Gate       string           `json:"gate,omitempty"`
+	Components []string         `json:"components,omitempty"`
 }
 
 // newDefaults only plans while another tool applies. That tool may need every status to pass, so none stays pending.

@@ -67,10 +67,10 @@ type Result struct {
 
 // Env is an environment with its inherited settings. Without Approvers, any writer may approve.
 type Env struct {
-	Name         string   `json:"name"`
-	After        string   `json:"after,omitempty"`
-	Approvers    []string `json:"approvers,omitempty"`
-	ApplyOnMerge bool     `json:"applyOnMerge"`
+	Name         string           `json:"name"`
+	After        project.EnvNames `json:"after,omitempty"`
+	Approvers    []string         `json:"approvers,omitempty"`
+	ApplyOnMerge bool             `json:"applyOnMerge"`
 }
 
 // OtherCheck is a check that cannot be required. Another file may have one of the same name that can.

@@ -42,16 +42,16 @@ func AddOutlook(ctx context.Context, client *repository.Client, number int, env 
 		in.Held.Roots = append(in.Held.Roots, m.Member)
 	}
 	in.Held.Roots = append(in.Held.Roots, plan.Upstream...)
-	if env.After == "" {
+	if len(env.After) == 0 {
 		return nil
 	}
-	in.After.Env = env.After
-	first, stored := hosting.PlanAt(others, place{Env: project.Env{Name: env.After}, Member: plan.Member})
+	in.After.Env = env.After[0] // one comparison keeps the note short
+	first, stored := hosting.PlanAt(others, place{Env: project.Env{Name: in.After.Env}, Member: plan.Member})
 	switch {
 	case stored:
 		in.After.Document = hosting.KnownChanges(first)
 	case client.Forge != nil:
-		in.After.Document, err = jobDocument(ctx, client, snap, number, env.After, plan)
+		in.After.Document, err = jobDocument(ctx, client, snap, number, in.After.Env, plan)
 	}
 	return err
 }

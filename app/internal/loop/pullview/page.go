@@ -9,6 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // Page is what is stored for the page of a pull request, besides its states.
@@ -131,16 +132,11 @@ func (v View) eventsSince(last PullState, toldApproval string, open bool, now ti
 func Listed(states []PullState) []PullState {
 	current := slices.ContainsFunc(states, func(s PullState) bool { return !s.Former })
 	listed := slices.DeleteFunc(slices.Clone(states), func(s PullState) bool { return s.Former && current && s.Result == "" })
-	after := map[string]string{}
+	order := project.EnvOrder{}
 	for _, s := range states {
-		after[s.Env] = s.Row.After
+		order[s.Env] = strings.Fields(s.Row.After)
 	}
-	depth := func(env string) (n int) {
-		for ; after[env] != "" && n < len(after); n++ {
-			env = after[env]
-		}
-		return n
-	}
+	depth := func(env string) int { return len(order.Earlier(env)) }
 	slices.SortStableFunc(listed, func(a, b PullState) int { return depth(a.Env) - depth(b.Env) })
 	return listed
 }

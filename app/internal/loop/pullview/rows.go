@@ -35,7 +35,7 @@ func (v View) IsSettled(before []PullState) bool {
 func (v View) WithRow(before []PullState) View {
 	last, found := StateAt(before, v.At.Env.Name, v.At.Member)
 	v.Row = note.RowOf(v.rowNote(), v.phase())
-	v.Row.After = v.At.Env.After
+	v.Row.After = strings.Join(v.At.Env.After, " ")
 	if !v.isDeclared() {
 		v.Row.After = last.Row.After
 	}

@@ -108,10 +108,8 @@ func (s *scope) add(at claim, env Env) {
 }
 
 func selectsEnv(e Entry, env Env) bool {
-	return len(e.Items[Envs]) == 0 || slices.ContainsFunc(e.Items[Envs], func(item Item) bool { return matchesName(item.Text, env.Name) })
+	return len(e.Items[Envs]) == 0 || slices.ContainsFunc(e.Items[Envs], func(item Item) bool { return project.MatchName(item.Text, env.Name) })
 }
-
-func matchesName(glob, name string) bool { return project.Rule{Roots: []string{glob}}.Selects(name) }
 
 func (c *checker) repository(item Item, served bool) {
 	exists, asked := c.Exists[item.Text]
@@ -147,7 +145,7 @@ func (c *checker) withoutEnv(e Entry, repos []Repository) {
 func (c *checker) items(e Entry, kind string, s scope) {
 	var claims []claim
 	for _, item := range e.Items[kind] {
-		matched := slices.DeleteFunc(slices.Clone(s.candidates), func(one candidate) bool { return !matchesName(item.Text, one.name) })
+		matched := slices.DeleteFunc(slices.Clone(s.candidates), func(one candidate) bool { return !project.MatchName(item.Text, one.name) })
 		switch {
 		case slices.ContainsFunc(matched, func(one candidate) bool { return !c.taken[one.claim] }):
 		case s.open:
@@ -171,7 +169,7 @@ func (s scope) advice(text string) string {
 	loose := strings.ToLower(strings.Trim(path.Clean(strings.TrimSpace(text)), "/"))
 	var names []string
 	for _, one := range s.candidates {
-		if matchesName(loose, strings.ToLower(one.name)) || one.dir != "" && project.MatchGlob(loose, strings.ToLower(one.dir)) {
+		if project.MatchName(loose, strings.ToLower(one.name)) || one.dir != "" && project.MatchGlob(loose, strings.ToLower(one.dir)) {
 			return fmt.Sprintf("write the name as it is declared, such as %q", one.name)
 		}
 		names = append(names, one.name)

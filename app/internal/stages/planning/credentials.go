@@ -44,7 +44,7 @@ func (s *Session) openCredentials(ctx context.Context) (err error) {
 func (s *Session) entryOf(member string) stage.Entry {
 	if host, byRoot := s.Credentials.(stage.RootCredentials); byRoot {
 		for _, e := range host.Entries(s.in.Site.Repo, s.in.Env.Name) {
-			if (project.Rule{Roots: e.Roots}).Selects(s.qualified(member)) {
+			if slices.ContainsFunc(e.Roots, func(glob string) bool { return project.MatchName(glob, s.qualified(member)) }) {
 				return e
 			}
 		}

@@ -25,7 +25,7 @@ func (p *planner) withEarlier(ctx context.Context, m *member, target engine.Targ
 	if !IsStateless(m.StepRef) || p.in.instance != nil || p.in.scope.steps[m.id()] == nil {
 		return step, nil
 	}
-	step.Target.Followed = slices.ContainsFunc(now.in.Envs, func(env project.Env) bool { return env.After == now.in.Env.Name })
+	step.Target.Followed = slices.ContainsFunc(now.in.Envs, func(env project.Env) bool { return slices.Contains(env.After, now.in.Env.Name) })
 	step.Lister = p.listerOf(m.Step())
 	if step.Lister == nil {
 		return step, nil

@@ -68,7 +68,7 @@ func (in PlanInput) selectChanged(ctx context.Context) (graph.Selection, []strin
 	}
 	warnings := s.warningsFor(selection.Order())
 	if c := in.Checkout; c != nil && c.Workspace != nil {
-		warnings = append(warnings, declare.IdentityWarnings(c.Dir, c.Workspace)...)
+		warnings = append(warnings, declare.IdentityWarnings(c.Workspace)...)
 	}
 	for _, name := range selection.Unclaimed {
 		root := in.Project.Roots[name]

@@ -64,9 +64,19 @@ func (s *scanned) deployable(files []string, accounted func(dir string) bool) ([
 	return slices.Sorted(maps.Keys(found)), nil
 }
 
-// checkUndeclared names the roots that a change has and the project lacks. With rules, that fails a pull request.
+// checkUndeclared finds the signed gates and the roots that lack a declaration.
+func (in PlanInput) checkUndeclared(ctx context.Context) ([]string, error) {
+	ofGates, err := in.checkSignedGates(ctx)
+	if err != nil {
+		return nil, err
+	}
+	ofRoots, err := in.checkUndeclaredRoots(ctx)
+	return append(ofRoots, ofGates...), err
+}
+
+// checkUndeclaredRoots names the roots that a change has and the project lacks. With rules, that fails a pull request.
 // An apply only warns, since the other roots are not at fault.
-func (in PlanInput) checkUndeclared(ctx context.Context) (warnings []string, err error) {
+func (in PlanInput) checkUndeclaredRoots(ctx context.Context) (warnings []string, err error) {
 	if !in.tracksStates() || in.Only != nil {
 		return nil, nil
 	}
