@@ -46,7 +46,8 @@ func newWorld(t *testing.T) *world {
 	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute) // machines that run tests are slow and shared
 	t.Cleanup(cancel)
 	example := demo.TwoRoots()
-	example.Alone = true // most tests are of what has to happen between two roots
+	example.Alone = true     // most tests are of what has to happen between two roots
+	example.NoReviews = true // they approve with a comment alone
 	w, err := demo.New(ctx, t.TempDir(), terraform, example)
 	if err != nil {
 		t.Fatal(err)

@@ -27,6 +27,8 @@ type Example struct {
 	Roots   []Root
 	Volumes []string // attached to the machine, below /srv/volumes
 	Alone   bool     // no root is planned together with another, whatever it reads
+	// NoReviews takes the review rule out of the declaration.
+	NoReviews bool
 }
 
 // Root is one of an example's, and the values its variables had when it was applied.
@@ -130,6 +132,9 @@ func (w *World) Files() (map[string]string, error) {
 	}
 	for name, text := range files {
 		files[name] = w.here(text)
+	}
+	if w.Example.NoReviews {
+		files[workspaceFile] = strings.Replace(files[workspaceFile], `"security": ["review-rules"],`, "", 1)
 	}
 	var config map[string]any
 	if err := json.Unmarshal([]byte(files["chant.config.json"]), &config); err != nil {

@@ -45,6 +45,7 @@ func TestAWSEstate(t *testing.T) {
 	}
 
 	w.env = "dev"
+	w.reviews("alice", p, "Looks right.")
 	w.approved(p)
 	sha := w.merge(p, "squash")
 	w.green(sha)

@@ -35,6 +35,7 @@ func newJourney(t *testing.T) journey {
 	dir := t.TempDir()
 	two := demo.TwoRoots()
 	two.Alone = true
+	two.NoReviews = true
 	example := &demo.World{Example: two, Dir: dir, State: filepath.Join(dir, "state"), Terraform: testenv.Planner(t)}
 	if err := os.Mkdir(example.State, 0o700); err != nil {
 		t.Fatal(err)

@@ -39,6 +39,7 @@ func TestTheMixedExampleNeedsARoundOnlyForItsHole(t *testing.T) {
 	}
 	w.start()
 	pr := w.propose("mixed", files)
+	must(w.Forge.As(w.Alice).Review(pr, "APPROVE", ""))(t)
 	w.approved(pr)
 	for _, want := range []string{"one group", "/api/database", "re-checked on apply"} {
 		if !strings.Contains(w.note(pr), want) {
