@@ -103,3 +103,19 @@ func (h Holds) frozenWholeAt(at time.Time) bool {
 func (h Holds) Freezes() []Hold {
 	return slices.DeleteFunc(slices.Clone(h.Holds), func(hold Hold) bool { return hold.Cause != Frozen })
 }
+
+// ShareFreeze adds another project's freeze of the whole environment, unless this project has heard of it.
+func (h *Holds) ShareFreeze(other Holds) {
+	isWhole := func(hold Hold) bool { return hold.Cause == Frozen && len(hold.Members) == 0 }
+	i := slices.IndexFunc(other.Holds, isWhole)
+	if i < 0 || slices.ContainsFunc(h.Holds, isWhole) {
+		return
+	}
+	hold := other.Holds[i]
+	since, _ := time.Parse(time.RFC3339Nano, hold.Timestamp) // checked when it was read
+	if slices.ContainsFunc(h.Acts, func(act FreezeAct) bool { return len(act.Members) == 0 && !act.At.Before(since) }) {
+		return
+	}
+	hold.Except = nil // they are the other project's roots
+	h.Holds = append(slices.Clip(h.Holds), hold)
+}

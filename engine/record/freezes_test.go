@@ -60,3 +60,32 @@ func TestAForgottenCommentChangesNothing(t *testing.T) {
 		t.Fatalf("a command line with a slow clock left %+v", h.Holds)
 	}
 }
+
+func TestAFreezeIsSharedWithAProjectThatHasNotHeardOfIt(t *testing.T) {
+	t.Parallel()
+	at := func(second int64) time.Time { return time.Unix(second, 0) }
+	var top Holds
+	top.Act(FreezeAct{By: "alice", At: at(10)})
+	top.Act(FreezeAct{By: "alice", At: at(11), Ends: true, Members: []string{"db"}})
+	for name, tt := range map[string]struct {
+		acts   []FreezeAct
+		frozen bool
+	}{
+		"a new project":            {nil, true},
+		"an earlier unfreeze":      {[]FreezeAct{{Ends: true, At: at(5)}}, true},
+		"a later unfreeze":         {[]FreezeAct{{Ends: true, At: at(20)}}, false},
+		"an unfreeze of that root": {[]FreezeAct{{Ends: true, At: at(20), Members: []string{"db"}}}, false},
+	} {
+		var own Holds
+		for _, act := range tt.acts {
+			if act.At.After(at(10)) {
+				own.ShareFreeze(top)
+			}
+			own.Act(act)
+		}
+		own.ShareFreeze(top)
+		if got := own.Freeze("db") != nil; got != tt.frozen {
+			t.Errorf("%s: frozen is %t", name, got)
+		}
+	}
+}

@@ -34,9 +34,16 @@ func ReadEnv(snap *ledger.Snapshot, prefix, name string) (rootstate.Env, error) 
 }
 
 // ReadHolds is ReadEnv with the holds only, so that a freeze works while another record is invalid.
+// A workspace member also gets a freeze of the whole environment from before it was added.
 func ReadHolds(snap *ledger.Snapshot, prefix, name string) (rootstate.Env, error) {
 	holds, err := read(snap, record.HoldsPath(prefix, name), record.ParseHolds)
-	return rootstate.Env{Name: name, Holds: *cmp.Or(holds, &record.Holds{Env: name})}, err
+	env := rootstate.Env{Name: name, Holds: *cmp.Or(holds, &record.Holds{Env: name})}
+	if err != nil || prefix == "" {
+		return env, err
+	}
+	top, err := ReadHolds(snap, "", name)
+	env.Holds.ShareFreeze(top.Holds)
+	return env, err
 }
 
 // ReadStates is ReadEnv with the states only.

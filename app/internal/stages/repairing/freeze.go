@@ -43,7 +43,7 @@ func (e Env) Freeze(ctx context.Context, act record.FreezeAct, quote func(string
 		message = "Unfreeze"
 	}
 	var ended []string
-	for _, p := range e.Projects {
+	for _, p := range e.storesOf(roots) {
 		act.Members = lists.Among(roots, namesOf(known[p]))
 		var before, after []record.Hold
 		if err := repository.EditHolds(ctx, e.site, message, project.LedgerPrefix(p), e.Name, func(env *rootstate.Env) {
@@ -53,6 +53,9 @@ func (e Env) Freeze(ctx context.Context, act record.FreezeAct, quote func(string
 			after = env.Holds.Freezes()
 		}); err != nil {
 			return nil, err
+		}
+		if !slices.Contains(e.Projects, p) {
+			continue
 		}
 		for _, hold := range after {
 			lines = append(lines, "Frozen in "+e.describe(p, hold, quote))
@@ -70,6 +73,15 @@ func (e Env) Freeze(ctx context.Context, act record.FreezeAct, quote func(string
 		lines = append(lines, "A later freeze or unfreeze takes precedence over this one.")
 	}
 	return append(ended, lines...), nil
+}
+
+// storesOf returns the projects that store an act. The top of the ledger has each one about the whole
+// environment, even without a root project, because later workspace members read it there.
+func (e Env) storesOf(roots []string) []string {
+	if len(roots) > 0 || slices.Contains(e.Projects, "") {
+		return e.Projects
+	}
+	return append(slices.Clone(e.Projects), "")
 }
 
 // freezable checks roots, and returns those that each project has.
