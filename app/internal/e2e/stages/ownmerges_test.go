@@ -1,11 +1,15 @@
 package stages_test
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
 )
@@ -32,6 +36,30 @@ func (e *estate) opensWith(values string, logins ...string) {
 	if gaps := e.audit().Gaps; len(gaps) > 0 {
 		e.t.Errorf("gaps: %+v", gaps)
 	}
+}
+
+// sensitivePlanner adds a sensitive value to every change.
+type sensitivePlanner struct{ queuedPlanner }
+
+func (p sensitivePlanner) For(engine.Repo, string, string, stage.CredentialKind) (stage.Driver, error) {
+	return p, nil
+}
+
+func (p sensitivePlanner) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (engine.Planned, error) {
+	planned, err := p.valuePlanner.Plan(ctx, t, sink)
+	for i := range planned.Part.Entries {
+		e := &planned.Part.Entries[i]
+		e.Attributes = append(e.Attributes, changeset.Attribute{Path: "password", Sensitive: true})
+	}
+	return planned, err
+}
+
+// ownSensitiveUpdate has carol, who owns updates, approve one of b in #1.
+func (e *estate) ownSensitiveUpdate() {
+	e.addRules(`"owners": [{"name": "updates", "actions": ["update"], "approvers": ["github:carol"]}]`)
+	e.Drivers = sensitivePlanner{queuedPlanner{e.planner, func() {}}}
+	e.edit(1, rootB, "1", "2")
+	e.check(e.approvePull("carol", 1))
 }
 
 func TestPeopleAreCountedMergeByMerge(t *testing.T) {
@@ -90,6 +118,39 @@ func TestPeopleAreCountedMergeByMerge(t *testing.T) {
 			e.by("alice", 2, estateTF, "x = 1", "x = 2")
 			e.merge(2)
 			e.opensWith("21111", "carol", "bob", "alice")
+		},
+		"a later pull request does not stand in for the owner of a dropped var file": func(e *estate) {
+			e.write(50, "roots/b/prod.tfvars", "v = 1")
+			e.edit(50, configFile, `"dir":"roots/b"`, `"dir":"roots/b","varFiles":["prod.tfvars"]`)
+			e.merge(50)
+			e.addCodeOwners("prod.tfvars @carol\n")
+			e.edit(1, configFile, `,"varFiles":["prod.tfvars"]`, "")
+			e.mergeApproved(1, rootB, "1", "2")
+			e.ends(3, "11111")
+			e.mergeApproved(2, rootB, "2", "3")
+			e.check(e.approveRoot("alice", "", e.ends(3, "11111")))
+			e.check(e.approveRoot("carol", "", e.ends(3, "11111")))
+			e.ends(0, "11131")
+		},
+		"other code lapses an owner's approval of a sensitive value": func(e *estate) {
+			e.ownSensitiveUpdate()
+			e.mergeApproved(2, "roots/b/text.tf", "text =", "other =")
+			e.merge(1)
+			e.opensWith("11121", "carol")
+		},
+		"so does code that is merged after it": func(e *estate) {
+			e.ownSensitiveUpdate()
+			e.edit(2, "roots/b/text.tf", "text =", "other =")
+			e.check(e.approvePull("alice", 2))
+			e.merge(1)
+			e.merge(2)
+			e.opensWith("11121", "carol")
+		},
+		"a change to another root does not": func(e *estate) {
+			e.ownSensitiveUpdate()
+			e.mergeApproved(2, "roots/c/text.tf", "text =", "other =")
+			e.merge(1)
+			e.ends(0, "11121")
 		},
 		"a code owner is not asked about a merge of other files": func(e *estate) {
 			e.addCodeOwners("/roots/app/text.tf @carol\n")

@@ -142,13 +142,28 @@ var ruleHistories = map[string]func(*estate){
 		e.merge(1)
 		e.has(0, "1,1,")
 	},
-	"the apply names an approved root that an overlapping edit of the rules left out": func(e *estate) {
+	"the apply fails until an approved root that an overlapping edit left out is declared": func(e *estate) {
 		e.write(1, configFile, configWith(`"rules": [{"match": "roots/{name}/text.tf"}]`))
 		e.write(2, "roots/n/main.tf", rootWith("n", 1))
 		e.check(e.approvePull("alice", 2))
 		e.merge(1)
 		e.merge(2)
-		e.contains(fmt.Sprint(e.has(0, "1,1,").AllWarnings()), "no root is declared for roots/n")
+		e.contains(e.has(1, "1,1,").Report.Message, "no root is declared for roots/n")
+		e.has(1, "1,1,")
+		e.write(3, configFile, configWith(`"rules": [`+ruleOfRoots+`]`))
+		e.approveAndMerge(3)
+		e.has(0, "1,1,1")
+	},
+	"an exclude block that only run --all obeys fails the plan": func(e *estate) {
+		const unit, exclude = "roots/b/terragrunt.hcl", "exclude {\nif = true\nactions = [\"all\"]\n}\n"
+		e.write(1, unit, exclude, rootB, rootWith("b", 2))
+		e.refused(1, "set no_run = true")
+		e.merge(1)
+		e.has(1, "1,1,")
+		e.deleteRoot(2, "b")
+		e.write(2, unit, "")
+		e.approveAndMerge(2)
+		e.has(0, ",1,")
 	},
 	"a var file that no root passes is named": func(e *estate) {
 		e.write(1, configFile, configWith(`"rules": [{"match": "roots/b/{w}.tfvars", "name": "b"}]`), "roots/b/eu.tfvars", "v = 1")

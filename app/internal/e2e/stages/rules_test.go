@@ -1,12 +1,16 @@
 package stages_test
 
 import (
+	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
+	"github.com/chant-bot/chant/app/internal/stages/repairing"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 const onlyAlice = `, "approvers": ["github:alice"]`
@@ -32,6 +36,37 @@ func (e *estate) waiveRules(login string, number int) (err error) {
 func TestChangingWhoApproves(t *testing.T) {
 	t.Parallel()
 	runByRoot(t, onlyAlice+`, "requireReview": true`, map[string]func(*estate){
+		"a mistyped signed gate stops plans and applies until it is corrected": func(e *estate) {
+			const identity = `"identity": {"gates": {"pr-aply": {}}}, `
+			e.edit(1, workspaceFile, `"x-bot"`, identity+`"x-bot"`)
+			e.refused(1, `identity.gates.pr-aply: no environment, component or valid Op declares this gate`)
+			e.mergeUnapproved(1, rootB, "1", "2")
+			e.contains(e.ends(1, "11111").Report.Message, `such as "pr-apply"`)
+			e.mergeApproved(2, workspaceFile, identity, "")
+			e.opensWith("11121", "alice")
+		},
+		"a freeze holds for a workspace member that is added later": func(e *estate) {
+			act := func(ends bool) {
+				env, err := repairing.Find(e.t.Context(), e.Stage, e.site(), "main", "prod")
+				e.check(err)
+				_, err = env.Freeze(e.t.Context(), record.FreezeAct{Ends: ends, By: "github:alice", Reason: "sale", At: e.Now()}, strconv.Quote)
+				e.check(err)
+			}
+			frozen := func(member string) bool {
+				env, err := repository.EnvOf(e.t.Context(), e.site(), member, "prod")
+				e.check(err)
+				return env.Root("db").Freeze != nil
+			}
+			act(false)
+			e.write(1, "later/chant.config.json", "{}")
+			e.edit(1, workspaceFile, `"x-bot"`, `"members": [{"name": "top", "dir": ".", "kind": "chant"}, {"name": "later", "dir": "later", "kind": "chant"}], "x-bot"`)
+			e.merge(1)
+			during := frozen("later")
+			act(true)
+			if !during || frozen("later") || frozen("latest") {
+				e.t.Errorf("frozen before the unfreeze: %t; after it: %t and %t", during, frozen("later"), frozen("latest"))
+			}
+		},
 		"without an approval, both lists hold until a revert": func(e *estate) {
 			e.mergeUnapproved(1, workspaceFile, "github:alice", "github:carol")
 			e.ends(0, "11111")

@@ -44,6 +44,9 @@ func codeOf(tree *tfscan.Tree, o *tfscan.Outline) deployable.Code {
 	}
 	if o.Unit != nil {
 		code.UnitProblem = o.Unit.Problem
+		if o.Unit.OnlyAlone {
+			code.UnitProblem = cmp.Or(code.UnitProblem, deployable.ExcludedFromRunAll)
+		}
 	}
 	for _, file := range code.Inputs {
 		if code.SyntaxError == "" && tfscan.IsConfig(file) && slices.Contains(o.Modules, path.Dir(file)) {

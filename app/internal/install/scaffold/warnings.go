@@ -46,7 +46,7 @@ func (s *scanner) warnAboutRoots() {
 			s.warn("terragrunt", "chant will refuse to plan these units: "+o.Unit.Problem+".", r.Name)
 		}
 		if r.Terragrunt && o.Unit.OnlyAlone {
-			s.warn("terragrunt", "These units have an exclude block that affects only run --all, so chant plans and applies them. Set no_run = true in the block to skip them.", r.Name)
+			s.warn("terragrunt", "chant will refuse to plan these units, because their exclude block affects only run --all. Set no_run = true in the block to skip them.", r.Name)
 		}
 		s.warnAboutVersion(r)
 	}

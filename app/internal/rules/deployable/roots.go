@@ -132,3 +132,6 @@ func (p Project) obstacle(root project.Root) []Finding {
 func (p Project) keepsNoState(root project.Root) bool {
 	return root.Binary == "" && p.Config != nil && p.Config.Terraform != nil && p.Config.Terraform.Binary == "choudoufu"
 }
+
+// ExcludedFromRunAll is why a Terragrunt unit whose exclude block lacks no_run cannot be planned.
+const ExcludedFromRunAll = "its exclude block affects only run --all, which chant does not use; set no_run = true in the block to skip the unit, or remove the block to apply it"

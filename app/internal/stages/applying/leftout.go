@@ -19,6 +19,7 @@ import (
 )
 
 // findLeftOut finds the roots that the rules leave out, and warns of the merges that they miss.
+// It refuses if nobody has excluded such a root.
 func (rn *runner) findLeftOut(ctx context.Context) (rootstate.LeftOut, error) {
 	a := rn.apply
 	left := rootstate.LeftOut{States: planning.LeftStates(rn.session), Missed: map[string][]string{}, Abandons: rn.session.Input().Project.Abandons}
@@ -27,6 +28,11 @@ func (rn *runner) findLeftOut(ctx context.Context) (rootstate.LeftOut, error) {
 		roots, err := rn.missedRoots(ctx, m)
 		if err != nil {
 			return left, err
+		}
+		if len(roots) > 0 && a.Correction == nil {
+			if err := planning.RefuseLeftOut(ctx, rn.session, m); err != nil {
+				return left, err
+			}
 		}
 		left.Missed[m.Commit] = roots
 		for _, root := range roots {

@@ -61,6 +61,11 @@ func (rn *runner) planTarget(ctx context.Context) (err error) {
 	a.Members = rn.session.Members()
 	a.Upstream = rn.session.Upstream(a.Set)
 	left, err := rn.findLeftOut(ctx)
+	if refusal, refused := errors.AsType[*failure.Refusal](err); refused {
+		a.Set = nil
+		a.endAs(report.PlanFailed, refusal.Message)
+		return nil
+	}
 	if err != nil {
 		return err
 	}

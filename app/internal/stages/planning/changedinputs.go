@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"os"
+	"path"
 	"path/filepath"
 	"slices"
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/app/internal/util/lists"
@@ -107,6 +109,13 @@ func (s *Session) unreviewedInputs(ctx context.Context, member string, merges []
 			return nil, err
 		}
 		changed = slices.Concat(changed, settings, history.CodeAmong(ctx, clone, inputs, edited, base, m.Commit))
+		before, name, err := s.in.memberAt(ctx, base, member)
+		if err != nil {
+			return nil, err
+		}
+		if before != nil {
+			changed = append(changed, s.in.droppedInputs(before, name, member, inputs)...)
+		}
 	}
 	return changed, nil
 }
@@ -136,28 +145,82 @@ func (in PlanInput) comparedWith(ctx context.Context, member string) ([]string, 
 	return nil, err
 }
 
-// changedSince returns those of the edited files that change a member's code. A deleted or renamed file
-// counts if it was an input at base.
+// changedSince returns those of the edited files that change a member's code, and the inputs that the edits drop.
 func (in PlanInput) changedSince(ctx context.Context, base, member string, inputs *tfscan.Inputs, edited []string) ([]string, error) {
 	changed := history.CodeAmong(ctx, in.Site.Clone, inputs, edited, base, in.Checkout.Commit)
 	deleted := slices.DeleteFunc(lists.Without(edited, inputs.Among(edited)), func(file string) bool {
 		_, err := os.Lstat(filepath.Join(in.Checkout.Dir, file))
 		return err == nil
 	})
-	if len(project.FileOwners(in.scope.rules.all, member, deleted)) == 0 {
-		return changed, nil
+	if len(changed)+len(deleted) == 0 && !slices.ContainsFunc(edited, in.scope.declares) {
+		return nil, nil
 	}
-	before, err := in.scanAt(ctx, base)
+	before, name, err := in.memberAt(ctx, base, member)
 	if err != nil || before == nil {
 		return changed, err
+	}
+	if in.hasFileOwners(member, deleted...) {
+		changed = append(changed, history.CodeAmong(ctx, in.Site.Clone, before.inputsNamed(name), deleted, base, in.Checkout.Commit)...)
+	}
+	return append(changed, lists.Without(in.droppedInputs(before, name, member, inputs), deleted)...), nil
+}
+
+// droppedInputs returns the owned files that a member used under an earlier name, and no longer does. That has the
+// effect of deleting them. A file in a root's directory stays an input, so the root's settings and modules count too.
+func (in PlanInput) droppedInputs(before *scanned, name, member string, inputs *tfscan.Inputs) []string {
+	files := before.inputsNamed(name).Files()
+	dropped := lists.Without(files, inputs.Among(files))
+	if then, now := before.roots[name], in.scope.roots[member]; then != nil && now != nil {
+		old, root := before.root(name), in.scope.root(member)
+		dropped = slices.Concat(dropped,
+			gates.Displaced(before.pathsIn(old, old.VarFiles), in.scope.pathsIn(root, root.VarFiles)),
+			gates.Displaced(before.pathsIn(old, old.BackendFiles), in.scope.pathsIn(root, root.BackendFiles)))
+		unused := lists.Without(then.Uses, now.Uses)
+		for _, file := range files {
+			if slices.Contains(unused, path.Dir(file)) {
+				dropped = append(dropped, file)
+			}
+		}
+	}
+	return slices.DeleteFunc(dropped, func(file string) bool { return !in.hasFileOwners(member, file) })
+}
+
+// pathsIn returns the paths in the workspace of files that a root names.
+func (s *scanned) pathsIn(root project.Root, names []string) (paths []string) {
+	for _, name := range names {
+		paths = append(paths, path.Join(s.project.Dir, root.Dir, name))
+	}
+	return paths
+}
+
+func (in PlanInput) hasFileOwners(member string, files ...string) bool {
+	return len(project.FileOwners(in.scope.rules.all, member, files)) > 0
+}
+
+// memberAt returns the project at a commit, and the name that a member had there. The project is nil if
+// it lacks the member's inputs.
+func (in PlanInput) memberAt(ctx context.Context, commit, member string) (*scanned, string, error) {
+	before, err := in.scanAt(ctx, commit)
+	if err != nil || before == nil {
+		return nil, "", err
 	}
 	if in.scope.roots[member] != nil {
 		member = cmp.Or(before.rootWith(member, in.scope.stateOf(member)), member)
 	}
-	if then := before.inputsByMember()[member]; then != nil {
-		changed = append(changed, history.CodeAmong(ctx, in.Site.Clone, then, deleted, base, in.Checkout.Commit)...)
+	if before.inputsNamed(member) == nil {
+		return nil, "", nil
 	}
-	return changed, nil
+	return before, member, nil
+}
+
+// inputsNamed returns those of a member, or nil.
+func (s *scanned) inputsNamed(member string) *tfscan.Inputs {
+	ref, found := s.member(member)
+	if !found {
+		return nil
+	}
+	_, inputs := s.inputsOf(ref)
+	return inputs
 }
 
 func (s *scanned) inputsByMember() map[string]*tfscan.Inputs {

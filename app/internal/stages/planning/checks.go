@@ -38,7 +38,7 @@ func (s *Session) checkStep(ref StepRef) error {
 	if inputs := s.in.scope.steps[ref.id()]; err == nil && inputs != nil {
 		return inputs.err
 	}
-	return cmp.Or(err, s.in.scope.unitErrs[ref.Step().RootOf()])
+	return cmp.Or(err, s.in.scope.unitErrs[ref.Step().RootOf()], s.checkExclude(ref.Step().RootOf()))
 }
 
 // CheckRunnable refuses components that cannot run completely, before any of them starts.

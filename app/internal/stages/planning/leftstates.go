@@ -5,7 +5,9 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
@@ -106,4 +108,17 @@ func LeftOut(ctx context.Context, s *Session, m record.Merge, since string, root
 		left = append(left, added...)
 	}
 	return left, err
+}
+
+// RefuseLeftOut refuses to pass a merge whose roots the rules have lost, unless the project excludes them.
+func RefuseLeftOut(ctx context.Context, s *Session, m record.Merge) error {
+	files, err := s.in.Site.Clone.ChangedFiles(ctx, m.Base, m.Commit)
+	if err != nil {
+		return err
+	}
+	dirs, err := s.in.scope.undeclared(s.in.scope.withLeftDirs(files))
+	if err != nil || len(dirs) == 0 {
+		return err
+	}
+	return failure.Refusef("an edit of the rules has left out a root that %s changes: %s", rootstate.MergeName(m), s.in.scope.undeclaredMessage(dirs))
 }

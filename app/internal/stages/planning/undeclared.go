@@ -75,7 +75,7 @@ func (in PlanInput) checkUndeclared(ctx context.Context) ([]string, error) {
 }
 
 // checkUndeclaredRoots names the roots that a change has and the project lacks. With rules, that fails a pull request.
-// An apply only warns, since the other roots are not at fault.
+// An apply warns, and leaves the rest to RefuseLeftOut.
 func (in PlanInput) checkUndeclaredRoots(ctx context.Context) (warnings []string, err error) {
 	if !in.tracksStates() || in.Only != nil {
 		return nil, nil
@@ -86,9 +86,7 @@ func (in PlanInput) checkUndeclaredRoots(ctx context.Context) (warnings []string
 	}
 	s := in.scope
 	warnings = s.unpassed(files)
-	for _, dir := range s.leftDirs {
-		files = append(files, path.Join(dir, "main.tf"), path.Join(dir, tfscan.StackFile))
-	}
+	files = s.withLeftDirs(files)
 	dirs, err := s.undeclared(files)
 	if len(dirs) > 0 && s.project.HasRootRules() && in.Onto != "" {
 		return nil, failure.Refusef("%s", s.undeclaredMessage(dirs))
@@ -103,6 +101,14 @@ func (in PlanInput) checkUndeclaredRoots(ctx context.Context) (warnings []string
 		warnings = append(warnings, s.project.RootRuleWarnings()...)
 	}
 	return warnings, err
+}
+
+// withLeftDirs adds files that stand for the roots which an edit of the rules leaves in place.
+func (s *scope) withLeftDirs(files []string) []string {
+	for _, dir := range s.leftDirs {
+		files = append(files, path.Join(dir, "main.tf"), path.Join(dir, tfscan.StackFile))
+	}
+	return files
 }
 
 // isFirstDeclaration reports whether the plan is of a pull request into a branch that has none.

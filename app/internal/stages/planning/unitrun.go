@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/rules/deployable"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -58,4 +59,14 @@ func (s *Session) packPinned(ctx context.Context, target *engine.Target, pinned 
 		return err
 	}
 	return clone.Pack(ctx, commit, target.Pinned.Pack)
+}
+
+// checkExclude refuses a unit that Terragrunt's own runs leave out, and that chant's would apply. The code of an
+// earlier commit can still destroy it, because nobody can correct that.
+func (s *Session) checkExclude(root string) error {
+	unit := s.in.scope.unitOf(root)
+	if unit == nil || !unit.OnlyAlone || s.in.destroy == root {
+		return nil
+	}
+	return failure.Refusef("%s: root %s: %s", unit.Dir, root, deployable.ExcludedFromRunAll)
 }

@@ -49,9 +49,6 @@ func (s *scope) linkUnits() {
 	}
 	for _, root := range roots {
 		unit, declared := s.unitOf(root), s.project.Roots[root]
-		if unit.OnlyAlone {
-			s.warn(s.claims[root], fmt.Sprintf("root %s has an exclude block that affects only run --all, so chant plans and applies it; set no_run = true in the block to skip it", root))
-		}
 		s.warnOfUndeclared(root, unit.Stack, inDir)
 		problem := unit.Problem
 		if declared.Binary != "" && unit.Binary != "" && declared.Binary != unit.Binary {

@@ -126,6 +126,10 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 	approval.Side = v.approved
 	approval.Approvers = gate.Names(own.Counted)
 	approval.Lacks, approval.Unwaived = own.ForMerge()
+	approval.Lacks, err = q.withLapsedOwners(ctx, snap, v, traces, approval.Lacks)
+	if err != nil {
+		return v, err
+	}
 	if len(slices.DeleteFunc(own.Counted, gate.Record.HeadOnly)) < approval.Quorum {
 		approval.Side = approval.WithDownloads(onlyPinned)
 	}

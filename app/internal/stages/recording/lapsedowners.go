@@ -1,0 +1,30 @@
+package recording
+
+import (
+	"context"
+	"maps"
+
+	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+)
+
+// withLapsedOwners adds to what an approval lacks the owners who must approve again, because other merges have
+// changed the code behind values that the plan does not show.
+func (q PullQuestion) withLapsedOwners(ctx context.Context, snap *ledger.Snapshot, v pullVerdict, traces map[string]trace, lacks map[string]string) (map[string]string, error) {
+	if len(traces) == 0 || len(v.facts.Owners.Needs) == 0 || q.Who == nil {
+		return lacks, nil
+	}
+	rules, _, err := repository.OwnerRules(ctx, q.Who, snap, q.Member)
+	if err != nil {
+		return nil, err
+	}
+	all := map[string]string{}
+	maps.Copy(all, lacks)
+	for root, t := range traces {
+		if why := gates.WhyOwnersLapse(v.approved.Doc, t.Others, q.Plan.gatePlan(), rules, root); why != "" && all[root] == "" {
+			all[root] = why
+		}
+	}
+	return all, nil
+}
