@@ -79,7 +79,10 @@ func withPolicy(r central.Rule) central.Rule {
 func (c *cell) serve(rules ...central.Rule) {
 	key := []byte("the key of the server")
 	c.base = repository.OnServer(c.base, repository.Server{Rules: rules, Key: key, Scans: &c.scans})
-	c.base.Ledger = ledger.OpenSealed(c.base.Clone, time.Now, key)
+	c.base.Ledger = ledger.OpenSealed(c.base.Clone, time.Now, key, &c.accepted)
+	snap, err := c.base.Ledger.Snapshot(c.t.Context())
+	c.check(err)
+	c.check(repository.Claim(c.t.Context(), c.site(), snap, "main", []project.Env{{Name: "prod", ApplyOnMerge: true}}))
 }
 
 // elsewhere returns the client of someone who can push to the ledger, and is not the server.

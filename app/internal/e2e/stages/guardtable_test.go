@@ -36,10 +36,11 @@ type cell struct {
 	meanwhile  func()
 
 	// These are for a central guard. reason is what the path last said of its end.
-	guard   centralGuard
-	scans   stagetest.Scans
-	changed bool
-	reason  string
+	guard    centralGuard
+	scans    stagetest.Scans
+	accepted stagetest.Accepted
+	changed  bool
+	reason   string
 }
 
 // guards close themselves in a cell. The control and the met rule change close none.
