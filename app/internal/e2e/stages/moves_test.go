@@ -66,6 +66,7 @@ func TestAStateKeepsItsRules(t *testing.T) {
 		"renamed": func(e *estate) {
 			e.ownedByProd()
 			e.declare(envWith("live", "app", "boss"))
+			e.contains(e.applyIn("live", report.Refused).Report.Message, "its state moves here from another environment")
 			e.moveByBoss("live")
 			e.declare(strings.Replace(envWith("live", "app", "boss"), `"github:boss"`, `"github:boss", "github:alice"`, 1))
 			e.applyIn("live", report.Nothing)

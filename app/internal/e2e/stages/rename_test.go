@@ -41,7 +41,11 @@ func TestARenamedRootCarriesItsMerges(t *testing.T) {
 			e.renameB(2)
 			e.merge(2)
 			e.mergeApproved(3, rootB, "2", "3")
-			e.contains(e.ends(3, "11111").Report.Message, "#2 renamed it from b")
+			why := e.ends(3, "11111").Report.Message
+			e.contains(why, "#2 renamed it from b")
+			if strings.Contains(why, "the name that it showed") {
+				e.t.Errorf("the approval of #3 showed the new name: %s", why)
+			}
 		},
 		"the audit finds an author's approval": func(e *estate) {
 			e.mergeByAlice(1)

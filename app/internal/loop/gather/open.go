@@ -63,6 +63,9 @@ func (r Reader) OpenViews(ctx context.Context, client *repository.Client, change
 			err = errors.Join(AddOutlook(ctx, client, change.Number, policy.Env, plan, plans, &in), objected.AddTo(ctx, &in), r.addApplying(ctx, client.Repo, plan, &in))
 		}
 		if err == nil {
+			err = r.addWaitingMoves(ctx, client.Repo, plan, &in)
+		}
+		if err == nil {
 			err = r.addCentralWarnings(ctx, client, change, policy, plan, &in)
 		}
 		var below []cover.Side

@@ -22,7 +22,6 @@ func (rn *runner) explainUncovered(ctx context.Context, covered cover.Report) er
 	}
 	links := recording.DiffLinks{Site: rn.in.Site}
 	revs := planning.NewRevisions(rn.Stage, rn.in.Site, a.Policy.Env, a.Member, a.Set.Shown())
-	included := a.span()
 	for i, v := range covered.Members {
 		if v.Status != cover.Uncovered || a.Set.Members[v.Member].Error != "" {
 			continue
@@ -31,13 +30,27 @@ func (rn *runner) explainUncovered(ctx context.Context, covered cover.Report) er
 		if err != nil {
 			return err
 		}
-		if old, by := included.FormerName(v.Member); old != "" {
-			why.Reason += fmt.Sprintf("; %s renamed it from %s, and an approval counts only for the name that it showed", rootstate.MergeName(by), old)
-		}
+		why.Reason += a.moveOrRename(v.Member)
 		covered.Members[i].Reason = why.Reason
 		a.reportUncovered(i, why.Reason, links.To(ctx, why))
 	}
 	return nil
+}
+
+// moveOrRename continues the reason of a member whose state has moved or whose name has changed, or returns "".
+func (a *attempt) moveOrRename(member string) string {
+	if a.Set.Members[member].Inherited {
+		return "; its state moves here from another environment, and only an approval after the merge covers that"
+	}
+	old, by := a.span().FormerName(member)
+	if old == "" {
+		return ""
+	}
+	renamed := fmt.Sprintf("; %s renamed it from %s", rootstate.MergeName(by), old)
+	if slices.ContainsFunc(a.Merges, func(m record.Merge) bool { return m.Sources[member] != "" }) {
+		return renamed
+	}
+	return renamed + ", and an approval counts only for the name that it showed"
 }
 
 func (a *attempt) whyUncovered(ctx context.Context, revs *planning.Revisions, v cover.Verdict) (record.Uncovered, error) {

@@ -285,6 +285,7 @@ func (s *scope) bindMove(m *member) error {
 	if move == "" || m.part.Member.PlanDigest == nil {
 		return nil
 	}
+	m.planned.Inherited = len(s.former) > 0
 	d, err := digest.Of("environment-move", textList([]string{m.part.Member.PlanDigest.String(), move}))
 	m.part.Member.PlanDigest, m.planned.Planned.NoChanges = &d, false
 	return err

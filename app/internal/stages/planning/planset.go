@@ -79,6 +79,8 @@ type PlannedMember struct {
 	Previewed bool `json:"previewed,omitempty"`
 	// RemovedAt is set for a removed root, to the commit whose code destroys it.
 	RemovedAt string `json:"removedAt,omitempty"`
+	// Inherited says that the plan moves its state from an environment that is gone. No pull request's plan has that move.
+	Inherited bool `json:"inherited,omitempty"`
 	// Replanned says that the document shows a plan made with the apply credentials.
 	Replanned bool `json:"replanned,omitempty"`
 	// Done marks a member already applied at this commit with the same reads. It is not applied again.
