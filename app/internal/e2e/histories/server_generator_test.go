@@ -30,11 +30,25 @@ func generateServerHistory(seed uint64) serverHistory {
 	if g.has(withReader) && seed >= 10_000 && seed%2 == 0 { // lower seeds stay as they were
 		g.traits = append(g.traits, withKnownOutput)
 	}
+	if seed%2 == 1 && seed >= 10_000 {
+		g.overtakeComments()
+	}
 	if seed%7 == 2 {
 		const name = "notes"
 		g.moves = g.mix(g.moves, []move{{who: authors[0], act: switchesNotes, pull: name}, {who: outsider, act: approves, pull: name}, {who: authors[0], act: squashes, pull: name}})
 	}
 	return g.serverHistory
+}
+
+// overtakeComments hides from the server each command that is the last step of a pull request before its merge.
+func (g *serverGenerator) overtakeComments() {
+	last := map[string]*move{}
+	for i, m := range g.moves {
+		if before := last[m.pull]; m.isMerge() && before != nil && slices.Contains([]act{postsLine, waives, revokes}, before.act) {
+			before.twists = []twist{overtaken}
+		}
+		last[m.pull] = &g.moves[i]
+	}
 }
 
 func (g *serverGenerator) ofKind(seed uint64) serverHistory {

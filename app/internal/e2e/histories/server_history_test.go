@@ -83,17 +83,18 @@ var (
 type twist string
 
 const (
-	lost       twist = "lost"     // its webhooks never arrive
-	repeated   twist = "repeated" // they arrive twice
-	delayed    twist = "delayed"  // they arrive after those of the next step, last first
-	late       twist = "late"     // the first reads miss its comment or review
-	offline    twist = "offline"  // the server is stopped meanwhile
-	hurried    twist = "hurried"  // the next step does not wait for the server
+	lost       twist = "lost"      // its webhooks never arrive
+	repeated   twist = "repeated"  // they arrive twice
+	delayed    twist = "delayed"   // they arrive after those of the next step, last first
+	late       twist = "late"      // the first reads miss its comment or review
+	offline    twist = "offline"   // the server is stopped meanwhile
+	hurried    twist = "hurried"   // the next step does not wait for the server
+	overtaken  twist = "overtaken" // its comment has no webhook, and no sweep finds it before the merge
 	checksFail twist = "checks-fail"
 	checksHang twist = "checks-hang"
 )
 
-var twists = []twist{lost, repeated, delayed, late, offline, hurried, checksFail, checksHang}
+var twists = []twist{lost, repeated, delayed, late, offline, hurried, overtaken, checksFail, checksHang}
 
 // A trait is a way in which the first commit or the installation differs from the smallest one.
 type trait string

@@ -51,6 +51,7 @@ type request struct {
 type consent struct {
 	by        string
 	request   *request // nil after the merge
+	env, root string   // of a line; root is "" unless it is for one alone
 	shown     []input
 	given     int
 	dismissed bool

@@ -15,6 +15,7 @@ import (
 type network struct {
 	missed  bool     // something that only a sweep can find
 	held    []string // the GUIDs of delayed webhooks
+	unheard bool     // an overtaken revocation
 	failing string   // the kind of a job that keeps failing
 
 	wasInformed    bool // when the server was last idle, so that the notes are current
@@ -32,6 +33,12 @@ func (w *serverWorld) step(m move) *fault {
 			return f
 		}
 	}
+	// A revocation also ends the later approvals that chant has read before it.
+	if w.unheard && slices.Contains([]act{approves, postsLine, waives}, m.act) {
+		if f := w.catchUp(); f != nil {
+			return f
+		}
+	}
 	w.pause()
 	if m.act == follows {
 		return w.follow()
@@ -42,7 +49,7 @@ func (w *serverWorld) step(m move) *fault {
 		}
 	}
 	w.judge.offered = nil
-	overtaken := w.held
+	earlier := w.held
 	sent := len(w.forge.Deliveries())
 	w.held = nil
 	w.disturb(m)
@@ -54,12 +61,14 @@ func (w *serverWorld) step(m move) *fault {
 			w.held = append(w.held, d.GUID)
 		}
 	}
-	w.deliver(overtaken)
+	w.deliver(earlier)
 	if m.has(offline) {
 		w.server.start()
 	}
-	switch {
-	case m.act == sweeps, withdraws && (m.has(lost) || m.has(delayed) || m.has(offline)): // chant cannot heed what it has not heard of
+	switch p := w.pull(m.pull); {
+	case m.act == revokes && m.has(overtaken) && p != nil && !p.merged: // chant must find it when it records the merge
+		w.unheard = true
+	case m.act == sweeps, withdraws && (m.has(lost) || m.has(overtaken) || m.has(delayed) || m.has(offline)): // chant cannot heed what it has not heard of
 		return w.catchUp()
 	case m.has(hurried):
 		return nil
@@ -72,7 +81,7 @@ func (w *serverWorld) pause() { w.forge.Advance(2 * time.Second) }
 
 func (w *serverWorld) disturb(m move) {
 	switch {
-	case m.has(lost), m.has(delayed):
+	case m.has(lost), m.has(delayed), m.has(overtaken):
 		w.forge.Faults.DropDeliveries("", 0)
 	case m.has(repeated):
 		w.forge.Faults.DuplicateDeliveries("", 0)
@@ -85,7 +94,7 @@ func (w *serverWorld) disturb(m move) {
 	if m.has(offline) {
 		w.server.stop(syscall.SIGTERM)
 	}
-	w.missed = w.missed || m.has(lost) || m.has(late)
+	w.missed = w.missed || m.has(lost) || m.has(late) || m.has(overtaken)
 }
 
 func (w *serverWorld) deliver(guids []string) {
@@ -140,5 +149,6 @@ func (w *serverWorld) catchUp() *fault {
 	}
 	w.installation.SetPermissions(forgetest.DefaultPermissions())
 	w.missed = false
+	w.unheard = false
 	return w.settle()
 }

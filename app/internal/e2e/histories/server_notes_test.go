@@ -27,6 +27,7 @@ var (
 	earlierEnv   = regexp.MustCompile(`waits for \x60(\w+)\x60 to apply|\| waits for (\w+) \|`)
 	namedFreeze  = regexp.MustCompile(`chant unfreeze |is frozen|roots? frozen`)
 	noteMarker   = regexp.MustCompile(`^<!-- chant-pr:(\w+)`)
+	lineOfRoot   = regexp.MustCompile(`^chant (?:approve|waive \S+) \S+ \S+-root-([a-z]+)_([a-z]+)\.`)
 	blockingPull = regexp.MustCompile(`\*\*Blocked:\*\*.* #(\d+)`)
 )
 
@@ -87,6 +88,20 @@ func (s sight) hotfixLine() string {
 }
 
 func (s sight) waiveLines() []string { return slices.Compact(waiveLine.FindAllString(string(s), -1)) }
+
+// rootOfLine returns the one root that a line is for, as the first commit calls it, or "".
+func rootOfLine(line string) string {
+	match := lineOfRoot.FindStringSubmatch(line)
+	if match == nil {
+		return ""
+	}
+	return strings.Replace(match[1], "live", "prod", 1) + "-" + match[2]
+}
+
+// onlyFor leaves out the inputs of other roots, unless root is "". A script is of no root.
+func onlyFor(root string, inputs []input) []input {
+	return slices.DeleteFunc(inputs, func(i input) bool { return root != "" && i.root() != root && slices.Contains(serverRoots, i.root()) })
+}
 
 // names reports whether a note mentions a merged pull request.
 func (s sight) names(number int, commit string) bool {

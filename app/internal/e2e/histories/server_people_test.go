@@ -236,7 +236,8 @@ func (w *serverWorld) waive(who string, p *serverPull, note sight) {
 // comment posts a command that a note offers.
 func (w *serverWorld) comment(who string, p *serverPull, note sight, text string) {
 	if waiver := strings.HasPrefix(text, "chant waive"); waiver || strings.HasPrefix(text, "chant approve") {
-		c := consent{by: who, shown: w.seen(p, note), overwrites: note.overwritten(), waiver: waiver}
+		root := rootOfLine(text)
+		c := consent{by: who, env: note.env(), root: root, shown: onlyFor(root, w.seen(p, note)), overwrites: onlyFor(root, note.overwritten()), waiver: waiver}
 		if !p.merged {
 			c.request = p.request
 		}
@@ -246,7 +247,7 @@ func (w *serverWorld) comment(who string, p *serverPull, note sight, text string
 			w.judge.passGate(note.env())
 		}
 		if p.merged && !waiver && w.wasInformed {
-			w.judge.offered = append(w.judge.offered, note.offered()...)
+			w.judge.offered = append(w.judge.offered, onlyFor(root, note.offered())...)
 		}
 	}
 	if strings.HasPrefix(text, "chant apply") {

@@ -1,6 +1,7 @@
 package histories
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 )
@@ -94,7 +95,7 @@ func (w wait) reason() reason {
 	switch {
 	case w.isRewritten(w.root), w.wasRenamedSince(since):
 		return newHistory
-	case w.hasNewName(since):
+	case w.hasNewName(since), w.awaitsMove():
 		return newName
 	case w.stopped[w.root] > since && (len(inputsOf(w.root, w.failed)) > 0 || slices.ContainsFunc(approved, isCancelled)):
 		return stoppedApply
@@ -134,7 +135,7 @@ func (w wait) has(m landing, counts func(*consent, landing) bool) bool {
 func (w wait) approval(m landing, counts func(*consent, landing) bool) (planned int, exists bool) {
 	plans := map[string][]*consent{}
 	for _, c := range w.consents {
-		if c.stale || !counts(c, m) || !w.includes(c, m) {
+		if c.stale || !c.isFor(w.root) || !counts(c, m) || !w.includes(c, m) {
 			continue
 		}
 		one := fmt.Sprintf("%p %v", c.request, inputsOf(w.root, c.saw))
@@ -340,6 +341,29 @@ func (w wait) hasNewName(since int) bool {
 	}
 	return false
 }
+
+// awaitsMove reports whether the root's environment was renamed, and too few people have approved that at its gate.
+// No pull request's plan has the move of the state, not even one that is opened later.
+func (w wait) awaitsMove() bool {
+	for n := len(w.line) - 1; n > w.reached[w.root]; n-- {
+		old := w.line[n-1].envs[w.root].Name
+		env := w.line[n].envs[w.root].Name
+		if old == "" || old == env {
+			continue
+		}
+		var people set
+		for _, c := range w.consents {
+			atGate := c.request == nil && !c.stale && !c.waiver && c.env == env && c.isFor(w.root)
+			if atGate && c.given > w.line[n].landed && w.isValid(c, landing{request: cmp.Or(w.line[n].request, &request{})}) {
+				people.put(true, c.by)
+			}
+		}
+		return len(people) < w.quorum(w.root)
+	}
+	return false
+}
+
+func (c *consent) isFor(root string) bool { return c.root == "" || c.root == root }
 
 // isNamedWithApproval reports whether an approved merge has added or renamed the root's environment, which no plan of it could show.
 func (w wait) isNamedWithApproval() bool {
