@@ -144,7 +144,10 @@ func otherObject(then, now change) string {
 			return "it is not known which object was approved" + lacksEvidence
 		}
 	}
-	if approved != "" && now.object != "" && approved != now.object && approved != terraform.ObjectHash(now.Address, now.object) {
+	if approved == terraform.ObjectHash(now.Address, now.object) { // earlier releases hid every ID in a reader of a secret
+		return ""
+	}
+	if approved != "" && now.object != "" && approved != now.object {
 		return fmt.Sprintf("the object is %s now, %s was approved", shownObject(now.object), shownObject(approved))
 	}
 	return ""
