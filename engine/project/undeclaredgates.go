@@ -10,8 +10,8 @@ import (
 // UndeclaredGate is an entry of identity.gates that guards nothing.
 type UndeclaredGate struct {
 	Problem
-	// ForEnv reports that the name resembles an environment or its gate, which then lacks the signatures.
-	ForEnv bool
+	// Misspelt reports that the name resembles an environment or a declared gate, which then lacks the signatures.
+	Misspelt bool
 }
 
 // UndeclaredGates returns the entries that name neither an environment's gate nor one of some others.
@@ -28,11 +28,11 @@ func (d *Declaration) UndeclaredGates(others []string) (all []UndeclaredGate) {
 			continue
 		}
 		next := "correct or remove it"
-		meant := meantGate(BaseGate(name), envs)
+		meant := meantGate(BaseGate(name), envs, others)
 		if meant != "" {
-			next = fmt.Sprintf("write the environment's gate, such as %q", meant)
+			next = fmt.Sprintf("write a declared gate, such as %q", meant)
 		}
-		all = append(all, UndeclaredGate{ForEnv: meant != "", Problem: Problem{
+		all = append(all, UndeclaredGate{Misspelt: meant != "", Problem: Problem{
 			Code: CodeInvalid, File: d.File, Field: "identity.gates." + name,
 			Message: "no environment, component or valid Op declares this gate, so it requires no signature",
 			Next:    next + `, or set "commandLine": true in it if --gate or --wave-gate names it`,
@@ -41,9 +41,12 @@ func (d *Declaration) UndeclaredGates(others []string) (all []UndeclaredGate) {
 	return all
 }
 
-// meantGate returns the gate of an environment that a name resembles, or "".
-func meantGate(name string, envs []Env) string {
+// meantGate returns the gate that a name was probably meant for, or "".
+func meantGate(name string, envs []Env, others []string) string {
 	gateOf := map[string]string{}
+	for _, gate := range others {
+		gateOf[gate] = gate
+	}
 	for _, e := range envs {
 		for _, similar := range []string{e.Name, DefaultGate + "-" + e.Name, e.Gate} {
 			gateOf[similar] = e.Gate

@@ -7,7 +7,7 @@ import (
 
 func TestUndeclaredGates(t *testing.T) {
 	t.Parallel()
-	// The values are ForEnv of the entries that guard nothing.
+	// The values are Misspelt of the entries that guard nothing.
 	for entry, want := range map[string]string{
 		`"ship": {}`:                       "[]",
 		`"waves-wave-2": {}`:               "[]",
@@ -16,6 +16,7 @@ func TestUndeclaredGates(t *testing.T) {
 		`"release": {}`:                    "[false]",
 		`"Ship": {}`:                       "[true]",
 		`"wavse": {}`:                      "[true]",
+		`"migarte": {}`:                    "[true]",
 		`"prod": {}`:                       "[true]",
 		`"pr-apply": {}`:                   "[true]",
 		`"pr-apply-production": {}`:        "[true]",
@@ -23,7 +24,7 @@ func TestUndeclaredGates(t *testing.T) {
 		d := declare(t, with(`"minReader":"0.108.0"`, `"identity":{"gates":{`+entry+`}}`, bot(`{"name":"prod","gate":"ship","waveGate":"waves"}`)))
 		var got []bool
 		for _, gate := range d.UndeclaredGates([]string{"migrate"}) {
-			got = append(got, gate.ForEnv)
+			got = append(got, gate.Misspelt)
 		}
 		if fmt.Sprint(got) != want {
 			t.Errorf("%s: got %v, want %s", entry, got, want)

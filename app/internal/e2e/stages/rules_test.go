@@ -37,6 +37,8 @@ func TestChangingWhoApproves(t *testing.T) {
 	t.Parallel()
 	runByRoot(t, onlyAlice+`, "requireReview": true`, map[string]func(*estate){
 		"a mistyped signed gate stops plans and applies until it is corrected": func(e *estate) {
+			e.edit(3, workspaceFile, `"x-bot"`, `"identity": {"gates": {"release": {}}}, "x-bot"`)
+			e.refused(3, `set "commandLine": true`)
 			const identity = `"identity": {"gates": {"pr-aply": {}}}, `
 			e.edit(1, workspaceFile, `"x-bot"`, identity+`"x-bot"`)
 			e.refused(1, `identity.gates.pr-aply: no environment, component or valid Op declares this gate`)
