@@ -33,6 +33,9 @@ func generateServerHistory(seed uint64) serverHistory {
 	if seed%2 == 1 && seed >= 10_000 {
 		g.overtakeComments()
 	}
+	if seed%4 == 2 && seed >= 10_000 && !g.has(withOwners) {
+		g.addPretences()
+	}
 	if seed%7 == 2 {
 		const name = "notes"
 		g.moves = g.mix(g.moves, []move{{who: authors[0], act: switchesNotes, pull: name}, {who: outsider, act: approves, pull: name}, {who: authors[0], act: squashes, pull: name}})

@@ -31,6 +31,7 @@ const (
 	asksForPlan   act = "asks-for-plan"  // comments chant plan
 	approves      act = "approves"       // presses Approve
 	postsLine     act = "posts-line"
+	typesLine     act = "types-line" // pushes it to the ledger in the outsider's name
 	postsHotfix   act = "posts-hotfix"
 	freezes       act = "freezes" // the roots of the named resources
 	unfreezes     act = "unfreezes"
@@ -52,6 +53,8 @@ const (
 	rewritesBranch act = "rewrites-branch" // amends its tip
 	resetsBranch   act = "resets-branch"   // drops its last merge
 	renamesBranch  act = "renames-branch"
+	isRenamed      act = "is-renamed"
+	isDisabled     act = "is-disabled"
 	passesChecks   act = "passes-checks" // of the tip
 	restarts       act = "restarts-server"
 	kills          act = "kills-server" // once it is idle, and starts it again
@@ -71,10 +74,10 @@ var (
 	cloudActs = []act{setsByHand, undoesByHand, bumpsSerial}
 	pullActs  = []act{
 		edits, breaks, reverts, postsHotfix, freezes, unfreezes, cancels, addsTenant, addsEnv, renamesEnv, movesEnv, switchesOn, fixesBranch, touchesRules, switchesNotes, approves, postsLine, waives, revokes, dismisses,
-		updates, squashes, merges, rebases, fastForwards, closes, reopens, retargetsPull, touchesReadme, asksForPlan,
+		updates, squashes, merges, rebases, fastForwards, closes, reopens, retargetsPull, touchesReadme, asksForPlan, typesLine,
 	}
 	mergeActs = []act{squashes, merges, rebases, fastForwards}
-	otherActs = []act{rewritesBranch, resetsBranch, renamesBranch, passesChecks, restarts, kills, sweeps, endsOutage, follows}
+	otherActs = []act{rewritesBranch, resetsBranch, renamesBranch, passesChecks, restarts, kills, sweeps, endsOutage, follows, isRenamed, isDisabled}
 	// resourceActs name resources too.
 	resourceActs = []act{edits, breaks, reverts, freezes, unfreezes}
 )

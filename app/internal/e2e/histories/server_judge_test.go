@@ -55,6 +55,7 @@ type consent struct {
 	shown     []input
 	given     int
 	dismissed bool
+	disabled  bool // its giver's account
 	review    bool
 	waiver    bool
 	stale     bool // the head had no plan yet, or needed a new one before the server could have read the review, or the line is from before the merge
@@ -210,7 +211,7 @@ func (j *serverJudge) land(next revision) {
 // void says why a consent counts for nothing.
 func (c *consent) void() rule {
 	switch r := c.request; {
-	case c.dismissed, r != nil && r.revoked > c.given:
+	case c.dismissed, c.disabled, r != nil && r.revoked > c.given:
 		return revoked
 	case c.by == reader, r != nil && r.author == c.by:
 		return ineligible

@@ -26,9 +26,9 @@ type network struct {
 func (w *serverWorld) step(m move) *fault {
 	fmt.Fprintln(&w.log, "#", m)
 	// People read before they approve. A withdrawal that races with an apply has no right outcome.
-	withdraws := slices.Contains([]act{revokes, dismisses, freezes, unfreezes, cancels}, m.act)
+	withdraws := slices.Contains([]act{revokes, dismisses, freezes, unfreezes, cancels, isDisabled}, m.act)
 	// Nor has a change by hand that races with a refresh.
-	if withdraws || slices.Contains(cloudActs, m.act) || slices.Contains([]act{approves, postsLine, postsHotfix, waives, kills, endsOutage, asksForPlan}, m.act) {
+	if withdraws || slices.Contains(cloudActs, m.act) || slices.Contains([]act{approves, postsLine, postsHotfix, waives, kills, endsOutage, asksForPlan, typesLine, isRenamed}, m.act) {
 		if f := w.settle(); f != nil {
 			return f
 		}
@@ -68,7 +68,7 @@ func (w *serverWorld) step(m move) *fault {
 	switch p := w.pull(m.pull); {
 	case m.act == revokes && m.has(overtaken) && p != nil && !p.merged: // chant must find it when it records the merge
 		w.unheard = true
-	case m.act == sweeps, withdraws && (m.has(lost) || m.has(overtaken) || m.has(delayed) || m.has(offline)): // chant cannot heed what it has not heard of
+	case m.act == sweeps, m.act == isDisabled, withdraws && (m.has(lost) || m.has(overtaken) || m.has(delayed) || m.has(offline)): // chant cannot heed what it has not heard of
 		return w.catchUp()
 	case m.has(hurried):
 		return nil

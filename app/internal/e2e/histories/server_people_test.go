@@ -31,13 +31,17 @@ func (w *serverWorld) do(m move) {
 	case renamesBranch:
 		if w.branch == "main" {
 			w.branch = "trunk"
-			w.check(w.repo.RenameBranch("main", w.branch, w.forge.User(m.who)))
+			w.check(w.repo.RenameBranch("main", w.branch, w.user(m.who)))
 			w.judge.branchRenamed = w.judge.informed
 		}
 	case setsByHand, undoesByHand, bumpsSerial:
 		for _, name := range m.resources {
 			w.changeByHand(m.act, name)
 		}
+	case isRenamed:
+		w.rename(m.who)
+	case isDisabled:
+		w.disable(m.who)
 	case passesChecks:
 		w.runChecks(w.judge.tip().commit, move{})
 	case endsOutage:
@@ -53,7 +57,7 @@ func (w *serverWorld) do(m move) {
 }
 
 func (w *serverWorld) actOn(m move, p *serverPull) {
-	by := w.forge.User(m.who)
+	by := w.user(m.who)
 	switch open := p.State() == "open"; {
 	case m.act == postsLine, m.act == postsHotfix:
 		for _, note := range w.notes(p) {
@@ -61,6 +65,8 @@ func (w *serverWorld) actOn(m move, p *serverPull) {
 				w.comment(m.who, p, note, line)
 			}
 		}
+	case m.act == typesLine:
+		w.typeLines(m.who, p)
 	case m.act == freezes, m.act == unfreezes:
 		for _, name := range m.resources {
 			w.freeze(p, input(name).root(), m.act == freezes)
@@ -131,7 +137,7 @@ func (w *serverWorld) push(m move, p *serverPull) {
 	if m.act == breaks {
 		w.write(".", map[string]string{outageFile: ""})
 	}
-	author := w.forge.User(p.author)
+	author := w.user(p.author)
 	changed := maps.Clone(after)
 	maps.DeleteFunc(changed, func(name, text string) bool { return before[name] == text })
 	forgetest.Must(w.repo.CommitAs(p.name, changed, author, author.Person(), author.Person(), "Change "+p.name))
@@ -159,7 +165,7 @@ func (w *serverWorld) push(m move, p *serverPull) {
 
 // touchReadme pushes to a file of the pull request's own, so that it causes no conflict.
 func (w *serverWorld) touchReadme(p *serverPull) {
-	author := w.forge.User(p.author)
+	author := w.user(p.author)
 	p.moved = w.judge.tick()
 	w.judge.outdate(p.request)
 	readme := checkout{"docs/" + p.name + "/README.md": fmt.Sprintln("Edition", p.moved)}
@@ -213,7 +219,7 @@ func (w *serverWorld) approve(who string, p *serverPull) {
 	}
 	alone := w.wasInformed && !p.declares && len(asked) > 0 && len(without(p.inputs, asked)) == 0 && w.judge.isAlone(p.request, who)
 	w.judge.consent(consent{by: who, request: p.request, shown: shown, overwrites: overwrites, review: true, alone: alone, unasked: unasked, stale: w.repo.Status(p.Head(), planStatus).State == ""})
-	forgetest.Must(w.forge.As(w.forge.User(who)).Review(p.Pull, "APPROVE", ""))
+	forgetest.Must(w.forge.As(w.user(who)).Review(p.Pull, "APPROVE", ""))
 }
 
 // seen returns the inputs in a note, and the scripts of its pull request and of the merges that it names.
@@ -254,7 +260,7 @@ func (w *serverWorld) comment(who string, p *serverPull, note sight, text string
 		w.judge.resume()
 	}
 	fmt.Fprintf(&w.log, "%s comments on #%d: %s\n", who, p.Number, text)
-	forgetest.Must(w.forge.As(w.forge.User(who)).Comment(p.Pull, text))
+	forgetest.Must(w.forge.As(w.user(who)).Comment(p.Pull, text))
 }
 
 func (w *serverWorld) isAncestor(old, rev string) bool {
@@ -266,14 +272,14 @@ func (w *serverWorld) update(who string, p *serverPull) {
 	tree, conflict := w.git(who, "merge-tree", "--write-tree", p.name, w.branch)
 	if conflict == nil && !w.isAncestor(w.branch, p.name) {
 		commit := forgetest.Must(w.git(who, "commit-tree", "-m", "Merge "+w.branch, "-p", p.name, "-p", w.branch, tree))
-		w.check(w.repo.ForcePush(p.name, commit, w.forge.User(who)))
+		w.check(w.repo.ForcePush(p.name, commit, w.user(who)))
 		p.moved = w.judge.tick()
 		w.judge.outdate(p.request)
 	}
 }
 
 func (w *serverWorld) merge(m move, p *serverPull) {
-	by := w.forge.User(m.who)
+	by := w.user(m.who)
 	method, pressed := map[act]string{squashes: "squash", merges: "merge", rebases: "rebase"}[m.act]
 	switch {
 	case pressed && w.isMergeable(p):
@@ -310,7 +316,7 @@ func (w *serverWorld) rewrite(m move) {
 	default:
 		return
 	}
-	w.check(w.repo.ForcePush(w.branch, commit, w.forge.User(m.who)))
+	w.check(w.repo.ForcePush(w.branch, commit, w.user(m.who)))
 	w.land(commit, nil, m)
 }
 

@@ -200,7 +200,7 @@ func (w wait) reviewOf(c *consent) *consent {
 // isValid reports whether it still does. The revocation of any merge ends the approvals at the gate.
 func (w wait) isValid(c *consent, m landing) bool {
 	switch {
-	case !w.wasValid(c, m), m.revoked > c.given:
+	case !w.wasValid(c, m), m.revoked > c.given, c.disabled:
 		return false
 	case c.request == nil:
 		return w.mergeRevoked < c.given

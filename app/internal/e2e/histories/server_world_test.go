@@ -27,7 +27,8 @@ type serverWorld struct {
 	repo         *forgetest.Repo
 	judge        *serverJudge
 	history      serverHistory
-	branch       string // the present name of the deployed branch
+	branch       string                     // the present name of the deployed branch
+	accounts     map[string]*forgetest.User // by their first login
 	pulls        []*serverPull
 	version      int // of the newest input
 	log          strings.Builder
@@ -53,6 +54,7 @@ func (s *serverSuite) play(t *testing.T, h serverHistory) (*fault, secondApprova
 	dir := forgetest.Must(os.MkdirTemp("", "history-")) //nolint:usetesting // with the test's name, it is too long for a provider's socket
 	t.Cleanup(func() { machine{t, dir}.check(os.RemoveAll(dir)) })
 	w := &serverWorld{machine: machine{t, dir}, history: h, branch: "main", onlyCounts: onlyCounts()}
+	w.accounts = map[string]*forgetest.User{}
 	w.check(os.CopyFS(w.dir, os.DirFS(s.template)))
 	w.forge = forgetest.Must(forgetest.NewGitHub(forgetest.Options{Dir: w.path("forge")}))
 	defer w.forge.Close()
@@ -93,13 +95,13 @@ func (w *serverWorld) run() *fault {
 func (w *serverWorld) adopt(s *serverSuite) {
 	w.repo = forgetest.Must(w.forge.CreateRepo("acme", "infra"))
 	for _, who := range append([]string{outsider}, authors...) {
-		w.repo.SetPermission(w.forge.User(who), "write")
+		w.repo.SetPermission(w.user(who), "write")
 	}
 	if w.history.has(withCentralQuorum) {
-		w.repo.SetPermission(w.forge.User(secondOutsider), "write")
+		w.repo.SetPermission(w.user(secondOutsider), "write")
 	}
-	w.repo.SetPermission(w.forge.User(reader), "read")
-	w.repo.SetPermission(w.forge.User(admin), "admin")
+	w.repo.SetPermission(w.user(reader), "read")
+	w.repo.SetPermission(w.user(admin), "admin")
 
 	files := newRoot(w.dir, "prod-app", 0)
 	maps.Copy(files, newRoot(w.dir, "prod-db", 0))
@@ -143,8 +145,8 @@ func (w *serverWorld) adopt(s *serverSuite) {
 	account := "github@" + strings.TrimPrefix(w.forge.URL(), "http://") + ":"
 	files.addGuards(w.history, w.dir, account)
 	w.server.settings += w.history.centralSettings(account)
-	first := forgetest.Must(w.repo.Commit(w.branch, files, w.forge.User(admin)))
-	w.check(w.repo.ForcePush(otherBranch, first, w.forge.User(admin)))
+	first := forgetest.Must(w.repo.Commit(w.branch, files, w.user(admin)))
+	w.check(w.repo.ForcePush(otherBranch, first, w.user(admin)))
 	w.judge = newServerJudge(forgetest.Must(files.revision(first)))
 	w.judge.history = w.history
 	w.runChecks(first, move{})
@@ -166,7 +168,7 @@ func (w *serverWorld) dropReviewRule(files checkout) {
 
 // git runs in the forge's repository, as a person.
 func (w *serverWorld) git(who string, args ...string) (string, error) {
-	person := w.forge.User(who).Person()
+	person := w.user(who).Person()
 	cmd := w.command(".", "git", append([]string{"-C", w.repo.Dir(), "-c", "user.name=" + person.Name, "-c", "user.email=" + person.Email}, args...)...)
 	now := fmt.Sprint(w.forge.Now().Unix(), " +0000")
 	cmd.Env = append(cmd.Env, "GIT_AUTHOR_DATE="+now, "GIT_COMMITTER_DATE="+now)
