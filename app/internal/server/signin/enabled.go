@@ -25,11 +25,11 @@ func (p Provider) hidesDisabled() bool {
 // checkEnabled ends a session whose account can no longer sign in. It asks the forge before every press of a button.
 func (s *Service) checkEnabled(r *http.Request, p Provider, cookie string, session store.Session) error {
 	hash := derive("session", cookie)
-	if !p.hidesDisabled() || r.Method != http.MethodPost && s.justConfirmed(hash) {
+	if session.Grant == "" || r.Method != http.MethodPost && s.justConfirmed(hash) {
 		return nil
 	}
 	stored, err := openGrant(cookie, session.Grant)
-	if err != nil { // an earlier release stored none
+	if err != nil {
 		return ErrExpired
 	}
 	current, err := p.confirm(r.Context(), stored)
