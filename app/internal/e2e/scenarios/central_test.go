@@ -209,6 +209,8 @@ var centralCases = map[string]struct {
 		w.holds("a", "first")
 		forgetest.Must(app.AcceptLedger(w.t.Context(), w.serverConfig(), w.served()))
 		w.check(w.watch.Sweep(w.t.Context()))
+		w.status(p, "chant/apply", "pending", "not covered") // the server has restored the revocation
+		w.approves(p, "green-"+p.MergeCommit()[:12], "alice", "robot-admin")
 		w.status(p, "chant/apply", "success", "applied")
 	}},
 	"an apply that someone else records is not confirmed": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
