@@ -3,22 +3,24 @@ package engine
 // Inflow says how the outputs of other roots enter a root.
 type Inflow struct {
 	// Outputs lacks those of a remote state that no root of the project is known to have.
-	Outputs []Received
+	Outputs []Received `json:"outputs,omitempty"`
 	// SecretVariables says that a variable has had a secret. A state does not record where that went.
-	SecretVariables bool
+	SecretVariables bool `json:"secretVariables,omitempty"`
 }
 
 // Received is one output that a root can use. With neither State nor Path, it may enter anywhere.
 type Received struct {
 	// State is the address of a terraform_remote_state block, without instance keys, and Output one of its outputs.
-	State, Output string
+	State  string `json:"state,omitempty"`
+	Output string `json:"output,omitempty"`
 	// Name is COMPONENT.OUTPUT, and Hash the SHA-256 of the value. They are set unless State is. Hash is empty if
 	// the value cannot be read, or is Unknown until a member of the same group has applied.
-	Name, Hash string
-	Unknown    bool
+	Name    string `json:"name,omitempty"`
+	Hash    string `json:"hash,omitempty"`
+	Unknown bool   `json:"unknown,omitempty"`
 	// Path is where the value goes in the root's variables.
-	Path    []string
-	Secrecy Secrecy
+	Path    []string `json:"path,omitempty"`
+	Secrecy Secrecy  `json:"secrecy,omitempty"`
 }
 
 // Secrecy says whether a value is a secret.
