@@ -47,10 +47,18 @@ func (a *attempt) moveOrRename(member string) string {
 		return ""
 	}
 	renamed := fmt.Sprintf("; %s renamed it from %s", rootstate.MergeName(by), old)
-	if slices.ContainsFunc(a.Merges, func(m record.Merge) bool { return m.Sources[member] != "" }) {
-		return renamed
+	if a.hadApprovalAs(old) && !a.hadApprovalAs(member) {
+		return renamed + ", and an approval counts only for the name that it showed"
 	}
-	return renamed + ", and an approval counts only for the name that it showed"
+	return renamed
+}
+
+// hadApprovalAs reports whether the approval of one of the merges was compared with a member's plan under a name.
+func (a *attempt) hadApprovalAs(name string) bool {
+	return slices.ContainsFunc(a.Merges, func(m record.Merge) bool {
+		_, uncovered := m.Uncovered[name]
+		return uncovered || m.Sources[name] != ""
+	})
 }
 
 func (a *attempt) whyUncovered(ctx context.Context, revs *planning.Revisions, v cover.Verdict) (record.Uncovered, error) {
