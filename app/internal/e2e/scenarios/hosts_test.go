@@ -85,6 +85,20 @@ func (w *world) start() {
 	w.check(w.watch.Idle(w.t.Context()))
 }
 
+// repairLedger edits the ledger as an operator does. A server believes the edit only once it is accepted.
+func (w *world) repairLedger(edit func()) {
+	w.t.Helper()
+	if w.host != "server" {
+		edit()
+		return
+	}
+	w.check(w.watch.Idle(w.t.Context()))
+	w.stop()
+	edit()
+	forgetest.Must(app.AcceptLedger(w.t.Context(), w.serverConfig(), w.served()))
+	w.start()
+}
+
 // jobs runs the jobs of a generated pipeline for each environment.
 func jobs(w *world) func(event, *forgetest.Pull) {
 	c := newCheckout(w)

@@ -124,12 +124,17 @@ var progress = []struct {
 		old.Timestamp = gate.Timestamp(time.Now().Add(-waiting.ChecksPatience))
 		file := record.MergePath("", "prod", old.Commit)
 		recorded := forgetest.Must(w.repo.ReadFile(ledger.Branch, file))
-		forgetest.Must(w.repo.Commit(ledger.Branch, map[string]string{file: string(old.JSON())}, w.forge.User("robot")))
+		store := func(text string) {
+			w.repairLedger(func() {
+				forgetest.Must(w.repo.Commit(ledger.Branch, map[string]string{file: text}, w.forge.User("robot")))
+			})
+		}
+		store(string(old.JSON()))
 		w.sweep()
 		w.status(p, "chant/apply", "failure", "unit did not start")
 		w.waitsFor(p, waiting.ChecksMissing)
 
-		forgetest.Must(w.repo.Commit(ledger.Branch, map[string]string{file: recorded}, w.forge.User("robot")))
+		store(recorded)
 		for _, result := range []string{"failure", "", "failure"} {
 			forgetest.Must(w.repo.SetCheck(old.Commit, "unit", map[bool]string{true: "in_progress", false: "completed"}[result == ""], result))
 			w.sweep()

@@ -153,7 +153,9 @@ var rewrites = []struct {
 	{"rules that cannot be read need a waiver", "only job", `"applyBy": "root"`, func(w *world) {
 		w.ship("prod", "a", "second")
 		stored := strings.Fields(gittest.Run(w.t, w.repo.Dir(), "ls-tree", "-r", "--name-only", ledger.Branch, "_rules"))
-		forgetest.Must(w.repo.Remove(ledger.Branch, w.forge.User("robot"), stored...)) // as an earlier release left it
+		w.repairLedger(func() { // as an earlier release left it
+			forgetest.Must(w.repo.Remove(ledger.Branch, w.forge.User("robot"), stored...))
+		})
 		w.hide(func() { w.rewrite("bob", "", nil) })
 
 		p := w.propose("b", "second")

@@ -26,8 +26,8 @@ func (e *estate) askFor(r record.Repair) {
 	env, err := repairing.Find(e.t.Context(), e.Stage, e.site(), "main", "prod")
 	e.check(err)
 	r.PR, r.Comment, r.At = 1, e.NewID(), e.Now()
-	e.check(env.Request(e.t.Context(), "", r))
-	e.check(env.Request(e.t.Context(), "", r)) // a comment may be read twice
+	e.check(env.Request(e.t.Context(), "", r, record.Account{}))
+	e.check(env.Request(e.t.Context(), "", r, record.Account{})) // a comment may be read twice
 }
 
 func (e *estate) nextRepair() (*repairing.Result, error) {
