@@ -48,7 +48,7 @@ type Record struct {
 	Description string
 	RunID       string
 	RevokedBy   string       // set on a revocation
-	ActedAt     string       // ours: when a revocation was made by the forge's clock, where one says so
+	ActedAt     string       // the forge's time of a revocation or an approval, if it has one
 	Approval    digest.Value // quorum or policy block, as it stands
 	// MinApprovals and Signed repeat the gate's rule for lists of waiting gates. They decide nothing.
 	MinApprovals int
@@ -72,16 +72,16 @@ type Record struct {
 	Fingerprints string
 	// Confirmation is the seal of the server that read the approval from the forge.
 	Confirmation string
-	// NotBefore is the earliest time at which it can have been given, if it was read only after the merge.
-	NotBefore string
 }
 
-// GivenAt is the timestamp to compare with that of a hold, or of another merge's revocation.
+// GivenAt is when an approval was given, to compare with a hold or with another merge's revocation.
+// A comment can be read long after it was posted, and the forge gives only the second of that.
 func (r Record) GivenAt() string {
-	if r.NotBefore == "" {
+	posted, ok := parseTime(r.ActedAt)
+	if !ok {
 		return r.Timestamp
 	}
-	return min(r.NotBefore, r.Timestamp)
+	return min(Timestamp(posted.Add(time.Second)), r.Timestamp)
 }
 
 // SamePerson reports whether two approvals have one account or one name.
@@ -181,7 +181,7 @@ func ParseLine(text []byte) (Record, error) {
 		ResolvedBy: p.optional("resolvedBy"), PolicyDecision: v.Get("policyDecision"), Seal: v.Get("seal"),
 		RelayedBy: p.optional("relayedBy"), Sources: p.optional("sources"), Approver: approverOf(v.Get("approver")),
 		Head: p.optional("head"), Base: p.optional("base"), Waives: p.optional("waives"), Fingerprints: p.optional("fingerprints"),
-		Confirmation: p.optional("confirmation"), NotBefore: p.optional("notBefore"),
+		Confirmation: p.optional("confirmation"),
 	}
 	r.SameOriginOverride, _ = v.Get("sameOriginOverride").Bool()
 	r.PlanDigest, r.OtherDigest = p.planDigest()
@@ -314,7 +314,6 @@ func (r Record) Line() []byte {
 	text("runId", r.RunID)
 	text("revokedBy", r.RevokedBy)
 	text("actedAt", r.ActedAt)
-	text("notBefore", r.NotBefore)
 	text("relayedBy", r.RelayedBy)
 	text("sources", r.Sources)
 	text("head", r.Head)

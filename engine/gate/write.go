@@ -79,8 +79,8 @@ type Approval struct {
 	Agent           bool   // mcp and acp are agents whatever this says
 	Roles           []string
 	AllowSameOrigin bool
-	// These are as in Record.
-	Waives, Fingerprints, NotBefore string
+	// Waives and Fingerprints are as in Record.
+	Waives, Fingerprints string
 }
 
 // NewResolution is the line that records an approval, unsealed. It is refused when
@@ -111,7 +111,7 @@ func NewResolution(a Approval, lines []Record, now time.Time) (Record, error) {
 		Version: 1, Op: a.Op, Gate: a.Gate, Environment: a.Env, Timestamp: Timestamp(at),
 		PlanDigest: a.Digest, ResolvedBy: a.By, Account: a.Account, Note: a.Note, URL: a.URL, Origin: a.Origin,
 		Approver: &Approver{Kind: kind, Roles: a.Roles}, SameOriginOverride: same, Sources: a.Sources,
-		Head: a.Head, Base: a.Base, Waives: a.Waives, Fingerprints: a.Fingerprints, NotBefore: a.NotBefore,
+		Head: a.Head, Base: a.Base, Waives: a.Waives, Fingerprints: a.Fingerprints, ActedAt: a.actedAt(),
 	}, nil
 }
 
@@ -127,15 +127,19 @@ func NewRevocation(a Act, lines []Record, now time.Time) (Record, error) {
 	r := Record{
 		Version: 1, Kind: KindPending, Op: a.Op, Gate: a.Gate, Environment: a.Env,
 		Timestamp: Timestamp(at), ExpiresAt: Timestamp(at),
-		RevokedBy: a.By, Note: a.Note, URL: a.URL, Origin: a.Origin,
-	}
-	if !a.At.IsZero() {
-		r.ActedAt = Timestamp(a.At)
+		RevokedBy: a.By, Note: a.Note, URL: a.URL, Origin: a.Origin, ActedAt: a.actedAt(),
 	}
 	if i, _ := standingFact(lines, a.Op, a.Gate, a.Env); i >= 0 {
 		r.PlanDigest, r.Description, r.Approval = lines[i].PlanDigest, lines[i].Description, lines[i].Approval
 	}
 	return r, nil
+}
+
+func (a Act) actedAt() string {
+	if a.At.IsZero() {
+		return ""
+	}
+	return Timestamp(a.At)
 }
 
 func (a Act) check() error {

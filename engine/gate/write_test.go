@@ -36,6 +36,29 @@ func TestStampFollowsTheNewestLine(t *testing.T) {
 	}
 }
 
+func TestAnApprovalIsGivenWhenItWasPosted(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		posted time.Time
+		want   string
+	}{
+		"read late":                  {t0.Add(-time.Minute), at(-59)},
+		"read in the same second":    {t0, at(0)},
+		"the forge's clock is ahead": {t0.Add(time.Minute), at(0)},
+		"not from the forge":         {time.Time{}, at(0)},
+	} {
+		act := Act{Op: op, Gate: gt, Env: prod, By: "github:alice", Origin: OriginForge, At: tt.posted}
+		written, err := NewResolution(Approval{Act: act, Digest: plan(t, "a")}, nil, t0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		read, err := ParseLine(written.Line())
+		if got := read.GivenAt(); err != nil || got != tt.want {
+			t.Errorf("%s: got %s, %v, want %s", name, got, err, tt.want)
+		}
+	}
+}
+
 func TestNewResolution(t *testing.T) {
 	t.Parallel()
 	a := plan(t, "a")

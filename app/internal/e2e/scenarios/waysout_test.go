@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges/forgetest"
@@ -58,6 +59,35 @@ func TestALostLineIsRefusedAfterARevocation(t *testing.T) {
 			return strings.Contains(reply, "older than the last revocation")
 		})
 		w.holds("b", "first")
+	})
+}
+
+func TestALostLineDoesNotRetryALaterFailure(t *testing.T) {
+	onHosts(t, "only server", func(t *testing.T, host string) {
+		t.Helper()
+		w := newWorld(t, host, []string{`"prod"`}, nil)
+		w.react = hosts[host](w)
+		p := w.propose("a", "second")
+		w.merge(p)
+		line := w.line(p, "prod", "green-")
+		w.forge.Faults.DropDeliveries("issue_comment", 1)
+		lost := w.write("robot-admin", p, line)
+		time.Sleep(time.Until(w.forge.Now())) // the forge's clock is ahead of the server's, which dates the failure
+
+		repair := w.failApplies("a")
+		w.say(p, remark{"alice", line, counted("")})
+		w.status(p, "chant/apply", "failure", "failed")
+		repair()
+		w.sweep()
+		w.await("an answer to the lost line", func() bool {
+			reactions, _ := w.answer(p, lost)
+			return len(reactions) > 0
+		})
+		w.check(w.watch.Idle(t.Context()))
+		w.holds("a", "first")
+
+		w.say(p, remark{"robot-admin", line, counted("")})
+		w.holds("a", "second")
 	})
 }
 

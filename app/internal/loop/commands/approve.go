@@ -153,10 +153,6 @@ func (q *request) record(ctx context.Context, g openGate, ledgerNote string, off
 	act := gate.Approval{Act: q.act(g.line.Op, g.line.Gate, g.policy.Env.Name), Digest: g.line.Digest, Sources: q.cmd.Sources, Waives: q.cmd.Finding}
 	act.Note = cmp.Or(ledgerNote, redact.Text(q.cmd.Reason))
 	act.Fingerprints = gate.Fingerprints(g.needs)
-	if !q.change.MergedAt.IsZero() && !g.plannedAt.IsZero() {
-		// Holds have the server's time, as the plan does and the comment does not.
-		act.NotBefore = gate.Timestamp(g.plannedAt)
-	}
 	if reason, err := repository.CheckAct(ctx, q.client.Approvers(g.policy.Env, rule), g.line.Member, act, g.needs); err != nil || reason.Code != "" {
 		offer.Names = reason.Names
 		if reason.Code == gate.CodeDenied {

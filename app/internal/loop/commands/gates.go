@@ -41,8 +41,6 @@ type openGate struct {
 	scope    gaterules.Scope // of an apply's gate
 	// plan reads the plan for a reply that offers its line. It is nil if only the ledger may have that.
 	plan func(context.Context) (note.Asked, error)
-	// plannedAt is zero unless a server has stored the plan of a pull request.
-	plannedAt time.Time
 }
 
 // aboutPull reports whether a comment is about its pull request's own gates. A job that reads one
@@ -137,7 +135,7 @@ func (q *request) pullGate(policy gating.Policy, plan hosting.Plan) openGate {
 		}
 	}
 	return openGate{
-		plan: asked, plannedAt: plan.PlannedAt,
+		plan: asked,
 		line: line, policy: policy, document: plan.Document, shown: plan.Shown, pageURL: q.PageURL("plans", plan.ID),
 		rule: func(ctx context.Context) (*gate.ReviewRule, error) {
 			if !policy.ReviewRules {
