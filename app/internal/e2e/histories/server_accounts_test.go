@@ -4,12 +4,9 @@ package histories
 
 import (
 	"fmt"
-	"slices"
 	"strings"
+	"time"
 
-	"github.com/chant-bot/chant/engine/digest"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -35,36 +32,24 @@ func (w *serverWorld) disable(who string) {
 	}
 }
 
+// typedLine is an approval on the ledger that claims to come from the forge.
+const typedLine = `{"version":1,"op":%q,"gate":%q,"environment":%q,"planDigest":%q,"sources":%q,"resolvedBy":%q,"timestamp":%q,` +
+	`"origin":"forge","approver":{"kind":"human"}}`
+
 // typeLines pushes the approve lines of a pull request to the ledger in the outsider's name. The judge gets no consent.
 func (w *serverWorld) typeLines(who string, p *serverPull) {
+	const ledger = "chant/lifecycle"
+	name := "github@" + strings.TrimPrefix(w.forge.URL(), "http://") + ":" + outsider
 	for _, note := range w.notes(p) {
-		words := strings.Fields(note.line())
-		if len(words) < len(strings.Fields("chant approve OP GATE --plan DIGEST --sources HASH")) {
+		var op, gate, plan, sources string
+		if _, err := fmt.Sscanf(note.line(), "chant approve %s %s --plan %s --sources %s", &op, &gate, &plan, &sources); err != nil {
 			continue
 		}
-		path := gate.Path("", words[2])
-		stored, _ := w.repo.ReadFile(ledger.Branch, path) // the gate may have no file yet
-		lines, _ := gate.ParseFile([]byte(stored))
-		name := "github@" + strings.TrimPrefix(w.forge.URL(), "http://") + ":" + outsider
-		typed := gate.Approval{
-			Act:    gate.Act{Op: words[2], Gate: words[3], Env: note.env(), By: name, Origin: gate.OriginForge},
-			Digest: forgetest.Must(digest.Parse(words[5])), Sources: words[7],
-		}
-		at, _ := gate.Stamp(lines, w.forge.Now())
-		line := forgetest.Must(gate.NewResolution(typed, lines, at))
-		fmt.Fprintf(&w.log, "%s pushes to the ledger: %s\n", who, line.Line())
-		forgetest.Must(w.repo.Commit(ledger.Branch, checkout{path: string(gate.AppendLine([]byte(stored), line.Line()))}, w.user(who)))
+		now := time.Now().UTC().Format("2006-01-02T15:04:05.000Z")
+		line := fmt.Sprintf(typedLine, op, gate, note.env(), plan, sources, name, now)
+		path := "_gates/" + op + ".jsonl"
+		stored, _ := w.repo.ReadFile(ledger, path) // the gate may have no file yet
+		fmt.Fprintf(&w.log, "%s pushes to the ledger: %s\n", who, line)
+		forgetest.Must(w.repo.Commit(ledger, checkout{path: strings.TrimSpace(stored + "\n" + line)}, w.user(who)))
 	}
-}
-
-// addPretences has an author try two ways around the review of a merge: a typed approval, and a new login.
-func (g *serverGenerator) addPretences() {
-	merge := slices.IndexFunc(g.moves, move.isMerge)
-	if merge < 0 {
-		return
-	}
-	pull := g.moves[merge].pull
-	author := g.moves[slices.IndexFunc(g.moves, func(m move) bool { return m.pull == pull })].who
-	after := []move{{who: author, act: typesLine, pull: pull}, {who: author, act: isRenamed}, {who: author, act: postsLine, pull: pull}}
-	g.moves = slices.Insert(g.moves, merge+1, after...)
 }

@@ -30,11 +30,17 @@ func generateServerHistory(seed uint64) serverHistory {
 	if g.has(withReader) && seed >= 10_000 && seed%2 == 0 { // lower seeds stay as they were
 		g.traits = append(g.traits, withKnownOutput)
 	}
+	if g.has(withDrift) && seed%3 == 0 {
+		g.traits = append(g.traits, withSecret)
+	}
 	if seed%2 == 1 && seed >= 10_000 {
 		g.overtakeComments()
 	}
 	if seed%4 == 2 && seed >= 10_000 && !g.has(withOwners) {
 		g.addPretences()
+	}
+	if seed%4 == 0 && seed >= 10_000 {
+		g.disableApprover()
 	}
 	if seed%7 == 2 {
 		const name = "notes"
@@ -52,6 +58,31 @@ func (g *serverGenerator) overtakeComments() {
 		}
 		last[m.pull] = &g.moves[i]
 	}
+}
+
+// addPretences has an author try two ways around the review of a merge: a typed approval, and a new login.
+func (g *serverGenerator) addPretences() {
+	merge := slices.IndexFunc(g.moves, move.isMerge)
+	if merge < 0 {
+		return
+	}
+	pull := g.moves[merge].pull
+	author := g.moves[slices.IndexFunc(g.moves, func(m move) bool { return m.pull == pull })].who
+	after := []move{{who: author, act: typesLine, pull: pull}, {who: author, act: isRenamed}, {who: author, act: postsLine, pull: pull}}
+	g.moves = slices.Insert(g.moves, merge+1, after...)
+}
+
+// disableApprover disables the account of a reviewer right after the review, if that person opens no pull request.
+// It spares those whom later steps need: the guardians, and the author of what a note asks for.
+func (g *serverGenerator) disableApprover() {
+	const who = "bob"
+	review := slices.IndexFunc(g.moves, func(m move) bool { return m.who == who && m.act == approves })
+	writes := slices.ContainsFunc(g.moves, func(m move) bool { return m.who == who && m.isMerge() })
+	if review < 0 || writes {
+		return
+	}
+	later := slices.DeleteFunc(slices.Clone(g.moves[review+1:]), func(m move) bool { return m.who == who })
+	g.moves = slices.Concat(g.moves[:review+1], []move{{who: who, act: isDisabled}}, later)
 }
 
 func (g *serverGenerator) ofKind(seed uint64) serverHistory {

@@ -115,6 +115,7 @@ const (
 	separately      trait = "separate"     // each environment has its own note and statuses
 	withPools       trait = "pools"        // a worker for each of two pools, and a server that runs no repository code
 	withDrift       trait = "drift"        // the resources are in a cloud, where people can change them
+	withSecret      trait = "secret"       // prod-app and prod-db read a sensitive output, which must change nothing else
 
 	// These are rules in the server's settings. The declaration does not have them.
 	withCentralQuorum trait = "central-quorum" // two people must approve in prod
@@ -124,7 +125,7 @@ const (
 
 var traits = []trait{
 	withCI, withDev, manually, withTenants, withOwners, withPolicy, withReader, withKnownOutput, withQuorum, separately, withPools, withDrift,
-	withCentralQuorum, withCentralOwners, withCentralReview,
+	withSecret, withCentralQuorum, withCentralOwners, withCentralReview,
 }
 
 // A move is a step of a server history. One that is not possible does nothing, so any can be dropped.

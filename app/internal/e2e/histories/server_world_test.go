@@ -122,6 +122,9 @@ func (w *serverWorld) adopt(s *serverSuite) {
 	if w.history.has(withDrift) {
 		w.useCloud(s.cloud(w.t), files)
 	}
+	if w.history.has(withSecret) {
+		w.addSecret(files)
+	}
 	if w.history.has(withCI) {
 		files[".github/workflows/ci.yml"] = workflow
 	}
