@@ -281,12 +281,15 @@ func TestOnlyTheAdapterOfAForgeImportsItsClient(t *testing.T) {
 	}
 }
 
-// Every other package gets these records from repository, as a rootstate.Env.
+// Every other package gets these records from repository, as a rootstate.Env. custody decides what repository sees.
 func TestFewPackagesOpenTheRecordsOfRoots(t *testing.T) {
 	t.Parallel()
 	opens := regexp.MustCompile(`record\.((GreenApply|Attempt|Base|Holds|States)Path|Parse(Apply|Attempt|Base|FirstRoots|Holds|States))\b`)
 	for _, p := range packages(t) {
 		if slices.Contains([]string{"source/repository", "stages/auditing", "dev/bench"}, strings.TrimPrefix(p.ImportPath, module+"/app/internal/")) {
+			continue
+		}
+		if p.ImportPath == module+"/engine/custody" {
 			continue
 		}
 		for _, file := range p.GoFiles {

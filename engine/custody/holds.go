@@ -54,6 +54,18 @@ func narrows(freeze record.Hold, before record.Holds) bool {
 	})
 }
 
+// WithoutFreezes leaves out what chant freeze and chant unfreeze write to an environment's holds.
+func WithoutFreezes(data []byte) []byte {
+	holds, err := record.ParseHolds(data)
+	if err != nil && data != nil {
+		return data
+	}
+	holds.Holds = slices.DeleteFunc(holds.Holds, isFreeze)
+	holds.Acts = nil
+	holds.Env = ""
+	return holds.JSON()
+}
+
 // holdsOf returns no holds for a missing or invalid file.
 func holdsOf(env string, data []byte) record.Holds {
 	holds, err := record.ParseHolds(data)

@@ -32,8 +32,8 @@ func Affected(change custody.Change) []string {
 	dir, env := record.Locate(change.Path)
 	before, after := change.Before, change.After
 	if dir == "_holds" {
-		before = withoutFreezes(before)
-		after = withoutFreezes(after)
+		before = custody.WithoutFreezes(before)
+		after = custody.WithoutFreezes(after)
 	}
 	switch {
 	case !Concerns(change.Path), bytes.Equal(before, after), dir == "_gates" && onlyAppends(before, after):
@@ -44,18 +44,6 @@ func Affected(change custody.Change) []string {
 		return slices.Compact(slices.Concat(repairEnv(before), repairEnv(after)))
 	}
 	return []string{env}
-}
-
-// withoutFreezes leaves out what chant freeze and chant unfreeze write to an environment's holds.
-func withoutFreezes(data []byte) []byte {
-	holds, err := record.ParseHolds(data)
-	if err != nil && data != nil {
-		return data
-	}
-	holds.Holds = slices.DeleteFunc(holds.Holds, func(h record.Hold) bool { return h.Cause == record.Frozen })
-	holds.Acts = nil
-	holds.Env = ""
-	return holds.JSON()
 }
 
 // onlyAppends reports whether every earlier line is intact. New lines count only if they are confirmed.

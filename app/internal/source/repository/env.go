@@ -17,6 +17,11 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
+// AppliedByHand returns someone else's record of the last apply, if the server does not believe it.
+func AppliedByHand(snap *ledger.Snapshot, prefix, name string) ([]byte, error) {
+	return snap.Disbelieved(record.GreenApplyPath(prefix, name))
+}
+
 // ReadEnv returns the records of an environment's roots. prefix is that of a project in the ledger.
 func ReadEnv(snap *ledger.Snapshot, prefix, name string) (rootstate.Env, error) {
 	env, err := ReadDeployed(snap, prefix, name)

@@ -83,7 +83,7 @@ func readNews(snap *ledger.Snapshot, t Target, scope gates.Scope, now time.Time)
 func newsIn(snap *ledger.Snapshot, t Target, scope gates.Scope, env rootstate.Env, now time.Time) (rootstate.News, error) {
 	approvals, approvalsErr := listApprovals(snap, t, scope, env)
 	// Someone says that they have deployed by hand. A new plan shows whether anything is left.
-	byHand, byHandErr := snap.Disbelieved(record.GreenApplyPath(t.Prefix, env.Name))
+	byHand, byHandErr := repository.AppliedByHand(snap, t.Prefix, env.Name)
 	if byHand != nil {
 		approvals = append(approvals, rootstate.Approval{ID: rootstate.ShortHash(string(byHand))})
 	}
