@@ -26,3 +26,10 @@ type Pushes interface {
 	// Pushes yields the recent pushes to a branch, newest first. A push may appear a moment after it has ended.
 	Pushes(ctx context.Context, repo engine.Repo, branch string) iter.Seq2[Push, error]
 }
+
+// PullPushes is implemented by forges that log who pushed to a pull request.
+type PullPushes interface {
+	// PullPushes returns the pushes that led to a pull request's head, in any order. It may leave out those from
+	// before the pull request was opened. Before is "" where the forge does not say.
+	PullPushes(ctx context.Context, change engine.Change) ([]Push, error)
+}

@@ -78,6 +78,7 @@ func (s server) pullRequest(t *testing.T) {
 	t.Run("a repository without a commit", w.empty)
 	t.Run("the change", w.change)
 	t.Run("co-authors", w.coAuthors)
+	t.Run("pushers", w.pushers)
 	t.Run("strangers", w.strangers)
 	t.Run("reviews", w.reviews)
 	t.Run("comments", w.comments)

@@ -195,6 +195,7 @@ func (d forgejo) talkRoutes() []route {
 	const needs = "issue"
 	return []route{
 		{method: "GET", path: "/issues/{number}/comments", repo: true, needs: needs, handle: d.listComments},
+		{method: "GET", path: "/issues/{number}/timeline", repo: true, needs: needs, handle: d.timeline},
 		{method: "POST", path: "/issues/{number}/comments", repo: true, needs: needs, handle: d.postComment},
 		{method: "GET", path: "/issues/comments/{comment}", repo: true, needs: needs, handle: d.getComment},
 		{method: "PATCH", path: "/issues/comments/{comment}", repo: true, needs: needs, handle: d.patchComment},

@@ -46,7 +46,7 @@ func (d gitlab) listNotes(c *call) (int, any, *APIError) {
 	if err != nil {
 		return 0, nil, err
 	}
-	all := []object{d.systemNote(p)}
+	all := append([]object{d.systemNote(p)}, d.pushNotes(p)...)
 	for _, n := range d.notesOf(p) {
 		all = append(all, d.renderNote(n))
 	}

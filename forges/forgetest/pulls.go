@@ -30,6 +30,7 @@ type Pull struct {
 	method   string   // "merge", "squash" or "rebase"; empty when a push merged it
 	commits  []string // shas that reached the base under this pull request
 
+	pushes    []pushed // to its head since it was opened
 	requested []reviewRequest
 	stack     *Stack
 
@@ -146,6 +147,9 @@ func (p *Pull) headMoved(ctx context.Context, by *User, c refChange) error {
 		return err
 	}
 	before := p.head.sha
+	if by != nil {
+		p.pushes = append(p.pushes, pushed{id: p.f.nextID(), change: c, by: by, at: p.f.now()})
+	}
 	p.head.sha, p.updated, p.checked = c.new.commit, p.f.now(), false
 	p.base.sha = p.Repo.refs["refs/heads/"+p.base.branch].commit
 	if err := p.Repo.updateRef(ctx, p.headRef(), p.head.sha); err != nil {

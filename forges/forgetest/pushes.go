@@ -3,6 +3,7 @@ package forgetest
 import (
 	"cmp"
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -88,5 +89,33 @@ func (d forgejo) feed(c *call) (int, any, *APIError) {
 		entry["op_type"] = "commit_repo"
 		entry["content"] = string(content)
 		return entry
+	}), nil
+}
+
+// pushNotes are the notes that GitLab writes in the name of those who push to an open merge request.
+func (d gitlab) pushNotes(p *Pull) (notes []object) {
+	for _, push := range p.pushes {
+		body := fmt.Sprintf("added 1 commit\n\n<ul><li>%.8s - Change</li></ul>\n\n[Compare with previous version](/%s/-/merge_requests/%d/diffs?diff_id=%d&start_sha=%s)",
+			push.change.new.commit, p.Repo.fullName(), p.Number, push.id, push.change.old.commit)
+		note := d.renderNote(&comment{id: push.id, kind: IssueComment, repo: p.Repo, pull: p, author: push.by, body: body, created: push.at, updated: push.at})
+		note["system"] = true
+		notes = append(notes, note)
+	}
+	return notes
+}
+
+// timeline has only the pushes. The first has the commits that the pull request was opened with, in the name of its author.
+func (d forgejo) timeline(c *call) (int, any, *APIError) {
+	p, err := c.pull()
+	if err != nil {
+		return 0, nil, err
+	}
+	opening := pushed{id: p.id, change: refChange{new: ref{commit: p.head.sha}}, by: p.author, at: p.created}
+	if len(p.pushes) > 0 {
+		opening.change.new = p.pushes[0].change.old
+	}
+	return 200, eachOf(c, append([]pushed{opening}, p.pushes...), func(push pushed) object {
+		body := fmt.Sprintf(`{"is_force_push":false,"commit_ids":[%q]}`, push.change.new.commit)
+		return object{"id": push.id, "type": "pull_push", "user": d.renderUser(push.by), "body": body, "created_at": stamp(push.at)}
 	}), nil
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"iter"
 	"net/url"
+	"slices"
+	"strings"
 
 	gogithub "github.com/google/go-github/v62/github"
 
@@ -13,7 +15,10 @@ import (
 	"github.com/chant-bot/chant/forges/internal/people"
 )
 
-var _ forges.Pushes = (*Conn)(nil)
+var (
+	_ forges.Pushes     = (*Conn)(nil)
+	_ forges.PullPushes = (*Conn)(nil)
+)
 
 type activity struct {
 	Before string         `json:"before"`
@@ -24,20 +29,55 @@ type activity struct {
 // Pushes implements forges.Pushes. The log has only that branch, so its first page is enough.
 func (c *Conn) Pushes(ctx context.Context, repo engine.Repo, branch string) iter.Seq2[forges.Push, error] {
 	return people.Pushes(func(int) ([]forges.Push, bool, error) {
-		path, err := c.route(ctx, repo, "/activity")
+		base, err := c.route(ctx, repo, "")
 		if err != nil {
 			return nil, false, err
 		}
-		query := url.Values{"ref": {"refs/heads/" + branch}, "per_page": {fmt.Sprint(perPage)}}
-		var log []activity
-		what := fmt.Sprintf("reading who pushed to %s of %s", branch, repo.FullName())
-		if err := c.get(ctx, what, "contents:read", path+"?"+query.Encode(), &log); err != nil {
-			return nil, false, err
-		}
-		pushes := make([]forges.Push, len(log))
-		for i, a := range log {
-			pushes[i] = forges.Push{Before: a.Before, After: a.After, By: actor(a.Actor)}
-		}
-		return pushes, false, nil
+		pushes, err := c.activity(ctx, base, branch)
+		return pushes, false, err
 	})
 }
+
+// PullPushes implements forges.PullPushes. A branch's name can be used again, so the log may have other pull requests too.
+func (c *Conn) PullPushes(ctx context.Context, change engine.Change) ([]forges.Push, error) {
+	pull, err := c.pull(ctx, change.Repo, change.Number)
+	if err != nil || pull.GetHead().GetRepo() == nil { // a deleted fork
+		return nil, err
+	}
+	base, err := repoPath(c.repo(pull.GetHead().GetRepo()))
+	if err != nil {
+		return nil, err
+	}
+	pushes, err := c.activity(ctx, base, pull.GetHead().GetRef())
+	if head := slices.IndexFunc(pushes, func(p forges.Push) bool { return p.After == change.Head }); head >= 0 {
+		pushes = pushes[head:]
+	}
+	if creation := slices.IndexFunc(pushes, func(p forges.Push) bool { return p.Before == "" }); creation >= 0 {
+		pushes = pushes[:creation+1]
+	}
+	return pushes, err
+}
+
+// activity returns the newest pushes to a branch of the repository at a path of the API.
+func (c *Conn) activity(ctx context.Context, repo, branch string) ([]forges.Push, error) {
+	query := url.Values{"ref": {"refs/heads/" + branch}, "per_page": {fmt.Sprint(perPage)}}
+	var log []activity
+	what := fmt.Sprintf("reading who pushed to %s of %s", branch, strings.TrimPrefix(repo, "repos/"))
+	if err := c.get(ctx, what, "contents:read", repo+"/activity?"+query.Encode(), &log); err != nil {
+		return nil, err
+	}
+	var pushes []forges.Push
+	for _, a := range log {
+		if isZero(a.After) { // the branch was deleted
+			continue
+		}
+		push := forges.Push{After: a.After, By: actor(a.Actor)}
+		if !isZero(a.Before) {
+			push.Before = a.Before
+		}
+		pushes = append(pushes, push)
+	}
+	return pushes, nil
+}
+
+func isZero(sha string) bool { return strings.Trim(sha, "0") == "" }

@@ -26,17 +26,22 @@ func (c *Conn) FindNote(ctx context.Context, repo engine.Repo, number int, marke
 // notes lists what people and we wrote on a merge request, inline too, oldest
 // first.
 func (c *Conn) notes(ctx context.Context, repo engine.Repo, number int) ([]*gogitlab.Note, error) {
+	all, err := c.allNotes(ctx, repo, number)
+	return slices.DeleteFunc(all, func(n *gogitlab.Note) bool { return !public(n) }), err
+}
+
+// allNotes also lists internal notes and GitLab's own.
+func (c *Conn) allNotes(ctx context.Context, repo engine.Repo, number int) ([]*gogitlab.Note, error) {
 	pid, iid, err := c.mergeRequest(ctx, repo, number)
 	if err != nil {
 		return nil, err
 	}
-	all, err := list(fmt.Sprintf("listing the notes of %s!%d", repo.FullName(), number), needsRead,
+	return list(fmt.Sprintf("listing the notes of %s!%d", repo.FullName(), number), needsRead,
 		func(o gogitlab.ListOptions) ([]*gogitlab.Note, *gogitlab.Response, error) {
 			return c.client.Notes.ListMergeRequestNotes(pid, iid, &gogitlab.ListMergeRequestNotesOptions{
 				ListOptions: o, OrderBy: new("created_at"), Sort: new("asc"),
 			}, with(ctx))
 		})
-	return slices.DeleteFunc(all, func(n *gogitlab.Note) bool { return !public(n) }), err
 }
 
 // public tells a person's note that everybody sees who sees the place. An

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"iter"
+	"regexp"
+	"slices"
 
 	gogitlab "gitlab.com/gitlab-org/api/client-go/v3"
 
@@ -12,7 +14,10 @@ import (
 	"github.com/chant-bot/chant/forges/internal/people"
 )
 
-var _ forges.Pushes = (*Conn)(nil)
+var (
+	_ forges.Pushes     = (*Conn)(nil)
+	_ forges.PullPushes = (*Conn)(nil)
+)
 
 // Pushes implements forges.Pushes. GitLab logs no commits for a push of more than three branches, so that has none.
 func (c *Conn) Pushes(ctx context.Context, repo engine.Repo, branch string) iter.Seq2[forges.Push, error] {
@@ -46,4 +51,32 @@ func (c *Conn) Pushes(ctx context.Context, repo engine.Repo, branch string) iter
 		}
 		return pushes, len(events) == perPage, nil
 	})
+}
+
+var (
+	pushNote = regexp.MustCompile(`^added \d+ commits?\n`)
+	// previousHead ends the note, where no commit's title can be.
+	previousHead = regexp.MustCompile(`start_sha=([0-9a-f]+)\)$`)
+)
+
+// PullPushes implements forges.PullPushes. GitLab writes a note for each push in the pusher's name, also for a fork.
+func (c *Conn) PullPushes(ctx context.Context, change engine.Change) ([]forges.Push, error) {
+	notes, err := c.allNotes(ctx, change.Repo, change.Number)
+	if err != nil {
+		return nil, err
+	}
+	var pushes []forges.Push
+	after := change.Head
+	for _, n := range slices.Backward(notes) {
+		if !n.System || !pushNote.MatchString(n.Body) {
+			continue
+		}
+		push := forges.Push{After: after, By: engine.Actor{ID: n.Author.ID, Login: n.Author.Username}}
+		if link := previousHead.FindStringSubmatch(n.Body); link != nil {
+			push.Before = link[1]
+			after = push.Before
+		}
+		pushes = append(pushes, push)
+	}
+	return pushes, nil
 }

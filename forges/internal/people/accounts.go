@@ -3,7 +3,6 @@ package people
 import (
 	"errors"
 	"iter"
-	"strings"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
@@ -42,9 +41,6 @@ func Pushes(read func(page int) (pushes []forges.Push, more bool, err error)) it
 				return
 			}
 			for _, push := range pushes {
-				if strings.Trim(push.Before, "0") == "" {
-					push.Before = ""
-				}
 				if !yield(push, nil) {
 					return
 				}

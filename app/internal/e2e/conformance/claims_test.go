@@ -42,6 +42,20 @@ func claims() []conform {
 			w.status(sha, "chant/apply", "success", "applied")
 			w.holds("second")
 		}},
+		{name: "an account that pushes to a pull request in its author's name is an author", policy: reviewed, run: func(w *world) {
+			pusher := w.writer("helper")
+			must(w.repo.Commit("own", to("second"), w.bob))(w.t)
+			pr := must(w.repo.OpenPullRequest(w.bob, "own", "main", "Change"))(w.t)
+			must(w.repo.CommitAs("own", to("third"), pusher, w.bob.Person(), w.bob.Person(), "Change"))(w.t)
+			w.planned(pr)
+			must(w.forge.As(pusher).Review(pr, "APPROVE", ""))(w.t)
+			w.answered(pr, w.says(pusher, pr, w.line(pr, opOf(pr))), "wrote")
+			w.waitsAtGreen(pr)
+			line := w.line(pr, greenOp(pr.MergeCommit()))
+			w.answered(pr, w.says(pusher, pr, line), "wrote")
+			w.says(w.alice, pr, line)
+			w.applied(pr, "third")
+		}},
 		{name: "a renamed author is still the author, and a renamed approver still counts", policy: reviewed, run: func(w *world) {
 			author, approver := w.writer("single"), w.writer("junior")
 			must(w.repo.Commit("own", to("second"), author))(w.t)

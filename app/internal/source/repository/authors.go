@@ -55,7 +55,10 @@ func (s *Site) Authors(ctx context.Context, change engine.Change, base string) (
 	if err != nil {
 		return nil, err
 	}
-	known.Logins = slices.Concat(known.Logins, openers)
+	known.Logins, err = s.withPushers(ctx, slices.Concat(known.Logins, openers), change, base)
+	if err != nil {
+		return nil, err
+	}
 	return WithMapped(ctx, s, change.BaseBranch, s.principals(known))
 }
 
@@ -86,7 +89,7 @@ func (s *Site) pullAccounts(ctx context.Context, change engine.Change, base stri
 	if err != nil {
 		return known, err
 	}
-	if err := s.addLowerAuthors(ctx, &known, change, commits); err != nil {
+	if err := s.addLowerAuthors(ctx, &known, change, commits, base); err != nil {
 		return known, err
 	}
 	for _, c := range commits {

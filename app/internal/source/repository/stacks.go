@@ -12,7 +12,7 @@ import (
 
 // addLowerAuthors adds who wrote the lower layers of a stack. The plan of a layer includes them,
 // so their authors would otherwise approve their own changes there. commits are those that were planned.
-func (s *Site) addLowerAuthors(ctx context.Context, known *forges.Authors, change engine.Change, commits []git.Commit) error {
+func (s *Site) addLowerAuthors(ctx context.Context, known *forges.Authors, change engine.Change, commits []git.Commit, base string) error {
 	stacks, ok := s.Forge.(forges.Stacks)
 	if !ok || change.Layer < 2 {
 		return nil
@@ -39,7 +39,10 @@ func (s *Site) addLowerAuthors(ctx context.Context, known *forges.Authors, chang
 		if err != nil {
 			return err
 		}
-		known.Logins = slices.Concat(known.Logins, found.Logins, openers)
+		known.Logins, err = s.withPushers(ctx, slices.Concat(known.Logins, found.Logins, openers), lower, base)
+		if err != nil {
+			return err
+		}
 	}
 	return nil
 }

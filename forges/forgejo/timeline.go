@@ -1,0 +1,101 @@
+package forgejo
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"code.gitea.io/sdk/gitea"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+)
+
+var _ forges.PullPushes = (*Conn)(nil)
+
+// timelinePages limits the search for the push of a head that the timeline does not have yet.
+const timelinePages = 20
+
+// PullPushes implements forges.PullPushes. Unlike the feed, the timeline has those who hide their activity.
+func (c *Conn) PullPushes(ctx context.Context, change engine.Change) ([]forges.Push, error) {
+	entries, err := c.timeline(ctx, change)
+	if err != nil {
+		return nil, err
+	}
+	var pushes []forges.Push
+	head := ""
+	retargeted := false
+	for _, entry := range entries {
+		if entry.Type == "change_target_branch" && head == "" {
+			retargeted = true
+		}
+		if after := headAfter(entry); after != "" {
+			pushes = append(pushes, forges.Push{Before: head, After: after, By: actor(entry.Poster)})
+			head = after
+		}
+	}
+	if !retargeted || len(pushes) == 0 {
+		return pushes, nil
+	}
+	// Gitea has replaced the earlier pushes by one of the account that changed the base branch.
+	earlier, err := c.pushesUpTo(ctx, change, pushes[0].After)
+	if len(earlier) == 0 {
+		return pushes, err
+	}
+	return slices.Concat(earlier, pushes[1:]), nil
+}
+
+// timeline reads up to the push of the head. A page loses its inline comments after it is cut, so an empty one
+// is not always the last.
+func (c *Conn) timeline(ctx context.Context, change engine.Change) (all []*gitea.TimelineComment, _ error) {
+	r := request{fmt.Sprintf("reading who pushed to %s#%d", change.Repo.FullName(), change.Number), needsIssues}
+	pushesHead := func(entry *gitea.TimelineComment) bool { return headAfter(entry) == change.Head }
+	for page := 1; page <= timelinePages && !slices.ContainsFunc(all, pushesHead); page++ {
+		options := gitea.ListIssueCommentOptions{ListOptions: gitea.ListOptions{Page: page, PageSize: pageSize}}
+		entries, err := get(ctx, c, change.Repo, r, func(client *gitea.Client, owner, name string) ([]*gitea.TimelineComment, *gitea.Response, error) {
+			return client.ListIssueTimeline(owner, name, int64(change.Number), options)
+		})
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, entries...)
+	}
+	return all, nil
+}
+
+// headAfter returns "" unless an entry is a push. One lists its new commits, oldest first, or if forced the old and the new head.
+func headAfter(entry *gitea.TimelineComment) string {
+	var push struct {
+		Commits []string `json:"commit_ids"`
+	}
+	if entry.Type != "pull_push" || json.Unmarshal([]byte(entry.Body), &push) != nil || len(push.Commits) == 0 {
+		return ""
+	}
+	return push.Commits[len(push.Commits)-1]
+}
+
+// pushesUpTo returns the feed's pushes to a pull request's branch up to a commit, or none if it has a gap.
+func (c *Conn) pushesUpTo(ctx context.Context, change engine.Change, commit string) (chain []forges.Push, _ error) {
+	r := request{fmt.Sprintf("reading %s#%d", change.Repo.FullName(), change.Number), needsRepository}
+	pull, err := get(ctx, c, change.Repo, r, func(client *gitea.Client, owner, name string) (*gitea.PullRequest, *gitea.Response, error) {
+		return client.GetPullRequest(owner, name, int64(change.Number))
+	})
+	if err != nil || pull.Head == nil {
+		return nil, err
+	}
+	// Name keeps the branch after it is deleted, and Ref does not.
+	for push, err := range c.Pushes(ctx, change.Repo, pull.Head.Name) {
+		if err != nil {
+			return nil, err
+		}
+		if push.After != commit && len(chain) > 0 {
+			return nil, nil
+		}
+		if push.After == commit {
+			chain = append(chain, push)
+			commit = push.Before
+		}
+	}
+	return chain, nil
+}
