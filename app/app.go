@@ -161,7 +161,7 @@ func (s *Server) wireSites(ctx context.Context) (*sites, error) {
 	}
 	where.matches = where.newFinder()
 	where.clones.accepted = func(repoKey string) ledger.Accepted { return acceptedLedger{s.db, repoKey} }
-	where.clones.seal, err = sealKey(ctx, where.settings)
+	where.clones.seal, err = sealKey(ctx, where.settings, s.config.StateDir)
 	return where, errors.Join(err, s.announceRules(ctx), where.recall(ctx))
 }
 

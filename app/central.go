@@ -2,9 +2,6 @@ package app
 
 import (
 	"context"
-	"crypto/hmac"
-	"crypto/rand"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -33,26 +30,6 @@ func (s *sites) serverOf(repo engine.Repo) repository.Server {
 		server.Rules = s.config.RulesOf(repo, poolName(s.listedAs, repo))
 	}
 	return server
-}
-
-// sealRow has the key from which those of the repositories are derived. It is in the database, so that replicas share it.
-const sealRow = "ledger seal"
-
-// sealKey exists without rules too, so that a later rule can trust the approvals that are given now.
-func sealKey(ctx context.Context, settings store.Settings) ([]byte, error) {
-	if err := settings.Add(ctx, sealRow, []byte(rand.Text()), time.Now()); err != nil {
-		return nil, err
-	}
-	return settings.Get(ctx, sealRow)
-}
-
-func (c *clones) keyOf(repo engine.Repo) []byte {
-	if c.seal == nil {
-		return nil
-	}
-	mac := hmac.New(sha256.New, c.seal)
-	mac.Write([]byte(repo.Key()))
-	return mac.Sum(nil)
 }
 
 // ledgerScans has two rows, so that a scan which ends late cannot undo what the operator has accepted.

@@ -9,7 +9,6 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -78,10 +77,7 @@ func TestARunThatWasTakenOverAppliesNoPlanOfItsOwn(t *testing.T) {
 	claimed.on <- drop
 	planned := w.tool.runs("plan")
 
-	path := record.AttemptPath("", "prod")
-	other := must(record.ParseAttempt([]byte(w.git("show", ledgerRef+":"+path))))(t)
-	other.Token = "another server's"
-	must(w.Repo.Commit("chant/lifecycle", map[string]string{path: string(other.JSON())}, w.Bob))(t)
+	w.takeOver()
 	w.start()
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	w.holds("app", "two")

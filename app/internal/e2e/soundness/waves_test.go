@@ -125,10 +125,7 @@ func TestARunTakenOverBetweenWavesStartsNoMoreOfItsPlan(t *testing.T) {
 	w.green(merge)
 	running.wait(w.ctx)
 	planned := w.tool.runs("plan")
-	path := record.AttemptPath("", "prod")
-	other := must(record.ParseAttempt([]byte(w.git("show", ledgerRef+":"+path))))(t)
-	other.Token = "another server's"
-	must(w.Repo.Commit("chant/lifecycle", map[string]string{path: string(other.JSON())}, w.Bob))(t)
+	w.takeOver()
 	running.release()
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	w.holds("first", "two")
