@@ -276,6 +276,7 @@ var declared = levels{
 			"TestTheListOfRootsAfterAFailureAndItsRevert",
 			"TestCentralRules/the_audit_counts_by_the_recorded_rule",
 			"TestCentralRules/overlapping_merges_need_no_second_approval",
+			"TestCentralRules/an_apply_that_someone_else_records_is_not_believed",
 			"TestCentralRules/an_apply_that_someone_else_records_is_not_confirmed",
 			"TestCentralRules/a_freeze_from_the_command_line_stops_nothing_else",
 			"TestCentralRules/the_forge_confirms_approvals_after_the_database_is_lost",

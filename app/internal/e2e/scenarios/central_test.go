@@ -51,6 +51,17 @@ func (w *world) editLedger(path string, edit func(string) string) {
 	w.check(w.watch.Sweep(w.t.Context()))
 }
 
+// recordApplyByHand pushes a record which says that the last merge has applied.
+func (w *world) recordApplyByHand() {
+	w.t.Helper()
+	w.check(w.watch.Idle(w.t.Context()))
+	merge := w.mergeRecord("main")
+	forged := record.Apply{Env: "prod", Base: merge.Base, Commit: merge.Commit, Via: record.ViaNothing, Timestamp: "2030-01-01T00:00:00.000Z"}
+	files := map[string]string{record.GreenApplyPath("", "prod"): string(forged.JSON()), record.AppliesPath("", "prod", forged.Commit): string(forged.JSON())}
+	forgetest.Must(w.repo.Commit(ledgerBranch, files, w.forge.User("bob")))
+	w.check(w.watch.Sweep(w.t.Context()))
+}
+
 // copyAs appends the last line of a gate file under another name.
 func copyAs(from, to string) func(string) string {
 	return func(text string) string {
@@ -213,17 +224,24 @@ var centralCases = map[string]struct {
 		w.approves(p, "green-"+p.MergeCommit()[:12], "alice", "robot-admin")
 		w.status(p, "chant/apply", "success", "applied")
 	}},
-	"an apply that someone else records is not confirmed": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
+	"an apply that someone else records is not believed": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
 		p := w.propose("a", "second")
 		w.approves(p, "pr-1", "alice")
-		base := forgetest.Must(w.repo.Head("main"))
 		w.merge(p)
 		w.noted(p, "prod", "waits for 1 approval at")
-		w.check(w.watch.Idle(w.t.Context()))
-		forged := record.Apply{Env: "prod", Base: base, Commit: forgetest.Must(w.repo.Head("main")), Via: record.ViaNothing, Timestamp: "2030-01-01T00:00:00.000Z"}
-		files := map[string]string{record.GreenApplyPath("", "prod"): string(forged.JSON()), record.AppliesPath("", "prod", forged.Commit): string(forged.JSON())}
-		forgetest.Must(w.repo.Commit(ledgerBranch, files, w.forge.User("bob")))
-		w.check(w.watch.Sweep(w.t.Context()))
+		w.recordApplyByHand()
+		w.noted(p, "prod", "and the server did not write it")
+		w.status(p, "chant/apply", "failure", "someone else edited the ledger")
+		w.holds("a", "first")
+	}},
+	"an apply that someone else records is not confirmed": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
+		manual := w.redeclare("manual", `"applyOnMerge": true`, `"applyOnMerge": false`)
+		w.approves(manual, "pr-1", "alice", "robot-admin")
+		w.merge(manual)
+		p := w.propose("a", "second")
+		w.approves(p, "pr-2", "alice")
+		w.merge(p)
+		w.recordApplyByHand()
 		w.noted(p, "prod", "The server cannot confirm this apply")
 		w.status(p, "chant/apply", "success", "the server cannot confirm that")
 	}},

@@ -62,6 +62,31 @@ func TestALostLineIsRefusedAfterARevocation(t *testing.T) {
 	})
 }
 
+// A frozen apply has no gate, so the revocation is only at that of the pull request.
+func TestARevocationDuringAFreezeEndsAnApprovalAtTheGate(t *testing.T) {
+	t.Parallel()
+	for name, env := range map[string]string{"by root": `"prod", "applyBy": "root"`, "as a whole": `"prod"`} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t, "server", []string{env}, nil)
+			w.react = server(w)
+			p := w.propose("a", "second")
+			w.merge(p)
+			line := w.line(p, "prod", "green-")
+			w.say(p, remark{"alice", "chant freeze prod --reason wait", counted("")})
+			w.say(p, remark{"alice", line, counted("")})
+			w.check(w.watch.Idle(t.Context()))
+			w.say(p, remark{"alice", "chant revoke", counted("")})
+			w.say(p, remark{"alice", "chant unfreeze prod", counted("")})
+			w.check(w.watch.Idle(t.Context()))
+			w.holds("a", "first")
+
+			w.approve(p, "prod", "green-")
+			w.holds("a", "second")
+		})
+	}
+}
+
 func TestALostLineDoesNotRetryALaterFailure(t *testing.T) {
 	onHosts(t, "only server", func(t *testing.T, host string) {
 		t.Helper()

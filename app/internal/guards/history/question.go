@@ -28,7 +28,7 @@ func (a Approvals) Question(ctx context.Context, g gates.Gate, doc *changeset.Do
 	q.Rule = a.Policy.Rule(g.Op, g.Name)
 	q.Related = a.Scope.Related(0)
 	q.Refuse = lists.Union(slices.Clone(q.Refuse), g.Unenforced)
-	if a.Scope.KindOf(g.Name).SelectsRoots() {
+	if a.Scope.KindOf(g.Name).OutlivesCommit() {
 		snap, err := a.Site.Snapshot(ctx)
 		if err != nil {
 			return gating.Question{}, err
