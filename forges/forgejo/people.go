@@ -79,7 +79,7 @@ func (c *Conn) collaborator(ctx context.Context, repo engine.Repo, login string)
 		return who, forges.NoAccess, err
 	}
 	who.ID = actor(level.User).ID
-	if level.User != nil && level.User.ProhibitLogin { // only a site administrator is told
+	if isDisabled(level.User) {
 		return who, forges.NoAccess, nil
 	}
 	if !writes(level.Permission) {
@@ -99,6 +99,11 @@ func (c *Conn) collaborator(ctx context.Context, repo engine.Repo, login string)
 	case gitea.AccessModeNone:
 	}
 	return who, forges.NoAccess, nil
+}
+
+// isDisabled is false unless the forge has sent the fields for administrators. Without them, no account looks active.
+func isDisabled(u *gitea.User) bool {
+	return u != nil && !u.LastLogin.IsZero() && (u.ProhibitLogin || !u.IsActive)
 }
 
 // TeamMember tells members. Only who is in a team, or owns its organisation, may
