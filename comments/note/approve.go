@@ -179,9 +179,7 @@ func (in Input) whoMay(line report.Line) string {
 	case in.hasQuorumAt(line.Gate):
 		return "It needs only what is listed below."
 	}
-	ask := in.Ask
-	ask.Review = ask.Review && !in.ByReview // the review is the approval
-	return in.needs(ask)
+	return in.needs(in.Ask)
 }
 
 // afterApproval says what follows the approval of an offer, after a space, or returns "".

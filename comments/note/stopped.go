@@ -102,8 +102,13 @@ func (in Input) whoCanOpen(roots []string, author string) (who []string, what st
 // CallOwners is the comment that mentions the owners of an open pull request once only they are missing, or "".
 func CallOwners(in Input) string {
 	in = in.local()
-	policies, owners := in.lacking()
-	if owners = in.mentionable(owners); len(owners) == 0 || !in.hasQuorum() || !needsApproval(in) || in.Report.Stage != report.Plan {
+	policies, missing := in.lacking()
+	var owners []string
+	for _, handle := range handles(missing) {
+		owners = append(owners, strings.TrimPrefix(handle, "@"))
+	}
+	owners = in.mentionable(slices.Compact(slices.Sorted(slices.Values(owners))))
+	if len(owners) == 0 || !in.hasQuorum() || !needsApproval(in) || in.Report.Stage != report.Plan {
 		return ""
 	}
 	for i, name := range owners {
