@@ -79,7 +79,7 @@ func firstNames(names []string) string {
 
 // prefixed shortens the middle of a description, because its last clause may be the next step.
 func prefixed(prefix, description string) string {
-	if i := strings.LastIndex(description, "; "); i >= 0 && len(description)-i < note.MaxDescription/2 {
+	if i := strings.LastIndex(description, "; "); i >= 0 && len(description)-i < note.MaxDescription*2/3 {
 		return note.WithHint(prefix+description[:i], description[i+2:])
 	}
 	return note.Description(prefix + description)

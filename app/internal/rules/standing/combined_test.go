@@ -30,3 +30,11 @@ func TestACombinedStatusIsTheWorstOfItsParts(t *testing.T) {
 		}
 	}
 }
+
+func TestALongHintSurvivesThePrefix(t *testing.T) {
+	t.Parallel()
+	const hint = "comment `chant approve green-d4a34409e417 pr-apply-stage` on any pull request"
+	if got := prefixed("in stage, ", note.WithHint(strings.Repeat("x", 200), hint)); !strings.HasSuffix(got, hint) {
+		t.Errorf("got %q", got)
+	}
+}
