@@ -85,7 +85,7 @@ func (d forgejo) feed(c *call) (int, any, *APIError) {
 			return entry
 		}
 		compare := c.repo.fullName() + "/compare/" + cmp.Or(p.change.old.commit, c.repo.defaultBranch) + "..." + p.change.new.commit
-		content, _ := json.Marshal(object{"HeadCommit": object{"Sha1": p.change.new.commit}, "CompareURL": compare}) //nolint:errchkjson // only strings
+		content, _ := json.Marshal(object{"HeadCommit": object{"Sha1": p.change.new.commit}, "CompareURL": compare})
 		entry["op_type"] = "commit_repo"
 		entry["content"] = string(content)
 		return entry

@@ -7,6 +7,10 @@ const centralCases = "./app/internal/e2e/scenarios"
 // central break the rules in the server's settings.
 var central = []mutant{
 	{
+		name: "server: a typed name counts", function: "checkClaim",
+		old: "f.Confirmed == nil, f.Confirmed(r)", new: "f.Confirmed == nil, f.Confirmed(r) || true", killers: "./engine/gate",
+	},
+	{
 		name: "central: a name on the ledger counts", function: "checkCentral",
 		old: "f.Confirmed == nil || !f.Confirmed(r)", new: "f.Confirmed == nil", killers: centralCases, run: "TestCentralRules/a_name_on_the_ledger",
 	},
@@ -16,7 +20,7 @@ var central = []mutant{
 	},
 	{
 		name: "central: anyone's comment confirms an approval", function: "ReadCommented",
-		old: " && s.isAccount(c.Author, r.ResolvedBy)", new: "", killers: centralCases, run: "TestCentralRules/the_forge_confirms",
+		old: " && s.isAccount(c.Author, r)", new: "", killers: centralCases, run: "TestCentralRules/the_forge_confirms",
 	},
 	{
 		name: "central: an edited ledger applies", function: "Unenforceable",

@@ -49,11 +49,11 @@ var gates = []mutant{
 		old: ` || !sameSubject(*b.Record, r)`, new: ``, killers: "./engine/gate",
 	},
 	{
-		name: "an unlisted key passes", function: "checkSigner",
+		name: "an unlisted key passes", function: "CheckSigner",
 		old: `case s.Key != key:`, new: `case false:`, killers: "./engine/gate",
 	},
 	{
-		name: "the key of another signer passes", function: "checkSigner",
+		name: "the key of another signer passes", function: "CheckSigner",
 		old: `case s.Principal != who:`, new: `case false:`, killers: "./engine/gate",
 	},
 	{

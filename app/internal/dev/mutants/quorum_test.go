@@ -8,7 +8,7 @@ const rootRules = "./app/internal/rules/rootstate"
 var quorums = []mutant{
 	{
 		name: "quorum: one person counts twice", function: "People",
-		old: "strings.EqualFold(other.Approval.ResolvedBy, v.Approval.ResolvedBy)", new: "strings.EqualFold(other.Approval.ResolvedBy, \"\")", killers: rootRules, run: "TestVotesMeetAQuorum",
+		old: "v.Approval.SamePerson(other.Approval)", new: "false", killers: rootRules, run: "TestVotesMeetAQuorum",
 	},
 	{
 		name: "quorum: one key counts twice", function: "People",

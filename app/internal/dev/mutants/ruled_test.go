@@ -4,7 +4,7 @@ package mutants
 
 // ruled break policies and owners.
 var ruled = []mutant{
-	{name: "one owner counts twice", function: "endorsements", old: "slices.Contains(endorsersOf(given), canonical(b.ResolvedBy))", new: "false", killers: "./engine/gate"},
+	{name: "one owner counts twice", function: "endorsements", old: "slices.ContainsFunc(given, byThem)", new: "slices.ContainsFunc(given[:0], byThem)", killers: "./engine/gate"},
 	{name: "an owner approves another plan of the root", function: "saw", old: "then.Fingerprint == n.Fingerprint", new: "then.Member == n.Member", killers: "./engine/gate"},
 	{name: "a waiver is for every finding", function: "MayMeet", old: "r.Waives != n.Finding", new: `r.Waives == ""`, killers: "./engine/gate"},
 	{name: "a revoked waiver counts at another gate", function: "relatedActs", old: "l.Timestamp >= r.Timestamp", new: "false", killers: "./engine/gate"},

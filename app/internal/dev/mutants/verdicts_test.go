@@ -18,10 +18,10 @@ var verdicts = []mutant{
 	},
 	{
 		name: "verdict: one person counts twice", function: "supporters",
-		old: "slices.Contains(names, name)", new: "false", killers: "./engine/gate",
+		old: "slices.ContainsFunc(out, b.SamePerson)", new: "false", killers: "./engine/gate",
 	},
 	{
-		name: "verdict: write permission is not needed", function: "Check",
+		name: "verdict: write permission is not needed", function: "check",
 		old: "if !account.CanWrite {", new: "if false {", killers: "./engine/gate",
 	},
 	{

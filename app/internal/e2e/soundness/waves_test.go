@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
