@@ -39,11 +39,11 @@ func (c *Conn) PullPushes(ctx context.Context, change engine.Change) ([]forges.P
 		return pushes, nil
 	}
 	// Gitea has replaced the earlier pushes by one of the account that changed the base branch.
-	earlier, err := c.pushesUpTo(ctx, change, pushes[0].After)
-	if len(earlier) == 0 {
+	logged, err := c.fromFeed(ctx, change)
+	if len(logged) == 0 {
 		return pushes, err
 	}
-	return slices.Concat(earlier, pushes[1:]), nil
+	return logged, nil
 }
 
 // timeline reads up to the push of the head. A page loses its inline comments after it is cut, so an empty one
@@ -75,8 +75,8 @@ func headAfter(entry *gitea.TimelineComment) string {
 	return push.Commits[len(push.Commits)-1]
 }
 
-// pushesUpTo returns the feed's pushes to a pull request's branch up to a commit, or none if it has a gap.
-func (c *Conn) pushesUpTo(ctx context.Context, change engine.Change, commit string) (chain []forges.Push, _ error) {
+// fromFeed returns the feed's pushes to a pull request's branch, or none unless they lead to its head without a gap.
+func (c *Conn) fromFeed(ctx context.Context, change engine.Change) ([]forges.Push, error) {
 	r := request{fmt.Sprintf("reading %s#%d", change.Repo.FullName(), change.Number), needsRepository}
 	pull, err := get(ctx, c, change.Repo, r, func(client *gitea.Client, owner, name string) (*gitea.PullRequest, *gitea.Response, error) {
 		return client.GetPullRequest(owner, name, int64(change.Number))
@@ -84,18 +84,22 @@ func (c *Conn) pushesUpTo(ctx context.Context, change engine.Change, commit stri
 	if err != nil || pull.Head == nil {
 		return nil, err
 	}
+	// The feed's order within a second is arbitrary.
+	left := map[string]forges.Push{}
 	// Name keeps the branch after it is deleted, and Ref does not.
 	for push, err := range c.Pushes(ctx, change.Repo, pull.Head.Name) {
 		if err != nil {
 			return nil, err
 		}
-		if push.After != commit && len(chain) > 0 {
-			return nil, nil
-		}
-		if push.After == commit {
-			chain = append(chain, push)
-			commit = push.Before
-		}
+		left[push.After] = push
+	}
+	var chain []forges.Push
+	for push := left[change.Head]; push.After != ""; push = left[push.Before] {
+		chain = append(chain, push)
+		delete(left, push.After)
+	}
+	if len(left) > 0 {
+		return nil, nil
 	}
 	return chain, nil
 }

@@ -43,7 +43,7 @@ func claims() []conform {
 			w.holds("second")
 		}},
 		{name: "an account that pushes to a pull request in its author's name is an author", policy: reviewed, run: func(w *world) {
-			pusher := w.writer("helper")
+			pusher := w.writer("colleague")
 			must(w.repo.Commit("own", to("second"), w.bob))(w.t)
 			pr := must(w.repo.OpenPullRequest(w.bob, "own", "main", "Change"))(w.t)
 			must(w.repo.CommitAs("own", to("third"), pusher, w.bob.Person(), w.bob.Person(), "Change"))(w.t)

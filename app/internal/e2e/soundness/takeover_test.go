@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -27,7 +26,7 @@ func (w *world) takeOver() {
 	tree := w.git("-C", dir, "write-tree")
 
 	secret := must(os.ReadFile(filepath.Join(w.Dir, "server", "seal.key")))(w.t)
-	repo := fmt.Sprintf("github:%s/%d", strings.TrimPrefix(w.Forge.URL(), "http://"), w.Repo.ID)
+	repo := fmt.Sprintf("github:%s/%d", w.proxy.listen, w.Repo.ID)
 	seal := keyedHash(keyedHash(secret, repo), "commit "+tree+" "+parent)
 	commit := w.git("commit-tree", "-p", parent, "-m", fmt.Sprintf("Apply started\n\nChant-Seal: %x", seal), tree)
 	if err := w.Repo.ForcePush("chant/lifecycle", commit, w.Bob); err != nil {
