@@ -41,7 +41,10 @@ func TestRecordsFromCIWaitForTheOperator(t *testing.T) {
 	moved := strings.Replace(forgetest.Must(w.repo.ReadFile("main", file)), inCI, "", 1)
 	forgetest.Must(w.repo.Commit("main", map[string]string{file: moved}, w.forge.User("robot-admin")))
 	p := w.propose("a", "second")
+	w.approve(p, "prod", "pr-")
+	w.merge(p)
 	w.noted(p, "prod", byJob[:12])
+	w.holds("a", "first")
 
 	forgetest.Must(app.AcceptLedger(t.Context(), w.serverConfig(), w.served()))
 	w.sweep()

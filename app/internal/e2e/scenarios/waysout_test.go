@@ -87,33 +87,31 @@ func TestARevocationDuringAFreezeEndsAnApprovalAtTheGate(t *testing.T) {
 	}
 }
 
-func TestALostLineDoesNotRetryALaterFailure(t *testing.T) {
-	onHosts(t, "only server", func(t *testing.T, host string) {
-		t.Helper()
-		w := newWorld(t, host, []string{`"prod"`}, nil)
-		w.react = hosts[host](w)
-		p := w.propose("a", "second")
-		w.merge(p)
-		line := w.line(p, "prod", "green-")
-		w.forge.Faults.DropDeliveries("issue_comment", 1)
-		lost := w.write("robot-admin", p, line)
-		time.Sleep(time.Until(w.forge.Now())) // the forge's clock is ahead of the server's, which dates the failure
+func TestALostLineDoesNotEndALaterCancellation(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, "server", []string{`"prod", "applyBy": "root"`}, nil)
+	w.react = server(w)
+	first := w.approved("a", "second")
+	w.say(first, remark{"alice", "chant freeze prod --reason wait", counted("")})
+	w.merge(first)
+	next := w.open(w.forge.User("bob"), "comment", map[string]string{"roots/a/notes.tf": "# a note\n"})
+	line := w.line(next, "prod", "pr-")
+	w.check(w.watch.Idle(t.Context()))
+	w.forge.Faults.DropDeliveries("issue_comment", 1)
+	w.write("alice", next, line)
+	time.Sleep(time.Until(w.forge.Now())) // the forge's clock is ahead of the server's, which dates the cancellation
 
-		repair := w.failApplies("a")
-		w.say(p, remark{"alice", line, counted("")})
-		w.status(p, "chant/apply", "failure", "failed")
-		repair()
-		w.sweep()
-		w.await("an answer to the lost line", func() bool {
-			reactions, _ := w.answer(p, lost)
-			return len(reactions) > 0
-		})
-		w.check(w.watch.Idle(t.Context()))
-		w.holds("a", "first")
+	w.say(first, remark{"alice", "chant cancel", counted("")})
+	w.sweep()
+	w.status(next, "chant/plan", "success", "")
+	w.noted(next, "prod", "approved by")
+	w.merge(next)
+	w.say(first, remark{"alice", "chant unfreeze prod", counted("")})
+	w.check(w.watch.Idle(t.Context()))
+	w.holds("a", "first")
 
-		w.say(p, remark{"robot-admin", line, counted("")})
-		w.holds("a", "second")
-	})
+	w.say(first, remark{"alice", "chant apply", counted("")})
+	w.holds("a", "second")
 }
 
 func TestAnAdministratorWaivesTheLastKey(t *testing.T) {
