@@ -50,6 +50,19 @@ func TestWhichRecordsOthersMayWrite(t *testing.T) {
 	}
 }
 
+func TestOthersCanOnlyEndACorrection(t *testing.T) {
+	t.Parallel()
+	own := record.Repair{Number: 1, Env: "prod", Root: "app", Drift: true, By: "github:a", PR: 1, Status: record.RepairWaiting, Seen: "x"}
+	theirs := own
+	theirs.Root = "db"
+	theirs.InSync = true
+	change := custody.Change{Path: record.RepairPath("", 1), Before: own.JSON(), After: theirs.JSON()}
+	kept, err := record.ParseRepair(served().Keep(own.JSON(), change))
+	if err != nil || !kept.InSync || kept.Seen != "" || kept.Root != "app" {
+		t.Errorf("kept %+v, %v", kept, err)
+	}
+}
+
 func TestOthersMayAddAPlan(t *testing.T) {
 	t.Parallel()
 	if kept := served().Keep(nil, custody.Change{Path: "_sources/ab/ab.json", After: []byte("{}")}); string(kept) != "{}" {

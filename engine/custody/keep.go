@@ -59,8 +59,25 @@ func (c Claims) Keep(own []byte, change Change) []byte {
 		if c.leavesRepair(own) && c.leavesRepair(change.After) {
 			return change.After
 		}
+		return keepRepair(own, change)
 	}
 	return own
+}
+
+// keepRepair believes only that a drift check has found nothing left to correct, which ends the repair.
+func keepRepair(own []byte, change Change) []byte {
+	ours, ourErr := record.ParseRepair(own)
+	theirs, theirErr := record.ParseRepair(change.After)
+	if ourErr != nil || theirErr != nil {
+		return own
+	}
+	canEnd := ours.Drift && ours.Open() && !ours.InSync
+	if !canEnd || !theirs.InSync {
+		return own
+	}
+	ours.InSync = true
+	ours.Seen = ""
+	return ours.JSON()
 }
 
 // Leaves reports whether the version of others stays on the ledger, although the server believes another. A deployment
