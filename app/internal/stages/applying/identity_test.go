@@ -9,11 +9,13 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 )
 
 func TestIdentityRuleRequiresSignaturesAtRoundAndWaveGates(t *testing.T) {
 	t.Parallel()
 	st := &stage.Stage{Now: time.Now}
+	site := stagetest.NewSite(t, gittest.Bare(t))
 	for _, c := range []struct {
 		rule, gate string
 		release    bool // of a component of a promote, or of a fan-out
@@ -38,7 +40,7 @@ func TestIdentityRuleRequiresSignaturesAtRoundAndWaveGates(t *testing.T) {
 			a.Op = PromoteOp
 		}
 		// A resume record stores the gate's name, but not its base gate.
-		q, err := asker{st, &repository.Site{}, restore(a)}.approvals().Question(t.Context(), gates.Gate{Op: a.Op, Name: c.gate}, nil)
+		q, err := asker{st, site, restore(a)}.approvals().Question(t.Context(), gates.Gate{Op: a.Op, Name: c.gate}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
