@@ -305,6 +305,7 @@ var declared = levels{
 			"TestScenarios/a_hotfix_below_a_frozen_root/job",
 			"TestScenarios/a_revert_before_the_apply/poller",
 			// Long variants of scenarios that CI plays.
+			"TestALostLineDoesNotEndALaterCancellation",
 			"TestAReplacementWithOneApprover",
 			"TestEnvironmentsChange/a_renamed_environment_takes_over_what_has_not_applied",
 			"TestEnvironmentsChange/a_reused_name_keeps_its_last_rules",

@@ -223,7 +223,7 @@ var scenarios = []scenario{
 
 func TestScenarios(t *testing.T) {
 	t.Parallel()
-	for _, s := range slices.Concat(scenarios, stories) {
+	for _, s := range slices.Concat(scenarios, stories, withdrawals, besideTheServer) {
 		t.Run(s.name, func(t *testing.T) {
 			onHosts(t, s.hosts, func(t *testing.T, host string) {
 				t.Helper()

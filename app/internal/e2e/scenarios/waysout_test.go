@@ -4,7 +4,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges/forgetest"
@@ -60,58 +59,6 @@ func TestALostLineIsRefusedAfterARevocation(t *testing.T) {
 		})
 		w.holds("b", "first")
 	})
-}
-
-// A frozen apply has no gate, so the revocation is only at that of the pull request.
-func TestARevocationDuringAFreezeEndsAnApprovalAtTheGate(t *testing.T) {
-	t.Parallel()
-	for name, env := range map[string]string{"by root": `"prod", "applyBy": "root"`, "as a whole": `"prod"`} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			w := newWorld(t, "server", []string{env}, nil)
-			w.react = server(w)
-			p := w.propose("a", "second")
-			w.merge(p)
-			line := w.line(p, "prod", "green-")
-			w.say(p, remark{"alice", "chant freeze prod --reason wait", counted("")})
-			w.say(p, remark{"alice", line, counted("")})
-			w.check(w.watch.Idle(t.Context()))
-			w.say(p, remark{"alice", "chant revoke", counted("")})
-			w.say(p, remark{"alice", "chant unfreeze prod", counted("")})
-			w.check(w.watch.Idle(t.Context()))
-			w.holds("a", "first")
-
-			w.approve(p, "prod", "green-")
-			w.holds("a", "second")
-		})
-	}
-}
-
-func TestALostLineDoesNotEndALaterCancellation(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, "server", []string{`"prod", "applyBy": "root"`}, nil)
-	w.react = server(w)
-	first := w.approved("a", "second")
-	w.say(first, remark{"alice", "chant freeze prod --reason wait", counted("")})
-	w.merge(first)
-	next := w.open(w.forge.User("bob"), "comment", map[string]string{"roots/a/notes.tf": "# a note\n"})
-	line := w.line(next, "prod", "pr-")
-	w.check(w.watch.Idle(t.Context()))
-	w.forge.Faults.DropDeliveries("issue_comment", 1)
-	w.write("alice", next, line)
-	time.Sleep(time.Until(w.forge.Now())) // the forge's clock is ahead of the server's, which dates the cancellation
-
-	w.say(first, remark{"alice", "chant cancel", counted("")})
-	w.sweep()
-	w.status(next, "chant/plan", "success", "")
-	w.noted(next, "prod", "approved by")
-	w.merge(next)
-	w.say(first, remark{"alice", "chant unfreeze prod", counted("")})
-	w.check(w.watch.Idle(t.Context()))
-	w.holds("a", "first")
-
-	w.say(first, remark{"alice", "chant apply", counted("")})
-	w.holds("a", "second")
 }
 
 func TestAnAdministratorWaivesTheLastKey(t *testing.T) {
