@@ -163,3 +163,16 @@ func TestARevertedMergeListsWhatTheRevertsRunFinishedForIt(t *testing.T) {
 		t.Errorf("got %+v", done)
 	}
 }
+
+func TestWhatADirectPushOverwroteIsNotListedAsApplied(t *testing.T) {
+	t.Parallel()
+	r := lineagetest.History("app: app.x=1", "app: app.x=2")
+	r.Merges[0].PR = nil
+	pushed := record.Changes{Commit: "c2", Roots: []record.RootChanges{{Root: "app", Outcome: record.OutcomeApplied, Resources: []record.ResourceChange{
+		{Address: "x", Action: "update", Pulls: []int{1}},
+	}}}}
+	past := Past{Merge: r.Merges[1], Later: r.Merges[:1], Runs: []record.Changes{pushed}}
+	if done := past.DoneDespite("c2"); len(done) > 0 {
+		t.Errorf("got %+v", done)
+	}
+}

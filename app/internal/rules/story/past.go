@@ -107,18 +107,25 @@ func (p Past) DoneDespite(commit string) []Settled {
 	p.Runs = slices.Clone(p.Runs)
 	for i, run := range p.Runs {
 		if run.Commit == commit {
-			p.Runs[i].Roots = withoutShared(run.Roots)
+			p.Runs[i].Roots = p.withoutShared(run.Roots)
 		}
 	}
 	return slices.DeleteFunc(p.settled(nothingPending), func(c Settled) bool { return c.Fate == Superseded })
 }
 
-func withoutShared(roots []record.RootChanges) []record.RootChanges {
+func (p Past) withoutShared(roots []record.RootChanges) []record.RootChanges {
 	roots = slices.Clone(roots)
 	for i, root := range roots {
-		roots[i].Resources = slices.DeleteFunc(slices.Clone(root.Resources), func(c record.ResourceChange) bool { return len(c.Pulls) > 1 })
+		roots[i].Resources = slices.DeleteFunc(slices.Clone(root.Resources), func(c record.ResourceChange) bool {
+			return len(c.Pulls) > 1 || p.pushedSince(report.PartOf(c.Entry(root.Root)))
+		})
 	}
 	return roots
+}
+
+// pushedSince reports whether a later direct push has a share in a change. A run's record names only pull requests.
+func (p Past) pushedSince(part Part) bool {
+	return slices.ContainsFunc(p.Later, func(m record.Merge) bool { return m.PR == nil && m.Own[part.Root][part.Name] != "" })
 }
 
 func nothingPending(Part) bool { return false }
