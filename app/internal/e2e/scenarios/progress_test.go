@@ -117,7 +117,7 @@ var progress = []struct {
 	}},
 	{"checks do not start, and then fail", `"applyBy": "root"`, withChecks, func(w *world) {
 		p := w.propose("a", "second")
-		w.approve(p, "prod", "pr-")
+		w.line(p, "prod", "pr-") // an approval would be newer than the aged record, which is then written again
 		w.merge(p)
 		w.waitsFor(p, waiting.Checks)
 		old := w.mergeRecord("main")
@@ -142,6 +142,7 @@ var progress = []struct {
 		w.waitsFor(p, waiting.ChecksFailed)
 		w.await("one mention of each", func() bool { return w.mentions(p, "did not start") == 1 && w.mentions(p, "failed") == 1 })
 		forgetest.Must(w.repo.SetCheck(old.Commit, "unit", "completed", "success"))
+		w.approve(p, "prod", "green-")
 		w.status(p, "chant/apply", "success", "applied")
 		w.waitsFor(p, "")
 	}},
