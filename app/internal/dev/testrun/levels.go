@@ -1,32 +1,5 @@
 package main
 
-const (
-	conformance = "app/internal/e2e/conformance"
-	gitea       = "app/internal/e2e/gitea"
-	histories   = "app/internal/e2e/histories"
-	pipelines   = "app/internal/e2e/pipelines"
-	scenarios   = "app/internal/e2e/scenarios"
-	soundness   = "app/internal/e2e/soundness"
-	stages      = "app/internal/e2e/stages"
-)
-
-// These lists hold patterns of package directories.
-var (
-	// integration packages start git, Terraform or a server in most tests, so make test leaves them out.
-	integration = []string{"app", "app/cli", "app/internal/e2e/*", "cmd/chant", "engine/drivers/terraform"}
-	// unraced packages spend their time in other processes. The race detector takes all others that start goroutines.
-	unraced = []string{"app/demo", "app/internal/dev/testrun"}
-	// hosts run whole under the race detector in the soak.
-	hosts = []string{"app", "app/cli", stages, scenarios}
-	// matrices repeat their cases on more hosts and forges in the soak.
-	matrices = []string{conformance, gitea, scenarios, soundness}
-	// approvals have the rules of approvals and the executor.
-	approvals = []string{stages, scenarios, "engine/cover", "engine/gate"}
-	judge     = []string{histories}
-	mutants   = []string{"app/internal/dev/mutants"}
-	driver    = []string{"engine/drivers/terraform"}
-)
-
 // levels assign the integration tests. One that no list names runs in make e2e, and so in CI.
 type levels struct {
 	// maxTests caps the tests and scripts in CI, and maxSmoke the names in smoke.
@@ -304,6 +277,8 @@ var declared = levels{
 			"TestScenarios/a_failure_of_another's_root_in_a_whole_apply/poller",
 			"TestScenarios/a_hotfix_below_a_frozen_root/job",
 			"TestScenarios/a_revert_before_the_apply/poller",
+			"TestScenarios/a_revocation_by_the_pull_request's_name_after_the_merge/job",
+			"TestScenarios/pull_requests_of_bots/job",
 			// Long variants of scenarios that CI plays.
 			"TestALostLineDoesNotEndALaterCancellation",
 			"TestAReplacementWithOneApprover",
@@ -324,6 +299,7 @@ var declared = levels{
 			"TestRules/a_waiver_outlasts_other_roots_and_commits",
 			"TestRules/an_owner_who_approves_after_the_merge_is_named",
 			"TestRules/rules_removed_by_a_direct_push",
+			"TestScenarios/a_revocation_during_a_freeze_of_a_whole_apply",
 		},
 		soundness: {
 			"TestABranchPushedOverWhatWasAppliedSaysWhyItWaits",
