@@ -68,6 +68,7 @@ func (f *Forge) RenameUser(u *User, login string) {
 	delete(f.accounts, lower(u.Login))
 	u.Login = login
 	f.accounts[lower(login)] = u
+	f.emails[lower(u.Person().Email)] = u
 }
 
 // DeleteUser removes an account; what it wrote stays, with a null author.
