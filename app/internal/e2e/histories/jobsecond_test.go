@@ -235,9 +235,15 @@ func (k ask) approvalsOf(p *proposal, counts func(*approval, *proposal) bool) []
 			return b.by == owner && b.gate == a.gate && reflect.DeepEqual(b.effects[k.root], planned) && counts(b, p)
 		}
 		owned := k.rules && (k.root == "job" || k.root == "db" && destroys(planned))
-		return !shown || !a.includes(p) || a.pull != p && len(planned) == 0 || !counts(a, p) ||
+		return !shown || !a.includes(p) || a.pull != p && len(planned) == 0 || !counts(a, p) || k.missesScript(a, p) ||
 			owned && !slices.ContainsFunc(k.approvals, byOwner) || k.root == "net" && a.denied && !slices.ContainsFunc(k.waivers, byOwner)
 	})
+}
+
+// missesScript reports whether a plan was made while nothing ran the script that another merge had edited.
+func (k ask) missesScript(a *approval, p *proposal) bool {
+	_, edited := k.edit(p)["script"]
+	return edited && a.pull != p && !a.commit.reads(k.root, "script") && k.gate.commit.reads(k.root, "script")
 }
 
 func destroys(p plan) bool {
