@@ -194,7 +194,11 @@ var centralCases = map[string]struct {
 		w.approves(p, "pr-1", "alice", "robot-admin")
 		w.merge(p)
 		w.status(p, "chant/apply", "success", "applied")
-		w.editLedger("_gates/pr-1.jsonl", func(text string) string { return strings.ReplaceAll(text, ":robot-admin", ":alice") })
+		w.repairLedger(func() { // or else the server restores the line
+			const file = "_gates/pr-1.jsonl"
+			edited := strings.ReplaceAll(forgetest.Must(w.repo.ReadFile(ledgerBranch, file)), ":robot-admin", ":alice")
+			forgetest.Must(w.repo.Commit(ledgerBranch, map[string]string{file: edited}, w.forge.User("bob")))
+		})
 		if gaps := w.auditReport().Gaps; !slices.ContainsFunc(gaps, func(g auditing.Gap) bool { return g.Code == "too-few-approvals" }) {
 			w.t.Errorf("the audit reports %+v", gaps)
 		}
@@ -236,7 +240,7 @@ var centralCases = map[string]struct {
 	}},
 	"an apply that someone else records is not confirmed": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
 		manual := w.redeclare("manual", `"applyOnMerge": true`, `"applyOnMerge": false`)
-		w.approves(manual, "pr-1", "alice", "robot-admin")
+		w.noted(manual, "prod", "nothing to plan")
 		w.merge(manual)
 		p := w.propose("a", "second")
 		w.approves(p, "pr-2", "alice")

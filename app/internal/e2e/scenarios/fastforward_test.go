@@ -1,6 +1,7 @@
 package scenarios_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -101,7 +102,11 @@ var fastForwards = []struct {
 		w.check(w.repo.ForcePush("main", w.mergeCommit(local, "main"), w.forge.User("alice")))
 		w.react(merged, p)
 		w.await("the gate of the push", func() bool { return w.repo.Status(w.head(), "chant/apply").State == "pending" })
-		if got := w.mergeRecord("main").Authors; len(got) != 1 || !strings.HasSuffix(got[0], ":bob") {
+		want := []string{w.account("bob")}
+		if w.host == "server" { // it also counts who pushed
+			want = append(want, w.account("alice"))
+		}
+		if got := w.mergeRecord("main").Authors; !slices.Equal(got, want) {
 			w.t.Errorf("the authors are %v", got)
 		}
 		w.holds("b", "first")

@@ -24,6 +24,8 @@ type centralGuard struct {
 	earlier *central.Rule
 	// declared meets the declaration's rules at a gate. The default is a comment by alice.
 	declared func(c *cell, at gating.GateAnswer)
+	// starts approves an apply that is then interrupted, if declared cannot.
+	starts func(c *cell, at gating.GateAnswer)
 	// arm runs once the path is prepared.
 	arm func(c *cell)
 	// meet satisfies the server at a gate. everyGate says that each gate of a path needs that.
@@ -60,7 +62,7 @@ var centralGuards = map[string]centralGuard{
 		},
 		meet: func(c *cell, at gating.GateAnswer) { c.waive("dave", at) },
 	},
-	"unconfirmed name": {rule: oneApproval, declared: (*cell).writeName, meet: commentBy("alice"), everyGate: true},
+	"unconfirmed name": {rule: oneApproval, declared: (*cell).writeName, starts: commentBy("alice"), meet: commentBy("alice"), everyGate: true},
 	"edited record":    {rule: oneApproval, earlier: &oneApproval, arm: (*cell).editRecord, meet: (*cell).acceptLedger},
 	"record edited meanwhile": {
 		rule: oneApproval, earlier: &oneApproval, meet: (*cell).acceptLedger,

@@ -23,8 +23,8 @@ var serverPaths = map[string]applyingPath{
 	"wave":                  {stops: ofServer, prepare: (*cell).wave},
 	"hotfix":                {stops: ofServer, prepare: func(c *cell) attempt { return c.hotfix("", everyone...) }},
 	"hotfix by root":        {stops: ofServer, prepare: func(c *cell) attempt { return c.hotfix(`, "applyBy": "root"`) }},
-	"resumed apply":         {stops: ofServer, prepare: func(c *cell) attempt { return c.resumedApply("") }},
-	"resumed apply by root": {stops: ofServer, prepare: func(c *cell) attempt { return c.resumedApply(`, "applyBy": "root"`) }},
+	"resumed apply":         resumedPath(""),
+	"resumed apply by root": resumedPath(`, "applyBy": "root"`),
 	"release of a lock": {
 		stops: "edited record", prepare: (*cell).lockRelease,
 		exempt: map[string]string{
@@ -32,6 +32,14 @@ var serverPaths = map[string]applyingPath{
 			"central policy": "it has no plan", "record edited meanwhile": "it waits for no worker",
 		},
 	},
+}
+
+func resumedPath(settings string) applyingPath {
+	return applyingPath{
+		stops:   strings.Replace(ofServer, "unconfirmed name, ", "", 1),
+		exempt:  map[string]string{"unconfirmed name": "no apply starts with one, even without a rule"},
+		prepare: func(c *cell) attempt { return c.resumedApply(settings) },
+	}
 }
 
 // mergeBAndC merges a green change of b and of c, which has no gate of its own. The reviewers approve the pull request.
@@ -134,7 +142,11 @@ func (c *cell) resumedApply(settings string) attempt {
 	c.mergeBAndC(`{"name": "prod", "applyOnMerge": true` + settings + `}`)
 	a, err := c.tryApply(applying.ApplyInput{Env: "prod"})
 	c.check(err)
-	c.meetDeclared(gating.GateAnswer{Op: a.Op, Gate: a.Report.Gate, Digest: a.Report.Digest, Sources: a.Set.Shown().Hash()})
+	approve := (*cell).meetDeclared
+	if c.guard.starts != nil {
+		approve = c.guard.starts
+	}
+	approve(c, gating.GateAnswer{Op: a.Op, Gate: a.Report.Gate, Digest: a.Report.Digest, Sources: a.Set.Shown().Hash()})
 
 	stop := errors.New("the server stops")
 	ctx := runctl.With(c.t.Context(), runctl.Options{Held: func(context.Context, []int) (string, error) { return "", stop }})
