@@ -182,6 +182,8 @@ func (h holder) step(green string) string {
 		return "A CI job applies it: see " + status + ".\n"
 	case s.Next == waiting.Approve && s.Reason == waiting.Failed:
 		return "Its apply has failed. " + h.approvalStep(page)
+	case s.Next == waiting.Approve && s.Outcome == note.Failure:
+		return "Its apply has failed or was stopped. " + h.approvalStep(page)
 	case s.Next == waiting.Approve:
 		return h.approvalStep(page)
 	case s.Next == waiting.Retry:

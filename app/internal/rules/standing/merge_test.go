@@ -143,6 +143,11 @@ func TestWhatAnEarlierEnvironmentNeeds(t *testing.T) {
 			dev.stop(record.Stop{Cause: record.Failed})
 			dev.Run.Gates = []Gate{{Name: "apply", Roots: []string{"app"}}}
 		}, "#1", "has failed. It needs an approval in `dev`: see the note on #1", true},
+		"a cancelled merge with a new plan": {func(dev *Merge, _ *Earlier) {
+			dev.stop(record.Stop{Cause: record.Failed})
+			dev.Run.Report.Members[0].Cause = record.Cancelled
+			dev.Run.Gates = []Gate{{Name: "apply", Roots: []string{"app"}}}
+		}, "#1", "has failed or was stopped. It needs an approval in `dev`", false},
 		"not on merge": {func(dev *Merge, _ *Earlier) { dev.Progress.ApplyOnMerge = false }, "#1", "someone has to apply `green`", false},
 		"in CI": {func(dev *Merge, _ *Earlier) {
 			dev.Pull = 0
