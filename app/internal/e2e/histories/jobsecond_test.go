@@ -141,7 +141,7 @@ func (k ask) reason() reason {
 		return stoppedApply
 	case k.carriesUnapproved(since):
 		return otherMerge
-	case k.editedAfter(since, dbRenamed, canaryRenamed):
+	case k.editedAfter(valid, dbRenamed, canaryRenamed):
 		return newName
 	case k.root == "job" && k.main["module"] != 0 && k.moduleMoved > since:
 		return outsideChange
@@ -293,10 +293,11 @@ func (k ask) carriesUnapproved(since int) bool {
 	})
 }
 
-func (k ask) editedAfter(since int, names ...string) bool {
-	return slices.ContainsFunc(k.merges(since), func(p *proposal) bool {
-		own := slices.ContainsFunc(k.approvals, func(a *approval) bool { return a.pull == p && a.made == since })
-		return !own && slices.ContainsFunc(names, func(name string) bool { _, edited := k.edit(p)[name]; return edited })
+// editedAfter reports whether another merge has edited one of some names since the plan of an approval.
+func (k ask) editedAfter(approvals []*approval, names ...string) bool {
+	return slices.ContainsFunc(k.landed, func(p *proposal) bool {
+		later := slices.ContainsFunc(approvals, func(a *approval) bool { return a.pull != p && a.made <= p.landed })
+		return later && slices.ContainsFunc(names, func(name string) bool { _, edited := k.edit(p)[name]; return edited })
 	})
 }
 
