@@ -47,6 +47,13 @@ func TestARenamedRootCarriesItsMerges(t *testing.T) {
 				e.t.Errorf("the approval of #3 showed the new name: %s", why)
 			}
 		},
+		"an approval under the old name is named as the cause": func(e *estate) {
+			e.renameB(2)
+			e.check(e.approvePull("carol", 2))
+			e.mergeApproved(1, rootB, "1", "2")
+			e.merge(2)
+			e.contains(e.ends(3, "11111").Report.Message, "an approval counts only for the name that it showed")
+		},
 		"the audit finds an author's approval": func(e *estate) {
 			e.mergeByAlice(1)
 			e.renameB(2)

@@ -47,10 +47,17 @@ func (a *attempt) moveOrRename(member string) string {
 		return ""
 	}
 	renamed := fmt.Sprintf("; %s renamed it from %s", rootstate.MergeName(by), old)
-	if a.hadApprovalAs(old) && !a.hadApprovalAs(member) {
+	if a.hadApprovalAs(old) && !a.isApprovedAs(member) {
 		return renamed + ", and an approval counts only for the name that it showed"
 	}
 	return renamed
+}
+
+func (a *attempt) isApprovedAs(name string) bool {
+	return slices.ContainsFunc(a.Merges, func(m record.Merge) bool {
+		_, uncovered := m.Uncovered[name]
+		return !uncovered && m.Sources[name] != ""
+	})
 }
 
 // hadApprovalAs reports whether the approval of one of the merges was compared with a member's plan under a name.
