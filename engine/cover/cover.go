@@ -23,9 +23,6 @@ type Merge struct {
 	// still hides older approvals, so that a revocation never covers more.
 	Revoked bool
 	Invalid string
-	// LostReliance is the op that approved other code in the merge's sources, if that
-	// approval is no longer valid. Revoked is then set too.
-	LostReliance string
 	// AtGate marks the plan of an earlier green commit's gate. It hides no other approval.
 	AtGate bool
 	// Partial marks the approval of one person, which counts only towards a quorum.
@@ -34,7 +31,7 @@ type Merge struct {
 	History map[string]History
 	// Held says by member why an apply was stopped after this approval was given.
 	Held map[string]string
-	// Lacks says by member which owner or waiver this plan lacks.
+	// Lacks says by member which owner, waiver or approval of other code this plan lacks.
 	Lacks map[string]string
 	// Unwaived describes, by their IDs, denials that lack a waiver and are not in Lacks. They stop only a plan that has them too.
 	Unwaived map[string]string
@@ -191,8 +188,6 @@ func (m *Merge) judge(then, now memberPlan, code *Merge) Verdict {
 // objection returns why the approval cannot be used for a member, or the zero Verdict.
 func (m *Merge) objection(member string) Verdict {
 	switch {
-	case m.LostReliance != "":
-		return refuse(CodeInvalid, LostRelianceReason(m.PR, m.LostReliance))
 	case m.Revoked:
 		return refuse(CodeInvalid, "the approval of "+m.Name()+" does not count: "+cmp.Or(m.Invalid, "it was revoked"))
 	case m.Lacks[member] != "":

@@ -107,6 +107,16 @@ func (e *estate) failRoot(name string) {
 func TestRootsAdvanceSeparately(t *testing.T) {
 	t.Parallel()
 	runByRoot(t, "", map[string]func(*estate){
+		"revoked code stops only the roots that have it": func(e *estate) {
+			e.edit(1, rootB, "1", "2")
+			e.approved(1, "x = 1", "x = 2")
+			e.approved(2, "reviewed", "regretted")
+			e.merge(2)
+			e.apply("111")
+			e.merge(1)
+			e.revoke("pr-2")
+			e.contains(e.ends(3, "11121").Report.Message, "pr-2, whose own approval is no longer valid")
+		},
 		"a waiting root costs the same at every merge": func(e *estate) {
 			e.mergeUnapproved(1, rootB, "1", "2")
 			first := e.ends(3, "11111")

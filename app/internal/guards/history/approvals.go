@@ -130,7 +130,7 @@ func (r planReader) read(ctx context.Context) (plans []cover.Merge, _ error) {
 					return nil, err
 				}
 				plan.Includes = slices.Clip(unapproved)
-				valid = !plan.Revoked || plan.LostReliance != ""
+				valid = !plan.Revoked
 				plans = append(plans, plan)
 			}
 			if r.Policy.ReviewRules {
@@ -160,9 +160,12 @@ func (r planReader) ofMerge(ctx context.Context, m record.Merge) (cover.Merge, e
 		}
 	}
 	r.complete(&plan, v)
-	if v.Open {
-		plan.LostReliance, err = r.invalidDependency(ctx, m)
-		plan.Revoked = plan.LostReliance != ""
+	if !v.Open {
+		return plan, nil
+	}
+	lost, err := r.invalidDependency(ctx, m)
+	if lost != "" {
+		plan.Lacks = plan.WithoutReliance(lost, m.Sources, m.ApprovedSources)
 	}
 	return plan, err
 }

@@ -76,7 +76,7 @@ func (rn *runner) readMerges(ctx context.Context, snap *ledger.Snapshot) error {
 	}
 	rn.approved, err = rn.asker().approvals().Plans(ctx, snap, fresh)
 	for _, p := range rn.approved {
-		if p.Revoked && !p.AtGate && p.LostReliance == "" {
+		if p.Revoked && !p.AtGate {
 			a.setInvalid(*a.mergeAt(p.Commit), p.Invalid)
 		}
 	}

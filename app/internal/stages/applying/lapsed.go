@@ -43,7 +43,7 @@ func WithoutLapsed(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	var sides []cover.Side
 	for _, p := range plans {
 		sides = append(sides, p.Side)
-		if p.Revoked && !p.AtGate && p.LostReliance == "" {
+		if p.Revoked && !p.AtGate {
 			now.setInvalid(*now.mergeAt(p.Commit), p.Invalid)
 		}
 	}

@@ -74,10 +74,7 @@ func (k asker) checkApprovals(ctx context.Context, snap *ledger.Snapshot, opened
 	}
 	plans, err := k.approvals().Recheck(ctx, snap, counts)
 	for _, p := range plans {
-		switch {
-		case p.LostReliance != "":
-			return cover.LostRelianceReason(p.PR, p.LostReliance), nil
-		case p.Revoked:
+		if p.Revoked {
 			return fmt.Sprintf("the approval of %s is no longer valid", p.Name()), nil
 		}
 		for _, member := range a.current().Covering[history.KeyOf(&p)] {
