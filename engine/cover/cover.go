@@ -55,6 +55,8 @@ type Merge struct {
 	Side
 
 	older []*Merge // the plans that add up with this one
+	// lapsed are the members whose Lacks come from LoseReliance.
+	lapsed []string
 }
 
 // Included is a merge whose code has not run, and that is part of a later plan.
@@ -190,6 +192,8 @@ func (m *Merge) objection(member string) Verdict {
 	switch {
 	case m.Revoked:
 		return refuse(CodeInvalid, "the approval of "+m.Name()+" does not count: "+cmp.Or(m.Invalid, "it was revoked"))
+	case slices.Contains(m.lapsed, member):
+		return refuse(CodeInvalid, m.Lacks[member])
 	case m.Lacks[member] != "":
 		return refuse(CodeNoOwner, m.Lacks[member])
 	}

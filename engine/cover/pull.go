@@ -138,15 +138,16 @@ func Shows(doc *changeset.Document, member string) bool {
 	return planned && notComparable(m, m) == ""
 }
 
-// WithoutReliance returns the Lacks of a merge after the approval at op has ended, which it relied on for other code.
-// That concerns only the members whose merged source is not the one that was shown.
-func (m *Merge) WithoutReliance(op string, shown, merged map[string]string) map[string]string {
+// LoseReliance notes that the approval at op has ended, which the merge relied on for other code. That concerns only
+// the members whose merged source is not the one that was shown.
+func (m *Merge) LoseReliance(op string, shown, merged map[string]string) {
 	lacks := map[string]string{}
 	maps.Copy(lacks, m.Lacks)
 	for member, source := range merged {
 		if source != shown[member] {
 			lacks[member] = fmt.Sprintf("#%d was approved without the code of %s, whose own approval is no longer valid", m.PR, op)
+			m.lapsed = append(m.lapsed, member)
 		}
 	}
-	return lacks
+	m.Lacks = lacks
 }

@@ -165,7 +165,7 @@ func (r planReader) ofMerge(ctx context.Context, m record.Merge) (cover.Merge, e
 	}
 	lost, err := r.invalidDependency(ctx, m)
 	if lost != "" {
-		plan.Lacks = plan.WithoutReliance(lost, m.Sources, m.ApprovedSources)
+		plan.LoseReliance(lost, m.Sources, m.ApprovedSources)
 	}
 	return plan, err
 }
