@@ -18,7 +18,7 @@ var decided = []mutant{
 	},
 	{
 		name: "wave: it applies though a merge's approval fell", function: "checkApprovals",
-		old: "case p.Revoked:", new: "case false:", killers: "./app/internal/e2e/soundness", run: "TestAMainApprovalRevokedBetweenGatedWavesStopsTheLaterOnes",
+		old: "if p.Revoked {", new: "if false {", killers: "./app/internal/e2e/soundness", run: "TestAMainApprovalRevokedBetweenGatedWavesStopsTheLaterOnes",
 	},
 	{
 		name: "apply: a green tag is believed where it begins", function: "measure",
