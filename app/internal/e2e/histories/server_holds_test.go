@@ -50,6 +50,14 @@ func (j *serverJudge) observeFailures(failed []input) {
 	j.failed = failed
 }
 
+// hasFailedAhead reports whether a root with some inputs lacks one that is due and has failed. An apply of several
+// merges can fail just where the state agrees with the older one.
+func (j *serverJudge) hasFailedAhead(root string, deployed []input) bool {
+	green := j.upToGreen()
+	due := without(inputsOf(root, green[len(green)-1].inputs), deployed)
+	return len(without(due, j.failed)) < len(due)
+}
+
 // rewrite notes that the branch has lost its tip. If no job can have started that, only its own roots lose their approval.
 func (j *serverJudge) rewrite(old, next revision) {
 	j.unowned = append(j.unowned, old.inputs...)

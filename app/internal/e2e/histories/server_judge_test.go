@@ -330,7 +330,9 @@ func (j *serverJudge) advance(root string, before, after []input) rule {
 	}
 	j.reached[root] += ahead
 	if reached := j.revisions[j.reached[root]]; slices.Equal(inputsOf(root, reached.inputs), after) {
-		delete(j.stopped, root)
+		if !j.hasFailedAhead(root, after) {
+			delete(j.stopped, root)
+		}
 		j.rewritten.put(j.rewritten[root] && reached.landed < j.rewrittenAt, root)
 	}
 	return ""
