@@ -27,7 +27,7 @@ func (w Writer) CallPeople(ctx context.Context, client *repository.Client, chang
 		return nil
 	}
 	reasons := hosting.CallsOf(v.Ended)
-	included := applying.RangeOf(v.Ended)
+	included := applying.ToldRange(v.Ended)
 	own := map[string]string{}
 	for root, reason := range reasons {
 		if slices.Contains(included.Pulls(root), change.Number) {

@@ -19,7 +19,7 @@ func AskedAt(a *Apply, g GatedPlan) note.Asked {
 	if a.Correction != nil || asked.Document == nil { // a correction is from no merge
 		return asked
 	}
-	included := RangeOf(a)
+	included := ToldRange(a)
 	parts := map[note.Part][]report.Merge{}
 	add := func(part note.Part) {
 		for _, m := range lineage.Authors(included, part) {

@@ -2,17 +2,37 @@ package applying
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/rules/story"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
 
+// ToldRange is [RangeOf] for notes and comments. A root has also applied what it applied in an environment that is gone,
+// so the move of its state is no part of those merges.
+func ToldRange(a *Apply) rootstate.Range {
+	r := RangeOf(a)
+	if a.Set == nil {
+		return r
+	}
+	ahead := map[string]string{}
+	for name, m := range a.Set.Members {
+		if m != nil && m.AheadBefore != "" {
+			ahead[name] = m.AheadBefore
+		}
+	}
+	maps.Copy(ahead, r.Ahead)
+	r.Ahead = ahead
+	return r
+}
+
 // StoryRun returns what a merge's story needs to know of an apply.
 func StoryRun(a *Apply, running bool) story.Run {
-	told := story.Run{Range: RangeOf(a), Report: a.Total(), Stops: a.Stops, ByRoot: a.byRoot(), Running: running}
+	told := story.Run{Range: ToldRange(a), Report: a.Total(), Stops: a.Stops, ByRoot: a.byRoot(), Running: running}
 	if running && Admits(a) {
 		told.Reserved = Reserved(a)
 	}
@@ -56,7 +76,7 @@ func Passed(a *Apply) (pulls []int) {
 	if !Admits(a) || len(a.Merges) < 2 {
 		return nil
 	}
-	told := story.Run{Range: RangeOf(a), Reserved: Reserved(a)}
+	told := story.Run{Range: ToldRange(a), Reserved: Reserved(a)}
 	for _, m := range told.Merges {
 		if m.PR != nil && told.HasPassed(m) {
 			pulls = append(pulls, *m.PR)

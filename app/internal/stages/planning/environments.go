@@ -286,6 +286,7 @@ func (s *scope) bindMove(m *member) error {
 		return nil
 	}
 	m.planned.Inherited = len(s.former) > 0
+	m.planned.AheadBefore = s.aheadBefore[m.name]
 	d, err := digest.Of("environment-move", textList([]string{m.part.Member.PlanDigest.String(), move}))
 	m.part.Member.PlanDigest, m.planned.Planned.NoChanges = &d, false
 	return err

@@ -61,7 +61,42 @@ func (s *scope) inheritFrom(ctx context.Context, in PlanInput, snap *ledger.Snap
 			err = s.inheritAt(ctx, in, snap, former, commit, gained)
 		}
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return s.followAhead(ctx, in, roots.Ahead)
+}
+
+// followAhead notes how far some roots had got in a former environment, under the names that their states have now.
+func (s *scope) followAhead(ctx context.Context, in PlanInput, ahead map[string]string) error {
+	if len(s.former) == 0 {
+		return nil
+	}
+	present := map[stateID]string{}
+	for name := range s.roots {
+		present[s.stateOf(name)] = name
+	}
+	for _, commit := range slices.Compact(slices.Sorted(maps.Values(ahead))) {
+		onBranch, _ := in.Site.Clone.IsAncestor(ctx, commit, in.Checkout.Commit) // a rewrite may have removed it
+		if !onBranch {
+			continue
+		}
+		err := in.withCommit(ctx, commit, func(before *scanned) error {
+			if before == nil {
+				return nil
+			}
+			for old := range before.roots {
+				if name := present[before.stateOf(old)]; name != "" && ahead[old] == commit {
+					s.aheadBefore[name] = commit
+				}
+			}
+			return nil
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // inheritAt handles the gained states that a former owner had at a commit that it applied.

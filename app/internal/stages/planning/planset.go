@@ -81,6 +81,8 @@ type PlannedMember struct {
 	RemovedAt string `json:"removedAt,omitempty"`
 	// Inherited says that the plan moves its state from an environment that is gone. No pull request's plan has that move.
 	Inherited bool `json:"inherited,omitempty"`
+	// AheadBefore is the commit that it applied there, if that is newer than the environment's last complete apply.
+	AheadBefore string `json:"aheadBefore,omitempty"`
 	// Replanned says that the document shows a plan made with the apply credentials.
 	Replanned bool `json:"replanned,omitempty"`
 	// Done marks a member already applied at this commit with the same reads. It is not applied again.

@@ -177,6 +177,8 @@ type scope struct {
 	reachedSince map[string]map[string]bool
 	// former are the deleted environments whose states env gets.
 	former []string
+	// aheadBefore has, by root, the commits that single states applied in those environments.
+	aheadBefore map[string]string
 	// deletesEnv says that the change stops declaring env.
 	deletesEnv bool
 	// held stops an apply, which would otherwise complete a move that nobody approved.
@@ -200,7 +202,7 @@ func (in *PlanInput) resolve(ctx context.Context) error {
 		components: make(map[string]*project.Component, len(in.Project.Components)), unordered: map[string][]string{}, secretReaders: map[string]secretRoutes{},
 		conflicts: map[string]error{}, moves: map[string]string{}, awaited: map[string]string{}, warnings: map[string][]string{}, skipped: map[string]string{},
 		removals: map[string]*removal{}, earlier: map[string]*scanned{}, sessions: map[string]*Session{},
-		left: map[string]record.LeftState{}, reachedSince: map[string]map[string]bool{}, anchors: anchors{at: map[string]map[string]bool{}},
+		aheadBefore: map[string]string{}, left: map[string]record.LeftState{}, reachedSince: map[string]map[string]bool{}, anchors: anchors{at: map[string]map[string]bool{}},
 	}
 	for _, c := range in.Project.Components {
 		s.components[c.Name] = c
