@@ -32,7 +32,7 @@ var tokens = [...]token{
 	format("ghp_", `\bghp_[A-Za-z0-9]{20,255}\b`), // GitHub
 	format("gho_", `\bgho_[A-Za-z0-9]{20,255}\b`),
 	format("ghu_", `\bghu_[A-Za-z0-9]{20,255}\b`),
-	format("ghs_", `\bghs_[A-Za-z0-9]{20,255}\b`),
+	format("ghs_", `\bghs_[\w.-]{19,}[\w-]`), // may be an app's ID and a JSON web token
 	format("ghr_", `\bghr_[A-Za-z0-9]{20,255}\b`),
 	format("github_pat_", `\bgithub_pat_[A-Za-z0-9_]{20,255}\b`),
 	format("gl", `\bgl(?:pat|dt|rt|cbt|ptt|ft|imt|agent|soat|ffct|oas)-[A-Za-z0-9_.-]{16,}`), // GitLab
@@ -56,7 +56,7 @@ var tokens = [...]token{
 	format("shp", `\bshp(?:at|ca|pa|ss)_[0-9a-fA-F]{32}\b`),               // Shopify
 	format("AGE-SECRET-KEY-1", `\bAGE-SECRET-KEY-1[0-9A-Z]{58}\b`),
 	format("dckr_pat_", `\bdckr_pat_[A-Za-z0-9_-]{20,}`),
-	format("eyJ", `\beyJ[A-Za-z0-9_-]{8,}\.eyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]*`), // JSON web tokens
+	format("eyJ", `eyJ[A-Za-z0-9_-]{8,}\.eyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]*`), // JSON web tokens
 	format("PRIVATE KEY-----", `(?s)-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?(?:-----END [A-Z0-9 ]*PRIVATE KEY-----|$)`),
 }
 

@@ -35,15 +35,19 @@ func TestKnownTokenFormatsAreHidden(t *testing.T) {
 
 func TestOnlyTheSecretPartIsHidden(t *testing.T) {
 	t.Parallel()
+	const jwt = "eyJ" + "hbGciOiJSUzI1NiJ9.eyJ" + "paWQiOjQyfQ.c2ln-bmF0_dXJl-"
 	for in, want := range map[string]string{
-		"postgres://app:hunter2@db.example/x": "postgres://app:" + Mark + "@db.example/x",
-		"Authorization: Bearer abc":           "Authorization: Bearer " + Mark,
-		`password = "hunter2"`:                "password = " + Mark,
-		`{"db_password":"hunter2","port":1}`:  `{"db_password":` + Mark + `,"port":1}`,
-		"DB_TOKEN=abc next":                   "DB_TOKEN=" + Mark + " next",
-		`init: password = "hunter2"`:          "init: password = " + Mark,
-		`{"text":"password = hunter2","n":1}`: `{"text":"password = ` + Mark + `","n":1}`,
-		"clientSecret: 'a b'":                 "clientSecret: " + Mark,
+		"got ghs_" + "12345_" + jwt + ". Done":                                "got " + Mark + ". Done",
+		"got ghs_" + strings.Repeat("a1B2", 9):                                "got " + Mark,
+		"got vendor_" + jwt:                                                   "got vendor_" + Mark,
+		"postgres://app:hunter2@db.example/x":                                 "postgres://app:" + Mark + "@db.example/x",
+		"Authorization: Bearer abc":                                           "Authorization: Bearer " + Mark,
+		`password = "hunter2"`:                                                "password = " + Mark,
+		`{"db_password":"hunter2","port":1}`:                                  `{"db_password":` + Mark + `,"port":1}`,
+		"DB_TOKEN=abc next":                                                   "DB_TOKEN=" + Mark + " next",
+		`init: password = "hunter2"`:                                          "init: password = " + Mark,
+		`{"text":"password = hunter2","n":1}`:                                 `{"text":"password = ` + Mark + `","n":1}`,
+		"clientSecret: 'a b'":                                                 "clientSecret: " + Mark,
 		"DefaultEndpointsProtocol=https;AccountName=x;AccountKey=abcdefgh==;": "DefaultEndpointsProtocol=https;AccountName=x;AccountKey=" + Mark + ";",
 	} {
 		if got := Text(in); got != want {
