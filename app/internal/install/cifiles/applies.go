@@ -11,23 +11,43 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
+const (
+	// engineCall matches a call of Terraform or a similar program, up to its subcommand.
+	engineCall   = `(\b(terraform|tofu|terragrunt|digger|tf)|\$[({]?(?i:tf|tg|terraform|tofu|terragrunt)\w*[)}]?"?)( +(-\S+|"?\$\S+|run-all|run|stack))*`
+	commandStart = `(^|[;&|(]|\b(exec|then|do)\s)[ \t@]*(\w+=\S* +)*`
+	variable     = `"?\$(\([^)]*\)|[^\s;&|()])[^\s;&|)]*`
+)
+
 var (
-	applyCommand = regexp.MustCompile(`(?m)^[^#\n]*(` +
-		`(\b(terraform|tofu|terragrunt|digger|tf)|\$[({]?(?i:tf|tg|terraform|tofu|terragrunt)\w*[)}]?"?)( +(-\S+|\$\S+|run-all|run|stack))* +apply\b|` +
+	applyCommand = regexp.MustCompile(`(?m)^[^#\n]*(` + engineCall + ` +apply\b|` +
+		`["'](terraform|tofu|terragrunt)["'],.*["']apply["']|` +
 		`\b(terraspace( all)? up|(cdktf|atmos terraform|spacectl stack|terramate script run.*) deploy)\b)`)
+	// openCommand matches a call whose subcommand is a variable.
+	openCommand  = regexp.MustCompile(`(?m)` + commandStart + `"?` + engineCall + ` +` + variable + `( +(-\S+|` + variable + `))*[ \t\r]*($|[;&|)>#])`)
+	continuation = regexp.MustCompile(`[ \t]*\\\r?\n[ \t]*`)
+	// commandLead matches what stands before a command in a YAML file, a Jenkinsfile or a package.json.
+	commandLead = regexp.MustCompile(`(?m)^[ \t]*(- +)*("?[\w:-]+"?: +|sh[ (]+)?["']*`)
 	applyAction = regexp.MustCompile(`(?i)(terraform|tofu)-apply@|^(diggerhq/digger|terrateamio/action)@|(tfaction|tfc-workflows).*/apply`)
 	applyWord   = regexp.MustCompile(`(?i)(\b|_)apply(\b|_)`)
 	engineWord  = regexp.MustCompile(`(?i)terra|tofu|digger|(\b|_)(tf|iac)(\b|_)`)
 	checkWord   = regexp.MustCompile(`(?i)plan|validate|fmt|format|lint|check|docs|scan|sast|security|drift|cost`)
 	// wrapperCall captures a task runner or a script, and its arguments.
-	wrapperCall = regexp.MustCompile(`(?m)(?:^|[;&|])[ \t@]*(?:\w+=\S* +|(?:ba)?sh +)*(make|\$\(MAKE\)|just|task|[\w./-]+\.sh|[\w.-]+/[\w./-]+)((?: [^;&|#\n]*)?)`)
+	wrapperCall = regexp.MustCompile(`(?m)(?:^|[;&|])[ \t@]*(?:\w+=\S* +|(?:(?:ba)?sh|python3?|node|ruby|pwsh) +)*(make|\$\(MAKE\)|just|task|[\w./-]+\.(?:sh|py|m?js|rb|ps1)\b|[\w.-]+/[\w./-]+)((?: [^;&|#\n]*)?)`)
 	// makeRule captures the targets, the prerequisites and the recipe.
 	makeRule = regexp.MustCompile(`(?m)^([\w%][^:=\n]*):([^=#\n]*)(?:#.*)?((?:\n(?:[ \t].*|\r?$))*)`)
 )
 
-// RunsApply reports whether a script has a command that applies Terraform.
-func RunsApply(script string) bool {
-	return applyCommand.MatchString(expression.ReplaceAllString(script, "$$X"))
+// runsApply reports whether a script has a command that applies Terraform, or that a variable can make an apply.
+func runsApply(script string) bool {
+	script = expression.ReplaceAllString(script, "$$X")
+	return applyCommand.MatchString(script) || openCommand.MatchString(script)
+}
+
+// MayRunApply reports whether a task file or a pipeline in a directory may apply Terraform, itself or through what it calls.
+func MayRunApply(repo fs.FS, dir, text string) bool {
+	commands := commandLead.ReplaceAllString(text, "")
+	f := &follower{repo: repo}
+	return f.script(dir, commands) || dir != "." && f.script(".", commands) // a pipeline starts at the top
 }
 
 // mayApply judges a pipeline of another repository by its name.
@@ -75,12 +95,13 @@ func (f *follower) step(step *project.Node) bool {
 		}
 	}
 	return engineWord.MatchString(uses) && slices.ContainsFunc(looseyaml.Texts(step.Get("with")), func(input string) bool {
-		return RunsApply("terraform "+input) || strings.Contains(input, "'apply'")
+		return applyCommand.MatchString("terraform "+input) || strings.Contains(input, "'apply'")
 	})
 }
 
 func (f *follower) script(dir, text string) bool {
-	return RunsApply(text) || slices.ContainsFunc(wrapperCall.FindAllStringSubmatch(text, -1), func(call []string) bool {
+	text = continuation.ReplaceAllString(text, " ")
+	return runsApply(text) || slices.ContainsFunc(wrapperCall.FindAllStringSubmatch(text, -1), func(call []string) bool {
 		return f.wrapper(dir, call[1], call[2])
 	})
 }
@@ -94,7 +115,10 @@ func (f *follower) wrapper(dir, program, args string) bool {
 	case checkWord.MatchString(args), !f.first(file): // a script that can apply is often told only to check
 		return false
 	default:
-		text, _ := fs.ReadFile(f.repo, file) // it may be installed or generated
+		text, err := fs.ReadFile(f.repo, file)
+		if err != nil { // it may be installed or generated
+			return path.Ext(file) != "" && mayApply(path.Base(file))
+		}
 		return f.script(dir, string(text))
 	}
 }

@@ -25,11 +25,14 @@ var otherCI = map[string]string{
 // taskRunners is by the lower-case name or extension of a file.
 var taskRunners = map[string]string{
 	"makefile": "make", "gnumakefile": "make", ".mk": "make", "justfile": "just", "taskfile.yml": "task", "taskfile.yaml": "task",
+	"package.json": "npm",
 }
 
 var (
 	wrapperFile = regexp.MustCompile(`\.(sh|bash|ps1|envrc)$|(^|/)(bin|scripts?)/[^./]+$|(^|/)(tf|tfw|run|deploy)$|^\.(github|gitea|forgejo|gitlab).*\.ya?ml$`)
-	commentLine = regexp.MustCompile(`(?m)^\s*#.*`)
+	// pipelineFile matches the files of CI systems that can have any name or place.
+	pipelineFile = regexp.MustCompile(`(?i)jenkinsfile|(pipeline|buildspec|cloudbuild|\.(buildkite|circleci|woodpecker|semaphore|harness|tekton)/).*\.ya?ml$`)
+	commentLine  = regexp.MustCompile(`(?m)^\s*#.*`)
 	// engineUse matches a call of a program, or a variable that is set to it.
 	engineUse       = regexp.MustCompile(`(?m)\b(terraform|tofu)(?: +-\S+)* +(?:init|plan|apply|"?\$)|= *"?(terraform|tofu)"?\s*$`)
 	workspaceChoice = regexp.MustCompile(`workspace +(select|new)\b|TF_WORKSPACE`)
@@ -73,7 +76,11 @@ func (s *scanner) findTools() {
 func runnerOf(file string) (runner string, runs bool) {
 	name := strings.ToLower(path.Base(file))
 	runner = otherCI[file] + taskRunners[name] + taskRunners[path.Ext(name)]
-	return runner, runner != "" || wrapperFile.MatchString(file)
+	wraps := wrapperFile.MatchString(file)
+	if runner == "" && !wraps && pipelineFile.MatchString(file) {
+		runner = "a pipeline"
+	}
+	return runner, runner != "" || wraps
 }
 
 func (s *scanner) readWrapper(dir, file, runner string) {
@@ -82,7 +89,7 @@ func (s *scanner) readWrapper(dir, file, runner string) {
 		return
 	}
 	text := commentLine.ReplaceAllString(string(data), "")
-	if runner != "" && cifiles.RunsApply(text) {
+	if runner != "" && cifiles.MayRunApply(s.fsys, path.Dir(file), text) {
 		s.addApplier(runner, file)
 	}
 	w := s.wrappers[dir]
