@@ -249,6 +249,23 @@ func TestTheImageStartsWithTheSetupPage(t *testing.T) {
 	awaitsSetup(t, string(text))
 }
 
+func TestTheDocumentedServiceDeniesTheMetadataAddresses(t *testing.T) {
+	t.Parallel()
+	page, err := os.ReadFile("../../docs/getting-started/install.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, service, _ := strings.Cut(string(page), "\n[Service]")
+	service, _, _ = strings.Cut(service, "\n[")
+	_, line, _ := strings.Cut(service, "\nIPAddressDeny=")
+	line, _, _ = strings.Cut(line, "\n")
+	for _, address := range []string{"169.254.169.254", "fd00:ec2::254"} {
+		if !slices.Contains(strings.Fields(line), address) || strings.Contains(service, "IPAddressAllow") {
+			t.Errorf("the service can reach %s:%s", address, service)
+		}
+	}
+}
+
 func manifests(t *testing.T, path string) []manifest {
 	t.Helper()
 	data, err := os.ReadFile(path)

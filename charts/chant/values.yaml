@@ -81,7 +81,7 @@ networkPolicy:
   enabled: true
   # Who may reach the pages and webhooks, as NetworkPolicyPeers; empty: everybody.
   from: []
-  # Egress rules beside DNS, HTTPS and the database.
+  # Egress rules beside DNS, HTTPS and the database. One that opens the metadata address must name it.
   egress: []
 
 nodeSelector: {}

@@ -35,7 +35,7 @@ spec:
             except: [169.254.0.0/16]
         - ipBlock:
             cidr: ::/0
-            except: ["fd00:ec2::/32", "fe80::/10"]
+            except: ["fd00:ec2::/32", "fd20:ce::254/128", "fe80::/10"]
 ---
 # Source: chant/templates/serviceaccount.yaml
 apiVersion: v1

@@ -10,6 +10,7 @@ pool's workers. The server is checked first, so what fails for a pool is in that
 {{- end }}
 {{- include "chant.checkMetadata" $pod }}
 {{- include "chant.checkEnv" $pod }}
+{{- include "chant.checkEgress" $pod }}
 {{- include "chant.checkVolumes" $pod }}
 {{- end }}
 
@@ -56,6 +57,28 @@ pool's workers. The server is checked first, so what fails for a pool is in that
 {{- end }}
 {{- if and (regexMatch "(?i)^(https?|all)_proxy$" .name) .value (not $open) (not (regexMatch ":443/?$|^https://[^:]*$" .value)) }}
 {{- fail (printf "add a rule for the proxy to %snetworkPolicy.egress: the pod could not reach the port of %s" $.at .name) }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- /* The metadata service gives the node's cloud identity to any plan, so only a rule that names its address may open it. */ -}}
+{{- define "chant.checkEgress" -}}
+{{- $excepted := dict "0.0.0.0/0" (list "169.254.0.0/16" "169.254.169.254/32") "::/0" (list "fd00:ec2::/32" "fd00:ec2::254/128") }}
+{{- range $i, $rule := dig "networkPolicy" "egress" list (toJson .values | fromJson) }}
+{{- $http := not $rule.ports }}
+{{- range $rule.ports }}
+{{- $first := int (.port | default 80) }}
+{{- $http = or $http (and (ne .protocol "UDP") (le $first 80) (ge (int (.endPort | default $first)) 80)) }}
+{{- end }}
+{{- $anywhere := not $rule.to }}
+{{- range $rule.to }}
+{{- $except := dig "ipBlock" "except" list . }}
+{{- with get $excepted (dig "ipBlock" "cidr" "" .) }}
+{{- $anywhere = or $anywhere (not (or (has (first .) $except) (has (last .) $except))) }}
+{{- end }}
+{{- end }}
+{{- if and $http $anywhere }}
+{{- fail (printf "limit the destinations of %snetworkPolicy.egress[%d], or except 169.254.0.0/16 and fd00:ec2::/32: every plan could get the node's cloud identity. To allow that, add a rule for 169.254.169.254/32" $.at $i) }}
 {{- end }}
 {{- end }}
 {{- end }}
