@@ -33,6 +33,10 @@ var knownErrors = []struct {
 		"The AWS role may not use a KMS key. For plans, add the key to kms_keys" + printedRoles + "; every pull request can then decrypt with it. The key's policy must allow it too.",
 	},
 	{
+		regexp.MustCompile(`not authorized to perform: s3:GetObject|S3: HeadObject, https response error StatusCode: 403`),
+		"The AWS role may not read an S3 object. For plans, add it to s3_objects" + printedRoles + "; every pull request can then read it.",
+	},
+	{
 		regexp.MustCompile(`not authorized to perform: secretsmanager:GetSecretValue`),
 		"The AWS role may not read a secret. For plans, add it to secrets" + printedRoles + "; every pull request can then read it.",
 	},

@@ -98,6 +98,7 @@ func TestAdviceForMissingRights(t *testing.T) {
 		"google: could not find default credentials":                                              "no cloud credentials",
 		"AccessDenied: User: u is not authorized to\nperform: kms:Decrypt on resource: k":         "kms_keys",
 		"User: u is not authorized to perform: secretsmanager:GetSecretValue on resource: s":      "to secrets",
+		"operation error S3: HeadObject, https response error StatusCode: 403, RequestID: r":      "s3_objects",
 		"User: u is not authorized to perform: sts:AssumeRole on resource: r":                     "other_accounts",
 		"User: u is not authorized to perform: iam:CreateRole on resource: r":                     "manage_iam",
 		"no authorization to perform action 'Microsoft.Storage/storageAccounts/listKeys/action'":  "ARM_USE_AZUREAD",

@@ -57,6 +57,9 @@ func needsOf(r *http.Request, body []byte) (key string, needs []need) {
 	if name == "" {
 		n.action = line
 	}
+	if n.action == "s3:GetObject" {
+		n.resource = objects + strings.TrimPrefix(r.URL.Path, "/")
+	}
 	if role := form.Get("RoleName"); role != "" {
 		n.resource = account + "role" + cmp.Or(form.Get("Path"), "/") + role
 	}

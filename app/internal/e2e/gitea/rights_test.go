@@ -108,18 +108,20 @@ func (c *cloud) managedPolicy(arn string) string {
 }
 
 const (
-	key    = "arn:aws:kms:us-east-1:123456789012:key/state"
-	secret = "arn:aws:secretsmanager:us-east-1:123456789012:secret:"
-	roles  = "role/chant-acme-infra-dev-"
-	second = "arn:aws:iam::222222222222:"
+	key     = "arn:aws:kms:us-east-1:123456789012:key/state"
+	secret  = "arn:aws:secretsmanager:us-east-1:123456789012:secret:"
+	roles   = "role/chant-acme-infra-dev-"
+	second  = "arn:aws:iam::222222222222:"
+	objects = "arn:aws:s3:::"
 )
 
 // choices calls the printed Terraform once for each set of variables.
 var choices = map[string]string{
 	"default": "",
-	"bounded": `manage_iam = "bounded"`,
+	"bounded": "manage_iam = \"bounded\"\ns3_objects = [\"acme-infra/*\"]",
 	"second":  `first_account = "111111111111"`,
-	"all":     "manage_iam = \"all\"\nkms_keys = [\"" + key + "\"]\nsecrets = [\"" + secret + "db-??????\"]\nother_accounts = [\"222222222222\"]",
+	"all": "manage_iam = \"all\"\nkms_keys = [\"" + key + "\"]\nsecrets = [\"" + secret + "db-??????\"]\nother_accounts = [\"222222222222\"]\n" +
+		`s3_objects = ["acme-*-state/*", "acme-*-artifacts/app.zip"]`,
 }
 
 // printedPolicies plans the printed Terraform, and returns policies by names such as "all plan" and "all plan trust".
@@ -184,7 +186,10 @@ func (c *cloud) checkRights(mirror string) {
 	if !plan[need{action: "lambda:GetFunction"}] || !apply[need{action: "lambda:UpdateFunctionCode"}] {
 		t.Errorf("calls are missing: plans made %v, and applies %v", plan, apply)
 	}
-	if got := slices.Concat(policies["default plan"].refuses(plan), policies["all plan"].refuses(plan), policies["all apply"].refuses(apply)); len(got) > 0 {
+	states := maps.Clone(plan)
+	delete(states, need{action: "s3:GetObject", resource: objects + "acme-dev-artifacts/app.zip"})
+	delete(states, need{action: "s3:GetObject", resource: objects + "acme-prod-artifacts/app.zip"})
+	if got := slices.Concat(policies["default plan"].refuses(states), policies["all plan"].refuses(plan), policies["all apply"].refuses(apply)); len(got) > 0 {
 		t.Errorf("the roles refuse %v", got)
 	}
 	if got := policies["default apply"].refuses(apply); !slices.Contains(got, "iam:CreateRole") || !slices.Contains(got, "iam:PassRole") {
@@ -205,6 +210,16 @@ func checkLimits(t *testing.T, policies map[string]policy) {
 		need need
 		want bool
 	}{
+		{"default plan", need{"s3:GetObject", objects + "acme/env:/prod/app.tfstate", ""}, true},
+		{"default plan", need{"s3:GetObject", objects + "acme-terraform-state/app", ""}, true},
+		{"default plan", need{"s3:GetObject", objects + "acme-backups/db.sql", ""}, false},
+		{"default plan", need{"s3:GetObjectVersion", objects + "acme-backups/db.sql", ""}, false},
+		{"default plan", need{"s3:GetBucketPolicy", objects + "acme-backups", ""}, true},
+		{"default apply", need{"s3:GetObject", objects + "acme-backups/db.sql", ""}, true},
+		{"bounded plan", need{"s3:GetObject", objects + "acme-infra/app", ""}, true},
+		{"bounded plan", need{"s3:GetObject", objects + "other/app.tfstate", ""}, false},
+		{"default plan", need{"dynamodb:GetItem", "locks", ""}, true},
+		{"default plan", need{"dynamodb:Scan", "users", ""}, false},
 		{"default plan", need{"kms:Decrypt", key, ""}, false},
 		{"all plan", need{"kms:Decrypt", key, ""}, true},
 		{"all plan", need{"kms:Decrypt", key + "2", ""}, false},
