@@ -107,10 +107,17 @@ func (p *Pool) Running() (n int) {
 	return n
 }
 
+type unlimitedKey struct{}
+
+// Unlimited returns a context whose children need no slot. It is for short work on behalf of a child that has one.
+func Unlimited(ctx context.Context) context.Context {
+	return context.WithValue(ctx, unlimitedKey{}, true)
+}
+
 // Do runs f while holding a slot. Calls of one share get their slots in order of arrival. It
 // returns the cause of ctx when that ends first.
 func (p *Pool) Do(ctx context.Context, f func() error) error {
-	if p == nil {
+	if p == nil || ctx.Value(unlimitedKey{}) != nil {
 		return f()
 	}
 	s, ok := ctx.Value(shareKey{}).(*share)

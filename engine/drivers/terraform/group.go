@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
@@ -31,6 +32,8 @@ type Grouper struct {
 	key sealed.Key
 	// passed is told each step of an apply between which a crash must lose nothing.
 	passed func(step string)
+
+	checkpointEvery time.Duration
 }
 
 var _ engine.Grouper = (*Grouper)(nil)
@@ -41,7 +44,7 @@ func (d *Driver) Grouper(key sealed.Key) (*Grouper, error) {
 	if d.cfg.StateDir == "" || key.IsZero() {
 		return nil, errors.New("creating a terraform grouper: it needs a state directory and a key, for the journals of its applies")
 	}
-	return &Grouper{d: d, key: key, passed: func(string) {}}, nil
+	return &Grouper{d: d, key: key, passed: func(string) {}, checkpointEvery: checkpointInterval}, nil
 }
 
 // Composer is a driver that plans and applies several roots as one, too.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
@@ -101,6 +102,7 @@ func (s *site) grouper(change ...func(*Config)) *Grouper {
 	if err != nil {
 		s.t.Fatal(err)
 	}
+	g.checkpointEvery = time.Hour // a slow machine must not change what a test sees
 	return g
 }
 

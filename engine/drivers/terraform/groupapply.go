@@ -19,12 +19,13 @@ import (
 
 // The steps of an apply, after each of which a crash must lose nothing.
 const (
-	stepPulled  = "pulled"
-	stepBegun   = "begun" // the caller knows
-	stepApplied = "applied"
-	stepPushed  = "pushed" // one member's state
-	stepGiven   = "given"  // every member has its state, and nobody was told
-	stepDone    = "done"
+	stepPulled     = "pulled"
+	stepBegun      = "begun"      // the caller knows
+	stepCheckpoint = "checkpoint" // one member's state, while the apply runs
+	stepApplied    = "applied"
+	stepPushed     = "pushed" // one member's state
+	stepGiven      = "given"  // every member has its state, and nobody was told
+	stepDone       = "done"
 )
 
 // ApplyGroup implements engine.Grouper: it takes every member's lock, refuses when
@@ -111,7 +112,9 @@ func (grp *group) apply(ctx context.Context, p engine.PlannedGroup) (engine.Grou
 	}
 	grp.g.passed(stepBegun)
 	hide := func(line string) bool { return grp.root.handover.NewSecrets || grp.readsSecrets(line) }
+	stopCheckpoints := grp.keepCheckpoints(ctx, &j)
 	started, res, err := grp.root.supervise(ctx, filepath.Join(p.Target.RunDir, applyDir), "", grp.root.withoutSecretIDs(withoutDerivedValues(grp.sink, hide)))
+	stopCheckpoints()
 	stopped, interrupted := errors.AsType[*exec.StoppedError](err)
 	switch {
 	case !started:

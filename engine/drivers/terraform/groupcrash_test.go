@@ -10,6 +10,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
@@ -59,6 +60,10 @@ func actAsGroupServer(path string) error {
 	g, err := d.Grouper(key)
 	if err != nil {
 		return err
+	}
+	g.checkpointEvery = time.Hour
+	if s.DieAt == stepCheckpoint {
+		g.checkpointEvery = 50 * time.Millisecond
 	}
 	g.passed = func(step string) {
 		if step != s.DieAt {

@@ -48,6 +48,7 @@ type journaledMember struct {
 	State     digest.Value `json:"state,omitzero"` // as it was pulled
 	Lineage   string       `json:"lineage"`        // of a first state
 	Providers []string     `json:"providers"`
+	Sent      checkpoints  `json:"sent,omitzero"`
 }
 
 // ended is the end of an apply. Seen is false when nobody observed it.

@@ -67,10 +67,10 @@ func (grp *group) left(end ending) (digest.Value, error) {
 }
 
 // unreadable is what people are told of a joined state that can't be given back: a tool
-// that lost its power writes half of one. Every member still has the state from before,
-// and what was made since is written down there alone.
+// that lost its power writes half of one. What was made since the last checkpoint
+// is written down there alone.
 func (grp *group) unreadable(why error) error {
-	return engine.Tell(fmt.Errorf("the state of the group %s, in %s on the machine that applied, can't be used (%w); each member still has its state from before the apply, so check that file for resources created since", grp.t.Group, grp.statePath(), why))
+	return engine.Tell(fmt.Errorf("the state of the group %s, in %s on the machine that applied, can't be used (%w); the members' states may lack the end of the apply, so check that file for resources created since", grp.t.Group, grp.statePath(), why))
 }
 
 // unseen is the outcome of an apply of whose end nothing is known.
@@ -159,7 +159,7 @@ func (grp *group) split(ctx context.Context, p engine.PlannedGroup, j journaled)
 		if one.Status == report.OutcomeFailed || one.Status == report.OutcomePartial {
 			one.Error = said
 		}
-		kept, err := grp.store(ctx, m, j.Members[i].State, part)
+		kept, err := grp.store(ctx, m, &j.Members[i], part)
 		if err != nil {
 			return engine.GroupOutcome{}, false, err
 		}
@@ -217,25 +217,21 @@ func outputsOf(state digest.Value) map[string]engine.Output {
 	return outputs
 }
 
-// store gives a member its part: not when it is there already, and never over a
-// state that is neither it nor the one pulled. Where that is so, or the backend
-// refuses, the part is kept in a file and told.
-func (grp *group) store(ctx context.Context, m *member, pulled, part digest.Value) (kept string, err error) {
-	if states.Same(pulled, part) {
-		return "", nil // nothing of it changed
+// store gives a member its part, unless it has that already. If someone else has written the state, or the
+// backend refuses, the part is kept in a file and told.
+func (grp *group) store(ctx context.Context, m *member, own *journaledMember, part digest.Value) (kept string, err error) {
+	if own.isUntouched(part) {
+		return "", nil
 	}
 	now, err := m.w.pull(ctx)
 	// A remote backend gives a first state a lineage of its own.
-	if err == nil && (states.Same(now, part) || pulled.IsAbsent() && states.SameContent(now, part)) {
-		return "", nil // pushed before a crash
+	if err == nil && (states.Same(now, part) || own.State.IsAbsent() && states.SameContent(now, part)) {
+		return "", nil // pushed as a checkpoint, or before a crash
 	}
-	before, _ := stateDigest(pulled)
-	if err == nil {
-		var after digest.Digest
-		if after, err = stateDigest(now); err == nil && !digest.Same(before, after) {
-			err = engine.Tell(errors.New("its state changed during the apply, though it was locked"))
-		}
+	if err == nil && !own.mayHave(now) {
+		return grp.keep(m, own.following(digest.Value{}, part), errChangedMeanwhile)
 	}
+	part = own.following(now, part)
 	if err == nil {
 		err = m.w.push(ctx, part.String())
 	}

@@ -2,6 +2,7 @@ package states
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"fmt"
 	"slices"
 	"strings"
@@ -128,6 +129,17 @@ func Same(a, b digest.Value) bool {
 // SameContent is Same whatever the lineages are: a first state gets another one when a
 // person pushes it.
 func SameContent(a, b digest.Value) bool { return digest.Equal(content(a), content(b)) }
+
+// ContentHash is equal for the states for which SameContent holds.
+func ContentHash(state digest.Value) string {
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(content(state).String())))
+}
+
+// Advance returns a part from Split with a lineage, and with some more in its serial.
+func Advance(part, lineage digest.Value, more int64) digest.Value {
+	serial, _ := Serial(part) // Split has set it
+	return with(part, map[string]digest.Value{"lineage": lineage, "serial": digest.IntOf(serial + more)})
+}
 
 // content is what a state holds, in one order.
 func content(state digest.Value) digest.Value {
