@@ -26,7 +26,10 @@ type topicRepo struct {
 
 type edits = map[string]string
 
-const prune = ", delete: owned-only"
+const (
+	prune = ", delete: owned-only"
+	keep  = ", delete: never"
+)
 
 func topicStep(name, dependsOn, fields string) string {
 	return component(name, dependsOn, "{kind: gcp-apply, manifest: "+name+".yaml"+fields+"}")
@@ -124,7 +127,12 @@ func (r *topicRepo) moveRenameAndRemove() {
 }
 
 func (r *topicRepo) withoutPruning() {
-	p := r.open(edits{"shop.yaml": topics("orders")})
+	r.shows(r.open(edits{"shop.yaml": topics("orders")}), "no longer declares PubSubTopic/proj/carts")
+	r.shows(r.open(nil, "shop.component.yaml", "shop.yaml"), "restore it with that field")
+	r.land(Done, r.open(edits{"mall.component.yaml": component("mall", "", "{kind: gcp-apply, manifest: shop.yaml}")}, "shop.component.yaml"))
+	r.land(Done, r.open(edits{"shop.component.yaml": topicStep("shop", "", "")}, "mall.component.yaml"))
+
+	p := r.open(edits{"shop.component.yaml": topicStep("shop", "", keep), "shop.yaml": topics("orders")})
 	r.notes(p, "left behind: .*carts")
 	r.land(Done, p)
 	p = r.open(nil, "shop.component.yaml", "shop.yaml")
@@ -175,7 +183,7 @@ func (r *topicRepo) revertOfARun() {
 	run(edits{"shop.yaml": topics("orders", "carts", "first")})
 	run(edits{"shop.yaml": topics("orders", "carts", "second")})
 	r.hasTopics("carts orders second stock")
-	run(edits{"shop.component.yaml": topicStep("shop", "", ""), "shop.yaml": topics("orders", "carts")})
+	run(edits{"shop.component.yaml": topicStep("shop", "", keep), "shop.yaml": topics("orders", "carts")})
 	run(edits{"shop.component.yaml": topicStep("shop", "", prune), "new.component.yaml": topicStep("new", "", prune), "new.yaml": topics("first")})
 	r.hasTopics("carts first orders second stock")
 	r.ship(Done, r.open(nil, "new.component.yaml", "new.yaml"))
@@ -312,7 +320,7 @@ func TestStepsRemoveWhatTheyDeployed(t *testing.T) {
 	}{
 		"move, rename and remove":          {"root", prune, (*topicRepo).moveRenameAndRemove},
 		"without pruning":                  {"root", "", (*topicRepo).withoutPruning},
-		"left behind before the rest":      {"root", "", (*topicRepo).leftBehindBeforeTheRest},
+		"left behind before the rest":      {"root", keep, (*topicRepo).leftBehindBeforeTheRest},
 		"revert of two failures":           {"root", prune, (*topicRepo).revertOfTwoFailures},
 		"revert of two failures, as whole": {"environment", prune, (*topicRepo).revertOfTwoFailures},
 		"revert of an unapproved merge":    {"root", prune, (*topicRepo).revertOfAnUnapprovedMerge},

@@ -51,8 +51,24 @@ func (s Step) Plan(ctx context.Context, plan PlanFunc, sink engine.Sink) (engine
 		declared = nil
 	}
 	staying := notDeleted(Without(past.deployed, declared), planned.Part)
+	if err := refuseStranded(ctx, s.Target, staying); err != nil {
+		return engine.Planned{}, nil, err
+	}
 	pending := notDeleted(Without(past.pending, slices.Concat(declared, past.deployed)), planned.Part)
 	return planned, slices.Concat(past.notices, Describe(ctx, s.Target, whyStaying(s.Target), staying), s.describePending(ctx, pending)), nil
+}
+
+// refuseStranded fails a step that does not say what is to become of resources that no step declares any more.
+func refuseStranded(ctx context.Context, t engine.Target, staying []kinds.Resource) error {
+	if !t.Input["delete"].IsAbsent() {
+		return nil
+	}
+	stranded := byClaimant(ctx, t, staying)[""]
+	if len(stranded) == 0 {
+		return nil
+	}
+	return engine.Tell(fmt.Errorf(`step %s no longer declares %s; give it "delete": "owned-only" to delete what leaves its files, or "delete": "never" to leave that in place`,
+		t.Member, Some(stranded)))
 }
 
 // past is what the other versions of a step declare.

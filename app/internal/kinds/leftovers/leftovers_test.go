@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
 )
 
 func resources(names string) (all []kinds.Resource) {
@@ -46,6 +47,7 @@ func (wordLister) Declared(_ context.Context, t engine.Target) ([]kinds.Resource
 
 func planAfter(ctx context.Context, earlier, pending string) (engine.Planned, []string, error) {
 	step := Step{Lister: wordLister{}, Pending: []engine.Target{{ProjectDir: pending}}, Target: engine.Target{
+		Input:  map[string]digest.Value{"delete": digest.StringOf("never")},
 		Member: "shop", ProjectDir: "declared", Earlier: []engine.EarlierStep{{Commit: "abc", Target: engine.Target{ProjectDir: earlier}}},
 	}}
 	return step.Plan(ctx, func(_ context.Context, t engine.Target, _ engine.Sink) (engine.Planned, error) {
@@ -62,6 +64,20 @@ func TestWhatIsNotDeletedIsNamed(t *testing.T) {
 	}
 	if err != nil || !slices.Equal(got, want) {
 		t.Errorf("Plan = %q, %v", got, err)
+	}
+}
+
+func TestAStepMustSayWhatBecomesOfALeftResource(t *testing.T) {
+	t.Parallel()
+	plan := func(context.Context, engine.Target, engine.Sink) (engine.Planned, error) {
+		return engine.Planned{}, nil
+	}
+	step := Step{Lister: wordLister{}, Target: engine.Target{
+		Member: "shop", ProjectDir: "a", Earlier: []engine.EarlierStep{{Target: engine.Target{ProjectDir: "a b c d e f g h"}}},
+	}}
+	_, _, err := step.Plan(t.Context(), plan, nil)
+	if want := "step shop no longer declares b, c, d, e, f and 2 more; "; err == nil || !strings.HasPrefix(err.Error(), want) {
+		t.Errorf("got %v, want %s", err, want)
 	}
 }
 

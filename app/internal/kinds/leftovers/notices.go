@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/engine"
@@ -55,6 +56,15 @@ func listed(sentence string, names []string) (notices []string) {
 		}
 	}
 	return notices
+}
+
+// Some lists the first of some names, and counts the rest.
+func Some(names []string) string {
+	const shown = 5
+	if len(names) <= shown {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
 }
 
 func (s Step) describePending(ctx context.Context, pending []kinds.Resource) []string {

@@ -71,6 +71,9 @@ func (at placedStep) prunes() bool {
 	return prunes
 }
 
+// undecided reports whether the step does not say what becomes of the resources that leave it.
+func (at placedStep) undecided() bool { return at.Step().Input.Get("delete") == nil }
+
 // target returns the step with the credentials of another target, and the whole fields that have no value.
 func (at placedStep) target(u upstream, like engine.Target) (_ engine.Target, missing []string, _ error) {
 	values, unresolved, err := u.resolve(at.Step(), at.env)

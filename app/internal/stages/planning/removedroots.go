@@ -25,6 +25,8 @@ type removal struct {
 	old       *Session
 	step      StepRef // in old
 	destroyed bool
+	// undecided says that the step had no field "delete", so its destroy must be empty.
+	undecided bool
 	unapplied string // the last commit that changed the root after old's
 	err       error  // why it cannot be planned
 	// readers are the components whose deployed code needs it.

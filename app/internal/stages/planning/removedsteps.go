@@ -123,7 +123,7 @@ func (s *Session) removeStep(ctx context.Context, before *scanned, at placedStep
 		return err
 	}
 	c := old.components[at.Component.Name]
-	r := &removal{component: c.Name, kind: at.Step().Kind, old: old, step: StepRef{c, at.Index}, destroyed: destroyed}
+	r := &removal{component: c.Name, kind: at.Step().Kind, old: old, step: StepRef{c, at.Index}, destroyed: destroyed, undecided: last.undecided()}
 	if t.at != before {
 		r.unapplied = t.at.checkout.Commit
 	}
@@ -153,7 +153,7 @@ func (s *Session) whyStepStays(t trail, last placedStep) string {
 		return "is removed and listed in terraform.abandon"
 	case s.listerOf(last.Step()) == nil:
 		return "is removed"
-	case !last.prunes():
+	case !last.prunes() && !last.undecided():
 		return "is removed and " + leftovers.NoDelete
 	}
 	return ""
