@@ -1,7 +1,9 @@
 package engine
 
 import (
+	"cmp"
 	"context"
+	"slices"
 
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -185,6 +187,18 @@ type Planned struct {
 	Unhidden *Planned `json:"-"`
 	// Reused says that it is the result of an earlier plan, after Reuse.Mask. It has no File.
 	Reused bool `json:"-"`
+}
+
+// Deny adds the denial of a built-in rule, which count of the environment's approvers can waive.
+func (p *Planned) Deny(rule string, count int, message string) {
+	finding := terraform.Finding{Policy: rule, Level: terraform.Denied, Message: message}
+	if slices.Contains(p.Details.Findings, finding) {
+		return
+	}
+	evidence := *cmp.Or(p.Evidence, &terraform.Evidence{}) // a cache may have the same one
+	evidence.Objections = append(slices.Clip(evidence.Objections), terraform.Objection{Rule: rule, Message: message, Count: count})
+	p.Evidence = &evidence
+	p.Details.Findings = append(slices.Clip(p.Details.Findings), finding)
 }
 
 // Output is one output value standing now.

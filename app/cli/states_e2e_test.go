@@ -44,6 +44,7 @@ func TestAStateIsFollowedUntilItsRootIsRemoved(t *testing.T) {
 	w.push(map[string]string{"chant.config.json": one, "a/main.tf": rootWithState("elsewhere")})
 	w.expect(Refused, w.run("apply", flags))
 	w.said("the old state with 1 resource is left behind")
+	w.said("lost-state")
 	w.stateContains("a", "terraform_data", true)
 
 	gittest.Run(t, w.dir, "rm", "-rq", "a", "b")

@@ -129,7 +129,7 @@ var groupingWarnings = []string{"Backend configuration ignored", "Redundant empt
 
 // warningsOf are the group's warnings that concern a member, or no member in particular.
 func (grp *group) warningsOf(m *member) []string {
-	own := m.w.variableWarnings()
+	var own []warning
 	for _, a := range m.w.config.Undeclared { // Terraform never sees a member's variable files
 		own = append(own, warning{text: fmt.Sprintf("Value for undeclared variable: %s sets %q, which the root does not declare.", a.File, a.Name)})
 	}

@@ -39,10 +39,9 @@ check "size" {
 func TestPlanReportsWarnings(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, map[string]string{"roots/net/main.tf": netRoot + failingCheck, "roots/net/terraform.tfvars": "cdir = 1"})
-	s.target.DifferingVars = []string{"cidr", "undeclared"}
 	got := s.plan(s.driver()).Warnings
-	wantAll(t, strings.Join(got, "\n"), "The cluster is too small. (roots/net/main.tf:", `"cdir"`, "TF_VAR_cidr differs")
-	if len(got) != 3 {
+	wantAll(t, strings.Join(got, "\n"), "The cluster is too small. (roots/net/main.tf:", `"cdir"`)
+	if len(got) != 2 {
 		t.Errorf("warnings: %q", got)
 	}
 }
@@ -112,24 +111,28 @@ resource "terraform_data" "d" {
 	s.target.Vars, s.target.Credentials = map[string]digest.Value{"step": digest.StringOf("s")}, []string{"TF_VAR_env=read"}
 	d := s.driver()
 	p := s.plan(d)
-	if len(p.Warnings) > 0 {
-		t.Errorf("warnings: %q", p.Warnings)
+	if len(p.Warnings)+len(p.Evidence.Objections) > 0 {
+		t.Errorf("warnings: %q, denials: %+v", p.Warnings, p.Evidence.Objections)
 	}
 	p.Target.Vars, p.Target.Credentials = nil, []string{"TF_VAR_env=apply"}
 	s.apply(d, p)
 }
 
-func TestStoredVariableBehavesAsItsWarningSays(t *testing.T) {
+func TestStoredVariableBehavesAsItsDenialSays(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, map[string]string{"roots/net/main.tf": netRoot})
-	s.target.Credentials, s.target.DifferingVars = []string{"TF_VAR_cidr=one"}, []string{"cidr"}
+	s.target.Credentials, s.target.DifferingVars = []string{"TF_VAR_cidr=one"}, []string{"cidr", "undeclared"}
 	d := s.driver()
 	p := s.plan(d)
+	denials := p.Evidence.Objections
+	if len(denials) != 1 || !strings.HasPrefix(denials[0].Message, "TF_VAR_cidr differs") {
+		t.Fatalf("denials: %+v", denials)
+	}
 	p.Target.Credentials = []string{"TF_VAR_cidr=two"}
 	out, err := d.Apply(t.Context(), p, nil)
-	refuses := strings.Contains(strings.Join(p.Warnings, ""), "will refuse")
+	refuses := strings.Contains(denials[0].Message, "would refuse")
 	if err != nil || refuses != (out.Error != "") || !refuses && text(out.Outputs["cidr"].Value) != `"one"` {
-		t.Errorf("warned %q, got %+v, %v", p.Warnings, out, err)
+		t.Errorf("denied with %q, got %+v, %v", denials[0].Message, out, err)
 	}
 }
 

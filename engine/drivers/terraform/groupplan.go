@@ -363,6 +363,7 @@ func (m *member) describe(r planReader, plan digest.Value, noChanges bool) (engi
 	if err := r.read(plan, &read); err != nil {
 		return engine.PlannedMember{}, err
 	}
+	m.w.denyStoredVariables(&read)
 	planned := engine.PlannedMember{
 		Member: m.Target.Member, NoChanges: read.NoChanges, Part: read.Part, Moves: read.Moves, Outputs: read.Outputs, Details: read.Details,
 		Evidence: read.Evidence, Warnings: read.Warnings, Code: read.Code, Unhidden: read.Unhidden,

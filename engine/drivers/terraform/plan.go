@@ -118,7 +118,8 @@ func (w *workdir) planAnew(ctx context.Context, p engine.Planned, key string, do
 		p.Stored = plans.StoredBefore(made.json, lineageOf(made.file))
 		p.Stored.Locks = w.locksState()
 	}
-	p.Warnings = append(w.render(append(w.variableWarnings(), w.warnings...)), p.Warnings...)
+	w.denyStoredVariables(&p)
+	p.Warnings = append(w.render(w.warnings), p.Warnings...)
 	w.offerText(ctx, textKey(key, p), made, len(t.Secrets) > 0, strings.NewReplacer(), sink)
 	h := handover{NoOutputs: made.json.Get("output_changes").Len() == 0}
 	h.noteGenerated(made.json)

@@ -8,6 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/composed"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
 // stepVariables is the file of the step's variables in a scratch directory.
@@ -76,18 +77,19 @@ func (w *workdir) variablesAgain() ([]string, error) {
 	return w.variables()
 }
 
-// variableWarnings name the variables that cannot get their value from the apply credentials.
-func (w *workdir) variableWarnings() []warning {
-	effect := "the apply will use that value too"
-	if w.rereadsVariables() {
-		effect = "the apply will refuse another"
+// denyStoredVariables denies a plan for each variable that cannot get its value from the apply credentials.
+func (w *workdir) denyStoredVariables(p *engine.Planned) {
+	if p.NoChanges {
+		return
 	}
-	var warnings []warning
+	effect := "the apply would use the plan's value"
+	if w.rereadsVariables() {
+		effect = "the apply would refuse its own value"
+	}
 	for _, name := range w.t.DifferingVars {
 		if v, declared := w.config.Variables[name]; declared && !v.Ephemeral {
-			warnings = append(warnings, warning{text: fmt.Sprintf(
-				"TF_VAR_%s differs between the plan and apply credentials. The saved plan stores the plan's value, and %s. Declare the variable with ephemeral = true, or use the provider's own environment variable.", name, effect)})
+			p.Deny(plans.StoredVariableRule, 1, fmt.Sprintf(
+				"TF_VAR_%s differs between the plan and apply credentials, and %s. Declare the variable with ephemeral = true, or give both the same value.", name, effect))
 		}
 	}
-	return warnings
 }

@@ -34,11 +34,20 @@ type Objection struct {
 	Change  bool     `json:"change,omitempty"`
 }
 
-// SameObjectRule denies the destroy of an object that a new root creates.
-const SameObjectRule = "same-object"
+// The built-in rules.
+const (
+	// SameObjectRule denies the destroy of an object that another root has or creates.
+	SameObjectRule = "same-object"
+	// LostStateRule denies the plan of a root whose resources are in another state.
+	LostStateRule = "lost-state"
+	// StoredVariableRule denies a plan that would apply a variable of the plan credentials in place of the apply's.
+	StoredVariableRule = "stored-variable"
+)
 
 // ByPolicy reports whether an objection follows from the member's plan alone, so that a plan without it is free of it.
-func (o Objection) ByPolicy() bool { return !o.Change && o.Rule != SameObjectRule }
+func (o Objection) ByPolicy() bool {
+	return !o.Change && o.Rule != SameObjectRule && o.Rule != LostStateRule
+}
 
 // ID is the name of a member's objection in a waiver.
 func (o Objection) ID(member string) string {

@@ -1,7 +1,9 @@
 package terraform
 
 import (
+	"maps"
 	"regexp"
+	"slices"
 
 	"github.com/chant-bot/chant/engine/digest"
 )
@@ -20,6 +22,8 @@ type Stored struct {
 	// Objects and Imports map the identities of real objects to their addresses. An identity may be secret.
 	Objects map[string]string `json:"-"`
 	Imports map[string]string `json:"-"`
+	// Destroys has those of Objects that the plan deletes or replaces, by the hashes of their identities.
+	Destroys map[string]string `json:"destroys,omitempty"`
 	// Created is engine.Outcome.Created, once the plan has applied.
 	Created map[string]string `json:"created,omitempty"`
 
@@ -33,6 +37,7 @@ type Stored struct {
 // StoredBefore describes the state that a plan was made against.
 func StoredBefore(plan digest.Value, lineage string) *Stored {
 	s := &Stored{Lineage: lineage, Objects: map[string]string{}, Imports: map[string]string{}}
+	destroyed := map[string]string{}
 	for _, r := range items(plan.Get("resource_changes")) {
 		change := r.Get("change")
 		switch {
@@ -44,15 +49,58 @@ func StoredBefore(plan digest.Value, lineage string) *Stored {
 			s.Resources++
 			addObject(s.Objects, r, change.Get("before"))
 		}
+		if slices.ContainsFunc(items(change.Get("actions")), isDelete) {
+			addObject(destroyed, r, change.Get("before"))
+		}
 		if s.addCandidate(r); !change.Get("after").IsNull() {
 			s.After++
 		}
 	}
+	s.SetDestroys(destroyed)
 	s.Empty = s.Resources+plan.Get("resource_drift").Len() == 0
 	for _, output := range items(plan.Get("output_changes")) {
 		s.Empty = s.Empty && output.Get("before").IsNull()
 	}
 	return s
+}
+
+func isDelete(action digest.Value) bool {
+	text, _ := action.Text()
+	return text == "delete"
+}
+
+// SetDestroys takes objects as in Objects.
+func (s *Stored) SetDestroys(objects map[string]string) {
+	if len(objects) == 0 {
+		return
+	}
+	s.Destroys = map[string]string{}
+	for id, address := range objects {
+		s.Destroys[hashOf(id)] = address
+	}
+}
+
+// DestroysFrom returns the address of an object that this plan destroys, and that another state keeps or imports.
+// It returns "" if there is none.
+func (s *Stored) DestroysFrom(other *Stored) string {
+	kept := slices.AppendSeq(slices.Collect(maps.Keys(other.Objects)), maps.Keys(other.Imports))
+	slices.Sort(kept)
+	for _, id := range kept {
+		if hash := hashOf(id); s.Destroys[hash] != "" && other.Destroys[hash] == "" {
+			return s.Destroys[hash]
+		}
+	}
+	return ""
+}
+
+// Lacks reports whether another state has resources that this one does not.
+func (s *Stored) Lacks(other *Stored) bool {
+	for id := range other.Objects {
+		if s.Objects[id]+s.Imports[id] == "" {
+			return true
+		}
+	}
+	return s.Resources+len(s.Imports) < other.Resources
 }
 
 // StoredIn describes a state file, which may be absent.

@@ -29,6 +29,47 @@ func TestStoredBefore(t *testing.T) {
 	}
 }
 
+func storedFor(t *testing.T, change string) *Stored {
+	t.Helper()
+	plan, err := digest.Decode([]byte(`{"resource_changes": [{"mode": "managed", "type": "t", "name": "n", "change": {` + change + `}}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return StoredBefore(plan, "")
+}
+
+func TestComparingTheObjectsOfTwoStates(t *testing.T) {
+	t.Parallel()
+	const (
+		keeps    = `"actions": ["no-op"], "before": {"id": "1"}, "after": {}`
+		deletes  = `"actions": ["delete"], "before": {"id": "1"}`
+		replaces = `"actions": ["create", "delete"], "before": {"id": "1"}, "after": {}`
+		forgets  = `"actions": ["forget"], "before": {"id": "1"}`
+		imports  = `"actions": ["no-op"], "importing": {}, "before": {"id": "1"}, "after": {}`
+		creates  = `"actions": ["create"], "after": {}`
+		another  = `"actions": ["no-op"], "before": {"id": "2"}, "after": {}`
+	)
+	for _, tt := range []struct {
+		own, other string
+		destroys   string
+		lacks      bool
+	}{
+		{deletes, keeps, "t.n", false},
+		{replaces, imports, "t.n", false},
+		{forgets, keeps, "", false},
+		{deletes, deletes, "", false},
+		{deletes, another, "", true},
+		{creates, keeps, "", true},
+		{imports, keeps, "", false},
+	} {
+		own := storedFor(t, tt.own)
+		other := storedFor(t, tt.other)
+		if own.DestroysFrom(other) != tt.destroys || own.Lacks(other) != tt.lacks {
+			t.Errorf("%+v: destroys %q, lacks %t", tt, own.DestroysFrom(other), own.Lacks(other))
+		}
+	}
+}
+
 func TestAnEphemeralResourceIsNoChange(t *testing.T) {
 	t.Parallel()
 	plan, _ := digest.Decode([]byte(`{"resource_changes": [{"address": "ephemeral.t.n", "mode": "ephemeral", "type": "t", "name": "n", "change": {"actions": ["open"]}}]}`))

@@ -226,6 +226,9 @@ func (p *valuePlanner) For(engine.Repo, string, string, stage.CredentialKind) (s
 func (*valuePlanner) Parallel() int                                      { return 1 }
 func (*valuePlanner) Own(string, string, project.Root) ([]string, error) { return []string{"."}, nil }
 
+// destroyed is the value with which a plan reports that it destroys an object.
+const destroyed = "0"
+
 func (p *valuePlanner) Plan(_ context.Context, t engine.Target, _ engine.Sink) (engine.Planned, error) {
 	if t.Member == p.down {
 		return engine.Planned{}, engine.Tell(errors.New("the registry is down"))
@@ -241,6 +244,9 @@ func (p *valuePlanner) Plan(_ context.Context, t engine.Target, _ engine.Sink) (
 		}
 		if p.state[m[1]] != "" {
 			stored.Resources, stored.Objects[m[1]] = stored.Resources+1, "a."+m[1]
+		}
+		if m[2] == destroyed && p.state[m[1]] != "" {
+			stored.SetDestroys(map[string]string{m[1]: "a." + m[1]})
 		}
 		if state[m[1]], next[m[1]] = p.state[m[1]], m[2]; p.state[m[1]] != m[2] {
 			part.Entries = append(part.Entries, changeset.Entry{

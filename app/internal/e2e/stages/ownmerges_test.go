@@ -195,9 +195,11 @@ func TestSettingsBelongToTheOwnersOfTheirFile(t *testing.T) {
 }
 
 // waiveApp waives the denials of app in a pull request.
-func (e *estate) waiveApp(number int) {
+func (e *estate) waiveApp(number int) { e.waive(number, "app") }
+
+func (e *estate) waive(number int, root string) {
 	p := e.plan(number)
-	act := gate.Approval{Waives: p.Set.Side().Objections("app")[0].ID("app")}
+	act := gate.Approval{Waives: p.Set.Side().Objections(root)[0].ID(root)}
 	_, err := e.tryApprove(p.Report.Op, p.Report.Digest, approving.HandApproval{Document: p.Set.Document, Shown: p.Set.Shown(), Approval: act})
 	e.check(err)
 }

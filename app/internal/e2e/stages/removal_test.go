@@ -224,7 +224,11 @@ var removalHistories = map[string]func(*estate){
 		e.has(0, "1,1,")
 	},
 	"what an earlier apply imported is not destroyed": func(e *estate) {
-		e.mergeUnapproved(1, rootC, "# c", "import {}\n# b = 1\n# c")
+		e.mergeUnapproved(1, rootC, "# c", "import { to = a.b }\n# b = 1\n# c")
+		e.has(0, "1,1,")
+		e.edit(3, rootB, "= 1", "= "+destroyed)
+		e.contains(fmt.Sprint(e.plan(3).Set.Side().Objections("b")), "it destroys a.b, which root c manages too")
+		e.mergeUnapproved(4, rootC, "import { to = a.b }\n", "")
 		e.has(0, "1,1,")
 		e.declareRoots(2, "c")
 		e.contains(e.plan(2).Set.Members["b"].Error, "root c now manages its a.b")
@@ -263,6 +267,12 @@ var removalHistories = map[string]func(*estate){
 		delete(e.planner.state, "b")
 		e.edit(2, rootB, "= 2", "= 3")
 		e.contains(e.stateChanges(2), "does not have the state of its last apply, which had 1 resource")
+		e.approveAndMerge(2)
+		e.has(3, ",1,")
+		e.edit(3, rootB, "= 3", "= 4")
+		e.waive(3, "b")
+		e.approveAndMerge(3)
+		e.has(0, "4,1,")
 	},
 }
 

@@ -6,15 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
-	"path"
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
+	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
@@ -57,6 +56,8 @@ func (p *planner) planRemoval(ctx context.Context, m *member, r *removal) error 
 		err = failure.Refusef("its input %s has no value any more; restore that output", step.planned.Unknown[0])
 	case unit != nil && unit.Protected:
 		err = failure.Refusef("its Terragrunt configuration sets prevent_destroy; restore the unit, and remove that setting first")
+	case r.undecided && !step.planned.Planned.NoChanges:
+		return p.cannotDestroy(ctx, m.name, failure.Refusef("it %s, so restore it with that field to delete %s", leftovers.NoDelete, leftovers.Some(addressesOf(step.part))))
 	default:
 		m.planned.Planned, m.part = step.planned.Planned, step.part
 		m.notices = step.notices
@@ -69,6 +70,13 @@ func (p *planner) planRemoval(ctx context.Context, m *member, r *removal) error 
 		}
 	}
 	return p.destroyNothing(m)
+}
+
+func addressesOf(part changeset.Part) (addresses []string) {
+	for _, e := range part.Entries {
+		addresses = append(addresses, e.Address)
+	}
+	return addresses
 }
 
 func (p *planner) destroyNothing(m *member) error {
@@ -95,25 +103,21 @@ func (c *stateCheck) checkRemoval(ctx context.Context, m *member, r *removal) er
 	}
 	now, before := c.in.scope, r.old.in.scope
 	location := before.roots[m.name].State
+	if stored != nil && len(stored.Objects) > 0 {
+		c.readObjects(ctx, slices.Sorted(maps.Keys(now.roots)))
+	}
 	var readers []string
 	for _, name := range slices.Sorted(maps.Keys(now.roots)) {
 		if place := m.planned.Planned.State; place != "" && now.roots[name].State.MayBe(location) && c.stateOf(ctx, name).State == place {
 			c.notices = append(c.notices, fmt.Sprintf("root %s is removed and root %s has its state, so nothing is destroyed", m.name, name))
 			return c.destroyNothing(m)
 		}
-		var taken map[string]string
-		if isNew := !before.hasState(now.stateOf(name)); isNew || now.imports(name) {
-			if found := c.stateOf(ctx, name).Stored; found != nil {
-				taken = found.Objects
-			} else if isNew && now.roots[name].State.MayBe(location) {
-				return c.cannotDestroy(ctx, m.name, mayBeRenamed(m.name, name))
-			}
+		isNew := !before.hasState(now.stateOf(name))
+		if isNew && c.stateOf(ctx, name).Stored == nil && now.roots[name].State.MayBe(location) {
+			return c.cannotDestroy(ctx, m.name, mayBeRenamed(m.name, name))
 		}
-		imports := cmp.Or(c.found[name].Stored, &terraform.Stored{}).Imports
-		for _, id := range slices.Sorted(maps.Keys(cmp.Or(stored, &terraform.Stored{}).Objects)) {
-			if taken[id]+imports[id] != "" {
-				return c.cannotDestroy(ctx, m.name, failure.Refusef("root %s now manages its %s too", name, stored.Objects[id]))
-			}
+		if shared := c.sharedWith(name, cmp.Or(stored, &terraform.Stored{}).Objects); shared != "" {
+			return c.cannotDestroy(ctx, m.name, failure.Refusef("root %s now manages its %s too", name, shared))
 		}
 		if readsFrom(now.roots[name], before.roots[m.name]) {
 			readers = append(readers, name)
@@ -142,25 +146,11 @@ func (c *stateCheck) denyTwins(m *member, before *scope) {
 		if destroyed == "" {
 			continue
 		}
-		message := findingText(fmt.Sprintf("it destroys %s, which the new root %s creates as %s with the same arguments; move the state to %[2]s instead", destroyed, name, created))
-		plan.Evidence = cmp.Or(plan.Evidence, &terraform.Evidence{})
-		plan.Evidence.Objections = append(plan.Evidence.Objections, terraform.Objection{Rule: terraform.SameObjectRule, Message: message, Count: max(1, now.env.MinApprovals)})
-		plan.Details.Findings = append(plan.Details.Findings, terraform.Finding{Policy: terraform.SameObjectRule, Level: terraform.Denied, Message: message})
+		c.deny(m, terraform.SameObjectRule, fmt.Sprintf("it destroys %s, which the new root %s creates as %s with the same arguments; move the state to %[2]s instead", destroyed, name, created))
 	}
 }
 
 func readsFrom(reader, root *tfscan.Root) bool {
 	return reader.Unit != nil && root.Unit != nil && slices.ContainsFunc(reader.Unit.Dependencies, func(d tfscan.Dependency) bool { return d.Dir == root.Unit.Dir }) ||
 		root.State.Resolved() && slices.ContainsFunc(reader.RemoteStates, func(s *tfscan.RemoteState) bool { return slices.Contains(s.Locations, root.State) })
-}
-
-// imports reports whether a root has an import block.
-func (s *scanned) imports(root string) bool {
-	tree, err := os.OpenRoot(s.checkout.Dir)
-	if err != nil {
-		return true
-	}
-	defer tree.Close()
-	files, _ := tffiles.Load(tree.FS(), path.Join(s.project.Dir, s.project.Roots[root].Dir), tffiles.AnyPlanner) // its own plan reports a fault
-	return len(files.Blocks("import")) > 0
 }

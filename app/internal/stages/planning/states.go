@@ -13,6 +13,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -21,7 +23,10 @@ import (
 type stateCheck struct {
 	*planner
 
-	found   map[string]engine.Planned // by root
+	found map[string]engine.Planned // by root
+	// unnamed has the roots whose plans are reused or from another worker. Those lack their objects.
+	unnamed map[string]bool
+	imports map[string]tffiles.Module // see importFiles; nil until a destroy needs it
 	notices []string
 }
 
@@ -31,16 +36,22 @@ func (in PlanInput) hasStateNotices() bool { return in.tracksStates() && in.Only
 // checkStates fails the members that would damage another root's state. It returns what reviewers must
 // know about states that are destroyed, left behind or unexpectedly empty.
 func (p *planner) checkStates(ctx context.Context, members []*member) ([]string, error) {
-	if !p.in.hasStateNotices() {
+	if !p.in.tracksStates() {
 		return nil, nil
 	}
-	c := &stateCheck{planner: p, found: map[string]engine.Planned{}, notices: slices.Concat(p.in.scope.notices, p.stepNotices(ctx, members))}
+	c := &stateCheck{planner: p, found: map[string]engine.Planned{}, unnamed: map[string]bool{}}
+	if p.in.hasStateNotices() {
+		c.notices = slices.Concat(p.in.scope.notices, p.stepNotices(ctx, members))
+	} else {
+		members = slices.DeleteFunc(slices.Clone(members), func(m *member) bool { return !p.mayDamage(m) })
+	}
 	members = slices.DeleteFunc(slices.Clone(members), func(m *member) bool {
 		return m.planned.Error != "" || m.Step().RootOf() == "" || p.in.busy[m.name].Busy()
 	})
 	for _, m := range members {
 		if m.planned.Planned.Stored != nil {
 			c.found[m.name] = m.planned.Planned
+			c.unnamed[m.name] = m.elsewhere || m.planned.Planned.Reused
 		}
 	}
 	recorded, err := c.recorded(ctx)
@@ -65,8 +76,17 @@ func (p *planner) checkStates(ctx context.Context, members []*member) ([]string,
 			empty = append(empty, m.name)
 		}
 	}
+	if !p.in.hasStateNotices() {
+		return nil, ctx.Err()
+	}
 	older, err := p.olderRootNotices(ctx, empty)
 	return append(c.notices, older...), cmp.Or(err, ctx.Err())
+}
+
+// mayDamage selects the members that a later pass checks. They may have had no plan in the first one.
+func (p *planner) mayDamage(m *member) bool {
+	stored := m.planned.Planned.Stored
+	return stored != nil && p.in.scope.removals[m.name] == nil && (stored.Resources == 0 || len(stored.Destroys) > 0)
 }
 
 // earlier returns the project at base, or nil if no member's state can have moved since. The changed
@@ -102,10 +122,30 @@ func (c *stateCheck) check(ctx context.Context, m *member, before *scanned, last
 	} else {
 		err = c.checkTwins(ctx, m.name)
 	}
-	if stored := m.planned.Planned.Stored; err == nil && stored != nil && len(c.notices) == said && last.LeftFor(stored.Lineage, stored.Empty) {
+	stored := m.planned.Planned.Stored
+	if err != nil || stored == nil {
+		return err
+	}
+	left := last.LeftFor(stored.Lineage, stored.Empty)
+	if left && len(c.notices) == said {
 		c.notices = append(c.notices, fmt.Sprintf("root %s does not have the state of its last apply, which had %s; check the backend settings and the credentials", m.name, resources(last.Resources)))
 	}
-	return err
+	if now.removals[m.name] != nil {
+		return nil
+	}
+	if left && stored.Resources+len(stored.Imports) == 0 {
+		c.deny(m, terraform.LostStateRule, lostState)
+	}
+	c.denyShared(ctx, m)
+	return nil
+}
+
+// lostState has no numbers, so that its waiver on a pull request also holds after the merge.
+const lostState = "its resources are in another state than the one that it has now, so they would be left behind or created again; migrate the state, or restore its location"
+
+// deny needs as many waivers as the environment needs approvals.
+func (c *stateCheck) deny(m *member, rule, message string) {
+	m.planned.Planned.Deny(rule, max(1, c.in.scope.env.MinApprovals), findingText(message))
 }
 
 // mayHaveMoved catches a change of a setting that a scan does not know or cannot evaluate.
@@ -173,7 +213,7 @@ func (c *stateCheck) checkMove(ctx context.Context, m *member, before *scanned) 
 		return err
 	}
 	then, now := (&planner{Session: old, outputs: old.Outputs()}).inspect(ctx, root), c.stateOf(ctx, root)
-	if m.elsewhere && then.State != now.State { // its plan has no identities
+	if c.unnamed[root] && then.State != now.State {
 		now = c.inspect(ctx, root)
 	}
 	switch {
@@ -187,6 +227,9 @@ func (c *stateCheck) checkMove(ctx context.Context, m *member, before *scanned) 
 		c.notices = append(c.notices, fmt.Sprintf("the state of root %s changes location; the new state has the same %s as the old one", root, resources(then.Stored.Resources)))
 	default:
 		c.notices = append(c.notices, fmt.Sprintf("the state of root %s changes location, and the old state with %s is left behind; migrate the state first, or restore its location", root, resources(then.Stored.Resources)))
+		if now.Stored != nil && now.Stored.Lacks(then.Stored) {
+			c.deny(m, terraform.LostStateRule, lostState)
+		}
 	}
 	return nil
 }
