@@ -95,7 +95,7 @@ func (w *workdir) apply(ctx context.Context, supervised string, sink engine.Sink
 	if err := errors.Join(w.noteWhere(), w.noteBegun()); err != nil {
 		return engine.Outcome{}, err
 	}
-	if len(w.t.Secrets) > 0 || w.handover.NewSecrets {
+	if len(w.t.Secrets) > 0 || w.handover.SecretReader || w.handover.NewSecrets {
 		sink = withoutDerivedValues(sink, func(string) bool { return true })
 	}
 	sink = w.withoutSecretIDs(sink)

@@ -33,8 +33,13 @@ func (w *workdir) planReader(ctx context.Context, t engine.Target, made madePlan
 		target: t, options: plans.Options{Planner: w.d.planner, Scope: cmp.Or(t.Root.Estate, t.Root.Workspace)},
 		schemas: made.schemas, secrets: made.secrets, binder: w.binder(ctx, t, f),
 	}
-	if len(t.Secrets) > 0 {
-		r.exposures = sync.OnceValue(func() plans.Exposures { return f.exposures(stateBefore(made.file)) })
+	state := sync.OnceValue(func() digest.Value { return stateBefore(made.file) })
+	readsSecret := false
+	if !made.noChanges {
+		f, readsSecret = w.withStateSecrets(ctx, f, state())
+	}
+	if readsSecret || len(t.Secrets) > 0 {
+		r.exposures = sync.OnceValue(func() plans.Exposures { return f.exposures(state()) })
 	}
 	return r
 }
@@ -65,6 +70,9 @@ func (r planReader) describe(p engine.Planned, plan digest.Value, downloads []pl
 
 // read fills in p from a plan whose volatile values are marked.
 func (r planReader) read(plan digest.Value, p *engine.Planned) (err error) {
+	if err := r.refuseSecretKeys(plan); err != nil {
+		return err
+	}
 	unmarked := unmarkedSecrets(plan)
 	shown := r.conceal(withUnmarked(plan, unmarked), p.NoChanges)
 	if err := r.readChanges(plan, plan, shown, p); err != nil {

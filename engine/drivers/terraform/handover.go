@@ -117,7 +117,7 @@ func (w *workdir) afterPlan(before listings, h handover) error {
 	temporary = slices.DeleteFunc(temporary, func(name string) bool { return within("/"+name, filepath.Join(w.t.RunDir, planFile)) })
 	h.Repeats = repeatsFor(w.t)
 	h.Inflow = w.t.Inflow
-	h.SecretReader = len(w.t.Secrets) > 0
+	h.SecretReader = h.SecretReader || len(w.t.Secrets) > 0
 	h.Lock, h.StepVars, h.Secrets, h.Removed = w.lockText, w.stepVars, w.secrets, slices.DeleteFunc(removed, protected)
 	h.Types = w.types
 	text, err := json.Marshal(h)

@@ -120,8 +120,8 @@ func (w *workdir) planAnew(ctx context.Context, p engine.Planned, key string, do
 	}
 	w.denyStoredVariables(&p)
 	p.Warnings = append(w.render(w.warnings), p.Warnings...)
-	w.offerText(ctx, textKey(key, p), made, len(t.Secrets) > 0, strings.NewReplacer(), sink)
-	h := handover{NoOutputs: made.json.Get("output_changes").Len() == 0}
+	w.offerText(ctx, textKey(key, p), made, reader.exposures != nil, strings.NewReplacer(), sink)
+	h := handover{NoOutputs: made.json.Get("output_changes").Len() == 0, SecretReader: reader.exposures != nil}
 	h.noteGenerated(made.json)
 	h.HiddenIDs = reader.hiddenIDs(made.json)
 	var tokenWarnings []string
@@ -219,8 +219,8 @@ func (w *workdir) planThrough(ctx context.Context, through proxies, name string,
 	}
 	made.json, err = w.document(ctx, call{args: []string{"show", "-json", made.file}, reads: []string{made.file}, json: true, proxies: through})
 	made.secrets = secrets.InPlan(made.json)
-	if !made.noChanges {
-		made.secrets = append(made.secrets, w.remoteSecrets(ctx, made.json)...)
+	if !made.noChanges || hasRemoteKey(made.json) {
+		made.secrets = slices.Concat(made.secrets, w.remoteSecrets(ctx, made.json), w.pastSecrets(ctx, stateBefore(made.file)))
 	}
 	w.addSecrets(secrets.Texts(withFormer(made.json, made.secrets, w.t)))
 	made.schemas = w.schemasFor(ctx, made.json, through, sink)

@@ -86,7 +86,7 @@ func (w *workdir) remoteSecrets(ctx context.Context, plan digest.Value) (found [
 		if _, known := bySource[source]; !known {
 			state := w.remoteState(ctx, read)
 			if state.IsAbsent() {
-				w.warnings = append(w.warnings, warning{address: address, text: "chant could not read which outputs of " + address + " are sensitive, so the plan may show them."})
+				w.warnings = append(w.warnings, warning{address: address, text: "chant could not read which outputs of " + address + " are sensitive. Let the plan credentials read that state."})
 			}
 			bySource[source] = secrets.Copies(secrets.InState(state))(read.Get("outputs"))
 		}

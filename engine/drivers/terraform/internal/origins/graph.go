@@ -228,6 +228,34 @@ func (d *Derived) Sets(address, attribute string) bool {
 // Output answers for an output of the root module.
 func (d *Derived) Output(output string) bool { return d.has(node{object: "output." + output}) }
 
+// Keys answers for the for_each keys in the addresses of a resource, including those of the modules around it.
+func (d *Derived) Keys(address string) bool {
+	n := nameOf(address)
+	var sources []node
+	if b := d.config.blocks[n]; b != nil {
+		sources = d.config.sourcesOf(b, b.forEach, false)
+	}
+	for key := n.module; key != ""; key = parent(key).module {
+		call := parent(key)
+		sources = append(sources, node{module: call.module, object: "module." + call.object})
+	}
+	return slices.ContainsFunc(sources, d.has)
+}
+
+// Any answers for all blocks, imports and outputs of the root together.
+func (d *Derived) Any() bool {
+	if d.Imports() || slices.ContainsFunc(d.config.outputs[""], d.Output) {
+		return true
+	}
+	for n, b := range d.config.blocks {
+		uses := !n.isRemoteState() && d.has(node{name: n})
+		if uses || slices.ContainsFunc(d.config.sourcesOf(b, b.provisioners, false), d.has) {
+			return true
+		}
+	}
+	return false
+}
+
 // Imports answers for the IDs of all import blocks together.
 func (d *Derived) Imports() bool { return d.has(node{name: imports}) }
 

@@ -1,0 +1,97 @@
+package terraform
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/origins"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
+	"github.com/chant-bot/chant/engine/plans/terraform/states"
+)
+
+var textKeys = regexp.MustCompile(`\[("(?:[^"\\]|\\.)*")\]`)
+
+// keysOf returns the for_each keys in a change's present and previous address.
+func keysOf(change digest.Value) (keys []string) {
+	for _, match := range textKeys.FindAllStringSubmatch(textAt(change, "address")+textAt(change, "previous_address"), -1) {
+		key, _ := digest.Decode([]byte(match[1])) // an escape that JSON lacks gives no text
+		keys = append(keys, scalarsIn(key)...)
+	}
+	return keys
+}
+
+// hasRemoteKey reports whether a for_each key of a plan repeats a text of a remote state.
+func hasRemoteKey(plan digest.Value) bool {
+	var texts []secrets.Secret
+	for _, r := range secrets.Resources(plan.Get("prior_state").Get("values").Get("root_module")) {
+		if textAt(r, "type") == "terraform_remote_state" {
+			texts = append(texts, allTexts(r.Get("values").Get("outputs"))...)
+		}
+	}
+	if len(texts) == 0 {
+		return false
+	}
+	copies := secrets.Copies(texts)
+	return slices.ContainsFunc(itemsOf(plan.Get("resource_changes")), func(change digest.Value) bool {
+		return len(copies(arrayOfTexts(keysOf(change)))) > 0
+	})
+}
+
+// refuseSecretKeys fails a plan in which an address has another root's secret. Terraform refuses a sensitive key too,
+// but the mark is lost between roots. An address cannot be hidden, because approvals and records name it.
+func (r planReader) refuseSecretKeys(plan digest.Value) error {
+	received := r.receivedSecrets()
+	if len(received) == 0 {
+		return nil
+	}
+	copies := secrets.Copies(received)
+	for _, change := range itemsOf(plan.Get("resource_changes")) {
+		if len(copies(arrayOfTexts(keysOf(change)))) == 0 {
+			continue
+		}
+		address := states.WithoutKeys(textAt(change, "address"))
+		leaves := change.Get("change").Get("after").IsNull() || textAt(change, "previous_address") != ""
+		if leaves || r.binder.config() == nil || r.binder.config().Derived(r.binder.isReceived).Keys(address) {
+			return fmt.Errorf("a for_each key of %s has another root's sensitive output, which the note and the ledger would show; "+
+				"use other keys, such as its sha256, and rename any existing instance with terraform state mv", address)
+		}
+	}
+	return nil
+}
+
+// receivedSecrets returns the secrets that come from other roots. A text that is also a key there is only a name.
+func (r planReader) receivedSecrets() []secrets.Secret {
+	remote := slices.DeleteFunc(slices.Clone(r.secrets), func(s secrets.Secret) bool { return !strings.Contains(s.Address, remoteStateAddress) })
+	values := slices.Clone(r.target.Secrets)
+	all := slices.Concat(remote, asSecrets("", repeatsFor(r.target)), allTexts(digest.ArrayOf(values...)))
+	for _, instances := range r.binder.reads {
+		for _, read := range instances {
+			values = append(values, read.Get("outputs"))
+		}
+	}
+	names := map[string]bool{}
+	addKeys(names, digest.ArrayOf(values...))
+	return slices.DeleteFunc(all, func(s secrets.Secret) bool { return names[s.Text] })
+}
+
+func addKeys(keys map[string]bool, v digest.Value) {
+	for _, key := range v.Keys() {
+		keys[key] = true
+	}
+	for _, item := range itemsOf(v) {
+		addKeys(keys, item)
+	}
+}
+
+// isReceived reports whether an input may come from another root.
+func (f inflow) isReceived(in origins.Input) bool {
+	for _, r := range f.Outputs {
+		if entersAnywhere(r) || entersAt(r, in.Variable) {
+			return true
+		}
+	}
+	return in.State != ""
+}
