@@ -28,6 +28,9 @@ type Kind struct {
 	Instances bool
 	// AlsoDeployedBy names the other kinds whose steps can declare this one's resources; see Resource.Alias.
 	AlsoDeployedBy []string
+	// OwnVariables name credential files that can write even in the plan set. Before a gate opens, no
+	// step of another kind gets them.
+	OwnVariables []string
 	// Open returns a driver. It is called only when a step of the kind is planned or applied.
 	Open func(Runtime) (Driver, error)
 }
@@ -40,7 +43,7 @@ type Runtime struct {
 	Env []string
 	// Private lists paths that child processes must not read.
 	Private []string
-	// Writable lists the directories that the operator opens to a repository's own code.
+	// Writable lists the directories that the operator opens to a repository's approved code.
 	Writable []string
 	// WithPrograms adds the operator's programs to an environment's PATH, and returns their files. It may be nil.
 	WithPrograms func(env []string) (_, readable []string)

@@ -57,6 +57,10 @@ var knownErrors = []struct {
 		`The Azure identity may not register resource providers. Set resource_provider_registrations = "none" in the provider, or skip_provider_registration = true before version 4.`,
 	},
 	{
+		regexp.MustCompile(`server localhost:8080 was refused|"http://localhost(:8080)?/apis?\b|invalid configuration: no configuration has been provided`),
+		"No kubeconfig was found. A root's plan does not get KUBECONFIG: set KUBE_CONFIG_PATH to a read-only one in the plan credentials, and pass that to kubectl with --kubeconfig. See docs/reference/kubernetes.md.",
+	},
+	{
 		regexp.MustCompile(`failed to create limited child token`),
 		"The Vault token may not create a child token. Set TERRAFORM_VAULT_SKIP_CHILD_TOKEN=true in the credentials, or grant update on auth/token/create.",
 	},

@@ -32,14 +32,20 @@ type Identifier interface {
 	Identity(ctx context.Context, a Access) (string, error)
 }
 
+// ApplySet is implemented by Credentials whose applies may get another set than their plans.
+type ApplySet interface {
+	// StoredForApply returns an entry's apply set. It is nil if that comes from a command or cannot be read.
+	StoredForApply(ctx context.Context, a Access) []string
+}
+
 // RootCredentials are Credentials that depend on the root.
 type RootCredentials interface {
+	ApplySet
+
 	// Entries returns an environment's restricted entries. A root gets the first that selects it.
 	Entries(repo engine.Repo, env string) []Entry
 	// Open returns KEY=VALUE pairs that are valid until done is called.
 	Open(ctx context.Context, a Access) (pairs []string, done func(), err error)
-	// StoredForApply returns an entry's apply set. It is nil if that comes from a command or cannot be read.
-	StoredForApply(ctx context.Context, a Access) []string
 
 	// Adopt grants an entry to the roots that existed before it. It calls existing only for a new entry.
 	Adopt(ctx context.Context, repo engine.Repo, env string, e Entry, existing func() (ids []string, err error)) error

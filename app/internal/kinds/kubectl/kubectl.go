@@ -29,6 +29,7 @@ const (
 func Kind() kinds.Kind {
 	return kinds.Kind{
 		Name: kindName, Planner: planner, Lexicon: lexicon, Inputs: inputs, Open: open,
+		OwnVariables: []string{"KUBECONFIG"}, // Kubernetes authorizes a dry run as a write
 	}
 }
 

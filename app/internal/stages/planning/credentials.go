@@ -58,12 +58,10 @@ func (s *Session) qualified(member string) string {
 
 // login gives one step, or the members of one group, their credentials until done is called. done is never nil.
 func (s *Session) login(ctx context.Context, step string, targets []engine.Target) (done func(), err error) {
+	done = func() {}
 	host, byRoot := s.Credentials.(stage.RootCredentials)
-	if done = func() {}; !byRoot {
-		for i := range targets {
-			targets[i].Credentials = s.credentials
-		}
-		return done, nil
+	if !byRoot {
+		return done, s.handOut(ctx, stage.Access{}, s.credentials, targets)
 	}
 	entry := s.entryOf(targets[0].Member)
 	a := stage.Access{
@@ -87,18 +85,28 @@ func (s *Session) login(ctx context.Context, step string, targets []engine.Targe
 		return done, engine.Tell(fmt.Errorf("the server could not load the plan credentials of %s; its operator finds the cause with chant doctor or in the log (%s), and `chant plan` then tries again",
 			step, strings.TrimPrefix(s.Words(ctx, err), "internal error, ")))
 	}
+	return release, s.handOut(ctx, a, pairs, targets)
+}
+
+// handOut gives a set to targets of one kind. A plan gets only what that kind may have.
+func (s *Session) handOut(ctx context.Context, a stage.Access, pairs []string, targets []engine.Target) (err error) {
 	var differing, same []string
 	var other bool
 	if s.purpose == stage.ForPlan {
-		apply := host.StoredForApply(ctx, a)
-		differing, other = differingVars(pairs, apply)
-		same = sameIdentityIn(pairs, apply)
+		if host, known := s.Credentials.(stage.ApplySet); known {
+			apply := host.StoredForApply(ctx, a)
+			differing, other = differingVars(pairs, apply)
+			same = sameIdentityIn(pairs, apply)
+		}
+		if pairs, err = s.Kinds.PlanCredentials(targets[0].Kind, pairs); err != nil {
+			return err
+		}
 	}
 	for i := range targets {
 		targets[i].Credentials, targets[i].DifferingVars, targets[i].OtherIdentity = pairs, differing, other
 		targets[i].SameIdentityIn = same
 	}
-	return release, nil
+	return nil
 }
 
 // credentialsFrom returns the member whose credentials a step gets. A command has those of its component's first other step.
