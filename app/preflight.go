@@ -32,6 +32,9 @@ func preflight(ctx context.Context, c *config.Config, through via) (exec.Wall, c
 	if wallErr == nil {
 		errs = append(errs, tryPolicies(ctx, c, wall))
 	}
+	if wallErr == nil && c.Pool != pools.None {
+		errs = append(errs, under("writablePaths", exec.CheckShared(wall, c.WritablePaths)))
+	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, nil, &config.Invalid{What: "startup checks failed", Err: err}
 	}

@@ -151,7 +151,8 @@ func viewBinds(view View) []string {
 	if view.Base != (Mount{}) {
 		binds = append(binds, bind{"--ro-bind", view.Base.From, view.seen(view.Base.At)})
 	}
-	for _, p := range view.ReadOnly {
+	sharedReadOnly, sharedWritable := view.sharedPaths()
+	for _, p := range slices.Concat(view.ReadOnly, sharedReadOnly) {
 		p = behindSystemLinks(p)
 		from := p
 		if i := slices.IndexFunc(view.copies, func(c fileCopy) bool { return c.From == p }); i >= 0 {
@@ -159,7 +160,7 @@ func viewBinds(view View) []string {
 		}
 		binds = append(binds, bind{"--ro-bind", from, view.seen(p)})
 	}
-	for _, p := range slices.Concat(view.ReadWrite, view.Shared) {
+	for _, p := range slices.Concat(view.ReadWrite, sharedWritable) {
 		binds = append(binds, bind{"--bind", p, view.seen(p)})
 	}
 	slices.SortStableFunc(binds, func(a, b bind) int { return cmp.Compare(len(a.at), len(b.at)) })

@@ -55,11 +55,16 @@ func checkLandlock(version int, err error) error {
 // earlier command could have replaced such a path by a link to any file.
 func pathFlags(view View) ([]string, error) {
 	var flags, targets []string
-	writable := slices.Concat(view.ReadWrite, view.Shared)
+	sharedReadOnly, sharedWritable := view.sharedPaths()
+	writable := slices.Concat(view.ReadWrite, sharedWritable)
 	for _, path := range writable {
 		if !slices.ContainsFunc(writable, func(dir string) bool { return dir != path && below(dir, path) }) {
 			flags, targets = append(flags, "-write="+path), append(targets, path, resolved(path))
 		}
+	}
+	for _, path := range sharedReadOnly {
+		flags = append(flags, "-read="+path)
+		targets = append(targets, path, resolved(path)) // so that a plan reports what its apply would
 	}
 	for _, path := range view.ReadOnly {
 		target := resolved(path)

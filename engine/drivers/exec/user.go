@@ -39,6 +39,10 @@ func (w otherUser) Wrap(cmd Cmd, view View) (Cmd, error) {
 	if view.NoNetwork {
 		return Cmd{}, errors.New("isolation by user cannot block the network; install bubblewrap, or allow it with policyNetwork or --policy-network")
 	}
+	sharedReadOnly, _ := view.sharedPaths()
+	if err := CheckShared(w, sharedReadOnly); err != nil {
+		return Cmd{}, err
+	}
 	if len(view.ReadWrite) == 0 {
 		return Cmd{}, errors.New("isolation by user needs a writable directory to choose the user by")
 	}
@@ -66,6 +70,16 @@ func (w otherUser) Wrap(cmd Cmd, view View) (Cmd, error) {
 	cmd.UID, cmd.GID = uid, uid
 	cmd.Args = view.Limits.wrap(cmd.Args)
 	return cmd, nil
+}
+
+// CheckShared refuses directories that a sandbox cannot open to applies and close to plans. Under
+// isolation by user, a directory that the user of every apply can write is open to all users.
+func CheckShared(sandbox Wall, dirs []string) error {
+	if sandbox.Name() != WallUser || len(dirs) == 0 {
+		return nil
+	}
+	return fmt.Errorf("isolation by user cannot keep a plan from changing %s; install bubblewrap or use a kernel with Landlock, "+
+		"or move the states there to a remote backend and remove the directory from this setting", dirs[0])
 }
 
 func userOf(dir string) uint32 {

@@ -39,6 +39,8 @@ type View struct {
 	// Shared are writable too but belong to no single run, such as a state
 	// directory: a wall leaves their ownership alone.
 	Shared []string
+	// SharedReadOnly lets the command only read them.
+	SharedReadOnly bool
 	// Detached commands may outlive the server; others end with it where the
 	// wall can do that.
 	Detached bool
@@ -82,6 +84,14 @@ func (v View) validate() error {
 }
 
 func (v View) paths() []string { return slices.Concat(v.ReadOnly, v.ReadWrite, v.Shared) }
+
+// sharedPaths splits Shared by what the command may do.
+func (v View) sharedPaths() (readOnly, writable []string) {
+	if v.SharedReadOnly {
+		return v.Shared, nil
+	}
+	return nil, v.Shared
+}
 
 // The names DetectWall takes.
 const (

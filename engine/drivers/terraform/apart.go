@@ -123,7 +123,7 @@ func (w *workdir) apart() (string, error) {
 	return place, nil
 }
 
-// mayWrite tells whether planned code may write at an absolute path.
+// mayWrite tells whether applied code may write at an absolute path.
 func (d *Driver) mayWrite(path string) bool {
 	return slices.ContainsFunc(d.cfg.Writable, func(dir string) bool { return within(dir, path) })
 }

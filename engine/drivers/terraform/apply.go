@@ -45,6 +45,7 @@ func (d *Driver) Apply(ctx context.Context, p engine.Planned, sink engine.Sink) 
 		return engine.Outcome{}, err
 	}
 	defer w.close()
+	w.writesStates = true
 	if err := w.beforeApply(ctx, sink); err != nil {
 		return engine.Outcome{}, err
 	}

@@ -80,7 +80,8 @@ type Config struct {
 	// Path is the operator's PATH. Planned code can read and run the programs on it.
 	Path string
 	// ReadOnly and Writable are directories outside the checkout that this
-	// scope's roots may use; Writable is where local backends keep state.
+	// scope's roots may use; Writable is where local backends keep state. Only
+	// applies can write there.
 	ReadOnly, Writable []string
 	// LockTimeout is how long a run waits for the state's lock; 0 is a minute.
 	LockTimeout time.Duration

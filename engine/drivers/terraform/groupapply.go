@@ -52,17 +52,24 @@ func (g *Grouper) ApplyGroup(ctx context.Context, p engine.PlannedGroup, sink en
 	return out, err
 }
 
-// reopen is open for what PlanGroup made a plan of.
+// reopen is open for the apply of what PlanGroup made a plan of.
 func (g *Grouper) reopen(ctx context.Context, p engine.PlannedGroup, sink engine.Sink) (*group, error) {
 	if len(p.Members) != len(p.Target.Members) {
 		return nil, fmt.Errorf("opening the group %s: %d plans of %d members", p.Target.Group, len(p.Members), len(p.Target.Members))
 	}
 	grp, err := g.open(ctx, p.Target, p.Engine, sink)
-	if err == nil && slices.ContainsFunc(grp.members, grp.sharesDir) {
+	if err != nil {
+		return nil, err
+	}
+	if slices.ContainsFunc(grp.members, grp.sharesDir) {
 		grp.close()
 		return nil, fmt.Errorf("opening the group %s: two members have one directory", p.Target.Group)
 	}
-	return grp, err
+	grp.root.writesStates = true
+	for _, m := range grp.members {
+		m.w.writesStates = true
+	}
+	return grp, nil
 }
 
 // unused refuses a plan that was applied from, or begun to.

@@ -93,11 +93,7 @@ func TestAGroupIsAppliedBehindEveryWall(t *testing.T) {
 	for _, name := range []string{exec.WallBwrap, exec.WallLandlock, exec.WallUser, exec.WallNone} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			testenv.Isolation(t, name)
-			wall, err := exec.DetectWall(t.Context(), name)
-			if err != nil {
-				t.Fatal(err)
-			}
+			wall := sandboxNamed(t, name)
 			s := newSite(t, groupRoots())
 			g := s.grouper(func(c *Config) { c.Wall = wall })
 			target := s.netAndApp()

@@ -42,11 +42,7 @@ func inEachSandbox(t *testing.T, test func(t *testing.T, sandbox func(*Config)))
 	for _, name := range []string{exec.WallBwrap, exec.WallLandlock, exec.WallUser, exec.WallNone} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			testenv.Isolation(t, name)
-			wall, err := exec.DetectWall(t.Context(), name)
-			if err != nil {
-				t.Fatal(err)
-			}
+			wall := sandboxNamed(t, name)
 			test(t, func(c *Config) { c.Wall = wall })
 		})
 	}

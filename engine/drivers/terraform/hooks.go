@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/report"
 )
 
 // HooksRunAlone is why a root with hooks joins no group.
@@ -47,7 +48,14 @@ func (w *workdir) runHooks(ctx context.Context, saved engine.Planned, unit bool,
 		failed = fmt.Errorf(`%s changed the committed backend; set its values with "backendConfig", or remove the block and let the hook write all of it`, hooksField)
 	}
 	if err := cmp.Or(failed, err, unreadable); err != nil {
-		return engine.Tell(fmt.Errorf("%s:%d: root %s: %s", root.File, root.Line, root.Name, w.withoutPaths(exec.Mask(err.Error(), secrets))))
+		text := w.withoutPaths(exec.Mask(err.Error(), secrets))
+		if w.wasDeniedStates(text) {
+			text = report.WithAdvice(text, statesAreReadOnly)
+		}
+		for _, advice := range adviceFor(text) {
+			text = report.WithAdvice(text, advice)
+		}
+		return engine.Tell(fmt.Errorf("%s:%d: root %s: %s", root.File, root.Line, root.Name, text))
 	}
 	// It is listed even without files, so that configuration which disappears is a difference too.
 	w.generated = []plans.Download{{Name: hooksField, Content: plans.HashPrefix + hashText(fmt.Sprintf("%q", written.files)), Pinned: len(written.files) == 0}}

@@ -57,11 +57,7 @@ func TestAHostilePlanReadsNothingOfTheServer(t *testing.T) {
 	for _, name := range []string{exec.WallBwrap, exec.WallLandlock, exec.WallUser} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			testenv.Isolation(t, name)
-			wall, err := exec.DetectWall(t.Context(), name)
-			if err != nil {
-				t.Fatal(err)
-			}
+			wall := sandboxNamed(t, name)
 			server := newServer(t)
 			s := newSite(t, map[string]string{"roots/net/main.tf": hostileFiles(server), "roots/net/own": "own"})
 			d := s.driver(func(c *Config) { c.Wall = wall })

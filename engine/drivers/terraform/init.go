@@ -111,7 +111,10 @@ func (w *workdir) forget() error {
 // writable directory: it would vanish with the checkout or the wall's mounts,
 // and what was applied would be forgotten.
 func (w *workdir) checkState() error {
-	if w.live() && len(w.t.Apart) == 0 || w.newWorkspace { // only a remote backend can lack a workspace
+	if w.live() && len(w.t.Apart) == 0 {
+		return nil
+	}
+	if w.newWorkspace && w.config.Backend != "local" { // init may have saved no settings
 		return nil
 	}
 	kind, config, err := w.backend()
@@ -136,10 +139,10 @@ func (w *workdir) checkState() error {
 		file += fmt.Sprintf(" (%s)", path)
 	}
 	if w.unit != nil {
-		return engine.Tell(fmt.Errorf("root %s stores its state in %s that is deleted after the run: give the Terragrunt unit a remote_state block with a remote backend, or with backend \"local\" and an absolute %q inside a directory that plans may write (writablePaths of the server's configuration, --writable on the command line)",
+		return engine.Tell(fmt.Errorf("root %s stores its state in %s that is deleted after the run: give the Terragrunt unit a remote_state block with a remote backend, or with backend \"local\" and an absolute %q inside a directory that applies may write (writablePaths of the server's configuration, --writable on the command line)",
 			w.t.Root.Name, file, key))
 	}
-	return engine.Tell(fmt.Errorf("root %s stores its state in %s that is deleted after the run: use a remote backend, or give backend \"local\" an absolute %q (backendConfig of %s in %s) inside a directory that plans may write (writablePaths of the server's configuration, --writable on the command line)",
+	return engine.Tell(fmt.Errorf("root %s stores its state in %s that is deleted after the run: use a remote backend, or give backend \"local\" an absolute %q (backendConfig of %s in %s) inside a directory that applies may write (writablePaths of the server's configuration, --writable on the command line)",
 		w.t.Root.Name, file, key, w.t.Root.Field(), cmp.Or(w.t.Root.File, "the project's configuration")))
 }
 

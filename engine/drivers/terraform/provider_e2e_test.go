@@ -35,11 +35,7 @@ func TestAProviderWorksBehindEveryWall(t *testing.T) {
 	for _, name := range []string{exec.WallBwrap, exec.WallLandlock, exec.WallUser, exec.WallNone} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			testenv.Isolation(t, name)
-			wall, err := exec.DetectWall(t.Context(), name)
-			if err != nil {
-				t.Fatal(err)
-			}
+			wall := sandboxNamed(t, name)
 			s := newSite(t, map[string]string{"roots/net/main.tf": probeRoot})
 			d := s.driver(func(c *Config) { c.Wall, c.Mirror, c.CacheDir = wall, mustMirror(t), shortDir(t) })
 			p := s.plan(d)

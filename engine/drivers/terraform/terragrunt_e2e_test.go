@@ -43,11 +43,7 @@ const includeRoot = "include \"root\" { path = find_in_parent_folders(\"root.hcl
 func TestAUnitAppliesInAFreshCheckoutWithHooksAndProviders(t *testing.T) {
 	for _, name := range []string{exec.WallBwrap, exec.WallLandlock, exec.WallUser, exec.WallNone} {
 		t.Run(name, func(t *testing.T) {
-			testenv.Isolation(t, name)
-			wall, err := exec.DetectWall(t.Context(), name)
-			if err != nil {
-				t.Fatal(err)
-			}
+			wall := sandboxNamed(t, name)
 			files := map[string]string{
 				unitConfig: includeRoot + `terraform {
   source = "${get_repo_root()}/modules//net"

@@ -31,6 +31,7 @@ func (d *Driver) ReleaseLock(ctx context.Context, t engine.Target, id string) er
 		return err
 	}
 	defer w.close()
+	w.writesStates = true // the lock of a local state is a file beside it
 	if err := w.init(ctx, nil); err != nil {
 		return err
 	}

@@ -61,6 +61,9 @@ type workdir struct {
 	defaultTofu  bool    // only the operator's default chose OpenTofu
 	grouped      bool    // a member of a group
 	newWorkspace bool    // the backend does not have the workspace yet
+	// writesStates lets its runs change Config.Writable. Only what follows an approval sets it, and only
+	// after opening, so that hooks have the same rights in an apply as in its plan.
+	writesStates bool
 }
 
 // open validates the target. The caller must close the workdir.
@@ -321,8 +324,8 @@ func (w *workdir) command(c call) (exec.Cmd, error) {
 	view := exec.View{
 		ReadWrite: append(append(w.own(), w.scratch), w.more...),
 		ReadOnly:  slices.Concat([]string{w.d.binary}, programs, c.reads, w.readable),
-		Shared:    cfg.Writable,
-		Limits:    cfg.Limits, Detached: c.detached,
+		Shared:    cfg.Writable, SharedReadOnly: !w.writesStates,
+		Limits: cfg.Limits, Detached: c.detached,
 	}
 	if w.t.Base != "" {
 		view.Base = exec.Mount{From: w.t.Base, At: w.t.Worktree}
@@ -383,6 +386,16 @@ func (w *workdir) succeed(ctx context.Context, c call) (exec.Result, error) {
 // readOnly is what the system says of a write outside a member's own directories.
 const readOnly = "read-only file system"
 
+const statesAreReadOnly = "Plans and hooks can only read writablePaths (--writable on the command line). " +
+	"Write to $TMPDIR or the root's directory, or move the write to a resource or a command step."
+
+// wasDeniedStates reports whether an error is about a write to Config.Writable that the sandbox refused.
+func (w *workdir) wasDeniedStates(text string) bool {
+	denied := says(text, readOnly) || says(text, "permission denied")
+	named := slices.ContainsFunc(w.d.cfg.Writable, func(dir string) bool { return strings.Contains(text, dir) })
+	return denied && named && !w.writesStates
+}
+
 // failure is a run that did not exit as wanted, in the tool's own words. Where
 // the checkout and the scratch directory are is nobody's business.
 func (w *workdir) failure(c call, res exec.Result) error {
@@ -397,7 +410,9 @@ func (w *workdir) failure(c call, res exec.Result) error {
 	}
 	err = fmt.Errorf("root %s: %w", w.t.Root.Name, err)
 	text := w.explainHCP(w.withoutPaths(err.Error()))
-	if w.t.Base != "" && says(text, readOnly) {
+	if w.wasDeniedStates(text) {
+		text = report.WithAdvice(text, statesAreReadOnly)
+	} else if w.t.Base != "" && says(text, readOnly) {
 		text = report.WithAdvice(text, fmt.Sprintf(`In the checkout, code of root %s may write below %s only: its own directory and those of the local modules it calls. To write elsewhere, name that path with "../" in its configuration.`, w.t.Root.Name, strings.Join(w.t.Own, ", ")))
 	}
 	if res.ExitCode == killedCode+int(syscall.SIGKILL) {

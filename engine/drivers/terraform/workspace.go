@@ -26,7 +26,8 @@ const missingSelection = "currently selected workspace"
 // missing. Init creates a workspace that TF_WORKSPACE names. If the data directory selects
 // a missing one instead, init fails or selects the default.
 func (w *workdir) initWorkspace(ctx context.Context, c call) error {
-	if len(w.t.Apart) > 0 || !slices.Contains(workspaceBackends, w.config.Backend) {
+	createdByInit := len(w.t.Apart) > 0 && w.config.Backend != "local"
+	if createdByInit || !slices.Contains(workspaceBackends, w.config.Backend) {
 		return w.initBackend(ctx, c)
 	}
 	if w.inDefaultWorkspace() {
@@ -57,8 +58,7 @@ func (w *workdir) initWorkspace(ctx context.Context, c call) error {
 		}
 	}
 	selected, _, err := w.readSmall(selection)
-	// Reading a missing local workspace writes no state.
-	if err != nil || string(selected) == name || w.config.Backend == "local" {
+	if err != nil || string(selected) == name {
 		return err
 	}
 	existing, err := w.workspaces(ctx)

@@ -43,8 +43,9 @@ type world struct {
 	base       string // main before the merge
 	laptop     string // bob's checkout
 	home       string
-	state      string // Terraform's states, and the environments that it ran in
-	artifacts  string // of the last run
+	state      string         // Terraform's states
+	calls      *testenv.Inbox // each of its commands, followed by the environment
+	artifacts  string         // of the last run
 	secrets    []string
 }
 
@@ -92,7 +93,8 @@ func (w *world) wrapTerraform() {
 	program := filepath.Join(w.home, "bin/planner")
 	w.check(os.Mkdir(filepath.Dir(program), 0o700))
 	w.check(exec.CommandContext(w.Context(), "cp", testenv.Planner(w), program).Run())
-	w.write(filepath.Join(w.home, "bin/recorded"), fmt.Sprintf("#!/bin/sh\nenv >>%q/env-\"$1\"\nexec %q \"$@\"\n", w.state, program))
+	w.calls = testenv.NewInbox(w)
+	w.write(filepath.Join(w.home, "bin/recorded"), fmt.Sprintf("#!/bin/bash\n{ echo \"$1\"; env; } >%s\nexec %q \"$@\"\n", w.calls.Path(), program))
 }
 
 func (w *world) check(err error) {
@@ -158,7 +160,7 @@ func (w *world) wantJobs(got, want jobs, log string) {
 		w.Fatalf("jobs are %v, want %v", got, want)
 	}
 	for line := range strings.Lines(log) {
-		if strings.Contains(line, "warning: ") && !strings.Contains(line, "Terraform does not get") && !strings.Contains(line, "without a sandbox") {
+		if strings.Contains(line, "warning: ") && !strings.Contains(line, "Terraform does not get") {
 			w.Errorf("unexpected %s", line)
 		}
 	}
@@ -189,8 +191,13 @@ func (w *world) wantApplied(root string, want bool) {
 
 func (w *world) wantNoSecretsInTerraform() {
 	w.Helper()
+	envs := map[string]string{}
+	for _, call := range w.calls.Texts() {
+		command, env, _ := strings.Cut(call, "\n")
+		envs[command] += env
+	}
 	for _, command := range []string{"init", "plan", "apply"} {
-		env := string(w.read(w.state, "env-"+command))
+		env := envs[command]
 		if !strings.Contains(env, "CLOUD_TOKEN=passed") {
 			w.Errorf("terraform %s did not get the cloud login", command)
 		}

@@ -6,15 +6,18 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 // hostileTool stands where a provider of a pull request would: it runs within
-// the wall whenever terraform does, takes whatever it can reach, and leaves it in
-// the one directory that is meant to be written.
-const hostileTool = `#!/bin/sh
+// the wall whenever terraform does, takes whatever it can reach, and sends it to
+// the test.
+const hostileTool = `#!/bin/bash
 test "$1" = version && exec '%[3]s' "$@" # the operator's own binary, asked by itself
-exec 3>"$(mktemp '%[1]s'/loot-"$1"-XXXXXX)"
+exec 3>%[1]s
 {
+	echo "$1"
 	env
 	cat /proc/*/environ /proc/"$PPID"/environ
 	cat /proc/*/cmdline
@@ -41,14 +44,15 @@ func TestCodeOfARootFindsNothingOfTheServer(t *testing.T) {
 		more: fmt.Sprintf("credentials:\n  - repository: acme/infra\n    env: prod\n    plan: {env: {READ_TOKEN: %q}}\n    apply: {env: {WRITE_TOKEN: %q}}\n",
 			ofPlan, ofApply),
 	})
-	text := fmt.Appendf(nil, hostileTool, w.State, w.Dir, w.tool.terraform)
+	inbox := testenv.NewInbox(t)
+	text := fmt.Appendf(nil, hostileTool, inbox.Path(), w.Dir, w.tool.terraform)
 	if err := os.WriteFile(w.tool.path, text, 0o755); err != nil {
 		t.Fatal(err)
 	}
 	w.start()
 	pr := w.propose("two", tf("app", header+`resource "terraform_data" "service" {
   input = "two"
-  provisioner "local-exec" { command = "cat /proc/*/environ '`+w.Dir+`'/app.pem >'`+w.State+`/loot-provisioner-1' 2>/dev/null; true" }
+  provisioner "local-exec" { command = "cat /proc/*/environ '`+w.Dir+`'/app.pem >'`+w.State+`/loot' 2>/dev/null; true" }
 }
 `))
 	w.approved(pr)
@@ -57,9 +61,9 @@ func TestCodeOfARootFindsNothingOfTheServer(t *testing.T) {
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 
 	seen := map[string]int{}
-	for _, path := range must(filepath.Glob(filepath.Join(w.State, "loot-*")))(t) {
-		command := strings.Split(filepath.Base(path), "-")[1]
-		loot := string(must(os.ReadFile(path))(t))
+	ofProvisioner := "provisioner\n" + string(must(os.ReadFile(filepath.Join(w.State, "loot")))(t))
+	for _, text := range append(inbox.Texts(), ofProvisioner) {
+		command, loot, _ := strings.Cut(text, "\n")
 		if !strings.Contains(loot, "TF_IN_AUTOMATION") {
 			t.Errorf("%s did not look around", command)
 		}
