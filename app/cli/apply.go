@@ -259,7 +259,7 @@ func (h *Host) finishApply(ctx context.Context, c *checkout, st *stage.Stage, o 
 	if s := a.Report.Status; s == report.Failed || s == report.PlanFailed {
 		again := sameCommand
 		if o.served { // a poll does not retry
-			again = "comment `chant apply`, or run `chant ci serve --once --rerun-failed`"
+			again = "comment `chant apply`, or run `chant ci serve --once --rerun-failed` with your usual flags"
 		}
 		h.progress(toGoOn(waitingPasses(a.Report, a.Policy.Refuse), again))
 	}

@@ -29,7 +29,7 @@ type CIServeOptions struct {
 	Interval        time.Duration `default:"30s" placeholder:"DURATION" help:"Time between polls. Default: 30s."`
 	StateDir        string        `default:".chant/ci" placeholder:"DIR" help:"Directory for progress and resume records. Default: .chant/ci."`
 	NoPlan          bool          `help:"Do not plan open pull requests."`
-	PlanCredentials string        `placeholder:"FILE" help:"Plan open pull requests with the NAME=VALUE lines in this file instead of this process's variables."`
+	PlanCredentials string        `placeholder:"FILE" help:"Make every plan with the NAME=VALUE lines in this file instead of this process's variables. Required if the poller applies with credentials."`
 }
 
 func (o CIServeOptions) check(h *Host) error {
@@ -40,16 +40,14 @@ func (o CIServeOptions) check(h *Host) error {
 		return Misuse("--interval %s is too short; use 1s or more", o.Interval)
 	case o.RequireReview && o.Forge == "":
 		return Misuse("--require-review reads reviews: add --forge")
-	case o.PlanCredentials != "" && (o.NoPlan || o.Forge == ""):
-		return Misuse("--plan-credentials has no effect with --no-plan or without --forge")
 	}
-	_, err := h.ownCredentials("--plan-credentials", o.PlanCredentials)
-	return cmp.Or(err, o.Run.check(h), o.Run.checkControls(o.FollowOptions), checkPassEnv(o.Run.PassEnv))
+	return cmp.Or(o.Run.check(h), o.Run.checkControls(o.FollowOptions), checkPassEnv(o.Run.PassEnv), o.checkPlanCredentials(h))
 }
 
 // CIServe polls the repository and runs the stages that a pipeline would, until ctx ends.
 func CIServe(ctx context.Context, h *Host, o CIServeOptions) error {
 	o.Forge = h.jobForge(o.Forge)
+	o.Run.planCredentials = o.PlanCredentials
 	if err := o.check(h); err != nil {
 		return err
 	}
@@ -159,8 +157,6 @@ func (h *Host) checkServed(ctx context.Context, c *checkout, o CIServeOptions, w
 	}
 	if o.Forge == "" {
 		h.warnf("without a forge, pull requests and their approvals are not read; add --forge and set CHANT_FORGE_TOKEN")
-	} else if o.ApplyOnMerge && !o.NoPlan && o.PlanCredentials == "" && len(h.credentials(o.Run.PassEnv)) > 0 {
-		h.warnf("unapproved pull requests are planned with the credentials that apply; use --plan-credentials or --no-plan")
 	}
 	return nil
 }

@@ -70,7 +70,7 @@ func TestServePlansAForkOnlyOnRequest(t *testing.T) {
 		"chant.workspace.json": `{"name": "w", "schema": 1, "x-bot": {"plan": {"forks": "on-command"}}}`, "plan.env": "AWS_PROFILE=read\n",
 	})
 	w.environ = append(w.environ, "AWS_PROFILE=write")
-	w.poll(Failed, "--apply-on-merge") // there is no ci.green
+	w.poll(Failed, "--apply-on-merge --plan-credentials plan.env") // there is no ci.green
 	w.poll(Misused, "--wave-gate release")
 	w.poll(Done, "")
 	reader := w.forge.User("reader")

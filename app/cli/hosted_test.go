@@ -32,6 +32,8 @@ type hosted struct {
 	opened      atomic.Int64
 	credentials atomic.Pointer[[]string]
 	failing     atomic.Bool // the apply of b
+	// applyCredentials has those of the last apply.
+	applyCredentials atomic.Pointer[[]string]
 	// beforeApply may be nil.
 	beforeApply func(member string)
 }
@@ -48,6 +50,7 @@ func (d watchedDriver) Plan(ctx context.Context, t engine.Target, sink engine.Si
 }
 
 func (d watchedDriver) Apply(ctx context.Context, p engine.Planned, sink engine.Sink) (engine.Outcome, error) {
+	d.w.applyCredentials.Store(&p.Target.Credentials)
 	if d.w.beforeApply != nil {
 		ready := p.Target.Ready
 		p.Target.Ready = func() error { defer d.w.beforeApply(p.Target.Member); return ready() }

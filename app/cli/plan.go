@@ -23,8 +23,7 @@ type PlanOptions struct {
 	ApplyOnMerge  bool `help:"Say in the note that a merge applies once it is green."`
 	RequireReview bool `help:"Count only approvers who reviewed the pull request and did not write it."`
 
-	served      bool   // by ci serve
-	credentials string // file that replaces the process's variables
+	served bool // by ci serve
 }
 
 // PlanPull plans the merge of a pull request into its base branch and writes
@@ -52,11 +51,6 @@ func PlanPull(ctx context.Context, h *Host, o PlanOptions) error {
 	st, runs, err := h.stage(ctx, c, o.Run, where.env)
 	if err != nil {
 		return err
-	}
-	if o.credentials != "" {
-		if st.Credentials, err = h.ownCredentials("--plan-credentials", o.credentials); err != nil {
-			return err
-		}
 	}
 	dir, remove, err := c.runDir()
 	if err != nil {

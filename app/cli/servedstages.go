@@ -35,7 +35,7 @@ func (s servedStages) Plan(ctx context.Context, change engine.Change, baseTip st
 	o := PlanOptions{
 		CommonOptions: s.options.CommonOptions, Base: baseTip, Head: change.Head, PR: change.Number,
 		ApplyOnMerge: s.options.ApplyOnMerge, RequireReview: s.options.RequireReview,
-		served: true, credentials: s.options.PlanCredentials,
+		served: true,
 	}
 	o.Output = filepath.Join(o.Output, "plan") // apart from the last apply's report
 	s.host.progress(fmt.Sprintf("planning #%d at %s", change.Number, project.Short(change.Head)))

@@ -31,7 +31,7 @@ import (
 type RunOptions struct {
 	Isolation      string   `placeholder:"KIND" help:"Sandbox for Terraform: auto, bwrap, landlock, user or none. Default: auto, which in CI falls back to none if no sandbox is available."`
 	Terraform      string   `env:"CHANT_TERRAFORM" placeholder:"BINARY" help:"Name or path of the terraform or tofu binary. Overrides the project's setting."`
-	Writable       []string `env:"CHANT_WRITABLE" placeholder:"DIR" help:"Existing directory outside the checkout that Terraform may write, such as one with local state. May be repeated."`
+	Writable       []string `env:"CHANT_WRITABLE" placeholder:"DIR" help:"Existing directory outside the checkout that applies may write, such as one with local state. Plans can only read it. May be repeated."`
 	ProviderMirror string   `env:"CHANT_PROVIDER_MIRROR" placeholder:"DIR" help:"Install providers only from this filesystem mirror. Default: their registries."`
 	PassEnv        []string `env:"CHANT_PASS_ENV" placeholder:"NAME" help:"Environment variables to pass to Terraform, as names or patterns such as AWS_*. Replaces the built-in list; add default to keep it."`
 
@@ -46,6 +46,8 @@ type RunOptions struct {
 	PlanOutput   string        `placeholder:"WHEN" help:"Print the log and text of each plan to standard error: auto, always or never. Default: auto, which prints them in CI."`
 	PlanTimeout  time.Duration `placeholder:"DURATION" help:"Interrupt the plan of a root or group after this time, such as 30m. Default: no limit."`
 	ApplyTimeout time.Duration `placeholder:"DURATION" help:"Interrupt the apply of a root or group after this time, such as 2h. Default: no limit."`
+
+	planCredentials string // the poller's file, which replaces the process's variables in every plan
 }
 
 // check refuses what nothing can be planned with, before a planner says so in its
@@ -93,10 +95,18 @@ func (h *Host) stage(ctx context.Context, c *checkout, o RunOptions, defaultEnv 
 	for _, w := range h.variableWarnings(o.PassEnv) {
 		h.warnf("%s", w)
 	}
-	return h.stageWith(ctx, c, o, defaultEnv, h.credentials(o.PassEnv))
+	own := h.credentials(o.PassEnv)
+	if o.planCredentials == "" {
+		return h.stageWith(ctx, c, o, defaultEnv, own)
+	}
+	plan, err := h.ownCredentials("--plan-credentials", o.planCredentials)
+	if err != nil {
+		return nil, nil, err
+	}
+	return h.stageWith(ctx, c, o, defaultEnv, pollerCredentials{plan: plan, apply: own})
 }
 
-func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, defaultEnv string, credentials jobCredentials) (*stage.Stage, *drivers, error) {
+func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, defaultEnv string, credentials stage.Credentials) (*stage.Stage, *drivers, error) {
 	if err := o.check(h); err != nil {
 		return nil, nil, err
 	}
@@ -107,6 +117,9 @@ func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, default
 	wall, err := h.wall(ctx, o.Isolation)
 	if err != nil {
 		return nil, nil, err
+	}
+	if err := exec.CheckShared(wall, o.Writable); err != nil {
+		return nil, nil, fmt.Errorf("--writable: %w", err)
 	}
 	d := &drivers{
 		options: o, state: c.state, wall: wall, pool: exec.NewPool(runtime.NumCPU()), env: exec.NetworkEnv(h.Environ), path: h.env("PATH"),
