@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -109,20 +110,17 @@ func TestTerraformSeesProvidersVariablesAndNothingElse(t *testing.T) {
 	}
 }
 
-func TestAPersonsMachineRunsNothingWithoutAWall(t *testing.T) {
+func TestNothingRunsWithoutASandboxUnlessAsked(t *testing.T) {
 	t.Parallel()
-	h, _, errs := host()
-	if wall, err := h.wall(t.Context(), ""); err == nil && wall.Name() == exec.WallNone {
-		t.Error("ran without a wall, unasked")
+	failing, cancel := context.WithCancel(t.Context()) // no probe of a sandbox succeeds
+	cancel()
+	h, _, _ := host("CI=true")
+	c := &checkout{state: t.TempDir()}
+	if _, _, err := h.stage(failing, c, RunOptions{}, "prod"); err == nil || !strings.Contains(err.Error(), "CHANT_ISOLATION") {
+		t.Errorf("a CI job without a sandbox gave %v", err)
 	}
-	if wall, err := h.wall(t.Context(), "none"); err != nil || wall.Name() != exec.WallNone {
+	if _, runs, err := h.stage(failing, c, RunOptions{Isolation: exec.WallNone}, "prod"); err != nil || !runs.notIsolated() {
 		t.Errorf("none was asked for: %v", err)
-	}
-	if _, err := h.wall(t.Context(), "moat"); err == nil || !strings.Contains(err.Error(), "moat") {
-		t.Errorf("an unknown wall: %v", err)
-	}
-	if errs.Len() > 0 {
-		t.Errorf("said %q", errs)
 	}
 }
 

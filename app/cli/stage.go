@@ -29,7 +29,7 @@ import (
 
 // RunOptions say how code of the repository is run.
 type RunOptions struct {
-	Isolation      string   `placeholder:"KIND" help:"Sandbox for Terraform: auto, bwrap, landlock, user or none. Default: auto, which in CI falls back to none if no sandbox is available."`
+	Isolation      string   `env:"CHANT_ISOLATION" placeholder:"KIND" help:"Sandbox for Terraform: auto, bwrap, landlock, user or none. Default: auto, which never falls back to none."`
 	Terraform      string   `env:"CHANT_TERRAFORM" placeholder:"BINARY" help:"Name or path of the terraform or tofu binary. Overrides the project's setting."`
 	Writable       []string `env:"CHANT_WRITABLE" placeholder:"DIR" help:"Existing directory outside the checkout that applies may write, such as one with local state. Plans can only read it. May be repeated."`
 	ProviderMirror string   `env:"CHANT_PROVIDER_MIRROR" placeholder:"DIR" help:"Install providers only from this filesystem mirror. Default: their registries."`
@@ -114,7 +114,7 @@ func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, default
 	if err != nil {
 		return nil, nil, err
 	}
-	wall, err := h.wall(ctx, o.Isolation)
+	wall, err := sandbox(ctx, o.Isolation)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -160,25 +160,11 @@ func (h *Host) newStage() *stage.Stage {
 	return &stage.Stage{Kinds: append(builtin.Kinds(), h.kinds...), Version: h.Version, Now: h.Now, NewID: uuid.NewString}
 }
 
-// wall finds the wall. Without a word from the person a CI job runs on where no
-// wall works, since its runner is one and is thrown away; a person's own machine
-// is not, and must be named.
-func (h *Host) wall(ctx context.Context, want string) (exec.Wall, error) {
-	if want != "" || h.env("CI") == "" || h.env("CI") == "false" {
-		wall, err := exec.DetectWall(ctx, want)
-		if err != nil {
-			return nil, fmt.Errorf("%w (--isolation none)", err)
-		}
-		return wall, nil
-	}
-	wall, err := exec.DetectWall(ctx, exec.WallAuto)
+// sandbox never chooses a weaker one for a CI job, which holds the forge token like any other run.
+func sandbox(ctx context.Context, want string) (exec.Wall, error) {
+	wall, err := exec.DetectWall(ctx, want)
 	if err != nil {
-		if weaker, failed := exec.DetectWall(ctx, exec.WallLandlock); failed == nil {
-			h.warnf("planned code runs under Landlock in this CI job, but may be able to leave it: %v", err)
-			return weaker, nil
-		}
-		h.warnf("planned code runs without a sandbox in this CI job: %v", err)
-		return exec.DetectWall(ctx, exec.WallNone)
+		return nil, fmt.Errorf("%w (--isolation, or the variable CHANT_ISOLATION in a generated pipeline)", err)
 	}
 	return wall, nil
 }
