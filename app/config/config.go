@@ -34,7 +34,7 @@ type Config struct {
 	OtherForges    OtherForges     `yaml:"otherForges" help:"Additional forge instances."`
 	Credentials    []Credentials   `yaml:"credentials" help:"Credentials for plans and applies, per repository and environment. Default: none."`
 	Isolation      string          `yaml:"isolation" help:"Sandbox for repository code: auto, bwrap, landlock, user or none. auto uses the first available sandbox and never falls back to none."`
-	WritablePaths  []string        `yaml:"writablePaths" selects:"directories" help:"Absolute paths outside the worktree that repository code may write, such as a local state directory. Never the state directory."`
+	WritablePaths  []string        `yaml:"writablePaths" selects:"directories" help:"Absolute paths outside the worktree that applies may write, such as a local state directory. Plans can only read them. Never the state directory."`
 	ProviderMirror string          `yaml:"providerMirror" selects:"directories" help:"Absolute path of a Terraform filesystem mirror, used as the only source of providers. Empty: their registries."`
 	GroupKey       Secret          `yaml:"groupKey" help:"Key of 64 hexadecimal digits that encrypts the recovery journal of group applies. Empty: generated in the state directory."`
 	Workers        int             `yaml:"workers" help:"Number of Terraform commands that plan at once, and separately that apply. Pull requests take turns, and a merge never waits for other work."`

@@ -130,8 +130,8 @@ credentials:
 # none disables the sandbox and adds a warning to every note.
 isolation: auto
 
-# Absolute paths outside the worktree that repository code may write, such as a
-# directory of local Terraform state. They must not overlap stateDir.
+# Absolute paths outside the worktree that applies may write, such as a directory of
+# local Terraform state. Plans can only read them. They must not overlap stateDir.
 writablePaths:
   - /srv/terraform-state
 
