@@ -289,7 +289,7 @@ func TestTheToolIsRunNoMoreOftenThanNeeded(t *testing.T) {
 	s.target.Root.VarFiles = []string{"x.tfvars"}
 	s.target.Root.BackendConfig["workspace_dir"] = filepath.Join(s.state, "ws")
 	s.target.Vars = map[string]digest.Value{"cidr": digest.StringOf("z")}
-	d := s.driver(func(c *Config) { c.Binary, c.Writable = tofu, append(c.Writable, filepath.Dir(binary)) })
+	d := s.driver(func(c *Config) { c.Binary, c.Writable = tofu, append(c.Writable, filepath.Dir(binary)) }, withOpenStates)
 	var made []string // the run before each plan was said to be made
 	s.target.Made = func() {
 		data, err := os.ReadFile(log)

@@ -216,7 +216,7 @@ func TestRootsRunTheirOwnVersion(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, planner+"1.9.99"), []byte(script), 0o755); err != nil {
 		t.Fatal(err)
 	}
-	g := s.grouper(func(c *Config) { c.BinaryDirs, c.ReadOnly = []string{dir}, []string{binary} })
+	g := s.grouper(func(c *Config) { c.BinaryDirs, c.ReadOnly = []string{dir}, []string{binary} }, withOpenStates)
 	group := s.netAndApp()
 	group.Members[1].Target.Root.Version, s.target.Root.Version = "1.9.99", "1.9.99"
 	if p, err := g.PlanGroup(t.Context(), group, nil); err != nil || len(p.Fallbacks) != 1 || !strings.Contains(p.Fallbacks[0].Reason, "1.9.99") {

@@ -138,7 +138,7 @@ func TestApplyReusesThePlansInit(t *testing.T) {
 			t.Parallel()
 			s := newSite(t, map[string]string{"roots/net/main.tf": tc.main})
 			log := filepath.Join(s.state, "log")
-			d := s.driver(s.wrapped("echo $1 >>" + log))
+			d := s.driver(s.wrapped("echo $1 >>"+log), withOpenStates)
 			s.fresh(d)
 			p := s.plan(d)
 			if tc.earlier {

@@ -11,7 +11,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/chant-bot/chant/engine/drivers/exec"
-	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 const loot = "never-to-be-read"

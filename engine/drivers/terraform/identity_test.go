@@ -103,6 +103,8 @@ func TestAdviceForMissingRights(t *testing.T) {
 		"User: u is not authorized to perform: iam:CreateRole on resource: r":                     "manage_iam",
 		"no authorization to perform action 'Microsoft.Storage/storageAccounts/listKeys/action'":  "ARM_USE_AZUREAD",
 		"Error: failed to create limited child token: Error making API request":                   "SKIP_CHILD_TOKEN",
+		"The connection to the server localhost:8080 was refused":                                 "KUBE_CONFIG_PATH",
+		`Error: Get "http://localhost/api/v1/namespaces/a": dial tcp`:                             "KUBE_CONFIG_PATH",
 		"User: u is not authorized to perform: sts:AssumeRoleWithWebIdentity on resource: a role": "",
 	} {
 		if got := adviceFor(said); len(got) != min(len(want), 1) || !strings.Contains(strings.Join(got, ""), want) {

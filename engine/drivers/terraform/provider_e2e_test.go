@@ -12,7 +12,6 @@ import (
 
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
-	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 const probeRoot = `terraform {

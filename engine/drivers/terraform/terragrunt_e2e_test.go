@@ -68,7 +68,7 @@ resource "terraform_data" "copy" {
 			s.write(s.state, map[string]string{"hooks": ""})
 			_ = os.Chmod(filepath.Join(s.state, "hooks"), 0o666)
 			s.target.Upstream = map[string]map[string]engine.Output{"roots/db": {"name": {Value: digest.StringOf("db"), Type: digest.StringOf("string")}}}
-			d := s.driver(func(c *Config) { c.Wall, c.Mirror, c.CacheDir = wall, mustMirror(t), shortDir(t) })
+			d := s.driver(func(c *Config) { c.Wall, c.Mirror, c.CacheDir = wall, mustMirror(t), shortDir(t) }, withOpenStates)
 			p := s.plan(d)
 			fresh := shortDir(t)
 			s.write(fresh, files)
