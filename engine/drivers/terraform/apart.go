@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -35,6 +36,37 @@ func (w *workdir) backendConfig() (map[string]string, error) {
 		return nil, w.notApart("its backend is %q; use s3, or local with a workspace_dir in backendConfig where the root is declared: only these are known to separate its state from the declared environments", kind)
 	}
 	return settings, nil
+}
+
+// makeApartDir creates the empty directory of a local workspace that is to be apart, which the init of a
+// plan cannot. Such a workspace has no gate, and with the directory its first apply can be a group's.
+func (w *workdir) makeApartDir(settings map[string]string) error {
+	if len(w.t.Apart) == 0 || w.config.Backend != "local" {
+		return nil
+	}
+	dir := filepath.Join(settings["workspace_dir"], w.t.Root.Workspace)
+	i := slices.IndexFunc(w.d.cfg.Writable, func(writable string) bool { return within(writable, dir) })
+	if i < 0 {
+		return nil // checkState refuses it
+	}
+	if err := makeDirBelow(w.d.cfg.Writable[i], dir); err != nil {
+		return fmt.Errorf("creating the workspace of root %s: %w", w.t.Root.Name, err)
+	}
+	return nil
+}
+
+// makeDirBelow follows no link out of top.
+func makeDirBelow(top, dir string) error {
+	rel, err := filepath.Rel(top, dir)
+	if err != nil {
+		return err
+	}
+	root, err := os.OpenRoot(top)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = root.Close() }()
+	return root.MkdirAll(rel, 0o755)
 }
 
 func (w *workdir) notApart(format string, args ...any) error {

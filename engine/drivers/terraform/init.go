@@ -56,6 +56,9 @@ func (w *workdir) runInit(ctx context.Context, sink engine.Sink) error {
 		w.committed = maps.Clone(w.pins)
 	}
 	if err == nil {
+		err = w.makeApartDir(settings)
+	}
+	if err == nil {
 		err = w.fillCache(ctx, sink)
 	}
 	if err != nil {

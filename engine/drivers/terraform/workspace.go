@@ -26,8 +26,7 @@ const missingSelection = "currently selected workspace"
 // missing. Init creates a workspace that TF_WORKSPACE names. If the data directory selects
 // a missing one instead, init fails or selects the default.
 func (w *workdir) initWorkspace(ctx context.Context, c call) error {
-	createdByInit := len(w.t.Apart) > 0 && w.config.Backend != "local"
-	if createdByInit || !slices.Contains(workspaceBackends, w.config.Backend) {
+	if len(w.t.Apart) > 0 || !slices.Contains(workspaceBackends, w.config.Backend) {
 		return w.initBackend(ctx, c)
 	}
 	if w.inDefaultWorkspace() {
