@@ -51,6 +51,27 @@ func TestOpeningAgainKeepsWhatIsThere(t *testing.T) {
 	}
 }
 
+func TestANewerSchemaIsRefused(t *testing.T) {
+	t.Parallel()
+	for name, create := range map[string]func(testing.TB) string{
+		"sqlite":   func(tb testing.TB) string { tb.Helper(); return filepath.Join(tb.TempDir(), "chant.db") },
+		"postgres": sqltest.Postgres,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			source := create(t)
+			newer := sqltest.OpenAt(t, source)
+			const next = "INSERT INTO goose_db_version (version_id, is_applied) SELECT max(version_id) + 1, TRUE FROM goose_db_version"
+			must[sql.Result](t)(newer.Write.ExecContext(t.Context(), next))
+
+			_, err := store.Open(t.Context(), source)
+			if !errors.Is(err, store.ErrNewerSchema) || !strings.Contains(err.Error(), "upgrade chant, or restore the backup") {
+				t.Errorf("got %v, want a refusal with its remedy", err)
+			}
+		})
+	}
+}
+
 func TestATransactionThatFailsLeavesNothing(t *testing.T) {
 	t.Parallel()
 	sqltest.Each(t, func(t *testing.T, d *store.DB) {

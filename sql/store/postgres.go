@@ -152,8 +152,7 @@ func migratePostgres(ctx context.Context, conn *sql.DB) error {
 	if err != nil {
 		return err
 	}
-	_, err = provider.Up(ctx)
-	return err
+	return migrate(ctx, provider)
 }
 
 func postgresQueueUp(ctx context.Context, conn *sql.DB) error {

@@ -30,7 +30,7 @@ func openSQLite(ctx context.Context, path string) (*DB, error) {
 	}
 	write.SetMaxOpenConns(1)
 	if err := migrateSQLite(ctx, write); err != nil {
-		return nil, errors.Join(fmt.Errorf("migrating database %s: %w", path, mendable(err)), write.Close())
+		return nil, errors.Join(fmt.Errorf("opening database %s: %w", path, mendable(err)), write.Close())
 	}
 	d := &DB{Write: write, wake: make(chan struct{}, 1)}
 	if err := d.openBeside(ctx, path); err != nil {
@@ -95,8 +95,7 @@ func migrateSQLite(ctx context.Context, conn *sql.DB) error {
 	if err != nil {
 		return err
 	}
-	_, err = provider.Up(ctx)
-	return err
+	return migrate(ctx, provider)
 }
 
 func sqliteQueueUp(ctx context.Context, tx *sql.Tx) error {
