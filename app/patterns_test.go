@@ -19,18 +19,18 @@ import (
 	"github.com/chant-bot/chant/sql/sqltest"
 )
 
-func TestAMatchReadsNothingElse(t *testing.T) {
+func TestARepositoryReadsOnlyItselfAndWhatIsListed(t *testing.T) {
 	t.Parallel()
 	f := forgetest.Must(forgetest.NewGitHub(forgetest.Options{Dir: t.TempDir()}))
 	t.Cleanup(func() { _ = f.Close() })
-	c, connected := configured(t, "acme/*, acme/infra", fmt.Sprintf("github: {webUrl: %q, apiUrl: %q, token: %q, webhookSecrets: [s]}\n", f.URL(), f.APIURL(), f.Token(f.User("chant")))+
+	c, connected := configured(t, "acme/*, acme/infra, acme/payroll", fmt.Sprintf("github: {webUrl: %q, apiUrl: %q, token: %q, webhookSecrets: [s]}\n", f.URL(), f.APIURL(), f.Token(f.User("chant")))+
 		"submoduleRepositories: [acme/modules]\ncredentials: [{repository: acme/dns, env: prod, plan: {env: {KEY: value}}}]\n")
 	server := &Server{config: c, forges: connected, db: sqltest.Open(t), log: slog.New(slog.DiscardHandler)}
 	c.StateDir = t.TempDir()
 	s := forgetest.Must(server.wireSites(t.Context()))
 	fakes := map[string]*forgetest.Repo{}
 	repos := map[string]engine.Repo{}
-	names := []string{"dns", "infra", "modules", "web"}
+	names := []string{"dns", "infra", "modules", "payroll", "web"}
 	for _, name := range names {
 		fakes[name] = forgetest.Must(f.CreateRepo("acme", name))
 		fakes[name].SetPermission(f.User("chant"), "admin")
@@ -57,7 +57,7 @@ func TestAMatchReadsNothingElse(t *testing.T) {
 		}
 		return strings.Join(append(got, pairs...), " ")
 	}
-	for name, want := range map[string]string{"infra": "infra modules MODULES", "dns": "dns KEY=value", "web": "web"} {
+	for name, want := range map[string]string{"infra": "infra modules MODULES", "payroll": "modules payroll MODULES", "dns": "dns KEY=value", "web": "web"} {
 		if got := gets(repos[name]); got != want || !s.serves(repos[name]) {
 			t.Errorf("%s gets %q, want %q", name, got, want)
 		}

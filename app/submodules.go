@@ -34,28 +34,25 @@ func (s *sites) gitAuth(repo engine.Repo) git.Auth {
 }
 
 // allowedSource maps an address in reader's files to the forge's own URL of a repository that it may read.
-// One that is served through a pattern may read only itself.
+// Each may read itself. One that the settings name may also read submoduleRepositories.
 func (s *sites) allowedSource(ctx context.Context, reader engine.Repo, address *url.URL) (git.Source, bool, error) {
 	listed, _ := s.listedAs(reader)
-	if !s.config.Lists(listed) {
-		return s.ownSource(ctx, reader, address)
+	named := s.config.Lists(listed)
+	if shared, ok := s.config.Readable(address); ok && named {
+		known, err := s.lookUp(ctx, shared)
+		if err != nil {
+			return git.Source{}, false, err
+		}
+		return git.Source{URL: known.CloneURL, Auth: s.gitAuth(known.Repo)}, true, nil
 	}
-	repo, ok := s.config.Readable(address)
-	if !ok {
-		return git.Source{}, false, nil
-	}
-	known, err := s.lookUp(ctx, repo)
+	// The repository may have been renamed since it was listed, or since its clone was opened.
+	own, err := s.lookUp(ctx, reader)
 	if err != nil {
 		return git.Source{}, false, err
 	}
-	return git.Source{URL: known.CloneURL, Auth: s.gitAuth(known.Repo)}, true, nil
-}
-
-// ownSource asks for the repository's name, because it may have changed since its clone was opened.
-func (s *sites) ownSource(ctx context.Context, repo engine.Repo, address *url.URL) (git.Source, bool, error) {
-	known, err := s.lookUp(ctx, repo)
-	if err != nil || !s.config.IsAt(known.Repo, address) {
-		return git.Source{}, false, err
+	hasListedName := named && s.config.IsAt(listed, address)
+	if !hasListedName && !s.config.IsAt(own.Repo, address) {
+		return git.Source{}, false, nil
 	}
-	return git.Source{URL: known.CloneURL, Auth: s.gitAuth(known.Repo)}, true, nil
+	return git.Source{URL: own.CloneURL, Auth: s.gitAuth(own.Repo)}, true, nil
 }

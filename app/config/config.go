@@ -46,7 +46,7 @@ type Config struct {
 	LogLevel       string          `yaml:"logLevel" help:"debug, info, warn or error."`
 	allowed        map[string]bool // of repositories, by foldRepo
 
-	SubmoduleRepositories []string `yaml:"submoduleRepositories" selects:"repositories" help:"Repositories, besides those named in repositories, that submodules and LFS content are fetched from with the forge token. Any pull request of a named repository can read them."`
+	SubmoduleRepositories []string `yaml:"submoduleRepositories" selects:"repositories" help:"Repositories that submodules and LFS content are fetched from with the forge token. List served ones too. Any pull request of a repository named in repositories can read them."`
 	ModuleRepositories    []string `yaml:"moduleRepositories" selects:"repositories" help:"Private repositories that modules are fetched from with a read-only token of the GitHub App. Any pull request of a repository named in repositories can read them."`
 
 	TerraformDirs     []string `yaml:"terraformDirs" selects:"directories" help:"Absolute paths of directories with further terraform and tofu versions, for roots that need one."`

@@ -20,13 +20,14 @@ func withRepositories(names ...string) *Config {
 func TestPatternsServeWithoutNaming(t *testing.T) {
 	t.Parallel()
 	c := withRepositories("acme/*", "acme/infra", "gitlab.com/labs/tf-*", "corp/it/**")
+	c.SubmoduleRepositories = []string{"labs/net"}
 	c.Credentials = []Credentials{{Repository: "acme/DNS", Env: "prod"}, {Repository: "acme/dns", Env: "dev"}}
 	if errs := c.mistakes(); len(errs) > 0 {
 		t.Fatal(errs)
 	}
 	type rights struct{ served, named, listed, readable bool }
 	for name, want := range map[string]rights{
-		"acme/infra":    {true, true, true, true},
+		"acme/infra":    {served: true, named: true, listed: true},
 		"acme/dns":      {served: true, named: true},
 		"ACME/web":      {served: true},
 		"labs/TF-net":   {served: true},
@@ -35,7 +36,7 @@ func TestPatternsServeWithoutNaming(t *testing.T) {
 		"acme/*":        {},
 		"acme/team/web": {},
 		"acme2/web":     {},
-		"labs/net":      {},
+		"labs/net":      {readable: true},
 		"corp/x":        {},
 		"corp/items/x":  {},
 	} {

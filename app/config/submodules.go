@@ -3,16 +3,16 @@ package config
 import (
 	"fmt"
 	"net/url"
-	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/engine"
 )
 
-// Readable finds the repository at a git address among the names in repositories and submoduleRepositories.
+// Readable finds the repository at a git address among submoduleRepositories. Serving a repository
+// does not make it readable, because the writers of another one may have no access to it.
 func (c *Config) Readable(address *url.URL) (engine.Repo, bool) {
-	for _, name := range slices.Concat(c.Repositories, c.SubmoduleRepositories) {
-		if repo, err := c.Named(name); err == nil && !IsPattern(name) && c.IsAt(repo, address) {
+	for _, name := range c.SubmoduleRepositories {
+		if repo, err := c.Named(name); err == nil && c.IsAt(repo, address) {
 			return repo, true
 		}
 	}

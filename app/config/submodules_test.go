@@ -12,12 +12,13 @@ func TestOnlyListedRepositoriesAreReadable(t *testing.T) {
 		Repositories: []string{"acme/infra"}, SubmoduleRepositories: []string{"acme/modules"},
 	}
 	for address, want := range map[string]string{
-		"https://forge.example:3000/git/Acme/modules.git":            "modules",
-		"ssh://git@forge.example:2222/acme/infra":                    "infra",
-		"https://forge.example:3000/git/acme/other.git":              "",
-		"https://forge.example:3000/git/acme/infra.git/../other.git": "",
-		"https://forge.example/git/acme/infra.git":                   "",
-		"https://other.example:3000/git/acme/infra.git":              "",
+		"https://forge.example:3000/git/Acme/modules.git":              "modules",
+		"ssh://git@forge.example:2222/acme/modules":                    "modules",
+		"https://forge.example:3000/git/acme/infra.git":                "",
+		"https://forge.example:3000/git/acme/other.git":                "",
+		"https://forge.example:3000/git/acme/modules.git/../other.git": "",
+		"https://forge.example/git/acme/modules.git":                   "",
+		"https://other.example:3000/git/acme/modules.git":              "",
 	} {
 		u, err := url.Parse(address)
 		if err != nil {

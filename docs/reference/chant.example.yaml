@@ -35,8 +35,8 @@ repositories:
   - acme/infra
   - github.com/acme/network
 
-# Repositories, besides those above, that submodules and Git LFS content are fetched
-# from with the forge token. Any pull request can read them. See terraform.md.
+# Repositories that submodules and Git LFS content are fetched from with the forge
+# token. List served ones too. Any pull request can read them. See terraform.md.
 submoduleRepositories:
   - acme/modules
 

@@ -3,6 +3,7 @@ package git
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/url"
 	"path"
 	"regexp"
@@ -74,6 +75,11 @@ func (c *Clone) sourceOf(ctx context.Context, address string) (Source, error) {
 		}
 	}
 	return Source{URL: overHTTP(u)}, nil
+}
+
+// withListingAdvice explains why a fetch without credentials may have failed.
+func withListingAdvice(err error) error {
+	return fmt.Errorf("%w; if that repository is private, the operator must add it to the server's submoduleRepositories, even if the server serves it, and name this one in repositories", err)
 }
 
 // Address returns the remote's URL as configured, without credentials. It is "" if there is no remote.

@@ -124,10 +124,14 @@ func (x *export) fetchLFS(ctx context.Context, configured bool) error {
 		lfs.env = withSettings(lfs.env, []setting{{"lfs.url", endpoint}})
 	}
 	res, err := lfs.run(ctx, call{args: []string{"fetch", "--include=", "--exclude=", cmp.Or(c.remote, "origin"), x.commit}, remote: true})
-	if err != nil {
-		return err
+	if err == nil {
+		err = res.Err("git lfs fetch")
 	}
-	return res.Err("git lfs fetch")
+	anonymous := c.owned && lfs.auth.Header == nil
+	if err != nil && anonymous {
+		return withListingAdvice(err)
+	}
+	return err
 }
 
 // lfsEndpoint chooses the LFS server of an owned clone. committed is the address in .lfsconfig.

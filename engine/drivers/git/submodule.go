@@ -102,7 +102,7 @@ func (x *export) openSubmodule(ctx context.Context, s submodule) (*Clone, error)
 	}
 	clone, err := x.top.cachedSubmodule(ctx, source, s.commit, nil)
 	if err != nil && source.Auth.Header == nil {
-		err = fmt.Errorf("%w; if the repository is private, add it to the server's submoduleRepositories, and name this repository in its repositories", err)
+		err = withListingAdvice(err)
 	}
 	return clone, err
 }
