@@ -96,7 +96,7 @@ func New(ctx context.Context, c *config.Config, version string, log *slog.Logger
 	}
 	s.inbox = store.NewInbox(s.db, s.jobs.Wake())
 	s.jobs.Inbox = s.inbox
-	s.http, err = s.wireHTTP(where, kept, drivers, notIsolated)
+	s.http, err = s.wireHTTP(ctx, where, kept, drivers, notIsolated)
 	return s, err
 }
 
@@ -161,7 +161,7 @@ func (s *Server) wireSites(ctx context.Context) (*sites, error) {
 	}
 	where.matches = where.newFinder()
 	where.clones.accepted = func(repoKey string) ledger.Accepted { return acceptedLedger{s.db, repoKey} }
-	where.clones.seal, err = sealKey(ctx, where.settings, s.config.StateDir)
+	where.clones.seal, err = sealKey().load(ctx, where.settings, s.config.StateDir)
 	return where, errors.Join(err, s.announceRules(ctx), where.recall(ctx))
 }
 

@@ -19,8 +19,12 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-func (s *Server) wireHTTP(where *sites, kept *facts.Facts, planners *drivers, notIsolated bool) (*http.Server, error) {
+func (s *Server) wireHTTP(ctx context.Context, where *sites, kept *facts.Facts, planners *drivers, notIsolated bool) (*http.Server, error) {
 	pages, err := web.New()
+	if err != nil {
+		return nil, err
+	}
+	token, err := s.pagesToken(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -29,7 +33,7 @@ func (s *Server) wireHTTP(where *sites, kept *facts.Facts, planners *drivers, no
 	server := &httpd.Server{
 		Webhooks: s.receivers(where),
 		Listed:   where.reached, Facts: kept, Repos: where.repos, Deliveries: store.NewDeliveries(s.db), Pages: pages,
-		PagesToken: s.config.Pages.Token.Value(), Loopback: s.config.OnLoopback(), NotIsolated: notIsolated,
+		PagesToken: token, Loopback: s.config.OnLoopback(), NotIsolated: notIsolated,
 		Ready: s.ready, Log: s.log, Metrics: s.measured(where, planners), Ticks: httpd.EverySecond,
 		ReportsToken: s.config.Reports.Token.Value(), Reports: store.NewReports(s.db), Closing: closing,
 		Roots:      &inventory.Reader{Stage: s.jobs.Stage, Open: where.read},

@@ -87,7 +87,7 @@ type rulesTrial struct {
 
 func (t *rulesTrial) readDatabase(ctx context.Context) error {
 	db := t.now.db
-	seal, sealErr := t.now.settings.Get(ctx, sealRow)
+	seal, sealErr := t.now.settings.Get(ctx, sealKey().row)
 	if errors.Is(sealErr, store.ErrNotFound) { // no server of this release has started, so no approval is sealed
 		sealErr = nil
 	}

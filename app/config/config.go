@@ -117,7 +117,7 @@ type Deliveries struct {
 
 // Pages is about the pages for people.
 type Pages struct {
-	Token Secret `yaml:"token" help:"Operator's token for all pages, the JSON API and the metrics. Required unless users sign in with a forge or the server listens on a loopback address."`
+	Token Secret `yaml:"token" help:"Operator's token for all pages, the JSON API and the metrics. Empty: generated as pages.token in the state directory, unless users sign in with a forge, or both listen and externalUrl are loopback addresses."`
 }
 
 // Reports is about runs elsewhere, such as CI jobs, that report here.

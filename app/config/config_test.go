@@ -96,7 +96,6 @@ func TestAMistakeIsNamed(t *testing.T) {
 		"a relative mirror":                               {text: minimal + "providerMirror: providers\n", want: "providerMirror: want an absolute path"},
 		"a relative writable path":                        {text: minimal + "writablePaths: [state]\n", want: "writablePaths[0]: want an absolute path"},
 		"deliveries forgotten while they can come again":  {text: minimal + "deliveries: {retention: 24h}\n", want: "deliveries.retention: want at least 192h"},
-		"pages open to other machines":                    {text: minimal + "listen: :8080\n", want: "pages.token: set one"},
 		"a short token":                                   {text: minimal + "pages: {token: short}\n", want: "pages.token: want at least 16"},
 		"credentials of a repository not served":          {text: minimal + "credentials: [{repository: acme/other, env: prod}]\n", want: `credentials[0].repository: "acme/other" is not among`},
 		"credentials twice":                               {text: minimal + "credentials: [{repository: acme/infra, env: prod}, {repository: Acme/infra, env: prod}]\n", want: "credentials[1]: Acme/infra has two entries for prod"},

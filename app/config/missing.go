@@ -27,7 +27,6 @@ func (c *Config) missing(file settings.Server, errs []error) settings.Block {
 	}
 	add(c.ExternalURL == "", "externalUrl", settings.Text("https://HOST"))
 	add(len(c.Repositories) == 0, "repositories", settings.Texts(repository))
-	secret(named["pages.token"] && c.Pages.Token.IsZero(), "pages.token")
 	for _, f := range c.all() {
 		if !f.First { // an item of otherForges is reported by its index
 			continue

@@ -184,11 +184,8 @@ func setStored(v reflect.Value, text string) error {
 // suppliedBySetup reports whether the setup page will resolve a mistake.
 func (c *Config) suppliedBySetup(err error) bool {
 	key, _, _ := strings.Cut(err.Error(), ": ")
-	switch key {
-	case "externalUrl":
+	if key == "externalUrl" {
 		return c.ExternalURL == ""
-	case "pages.token":
-		return c.Pages.Token.IsZero()
 	}
 	// Repository names mean nothing until the forge is known. Setup checks them before it saves.
 	return strings.HasPrefix(key, "repositories") || strings.HasPrefix(key, "submoduleRepositories") || strings.HasPrefix(key, "moduleRepositories") ||

@@ -49,7 +49,7 @@ func (v *validator) check(ok bool, key, format string, args ...any) {
 }
 
 func (c *Config) server(v *validator) {
-	host, _, err := net.SplitHostPort(c.Listen)
+	_, _, err := net.SplitHostPort(c.Listen)
 	v.check(err == nil, "listen", "want host:port or :port, such as 127.0.0.1:8080")
 	v.check(isWebURL(c.ExternalURL), "externalUrl", "set the http or https address this server is reached at, without a query")
 	v.check(!strings.HasSuffix(c.ExternalURL, "/"), "externalUrl", "remove the trailing slash")
@@ -66,8 +66,6 @@ func (c *Config) server(v *validator) {
 	v.check(token == 0 || token >= minToken, "pages.token", "want at least %d characters", minToken)
 	reporting := len(c.Reports.Token.Value())
 	v.check(reporting == 0 || reporting >= minToken, "reports.token", "want at least %d characters", minToken)
-	signIn := slices.ContainsFunc(c.Forges(), func(f Connection) bool { return f.SignIn() })
-	v.check(token > 0 || signIn || err != nil || isLoopback(host), "pages.token", "set one: listen is reachable from other machines")
 }
 
 // database never quotes the URL: it may hold a password all the same.

@@ -12,7 +12,6 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/chant-bot/chant/app/internal/server/signin"
-	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/sql/store"
@@ -293,22 +292,4 @@ func (s *Server) refuse(w http.ResponseWriter, r *http.Request, err error) {
 	default:
 		s.fail(w, r, err)
 	}
-}
-
-func (s *Server) askForToken(w http.ResponseWriter, r *http.Request) {
-	switch {
-	case len(s.PagesToken) > 0:
-		w.Header().Set("WWW-Authenticate", `Basic realm="chant", charset="UTF-8"`)
-		plain(w, http.StatusUnauthorized, "authentication required: send pages.token as a bearer token or password")
-	case s.SignIn != nil:
-		s.message(w, r, http.StatusForbidden, "For operators only", "This page needs pages.token, which is not set. To set it, "+addPagesToken())
-	default:
-		plain(w, http.StatusForbidden, "the pages are open on a loopback address only; to open them with a token, "+addPagesToken())
-	}
-}
-
-// addPagesToken names no path of the server, because anyone can get this answer.
-func addPagesToken() string {
-	var file settings.Server
-	return file.Block(settings.Set("pages.token", file.Secret("pages.token"))).Add()
 }

@@ -4,15 +4,12 @@ package httpd
 
 import (
 	"context"
-	"crypto/subtle"
 	"errors"
 	"log/slog"
 	"maps"
-	"net"
 	"net/http"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/go-chi/chi/v5"
@@ -39,7 +36,8 @@ type Server struct {
 	Deliveries store.Deliveries
 	Pages      *web.Pages
 	// PagesToken gives operators access to every page; see isOperator.
-	PagesToken  []byte
+	PagesToken []byte
+	// Loopback is set if the server is meant for this machine only.
 	Loopback    bool
 	NotIsolated bool
 	// Metrics are served to operators only.
@@ -185,33 +183,6 @@ func pageHeaders(next http.Handler) http.Handler {
 
 // maxForm limits the body of a request for a page, in bytes.
 const maxForm = 16 << 10
-
-// isOperator reports whether a client may see everything. It must send pages.token, as a bearer
-// token or a password. A server with neither token nor sign-in trusts loopback host names only,
-// which rules out DNS rebinding.
-func (s *Server) isOperator(r *http.Request) bool {
-	if len(s.PagesToken) > 0 {
-		return s.authorised(r)
-	}
-	return s.SignIn == nil && s.Loopback && loopbackHost(r.Host)
-}
-
-func (s *Server) authorised(r *http.Request) bool {
-	given, found := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-	if !found {
-		_, given, _ = r.BasicAuth()
-	}
-	return subtle.ConstantTimeCompare([]byte(given), s.PagesToken) == 1
-}
-
-func loopbackHost(host string) bool {
-	name, _, err := net.SplitHostPort(host)
-	if err != nil {
-		name = host
-	}
-	ip := net.ParseIP(strings.Trim(name, "[]"))
-	return name == "localhost" || ip != nil && ip.IsLoopback()
-}
 
 // page renders what view returns.
 func (s *Server) page(view func(*http.Request) (web.Page, error)) http.HandlerFunc {

@@ -10,7 +10,7 @@
 # Without a forge, the server starts its setup page, which supplies the forge,
 # externalUrl, repositories and pages.token. See install.md.
 
-# Address to serve HTTP on. Any but a loopback address requires pages.token or sign-in.
+# Address to serve HTTP on.
 listen: 127.0.0.1:8080
 
 # Public URL of this server, without a trailing slash. Required.
@@ -236,8 +236,9 @@ deliveries:
   retention: 720h
 
 pages:
-  # Operator's token for all pages and the metrics, at least 16 characters. Required unless
-  # users sign in with a forge or the server listens on a loopback address.
+  # Operator's token for all pages and the metrics, at least 16 characters. Empty: generated
+  # as pages.token in the state directory, unless users sign in with a forge, or both listen
+  # and externalUrl are loopback addresses.
   token: env:CHANT_PAGES_TOKEN
 
 reports:

@@ -92,7 +92,7 @@ func (s *server) configure(t testing.TB, h *host, more setup) string {
 		t.Fatal(err)
 	}
 	c := map[string]any{
-		"listen": "127.0.0.1:0", "externalUrl": "http://chant.test", "stateDir": filepath.Join(s.dir, "server"),
+		"listen": "127.0.0.1:0", "externalUrl": "http://localhost", "stateDir": filepath.Join(s.dir, "server"),
 		"terraform": cmp.Or(more.terraform, stagetest.StandIn(t, s.dir, testenv.Planner(t))), "writablePaths": []string{state}, "isolation": "none",
 		"sweepInterval": "24h", "logLevel": "debug", "workers": 4,
 	}

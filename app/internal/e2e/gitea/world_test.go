@@ -145,7 +145,7 @@ func (w *world) configure(more object) string {
 		isolation = exec.WallNone
 	}
 	settings := object{
-		"listen": "127.0.0.1:0", "externalUrl": "http://chant.test", "stateDir": filepath.Join(w.dir, "server"),
+		"listen": "127.0.0.1:0", "externalUrl": "http://localhost", "stateDir": filepath.Join(w.dir, "server"),
 		"repositories": []string{w.org + "/infra"}, "terraform": testenv.Planner(w.t), "writablePaths": []string{filepath.Join(w.dir, "state")},
 		"isolation": isolation, "workers": pool, "logLevel": "debug", "sweepInterval": "24h",
 		"forgejo": object{"token": w.token, "webhookSecrets": []string{hookSecret}, "webUrl": w.URL, "apiUrl": w.api.URL + "/api/v1/"},

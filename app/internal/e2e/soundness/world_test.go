@@ -184,7 +184,7 @@ func (w *world) configure() {
 	w.config = must(w.Config("127.0.0.1:0"))(w.t)
 	text := string(must(os.ReadFile(w.config))(w.t))
 	text = w.proxy.rewrite(text)
-	text = strings.Replace(text, "externalUrl: http://127.0.0.1:0", "externalUrl: http://chant.test", 1)
+	text = strings.Replace(text, "externalUrl: http://127.0.0.1:0", "externalUrl: http://localhost", 1)
 	text = strings.Replace(text, "repositories: [acme/infra]", "repositories: [acme/infra]\nworkers: 2", 1)
 	if w.settings.isolation != "" {
 		text = strings.Replace(text, "isolation: none", "isolation: "+w.settings.isolation, 1)

@@ -65,7 +65,7 @@ func (p *Pages) save(ctx context.Context, s Settings, page view) (view, error) {
 	if err := errors.Join(s.nameRoles(), checkServed(s.Credentials, slices.Concat(s.Repositories, page.Choose.Fixed, page.Choose.matched))); err != nil {
 		return page.refuse(err), nil
 	}
-	// There is always a token: without one, the pages would be open to a proxy on loopback.
+	// There is always a token: the metrics need one, even if users sign in.
 	renew := page.Choose.NewToken
 	if p.fixed("pages.token", !p.Store.Config.Pages.Token.IsZero()) {
 		s.PagesToken = ""

@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"crypto/rand"
 	"maps"
 	"net/http"
 	"slices"
@@ -116,7 +115,6 @@ func selection(r *http.Request, v *session, c *config.Config) []string {
 // matched lists the repositories that only a pattern of the configuration file serves.
 func (p *Pages) matched(s Settings, repos []engine.Repo) (names []string) {
 	s.Credentials = nil
-	s.PagesToken = rand.Text() // a first setup has none yet
 	c, err := p.load(s)
 	if err != nil { // saving reports it
 		return nil

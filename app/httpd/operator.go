@@ -1,0 +1,68 @@
+package httpd
+
+import (
+	"crypto/subtle"
+	"net"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/util/settings"
+)
+
+// TokenFile is the file in the state directory that has the operator's token, if the server has generated it.
+const TokenFile = "pages.token"
+
+// whereTokenIs names no path of the server, because anyone can get this answer.
+const whereTokenIs = "if the server's settings have no pages.token, the operator finds it in the file " + TokenFile + " in the state directory"
+
+// isOperator reports whether a client may see everything. It must send pages.token, as a bearer
+// token or a password. A server with neither token nor sign-in trusts clients on its own machine.
+func (s *Server) isOperator(r *http.Request) bool {
+	if len(s.PagesToken) > 0 {
+		return s.authorised(r)
+	}
+	return s.SignIn == nil && s.Loopback && isLocal(r)
+}
+
+func (s *Server) authorised(r *http.Request) bool {
+	given, found := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
+	if !found {
+		_, given, _ = r.BasicAuth()
+	}
+	return subtle.ConstantTimeCompare([]byte(given), s.PagesToken) == 1
+}
+
+// isLocal rules out DNS rebinding, and a proxy or a tunnel that externalUrl does not mention.
+func isLocal(r *http.Request) bool {
+	proxyHeaders := []string{"Forwarded", "Via", "X-Forwarded-For", "X-Forwarded-Host", "X-Forwarded-Proto", "X-Real-Ip"}
+	forwarded := slices.ContainsFunc(proxyHeaders, func(name string) bool { return len(r.Header.Values(name)) > 0 })
+	return !forwarded && loopbackHost(r.Host)
+}
+
+func loopbackHost(host string) bool {
+	name, _, err := net.SplitHostPort(host)
+	if err != nil {
+		name = host
+	}
+	ip := net.ParseIP(strings.Trim(name, "[]"))
+	return name == "localhost" || ip != nil && ip.IsLoopback()
+}
+
+func (s *Server) askForToken(w http.ResponseWriter, r *http.Request) {
+	switch {
+	case len(s.PagesToken) > 0:
+		w.Header().Set("WWW-Authenticate", `Basic realm="chant", charset="UTF-8"`)
+		plain(w, http.StatusUnauthorized, "authentication required: send pages.token as a bearer token, or as the password with any user name; "+whereTokenIs)
+	case s.SignIn != nil:
+		s.message(w, r, http.StatusForbidden, "For operators only", "This page needs pages.token, which is not set. To set it, "+addPagesToken())
+	default:
+		plain(w, http.StatusForbidden, "the pages are open only on a loopback address, and not through a proxy; to open them with a token, "+addPagesToken())
+	}
+}
+
+// addPagesToken names no path of the server either.
+func addPagesToken() string {
+	var file settings.Server
+	return file.Block(settings.Set("pages.token", file.Secret("pages.token"))).Add()
+}

@@ -1,0 +1,76 @@
+package app
+
+import (
+	"bytes"
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/chant-bot/chant/app/httpd"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// generatedSecret is kept in a row of the database, so that replicas share it, and in a file of the state directory.
+type generatedSecret struct{ row, file string }
+
+// sealKey is the key from which those of the repositories are derived.
+func sealKey() generatedSecret { return generatedSecret{row: "ledger seal", file: "seal.key"} }
+
+// generatedToken stands in for the setting pages.token.
+func generatedToken() generatedSecret {
+	return generatedSecret{row: "pages token", file: httpd.TokenFile}
+}
+
+// load returns the database's value, and updates the file. An empty database starts with the file's value,
+// so the server still knows its own records, also if a backup is restored later.
+func (g generatedSecret) load(ctx context.Context, settings store.Settings, stateDir string) ([]byte, error) {
+	path := filepath.Join(stateDir, g.file)
+	copied, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("reading the %s: %w", g.row, err)
+	}
+	first := copied
+	if len(first) == 0 {
+		first = []byte(rand.Text())
+	}
+	if err := settings.Add(ctx, g.row, first, time.Now()); err != nil {
+		return nil, err
+	}
+	value, err := settings.Get(ctx, g.row)
+	if err != nil || bytes.Equal(value, copied) {
+		return value, err
+	}
+	return value, os.WriteFile(path, value, 0o600)
+}
+
+// pagesToken returns the operator's token. It is empty if the pages need none.
+func (s *Server) pagesToken(ctx context.Context) ([]byte, error) {
+	if !s.config.NeedsGeneratedToken() {
+		return s.config.Pages.Token.Value(), nil
+	}
+	secret := generatedToken()
+	token, err := secret.load(ctx, store.NewSettings(s.db), s.config.StateDir)
+	if err != nil {
+		return nil, err
+	}
+	s.log.InfoContext(ctx, "the pages, the API and the metrics need a token; use the generated one in this file, or set pages.token",
+		"file", filepath.Join(s.config.StateDir, secret.file))
+	return token, nil
+}
+
+func (c *clones) keyOf(repo engine.Repo) []byte {
+	if c.seal == nil {
+		return nil
+	}
+	mac := hmac.New(sha256.New, c.seal)
+	mac.Write([]byte(repo.Key()))
+	return mac.Sum(nil)
+}
