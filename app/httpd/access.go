@@ -47,7 +47,11 @@ func (v *viewer) reads(repoKey string) bool {
 	return v.operator || v.permissions[repoKey] == forges.Read || v.writes(repoKey)
 }
 
-// writes decides only whether buttons are shown. A press asks the forge again.
+// readsLogs needs more than reads: a log has whatever a provisioner or a hook printed, and every
+// account may read a public repository.
+func (v *viewer) readsLogs(repoKey string) bool { return v.operator || v.writes(repoKey) }
+
+// writes decides whether buttons are shown, but a press asks the forge again.
 func (v *viewer) writes(repoKey string) bool {
 	return v.permissions[repoKey] == forges.Write || v.permissions[repoKey] == forges.Admin
 }
@@ -58,6 +62,7 @@ type rule func(*http.Request, *viewer) error
 var (
 	errOperatorOnly = errors.New("for operators only")
 	errNoAccess     = errors.New("no access to the repository")
+	errNoLogAccess  = errors.New("no access to the repository's logs")
 	errUnchecked    = errors.New("cannot check the permission")
 	errBadCSRF      = errors.New("missing or wrong CSRF token")
 	errNoLogYet     = errors.New("no log yet")
@@ -158,6 +163,24 @@ func (s *Server) readerOf(repoKey func(*http.Request) (string, error)) rule {
 		}
 		return err
 	}
+}
+
+// logReader is the rule of a route that serves only a log.
+func (s *Server) logReader(r *http.Request, v *viewer) error {
+	if v.operator {
+		return nil
+	}
+	key, err := s.repoOfLog(r)
+	if err != nil {
+		return err
+	}
+	if err := s.lookUp(r, v, func(*http.Request) (string, error) { return key, nil }); err != nil {
+		return err
+	}
+	if !v.readsLogs(key) {
+		return errNoLogAccess
+	}
+	return nil
 }
 
 func (s *Server) lookUp(r *http.Request, v *viewer, repoKey func(*http.Request) (string, error)) error {
@@ -282,6 +305,11 @@ func (s *Server) refuse(w http.ResponseWriter, r *http.Request, err error) {
 		user := viewerOf(r).user
 		s.message(w, r, http.StatusForbidden, "No access",
 			fmt.Sprintf("Your account, %s on %s, does not have read access to the repository of this page.", user.Login, user.Instance.Host))
+	case errors.Is(err, errNoLogAccess):
+		user := viewerOf(r).user
+		s.message(w, r, http.StatusForbidden, "No access",
+			fmt.Sprintf("Logs need write permission on the repository. Your account, %s on %s, can only read it. Ask an administrator of the repository for that permission.",
+				user.Login, user.Instance.Host))
 	case errors.Is(err, errUnchecked):
 		s.Log.Warn("cannot check a user's permission", "path", r.URL.Path, "error", err)
 		s.message(w, r, http.StatusServiceUnavailable, "Cannot check your access", "The forge did not answer. Try again in a minute.")

@@ -111,7 +111,7 @@ func TestEveryRouteShowsOnlyWhatTheViewerMayRead(t *testing.T) {
 		if !withoutData[route] {
 			operator.get(path).wantData(t)
 		}
-		if !withoutData[route] && route != "/operator" {
+		if !withoutData[route] && route != "/operator" && !strings.HasPrefix(route, "/logs/") {
 			reader.get(path).wantData(t)
 		}
 		return nil

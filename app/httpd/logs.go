@@ -21,9 +21,10 @@ const (
 	followOutput  = 2       // seconds between updates of a page with new output
 )
 
-// output returns the steps of a subject, and makes the page update while they are active.
+// output returns the steps of a subject that the viewer may read, and makes the page update while they are active.
 func (s *Server) output(r *http.Request, subject steplog.Subject, frame *web.Frame) ([]web.StepOutput, error) {
 	logs, err := store.NewStepLogs(s.Facts.DB).List(r.Context(), subject.Key, maxSteps)
+	logs = slices.DeleteFunc(logs, func(l store.StepLog) bool { return !viewerOf(r).readsLogs(l.RepoKey) })
 	steps, size := make([]web.StepOutput, len(logs)), 0
 	for i, l := range slices.Backward(logs) {
 		steps[i] = web.StepOutput{

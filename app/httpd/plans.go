@@ -41,11 +41,17 @@ func (s *Server) plan(r *http.Request) (web.Page, error) {
 		Digest: kept.Report.Digest.String(), Groups: web.GroupsOf(kept.Report), Fallbacks: web.FallbacksOf(kept.Report),
 	}
 	subject := steplog.OfPlan(repo.Repo, row.Number, row.Head)
+	readsLogs := viewerOf(r).readsLogs(row.RepoKey)
 	if kept.Document == nil {
 		page.Notice = planProblem(kept.Report)
+		if !readsLogs {
+			return web.Logs{Frame: page.Frame, OutputHidden: true}, nil
+		}
 		return s.logPage(r, subject, page.Frame)
 	}
-	page.LogURL = subject.Path()
+	if readsLogs {
+		page.LogURL = subject.Path()
+	}
 	page.Query, page.Expanded, page.Warnings = query(r), r.URL.Query().Has("expand"), kept.Report.Warnings
 	page.Fill(kept.Document, kept.Report.Details)
 	err = errors.Join(s.addPullState(r.Context(), &page, repo.Repo, kept), s.addEarlier(r.Context(), &page, repo.Repo, kept))

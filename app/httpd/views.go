@@ -317,6 +317,7 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 func (s *Server) addProgress(r *http.Request, page *web.Run, shown shownRun) (err error) {
 	row := shown.row
 	subject := steplog.OfApply(shown.repo.Repo, row.Env, row.Member, row.Commit)
+	page.OutputHidden = !viewerOf(r).readsLogs(row.RepoKey)
 	if page.Output, err = s.output(r, subject, &page.Frame); err != nil {
 		return err
 	}

@@ -6,7 +6,8 @@ import "time"
 type Logs struct {
 	Frame
 
-	Output []StepOutput
+	Output       []StepOutput
+	OutputHidden bool // the viewer may not read logs
 }
 
 func (Logs) template() string { return "logs" }

@@ -128,6 +128,7 @@ type Run struct {
 	Held           []Read // what held members read, where no round asks for them yet
 	Rounds         []Round
 	Output         []StepOutput
+	OutputHidden   bool // the viewer may not read logs
 	Approvals      []Approval
 	Log            []LogLine
 	LogLeftOut     int // lines before the first shown
