@@ -13,6 +13,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/polling"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -61,6 +62,9 @@ func CIServe(ctx context.Context, h *Host, o CIServeOptions) error {
 	}
 	defer unlock()
 	for rerun := o.RerunFailed; ; rerun = false {
+		if err := exec.RemoveAbandoned(""); err != nil {
+			h.warnf("%v", err)
+		}
 		code, wait := Done, o.Interval
 		for _, err := range p.Poll(ctx, rerun) {
 			if ctx.Err() == nil || !errors.Is(err, context.Canceled) {

@@ -20,7 +20,8 @@ type CredentialFiles struct {
 	// TempDir holds the copies; empty is the system's.
 	TempDir string
 
-	dir       string
+	temp      *TempDir
+	dir       string // temp without symbolic links
 	originals []string
 	copies    []fileCopy
 }
@@ -111,11 +112,12 @@ func (f *CredentialFiles) isWritable(path string) bool {
 
 func (f *CredentialFiles) copy(path string, text []byte, renewed bool) (string, error) {
 	if f.dir == "" {
-		dir, err := os.MkdirTemp(f.TempDir, "chant-files-")
+		temp, err := NewTempDir(f.TempDir, "files")
 		if err != nil {
 			return "", err
 		}
-		f.dir = resolved(dir)
+		f.temp = temp
+		f.dir = resolved(temp.Path)
 	}
 	to := filepath.Join(f.dir, path)
 	err := os.MkdirAll(filepath.Dir(to), 0o700)
@@ -132,6 +134,7 @@ func (f *CredentialFiles) Wrap(cmd Cmd, view View) (Cmd, error) {
 	view.copies = f.copies
 	cmd, err := f.Sandbox.Wrap(cmd, view)
 	cmd.renewal = renewal{Copies: slices.Clone(f.copies), Moved: !f.Sandbox.Mounts()}
+	cmd.TempDirs = append(cmd.TempDirs, f.temp)
 	return cmd, err
 }
 
@@ -139,8 +142,4 @@ func (f *CredentialFiles) Wrap(cmd Cmd, view View) (Cmd, error) {
 func (f *CredentialFiles) Dir() string { return f.dir }
 
 // Remove deletes the copies.
-func (f *CredentialFiles) Remove() {
-	if f.dir != "" {
-		_ = os.RemoveAll(f.dir)
-	}
-}
+func (f *CredentialFiles) Remove() { f.temp.Remove() }

@@ -62,6 +62,8 @@ type Cmd struct {
 	// until the last of them has ended; a second StartSupervised with the same
 	// path is refused with ErrRunning. Run ignores it.
 	Hold string `json:"hold"`
+	// TempDirs stay for as long as a supervised command runs, even if this process is killed. Run ignores them.
+	TempDirs []*TempDir `json:"-"`
 
 	renewal renewal
 }

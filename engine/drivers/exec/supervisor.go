@@ -71,6 +71,9 @@ func StartSupervised(ctx context.Context, dir string, c Cmd) (*Supervised, error
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("creating the directory of a supervised command: %w", err)
 	}
+	if err := keepFor(dir, c.TempDirs); err != nil {
+		return nil, fmt.Errorf("starting %s: %w", c.name(), err)
+	}
 	locks, err := takeLocks(ctx, dir, c.Hold)
 	defer func() {
 		for _, f := range locks {

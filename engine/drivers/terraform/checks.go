@@ -87,11 +87,12 @@ func (w *workdir) runCheck(ctx context.Context, c engine.Check, plan []byte) ([]
 	if c.Err != nil {
 		return nil, c.Err
 	}
-	home, err := os.MkdirTemp(w.d.cfg.TempDir, "chant-")
+	temp, err := exec.NewTempDir(w.d.cfg.TempDir, "check")
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(home)
+	defer temp.Remove()
+	home := temp.Path
 	file := filepath.Join(home, "plan.json")
 	if err := os.WriteFile(file, plan, 0o600); err != nil {
 		return nil, err

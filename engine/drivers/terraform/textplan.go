@@ -12,6 +12,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/providers"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -88,11 +89,12 @@ func (p *TextPlan) Size() int { return len(p.file) }
 // Render runs terraform show in the sandbox and returns its output with known secrets
 // masked. It takes no slot of the pool.
 func (p *TextPlan) Render(ctx context.Context) (string, error) {
-	dir, err := os.MkdirTemp(p.driver.cfg.TempDir, "chant-show-")
+	temp, err := exec.NewTempDir(p.driver.cfg.TempDir, "show")
 	if err != nil {
 		return "", fmt.Errorf("rendering the plan of %s: %w", p.Name, err)
 	}
-	defer os.RemoveAll(dir)
+	defer temp.Remove()
+	dir := temp.Path
 	d := *p.driver
 	d.cfg.Pool = nil
 	w, err := d.openWith(ctx, engine.Target{

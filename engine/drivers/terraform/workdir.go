@@ -42,6 +42,7 @@ type workdir struct {
 	config       rootconfig.Root
 	readable     []string // programs, and files that input variables name
 	files        exec.CredentialFiles
+	temp         *exec.TempDir // the scratch directory
 	fixed        *fixedPath
 	maySpare     bool               // see planIn
 	pins         providers.Lock     // the selected providers with their checksums; nil before init
@@ -231,11 +232,10 @@ func (w *workdir) openDirs() error {
 	if w.runDir, err = os.OpenRoot(w.t.RunDir); err != nil {
 		return err
 	}
-	scratch, err := os.MkdirTemp(w.d.cfg.TempDir, "chant-")
-	if err != nil {
+	if w.temp, err = exec.NewTempDir(w.d.cfg.TempDir, "run"); err != nil {
 		return err
 	}
-	if w.scratch, err = filepath.EvalSymlinks(scratch); err != nil {
+	if w.scratch, err = filepath.EvalSymlinks(w.temp.Path); err != nil {
 		return err
 	}
 	if w.private, err = os.OpenRoot(w.scratch); err != nil {
@@ -258,7 +258,7 @@ func (w *workdir) close() {
 		w.unlock()
 	}
 	if !inUse {
-		_ = os.RemoveAll(w.scratch)
+		w.temp.Remove()
 		w.files.Remove()
 	}
 	for _, dir := range []*os.Root{w.tree, w.base, w.private, w.runDir} {
@@ -341,6 +341,7 @@ func (w *workdir) command(c call) (exec.Cmd, error) {
 	if err != nil {
 		return exec.Cmd{}, fmt.Errorf("isolating root %s: %w", w.t.Root.Name, err)
 	}
+	cmd.TempDirs = append(cmd.TempDirs, w.temp)
 	return cmd, nil
 }
 

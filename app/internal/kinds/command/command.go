@@ -40,11 +40,12 @@ func Run(ctx context.Context, rt kinds.Runtime, c Call, sink engine.Sink) error 
 	if rt.Sandbox == nil {
 		return engine.Tell(errors.New("a command step needs a sandbox, and this program configured none; use the chant command or server"))
 	}
-	scratch, err := os.MkdirTemp("", "chant-command-")
+	temp, err := exec.NewTempDir("", "command")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(scratch)
+	defer temp.Remove()
+	scratch := temp.Path
 	files := kinds.NewSharedFiles(rt)
 	defer files.Remove()
 	cmd, err := c.prepare(rt, scratch, files)

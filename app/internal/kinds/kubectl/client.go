@@ -38,11 +38,12 @@ type client struct {
 // connect calls f with a client. f takes a slot of the pool for its heavy work only, so that
 // it can wait for a rollout or for other steps without blocking them.
 func (d driver) connect(t engine.Target, p *plan, sink engine.Sink, f func(*client) error) error {
-	dir, err := os.MkdirTemp("", "chant-kubectl-")
+	temp, err := exec.NewTempDir("", "kubectl")
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
+	defer temp.Remove()
+	dir := temp.Path
 	c := &client{rt: d.rt, sink: sink, dir: dir, upstream: p.Upstream, files: kinds.NewSharedFiles(d.rt)}
 	defer c.files.Remove()
 	if err := c.configure(t.Credentials, p.Context); err != nil {
