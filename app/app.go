@@ -21,7 +21,6 @@ import (
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/builtin"
-	"github.com/chant-bot/chant/app/internal/host/issuing"
 	"github.com/chant-bot/chant/app/internal/host/modules"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
@@ -67,6 +66,7 @@ func New(ctx context.Context, c *config.Config, version string, log *slog.Logger
 	if err := s.openState(ctx); err != nil {
 		return nil, err
 	}
+	s.removeLeftovers(ctx)
 	where, err := s.wireSites(ctx)
 	if err != nil {
 		return nil, err
@@ -78,7 +78,6 @@ func New(ctx context.Context, c *config.Config, version string, log *slog.Logger
 	}
 	issuer := newIssuer(c, s.db, s.log)
 	if needsIssuer(c) {
-		issuing.RemoveExpired()
 		if err := errors.Join(issuer.Prepare(ctx), keyIsPrivate(ctx, c)); err != nil {
 			return nil, err
 		}
@@ -213,6 +212,7 @@ func (s *Server) Serve(ctx context.Context, listener net.Listener) (err error) {
 	}
 	endGroups := s.groups.start(ctx)
 	defer s.maintainClones(ctx)()
+	defer s.atEachSweep(ctx, s.removeLeftovers)() // an apply that outlived the last server keeps its files until it ends
 	served := make(chan error, 1)
 	go func() { served <- s.http.Serve(listener) }()
 	s.log.Info("serving", "address", listener.Addr().String(), "repositories", s.config.Repositories,

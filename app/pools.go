@@ -6,8 +6,6 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"sync"
-	"time"
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/rules/pools"
@@ -74,23 +72,11 @@ func (s *Server) maintainClones(ctx context.Context) (stop func()) {
 	if layoutOf(s.config).Serves() {
 		return func() {}
 	}
-	ctx, cancel := context.WithCancel(ctx)
-	var running sync.WaitGroup
-	running.Go(func() {
-		tick := time.NewTicker(s.config.SweepInterval.Std())
-		defer tick.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-tick.C:
-			}
-			if err := s.jobs.Sites.Maintain(ctx); err != nil && ctx.Err() == nil {
-				s.log.WarnContext(ctx, "cannot pack the clones", "error", err)
-			}
+	return s.atEachSweep(ctx, func(ctx context.Context) {
+		if err := s.jobs.Sites.Maintain(ctx); err != nil && ctx.Err() == nil {
+			s.log.WarnContext(ctx, "cannot pack the clones", "error", err)
 		}
 	})
-	return func() { cancel(); running.Wait() }
 }
 
 // poolMetrics includes empty queues and pools without workers, because an autoscaler needs their zeros.
