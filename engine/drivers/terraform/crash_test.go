@@ -39,7 +39,7 @@ func await(t *testing.T, fifo string) {
 }
 
 // startServer runs an apply in a process of its own.
-func (s *site) startServer(p engine.Planned) *osexec.Cmd {
+func (s *site) startServer(p engine.Planned, env ...string) *osexec.Cmd {
 	s.t.Helper()
 	data, err := json.Marshal(saved{Wall: exec.WallAuto, State: s.state, Target: p.Target, File: p.File, Hash: p.Hash})
 	file := filepath.Join(s.t.TempDir(), "planned.json")
@@ -48,6 +48,7 @@ func (s *site) startServer(p engine.Planned) *osexec.Cmd {
 	}
 	server := osexec.Command(os.Args[0], serverArg, file)
 	server.Stderr = os.Stderr
+	server.Env = append(os.Environ(), env...)
 	if err := server.Start(); err != nil {
 		s.t.Fatal(err)
 	}
@@ -66,12 +67,16 @@ func TestAnApplyOutlivesAKilledServerAndIsRecovered(t *testing.T) {
 		t.Fatalf("an apply was found before there was one: %v", err)
 	}
 	second := s.replan(d) // while no lock is held
-	server := s.startServer(p)
+	temp := t.TempDir()
+	server := s.startServer(p, "TMPDIR="+temp)
 	await(t, ready)
 	if err := server.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
 	_ = server.Wait()
+	if !keepsSavedPlan(t, temp) {
+		t.Error("the files of a running apply were removed")
+	}
 
 	ctx, cancel := context.WithCancelCause(context.Background())
 	cancel(errors.New("shutting down"))
@@ -96,6 +101,20 @@ func TestAnApplyOutlivesAKilledServerAndIsRecovered(t *testing.T) {
 	if p := s.replan(d); !p.NoChanges {
 		t.Errorf("what was applied is not in the state: %v", entries(p))
 	}
+	if keepsSavedPlan(t, temp) {
+		t.Error("the files of an ended apply were kept")
+	}
+}
+
+// keepsSavedPlan removes what is abandoned in a temporary directory, and reports whether a plan is left.
+func keepsSavedPlan(t *testing.T, temp string) bool {
+	t.Helper()
+	removeErr := exec.RemoveAbandoned(temp)
+	left, err := filepath.Glob(filepath.Join(temp, "chant-run-*", savedPlan))
+	if err := errors.Join(removeErr, err); err != nil {
+		t.Fatal(err)
+	}
+	return len(left) > 0
 }
 
 // A killed command has nobody who asks how its apply ended: the next plan finds the state
