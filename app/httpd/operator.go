@@ -14,7 +14,8 @@ import (
 const TokenFile = "pages.token"
 
 // whereTokenIs names no path of the server, because anyone can get this answer.
-const whereTokenIs = "if the server's settings have no pages.token, the operator finds it in the file " + TokenFile + " in the state directory"
+const whereTokenIs = "The operator has it in the settings, or else in the file " + TokenFile + " in the server's state directory. " +
+	"If it came from the setup page, run chant setup to get a new one."
 
 // isOperator reports whether a client may see everything. It must send pages.token, as a bearer
 // token or a password. A server with neither token nor sign-in trusts clients on its own machine.
@@ -53,7 +54,7 @@ func (s *Server) askForToken(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case len(s.PagesToken) > 0:
 		w.Header().Set("WWW-Authenticate", `Basic realm="chant", charset="UTF-8"`)
-		plain(w, http.StatusUnauthorized, "authentication required: send pages.token as a bearer token, or as the password with any user name; "+whereTokenIs)
+		plain(w, http.StatusUnauthorized, "Authentication required: send pages.token as a bearer token, or as the password with any user name.\n"+whereTokenIs)
 	case s.SignIn != nil:
 		s.message(w, r, http.StatusForbidden, "For operators only", "This page needs pages.token, which is not set. To set it, "+addPagesToken())
 	default:
