@@ -138,18 +138,23 @@ func (r claimReader) declared(ctx context.Context, at placedStep) ([]kinds.Resou
 			target.Secrets = slices.Concat(target.Secrets, r.own.Secrets)
 		}
 	}
-	targets := []engine.Target{target}
-	if r.isHere(at) && at.project.Member == r.in.Project.Member && r.entryOf(at.Member()).Name != r.entryOf(r.own.Member).Name {
-		done, err := r.login(ctx, at.Member()+"-"+r.NewID(), targets)
+	identity := []engine.Target{{Member: r.own.Member, Kind: target.Kind}}
+	ownEntry := r.isHere(at) && at.project.Member == r.in.Project.Member && r.entryOf(at.Member()).Name != r.entryOf(r.own.Member).Name
+	if ownEntry {
+		identity[0].Member = at.Member()
+	}
+	if ownEntry || !sameKind { // another kind may need variables that this one does not get
+		done, err := r.login(ctx, at.Member()+"-"+r.NewID(), identity)
 		defer done()
 		if err != nil {
 			return nil, err
 		}
+		target.Credentials = identity[0].Credentials
 	}
 	if !sameKind {
-		return r.aliases(ctx, at.Step(), targets[0])
+		return r.aliases(ctx, at.Step(), target)
 	}
-	resources, err := r.lister.Declared(ctx, targets[0])
+	resources, err := r.lister.Declared(ctx, target)
 	for i := range resources {
 		resources[i].Exact = resources[i].Exact && len(missing) == 0
 	}
