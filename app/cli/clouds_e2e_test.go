@@ -32,7 +32,7 @@ func TestARMAndGCPHolesWaitForTheirRounds(t *testing.T) {
 	t.Parallel()
 	cloud, files, deployed := cloudChain(t)
 	w := newHosted(t, "forgejo", "", files)
-	w.environ = append(w.environ, cloud.Credentials()...)
+	w.useCredentials(cloud.Credentials()...)
 	p := w.propose("a.txt", "a2")
 	w.poll(Done, "--apply-on-merge")
 	w.shows(p, "inputs from `arm`; re-checked on apply")

@@ -13,7 +13,7 @@ func TestAMoveToConfigConnectorDeletesNothing(t *testing.T) {
 	t.Parallel()
 	cluster := testenv.StartKubernetes(t)
 	r := newTopicRepo(t, "root", prune)
-	r.environ = append(r.environ, "KUBECONFIG="+cluster.Kubeconfig(t, "admin", "default"))
+	r.useCredentials("KUBECONFIG=" + cluster.Kubeconfig(t, "admin", "default"))
 	crd := filepath.Join(t.TempDir(), "crd.yaml")
 	r.write(crd, `{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition, metadata: {name: pubsubtopics.pubsub.cnrm.cloud.google.com},
   spec: {group: pubsub.cnrm.cloud.google.com, scope: Namespaced, names: {kind: PubSubTopic, plural: pubsubtopics},

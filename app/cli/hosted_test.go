@@ -34,6 +34,8 @@ type hosted struct {
 	failing     atomic.Bool // the apply of b
 	// applyCredentials has those of the last apply.
 	applyCredentials atomic.Pointer[[]string]
+	// planCredentials go into the file of each poll's --plan-credentials.
+	planCredentials []string
 	// beforeApply may be nil.
 	beforeApply func(member string)
 }
@@ -132,7 +134,18 @@ func (w *hosted) approveLine(p *forgetest.Pull) string {
 
 func (w *hosted) poll(want int, flags string) {
 	w.t.Helper()
+	if len(w.planCredentials) > 0 {
+		file := filepath.Join(w.t.TempDir(), "plan.env")
+		w.write(file, strings.Join(w.planCredentials, "\n"))
+		flags += " --plan-credentials " + file
+	}
 	w.expect(want, call(w.workspace, CIServe, w.stageFlags("--once "+flags)))
+}
+
+// useCredentials gives them to the process, and to the plans of its polls.
+func (w *hosted) useCredentials(pairs ...string) {
+	w.environ = append(w.environ, pairs...)
+	w.planCredentials = append(w.planCredentials, pairs...)
 }
 
 func (w *hosted) planJob(p *forgetest.Pull, flags string) {

@@ -47,7 +47,7 @@ func newTopicRepo(t *testing.T, applyBy, shopFields string) *topicRepo {
 	t.Helper()
 	r := &topicRepo{hosted: newHosted(t, "forgejo", `, "applyOnMerge": true, "applyBy": "`+applyBy+`"`, nil), cloud: cloudtest.Start(), envs: []string{"prod"}}
 	t.Cleanup(r.cloud.Close)
-	r.environ = append(r.environ, r.cloud.Credentials()...)
+	r.useCredentials(r.cloud.Credentials()...)
 	r.ship(Done, r.open(edits{
 		"shop.component.yaml": topicStep("shop", "", shopFields), "shop.yaml": topics("orders", "carts"),
 		"store.component.yaml": topicStep("store", "", prune), "store.yaml": topics("stock"),
