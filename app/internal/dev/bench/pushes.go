@@ -71,6 +71,7 @@ func (b *bench) countedWorld(ctx context.Context, chant string) (w *world, ran s
 		return nil, "", err
 	}
 	s := settings{program: chant, roots: 10, terraform: program, planEnv: map[string]string{}, logIn: planLog}
+	s.isolation = "none" // in a sandbox, a plan could not write plannersLog
 	if b.real {
 		s.planEnv[planReal] = b.terraform
 	}

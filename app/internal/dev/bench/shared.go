@@ -54,6 +54,7 @@ func sharedPlan(ctx context.Context, b *bench) error {
 	s := settings{roots: b.of(100, 12), terraform: b.terraform, mirror: mirror, state: state}
 	s.planEnv = map[string]string{}
 	s.replicaIn = replicaVariable
+	s.isolation = "none" // in a sandbox, a plan could not write waitsLog
 	// All replicas share the machine's cores. The wait must dwarf a plan's processor time, or the figure measures those.
 	wait := b.of(8, 2) // seconds
 	s.code = func(root, value string) map[string]string {

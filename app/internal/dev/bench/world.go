@@ -47,6 +47,7 @@ type settings struct {
 	credentials []string          // KEY=VALUE for plans and applies
 	code        rootCode          // nil for one terraform_data
 	path        []string          // more directories for PATH
+	isolation   string            // empty is the sandbox that works here
 	files       map[string]string // added to the first commit
 	state       string            // directory of the roots' states; empty for one of the world's own
 	mirror      string            // of providers
@@ -243,7 +244,7 @@ func (w *world) configure(ctx context.Context, s settings) error {
 	}
 	config := map[string]any{
 		"repositories": []string{"acme/infra"}, "terraform": s.terraform, "writablePaths": []string{w.state},
-		"isolation": isolation(ctx), "workers": pool, "sweepInterval": "24h",
+		"isolation": cmp.Or(s.isolation, isolation(ctx)), "workers": pool, "sweepInterval": "24h",
 		"github": map[string]any{
 			"appId": w.app.ID, "privateKey": "file:" + key, "webhookSecrets": []string{secret},
 			"apiUrl": strings.TrimSuffix(w.forge.APIURL(), "/"), "webUrl": w.forge.URL(),
