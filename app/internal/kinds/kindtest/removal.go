@@ -106,7 +106,15 @@ func (s *suite) removeField() {
 }
 
 func (s *suite) leaveResource() {
-	s.wantLeft(s.after(s.Resource), s.Resource.Name, "left behind")
+	driver := s.driver()
+	lister, _ := driver.(kinds.Lister)
+	_, _, err := leftovers.Step{Lister: lister, Target: s.after(s.Resource)}.Plan(s.Context(), driver.Plan, s.sink)
+	if err == nil || !strings.Contains(err.Error(), s.Resource.Name) {
+		s.Errorf("a step without the field delete may drop %s: %v", s.Resource.Name, err)
+	}
+	keeping := s.after(s.Resource)
+	keeping.Input["delete"] = digest.StringOf("never")
+	s.wantLeft(keeping, s.Resource.Name, "left behind")
 	s.wantLeft(s.claimed(pruning(s.after(s.Resource)), s.with(s.Resource)), s.Resource.Name, "successor")
 	unsure := pruning(s.after(s.Resource))
 	unsure.Claimed = func(context.Context) (map[string]string, error) { return nil, errors.New("unreadable") }
