@@ -228,10 +228,15 @@ var removalHistories = map[string]func(*estate){
 		e.has(0, "1,1,")
 		e.edit(3, rootB, "= 1", "= "+destroyed)
 		e.contains(fmt.Sprint(e.plan(3).Set.Side().Objections("b")), "it destroys a.b, which root c manages too")
-		e.mergeUnapproved(4, rootC, "import { to = a.b }\n", "")
-		e.has(0, "1,1,")
 		e.declareRoots(2, "c")
 		e.contains(e.plan(2).Set.Members["b"].Error, "root c now manages its a.b")
+		e.mergeUnapproved(4, rootC, "import { to = a.b }\n", "")
+		e.has(0, "1,1,")
+		e.declareRoots(5, "c")
+		e.contains(fmt.Sprint(e.plan(5).Set.Side().Objections("b")), "root c has an object with the same ID")
+		e.waive(5, "b")
+		e.approveAndMerge(5)
+		e.has(0, ",1,")
 	},
 	"a root that is still read": func(e *estate) {
 		e.edit(1, rootB, "# b", backendOfB)

@@ -116,8 +116,8 @@ func (c *stateCheck) checkRemoval(ctx context.Context, m *member, r *removal) er
 		if isNew && c.stateOf(ctx, name).Stored == nil && now.roots[name].State.MayBe(location) {
 			return c.cannotDestroy(ctx, m.name, mayBeRenamed(m.name, name))
 		}
-		if shared := c.sharedWith(name, cmp.Or(stored, &terraform.Stored{}).Objects); shared != "" {
-			return c.cannotDestroy(ctx, m.name, failure.Refusef("root %s now manages its %s too", name, shared))
+		if err := c.checkTakenOver(m, name, isNew); err != nil {
+			return c.cannotDestroy(ctx, m.name, err)
 		}
 		if readsFrom(now.roots[name], before.roots[m.name]) {
 			readers = append(readers, name)

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
@@ -34,6 +35,20 @@ func (c *stateCheck) readObjects(ctx context.Context, roots []string) {
 		c.found[r.root] = r.found
 		c.unnamed[r.root] = false
 	}
+}
+
+// checkTakenOver refuses to destroy a removed root's object that a new or importing root has. For any other root it is
+// only denied, because the same ID can name two objects in different clusters or accounts.
+func (c *stateCheck) checkTakenOver(m *member, other string, isNew bool) error {
+	shared := c.sharedWith(other, cmp.Or(m.planned.Planned.Stored, &terraform.Stored{}).Objects)
+	switch {
+	case shared == "":
+		return nil
+	case isNew || len(c.in.scope.importFiles(other)) > 0:
+		return failure.Refusef("root %s now manages its %s too", other, shared)
+	}
+	c.deny(m, terraform.SameObjectRule, fmt.Sprintf("it destroys %s, and root %s has an object with the same ID; if that is the same object, forget it with a removed block first", shared, other))
+	return nil
 }
 
 // sharedWith returns the address of one of some objects that a root has or imports too, or "".
