@@ -5,7 +5,7 @@ package mutants
 // states break the rules of removed roots, and of plans made with the apply credentials.
 var states = []mutant{
 	{name: "an abandoned root is destroyed", function: "Abandons", old: "p.Config != nil &&", new: "false &&", killers: "./app/internal/e2e/stages", run: "TestRemovals/abandoned"},
-	{name: "what a new root manages is destroyed", function: "checkRemoval", old: "taken = found.Objects", new: "taken = nil", killers: "./app/internal/e2e/stages", run: "TestRemovals/what_a_new"},
+	{name: "what a new root manages is destroyed", function: "checkTakenOver", old: `shared == ""`, new: "true", killers: "./app/internal/e2e/stages", run: "TestRemovals/what_a_new"},
 	{name: "a destroy skips the component's gates", function: "Removal", old: "return s.Gate == nil", new: "return true", killers: "./app/internal/e2e/stages", run: "TestRemovals/the_component"},
 	{name: "a root whose first apply failed is forgotten", function: "mayHaveRun", old: "p.states[root].Started == commits[i]", new: "false", killers: "./app/internal/e2e/stages", run: "TestRemovals/a_failed_first"},
 	{name: "a reverted removal approves the next", function: "addSource", old: `"removed" + s.in.unapplied`, new: `"removed"`, killers: "./app/internal/e2e/stages", run: "TestRemovals/a_reverted"},
