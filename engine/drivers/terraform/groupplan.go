@@ -308,7 +308,8 @@ func (grp *group) describe(ctx context.Context, p *engine.PlannedGroup, made mad
 		if planned.State, err = stateDigest(all[i].state); err != nil {
 			return err
 		}
-		planned.Warnings = slices.Concat(identityWarnings(m.Target, m.w.planIdentityUses().Identities, plan, own[i]), grp.warningsOf(m), planned.Warnings)
+		planned.Warnings = slices.Concat(grp.warningsOf(m), planned.Warnings)
+		m.judgeCredentials(&planned, plan, own[i])
 		planned.Details.CloudReadAt = grp.root.earlierRead(made)
 		stored := plans.StoredIn(all[i].state)
 		planned.Place, planned.Stored = all[i].place, plans.StoredBefore(own[i], stored.Lineage)
@@ -363,7 +364,6 @@ func (m *member) describe(r planReader, plan digest.Value, noChanges bool) (engi
 	if err := r.read(plan, &read); err != nil {
 		return engine.PlannedMember{}, err
 	}
-	m.w.denyStoredVariables(&read)
 	planned := engine.PlannedMember{
 		Member: m.Target.Member, NoChanges: read.NoChanges, Part: read.Part, Moves: read.Moves, Outputs: read.Outputs, Details: read.Details,
 		Evidence: read.Evidence, Warnings: read.Warnings, Code: read.Code, Unhidden: read.Unhidden,
@@ -377,6 +377,16 @@ func (m *member) describe(r planReader, plan digest.Value, noChanges bool) (engi
 		planned.Changes = append(planned.Changes, engine.PlannedChange{Address: states.OutputAddress(name), Action: changeset.Update})
 	}
 	return planned, nil
+}
+
+// judgeCredentials adds what follows from the difference between the plan and apply credentials.
+func (m *member) judgeCredentials(planned *engine.PlannedMember, whole, own digest.Value) {
+	p := engine.Planned{NoChanges: planned.NoChanges, Evidence: planned.Evidence, Details: planned.Details, Warnings: planned.Warnings}
+	m.w.denyStoredVariables(&p)
+	judgeIdentities(&p, identityPlaces(m.Target, m.w.planIdentityUses().Identities, whole, own))
+	planned.Evidence = p.Evidence
+	planned.Details = p.Details
+	planned.Warnings = p.Warnings
 }
 
 // restoreRoot puts the root that was planned in place.

@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/rootconfig"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
 )
 
@@ -103,9 +104,9 @@ func (id identity) places(writes []write, uses []rootconfig.Use) (places []strin
 	return places
 }
 
-// identityWarnings tells reviewers where the apply would give something to the plan's identity.
-// own is the target's part of the whole plan. It quotes no value, since any may be sensitive.
-func identityWarnings(t engine.Target, uses []rootconfig.Use, whole, own digest.Value) (warnings []string) {
+// identityPlaces returns, by the type of a data source, where the apply would name the plan's identity that it returns.
+// own is the target's part of the whole plan.
+func identityPlaces(t engine.Target, uses []rootconfig.Use, whole, own digest.Value) map[string][]string {
 	if !t.OtherIdentity {
 		return nil
 	}
@@ -115,12 +116,31 @@ func identityWarnings(t engine.Target, uses []rootconfig.Use, whole, own digest.
 			byType[parts[len(parts)-2]] = append(byType[parts[len(parts)-2]], id.places(writesOf(own), uses)...)
 		}
 	}
-	for _, kind := range slices.Sorted(maps.Keys(byType)) {
-		if len(byType[kind]) > 0 {
-			// The addresses come last, because a note cuts a long warning.
-			warnings = append(warnings, fmt.Sprintf("A new value names the plan identity, which %s returns. If this plan applies, every pull request gets any right that the value grants. "+
-				"Unless you mean that, name the apply identity or your administrators instead; a module may use its caller by default. It is named in %s.", kind, firstOf(byType[kind])))
+	return byType
+}
+
+// describingPlace matches the values that only describe something, and so give no right by themselves.
+var describingPlace = regexp.MustCompile(`^output\.|\.(tags|tags_all|\w*labels|description)$`)
+
+// judgeIdentities denies a plan that may give a right to the plan's identity, and warns of one that only names it.
+// It quotes no value, since any may be sensitive.
+func judgeIdentities(p *engine.Planned, places map[string][]string) {
+	if p.NoChanges {
+		return
+	}
+	for _, kind := range slices.Sorted(maps.Keys(places)) {
+		granting := slices.DeleteFunc(slices.Clone(places[kind]), describingPlace.MatchString)
+		switch {
+		case len(granting) > 0:
+			p.Deny(plans.PlanIdentityRule, 1, identityMessage(kind, granting))
+		case len(places[kind]) > 0:
+			p.Warnings = slices.Insert(p.Warnings, 0, identityMessage(kind, places[kind]))
 		}
 	}
-	return warnings
+}
+
+// identityMessage ends with the addresses, because a note cuts a long text.
+func identityMessage(kind string, places []string) string {
+	return fmt.Sprintf("A new value names the plan identity, which %s returns. If this plan applies, every pull request gets any right that the value grants. "+
+		"Unless you mean that, name the apply identity or your administrators instead; a module may use its caller by default. It is named in %s.", kind, firstOf(places))
 }

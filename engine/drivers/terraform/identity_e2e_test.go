@@ -3,6 +3,7 @@
 package terraform
 
 import (
+	"fmt"
 	"os"
 	"strings"
 	"testing"
@@ -35,8 +36,8 @@ data "aws_caller_identity" "late" { depends_on = [terraform_data.key] }
 	s.target.Credentials, s.target.OtherIdentity = append(moto.Env(), role+"reader"), true
 	d := s.driver(func(c *Config) { c.Mirror = testenv.Providers(t) })
 	p := s.plan(d)
-	if !strings.Contains(strings.Join(p.Warnings, "\n"), "is named in terraform_data.key.input.") {
-		t.Errorf("warnings: %q", p.Warnings)
+	if !strings.Contains(fmt.Sprint(p.Evidence.Objections), "is named in terraform_data.key.input.") {
+		t.Errorf("denials: %+v", p.Evidence.Objections)
 	}
 	p.Target.Credentials = append(moto.Env(), role+"writer")
 	out := s.apply(d, p)
@@ -45,7 +46,7 @@ data "aws_caller_identity" "late" { depends_on = [terraform_data.key] }
 	}
 }
 
-func TestAGroupWarnsTheMemberThatNamesThePlanIdentity(t *testing.T) {
+func TestAGroupDeniesTheMemberThatNamesThePlanIdentity(t *testing.T) {
 	t.Parallel()
 	moto := testenv.StartMoto(t)
 	s := newSite(t, map[string]string{"roots/net/main.tf": backend + givesRightsToItsCaller, "roots/app/main.tf": backend + `resource "terraform_data" "key" {}`})
@@ -58,8 +59,8 @@ func TestAGroupWarnsTheMemberThatNamesThePlanIdentity(t *testing.T) {
 		t.Fatalf("planned %+v", p)
 	}
 	for _, m := range p.Members {
-		if strings.Contains(strings.Join(m.Warnings, "\n"), "is named in terraform_data.key.input.") != (m.Member == "net") {
-			t.Errorf("%s: %q", m.Member, m.Warnings)
+		if strings.Contains(fmt.Sprint(m.Evidence.Objections), "is named in terraform_data.key.input.") != (m.Member == "net") {
+			t.Errorf("%s: %+v", m.Member, m.Evidence.Objections)
 		}
 	}
 }

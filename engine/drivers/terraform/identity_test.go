@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/rootconfig"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
 // planOf returns a plan with one change of an instance of module.m.t.n.
@@ -19,6 +20,15 @@ func planOf(t *testing.T, change, more string) digest.Value {
 		t.Fatal(err)
 	}
 	return plan
+}
+
+func identityDenials(t engine.Target, uses []rootconfig.Use, whole, own digest.Value) (messages []string) {
+	p := engine.Planned{Evidence: new(plans.Evidence)}
+	judgeIdentities(&p, identityPlaces(t, uses, whole, own))
+	for _, o := range p.Evidence.Objections {
+		messages = append(messages, o.Message)
+	}
+	return messages
 }
 
 func TestAValueThatNamesThePlanIdentity(t *testing.T) {
@@ -43,26 +53,31 @@ func TestAValueThatNamesThePlanIdentity(t *testing.T) {
 		created(`"a": "serviceAccount:plan@p.example"`):                                              "a",
 		created(``) + `, "after_unknown": {"made": true, "id": true}`:                                "made",
 		`"actions": ["read"], "after": {"a": [` + role + `]}`:                                        "a",
+		created(`"tags": {"by": ` + role + `}`):                                                      "",
 		created(`"a": "111122223333", "b": "arn:aws:iam::444455556666:root"`):                        "",
 		created(`"a": "arn:aws:iam::111122223333:role/infra-planner"`):                               "",
 		`"actions": ["update"], "before": {"a": ` + role + `}, "after": {"a": ` + role + `, "b": 1}`: "",
 		`"actions": ["delete"], "before": {"a": ` + role + `}`:                                       "",
 	} {
 		plan := planOf(t, change, callers)
-		got := identityWarnings(engine.Target{OtherIdentity: true}, uses, plan, plan)
+		got := identityDenials(engine.Target{OtherIdentity: true}, uses, plan, plan)
 		if want == "" && len(got) > 0 || want != "" && (len(got) != 1 || !strings.HasSuffix(got[0], "named in module.m.t.n."+want+".")) {
 			t.Errorf("%s: got %q, want %q", change, got, want)
 		}
-		if got := identityWarnings(engine.Target{}, uses, plan, plan); got != nil {
+		if got := identityDenials(engine.Target{}, uses, plan, plan); got != nil {
 			t.Errorf("with one identity: %q", got)
 		}
 	}
+	var tagged engine.Planned
+	if judgeIdentities(&tagged, map[string][]string{"aws_caller_identity": {"t.n.tags", "output.by"}}); len(tagged.Warnings) != 1 {
+		t.Errorf("for a tag and an output: %q", tagged.Warnings)
+	}
 	named := planOf(t, created(`"a": `+role), callers)
-	if got := identityWarnings(engine.Target{OtherIdentity: true, SameIdentityIn: []string{"aws"}}, nil, named, named); got != nil {
+	if got := identityDenials(engine.Target{OtherIdentity: true, SameIdentityIn: []string{"aws"}}, nil, named, named); got != nil {
 		t.Errorf("with one identity in AWS: %q", got)
 	}
 	fixed := planOf(t, created(`"a": `+role), callers+`"configuration": {"provider_config": {"aws": {"expressions": {"assume_role": [{"role_arn": {"constant_value": `+role+`}}]}}}},`)
-	if got := identityWarnings(engine.Target{OtherIdentity: true}, nil, fixed, fixed); got != nil {
+	if got := identityDenials(engine.Target{OtherIdentity: true}, nil, fixed, fixed); got != nil {
 		t.Errorf("with a role that both phases assume: %q", got)
 	}
 }

@@ -126,8 +126,9 @@ func (w *workdir) planAnew(ctx context.Context, p engine.Planned, key string, do
 	h.HiddenIDs = reader.hiddenIDs(made.json)
 	var tokenWarnings []string
 	if h.Tokens, tokenWarnings = judgeTokens(uses.Tokens, plans.Volatile(made.json, t.Root.Volatile)); !p.NoChanges {
-		p.Warnings = slices.Concat(identityWarnings(t, uses.Identities, made.json, made.json), p.Warnings, tokenWarnings)
+		p.Warnings = slices.Concat(p.Warnings, tokenWarnings)
 	}
+	judgeIdentities(&p, identityPlaces(t, uses.Identities, made.json, made.json))
 	if w.newWorkspace {
 		h.NewWorkspace = p.Part.Member.PlanDigest
 	}

@@ -42,6 +42,8 @@ const (
 	LostStateRule = "lost-state"
 	// StoredVariableRule denies a plan that would apply a variable of the plan credentials in place of the apply's.
 	StoredVariableRule = "stored-variable"
+	// PlanIdentityRule denies a plan that may give a right to the identity that every pull request has.
+	PlanIdentityRule = "plan-identity"
 )
 
 // ByPolicy reports whether an objection follows from the member's plan alone, so that a plan without it is free of it.

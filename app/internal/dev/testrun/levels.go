@@ -519,7 +519,7 @@ var declared = levels{
 			"TestAGroupIsAppliedBehindEveryWall",
 			"TestAGroupOfRootsThatWereAppliedAloneChangesOnlyWhatChanged",
 			"TestAGroupUsesEachMembersOwnProviders",
-			"TestAGroupWarnsTheMemberThatNamesThePlanIdentity",
+			"TestAGroupDeniesTheMemberThatNamesThePlanIdentity",
 			"TestAGroupsApplyOutlivesAKilledServer",
 			"TestAGroupsApplyThatIsKilledAtAnyStepIsEndedByTheNextServer",
 			"TestAGroupsStatesInProvenBackends",
