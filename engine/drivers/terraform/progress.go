@@ -24,10 +24,13 @@ func (m message) isProgress() bool {
 // resourceID is the end of a progress line, "[id=...]". An ID can be made of any value.
 var resourceID = regexp.MustCompile(`(?s) \[\w+=.*`)
 
+// longKey is a for_each key that is long enough to hold a secret.
+var longKey = regexp.MustCompile(`\["(?:[^"\\]|\\.){8,}"\]`)
+
 var provisionerOutput = regexp.MustCompile(`-exec\): .*`)
 
 // planProgress passes on the progress of a running plan. Its secrets are not known
-// yet, so IDs are removed and all other messages wait for the end.
+// yet, so IDs and long keys are removed, and all other messages wait for the end.
 func (w *workdir) planProgress(sink engine.Sink) engine.Sink {
 	if sink == nil {
 		return nil
@@ -36,7 +39,8 @@ func (w *workdir) planProgress(sink engine.Sink) engine.Sink {
 	return func(line string) {
 		var m message
 		if json.Unmarshal([]byte(line), &m) == nil && m.isProgress() && m.Type != "refresh_complete" {
-			sink(mask(resourceID.ReplaceAllString(m.Text, "")))
+			text := longKey.ReplaceAllString(m.Text, "[...]")
+			sink(mask(resourceID.ReplaceAllString(text, "")))
 		}
 	}
 }

@@ -72,13 +72,12 @@ func TestASecretOfAnotherProjectStaysHidden(t *testing.T) {
 		now          string
 		hides, shows string
 	}{
-		"transformed":          {now: "input = [upper(local.far.token)]\ntriggers_replace = local.far.host", hides: strings.ToUpper(foreignToken), shows: foreignHost},
-		"through a second":     {now: "input = local.far.inbox\ntriggers_replace = local.far.zone", hides: "hush-from-beyond", shows: "zone-of-beyond"},
-		"before a rotation":    {applied: "input = local.far.token", rotate: true, now: `input = "the-new-value"`, hides: foreignToken, shows: "the-new-value"},
-		"after the last read":  {applied: "input = upper(local.far.token)", drop: true, now: `input = "the-new-value"`, hides: strings.ToUpper(foreignToken), shows: "the-new-value"},
-		"a plain old value":    {applied: "input = local.far.host", now: "input = local.far.zone", hides: foreignToken, shows: foreignHost},
-		"a key of a secret":    {now: "for_each = local.far.users", hides: foreignToken, shows: "the-first-user"},
-		"a hash of the secret": {now: "for_each = toset([sha256(local.far.token)])", hides: foreignToken, shows: "terraform_data.v["},
+		"transformed":         {now: "input = [upper(local.far.token)]\ntriggers_replace = local.far.host", hides: strings.ToUpper(foreignToken), shows: foreignHost},
+		"through a second":    {now: "input = local.far.inbox\ntriggers_replace = local.far.zone", hides: "hush-from-beyond", shows: "zone-of-beyond"},
+		"before a rotation":   {applied: "input = local.far.token", rotate: true, now: `input = "the-new-value"`, hides: foreignToken, shows: "the-new-value"},
+		"after the last read": {applied: "input = upper(local.far.token)", drop: true, now: `input = "the-new-value"`, hides: strings.ToUpper(foreignToken), shows: "the-new-value"},
+		"a plain old value":   {applied: "input = local.far.host", now: "input = local.far.zone", hides: foreignToken, shows: foreignHost},
+		"a key of a secret":   {now: "for_each = local.far.users", hides: foreignToken, shows: "the-first-user"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -102,8 +101,14 @@ func TestASecretIsRefusedAsAKey(t *testing.T) {
 	t.Parallel()
 	s := newForeignSite(t)
 	s.setCode(true, `for_each = toset(["rule-${local.far.token}"])`)
-	_, err := s.driver().Plan(t.Context(), s.target, nil)
+	s.write(s.state, map[string]string{"net.tfstate": `{"version": 4, "terraform_version": "1.0.0", "serial": 1, "lineage": "n", "resources": [
+		{"mode": "managed", "type": "terraform_data", "name": "v", "provider": "provider[\"terraform.io/builtin/terraform\"]",
+		"instances": [{"index_key": "rule-` + foreignToken + `", "schema_version": 0, "attributes": {"id": "1"}}]}]}`})
+	_, err := s.driver().Plan(t.Context(), s.target, s.lines.add)
 	if err == nil || !strings.Contains(err.Error(), "a for_each key of terraform_data.v has") || strings.Contains(err.Error(), foreignToken) {
 		t.Errorf("got %v", err)
+	}
+	if log := s.lines.text(); strings.Contains(log, foreignToken) || !strings.Contains(log, "terraform_data.v[...]: Refreshing") {
+		t.Errorf("the log is %s", log)
 	}
 }

@@ -56,7 +56,7 @@ func (r planReader) refuseSecretKeys(plan digest.Value) error {
 		leaves := change.Get("change").Get("after").IsNull() || textAt(change, "previous_address") != ""
 		if leaves || r.binder.config() == nil || r.binder.config().Derived(r.binder.isReceived).Keys(address) {
 			return fmt.Errorf("a for_each key of %s has another root's sensitive output, which the note and the ledger would show; "+
-				"use other keys, such as its sha256, and rename any existing instance with terraform state mv", address)
+				"use other keys, and rename any existing instance with terraform state mv", address)
 		}
 	}
 	return nil
