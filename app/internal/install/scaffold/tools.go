@@ -29,7 +29,8 @@ var taskRunners = map[string]string{
 }
 
 var (
-	wrapperFile = regexp.MustCompile(`\.(sh|bash|ps1|envrc)$|(^|/)(bin|scripts?)/[^./]+$|(^|/)(tf|tfw|run|deploy)$|^\.(github|gitea|forgejo|gitlab).*\.ya?ml$`)
+	wrapperFile   = regexp.MustCompile(`\.(sh|bash|ps1|envrc)$|(^|/)(bin|scripts?)/[^./]+$|(^|/)(tf|tfw|run|deploy)$|` + forgeWorkflow.String())
+	forgeWorkflow = regexp.MustCompile(`^\.(github|gitea|forgejo|gitlab).*\.ya?ml$`)
 	// pipelineFile matches the files of CI systems that can have any name or place.
 	pipelineFile = regexp.MustCompile(`(?i)jenkinsfile|(pipeline|buildspec|cloudbuild|\.(buildkite|circleci|woodpecker|semaphore|harness|tekton)/).*\.ya?ml$`)
 	commentLine  = regexp.MustCompile(`(?m)^\s*#.*`)
@@ -89,8 +90,9 @@ func (s *scanner) readWrapper(dir, file, runner string) {
 		return
 	}
 	text := commentLine.ReplaceAllString(string(data), "")
-	if runner != "" && cifiles.MayRunApply(s.fsys, path.Dir(file), text) {
-		s.addApplier(runner, file)
+	listedByJob := runner == "" && forgeWorkflow.MatchString(file)
+	if !listedByJob && cifiles.MayRunApply(s.fsys, path.Dir(file), text) { // a CI system outside the repository may run a script
+		s.addApplier(cmp.Or(runner, "a script"), file)
 	}
 	w := s.wrappers[dir]
 	for _, m := range engineUse.FindAllStringSubmatch(text, -1) {
