@@ -3,6 +3,7 @@
 package cli
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"strings"
@@ -46,6 +47,16 @@ func TestAStateIsFollowedUntilItsRootIsRemoved(t *testing.T) {
 	w.said("the old state with 1 resource is left behind")
 	w.said("lost-state")
 	w.stateContains("a", "terraform_data", true)
+
+	// With other objects at the same addresses, the plan has no changes.
+	state, err := os.ReadFile(filepath.Join(w.targets, "a"))
+	other := strings.Replace(string(state), `"id": "`, `"id": "other-`, 1)
+	if err := errors.Join(err, os.WriteFile(filepath.Join(w.targets, "elsewhere"), []byte(other), 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	w.push(map[string]string{"a/main.tf": rootWithState("elsewhere") + "# again\n"})
+	w.expect(Refused, w.run("apply", flags))
+	w.said("lost-state")
 
 	gittest.Run(t, w.dir, "rm", "-rq", "a", "b")
 	w.push(map[string]string{"chant.config.json": plainRootsConfig("")})

@@ -244,6 +244,10 @@ var removalHistories = map[string]func(*estate){
 		e.has(0, "1,1,")
 		e.declareRoots(2, "c")
 		e.contains(e.plan(2).Set.Members["b"].Error, "still read by c")
+		e.edit(3, rootB, `bucket = "b"`, `bucket = "new"`)
+		e.contains(e.plan(3).Set.Members["b"].Error, "the old one is still read by c")
+		e.edit(3, rootC, `bucket = "b"`, `bucket = "new"`)
+		e.contains(e.stateChanges(3), "the new state has the same")
 	},
 	"a root that deployed code reads goes after that reader's change": func(e *estate) {
 		e.edit(1, rootB, "# b", backendOfB)

@@ -287,7 +287,13 @@ func (s *scope) bindMove(m *member) error {
 	}
 	m.planned.Inherited = len(s.former) > 0
 	m.planned.AheadBefore = s.aheadBefore[m.name]
-	d, err := digest.Of("environment-move", textList([]string{m.part.Member.PlanDigest.String(), move}))
-	m.part.Member.PlanDigest, m.planned.Planned.NoChanges = &d, false
+	return m.bindTo("environment-move", move)
+}
+
+// bindTo makes something that no resource shows a change of the member's plan.
+func (m *member) bindTo(purpose, text string) error {
+	d, err := digest.Of(purpose, textList([]string{m.part.Member.PlanDigest.String(), text}))
+	m.part.Member.PlanDigest = &d
+	m.planned.Planned.NoChanges = false
 	return err
 }

@@ -6,11 +6,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
@@ -133,11 +135,43 @@ func (c *stateCheck) check(ctx context.Context, m *member, before *scanned, last
 	if now.removals[m.name] != nil {
 		return nil
 	}
-	if left && stored.Resources+len(stored.Imports) == 0 {
-		c.deny(m, terraform.LostStateRule, lostState)
-	}
 	c.denyShared(ctx, m)
+	if left && stored.Resources+len(stored.Imports) == 0 {
+		return c.denyLostState(m)
+	}
 	return nil
+}
+
+// denyLostState also stops a plan without changes, which would otherwise pass without a gate.
+func (c *stateCheck) denyLostState(m *member) error {
+	c.deny(m, terraform.LostStateRule, lostState)
+	if !m.planned.Planned.NoChanges || m.part.Member.PlanDigest == nil {
+		return nil
+	}
+	return m.bindTo(terraform.LostStateRule, "")
+}
+
+// refuseLeftReaders fails the move of a state whose old place other roots still read. They would miss each later change.
+func (s *scope) refuseLeftReaders(root string, old tfscan.Location) error {
+	if !old.Resolved() || old == s.roots[root].State {
+		return nil
+	}
+	readsOnlyOld := func(read *tfscan.RemoteState) bool {
+		return slices.Contains(read.Locations, old) && !slices.Contains(read.Locations, s.roots[root].State)
+	}
+	var readers []string
+	for _, name := range slices.Sorted(maps.Keys(s.roots)) {
+		if s.roots[name].State == old { // it has taken the old state over
+			return nil
+		}
+		if slices.ContainsFunc(s.roots[name].RemoteStates, readsOnlyOld) {
+			readers = append(readers, name)
+		}
+	}
+	if len(readers) == 0 {
+		return nil
+	}
+	return failure.Refusef("the state of root %s changes location, but the old one is still read by %s; change those reads too", root, strings.Join(readers, ", "))
 }
 
 // lostState has no numbers, so that its waiver on a pull request also holds after the merge.
@@ -205,6 +239,9 @@ func (s *scope) twinsOf(root string) (twins []string) {
 // checkMove reads the state that a root had before the change.
 func (c *stateCheck) checkMove(ctx context.Context, m *member, before *scanned) error {
 	root := m.name
+	if err := c.in.scope.refuseLeftReaders(root, before.roots[root].State); err != nil {
+		return err
+	}
 	old, err := c.sessionAt(ctx, before)
 	if err == nil {
 		old, err = old.Open(ctx, stage.ForPlan)
@@ -226,9 +263,10 @@ func (c *stateCheck) checkMove(ctx context.Context, m *member, before *scanned) 
 	case now.Stored != nil && now.Stored.Resources == then.Stored.Resources && slices.Equal(slices.Sorted(maps.Keys(now.Stored.Objects)), slices.Sorted(maps.Keys(then.Stored.Objects))):
 		c.notices = append(c.notices, fmt.Sprintf("the state of root %s changes location; the new state has the same %s as the old one", root, resources(then.Stored.Resources)))
 	default:
-		c.notices = append(c.notices, fmt.Sprintf("the state of root %s changes location, and the old state with %s is left behind; migrate the state first, or restore its location", root, resources(then.Stored.Resources)))
+		c.notices = append(c.notices, fmt.Sprintf("the state of root %s changes location from %s to %s, and the old state with %s is left behind",
+			root, before.roots[root].ShownState(), c.in.scope.roots[root].ShownState(), resources(then.Stored.Resources)))
 		if now.Stored != nil && now.Stored.Lacks(then.Stored) {
-			c.deny(m, terraform.LostStateRule, lostState)
+			return c.denyLostState(m)
 		}
 	}
 	return nil
