@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -113,10 +114,10 @@ func (in Input) needsList(approve string) string {
 		switch {
 		case n.Final():
 			rows = append(rows, fmt.Sprintf("**Denied** in %s by policy %s: %s\n\n%sChange the plan. Nobody can waive this.\n",
-				Inline(n.Member), Inline(n.Rule), shortenText(n.Message, 300), in.otherCause(n.Member)))
+				Inline(n.Member), Inline(n.Rule), shortenText(n.Message, 300), in.otherCause(n)))
 		case n.Denied:
 			rows = append(rows, fmt.Sprintf("**Denied** in %s by policy %s: %s\n\n%sChange the plan, or have %s waive this with:\n\n%s",
-				Inline(n.Member), Inline(n.Rule), shortenText(n.Message, 300), in.otherCause(n.Member), who, Fence("", waiver(approve, n.Finding))))
+				Inline(n.Member), Inline(n.Rule), shortenText(n.Message, 300), in.otherCause(n), who, Fence("", waiver(approve, n.Finding))))
 		case n.Finding != "":
 			rows = append(rows, fmt.Sprintf("**Missing:** %s for the change to rule %s. If no owner is left, an administrator can use the approve line with %s in place of `approve`.\n",
 				who, Inline(n.Rule), Inline("waive "+n.Finding)))
@@ -146,7 +147,11 @@ func (in Input) ifOwnersWrote(n gate.Need) string {
 }
 
 // otherCause warns that a policy judges a root's whole plan, also what an open pull request inherits.
-func (in Input) otherCause(root string) string {
+func (in Input) otherCause(n gate.Need) string {
+	if n.Rule == terraform.StoredVariableRule { // its cause is in the credentials
+		return ""
+	}
+	root := n.Member
 	merges := in.Story.mergesIn(root)
 	if len(merges) == 0 || in.Story.Merged || in.Story.inheritsRoot(root) {
 		return ""

@@ -89,7 +89,7 @@ func (w *workdir) denyStoredVariables(p *engine.Planned) {
 	for _, name := range w.t.DifferingVars {
 		if v, declared := w.config.Variables[name]; declared && !v.Ephemeral {
 			p.Deny(plans.StoredVariableRule, 1, fmt.Sprintf(
-				"TF_VAR_%s differs between the plan and apply credentials, and %s. Declare the variable with ephemeral = true, or give both the same value.", name, effect))
+				"TF_VAR_%s differs between the plan and apply credentials, and %s. Give both the same value, or make the variable ephemeral if only providers, provisioners and write-only arguments use it.", name, effect))
 		}
 	}
 }

@@ -387,7 +387,7 @@ func (w *workdir) succeed(ctx context.Context, c call) (exec.Result, error) {
 // readOnly is what the system says of a write outside a member's own directories.
 const readOnly = "read-only file system"
 
-const statesAreReadOnly = "Plans and hooks can only read writablePaths (--writable on the command line). " +
+const statesAreReadOnly = "Plans and hooks can only read the directories of writablePaths and --writable. " +
 	"Write to $TMPDIR or the root's directory, or move the write to a resource or a command step."
 
 // wasDeniedStates reports whether an error is about a write to Config.Writable that the sandbox refused.

@@ -47,7 +47,7 @@ func (c *stateCheck) checkTakenOver(m *member, other string, isNew bool) error {
 	case isNew || len(c.in.scope.importFiles(other)) > 0:
 		return failure.Refusef("root %s now manages its %s too", other, shared)
 	}
-	c.deny(m, terraform.SameObjectRule, fmt.Sprintf("it destroys %s, and root %s has an object with the same ID; if that is the same object, forget it with a removed block first", shared, other))
+	c.deny(m, terraform.SameObjectRule, fmt.Sprintf("it destroys %s, and root %s has an object with the same ID; if that is the same object, first forget it with a removed block that does not destroy", shared, other))
 	return nil
 }
 
@@ -89,7 +89,7 @@ func (c *stateCheck) denyShared(ctx context.Context, m *member) {
 	c.readObjects(ctx, others)
 	for _, root := range others {
 		if shared := own.DestroysFrom(cmp.Or(c.found[root].Stored, &terraform.Stored{})); shared != "" {
-			c.deny(m, terraform.SameObjectRule, fmt.Sprintf("it destroys %s, which root %s manages too; forget it with a removed block instead", shared, root))
+			c.deny(m, terraform.SameObjectRule, fmt.Sprintf("it destroys %s, which root %s manages too; forget it instead, with a removed block that does not destroy", shared, root))
 		}
 	}
 }
