@@ -9,8 +9,8 @@ var scoped = []mutant{
 		old: "e.Components == nil || e.Lists(component)", new: "true", killers: "./app/internal/stages/planning", run: "TestSelection",
 	},
 	{
-		name: "environment: a move needs no approval", function: "bindMove",
-		old: "= &d, false", new: "= &d, m.planned.Planned.NoChanges", killers: "./cmd/chant", run: "TestScripts/env_move", slow: true,
+		name: "environment: a move needs no approval", function: "bindTo",
+		old: "NoChanges = false", new: "NoChanges = m.planned.Planned.NoChanges && true", killers: "./cmd/chant", run: "TestScripts/env_move", slow: true,
 	},
 	{
 		name: "remote state: it is not read again before the apply", function: "changedInputs",
