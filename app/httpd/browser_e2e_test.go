@@ -28,7 +28,7 @@ func TestABrowserFollowsARunToItsEnd(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	proxy := httputil.NewSingleHostReverseProxy(behind)
+	proxy := unseenProxy(behind)
 	proxy.FlushInterval = -1
 	fetched, followed := make(chan bool, 20), make(chan bool, 20)
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -77,7 +77,7 @@ func TestABrowserLooksAgainAtARunThatWaitsForAPerson(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	proxy, fetched := httputil.NewSingleHostReverseProxy(behind), make(chan bool, 20)
+	proxy, fetched := unseenProxy(behind), make(chan bool, 20)
 	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		proxy.ServeHTTP(w, r)
 		if r.URL.Path == page {
@@ -145,6 +145,11 @@ func TestABrowserFindsAResourceAndItsChanges(t *testing.T) {
 	b.Look("runs-without-idle")
 	b.Follow(`a[href="/runs?all=1"]`)
 	b.WaitText("Hide the runs that did nothing")
+}
+
+// unseenProxy adds no forwarding header, which a server without a token refuses.
+func unseenProxy(target *url.URL) *httputil.ReverseProxy {
+	return &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { r.SetURL(target) }}
 }
 
 func await(t *testing.T, what string, happened <-chan bool) {
