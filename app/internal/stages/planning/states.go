@@ -136,7 +136,8 @@ func (c *stateCheck) check(ctx context.Context, m *member, before *scanned, last
 		return nil
 	}
 	c.denyShared(ctx, m)
-	if left && stored.Resources+len(stored.Imports) == 0 {
+	discarded := now.roots[m.name] != nil && now.roots[m.name].State.Backend() == "inmem" // it stores nothing
+	if left && !discarded && stored.Resources+len(stored.Imports) == 0 {
 		return c.denyLostState(m)
 	}
 	return nil
