@@ -15,6 +15,9 @@ import (
 func TestAPullRequestAppliedByAPipelineIsShownSo(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
+	// Where it applies on merge, the server believes only its own records.
+	manual := strings.ReplaceAll(w.main("chant.workspace.json"), `"applyOnMerge": true`, `"applyOnMerge": false`)
+	must(t)(w.Repo.Commit("main", map[string]string{"chant.workspace.json": manual}, w.Alice))
 	defer w.serve()()
 	d, err := digest.Parse("jcs1-sha256:" + strings.Repeat("a", 64))
 	if err != nil {
@@ -22,7 +25,11 @@ func TestAPullRequestAppliedByAPipelineIsShownSo(t *testing.T) {
 	}
 	mergeAndRecord := func(pr *forgetest.Pull, via string) (merge string) {
 		before := must(t)(w.Repo.Head("main")).(string)
-		merge = w.merge(pr)
+		merge, err := pr.Merge("merge", w.Alice)
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.awaitRecord(merge)
 		applied := string(record.Apply{
 			Commit: merge, Base: before, Env: "prod", Digest: d, Via: via, ApprovedBy: []string{"github:alice"}, Timestamp: "2026-11-30T11:00:00.000Z",
 		}.JSON())

@@ -28,7 +28,8 @@ func TestAWSEstate(t *testing.T) {
 	testenv.Program(t, "gitea")
 	testenv.Sandbox(t)
 	mirror, aws := testenv.Providers(t), startCloud(t)
-	w := newWorld(t, t.TempDir(), applyEstate(t, aws, mirror))
+	w := newWorld(t, t.TempDir(), nil)
+	w.commit("bob", "main", applyEstate(t, aws, mirror)) // not alice, who approves
 	w.serveProgram(aws, mirror)
 	prodBefore := storedStates(t, aws, "prod")
 

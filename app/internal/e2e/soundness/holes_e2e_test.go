@@ -142,7 +142,7 @@ func TestARoundIsOpenedByWhoMayWhenItApplies(t *testing.T) {
 		})
 		w.approvedByHand("green-"+merge[:12], "pr-apply-round-2", w.principal("alice"))
 		must(w.Forge.As(w.Bob).Comment(pr, "chant apply"))(t)
-		w.awaitNote(pr, "is not among the approvers of env prod")
+		w.awaitNote(pr, "is not from a comment, a review or a button, and is not signed")
 		w.holds("app", "")
 		bobOpens(w, pr, merge)
 	})
