@@ -16,8 +16,7 @@ func TestAPullRequestAppliedByAPipelineIsShownSo(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	// Where it applies on merge, the server believes only its own records.
-	manual := strings.ReplaceAll(w.main("chant.workspace.json"), `"applyOnMerge": true`, `"applyOnMerge": false`)
-	must(t)(w.Repo.Commit("main", map[string]string{"chant.workspace.json": manual}, w.Alice))
+	w.edit("chant.workspace.json", `"applyOnMerge": true`, `"applyOnMerge": false`)
 	defer w.serve()()
 	d, err := digest.Parse("jcs1-sha256:" + strings.Repeat("a", 64))
 	if err != nil {

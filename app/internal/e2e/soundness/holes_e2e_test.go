@@ -126,12 +126,29 @@ func TestARoundIsOpenedByWhoMayWhenItApplies(t *testing.T) {
 		w.holds("app", "")
 		bobOpens(w, pr, merge)
 	})
+	onlyBob := func(w *world) *forgetest.Pull {
+		stricter := p
+		stricter.envs = []object{{"name": "prod", "branch": "main", "applyOnMerge": true, "approvers": []string{w.principal("bob")}}}
+		return w.propose("rule", map[string]string{"chant.workspace.json": w.files(stricter)["chant.workspace.json"]})
+	}
+	t.Run("a merge takes its approver off the list before the first step", func(t *testing.T) {
+		t.Parallel()
+		w, pr, merge := waits(t)
+		rule := onlyBob(w)
+		w.awaitNote(rule, "chant plan")
+		planning := w.tool.at(t, "plan", "start")
+		w.approveRound(pr, merge, "pr-apply-round-2")
+		planning.wait(w.ctx)
+		must(rule.Merge("merge", w.Alice))(t)
+		planning.release()
+		w.awaitNote(pr, "is not among the approvers of env prod")
+		w.holds("app", "")
+		bobOpens(w, pr, merge)
+	})
 	t.Run("a merge changed who may approve", func(t *testing.T) {
 		t.Parallel()
 		w, pr, merge := waits(t)
-		stricter := p
-		stricter.envs = []object{{"name": "prod", "branch": "main", "applyOnMerge": true, "approvers": []string{w.principal("bob")}}}
-		rule := w.propose("rule", map[string]string{"chant.workspace.json": w.files(stricter)["chant.workspace.json"]})
+		rule := onlyBob(w)
 		sha := must(rule.Merge("merge", w.Alice))(t)
 		w.await("the record of the rule", func() bool { return len(w.onLedger("_merges/prod/"+sha[:2]+"/"+sha)) > 0 })
 		// Whoever that merge took off the list is told so, and what they write by hand does
