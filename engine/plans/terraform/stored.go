@@ -4,6 +4,7 @@ import (
 	"maps"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/engine/digest"
 )
@@ -24,6 +25,8 @@ type Stored struct {
 	Imports map[string]string `json:"-"`
 	// Destroys has those of Objects that the plan deletes or replaces, by the hashes of their identities.
 	Destroys map[string]string `json:"destroys,omitempty"`
+	// DeletedTypes are the types of the real objects that the plan deletes and does not replace, sorted.
+	DeletedTypes []string `json:"deletedTypes,omitempty"`
 	// Created is engine.Outcome.Created, once the plan has applied.
 	Created map[string]string `json:"created,omitempty"`
 
@@ -57,6 +60,11 @@ func StoredBefore(plan digest.Value, lineage string) *Stored {
 		}
 	}
 	s.SetDestroys(destroyed)
+	for _, r := range s.deletes {
+		s.DeletedTypes = append(s.DeletedTypes, textOf(r, "type"))
+	}
+	slices.Sort(s.DeletedTypes)
+	s.DeletedTypes = slices.Compact(s.DeletedTypes)
 	s.Empty = s.Resources+plan.Get("resource_drift").Len() == 0
 	for _, output := range items(plan.Get("output_changes")) {
 		s.Empty = s.Empty && output.Get("before").IsNull()
@@ -80,14 +88,30 @@ func (s *Stored) SetDestroys(objects map[string]string) {
 	}
 }
 
-// DestroysFrom returns the address of an object that this plan destroys, and that another state keeps or imports.
-// It returns "" if there is none.
-func (s *Stored) DestroysFrom(other *Stored) string {
+// DestroyedTypes returns the types of Destroys, sorted.
+func (s *Stored) DestroyedTypes() []string {
+	types := map[string]bool{}
+	for _, address := range s.Destroys {
+		types[typeAt(address)] = true
+	}
+	return slices.Sorted(maps.Keys(types))
+}
+
+func typeAt(address string) string {
+	kind, _, _ := strings.Cut(address, ".")
+	return kind
+}
+
+// DestroysFrom returns the address of an object of one of some types that this plan destroys, and that another
+// state keeps or imports. It returns "" if there is none.
+func (s *Stored) DestroysFrom(other *Stored, types []string) string {
 	kept := slices.AppendSeq(slices.Collect(maps.Keys(other.Objects)), maps.Keys(other.Imports))
 	slices.Sort(kept)
 	for _, id := range kept {
-		if hash := hashOf(id); s.Destroys[hash] != "" && other.Destroys[hash] == "" {
-			return s.Destroys[hash]
+		hash := hashOf(id)
+		address := s.Destroys[hash]
+		if address != "" && other.Destroys[hash] == "" && slices.Contains(types, typeAt(address)) {
+			return address
 		}
 	}
 	return ""

@@ -2,6 +2,7 @@ package terraform
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 
 	"github.com/chant-bot/chant/engine/changeset"
@@ -64,8 +65,14 @@ func TestComparingTheObjectsOfTwoStates(t *testing.T) {
 	} {
 		own := storedFor(t, tt.own)
 		other := storedFor(t, tt.other)
-		if own.DestroysFrom(other) != tt.destroys || own.Lacks(other) != tt.lacks {
-			t.Errorf("%+v: destroys %q, lacks %t", tt, own.DestroysFrom(other), own.Lacks(other))
+		if destroys := own.DestroysFrom(other, own.DestroyedTypes()); destroys != tt.destroys || own.Lacks(other) != tt.lacks {
+			t.Errorf("%+v: destroys %q, lacks %t", tt, destroys, own.Lacks(other))
+		}
+		if got := own.DestroysFrom(other, []string{"u"}); got != "" {
+			t.Errorf("%+v: destroys %q of another type", tt, got)
+		}
+		if deleted := slices.Equal(own.DeletedTypes, []string{"t"}); deleted != (tt.own == deletes) {
+			t.Errorf("%+v: the deleted types are %q", tt, own.DeletedTypes)
 		}
 	}
 }

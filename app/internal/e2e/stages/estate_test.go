@@ -247,6 +247,7 @@ func (p *valuePlanner) Plan(_ context.Context, t engine.Target, _ engine.Sink) (
 		}
 		if m[2] == destroyed && p.state[m[1]] != "" {
 			stored.SetDestroys(map[string]string{m[1]: "a." + m[1]})
+			stored.DeletedTypes = []string{"a"}
 		}
 		if state[m[1]], next[m[1]] = p.state[m[1]], m[2]; p.state[m[1]] != m[2] {
 			part.Entries = append(part.Entries, changeset.Entry{

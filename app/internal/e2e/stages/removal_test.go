@@ -227,11 +227,17 @@ var removalHistories = map[string]func(*estate){
 		e.mergeUnapproved(1, rootC, "# c", "import { to = a.b }\n# b = 1\n# c")
 		e.has(0, "1,1,")
 		e.edit(3, rootB, "= 1", "= "+destroyed)
-		e.contains(fmt.Sprint(e.plan(3).Set.Side().Objections("b")), "it destroys a.b, which root c manages too")
+		e.contains(fmt.Sprint(e.plan(3).Set.Side().Objections("b")), "it destroys a.b, and root c has an object with the same ID")
 		e.declareRoots(2, "c")
 		e.contains(e.plan(2).Set.Members["b"].Error, "root c now manages its a.b")
 		e.mergeUnapproved(4, rootC, "import { to = a.b }\n", "")
 		e.has(0, "1,1,")
+		for i, code := range []string{"resource a b {}", `module m { source = "acme/m/a" }`} {
+			pull := 6 + i
+			e.edit(pull, rootC, "# c", code+"\n# c")
+			e.edit(pull, rootB, "= 1", "= "+destroyed)
+			e.contains(fmt.Sprint(e.plan(pull).Set.Side().Objections("b")), "it destroys a.b, and root c has an object with the same ID")
+		}
 		e.declareRoots(5, "c")
 		e.contains(fmt.Sprint(e.plan(5).Set.Side().Objections("b")), "root c has an object with the same ID")
 		e.waive(5, "b")

@@ -123,7 +123,7 @@ func (p *planner) needsIdentities(component string) bool {
 		}
 		for _, root := range p.components[component].Roots() {
 			// Terragrunt can generate an import block.
-			if now.roots[root] == nil || !r.old.in.scope.hasState(now.stateOf(root)) || now.unitOf(root) != nil || len(now.importFiles(root)) > 0 {
+			if now.roots[root] == nil || !r.old.in.scope.hasState(now.stateOf(root)) || now.unitOf(root) != nil || len(now.readCode(root).importing) > 0 {
 				return true
 			}
 		}

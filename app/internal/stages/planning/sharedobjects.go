@@ -9,7 +9,8 @@ import (
 	"os"
 	"path"
 	"slices"
-	"strings"
+
+	"github.com/hashicorp/hcl/v2"
 
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
@@ -32,6 +33,9 @@ func (c *stateCheck) readObjects(ctx context.Context, roots []string) {
 	}
 	parallel.Each(c.Parallel(), reads, func(r *read) { r.found = c.inspect(ctx, r.root) })
 	for _, r := range reads {
+		if plan := c.found[r.root].Stored; plan != nil && r.found.Stored != nil {
+			r.found.Stored.Destroys = plan.Destroys
+		}
 		c.found[r.root] = r.found
 		c.unnamed[r.root] = false
 	}
@@ -44,10 +48,10 @@ func (c *stateCheck) checkTakenOver(m *member, other string, isNew bool) error {
 	switch {
 	case shared == "":
 		return nil
-	case isNew || len(c.in.scope.importFiles(other)) > 0:
+	case isNew || len(c.codeOf(other).importing) > 0:
 		return failure.Refusef("root %s now manages its %s too", other, shared)
 	}
-	c.deny(m, terraform.SameObjectRule, fmt.Sprintf("it destroys %s, and root %s has an object with the same ID; if that is the same object, first forget it with a removed block that does not destroy", shared, other))
+	c.denySameID(m, shared, other)
 	return nil
 }
 
@@ -62,60 +66,90 @@ func (c *stateCheck) sharedWith(root string, objects map[string]string) string {
 	return ""
 }
 
-// denyShared denies the destroy of an object that another root imports, or has imported with a block that it still has.
-// To read every state for each destroy would take too long.
+// denyShared denies the destroy of an object that another root has too. Only its state can tell, because someone
+// may have imported the object by hand.
 func (c *stateCheck) denyShared(ctx context.Context, m *member) {
 	own := m.planned.Planned.Stored
 	if len(own.Destroys) == 0 {
 		return
 	}
-	if c.imports == nil {
-		c.imports = map[string]tffiles.Module{}
-		for root := range c.in.scope.roots {
-			c.imports[root] = c.in.scope.importFiles(root)
+	suspects := map[string][]string{}
+	for root := range c.in.scope.roots {
+		if types := c.codeOf(root).mayShare(own); root != m.name && len(types) > 0 {
+			suspects[root] = types
 		}
 	}
-	destroyed := map[string]bool{}
-	for _, address := range own.Destroys {
-		kind, _, _ := strings.Cut(address, ".")
-		destroyed[kind] = true
-	}
-	var others []string
-	for _, root := range slices.Sorted(maps.Keys(c.imports)) {
-		if root != m.name && namesType(c.imports[root], destroyed) {
-			others = append(others, root)
-		}
-	}
+	others := slices.Sorted(maps.Keys(suspects))
 	c.readObjects(ctx, others)
 	for _, root := range others {
-		if shared := own.DestroysFrom(cmp.Or(c.found[root].Stored, &terraform.Stored{})); shared != "" {
-			c.deny(m, terraform.SameObjectRule, fmt.Sprintf("it destroys %s, which root %s manages too; forget it instead, with a removed block that does not destroy", shared, root))
+		theirs := cmp.Or(c.found[root].Stored, &terraform.Stored{})
+		if shared := own.DestroysFrom(theirs, suspects[root]); shared != "" {
+			c.denySameID(m, shared, root)
 		}
 	}
 }
 
-func namesType(files tffiles.Module, types map[string]bool) bool {
-	for kind := range types {
-		if slices.ContainsFunc(files, func(f tffiles.File) bool { return bytes.Contains(f.Text, []byte(kind+".")) }) {
-			return true
-		}
-	}
-	return false
+func (c *stateCheck) denySameID(m *member, address, other string) {
+	c.deny(m, terraform.SameObjectRule, fmt.Sprintf("it destroys %s, and root %s has an object with the same ID; if that is the same object, first forget it with a removed block that does not destroy", address, other))
 }
 
-// importFiles returns the files of a root and its local modules that have an import block.
-func (s *scanned) importFiles(root string) (found tffiles.Module) {
+// rootCode is the files of a root and its local modules.
+type rootCode struct {
+	files tffiles.Module
+	// importing has those with an import block.
+	importing tffiles.Module
+	// partial says that more code is downloaded.
+	partial bool
+}
+
+// mayShare returns the types that a plan destroys, and for which this root's state is worth reading. A replacement is
+// routine and gives no object away, so only an import block is reason enough to look for it.
+func (r rootCode) mayShare(plan *terraform.Stored) (types []string) {
+	for _, kind := range plan.DestroyedTypes() {
+		deleted := slices.Contains(plan.DeletedTypes, kind)
+		if mentions(r.importing, kind+".") || deleted && r.mayDeclare(kind) {
+			types = append(types, kind)
+		}
+	}
+	return types
+}
+
+func (r rootCode) mayDeclare(kind string) bool {
+	if r.partial {
+		return true
+	}
+	return mentions(r.files, kind) && slices.ContainsFunc(r.files.Blocks("resource"), func(b *hcl.Block) bool { return b.Labels[0] == kind })
+}
+
+func mentions(files tffiles.Module, text string) bool {
+	return slices.ContainsFunc(files, func(f tffiles.File) bool { return bytes.Contains(f.Text, []byte(text)) })
+}
+
+func (c *stateCheck) codeOf(root string) rootCode {
+	if _, known := c.code[root]; !known {
+		c.code[root] = c.in.scope.readCode(root)
+	}
+	return c.code[root]
+}
+
+func (s *scanned) readCode(root string) (code rootCode) {
 	tree, err := os.OpenRoot(s.checkout.Dir)
 	if err != nil { // then it has no plan either
-		return nil
+		return code
 	}
 	defer tree.Close()
+	scan := s.roots[root]
 	own := path.Join(s.project.Dir, s.project.Roots[root].Dir)
-	for _, dir := range append([]string{own}, s.roots[root].Uses...) {
+	for _, dir := range append([]string{own}, scan.Uses...) {
 		files, _ := tffiles.Load(tree.FS(), dir, tffiles.AnyPlanner) // its own plan reports a fault
-		found = append(found, slices.DeleteFunc(files, lacksImport)...)
+		code.files = append(code.files, files...)
 	}
-	return found
+	code.importing = slices.DeleteFunc(slices.Clone(code.files), lacksImport)
+	code.partial = slices.ContainsFunc(code.files.Blocks("module"), tffiles.IsRemote)
+	if scan.Unit != nil && scan.Unit.Remote {
+		code.partial = true
+	}
+	return code
 }
 
 func lacksImport(file tffiles.File) bool { return len(tffiles.Module{file}.Blocks("import")) == 0 }

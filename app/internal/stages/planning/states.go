@@ -15,7 +15,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -28,7 +27,7 @@ type stateCheck struct {
 	found map[string]engine.Planned // by root
 	// unnamed has the roots whose plans are reused or from another worker. Those lack their objects.
 	unnamed map[string]bool
-	imports map[string]tffiles.Module // see importFiles; nil until a destroy needs it
+	code    map[string]rootCode // see codeOf
 	notices []string
 }
 
@@ -41,7 +40,7 @@ func (p *planner) checkStates(ctx context.Context, members []*member) ([]string,
 	if !p.in.tracksStates() {
 		return nil, nil
 	}
-	c := &stateCheck{planner: p, found: map[string]engine.Planned{}, unnamed: map[string]bool{}}
+	c := &stateCheck{planner: p, found: map[string]engine.Planned{}, unnamed: map[string]bool{}, code: map[string]rootCode{}}
 	if p.in.hasStateNotices() {
 		c.notices = slices.Concat(p.in.scope.notices, p.stepNotices(ctx, members))
 	} else {
@@ -128,7 +127,8 @@ func (c *stateCheck) check(ctx context.Context, m *member, before *scanned, last
 	if err != nil || stored == nil {
 		return err
 	}
-	left := last.LeftFor(stored.Lineage, stored.Empty)
+	discarded := now.roots[m.name] != nil && now.roots[m.name].State.Backend() == "inmem" // it stores nothing
+	left := !discarded && last.LeftFor(stored.Lineage, stored.Empty)
 	if left && len(c.notices) == said {
 		c.notices = append(c.notices, fmt.Sprintf("root %s does not have the state of its last apply, which had %s; check the backend settings and the credentials", m.name, resources(last.Resources)))
 	}
@@ -136,8 +136,7 @@ func (c *stateCheck) check(ctx context.Context, m *member, before *scanned, last
 		return nil
 	}
 	c.denyShared(ctx, m)
-	discarded := now.roots[m.name] != nil && now.roots[m.name].State.Backend() == "inmem" // it stores nothing
-	if left && !discarded && stored.Resources+len(stored.Imports) == 0 {
+	if left && stored.Resources+len(stored.Imports) == 0 {
 		return c.denyLostState(m)
 	}
 	return nil

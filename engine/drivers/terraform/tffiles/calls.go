@@ -4,6 +4,8 @@ import (
 	"io/fs"
 	"path"
 	"strings"
+
+	"github.com/hashicorp/hcl/v2"
 )
 
 // Reachable returns a module and the local modules that it calls at any depth, by directory.
@@ -17,9 +19,8 @@ func Reachable(tree fs.FS, start, planner string) (modules map[string]Module, re
 		}
 		modules[dir], _ = Load(tree, dir, planner)
 		for _, call := range modules[dir].Blocks("module") {
-			source, _ := Literal(Argument(call.Body, "source"))
-			source = strings.ReplaceAll(source, `\`, "/")
-			if first, _, _ := strings.Cut(source, "/"); first != "." && first != ".." {
+			source := sourceOf(call)
+			if IsRemote(call) {
 				remote = true
 			} else if info, err := fs.Stat(tree, path.Join(dir, source)); err == nil && info.IsDir() {
 				queue = append(queue, path.Join(dir, source))
@@ -27,4 +28,15 @@ func Reachable(tree fs.FS, start, planner string) (modules map[string]Module, re
 		}
 	}
 	return modules, remote
+}
+
+// IsRemote reports whether the source of a module block is not a literal local path.
+func IsRemote(call *hcl.Block) bool {
+	first, _, _ := strings.Cut(sourceOf(call), "/")
+	return first != "." && first != ".."
+}
+
+func sourceOf(call *hcl.Block) string {
+	source, _ := Literal(Argument(call.Body, "source"))
+	return strings.ReplaceAll(source, `\`, "/")
 }
