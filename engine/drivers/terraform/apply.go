@@ -121,7 +121,7 @@ func (w *workdir) supervise(ctx context.Context, supervised, hold string, sink e
 	if err != nil {
 		return false, res, err
 	}
-	args := slices.Concat([]string{"apply", "-input=false", "-no-color", "-lock=true", w.lockTimeout()}, parallelismFlag(w.t.Root.Parallelism), again)
+	args := slices.Concat(w.applyArgs(), again)
 	cmd, err := w.command(call{args: append(args, filepath.Join(w.scratch, savedPlan)), sink: sink, detached: true, proxies: w.savedProxies(ctx, w.types, sink)})
 	if err != nil {
 		return false, res, err
@@ -156,6 +156,15 @@ func (w *workdir) supervise(ctx context.Context, supervised, hold string, sink e
 	}
 	w.log(sink, string(res.Stderr))
 	return s != nil && !errors.Is(err, exec.ErrNotStarted), res, err
+}
+
+func (w *workdir) applyArgs() []string {
+	args := []string{"apply", "-input=false", "-no-color", "-lock=true", w.lockTimeout()}
+	if w.t.Destroy && w.since("tofu", 12) {
+		// Otherwise a destroy that forgets resources, as planned, ends with an error.
+		args = append(args, "-suppress-forget-errors")
+	}
+	return append(args, parallelismFlag(w.t.Root.Parallelism)...)
 }
 
 // unknown is the outcome of an apply whose end nobody saw. The tool may have come to it.
