@@ -27,6 +27,9 @@ func mergeRequest(d webhooks.Delivery, p *payload) (engine.Event, error) {
 	case "close", "merge":
 		return engine.ChangeClosed{Repo: d.Repo, Number: number}, nil
 	case "approval", "approved", "unapproval", "unapproved":
+		if p.Attributes.System { // a push has reset approvals, and the sender is the pusher
+			return engine.ReviewChanged{Repo: d.Repo, Number: number}, nil
+		}
 		// Which of them comes depends on rules and tier; approvals are read from
 		// the forge.
 		withdraws := strings.HasPrefix(d.Action, "un")

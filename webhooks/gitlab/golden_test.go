@@ -189,3 +189,14 @@ func FuzzDecode(f *testing.F) {
 		}
 	})
 }
+
+func TestAResetOfApprovalsNamesNoReviewer(t *testing.T) {
+	t.Parallel()
+	d, err := decode(headers("merge_request"), hooktest.Read(t, "testdata/merge_request-approvals_reset_by_push.json"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if want := (engine.ReviewChanged{Repo: infra, Number: 5}); d.Decoded != want {
+		t.Errorf("decoded %+v", d.Decoded)
+	}
+}
