@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // Stack is a chain of GitHub pull requests, each into the branch of the one below.
@@ -27,8 +28,11 @@ func (r *Repo) Stack(by *User, layers ...*Pull) *Stack {
 	return s
 }
 
-// Merge lands top and the open layers below it in one push, and returns the trunk's new tip. "merge" makes
-// one commit for all of them. The layers above are rebased, and the lowest of them then targets the trunk.
+// MergeAsOne is the method with which GitHub merged a stack until October 2026: one merge commit for all layers.
+const MergeAsOne = "merge as one"
+
+// Merge lands top and the open layers below it in one push, each with its own commit, and returns the trunk's new tip.
+// The layers above are rebased, and the lowest of them then targets the trunk.
 func (s *Stack) Merge(top *Pull, method string, by *User) (tip string, err error) {
 	r, n := top.Repo, slices.Index(s.layers, top)+1
 	err = r.changing(by, func(ctx context.Context) error {
@@ -37,15 +41,15 @@ func (s *Stack) Merge(top *Pull, method string, by *User) (tip string, err error
 		open := slices.DeleteFunc(slices.Clone(s.layers[:n]), func(p *Pull) bool { return p.state != "open" })
 		for i, p := range open {
 			switch {
-			case method != "merge":
+			case method != MergeAsOne:
 				tip, _, err = p.land(ctx, method, by, tip)
 			case i == 0:
-				tip, _, err = top.land(ctx, method, by, tip)
+				tip, _, err = top.land(ctx, "merge", by, tip)
 			}
 			if err != nil {
 				return err
 			}
-			p.method = method
+			p.method = strings.TrimSuffix(method, " as one")
 			if err := p.merged(ctx, by, tip, []string{tip}); err != nil {
 				return err
 			}

@@ -23,9 +23,9 @@ func (w *world) stack() (s *forgetest.Stack, lower, upper *forgetest.Pull) {
 func stacks() []conform {
 	onlyGitHub := allBut(engine.GitHub, "only GitHub has stacks")
 	var all []conform
-	for _, c := range [][2]string{{"merge", "merged as part of #2"}, {"squash", "superseded"}} {
+	for _, c := range [][2]string{{forgetest.MergeAsOne, "merged as part of #2"}, {"merge", "superseded"}, {"squash", "superseded"}} {
 		method, ofLower := c[0], c[1]
-		all = append(all, conform{name: "the top approval covers a stack that lands by " + method, lacking: onlyGitHub, run: func(w *world) {
+		all = append(all, conform{name: "approvals cover a stack that lands by " + method, lacking: onlyGitHub, run: func(w *world) {
 			s, lower, upper := w.stack()
 			w.approved(lower)
 			w.approved(upper)
