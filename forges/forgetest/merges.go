@@ -56,6 +56,34 @@ func (p *Pull) BeginSquash(by *User) (sha string, finish func() error, err error
 	}, err
 }
 
+// UpdateBranch merges the base branch into the head, as the button does. On GitHub, the approvals of the old head
+// then name the new one.
+func (p *Pull) UpdateBranch(by *User) (sha string, err error) {
+	r := p.Repo
+	err = r.changing(by, func(ctx context.Context) error {
+		tree, clean, err := r.mergeTree(ctx, p.head.sha, p.baseTip())
+		if err != nil {
+			return err
+		}
+		if !clean {
+			return notMergeable()
+		}
+		message := fmt.Sprintf("Merge branch '%s' into %s\n", p.base.branch, p.head.branch)
+		sha, err = r.commitTree(ctx, tree, []string{p.head.sha, p.baseTip()}, by.Person(), p.f.presser(by), p.f.now(), message)
+		if err != nil {
+			return err
+		}
+		_, onGitHub := p.f.dialect.(github)
+		for _, v := range p.approvers() {
+			if onGitHub && v.sha == p.head.sha {
+				v.sha = sha
+			}
+		}
+		return r.updateRef(ctx, "refs/heads/"+p.head.branch, sha)
+	})
+	return sha, err
+}
+
 // linked is false for the first seconds after a merge, when GitHub does not yet list the
 // pull request for its commits.
 func (p *Pull) linked() bool { return p.f.now().Sub(p.mergedAt) >= 10*time.Second }

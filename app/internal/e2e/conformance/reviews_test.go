@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges/forgetest"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -50,6 +51,23 @@ func reviewCases() []conform {
 			w.eventually("the run to end", func() bool { return !strings.Contains(w.note(pr), ": applying") })
 			w.holds("first")
 			w.status(pr.Head(), "chant/apply", "pending", "not covered")
+		}},
+		{name: "the approve button does not follow an updated branch to a new plan", lacking: allBut(engine.GitHub, "only GitHub moves a review"), policy: on, run: func(w *world) {
+			pr := w.propose("second")
+			w.planned(pr)
+			w.clicks(w.alice, pr)
+			w.noted(pr, "Approved by")
+			w.succeeds(os.WriteFile(w.state, []byte(`"drifted"`), 0o600))
+			must(w.repo.Commit("main", map[string]string{"README.md": "Docs.\n"}, w.alice))(w.t)
+			head := must(pr.UpdateBranch(w.bob))(w.t)
+			if moved := pr.Reviews()[0].Commit; moved != head {
+				w.t.Fatalf("the review names %s, not the new head", moved)
+			}
+			w.noted(pr, "drifted")
+			w.noted(pr, "waits for 1 approval")
+			w.says(w.carol, pr, "chant explain")
+			w.idle()
+			w.hasApprovals(pr, 1)
 		}},
 		{name: "the approve button does not choose between two plans of one commit", lacking: gitLabOnly, policy: on, run: func(w *world) {
 			pr := w.propose("second")

@@ -280,6 +280,9 @@ var centralCases = map[string]struct {
 		w.approves(p, "pr-1", "alice")
 		forgetest.Must(w.forge.As(w.forge.User("robot-admin")).Review(p, "APPROVE", ""))
 		w.status(p, "chant/plan", "success", "")
+		forgetest.Must(w.repo.Commit("main", map[string]string{"README.md": "Docs.\n"}, w.forge.User("alice")))
+		forgetest.Must(p.UpdateBranch(w.forge.User("bob"))) // GitHub moves the review to the new head
+		w.status(p, "chant/plan", "success", "")
 		forged := w.propose("b", "second")
 		w.approves(forged, "pr-2", "alice")
 		w.editLedger("_gates/pr-2.jsonl", copyAs("alice", "robot-admin"))

@@ -86,7 +86,7 @@ func (s *Site) olderOnForge(ctx context.Context, member string, r gate.Record) (
 	if _, id, byReview := r.Review(); byReview {
 		reviews, err := ApprovingReviews(ctx, s.Forge, s.Repo, number)
 		return slices.ContainsFunc(reviews, func(review forges.Review) bool {
-			return review.ID == id && s.isAccount(review.Author, r) && cmp.Or(review.Commit, r.Head) == r.Head
+			return review.ID == id && s.isAccount(review.Author, r) && s.mayBeOf(review, r.Head)
 		}), err
 	}
 	commented, err := ReadCommented(ctx, s, number)
@@ -94,6 +94,12 @@ func (s *Site) olderOnForge(ctx context.Context, member string, r gate.Record) (
 		return false, nil
 	}
 	return err == nil && commented(r), err
+}
+
+// mayBeOf reports whether a review may have been given for a head. GitHub moves a review to the new head when
+// the branch is updated.
+func (s *Site) mayBeOf(review forges.Review, head string) bool {
+	return s.Repo.Instance.Kind == engine.GitHub || cmp.Or(review.Commit, head) == head
 }
 
 func (s *Site) predatesRules(ctx context.Context, member string, r gate.Record) (bool, error) {
