@@ -21,10 +21,12 @@ type Inspector interface {
 // ErrNeedsPaidPlan means that the repository's plan has no rules for refs, so that none is protected.
 var ErrNeedsPaidPlan = errors.New("the repository's plan cannot protect branches or tags")
 
-// Access is a permission, role or scope.
+// Access is a permission, role, scope or version.
 type Access struct {
 	Name, UsedFor string
 	Optional      bool
+	// Fix is the next step, unless that is to grant a permission.
+	Fix string
 }
 
 // Webhook is a webhook as the forge reports it.

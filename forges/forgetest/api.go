@@ -150,6 +150,9 @@ func (c *call) run(rt route) (int, any, *APIError) {
 	c.f.mu.Lock()
 	defer c.f.mu.Unlock()
 	c.w.Header().Set("Date", c.f.now().Format(http.TimeFormat))
+	if err := c.checkVersion(); err != nil {
+		return 0, nil, err
+	}
 	if rt.caller == byAnyone {
 		return rt.handle(c)
 	}

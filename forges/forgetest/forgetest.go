@@ -92,6 +92,7 @@ type Forge struct {
 	global   *hook // of every repository
 
 	registrations []*registration
+	sunsets       map[string]time.Time // by version of GitHub's API
 }
 
 // TB is the part of testing.TB that Start needs.

@@ -2,7 +2,9 @@ package forgetest
 
 import (
 	"encoding/json"
+	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/forges/internal/refglob"
 )
@@ -18,9 +20,32 @@ type ruleset struct {
 			Include []string `json:"include"`
 		} `json:"ref_name"`
 	} `json:"conditions"`
+	Rules []rule `json:"rules"`
 }
 
-// rulesetRefuses reports whether a ruleset with a bypass list covers the ref and does not list the pusher.
+type rule struct {
+	Type       string `json:"type"`
+	Parameters struct {
+		Operator string `json:"operator"`
+		Pattern  string `json:"pattern"`
+		Negate   bool   `json:"negate"`
+	} `json:"parameters"`
+}
+
+// refusesName reports whether a rule on names refuses a ref.
+func (r rule) refusesName(ref string) bool {
+	prefix, onNames := map[string]string{"branch_name_pattern": "refs/heads/", "tag_name_pattern": "refs/tags/"}[r.Type]
+	name, applies := strings.CutPrefix(ref, prefix)
+	if !onNames || !applies {
+		return false
+	}
+	text := regexp.QuoteMeta(r.Parameters.Pattern)
+	expressions := map[string]string{"starts_with": "^" + text, "ends_with": text + "$", "contains": text, "regex": r.Parameters.Pattern}
+	return regexp.MustCompile(expressions[r.Parameters.Operator]).MatchString(name) == r.Parameters.Negate
+}
+
+// rulesetRefuses reports whether a ruleset covers the ref and does not list the pusher. Without a bypass list, only
+// its rules on names count.
 func (r *Repo) rulesetRefuses(g *grant, ref string) bool {
 	r.f.mu.Lock()
 	defer r.f.mu.Unlock()
@@ -35,8 +60,11 @@ func (r *Repo) rulesetRefuses(g *grant, ref string) bool {
 				return false
 			}
 		}
-		return set.Enforcement == "active" && set.Bypass != nil &&
-			slices.ContainsFunc(set.Conditions.RefName.Include, func(pattern string) bool { return refglob.GitHub(pattern, ref) })
+		covers := func(pattern string) bool { return pattern == "~ALL" || refglob.GitHub(pattern, ref) }
+		if set.Enforcement != "active" || !slices.ContainsFunc(set.Conditions.RefName.Include, covers) {
+			return false
+		}
+		return set.Bypass != nil || slices.ContainsFunc(set.Rules, func(r rule) bool { return r.refusesName(ref) })
 	})
 }
 

@@ -1,6 +1,30 @@
 package forgetest
 
-import "cmp"
+import (
+	"cmp"
+	"net/http"
+	"time"
+)
+
+// EndAPIVersion announces when GitHub stops serving one version of its API.
+func (f *Forge) EndAPIVersion(version string, at time.Time) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	f.sunsets = map[string]time.Time{version: at}
+}
+
+// checkVersion announces the end of the request's API version, and refuses the request after it.
+func (c *call) checkVersion() *APIError {
+	end, ends := c.f.sunsets[c.r.Header.Get("X-Github-Api-Version")]
+	switch {
+	case !ends:
+	case c.f.now().Before(end):
+		c.w.Header().Set("Sunset", end.UTC().Format(http.TimeFormat))
+	default:
+		return &APIError{Status: http.StatusGone, Message: "Gone"}
+	}
+	return nil
+}
 
 // ForceAPIVersion makes GitHub answer for this repository in one API version, whatever the
 // client asks for. An empty version ends that.

@@ -28,6 +28,7 @@ type gitlabState struct {
 	pipelines map[*Repo][]*pipeline // oldest first
 	ends      map[membership]time.Time
 	resets    map[*Repo]bool // a push takes approvals away
+	old       bool           // see RunGitLab17
 }
 
 type membership struct {
@@ -55,6 +56,21 @@ func (r *Repo) ResetApprovalsOnPush() {
 	r.f.mu.Lock()
 	defer r.f.mu.Unlock()
 	gitlabOf(r).state.resets[r] = true
+}
+
+// RunGitLab17 makes the repository's GitLab a release that does not say when an approval was given.
+func (r *Repo) RunGitLab17() {
+	r.f.mu.Lock()
+	defer r.f.mu.Unlock()
+	gitlabOf(r).state.old = true
+}
+
+func (d gitlab) version(*call) (int, any, *APIError) {
+	version := "19.7.1-ee"
+	if d.state.old {
+		version = "17.11.7-ee"
+	}
+	return 200, object{"version": version, "revision": "ceb07b24cb0"}, nil
 }
 
 // EndMembership sets the day a direct membership ends on.
@@ -94,7 +110,7 @@ func (d gitlab) habits() habits {
 func (d gitlab) routes() []route {
 	return slices.Concat(
 		d.setupRoutes(), d.peopleRoutes(), d.mergeRequestRoutes(), d.noteRoutes(), d.pipelineRoutes(),
-		[]route{{method: "POST", path: "/graphql", handle: d.graphql}},
+		[]route{{method: "POST", path: "/graphql", handle: d.graphql}, {method: "GET", path: "/version", handle: d.version}},
 	)
 }
 

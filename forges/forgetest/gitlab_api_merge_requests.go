@@ -176,7 +176,11 @@ func (d gitlab) approvals(c *call) (int, any, *APIError) {
 	}
 	by := []object{}
 	for _, v := range p.approvers() {
-		by = append(by, object{"user": d.renderUser(v.author), "approved_at": stamp(v.submitted)})
+		approval := object{"user": d.renderUser(v.author)}
+		if !d.state.old {
+			approval["approved_at"] = stamp(v.submitted)
+		}
+		by = append(by, approval)
 	}
 	return 200, object{
 		"id": p.id, "iid": p.Number, "project_id": p.Repo.ID, "approved": true, "approvals_required": 0, "approvals_left": 0,

@@ -42,9 +42,7 @@ var _ forges.Forge = (*Conn)(nil)
 func (c *Conn) Instance() engine.Instance { return c.all.config.Instance }
 
 const (
-	// apiVersion is pinned because version 2026-03-10 drops merge_commit_sha.
-	apiVersion = "2022-11-28"
-	perPage    = 100
+	perPage = 100
 	// maxPages bounds a list; a longer one is an error, never cut.
 	maxPages = 100
 )

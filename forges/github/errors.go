@@ -35,8 +35,10 @@ func refusal(r request, refused *gogithub.ErrorResponse) error {
 		return fmt.Errorf("%s: no such commit: %w", r.what, forges.ErrNotFound)
 	}
 	switch refused.Response.StatusCode {
-	case http.StatusNotFound, http.StatusGone:
+	case http.StatusNotFound:
 		return fmt.Errorf("%s: %w", r.what, forges.ErrNotFound)
+	case http.StatusGone:
+		return gone(r, refused.Message)
 	case http.StatusForbidden:
 		needs := refused.Response.Header.Get("X-Accepted-Github-Permissions")
 		if needs == "" {

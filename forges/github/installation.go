@@ -1,6 +1,7 @@
 package github
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -30,7 +31,13 @@ func (c *Conn) granted(ctx context.Context) (g granted, err error) {
 }
 
 // MissingAccess implements forges.Inspector.
-func (c *Conn) MissingAccess(ctx context.Context, repo engine.Repo) (missing []forges.Access, err error) {
+func (c *Conn) MissingAccess(ctx context.Context, repo engine.Repo) ([]forges.Access, error) {
+	missing, err := c.missingPermissions(ctx, repo)
+	ending, unread := c.sunset(ctx, repo)
+	return append(missing, ending...), cmp.Or(err, unread)
+}
+
+func (c *Conn) missingPermissions(ctx context.Context, repo engine.Repo) (missing []forges.Access, err error) {
 	if c.all.app == nil {
 		found, err := c.locate(ctx, repo)
 		if err != nil {

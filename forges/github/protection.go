@@ -30,16 +30,8 @@ type ruleset struct {
 			Exclude []string `json:"exclude"`
 		} `json:"ref_name"`
 	} `json:"conditions"`
-	Rules []struct {
-		Type       string `json:"type"`
-		Parameters struct {
-			Reviews int `json:"required_approving_review_count"`
-		} `json:"parameters"`
-	} `json:"rules"`
+	Rules []rule `json:"rules"`
 }
-
-// blockingRules reject chant's pushes unless it may bypass them.
-var blockingRules = []string{"creation", "update", "pull_request", "required_signatures", "required_status_checks", "required_deployments", "merge_queue", "workflows"}
 
 // errClassic means that the answer depends on a rule which needs administration:read.
 var errClassic = errors.New("it has a classic branch protection rule, which chant may not read")
@@ -51,7 +43,7 @@ func (c *Conn) Protection(ctx context.Context, repo engine.Repo, ref string) (fo
 	if err != nil {
 		return forges.Protection{}, err
 	}
-	p := protection(sets, c.all.config.AppID)
+	p := protection(sets, ref, c.all.config.AppID)
 	classic, err := c.hasClassicRule(ctx, repo, ref, sets)
 	switch {
 	case err != nil || !classic:
@@ -144,7 +136,7 @@ func (c *Conn) rulesets(ctx context.Context, repo engine.Repo, ref string, isDef
 }
 
 // protection combines rulesets, all of which apply.
-func protection(sets []ruleset, app int64) (p forges.Protection) {
+func protection(sets []ruleset, ref string, app int64) (p forges.Protection) {
 	open := []string{"creation", "update", "deletion"}
 	for _, set := range sets {
 		bypasses, restricts := set.CanBypass == "always" || set.CanBypass == "exempt", false
@@ -153,7 +145,7 @@ func protection(sets []ruleset, app int64) (p forges.Protection) {
 			restricts = restricts || rule.Type == "update"
 			p.Permanent = p.Permanent || rule.Type == "deletion" && !bypasses
 			switch {
-			case bypasses || !slices.Contains(blockingRules, rule.Type):
+			case bypasses || !rule.rejects(ref):
 			case set.CanBypass == "":
 				p.Unsure = "GitHub does not say whether chant may bypass the ruleset " + set.Name
 			default:

@@ -3,7 +3,6 @@ package gitlab
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"time"
 
 	gogitlab "gitlab.com/gitlab-org/api/client-go/v3"
@@ -12,18 +11,15 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// datedApprovals is read directly because the client library drops approved_at.
-type datedApprovals struct {
-	ApprovedBy []struct {
-		User gogitlab.BasicUser `json:"user"`
-		At   time.Time          `json:"approved_at"`
-	} `json:"approved_by"`
-}
-
 // ApprovingReviews implements forges.ApprovingReviews. An approval has no commit and no ID,
 // so its user and time identify it.
 func (c *Conn) ApprovingReviews(ctx context.Context, repo engine.Repo, number int) ([]forges.Review, error) {
-	got, err := c.datedApprovals(ctx, repo, number)
+	pid, iid, err := c.mergeRequest(ctx, repo, number)
+	if err != nil {
+		return nil, err
+	}
+	what := fmt.Sprintf("reading the approvals of %s!%d", repo.FullName(), number)
+	got, err := answered[*gogitlab.MergeRequestApprovals](what, needsRead)(c.client.MergeRequestApprovals.GetConfiguration(pid, iid, with(ctx)))
 	if err != nil || len(got.ApprovedBy) == 0 {
 		return nil, err
 	}
@@ -33,36 +29,46 @@ func (c *Conn) ApprovingReviews(ctx context.Context, repo engine.Repo, number in
 	}
 	var reviews []forges.Review
 	for _, by := range got.ApprovedBy {
-		if by.User.ID <= 0 {
+		if by == nil || by.User == nil || by.User.ID <= 0 {
 			continue
 		}
-		c.saw(&by.User)
-		author := actor(&by.User)
+		c.saw(by.User)
+		author := actor(by.User)
 		if author.Bot, err = c.isBot(ctx, author.ID); err != nil {
 			return nil, err
 		}
-		id := fmt.Sprintf("%d-%d", author.ID, max(0, by.At.UnixMilli()))
+		var at time.Time
+		if by.ApprovedAt != nil {
+			at = *by.ApprovedAt
+		}
+		id := fmt.Sprintf("%d-%d", author.ID, max(0, at.UnixMilli()))
 		reviews = append(reviews, forges.Review{
 			ReviewVerdict: forges.ReviewVerdict{Author: author, State: forges.Approved},
-			ID:            id, URL: page + "#approval-" + id, At: by.At,
+			ID:            id, URL: page + "#approval-" + id, At: at,
 		})
 	}
 	return reviews, nil
 }
 
-func (c *Conn) datedApprovals(ctx context.Context, repo engine.Repo, number int) (got datedApprovals, err error) {
-	pid, iid, err := c.mergeRequest(ctx, repo, number)
+// The oldest supported release. Earlier ones may not say when an approval was given. Their system notes do,
+// but appear later, so an approval from before a plan could pass for a new one.
+const oldestMajor, oldestMinor = 18, 11
+
+// outdated reports a release that is too old for the Approve button.
+func (c *Conn) outdated(ctx context.Context) ([]forges.Access, error) {
+	got, err := answered[*gogitlab.Version]("reading GitLab's version", needsRead)(c.client.Version.GetVersion(with(ctx)))
 	if err != nil {
-		return got, err
+		return nil, err
 	}
-	what := fmt.Sprintf("reading the approvals of %s!%d", repo.FullName(), number)
-	path := fmt.Sprintf("projects/%d/merge_requests/%d/approvals", pid, iid)
-	req, err := c.client.NewRequest(http.MethodGet, path, nil, []gogitlab.RequestOptionFunc{with(ctx)})
-	if err != nil {
-		return got, fmt.Errorf("%s: %w", what, err)
+	var major, minor int
+	if _, err := fmt.Sscanf(got.Version, "%d.%d", &major, &minor); err != nil {
+		return nil, fmt.Errorf("reading GitLab's version %q: %w", got.Version, err)
 	}
-	if _, err := c.client.Do(req, &got); err != nil {
-		return got, typed(what, needsRead, err)
+	if major > oldestMajor || major == oldestMajor && minor >= oldestMinor {
+		return nil, nil
 	}
-	return got, nil
+	return []forges.Access{{
+		Name: fmt.Sprintf("GitLab %d.%d or later", oldestMajor, oldestMinor), UsedFor: "the Approve button", Optional: true,
+		Fix: fmt.Sprintf("upgrade GitLab from %d.%d; until then, approve with the note's approve line", major, minor),
+	}}, nil
 }

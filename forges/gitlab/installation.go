@@ -43,7 +43,8 @@ func (c *Conn) MissingAccess(ctx context.Context, repo engine.Repo) (missing []f
 	case role != forges.Admin:
 		missing = append(missing, forges.Access{Name: "the role Developer or Maintainer for " + self.Login, UsedFor: "statuses and pushes"})
 	}
-	return missing, nil
+	outdated, err := c.outdated(ctx)
+	return append(missing, outdated...), err
 }
 
 func (c *Conn) ownRole(ctx context.Context, repo engine.Repo) (engine.Actor, forges.Permission, error) {

@@ -204,7 +204,7 @@ func (r *repository) permissions(ctx context.Context) (out []finding) {
 		engine.Forgejo: "change the access under Settings, Collaborators, or create a new token; `chant setup` replaces a stored one",
 	}[r.repo.Instance.Kind]
 	for _, a := range missing {
-		f := failed("chant needs %s, for %s", a.Name, a.UsedFor).fixBy("%s", how)
+		f := failed("chant needs %s, for %s", a.Name, a.UsedFor).fixBy("%s", cmp.Or(a.Fix, how))
 		if a.Optional {
 			f.status = Warning
 		}

@@ -283,6 +283,23 @@ func TestOnGitHub(t *testing.T) {
 	w.expect("settings: warning…is no repository", "database: failed", "repository: failed…install the app", "other checks: unchecked")
 }
 
+func TestRulesOnNames(t *testing.T) {
+	t.Parallel()
+	const onNames = `{"id": 4, "name": "names", "target": %q, "enforcement": "active", "current_user_can_bypass": "never",
+		"conditions": {"ref_name": {"include": ["~ALL"]}}, "rules": [{"type": "%[1]s_name_pattern", "parameters": %s}]}`
+	w := newWorld(t, engine.GitHub)
+	for _, c := range []struct{ target, parameters, want string }{
+		{"branch", `{"operator": "regex", "pattern": "^(main|chant/lifecycle)$"}`, "push-ledger: unchecked…branch_name_pattern"},
+		{"branch", `{"operator": "starts_with", "pattern": "feature/"}`, "push-ledger: failed…branch_name_pattern"},
+		{"branch", `{"operator": "ends_with", "pattern": "-wip", "negate": true}`, "push-ledger: ok"},
+		{"tag", `{"operator": "contains", "pattern": "doctor", "negate": true}`, "push-tag: unchecked…tag_name_pattern"},
+	} {
+		names := fmt.Sprintf(onNames, c.target, c.parameters)
+		w.protect("rulesets", "["+ruleset+","+ruleset+","+reviewed+",%s]", 1, "branch", "always", "refs/heads/chant/lifecycle", 2, "tag", "always", "refs/tags/ci/**/*", names)
+		w.expect("ledger-protection: unchecked", "tag-protection: unchecked", c.want)
+	}
+}
+
 func TestOnGitLab(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, engine.GitLab)
@@ -292,7 +309,9 @@ func TestOnGitLab(t *testing.T) {
 	w.repo.SetPermission(w.forge.User("chant"), "write")
 	w.protect("protected_branches", `[{"name": "chant/*", "push_access_levels": [{"access_level": 40, "access_level_description": "Maintainers"}]}]`)
 	w.commit(map[string]string{"chant.workspace.json": `{"name": 7}`})
+	w.repo.RunGitLab17()
 	w.expect(
+		"permissions: warning: chant needs GitLab 18.11 or later, for the Approve button…upgrade GitLab from 17.11",
 		"settings: unchecked", "permissions: warning…Maintainer", "push-ledger: failed…no rule lets chant push", "push-tag: unchecked…not pushed",
 		"webhook: unchecked", "webhook-delivery: unchecked", "ledger-protection: warning…Maintainers", "tag-protection: unchecked", "branch-review: unchecked",
 		"declaration: failed: chant.workspace.json", "ci-on-tags: unchecked", "check-names: unchecked", "planners: unchecked", "credentials: unchecked",

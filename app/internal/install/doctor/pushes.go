@@ -93,7 +93,7 @@ func (p *probe) push(ctx context.Context, target, ref string, targetRules rules)
 	}
 	err := p.send(ctx, ref)
 	if _, rejected := errors.AsType[*git.Rejected](err); rejected {
-		return failed("%v", err).fixBy("%s", fix)
+		return failed("%v", err).fixBy("%s; a rule on names must also allow the test ref %s", fix, strings.TrimSuffix(ref, p.id)+"*")
 	}
 	if err != nil {
 		return failed("%v", err).fixBy("let this machine push to %s", p.info.CloneURL)
