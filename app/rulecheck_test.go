@@ -78,6 +78,9 @@ func TestRulesCheckListsWhatProposedRulesAffect(t *testing.T) {
 	team := strings.Replace(two, "minApprovals: 2", `approvalFrom: ["github@`+strings.TrimPrefix(w.Forge.URL(), "http://")+`:@acme/security"]`, 1)
 	w.checkRules(team, "acme/infra", "COULD NOT APPLY: chant cannot see the members of the team acme/security", "Fix: give chant's account members:read")
 	w.Forge.Faults.Clear()
+	w.checkRules(team, "acme/infra", "COULD NOT APPLY: the team acme/security does not exist", "Fix: correct or remove the name in the server's rule floor")
+	withAlice := strings.Replace(team, `security"`, `security", "github@`+strings.TrimPrefix(w.Forge.URL(), "http://")+`:alice"`, 1)
+	w.checkRules(withAlice, "acme/infra", "WARNING: the team acme/security does not exist")
 	db := forgetest.Must(sql.Open("sqlite", "file:"+w.watch.Database+"?mode=ro&_pragma=busy_timeout(60000)"))
 	defer db.Close()
 	var scans int

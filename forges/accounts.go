@@ -7,11 +7,13 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// Accounts is implemented by forges that can follow an account through a rename.
+// Accounts is implemented by forges that can look up accounts and teams, and follow an account through a rename.
 type Accounts interface {
 	// Access returns an account as it is now, and its permission. It goes by the ID, or by the login if the ID is 0.
 	// The error is ErrNotFound for an account that was deleted.
 	Access(ctx context.Context, repo engine.Repo, who engine.Actor) (engine.Actor, Permission, error)
+	// HasTeam reports whether a team exists. It is also false for one that the forge hides from chant without an error.
+	HasTeam(ctx context.Context, org, team string) (bool, error)
 }
 
 // Push is one move of a branch.

@@ -138,6 +138,8 @@ type Ask struct {
 	Missing []gate.Need
 	// Reviewers have approved the pull request on the forge. They are mentioned at a gate that lists no approvers.
 	Reviewers []string
+	// Absent are the listed logins and org/teams that do not exist. They are not mentioned.
+	Absent []string
 	// Central are the server's rules that hold. The other fields include what they require.
 	Central []project.CentralRule
 }

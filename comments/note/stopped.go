@@ -125,5 +125,7 @@ func CallOwners(in Input) string {
 func (in Input) eligible() []string { return in.mentionable(in.Ask.Approvers) }
 
 func (in Input) mentionable(names []string) []string {
-	return slices.DeleteFunc(slices.Clone(names), func(who string) bool { return slices.Contains(in.Ask.Excluded, who) || !person.MatchString(who) })
+	return slices.DeleteFunc(slices.Clone(names), func(who string) bool {
+		return slices.Contains(in.Ask.Excluded, who) || slices.Contains(in.Ask.Absent, who) || !person.MatchString(who)
+	})
 }

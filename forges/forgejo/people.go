@@ -116,17 +116,34 @@ func (c *Conn) TeamMember(ctx context.Context, org, team, login string) (bool, e
 		fmt.Sprintf("reading whether %s is in @%s/%s", login, org, team),
 		needsTeam,
 	}
+	id, err := c.teamID(ctx, r, org, team)
+	if err == nil {
+		_, err = call(ctx, c, r, func(client *gitea.Client) (*gitea.User, *gitea.Response, error) {
+			return client.GetTeamMember(id, login)
+		})
+	}
+	return people.Exists(err)
+}
+
+// HasTeam implements forges.Accounts.
+func (c *Conn) HasTeam(ctx context.Context, org, team string) (bool, error) {
+	if err := checkName("organisation", org); err != nil {
+		return false, err
+	}
+	_, err := c.teamID(ctx, request{fmt.Sprintf("finding the team @%s/%s", org, team), needsTeam}, org, team)
+	return people.Exists(err)
+}
+
+func (c *Conn) teamID(ctx context.Context, r request, org, team string) (int64, error) {
 	teams, err := list(ctx, c, r, func(client *gitea.Client, at gitea.ListOptions) ([]*gitea.Team, *gitea.Response, error) {
 		return client.ListOrgTeams(org, gitea.ListTeamsOptions{ListOptions: at})
 	})
+	if err != nil {
+		return 0, err
+	}
 	at := slices.IndexFunc(teams, func(t *gitea.Team) bool { return strings.EqualFold(t.Name, team) })
-	if err == nil && at >= 0 {
-		_, err = call(ctx, c, r, func(client *gitea.Client) (*gitea.User, *gitea.Response, error) {
-			return client.GetTeamMember(teams[at].ID, login)
-		})
+	if at < 0 {
+		return 0, fmt.Errorf("%s: %w", r.what, forges.ErrNotFound)
 	}
-	if errors.Is(err, forges.ErrNotFound) { // no such organisation, or not in the team
-		return false, nil
-	}
-	return err == nil && at >= 0, err
+	return teams[at].ID, nil
 }

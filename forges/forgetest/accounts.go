@@ -138,6 +138,16 @@ func (t *Team) Add(users ...*User) { t.set("active", users) }
 // Invite leaves accounts with an invitation they have not accepted.
 func (t *Team) Invite(users ...*User) { t.set("pending", users) }
 
+// activeMembers returns a team's members by login. The caller holds the lock.
+func (f *Forge) activeMembers(t *Team) (members []*User) {
+	for _, login := range sortedKeys(f.accounts) {
+		if u := f.accounts[login]; t.members[u.ID] == "active" {
+			members = append(members, u)
+		}
+	}
+	return members
+}
+
 func (t *Team) set(state string, users []*User) {
 	t.f.mu.Lock()
 	defer t.f.mu.Unlock()

@@ -73,11 +73,5 @@ func (d forgejo) teamMembers(c *call) (int, any, *APIError) {
 	if err != nil {
 		return 0, nil, err
 	}
-	var list []*User
-	for _, login := range sortedKeys(d.accounts) {
-		if u := d.accounts[login]; t.members[u.ID] == "active" {
-			list = append(list, u)
-		}
-	}
-	return http.StatusOK, eachOf(c, list, d.renderUser), nil
+	return http.StatusOK, eachOf(c, d.activeMembers(t), d.renderUser), nil
 }

@@ -17,6 +17,7 @@ func (d github) peopleRoutes() []route {
 		{method: "GET", path: "/activity", repo: true, needs: "contents:read", handle: d.activity},
 		{method: "GET", path: "/users/{login}", handle: d.user},
 		{method: "GET", path: "/orgs/{org}/teams/{team}/memberships/{login}", needs: "members:read", handle: d.teamMembership},
+		{method: "GET", path: "/orgs/{org}/teams/{team}/members", needs: "members:read", handle: d.teamMembers},
 		{method: "GET", path: "/collaborators/{login}/permission", repo: true, needs: "metadata:read", handle: d.permission},
 		{method: "GET", path: "/rate_limit", handle: d.limits},
 	}
@@ -64,6 +65,15 @@ func (d github) profile(c *call, u *User) object {
 	}
 	o["blog"], o["created_at"], o["updated_at"] = "", stamp(c.f.now()), stamp(c.f.now())
 	return o
+}
+
+// teamMembers hides the teams of other organisations from an installation.
+func (d github) teamMembers(c *call) (int, any, *APIError) {
+	team := c.f.teams[lower(c.params["org"], c.params["team"])]
+	if in := c.grant.installation; team == nil || in != nil && !strings.EqualFold(in.account.Login, team.Org) {
+		return 0, nil, notFound()
+	}
+	return 200, eachOf(c, c.f.activeMembers(team), func(u *User) object { return d.profile(c, u) }), nil
 }
 
 // teamMembership: a pending invitation is shown as such, and personal accounts

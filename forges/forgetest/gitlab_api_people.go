@@ -16,6 +16,7 @@ func (d gitlab) peopleRoutes() []route {
 		{method: "GET", path: "/projects", handle: d.listProjects},
 		{method: "GET", path: "/", repo: true, handle: d.getProject},
 		{method: "GET", path: "/members/all/{user}", repo: true, handle: d.getMember},
+		{method: "GET", path: "/groups/{group}/members", handle: d.listGroupMembers},
 		{method: "GET", path: "/groups/{group}/members/{user}", handle: d.getGroupMember},
 	}
 }
@@ -146,4 +147,12 @@ func (d gitlab) getGroupMember(c *call) (int, any, *APIError) {
 	o := d.renderUser(u)
 	o["access_level"], o["membership_state"], o["expires_at"] = 30, "active", nil
 	return 200, o, nil
+}
+
+func (d gitlab) listGroupMembers(c *call) (int, any, *APIError) {
+	team := d.teams[lower(c.params["group"])]
+	if team == nil {
+		return 0, nil, notFoundAs("Group")
+	}
+	return 200, eachOf(c, d.activeMembers(team), d.renderUser), nil
 }

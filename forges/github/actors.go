@@ -77,7 +77,7 @@ func (c *Conn) Access(ctx context.Context, repo engine.Repo, who engine.Actor) (
 func (c *Conn) collaborator(ctx context.Context, repo engine.Repo, login string) (engine.Actor, forges.Permission, error) {
 	who := engine.Actor{Login: login}
 	if !loginPattern.MatchString(login) {
-		return who, forges.NoAccess, fmt.Errorf("github: %q is not a login", login)
+		return who, forges.NoAccess, fmt.Errorf("github: %q is not a login: %w", login, forges.ErrNotFound)
 	}
 	path, err := c.route(ctx, repo, "/collaborators/%s/permission", url.PathEscape(login))
 	if err != nil {
@@ -116,4 +116,13 @@ func (c *Conn) TeamMember(ctx context.Context, org, team, login string) (bool, e
 		return false, nil
 	}
 	return err == nil && membership.GetState() == "active", err
+}
+
+// HasTeam implements forges.Accounts.
+func (c *Conn) HasTeam(ctx context.Context, org, team string) (bool, error) {
+	if !ownerPattern.MatchString(org) || !teamPattern.MatchString(team) {
+		return false, nil
+	}
+	path := fmt.Sprintf("orgs/%s/teams/%s/members?per_page=1", org, url.PathEscape(team))
+	return people.Exists(c.get(ctx, fmt.Sprintf("finding the team @%s/%s", org, team), "members:read", path, nil))
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/forges/internal/people"
 )
 
 // actor of an account; none becomes the zero Actor. GitLab tells in no list
@@ -240,4 +241,15 @@ func (c *Conn) TeamMember(ctx context.Context, org, team, login string) (bool, e
 	m, err := c.member(ctx, fmt.Sprintf("reading whether %s is in @%s", login, group),
 		fmt.Sprintf("groups/%s/members/%d", gogitlab.PathEscape(group), user.ID))
 	return permission(m.level(c.config.Now())) != forges.NoAccess, err
+}
+
+// HasTeam implements forges.Accounts.
+func (c *Conn) HasTeam(ctx context.Context, org, team string) (bool, error) {
+	group := org + "/" + team
+	if err := checkPath(group); err != nil {
+		return false, err
+	}
+	first := &gogitlab.ListGroupMembersOptions{ListOptions: gogitlab.ListOptions{PerPage: 1}}
+	_, err := answered[[]*gogitlab.GroupMember]("finding the group @"+group, needsRead)(c.client.Groups.ListGroupMembers(group, first, with(ctx)))
+	return people.Exists(err)
 }

@@ -51,3 +51,11 @@ func Pushes(read func(page int) (pushes []forges.Push, more bool, err error)) it
 		}
 	}
 }
+
+// Exists turns the error of a lookup into its answer.
+func Exists(err error) (bool, error) {
+	if errors.Is(err, forges.ErrNotFound) {
+		return false, nil
+	}
+	return err == nil, err
+}

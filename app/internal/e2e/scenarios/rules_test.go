@@ -39,6 +39,21 @@ var ruleScenarios = []struct {
 		w.holds("b", "third")
 		w.audited("dba for rule teams of a (if they had its team", "sec for rule teams of b, ")
 	}},
+	{"names that do not exist", "server", `"approvers": ["FORGE:alice", "FORGE:alcie"]`, `"owners": [{"name": "db", "approvers": ["FORGE:@acme/dbs"]}],`, func(w *world) {
+		const noTeam = "Warning: the team `acme/dbs` does not exist"
+		p := w.propose("a", "second")
+		w.lacks(w.noted(p, "prod", "Warning: the account alcie does not exist"), "account alice")
+		w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")})
+		w.noted(p, "prod", noTeam)
+		w.merge(p)
+		w.noted(p, "prod", "\nchant approve green-")
+		w.noted(p, "prod", noTeam)
+		for _, c := range w.repo.Comments(p.Number) {
+			w.lacks(c.Body, "@acme/dbs:", "@alcie:")
+		}
+		w.forge.Team("acme", "dbs").Add(w.forge.User("dba"))
+		w.lacks(w.noted(w.propose("b", "second"), "prod", "`@acme/dbs`"), noTeam)
+	}},
 	{"a later merge does not stand in for a file owner", "server job", `"applyBy": "root"`, byTeams, func(w *world) {
 		p := w.withSizes("second", "1")
 		w.noted(p, "prod", "1 of `@sec`, by rule `teams of roots/a/prod.tfvars`")

@@ -1,11 +1,9 @@
 package doctor
 
 import (
-	"context"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/rules/impact"
-	source "github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -15,18 +13,11 @@ func (r *repository) enforced(env string) []project.CentralRule {
 }
 
 // centralRules reports the environments that cannot apply under the server's rules. It is silent without any.
-func (r *repository) centralRules(ctx context.Context) (out []finding) {
+func (r *repository) centralRules() (out []finding) {
 	var ruled []string
 	for _, env := range r.envs() {
 		if len(env.Central) > 0 {
 			ruled = append(ruled, env.Name)
-		}
-		hidden, err := source.HiddenTeams(ctx, r.forge, r.repo.Instance, env.Central)
-		if err != nil {
-			out = append(out, unchecked("%v", err))
-		}
-		for _, o := range hidden {
-			out = append(out, failed("%s, so it cannot count their approvals or waivers in %s", o.Message, env.Name).fixBy("%s", o.Fix))
 		}
 		for _, o := range impact.Obstacles(env, r.workspace.Declaration.Identity, env.Central) {
 			out = append(out, failed("%s, so nothing applies in %s", o.Message, env.Name).fixBy("%s", o.Fix))

@@ -135,7 +135,8 @@ func (r *repository) run(ctx context.Context) {
 	}
 	if r.workspace != nil {
 		r.add("issuer", r.issuer()...)
-		r.add("rules", r.centralRules(ctx)...)
+		r.add("rules", r.centralRules()...)
+		r.add("approvers", r.approvers(ctx)...)
 	}
 	r.add("pools", r.pools(ctx)...)
 }

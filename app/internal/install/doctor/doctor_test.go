@@ -262,7 +262,7 @@ func TestOnGitHub(t *testing.T) {
 	w.expect(
 		"permissions: failed…checks (read)", "permissions: warning…members", "check-names: unchecked…forbidden", "credentials: warning: prod has none",
 		"push-ledger: failed…may not bypass", "push-tag: failed…while refs/tags/ci exists", "webhook-delivery: failed…Invalid HTTP Response: 401",
-		"ledger-protection: unchecked", "tag-protection: failed…no active ruleset", "rules: failed…cannot see the members of the team acme/security",
+		"ledger-protection: unchecked", "tag-protection: failed…no active ruleset", "approvers: failed…cannot see the members of the team acme/security",
 	)
 	w.config.Rules = nil
 
@@ -297,6 +297,33 @@ func TestRulesOnNames(t *testing.T) {
 		names := fmt.Sprintf(onNames, c.target, c.parameters)
 		w.protect("rulesets", "["+ruleset+","+ruleset+","+reviewed+",%s]", 1, "branch", "always", "refs/heads/chant/lifecycle", 2, "tag", "always", "refs/tags/ci/**/*", names)
 		w.expect("ledger-protection: unchecked", "tag-protection: unchecked", c.want)
+	}
+}
+
+func TestNamesThatDoNotExist(t *testing.T) {
+	t.Parallel()
+	for _, kind := range []engine.ForgeKind{engine.GitHub, engine.GitLab, engine.Forgejo} {
+		t.Run(string(kind), func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t, kind)
+			w.forge.Team("acme", "platform").Add(w.forge.User("chant"))
+			instance := engine.Instance{Kind: kind, Host: strings.TrimPrefix(w.forge.URL(), "http://")}
+			rules := fmt.Sprintf(`"owners": [{"name": "db", "approvers": [%q]}, {"name": "teams", "codeowners": "CODEOWNERS", "syntax": "glob"}],
+				"envs": [{"name": "prod", "approvers": [%q, %q], `, instance.Principal("@acme/dbs"), instance.Principal("alice"), instance.Principal("alcie"))
+			w.commit(map[string]string{
+				"chant.workspace.json": strings.Replace(declaration, `"envs": [{"name": "prod", `, rules, 1),
+				"CODEOWNERS":           "/net/ @acme/platform @alice @nobody ops@example.com\n",
+			})
+			want := []string{
+				"approvers: warning: the account alcie does not exist, but the environment prod names it",
+				"approvers: failed: the team acme/dbs does not exist…in the rule db",
+				"approvers: warning: the account nobody does not exist, but CODEOWNERS names it",
+			}
+			if kind == engine.GitHub {
+				want = append(want, "ledger-protection: unchecked", "tag-protection: unchecked")
+			}
+			w.expect(want...)
+		})
 	}
 }
 

@@ -51,6 +51,7 @@ func (r Reader) MergedViews(ctx context.Context, client *repository.Client, chan
 			err = errors.Join(err, viewErr)
 			continue
 		}
+		r.addAbsent(ctx, client, &v.Note)
 		v.Predates = declared != nil && !gating.Declares(declared, m.policy)
 		views = append(views, v)
 	}

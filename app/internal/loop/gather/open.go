@@ -77,6 +77,7 @@ func (r Reader) OpenViews(ctx context.Context, client *repository.Client, change
 		}
 		errs = append(errs, err)
 		if err == nil {
+			r.addAbsent(ctx, client, &in)
 			v := pullview.PlanView(at, policy, plan, in).WithReplanHint(change)
 			v.Earlier = earlier
 			v.Below = below

@@ -27,8 +27,9 @@ type Host struct {
 	SignIn []engine.Instance
 	// NotIsolated adds a warning to every note.
 	NotIsolated bool
-	// Authors may be nil.
+	// Authors and Names may be nil.
 	Authors *AuthorCache
+	Names   *NameCache
 
 	// OnlyEnv limits a job to one environment. "" stands for all.
 	OnlyEnv string

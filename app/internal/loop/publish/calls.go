@@ -156,7 +156,7 @@ func onlyApprover(forge engine.Instance, in note.Input) (string, bool) {
 }
 
 func soleApprover(forge engine.Instance, ask note.Ask) (string, bool) {
-	if len(ask.Approvers) != 1 {
+	if len(ask.Approvers) != 1 || slices.Contains(ask.Absent, forge.ShortName(ask.Approvers[0])) {
 		return "", false
 	}
 	if org, team, ok := forge.Team(ask.Approvers[0]); ok {

@@ -34,6 +34,7 @@ type Env struct {
 	Branch      string            `json:"branch"`
 	Changes     []impact.Change   `json:"changes,omitempty"`
 	CannotApply []impact.Obstacle `json:"cannotApply,omitempty"`
+	Warnings    []impact.Obstacle `json:"warnings,omitempty"`
 	Pulls       []Pull            `json:"pulls,omitempty"`
 	Merges      []Merge           `json:"merges,omitempty"`
 }
@@ -132,6 +133,10 @@ func (l *lines) env(env Env) {
 	}
 	for _, o := range env.CannotApply {
 		l.addf(2, "COULD NOT APPLY: %s", o.Message)
+		l.addf(3, "Fix: %s", o.Fix)
+	}
+	for _, o := range env.Warnings {
+		l.addf(2, "WARNING: %s", o.Message)
 		l.addf(3, "Fix: %s", o.Fix)
 	}
 	for _, p := range env.Pulls {

@@ -102,18 +102,25 @@ func (c *Check) addEnv(ctx context.Context, policy gating.Policy) {
 	for _, rule := range required {
 		c.found.Used = append(c.found.Used, rule.Name)
 	}
-	hidden, err := repository.HiddenTeams(ctx, c.Client.Forge, c.Client.Repo.Instance, required)
-	c.report("the teams of "+name, err)
+	faults, err := repository.NameFaults(ctx, c.Client.Forge, c.Client.Repo, impact.CentralLists(required))
+	c.report("the people and teams of "+name, err)
 	env := Env{
 		Name: name, Branch: policy.Env.Branch,
 		Changes:     impact.Compare(c.Client.Repo.Instance, now, proposed),
-		CannotApply: append(impact.Obstacles(policy.Env, policy.Identity, required), hidden...),
+		CannotApply: impact.Obstacles(policy.Env, policy.Identity, required),
+	}
+	for _, fault := range faults {
+		if fault.Blocks {
+			env.CannotApply = append(env.CannotApply, fault.Obstacle)
+		} else {
+			env.Warnings = append(env.Warnings, fault.Obstacle)
+		}
 	}
 	if len(env.Changes) > 0 {
 		env.Pulls = c.pullsIn(ctx, policy, impact.NewPolicies(now, proposed))
 		env.Merges = c.mergesIn(name)
 	}
-	if len(env.Changes)+len(env.CannotApply) > 0 {
+	if len(env.Changes)+len(env.CannotApply)+len(env.Warnings) > 0 {
 		c.found.Envs = append(c.found.Envs, env)
 	}
 }

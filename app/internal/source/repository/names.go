@@ -1,0 +1,59 @@
+package repository
+
+import (
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/rules/impact"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/forges"
+)
+
+// NameFaults looks up the people and teams of some lists. With an error, it returns the faults among the others.
+func NameFaults(ctx context.Context, forge forges.Forge, repo engine.Repo, lists []impact.NameList) ([]impact.NameFault, error) {
+	found := map[string]impact.Lookup{}
+	var first error
+	for _, list := range lists {
+		for _, entry := range list.Names {
+			if _, known := found[entry]; known {
+				continue
+			}
+			lookup, err := LookUp(ctx, forge, repo, entry)
+			found[entry] = lookup
+			if first == nil {
+				first = err
+			}
+		}
+	}
+	return impact.NameFaults(lists, found), first
+}
+
+// LookUp asks the forge for an entry of an approver list or of CODEOWNERS. It finds no fault in one of another forge.
+func LookUp(ctx context.Context, forge forges.Forge, repo engine.Repo, entry string) (impact.Lookup, error) {
+	name := strings.TrimPrefix(repo.Instance.ShortName(entry), "@")
+	accounts, can := forge.(forges.Accounts)
+	if name == entry || strings.HasPrefix(name, "@") || !can {
+		return impact.Lookup{}, nil
+	}
+	org, team, isTeam := strings.Cut(name, "/")
+	if !isTeam {
+		_, err := forge.Permission(ctx, repo, name)
+		if errors.Is(err, forges.ErrNotFound) {
+			return impact.Lookup{Name: name, Absent: true}, nil
+		}
+		return impact.Lookup{}, err
+	}
+	exists, err := accounts.HasTeam(ctx, org, team)
+	if exists { // Forgejo lists a team to people who may not see its members
+		const anyone = "chant" // the forge refuses before it looks for the account
+		_, err = forge.TeamMember(ctx, org, team, anyone)
+	}
+	if refusal, denied := errors.AsType[*forges.Forbidden](err); denied {
+		return impact.Lookup{Name: name, IsTeam: true, Needs: refusal.Permission}, nil
+	}
+	if err != nil {
+		return impact.Lookup{}, err
+	}
+	return impact.Lookup{Name: name, IsTeam: true, Absent: !exists}, nil
+}
