@@ -46,6 +46,8 @@ type DB struct {
 	// Postgres gives connections for what database/sql has no word for: LISTEN
 	// and COPY. Nil on SQLite.
 	Postgres *pgxpool.Pool
+	// password is that of new connections to PostgreSQL.
+	password atomic.Pointer[string]
 
 	log         *logSync      // nil on PostgreSQL
 	checkpoints *checkpointer // nil on PostgreSQL

@@ -23,6 +23,12 @@ var startupParameters = []string{"user", "database", "client_encoding", "datesty
 // behindPooler returns the URL of a new database behind a fake PgBouncer in session mode.
 func behindPooler(t *testing.T) string {
 	t.Helper()
+	return behind(t, relaySession)
+}
+
+// behind returns the URL of a new database whose connections go through a proxy.
+func behind(t *testing.T, proxy func(client net.Conn, server string)) string {
+	t.Helper()
 	address, err := url.Parse(sqltest.Postgres(t))
 	if err != nil {
 		t.Fatal(err)
@@ -38,7 +44,7 @@ func behindPooler(t *testing.T) string {
 			if err != nil {
 				return
 			}
-			go relaySession(client, server)
+			go proxy(client, server)
 		}
 	}(address.Host)
 	address.Host = listener.Addr().String()
@@ -60,6 +66,10 @@ func relaySession(client net.Conn, address string) {
 			return
 		}
 	}
+	relay(client, address, startup)
+}
+
+func relay(client net.Conn, address string, startup *pgproto3.StartupMessage) {
 	server, err := net.Dial("tcp", address)
 	if err != nil {
 		return

@@ -69,11 +69,13 @@ func (d *DB) connect(ctx context.Context, source string) error {
 		config.ConnConfig.ConnectTimeout = connectTime
 	}
 	config.MinConns, config.MaxConns = 0, postgresOthers
+	d.password.Store(new(config.ConnConfig.Password))
+	config.BeforeConnect = d.setPassword
 	if d.Postgres, err = pgxpool.NewWithConfig(ctx, config); err != nil {
 		return err
 	}
-	d.Write = poolOf(*config.ConnConfig, postgresWriters)
-	d.Read = poolOf(*config.ConnConfig, postgresReaders, stdlib.OptionAfterConnect(readOnly))
+	d.Write = poolOf(*config.ConnConfig, postgresWriters, stdlib.OptionBeforeConnect(d.setPassword))
+	d.Read = poolOf(*config.ConnConfig, postgresReaders, stdlib.OptionBeforeConnect(d.setPassword), stdlib.OptionAfterConnect(readOnly))
 	return migratePostgres(ctx, d.Write)
 }
 
