@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
@@ -51,7 +52,7 @@ const flushDelay = time.Second
 // Recorder stores step logs in the background, so that no step waits for the database.
 type Recorder struct {
 	db    *store.DB
-	limit int
+	limit atomic.Int64
 	dirty chan struct{}
 
 	mu    sync.Mutex // guards steps, and their pending and closed
@@ -60,12 +61,17 @@ type Recorder struct {
 
 // NewRecorder returns a recorder that stores at most limit bytes of each step.
 func NewRecorder(db *store.DB, limit int) *Recorder {
-	return &Recorder{db: db, limit: limit, dirty: make(chan struct{}, 1)}
+	r := &Recorder{db: db, dirty: make(chan struct{}, 1)}
+	r.SetLimit(limit)
+	return r
 }
+
+// SetLimit changes the limit for the steps that start from now on.
+func (r *Recorder) SetLimit(limit int) { r.limit.Store(int64(limit)) }
 
 // Open starts the log of a step.
 func (r *Recorder) Open(subject Subject, title string) runctl.StepLog {
-	s := &step{recorder: r, unsaved: true, row: store.StepLog{Key: subject.Key, RepoKey: subject.RepoKey, Subject: subject.Title, Title: title, Started: time.Now()}}
+	s := &step{recorder: r, limit: int(r.limit.Load()), unsaved: true, row: store.StepLog{Key: subject.Key, RepoKey: subject.RepoKey, Subject: subject.Title, Title: title, Started: time.Now()}}
 	r.change(func() { r.steps = append(r.steps, s) })
 	return s
 }

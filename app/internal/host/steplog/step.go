@@ -14,6 +14,7 @@ const tailSize = 32 << 10
 // step is one open log. Only flush uses the fields from redactor on.
 type step struct {
 	recorder *Recorder
+	limit    int
 	pending  []string
 	closed   bool
 
@@ -55,7 +56,7 @@ func (s *step) add(text string) {
 	}
 	end := 0
 	if s.row.Omitted == 0 {
-		end = min(start, max(0, s.recorder.limit-tailSize-int(s.row.HeadSize)))
+		end = min(start, max(0, s.limit-tailSize-int(s.row.HeadSize)))
 	}
 	for end > 0 && !utf8.RuneStart(all[end]) {
 		end--
