@@ -65,6 +65,8 @@ type Server struct {
 	Served func(context.Context, []store.Repo) ([]store.Repo, error)
 	// Unmatched finds the settings that select nothing. It may be nil.
 	Unmatched func(context.Context) ([]selectors.Finding, error)
+	// RefusedReload returns nil unless the last reload failed. It may be nil.
+	RefusedReload func() *RefusedReload
 	// Onboarding may be nil.
 	Onboarding Onboarding
 	// API enables the read-only JSON API. It may be nil.

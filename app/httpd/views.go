@@ -83,6 +83,7 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 	}
 	s.addUndeclared(r, &page)
 	page.Unmatched = s.unmatched(r)
+	page.RefusedReload = s.refusedReload(r)
 	gates, err := s.waiting(r, repos, newest)
 	page.Gates = shownGates(gates)
 	return page, err

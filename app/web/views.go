@@ -48,6 +48,8 @@ type Home struct {
 	FindUndeclared bool
 	// Unmatched are the server's settings that select nothing.
 	Unmatched []pageview.Unmatched
+	// RefusedReload is nil unless the last reload failed.
+	RefusedReload *RefusedReload
 }
 
 // Unapplied is a merged pull request that waits in an environment.

@@ -1,0 +1,30 @@
+package httpd
+
+import (
+	"net/http"
+	"time"
+
+	"github.com/chant-bot/chant/app/web"
+)
+
+// RefusedReload is a reload that left the old settings in force.
+type RefusedReload struct {
+	At     time.Time
+	Reason string
+}
+
+// refusedReload gives the reason only to operators, because it can name any repository, and the server's files.
+func (s *Server) refusedReload(r *http.Request) *web.RefusedReload {
+	if s.RefusedReload == nil {
+		return nil
+	}
+	refused := s.RefusedReload()
+	if refused == nil {
+		return nil
+	}
+	shown := &web.RefusedReload{At: refused.At}
+	if viewerOf(r).operator {
+		shown.Reason = refused.Reason
+	}
+	return shown
+}
