@@ -16,6 +16,8 @@ import (
 // Server is what only the server knows about a repository. Other hosts have the zero value.
 type Server struct {
 	Rules central.Set
+	// Reloaded returns the rules that hold now, which differ from Rules after a reload. It may be nil.
+	Reloaded func() central.Set
 	// Key seals what the server writes to the ledger.
 	Key []byte
 	// Scans stores how far the ledger is trusted.
@@ -34,6 +36,14 @@ func UnderRules(s *Client, rules central.Set) *Client {
 	server := s.server
 	server.Rules = rules
 	return OnServer(s, server)
+}
+
+// UnderNewestRules returns a client that has the rules of the server's last reload.
+func UnderNewestRules(s *Client) *Client {
+	if s.server.Reloaded == nil {
+		return s
+	}
+	return UnderRules(s, s.server.Reloaded())
 }
 
 // Central returns the server's rules for the repository.

@@ -32,11 +32,12 @@ func CentralChanged(site *repository.Site, a *Apply) bool {
 	return central.Differ(a.Policy.Env.Central, repository.Enforced(site, a.Policy.Env.Name))
 }
 
-// checkCentral returns why the server's rules let no further step start, or "". They change only with a restart
-// or a reload, after which a stored apply resumes.
+// checkCentral returns why the server's rules let no further step start, or "". They change with a reload
+// while an apply runs, or with a restart after which it resumes.
 func (ex *execution) checkCentral(ctx context.Context, snap *ledger.Snapshot) (string, error) {
 	site, env := ex.in.Site, ex.apply.Policy.Env
-	if len(repository.Enforced(site, env.Name)) > 0 && CentralChanged(site, ex.apply.Apply) {
+	newest := repository.UnderNewestRules(site)
+	if len(repository.Enforced(newest, env.Name)) > 0 && CentralChanged(newest, ex.apply.Apply) {
 		return "the server's rules changed; the next apply checks the approvals again", nil
 	}
 	wait, err := repository.Unenforceable(ctx, site, snap, env)
