@@ -171,7 +171,6 @@ func (c *Config) validateSharing(v *validator) {
 
 // sameAs leaves out commands, which are told the repository and the environment.
 func (s CredentialsSet) sameAs(other CredentialsSet) bool {
-	sameSecret := func(a, b Secret) bool { return a.text == b.text }
 	sameFile := s.File != "" && filepath.Clean(s.File) == filepath.Clean(other.File)
-	return sameFile || s.sharesRole(other) || len(s.Env) > 0 && maps.EqualFunc(s.Env, other.Env, sameSecret)
+	return sameFile || s.sharesRole(other) || len(s.Env) > 0 && maps.EqualFunc(s.Env, other.Env, Secret.sameSource)
 }

@@ -25,6 +25,25 @@ const redacted = "[redacted]"
 // Value is what the secret stands for, without the line end a file closes with.
 func (s Secret) Value() []byte { return []byte(s.value) }
 
+// Equal compares what two resolved secrets stand for. Their texts do not tell: all stored ones have the same.
+func (s Secret) Equal(other Secret) bool { return s.value == other.value }
+
+// sameSource is Equal for secrets that may be unresolved, as those of another pool are.
+func (s Secret) sameSource(other Secret) bool {
+	if s.value != "" && other.value != "" {
+		return s.Equal(other)
+	}
+	return s.written() == other.written()
+}
+
+// written is the reference or the literal. A stored secret is a literal.
+func (s Secret) written() string {
+	if s.text == redacted {
+		return s.value
+	}
+	return s.text
+}
+
 // IsZero tells that no secret was given.
 func (s Secret) IsZero() bool { return s.text == "" }
 

@@ -26,6 +26,8 @@ type ServerSource struct {
 	Stored func(*Config) (map[string]string, error)
 	// AllowSetup accepts a configuration that lacks only what the setup page supplies.
 	AllowSetup bool
+	// Running is set for a reload. Load then refuses what cannot replace these settings while the server runs.
+	Running *Config
 }
 
 // NeedsSetup reports whether no source mentions a forge. A partly configured forge is an error instead.
@@ -113,7 +115,7 @@ func (c *Config) addStored(values map[string]string) error {
 		case !complete[forge] && !slices.Contains(given, l.Key):
 			l.value.Set(value)
 			c.stored = append(c.stored, l.Key)
-		case !reflect.DeepEqual(l.value.Interface(), value.Interface()):
+		case !sameSetting(l.value, value):
 			overridden = append(overridden, l.Key)
 		}
 	}
@@ -133,6 +135,19 @@ func (c *Config) addStored(values map[string]string) error {
 		c.notes = append(c.notes, "the file, environment or flags override these settings from the setup page: "+strings.Join(overridden, ", "))
 	}
 	return nil
+}
+
+// sameSetting compares secrets by their values, however they are written.
+func sameSetting(a, b reflect.Value) bool {
+	switch own := a.Interface().(type) {
+	case Secret:
+		other, _ := reflect.TypeAssert[Secret](b)
+		return own.Equal(other)
+	case []Secret:
+		other, _ := reflect.TypeAssert[[]Secret](b)
+		return slices.EqualFunc(own, other, Secret.Equal)
+	}
+	return reflect.DeepEqual(a.Interface(), b.Interface())
 }
 
 // addStoredCredentials adds a JSON list of entries for the repositories of one host. It leaves out

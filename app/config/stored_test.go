@@ -18,8 +18,9 @@ func TestStoredSettingsYieldToOtherSources(t *testing.T) {
 		set                       map[string]string
 		webURL, token, repo, note string
 	}{
-		"alone":       {nil, "https://git.test", "stored", "acme/infra", ""},
-		"one setting": {map[string]string{"gitlab.token": "flag"}, "https://git.test", "flag", "acme/infra", ": gitlab.token"},
+		"alone":           {nil, "https://git.test", "stored", "acme/infra", ""},
+		"one setting":     {map[string]string{"gitlab.token": "flag"}, "https://git.test", "flag", "acme/infra", ": gitlab.token"},
+		"the same secret": {map[string]string{"gitlab.token": "stored"}, "https://git.test", "stored", "acme/infra", ""},
 		"the whole forge": {
 			map[string]string{"gitlab.token": "flag", "gitlab.webhookSecrets": "flag"},
 			"https://gitlab.com", "flag", "acme/infra", ": gitlab.token, gitlab.webhookSecrets, gitlab.webUrl",
@@ -37,6 +38,37 @@ func TestStoredSettingsYieldToOtherSources(t *testing.T) {
 		if c.GitLab.WebURL != tt.webURL || string(c.GitLab.Token.Value()) != tt.token || !slices.Equal(c.Repositories, []string{tt.repo}) ||
 			!strings.HasSuffix(notes, tt.note) || (notes == "") != (tt.note == "") {
 			t.Errorf("%s: notes %q\n%s", name, notes, c.Redacted())
+		}
+	}
+}
+
+func TestStoredCredentialsAreComparedByTheirValues(t *testing.T) {
+	t.Parallel()
+	entry := func(env, key string) string {
+		return `{"Repository": "acme/infra", "Env": "` + env + `", "Apply": {"Env": {"KEY": "` + key + `"}}}`
+	}
+	const inFile = "credentials: [{repository: acme/infra, env: dev, apply: {env: {KEY: 'env:DEV_KEY'}}}]\n"
+	for name, tt := range map[string]struct {
+		file, stored string
+		shared       bool
+	}{
+		"two keys":                {"", entry("prod", "one") + "," + entry("dev", "two"), false},
+		"one key":                 {"", entry("prod", "one") + "," + entry("dev", "one"), true},
+		"another key in the file": {inFile, entry("prod", "one"), false},
+		"its key in the file":     {inFile, entry("prod", "two"), true},
+	} {
+		path := filepath.Join(t.TempDir(), "chant.yaml")
+		if err := os.WriteFile(path, []byte(tt.file+"rules: [{name: production, contact: platform, envs: [prod], minApprovals: 2}]\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		_, err := Load(ServerSource{Source: Source{Path: path, Environ: []string{"DEV_KEY=two"}}, Stored: func(*Config) (map[string]string, error) {
+			return map[string]string{
+				"externalUrl": "https://chant.test", "repositories": "acme/infra", "credentials": "[" + tt.stored + "]",
+				"gitlab.webUrl": "https://git.test", "gitlab.token": "stored", "gitlab.webhookSecrets": "stored",
+			}, nil
+		}})
+		if refused := err != nil && strings.Contains(err.Error(), "is not under that rule"); refused != tt.shared || err != nil && !refused {
+			t.Errorf("%s: %v", name, err)
 		}
 	}
 }
