@@ -8,18 +8,20 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"net/http"
 	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/httpd"
 	"github.com/chant-bot/chant/app/internal/host/builtin"
 	"github.com/chant-bot/chant/app/internal/host/modules"
 	"github.com/chant-bot/chant/app/internal/host/stage"
@@ -36,67 +38,113 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// Server is the whole program as a service.
+// Server is the whole program as a service. It has what lasts as long as the process, and the current service.
 type Server struct {
-	config  *config.Config
-	forges  connections
-	wall    string // around planned code, by name
+	version string
 	metrics *metrics.Metrics
 	log     *slog.Logger
-	db      *store.DB
-	jobs    *jobs.Jobs
-	inbox   *store.Inbox
-	http    *http.Server
 	lock    *exec.FileLock
-	groups  *groupEnder
+	db      *store.DB
+	runner  *jobs.Runner
+	inbox   *store.Inbox
+	slots   slots
+	clones  *clones // nil before a forge is connected
+
+	current atomic.Pointer[service]
+	// announcing keeps the rules in the database and those of current the same for a reader.
+	announcing sync.RWMutex
+	// connected is closed once a service has a forge.
+	connected chan struct{}
+	// refused says why the last reload changed nothing. It is nil after one that worked.
+	refused atomic.Pointer[httpd.RefusedReload]
 }
 
-// New opens the state directory and wires the parts. Nothing runs before Run.
+// service is the parts that one version of the settings is wired into. A request or a job keeps the one that it began with.
+type service struct {
+	*Server
+
+	config  *config.Config
+	forges  connections // nil before the setup, like the parts below but the handler
+	wall    exec.Wall
+	sites   *sites
+	jobs    *jobs.Jobs
+	groups  *groupEnder
+	handler http.Handler
+	// closing is closed when it takes no more requests.
+	closing chan struct{}
+	close   func()
+}
+
+func newServer(version string, log *slog.Logger) *Server {
+	return &Server{version: version, metrics: metrics.New(version), log: slog.New(logs.Handler(log.Handler())), connected: make(chan struct{})}
+}
+
+// New opens the state directory and wires the parts. Nothing runs before Serve.
 func New(ctx context.Context, c *config.Config, version string, log *slog.Logger) (*Server, error) {
-	s := &Server{config: c, metrics: metrics.New(version), log: slog.New(logs.Handler(log.Handler()))}
-	var wall exec.Wall
-	var err error
-	counted := func(forge engine.Instance) http.RoundTripper {
-		return s.metrics.Transport(forge, http.DefaultTransport)
-	}
-	if wall, s.forges, err = preflight(ctx, c, counted); err != nil {
-		return nil, err
-	}
-	s.wall = wall.Name()
-	if err := s.openState(ctx); err != nil {
-		return nil, err
-	}
-	s.removeLeftovers(ctx)
-	where, err := s.wireSites(ctx)
+	s := newServer(version, log)
+	first, err := s.check(ctx, c, s.counted)
 	if err != nil {
 		return nil, err
 	}
-	kept := facts.New(s.db, time.Now)
-	drivers := newDrivers(c, wall)
-	if err := s.lookForGroups(ctx, drivers); err != nil {
+	if err := s.open(ctx, c); err != nil {
 		return nil, err
 	}
+	if err = first.wire(ctx); err == nil {
+		err = s.use(ctx, first)
+	}
+	if err != nil {
+		return nil, errors.Join(err, s.release())
+	}
+	return s, nil
+}
+
+// counted is the way to a forge's API.
+func (s *Server) counted(forge engine.Instance) http.RoundTripper {
+	return s.metrics.Transport(forge, http.DefaultTransport)
+}
+
+// check returns a service whose settings have passed the preflight. It is not wired yet.
+func (s *Server) check(ctx context.Context, c *config.Config, through via) (*service, error) {
+	wall, forges, err := preflight(ctx, c, through)
+	if err != nil {
+		return nil, err
+	}
+	closing := make(chan struct{})
+	return &service{Server: s, config: c, forges: forges, wall: wall, closing: closing, close: sync.OnceFunc(func() { close(closing) })}, nil
+}
+
+// wire makes the parts. It starts nothing, so a failure leaves the current service as it is.
+func (s *service) wire(ctx context.Context) error {
+	c := s.config
+	where, err := s.wireSites(ctx)
+	if err != nil {
+		return err
+	}
+	kept := facts.New(s.db, time.Now)
+	drivers := newDrivers(c, s.wall, s.slots)
 	issuer := newIssuer(c, s.db, s.log)
 	if needsIssuer(c) {
 		if err := errors.Join(issuer.Prepare(ctx), keyIsPrivate(ctx, c)); err != nil {
-			return nil, err
+			return err
+		}
+	}
+	if !isClosed(s.connected) { // later, the applies of this process have such journals too
+		if err := s.lookForGroups(ctx, drivers); err != nil {
+			return err
 		}
 	}
 	readers := &modules.Tokens{Listed: c.Modules(), Forge: where.forges.For, Now: time.Now}
 	st := &stage.Stage{
-		Drivers: drivers, Credentials: rootCredentials{credentials{c, where.listedAs, s.log}, issuer, s.db, readers}, Dir: filepath.Join(c.StateDir, "runs"),
-		Version: version, DefaultEnv: c.DefaultEnv, Now: time.Now, NewID: uuid.NewString, Fault: s.fault, Kinds: builtin.Kinds(),
+		Drivers: drivers, Credentials: rootCredentials{credentials{c, s.inForce, where.listedAs, s.log}, issuer, s.Server, readers}, Dir: filepath.Join(c.StateDir, "runs"),
+		Version: s.version, DefaultEnv: c.DefaultEnv, Now: time.Now, NewID: uuid.NewString, Fault: s.fault, Kinds: builtin.Kinds(),
 		CompareKey: where.clones.compareKey,
 	}
-	s.groups = &groupEnder{drivers: drivers, sites: where, facts: kept, stage: st, log: s.log, every: c.SweepInterval.Std()}
-	notIsolated := s.wall == exec.WallNone
-	if s.jobs, err = s.wireJobs(where, kept, st, notIsolated); err != nil {
-		return nil, err
-	}
-	s.inbox = store.NewInbox(s.db, s.jobs.Wake())
-	s.jobs.Inbox = s.inbox
-	s.http, err = s.wireHTTP(ctx, where, kept, drivers, notIsolated)
-	return s, err
+	notIsolated := s.wall.Name() == exec.WallNone
+	s.sites = where
+	s.groups = &groupEnder{drivers: drivers, sites: where, facts: kept, stage: st, log: s.log}
+	s.jobs = s.wireJobs(where, kept, st, notIsolated)
+	s.handler, err = s.wireHTTP(ctx, where, kept, drivers, notIsolated)
+	return err
 }
 
 // fault keeps the text of an error that people see the reference of.
@@ -109,19 +157,36 @@ func (s *Server) fault(ctx context.Context, err error) (ref string) {
 // serverLock is held in the state directory by the server that uses it.
 const serverLock = "server.lock"
 
-// openState takes the state directory for this process and opens the database.
-func (s *Server) openState(ctx context.Context) error {
+// open takes the state directory for this process, and opens the database and the queue. Its settings need a restart.
+func (s *Server) open(ctx context.Context, c *config.Config) (err error) {
 	for _, dir := range []string{"", "clones", "runs", "locks"} {
-		if err := os.MkdirAll(filepath.Join(s.config.StateDir, dir), 0o700); err != nil {
+		if err := os.MkdirAll(filepath.Join(c.StateDir, dir), 0o700); err != nil {
 			return fmt.Errorf("opening the state directory: %w", err)
 		}
 	}
-	if err := s.takeState(ctx); err != nil {
+	if err := s.takeState(ctx, c.StateDir); err != nil {
 		return err
 	}
-	var err error
-	s.db, err = store.Open(ctx, s.config.DataSource())
-	return err
+	s.removeLeftovers(ctx)
+	s.db, err = store.Open(ctx, c.DataSource())
+	if err != nil {
+		s.lock.Unlock()
+		return err
+	}
+	s.runner, err = jobs.NewRunner(s.db, s.log, layoutOf(c), c.Workers)
+	if err != nil {
+		s.lock.Unlock()
+		return errors.Join(err, s.db.Close())
+	}
+	s.inbox = store.NewInbox(s.db, s.runner.Wake())
+	s.slots = newSlots(c.Workers)
+	return nil
+}
+
+// release undoes open.
+func (s *Server) release() error {
+	defer s.lock.Unlock()
+	return errors.Join(s.inbox.Close(), s.db.Close())
 }
 
 // handover is how long a server waits for the one before it to end.
@@ -129,8 +194,8 @@ const handover = 5 * time.Second
 
 // takeState locks the state directory for this process, and writes its number
 // into the lock for one that comes too late.
-func (s *Server) takeState(ctx context.Context) error {
-	path := filepath.Join(s.config.StateDir, serverLock)
+func (s *Server) takeState(ctx context.Context, stateDir string) error {
+	path := filepath.Join(stateDir, serverLock)
 	short, cancel := context.WithTimeout(ctx, handover)
 	defer cancel()
 	lock, err := exec.LockFile(short, path)
@@ -139,7 +204,7 @@ func (s *Server) takeState(ctx context.Context) error {
 		if readErr != nil || len(holder) == 0 {
 			holder = []byte("unknown")
 		}
-		return fmt.Errorf("another server, process %s, uses the state directory %s; stop it, or use a different stateDir", holder, s.config.StateDir)
+		return fmt.Errorf("another server, process %s, uses the state directory %s; stop it, or use a different stateDir", holder, stateDir)
 	}
 	if err != nil {
 		return fmt.Errorf("locking the state directory: %w", err)
@@ -148,25 +213,41 @@ func (s *Server) takeState(ctx context.Context) error {
 	return os.WriteFile(path, []byte(strconv.Itoa(os.Getpid())), 0o600)
 }
 
-func (s *Server) wireSites(ctx context.Context) (*sites, error) {
-	holder, err := holderOf(s.config.StateDir)
-	if err != nil {
+func (s *service) wireSites(ctx context.Context) (*sites, error) {
+	if err := s.openClones(ctx, s.config.StateDir); err != nil {
 		return nil, err
 	}
 	where := &sites{
 		config: s.config, forges: s.forges, db: s.db, repos: store.NewRepos(s.db), settings: store.NewSettings(s.db),
-		clones: newClones(s.config.StateDir, holder), now: time.Now, served: map[string]string{}, asked: map[string]error{},
-		conflicts: map[string]string{}, log: s.log,
+		clones: s.clones, now: time.Now, served: map[string]string{}, asked: map[string]error{},
+		conflicts: map[string]string{}, log: s.log, inForce: s.inForce,
 	}
 	where.matches = where.newFinder()
-	where.clones.accepted = func(repoKey string) ledger.Accepted { return acceptedLedger{s.db, repoKey} }
-	where.clones.seal, err = sealKey().load(ctx, where.settings, s.config.StateDir)
-	return where, errors.Join(err, s.announceRules(ctx), where.recall(ctx))
+	return where, where.recall(ctx)
 }
 
-func (s *Server) wireJobs(where *sites, kept *facts.Facts, st *stage.Stage, notIsolated bool) (*jobs.Jobs, error) {
+// openClones makes the clones that all services share, unless an earlier one has.
+func (s *Server) openClones(ctx context.Context, stateDir string) error {
+	if s.clones != nil {
+		return nil
+	}
+	holder, err := holderOf(stateDir)
+	if err != nil {
+		return err
+	}
+	seal, err := sealKey().load(ctx, store.NewSettings(s.db), stateDir)
+	if err != nil {
+		return err
+	}
+	s.clones = newClones(stateDir, holder)
+	s.clones.seal = seal
+	s.clones.accepted = func(repoKey string) ledger.Accepted { return acceptedLedger{s.db, repoKey} }
+	return nil
+}
+
+func (s *service) wireJobs(where *sites, kept *facts.Facts, st *stage.Stage, notIsolated bool) *jobs.Jobs {
 	j := &jobs.Jobs{
-		DB: s.db, Facts: kept, Subjects: store.NewSubjects(s.db), Comments: store.NewComments(s.db),
+		Runner: s.runner, Inbox: s.inbox, DB: s.db, Facts: kept, Subjects: store.NewSubjects(s.db), Comments: store.NewComments(s.db),
 		Deliveries: store.NewDeliveries(s.db), Repos: where.repos, Sites: where,
 		Decode: s.forges.decode, SelfID: s.forges.self, Stage: st, RunsDir: st.Dir, Log: s.log, Metrics: s.metrics,
 		Retention: s.config.Deliveries.Retention.Std(), Pools: jobs.Pools{Layout: layoutOf(s.config), Of: where.poolOf},
@@ -183,18 +264,18 @@ func (s *Server) wireJobs(where *sites, kept *facts.Facts, st *stage.Stage, notI
 		}
 	}
 	kept.Started = j.Reconciler.ApplyStarted
-	return j, j.Open(jobs.Config{
-		Settles: 8, Plans: jobs.Places(s.config.Workers), Applies: jobs.Places(s.config.Workers), Parts: s.config.Workers,
+	j.Config = jobs.Config{
 		Sweep: s.config.SweepInterval.Std(), PlanTimeout: s.config.Timeouts.Plan.Std(), ApplyTimeout: s.config.Timeouts.Apply.Std(),
 		LogBytes: s.config.Logs.MaxBytes, LogRetention: s.config.Logs.Retention.Std(), DriftInterval: s.config.Drift.Interval.Std(),
-		NoPlanReuse: s.config.NoPlanReuse,
-	})
+		NoPlanReuse: s.config.NoPlanReuse, Parts: s.config.Workers,
+	}
+	return j
 }
 
 // ready tells what keeps the server from working now: what it found at its start,
 // and may have gone since. That the forge cannot be reached is not among it: a
 // server taken off the net for that would lose deliveries.
-func (s *Server) ready(ctx context.Context) error {
+func (s *service) ready(ctx context.Context) error {
 	errs := []error{under("database", s.db.Read.PingContext(ctx)), prerequisites(s.config)}
 	probe, err := os.CreateTemp(s.config.StateDir, ".ready-")
 	if err == nil {
@@ -202,29 +283,6 @@ func (s *Server) ready(ctx context.Context) error {
 		err = errors.Join(err, probe.Close(), os.Remove(probe.Name()))
 	}
 	return errors.Join(append(errs, under("stateDir", err))...)
-}
-
-// Serve answers requests and runs jobs until ctx is done. It then starts no further step,
-// and returns once the steps that are applying have ended.
-func (s *Server) Serve(ctx context.Context, listener net.Listener) (err error) {
-	if err := s.jobs.Start(context.WithoutCancel(ctx)); err != nil {
-		return err
-	}
-	endGroups := s.groups.start(ctx)
-	defer s.maintainClones(ctx)()
-	defer s.atEachSweep(ctx, s.removeLeftovers)() // an apply that outlived the last server keeps its files until it ends
-	served := make(chan error, 1)
-	go func() { served <- s.http.Serve(listener) }()
-	s.log.Info("serving", "address", listener.Addr().String(), "repositories", s.config.Repositories,
-		"terraform", s.config.Terraform, "isolation", s.wall, "state", s.config.StateDir, "pool", s.config.Pool)
-	select {
-	case err = <-served:
-	case <-ctx.Done():
-	}
-	s.jobs.FinishSteps(ctx)
-	s.log.Info("stopping; unfinished jobs resume at the next start", "wait", stopGrace)
-	endGroups()
-	return errors.Join(err, s.close(context.WithoutCancel(ctx)))
 }
 
 // notTaken logs what the forge does not let us say.

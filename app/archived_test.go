@@ -4,7 +4,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"log/slog"
 	"strings"
 	"testing"
 
@@ -25,7 +24,7 @@ func TestWhatIsServedFollowsTheForgeAndTheSettings(t *testing.T) {
 			serve := func(repositories, more string) *sites {
 				c, connected := configured(t, repositories, fmt.Sprintf("%s: {webUrl: %q, apiUrl: %q, token: %q, webhookSecrets: [s]}\n", key, f.URL(), f.APIURL(), f.Token(f.User("chant")))+more)
 				c.StateDir = dir
-				return forgetest.Must((&Server{config: c, forges: connected, db: db, log: slog.New(slog.DiscardHandler)}).wireSites(t.Context()))
+				return forgetest.Must((unwired(c, connected, db)).wireSites(t.Context()))
 			}
 			fakes := map[string]*forgetest.Repo{}
 			for _, name := range []string{"infra", "old"} {

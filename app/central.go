@@ -26,8 +26,15 @@ import (
 // name that its credentials have, so a rename ends none.
 func (s *sites) serverOf(repo engine.Repo) repository.Server {
 	server := repository.Server{Key: s.clones.keyOf(repo), Scans: ledgerScans{s.db, repo.Key()}}
-	if len(s.config.Rules) > 0 {
-		server.Rules = s.config.RulesOf(repo, poolName(s.listedAs, repo))
+	rulesIn := func(c *config.Config) central.Set {
+		if len(c.Rules) == 0 {
+			return nil
+		}
+		return c.RulesOf(repo, poolName(s.listedAs, repo))
+	}
+	server.Rules = rulesIn(s.config)
+	if s.inForce != nil {
+		server.Reloaded = func() central.Set { return rulesIn(s.inForce()) }
 	}
 	return server
 }
@@ -84,7 +91,7 @@ func (l ledgerScans) accept(ctx context.Context, tip string) error {
 	return store.NewSettings(l.db).Put(ctx, l.db.Write, l.acceptedRow(), []byte(tip), time.Now())
 }
 
-// rulesRow has the key of the rules with which a process that serves webhooks started last.
+// rulesRow has the key of the rules that a process which serves webhooks loaded last.
 const rulesRow = "central rules"
 
 func enforcedKey(c *config.Config) string {
@@ -98,7 +105,7 @@ func enforcedKey(c *config.Config) string {
 }
 
 // announceRules lets the other processes notice that they have other rules.
-func (s *Server) announceRules(ctx context.Context) error {
+func (s *service) announceRules(ctx context.Context) error {
 	if !layoutOf(s.config).Serves() {
 		return nil
 	}
@@ -106,13 +113,16 @@ func (s *Server) announceRules(ctx context.Context) error {
 }
 
 // checkRules keeps a worker or a replica whose settings lack a rule from applying without it.
-func (c rootCredentials) checkRules(ctx context.Context) error {
-	key, err := store.NewSettings(c.db).Get(ctx, rulesRow)
+// It compares the settings in force, because those guard each step of an apply that began before a reload.
+func (s *Server) checkRules(ctx context.Context) error {
+	s.announcing.RLock()
+	defer s.announcing.RUnlock()
+	key, err := store.NewSettings(s.db).Get(ctx, rulesRow)
 	switch {
 	case errors.Is(err, store.ErrNotFound):
 		return nil
-	case err == nil && len(key) > 0 && string(key) != enforcedKey(c.config):
-		return errors.New("this process has other rules than the server that started last; give every replica and worker the same rules, and reload them")
+	case err == nil && len(key) > 0 && string(key) != enforcedKey(s.inForce()):
+		return errors.New("this process has other rules than the server that loaded its settings last; give every replica and worker the same rules, and reload them")
 	}
 	return err
 }
@@ -125,7 +135,7 @@ func tryPolicies(ctx context.Context, c *config.Config, wall exec.Wall) error {
 	var errs []error
 	for i, rule := range c.RulesOf().Enforcing("") {
 		if rule.Policy != "" {
-			err := tryPolicy(ctx, newDrivers(c, wall), rule)
+			err := tryPolicy(ctx, newDrivers(c, wall, newSlots(c.Workers)), rule)
 			errs = append(errs, under(fmt.Sprintf("rules[%d].policy", i), inFolder(err, c.Rules[i].Policy.Dir)))
 		}
 	}

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"log/slog"
 	"os"
 	"path/filepath"
 	"strings"
@@ -13,6 +14,13 @@ import (
 	"github.com/chant-bot/chant/forges/forgetest"
 	"github.com/chant-bot/chant/sql/store"
 )
+
+// unwired returns the current service of a server that has only a database.
+func unwired(c *config.Config, forges connections, db *store.DB) *service {
+	s := &service{Server: &Server{db: db, log: slog.New(slog.DiscardHandler)}, config: c, forges: forges}
+	s.current.Store(s)
+	return s
+}
 
 func withRules(t *testing.T, rules string) *config.Config {
 	t.Helper()
@@ -49,15 +57,16 @@ func TestNoProcessRunsWithoutItsRules(t *testing.T) {
 	t.Run("a worker that lacks a rule gets no credentials to apply", func(t *testing.T) {
 		t.Parallel()
 		const rule = "{name: a, contact: b, minApprovals: 2}"
-		server := &Server{config: withRules(t, rule)}
-		server.db = forgetest.Must(store.Open(t.Context(), server.config.DataSource()))
+		c := withRules(t, rule)
+		server := unwired(c, nil, forgetest.Must(store.Open(t.Context(), c.DataSource())))
 		defer server.db.Close()
 		if err := server.announceRules(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		open := func(rules string, kind stage.CredentialKind) error {
 			unlisted := func(repo engine.Repo) (engine.Repo, bool) { return repo, false }
-			worker := rootCredentials{credentials: credentials{config: withRules(t, rules), listedAs: unlisted}, db: server.db}
+			own := unwired(withRules(t, rules), nil, server.db)
+			worker := rootCredentials{credentials: credentials{config: own.config, listedAs: unlisted}, server: own.Server}
 			_, _, err := worker.Open(t.Context(), stage.Access{Env: "prod", Kind: kind})
 			return err
 		}

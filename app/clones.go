@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"net/url"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -29,10 +31,12 @@ type clones struct {
 	open map[string]*opened
 	// ledgers are those of the open clones, so that counting does not wait for one that is being made.
 	ledgers []*ledger.Ledger
+	// auths has the newest credentials of each forge, because a clone outlives the settings that opened it.
+	auths map[engine.Instance]func(engine.Repo) git.Auth
 }
 
 func newClones(stateDir, holder string) *clones {
-	return &clones{stateDir: stateDir, holder: holder, now: time.Now, open: map[string]*opened{}}
+	return &clones{stateDir: stateDir, holder: holder, now: time.Now, open: map[string]*opened{}, auths: map[engine.Instance]func(engine.Repo) git.Auth{}}
 }
 
 // opened is the one clone of a repository, whatever it is called.
@@ -64,7 +68,7 @@ func (c *clones) get(ctx context.Context, repo store.Repo, auth git.Auth) (*open
 		o.url = repo.CloneURL
 		return o, nil
 	}
-	clone, err := git.Open(ctx, filepath.Join(c.stateDir, "clones", dirName(repo.Key())), repo.CloneURL, auth)
+	clone, err := git.Open(ctx, filepath.Join(c.stateDir, "clones", dirName(repo.Key())), repo.CloneURL, c.newestAuth(repo.Repo, auth))
 	if err != nil {
 		return nil, err
 	}
@@ -79,6 +83,35 @@ func (c *clones) get(ctx context.Context, repo store.Repo, auth git.Auth) (*open
 	c.ledgers = append(c.ledgers, o.ledger)
 	c.mu.Unlock()
 	return o, nil
+}
+
+// authorize replaces the credentials of a forge's clones, also of the open ones.
+func (c *clones) authorize(forge engine.Instance, auth func(engine.Repo) git.Auth) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.auths[forge] = auth
+}
+
+// newestAuth follows authorize. Without that, as in a command, it is own.
+func (c *clones) newestAuth(repo engine.Repo, own git.Auth) git.Auth {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.auths[repo.Instance] == nil {
+		return own
+	}
+	newest := func() git.Auth {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		return c.auths[repo.Instance](repo)
+	}
+	return git.Auth{
+		Header:  func(ctx context.Context) (string, error) { return newest().Header(ctx) },
+		Refused: func() bool { return newest().Refused() },
+		Allowed: func(ctx context.Context, address *url.URL) (git.Source, bool, error) {
+			return newest().Allowed(ctx, address)
+		},
+		Account: func(ctx context.Context) (git.Person, error) { return newest().Account(ctx) },
+	}
 }
 
 // dirName keeps a repository's key a single path element.

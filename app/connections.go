@@ -37,6 +37,7 @@ type connection struct {
 	moved  func(repo engine.Repo)
 	me     int64 // our own account, 0 where the forge is to be asked
 	token  *rotating
+	key    *rotating // of an app
 	// installed lists the repositories that chant has access to.
 	installed func(ctx context.Context) ([]engine.Repo, error)
 }
@@ -69,6 +70,7 @@ func connect(c *config.Config, through via) (connections, error) {
 func connectTo(f config.Connection, network http.RoundTripper) (*connection, error) {
 	c := &connection{instance: f.Instance, first: f.First, shared: f.Shared(), me: f.BotID, forget: func(int64) {}, moved: func(engine.Repo) {}}
 	c.token = newRotating(f.Token)
+	c.key = newRotating(f.PrivateKey)
 	if f.Instance.Kind == engine.GitHub {
 		return c, c.toGitHub(f, network)
 	}
@@ -92,11 +94,10 @@ func connectTo(f config.Connection, network http.RoundTripper) (*connection, err
 // toGitHub completes a connection. An app's new private key needs new connections, since they sign with it.
 func (c *connection) toGitHub(f config.Connection, network http.RoundTripper) error {
 	var all atomic.Pointer[github.Connections]
-	key := newRotating(f.PrivateKey)
 	settings := github.Config{Instance: f.Instance, APIURL: f.APIURL, AppID: f.AppID, Token: string(f.Token.Value())}
 	open := func() error {
 		withKey := settings
-		withKey.PrivateKey = []byte(key.current())
+		withKey.PrivateKey = []byte(c.key.current())
 		made, err := github.New(withKey)
 		if err == nil {
 			all.Store(made)
@@ -105,7 +106,7 @@ func (c *connection) toGitHub(f config.Connection, network http.RoundTripper) er
 	}
 	settings.Transport = reauthenticating{next: network, token: c.token, refused: func() {
 		c.token.reread()
-		if key.reread() {
+		if c.key.reread() {
 			_ = open() // after an invalid key, the forge's refusal is reported
 		}
 	}}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"log/slog"
 	"os"
+	"slices"
 	"sort"
 	"strings"
 	"time"
@@ -21,6 +22,8 @@ import (
 // that a rotated file or a minted token is the one used.
 type credentials struct {
 	config *config.Config
+	// inForce returns the settings of the last reload. It is nil for a command.
+	inForce func() *config.Config
 	// listedAs gives a repository the name that the configuration has for it.
 	listedAs func(engine.Repo) (engine.Repo, bool)
 	log      *slog.Logger // may be nil
@@ -49,14 +52,33 @@ func (c credentials) withoutTokens(ctx context.Context, a stage.Access) ([]strin
 }
 
 func (c credentials) setOf(a stage.Access) config.CredentialsSet {
-	for _, e := range c.config.EntriesOf(a.Repo, a.Env) {
-		if e.Name == a.Entry && a.Kind == stage.ForApply {
-			return e.Apply
-		} else if e.Name == a.Entry {
-			return e.Plan
+	e, found := entryOf(c.config, a)
+	if found && c.inForce != nil {
+		e = renewed(c.inForce(), e, a)
+	}
+	if a.Kind == stage.ForApply {
+		return e.Apply
+	}
+	return e.Plan
+}
+
+func entryOf(c *config.Config, a stage.Access) (config.Credentials, bool) {
+	for _, e := range c.EntriesOf(a.Repo, a.Env) {
+		if e.Name == a.Entry {
+			return e, true
 		}
 	}
-	return config.CredentialsSet{}
+	return config.Credentials{}, false
+}
+
+// renewed returns an entry as newer settings have it, because a rotation revokes the keys that a running apply began with.
+// If those settings give it to other roots or to another pool, or lack it, the apply ends with its own.
+func renewed(newer *config.Config, own config.Credentials, a stage.Access) config.Credentials {
+	e, found := entryOf(newer, a)
+	if found && newer.Uses(e) && slices.Equal(e.Roots, own.Roots) && slices.Equal(e.Owners, own.Owners) {
+		return e
+	}
+	return own
 }
 
 // load returns a set's own variables.

@@ -14,7 +14,7 @@ import (
 
 // receivers are the webhook endpoints by what follows /webhooks/: each forge's
 // kind and host, and the kind alone for the first of a kind.
-func (s *Server) receivers(where *sites) map[string]http.Handler {
+func (s *service) receivers(where *sites) map[string]http.Handler {
 	out := map[string]http.Handler{}
 	for _, c := range s.forges {
 		handler := s.metrics.Receives(c.instance, webhooks.Receiver(c.decoder, inbox{s.inbox, s.metrics}, where.admits, time.Now, s.log))

@@ -41,7 +41,7 @@ func Doctor(ctx context.Context, c *config.Config, o DoctorOptions) (report Doct
 	if err != nil {
 		return report, &config.Invalid{What: "connecting to the forge", Err: err}
 	}
-	where, planners := &sites{config: c, forges: connections, now: time.Now, served: map[string]string{}}, newDrivers(c, nil)
+	where, planners := &sites{config: c, forges: connections, now: time.Now, served: map[string]string{}}, newDrivers(c, nil, newSlots(c.Workers))
 	readers := &modules.Tokens{Listed: c.Modules(), Forge: connections.For, Now: time.Now}
 	load := func(ctx context.Context, a stage.Access) ([]string, error) {
 		pairs, err := credentials{config: c}.withoutTokens(ctx, a)

@@ -25,16 +25,18 @@ type drivers struct {
 	driverpool.Pool
 	config *config.Config
 	wall   exec.Wall
-	pools  map[stage.CredentialKind]*exec.Pool
+	pools  slots
 }
 
-func newDrivers(c *config.Config, wall exec.Wall) *drivers {
-	d := &drivers{
-		config: c, wall: wall,
-		pools: map[stage.CredentialKind]*exec.Pool{
-			stage.ForPlan: exec.NewPool(c.Workers), stage.ForApply: exec.NewPool(c.Workers),
-		},
-	}
+// slots limit the commands that run at once. A reload keeps them.
+type slots map[stage.CredentialKind]*exec.Pool
+
+func newSlots(workers int) slots {
+	return slots{stage.ForPlan: exec.NewPool(workers), stage.ForApply: exec.NewPool(workers)}
+}
+
+func newDrivers(c *config.Config, wall exec.Wall, pools slots) *drivers {
+	d := &drivers{config: c, wall: wall, pools: pools}
 	d.Settings, d.Key, d.Hint = d.settings, d.groupKey, " on the machine that plans; install it there, or have the project name another"
 	return d
 }
@@ -75,7 +77,7 @@ func (d *drivers) groupKey() (sealed.Key, error) {
 // lookForGroups tells the log which applies of groups did not end. Where their runs are
 // kept they are carried on; the others end by themselves (groupEnder), or in the next
 // apply of their environment, which says why where they can't.
-func (s *Server) lookForGroups(ctx context.Context, d *drivers) error {
+func (s *service) lookForGroups(ctx context.Context, d *drivers) error {
 	left, err := d.unendedGroups()
 	for _, u := range left {
 		s.log.WarnContext(ctx, "found an interrupted group apply", "journal", u.Journal)

@@ -5,6 +5,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/install/onboarding"
 	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
@@ -18,7 +19,7 @@ func (s *Server) Press(ctx context.Context, p commands.Press) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return s.jobs.Reconciler.Commands().Press(ctx, site, p)
+	return s.current.Load().jobs.Reconciler.Commands().Press(ctx, site, p)
 }
 
 // Offers says which buttons would work there.
@@ -27,29 +28,41 @@ func (s *Server) Offers(ctx context.Context, about commands.Press) (commands.Off
 	if err != nil {
 		return commands.Offers{}, err
 	}
-	return s.jobs.Reconciler.Commands().Offers(ctx, site, about)
+	return s.current.Load().jobs.Reconciler.Commands().Offers(ctx, site, about)
 }
 
 func (s *Server) onlySite(ctx context.Context) (*repository.Client, error) {
-	repos, err := s.jobs.Repos.List(ctx)
+	repos, err := s.current.Load().jobs.Repos.List(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return s.jobs.Sites.Open(ctx, repos[0].Key())
+	return s.current.Load().jobs.Sites.Open(ctx, repos[0].Key())
 }
 
 // StoredRun returns a run by the number of its page.
 func (s *Server) StoredRun(ctx context.Context, id int64) (hosting.Run, error) {
-	return s.jobs.Facts.Run(ctx, id)
+	return s.current.Load().jobs.Facts.Run(ctx, id)
 }
 
-// SetReadLag must be called before Run.
-func (s *Server) SetReadLag(d time.Duration) { s.jobs.ReadLag = d }
+// Reload gives a running server other settings.
+func (s *Server) Reload(ctx context.Context, c *config.Config) error {
+	next, err := s.check(ctx, c, s.counted)
+	if err != nil {
+		return err
+	}
+	if err := next.wire(ctx); err != nil {
+		return err
+	}
+	return s.use(ctx, next)
+}
+
+// SetReadLag must be called before Serve.
+func (s *Server) SetReadLag(d time.Duration) { s.current.Load().jobs.ReadLag = d }
 
 // Onboard presses the overview's button, if it lists the repository.
 func (s *Server) Onboard(ctx context.Context, name, login string) (onboarding.Result, error) {
-	where, _ := s.jobs.Sites.(*sites)
-	o := &onboarder{sites: where, jobs: s.jobs}
+	where, _ := s.current.Load().jobs.Sites.(*sites)
+	o := &onboarder{sites: where, jobs: s.current.Load().jobs}
 	repos, err := o.Undeclared(ctx)
 	for _, repo := range repos {
 		if repo.FullName() == name {

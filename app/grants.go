@@ -24,19 +24,19 @@ const adoptedID = "adopted"
 // Adopt implements stage.RootCredentials.
 func (c rootCredentials) Adopt(ctx context.Context, repo engine.Repo, env string, e stage.Entry, existing func() ([]string, error)) error {
 	row := grantRow(repo, env, e, adoptedID)
-	if _, err := store.NewSettings(c.db).Get(ctx, row); !errors.Is(err, store.ErrNotFound) {
+	if _, err := store.NewSettings(c.server.db).Get(ctx, row); !errors.Is(err, store.ErrNotFound) {
 		return err
 	}
 	ids, err := existing()
 	if err != nil {
 		return err
 	}
-	return store.NewSettings(c.db).Add(ctx, row, []byte(strings.Join(ids, " ")), time.Now())
+	return store.NewSettings(c.server.db).Add(ctx, row, []byte(strings.Join(ids, " ")), time.Now())
 }
 
 // Expire implements stage.RootCredentials.
 func (c rootCredentials) Expire(ctx context.Context, repo engine.Repo, env, member, applied string, existing func() ([]string, error)) error {
-	settings, row := store.NewSettings(c.db), fmt.Sprintf("applied roots %s %s %s", repo.Key(), env, member)
+	settings, row := store.NewSettings(c.server.db), fmt.Sprintf("applied roots %s %s %s", repo.Key(), env, member)
 	stored, err := settings.Get(ctx, row)
 	last, before, _ := strings.Cut(string(stored), " ")
 	if !errors.Is(err, store.ErrNotFound) && (err != nil || last >= applied) {
@@ -53,19 +53,19 @@ func (c rootCredentials) Expire(ctx context.Context, repo engine.Repo, env, memb
 			}
 		}
 	}
-	return settings.Put(ctx, c.db.Write, row, []byte(applied+" "+strings.Join(ids, " ")), time.Now())
+	return settings.Put(ctx, c.server.db.Write, row, []byte(applied+" "+strings.Join(ids, " ")), time.Now())
 }
 
 // Grant implements stage.RootCredentials. An empty by revokes the grant.
 func (c rootCredentials) Grant(ctx context.Context, repo engine.Repo, env string, e stage.Entry, id, by string) error {
-	return store.NewSettings(c.db).Put(ctx, c.db.Write, grantRow(repo, env, e, id), []byte(by), time.Now())
+	return store.NewSettings(c.server.db).Put(ctx, c.server.db.Write, grantRow(repo, env, e, id), []byte(by), time.Now())
 }
 
 // Granted implements stage.RootCredentials.
 func (c rootCredentials) Granted(ctx context.Context, repo engine.Repo, env string, e stage.Entry, id string) (bool, error) {
-	if by, err := store.NewSettings(c.db).Get(ctx, grantRow(repo, env, e, id)); !errors.Is(err, store.ErrNotFound) {
+	if by, err := store.NewSettings(c.server.db).Get(ctx, grantRow(repo, env, e, id)); !errors.Is(err, store.ErrNotFound) {
 		return len(by) > 0, err
 	}
-	adopted, err := store.NewSettings(c.db).Get(ctx, grantRow(repo, env, e, adoptedID))
+	adopted, err := store.NewSettings(c.server.db).Get(ctx, grantRow(repo, env, e, adoptedID))
 	return slices.Contains(strings.Fields(string(adopted)), id), err
 }

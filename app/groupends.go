@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"path/filepath"
-	"sync"
-	"time"
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/stage"
@@ -26,31 +24,12 @@ type groupEnder struct {
 	facts   *facts.Facts
 	stage   *stage.Stage
 	log     *slog.Logger
-	every   time.Duration
 }
 
-// start has it run until it is stopped.
-func (g *groupEnder) start(ctx context.Context) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var running sync.WaitGroup
-	running.Go(func() { g.run(ctx) })
-	return func() { cancel(); running.Wait() }
-}
-
-// run looks at once, and again from time to time: a run may be given up, or the ledger not
-// be reached.
-func (g *groupEnder) run(ctx context.Context) {
-	tick := time.NewTicker(g.every)
-	defer tick.Stop()
-	for {
-		if err := g.endAll(ctx); err != nil && ctx.Err() == nil {
-			g.log.WarnContext(ctx, "cannot recover an interrupted group apply yet", "error", err)
-		}
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+// endLeft is called from time to time: a run may be given up, or the ledger not be reached.
+func (g *groupEnder) endLeft(ctx context.Context) {
+	if err := g.endAll(ctx); err != nil && ctx.Err() == nil {
+		g.log.WarnContext(ctx, "cannot recover an interrupted group apply yet", "error", err)
 	}
 }
 

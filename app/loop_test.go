@@ -71,7 +71,7 @@ type tuning struct {
 	readLag time.Duration        // how long a missing comment or review is asked for
 }
 
-func (w *world) serveTuned(tune tuning) (stop func()) {
+func (w *world) tuned(tune tuning) *config.Config {
 	w.t.Helper()
 	path, err := w.Config(anyPort)
 	if err == nil && tune.text != nil {
@@ -93,6 +93,12 @@ func (w *world) serveTuned(tune tuning) (stop func()) {
 	if tune.config != nil {
 		tune.config(c)
 	}
+	return c
+}
+
+func (w *world) serveTuned(tune tuning) (stop func()) {
+	w.t.Helper()
+	c := w.tuned(tune)
 	log := slog.New(slog.NewTextHandler(logFile(w.t, filepath.Join(w.Dir, "server.log")), &slog.HandlerOptions{Level: slog.LevelDebug}))
 	server, err := app.New(w.ctx, c, "test", log)
 	if err != nil {

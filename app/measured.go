@@ -14,7 +14,7 @@ import (
 
 // measured serves what is counted, and looks at the queue, the processes and the
 // ledgers when it is asked.
-func (s *Server) measured(where *sites, planners *drivers) http.Handler {
+func (s *service) measured(where *sites, planners *drivers) http.Handler {
 	look := func(ctx context.Context) (metrics.Now, error) {
 		now := metrics.Now{Pending: -1, Running: planners.running()}
 		now.Appended, now.Contended = where.clones.ledgerCounts()
@@ -39,7 +39,7 @@ func (s *Server) measured(where *sites, planners *drivers) http.Handler {
 }
 
 // driftMetrics returns the stored drift checks of the served repositories.
-func (s *Server) driftMetrics(ctx context.Context, repos []store.Repo) (all []metrics.Drift, _ error) {
+func (s *service) driftMetrics(ctx context.Context, repos []store.Repo) (all []metrics.Drift, _ error) {
 	seen := map[string]bool{} // a deleted repository keeps its row, and another can take its name
 	for _, repo := range repos {
 		name := repo.Instance.Host + "/" + repo.FullName()
@@ -59,7 +59,7 @@ func (s *Server) driftMetrics(ctx context.Context, repos []store.Repo) (all []me
 }
 
 // unappliedMetrics returns the oldest waiting merges of the served repositories.
-func (s *Server) unappliedMetrics(ctx context.Context, repos []store.Repo) (all []metrics.Unapplied, _ error) {
+func (s *service) unappliedMetrics(ctx context.Context, repos []store.Repo) (all []metrics.Unapplied, _ error) {
 	merges, err := facts.Unapplied(ctx, s.db)
 	names := map[string]string{}
 	for _, repo := range repos {

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"sync"
 	"time"
 
 	"github.com/chant-bot/chant/app/facts"
@@ -19,7 +18,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-func (s *Server) wireHTTP(ctx context.Context, where *sites, kept *facts.Facts, planners *drivers, notIsolated bool) (*http.Server, error) {
+func (s *service) wireHTTP(ctx context.Context, where *sites, kept *facts.Facts, planners *drivers, notIsolated bool) (http.Handler, error) {
 	pages, err := web.New()
 	if err != nil {
 		return nil, err
@@ -28,35 +27,30 @@ func (s *Server) wireHTTP(ctx context.Context, where *sites, kept *facts.Facts, 
 	if err != nil {
 		return nil, err
 	}
-	closing := make(chan struct{})
 	check := &settingsCheck{sites: where, stage: s.jobs.Stage, envs: map[string]envsAt{}}
 	server := &httpd.Server{
 		Webhooks: s.receivers(where),
 		Listed:   where.reached, Facts: kept, Repos: where.repos, Deliveries: store.NewDeliveries(s.db), Pages: pages,
 		PagesToken: token, Loopback: s.config.OnLoopback(), NotIsolated: notIsolated,
 		Ready: s.ready, Log: s.log, Metrics: s.measured(where, planners), Ticks: httpd.EverySecond,
-		ReportsToken: s.config.Reports.Token.Value(), Reports: store.NewReports(s.db), Closing: closing,
+		ReportsToken: s.config.Reports.Token.Value(), Reports: store.NewReports(s.db), Closing: s.closing,
 		Roots:      &inventory.Reader{Stage: s.jobs.Stage, Open: where.read},
 		Served:     where.shown,
 		Unmatched:  check.Unmatched,
 		Onboarding: &onboarder{sites: where, jobs: s.jobs},
 		API:        &api.Options{ExternalURL: s.config.ExternalURL, Tokens: signin.NewTokens(s.config.Forges(), time.Now)},
 	}
+	server.RefusedReload = s.refused.Load
 	s.wireSignIn(server, where)
 	handler := newIssuer(s.config, s.db, s.log).Serve(server.Handler())
 	if !layoutOf(s.config).Serves() {
 		handler = onlyProbes(handler)
 	}
-	served := &http.Server{
-		Addr: s.config.Listen, Handler: subpath.Handler(s.config.ExternalURL, handler),
-		ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute, IdleTimeout: 2 * time.Minute,
-	}
-	served.RegisterOnShutdown(sync.OnceFunc(func() { close(closing) }))
-	return served, nil
+	return subpath.Handler(s.config.ExternalURL, handler), nil
 }
 
 // wireSignIn enables sign-in and the buttons if a forge has an OAuth client.
-func (s *Server) wireSignIn(server *httpd.Server, where *sites) {
+func (s *service) wireSignIn(server *httpd.Server, where *sites) {
 	var providers []signin.Provider
 	for _, f := range s.config.Forges() {
 		if f.SignIn() {

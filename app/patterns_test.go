@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"net/url"
 	"strings"
 	"testing"
@@ -25,7 +24,7 @@ func TestARepositoryReadsOnlyItselfAndWhatIsListed(t *testing.T) {
 	t.Cleanup(func() { _ = f.Close() })
 	c, connected := configured(t, "acme/*, acme/infra, acme/payroll", fmt.Sprintf("github: {webUrl: %q, apiUrl: %q, token: %q, webhookSecrets: [s]}\n", f.URL(), f.APIURL(), f.Token(f.User("chant")))+
 		"submoduleRepositories: [acme/modules]\ncredentials: [{repository: acme/dns, env: prod, plan: {env: {KEY: value}}}]\n")
-	server := &Server{config: c, forges: connected, db: sqltest.Open(t), log: slog.New(slog.DiscardHandler)}
+	server := unwired(c, connected, sqltest.Open(t))
 	c.StateDir = t.TempDir()
 	s := forgetest.Must(server.wireSites(t.Context()))
 	fakes := map[string]*forgetest.Repo{}

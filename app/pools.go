@@ -67,20 +67,18 @@ func onlyProbes(next http.Handler) http.Handler {
 	})
 }
 
-// maintainClones does for a worker what the sweep does for a server, until stop is called.
-func (s *Server) maintainClones(ctx context.Context) (stop func()) {
+// maintainClones does for a worker what the sweep does for a server.
+func (s *service) maintainClones(ctx context.Context) {
 	if layoutOf(s.config).Serves() {
-		return func() {}
+		return
 	}
-	return s.atEachSweep(ctx, func(ctx context.Context) {
-		if err := s.jobs.Sites.Maintain(ctx); err != nil && ctx.Err() == nil {
-			s.log.WarnContext(ctx, "cannot pack the clones", "error", err)
-		}
-	})
+	if err := s.clones.maintain(ctx); err != nil && ctx.Err() == nil {
+		s.log.WarnContext(ctx, "cannot pack the clones", "error", err)
+	}
 }
 
 // poolMetrics includes empty queues and pools without workers, because an autoscaler needs their zeros.
-func (s *Server) poolMetrics(ctx context.Context) (queues []metrics.Queue, workers map[string]int, _ error) {
+func (s *service) poolMetrics(ctx context.Context) (queues []metrics.Queue, workers map[string]int, _ error) {
 	loads, err := queue.Loads(ctx, s.db)
 	if err != nil {
 		return nil, nil, err

@@ -64,19 +64,19 @@ func TestACredentialsFileIsReadBeforeTheServerStarts(t *testing.T) {
 func TestASecondServerIsToldOfTheFirst(t *testing.T) {
 	t.Parallel()
 	c := unprepared(t)
-	first := &Server{config: c}
-	if err := first.takeState(t.Context()); err != nil {
+	first := &Server{}
+	if err := first.takeState(t.Context(), c.StateDir); err != nil {
 		t.Fatal(err)
 	}
 	waited, cancel := context.WithDeadline(t.Context(), time.Unix(0, 0))
 	defer cancel()
-	err := (&Server{config: c}).takeState(waited)
+	err := (&Server{}).takeState(waited, c.StateDir)
 	want := "another server, process " + strconv.Itoa(os.Getpid()) + ", uses the state directory " + c.StateDir + "; stop it, or use a different stateDir"
 	if err == nil || err.Error() != want {
 		t.Errorf("%v, want %q", err, want)
 	}
 	first.lock.Unlock()
-	if err := (&Server{config: c}).takeState(t.Context()); err != nil {
+	if err := (&Server{}).takeState(t.Context(), c.StateDir); err != nil {
 		t.Errorf("the first one ended: %v", err)
 	}
 }

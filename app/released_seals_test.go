@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"compress/gzip"
 	"io"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
@@ -63,7 +62,7 @@ func openSealed(t *testing.T, name, keyOf string) sealedLedger {
 	t.Helper()
 	database := filepath.Join(t.TempDir(), "chant.db")
 	UnpackReleasedDatabase(t, database)
-	server := &Server{config: withRules(t, ""), db: sqltest.OpenAt(t, database), log: slog.New(slog.DiscardHandler)}
+	server := unwired(withRules(t, ""), nil, sqltest.OpenAt(t, database))
 	where := forgetest.Must(server.wireSites(t.Context()))
 	repos := forgetest.Must(where.repos.List(t.Context()))
 	repo := repos[slices.IndexFunc(repos, func(r store.Repo) bool { return r.Name == keyOf })]

@@ -9,7 +9,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/sql/store"
 )
 
 // rootCredentials gives each root its entry and its tokens. Grants are in the database, because
@@ -18,7 +17,7 @@ type rootCredentials struct {
 	credentials
 
 	issuer  *issuing.Issuer
-	db      *store.DB
+	server  *Server
 	modules *modules.Tokens
 }
 
@@ -47,7 +46,7 @@ func (c rootCredentials) Open(ctx context.Context, a stage.Access) ([]string, fu
 		return nil, func() {}, fmt.Errorf("the environment %s is not in the pool of this process", a.Env)
 	}
 	if a.Kind == stage.ForApply {
-		if err := c.checkRules(ctx); err != nil {
+		if err := c.server.checkRules(ctx); err != nil {
 			return nil, func() {}, err
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/engine"
@@ -13,6 +14,8 @@ import (
 // rotating is a secret of a forge that is read again when the forge refuses it.
 type rotating struct {
 	secret config.Secret
+	// successor is the same secret after a reload. Work that began before it then reads that one.
+	successor atomic.Pointer[rotating]
 
 	mu    sync.Mutex
 	value string
@@ -33,12 +36,29 @@ func (r *rotating) current() string {
 func (r *rotating) reread() (changed bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	value, err := r.secret.Reread()
-	if err != nil || string(value) == r.value {
+	value, err := r.newest().secret.Reread()
+	if err != nil || len(value) == 0 || string(value) == r.value {
 		return false
 	}
 	r.value = string(value)
 	return true
+}
+
+func (r *rotating) newest() *rotating {
+	if next := r.successor.Load(); next != nil {
+		return next.newest()
+	}
+	return r
+}
+
+// follow lets these connections fall back on the secrets of the ones that replace them.
+func (f connections) follow(next connections) {
+	for _, c := range f {
+		if successor, err := next.of(c.instance); err == nil {
+			c.token.successor.Store(successor.token)
+			c.key.successor.Store(successor.key)
+		}
+	}
 }
 
 // in returns credentials of the form "PREFIX TOKEN" or "PREFIX BASE64(USER:TOKEN)" with the current token.

@@ -1,6 +1,7 @@
 package app
 
 import (
+	"context"
 	"crypto/rand"
 	"crypto/rsa"
 	"crypto/x509"
@@ -16,6 +17,8 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/config"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -35,8 +38,37 @@ func configured(t *testing.T, repositories, more string) (*config.Config, connec
 	return c, forgetest.Must(connect(c, direct))
 }
 
+// refusedAfterReload gives a repository another token in newer settings, and checks that older work gets it too.
+func refusedAfterReload(t *testing.T) {
+	t.Parallel()
+	withToken := func(token string) connections {
+		_, connected := configured(t, "acme/infra", "forgejo: {webUrl: 'https://forge.test', token: "+token+", webhookSecrets: [s]}\n")
+		return connected
+	}
+	first, second, third := withToken("first"), withToken("second"), withToken("third")
+	first.follow(second)
+	second.follow(third)
+	if token := first[0].token; !token.reread() || token.in("token first") != "token third" {
+		t.Error("work from before two reloads has not got the newest token")
+	}
+
+	shared, repo := newClones(t.TempDir(), ""), engine.Repo{Instance: first[0].instance}
+	sending := func(header string) func(engine.Repo) git.Auth {
+		return func(engine.Repo) git.Auth {
+			return git.Auth{Header: func(context.Context) (string, error) { return header, nil }}
+		}
+	}
+	shared.authorize(repo.Instance, sending("first"))
+	opened := shared.newestAuth(repo, git.Auth{})
+	shared.authorize(repo.Instance, sending("second"))
+	if header := forgetest.Must(opened.Header(t.Context())); header != "second" {
+		t.Errorf("an open clone sends %q", header)
+	}
+}
+
 func TestARefusedTokenIsReadAgain(t *testing.T) {
 	t.Parallel()
+	t.Run("after a reload", refusedAfterReload)
 	forge := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Authorization") != "token second" {
 			w.WriteHeader(http.StatusUnauthorized)

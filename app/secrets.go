@@ -52,7 +52,7 @@ func (g generatedSecret) load(ctx context.Context, settings store.Settings, stat
 }
 
 // pagesToken returns the operator's token. It is empty if the pages need none.
-func (s *Server) pagesToken(ctx context.Context) ([]byte, error) {
+func (s *service) pagesToken(ctx context.Context) ([]byte, error) {
 	if !s.config.NeedsGeneratedToken() {
 		return s.config.Pages.Token.Value(), nil
 	}

@@ -34,7 +34,7 @@ func visit(s *Server, path, token string) *httptest.ResponseRecorder {
 		request.Header.Set("Authorization", "Bearer "+token)
 	}
 	got := httptest.NewRecorder()
-	s.http.Handler.ServeHTTP(got, request)
+	s.serveHTTP(got, request)
 	return got
 }
 

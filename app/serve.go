@@ -29,7 +29,7 @@ type ServeOptions struct {
 }
 
 // Serve runs the server until ctx is done. Without a forge it serves the setup pages first.
-// Whenever they store new settings, and on a reload, it starts over with them on the same socket.
+// Whenever they store new settings, and on a reload, it swaps the settings while it runs.
 func Serve(ctx context.Context, o ServeOptions) error {
 	o.Source.AllowSetup = true
 	c, err := setup.Load(ctx, o.Source)
@@ -37,101 +37,83 @@ func Serve(ctx context.Context, o ServeOptions) error {
 		return err
 	}
 	l := &lifecycle{ServeOptions: o, saved: make(chan struct{}, 1)}
-	l.log = slog.New(slog.NewTextHandler(o.Output, &slog.HandlerOptions{Level: &l.level}))
-	defer l.socket.close()
-	for c != nil && err == nil && ctx.Err() == nil {
-		c, err = l.run(ctx, c)
-	}
-	return err
-}
-
-// lifecycle is what outlives a change of settings.
-type lifecycle struct {
-	ServeOptions
-
-	level  slog.LevelVar
-	log    *slog.Logger
-	socket socket
-	saved  chan struct{}
-}
-
-// run serves with one configuration, and returns the next one if there is any.
-func (l *lifecycle) run(ctx context.Context, c *config.Config) (next *config.Config, err error) {
-	if err := l.level.UnmarshalText([]byte(c.LogLevel)); err != nil {
-		return nil, fmt.Errorf("logLevel: %w", err)
-	}
-	if c.NeedsSetup() {
-		return l.awaitSetup(ctx, c)
-	}
-	s, err := New(ctx, c, l.Version, l.log)
+	l.Server = newServer(o.Version, slog.New(slog.NewTextHandler(o.Output, &slog.HandlerOptions{Level: &l.level})))
+	l.level.Set(c.Level())
+	first, err := l.checkSettings(ctx, c)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	l.logNotes(c)
-	listener, err := l.socket.listen(ctx, c.Listen)
+	if err := l.open(ctx, c); err != nil {
+		return err
+	}
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", c.Listen)
 	if err != nil {
-		return nil, err
+		return errors.Join(fmt.Errorf("listening: %w", err), l.release())
 	}
 	defer listener.Close()
-	serve := func(ctx context.Context) error { return s.Serve(ctx, listener) }
-	if len(c.StoredKeys()) == 0 {
-		return l.untilChanged(ctx, func(context.Context) (bool, error) { return false, nil }, serve)
+	l.address = listener.Addr().String()
+	if err := l.activate(ctx, first); err != nil {
+		return errors.Join(err, l.release())
 	}
-	stored := setup.Store{DB: s.db, Config: c}
-	if s.http.Handler, err = l.pages(ctx, stored, s.http.Handler); err != nil {
-		return nil, err
-	}
-	return l.untilChanged(ctx, stored.Changed, serve)
+	return l.run(ctx, listener, l.followSettings)
 }
 
-func (l *lifecycle) logNotes(c *config.Config) {
+// lifecycle is a server that can load its settings again.
+type lifecycle struct {
+	ServeOptions
+	*Server
+
+	level   slog.LevelVar
+	address string
+	saved   chan struct{}
+}
+
+// checkSettings accepts settings without a forge, for the setup pages.
+func (l *lifecycle) checkSettings(ctx context.Context, c *config.Config) (*service, error) {
+	if c.NeedsSetup() {
+		return l.check(ctx, c, nil)
+	}
+	return l.check(ctx, c, l.counted)
+}
+
+// activate wires a service and makes it the current one. With an error, nothing has changed.
+func (l *lifecycle) activate(ctx context.Context, next *service) error {
+	c := next.config
+	invitation, err := l.wireWithSetup(ctx, next)
+	if err != nil {
+		return err
+	}
+	if err := l.use(ctx, next); err != nil {
+		return err
+	}
+	l.level.Set(c.Level())
 	for _, text := range c.Notes() {
 		l.log.Warn(text)
 	}
+	if c.NeedsSetup() {
+		l.log.Info("waiting for setup", "address", l.address, "terraform", c.Terraform, "state", c.StateDir)
+		fmt.Fprintln(l.Output, "\n"+invitation)
+	}
+	return nil
 }
 
-// awaitSetup serves only the setup pages and the health endpoints.
-func (l *lifecycle) awaitSetup(ctx context.Context, c *config.Config) (next *config.Config, err error) {
-	if _, _, err := preflight(ctx, c, nil); err != nil {
-		return nil, err
+// wireWithSetup adds the setup pages where they are the source of the forge.
+// Before the setup, there are only those and the health endpoints, and an invitation to them.
+func (l *lifecycle) wireWithSetup(ctx context.Context, next *service) (invitation string, err error) {
+	stored := setup.Store{DB: l.db, Config: next.config}
+	if next.config.NeedsSetup() {
+		next.handler = l.beforeSetup(next, stored.Changed)
+		invitation, err = invite(ctx, stored, l.address)
+	} else {
+		err = next.wire(ctx)
 	}
-	s := &Server{config: c}
-	if err := s.openState(ctx); err != nil {
-		return nil, err
+	if err == nil && usesSetup(next.config) {
+		next.handler, err = l.pages(ctx, stored, next.handler)
 	}
-	defer s.lock.Unlock()
-	defer func() { err = errors.Join(err, s.db.Close()) }()
-	listener, err := l.socket.listen(ctx, c.Listen)
-	if err != nil {
-		return nil, err
-	}
-	defer listener.Close()
-	stored := setup.Store{DB: s.db, Config: c}
-	invitation, err := invite(ctx, stored, listener.Addr().String())
-	if err != nil {
-		return nil, err
-	}
-	handler, err := l.pages(ctx, stored, l.beforeSetup(s, stored.Changed))
-	if err != nil {
-		return nil, err
-	}
-	l.logNotes(c)
-	l.log.Info("waiting for setup", "address", listener.Addr().String(), "terraform", c.Terraform, "state", c.StateDir)
-	fmt.Fprintln(l.Output, "\n"+invitation)
-	server := &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second, ReadTimeout: time.Minute}
-	return l.untilChanged(ctx, stored.Changed, func(ctx context.Context) error {
-		served := make(chan error, 1)
-		go func() { served <- server.Serve(listener) }()
-		select {
-		case err := <-served:
-			return err
-		case <-ctx.Done():
-		}
-		grace, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopGrace)
-		defer cancel()
-		return server.Shutdown(grace)
-	})
+	return invitation, err
 }
+
+func usesSetup(c *config.Config) bool { return c.NeedsSetup() || len(c.StoredKeys()) > 0 }
 
 // invite says where to open the setup pages.
 func invite(ctx context.Context, stored setup.Store, address string) (string, error) {
@@ -143,7 +125,7 @@ func invite(ctx context.Context, stored setup.Store, address string) (string, er
 }
 
 // beforeSetup reports ready, because a load balancer must pass the setup pages on.
-func (l *lifecycle) beforeSetup(s *Server, saved func(context.Context) (bool, error)) http.Handler {
+func (l *lifecycle) beforeSetup(s *service, saved func(context.Context) (bool, error)) http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintln(w, "ok") })
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, r *http.Request) {
@@ -155,7 +137,7 @@ func (l *lifecycle) beforeSetup(s *Server, saved func(context.Context) (bool, er
 		fmt.Fprintln(w, "ready for setup")
 	})
 	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		// The last setup page links here, and a click can arrive before the new server has started.
+		// The last setup page links here, and a click can arrive before the new settings are in force.
 		if starting, err := saved(r.Context()); err == nil && starting && r.URL.Path == "/" {
 			time.Sleep(time.Second)
 			w.Header().Set("Connection", "close")
@@ -174,8 +156,10 @@ func (l *lifecycle) pages(ctx context.Context, stored setup.Store, next http.Han
 	if !layoutOf(stored.Config).Serves() {
 		return next, nil
 	}
+	source := l.Source
+	source.Running = stored.Config // the pages must not save what the reload would refuse
 	pages := &setup.Pages{
-		Store: stored, Source: l.Source, Log: l.log, Now: time.Now,
+		Store: stored, Source: source, Log: l.log, Now: time.Now,
 		Ready: func() error { return prerequisites(stored.Config) },
 		Check: func(c *config.Config) error {
 			_, _, err := preflight(ctx, c, direct)
@@ -209,90 +193,6 @@ func keyIsPrivate(ctx context.Context, c *config.Config) error {
 		return fmt.Errorf("setupKey: pull request code could read %s; move it out of /usr and writablePaths, and give it mode 600", exposed[0])
 	}
 	return err
-}
-
-// settingsPoll is how soon a replica notices that another one has stored new settings.
-const settingsPoll = 3 * time.Second
-
-// untilChanged serves until ctx is done or there are new settings. stored reports whether the setup pages have stored any.
-func (l *lifecycle) untilChanged(ctx context.Context, stored func(context.Context) (bool, error), serve func(context.Context) error) (*config.Config, error) {
-	ctx, stop := context.WithCancel(ctx)
-	defer stop()
-	changed := make(chan *config.Config, 1)
-	go func() {
-		defer stop()
-		changed <- l.nextConfig(ctx, stored)
-	}()
-	err := serve(ctx)
-	stop()
-	return <-changed, err
-}
-
-// nextConfig waits for new settings that the server can start with. It returns nil once ctx is done.
-func (l *lifecycle) nextConfig(ctx context.Context, stored func(context.Context) (bool, error)) *config.Config {
-	tick := time.NewTicker(settingsPoll)
-	defer tick.Stop()
-	reported := ""
-	for {
-		asked := false
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-tick.C:
-		case <-l.saved:
-		case <-l.Reload:
-			asked = true
-			reported = ""
-		}
-		if changed, err := stored(ctx); !asked && (err != nil || !changed) {
-			continue // readyz reports a database that is down
-		}
-		next, err := setup.Load(ctx, l.Source)
-		if err == nil && !next.NeedsSetup() {
-			_, _, err = preflight(ctx, next, direct)
-		}
-		if err == nil && asked {
-			l.log.Info("reloading the settings")
-			return next
-		}
-		if err == nil {
-			l.log.Info("the stored settings have changed; reloading")
-			return next
-		}
-		if ctx.Err() == nil && reported != err.Error() {
-			reported = err.Error()
-			l.log.Error("the new settings cannot be used; continuing with the old ones", "error", err)
-		}
-	}
-}
-
-// socket stays open between servers, so that connections wait instead of being refused.
-type socket struct {
-	address string
-	file    *os.File
-}
-
-func (s *socket) listen(ctx context.Context, address string) (net.Listener, error) {
-	if s.file != nil && s.address == address {
-		return net.FileListener(s.file)
-	}
-	s.close()
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", address)
-	if err != nil {
-		return nil, fmt.Errorf("listening: %w", err)
-	}
-	if tcp, ok := listener.(*net.TCPListener); ok {
-		s.address = address
-		s.file, err = tcp.File()
-	}
-	return listener, err
-}
-
-func (s *socket) close() {
-	if s.file != nil {
-		_ = s.file.Close() // nothing was written to it
-		s.file = nil
-	}
 }
 
 // SetupLink reopens the setup pages of a server and says where to open them. With reset, it

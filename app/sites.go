@@ -31,6 +31,8 @@ type sites struct {
 	now      func() time.Time
 	log      *slog.Logger
 	matches  *matching.Finder
+	// inForce returns the settings of the last reload. It is nil for a command.
+	inForce func() *config.Config
 
 	mu     sync.Mutex        // held for no longer than a look at what it guards
 	served map[string]string // keys the allow-list resolved to, by the name listed

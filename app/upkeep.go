@@ -17,22 +17,28 @@ func (s *Server) removeLeftovers(ctx context.Context) {
 	}
 }
 
-// atEachSweep calls do until stop is called. It is for work on this machine, because only one replica runs the sweep itself.
-func (s *Server) atEachSweep(ctx context.Context, do func(context.Context)) (stop func()) {
+// keepUp does the work on this machine, at once and then as often as the sweep. Only one replica runs the sweep itself.
+func (s *Server) keepUp(ctx context.Context) {
+	for {
+		current := s.current.Load()
+		if current.groups != nil {
+			current.groups.endLeft(ctx)
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(current.config.SweepInterval.Std()):
+		}
+		s.removeLeftovers(ctx) // an apply that outlived the last server keeps its files until it ends
+		current.maintainClones(ctx)
+	}
+}
+
+// background runs a task until ctx is done or stop is called. stop waits for its end.
+func background(ctx context.Context, task func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	running.Go(func() {
-		tick := time.NewTicker(s.config.SweepInterval.Std())
-		defer tick.Stop()
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-tick.C:
-				do(ctx)
-			}
-		}
-	})
+	running.Go(func() { task(ctx) })
 	return func() {
 		cancel()
 		running.Wait()

@@ -7,6 +7,7 @@ package config
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/url"
 	"path/filepath"
 	"strings"
@@ -79,6 +80,7 @@ type Config struct {
 	storedSum    [32]byte
 	notes        []string
 	file         string
+	shape        shape
 }
 
 // Credentials are the two sets of one repository and environment. A plan runs
@@ -148,6 +150,12 @@ func Default() Config {
 
 		ProviderCacheMegabytes: 8000,
 	}
+}
+
+// Level is logLevel for a logger.
+func (c *Config) Level() (level slog.Level) {
+	_ = level.UnmarshalText([]byte(c.LogLevel)) // Load has checked it
+	return level
 }
 
 // DataSource is where the database is: the path of an SQLite database, or the URL

@@ -55,9 +55,11 @@ func Load(src ServerSource) (*Config, error) {
 		if err != nil {
 			return nil, fmt.Errorf("reading the configuration: %w", err)
 		}
-		if err := decode(declare.UTF8(text), &c); err != nil {
+		text = declare.UTF8(text)
+		if err := decode(text, &c); err != nil {
 			return nil, &Invalid{What: what, Err: err}
 		}
+		c.shape = shapeOf(text)
 	}
 	c.file = src.Path
 	env := variables(src.Environ)
@@ -65,6 +67,11 @@ func Load(src ServerSource) (*Config, error) {
 	errs := slices.Concat(c.overlay(src.Set, env), resolve(c.serverSecrets, dir, env), c.strangers(env))
 	inFile := c.Credentials
 	c.adaptDefaults(env, Default())
+	if src.Running != nil { // before Stored, which would open another database
+		if err := c.canReplace(src.Running, errs); err != nil {
+			return nil, &Invalid{What: what, Err: err}
+		}
+	}
 	if src.Stored != nil && len(errs) > 0 && !slices.ContainsFunc(c.Forges(), isComplete) {
 		// The forge may be in the stored settings, and a mistake may hide where those are.
 		return nil, &Invalid{What: what, Err: errors.Join(errs...)}

@@ -34,13 +34,11 @@ import (
 type applyWorker struct {
 	river.WorkerDefaults[ApplyArgs]
 	*Jobs
-
-	crews crews
 }
 
 // Timeout implements river.Worker.
 func (w *applyWorker) Timeout(*river.Job[ApplyArgs]) time.Duration {
-	return applyTimeout + w.config.ApplyTimeout
+	return applyTimeout + w.Config.ApplyTimeout
 }
 
 // Work carries an interrupted apply on, or makes a new one, and settles what it
@@ -107,7 +105,7 @@ func (w *applyWorker) keepIfInterrupted(ctx context.Context, a ApplyArgs) error 
 	if err != nil || len(running) == 0 {
 		return err
 	}
-	return river.JobSnooze(w.config.Sweep)
+	return river.JobSnooze(w.Config.Sweep)
 }
 
 // save stores the result and completes the job.

@@ -177,7 +177,10 @@ type UnreadArgs struct {
 func (UnreadArgs) Kind() string { return "unread" }
 
 // SweepArgs looks at everything open again.
-type SweepArgs struct{}
+type SweepArgs struct {
+	// Reload keeps the sweep after a reload from counting as a duplicate of one that has the old settings.
+	Reload string `json:"reload,omitempty"`
+}
 
 // Kind implements river.JobArgs.
 func (SweepArgs) Kind() string { return "sweep" }
@@ -188,7 +191,8 @@ func (SweepArgs) InsertOpts() river.InsertOpts { return unhurried() }
 // SweepRepoArgs looks at everything open in one repository, named as the
 // allow-list names it.
 type SweepRepoArgs struct {
-	Name string `json:"name"`
+	Name   string `json:"name"`
+	Reload string `json:"reload,omitempty"` // of its sweep
 }
 
 // Kind implements river.JobArgs.

@@ -23,7 +23,7 @@ func Cancel(ctx context.Context, d *store.DB, repo engine.Repo, which hosting.Ca
 	if err != nil {
 		return nil, err
 	}
-	return (&Jobs{DB: d, client: client}).Cancel(ctx, repo, which, by)
+	return (&Jobs{DB: d, Runner: &Runner{client: client}}).Cancel(ctx, repo, which, by)
 }
 
 // Cancel implements hosting.Canceller.

@@ -43,7 +43,7 @@ func TestCancelFromAnotherProcessReachesOnlyTheSelectedJobs(t *testing.T) {
 			}
 		}
 		for i, job := range jobs {
-			ctx, c, err := (&Jobs{DB: d, Stage: &stage.Stage{Now: time.Now}}).control(t.Context(), job.Job)
+			ctx, c, err := (&Jobs{Runner: &Runner{}, DB: d, Stage: &stage.Stage{Now: time.Now}}).control(t.Context(), job.Job)
 			check(err)
 			c.stop()
 			if err := runctl.Cancelled(ctx); (err != nil) != (i < 2) {

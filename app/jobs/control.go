@@ -23,14 +23,13 @@ import (
 const cancelPoll = 250 * time.Millisecond
 
 // startLogs starts storing step logs and rendering text plans.
-func (j *Jobs) startLogs(ctx context.Context) (stop func()) {
+func (r *Runner) startLogs(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	j.recorder = steplog.NewRecorder(j.DB, j.config.LogBytes)
-	j.textPlans = steplog.NewTextPlans(ctx, func() bool { return j.running.Load() > 0 }, j.Stage.Fault)
-	stopRecorder := j.recorder.Start(ctx, j.Log)
+	r.textPlans = steplog.NewTextPlans(ctx, func() bool { return r.running.Load() > 0 }, r.current.Load().Stage.Fault)
+	stopRecorder := r.recorder.Start(ctx, r.log)
 	return sync.OnceFunc(func() {
 		cancel()
-		j.textPlans.Wait()
+		r.textPlans.Wait()
 		stopRecorder()
 	})
 }
@@ -39,8 +38,8 @@ func (j *Jobs) startLogs(ctx context.Context) (stop func()) {
 func (j *Jobs) options() runctl.Options {
 	return runctl.Options{
 		Cache: j.planCache(), Started: j.Stage.Now(),
-		PlanTimeout:  runctl.Timeout{After: j.config.PlanTimeout, Setting: "timeouts.plan"},
-		ApplyTimeout: runctl.Timeout{After: j.config.ApplyTimeout, Setting: "timeouts.apply"},
+		PlanTimeout:  runctl.Timeout{After: j.Config.PlanTimeout, Setting: "timeouts.plan"},
+		ApplyTimeout: runctl.Timeout{After: j.Config.ApplyTimeout, Setting: "timeouts.apply"},
 	}
 }
 

@@ -17,7 +17,7 @@ import (
 
 func TestWhatRunsBesideASuspect(t *testing.T) {
 	t.Parallel()
-	j := &Jobs{DB: sqltest.Open(t), Log: slog.New(slog.DiscardHandler), Stage: &stage.Stage{Now: func() time.Time { return time.Unix(1000, 0) }}}
+	j := &Jobs{Runner: &Runner{}, DB: sqltest.Open(t), Log: slog.New(slog.DiscardHandler), Stage: &stage.Stage{Now: func() time.Time { return time.Unix(1000, 0) }}}
 	var err error
 	if j.replica, err = queue.NewReplica(j.DB, j.Log); err != nil {
 		t.Fatal(err)

@@ -55,7 +55,7 @@ func (driftArgs) Kind() string { return "drift" }
 func (driftArgs) InsertOpts() river.InsertOpts { return once(queueDrift) }
 
 func (j *Jobs) driftIsOld(d facts.Drift) bool {
-	return d.Due || j.config.DriftInterval > 0 && j.Stage.Now().Sub(d.CheckedAt) >= j.config.DriftInterval
+	return d.Due || j.Config.DriftInterval > 0 && j.Stage.Now().Sub(d.CheckedAt) >= j.Config.DriftInterval
 }
 
 // visitDrift queues a check if one is due, or if changed refs may have added an environment.
@@ -65,12 +65,12 @@ func (s *repoSweep) visitDrift(ctx context.Context) error {
 	switch {
 	case err != nil:
 		return err
-	case s.config.DriftInterval == 0 && !slices.ContainsFunc(checks, func(d facts.Drift) bool { return d.Unscheduled }):
+	case s.Config.DriftInterval == 0 && !slices.ContainsFunc(checks, func(d facts.Drift) bool { return d.Unscheduled }):
 		return s.deleteDrift(ctx, key, checks)
 	case slices.ContainsFunc(checks, s.driftIsOld):
 		return s.insert(ctx, driftArgs{RepoKey: key})
 	}
-	return s.visit(item{name: "drift", fingerprint: s.refsFingerprint(), period: cmp.Or(s.config.DriftInterval, 24*time.Hour)}, func() (bool, error) {
+	return s.visit(item{name: "drift", fingerprint: s.refsFingerprint(), period: cmp.Or(s.Config.DriftInterval, 24*time.Hour)}, func() (bool, error) {
 		return false, s.insert(ctx, driftArgs{RepoKey: key})
 	})
 }
@@ -123,7 +123,7 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 				continue
 			}
 			i := slices.IndexFunc(stored, func(d facts.Drift) bool { return d.Env == at.Env.Name && d.Member == at.Member })
-			due := w.config.DriftInterval > 0
+			due := w.Config.DriftInterval > 0
 			if i >= 0 {
 				due = w.driftIsOld(stored[i])
 				stored = slices.Delete(stored, i, i+1)
@@ -175,7 +175,7 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 	if _, early := waits(err); early || ctx.Err() != nil {
 		return errors.Join(err, ctx.Err())
 	}
-	d := facts.Drift{Env: at.Env.Name, Member: at.Member, CheckedAt: w.Stage.Now(), Unscheduled: w.config.DriftInterval == 0}
+	d := facts.Drift{Env: at.Env.Name, Member: at.Member, CheckedAt: w.Stage.Now(), Unscheduled: w.Config.DriftInterval == 0}
 	correctable := at.Env.ApplyOnMerge
 	var changes []notify.Change
 	switch {

@@ -15,7 +15,7 @@ type Matches interface {
 }
 
 // matches starts the sweep of each match. It only logs a forge's failure, because a retry would delay the next sweep.
-func (w *sweepWorker) matches(ctx context.Context) error {
+func (w *sweepWorker) matches(ctx context.Context, sweep SweepArgs) error {
 	sites, ok := w.Sites.(Matches)
 	if !ok {
 		return nil
@@ -25,7 +25,7 @@ func (w *sweepWorker) matches(ctx context.Context) error {
 		w.Log.WarnContext(ctx, "cannot check every repository that matches a pattern", "error", err)
 	}
 	for _, name := range names {
-		if err := w.insert(ctx, SweepRepoArgs{Name: name}); err != nil {
+		if err := w.insert(ctx, SweepRepoArgs{Name: name, Reload: sweep.Reload}); err != nil {
 			return err
 		}
 	}

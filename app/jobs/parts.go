@@ -68,7 +68,7 @@ func (p *partJobs) workers() planning.Workers {
 
 // worthSharing reports whether other workers would make a plan faster. A pool may grow once its queue does.
 func (p *partJobs) worthSharing(ctx context.Context, parts int) (bool, error) {
-	if parts <= max(1, p.config.Parts) {
+	if parts <= max(1, p.Config.Parts) {
 		return false, nil
 	}
 	if !p.Pools.Serves() || p.plan.Attempt > 1 { // an earlier attempt may have left results

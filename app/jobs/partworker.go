@@ -40,7 +40,7 @@ type partWorker struct {
 
 // Timeout implements river.Worker.
 func (w *partWorker) Timeout(*river.Job[partArgs]) time.Duration {
-	return planTimeout + w.config.PlanTimeout
+	return planTimeout + w.Config.PlanTimeout
 }
 
 // Work stores the part's result with the job. The plan's job has checked that the code may run.

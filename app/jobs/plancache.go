@@ -14,7 +14,7 @@ type planCache struct{ jobs *Jobs }
 
 // planCache returns nil if the operator has turned reuse off.
 func (j *Jobs) planCache() engine.Cache {
-	if j.config.NoPlanReuse {
+	if j.Config.NoPlanReuse {
 		return nil
 	}
 	return planCache{j}

@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/queue"
+	"github.com/chant-bot/chant/sql/store"
 )
 
 // Pools is the operator's mapping. The zero value is one server that runs every job.
@@ -33,25 +34,29 @@ func pooled() []string { return []string{queuePlan, queuePart, queueRecord, queu
 // PoolQueues lists the queues that each pool has, without the pool's name.
 func PoolQueues() []string { return append(pooled(), queueReplan) }
 
-// queues returns those that this process takes jobs from.
-func (j *Jobs) queues(c Config) map[string]river.QueueConfig {
+// settlePlaces is how many subjects are reconciled at once.
+const settlePlaces = 8
+
+// queuesOf returns those that a process takes jobs from.
+func queuesOf(db *store.DB, layout pools.Layout, workers int) map[string]river.QueueConfig {
+	places := placesOf(workers)
 	sizes := map[string]int{
-		queuePlan: c.Plans, queueReplan: max(1, c.Plans/jobsPerWorker), queueRecord: c.Applies, queueApply: c.Applies, queueDrift: 1,
+		queuePlan: places, queueReplan: places / jobsPerWorker, queueRecord: places, queueApply: places, queueDrift: 1,
 	}
-	if j.DB.Postgres != nil {
-		sizes[queuePart] = max(1, c.Parts)
+	if db.Postgres != nil {
+		sizes[queuePart] = max(1, workers)
 	}
 	all := map[string]river.QueueConfig{}
 	for work, size := range sizes {
-		for _, name := range j.Pools.Queues(work) {
+		for _, name := range layout.Queues(work) {
 			all[name] = river.QueueConfig{MaxWorkers: size}
 		}
 	}
-	if j.Pools.Serves() {
+	if layout.Serves() {
 		all[queueEvent] = river.QueueConfig{MaxWorkers: 1}
-		all[queueSettle] = river.QueueConfig{MaxWorkers: c.Settles}
+		all[queueSettle] = river.QueueConfig{MaxWorkers: settlePlaces}
 		all[queueNotify] = river.QueueConfig{MaxWorkers: 4}
-		if j.DB.Postgres != nil {
+		if db.Postgres != nil {
 			all[queueCancelled] = river.QueueConfig{MaxWorkers: 1}
 		}
 	}

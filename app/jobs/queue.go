@@ -11,7 +11,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"github.com/riverqueue/river"
@@ -19,7 +18,6 @@ import (
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/server/matching"
@@ -30,7 +28,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/forges"
-	"github.com/chant-bot/chant/sql/queue"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -62,8 +59,10 @@ type Inbox interface {
 	Yield(ctx context.Context, most time.Duration)
 }
 
-// Jobs is the queue with its workers.
+// Jobs does the work of the queue with one version of the settings. A job keeps the one that it started with.
 type Jobs struct {
+	*Runner
+
 	DB         *store.DB
 	Facts      *facts.Facts
 	Subjects   store.Subjects
@@ -82,28 +81,17 @@ type Jobs struct {
 	Reconciler *reconciling.Reconciler
 	// ReadLag is how long the forge may take to show what a webhook has announced. Zero means 20 seconds.
 	ReadLag time.Duration
-	// Inbox is set before Start: it wakes the queue and so comes after Open.
-	Inbox Inbox
-	Pools Pools
+	Inbox   Inbox
+	Pools   Pools
+	Config  Config
 
-	client  *river.Client[*sql.Tx]
-	replica *queue.Replica
-	swept   *sweepMemory
-	config  Config
-
-	recorder  *steplog.Recorder
-	textPlans *steplog.TextPlans
-	running   atomic.Int64 // plan and apply jobs
-	stopLogs  func()
-	stopWatch func()
+	swept     sweepMemory
 	checkouts idleCheckouts
-	applies   applyJobs
 }
 
-// Config is how many jobs run at once and how often the sweep comes.
+// Config has the operator's settings for jobs.
 type Config struct {
-	Settles, Plans, Applies int
-	Sweep                   time.Duration
+	Sweep time.Duration
 	// Parts is how many parts of shared plans run at once. A plan with no more than that is not shared.
 	Parts int
 	// PlanTimeout and ApplyTimeout limit one step; zero is no limit.
@@ -112,48 +100,6 @@ type Config struct {
 	LogRetention              time.Duration // zero: logs are never deleted
 	DriftInterval             time.Duration // zero: drift is not checked
 	NoPlanReuse               bool          // every plan reads the cloud in full
-}
-
-// Open registers the workers. Nothing runs before Start.
-func (j *Jobs) Open(c Config) error {
-	j.swept, j.config, j.stopLogs = newSweepMemory(), c, func() {}
-	j.stopWatch = func() {}
-	workers := river.NewWorkers()
-	river.AddWorker(workers, &eventWorker{Jobs: j})
-	river.AddWorker(workers, &settleWorker{Jobs: j})
-	river.AddWorker(workers, &planWorker{Jobs: j})
-	river.AddWorker(workers, &partWorker{Jobs: j})
-	river.AddWorker(workers, &recordWorker{Jobs: j})
-	river.AddWorker(workers, &tickWorker{Jobs: j})
-	river.AddWorker(workers, &applyWorker{Jobs: j})
-	river.AddWorker(workers, &commandWorker{Jobs: j})
-	river.AddWorker(workers, &sweepWorker{Jobs: j})
-	river.AddWorker(workers, &sweepRepoWorker{Jobs: j})
-	river.AddWorker(workers, &unreadWorker{Jobs: j})
-	river.AddWorker(workers, &rerunWorker{Jobs: j})
-	river.AddWorker(workers, &reviewsWorker{Jobs: j})
-	river.AddWorker(workers, &waitingWorker{Jobs: j})
-	river.AddWorker(workers, &driftWorker{Jobs: j})
-	river.AddWorker(workers, &notifyWorker{Jobs: j})
-	config := queue.Config(j.Log)
-	config.Middleware = []rivertype.Middleware{&routed{jobs: j}, &logged{jobs: j}, &troubles{jobs: j}, &crashGuard{Jobs: j}, &sharing{}}
-	config.Workers = workers
-	config.RetryPolicy = soon{}
-	config.Queues = j.queues(c)
-	config.PeriodicJobs = []*river.PeriodicJob{river.NewPeriodicJob(
-		river.PeriodicInterval(c.Sweep),
-		func() (river.JobArgs, *river.InsertOpts) { return SweepArgs{}, nil },
-		&river.PeriodicJobOpts{RunOnStart: true},
-	)}
-	// Who may apply is told by a lease, and nothing may end an apply that runs.
-	replica, err := queue.NewReplica(j.DB, j.Log, ApplyArgs{}.Kind())
-	if err != nil {
-		return err
-	}
-	replica.WorkFor(j.Pools.Works())
-	j.replica = replica
-	j.client, err = queue.New(replica, config)
-	return err
 }
 
 // soon tries a failed job again within a minute at most: what keeps one from
@@ -165,49 +111,6 @@ func (soon) NextRetry(job *rivertype.JobRow) time.Time {
 	n := len(job.Errors) + 1
 	return time.Now().Add(min(time.Duration(n*n)*time.Second, time.Minute))
 }
-
-// Start takes up what killed processes left and begins to work.
-func (j *Jobs) Start(ctx context.Context) error {
-	resumed, err := j.replica.Start(ctx)
-	if err != nil {
-		return err
-	}
-	if resumed > 0 {
-		j.Log.Info("resuming jobs of an earlier process", "jobs", resumed)
-	}
-	if err := j.dropLeftovers(ctx); err != nil {
-		return err
-	}
-	if j.mayStrand() && j.Pools.Serves() { // only River's leader sweeps when it starts, and that may be a worker
-		if err := j.insert(ctx, SweepArgs{}); err != nil {
-			return err
-		}
-	}
-	j.stopLogs = j.startLogs(ctx)
-	j.stopWatch = j.watchPools(ctx)
-	return j.client.Start(ctx)
-}
-
-// Stop lets running jobs end, and cancels those that have not when ctx is done.
-func (j *Jobs) Stop(ctx context.Context) error {
-	defer j.stopLogs()
-	defer j.checkouts.closeAll()
-	j.stopWatch()
-	err := j.client.Stop(ctx)
-	hard, cancel := context.WithTimeout(context.WithoutCancel(ctx), 10*time.Second)
-	defer cancel()
-	if err != nil {
-		err = j.client.StopAndCancel(hard)
-	}
-	// A job may have used up hard, and a replica that does not leave counts as crashed.
-	leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
-	defer cancel()
-	return errors.Join(err, j.replica.Stop(leaving))
-}
-
-// Wake queues the job that drains the inbox, in the transaction that stores the
-// deliveries, unless one waits already.
-func (j *Jobs) Wake() store.Wake { return queue.Wake(j.DB, j.client, queueEvent, EventArgs{}) }
 
 func (j *Jobs) insert(ctx context.Context, args river.JobArgs) error {
 	return j.DB.InTx(ctx, func(tx *sql.Tx) error {

@@ -11,9 +11,9 @@ import (
 
 const jobsPerWorker = 4
 
-// Places returns how many jobs of one kind run at once. There are more places than workers, so that
+// placesOf returns how many jobs of one kind run at once. There are more places than workers, so that
 // a small job can start beside large ones, and take turns with them.
-func Places(workers int) int { return jobsPerWorker * max(2, workers) }
+func placesOf(workers int) int { return jobsPerWorker * max(2, workers) }
 
 // sharing gives each job its own share of the workers.
 type sharing struct{ river.MiddlewareDefaults }

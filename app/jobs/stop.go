@@ -56,9 +56,9 @@ func (a *applyJobs) stop() int {
 
 // FinishSteps lets no further apply or step start, and returns once the running steps have ended and
 // their results are stored. All other jobs continue until Stop.
-func (j *Jobs) FinishSteps(ctx context.Context) {
-	if n := j.applies.stop(); n > 0 {
-		j.Log.InfoContext(ctx, "stopping once the running steps have ended; a second signal stops at once", "applies", n)
+func (r *Runner) FinishSteps(ctx context.Context) {
+	if n := r.applies.stop(); n > 0 {
+		r.log.InfoContext(ctx, "stopping once the running steps have ended; a second signal stops at once", "applies", n)
 	}
-	j.applies.running.Wait()
+	r.applies.running.Wait()
 }

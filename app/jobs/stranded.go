@@ -81,8 +81,8 @@ func (j *Jobs) strandedJobs(ctx context.Context) ([]*rivertype.JobRow, error) {
 }
 
 // watchPools reconciles the pull requests of each job that loses or gets a worker, until stop is called.
-func (j *Jobs) watchPools(ctx context.Context) (stop func()) {
-	if !j.mayStrand() || !j.Pools.Serves() {
+func (r *Runner) watchPools(ctx context.Context) (stop func()) {
+	if j := r.current.Load(); !j.mayStrand() || !j.Pools.Serves() {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -96,10 +96,10 @@ func (j *Jobs) watchPools(ctx context.Context) (stop func()) {
 				return
 			case <-tick.C:
 			}
-			if now, err := j.showStranded(ctx, shown); err == nil {
+			if now, err := r.current.Load().showStranded(ctx, shown); err == nil {
 				shown = now
 			} else if ctx.Err() == nil {
-				j.Log.WarnContext(ctx, "cannot check which pools have workers", "error", err)
+				r.log.WarnContext(ctx, "cannot check which pools have workers", "error", err)
 			}
 		}
 	})

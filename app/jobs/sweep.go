@@ -13,6 +13,14 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
+// SweepAfterReload queues a sweep of its own, unless this process is a worker.
+func (j *Jobs) SweepAfterReload(ctx context.Context) error {
+	if !j.Pools.Serves() {
+		return nil
+	}
+	return j.insert(ctx, SweepArgs{Reload: j.Stage.NewID()})
+}
+
 // sweepWorker catches what a lost delivery would have said.
 type sweepWorker struct {
 	river.WorkerDefaults[SweepArgs]
@@ -25,8 +33,8 @@ func (*sweepWorker) Timeout(*river.Job[SweepArgs]) time.Duration { return settle
 // Work queues unfinished settles and starts the sweep of every
 // repository served, each a job of its own: one that cannot be read holds up
 // none of the others.
-func (w *sweepWorker) Work(ctx context.Context, _ *river.Job[SweepArgs]) error {
-	return errors.Join(w.repositories(ctx), w.subjects(ctx), w.reroute(ctx), w.matches(ctx), w.Sites.Maintain(ctx), w.forget(ctx))
+func (w *sweepWorker) Work(ctx context.Context, job *river.Job[SweepArgs]) error {
+	return errors.Join(w.repositories(ctx, job.Args), w.subjects(ctx), w.reroute(ctx), w.matches(ctx, job.Args), w.Sites.Maintain(ctx), w.forget(ctx))
 }
 
 // How long is kept what nobody decides by any more. Plans and runs are pages that
@@ -62,8 +70,8 @@ func (w *sweepWorker) forget(ctx context.Context) error {
 		store.NewPlanCache(w.DB).DeleteExpired(ctx, now),
 		store.NewPosts(w.DB).DeleteBefore(ctx, now.Add(-runRetention), reconciling.Expires),
 	}
-	if w.config.LogRetention > 0 {
-		errs = append(errs, store.NewStepLogs(w.DB).DeleteBefore(ctx, now.Add(-w.config.LogRetention)))
+	if w.Config.LogRetention > 0 {
+		errs = append(errs, store.NewStepLogs(w.DB).DeleteBefore(ctx, now.Add(-w.Config.LogRetention)))
 	}
 	if w.Retention > 0 {
 		errs = append(errs, w.forgetDeliveries(ctx, now.Add(-w.Retention)))
@@ -89,7 +97,7 @@ func (w *sweepWorker) forgetDeliveries(ctx context.Context, before time.Time) er
 
 // repositories starts the sweep of each, and what the queue gave up of the
 // deliveries that wait for one, or that nothing was done about.
-func (w *sweepWorker) repositories(ctx context.Context) error {
+func (w *sweepWorker) repositories(ctx context.Context, sweep SweepArgs) error {
 	return w.DB.InTx(ctx, func(tx *sql.Tx) error {
 		waited, err := w.Deliveries.WaitedFor(ctx, tx)
 		if err != nil {
@@ -100,7 +108,7 @@ func (w *sweepWorker) repositories(ctx context.Context) error {
 			args = append(args, WaitingArgs{Instance: repo.Instance, RepoID: repo.ID})
 		}
 		for _, name := range w.Sites.Listed() {
-			args = append(args, SweepRepoArgs{Name: name})
+			args = append(args, SweepRepoArgs{Name: name, Reload: sweep.Reload})
 		}
 		for _, a := range args {
 			if _, err := w.client.InsertTx(ctx, tx, a, nil); err != nil {

@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"log/slog"
 	"testing"
-	"time"
 
 	"github.com/chant-bot/chant/sql/sqltest"
 	"github.com/chant-bot/chant/sql/store"
@@ -20,12 +19,13 @@ func TestTheSweepWakesWhoDrainsAnInboxThatNobodyDoes(t *testing.T) {
 	t.Parallel()
 	d := sqltest.Open(t)
 	j := &Jobs{DB: d, Deliveries: store.NewDeliveries(d), Sites: noSites{}, Log: slog.New(slog.DiscardHandler)}
-	if err := j.Open(Config{Settles: 1, Plans: 1, Applies: 1, Sweep: time.Hour}); err != nil {
+	var err error
+	if j.Runner, err = NewRunner(d, j.Log, j.Pools.Layout, 1); err != nil {
 		t.Fatal(err)
 	}
 	drains := func() (n int) {
 		t.Helper()
-		if err := (&sweepWorker{Jobs: j}).repositories(t.Context()); err != nil {
+		if err := (&sweepWorker{Jobs: j}).repositories(t.Context(), SweepArgs{}); err != nil {
 			t.Fatal(err)
 		}
 		if err := d.Read.QueryRow(`SELECT count(*) FROM river_job WHERE kind = 'event'`).Scan(&n); err != nil {

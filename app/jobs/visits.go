@@ -63,7 +63,8 @@ func (v *visits) prune(now time.Time) {
 	maps.DeleteFunc(v.last, func(_ string, last visit) bool { return now.Sub(last.at) > recheckPeriod })
 }
 
-// sweepMemory holds the visits by listed name. It is not stored, so a restart visits everything.
+// sweepMemory holds the visits by listed name. It is not stored, so a restart or a reload visits everything.
+// The zero value is ready to use.
 type sweepMemory struct {
 	mu      sync.Mutex
 	byName  map[string]*visits
@@ -89,6 +90,9 @@ func (m *sweepMemory) take(name string) *visits {
 func (m *sweepMemory) put(name string, v *visits) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.byName == nil {
+		m.byName = map[string]*visits{}
+	}
 	m.byName[name] = v
 }
 
@@ -96,11 +100,10 @@ func (m *sweepMemory) put(name string, v *visits) {
 func (m *sweepMemory) invalidate(repoKey string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if m.invalid == nil {
+		m.invalid = map[string]bool{}
+	}
 	m.invalid[repoKey] = true
-}
-
-func newSweepMemory() *sweepMemory {
-	return &sweepMemory{byName: map[string]*visits{}, invalid: map[string]bool{}}
 }
 
 // Revisit implements reconciling.Revisiter.

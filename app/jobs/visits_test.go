@@ -8,7 +8,7 @@ import (
 
 func TestAnItemIsVisitedWhenItChangesAndOnceAPeriod(t *testing.T) {
 	t.Parallel()
-	memory, now := newSweepMemory(), time.Unix(1e9, 0)
+	memory, now := new(sweepMemory), time.Unix(1e9, 0)
 	expect := func(why string, want, sweeps int, fingerprint string, again bool, failure error) {
 		t.Helper()
 		got := 0

@@ -30,7 +30,7 @@ func TestADeliveryThatBeginsToWaitAsTheJobEndsIsHandedOn(t *testing.T) {
 	d := sqltest.OpenAt(t, sqltest.Postgres(t))
 	decoding, goOn := make(chan struct{}, 2), make(chan struct{})
 	j := &Jobs{
-		DB: d, Deliveries: store.NewDeliveries(d), Log: slog.New(slog.DiscardHandler), Metrics: metrics.New("test"),
+		Runner: &Runner{}, DB: d, Deliveries: store.NewDeliveries(d), Log: slog.New(slog.DiscardHandler), Metrics: metrics.New("test"),
 		Stage: &stage.Stage{Now: time.Now},
 		Decode: func(store.Delivery) (engine.Event, error) {
 			decoding <- struct{}{}

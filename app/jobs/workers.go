@@ -121,7 +121,7 @@ type planWorker struct {
 
 // Timeout implements river.Worker.
 func (w *planWorker) Timeout(*river.Job[PlanArgs]) time.Duration {
-	return planTimeout + w.config.PlanTimeout
+	return planTimeout + w.Config.PlanTimeout
 }
 
 // Work plans the head if it still is the head, stores the plans and settles the
@@ -247,7 +247,7 @@ type recordWorker struct {
 
 // Timeout implements river.Worker.
 func (w *recordWorker) Timeout(*river.Job[RecordArgs]) time.Duration {
-	return planTimeout + w.config.PlanTimeout
+	return planTimeout + w.Config.PlanTimeout
 }
 
 // Work records what the branch's tip carries and settles the branch and the
