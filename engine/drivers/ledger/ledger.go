@@ -48,6 +48,7 @@ type Ledger struct {
 
 	// These are used only after OpenSealed.
 	key       []byte
+	former    [][]byte
 	accepted  Accepted
 	started   atomic.Bool
 	corrected atomic.Pointer[corrections] // of the last snapshot

@@ -21,10 +21,11 @@ type Accepted interface {
 }
 
 // OpenSealed is Open for a writer that does not trust the others. It ends each commit message with a seal under key,
-// and its snapshots have only what [custody.Claims.Keep] keeps of other commits.
-func OpenSealed(clone *git.Clone, now func() time.Time, key []byte, accepted Accepted) *Ledger {
+// and its snapshots have only what [custody.Claims.Keep] keeps of other commits. It has sealed with the former keys before.
+func OpenSealed(clone *git.Clone, now func() time.Time, key []byte, accepted Accepted, former ...[]byte) *Ledger {
 	l := Open(clone, now)
 	l.key = key
+	l.former = former
 	l.accepted = accepted
 	return l
 }
@@ -52,23 +53,37 @@ func (l *Ledger) isSealed(ctx context.Context, c git.Commit) (bool, error) {
 	if l.key == nil || len(c.Parents) > 1 {
 		return false, nil
 	}
-	message, err := l.clone.Message(ctx, c.SHA)
-	lines := strings.Split(strings.TrimSpace(message), "\n")
-	return hmac.Equal([]byte(lines[len(lines)-1]), []byte(l.seal(c.Tree, c.Parent))), err
+	line, err := l.lastLine(ctx, c.SHA)
+	under := func(key []byte) bool { return hmac.Equal([]byte(line), []byte(seal(key, c.Tree, c.Parent))) }
+	return under(l.key) || slices.ContainsFunc(l.former, under), err
 }
 
+// HasSeal reports whether a commit has a seal, which may be forged or under an unknown key.
+func (l *Ledger) HasSeal(ctx context.Context, commit string) (bool, error) {
+	line, err := l.lastLine(ctx, commit)
+	return strings.HasPrefix(line, sealPrefix), err
+}
+
+func (l *Ledger) lastLine(ctx context.Context, commit string) (string, error) {
+	message, err := l.clone.Message(ctx, commit)
+	lines := strings.Split(strings.TrimSpace(message), "\n")
+	return lines[len(lines)-1], err
+}
+
+const sealPrefix = "Chant-Seal: "
+
 // seal returns the last line of the message of a commit with a tree and a parent.
-func (l *Ledger) seal(tree, parent string) string {
-	mac := hmac.New(sha256.New, l.key)
+func seal(key []byte, tree, parent string) string {
+	mac := hmac.New(sha256.New, key)
 	mac.Write([]byte("commit " + tree + " " + parent))
-	return fmt.Sprintf("Chant-Seal: %x", mac.Sum(nil))
+	return fmt.Sprintf("%s%x", sealPrefix, mac.Sum(nil))
 }
 
 func (l *Ledger) sealed(message, tree, parent string) string {
 	if l.key == nil {
 		return message
 	}
-	return strings.TrimRight(message, "\n") + "\n\n" + l.seal(tree, parent)
+	return strings.TrimRight(message, "\n") + "\n\n" + seal(l.key, tree, parent)
 }
 
 // Unsealed returns the commits after since and up to tip that lack the seal, oldest first. since may be "".
