@@ -25,6 +25,9 @@ func (s *Server) askedPlan(r *http.Request) (row store.Plan, plan hosting.Plan, 
 		row, plan, err = s.Facts.Plan(r.Context(), id)
 	}
 	if err == nil {
+		err = checkLink(r, row.Head)
+	}
+	if err == nil {
 		repo, err = s.Repos.Get(r.Context(), row.RepoKey)
 	}
 	return row, plan, repo, err

@@ -251,6 +251,9 @@ func (s *Server) askedRun(r *http.Request) (row store.Run, kept hosting.Run, rep
 	if row, err = s.Facts.Runs.Get(r.Context(), id); err != nil {
 		return row, kept, repo, err
 	}
+	if err = checkLink(r, row.Commit); err != nil {
+		return row, kept, repo, err
+	}
 	if kept, err = s.Facts.Run(r.Context(), id); err != nil {
 		return row, kept, repo, err
 	}

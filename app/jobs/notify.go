@@ -160,7 +160,7 @@ func (j *Jobs) notifyRun(ctx context.Context, repo engine.Repo, a *applying.Appl
 	err = errors.Join(err, j.addPulls(ctx, repo, events))
 	return func(tx *sql.Tx, runID int64) error {
 		for _, e := range events {
-			e.Env, e.Member, e.Correction, e.URL = a.Report.Env, a.Member, a.Correction != nil, j.Reconciler.RunURL(runID)
+			e.Env, e.Member, e.Correction, e.URL = a.Report.Env, a.Member, a.Correction != nil, j.Reconciler.RunURL(runID, a.Report.Head)
 			if err := j.notifyTx(ctx, tx, repo, e); err != nil {
 				return err
 			}

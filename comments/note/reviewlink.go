@@ -7,7 +7,12 @@ import (
 
 // GateURL returns the address at which a page of an apply shows one gate. It is a query, because a
 // fragment would not survive signing in.
-func GateURL(page, gate string) string { return page + "?gate=" + url.QueryEscape(gate) }
+func GateURL(page, gate string) string {
+	if strings.Contains(page, "?") {
+		return page + "&gate=" + url.QueryEscape(gate)
+	}
+	return page + "?gate=" + url.QueryEscape(gate)
+}
 
 // hasButtons reports whether the gates can be approved on a page. A button cannot sign.
 func (in Input) hasButtons() bool { return safeURL(in.ReviewURL) != "" && in.Ask.SignFlags == "" }

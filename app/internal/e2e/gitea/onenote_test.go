@@ -194,7 +194,7 @@ func TestOneNoteFollowsAChangeToProduction(t *testing.T) {
 	u.says("alice", large, "chant freeze prod --reason release week")
 	approveOnThePage := func(name, env string) {
 		u.looksAt(large, name, "needs an approval in "+env)
-		u.Follow(`.note a[href$="?gate=pr-apply-` + env + `"]`)
+		u.Follow(`.note a[href$="&gate=pr-apply-` + env + `"]`)
 		u.press("form.approve button", "Your approval was recorded")
 	}
 	approveOnThePage("tainted", "staging")

@@ -23,7 +23,7 @@ var (
 	askedEdit    = regexp.MustCompile(`approve and merge a pull request with any edit to`)
 	goneBranch   = regexp.MustCompile(`(?i)branch.* (is gone|no longer exists|does not exist)`)
 	askedMerge   = regexp.MustCompile(`(?i)(next|a new) (green commit|merge)`)
-	askedReview  = regexp.MustCompile(`review it on \[its run page\]\(http://[^/]+(/runs/\d+)\), and post the approve line from there`)
+	askedReview  = regexp.MustCompile(`review it on \[its run page\]\(http://[^/]+(/runs/\d+)\?commit=\w+\), and post the approve line from there`)
 	earlierEnv   = regexp.MustCompile(`waits for \x60(\w+)\x60 to apply|\| waits for (\w+) \|`)
 	namedFreeze  = regexp.MustCompile(`chant unfreeze |is frozen|roots? frozen`)
 	noteMarker   = regexp.MustCompile(`^<!-- chant-pr:(\w+)`)

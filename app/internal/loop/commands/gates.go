@@ -136,7 +136,7 @@ func (q *request) pullGate(policy gating.Policy, plan hosting.Plan) openGate {
 	}
 	return openGate{
 		plan: asked,
-		line: line, policy: policy, document: plan.Document, shown: plan.Shown, pageURL: q.PageURL("plans", plan.ID),
+		line: line, policy: policy, document: plan.Document, shown: plan.Shown, pageURL: q.PlanURL(plan),
 		rule: func(ctx context.Context) (*gate.ReviewRule, error) {
 			if !policy.ReviewRules {
 				return nil, nil
@@ -236,7 +236,7 @@ func (q *request) runGates(ctx context.Context) (gates []openGate, err error) {
 		for _, g := range applying.ClosedGates(&a) {
 			line := report.Line{Op: a.Report.Op, Gate: g.Name, Digest: g.Digest, Sources: g.Plan.Shown().Hash(), Member: a.Member}
 			gates = append(gates, openGate{
-				line: line, policy: a.Policy, since: waitingSince(lines, line), document: g.Plan.Document, shown: g.Plan.Shown(), pageURL: q.PageURL("runs", run.ID),
+				line: line, policy: a.Policy, since: waitingSince(lines, line), document: g.Plan.Document, shown: g.Plan.Shown(), pageURL: q.RunURL(run.ID, a.Report.Head),
 				scope: scope,
 				plan:  func(ctx context.Context) (note.Asked, error) { return q.askedIn(ctx, run, g) },
 				rule: func(ctx context.Context) (*gate.ReviewRule, error) {

@@ -35,14 +35,14 @@ func (r Reader) ReadCommits(ctx context.Context, client *repository.Client, at p
 	for _, run := range append(awaited, newest) {
 		s := hosting.RunCommitStatus(run, hint)
 		s.Summary = withPushHint(s.Summary, run.Apply)
-		s.URL = r.RunURL(run.ID)
+		s.URL = r.RunURL(run.ID, run.Apply.Report.Head)
 		facts.Runs[run.Apply.Report.Head] = s
 	}
 	switch {
 	case retrying:
-		facts.Runs[head] = standing.Status{Outcome: note.Pending, Summary: standing.RetrySummary(head), URL: r.RunURL(newest.ID)}
+		facts.Runs[head] = standing.Status{Outcome: note.Pending, Summary: standing.RetrySummary(head), URL: r.RunURL(newest.ID, head)}
 	case due == head && hosting.HasStopped(newest), due != "" && due != head && len(running) > 0:
-		facts.Runs[due] = standing.Status{Outcome: note.Pending, Summary: hosting.DueBehind(due, at, running).Summary(), URL: cmp.Or(facts.Runs[due].URL, r.RunURL(newest.ID))}
+		facts.Runs[due] = standing.Status{Outcome: note.Pending, Summary: hosting.DueBehind(due, at, running).Summary(), URL: cmp.Or(facts.Runs[due].URL, r.RunURL(newest.ID, head))}
 	}
 	facts.Tracked = tracked
 	if hosting.HasStopped(newest) {

@@ -113,7 +113,7 @@ func (r Reader) PlanNote(repo engine.Repo, change engine.Change, policy gating.P
 	approvers := gate.Approvers{Env: policy.Env}
 	in := note.Input{
 		Report: plan.Report, Marker: project.NoteMarker(plan.Env, plan.Member), At: plan.PlannedAt, Forge: repo.Instance,
-		RunURL: r.PageURL("plans", plan.ID), LogURL: r.LogURL(steplog.OfPlan(repo, change.Number, plan.Head)),
+		RunURL: r.PlanURL(plan), LogURL: r.LogURL(steplog.OfPlan(repo, change.Number, plan.Head)),
 		BaseBranch: change.BaseBranch, BaseTip: plan.BaseTip, NothingDue: plan.NothingDue, NotIsolated: r.NotIsolated,
 		ApplyOnMerge: env.ApplyOnMerge || env.Name == "", // without a policy, the note must not say that it is off
 		Ask:          note.Ask{MinApprovals: env.MinApprovals, Approvers: approvers.Common(), Deadlock: approvers.Deadlock() != "", Review: policy.ReviewRules, Unenforced: policy.Refuse, SignFlags: gating.PullSignFlags(policy)},

@@ -59,7 +59,7 @@ func (r Reader) reportView(repo engine.Repo, at place, policy gating.Policy, run
 	retry := r.RetryAdvice(at)
 	v := pullview.View{At: at, RunID: run.ID, Note: note.Input{
 		Report: shown, Story: s, Forge: repo.Instance,
-		RunURL: r.PageURL("runs", run.ID), LogURL: r.LogURL(steplog.OfApply(repo, at.Env.Name, at.Member, a.Report.Head)),
+		RunURL: r.RunURL(run.ID, a.Report.Head), LogURL: r.LogURL(steplog.OfApply(repo, at.Env.Name, at.Member, a.Report.Head)),
 		BaseBranch: a.Branch, ApplyOnMerge: true, NotIsolated: r.NotIsolated, Ask: a.Ask(policy), Asked: a.Asked(), Then: "Once approved, it applies automatically.",
 	}}
 	if retry != hosting.RetryHint {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // IfSignIn returns the address of a page if the repository's users can press its buttons, and otherwise "".
@@ -38,13 +39,19 @@ func (h *Host) PullURL(repo engine.Repo, number int) string {
 	return h.Pages + PullPath(repo.Key(), number)
 }
 
-// RunURL returns the address of a run's page.
-func (h *Host) RunURL(id int64) string { return h.PageURL("runs", id) }
+// CommitParameter names the commit in a link to a plan or a run. A database that was restored or lost uses
+// their numbers again, so the page compares it.
+const CommitParameter = "commit"
 
-// PageURL returns the address of a plan's or a run's page, or "".
-func (h *Host) PageURL(kind string, id int64) string {
+// RunURL returns the address of the page of a run of a commit, or "".
+func (h *Host) RunURL(id int64, commit string) string { return h.pageURL("runs", id, commit) }
+
+// PlanURL returns the address of a plan's page, or "".
+func (h *Host) PlanURL(plan Plan) string { return h.pageURL("plans", plan.ID, plan.Head) }
+
+func (h *Host) pageURL(kind string, id int64, commit string) string {
 	if h.Pages == "" || id == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s/%s/%d", h.Pages, kind, id)
+	return fmt.Sprintf("%s/%s/%d?%s=%s", h.Pages, kind, id, CommitParameter, project.Short(commit))
 }
