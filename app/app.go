@@ -235,12 +235,12 @@ func (s *Server) openClones(ctx context.Context, stateDir string) error {
 	if err != nil {
 		return err
 	}
-	seal, err := sealKey().load(ctx, store.NewSettings(s.db), stateDir)
+	keys, err := loadSeals(ctx, s.db, stateDir)
 	if err != nil {
 		return err
 	}
 	s.clones = newClones(stateDir, holder)
-	s.clones.seal = seal
+	s.clones.seals = keys
 	s.clones.accepted = func(repoKey string) ledger.Accepted { return acceptedLedger{s.db, repoKey} }
 	return nil
 }

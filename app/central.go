@@ -25,7 +25,7 @@ import (
 // serverOf returns what a repository's client needs to enforce the rules. They select it by its present name and by the
 // name that its credentials have, so a rename ends none.
 func (s *sites) serverOf(repo engine.Repo) repository.Server {
-	server := repository.Server{Key: s.clones.keyOf(repo), Scans: ledgerScans{s.db, repo.Key()}}
+	server := repository.Server{Key: s.clones.keyOf(repo), FormerKeys: s.clones.formerKeysOf(repo), Scans: ledgerScans{s.db, repo.Key()}}
 	rulesIn := func(c *config.Config) central.Set {
 		if len(c.Rules) == 0 {
 			return nil

@@ -20,10 +20,11 @@ import (
 
 // clones has one open clone of each repository, under the state directory.
 type clones struct {
+	seals // zero for a command, which writes no ledger
+
 	stateDir string
 	holder   string // of leases
 	now      func() time.Time
-	seal     []byte // nil for a command, which writes no ledger
 	// accepted is needed with a seal.
 	accepted func(repoKey string) ledger.Accepted
 
@@ -73,8 +74,8 @@ func (c *clones) get(ctx context.Context, repo store.Repo, auth git.Auth) (*open
 		return nil, err
 	}
 	o.ledger = ledger.Open(clone, c.now)
-	if c.seal != nil {
-		o.ledger = ledger.OpenSealed(clone, c.now, c.keyOf(repo.Repo), c.accepted(repo.Key()))
+	if c.seals.current != nil {
+		o.ledger = ledger.OpenSealed(clone, c.now, c.keyOf(repo.Repo), c.accepted(repo.Key()), c.formerKeysOf(repo.Repo)...)
 	}
 	o.leases = lease.Open(clone, c.holder, lease.SystemClock())
 	o.url = repo.CloneURL

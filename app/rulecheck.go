@@ -80,20 +80,17 @@ func loadProposed(ctx context.Context, c *config.Config, proposal config.ServerS
 type rulesTrial struct {
 	now, proposed *sites
 
-	seal      []byte
+	seals     seals
 	branches  map[string][]string
 	unapplied []facts.UnappliedMerge
 }
 
 func (t *rulesTrial) readDatabase(ctx context.Context) error {
 	db := t.now.db
-	seal, sealErr := t.now.settings.Get(ctx, sealKey().row)
-	if errors.Is(sealErr, store.ErrNotFound) { // no server of this release has started, so no approval is sealed
-		sealErr = nil
-	}
+	keys, sealErr := readSeals(ctx, t.now.settings)
 	subjects, subjectsErr := store.NewSubjects(db).ToSettle(ctx)
 	unapplied, err := facts.Unapplied(ctx, db)
-	t.seal = seal
+	t.seals = keys
 	t.branches = inventory.Branches(subjects)
 	t.unapplied = unapplied
 	return under("reading the server's database", errors.Join(sealErr, subjectsErr, err, t.now.recall(ctx), t.proposed.recall(ctx)))
@@ -210,7 +207,7 @@ func (t *rulesTrial) check(ctx context.Context, listed engine.Repo) (none rulech
 	}
 	defer os.RemoveAll(dir)
 	clones := newClones(dir, "")
-	clones.seal = t.seal
+	clones.seals = t.seals
 	clones.accepted = func(repoKey string) ledger.Accepted { return readOnlyAccepted{acceptedLedger{s.db, repoKey}} }
 	o, err := clones.get(ctx, repo, s.gitAuth(repo.Repo))
 	if err != nil {
@@ -219,7 +216,10 @@ func (t *rulesTrial) check(ctx context.Context, listed engine.Repo) (none rulech
 	defer o.clone.Close()
 	client := repository.OnServer(&repository.Client{
 		Repo: repo.Repo, DefaultBranch: repo.DefaultBranch, Clone: o.clone, Ledger: o.ledger, Forge: forge, SharedAccount: connection.shared,
-	}, repository.Server{Rules: servedRules(s, repo.Repo, listed), Key: clones.keyOf(repo.Repo), Scans: readOnlyScans{ledgerScans{s.db, repo.Key()}}})
+	}, repository.Server{
+		Rules: servedRules(s, repo.Repo, listed), Key: clones.keyOf(repo.Repo), FormerKeys: clones.formerKeysOf(repo.Repo),
+		Scans: readOnlyScans{ledgerScans{s.db, repo.Key()}},
+	})
 	st := &stage.Stage{Dir: filepath.Join(dir, "runs"), DefaultEnv: t.proposed.config.DefaultEnv, Now: time.Now, NewID: uuid.NewString, Kinds: builtin.Kinds()}
 	check := rulecheck.Check{
 		Reader: gather.Reader{Host: &hosting.Host{Stage: st, Store: facts.New(s.db, time.Now)}},

@@ -3,9 +3,7 @@ package app
 import (
 	"bytes"
 	"context"
-	"crypto/hmac"
 	"crypto/rand"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,15 +12,11 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/httpd"
-	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/store"
 )
 
 // generatedSecret is kept in a row of the database, so that replicas share it, and in a file of the state directory.
 type generatedSecret struct{ row, file string }
-
-// sealKey is the key from which those of the repositories are derived.
-func sealKey() generatedSecret { return generatedSecret{row: "ledger seal", file: "seal.key"} }
 
 // generatedToken stands in for the setting pages.token.
 func generatedToken() generatedSecret {
@@ -64,13 +58,4 @@ func (s *service) pagesToken(ctx context.Context) ([]byte, error) {
 	s.log.InfoContext(ctx, "the pages, the API and the metrics need a token; use the generated one in this file, or set pages.token",
 		"file", filepath.Join(s.config.StateDir, secret.file))
 	return token, nil
-}
-
-func (c *clones) keyOf(repo engine.Repo) []byte {
-	if c.seal == nil {
-		return nil
-	}
-	mac := hmac.New(sha256.New, c.seal)
-	mac.Write([]byte(repo.Key()))
-	return mac.Sum(nil)
 }

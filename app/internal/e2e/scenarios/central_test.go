@@ -248,6 +248,30 @@ var centralCases = map[string]struct {
 		w.recordApplyByHand()
 		w.noted(p, "prod", "The server cannot confirm this apply")
 		w.status(p, "chant/apply", "success", "the server cannot confirm that")
+		forgetest.Must(app.AcceptLedger(w.t.Context(), w.serverConfig(), w.served()))
+		w.check(w.watch.Sweep(w.t.Context()))
+		w.lacks(w.noted(p, "prod", "applied"), "cannot confirm")
+		w.lacks(w.repo.Status(p.Head(), "chant/apply").Description, "cannot confirm")
+	}},
+	"a restored server knows what it wrote without its database": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
+		applied, approved := w.restoreAfterLoss(false)
+		w.lacks(w.noted(applied, "prod", "applied"), "cannot confirm")
+		w.merge(approved)
+		w.status(approved, "chant/apply", "success", "applied")
+
+		forged := w.propose("a", "fourth")
+		w.approves(forged, "pr-4", "alice", "robot-admin")
+		w.editLedger("_gates/pr-4.jsonl", func(text string) string { return text[:strings.LastIndex(text, "\n")] })
+		w.merge(forged)
+		w.status(forged, "chant/apply", "failure", "someone else edited the ledger")
+	}},
+	"a restored server blames nobody for a lost key": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
+		_, approved := w.restoreAfterLoss(true)
+		w.merge(approved)
+		w.status(approved, "chant/apply", "failure", "the server cannot verify the seal of ledger commit")
+		forgetest.Must(app.AcceptLedger(w.t.Context(), w.serverConfig(), w.served()))
+		w.check(w.watch.Sweep(w.t.Context()))
+		w.status(approved, "chant/apply", "success", "applied")
 	}},
 	"a freeze from the command line stops nothing else": {[]string{`"prod", "applyBy": "root"`}, quorumOfTwo, func(w *world) {
 		p := w.propose("a", "second")

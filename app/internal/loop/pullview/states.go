@@ -53,6 +53,8 @@ type PullState struct {
 	Execution  string `json:"execution,omitempty"`
 	// Result is the state of its merge. Earlier releases did not store it.
 	Result standing.State `json:"result,omitempty"`
+	// Unconfirmed keeps the result from being final.
+	Unconfirmed bool `json:"unconfirmed,omitempty"`
 	// Row is zero in a state that an earlier release stored; see RowOf.
 	Row      note.Row         `json:"row,omitzero"`
 	Combined project.Combined `json:"combined,omitzero"`
@@ -123,7 +125,7 @@ func StateAt(states []PullState, env, member string) (PullState, bool) {
 func (p PullState) finished() bool { return p.Done && p.Closed }
 
 // isFinal reports whether a merged pull request was shown with each change applied, left out or superseded.
-func isFinal(s PullState) bool { return s.finished() && resultOf(s).Final() }
+func isFinal(s PullState) bool { return s.finished() && resultOf(s).Final() && !s.Unconfirmed }
 
 func resultOf(s PullState) standing.State { return cmp.Or(s.Result, resultOfRelease(s)) }
 

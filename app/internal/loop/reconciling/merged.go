@@ -51,6 +51,8 @@ func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, 
 		return true, err
 	}
 	again := r.write().ResolveShown(ctx, client, change, views)
+	// No event tells that the ledger was accepted, so the sweep must return.
+	again = again || slices.ContainsFunc(views, func(v pullview.View) bool { return v.Standing.Unconfirmed })
 	waits := slices.ContainsFunc(views, func(v pullview.View) bool { return !v.Done })
 	if !waits && !waited {
 		return again, nil

@@ -15,6 +15,8 @@ type Edit struct {
 	Path   string `json:"path"`
 	// Env is the environment whose gates it could open, or "" for all.
 	Env string `json:"env,omitempty"`
+	// HasSeal is set if the commit has a seal that the server cannot verify. It may be the server's own, under a lost key.
+	HasSeal bool `json:"hasSeal,omitempty"`
 }
 
 // unauthorising are the directories whose files approve nothing, or are checked against the hash in their name.

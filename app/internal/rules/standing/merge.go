@@ -186,6 +186,7 @@ func (m Merge) ofProgress() Standing {
 		s := m.applied()
 		s.Summary = cmp.Or(m.Unconfirmed.Description, s.Summary)
 		s.Details += m.Unconfirmed.Details
+		s.Unconfirmed = m.Unconfirmed.Reason != ""
 		return s
 	case reconcile.PlanFailed:
 		return m.planFailed()

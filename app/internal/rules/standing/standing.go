@@ -78,6 +78,8 @@ type Standing struct {
 	URL    string `json:"url,omitempty"`
 	// Unapproved are the roots that will need an approval once their present wait has ended.
 	Unapproved []string `json:"unapproved,omitempty"`
+	// Unconfirmed is set while the server does not trust the record of its apply. That ends when the ledger is accepted.
+	Unconfirmed bool `json:"-"`
 }
 
 // Done reports that nothing more is to happen, unless someone promotes the merge.

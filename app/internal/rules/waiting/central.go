@@ -15,6 +15,9 @@ func ForCI(env string, rule project.CentralRule) Wait {
 
 // ForEdit describes a ledger whose records someone else has changed under a rule of the server.
 func ForEdit(edit central.Edit, rule project.CentralRule) Wait {
+	if edit.HasSeal {
+		return forUnknownSeal(edit, rule.Contact)
+	}
 	commit := project.Short(edit.Commit)
 	return Wait{Ledger, true, "someone else edited the ledger in " + commit + ", which the server's rule " + rule.Name + " does not trust; ask " + rule.Contact,
 		"Commit " + note.Inline(commit) + " of `chant/lifecycle` changes " + note.Inline(edit.Path) + ", and the server did not write it. " +
@@ -22,8 +25,20 @@ func ForEdit(edit central.Edit, rule project.CentralRule) Wait {
 			"Ask " + note.Text(rule.Contact) + ". See docs/guides/central-rules.md.\n"}
 }
 
+// forUnknownSeal blames nobody, because the server may have made the commit itself.
+func forUnknownSeal(edit central.Edit, contact string) Wait {
+	commit := project.Short(edit.Commit)
+	return Wait{Ledger, true, "the server cannot verify the seal of ledger commit " + commit + "; ask " + contact,
+		"Commit " + note.Inline(commit) + " of `chant/lifecycle` changes " + note.Inline(edit.Path) + ", and the server cannot verify its seal. " +
+			"Either the seal is forged, or the server lacks its key, as it may after a restore from a backup. " +
+			"Nothing applies here until the operator has checked that commit and the later ones, and has run `chant ledger accept`. Ask " + note.Text(contact) + ".\n"}
+}
+
 // ForOthersRecords describes an environment that comes to the server with records which another host wrote.
 func ForOthersRecords(env string, edit central.Edit) Wait {
+	if edit.HasSeal {
+		return forUnknownSeal(edit, "the server's operator")
+	}
 	commit := project.Short(edit.Commit)
 	return Wait{Ledger, true, env + " has records that the server did not write, since ledger commit " + commit + "; its operator must run chant ledger accept",
 		"Commit " + note.Inline(commit) + " of `chant/lifecycle` changed " + note.Inline(edit.Path) + " before the server took over " + note.Inline(env) + ". " +
@@ -34,7 +49,11 @@ func ForOthersRecords(env string, edit central.Edit) Wait {
 // ForUnconfirmedApply describes an apply that was recorded after someone else edited the ledger.
 func ForUnconfirmedApply(edit central.Edit, rule project.CentralRule) Wait {
 	commit := project.Short(edit.Commit)
+	cause := "someone else edited the ledger in "
+	if edit.HasSeal {
+		cause = "it cannot verify the seal of ledger commit "
+	}
 	return Wait{Ledger, false, "recorded as applied, but the server cannot confirm that under its rule " + rule.Name,
-		"**The server cannot confirm this apply**, because someone else edited the ledger in " + note.Inline(commit) + ". " +
+		"**The server cannot confirm this apply**, because " + cause + note.Inline(commit) + ". " +
 			"The change may not have met the rule " + note.Inline(rule.Name) + ". Ask " + note.Text(rule.Contact) + " to check that commit.\n"}
 }

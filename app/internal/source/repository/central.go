@@ -20,6 +20,8 @@ type Server struct {
 	Reloaded func() central.Set
 	// Key seals what the server writes to the ledger.
 	Key []byte
+	// FormerKeys have sealed what it wrote while it ran without its database.
+	FormerKeys [][]byte
 	// Scans stores how far the ledger is trusted.
 	Scans Scans
 }

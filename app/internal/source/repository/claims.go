@@ -89,7 +89,8 @@ func (s *Client) doubtfulEdit(ctx context.Context, snap *ledger.Snapshot, claims
 		}
 		for _, change := range changes {
 			if custody.Doubts(env, change) {
-				return central.Edit{Commit: c.SHA, Path: change.Path, Env: env}, true, nil
+				hasSeal, err := s.Ledger.HasSeal(ctx, c.SHA)
+				return central.Edit{Commit: c.SHA, Path: change.Path, Env: env, HasSeal: hasSeal}, true, err
 			}
 		}
 	}

@@ -21,16 +21,16 @@ import (
 // Confirm seals an approval that the server has just read from the forge, or from a user who has signed in there.
 // Other hosts return it unchanged.
 func Confirm(s *Client, member string, r gate.Record) gate.Record {
-	r.Confirmation = s.confirmation(member, r)
+	r.Confirmation = confirmation(s.server.Key, member, r)
 	return r
 }
 
-func (s *Site) confirmation(member string, r gate.Record) string {
-	if s.server.Key == nil {
+func confirmation(key []byte, member string, r gate.Record) string {
+	if key == nil {
 		return ""
 	}
 	r.Confirmation = ""
-	mac := hmac.New(sha256.New, s.server.Key)
+	mac := hmac.New(sha256.New, key)
 	mac.Write([]byte("approval " + member + "\n"))
 	mac.Write(r.Line())
 	return hex.EncodeToString(mac.Sum(nil))
@@ -48,7 +48,8 @@ func ReadConfirmed(ctx context.Context, a *Approvers, rule project.ApprovalRule,
 		return nil, nil
 	}
 	sealed := func(r gate.Record) bool {
-		return r.Confirmation != "" && hmac.Equal([]byte(r.Confirmation), []byte(s.confirmation(member, r)))
+		under := func(key []byte) bool { return hmac.Equal([]byte(r.Confirmation), []byte(confirmation(key, member, r))) }
+		return r.Confirmation != "" && (under(s.server.Key) || slices.ContainsFunc(s.server.FormerKeys, under))
 	}
 	shown := map[string]bool{}
 	for _, r := range candidates {

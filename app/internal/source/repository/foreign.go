@@ -75,13 +75,14 @@ func (s *Site) scanUpTo(ctx context.Context, scan *central.Scan, tip string) err
 		return err
 	}
 	for _, c := range commits {
-		changes, err := s.Ledger.Changes(ctx, c, central.Concerns)
-		if err != nil {
+		changes, changesErr := s.Ledger.Changes(ctx, c, central.Concerns)
+		hasSeal, err := s.Ledger.HasSeal(ctx, c.SHA)
+		if err := errors.Join(changesErr, err); err != nil {
 			return err
 		}
 		for _, change := range changes {
 			for _, env := range central.Affected(change) {
-				scan.Add(central.Edit{Commit: c.SHA, Path: change.Path, Env: env}, s.server.Rules)
+				scan.Add(central.Edit{Commit: c.SHA, Path: change.Path, Env: env, HasSeal: hasSeal}, s.server.Rules)
 			}
 		}
 	}
