@@ -14,10 +14,16 @@ import (
 // "text=auto" and "eol=lf" cannot, so they cost no process.
 var convertingAttribute = regexp.MustCompile(`eol=crlf|\sident\b|working-tree-encoding|filter=lfs`)
 
+// maxAttributes is the size up to which a file is searched. A larger one is left to git, which has its own limit.
+const maxAttributes = 1 << 20
+
 func (x *export) hasConversions() (bool, error) {
 	for _, e := range x.files {
 		if path.Base(e.Path) != ".gitattributes" {
 			continue
+		}
+		if info, err := x.root.Stat(e.Path); err != nil || info.Size() > maxAttributes {
+			return err == nil, err
 		}
 		text, err := x.root.ReadFile(e.Path)
 		if err != nil || convertingAttribute.Match(text) {

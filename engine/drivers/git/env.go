@@ -21,6 +21,7 @@ func guards() []setting {
 	return []setting{
 		{"core.hooksPath", "/dev/null"},
 		{"core.fsmonitor", "false"},
+		{"core.bigFileThreshold", "64m"}, // git streams a larger file, and does not load it
 		{"gc.autoDetach", "false"},
 		// What a fetch brings appears all at once, as one pack. Unpacked, a commit
 		// would be here before its tree is, and who finds the commit reads the tree.
