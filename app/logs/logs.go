@@ -52,10 +52,16 @@ func of(ctx context.Context) []slog.Attr {
 }
 
 // Handler writes lines through next with what they are about. What has no value
-// is left out.
-func Handler(next slog.Handler) slog.Handler { return handler{next} }
+// is left out, and so are most repeats of a warning or an error.
+func Handler(next slog.Handler) slog.Handler {
+	return handler{next, &repeats{byText: map[string]*repeat{}}}
+}
 
-type handler struct{ slog.Handler }
+type handler struct {
+	slog.Handler
+
+	repeats *repeats
+}
 
 // Handle implements slog.Handler.
 func (h handler) Handle(ctx context.Context, r slog.Record) error {
@@ -66,6 +72,13 @@ func (h handler) Handle(ctx context.Context, r slog.Record) error {
 		}
 	}
 	r.Attrs(func(a slog.Attr) bool { line.AddAttrs(a); return true })
+	write, omitted := h.repeats.admit(line)
+	if !write {
+		return nil
+	}
+	if omitted > 0 {
+		line.AddAttrs(slog.Int("repeated", omitted))
+	}
 	return h.Handler.Handle(ctx, line)
 }
 
@@ -76,8 +89,10 @@ func said(v slog.Value) bool {
 
 // WithAttrs implements slog.Handler.
 func (h handler) WithAttrs(attrs []slog.Attr) slog.Handler {
-	return handler{h.Handler.WithAttrs(attrs)}
+	return handler{h.Handler.WithAttrs(attrs), h.repeats}
 }
 
 // WithGroup implements slog.Handler.
-func (h handler) WithGroup(name string) slog.Handler { return handler{h.Handler.WithGroup(name)} }
+func (h handler) WithGroup(name string) slog.Handler {
+	return handler{h.Handler.WithGroup(name), h.repeats}
+}

@@ -69,8 +69,11 @@ func (e *pollExecutor) JobGetAvailable(ctx context.Context, params *riverdriver.
 	if err != nil {
 		return nil, fmt.Errorf("looking for jobs in %s: %w", params.Queue, err)
 	}
-	e.recheckSoon(params.Queue)
-	return e.Executor.JobGetAvailable(ctx, params)
+	taken, err := e.Executor.JobGetAvailable(ctx, params)
+	if err == nil { // a failure, such as a full disk, waits for the next poll
+		e.recheckSoon(params.Queue)
+	}
+	return taken, err
 }
 
 func (e *pollExecutor) recheckSoon(queue string) {

@@ -91,4 +91,11 @@ func TestOnlyAQueueWithAWaitingJobIsReadAgain(t *testing.T) {
 			t.Fatalf("heard %+v, %v; want the queue plan", n, err)
 		}
 	}
+	clear(executor.timers)
+	if _, err := d.Write.ExecContext(t.Context(), `PRAGMA query_only = ON`); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := executor.JobGetAvailable(t.Context(), &riverdriver.JobGetAvailableParams{Queue: "plan", MaxToLock: 1}); err == nil || len(executor.timers) > 0 {
+		t.Errorf("a database that takes no write is asked again at once: %v", err)
+	}
 }
