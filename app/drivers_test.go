@@ -30,7 +30,7 @@ func repoOf(id int64) engine.Repo {
 // kind runs, with the smallest configuration too.
 func TestAppliesAndPlansDoNotWaitForEachOther(t *testing.T) {
 	t.Parallel()
-	d := newDrivers(&config.Config{Workers: 1, StateDir: t.TempDir()}, wallOf(t, exec.WallNone))
+	d := newDrivers(&config.Config{Workers: 1, StateDir: t.TempDir()}, wallOf(t, exec.WallNone), newSlots(1))
 	pool := func(id int64, env string, kind stage.CredentialKind) *exec.Pool {
 		return d.settings(repoOf(id), env, "terraform", kind).Pool
 	}
@@ -61,7 +61,7 @@ func TestAppliesAndPlansDoNotWaitForEachOther(t *testing.T) {
 func TestProvidersAreCachedApart(t *testing.T) {
 	t.Parallel()
 	state := t.TempDir()
-	d := newDrivers(&config.Config{Workers: 2, StateDir: state, WritablePaths: []string{"/srv/state"}}, wallOf(t, exec.WallNone))
+	d := newDrivers(&config.Config{Workers: 2, StateDir: state, WritablePaths: []string{"/srv/state"}}, wallOf(t, exec.WallNone), newSlots(1))
 	seen := map[string]string{}
 	for _, id := range []int64{1, 2} {
 		for _, env := range []string{"prod", "prod-plan", "../prod", "a/b"} {

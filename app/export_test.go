@@ -44,8 +44,8 @@ func (s *Server) StoredRun(ctx context.Context, id int64) (hosting.Run, error) {
 	return s.current.Load().jobs.Facts.Run(ctx, id)
 }
 
-// Reload gives a running server other settings.
-func (s *Server) Reload(ctx context.Context, c *config.Config) error {
+// Swap gives a running server other settings.
+func (s *Server) Swap(ctx context.Context, c *config.Config) error {
 	next, err := s.check(ctx, c, s.counted)
 	if err != nil {
 		return err

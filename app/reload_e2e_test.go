@@ -59,7 +59,7 @@ func reloadDuringApply(t *testing.T, before, after string, ended func(*world, *f
 	w.watch.Busy = true
 	reached(w.ctx, t, here)
 	for range 2 {
-		must(t)(nil, w.server.Reload(w.ctx, w.tuned(with(after))))
+		must(t)(nil, w.server.Swap(w.ctx, w.tuned(with(after))))
 	}
 	other := w.proposeFiles("other", map[string]string{"roots/app/more.tf": "resource \"terraform_data\" \"more\" {}\n"})
 	w.awaitStatus(other.Head(), "chant/plan", "success", "planned")

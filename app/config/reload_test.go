@@ -10,7 +10,7 @@ import (
 func TestWhatARunningServerCanTake(t *testing.T) {
 	t.Parallel()
 	const (
-		before = withForge + "stateDir: /srv/chant\ndatabase: postgres://db/chant\npools: [{name: a, repositories: [acme/*], envs: [prod]}]\ntimeouts: {plan: 1h30m}\n"
+		before = withForge + "stateDir: /srv/chant\ndatabase: postgres://chant@db/chant\npools: [{name: a, repositories: [acme/*], envs: [prod]}]\ntimeouts: {plan: 1h30m}\n"
 		key    = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 	)
 	load := func(text string, running *config.Config) (*config.Config, error) {

@@ -18,7 +18,7 @@ func TestALinkOpensOnlyTheCommitThatItWasMadeFor(t *testing.T) {
 	host := hosting.Host{Pages: pages}
 	for commit, want := range map[string]int{strings.Repeat("a", 40): http.StatusOK, strings.Repeat("b", 40): http.StatusNotFound} {
 		for _, link := range []string{host.RunURL(1, commit), host.PlanURL(hosting.Plan{ID: 1, Head: commit})} {
-			s.operator().get(strings.TrimPrefix(link, pages)).want(t, want)
+			s.operator().get(strings.TrimPrefix(link, pages)).want(t, want, "")
 		}
 	}
 }
