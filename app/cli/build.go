@@ -43,7 +43,7 @@ func (h *Host) build(o BuildOptions) error {
 		return err
 	}
 	for _, f := range result.Files {
-		old, err := os.ReadFile(below(w.dir, f.Path))
+		old, err := readRepositoryFile(below(w.dir, f.Path))
 		if err != nil && !errors.Is(err, os.ErrNotExist) {
 			return err
 		}

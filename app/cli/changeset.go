@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -35,6 +36,16 @@ func (h *Host) input(path string) ([]byte, error) {
 		return nil, err
 	}
 	return declare.UTF8(data), nil
+}
+
+// readRepositoryFile refuses a file that is too large to parse, without loading it.
+func readRepositoryFile(path string) ([]byte, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = f.Close() }()
+	return declare.ReadAll(f, filepath.Base(path), declare.MaxDocument)
 }
 
 // shownName is a file of the command line as errors name it.

@@ -3,6 +3,7 @@ package cli
 import (
 	"context"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -43,7 +44,7 @@ func (w *generatedFiles) runGenerator(ctx context.Context, g project.GeneratedFi
 	if info, err := os.Stat(file); err != nil || info.ModTime().Equal(untouched) {
 		return "", errors.New("it does not write the file")
 	}
-	data, err := os.ReadFile(file)
+	data, err := readRepositoryFile(file)
 	return pipeline.Text(data), err
 }
 
@@ -71,8 +72,22 @@ func copyEntry(e fs.DirEntry, from, to string) error {
 		target, err := os.Readlink(from)
 		return errors.Join(err, os.Symlink(target, to))
 	case e.Type().IsRegular():
-		data, err := os.ReadFile(from)
-		return errors.Join(err, os.WriteFile(to, data, info.Mode().Perm()))
+		return copyContent(from, to, info.Mode().Perm())
 	}
 	return nil
+}
+
+// copyContent streams, because a repository's file can have any size.
+func copyContent(from, to string, mode fs.FileMode) error {
+	in, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	out, err := os.OpenFile(to, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, mode)
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, in)
+	return errors.Join(err, out.Close())
 }

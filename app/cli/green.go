@@ -271,7 +271,7 @@ func (h *Host) declared(c *checkout) (d *project.Declaration, root string, err e
 		return nil, "", err
 	}
 	d, err = declare.LoadDeclaration(func(path string) ([]byte, bool, error) {
-		data, err := os.ReadFile(filepath.Join(dir, path))
+		data, err := readRepositoryFile(filepath.Join(dir, path))
 		if errors.Is(err, os.ErrNotExist) {
 			return nil, false, nil
 		}

@@ -82,7 +82,7 @@ func (w *generatedFiles) load() (err error) {
 	if w.workingTree, err = loadWorkspace(w.host.Dir); err != nil {
 		return err
 	}
-	data, err := os.ReadFile(below(w.dir, w.Declaration.File))
+	data, err := readRepositoryFile(below(w.dir, w.Declaration.File))
 	if err != nil {
 		return err
 	}
@@ -118,7 +118,7 @@ func (w *generatedFiles) memberAt(dir string) project.WorkspaceMember {
 }
 
 func (w *generatedFiles) read(file string) (string, error) {
-	data, err := os.ReadFile(below(w.dir, file))
+	data, err := readRepositoryFile(below(w.dir, file))
 	return pipeline.Text(data), err
 }
 

@@ -29,8 +29,8 @@ func ReadAll(r io.Reader, name string, limit int64) ([]byte, error) {
 	return data, nil
 }
 
-// maxDocument is the size of a manifest or template, in bytes.
-const maxDocument = 16 << 20
+// MaxDocument is the size of a manifest or template, in bytes.
+const MaxDocument = 16 << 20
 
 // ReadFile reads a manifest, a template or another file of a repository that is parsed in memory.
 func ReadFile(repo fs.FS, name string) ([]byte, error) {
@@ -39,7 +39,7 @@ func ReadFile(repo fs.FS, name string) ([]byte, error) {
 		return nil, err
 	}
 	defer func() { _ = f.Close() }()
-	return ReadAll(f, name, maxDocument)
+	return ReadAll(f, name, MaxDocument)
 }
 
 // Expansion limits the YAML documents of one file, with their aliases expanded. The decoder only counts

@@ -1,14 +1,12 @@
-package scaffold
+package declare
 
-import (
-	"io/fs"
+import "io/fs"
 
-	"github.com/chant-bot/chant/engine/drivers/declare"
-)
+const maxSmallFile = 4 << 20
 
-const maxFileBytes = 4 << 20
+// SmallFiles makes fs.ReadFile refuse a file that is too large for another tool's settings.
+func SmallFiles(files fs.FS) fs.FS { return smallFiles{files} }
 
-// smallFiles makes fs.ReadFile refuse a large file.
 type smallFiles struct{ fs.FS }
 
 func (s smallFiles) ReadFile(name string) ([]byte, error) {
@@ -17,7 +15,7 @@ func (s smallFiles) ReadFile(name string) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
-	return declare.ReadAll(f, name, maxFileBytes)
+	return ReadAll(f, name, maxSmallFile)
 }
 
 func (s smallFiles) ReadLink(name string) (string, error) { return fs.ReadLink(s.FS, name) }

@@ -1,6 +1,10 @@
 package terraform
 
 import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"errors"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -46,7 +50,7 @@ func SourcePaths(projectDir string, root project.Root, checkout fs.FS, given ...
 	if err != nil {
 		return nil, fmt.Errorf("reading the modules of root %s: %w", root.Name, err)
 	}
-	s := sources{checkout: checkout, start: start, kept: map[string]bool{}, read: map[string]bool{}}
+	s := sources{checkout: checkout, start: start, kept: map[string]bool{}, read: map[string]bool{}, mentioned: map[string]bool{}}
 	s.due = append(append(dirs, varFiles(projectDir, root)...), path.Join(start, lockFileName))
 	for _, text := range given {
 		s.mentions(start, path.Join(start, "given"), text)
@@ -67,11 +71,12 @@ func SourcePaths(projectDir string, root project.Root, checkout fs.FS, given ...
 
 // sources are a member's source paths while they are looked for.
 type sources struct {
-	checkout fs.FS
-	start    string   // the root's directory, in which the tool and its scripts run
-	due      []string // found and not looked at yet
-	kept     map[string]bool
-	read     map[string]bool // files
+	checkout  fs.FS
+	start     string   // the root's directory, in which the tool and its scripts run
+	due       []string // found and not looked at yet
+	kept      map[string]bool
+	read      map[string]bool // files
+	mentioned map[string]bool
 }
 
 // follow finds what the files at or below a path lead to.
@@ -90,16 +95,51 @@ func (s *sources) follow(p string) error {
 			return nil
 		}
 		s.read[at] = true
-		text, err := fs.ReadFile(s.checkout, at)
-		if err != nil {
-			return err
-		}
-		s.mentions(p, at, string(text))
-		if at == p {
-			return s.siblings(at, string(text))
-		}
-		return nil
+		return s.search(p, at)
 	})
+}
+
+// search reads a file in pieces, because it can have any size. If the file was itself named, a script for one,
+// the files beside it that its text names are sources too.
+func (s *sources) search(p, at string) error {
+	var siblings []fs.DirEntry
+	f, err := s.checkout.Open(at)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = f.Close() }()
+	if at == p {
+		siblings, err = fs.ReadDir(s.checkout, path.Dir(at))
+	}
+	named := map[string]bool{}
+	pieces := bufio.NewScanner(f)
+	pieces.Buffer(nil, maxPiece)
+	pieces.Split(splitPiece)
+	for pieces.Scan() {
+		text := pieces.Text()
+		s.mentions(p, at, text)
+		for _, e := range siblings {
+			if !e.IsDir() && strings.Contains(text, e.Name()) {
+				named[path.Join(path.Dir(at), e.Name())] = true
+			}
+		}
+	}
+	s.due = append(s.due, slices.Sorted(maps.Keys(named))...)
+	return errors.Join(err, pieces.Err())
+}
+
+const maxPiece = 1 << 20
+
+// splitPiece cuts after a line, or else after a character that ends a path.
+func splitPiece(data []byte, atEOF bool) (advance int, piece []byte, _ error) {
+	if len(data) == 0 || !atEOF && len(data) < maxPiece {
+		return 0, nil, nil
+	}
+	end := len(data)
+	if !atEOF {
+		end = cmp.Or(bytes.LastIndexByte(data, '\n')+1, bytes.LastIndexAny(data, " \t\"'();,<>|&]}")+1, end)
+	}
+	return end, data[:end], nil
 }
 
 // mentions notes what the text of a file below p names by "../" paths: relative to
@@ -122,21 +162,13 @@ func (s *sources) mentions(p, at, text string) {
 		if len(found) == 0 && (config || m[2] != "") {
 			found = above
 		}
-		s.due = append(s.due, found...)
-	}
-}
-
-// siblings notes the files beside one that was itself named, a script for one,
-// which its text names.
-func (s *sources) siblings(at, text string) error {
-	dir := path.Dir(at)
-	entries, err := fs.ReadDir(s.checkout, dir)
-	for _, e := range entries {
-		if !e.IsDir() && strings.Contains(text, e.Name()) {
-			s.due = append(s.due, path.Join(dir, e.Name()))
+		for _, name := range found {
+			if !s.mentioned[name] {
+				s.mentioned[name] = true
+				s.due = append(s.due, name)
+			}
 		}
 	}
-	return err
 }
 
 func exists(checkout fs.FS, p string) bool {

@@ -122,6 +122,7 @@ y = templatefile("${path.module}/../tpl/${var.name}.tpl", {})
 			t.Fatal(err)
 		}
 	}
+	t.Run("a large file is read in pieces", largeSource)
 	got, err := SourcePaths("p", project.Root{Name: "r", Dir: "r", VarFiles: []string{"prod.tfvars", "gone.tfvars"}}, os.DirFS(dir))
 	if err != nil {
 		t.Fatal(err)

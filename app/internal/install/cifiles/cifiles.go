@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/util/looseyaml"
+	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -73,6 +74,7 @@ type Check struct {
 // Read returns the workflows that a forge runs, judged for pushes to branch. It leaves out
 // the pipelines that chant generates.
 func Read(repo fs.FS, forge, branch string) []Workflow {
+	repo = declare.SmallFiles(repo)
 	var all []Workflow
 	if forge == GitLab {
 		all = readGitLab(repo, branch)

@@ -41,7 +41,7 @@ func ForgeFiles(repository fs.FS) ([]File, error) {
 	}
 	var files []File
 	for _, name := range names {
-		if data, err := fs.ReadFile(repository, name); err == nil {
+		if data, err := declare.ReadFile(repository, name); err == nil {
 			files = append(files, File{name, Text(data)})
 		} else if !errors.Is(err, fs.ErrNotExist) {
 			return nil, err

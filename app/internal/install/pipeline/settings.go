@@ -39,7 +39,7 @@ func (p *pipeline) readSettings() error {
 	if _, err := fs.Stat(p.Repository, other); err == nil {
 		return errors.New(other + " would be ignored; rename it to " + name)
 	}
-	data, err := fs.ReadFile(p.Repository, name)
+	data, err := declare.ReadFile(p.Repository, name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {

@@ -152,7 +152,7 @@ func TestNothingIsExecuted(t *testing.T) {
 
 func TestALargeFileIsRefused(t *testing.T) {
 	t.Parallel()
-	for want, text := range map[string]string{"limit of 4 MiB": strings.Repeat("#", maxFileBytes+1), "too many keys": strings.Repeat("a: 1\n", 10_001)} {
+	for want, text := range map[string]string{"limit of 4 MiB": strings.Repeat("#", 4<<20+1), "too many keys": strings.Repeat("a: 1\n", 10_001)} {
 		if _, err := run(t, fill(t, t.TempDir(), "a", "digger.yml", text)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %s", err, want)
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/util/looseyaml"
 	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -72,7 +73,7 @@ func (s *scanner) readServerFile() (*project.Node, error) {
 	}
 	dir, name := s.fsys, "repos.yaml"
 	if file != "" {
-		dir = smallFiles{os.DirFS(filepath.Dir(file))}
+		dir = declare.SmallFiles(os.DirFS(filepath.Dir(file)))
 		name = filepath.Base(file)
 	}
 	data, err := fs.ReadFile(dir, name)

@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/app/internal/util/settings"
+	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -184,7 +185,7 @@ func Infer(o Options) (*Result, error) {
 		return nil, err
 	}
 	defer root.Close()
-	s := &scanner{Options: o, fsys: smallFiles{root.FS()}, settings: map[string][]string{}, warned: map[[2]string]bool{}, result: &Result{
+	s := &scanner{Options: o, fsys: declare.SmallFiles(root.FS()), settings: map[string][]string{}, warned: map[[2]string]bool{}, result: &Result{
 		Roots: []*Root{}, Required: []string{}, OtherChecks: []OtherCheck{}, Appliers: []Finding{}, Envs: []Env{},
 		Skipped: []Finding{}, Unparsed: []Finding{}, NotCarried: []Finding{}, Warnings: []Warning{}, Files: []File{},
 	}}

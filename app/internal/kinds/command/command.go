@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -139,6 +140,15 @@ func copyFile(from string, to *os.Root, name string) error {
 		target, err := os.Readlink(from)
 		return cmp.Or(err, to.Symlink(target, name))
 	}
-	data, err := os.ReadFile(from)
-	return cmp.Or(err, to.WriteFile(name, data, info.Mode().Perm()))
+	in, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	out, err := to.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, info.Mode().Perm())
+	if err != nil {
+		return err
+	}
+	_, err = io.Copy(out, in)
+	return cmp.Or(err, out.Close())
 }
