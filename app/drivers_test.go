@@ -61,7 +61,7 @@ func TestAppliesAndPlansDoNotWaitForEachOther(t *testing.T) {
 func TestProvidersAreCachedApart(t *testing.T) {
 	t.Parallel()
 	state := t.TempDir()
-	d := newDrivers(&config.Config{Workers: 2, StateDir: state, WritablePaths: []string{"/srv/state"}}, wallOf(t, exec.WallNone), newSlots(1))
+	d := newDrivers(&config.Config{Workers: 2, StateDir: state, WritablePaths: []string{"/srv/state"}}, wallOf(t, exec.WallNone), newSlots(2))
 	seen := map[string]string{}
 	for _, id := range []int64{1, 2} {
 		for _, env := range []string{"prod", "prod-plan", "../prod", "a/b"} {
@@ -84,7 +84,7 @@ func TestProvidersAreCachedApart(t *testing.T) {
 			}
 		}
 	}
-	behind := newDrivers(&config.Config{Workers: 2, StateDir: state}, userWall{wallOf(t, exec.WallNone)})
+	behind := newDrivers(&config.Config{Workers: 2, StateDir: state}, userWall{wallOf(t, exec.WallNone)}, newSlots(2))
 	if dir := behind.settings(repoOf(1), "prod", "terraform", stage.ForPlan).CacheDir; dir == "" {
 		t.Error("isolation by user has no provider cache")
 	}

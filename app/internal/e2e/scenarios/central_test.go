@@ -271,6 +271,7 @@ var centralCases = map[string]struct {
 		w.status(approved, "chant/apply", "failure", "the server cannot verify the seal of ledger commit")
 		forgetest.Must(app.AcceptLedger(w.t.Context(), w.serverConfig(), w.served()))
 		w.check(w.watch.Sweep(w.t.Context()))
+		w.approves(approved, "green-", "alice", "robot-admin") // it merged while its approvals could not be verified
 		w.status(approved, "chant/apply", "success", "applied")
 	}},
 	"a freeze from the command line stops nothing else": {[]string{`"prod", "applyBy": "root"`}, quorumOfTwo, func(w *world) {
