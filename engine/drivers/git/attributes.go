@@ -14,16 +14,16 @@ import (
 // "text=auto" and "eol=lf" cannot, so they cost no process.
 var convertingAttribute = regexp.MustCompile(`eol=crlf|\sident\b|working-tree-encoding|filter=lfs`)
 
-// maxAttributes is the size up to which a file is searched. A larger one is left to git, which has its own limit.
-const maxAttributes = 1 << 20
+// ignoredAttributes is the size from which git ignores a file of attributes.
+const ignoredAttributes = 100 << 20
 
 func (x *export) hasConversions() (bool, error) {
 	for _, e := range x.files {
 		if path.Base(e.Path) != ".gitattributes" {
 			continue
 		}
-		if info, err := x.root.Stat(e.Path); err != nil || info.Size() > maxAttributes {
-			return err == nil, err
+		if info, err := x.root.Stat(e.Path); err == nil && info.Size() >= ignoredAttributes {
+			continue
 		}
 		text, err := x.root.ReadFile(e.Path)
 		if err != nil || convertingAttribute.Match(text) {
