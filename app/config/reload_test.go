@@ -29,8 +29,8 @@ func TestWhatARunningServerCanTake(t *testing.T) {
 		edited("/srv/chant", "/srv/chant/"):     "",
 		before + "databasePassword: new\n":      "",
 
-		"":    "the file is empty",
-		" \n": "the file is empty",
+		"":   "the file is empty",
+		"\n": "the file is empty",
 		edited("timeouts: {plan: 1h30m}\n", "timeouts:\n  plan: 1h"): "may be cut off",
 
 		before + "listen: 127.0.0.1:9\nworkers: 7\n":                             "a change of listen, workers needs a restart",

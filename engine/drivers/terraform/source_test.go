@@ -25,6 +25,7 @@ func (p inPieces) ReadFile(name string) ([]byte, error) {
 }
 
 func largeSource(t *testing.T) {
+	t.Parallel()
 	// Each name lies across the end of a piece.
 	text := strings.Repeat("\n", maxPiece-4) + "../a.json " + strings.Repeat(" ", maxPiece-14) + "../b.json " + strings.Repeat("x", 2*maxPiece) + " ../c.json"
 	checkout := tree("r/data.txt", text, "a.json", "", "b.json", "", "c.json", "", "d.json", "")
