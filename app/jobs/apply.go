@@ -158,6 +158,9 @@ func (w *applyWorker) audit(ctx context.Context, tx *sql.Tx, site *repository.Cl
 		Actor: server, Action: "apply", Digest: rep.Digest, Rule: a.State.Via, Result: string(rep.Status),
 		Detail: fmt.Sprintf("%s to %s, run %d: %s", rep.Head, rep.Env, j.ID(), applying.Changed(a)),
 	}
+	if pulls := facts.Summary(hosting.Run{Apply: a}).Pulls; pulls != "" {
+		row.Detail = pulls + "; " + row.Detail
+	}
 	if rep.Refusal != "" {
 		row.Rule = string(rep.Refusal)
 	}

@@ -49,7 +49,7 @@ func (w *applyWorker) clearRepaired(ctx context.Context, a ApplyArgs, done *appl
 }
 
 func (w *applyWorker) announceRepair(ctx context.Context, client *repository.Client, member string, r repairing.Result) error {
-	row := hosting.AuditRow{Actor: r.By, Action: "repair", Result: string(r.Status), Detail: r.Env + ": " + r.Describe(strconv.Quote)}
+	row := hosting.AuditRow{Actor: r.By, Action: "repair", Result: string(r.Status), Detail: "#" + strconv.Itoa(r.PR) + "; " + r.Env + ": " + r.Describe(strconv.Quote)}
 	switch {
 	case r.LockID != "":
 	case r.Apply != nil:
