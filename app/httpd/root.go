@@ -51,7 +51,6 @@ func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, in
 		check.URL += at
 		page.CheckDrift = check
 	}
-	confirm(r, &page.Frame, false)
 	if r.URL.Query().Get("requested") == actionDrift { // not as often as a log, because the page fetches the repository
 		page.Refresh = lookAgain
 		page.Every = lookAgain

@@ -166,7 +166,6 @@ func (s *Server) roots(r *http.Request) (web.Page, error) {
 		repo, g := repos[0].stored, &page.Groups[0]
 		g.Freeze = s.offers(r, &page.Frame, repo, "/roots", inEnv(g.Env)).freezeEnv(g.Env, "?"+placeQuery(repo.Key(), g.Env, g.Member))
 	}
-	confirm(r, &page.Frame, false)
 	err = links.fill(r.Context(), s.Facts)
 	words := filterOf(r)
 	for i, g := range page.Groups {
