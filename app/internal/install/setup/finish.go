@@ -47,11 +47,12 @@ func (p *Pages) finish(r *http.Request, v *session) (view, error) {
 	if r.PostForm.Has("more") {
 		return page, nil
 	}
-	return p.save(withoutCancel(r), v.Draft, page)
+	return p.save(withoutCancel(r), v, page)
 }
 
 // save checks the choices on the page, prepares the forge and stores the settings.
-func (p *Pages) save(ctx context.Context, s Settings, page view) (view, error) {
+func (p *Pages) save(ctx context.Context, v *session, page view) (view, error) {
+	s := v.Draft
 	done := &doneView{Kind: s.Forge.Kind, Account: s.Forge.Account, ByHand: !page.Choose.Request.Pull, Notes: unknownEnvs(s.Credentials, page.Choose.scans)}
 	s.Repositories = nil
 	for _, c := range slices.Concat(page.Choose.Repositories, page.Choose.Patterns) {
@@ -84,13 +85,16 @@ func (p *Pages) save(ctx context.Context, s Settings, page view) (view, error) {
 	if done.SignIn && !renew {
 		done.PagesToken = ""
 	}
-	if err := p.Store.finish(ctx, s); err != nil {
+	done.addTrusts(s)
+	done.ExternalURL = c.ExternalURL
+	done.Repositories = c.Repositories
+	done.Notes = append(done.Notes, c.Notes()...)
+	last := resultOf(v, done, p.Now())
+	if err := p.Store.finish(ctx, s, last); err != nil {
 		return view{}, err
 	}
 	p.Saved()
-	done.addTrusts(s)
-	done.ExternalURL, done.Repositories, done.Notes = c.ExternalURL, c.Repositories, append(done.Notes, c.Notes()...)
-	return view{template: "done", Title: "chant is connected", Done: done}, nil
+	return last.page(), nil
 }
 
 // configuration is what the server would run with. It fails if the server could not start.

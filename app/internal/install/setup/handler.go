@@ -81,7 +81,9 @@ func (p *Pages) Handler(next http.Handler) (http.Handler, error) {
 		mux.HandleFunc(pattern, p.guard(s))
 	}
 	// The last page loads its styles after the other pages have begun to require sign-in.
-	mux.Handle("GET /setup"+web.AssetPrefix+"chant.css", http.StripPrefix("/setup", web.Assets()))
+	for _, name := range []string{"chant.css", "once.js"} {
+		mux.Handle("GET /setup"+web.AssetPrefix+name, http.StripPrefix("/setup", web.Assets()))
+	}
 	mux.HandleFunc("GET /setup/setup.css", func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, files, "templates/setup.css") })
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/setup" || strings.HasPrefix(r.URL.Path, "/setup/") {
@@ -123,7 +125,7 @@ func (p *Pages) run(w http.ResponseWriter, r *http.Request, s step) (view, error
 	}
 	switch query := r.URL.Query(); {
 	case !open:
-		return view{template: "closed", Title: "Setup is closed", status: http.StatusGone}, nil
+		return p.closed(r)
 	case r.Method == http.MethodGet && query.Has("token"):
 		if err := v.redeem(w, r, query.Get("token"), p.Now()); err != nil {
 			return refused(err)

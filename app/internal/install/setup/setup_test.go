@@ -88,8 +88,15 @@ func TestTokenForges(t *testing.T) {
 			t.Parallel()
 			f, s := newForge(t, tt.start), newServer(t, "")
 			token, link := f.ScopedToken(f.User("chant"), tt.scopes...), s.link()
-			b := s.connect(link, tt.kind, f, " "+token+"\n").submit("repository", "acme/infra").shows(ok, "chant is connected")
+			b := s.connect(link, tt.kind, f, " "+token+"\n")
+			again, elsewhere := *b, *b
+			b.submit("repository", "acme/infra").shows(ok, "chant is connected")
 			s.awaitLog(serving, 1)
+			if again.submit("repository", "acme/infra").page != b.page {
+				t.Errorf("a second press shows another page:\n%s", again.page)
+			}
+			elsewhere.client = newBrowser(t).client
+			elsewhere.submit("repository", "acme/infra").shows(http.StatusGone, "Setup is closed")
 			f.delivers(t, f.infra)
 			s.revealsNo(token)
 			if s.config().Forges()[0].SignIn() != tt.signIn || strings.Contains(b.page, "pages-token") == tt.signIn {

@@ -21,6 +21,7 @@ import (
 const (
 	settingsRow = "setup settings"
 	sessionRow  = "setup session"
+	resultRow   = "setup result"
 )
 
 // Store holds the settings and the unfinished setup. Replicas share both.
@@ -71,7 +72,7 @@ func (s Store) Changed(ctx context.Context) (bool, error) {
 
 // Reset discards the settings and any unfinished setup. It needs no key.
 func (s Store) Reset(ctx context.Context) error {
-	return s.put(ctx, map[string][]byte{settingsRow: nil, sessionRow: nil})
+	return s.put(ctx, map[string][]byte{settingsRow: nil, sessionRow: nil, resultRow: nil})
 }
 
 func (s Store) row(ctx context.Context, name string) ([]byte, error) {
@@ -108,7 +109,7 @@ func (s Store) Key() (sealed.Key, error) {
 const keyAdvice = "restore that key as setupKey or as setup.key in the state directory (replicas must share it), " +
 	"or run `chant setup --reset` to discard the settings and connect the forge again"
 
-func read[T Settings | session](ctx context.Context, s Store, name string) (value T, found bool, err error) {
+func read[T Settings | session | result](ctx context.Context, s Store, name string) (value T, found bool, err error) {
 	data, err := s.row(ctx, name)
 	if err != nil || len(data) == 0 {
 		return value, false, err
@@ -126,7 +127,7 @@ func read[T Settings | session](ctx context.Context, s Store, name string) (valu
 	return value, true, json.Unmarshal(data, &value)
 }
 
-func seal[T Settings | session](s Store, name string, value T) ([]byte, error) {
+func seal[T Settings | session | result](s Store, name string, value T) ([]byte, error) {
 	key, err := s.Key()
 	if err != nil {
 		return nil, err
@@ -147,10 +148,14 @@ func (s Store) saveSession(ctx context.Context, v session) error {
 }
 
 // finish saves the settings and closes the pages in one transaction.
-func (s Store) finish(ctx context.Context, v Settings) error {
+func (s Store) finish(ctx context.Context, v Settings, last result) error {
 	data, err := seal(s, settingsRow, v)
 	if err != nil {
 		return err
 	}
-	return s.put(ctx, map[string][]byte{settingsRow: data, sessionRow: nil})
+	page, err := seal(s, resultRow, last)
+	if err != nil {
+		return err
+	}
+	return s.put(ctx, map[string][]byte{settingsRow: data, sessionRow: nil, resultRow: page})
 }
