@@ -10,6 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -23,7 +24,7 @@ type Press struct {
 	// Login is the one with which the Account signed in. Account is 0 if its ID is not known.
 	Login   string
 	Account int64
-	// Approve is the line that the page displayed. Without it, Freeze, Drift and Cancel, the button retries.
+	// Approve is the line that the page displayed. Without it, Freeze, Drift, Cancel and Resume, the button retries.
 	Approve report.Line
 	// Finding makes Approve a waiver.
 	Finding string
@@ -32,6 +33,8 @@ type Press struct {
 	Freeze Freeze
 	Drift  DriftCheck
 	Cancel bool
+	// Resume applies the stopped roots of a merged pull request.
+	Resume bool
 	// Number is the pull request whose plan is meant. If it is 0, Run is the apply that is meant.
 	Number int
 	Run    hosting.Run
@@ -55,6 +58,8 @@ func (p Press) command() command.Command {
 			c.Verb = command.Waive
 		}
 		return c
+	case p.Resume:
+		return command.Command{Verb: command.Apply}
 	case f.Ends:
 		return command.Command{Verb: command.Unfreeze, Env: f.Env, Args: f.Root, Reason: f.Reason}
 	case f != Freeze{}:
@@ -85,6 +90,10 @@ func (h Handler) Press(ctx context.Context, client *repository.Client, p Press) 
 		a.refused = &note.Refused{}
 	} else if a.refused != nil {
 		refused = link.ReplaceAllString(strings.ReplaceAll(note.Refusal(*a.refused), "```", "`"), "$1 ($2)")
+	}
+	if p.Run.Apply != nil {
+		q.runPulls = slices.Concat(applying.Pulls(p.Run.Apply))
+		q.cmd.Env = p.Run.Apply.Report.Env
 	}
 	action := cmp.Or(string(q.cmd.Verb), "retry")
 	if p.Cancel {

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
-	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/rules/alerts"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/comments/command"
@@ -42,6 +41,7 @@ type request struct {
 	cmd      command.Command
 	self     engine.Actor
 	delivery string // for the audit
+	runPulls []int  // for the audit of a run's button
 
 	// The other fields are set by locate.
 	change engine.Change // zero on a commit
@@ -171,17 +171,6 @@ func (q *request) unanswered(ctx context.Context, commands []command.Command) (l
 // commandsOf returns a comment's commands. One without a verb comes first if some lines are not run.
 func commandsOf(parsed command.Parsed) []command.Command {
 	return slices.Concat(make([]command.Command, min(len(parsed.Near), 1)), parsed.Commands)
-}
-
-func (q *request) audit(ctx context.Context, action string, a answer) error {
-	if q.Audit == nil {
-		return nil
-	}
-	row := hosting.AuditRow{Actor: q.principal(), Delivery: q.delivery, Action: action, Digest: a.digest, Rule: a.rule, Result: "counted", Detail: q.comment.URL}
-	if a.refused != nil {
-		row.Result = string(Refused)
-	}
-	return q.Audit.Audit(ctx, q.client.Repo, row)
 }
 
 func (q *request) principal() string { return q.client.Repo.Instance.Principal(q.comment.Author.Login) }

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
@@ -69,12 +70,24 @@ func (q *request) freeze(ctx context.Context, env repairing.Env) (answer, error)
 		Members: q.cmd.Names(), Ends: ends, By: q.principal(), Reason: q.cmd.Reason, Comment: q.commentLine(), At: repository.CommentTime(q.comment),
 	}, note.Inline)
 	if err == nil {
-		err = errors.Join(q.raiseAffected(ctx), q.Raise(ctx, q.client.Repo, hosting.BranchOf(env.Branch)))
+		err = errors.Join(q.storeFreezes(ctx, env.Branch), q.raiseAffected(ctx), q.Raise(ctx, q.client.Repo, hosting.BranchOf(env.Branch)))
 	}
 	if q.Job != nil && ends {
 		q.Job.Unfroze = true
 	}
-	return answer{rule: string(q.cmd.Verb) + " of " + env.Name, reply: strings.Join(lines, "\n\n") + "\n"}, err
+	return answer{rule: string(q.cmd.Verb) + " of " + joinNonEmpty(" in ", strings.Join(q.cmd.Names(), ", "), env.Name), reply: strings.Join(lines, "\n\n") + "\n"}, err
+}
+
+// storeFreezes updates the overview now, because the branch may have to wait for its turn.
+func (q *request) storeFreezes(ctx context.Context, branch string) error {
+	if q.Job != nil {
+		return nil
+	}
+	_, places, err := q.PlacesOf(ctx, q.client, branch)
+	if err != nil {
+		return err
+	}
+	return gather.StoreFreezes(ctx, q.Poster.Posts, q.client, branch, places)
 }
 
 // repair stores a request for the apply job, which alone has the credentials.
@@ -100,5 +113,5 @@ func (q *request) repair(ctx context.Context, env repairing.Env) (answer, error)
 	if r.LockID != "" {
 		next = "It runs when no apply holds the lease, and the result will be posted here."
 	}
-	return answer{rule: "repair of " + env.Name, reply: "Queued the request to " + r.Describe(note.Inline) + ". " + next + "\n"}, q.raiseAffected(ctx)
+	return answer{rule: "repair of " + r.Root + " in " + env.Name, reply: "Queued the request to " + r.Describe(note.Inline) + ". " + next + "\n"}, q.raiseAffected(ctx)
 }

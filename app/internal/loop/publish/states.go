@@ -33,7 +33,7 @@ func (w Writer) saveStates(ctx context.Context, repo engine.Repo, change engine.
 		state := pullview.PullState{
 			Env: v.At.Env.Name, Member: v.At.Member, WithEnv: v.At.WithEnv, Head: change.Head, BaseBranch: change.BaseBranch,
 			Verdict: note.Verdict(v.Note), PlanID: v.Plan.ID, RunID: v.RunID, Done: v.Done, Former: v.Former, Execution: v.At.Env.Execution,
-			Superseded: v.Standing.State == standing.Superseded, Result: v.Standing.State, Unconfirmed: v.Standing.Unconfirmed, Row: v.Row,
+			Superseded: v.Standing.State == standing.Superseded, Result: v.Standing.State, Unconfirmed: v.Standing.Unconfirmed, Row: v.Row, Resumable: v.Resumable(),
 		}
 		if len(v.Statuses) > 0 {
 			state.Status = v.Statuses[0].Description

@@ -116,6 +116,12 @@ func (v View) waitingPhase() note.Phase {
 	return note.PhaseHeld
 }
 
+// Resumable reports whether the merge's own roots have failed or were cancelled, and wait for a retry.
+func (v View) Resumable() bool {
+	others := v.Note.Story.OnlyBlocked && v.Standing.Reported
+	return v.Standing.Reason == waiting.Failed && v.Standing.Next == waiting.Retry && !others
+}
+
 // rowNote is the view's note without what the other rows and the next step of a combined note say.
 func (v View) rowNote() note.Input {
 	in := v.Note

@@ -55,6 +55,8 @@ type PullState struct {
 	Result standing.State `json:"result,omitempty"`
 	// Unconfirmed keeps the result from being final.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
+	// Resumable reports that `chant apply` on the pull request would resume its roots.
+	Resumable bool `json:"resumable,omitempty"`
 	// Row is zero in a state that an earlier release stored; see RowOf.
 	Row      note.Row         `json:"row,omitzero"`
 	Combined project.Combined `json:"combined,omitzero"`
