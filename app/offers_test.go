@@ -12,6 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/forges/forgetest"
+	"github.com/chant-bot/chant/sql/store"
 )
 
 // restrict makes alice the only approver and dave an administrator, and lets carol write.
@@ -134,6 +135,20 @@ func TestTheFreezeButtonFollowsTheRulesOfAComment(t *testing.T) {
 	if page := w.page("/audit"); strings.Count(page, "button freeze") != 6 || strings.Count(page, "button unfreeze") != 4 {
 		t.Errorf("the audit:\n%s", page)
 	}
+	w.firstMatch(w.page("/"), `(?s)<h2>Frozen</h2>.*(>app<).*>alice<.*>an incident<`)
+
+	t.Log("a freeze that the database has lost")
+	db := forgetest.Must(store.Open(w.ctx, w.watch.Database))
+	defer db.Close()
+	w.idle()
+	must(t)(db.Write.ExecContext(w.ctx, `DELETE FROM posts WHERE target LIKE 'freezes:%'`))
+	must(t)(w.Repo.Commit("main", map[string]string{"NOTES.md": "notes"}, w.Alice))
+	w.idle()
+	w.firstMatch(w.page("/"), `(<h2>Frozen</h2>)`)
+	if !w.pressed("alice", press("app", true)) || strings.Contains(w.page("/"), "<h2>Frozen</h2>") {
+		t.Errorf("after the unfreeze:\n%s", w.page("/"))
+	}
+	w.firstMatch(w.page("/audit"), `(unfreeze of app in prod)</span></td><td class="words">app in prod; reason: an incident`)
 }
 
 func TestSlackAndPagesNameThePullRequestsOfEachRoot(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"html"
 	"io"
 	"net/http"
+	"net/http/cookiejar"
 	"net/url"
 	"os"
 	"regexp"
@@ -44,8 +45,9 @@ func (w *world) visit(login, path string, form url.Values, want ...string) strin
 	}
 	request := forgetest.Must(http.NewRequestWithContext(w.ctx, method, "http://"+w.addr+path, strings.NewReader(form.Encode())))
 	request.Header.Set("Content-Type", "application/x-www-form-urlencoded")
-	request.AddCookie(&http.Cookie{Name: "chant-session", Value: login})
-	response := forgetest.Must(http.DefaultClient.Do(request))
+	browser := &http.Client{Jar: forgetest.Must(cookiejar.New(nil))}
+	browser.Jar.SetCookies(&url.URL{Scheme: "http", Host: w.addr}, []*http.Cookie{{Name: "chant-session", Value: login}})
+	response := forgetest.Must(browser.Do(request))
 	defer response.Body.Close()
 	page := string(forgetest.Must(io.ReadAll(response.Body)))
 	for _, text := range want {
@@ -105,6 +107,7 @@ func TestLaterApprovalsAreALinkAndAButton(t *testing.T) {
 	link := w.firstMatch(w.notes(), nextLink)
 	w.visit("alice", "/gates", nil, `href="`+link+`">Review and approve`, "#1 in app: not covered by an earlier approval")
 	w.visit("bob", link, nil, "someone else must approve it")
+	w.visit("bob", "/gates", nil, "waits for someone else")
 	w.approveAt(link, "Apply of #1 in app", "serves", "also approves the code below")
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 	w.firstMatch(w.notes(), "(\\| `alice` \\|)")
@@ -115,6 +118,7 @@ func TestLaterApprovalsAreALinkAndAButton(t *testing.T) {
 	link = w.firstMatch(w.notes(), nextLink)
 	w.visit("alice", "/", nil, `href="`+link+`">Review and approve`, "app: replacement")
 	w.visit("bob", link, nil, "someone else must approve it")
+	w.visit("bob", "/gates", nil, "waits for someone else")
 	stale := w.visit("alice", link, nil)
 	w.approveAt(link, "terraform_data.service")
 	w.visit("alice", link, nil, ">done<", "nothing to approve")
@@ -131,6 +135,7 @@ func TestLaterApprovalsAreALinkAndAButton(t *testing.T) {
 	if strings.Contains(page, "may be incomplete") || !strings.Contains(page, "Replacement, requested on") {
 		t.Errorf("the resources are not those that the replacement left:\n%s", page)
 	}
+	w.visit("alice", "/audit?q=%231", nil, "<td>apply</td>", "<td>repair</td>", "<td>button approve</td>", "<td>comment replace</td>")
 	w.visit("alice", "/changes", nil, "2 changes", `written by">bob<`, `approved by">alice<`, `good">applied</span> <strong class="lost">1 replaced`)
 	w.visit("alice", "/changes.csv", nil, ",terraform_data.service,update,pull request,1,", ",true,applied,")
 	w.Repo.SetPermission(w.Forge.User("reader"), "read")
@@ -189,6 +194,16 @@ func TestTheGateOfOneRootShowsWhoHasApproved(t *testing.T) {
 	link = w.firstMatch(w.visit("alice", "/gates", nil), `href="([^"]+root-net[^"]*)">Review and approve`)
 	w.visit("alice", link, nil, "You have approved this plan")
 	w.visit("bob", link, nil, "<button>Approve this plan")
+
+	t.Log("a cancelled pull request is retried on its page")
+	must(t)(w.Forge.As(w.Bob).Comment(pr, "chant cancel"))
+	w.awaitStatus(pr.Head(), "chant/apply", "failure", "cancelled by bob")
+	path := w.firstMatch(w.visit("bob", "/runs", nil), `href="(/pull\?[^"]+)"`)
+	w.submit(w.visit("bob", path, nil), "Retry this pull request in prod", url.Values{}, "Retry requested")
+	w.awaitStatus(pr.Head(), "chant/apply", "pending", "approv")
+	if page := w.visit("bob", path, nil); strings.Contains(page, "<button>Retry") {
+		t.Errorf("after the retry:\n%s", page)
+	}
 }
 
 func TestAnEarlyReviewerIsToldToApproveAgain(t *testing.T) {

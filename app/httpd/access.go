@@ -24,6 +24,10 @@ type viewer struct {
 	token       *signin.Token // nil unless a client of the API sent its forge token
 	permissions map[string]forges.Permission
 	unchecked   error // why the forge did not answer for some repository
+	// teamsUnchecked reports that the forge did not answer about a team, so that a list does not wait for it again.
+	teamsUnchecked bool
+	// pressed is the action of the button that has led to this request, or "".
+	pressed string
 	// only has the repositories that a request to the API is about. It is nil for a page.
 	only map[string]bool
 }
@@ -77,6 +81,7 @@ func (s *Server) allow(check rule, next http.HandlerFunc) http.HandlerFunc {
 			s.refuse(w, r, err)
 			return
 		}
+		v.pressed = s.takePress(w, r)
 		next(w, r)
 	}
 }

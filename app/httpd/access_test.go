@@ -80,7 +80,7 @@ func TestEveryRouteShowsOnlyWhatTheViewerMayRead(t *testing.T) {
 	reader, stranger, anonymous, operator := s.signedIn("alice"), s.signedIn("bob"), s.visitor(), s.visitor()
 	operator.token = operatorToken
 	fill := strings.NewReplacer("{id}", "1", "{pass}", "0", "{key:[0-9a-f]+}", steplog.OfPlan(repo, 1, strings.Repeat("a", 40)).Key,
-		"{action:(?:cancel|retry)}", "retry", "{action:(?:cancel|retry|approve|waive|freeze|unfreeze)}", "approve",
+		"{action:(?:cancel|retry|resume)}", "retry", "{action:(?:cancel|retry|approve|waive|freeze|unfreeze)}", "approve",
 		"{action:(?:approve|waive)}", "approve", "{action:(?:freeze|unfreeze|drift)}", "drift", "/repairs/{place}/{id}", s.waitingRepair(repo, time.Now()), "*", "chant.css")
 	withoutData := map[string]bool{
 		"/healthz": true, "/readyz": true, "/metrics": true, "/assets/*": true, "/auth/sign-in": true, "/auth/callback": true,

@@ -2,7 +2,6 @@ package httpd
 
 import (
 	"net/http"
-	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/web"
@@ -15,6 +14,7 @@ func (s shownRun) addPlans(page *web.Run, o offered) {
 	for i := range page.Asks {
 		g := &page.Asks[i]
 		if g.Plan = s.changesAt(*g); g.Plan == nil {
+			viewerOf(o.r).refuseReader(o.repo, g)
 			continue
 		}
 		if g.PlanURL == s.plan(0) {
@@ -41,14 +41,4 @@ func (s *Server) pressOnPlan(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	s.press(w, r, repo, commands.Press{Number: row.Number, URL: planURL(row.ID)})
-}
-
-// confirm confirms a press that is on the ledger, and updates the page until its gate no longer waits.
-func confirm(r *http.Request, frame *web.Frame, waits bool) {
-	if !slices.Contains([]string{actionApprove, actionWaive, actionFreeze, actionUnfreeze, actionDrift}, r.URL.Query().Get("requested")) {
-		return
-	}
-	if frame.Notice = requested(r); waits {
-		frame.Refresh, frame.Every = lookAgain, followOutput
-	}
 }

@@ -36,6 +36,7 @@ func (s *Server) audit(r *http.Request) (web.Page, error) {
 			return s.Facts.Trail.List(r.Context(), "", before, n)
 		},
 		func(e store.AuditEntry) (int64, string, bool) {
+			e = reworded(e, wording(repos[e.RepoKey].Instance))
 			return e.ID, e.RepoKey, !hidden(e) && words.matches(nil, e.Actor, e.Action, e.Result, e.Rule, name(e.RepoKey), e.Digest, e.Detail, e.Delivery)
 		})
 	if err != nil {
@@ -46,17 +47,27 @@ func (s *Server) audit(r *http.Request) (web.Page, error) {
 	}
 	page := web.Audit{Frame: s.frame(r, "Audit", "audit")}
 	for _, row := range slices.DeleteFunc(rows, hidden) {
-		forge := wording(repos[row.RepoKey].Instance)
-		if before, approvers, found := strings.Cut(row.Detail, changed.ApprovedBy); found {
-			row.Detail = before + changed.ApprovedBy + forge.text(approvers)
-		}
+		row = reworded(row, wording(repos[row.RepoKey].Instance))
 		page.Entries = append(page.Entries, web.AuditEntry{
-			At: row.At, Actor: forge.name(row.Actor), Action: row.Action, Result: row.Result, Rule: row.Rule,
+			At: row.At, Actor: row.Actor, Action: row.Action, Result: row.Result, Rule: row.Rule,
 			Repo: name(row.RepoKey), Digest: row.Digest, Detail: row.Detail, Delivery: row.Delivery,
 		})
 	}
 	page.Older = olderURL(r, older)
 	return page, nil
+}
+
+// commentAddress matches the details of a command that has only the address of its comment, as earlier versions stored it.
+var commentAddress = regexp.MustCompile(`^https?://\S+/(?:pulls?|issues|merge_requests)/(\d+)(?:[/#]\S*)?$`)
+
+// reworded returns a row as the page shows it, which is also what a filter searches.
+func reworded(e store.AuditEntry, forge wording) store.AuditEntry {
+	e.Actor = forge.name(e.Actor)
+	if before, approvers, found := strings.Cut(e.Detail, changed.ApprovedBy); found {
+		e.Detail = before + changed.ApprovedBy + forge.text(approvers)
+	}
+	e.Detail = commentAddress.ReplaceAllString(e.Detail, "#$1; $0")
+	return e
 }
 
 // changedNothing reports whether a row is that of a run without changes.

@@ -25,6 +25,7 @@ import (
 const (
 	actionCancel   = "cancel"
 	actionRetry    = "retry"
+	actionResume   = "resume"
 	actionApprove  = "approve"
 	actionWaive    = "waive"
 	actionFreeze   = "freeze"
@@ -86,6 +87,7 @@ func (s *Server) press(w http.ResponseWriter, r *http.Request, repo store.Repo, 
 	p.Login = user.Login
 	p.Account = user.Account
 	p.Cancel = action == actionCancel
+	p.Resume = action == actionResume
 	status, refused := http.StatusBadRequest, readForm(r, action, &p)
 	if refused == "" {
 		var err error
@@ -100,6 +102,7 @@ func (s *Server) press(w http.ResponseWriter, r *http.Request, repo store.Repo, 
 		return
 	}
 	back.RawQuery = strings.TrimPrefix(back.RawQuery+"&requested="+action, "&")
+	s.SignIn.MarkPress(w, user, back.RequestURI())
 	http.Redirect(w, r, back.String(), http.StatusSeeOther) //nolint:gosec,nolintlint // the route limits action; gosec does not always report this
 }
 
@@ -138,39 +141,16 @@ func readForm(r *http.Request, action string, p *commands.Press) (problem string
 	return ""
 }
 
-// requested confirms the button that led to this page.
-func requested(r *http.Request) string {
-	switch r.URL.Query().Get("requested") {
-	case actionCancel:
-		return "Cancellation requested. A step that is running stops as soon as it safely can."
-	case actionApprove:
-		return "Your approval was recorded. If the gate still waits, the pull request's note says for whom."
-	case actionWaive:
-		return "Your waiver was recorded. A waiver is not an approval."
-	case actionFreeze:
-		return "The freeze was recorded. It does not interrupt a root that is applying."
-	case actionUnfreeze:
-		return "The unfreeze was recorded."
-	case actionDrift:
-		return "Drift check requested for the whole environment. It starts once no apply is running, and its result appears here."
-	case actionRetry:
-		return "Retry requested. Nothing is applied without its approvals."
-	}
-	return ""
-}
-
 // addRunButton offers to cancel or retry the newest run of an environment.
 func addRunButton(r *http.Request, page *web.Run, repoKey string, run hosting.Run) {
 	switch {
 	case run.Status == hosting.RunRunning:
 		page.Button = button(r, repoKey, runURL(run.ID), actionCancel, "Cancel apply")
-		if r.URL.Query().Get("requested") == actionCancel {
-			page.Notice = requested(r)
-		}
 	case run.CanRetry() && !resumesByItself(run.Apply):
 		page.Button = button(r, repoKey, runURL(run.ID), actionRetry, "Retry apply")
-		if r.URL.Query().Get("requested") == actionRetry {
-			page.Notice, page.Refresh, page.Every = requested(r), followOutput, followOutput
+		if requested(r) == actionRetry {
+			page.Refresh = followOutput
+			page.Every = followOutput
 		}
 		if page.Button.URL != "" {
 			page.Message = strings.Replace(page.Message, ": comment `chant apply` to try again.", ".", 1)

@@ -3,6 +3,7 @@ package httpd
 import (
 	"net/http"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -31,9 +32,16 @@ func (f filter) matches(pulls []*web.PullLink, fields ...string) bool {
 	})
 }
 
-// hasWord does not find #1 in #12.
+// everyRowsWords are those that chant itself writes in nearly every row.
+var everyRowsWords = regexp.MustCompile(`\b(?:appl(?:y|ies|ied|ying)|approv(?:e|es|ed|al|als))\b`)
+
+// hasWord does not find #1 in #12, or a root named app in "applied".
 func hasWord(text, word string) bool {
-	return slices.ContainsFunc(strings.Split(strings.ToLower(text), word)[1:], func(rest string) bool {
+	text = strings.ToLower(text)
+	if word == "app" {
+		text = everyRowsWords.ReplaceAllString(text, "")
+	}
+	return slices.ContainsFunc(strings.Split(text, word)[1:], func(rest string) bool {
 		return word[0] != '#' || rest == "" || rest[0] < '0' || rest[0] > '9'
 	})
 }

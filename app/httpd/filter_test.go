@@ -33,6 +33,20 @@ func TestFiltersFindRowsBeyondTheFirstPage(t *testing.T) {
 	}
 }
 
+func TestTheAuditIsFilteredByWhatItShows(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, engine.GitHub)
+	repo := s.seed(1, "infra", report.Failed)
+	for _, detail := range []string{"#3; net in prod", "#31; app in prod", "https://forge.test/acme/infra/pull/3#issuecomment-9", "https://forge.test/acme/infra/-/merge_requests/4#note_3"} {
+		must(t, s.server.Facts.Audit(t.Context(), repo, hosting.AuditRow{Actor: s.instance.Principal("dana"), Action: "comment approve", Detail: detail}))
+	}
+	for q, want := range map[string]int{"%233": 2, "%234": 1, "app": 1, "approve": 4, "dana": 4, "github": 0} {
+		if got := strings.Count(s.operator().get("/audit?q="+q).body, "<tr><td>"); got != want {
+			t.Errorf("%s finds %d rows, want %d", q, got, want)
+		}
+	}
+}
+
 func TestALogIsFoldedAndSearchedInFull(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, engine.GitHub)

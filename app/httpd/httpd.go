@@ -146,7 +146,7 @@ func (s *Server) pageRoutes(r chi.Router) {
 	r.Post("/runs/{id}/{action:(?:cancel|retry|approve|waive|freeze|unfreeze)}", s.allow(run, s.pressOnRun))
 	r.Post("/roots/{action:(?:freeze|unfreeze|drift)}", s.allow(s.readerOf(repoOfQuery), s.pressOnRoots))
 	r.Post("/repairs/{place}/{id}/{action:(?:approve|waive)}", s.allow(s.readerOf(repoOfRepair), s.pressOnRepair))
-	r.Post("/pulls/{id}/{action:(?:cancel|retry)}", s.allow(s.readerOf(repoOfForm), s.pressOnPull))
+	r.Post("/pulls/{id}/{action:(?:cancel|retry|resume)}", s.allow(s.readerOf(repoOfForm), s.pressOnPull))
 }
 
 func plain(w http.ResponseWriter, status int, text string) {
@@ -224,7 +224,7 @@ func (s *Server) frame(r *http.Request, title, section string) web.Frame {
 	v := viewerOf(r)
 	// Anyone with an account can sign in, so only readers of a repository learn that there is no sandbox.
 	trusted := v.operator || slices.ContainsFunc(slices.Collect(maps.Keys(v.permissions)), v.reads)
-	frame := web.Frame{Title: title, Section: section, Search: query(r), NotIsolated: s.NotIsolated && trusted}
+	frame := web.Frame{Title: title, Section: section, Search: query(r), NotIsolated: s.NotIsolated && trusted, Confirmation: confirmation(v.pressed)}
 	if v.user != nil {
 		frame.User, frame.SignOut = v.user.Login, web.Button{Label: "Sign out", URL: "/auth/sign-out", CSRF: v.user.CSRF}
 	}

@@ -53,6 +53,9 @@ func (o offered) button(action, label string) web.Button {
 // gate adds the buttons that post the gate's displayed line, or says why the viewer has none. pullURL is
 // where a review can be given.
 func (o offered) gate(g *web.Gate, pullURL string) {
+	if viewerOf(o.r).refuseReader(o.repo, g) {
+		return
+	}
 	lines := command.Parse(g.Approve, "").Commands
 	if len(lines) != 1 || g.Shut != "" || g.SignFlags != "" || lines[0].Digest.String() != g.Digest {
 		return

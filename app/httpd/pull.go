@@ -64,9 +64,6 @@ func (s *Server) pull(r *http.Request) (web.Page, error) {
 		page.Refresh = lookAgain
 		page.Every = lookAgain
 	}
-	if notice := requested(r); notice != "" {
-		page.Notice = notice
-	}
 	newest, err := s.newestRuns(r)
 	s.addPullActions(r, &page, p, newest)
 	return page, err
@@ -88,20 +85,27 @@ func (s *Server) addPullActions(r *http.Request, page *web.PullRequest, p stored
 	if p.status() == engine.Open {
 		add(pullOf(r, p.repo, p.number, p.states).Button)
 	}
+	var stopped []string
 	for _, state := range p.states {
 		row, name := pullview.RowOf(state), pullview.NameOf(state.Env, state.Member)
 		i := slices.IndexFunc(newest, func(run facts.ListedRun) bool { return run.ID == state.RunID })
 		switch {
 		case state.Gate.Approve != "" && state.Gate.SignFlags == "" && state.PlanID != 0 && !state.Closed:
-			if v := viewerOf(r); v.writes(key) && mayApprove(row, v.user.Login) {
+			if s.mayApprove(r, p.repo, audienceOfRow(row)) {
 				page.View.Approve = append(page.View.Approve, pageview.Link{Text: name, URL: planURL(state.PlanID)})
 			}
-		case i < 0 || state.Done:
-		case newest[i].Run.Status == string(hosting.RunRunning):
-			add(button(r, key, runURL(state.RunID), actionCancel, "Cancel the apply in "+name))
-		case row.Phase == note.PhaseFailed:
+		case state.Done:
+		case i >= 0 && row.Phase == note.PhaseFailed && newest[i].Run.Status != string(hosting.RunRunning):
 			add(button(r, key, runURL(state.RunID), actionRetry, "Retry the apply in "+name))
+		case state.Resumable:
+			stopped = append(stopped, name)
+		case i >= 0 && newest[i].Run.Status == string(hosting.RunRunning):
+			add(button(r, key, runURL(state.RunID), actionCancel, "Cancel the apply in "+name))
 		}
+	}
+	// Retrying a run would also resume what others have cancelled.
+	if len(stopped) > 0 {
+		add(button(r, key, "/pulls/"+strconv.Itoa(p.number), actionResume, "Retry this pull request in "+strings.Join(stopped, ", ")))
 	}
 }
 

@@ -51,17 +51,20 @@ func (s *Server) openPulls(r *http.Request, repos []store.Repo) (pulls []web.Pul
 func pullOf(r *http.Request, repo store.Repo, number int, states []pullview.PullState) web.Pull {
 	pull := web.Pull{Repo: repo.FullName(), Number: number, URL: pullURL(repo, number), Title: states[0].Title, Author: states[0].Author}
 	pull.PageURL = hosting.PullPath(repo.Key(), number)
-	planning, onServer := false, false
+	var planning, onServer bool
 	for _, state := range states {
 		plan := web.PullPlan{Env: state.Env, Member: state.Member, Verdict: wording(repo.Instance).text(cmp.Or(state.Verdict, state.Status))}
 		switch {
 		case state.PlanID != 0:
 			plan.URL = planURL(state.PlanID)
-		case state.Planning:
+		case state.Planning && viewerOf(r).readsLogs(repo.Key()):
 			plan.URL = steplog.OfPlan(repo.Repo, number, state.Head).Path()
 		}
 		pull.Plans = append(pull.Plans, plan)
-		planning, onServer = planning || state.Planning, onServer || !(project.Env{Execution: state.Execution}).InCI()
+		if !(project.Env{Execution: state.Execution}).InCI() {
+			onServer = true
+			planning = planning || state.Planning
+		}
 	}
 	switch path := "/pulls/" + strconv.Itoa(number); {
 	case planning:
@@ -83,7 +86,7 @@ func (s *Server) pullGates(repo store.Repo, pull web.Pull, states []pullview.Pul
 				g.ReviewURL = g.PlanURL
 			}
 			at := store.RunTarget{RepoKey: repo.Key(), Env: state.Env, Member: state.Member}
-			gates = append(gates, waitingGate{Gate: g, at: at, kind: api.PullGate})
+			gates = append(gates, waitingGate{Gate: g, at: at, kind: api.PullGate, repo: repo, audience: audienceOfRow(pullview.RowOf(state))})
 		}
 	}
 	return gates

@@ -89,7 +89,7 @@ func (s *Server) repair(r *http.Request) (web.Page, error) {
 		shown.addPlans(&run, offers)
 		page.Asks = run.Asks
 	}
-	confirm(r, &page.Frame, len(page.Asks) > 0)
+	followPress(r, &page.Frame, len(page.Asks) > 0)
 	return page, nil
 }
 

@@ -186,6 +186,7 @@ func TestWhatAReportNamesNeverBecomesMarkup(t *testing.T) {
 			t.Errorf("%s: %d, the names are not shown", path, code)
 		}
 		page = strings.Replace(page, `<script src="/assets/copy.js`, "", 1)
+		page = strings.Replace(page, `<script src="/assets/once.js`, "", 1)
 		for _, markup := range []string{"<img", "<script", "\u202e", "chant approve"} {
 			if strings.Contains(page, markup) {
 				t.Errorf("%s holds %q", path, markup)

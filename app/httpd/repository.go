@@ -118,7 +118,7 @@ func (s *Server) addPulls(r *http.Request, view *pageview.Repository, repo store
 			if len(view.Recent) < recentPulls {
 				view.Recent = append(view.Recent, progress)
 			}
-		case slices.ContainsFunc(states, func(state pullview.PullState) bool { return needs(viewerOf(r), repo, state) }):
+		case slices.ContainsFunc(states, func(state pullview.PullState) bool { return s.needs(r, repo, state) }):
 			view.Needed = append(view.Needed, progress)
 		default:
 			view.Moving = append(view.Moving, progress)
@@ -155,25 +155,18 @@ func (s *Server) statesAround(ctx context.Context, repo store.Repo, numbers []in
 }
 
 // needs reports whether a pull request waits for the viewer in a place. For an operator, that is for anyone.
-func needs(v *viewer, repo store.Repo, state pullview.PullState) bool {
+func (s *Server) needs(r *http.Request, repo store.Repo, state pullview.PullState) bool {
 	row := pullview.RowOf(state)
+	user := viewerOf(r).user
 	switch {
 	case !row.Phase.NeedsPerson() && row.Phase != note.PhaseReady:
 		return false
-	case v.user == nil:
+	case user == nil:
 		return true
 	case row.Phase == note.PhaseApproval:
-		return v.writes(repo.Key()) && mayApprove(row, v.user.Login)
+		return s.mayApprove(r, repo, audienceOfRow(row))
 	}
-	return strings.EqualFold(state.Author, v.user.Login)
-}
-
-// mayApprove is true in doubt, because the members of a team are not stored.
-func mayApprove(row note.Row, login string) bool {
-	among := func(names string) bool {
-		return slices.ContainsFunc(strings.Fields(names), func(name string) bool { return strings.EqualFold(name, login) })
-	}
-	return !among(row.Authors) && !among(row.ApprovedBy) && (row.Approvers == "" || among(row.Approvers) || strings.Contains(row.Approvers, "/"))
+	return strings.EqualFold(state.Author, user.Login)
 }
 
 // progressOf leaves out the places that the pull request does not affect.

@@ -42,7 +42,7 @@ func must(t *testing.T, err error) {
 
 // site is a server with sign-in, and a fake of its forge.
 type site struct {
-	forges.Forge // only Permission is called
+	forges.Forge // only Permission and TeamMember are called
 
 	t        *testing.T
 	db       *store.DB
@@ -61,6 +61,7 @@ type site struct {
 	permissions map[string]forges.Permission // by "LOGIN REPOSITORY"
 	disabled    string                       // a login whose tokens the forge refuses
 	forgeErr    error
+	teamErr     error
 	presses     []commands.Press
 	offers      commands.Offers
 	offersErr   error
@@ -68,11 +69,17 @@ type site struct {
 
 func newSite(t *testing.T, kind engine.ForgeKind) *site {
 	t.Helper()
+	return startSite(t, kind, httptest.NewServer)
+}
+
+// startSite puts the forge on another host than the server, so that a browser applies the rules of cookies between sites.
+func startSite(t *testing.T, kind engine.ForgeKind, serve func(http.Handler) *httptest.Server) *site {
+	t.Helper()
 	s := &site{
 		t: t, db: sqltest.Open(t), kind: kind, now: time.Now(), ticks: make(chan time.Time),
 		codes: map[string]url.Values{}, permissions: map[string]forges.Permission{},
 	}
-	front := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	front := serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var h http.Handler
 		s.locked(func() { h = s.handler })
 		h.ServeHTTP(w, r)
@@ -82,7 +89,7 @@ func newSite(t *testing.T, kind engine.ForgeKind) *site {
 	prefix := "CHANT_" + strings.ToUpper(string(kind))
 	var err error
 	s.config, err = config.Load(config.ServerSource{Source: config.Source{Environ: []string{
-		"CHANT_EXTERNAL_URL=" + front.URL, "CHANT_REPOSITORIES=acme/infra", "CHANT_LISTEN=:8080", prefix + "_WEB_URL=" + forge.URL,
+		"CHANT_EXTERNAL_URL=" + front.URL, "CHANT_REPOSITORIES=acme/infra", "CHANT_LISTEN=:8080", prefix + "_WEB_URL=" + strings.Replace(forge.URL, "127.0.0.1", "localhost", 1),
 		prefix + "_TOKEN=t", prefix + "_WEBHOOK_SECRETS=s", prefix + "_CLIENT_ID=id", prefix + "_CLIENT_SECRET=secret",
 	}}})
 	must(t, err)

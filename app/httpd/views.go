@@ -57,7 +57,6 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 		return nil, err
 	}
 	page := web.Home{Frame: s.frame(r, "Overview", "home"), Runs: lines}
-	page.Notice = cmp.Or(requested(r), page.Notice)
 	var problems map[string]string
 	page.Repos, problems = problemsOf(listed, viewerOf(r))
 	page.Reading = slices.ContainsFunc(listed, func(l Listed) bool { return l.Key == "" && !l.Asked })
@@ -78,6 +77,10 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 	if page.Pulls, _, err = s.openPulls(r, repos); err != nil {
 		return nil, err
 	}
+	page.Frozen, err = s.frozen(r.Context(), repos)
+	if err != nil {
+		return nil, err
+	}
 	if page.Unapplied, err = s.unapplied(r.Context(), repos); err != nil {
 		return nil, err
 	}
@@ -85,7 +88,7 @@ func (s *Server) home(r *http.Request) (web.Page, error) {
 	page.Unmatched = s.unmatched(r)
 	page.RefusedReload = s.refusedReload(r)
 	gates, err := s.waiting(r, repos, newest)
-	page.Gates = shownGates(gates)
+	page.Gates = s.shownGates(r, gates)
 	return page, err
 }
 
@@ -213,7 +216,7 @@ func (s *Server) gates(r *http.Request) (web.Page, error) {
 		return nil, err
 	}
 	ofRuns, err := s.waiting(r, repos, newest)
-	page := web.Gates{Frame: s.frame(r, "Waiting gates", "gates"), Gates: shownGates(ofRuns), PullGates: shownGates(ofPulls)}
+	page := web.Gates{Frame: s.frame(r, "Waiting gates", "gates"), Gates: s.shownGates(r, ofRuns), PullGates: s.shownGates(r, ofPulls)}
 	words := filterOf(r)
 	other := func(g web.Gate) bool { return !words.matches(g.Pulls, g.Title, g.Repo, g.Env, g.Op, g.Name, g.Digest) }
 	page.Gates, page.PullGates = slices.DeleteFunc(page.Gates, other), slices.DeleteFunc(page.PullGates, other)
@@ -296,7 +299,7 @@ func (s *Server) run(r *http.Request) (web.Page, error) {
 	if err := s.runGates(r, &page, shown, kept); err != nil {
 		return nil, err
 	}
-	confirm(r, &page.Frame, len(page.Asks)+len(page.Hotfixes) > 0)
+	followPress(r, &page.Frame, len(page.Asks)+len(page.Hotfixes) > 0)
 	if a.Correction != nil {
 		if len(page.Asks) == 0 {
 			page.Drifted = shown.changesAt(shown.gate())

@@ -2,6 +2,7 @@ package httpd
 
 import (
 	"github.com/chant-bot/chant/app/internal/server/api"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -13,18 +14,15 @@ type waitingGate struct {
 	at    store.RunTarget
 	kind  api.GateKind
 	runID int64 // 0 unless a run waits
+
+	repo     store.Repo
+	audience audience
 }
 
 func (s shownRun) waitingAs(kind api.GateKind) (gates []waitingGate) {
+	closed := applying.ClosedGates(s.a)
 	for _, g := range s.waits() {
-		gates = append(gates, waitingGate{Gate: g, at: s.row.RunTarget, kind: kind, runID: s.row.ID})
-	}
-	return gates
-}
-
-func shownGates(waiting []waitingGate) (gates []web.Gate) {
-	for _, g := range waiting {
-		gates = append(gates, g.Gate)
+		gates = append(gates, waitingGate{Gate: g, at: s.row.RunTarget, kind: kind, runID: s.row.ID, repo: s.repo, audience: s.audience(closed, g.Name)})
 	}
 	return gates
 }

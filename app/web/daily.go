@@ -18,6 +18,14 @@ type Freeze struct {
 	By, Reason string // of the environment's freeze, if it has one
 }
 
+// Frozen is a freeze of some Roots, or else of all but Except.
+type Frozen struct {
+	Repo, Env, Member, URL string
+	Roots, Except          []string
+	By, Reason             string
+	Since                  time.Time
+}
+
 // SignIn is the page for a visitor who is not signed in.
 type SignIn struct {
 	Frame

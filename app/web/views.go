@@ -23,6 +23,8 @@ type Frame struct {
 	SignOut     Button
 	SignedOut   bool   // hides the navigation
 	Search      string // the text in the page's filter
+	// Confirmation says what the viewer's press has done. It is outside the part that a script updates.
+	Confirmation string
 }
 
 // Message is a page of a few words: an error, or nothing found.
@@ -41,6 +43,7 @@ type Home struct {
 	Runs  []RunLine
 	// Reading reports that the server has not read all of its repositories yet.
 	Reading bool
+	Frozen  []Frozen
 	// Unapplied is oldest first.
 	Unapplied []Unapplied
 	// Undeclared are the repositories without a declaration. FindUndeclared reports that there are too many to list.

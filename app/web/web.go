@@ -1,7 +1,7 @@
 // Package web renders the pages people look at from plain view structs. It
 // serves its own assets and writes HTML; it looks nothing up, decides nothing
 // and takes no action. Pages work without a script and load nothing from
-// elsewhere. Two scripts add live updates and copy buttons.
+// elsewhere. Scripts add live updates and copy buttons, and ignore double clicks.
 package web
 
 import (
@@ -34,14 +34,14 @@ var templates embed.FS
 
 // Pages renders every page. It is safe for concurrent use.
 type Pages struct {
-	set                            *template.Template
-	stylesheet, script, copyScript string // their addresses
+	set                                        *template.Template
+	stylesheet, script, copyScript, onceScript string // their addresses
 }
 
 // New parses the templates; an error is a fault of the program.
 func New() (*Pages, error) {
 	p := &Pages{}
-	for name, address := range map[string]*string{"chant.css": &p.stylesheet, "follow.js": &p.script, "copy.js": &p.copyScript} {
+	for name, address := range map[string]*string{"chant.css": &p.stylesheet, "follow.js": &p.script, "copy.js": &p.copyScript, "once.js": &p.onceScript} {
 		content, err := assets.ReadFile("assets/" + name)
 		if err != nil {
 			return nil, fmt.Errorf("reading %s: %w", name, err)
@@ -88,6 +88,7 @@ func (p *Pages) funcs() template.FuncMap {
 		"stylesheet": func() string { return p.stylesheet },
 		"script":     func() string { return p.script },
 		"copyScript": func() string { return p.copyScript },
+		"onceScript": func() string { return p.onceScript },
 		"show":       note.Plain, // every foreign string goes through it
 		"tone":       tone,
 		"spoken":     spoken,

@@ -183,7 +183,7 @@ func TestPagesKeepToTheirContentSecurityPolicy(t *testing.T) {
 	t.Parallel()
 	for name, page := range pages(t) {
 		html := render(t, page)
-		html = regexp.MustCompile(`<script src="/assets/(follow|copy)\.js\?v=[0-9a-f]{12}"( data-events="/runs/[^"]*")? defer></script>`).ReplaceAllString(html, "")
+		html = regexp.MustCompile(`<script src="/assets/(follow|copy|once)\.js\?v=[0-9a-f]{12}"( data-events="/runs/[^"]*")? defer></script>`).ReplaceAllString(html, "")
 		for _, forbidden := range []string{"<script", " style=", "<style", " onclick", "javascript:", "@import", "url(", `src="http`} {
 			if strings.Contains(html, forbidden) {
 				t.Errorf("%s holds %s", name, forbidden)

@@ -4,6 +4,7 @@ package browsertest
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/chromedp/cdproto/input"
+	"github.com/chromedp/cdproto/network"
 	"github.com/chromedp/chromedp"
 
 	"github.com/chant-bot/chant/engine/drivers/testenv"
@@ -50,6 +52,7 @@ func Start(t testing.TB) *Browser {
 	for _, flag := range []string{
 		"headless", "disable-gpu", "disable-quic", "no-first-run", "disable-background-networking",
 		"disable-component-update", "disable-sync", "disable-dev-shm-usage", "no-proxy-server", "hide-scrollbars",
+		"allow-insecure-localhost", // the certificate of httptest
 	} {
 		options = append(options, chromedp.Flag(flag, true))
 	}
@@ -120,6 +123,18 @@ func (b *Browser) Follow(selector string) {
 	})
 }
 
+// Back returns to the previous page, and waits for it.
+func (b *Browser) Back() {
+	b.t.Helper()
+	Run(b, "going back", chromedp.NavigateBack())
+}
+
+// Evaluate returns the value of a script, or of the promise that it gives.
+func Evaluate[T any](b *Browser, script string) T {
+	b.t.Helper()
+	return run(b, "running "+script, chromedp.Evaluate[T](script, chromedp.EvalAwaitPromise))
+}
+
 // Paste pastes the clipboard into the focused field.
 func (b *Browser) Paste() {
 	b.t.Helper()
@@ -133,6 +148,19 @@ func (b *Browser) Paste() {
 func (b *Browser) URL() string {
 	b.t.Helper()
 	return run(b, "reading the address", chromedp.Location())
+}
+
+// Cookies returns the name and the flags of each cookie that the current page gets.
+func (b *Browser) Cookies() (cookies []string) {
+	b.t.Helper()
+	found := run(b, "reading the cookies", func(ctx context.Context, _ *chromedp.Target) (network.GetCookiesResult, error) {
+		return chromedp.Call(ctx, network.GetCookies, network.GetCookiesParams{})
+	})
+	for _, c := range found.Cookies {
+		cookie := http.Cookie{Name: c.Name, Secure: c.Secure, HttpOnly: c.HTTPOnly} //nolint:gosec // it is only printed
+		cookies = append(cookies, cookie.String())
+	}
+	return cookies
 }
 
 // Text returns the visible text of the current page.
@@ -156,7 +184,11 @@ func (b *Browser) WaitText(text string) {
 	})
 }
 
-// Look fails the test if the page scrolls sideways at phone or desktop width, and writes
+// smallControls lists the links and buttons that are too low for a finger.
+const smallControls = `[...document.querySelectorAll("header a, button, summary, .review a, .primary")]
+	.filter(e => e.offsetHeight > 0 && e.offsetHeight < (e.matches("header a") ? 44 : 32)).map(e => e.textContent)`
+
+// Look fails the test if the page scrolls sideways at phone or desktop width, or has small controls on a phone. It writes
 // NAME-phone.png and NAME-desktop.png. It leaves the browser at desktop width.
 func (b *Browser) Look(name string) {
 	b.t.Helper()
@@ -168,6 +200,9 @@ func (b *Browser) Look(name string) {
 		b.Screenshot(name + "-" + size.name)
 		if width := run(b, "measuring", chromedp.Evaluate[int64]("document.documentElement.scrollWidth")); width > size.width {
 			b.t.Errorf("%s is %d pixels wide on a %s of %d", name, width, size.name, size.width)
+		}
+		if small := run(b, "measuring", chromedp.Evaluate[[]string](smallControls)); size.width == Phone && len(small) > 0 {
+			b.t.Errorf("%s has controls that are too small on a phone: %q", name, small)
 		}
 	}
 	const cutOff = `[...document.querySelectorAll("table")].some(t => t.offsetWidth > t.parentElement.clientWidth)`

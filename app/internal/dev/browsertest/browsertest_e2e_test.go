@@ -7,6 +7,7 @@ import (
 	"html"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"testing"
 )
 
@@ -35,7 +36,7 @@ func TestSubmitsAFormAndFindsOverflow(t *testing.T) {
 	b.Follow("button")
 	b.WaitText("Got this")
 	b.Look("wide")
-	if len(seen.failures) != 1 || seen.failures[0] != "wide is 600 pixels wide on a phone of 375" {
+	if !slices.Equal(seen.failures, []string{"wide is 600 pixels wide on a phone of 375", `wide has controls that are too small on a phone: ["Go"]`}) {
 		t.Errorf("failures: %q", seen.failures)
 	}
 }

@@ -31,10 +31,12 @@ type Permissions struct {
 type grant struct {
 	repoKey string
 	who     engine.Actor
+	team    string // "" for the permission on the repository
 }
 
 type answer struct {
 	permission forges.Permission
+	member     bool
 	at         time.Time
 }
 
@@ -59,11 +61,9 @@ func (p *Permissions) Of(ctx context.Context, user *User, repo engine.Repo) (for
 		return forges.NoAccess, nil
 	}
 	who := engine.Actor{ID: user.Account, Login: user.Login}
-	key, now := grant{repo.Key(), who}, p.Now()
-	p.mu.Lock()
-	cached, found := p.cache[key]
-	p.mu.Unlock()
-	if found && now.Sub(cached.at) < PermissionAge {
+	key := grant{repoKey: repo.Key(), who: who}
+	now := p.Now()
+	if cached, found := p.recall(key, now); found {
 		return cached.permission, nil
 	}
 	permission, err := p.ask(ctx, repo, who)
@@ -73,7 +73,7 @@ func (p *Permissions) Of(ctx context.Context, user *User, repo engine.Repo) (for
 	if err != nil {
 		return forges.NoAccess, err
 	}
-	p.remember(key, answer{permission, now})
+	p.remember(key, answer{permission: permission, at: now})
 	return permission, nil
 }
 
@@ -98,6 +98,13 @@ func (p *Permissions) ask(ctx context.Context, repo engine.Repo, who engine.Acto
 		return forges.Read, nil
 	}
 	return permission, err
+}
+
+func (p *Permissions) recall(key grant, now time.Time) (answer, bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	cached, found := p.cache[key]
+	return cached, found && now.Sub(cached.at) < PermissionAge
 }
 
 func (p *Permissions) remember(key grant, a answer) {

@@ -129,6 +129,6 @@ func (t *Token) Permission(ctx context.Context, repo engine.Repo) (forges.Permis
 	if reads {
 		permission = forges.Read
 	}
-	t.tokens.grants.Add(key, answer{permission, now})
+	t.tokens.grants.Add(key, answer{permission: permission, at: now})
 	return permission, nil
 }

@@ -83,6 +83,22 @@ func (a *Apply) Ask(p gating.Policy) note.Ask {
 	return ask
 }
 
+// AuthorsAt returns those whom the review rule excludes at a gate.
+func (a *Apply) AuthorsAt(g GatedPlan) []string {
+	if g.Plan == nil {
+		return nil
+	}
+	scope := a.shownScope()
+	rule := scope.WholeRule()
+	if rule == nil {
+		return nil
+	}
+	if scope.ByRoot() {
+		return scope.RootsRule(g.Plan.Document).Authors
+	}
+	return rule.Authors
+}
+
 // changes reports whether the main pass changes a member.
 func (a *Apply) changes(member string) bool {
 	planned := a.Set.Members[member]
