@@ -112,9 +112,9 @@ func Parse(body, appName string) Parsed {
 }
 
 func (p *Parsed) add(l line, a address) {
-	if l.where != "" {
+	if l.where != "" && !formatsOnlyItsReason(l) {
 		if a.resembles(l.text) {
-			p.near(l, "it is "+l.where+"; write a command on its own line, in plain text")
+			p.near(l, whyIneligible(l))
 		}
 		return
 	}
@@ -145,6 +145,21 @@ func (p *Parsed) add(l line, a address) {
 		return
 	}
 	p.Commands = append(p.Commands, cmd)
+}
+
+// untilReason matches a command that takes a reason, up to that flag.
+var untilReason = regexp.MustCompile(`^\s*\S+\s+(?i:freeze|unfreeze|approve|waive)\s(?:.*\s)?--reason[\s=]`)
+
+// formatsOnlyItsReason reports whether all that a line asks for is in plain text. A reason is only quoted later.
+func formatsOnlyItsReason(l line) bool {
+	return l.where == inFormatted && untilReason.MatchString(l.plainStart)
+}
+
+func whyIneligible(l line) string {
+	if l.where == inFormatted {
+		return "it is " + inFormatted + "; write it without backquotes, emphasis or links"
+	}
+	return "it is " + l.where + "; write a command on its own line, in plain text"
 }
 
 func (p *Parsed) near(l line, why string) {

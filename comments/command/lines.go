@@ -12,14 +12,19 @@ import (
 	"github.com/yuin/goldmark/v2/parser"
 )
 
-const inCode = "in a code block"
+const (
+	inCode      = "in a code block"
+	inFormatted = "in formatted text"
+)
 
 // line is one source line that a reader sees.
 type line struct {
 	number int
 	text   string // HTML comments removed
 	quoted bool   // at any depth
-	where  string // why it is not eligible, "in a quote"; "" when it is
+	// plainStart is the text before its first formatting.
+	plainStart string
+	where      string // why it is not eligible, "in a quote"; "" when it is
 }
 
 // lines returns the visible lines of a body in order. Eligible are lines of
@@ -89,14 +94,15 @@ func (c *collector) paragraph(n ast.BlockNode) {
 			if comments.covers(at) {
 				continue
 			}
-			b.WriteByte(c.src[at])
-			if !plain.covers(at) && !isSpace(c.src[at]) && c.src[at] != '\\' {
+			if !formatted && !plain.covers(at) && !isSpace(c.src[at]) && c.src[at] != '\\' {
 				formatted = true
+				l.plainStart = b.String()
 			}
+			b.WriteByte(c.src[at])
 		}
 		l.text = b.String()
 		if formatted && l.where == "" {
-			l.where = "in formatted text"
+			l.where = inFormatted
 		}
 		c.found = append(c.found, l)
 	}

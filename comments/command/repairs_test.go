@@ -28,3 +28,22 @@ func TestEnvironmentCommands(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyAReasonMayHaveFormatting(t *testing.T) {
+	t.Parallel()
+	for _, reason := range []string{"`db` is migrating", "see [the ticket](https://example.test/1)", "**urgent** <https://example.test>", "a ~~b~~ <kbd>c</kbd>"} {
+		for _, start := range []string{"chant freeze prod db --reason ", "chant unfreeze prod --reason=", "chant approve op gate --reason "} {
+			if got := Parse(start+reason, ""); len(got.Commands) != 1 || got.Commands[0].Reason != reason || len(got.Near) > 0 {
+				t.Errorf("%s%s: %+v", start, reason, got)
+			}
+		}
+	}
+	for _, body := range []string{
+		"`chant freeze prod --reason x`", "chant freeze `prod` --reason x", "~~chant approve --reason x~~", "chant approve `--reason` x",
+		"chant apply prod --reason `x`", "> chant freeze prod --reason `x`", "`a\nchant approve --reason b`",
+	} {
+		if got := Parse(body, ""); len(got.Commands) > 0 || len(got.Near) != 1 {
+			t.Errorf("%s: %+v", body, got)
+		}
+	}
+}
