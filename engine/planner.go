@@ -18,6 +18,9 @@ type Target struct {
 	// Kind is the step's kind, and Input its fields with references resolved.
 	Kind  string                  `json:"kind,omitempty"`
 	Input map[string]digest.Value `json:"-"`
+	// Env and Project are where the step runs, for the commands that a message offers. Project is "" at the top.
+	Env     string `json:"-"`
+	Project string `json:"-"`
 	// Instance names the pull request environment to deploy a separate copy for, or is empty.
 	Instance string `json:"instance,omitempty"`
 	// Root as declared; Root.Dir is relative to ProjectDir.

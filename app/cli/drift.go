@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/cijob"
@@ -73,7 +74,7 @@ func Drift(ctx context.Context, h *Host, o DriftOptions) error {
 		if code = Refused; o.Apply {
 			code = Failed
 		}
-		h.warnf("drift cannot be corrected from here while some roots have yet to apply a newer commit. Finish that apply first. To correct a Terraform root that has no change waiting, you can instead comment `chant correct %s ROOT` on a pull request", where.env)
+		h.warnf("drift cannot be corrected from here while some roots have yet to apply a newer commit. Finish that apply first. To correct a Terraform root that has no change waiting, you can instead comment `chant correct %s %s` on a pull request", where.env, onlyDrifted(result.Members))
 	case out.Drifted && o.Apply:
 		a, err := h.correct(ctx, c, st, where, result)
 		if err != nil {
@@ -177,4 +178,13 @@ func (h *Host) printCorrection(a *applying.Apply) {
 	for _, m := range a.Report.Members {
 		h.sayf("  %s: %s", m.Member, memberLine(m))
 	}
+}
+
+// onlyDrifted stands for the root in a command. It is the name, if only one has drifted.
+func onlyDrifted(members []drift.Member) string {
+	drifted := slices.DeleteFunc(slices.Clone(members), func(m drift.Member) bool { return m.Status != drift.Drifted })
+	if len(drifted) != 1 {
+		return "ROOT"
+	}
+	return drifted[0].Member
 }

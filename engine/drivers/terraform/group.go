@@ -175,7 +175,7 @@ func (grp *group) openDirs(ctx context.Context, planned string) error {
 		m.w.grouped = true
 	}
 	grp.root, err = grp.g.d.openWith(ctx, engine.Target{
-		Member: grp.t.Group,
+		Member: grp.t.Group, Env: first.Env, Project: first.Project,
 		Root: project.Root{
 			Name: grp.t.Group, Dir: composeDir + "/" + grp.t.Group, Workspace: first.Root.Workspace, File: composeDir,
 			BackendConfig: map[string]string{"path": grp.statePath(), "workspace_dir": grp.stateDir()},

@@ -1,6 +1,7 @@
 package terraform
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -39,6 +40,15 @@ func (d *Driver) cutOff(ctx context.Context, p engine.Planned) engine.Outcome {
 
 func takesLock(p engine.Planned) bool { return p.Stored != nil && p.Stored.Locks }
 
+// unlockComment is the command that releases a root's state lock.
+func unlockComment(t engine.Target, id string) string {
+	line := fmt.Sprintf("chant unlock %s %s --lock-id %s", cmp.Or(t.Env, "ENV"), t.Root.Name, cmp.Or(id, "ID"))
+	if t.Project != "" {
+		line += " --member " + t.Project
+	}
+	return line
+}
+
 // withLeftLock names the state lock that is still held after an apply with an unknown outcome. Plans take no
 // lock, so otherwise only the next apply would find it, as it does if the backend cannot be asked now.
 func (w *workdir) withLeftLock(ctx context.Context, p engine.Planned, out engine.Outcome) engine.Outcome {
@@ -48,7 +58,7 @@ func (w *workdir) withLeftLock(ctx context.Context, p engine.Planned, out engine
 	res, err := w.run(ctx, lockProbe())
 	if id := lockIDIn(w.mask(string(res.Stderr))); err == nil && id != "" {
 		out.Error = report.WithAdvice(out.Error, fmt.Sprintf(
-			"The state was still locked after the interrupted apply. If no other process holds that lock, an administrator releases it with the comment `chant unlock ENV %s --lock-id %s`.", p.Target.Root.Name, id))
+			"The state was still locked after the interrupted apply. If no other process holds that lock, an administrator releases it with the comment `%s`.", unlockComment(p.Target, id)))
 	}
 	return out
 }

@@ -25,9 +25,11 @@ func TestAKilledApplyIsUnknownAndNamesTheLockThatItLeft(t *testing.T) {
 	t.Cleanup(store.Close)
 	s := newSite(t, map[string]string{"roots/net/main.tf": "terraform {\n  backend \"http\" {}\n}\nresource \"terraform_data\" \"d\" {}\n"})
 	s.target.Root.BackendConfig = map[string]string{"address": store.URL, "lock_address": store.URL}
+	s.target.Env = "prod"
+	s.target.Project = "eu"
 	d := s.driver(s.wrapped(`[ "$1" != apply ] || exit 137`))
 	p := s.plan(d)
-	const unlock = "`chant unlock ENV net --lock-id left-1`"
+	const unlock = "`chant unlock prod net --lock-id left-1 --member eu`"
 	out, err := d.Apply(t.Context(), p, nil)
 	if err != nil || !out.Unknown {
 		t.Fatalf("applied %+v, %v", out, err)

@@ -407,7 +407,7 @@ func (w *workdir) failure(c call, res exec.Result) error {
 	err := res.Err(w.name(c))
 	// Without who holds it, it is a backend that gives nobody the lock.
 	if text := err.Error(); says(text, "acquiring the state lock") && says(text, "lock info:") {
-		err = fmt.Errorf("its state is locked by another process, so this run did not start; try again later. An interrupted apply can leave its lock: release that with the comment `chant unlock ENV %s --lock-id %s` or with %s force-unlock: %w", w.t.Root.Name, cmp.Or(lockIDIn(text), "ID"), w.d.planner, err)
+		err = fmt.Errorf("its state is locked by another process, so this run did not start; try again later. An interrupted apply can leave its lock: release that with the comment `%s` or with %s force-unlock: %w", unlockComment(w.t, lockIDIn(text)), w.d.planner, err)
 	}
 	err = fmt.Errorf("root %s: %w", w.t.Root.Name, err)
 	text := w.explainHCP(w.withoutPaths(err.Error()))

@@ -146,7 +146,6 @@ func (a *Apply) inheritAdvice(earlier *Apply, member string) {
 	a.Errors[member] = earlier.errorOf(earlier.Report.Members[i])
 	_, advice := report.SplitAdvice(a.Errors[member])
 	for _, line := range advice {
-		line = strings.Replace(line, "`chant unlock ENV ", "`chant unlock "+a.Report.Env+" ", 1) // a driver does not know it
 		a.Report.Warnings = lists.Union(a.Report.Warnings, []string{member + ": " + line})
 	}
 }

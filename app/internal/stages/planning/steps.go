@@ -208,6 +208,7 @@ func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value) (eng
 	step, name := ref.Step(), ref.Member()
 	target := engine.Target{
 		Member: name, Kind: step.Kind, Input: values, Vars: stepVars(values), Destroy: name == in.destroy,
+		Env: in.Env.Name, Project: in.Project.Member,
 		Keeper: in.keeper, CompareKey: in.compareKey, PlanOnly: in.planOnly, Replace: in.Roots[name],
 		RunDir: filepath.Join(in.RunDir, "members", SafeName(name)),
 	}
