@@ -47,7 +47,7 @@ func TestCancelledApplyKeepsItsStateAndResumesOnCommand(t *testing.T) {
 	w.awaitLinked(pr.Head(), "chant/apply", "Stopping operation")
 	must(t)(on.WriteString("on\n"))
 	w.watch.Busy = false
-	w.awaitStatus(pr.Head(), "chant/apply", "failure", "cancelled by "+w.principal()+"; 1 changed, 0 destroyed or replaced; comment `chant apply`")
+	w.awaitStatus(pr.Head(), "chant/apply", "failure", "cancelled by alice; 1 changed, 0 destroyed or replaced; comment `chant apply`")
 	if n := w.logged(`level=INFO msg=apply `); n != 1 || w.logged(`level=INFO msg=approval `) != 1 || w.logged(`level=INFO msg=record `) == 0 {
 		t.Errorf("the log has %d applies, or lacks the approval or record", n)
 	}

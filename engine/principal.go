@@ -39,6 +39,12 @@ func (i Instance) ShortName(principal string) string {
 	return principal
 }
 
+// ShortenBy is ShortName for each principal that a sentence names as having acted, as in "cancelled by github:alice".
+// It leaves the others, which may be advice on how to write one.
+func (i Instance) ShortenBy(text string) string {
+	return strings.ReplaceAll(text, "by "+i.Principal(""), "by ")
+}
+
 // noreply captures the login and the host in each forge's private commit address.
 var noreply = map[ForgeKind]*regexp.Regexp{
 	GitHub:  regexp.MustCompile(`^(?:\d+\+)?([^@+]+)@users\.noreply\.(.+)$`),

@@ -14,7 +14,7 @@ func (s shownRun) addPlans(page *web.Run, o offered) {
 	for i := range page.Asks {
 		g := &page.Asks[i]
 		if g.Plan = s.changesAt(*g); g.Plan == nil {
-			viewerOf(o.r).refuseReader(o.repo, g)
+			viewerOf(o.r).address(o.repo, g)
 			continue
 		}
 		if g.PlanURL == s.plan(0) {

@@ -84,21 +84,25 @@ func (s *Server) mayApprove(r *http.Request, repo store.Repo, who audience) bool
 	})
 }
 
-// refuseReader removes every way to approve from a gate, unless the viewer can write or has no account.
-func (v *viewer) refuseReader(repo store.Repo, g *web.Gate) (refused bool) {
-	if v.user == nil || v.writes(repo.Key()) {
-		return false
+// address fits a gate to the viewer's account, and reports whether they can approve in some way. A reader cannot.
+func (v *viewer) address(repo store.Repo, g *web.Gate) (canApprove bool) {
+	if v.user == nil {
+		return true
+	}
+	if v.writes(repo.Key()) {
+		g.Signer = repo.Instance.Principal(v.user.Login)
+		return true
 	}
 	g.ReviewURL = ""
 	g.Instead = needsWriter
-	return true
+	return false
 }
 
 // shownGates leaves the link to a gate's button only for those who can press it.
 func (s *Server) shownGates(r *http.Request, waiting []waitingGate) (gates []web.Gate) {
 	v := viewerOf(r)
 	for _, g := range waiting {
-		v.refuseReader(g.repo, &g.Gate)
+		v.address(g.repo, &g.Gate)
 		switch {
 		case v.user == nil:
 			g.ReviewURL = ""

@@ -22,6 +22,14 @@ func addDrift(envs []web.Env, checks []facts.Drift) []web.Env {
 
 func driftOf(d facts.Drift) *web.Drift {
 	shown := &web.Drift{Commit: d.Commit, CheckedAt: d.CheckedAt, CorrectedAt: d.CorrectedAt, Roots: d.Roots, Error: d.Error}
+	const offered = 3
+	for _, root := range d.Roots[:min(len(d.Roots), offered)] {
+		line := "chant correct " + d.Env + " " + root
+		if d.Member != "" {
+			line += " --member " + d.Member
+		}
+		shown.Commands = append(shown.Commands, line)
+	}
 	if d.RunID != 0 {
 		shown.RunURL = runURL(d.RunID)
 	}

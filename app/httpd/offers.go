@@ -53,7 +53,7 @@ func (o offered) button(action, label string) web.Button {
 // gate adds the buttons that post the gate's displayed line, or says why the viewer has none. pullURL is
 // where a review can be given.
 func (o offered) gate(g *web.Gate, pullURL string) {
-	if viewerOf(o.r).refuseReader(o.repo, g) {
+	if !viewerOf(o.r).address(o.repo, g) {
 		return
 	}
 	lines := command.Parse(g.Approve, "").Commands

@@ -59,7 +59,7 @@ func (s *Server) plan(r *http.Request) (web.Page, error) {
 	page.Fill(kept.Document, kept.Report.Details)
 	err = errors.Join(s.addPullState(r.Context(), &page, repo.Repo, kept), s.addEarlier(r.Context(), &page, repo.Repo, kept))
 	// A filtered page does not display all that the button would approve.
-	if len(page.Asks) > 0 && !viewerOf(r).refuseReader(repo, &page.Asks[0]) && page.Query == "" && page.Asks[0].Digest == page.Digest {
+	if len(page.Asks) > 0 && viewerOf(r).address(repo, &page.Asks[0]) && page.Query == "" && page.Asks[0].Digest == page.Digest {
 		offers := s.offers(r, &page.Frame, repo, planURL(row.ID), commands.Press{Number: row.Number})
 		offers.gate(&page.Asks[0], page.PRURL)
 		if page.Asks[0].Review.URL != "" {

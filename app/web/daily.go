@@ -75,6 +75,7 @@ type Drift struct {
 	CheckedAt   time.Time
 	CorrectedAt time.Time
 	Roots       []string // that have drifted
+	Commands    []string // that correct the first few of them
 	Error       string   // why the check is incomplete
 	RunURL      string   // of the open correction
 }

@@ -232,6 +232,7 @@ type Gate struct {
 	Approve            string  // the line to copy; "" when it does not wait
 	Shut               string  // why that line opens nothing; "" where it does
 	SignFlags          string  // ends that line if approvals must be signed
+	Signer             string  // the viewer's account, if that is known
 	RunURL             string
 	PlanURL            string      // "" where the page is about that plan
 	Pulls              []*PullLink // where a comment can approve it

@@ -115,7 +115,7 @@ func Explain(in Input, member string) string {
 	}
 	fmt.Fprintf(&b, "- changed: %s\n- because they depend on these: %s\n", listOrNone(r.Selection.Changed), listOrNone(r.Selection.Dependents))
 	if _, _, _, asks := AskedFor(in); asks {
-		b.WriteString("- " + in.needs(in.Ask) + "\n" + whyWaiting(r))
+		b.WriteString("- " + in.needs(in.Ask, in.unmet()) + "\n" + whyWaiting(r))
 	}
 	return b.String() + "\n" + unclaimed(r)
 }

@@ -179,7 +179,7 @@ func (in Input) whoMay(line report.Line) string {
 	case in.hasQuorumAt(line.Gate):
 		return "It needs only what is listed below."
 	}
-	return in.needs(in.Ask)
+	return in.needs(in.Ask, in.unmet())
 }
 
 // afterApproval says what follows the approval of an offer, after a space, or returns "".
@@ -280,18 +280,35 @@ func (a Ask) tooFew(others []string) bool {
 	return len(a.Approvers) > 0 && !hasTeam && len(left) < max(1, a.MinApprovals)
 }
 
-// needs says who may approve and who may not.
-func (in Input) needs(a Ask) string {
-	var b strings.Builder
-	fmt.Fprintf(&b, "Needs %d", max(1, a.MinApprovals))
+// quorum says whose approvals a gate needs. It does not invite anyone while only an owner can open the gate.
+func (a Ask) quorum(unmet []gate.Need) string {
+	count := max(1, a.MinApprovals)
+	var owners []string
+	byOwners := 0
+	for _, n := range unmet {
+		if !n.Denied && len(n.Owners) > 0 {
+			owners = append(owners, handles(n.Owners)...)
+			byOwners = max(byOwners, n.Count)
+		}
+	}
+	named := nameList(slices.Compact(slices.Sorted(slices.Values(owners))), 10)
 	switch {
 	case len(a.Approvers) > 0:
-		b.WriteString(" of " + nameList(handles(a.Approvers), 10))
+		return fmt.Sprintf("%d of %s", count, nameList(handles(a.Approvers), 10))
 	case a.SignFlags != "":
-		b.WriteString(" from the listed signers")
-	default:
-		b.WriteString(" from anyone with write permission")
+		return fmt.Sprintf("%d from the listed signers", count)
+	case byOwners >= count:
+		return "the approval of its owners (" + named + ")"
+	case byOwners > 0:
+		return fmt.Sprintf("the approval of its owners (%s), and %d in all from people with write permission", named, count)
 	}
+	return fmt.Sprintf("%d from anyone with write permission", count)
+}
+
+// needs says who may approve and who may not.
+func (in Input) needs(a Ask, unmet []gate.Need) string {
+	var b strings.Builder
+	b.WriteString("Needs " + a.quorum(unmet))
 	if a.Review && in.Report.Stage == report.Apply { // a merged pull request cannot be reviewed
 		b.WriteString(", who approved the pull request before its merge")
 	} else if a.Review {

@@ -19,7 +19,15 @@ func (in Input) local() Input {
 	for i, warning := range in.Warnings {
 		in.Warnings[i] = in.textHere(warning)
 	}
+	in.Progress = in.Forge.ShortenBy(in.Progress)
+	in.Blocked = in.Forge.ShortenBy(in.Blocked)
 	r := &in.Report
+	r.Message = in.Forge.ShortenBy(r.Message)
+	r.Cancelled = in.Forge.ShortenBy(r.Cancelled)
+	r.Members = slices.Clone(r.Members)
+	for i := range r.Members {
+		r.Members[i].Error = in.Forge.ShortenBy(r.Members[i].Error)
+	}
 	r.Approval.ApprovedBy, r.Approval.Partial = in.here(r.Approval.ApprovedBy), in.here(r.Approval.Partial)
 	r.Rounds, r.Waves = slices.Clone(r.Rounds), slices.Clone(r.Waves)
 	for i := range r.Rounds {
@@ -60,6 +68,7 @@ func (in Input) mergesHere(merges []report.Merge) []report.Merge {
 	merges = slices.Clone(merges)
 	for i, m := range merges {
 		merges[i].ApprovedBy, merges[i].Authors = in.here(m.ApprovedBy), in.here(m.Authors)
+		merges[i].Invalid = in.textHere(m.Invalid)
 	}
 	return merges
 }

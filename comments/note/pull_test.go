@@ -182,3 +182,18 @@ func TestARowClaimsNoMoreThanHasHappened(t *testing.T) {
 		t.Errorf("a changed rule is counted as %q", got)
 	}
 }
+
+func TestOnlyMarksAChangeThatAnAffectedEnvironmentLacks(t *testing.T) {
+	t.Parallel()
+	idle := queueIn(t, "sandbox", "d4")
+	idle.Report = report.Report{Stage: report.Plan, Env: "sandbox", Status: report.Nothing}
+	envs := append(threeQueues(t), idle)
+	destroyIn(&envs[1], "aws_sqs_queue.old")
+	destroyIn(&envs[2], "aws_sqs_queue.old")
+	got := RenderPull(pullOf(envs), 65_536)
+	for _, want := range []string{"**In dev, staging and prod:**", "**Only in staging and prod:**"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("%q is not in:\n%s", want, got)
+		}
+	}
+}

@@ -184,7 +184,7 @@ func (p Pull) partLabel(id origin, part changes.Part) string {
 	having := slices.DeleteFunc(slices.Clone(project), func(at Place) bool { return !slices.Contains(part.Envs, at.Report.Env) })
 	known := !p.Merged && !slices.ContainsFunc(project, func(at Place) bool { return !at.Row.Changes.Complete })
 	label := "In " + placeNames(having)
-	if len(having) < len(project) && known && id.from == "" {
+	if isException(having, project) && known && id.from == "" {
 		label = "Only in " + placeNames(having)
 	}
 	if part.Differs {
@@ -197,6 +197,15 @@ func (p Pull) partLabel(id origin, part changes.Part) string {
 		return ""
 	}
 	return "**" + label + ":**"
+}
+
+// isException reports whether a change stands out by the places that lack it. A list of all the affected places does not.
+func isException(having, all []Place) bool {
+	if len(having) == 1 {
+		return len(all) > 1
+	}
+	affected := slices.DeleteFunc(slices.Clone(all), func(at Place) bool { return at.Row.Phase == PhaseUnchanged })
+	return len(having) < len(affected)
 }
 
 // lists has the outputs, moves and imports, the findings that deny nothing, and the warnings of roots.

@@ -92,6 +92,8 @@ type Refused struct {
 	Lines    []command.Near
 	Resumed  []Resumed
 	Ref      string
+	// Env is the environment of a command that the reply offers.
+	Env string
 	// ByReview reports that a new approving review would count.
 	ByReview bool
 	// Overtaken reports that the pull request was merged before the comment was read, so its own line is of no use.
@@ -110,6 +112,7 @@ type Problem struct {
 // thing to do, with the line to copy where there is one.
 func Refusal(r Refused) string {
 	r.Names = here(r.Forge, r.Names)
+	r.Detail = r.Forge.ShortenBy(r.Detail)
 	what, next := r.explain()
 	if r.Overtaken {
 		what, next = r.explainOvertaken(what)
@@ -350,7 +353,7 @@ func (r Refused) explainSystem() (what, next string) {
 		}
 		return s + ".", "It starts automatically when that one finishes. If the holder has died, an administrator can comment " + Inline("chant unlock") + "."
 	case NoSuchGroup:
-		return "Not unlocked: there is no lock named " + nameList(r.Names, 1) + ".", "It was recovered automatically or already unlocked. " + Inline("chant apply ENV") + " resumes the apply of an environment."
+		return "Not unlocked: there is no lock named " + nameList(r.Names, 1) + ".", "It was recovered automatically or already unlocked. " + Inline("chant apply "+cmp.Or(r.Env, "ENV")) + " resumes the apply of an environment."
 	case NotWaived:
 		return "Not waived: " + shortenText(r.Detail, 600) + ".", "The note has the line for each denial, and says who may use it."
 	case GroupsUnreadable:

@@ -185,7 +185,7 @@ func rootsBlock(in Input) string {
 			line = foldedComment(line)
 		}
 		if b.WriteString("\n\n" + line + closedLine(gate)); len(one.Ask.Excluded) > len(in.Ask.Excluded) {
-			b.WriteString(in.needs(one.Ask) + "\n\n")
+			b.WriteString(in.needs(one.Ask, needsOf(in.unmet(), rootsOf(gate))) + "\n\n")
 		}
 	}
 	return b.String()

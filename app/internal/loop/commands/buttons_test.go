@@ -67,8 +67,8 @@ func TestPress(t *testing.T) {
 		refusal, did string
 	}{
 		{Press{Login: "writer", Run: failed}, failed, "", "apply [main prod net], github:writer button retry counted"},
-		{Press{Login: "writer", Run: running, Cancel: true}, running, "", "cancel [main prod net] by github:writer, github:writer button cancel counted"},
-		{Press{Login: "writer", Number: 7, Cancel: true}, running, "", "cancel #7 by github:writer, github:writer button cancel counted"},
+		{Press{Login: "writer", Run: running, Cancel: true}, running, "", "cancel [main prod net] by writer, github:writer button cancel counted"},
+		{Press{Login: "writer", Number: 7, Cancel: true}, running, "", "cancel #7 by writer, github:writer button cancel counted"},
 		{Press{Login: "chant", Number: 7, Approve: report.Line{Op: "pr-7"}}, failed, "own account", "github:chant button approve refused"},
 		{Press{Login: "reader", Run: failed}, failed, "write permission", "github:reader button retry refused"},
 		{Press{Login: "reader", Number: 7, Cancel: true}, running, "write permission", "github:reader button cancel refused"},

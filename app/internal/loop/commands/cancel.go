@@ -70,7 +70,7 @@ func (q *request) requestCancel(ctx context.Context, filters ...hosting.CancelFi
 	jobs, can := q.Queue.(hosting.Canceller)
 	for i := 0; can && err == nil && i < len(filters); i++ {
 		var more []string
-		more, err = jobs.Cancel(ctx, q.client.Repo, filters[i], q.principal())
+		more, err = jobs.Cancel(ctx, q.client.Repo, filters[i], q.comment.Author.Login)
 		names = append(names, more...)
 	}
 	return names, err

@@ -126,7 +126,7 @@ func (q *request) interrupt(ctx context.Context, which hosting.CancelFilter, u u
 		steps, others := applying.RunningSteps(run.Apply, u.roots)
 		shared = append(shared, others...)
 		for _, step := range steps {
-			err = errors.Join(err, posting.Save(ctx, q.Poster.Posts, q.client.Repo, stepTarget(run.ID, step), q.principal()))
+			err = errors.Join(err, posting.Save(ctx, q.Poster.Posts, q.client.Repo, stepTarget(run.ID, step), q.comment.Author.Login))
 		}
 	}
 	return shared, err

@@ -75,6 +75,9 @@ func (q *request) as(ctx context.Context, needs reconcile.Role, run func(context
 	if err == nil {
 		a, err = run(ctx)
 	}
+	if a.refused != nil {
+		a.refused.Forge = q.client.Repo.Instance
+	}
 	var problems project.Problems
 	switch {
 	case pullview.LedgerTrouble(err) != "":
@@ -211,7 +214,7 @@ func (q *request) unlock(ctx context.Context) (a answer, err error) {
 		return refusal(note.GroupsUnreadable, note.Refused{Detail: broken.Error()}), nil
 	}
 	if _, refused := errors.AsType[*failure.Refusal](err); refused {
-		return refusal(note.NoSuchGroup, note.Refused{Names: []string{q.cmd.Mark}}), nil
+		return refusal(note.NoSuchGroup, note.Refused{Names: []string{q.cmd.Mark}, Env: q.anyEnv()}), nil
 	}
 	return a, err
 }
@@ -229,7 +232,15 @@ func (q *request) unlockLeases(ctx context.Context) (reply string, first error) 
 			fmt.Fprintf(&lines, "Released the lease of %s.\n", note.Inline(key))
 		}
 	}
-	return lines.String() + "\nNo Terraform state lock was released. For that, comment `chant unlock ENV ROOT --lock-id ID`.\n", first
+	return lines.String() + "\nNo Terraform state lock was released. For that, comment `chant unlock " + q.anyEnv() + " ROOT --lock-id ID`.\n", first
+}
+
+// anyEnv stands for the environment in a command that a reply offers. It is the name, if there is only one.
+func (q *request) anyEnv() string {
+	if len(q.places) == 0 || slices.ContainsFunc(q.places, func(at place) bool { return at.Env.Name != q.places[0].Env.Name }) {
+		return "ENV"
+	}
+	return q.places[0].Env.Name
 }
 
 func (q *request) unlockGroup(ctx context.Context) error {

@@ -27,6 +27,9 @@ func (q *request) grant(ctx context.Context) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	} else if reason.Code != "" {
+		for i, owner := range owners {
+			owners[i] = q.client.Repo.Instance.ShortName(owner)
+		}
 		return refusal(note.NotDone, note.Refused{Detail: "only " + strings.Join(owners, ", ") + " can grant the credentials " + q.cmd.Entry}), nil
 	}
 	if err := host.Grant(ctx, q.client.Repo, q.cmd.Env, entries[i], q.cmd.Mark, q.principal()); err != nil {

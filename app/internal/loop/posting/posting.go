@@ -127,6 +127,7 @@ func statusTarget(sha, name string) string { return "status:" + sha + ":" + note
 
 // Status sets a commit status, unless it is the one last set.
 func (p *Poster) Status(ctx context.Context, client *repository.Client, sha string, s forges.Status) error {
+	s.Description = client.Repo.Instance.ShortenBy(s.Description)
 	target, hash := statusTarget(sha, s.Context), Hash(string(s.State), s.Description, s.TargetURL)
 	if s.Context = note.Context(s.Context); client.Pipeline != 0 && s.State != forges.StatusSuccess {
 		// Only a status in the current head pipeline blocks the merge.

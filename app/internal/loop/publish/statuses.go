@@ -27,6 +27,7 @@ func (w Writer) ShowMerged(ctx context.Context, client *repository.Client, chang
 
 // ReplaceStatus sets a status that a CI job has set, and that the stored posts therefore do not know.
 func ReplaceStatus(ctx context.Context, client *repository.Client, sha string, s forges.Status) error {
+	s.Description = client.Repo.Instance.ShortenBy(s.Description)
 	return client.Forge.SetStatus(ctx, client.Repo, sha, s)
 }
 

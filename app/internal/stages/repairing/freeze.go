@@ -173,5 +173,5 @@ func (e Env) describe(member string, hold record.Hold, quote func(string) string
 		where += " of " + quote(member)
 	}
 	since, _ := time.Parse(time.RFC3339Nano, hold.Timestamp) // checked when it was read
-	return fmt.Sprintf("%s: %s, by %s since %s. Reason: %s", where, what, quote(hold.By), since.UTC().Format("2006-01-02 15:04 UTC"), quote(hold.Reason))
+	return fmt.Sprintf("%s: %s, by %s since %s. Reason: %s", where, what, quote(e.site.Repo.Instance.ShortName(hold.By)), since.UTC().Format("2006-01-02 15:04 UTC"), quote(hold.Reason))
 }
