@@ -5,6 +5,7 @@ import (
 	"iter"
 	"path"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -74,15 +75,50 @@ func family(dir string) (key, env string) {
 // app-dev and app-prod.
 func (s *scanner) indexFamilies(dirs iter.Seq[string]) {
 	first := map[string]string{}
+	named := map[string]bool{}
 	s.families = map[string]bool{}
 	for dir := range dirs {
 		for ; dir != "."; dir = path.Dir(dir) {
 			if key, env := family(dir); env != "" {
 				first[key] = cmp.Or(first[key], env)
 				s.families[key] = s.families[key] || first[key] != env
+				named[dir] = true
 			}
 		}
 	}
+	s.extendFamilies(named)
+}
+
+// extendFamilies adds a directory that is alone in its family, if a family nearby names the same environment in the same way.
+func (s *scanner) extendFamilies(named map[string]bool) {
+	shown := map[string]bool{}
+	for dir := range named {
+		if key, _ := family(dir); s.families[key] {
+			for _, layout := range layoutsOf(dir) {
+				shown[layout] = true
+			}
+		}
+	}
+	for dir := range named {
+		inRoot := s.dirs[path.Dir(dir)] != nil // such as a root's tests
+		if key, _ := family(dir); !inRoot && slices.ContainsFunc(layoutsOf(dir), func(layout string) bool { return shown[layout] }) {
+			s.families[key] = true
+		}
+	}
+}
+
+// layoutsOf describes how a directory names its environment: for those beside it, and for those in the directories beside its parent.
+// Only a suffix may follow any name, because a prefix is often a word, as in dev-tools.
+func layoutsOf(dir string) []string {
+	parent, name := path.Dir(dir), path.Base(dir)
+	env := envOfLabel(name)
+	if len(name) > len(env) && strings.HasSuffix(name, env) {
+		name = "*" + name[len(name)-len(env)-1:]
+	}
+	if parent == "." {
+		return []string{name}
+	}
+	return []string{path.Join(parent, name), siblingPath(parent, name)}
 }
 
 // envOfPath returns the environment that the innermost such directory names. Names like "demo"

@@ -173,8 +173,10 @@ type scanner struct {
 	families  map[string]bool // see family
 	namesEnvs bool            // some root's path or files name an environment
 
-	kubernetes     func() map[string]string // manifestDirs, which reads every YAML file
-	ownersProblems []string                 // why CODEOWNERS is not used
+	kubernetes     func() map[string]string   // manifestDirs, which reads every YAML file
+	lenders        func() map[string][]lender // indexLenders
+	alternatives   func() map[string]bool     // indexAlternatives
+	ownersProblems []string                   // why CODEOWNERS is not used
 }
 
 // Infer scans a checkout and writes nothing. The files of the result are known to load.
@@ -191,6 +193,8 @@ func Infer(o Options) (*Result, error) {
 	}}
 	s.tree = tfscan.NewTree(root.FS()) // it has its own limits
 	s.kubernetes = sync.OnceValue(s.manifestDirs)
+	s.lenders = sync.OnceValue(s.indexLenders)
+	s.alternatives = sync.OnceValue(s.indexAlternatives)
 	for _, step := range []func() error{s.readExisting, s.chooseBranch, s.scanDirs, s.checkGlobs} {
 		if err := step(); err != nil {
 			return nil, err
@@ -284,7 +288,7 @@ func (s *scanner) findRoots() error {
 		}
 	}
 	s.result.Roots = slices.DeleteFunc(s.result.Roots, func(r *Root) bool { return !s.parses(r.Dir, r.outline.VarProblem) })
-	return nil
+	return s.followWorkspaces()
 }
 
 // parses reports a directory's problem, if it has one.

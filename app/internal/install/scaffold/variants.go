@@ -29,7 +29,7 @@ var (
 
 // indexLooseFiles gives each var or backend file to the nearest configuration directory above
 // it. If there is none, it goes to the directory above its environment's folders, under a key
-// that ends in a slash. It never leaves a directory with roots, so no root gets a sibling's files.
+// that ends in a slash. It never leaves a directory with roots; see borrowBackends for a sibling's files.
 func (s *scanner) indexLooseFiles() {
 	s.loose = map[string][]string{}
 	s.peers = map[string]peers{}
@@ -104,6 +104,9 @@ func (s *scanner) fileSetsOf(d *directory) fileSets {
 			}
 		}
 	}
+	if len(sets.backends) == 0 {
+		s.borrowBackends(sets, d)
+	}
 	for _, files := range sets.vars { // a file such as common.tfvars comes first, so that the others override it
 		slices.SortStableFunc(files, func(a, b string) int { return min(1, len(labelOf(path.Base(a)))) - min(1, len(labelOf(path.Base(b)))) })
 	}
@@ -136,7 +139,7 @@ func (s *scanner) addFile(sets fileSets, d *directory, file, rel string, own boo
 		switch ofRoot := !own && s.dirs[path.Join(path.Dir(d.path), stem)] != nil && stem != ""; {
 		case ofRoot && folder != "" && stem != path.Base(d.path):
 			return
-		case !ofRoot && stem != "" && s.hasAlternative(file):
+		case !ofRoot && stem != "" && (s.hasAlternative(file) || own && s.alternatives()[siblingPath(d.path, rel)]):
 			if envOfLabel(folder) == "" && !regionName.MatchString(folder) {
 				label = stem
 			}
