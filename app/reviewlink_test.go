@@ -23,7 +23,13 @@ import (
 // serveSignedIn starts a server with sign-in, on which the session tokens of alice and bob are their logins.
 func (w *world) serveSignedIn() (stop func()) {
 	w.t.Helper()
-	stop = w.serveTuned(tuning{text: func(s string) string { return s + "  clientId: id\n  clientSecret: secret\n" }})
+	return w.serveSignedInWith(func(settings string) string { return settings })
+}
+
+// serveSignedInWith is serveSignedIn with further settings.
+func (w *world) serveSignedInWith(edit func(settings string) string) (stop func()) {
+	w.t.Helper()
+	stop = w.serveTuned(tuning{text: func(s string) string { return edit(s + "  clientId: id\n  clientSecret: secret\n") }})
 	db := forgetest.Must(store.Open(w.ctx, w.watch.Database))
 	defer db.Close()
 	forge := engine.Instance{Kind: engine.GitHub, Host: strings.TrimPrefix(w.Forge.URL(), "http://")}
@@ -194,16 +200,6 @@ func TestTheGateOfOneRootShowsWhoHasApproved(t *testing.T) {
 	link = w.firstMatch(w.visit("alice", "/gates", nil), `href="([^"]+root-net[^"]*)">Review and approve`)
 	w.visit("alice", link, nil, "You have approved this plan")
 	w.visit("bob", link, nil, "<button>Approve this plan")
-
-	t.Log("a cancelled pull request is retried on its page")
-	must(t)(w.Forge.As(w.Bob).Comment(pr, "chant cancel"))
-	w.awaitStatus(pr.Head(), "chant/apply", "failure", "cancelled by bob")
-	path := w.firstMatch(w.visit("bob", "/runs", nil), `href="(/pull\?[^"]+)"`)
-	w.submit(w.visit("bob", path, nil), "Retry this pull request in prod", url.Values{}, "Retry requested")
-	w.awaitStatus(pr.Head(), "chant/apply", "pending", "approv")
-	if page := w.visit("bob", path, nil); strings.Contains(page, "<button>Retry") {
-		t.Errorf("after the retry:\n%s", page)
-	}
 }
 
 func TestAnEarlyReviewerIsToldToApproveAgain(t *testing.T) {

@@ -59,7 +59,9 @@ func (s *site) seed(id int64, name string, status report.Status) engine.Repo {
 	plan, err := report.New(report.Plan, doc, nil)
 	must(t, err)
 	plan.Env, plan.PR, plan.Op, plan.Gate, plan.Base, plan.Head, plan.Status = "prod", new(1), "pr-1", "pr-apply", head, head, report.Planned
-	must(t, f.SavePlans(ctx, repo, 1, head, "main", head, []planning.PullPlan{{Set: a.Set, Report: plan}}, planning.Trust{}, func(*sql.Tx) error { return nil }))
+	planned := planning.PullPlan{Set: a.Set, Report: plan}
+	planned.Policy.Env.Name = plan.Env
+	must(t, f.SavePlans(ctx, repo, 1, head, "main", head, []planning.PullPlan{planned}, planning.Trust{}, func(*sql.Tx) error { return nil }))
 	must(t, f.SavePost(ctx, repo, "state:1", posting.Post{Hash: `[{"env":"prod","title":"Title","author":"carol","gate":{"approve":"chant approve"}}]`}))
 	must(t, f.Audit(ctx, repo, hosting.AuditRow{Action: "apply"}))
 	inbox := store.NewInbox(s.db, func(context.Context, *sql.Tx) (bool, error) { return false, nil })

@@ -190,6 +190,7 @@ func TestVisitorsInABrowser(t *testing.T) {
 }
 
 func everyPage(t *testing.T) {
+	t.Parallel()
 	tr := newTour(t, engine.GitHub, httptest.NewTLSServer)
 	tr.freeze()
 	b := browsertest.Start(t)
@@ -238,8 +239,9 @@ func (tr tour) freeze() {
 
 // The server neither plans nor applies such an environment, so it offers only to approve and to freeze.
 func pagesOfCI(t *testing.T) {
+	t.Parallel()
 	tr := newTour(t, engine.GitLab, httptest.NewServer)
-	const declaration = `{"name": "readers", "schema": 1, "minReader": "0.108.0", "x-bot": {"envs": [{"name": "prod", "branch": "main", "applyOnMerge": true, "execution": "ci"}]}}`
+	const declaration = `{"name": "readers", "schema": 1, "minReader": "0.108.0", "x-bot": {"envs": [{"name": "prod", "branch": "main", "execution": "ci"}]}}`
 	gittest.Write(t, tr.remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"chant.workspace.json": []byte(declaration)}})
 	for _, number := range []int{1, 2} {
 		tr.saveStates(tr.repo, number, pullview.PullState{Env: "prod", Title: "In CI", Execution: "ci", Planning: number == 2})
