@@ -111,7 +111,7 @@ func TestAnApplyIsCancelledAndRetriedOnThePages(t *testing.T) {
 	u.Look("run-applying")
 	u.press(`form[action$="/cancel"] button`)
 	u.reacted(p, approval, "+1")
-	u.status(p.head, "chant/apply", "failure", ":alice")
+	u.status(p.head, "chant/apply", "failure", "cancelled by alice")
 	u.WaitText("terraform_data.worker\tnot started")
 	u.shows("terraform_data.migration\tfailed")
 	u.Look("run-cancelled")
