@@ -37,14 +37,14 @@ func (r *Reconciler) Branch(ctx context.Context, client *repository.Client, bran
 	if err == nil {
 		places = b.Places(branch, r.DefaultEnv)
 	}
+	// People wait for their pull requests, so those go first.
+	wakeErr := r.wakePulls(ctx, client, branch, tip, places)
 	var storeErr error
 	if err == nil {
 		storeErr = gather.StoreFreezes(ctx, r.Poster.Posts, client, branch, places)
 	}
-	// People wait for their pull requests, so those go first.
-	wakeErr := r.wakePulls(ctx, client, branch, tip, places)
 	open, err = r.advance(ctx, client, branch, tip, b, err)
-	return open, errors.Join(storeErr, wakeErr, err)
+	return open, errors.Join(wakeErr, storeErr, err)
 }
 
 // advance queues the jobs of a branch that exists. err is that of reading its declaration.
