@@ -5,7 +5,9 @@
 package redact
 
 import (
+	"iter"
 	"regexp"
+	"slices"
 	"strings"
 	"unicode"
 )
@@ -25,6 +27,9 @@ type token struct {
 }
 
 func format(hint, expr string) token { return token{hint, regexp.MustCompile(expr)} }
+
+// privateKey is the hint of the only format that spans lines.
+const privateKey = "PRIVATE KEY-----"
 
 var tokens = [...]token{
 	format("AKIA", `\bAKIA[A-Z2-7]{16}\b`), // AWS access key ids
@@ -57,7 +62,7 @@ var tokens = [...]token{
 	format("AGE-SECRET-KEY-1", `\bAGE-SECRET-KEY-1[0-9A-Z]{58}\b`),
 	format("dckr_pat_", `\bdckr_pat_[A-Za-z0-9_-]{20,}`),
 	format("eyJ", `eyJ[A-Za-z0-9_-]{8,}\.eyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]*`), // JSON web tokens
-	format("PRIVATE KEY-----", `(?s)-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?(?:-----END [A-Z0-9 ]*PRIVATE KEY-----|$)`),
+	format(privateKey, `(?s)-----BEGIN [A-Z0-9 ]*PRIVATE KEY-----.*?(?:-----END [A-Z0-9 ]*PRIVATE KEY-----|$)`),
 }
 
 // Where only a part of what matches is the secret, the first group is kept.
@@ -79,21 +84,70 @@ var setting = regexp.MustCompile(`^("(required|optional|enabled|disabled|)"|\[\]
 // credentials in URLs and headers, and values assigned to secret names.
 func Text(s string) string {
 	for _, t := range tokens {
-		if strings.Contains(s, t.hint) {
+		switch {
+		case !strings.Contains(s, t.hint):
+		case t.hint == privateKey:
 			s = t.format.ReplaceAllString(s, Mark)
+		default:
+			s = inLinesWith(s, t.hint, t.format, Mark)
 		}
 	}
-	if strings.Contains(s, "://") {
-		s = userinfo.ReplaceAllString(s, "${1}"+Mark+"@")
+	s = inLinesWith(s, "://", userinfo, "${1}"+Mark+"@")
+	var b strings.Builder
+	for part := range statements(s) {
+		if mayNameSecret(part) {
+			part = hideNamed(part)
+		}
+		b.WriteString(part)
 	}
-	if strings.ContainsAny(s, ":= ") {
-		s = header.ReplaceAllString(s, "${1}"+Mark)
-		s = bearer.ReplaceAllString(s, "${1}"+Mark)
-		s = azure.ReplaceAllString(s, "${1}"+Mark)
-	}
-	if !strings.ContainsAny(s, ":=") {
+	return b.String()
+}
+
+// inLinesWith replaces a format that has a hint and no line break. Matching a whole plan would take seconds.
+func inLinesWith(s, hint string, format *regexp.Regexp, with string) string {
+	if !strings.Contains(s, hint) {
 		return s
 	}
+	var b strings.Builder
+	for line := range strings.Lines(s) {
+		if strings.Contains(line, hint) {
+			line = format.ReplaceAllString(line, with)
+		}
+		b.WriteString(line)
+	}
+	return b.String()
+}
+
+// statements cuts a text after the lines that cannot end between a name and its value.
+func statements(s string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		start, end := 0, 0
+		for line := range strings.Lines(s) {
+			end += len(line)
+			if end < len(s) && (len(line) < 2 || !strings.Contains(",{[}", line[len(line)-2:len(line)-1])) {
+				continue
+			}
+			if !yield(s[start:end]) {
+				return
+			}
+			start = end
+		}
+	}
+}
+
+// stems has a part of every name that hideNamed looks for. A long s matches an s where case is ignored.
+var stems = [...]string{"authorization", "basic", "bearer", "connection", "cookie", "credential", "dsn", "key", "pass", "pwd", "secret", "sig", "token", "ſ"}
+
+func mayNameSecret(s string) bool {
+	s = strings.ToLower(s)
+	return slices.ContainsFunc(stems[:], func(stem string) bool { return strings.Contains(s, stem) })
+}
+
+// hideNamed hides the values after the names of headers and secrets.
+func hideNamed(s string) string {
+	s = header.ReplaceAllString(s, "${1}"+Mark)
+	s = bearer.ReplaceAllString(s, "${1}"+Mark)
+	s = azure.ReplaceAllString(s, "${1}"+Mark)
 	return hideAssigned(s)
 }
 
@@ -123,7 +177,7 @@ func hideAssigned(s string) string {
 	}
 }
 
-// secretWord: a word that names a secret by itself.
+// secretWord: a word that names a secret by itself. Each of these, and each pair, needs one of the stems.
 func secretWord(w string) bool {
 	switch w {
 	case "password", "passwd", "passphrase", "passcode", "pwd", "secret", "secrets", "token", "tokens",
