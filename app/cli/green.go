@@ -306,7 +306,7 @@ func (c *checkout) newestGreen(ctx context.Context, line []git.Commit) (*lastGre
 	if err != nil || sha == "" {
 		return nil, err
 	}
-	refs, err := c.site.Clone.CITagsWhere(ctx, func(name string) bool { return name == green.GreenPrefix+sha })
+	refs, err := c.site.Clone.Tags(ctx, green.GreenPrefix+sha)
 	if err != nil {
 		return nil, err
 	}

@@ -37,6 +37,10 @@ type Clone struct {
 	trees     *treeCache
 	fetches   *fetchQueue
 	listed    *remoteRefs
+	deferred  deferredTags
+	receiver  receiver
+	packed    atomic.Pointer[packedFile]
+	lines     lineCache
 	account   atomic.Pointer[Person] // the result of auth.Account
 
 	submodules sync.Map                            // a *sync.Mutex for each cache directory
@@ -47,8 +51,10 @@ type Clone struct {
 // would destroy a ledger commit that is not pushed yet.
 const originRefspec = "+refs/heads/*:refs/remotes/origin/*"
 
+const ciTags = "refs/tags/ci/*"
+
 // ciTagRefspec makes a remotely deleted ci tag disappear here too.
-const ciTagRefspec = "+refs/tags/ci/*:refs/tags/ci/*"
+const ciTagRefspec = "+" + ciTags + ":" + ciTags
 
 // Open opens the bare clone in dir, making it when it is not there. It does not
 // talk to the remote: Fetch brings what is missing. One process at a time owns

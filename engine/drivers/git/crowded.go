@@ -23,6 +23,10 @@ func (c *Clone) crowded() bool {
 	if info, err := os.Stat(filepath.Join(c.gitDir(), "packed-refs")); err == nil && info.Size() >= crowd*packedBytes {
 		return true
 	}
+	return c.manyLooseTags()
+}
+
+func (c *Clone) manyLooseTags() bool {
 	dir, err := os.Open(filepath.Join(c.gitDir(), "refs", "tags", "ci", "green"))
 	if err != nil {
 		return false
@@ -90,18 +94,77 @@ func (c *Clone) openOutbox(ctx context.Context, sha, expected string) string {
 
 var errNotOneCommit = errors.New("the push is not of one commit")
 
-func (o outbox) addCommit(ctx context.Context, sha, expected string) error {
-	commit, ok := o.clone.readCommit(ctx, sha)
+// addition is an object that a commit adds. old is the version that it replaces, or "".
+type addition struct {
+	id, old string
+	isTree  bool
+}
+
+// additions lists the objects of a commit without parents, or those that a child of expected adds. The commit is first.
+func (c *Clone) additions(ctx context.Context, sha, expected string) ([]addition, error) {
+	commit, ok := c.readCommit(ctx, sha)
 	if !ok || !IsCommitID(sha) || len(commit.Parents) > 1 || commit.Parent != "" && commit.Parent != expected {
-		return errNotOneCommit
+		return nil, errNotOneCommit
 	}
 	var parent Commit
 	if commit.Parent != "" {
-		if parent, ok = o.clone.readCommit(ctx, commit.Parent); !ok {
-			return errNotOneCommit
+		if parent, ok = c.readCommit(ctx, commit.Parent); !ok {
+			return nil, errNotOneCommit
 		}
 	}
-	return errors.Join(o.copy(ctx, sha), o.copy(ctx, commit.Parent), o.addTree(ctx, commit.Tree, parent.Tree), o.endHistoryAt(commit.Parent))
+	return c.addTree(ctx, []addition{{id: sha, old: commit.Parent}}, commit.Tree, parent.Tree)
+}
+
+// addTree appends a tree, and what it has that its old version lacks.
+func (c *Clone) addTree(ctx context.Context, added []addition, id, oldID string) ([]addition, error) {
+	now, nowErr := c.readTree(ctx, id)
+	old, oldErr := c.readTree(ctx, oldID)
+	err := errors.Join(nowErr, oldErr)
+	added = append(added, addition{id: id, old: oldID, isTree: true})
+	for i, j := 0, 0; err == nil && i < len(now.starts); i++ {
+		for now.against(i, old, j) > 0 {
+			j++
+		}
+		var before string
+		if now.against(i, old, j) == 0 {
+			if slices.Equal(now.line(i), old.line(j)) {
+				continue
+			}
+			before = old.entry(j).oid
+		}
+		if e := now.entry(i); e.isTree() {
+			added, err = c.addTree(ctx, added, e.oid, before)
+		} else {
+			added = append(added, addition{id: e.oid, old: before})
+		}
+	}
+	return added, err
+}
+
+// objectOf reads an object. A tree is usually in the cache.
+func (c *Clone) objectOf(ctx context.Context, id string, isTree bool) (object, error) {
+	if !isTree {
+		return c.cat.contents(ctx, id)
+	}
+	t, err := c.readTree(ctx, id)
+	if err != nil {
+		return object{}, err
+	}
+	return object{oid: id, kind: "tree", data: t.raw}, nil
+}
+
+// addCommit also adds the old versions, which tell git what not to send.
+func (o outbox) addCommit(ctx context.Context, sha, expected string) error {
+	added, err := o.clone.additions(ctx, sha, expected)
+	if err != nil {
+		return err
+	}
+	for _, a := range added {
+		if err := errors.Join(o.copy(ctx, a.id, a.isTree), o.copy(ctx, a.old, a.isTree)); err != nil {
+			return err
+		}
+	}
+	return o.endHistoryAt(added[0].old)
 }
 
 // boundaryFile lists, like the shallow file of a clone, the commit whose parents an outbox lacks.
@@ -119,39 +182,11 @@ func (o outbox) endHistoryAt(id string) error {
 	return os.WriteFile(filepath.Join(o.dir, boundaryFile), []byte(id+"\n"), 0o600)
 }
 
-// addTree adds what a tree has and its old version lacks. The old trees tell git what not to send.
-func (o outbox) addTree(ctx context.Context, id, oldID string) error {
-	now, nowErr := o.clone.readTree(ctx, id)
-	old, oldErr := o.clone.readTree(ctx, oldID)
-	if err := errors.Join(nowErr, oldErr); err != nil {
-		return err
-	}
-	err := errors.Join(o.write(id, "tree", now.raw), o.write(oldID, "tree", old.raw))
-	for i, j := 0, 0; i < len(now.starts) && err == nil; i++ {
-		for now.against(i, old, j) > 0 {
-			j++
-		}
-		var before string
-		if now.against(i, old, j) == 0 {
-			if slices.Equal(now.line(i), old.line(j)) {
-				continue
-			}
-			before = old.entry(j).oid
-		}
-		if e := now.entry(i); e.isTree() {
-			err = o.addTree(ctx, e.oid, before)
-		} else {
-			err = errors.Join(o.copy(ctx, e.oid), o.copy(ctx, before))
-		}
-	}
-	return err
-}
-
-func (o outbox) copy(ctx context.Context, id string) error {
+func (o outbox) copy(ctx context.Context, id string, isTree bool) error {
 	if id == "" {
 		return nil
 	}
-	object, err := o.clone.cat.contents(ctx, id)
+	object, err := o.clone.objectOf(ctx, id, isTree)
 	if err != nil {
 		return err
 	}
@@ -159,9 +194,6 @@ func (o outbox) copy(ctx context.Context, id string) error {
 }
 
 func (o outbox) write(id, kind string, data []byte) error {
-	if id == "" {
-		return nil
-	}
 	path := filepath.Join(o.dir, id[:2], id[2:])
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err

@@ -15,7 +15,7 @@ import (
 // time; callers that wait for the same refspecs share the next one, which
 // starts after they asked. When the remote's refs are what they
 // were before the last fetch of the same refspecs, nothing is fetched. A ref
-// that is not there is ErrUnknownRevision.
+// that is not there is ErrUnknownRevision. The ci tags may be left to [Clone.UpdateTags].
 func (c *Clone) Fetch(ctx context.Context, refspecs ...string) error {
 	if c.remote == "" {
 		return errors.New("fetching: the repository has no remote")
@@ -24,6 +24,7 @@ func (c *Clone) Fetch(ctx context.Context, refspecs ...string) error {
 		refspecs = []string{"+refs/heads/*:refs/remotes/" + c.remote + "/*", ciTagRefspec}
 	}
 	c.mend(ctx)
+	refspecs = c.deferTags(refspecs)
 	asked, moved := c.ask(ctx, refspecs)
 	if !moved {
 		return nil
@@ -55,11 +56,19 @@ func (c *Clone) FetchCommit(ctx context.Context, commit, source, ref string) err
 }
 
 func (c *Clone) fetch(ctx context.Context, refspecs []string) error {
+	return c.fetchRefs(ctx, refspecs, slices.ContainsFunc(refspecs, isPattern))
+}
+
+func (c *Clone) fetchRefs(ctx context.Context, refspecs []string, prune bool) error {
 	args := []string{"fetch", "--quiet", "--no-tags", "--no-write-fetch-head", "--no-auto-maintenance", "--no-recurse-submodules"}
-	if slices.ContainsFunc(refspecs, func(spec string) bool { return strings.HasSuffix(spec, "*") }) {
+	if prune {
 		args = append(args, "--prune")
 	}
 	fetch := call{args: append(append(args, "--", c.remote), refspecs...), remote: true}
+	defer c.packTags(ctx)
+	if !prune && !slices.Contains(refspecs, ciTagRefspec) && c.fetchBesideTags(ctx, fetch) {
+		return c.health.fetched(nil)
+	}
 	res, err := c.run(ctx, fetch)
 	// A push from this clone also moves the tracking ref, possibly during the fetch.
 	for tries := 1; tries < 3 && err == nil && hasAny(string(res.Stderr), " but expected ", "incorrect old value", "reference already exists"); tries++ {

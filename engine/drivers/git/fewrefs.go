@@ -1,6 +1,7 @@
 package git
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -21,15 +22,53 @@ func (c *Clone) withoutPackedRefs(outbox string, moves []Move) []string {
 	if deletesTracked || !c.atTop || hasSetting(c.config, "includeif.", "") || hasSetting(c.config, "extensions.", "") {
 		return nil
 	}
+	return c.shareLooseRefs(outbox)
+}
+
+func (c *Clone) shareLooseRefs(dir string) []string {
 	share := func(name string) error {
-		return os.Symlink(filepath.Join(c.gitDir(), name), filepath.Join(outbox, name))
+		return os.Symlink(filepath.Join(c.gitDir(), name), filepath.Join(dir, name))
 	}
-	err := errors.Join(share("refs"), os.WriteFile(filepath.Join(outbox, "HEAD"), []byte("ref: refs/heads/chant/none\n"), 0o600))
+	err := errors.Join(share("refs"), os.WriteFile(filepath.Join(dir, "HEAD"), []byte("ref: refs/heads/chant/none\n"), 0o600))
 	if _, missing := os.Stat(filepath.Join(c.gitDir(), "logs")); missing == nil {
 		err = errors.Join(err, share("logs"))
 	}
 	if err != nil {
 		return nil
 	}
-	return []string{"GIT_DIR=" + outbox, "GIT_COMMON_DIR=" + c.gitDir()}
+	return []string{"GIT_DIR=" + dir, "GIT_COMMON_DIR=" + c.gitDir()}
+}
+
+// fetchBesideTags runs a fetch that deletes nothing where it sees no packed refs but the tracking refs. It
+// reports whether that was possible and succeeded.
+func (c *Clone) fetchBesideTags(ctx context.Context, fetch call) bool {
+	if !c.cache || !c.crowded() || hasSetting(c.config, "extensions.", "") {
+		return false
+	}
+	tracking, ok := c.packedRefs(trackingPrefix)
+	dir, err := os.MkdirTemp("", "chant-fetch-")
+	if err != nil {
+		return false
+	}
+	defer os.RemoveAll(dir)
+	var packed strings.Builder
+	for _, ref := range tracking {
+		packed.WriteString(ref.oid + " " + ref.name + "\n")
+	}
+	fetch.env = c.shareLooseRefs(dir)
+	if !ok || fetch.env == nil || os.WriteFile(filepath.Join(dir, "packed-refs"), []byte(packed.String()), 0o600) != nil {
+		return false
+	}
+	res, err := c.run(ctx, fetch)
+	return err == nil && res.ExitCode == 0
+}
+
+// packTags packs the refs of a clone of ours once it has many tags in files, which nothing can hide from git.
+func (c *Clone) packTags(ctx context.Context) {
+	if !c.cache || !c.manyLooseTags() {
+		return
+	}
+	c.health.packing.Add(1)
+	defer c.health.packing.Add(-1)
+	_, _ = c.git(ctx, "pack-refs", "--all") // it only saves time
 }

@@ -60,6 +60,11 @@ func (c *Clone) ListTree(ctx context.Context, commit, dir string) ([]TreeEntry, 
 // ListSubtree is ListTree from a tree's id; a directory that is not there is no
 // error.
 func (c *Clone) ListSubtree(ctx context.Context, tree, dir string) ([]TreeEntry, bool, error) {
+	return c.ListSubtreeFrom(ctx, tree, dir, "")
+}
+
+// ListSubtreeFrom is ListSubtree for the names with a start. It reads no other entry.
+func (c *Clone) ListSubtreeFrom(ctx context.Context, tree, dir, start string) ([]TreeEntry, bool, error) {
 	dir = cleanPath(dir)
 	if dir != "" {
 		e, found, err := c.lookup(ctx, tree, dir)
@@ -75,8 +80,12 @@ func (c *Clone) ListSubtree(ctx context.Context, tree, dir string) ([]TreeEntry,
 	if err != nil {
 		return nil, false, fmt.Errorf("listing %q: %w", dir, err)
 	}
-	list := make([]TreeEntry, 0, len(t.starts))
-	for _, e := range t.entries() {
+	list := []TreeEntry{}
+	for i, _ := t.place([]byte(start), false); i < len(t.starts); i++ {
+		e := t.entry(i)
+		if !strings.HasPrefix(e.name, start) {
+			break
+		}
 		list = append(list, treeEntry(e, dir))
 	}
 	return list, true, nil

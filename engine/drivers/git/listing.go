@@ -43,7 +43,6 @@ func newRemoteRefs() *remoteRefs {
 	return &remoteRefs{
 		before: map[string]listing{},
 		client: &http.Client{
-			Timeout: listingTimeout,
 			// A redirect would show the credentials to somebody else.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
@@ -110,25 +109,47 @@ func (c *Clone) fetchMoved(ctx context.Context, refspecs []string, a answer) err
 }
 
 // fetchOutdated leaves out, in a crowded clone, the refspecs that would bring nothing.
-func (c *Clone) fetchOutdated(ctx context.Context, refspecs []string, now []listing) (err error) {
+func (c *Clone) fetchOutdated(ctx context.Context, refspecs []string, now []listing) error {
+	if !c.crowded() {
+		return c.fetch(ctx, refspecs)
+	}
+	if now == nil {
+		outdated, err := c.outdated(ctx, refspecs)
+		if err != nil || len(outdated) == 0 {
+			return err
+		}
+		return c.fetch(ctx, outdated)
+	}
 	var outdated []string
-	switch {
-	case !c.crowded():
-		outdated = refspecs
-	case now == nil:
-		outdated, err = c.outdated(ctx, refspecs)
-	default:
-		for i, spec := range refspecs {
-			if !c.holds(ctx, spec, now[i].lines) {
-				outdated = append(outdated, spec)
-			}
+	prune := false
+	for i, spec := range refspecs {
+		if !c.holds(ctx, spec, now[i].lines) {
+			outdated = append(outdated, spec)
+			prune = prune || c.mayPrune(ctx, spec, now[i].lines)
 		}
 	}
-	if err != nil || len(outdated) == 0 {
-		return err
+	if len(outdated) == 0 {
+		return nil
 	}
-	return c.fetch(ctx, outdated)
+	return c.fetchRefs(ctx, outdated, prune)
 }
+
+// mayPrune reports whether a pattern has a ref here that a listing lacks.
+func (c *Clone) mayPrune(ctx context.Context, spec, lines string) bool {
+	if !isPattern(spec) {
+		return false
+	}
+	source, target, _ := strings.Cut(strings.TrimPrefix(spec, "+"), ":")
+	there := listedRefs(lines, source)
+	source, target = strings.TrimSuffix(source, "*"), strings.TrimSuffix(target, "*")
+	here, err := c.localRefs(ctx, target)
+	return err != nil || slices.ContainsFunc(here, func(ours namedRef) bool {
+		_, found := slices.BinarySearchFunc(there, namedRef{name: source + ours.name[len(target):]}, byName)
+		return !found
+	})
+}
+
+func isPattern(spec string) bool { return strings.HasSuffix(spec, "*") }
 
 // recall fills in what is not known of before, and what was made to be forgotten,
 // where the refs here are those the remote lists.
@@ -199,7 +220,7 @@ func (c *Clone) point(ctx context.Context, refspecs []string, before, now []list
 		if object == "" {
 			return false
 		}
-		out, err := c.git(ctx, "for-each-ref", "--count=1", "--points-at="+object)
+		out, err := c.git(ctx, "for-each-ref", "--count=1", "--points-at="+object, "refs/remotes", "refs/heads", "refs/chant")
 		if err != nil || len(out) == 0 {
 			return false
 		}
@@ -274,73 +295,100 @@ func matches(pattern, ref string) bool {
 	return pattern == ref || wild && strings.HasPrefix(ref, prefix)
 }
 
+// canList reports whether the remote can be asked without git.
+func (c *Clone) canList() bool {
+	c.listed.mu.Lock()
+	defer c.listed.mu.Unlock()
+	return c.owned && !c.listed.off && (strings.HasPrefix(c.remoteURL(), "http://") || strings.HasPrefix(c.remoteURL(), "https://"))
+}
+
 // list is the remote's answer for the sources of refspecs, nil when it cannot
-// be had this way. It is only compared, never believed: what is wrong with the
-// remote, the fetch that follows says.
+// be had this way. What is wrong with the remote, the fetch that follows says.
 func (c *Clone) list(ctx context.Context, refspecs []string) []listing {
-	if !c.owned || !strings.HasPrefix(c.remoteURL(), "http://") && !strings.HasPrefix(c.remoteURL(), "https://") {
+	sources := make([]string, len(refspecs))
+	for i, spec := range refspecs {
+		sources[i], _, _ = strings.Cut(strings.TrimPrefix(spec, "+"), ":")
+	}
+	lines, listed := c.listLines(ctx, sources)
+	if !listed {
 		return nil
+	}
+	texts := make([]strings.Builder, len(sources))
+	for _, line := range lines {
+		_, rest, _ := strings.Cut(strings.TrimSpace(line), " ")
+		ref, _, _ := strings.Cut(rest, " ")
+		for i, source := range sources {
+			if matches(source, ref) {
+				texts[i].WriteString(line)
+			}
+		}
+	}
+	out := make([]listing, len(sources))
+	for i := range texts {
+		out[i] = listing{known: true, lines: texts[i].String()}
+	}
+	return out
+}
+
+// listLines returns the remote's lines for some refs or patterns. It may have others too.
+func (c *Clone) listLines(ctx context.Context, patterns []string) (lines []string, listed bool) {
+	if !c.canList() {
+		return nil, false
 	}
 	var body strings.Builder
 	packet(&body, "command=ls-refs\n")
 	body.WriteString("0001")
 	packet(&body, "peel\n")
-	sources := make([]string, len(refspecs))
-	for i, spec := range refspecs {
-		sources[i], _, _ = strings.Cut(strings.TrimPrefix(spec, "+"), ":")
-		if !strings.HasPrefix(sources[i], "refs/") {
-			return nil
+	for _, pattern := range patterns {
+		if !strings.HasPrefix(pattern, "refs/") {
+			return nil, false
 		}
-		packet(&body, "ref-prefix "+strings.TrimSuffix(sources[i], "*")+"\n")
+		packet(&body, "ref-prefix "+strings.TrimSuffix(pattern, "*")+"\n")
 	}
 	body.WriteString("0000")
 	text, err := c.postListing(ctx, body.String())
-	if err != nil {
-		return nil
+	if err != nil || len(text) == maxListing {
+		return nil, false
 	}
-	lines, whole := packets(text)
-	if !whole {
+	lines, listed = packets(text)
+	if !listed {
 		c.listed.mu.Lock()
 		defer c.listed.mu.Unlock()
 		c.listed.off = true
-		return nil
 	}
-	out := make([]listing, len(sources))
-	for i, source := range sources {
-		out[i].known = true
-		for _, line := range lines {
-			if fields := strings.Fields(line); len(fields) > 1 && matches(source, fields[1]) {
-				out[i].lines += line
-			}
-		}
-	}
-	return out
+	return lines, listed
 }
 
 // packet writes one line of git's protocol: its length in hex, itself included.
 func packet(b *strings.Builder, line string) { fmt.Fprintf(b, "%04x%s", len(line)+4, line) }
 
+// request returns one to the remote, with credentials.
+func (c *Clone) request(ctx context.Context, method, path string, body io.Reader) (*http.Request, error) {
+	req, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(c.remoteURL(), "/")+"/"+path, body)
+	if err != nil {
+		return nil, err
+	}
+	req.Header.Set("User-Agent", "git/2 (chant)")
+	if c.auth.Header == nil {
+		return req, nil
+	}
+	header, err := c.auth.Header(ctx)
+	if name, value, found := strings.Cut(header, ":"); found {
+		req.Header.Set(name, strings.TrimSpace(value))
+	}
+	return req, err
+}
+
 func (c *Clone) postListing(ctx context.Context, body string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, listingTimeout)
 	defer cancel()
-	url := strings.TrimSuffix(c.remoteURL(), "/") + "/git-upload-pack"
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, url, strings.NewReader(body))
+	req, err := c.request(ctx, http.MethodPost, "git-upload-pack", strings.NewReader(body))
 	if err != nil {
 		return "", err
 	}
 	req.Header.Set("Git-Protocol", "version=2")
 	req.Header.Set("Content-Type", "application/x-git-upload-pack-request")
 	req.Header.Set("Accept", "application/x-git-upload-pack-result")
-	req.Header.Set("User-Agent", "git/2 (chant)")
-	if c.auth.Header != nil {
-		header, err := c.auth.Header(ctx)
-		if err != nil {
-			return "", err
-		}
-		if name, value, found := strings.Cut(header, ":"); found {
-			req.Header.Set(name, strings.TrimSpace(value))
-		}
-	}
 	resp, err := c.listed.client.Do(req)
 	if err != nil {
 		return "", err

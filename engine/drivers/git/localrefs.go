@@ -1,8 +1,6 @@
 package git
 
 import (
-	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"io"
@@ -12,6 +10,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"sort"
 	"strings"
 )
 
@@ -32,9 +31,9 @@ func (c *Clone) localRefsWhere(ctx context.Context, prefix string, want func(ref
 	}
 	loose := map[string]string{}
 	// Packing moves refs from files into packed-refs, so this order misses none.
-	if isRepository(c.gitDir()) && !hasSetting(c.config, "extensions.refstorage", "") && c.looseRefs(path.Dir(prefix), prefix, want, loose) {
-		if packed, ok := c.packedRefs(prefix, want); ok {
-			return overlaid(packed, loose), nil
+	if c.hasRefFiles() && c.looseRefs(path.Dir(prefix), prefix, want, loose) {
+		if packed, ok := c.packedRefs(prefix); ok {
+			return overlaid(slices.DeleteFunc(slices.Clone(packed), func(ref namedRef) bool { return !want(ref.name) }), loose), nil
 		}
 	}
 	var refs []namedRef
@@ -45,6 +44,49 @@ func (c *Clone) localRefsWhere(ctx context.Context, prefix string, want func(ref
 		}
 	}
 	return refs, err
+}
+
+func (c *Clone) hasRefFiles() bool {
+	return isRepository(c.gitDir()) && !hasSetting(c.config, "extensions.refstorage", "")
+}
+
+// namedRefs returns the objects of those refs that are here. The cost does not depend on the number of others.
+func (c *Clone) namedRefs(ctx context.Context, refs []string) (map[string]string, error) {
+	wanted := make(map[string]bool, len(refs))
+	for _, ref := range refs {
+		wanted[ref] = true
+	}
+	want := func(ref string) bool { return wanted[ref] }
+	objects := map[string]string{}
+	if c.hasRefFiles() && c.readNamed(refs, want, objects) {
+		return objects, context.Cause(ctx)
+	}
+	found, err := c.localRefsWhere(ctx, "refs/", want)
+	clear(objects)
+	for _, ref := range found {
+		objects[ref.name] = ref.oid
+	}
+	return objects, err
+}
+
+// readNamed adds some refs from the files. It reports false if git must read them.
+func (c *Clone) readNamed(refs []string, want func(string) bool, objects map[string]string) bool {
+	dirs := map[string]bool{}
+	for _, ref := range refs {
+		dirs[path.Dir(ref)] = true
+	}
+	for dir := range dirs {
+		if !c.looseRefs(dir, dir+"/", want, objects) {
+			return false
+		}
+	}
+	packed, ok := c.packedRefs("")
+	for _, ref := range refs {
+		if i, found := slices.BinarySearchFunc(packed, namedRef{name: ref}, byName); found && objects[ref] == "" {
+			objects[ref] = packed[i].oid
+		}
+	}
+	return ok
 }
 
 // overlaid merges the loose refs into the sorted packed ones, which they replace.
@@ -92,33 +134,59 @@ func (c *Clone) looseRefs(dir, prefix string, want func(string) bool, refs map[s
 	return true
 }
 
-// packedRefs returns the packed refs, sorted. It reports false if git must read them.
-func (c *Clone) packedRefs(prefix string, want func(string) bool) (refs []namedRef, ok bool) {
+// packedFile is one version of packed-refs. Git replaces the file to change it.
+type packedFile struct {
+	info  fs.FileInfo
+	refs  []namedRef // sorted
+	valid bool
+}
+
+func (p *packedFile) is(info fs.FileInfo) bool {
+	return p != nil && os.SameFile(p.info, info) && p.info.Size() == info.Size() && p.info.ModTime().Equal(info.ModTime())
+}
+
+// packedRefs returns the packed refs with a prefix, sorted. They are shared, so they must not be changed. It
+// reports false if git must read them.
+func (c *Clone) packedRefs(prefix string) (refs []namedRef, ok bool) {
 	file, err := os.Open(filepath.Join(c.gitDir(), "packed-refs"))
 	if err != nil {
 		return nil, errors.Is(err, fs.ErrNotExist)
 	}
 	defer func() { _ = file.Close() }()
-	wanted, lines := []byte(prefix), bufio.NewReaderSize(file, 64<<10)
-	for {
-		line, err := lines.ReadSlice('\n')
-		if err != nil {
-			slices.SortStableFunc(refs, byName)
-			refs = slices.CompactFunc(refs, func(a, b namedRef) bool { return a.name == b.name })
-			return refs, errors.Is(err, io.EOF) && len(line) == 0
-		}
-		if _, name, _ := bytes.Cut(line, []byte(" ")); !bytes.HasPrefix(name, wanted) {
-			continue
-		}
-		oid, ref, _ := strings.Cut(string(line[:len(line)-1]), " ")
-		if !want(ref) {
-			continue
-		}
-		if !IsCommitID(oid) || !validRef(ref) {
+	info, err := file.Stat()
+	if err != nil {
+		return nil, false
+	}
+	packed := c.packed.Load()
+	if !packed.is(info) {
+		var text strings.Builder
+		text.Grow(int(info.Size()))
+		if _, err := io.Copy(&text, file); err != nil {
 			return nil, false
+		}
+		packed = parsePacked(info, text.String())
+		c.packed.Store(packed)
+	}
+	first, _ := slices.BinarySearchFunc(packed.refs, namedRef{name: prefix}, byName)
+	refs = packed.refs[first:]
+	return refs[:sort.Search(len(refs), func(i int) bool { return !strings.HasPrefix(refs[i].name, prefix) })], packed.valid
+}
+
+func parsePacked(info fs.FileInfo, text string) *packedFile {
+	var refs []namedRef
+	for line := range strings.Lines(text) {
+		line, whole := strings.CutSuffix(line, "\n")
+		if whole && (strings.HasPrefix(line, "#") || strings.HasPrefix(line, "^")) {
+			continue
+		}
+		oid, ref, _ := strings.Cut(line, " ")
+		if !whole || !IsCommitID(oid) || !validRef(ref) {
+			return &packedFile{info: info}
 		}
 		refs = append(refs, namedRef{ref, oid})
 	}
+	slices.SortStableFunc(refs, byName)
+	return &packedFile{info: info, refs: slices.CompactFunc(refs, func(a, b namedRef) bool { return a.name == b.name }), valid: true}
 }
 
 // validRef applies the rules of git-check-ref-format(1) to a name below refs/.

@@ -116,13 +116,17 @@ var compressors [zlib.BestSpeed + 1]sync.Pool
 
 // deflate writes an object in the format of a loose file.
 func deflate(w io.Writer, level int, kind string, data []byte) error {
+	return compress(w, level, objectHeader(kind, data), data)
+}
+
+func compress(w io.Writer, level int, header string, data []byte) error {
 	z, found := compressors[level].Get().(*zlib.Writer)
 	if !found {
 		z, _ = zlib.NewWriterLevel(w, level) // the level is valid
 	}
 	defer compressors[level].Put(z)
 	z.Reset(w)
-	_, headErr := io.WriteString(z, objectHeader(kind, data))
+	_, headErr := io.WriteString(z, header)
 	_, dataErr := z.Write(data)
 	return errors.Join(headErr, dataErr, z.Close())
 }

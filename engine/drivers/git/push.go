@@ -31,6 +31,13 @@ func (c *Clone) push(ctx context.Context, moves []Move, option string, settings 
 	}
 	c.listed.forget()
 	defer c.listed.forget()
+	pushed, err := c.pushDirectly(ctx, moves, option)
+	if err != nil {
+		return fmt.Errorf("pushing %s: %w", ref, err)
+	}
+	if pushed {
+		return nil
+	}
 	var flags []string
 	if option != "" {
 		flags = append(flags, "--push-option="+option)

@@ -13,18 +13,29 @@ import (
 // maxTagDepth bounds tags of tags.
 const maxTagDepth = 8
 
-// CITags lists the tags under ci/ that are here, sorted by name. A tag that
-// peels to no commit is listed with an empty Commit.
+// CITags lists the tags under ci/, sorted by name. They are at least as new as the last fetch that named them.
+// A tag that peels to no commit is listed with an empty Commit.
 func (c *Clone) CITags(ctx context.Context) ([]TagRef, error) {
-	return c.CITagsWhere(ctx, func(string) bool { return true })
-}
-
-// CITagsWhere is CITags for only the names that want accepts. It reads no other tag.
-func (c *Clone) CITagsWhere(ctx context.Context, want func(name string) bool) ([]TagRef, error) {
-	refs, err := c.localRefsWhere(ctx, "refs/tags/ci/", func(ref string) bool { return want(strings.TrimPrefix(ref, "refs/tags/")) })
+	if err := c.updateAllTags(ctx); err != nil {
+		return nil, err
+	}
+	refs, err := c.localRefs(ctx, "refs/tags/ci/")
 	if err != nil {
 		return nil, fmt.Errorf("listing ci tags: %w", err)
 	}
+	return c.readTags(ctx, refs)
+}
+
+// Tags returns those of some ci tags that are here, sorted by name. Call [Clone.UpdateTags] first.
+func (c *Clone) Tags(ctx context.Context, names ...string) ([]TagRef, error) {
+	objects, err := c.namedRefs(ctx, tagRefs(names))
+	if err != nil {
+		return nil, fmt.Errorf("listing ci tags: %w", err)
+	}
+	return c.readTags(ctx, overlaid(nil, objects))
+}
+
+func (c *Clone) readTags(ctx context.Context, refs []namedRef) ([]TagRef, error) {
 	var tags []TagRef
 	for _, ref := range refs {
 		tag, err := c.tagAt(ctx, ref.oid)

@@ -111,9 +111,12 @@ func (s *Snapshot) Read(path string) ([]byte, bool, error) {
 
 // List names what a directory holds, sorted; a directory in it ends in "/". A
 // directory that is not there is empty. "" is the root.
-func (s *Snapshot) List(dir string) ([]string, error) {
+func (s *Snapshot) List(dir string) ([]string, error) { return s.ListFrom(dir, "") }
+
+// ListFrom is List for the names with a start.
+func (s *Snapshot) ListFrom(dir, start string) ([]string, error) {
 	dir = strings.Trim(dir, "/")
-	entries, _, err := s.clone.ListSubtree(s.ctx, s.tree, dir)
+	entries, _, err := s.clone.ListSubtreeFrom(s.ctx, s.tree, dir, start)
 	if err != nil {
 		return nil, fmt.Errorf("listing %s on %s: %w", dir, Branch, err)
 	}
@@ -133,7 +136,7 @@ func (s *Snapshot) List(dir string) ([]string, error) {
 		names[name] = true
 	}
 	for _, path := range slices.AppendSeq(slices.Collect(maps.Keys(s.added)), maps.Keys(s.restored)) {
-		if rest, below := strings.CutPrefix(path, prefix); below {
+		if rest, below := strings.CutPrefix(path, prefix); below && strings.HasPrefix(rest, start) {
 			if first, _, deeper := strings.Cut(rest, "/"); deeper {
 				names[first+"/"] = true
 			} else {

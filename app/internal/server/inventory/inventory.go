@@ -188,6 +188,7 @@ func (repo *Repo) fetch(ctx context.Context, branch string) (repository.Bound, e
 		if _, err := site.TipOf(fetching, branch); errors.Is(err, repository.ErrGone) {
 			return repository.Bound{}, err
 		}
+		site.Unreachable = true
 		repo.Problems = append(repo.Problems, "Cannot fetch "+branch+" or verify the ledger, so this page may be outdated.")
 	}
 	snap, err := site.Ledger.Offline(ctx)

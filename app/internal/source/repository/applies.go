@@ -36,7 +36,7 @@ func ReadApplies(snap *ledger.Snapshot, prefix, env, commit string) ([]record.Ap
 // FirstWith returns the record of the first apply after which no member had a commit left to apply, or nil.
 // line is the branch, newest first.
 func FirstWith(snap *ledger.Snapshot, prefix, env string, line []git.Commit, commit string) (*record.Apply, error) {
-	for _, c := range slices.Backward(line[:1+slices.Index(SHAs(line), commit)]) {
+	for _, c := range slices.Backward(line[:1+IndexOf(line, commit)]) {
 		applies, err := ReadApplies(snap, prefix, env, c.SHA)
 		if i := slices.IndexFunc(applies, func(a record.Apply) bool { return !slices.Contains(a.Pending, commit) }); i >= 0 {
 			return &applies[i], nil
@@ -51,8 +51,8 @@ func FirstWith(snap *ledger.Snapshot, prefix, env string, line []git.Commit, com
 // because a missing one can only make an approval cover less.
 func ReadChanges(snap *ledger.Snapshot, prefix, env, commit string) (runs []record.Changes, _ error) {
 	dir := path.Dir(record.ChangesPath(prefix, env, commit, ""))
-	names, err := snap.List(dir)
-	for _, name := range slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, commit) }) {
+	names, err := snap.ListFrom(dir, commit)
+	for _, name := range names {
 		data, _, err := snap.Read(path.Join(dir, name))
 		if err != nil {
 			return nil, err

@@ -63,7 +63,8 @@ func PlannedMerge(ctx context.Context, s *Site, number int, base, head string) (
 	return commit, conflicts, err
 }
 
-// History is a fetched branch's tip and mainline, newest first. An environment has its own; see MainlineOf.
+// History is a fetched branch's tip and mainline, newest first, which must not be changed. An
+// environment has its own; see MainlineOf.
 func (s *Site) History(ctx context.Context, branch string) (tip string, line []git.Commit, err error) {
 	if tip, err = s.Clone.Resolve(ctx, s.BranchRef(branch)); err != nil {
 		return "", nil, err
@@ -72,7 +73,7 @@ func (s *Site) History(ctx context.Context, branch string) (tip string, line []g
 	if err != nil {
 		return "", nil, err
 	}
-	line, err = m.Walk(ctx, tip, git.Walk{})
+	line, err = m.Whole(ctx, tip)
 	return tip, line, err
 }
 
@@ -246,7 +247,7 @@ func (s *Site) Carriers(ctx context.Context, branch, merge string) ([]git.Commit
 	if err != nil {
 		return nil, green.Counting{}, err
 	}
-	line = line[:slices.Index(SHAs(line), merge)+1]
+	line = line[:IndexOf(line, merge)+1]
 	tags, err := TagsOf(ctx, s, SHAs(line)...)
 	return line, green.Count(tags, SHAs(line)), err
 }

@@ -67,9 +67,18 @@ func (m Mainline) Through(commit string) Mainline {
 	return m
 }
 
-// Of returns the whole mainline of a fetched branch, newest first.
+// Of returns the whole mainline of a fetched branch, newest first. It is shared, so it must not be changed.
 func (m Mainline) Of(ctx context.Context, branch string) ([]git.Commit, error) {
-	return m.Walk(ctx, m.client.BranchRef(branch), git.Walk{})
+	return m.Whole(ctx, m.client.BranchRef(branch))
+}
+
+// Whole is [Mainline.Of] for any revision.
+func (m Mainline) Whole(ctx context.Context, tip string) ([]git.Commit, error) {
+	line, err := m.client.Clone.Line(ctx, tip)
+	if err != nil {
+		return nil, err
+	}
+	return m.correct(ctx, line, git.Walk{})
 }
 
 // Walk is [git.Clone.FirstParents] along the mainline, by w.Stop and w.Max. The Parent of each
@@ -146,12 +155,12 @@ func (m Mainline) Unclaimed(ctx context.Context, merge git.Commit) ([]git.Commit
 		return nil, err
 	}
 	marks, marksErr := m.marks()
-	line, err := m.Walk(ctx, merge.Parent, git.Walk{})
+	line, err := m.Whole(ctx, merge.Parent)
 	end := slices.IndexFunc(line, func(c git.Commit) bool {
 		isPart := func(r record.Merge) bool { return r.PartOf == merge.SHA }
 		return marks[c.SHA] != 0 && !slices.ContainsFunc(m.recordsOf(c.SHA), isPart)
 	})
-	return line[:max(end, 0)], errors.Join(marksErr, err)
+	return slices.Clone(line[:max(end, 0)]), errors.Join(marksErr, err)
 }
 
 func (m Mainline) withSnapshot(ctx context.Context) (_ Mainline, err error) {
@@ -217,6 +226,21 @@ func (m Mainline) mayTurn(ctx context.Context, line []git.Commit, stop string) (
 		merged, err := m.client.Clone.Merged(ctx, line)
 		return err == nil && (slices.Contains(merged, stop) || m.mayMark(merged)), err
 	}
+	key := m.straightKey(line, stop)
+	known, found := knownStraight.Get(key)
+	if !found || !m.staysStraight(ctx, line, known) {
+		if turns, err := m.bringsMarked(ctx, line, stop); err != nil || turns {
+			return turns, err
+		}
+	}
+	if key != "" {
+		knownStraight.Add(key, straight{top: line[0].SHA, ledger: m.snap.Version()})
+	}
+	return false, nil
+}
+
+// bringsMarked is [Mainline.mayTurn] from a list of all records.
+func (m Mainline) bringsMarked(ctx context.Context, line []git.Commit, stop string) (bool, error) {
 	elsewhere, err := m.marksTo(stop)
 	for _, c := range line {
 		delete(elsewhere, c.SHA)
@@ -229,9 +253,10 @@ func (m Mainline) mayTurn(ctx context.Context, line []git.Commit, stop string) (
 	return slices.ContainsFunc(merged, func(commit string) bool { return elsewhere[commit] != 0 }), err
 }
 
+// mergesIn counts up to manyMerges.
 func mergesIn(line []git.Commit) (n int) {
-	for _, c := range line {
-		if len(c.Parents) > 1 {
+	for i := 0; i < len(line) && n < manyMerges; i++ {
+		if len(line[i].Parents) > 1 {
 			n++
 		}
 	}
@@ -345,7 +370,7 @@ const afterEveryRecord = "9999-12-31T00:00:00.000Z"
 
 // commitsWith lists the commits that have a record of one kind.
 func commitsWith(snap *ledger.Snapshot, pathOf func(prefix, env, sha string) string, prefix, env string) (commits []string, _ error) {
-	dir := path.Dir(path.Dir(pathOf(prefix, env, "00")))
+	dir := ShardsOf(pathOf(prefix, env, "00"))
 	shards, err := snap.List(dir)
 	if err != nil {
 		return nil, err

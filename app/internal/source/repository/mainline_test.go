@@ -97,6 +97,38 @@ func TestEachEnvironmentHasTheMainlineOfItsRecords(t *testing.T) {
 	check("without a ledger", "head>update update>own own>start start>", line, err)
 }
 
+// What is remembered of a long, straight history must not hide a later turn.
+func TestALongMainlineFollowsNewRecordsAndMerges(t *testing.T) {
+	t.Parallel()
+	remote := gittest.Bare(t)
+	tip := addMerges(t, remote, gittest.Write(t, remote, gittest.Commit{Branch: "main"}), 300)
+	site := stagetest.NewSite(t, remote)
+	passes := func(env, recorded string) bool {
+		t.Helper()
+		gittest.Write(t, remote, gittest.Commit{Branch: ledger.Branch, Files: map[string][]byte{record.MergePath("", env, recorded): []byte("{}")}})
+		stagetest.Must(t, repository.FetchWithLedger(t.Context(), site, "long"))
+		snap, err := site.Ledger.Fetched(t.Context())
+		stagetest.Must(t, err)
+		line, err := repository.MainlineOf(site, snap, env, "").Of(t.Context(), "long")
+		stagetest.Must(t, err)
+		return repository.IndexOf(line, recorded) >= 0
+	}
+	if !passes("prod", tip) || !passes("dev", tip) {
+		t.Fatal("the mainline lacks its tip")
+	}
+	if !passes("prod", gittest.Run(t, remote, "rev-parse", "long~100^2")) {
+		t.Error("the mainline ignores a new record of an old second parent")
+	}
+	side := gittest.Write(t, remote, gittest.Commit{Branch: "side", From: tip})
+	if passes("dev", side) {
+		t.Fatal("the mainline has another branch's commit")
+	}
+	gittest.Write(t, remote, gittest.Commit{Branch: "long", Merge: []string{side}})
+	if !passes("dev", side) {
+		t.Error("the mainline ignores a new merge of a recorded commit")
+	}
+}
+
 // addMerges adds n merges to a commit, on the branch "long", and returns the last.
 func addMerges(t *testing.T, remote, commit string, n int) string {
 	t.Helper()

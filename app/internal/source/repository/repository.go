@@ -28,6 +28,8 @@ type Client struct {
 	SharedAccount bool
 	// Pipeline is the GitLab head pipeline of the open pull request being settled, or 0.
 	Pipeline int64
+	// Unreachable makes a page that could not fetch read the tags as the clone has them. No decision may set it.
+	Unreachable bool
 
 	server    Server
 	fetched   map[string]bool

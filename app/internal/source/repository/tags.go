@@ -2,7 +2,6 @@ package repository
 
 import (
 	"context"
-	"path"
 	"slices"
 
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -11,11 +10,16 @@ import (
 
 // TagsOf returns the green and revoked tags that name some commits. No other tag says anything about them.
 func TagsOf(ctx context.Context, s *Site, commits ...string) ([]green.Tag, error) {
-	wanted := make(map[string]bool, len(commits))
+	names := make([]string, 0, 2*len(commits))
 	for _, sha := range commits {
-		wanted[sha] = true
+		names = append(names, green.GreenPrefix+sha, green.RevokedPrefix+sha)
 	}
-	return greenTags(s.Clone.CITagsWhere(ctx, func(name string) bool { return wanted[path.Base(name)] }))
+	if !s.Unreachable {
+		if err := s.Clone.UpdateTags(ctx, names...); err != nil {
+			return nil, err
+		}
+	}
+	return greenTags(s.Clone.Tags(ctx, names...))
 }
 
 // TagsUntil returns the tags of a line's newest commits. It reads further down until they are enough.

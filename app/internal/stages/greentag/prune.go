@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 	"time"
@@ -99,9 +98,11 @@ func recordPrunable(ctx context.Context, st *stage.Stage, site *repository.Site,
 	if err != nil {
 		return nil, err
 	}
-	return site.Clone.CITagsWhere(ctx, func(name string) bool {
-		return strings.HasPrefix(name, green.GreenPrefix) && slices.Contains(commits, path.Base(name))
-	})
+	names := make([]string, len(commits))
+	for i, commit := range commits {
+		names[i] = green.GreenPrefix + commit
+	}
+	return site.Clone.Tags(ctx, names...)
 }
 
 // neededCommits returns those that the environments have last applied or started from. Without declared

@@ -30,7 +30,7 @@ func (in TickInput) candidates(ctx context.Context, now time.Time) ([]string, []
 	}
 	tagged := green.TaggedSince(tags, since)
 	var commits []string
-	isGreen, waiting := green.Count(tags, repository.SHAs(line)).Green, true
+	isGreen, waiting := green.Count(tags, repository.SHAs(line[:min(len(line), maxWaiting)])).Green, true
 	for i, c := range line {
 		waiting = waiting && i < maxWaiting && !isGreen[c.SHA]
 		due := !c.CommitterTime.Before(since) || tagged[c.SHA] || waiting && i == 0

@@ -1,0 +1,184 @@
+package git
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// git push starts by reading every ref of the remote, and no version of the protocol can ask for fewer. So a
+// crowded clone of ours sends a small push itself (gitprotocol-pack). Only its success is believed: after
+// a refusal, git pushes again and reports why.
+
+const (
+	maxDirectPack = 1 << 20 // bytes
+	directTimeout = time.Minute
+	// directPause is how long git does all pushes after one had no answer, in case this way is the cause.
+	directPause = time.Hour
+)
+
+// receiver is what is known about the remote's git-receive-pack.
+type receiver struct {
+	mu           sync.Mutex
+	capabilities []string // nil until it was asked
+	unanswered   time.Time
+}
+
+// pushDirectly reports whether the remote has made the moves. Without an error, false means that it has made none.
+func (c *Clone) pushDirectly(ctx context.Context, moves []Move, option string) (bool, error) {
+	if !c.canList() || !c.crowded() {
+		return false, nil
+	}
+	request, possible := c.pushRequest(ctx, moves, option)
+	if !possible || !c.remoteIsAt(ctx, moves) {
+		return false, nil
+	}
+	tracking := c.trackingMoves(ctx, moves)
+	accepted, err := c.postPush(ctx, request, moves)
+	if err != nil {
+		c.receiver.mu.Lock()
+		defer c.receiver.mu.Unlock()
+		c.receiver.unanswered = time.Now()
+		return false, fmt.Errorf("%w: %w", ErrUnreachable, err)
+	}
+	if accepted {
+		_ = c.MoveRefs(ctx, tracking...) // a fetch was faster, or the next one corrects it
+	}
+	return accepted, nil
+}
+
+// remoteIsAt checks the old values first, as git does. A remote ignores that of a deletion if it lacks the object.
+func (c *Clone) remoteIsAt(ctx context.Context, moves []Move) bool {
+	var refs []string
+	for _, m := range moves {
+		refs = append(refs, m.Ref)
+	}
+	there, listed := c.listRefs(ctx, refs)
+	return listed && !slices.ContainsFunc(moves, func(m Move) bool { return there[m.Ref] != m.Old || m.New == m.Old })
+}
+
+// trackingMoves returns what some moves mean for the tracking refs, as they are now.
+func (c *Clone) trackingMoves(ctx context.Context, moves []Move) (tracking []Move) {
+	for _, m := range moves {
+		if branch, found := strings.CutPrefix(m.Ref, "refs/heads/"); found {
+			old, _ := c.Ref(ctx, trackingPrefix+branch) // the move fails then
+			tracking = append(tracking, Move{Ref: trackingPrefix + branch, Old: old, New: m.New})
+		}
+	}
+	return tracking
+}
+
+// pushRequest returns the commands and the pack of a push, unless it needs git.
+func (c *Clone) pushRequest(ctx context.Context, moves []Move, option string) (request []byte, possible bool) {
+	offered := c.capabilities(ctx)
+	wanted := []string{"report-status"}
+	if len(moves) > 1 {
+		wanted = append(wanted, "atomic")
+	}
+	if option != "" {
+		wanted = append(wanted, "push-options")
+	}
+	if slices.ContainsFunc(wanted, func(name string) bool { return !slices.Contains(offered, name) }) {
+		return nil, false
+	}
+	var commands strings.Builder
+	for i, m := range moves {
+		line := c.orNone(m.Old) + " " + c.orNone(m.New) + " " + m.Ref
+		if i == 0 {
+			line += "\x00 " + strings.Join(wanted, " ")
+		}
+		packet(&commands, line)
+	}
+	commands.WriteString("0000")
+	if option != "" {
+		packet(&commands, option)
+		commands.WriteString("0000")
+	}
+	if moves[0].New == "" {
+		return []byte(commands.String()), true
+	}
+	pack, err := c.thinPack(ctx, moves[0].New, moves[0].Old)
+	return append([]byte(commands.String()), pack...), err == nil && len(pack) <= maxDirectPack && !slices.Contains(offered, "no-thin")
+}
+
+func (c *Clone) orNone(oid string) string {
+	if oid == "" {
+		return c.hash.none()
+	}
+	return oid
+}
+
+// capabilities returns what the remote offers, or nothing while git must push.
+func (c *Clone) capabilities(ctx context.Context) []string {
+	r := &c.receiver
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if time.Since(r.unanswered) < directPause {
+		return nil
+	}
+	if r.capabilities == nil {
+		r.capabilities = c.askCapabilities(ctx)
+	}
+	return r.capabilities
+}
+
+// askCapabilities reads the remote's list of refs up to the end of the first, which has them after a zero byte.
+func (c *Clone) askCapabilities(ctx context.Context) []string {
+	ctx, cancel := context.WithTimeout(ctx, listingTimeout)
+	defer cancel()
+	req, err := c.request(ctx, http.MethodGet, "info/refs?service=git-receive-pack", http.NoBody)
+	if err != nil {
+		return nil
+	}
+	resp, err := c.listed.client.Do(req)
+	if err != nil {
+		return nil
+	}
+	defer resp.Body.Close()
+	start := bufio.NewReader(io.LimitReader(resp.Body, 64<<10))
+	_, refErr := start.ReadString(0)
+	line, err := start.ReadString('\n')
+	if resp.StatusCode != http.StatusOK || errors.Join(refErr, err) != nil {
+		return nil
+	}
+	return strings.Fields(line)
+}
+
+var errNoReport = errors.New("the remote did not report the result of the push")
+
+// postPush returns an error if the result is not known.
+func (c *Clone) postPush(ctx context.Context, request []byte, moves []Move) (accepted bool, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, directTimeout)
+	defer cancel()
+	req, err := c.request(ctx, http.MethodPost, "git-receive-pack", bytes.NewReader(request))
+	if err != nil {
+		return false, nil //nolint:nilerr // nothing was sent, and git reports it
+	}
+	req.Header.Set("Content-Type", "application/x-git-receive-pack-request")
+	req.Header.Set("Accept", "application/x-git-receive-pack-result")
+	resp, err := c.listed.client.Do(req)
+	if err != nil {
+		return false, err
+	}
+	defer resp.Body.Close()
+	if resp.StatusCode >= http.StatusMultipleChoices && resp.StatusCode < http.StatusInternalServerError {
+		return false, nil
+	}
+	text, err := io.ReadAll(io.LimitReader(resp.Body, maxListing))
+	report, whole := packets(string(text))
+	if err != nil || resp.StatusCode != http.StatusOK || !whole || len(report) == 0 {
+		return false, errors.Join(errNoReport, err)
+	}
+	for i := range report {
+		report[i] = strings.TrimSuffix(report[i], "\n")
+	}
+	return report[0] == "unpack ok" && !slices.ContainsFunc(moves, func(m Move) bool { return !slices.Contains(report, "ok "+m.Ref) }), nil
+}
