@@ -24,7 +24,7 @@ func moved() []string {
 	return []string{
 		"deliveries", "delivery_contents", "repos", "subjects", "plans", "runs", "run_events", "run_merges",
 		"posts", "comments", "audit", "settings", "reports", "step_logs", "step_log_chunks", "cancel_requests",
-		"drift_checks", "sessions", "plan_cache",
+		"drift_checks", "sessions", "plan_cache", "ledger_index",
 	}
 }
 

@@ -18,7 +18,7 @@ type Retention struct{}
 // Runs forgets runs in the status ended that were saved last before t, with their
 // events, and plans made before it: a batch at most, in one transaction. The
 // newest run of a target stays, and the plans of a pull request that is open or
-// not settled yet.
+// not settled yet. A ledger's index that has not changed since t goes too.
 func (Retention) Runs(ctx context.Context, tx *sql.Tx, ended string, t time.Time) error {
 	q := new(db.Queries)
 	ids, err := q.OldRuns(ctx, tx, db.OldRunsParams{Before: millis(t), Ended: ended, Count: forgotten})
@@ -34,6 +34,9 @@ func (Retention) Runs(ctx context.Context, tx *sql.Tx, ended string, t time.Time
 	}
 	if _, err := q.DeleteOldPlans(ctx, tx, db.DeleteOldPlansParams{CreatedAt: millis(t), Limit: forgotten}); err != nil {
 		return fmt.Errorf("forgetting old plans: %w", err)
+	}
+	if err := q.DeleteOldIndexes(ctx, tx, millis(t)); err != nil {
+		return fmt.Errorf("forgetting old indexes of ledgers: %w", err)
 	}
 	return nil
 }

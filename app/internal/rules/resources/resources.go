@@ -115,3 +115,21 @@ func (s set) change(c *Change) {
 		s[c.Address] = changed
 	}
 }
+
+// Deciding reports which changes, oldest first, [List] still needs. It gives the same result without the others,
+// whatever later changes and plans there are.
+func Deciding(changes []Change) []bool {
+	needed := make([]bool, len(changes))
+	decided := map[string]bool{}
+	for i, c := range slices.Backward(changes) {
+		if c.Deposed != "" {
+			continue
+		}
+		needed[i] = !decided[c.Address] || c.From != "" // a move also removes its former address
+		fromCode := c.Cause != record.ForDrift && c.Cause != record.ForReplacement
+		if fromCode && c.Effect(changeset.Action(c.Action)) != "" {
+			decided[c.Address] = true
+		}
+	}
+	return needed
+}

@@ -5,6 +5,7 @@ import (
 	"errors"
 
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -41,4 +42,11 @@ func (r *Reader) Ledger(ctx context.Context, repoKey string) (Ledger, error) {
 		}
 	}
 	return l, nil
+}
+
+// Lock lets one caller at a time work on a repository's ledger.
+func (r *Reader) Lock(repoKey string) (unlock func()) {
+	c := r.cacheOf(cacheKey{repoKey, ledger.Branch})
+	c.mu.Lock()
+	return c.mu.Unlock
 }

@@ -6,8 +6,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net/url"
-	"path"
 	"slices"
 	"strings"
 
@@ -130,16 +130,27 @@ func eachEnvironment(ctx context.Context, site *repository.Site, current *projec
 		return nil, errNoLedger
 	}
 	a := &auditor{site: site, snap: snap, current: current, report: Report{Ledger: snap.Tip(), Applies: []Apply{}, Gaps: []Gap{}}}
-	members, err := snap.List("_members")
-	if err := errors.Join(err, a.readRedactions(ctx)); err != nil {
+	if err := a.readRedactions(ctx); err != nil {
 		return nil, err
+	}
+	return a, a.eachProject(visit)
+}
+
+func (a *auditor) eachProject(visit func(*environment) error) error {
+	members, err := a.snap.List("_members")
+	if err != nil {
+		return err
 	}
 	for _, dir := range append([]string{""}, members...) {
 		if err := a.project(strings.TrimSuffix(dir, "/"), visit); err != nil {
-			return nil, err
+			return err
 		}
 	}
-	return a, nil
+	return nil
+}
+
+func (a *auditor) environment(name, member string) *environment {
+	return &environment{auditor: a, name: name, member: member, prefix: project.LedgerPrefix(member), gates: map[string]gateFile{}, ahead: map[string]string{}}
 }
 
 // checkDeletions reports the files that were removed from the ledger, which chant never does. A removed
@@ -179,8 +190,7 @@ func (a *auditor) project(member string, visit func(*environment) error) error {
 		if name, err := url.PathUnescape(env); err == nil {
 			env = name
 		}
-		e := &environment{auditor: a, name: env, member: member, prefix: prefix, gates: map[string]gateFile{}, ahead: map[string]string{}}
-		if err := visit(e); err != nil {
+		if err := visit(a.environment(env, member)); err != nil {
 			return fmt.Errorf("auditing %s: %w", env, err)
 		}
 	}
@@ -203,6 +213,8 @@ type environment struct {
 	// traced are the apply records that are on the branch, oldest first.
 	traced   []record.Apply
 	rewrites rewrites
+	// only has the commits whose records are listed. If it is nil, all are.
+	only map[string]bool
 }
 
 func (e *environment) gap(commit, code, message string) {
@@ -274,7 +286,10 @@ func (e *environment) audit(ctx context.Context) error {
 
 // listShards returns the paths of the records beside one, in all its sibling directories.
 func (e *environment) listShards(one string) (paths []string, err error) {
-	root := path.Dir(path.Dir(one)) + "/"
+	root := repository.ShardsOf(one) + "/"
+	if e.only != nil {
+		return e.listOnly(root)
+	}
 	dirs, err := e.snap.List(root)
 	if err != nil {
 		return nil, err
@@ -286,6 +301,22 @@ func (e *environment) listShards(one string) (paths []string, err error) {
 		}
 		for _, file := range files {
 			paths = append(paths, root+dir+file)
+		}
+	}
+	return paths, nil
+}
+
+func (e *environment) listOnly(root string) (paths []string, _ error) {
+	for _, commit := range slices.Sorted(maps.Keys(e.only)) {
+		dir := root + commit[:min(2, len(commit))] + "/"
+		files, err := e.snap.ListFrom(dir, commit)
+		if err != nil {
+			return nil, err
+		}
+		for _, file := range files {
+			if commitOfFile(file) == commit {
+				paths = append(paths, dir+file)
+			}
 		}
 	}
 	return paths, nil

@@ -131,33 +131,31 @@ func (e *environment) readMerges() (merges []record.Merge, _ error) {
 	return merges, err
 }
 
-// selectFrom goes back through an environment's runs, which are oldest first. It follows each move to the former
-// address, and each rename to the root's former name.
-func (f Filter) selectFrom(member string, names lineage.Names, runs []record.Changes) (all []Change) {
-	type key struct{ root, name string }
-	former := map[key]bool{}
+// selectFrom returns the changes of an environment's runs, newest first. It follows each rename to the root's former name.
+func (f Filter) selectFrom(member string, names lineage.Names, runs []record.Changes) []Change {
 	settle(runs)
-	for _, run := range slices.Backward(runs) {
-		for _, root := range slices.Backward(run.Roots) {
-			if f.Root != "" && names.In(run, f.Root) != root.Root {
-				continue
-			}
-			for _, r := range slices.Backward(root.Resources) {
-				if !f.selects(r.Address) && !f.selects(r.From) && !former[key{cmp.Or(f.Root, root.Root), r.Address}] {
-					continue
-				}
-				if r.Outcome == record.OutcomeNotStarted {
-					continue
-				}
-				former[key{cmp.Or(f.Root, root.Root), r.From}] = true
-				r.Created = ""
-				c := Change{ResourceChange: r, Env: run.Env, Member: member, Root: root.Root, Commit: run.Commit, Timestamp: run.Timestamp, Cause: run.Cause}
-				c.Remark = c.remark()
-				all = append(all, c)
+	var all []Change
+	for _, run := range runs {
+		for _, root := range run.Roots {
+			if f.Root == "" || names.In(run, f.Root) == root.Root {
+				all = append(all, startedChanges(member, root.Root, run, root.Resources)...)
 			}
 		}
 	}
-	return all
+	return f.following(newestFirst(all))
+}
+
+// following returns the changes at the filter's address, and follows each move to the former one. They are newest first.
+func (f Filter) following(changes []Change) (selected []Change) {
+	type key struct{ root, name string }
+	former := map[key]bool{}
+	for _, c := range changes {
+		if root := cmp.Or(f.Root, c.Root); f.selects(c.Address) || f.selects(c.From) || former[key{root, c.Address}] {
+			former[key{root, c.From}] = true
+			selected = append(selected, c)
+		}
+	}
+	return selected
 }
 
 func (f Filter) selects(address string) bool {

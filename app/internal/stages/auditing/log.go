@@ -11,34 +11,45 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Log has the changes of [Changes] by run and pull request, and says what it may lack.
+// Log has some of the changes of [Changes] by run and pull request, and says what it may lack.
 type Log struct {
-	Lines    []changelog.Line
+	Lines []changelog.Line
+	// Older is the number of further lines that were asked for.
+	Older    int
 	Warnings []string
-	// Envs are all that have records, even if they were not asked for.
-	Envs []string
 }
 
-// ReadLog reads one environment of every project, or all environments if env is "".
-func ReadLog(ctx context.Context, site *repository.Site, current *project.Declaration, env string) (Log, error) {
-	var log Log
-	a, err := eachEnvironment(ctx, site, current, func(e *environment) error {
-		log.Envs = append(log.Envs, e.name)
-		if cmp.Or(env, e.name) != e.name {
-			return nil
-		}
-		records, err := e.readLog(ctx)
-		if err == nil {
-			log.Lines = append(log.Lines, changelog.Lines(records)...)
-		}
+// Log returns at least the newest n lines on some days, of one environment in every project, or of all if env is "".
+func (x *Index) Log(ctx context.Context, env string, days changelog.Days, n int) (log Log, _ error) {
+	err := x.retrying(ctx, func() (err error) {
+		log, err = x.readLines(ctx, env, days, n)
 		return err
 	})
-	if errors.Is(err, errNoLedger) {
-		return Log{}, nil
-	} else if err != nil {
-		return Log{}, err
+	return log, err
+}
+
+func (x *Index) readLines(ctx context.Context, name string, days changelog.Days, n int) (Log, error) {
+	envs := slices.DeleteFunc(slices.Clone(x.catalog.Envs), func(env envIndex) bool { return cmp.Or(name, env.Name) != env.Name })
+	var parts []string
+	var extents []changelog.Extent
+	for _, env := range envs {
+		for _, v := range slices.Backward(env.volumes()) {
+			parts = append(parts, v.Lines)
+			extents = append(extents, v.Extent)
+		}
 	}
-	log.Warnings = slices.Compact(slices.Sorted(slices.Values(a.warnings()))) // some records are read twice
+	needed, older := changelog.Needed(extents, days, n)
+	log := Log{Older: older, Warnings: x.warnings(envs)}
+	for i, part := range parts {
+		if !needed[i] {
+			continue
+		}
+		var lines []changelog.Line
+		if err := readPart(ctx, x, part, &lines); err != nil {
+			return Log{}, err
+		}
+		log.Lines = append(log.Lines, slices.DeleteFunc(lines, func(l changelog.Line) bool { return !days.Include(l.Timestamp) })...)
+	}
 	return log, nil
 }
 

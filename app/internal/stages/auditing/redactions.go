@@ -85,12 +85,14 @@ func (a *auditor) vouch(ctx context.Context, r redacting.Record, signed bool) er
 	return nil
 }
 
-// trustRedactions selects the redacted plans that count under a rule. Where approvals must be signed, so must redactions.
-func (a *auditor) trustRedactions(id *project.Identity) {
-	a.snap = a.snap.Vouching(a.redacted.all)
+func (a *auditor) trustRedactions(id *project.Identity) { a.snap = a.snap.Vouching(a.trusted(id)) }
+
+// trusted returns the redacted plans that count under a rule. Where approvals must be signed, so must redactions.
+func (a *auditor) trusted(id *project.Identity) map[string]bool {
 	if redacting.NeedsSignature(id) && redacting.NeedsSignature(a.current.Identity) {
-		a.snap = a.snap.Vouching(a.redacted.signed)
+		return a.redacted.signed
 	}
+	return a.redacted.all
 }
 
 // withWaivedIDs gives the needs of redacted plans the IDs that their waivers name.

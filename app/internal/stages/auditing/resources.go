@@ -11,61 +11,98 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/app/internal/rules/resources"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
 
+// RootQuery names a root in [Filter.Env] of [Filter.Member].
+type RootQuery struct {
+	Filter
+
+	// Applied is the newest merge that the root is up to date with, or "".
+	Applied string
+	// Commits are others at which [Root.Names] must be right.
+	Commits []string
+}
+
 // Root is what the ledger says about one root.
 type Root struct {
-	// History has the changes at the filter's address. All has those at any address.
+	// History has the changes at the filter's address.
 	History
 
-	All   []Change
-	Facts resources.Facts
-	Names lineage.Names
+	// Newest has changes at any address, newest first: all of them if the filter has an address, or else
+	// [NewestChanges] of Total.
+	Newest []Change
+	Total  int
+	Facts  resources.Facts
+	Names  lineage.Names
 }
 
-// ReadRoot reads the root that f names. applied is the newest merge that the root is up to date with, or "".
-func ReadRoot(ctx context.Context, site *repository.Site, current *project.Declaration, f Filter, applied string) (Root, error) {
-	var root Root
-	a, err := eachEnvironment(ctx, site, current, func(e *environment) (err error) {
-		if e.name == f.Env && e.member == f.Member {
-			root, err = e.readRoot(ctx, f, applied)
-		}
+// Root reads one root. It needs no declaration of it.
+func (x *Index) Root(ctx context.Context, q RootQuery) (root Root, _ error) {
+	err := x.retrying(ctx, func() (err error) {
+		root, err = x.readRoot(ctx, q)
 		return err
 	})
-	if errors.Is(err, errNoLedger) {
-		return Root{}, nil
-	} else if err != nil {
-		return Root{}, err
-	}
-	root.Warnings = slices.Compact(slices.Sorted(slices.Values(a.warnings()))) // some records are read twice
-	return root, nil
+	return root, err
 }
 
-func (e *environment) readRoot(ctx context.Context, f Filter, applied string) (Root, error) {
-	log, err := e.readLog(ctx)
-	if err != nil {
+func (x *Index) readRoot(ctx context.Context, q RootQuery) (Root, error) {
+	env, found := x.env(q.Env, q.Member)
+	if !found {
+		return Root{Warnings: x.warnings(nil)}, nil
+	}
+	var summary rootSummary
+	recent, recentErr := x.changesIn(ctx, []volume{env.Latest}, q.Root)
+	if err := errors.Join(recentErr, readPart(ctx, x, env.Roots[q.Root], &summary)); err != nil {
 		return Root{}, err
 	}
-	root := Root{Names: lineage.NamesOf(log.Merges)}
-	// A new root can have the name that another one had before a rename.
-	log.Runs = slices.DeleteFunc(log.Runs, func(run record.Changes) bool { return root.Names.Had(run, f.Root) == "" })
-	root.Changes = f.selectFrom(e.member, root.Names, log.Runs)
-	root.All = Filter{Root: f.Root}.selectFrom(e.member, root.Names, log.Runs)
-	for _, c := range slices.Backward(root.All) {
-		root.Facts.Changes = append(root.Facts.Changes, resources.Change{ResourceChange: c.ResourceChange, Commit: c.Commit, Timestamp: c.Timestamp, Cause: c.Cause})
+	summary = summary.with(recent)
+	root := Root{Newest: newestFirst(summary.Newest), Total: summary.Total}
+	root.Warnings = x.warnings([]envIndex{env})
+	root.Facts.Changes = factsOf(summary.Deciding)
+	if q.Address != "" {
+		all, err := x.changesIn(ctx, env.volumes(), q.Root)
+		if err != nil {
+			return Root{}, err
+		}
+		root.Newest = newestFirst(all)
+		root.Changes = q.following(root.Newest)
 	}
-	if env, err := repository.ReadStates(e.snap, e.prefix, e.name); err == nil { // the list of roots reports an error
-		root.Facts.Count = env.States.Roots[f.Root].Resources
-	}
-	root.Facts.Plans, err = e.appliedPlan(log, root.Names, f.Root)
-	if i := slices.IndexFunc(log.Merges, func(m record.Merge) bool { return m.Commit == applied }); i >= 0 && err == nil && len(root.Facts.Plans) == 0 {
-		root.Facts.Plans, err = e.mergedPlan(log.Merges[i], root.Names, f.Root)
-	}
+	q.Commits = slices.Concat(q.Commits, env.Recent, env.Renames, lastCommits(root.Newest, mostPlans))
+	err := x.auditor().environment(q.Env, q.Member).addPlans(ctx, &root, q)
 	return root, err
+}
+
+// changesIn returns those of a root, oldest first.
+func (x *Index) changesIn(ctx context.Context, volumes []volume, root string) (all []Change, _ error) {
+	for _, v := range volumes {
+		var changes []Change
+		if err := readPart(ctx, x, v.Changes, &changes); err != nil {
+			return nil, err
+		}
+		all = append(all, slices.DeleteFunc(changes, func(c Change) bool { return c.Root != root })...)
+	}
+	return byTime(all), nil
+}
+
+// addPlans adds what a root's changes do not say. It reads only the records of the query's commits.
+func (e *environment) addPlans(ctx context.Context, root *Root, q RootQuery) error {
+	log, err := e.readCommits(ctx, lists.Without(append(q.Commits, q.Applied), []string{""}))
+	if err != nil {
+		return err
+	}
+	root.Names = lineage.NamesOf(log.Merges)
+	if env, err := repository.ReadStates(e.snap, e.prefix, e.name); err == nil { // the list of roots reports an error
+		root.Facts.Count = env.States.Roots[q.Root].Resources
+	}
+	root.Facts.Plans, err = e.appliedPlan(log, root.Names, q.Root)
+	if i := slices.IndexFunc(log.Merges, func(m record.Merge) bool { return m.Commit == q.Applied }); i >= 0 && err == nil && len(root.Facts.Plans) == 0 {
+		root.Facts.Plans, err = e.mergedPlan(log.Merges[i], root.Names, q.Root)
+	}
+	return err
 }
 
 // mostPlans limits the plans that are parsed for one root, among the applies that changed it and again among the others.

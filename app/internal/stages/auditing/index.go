@@ -1,0 +1,179 @@
+package auditing
+
+import (
+	"context"
+	"crypto/sha256"
+	"encoding/hex"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/rules/changelog"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/redacting"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Shelf stores the index of one repository. It may lose any part at any time.
+type Shelf interface {
+	// Part returns nil for one that is missing.
+	Part(ctx context.Context, name string) ([]byte, error)
+	// Replace stores some parts, and deletes all others except those to keep.
+	Replace(ctx context.Context, parts map[string][]byte, keep map[string]bool) error
+}
+
+// Index has a ledger's applied changes in parts, so that a page reads only what it shows. It is a copy: no
+// decision and no audit uses it. It is not safe for concurrent use.
+type Index struct {
+	// Unstored is why the shelf did not take the index. It can be read all the same.
+	Unstored error
+
+	site    *repository.Site
+	current *project.Declaration
+	shelf   Shelf
+	snap    *ledger.Snapshot
+	catalog catalog
+	// made are the parts that this index has made, by name.
+	made map[string][]byte
+}
+
+// indexFormat must change whenever the same records would give other parts.
+const indexFormat = 1
+
+// catalogName is the only part that is not named by its content. So a replica never reads a mix of two indexes.
+const catalogName = "catalog"
+
+// catalog lists the parts of an index.
+type catalog struct {
+	Format int            `json:"format"`
+	Ledger ledger.Version `json:"ledger"`
+	// Vouched are the redacted plans that count, under a declaration that needs signatures or not.
+	Vouched  map[string]bool `json:"vouched,omitempty"`
+	Signed   bool            `json:"signed,omitempty"`
+	Warnings []string        `json:"warnings,omitempty"`
+	Envs     []envIndex      `json:"envs,omitempty"`
+}
+
+// envIndex is that of one environment of one project. The records of its recent commits may still change.
+// The others are closed: if one of them changes, the index is built again.
+type envIndex struct {
+	Name     string   `json:"name"`
+	Member   string   `json:"member,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+	// Renames are the merges that renamed a root.
+	Renames []string `json:"renames,omitempty"`
+	Recent  []string `json:"recent,omitempty"`
+	Latest  volume   `json:"latest"`
+	// ClosedAt is when the newest closed commit got its first record.
+	ClosedAt string   `json:"closedAt,omitempty"`
+	Closed   []volume `json:"closed,omitempty"` // oldest first
+	// Roots names the summary of each root's closed changes.
+	Roots map[string]string `json:"roots,omitempty"`
+}
+
+// volume names two parts with the changes of some commits: by line, newest first, and by resource, oldest first.
+type volume struct {
+	changelog.Extent
+
+	Lines   string `json:"lines,omitempty"`
+	Changes string `json:"changes,omitempty"`
+}
+
+// errRebuild means that the stored index cannot be used or extended.
+var errRebuild = errors.New("the index of the ledger is incomplete")
+
+// OpenIndex brings the stored index up to date with the clone's copy of the ledger.
+func OpenIndex(ctx context.Context, site *repository.Site, current *project.Declaration, shelf Shelf) (*Index, error) {
+	snap, err := site.Ledger.Offline(ctx)
+	if err != nil {
+		return nil, err
+	}
+	x := &Index{site: site, current: current, shelf: shelf, snap: snap, made: map[string][]byte{}}
+	if snap.Tip() == "" {
+		return x, nil
+	}
+	err = readPart(ctx, x, catalogName, &x.catalog)
+	if err == nil {
+		err = x.extend(ctx)
+	}
+	if errors.Is(err, errRebuild) {
+		err = x.rebuild(ctx)
+	}
+	return x, err
+}
+
+// Envs returns the names of the environments that have records.
+func (x *Index) Envs() (names []string) {
+	for _, env := range x.catalog.Envs {
+		names = append(names, env.Name)
+	}
+	return names
+}
+
+// warnings says what the history of some environments may lack.
+func (x *Index) warnings(envs []envIndex) []string {
+	all := slices.Clone(x.catalog.Warnings)
+	for _, env := range envs {
+		all = append(all, env.Warnings...)
+	}
+	return slices.Compact(slices.Sorted(slices.Values(all))) // some records are read twice
+}
+
+func (x *Index) needsSignatures() bool { return redacting.NeedsSignature(x.current.Identity) }
+
+// retrying calls read again after it has built the index anew, if a part is lost.
+func (x *Index) retrying(ctx context.Context, read func() error) error {
+	if err := read(); !errors.Is(err, errRebuild) {
+		return err
+	}
+	if err := x.rebuild(ctx); err != nil {
+		return err
+	}
+	return read()
+}
+
+// readPart leaves a value as it is if the name is empty.
+func readPart[T any](ctx context.Context, x *Index, name string, value *T) (err error) {
+	if name == "" {
+		return nil
+	}
+	data := x.made[name]
+	if data == nil {
+		data, err = x.shelf.Part(ctx, name)
+	}
+	if err == nil && json.Unmarshal(data, value) != nil {
+		return errRebuild
+	}
+	return err
+}
+
+// makePart returns the name of a new part.
+func makePart[T any](x *Index, value T) string {
+	data, _ := json.Marshal(value) //nolint:errchkjson // records have only plain values
+	sum := sha256.Sum256(data)
+	name := hex.EncodeToString(sum[:12])
+	x.made[name] = data
+	return name
+}
+
+func (x *Index) store(ctx context.Context) {
+	keep := map[string]bool{}
+	for _, env := range x.catalog.Envs {
+		for _, v := range env.volumes() {
+			keep[v.Lines] = true
+			keep[v.Changes] = true
+		}
+		for _, summary := range env.Roots {
+			keep[summary] = true
+		}
+	}
+	maps.DeleteFunc(x.made, func(name string, _ []byte) bool { return !keep[name] })
+	parts := maps.Clone(x.made)
+	parts[catalogName], _ = json.Marshal(x.catalog) //nolint:errchkjson // it has only plain values
+	x.Unstored = x.shelf.Replace(ctx, parts, keep)
+}
+
+// volumes are oldest first.
+func (env envIndex) volumes() []volume { return append(slices.Clip(env.Closed), env.Latest) }

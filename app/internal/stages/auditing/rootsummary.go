@@ -1,0 +1,62 @@
+package auditing
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/rules/resources"
+)
+
+// NewestChanges is how many changes a root's page lists.
+const NewestChanges = 200
+
+// rootSummary is what a root's page needs of any number of changes. Its lists are oldest first.
+type rootSummary struct {
+	Total  int      `json:"total"`
+	Newest []Change `json:"newest"`
+	// Deciding say which resources the root has.
+	Deciding []Change `json:"deciding"`
+}
+
+func (s rootSummary) with(more []Change) rootSummary {
+	newest := byTime(slices.Concat(s.Newest, more))
+	next := rootSummary{Total: s.Total + len(more), Newest: newest[max(0, len(newest)-NewestChanges):]}
+	candidates := byTime(slices.Concat(s.Deciding, more))
+	for i, needed := range resources.Deciding(factsOf(candidates)) {
+		if needed {
+			next.Deciding = append(next.Deciding, candidates[i])
+		}
+	}
+	return next
+}
+
+func byTime(changes []Change) []Change {
+	slices.SortStableFunc(changes, func(a, b Change) int { return cmp.Compare(a.Timestamp, b.Timestamp) })
+	return changes
+}
+
+func factsOf(changes []Change) (facts []resources.Change) {
+	for _, c := range changes {
+		facts = append(facts, resources.Change{ResourceChange: c.ResourceChange, Commit: c.Commit, Timestamp: c.Timestamp, Cause: c.Cause})
+	}
+	return facts
+}
+
+// newestFirst also adds the remarks, which are not stored.
+func newestFirst(oldestFirst []Change) (changes []Change) {
+	for _, c := range slices.Backward(oldestFirst) {
+		c.Remark = c.remark()
+		changes = append(changes, c)
+	}
+	return changes
+}
+
+// lastCommits returns those of the first n runs among some changes.
+func lastCommits(changes []Change, n int) (commits []string) {
+	for _, c := range changes {
+		if len(commits) < n && !slices.Contains(commits, c.Commit) {
+			commits = append(commits, c.Commit)
+		}
+	}
+	return commits
+}
