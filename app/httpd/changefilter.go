@@ -3,12 +3,16 @@ package httpd
 import (
 	"fmt"
 	"maps"
+	"math"
 	"net/http"
 	"net/url"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
+
+	"github.com/chant-bot/chant/app/internal/util/lists"
 )
 
 // changeFilter is what a request asks of the list of changes. An empty field selects all.
@@ -59,9 +63,19 @@ func isDay(text string) bool {
 	return err == nil
 }
 
-func (f changeFilter) includes(at time.Time) bool {
-	day := at.UTC().Format(time.DateOnly)
-	return day >= f.from && (f.to == "" || day <= f.to)
+// needed is how many of the newest lines decide what the page shows. Any line may have its words.
+func (f changeFilter) needed() int {
+	if len(f.words) > 0 || f.page > math.MaxInt/pageSize {
+		return math.MaxInt
+	}
+	return f.page * pageSize
+}
+
+// besides returns the words that are not whole words of some labels. A label is chant's own text, so a part of it
+// says nothing about a row: "app" is not in "applied".
+func (f filter) besides(labels ...string) filter {
+	isSeparator := func(r rune) bool { return unicode.IsSpace(r) || strings.ContainsRune(",.;:()`\"", r) }
+	return lists.Without(f, strings.FieldsFunc(strings.ToLower(strings.Join(labels, " ")), isSeparator))
 }
 
 // url returns a path with the filter. It leaves out the first page's number.

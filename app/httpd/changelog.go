@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"net/http"
 	"slices"
 	"strings"
@@ -13,10 +14,12 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/changelog"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/server/pageview"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/auditing"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -28,6 +31,8 @@ type changeLog struct {
 	envs   []string
 	// changes match the filter, and are newest first.
 	changes []loggedChange
+	// older is the number of further ones, which come after the filter's page.
+	older int
 	// unread says which repositories are missing, and warnings what the others may lack.
 	unread, warnings []string
 	// refusal is what is wrong with the filter.
@@ -44,9 +49,14 @@ type loggedChange struct {
 	matching []changelog.Row
 }
 
-func (s *Server) readChangeLog(r *http.Request) (log changeLog, err error) {
+// readChangeLog reads the changes up to the end of the filter's page, or all of them.
+func (s *Server) readChangeLog(r *http.Request, all bool) (log changeLog, err error) {
 	log.filter, log.refusal = changeFilterOf(r)
 	f := log.filter
+	needed := f.needed()
+	if all {
+		needed = math.MaxInt
+	}
 	log.repos, err = s.readableRepos(r)
 	if err != nil || log.refusal != "" {
 		return log, err
@@ -58,7 +68,8 @@ func (s *Server) readChangeLog(r *http.Request) (log changeLog, err error) {
 		log.refusal = "That repository does not exist, or your account cannot read it. Choose one from the list."
 		return log, nil
 	}
-	links := s.addLedgers(r.Context(), &log, asked)
+	s.addLedgers(r.Context(), &log, asked, needed)
+	links := log.keepNewest(needed)
 	if f.env != "" && len(log.unread) == 0 && !slices.Contains(log.envs, f.env) {
 		log.refusal = fmt.Sprintf("There is no environment %q.", f.env)
 		if len(log.envs) > 0 {
@@ -70,24 +81,37 @@ func (s *Server) readChangeLog(r *http.Request) (log changeLog, err error) {
 		log.changes[i].match(f.words)
 	}
 	log.changes = slices.DeleteFunc(log.changes, func(c loggedChange) bool { return len(c.matching) == 0 })
-	slices.SortStableFunc(log.changes, func(a, b loggedChange) int { return strings.Compare(b.Timestamp, a.Timestamp) })
 	return log, err
 }
 
-// addLedgers adds the changes of some repositories on the filter's days, and returns their pull requests.
-func (s *Server) addLedgers(ctx context.Context, log *changeLog, repos []store.Repo) pullLinks {
-	ledgers := make([]auditing.Log, len(repos))
+// keepNewest sorts the changes, drops all but n, and returns their pull requests.
+func (log *changeLog) keepNewest(n int) pullLinks {
+	slices.SortStableFunc(log.changes, func(a, b loggedChange) int { return strings.Compare(b.Timestamp, a.Timestamp) })
+	n = min(n, len(log.changes))
+	log.older += len(log.changes) - n
+	log.changes = log.changes[:n]
+	links := pullLinks{}
+	for i, c := range log.changes {
+		if c.Pull != 0 {
+			log.changes[i].pulls = links.to(c.repo, c.Pull)
+		}
+	}
+	return links
+}
+
+// addLedgers adds at least the newest n changes of each repository on the filter's days.
+func (s *Server) addLedgers(ctx context.Context, log *changeLog, repos []store.Repo, n int) {
+	ledgers := make([]repoLog, len(repos))
 	errs := make([]error, len(repos))
 	var reading errgroup.Group
 	reading.SetLimit(4)
 	for i, repo := range repos {
 		reading.Go(func() error {
-			ledgers[i], errs[i] = parallel.Catch(func() (auditing.Log, error) { return s.readLedger(ctx, repo, log.filter.env) })
+			ledgers[i], errs[i] = parallel.Catch(func() (repoLog, error) { return s.readLedger(ctx, repo, log.filter, n) })
 			return nil
 		})
 	}
 	_ = reading.Wait() // errs has them
-	links := pullLinks{}
 	for i, repo := range repos {
 		switch gone := errors.Is(errs[i], store.ErrNotFound); {
 		case gone && log.filter.repo == "": // it would fail every download from now on
@@ -98,38 +122,55 @@ func (s *Server) addLedgers(ctx context.Context, log *changeLog, repos []store.R
 			s.Log.Error("reading changes", "repository", repo.FullName(), "error", errs[i])
 			log.unread = append(log.unread, "Cannot read "+repo.FullName()+", so its changes are missing. The server log has the reason.")
 		}
-		log.envs = lists.Union(log.envs, ledgers[i].Envs)
+		log.envs = lists.Union(log.envs, ledgers[i].envs)
 		for _, warning := range ledgers[i].Warnings {
 			log.warnings = append(log.warnings, repo.FullName()+": "+warning)
 		}
 		for _, line := range ledgers[i].Lines {
-			if !log.filter.includes(timeOf(line.Timestamp)) {
-				continue
-			}
-			c := loggedChange{Line: line, repo: repo}
-			if line.Pull != 0 {
-				c.pulls = links.to(repo, line.Pull)
-			}
-			log.changes = append(log.changes, c)
+			log.changes = append(log.changes, loggedChange{Line: line, repo: repo})
 		}
+		log.older += ledgers[i].Older
 	}
 	slices.Sort(log.envs)
-	return links
 }
 
 var errNoReader = errors.New("this server reads no repositories")
 
-func (s *Server) readLedger(ctx context.Context, repo store.Repo, env string) (auditing.Log, error) {
+// repoLog is a repository's changes, with all environments that it declares or has records of.
+type repoLog struct {
+	auditing.Log
+
+	envs []string
+}
+
+func (s *Server) readLedger(ctx context.Context, repo store.Repo, f changeFilter, n int) (repoLog, error) {
 	if s.Roots == nil {
-		return auditing.Log{}, errNoReader
+		return repoLog{}, errNoReader
 	}
 	ledger, err := s.Roots.Ledger(ctx, repo.Key())
 	if err != nil {
-		return auditing.Log{}, err
+		return repoLog{}, err
 	}
-	log, err := auditing.ReadLog(ctx, ledger.Site, ledger.Declaration, env)
-	log.Envs = slices.Compact(slices.Sorted(slices.Values(append(log.Envs, ledger.Envs...))))
-	return log, err
+	index, err := s.openIndex(ctx, repo, ledger.Site, ledger.Declaration)
+	if err != nil {
+		return repoLog{}, err
+	}
+	log, err := index.Log(ctx, f.env, changelog.Days{From: f.from, To: f.to}, n)
+	return repoLog{Log: log, envs: slices.Compact(slices.Sorted(slices.Values(append(index.Envs(), ledger.Envs...))))}, err
+}
+
+// openIndex returns the index of a fetched ledger. Building one can take seconds, so requests take turns, and
+// closing the page does not stop it.
+func (s *Server) openIndex(ctx context.Context, repo store.Repo, site *repository.Site, current *project.Declaration) (*auditing.Index, error) {
+	defer s.Roots.Lock(repo.Key())()
+	if err := ctx.Err(); err != nil {
+		return nil, err
+	}
+	index, err := auditing.OpenIndex(context.WithoutCancel(ctx), site, current, store.NewLedgerIndex(s.Facts.DB, repo.Key(), s.Facts.Now))
+	if err == nil && index.Unstored != nil {
+		s.Log.Warn("storing the index of a ledger", "repository", repo.FullName(), "error", index.Unstored)
+	}
+	return index, err
 }
 
 // match selects the rows that have every word, in themselves or in their line.
@@ -139,11 +180,11 @@ func (c *loggedChange) match(words filter) {
 		return
 	}
 	forge := wording(c.repo.Instance)
-	shared := append(c.authors(), c.repo.FullName(), c.Env, c.Member, c.source().Label, c.status())
+	shared := append(c.authors(), c.repo.FullName(), c.Env, c.Member)
 	// The line's fields are searched once, because it can have thousands of rows.
-	rest := slices.DeleteFunc(slices.Clone(words), func(word string) bool { return filter{word}.matches(c.pulls, shared...) })
+	rest := slices.DeleteFunc(words.besides(c.source().Label, c.status()), func(word string) bool { return filter{word}.matches(c.pulls, shared...) })
 	c.matching = slices.DeleteFunc(slices.Clone(c.Rows), func(row changelog.Row) bool {
-		return !rest.matches(nil, append(forge.names(row.Approvers), row.Root, row.RootNow, row.Address, row.From, actionWord(row.Action))...)
+		return !rest.besides(actionWord(row.Action)).matches(nil, append(forge.names(row.Approvers), row.Root, row.RootNow, row.Address, row.From)...)
 	})
 }
 

@@ -18,7 +18,7 @@ import (
 const maxAddresses = 50
 
 func (s *Server) changes(w http.ResponseWriter, r *http.Request) {
-	log, err := s.readChangeLog(r)
+	log, err := s.readChangeLog(r, false)
 	if err != nil {
 		s.fail(w, r, err)
 		return
@@ -36,7 +36,7 @@ func (log changeLog) view() pageview.Changes {
 	f := log.filter
 	list := pageview.Changes{
 		Envs: log.envs, Env: f.env, From: f.from, To: f.to, Filtered: len(f.asked) > 0,
-		Refusal: log.refusal, Problems: slices.Concat(log.unread, log.warnings), Total: len(log.changes),
+		Refusal: log.refusal, Problems: slices.Concat(log.unread, log.warnings), Total: len(log.changes) + log.older,
 	}
 	for _, repo := range log.repos {
 		list.Repos = append(list.Repos, pageview.Option{Value: repo.Key(), Text: repo.FullName(), Selected: repo.Key() == f.repo})

@@ -129,17 +129,32 @@ func TestChangesSayWhoWroteAndApprovedWhat(t *testing.T) {
 		`#1 Title.*>carol<.*>alice<.*>applied<.*"lost">1 destroyed</strong>, 2 created.*<details>.*destroy</span> <code>aws_subnet.old`,
 	)
 	for filter, want := range map[string][]string{
-		"repo=&env=&from=&to=&q=%232":             {"#2"},
-		"q=CAROL+subnet.old":                      {"1 of 3 match"},
-		"q=eve":                                   {"Direct push"},
-		"q=net&env=prod":                          {"Drift", "#1"},
-		"from=2026-02-02&to=2026-02-03":           {"Direct push", "#2"},
-		"q=aws_db.main%5B2%5D":                    nil,
+		"repo=&env=&from=&to=&q=%232":   {"#2"},
+		"q=CAROL+subnet.old":            {"1 of 3 match"},
+		"q=app":                         {"Direct push"},
+		"q=eat":                         nil,
+		"q=partly+create":               {"#2"},
+		"q=applied+destroy":             {"1 of 3 match"},
+		"q=eve":                         {"Direct push"},
+		"q=net&env=prod":                {"Drift", "#1"},
+		"from=2026-02-02&to=2026-02-03": {"Direct push", "#2"},
+		"q=aws_db.main%5B2%5D":          nil,
 		"to=2026-02-01&repo=" + s.repoKeyOf(t, 0): {"#1"},
 	} {
 		v.get("/changes?"+filter).wantRows(t, want...)
 	}
 	v.get("/audit").want(t, http.StatusOK, `<a href="/changes">Changes</a> has`)
+}
+
+func TestARemovedRootKeepsItsHistory(t *testing.T) {
+	t.Parallel()
+	s, remote := newChangedSite(t)
+	s.record(remote, record.Changes{Commit: strings.Repeat("a", 40), Timestamp: day(6), Roots: appliedIn("old", did("create", "aws_a.one", 1), did("delete", "aws_b.two", 1))})
+	v, page := s.operator(), "/root?env=prod&repo="+s.repoKeyOf(t, 0)+"&name="
+	v.get(page+"old").want(t, http.StatusOK, "no longer declares this root in prod")
+	v.get(page+"old").wantRows(t, "destroy.*aws_b.two.*#1", "create.*aws_a.one")
+	v.get(page+"old&q=aws_a.one").wantRows(t, "aws_a.one")
+	v.get(page+"never").want(t, http.StatusNotFound, "")
 }
 
 func (s *site) repoKeyOf(t *testing.T, index int) string {

@@ -22,7 +22,7 @@ var changeColumns = []string{
 
 // downloadChanges sends a row for each resource of every matching change, whatever the page.
 func (s *Server) downloadChanges(w http.ResponseWriter, r *http.Request) {
-	log, err := s.readChangeLog(r)
+	log, err := s.readChangeLog(r, true)
 	switch {
 	case err != nil:
 		s.fail(w, r, err)

@@ -16,9 +16,6 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// maxHistory is how many changes a root's page lists at once.
-const maxHistory = 200
-
 func (s *Server) root(r *http.Request) (web.Page, error) {
 	q := r.URL.Query()
 	if !q.Has("repo") || !q.Has("env") {
@@ -38,7 +35,37 @@ func (s *Server) root(r *http.Request) (web.Page, error) {
 			return web.Message{Frame: s.frame(r, "Cannot read this root", "roots"), Text: strings.Join(repo.Problems, "\n")}, nil
 		}
 	}
-	return nil, store.ErrNotFound
+	if len(repos) == 0 || repos[0].Site == nil || q.Get("name") == "" {
+		return nil, store.ErrNotFound
+	}
+	return s.removedRoot(r, repos[0], inventory.Place{Env: q.Get("env"), Member: q.Get("member")}, q.Get("name"))
+}
+
+// removedRoot shows the history of a root that nothing declares. Without one, it is not found.
+func (s *Server) removedRoot(r *http.Request, repo repoRoots, at inventory.Place, name string) (web.Page, error) {
+	ctx, links := r.Context(), pullLinks{}
+	ledger, err := s.Roots.Ledger(ctx, repo.stored.Key())
+	if err != nil {
+		return nil, err
+	}
+	repo.Site = ledger.Site
+	known, err := s.readRoot(r, repo, inventory.Env{Place: at, Declaration: ledger.Declaration}, inventory.Root{Name: name}, nil)
+	if err != nil {
+		return nil, err
+	}
+	if known.Total == 0 {
+		return nil, store.ErrNotFound
+	}
+	page := web.Root{Frame: s.frame(r, name+" in "+at.Env, "roots"), Removed: true, Scope: scopeOf(r), Problems: known.Warnings}
+	page.Group = web.RootGroup{Repo: repo.stored.FullName(), Env: at.Env, Member: at.Member}
+	page.Row = web.RootRow{Name: name, URL: "/root?" + rootQuery(placeQuery(repo.stored.Key(), at.Env, at.Member), name)}
+	links.toChanges(repo.stored, known)
+	runs, runsErr := s.Facts.RecentRuns(ctx, store.RunTarget{RepoKey: repo.stored.Key(), Env: at.Env, Member: at.Member})
+	if err := errors.Join(runsErr, links.fill(ctx, s.Facts)); err != nil {
+		return nil, err
+	}
+	addHistory(r, &page, known, repo.stored, runs, links)
+	return page, nil
 }
 
 func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, index int) (web.Page, error) {
@@ -93,16 +120,14 @@ func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, in
 // addChanges adds a root's resources and history, and fills links.
 func (s *Server) addChanges(r *http.Request, page *web.Root, repo repoRoots, env inventory.Env, root inventory.Root, runs []facts.ListedRun, links pullLinks) error {
 	ctx := r.Context()
-	known, readErr := auditing.ReadRoot(ctx, repo.Site, env.Declaration, auditing.Filter{Env: env.Env, Member: env.Member, Root: root.Name, Address: query(r)}, root.Applied.Commit)
+	known, readErr := s.readRoot(r, repo, env, root, runs)
 	if readErr != nil { // a plan alone would show resources that were destroyed since
 		page.Problems = append(page.Problems, "Cannot read the history: "+s.Roots.Stage.Words(ctx, readErr))
 		page.Contents.Incomplete = true
 		return links.fill(ctx, s.Facts)
 	}
 	page.Problems = append(page.Problems, known.Warnings...)
-	for _, c := range known.All {
-		links.to(repo.stored, c.Pulls...)
-	}
+	links.toChanges(repo.stored, known)
 	plans, err := s.storedPlans(ctx, repo.stored, env.Place, root, known.Names, runs)
 	if err := errors.Join(err, links.fill(ctx, s.Facts)); err != nil {
 		return err
@@ -111,22 +136,52 @@ func (s *Server) addChanges(r *http.Request, page *web.Root, repo repoRoots, env
 	all, complete := listResources(known.Facts)
 	page.Contents.Incomplete = !complete
 	addResources(r, page, all, repo.stored, links)
+	addHistory(r, page, known, repo.stored, runs, links)
+	return nil
+}
 
-	words := wording(repo.stored.Instance)
+// readRoot returns what the ledger says about a root, for the request's filter.
+func (s *Server) readRoot(r *http.Request, repo repoRoots, env inventory.Env, root inventory.Root, runs []facts.ListedRun) (auditing.Root, error) {
+	index, err := s.openIndex(r.Context(), repo.stored, repo.Site, env.Declaration)
+	if err != nil {
+		return auditing.Root{}, err
+	}
+	q := auditing.RootQuery{Filter: auditing.Filter{Env: env.Env, Member: env.Member, Root: root.Name, Address: query(r)}, Applied: root.Applied.Commit}
+	for _, run := range runsWithPlans(root, runs) {
+		q.Commits = append(q.Commits, run.Commit)
+	}
+	return index.Root(r.Context(), q)
+}
+
+// toChanges adds the pull requests of a root's history and resources.
+func (l pullLinks) toChanges(repo store.Repo, known auditing.Root) {
+	for _, c := range known.Newest {
+		l.to(repo, c.Pulls...)
+	}
+	for _, c := range known.Facts.Changes {
+		l.to(repo, c.Pulls...)
+	}
+}
+
+// addHistory adds the changes that the request asks for. links must have their pull requests, and be filled.
+func addHistory(r *http.Request, page *web.Root, known auditing.Root, repo store.Repo, runs []facts.ListedRun, links pullLinks) {
+	words, asked := wording(repo.Instance), filterOf(r)
 	history := known.Changes
-	if asked := filterOf(r); len(history) == 0 { // the filter is not a full address
-		history = slices.DeleteFunc(known.All, func(c auditing.Change) bool {
-			return !asked.matches(links.to(repo.stored, c.Pulls...), append(words.names(c.Approvers), c.Address, c.From)...)
+	if len(history) == 0 { // the filter is not a full address
+		history = slices.DeleteFunc(known.Newest, func(c auditing.Change) bool {
+			return !asked.matches(links.to(repo, c.Pulls...), append(words.names(c.Approvers), c.Address, c.From)...)
 		})
 	}
 	page.Total = len(history)
-	for _, c := range history[:min(page.Total, maxHistory)] {
+	if len(asked) == 0 {
+		page.Total = known.Total
+	}
+	for _, c := range history[:min(len(history), auditing.NewestChanges)] {
 		page.History = append(page.History, web.AppliedChange{
 			At: timeOf(c.Timestamp), Address: c.Address, Action: c.Action, Attributes: c.Attributes, Approvers: words.approvers(c.Approvers), Remark: words.text(c.Remark),
-			Merge: web.Merge{Commit: c.Commit, Pulls: links.to(repo.stored, c.Pulls...)}, RunURL: runOfChange(c, runs),
+			Merge: web.Merge{Commit: c.Commit, Pulls: links.to(repo, c.Pulls...)}, RunURL: runOfChange(c, runs),
 		})
 	}
-	return nil
 }
 
 // runsOfRoot lists the newest runs of an environment that had something to apply in a root.

@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -174,7 +175,7 @@ func (s *Server) roots(r *http.Request) (web.Page, error) {
 			for _, m := range row.Pending {
 				pulls = append(pulls, m.Pulls...)
 			}
-			return !words.matches(pulls, g.Repo, g.Env, g.Member, row.Name, row.Dir, row.Status, row.Reason, row.Drift)
+			return !words.besides(row.Status, note.Plain(row.Reason), row.Drift).matches(pulls, g.Repo, g.Env, g.Member, row.Name, row.Dir)
 		})
 	}
 	page.Groups = slices.DeleteFunc(page.Groups, func(g web.RootGroup) bool { return len(g.Roots) == 0 })

@@ -108,9 +108,16 @@ type Root struct {
 	Contents   pageview.Contents
 	// AllRunsURL is set if Runs leaves out some that did nothing.
 	AllRunsURL string
+	// Removed reports that nothing declares the root, so the page has only its history.
+	Removed bool
 }
 
-func (Root) template() string { return "root" }
+func (r Root) template() string {
+	if r.Removed {
+		return "removed-root"
+	}
+	return "root"
+}
 
 // Neighbours is the graph of the root's direct dependencies and dependents, or nil without any.
 func (r Root) Neighbours() []Wave {
