@@ -38,6 +38,7 @@ func bars() []bar {
 		{"ledger", "appending to the ledger", ledgers},
 		{"audit", "auditing 1,000 and 10,000 signed applies", audits},
 		{"age", "CPU for one pull request after 5,000 merges and after 5", age},
+		{"old", "a server's CPU for a pull request and for each list, after 20,000 merges and after 200", oldServer},
 		{"roots", "the list of 100 and 1,000 roots, with ten runs for each", rootList},
 		{"repository", "the page of a repository with 1,000 and 10,000 merges", repositoryPage},
 		{"notes", "delivery to note without a provider", notes},

@@ -55,6 +55,8 @@ type settings struct {
 	others      int               // replicas besides the first
 
 	noSchemaCache bool
+	// history adds to the forge's git directory before the server starts. It may be nil.
+	history func(dir string) error
 }
 
 // rootCode returns the files of a root that holds a value.
@@ -89,6 +91,11 @@ func (w *world) build(ctx context.Context, b *bench, s settings) (err error) {
 	}
 	if err := w.populate(s.files); err != nil {
 		return err
+	}
+	if s.history != nil {
+		if err := s.history(w.repo.Dir()); err != nil {
+			return err
+		}
 	}
 	if w.server, err = newServer(ctx, cmp.Or(s.program, b.chant), filepath.Join(w.dir, "server")); err != nil {
 		return err
