@@ -55,12 +55,18 @@ func (r *Repo) query(ctx context.Context, stdin string, env []string, args ...st
 // maxRefFiles is about the number of files that cost as much to read as starting git.
 const maxRefFiles = 100
 
+// maxPackedRefs is the same in bytes of packed refs.
+const maxPackedRefs = 128 << 10
+
 var errTooManyRefs = errors.New("too many refs to read for each query")
 
 // refsDigest reads the files, because tests also move refs without the forge. It includes the times
 // of the directories, so that a ref that comes and goes during a query changes it too.
 func refsDigest(dir string) (string, error) {
 	files, sum := os.DirFS(dir), sha256.New()
+	if packed, err := fs.Stat(files, "packed-refs"); err == nil && packed.Size() > maxPackedRefs {
+		return "", errTooManyRefs
+	}
 	add := func(name string) error {
 		data, err := fs.ReadFile(files, name)
 		if errors.Is(err, fs.ErrNotExist) {
