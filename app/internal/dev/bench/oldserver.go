@@ -158,7 +158,7 @@ func importPulls(ctx context.Context, dir string, n int) error {
 	for i := 1; i <= n; i++ {
 		who := fmt.Sprintf("committer bench <bench@example.com> %d +0000\ndata 0\n", at(i).Unix())
 		file := fmt.Sprintf("M 644 inline README\ndata 8\n%08d\n", i)
-		fmt.Fprintf(&stream, "commit refs/pull/%d/head\nmark :%d\n%sfrom refs/heads/main\n%s", firstPull+i, i, who, file)
+		fmt.Fprintf(&stream, "commit refs/pull/%d/head\nmark :%d\n%sfrom refs/heads/main\n%s", firstPull, i, who, file)
 		fmt.Fprintf(&stream, "commit refs/heads/main\n%smerge :%d\n%s", who, i, file)
 	}
 	list, err := shellIn(ctx, dir, "git fast-import --quiet && git rev-list --reverse --first-parent main", stream.String())
@@ -167,6 +167,7 @@ func importPulls(ctx context.Context, dir string, n int) error {
 	}
 	stream.Reset()
 	var files []ledger.File
+	var tags []string
 	for i, commits := 1, strings.Fields(list); i <= n; i++ {
 		more, err := shippedPull(signer, firstPull+i, commits[i-1], commits[i], at(i))
 		if err != nil {
@@ -179,9 +180,24 @@ func importPulls(ctx context.Context, dir string, n int) error {
 			files = nil
 		}
 		tag := green.Due(project.Green{OnMerge: true}, commits[i], "main", nil, green.Verdict{State: green.Pass}, at(i))
-		fmt.Fprintf(&stream, "tag %s\nfrom %s\ntagger bench <bench@example.com> %d +0000\ndata %d\n%s\n", tag.Name, tag.Commit, at(i).Unix(), len(tag.Message), tag.Message)
+		tags = append(tags, "refs/tags/"+tag.Name)
+		fmt.Fprintf(&stream, "tag %s\nmark :1\nfrom %s\ntagger bench <bench@example.com> %d +0000\ndata %d\n%s\n", tag.Name, tag.Commit, at(i).Unix(), len(tag.Message), tag.Message)
+		fmt.Fprintf(&stream, "get-mark :1\nreset refs/tags/%s\nfrom %040d\n\n", tag.Name, 0)
 	}
-	_, err = shellIn(ctx, dir, "git fast-import --quiet && git pack-refs --all", stream.String())
+	objects, err := shellIn(ctx, dir, "git fast-import --quiet", stream.String())
+	if err != nil {
+		return err
+	}
+	return writePacked(ctx, dir, tags, strings.Fields(objects))
+}
+
+// writePacked adds refs to a repository that has no packed ones. A file for each would take minutes.
+func writePacked(ctx context.Context, dir string, refs, objects []string) error {
+	var packed strings.Builder
+	for i, object := range objects {
+		packed.WriteString(object + " " + refs[i] + "\n")
+	}
+	_, err := shellIn(ctx, dir, "cat >packed-refs && git pack-refs --all", packed.String())
 	return err
 }
 

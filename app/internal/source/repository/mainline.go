@@ -226,17 +226,13 @@ func (m Mainline) mayTurn(ctx context.Context, line []git.Commit, stop string) (
 		merged, err := m.client.Clone.Merged(ctx, line)
 		return err == nil && (slices.Contains(merged, stop) || m.mayMark(merged)), err
 	}
-	key := m.straightKey(line, stop)
-	known, found := knownStraight.Get(key)
-	if !found || !m.staysStraight(ctx, line, known) {
-		if turns, err := m.bringsMarked(ctx, line, stop); err != nil || turns {
-			return turns, err
+	if stop == "" && !m.client.Clone.Shallow() {
+		isStraight, err := m.isStraight(ctx, line[0].SHA)
+		if isWhole := line[len(line)-1].Parent == ""; err != nil || isStraight || isWhole {
+			return !isStraight, err
 		}
 	}
-	if key != "" {
-		knownStraight.Add(key, straight{top: line[0].SHA, ledger: m.snap.Version()})
-	}
-	return false, nil
+	return m.bringsMarked(ctx, line, stop)
 }
 
 // bringsMarked is [Mainline.mayTurn] from a list of all records.

@@ -17,25 +17,41 @@ import (
 
 // straight says that no merge among all first parents of a commit brings in one that a version of the ledger marks.
 type straight struct {
-	top    string
+	// newest are that commit and the next few. What holds for it holds for them.
+	newest []string
 	ledger ledger.Version
 }
 
-// knownStraight has the newest such fact about each history, so that only what is new since must be read.
+const straightNewest = 64
+
+// knownStraight has the last such fact about each history, so that only what is new since must be read.
 var knownStraight, _ = lru.New[string, straight](512)
 
-// straightKey is empty unless a line is a whole history.
-func (m Mainline) straightKey(line []git.Commit, stop string) string {
-	first := line[len(line)-1]
-	if stop != "" || first.Parent != "" || len(m.tips) > 0 || m.client.Clone.Shallow() {
-		return ""
+// isStraight reports whether the mainline of a commit is all its first parents.
+func (m Mainline) isStraight(ctx context.Context, tip string) (bool, error) {
+	line, err := m.client.Clone.Line(ctx, tip)
+	if err != nil {
+		return false, err
 	}
-	return fmt.Sprintf("%q %q %q %q", m.client.Clone.Dir(), m.envs, m.members, first.SHA)
+	key := fmt.Sprintf("%q %q %q %q", m.client.Clone.Dir(), m.envs, m.members, line[len(line)-1].SHA)
+	known, found := knownStraight.Get(key)
+	if !found || !m.staysStraight(ctx, line, known) {
+		known.newest = nil
+		if turns, err := m.bringsMarked(ctx, line, ""); err != nil || turns {
+			return false, err
+		}
+	}
+	if !slices.Contains(known.newest, tip) {
+		known.newest = SHAs(line[:min(len(line), straightNewest)])
+	}
+	known.ledger = m.snap.Version()
+	knownStraight.Add(key, known)
+	return true, nil
 }
 
 // staysStraight reports whether an earlier fact extends to a line and to this ledger. In doubt it does not.
 func (m Mainline) staysStraight(ctx context.Context, line []git.Commit, known straight) bool {
-	newer := IndexOf(line, known.top)
+	newer := slices.IndexFunc(line, func(c git.Commit) bool { return slices.Contains(known.newest, c.SHA) })
 	if newer < 0 {
 		return false
 	}
@@ -44,8 +60,10 @@ func (m Mainline) staysStraight(ctx context.Context, line []git.Commit, known st
 	if mergedErr != nil || err != nil || m.mayMark(merged) {
 		return false
 	}
-	marked := m.markedBy(changed)
-	return len(marked) < manyMerges && !slices.ContainsFunc(marked, func(commit string) bool { return IndexOf(line, commit) < 0 })
+	// No older merge can have brought in a commit that is a first parent.
+	marked := slices.Concat(m.tips, m.markedBy(changed))
+	isElsewhere := func(commit string) bool { return !slices.Contains(known.newest, commit) && IndexOf(line, commit) < 0 }
+	return len(marked) < manyMerges && !slices.ContainsFunc(marked, isElsewhere)
 }
 
 // markedBy returns the commits that some files of the ledger may mark, and those that are deployed.

@@ -51,17 +51,25 @@ func (in TickInput) candidates(ctx context.Context, now time.Time) ([]string, []
 // recentTags returns the tags of every commit that may be a candidate. Below a commit that was green
 // before since, a later tick has tagged only what was committed within its own window.
 func (in TickInput) recentTags(ctx context.Context, line []git.Commit, since time.Time) ([]green.Tag, error) {
-	depth, earliest := 0, since.Add(-in.Green.Window)
-	for i, c := range line {
-		if !c.CommitterTime.Before(earliest) {
-			depth = i + 1
-		}
-	}
-	return repository.TagsUntil(ctx, in.Site, line, func(commits []string, tags []green.Tag) bool {
+	depth := 0
+	tags, err := repository.TagsUntil(ctx, in.Site, line, func(commits []string, tags []green.Tag) bool {
+		depth = len(commits)
 		isGreen := green.Count(tags, commits).Green
-		return len(commits) >= depth && slices.ContainsFunc(tags, func(t green.Tag) bool {
+		return slices.ContainsFunc(tags, func(t green.Tag) bool {
 			at, recorded := green.TaggedAt(t)
 			return recorded && at.Before(since) && isGreen[t.Commit]
 		})
 	})
+	if err != nil {
+		return nil, err
+	}
+	var recent []string
+	earliest := since.Add(-in.Green.Window)
+	for _, c := range line[depth:] {
+		if !c.CommitterTime.Before(earliest) {
+			recent = append(recent, c.SHA)
+		}
+	}
+	below, err := repository.TagsOf(ctx, in.Site, recent...)
+	return append(tags, below...), err
 }
