@@ -124,7 +124,8 @@ func statements(s string) iter.Seq[string] {
 		start, end := 0, 0
 		for line := range strings.Lines(s) {
 			end += len(line)
-			if end < len(s) && (len(line) < 2 || !strings.Contains(",{[}", line[len(line)-2:len(line)-1])) {
+			ends := strings.ContainsAny(line[max(0, len(line)-2):], ",{[}")
+			if end < len(s) && !ends {
 				continue
 			}
 			if !yield(s[start:end]) {

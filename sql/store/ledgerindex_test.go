@@ -15,7 +15,7 @@ func TestALedgersIndexKeepsItsPartsWhileItChanges(t *testing.T) {
 	sqltest.Each(t, keepsIndexParts)
 }
 
-func keepsIndexParts(t *testing.T, d *store.DB) { //nolint:thelper // the body of a test
+func keepsIndexParts(t *testing.T, d *store.DB) {
 	ctx := t.Context()
 	now := time.Date(2027, 1, 5, 12, 0, 0, 0, time.UTC)
 	used := store.NewLedgerIndex(d, "used", func() time.Time { return now })

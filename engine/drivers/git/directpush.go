@@ -160,7 +160,7 @@ func (c *Clone) postPush(ctx context.Context, request []byte, moves []Move) (acc
 	defer cancel()
 	req, err := c.request(ctx, http.MethodPost, "git-receive-pack", bytes.NewReader(request))
 	if err != nil {
-		return false, nil //nolint:nilerr // nothing was sent, and git reports it
+		return false, nil // nothing was sent, and git reports it
 	}
 	req.Header.Set("Content-Type", "application/x-git-receive-pack-request")
 	req.Header.Set("Accept", "application/x-git-receive-pack-result")

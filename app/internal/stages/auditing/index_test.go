@@ -201,6 +201,18 @@ func TestAnIndexSaysWhatAllRecordsSay(t *testing.T) {
 	}
 }
 
+func TestARedactionRebuildsTheIndex(t *testing.T) {
+	t.Parallel()
+	g := newGrowing(t)
+	g.ship(1, "net")
+	g.open()
+	g.files[ledger.RedactionsDir+"/1.json"] = []byte("{")
+	log, err := g.open().Log(t.Context(), "", changelog.Days{}, 1)
+	if err != nil || len(log.Lines) != 1 || !strings.Contains(fmt.Sprint(log.Warnings), "is not the record of a redaction") {
+		t.Errorf("got %v, %v", log, err)
+	}
+}
+
 func TestAPageReadsAndWritesLittleOfALongHistory(t *testing.T) {
 	t.Parallel()
 	g := newGrowing(t)
