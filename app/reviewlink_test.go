@@ -111,7 +111,8 @@ func TestLaterApprovalsAreALinkAndAButton(t *testing.T) {
 	w.green(w.merge(pr))
 	w.approveLineOf(pr, "green-")
 	link := w.firstMatch(w.notes(), nextLink)
-	w.visit("alice", "/gates", nil, `href="`+link+`">Review and approve`, "#1 in app: not covered by an earlier approval")
+	ownLink := regexp.MustCompile(`commit=\w+&`).ReplaceAllString(link, "") // only a note can outlive the database
+	w.visit("alice", "/gates", nil, `href="`+ownLink+`">Review and approve`, "#1 in app: not covered by an earlier approval")
 	w.visit("bob", link, nil, "someone else must approve it")
 	w.visit("bob", "/gates", nil, "waits for someone else")
 	w.approveAt(link, "Apply of #1 in app", "serves", "also approves the code below")
