@@ -37,10 +37,12 @@ var everyRowsWords = regexp.MustCompile(`\b(?:appl(?:y|ies|ied|ying)|approv(?:e|
 
 // hasWord does not find #1 in #12, or a root named app in "applied".
 func hasWord(text, word string) bool {
-	text = strings.ToLower(text)
-	if word == "app" {
-		text = everyRowsWords.ReplaceAllString(text, "")
-	}
+	text = everyRowsWords.ReplaceAllStringFunc(strings.ToLower(text), func(label string) string {
+		if label != word && strings.Contains(label, word) {
+			return " "
+		}
+		return label
+	})
 	return slices.ContainsFunc(strings.Split(text, word)[1:], func(rest string) bool {
 		return word[0] != '#' || rest == "" || rest[0] < '0' || rest[0] > '9'
 	})
