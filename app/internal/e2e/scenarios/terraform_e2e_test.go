@@ -111,4 +111,11 @@ func TestRepairsWithTerraform(t *testing.T) {
 	w.say(p, remark{"reader", "chant correct prod a", refused("write permission")}, remark{"bob", "chant correct prod a", counted("Queued")})
 	w.repaired(p, 7, "there is no drift")
 	w.check(cli.Audit(t.Context(), newCheckout(w).cliHost(), cli.AuditOptions{}))
+
+	t.Log("the error of a locked state has the whole command")
+	locked := w.open(w.forge.User("bob"), "locked", map[string]string{"roots/a/more.tf": `resource "terraform_data" "more" {}`})
+	w.say(locked, remark{"alice", w.line(locked, "prod", "pr-3"), counted("")})
+	a.call("LOCK", `{"ID": "99", "Who": "laptop"}`)
+	w.merge(locked)
+	w.noted(locked, "prod", "chant unlock prod a --lock-id 99")
 }
