@@ -68,6 +68,9 @@ func installed(t *testing.T, d *store.DB) {
 	if err := store.NewPlanCache(d).Put(ctx, "plan", []byte("{}"), at); err != nil {
 		t.Fatal(err)
 	}
+	if err := store.NewLedgerIndex(d, repo.Key(), time.Now).Replace(ctx, map[string][]byte{"catalog": []byte("{}")}, nil); err != nil {
+		t.Fatal(err)
+	}
 	execute(t, d, `UPDATE river_job SET state = 'completed', finalized_at = datetime('now') WHERE id = 2`)
 }
 
