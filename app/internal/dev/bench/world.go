@@ -93,7 +93,7 @@ func (w *world) build(ctx context.Context, b *bench, s settings) (err error) {
 		return err
 	}
 	if s.history != nil {
-		if err := s.history(w.repo.Dir()); err != nil {
+		if err := w.addHistory(s.history); err != nil {
 			return err
 		}
 	}
@@ -128,6 +128,15 @@ func (w *world) build(ctx context.Context, b *bench, s settings) (err error) {
 		return err
 	}
 	return w.quiet(ctx)
+}
+
+// addHistory also has the forge read the new refs, which would otherwise hold up the server's first push.
+func (w *world) addHistory(history func(dir string) error) error {
+	if err := history(w.repo.Dir()); err != nil {
+		return err
+	}
+	_, err := w.repo.Commit("imported", map[string]string{"imported": "yes"}, w.alice)
+	return err
 }
 
 // addReplicas makes n more servers like the first, each with its own address and state directory.
