@@ -155,6 +155,9 @@ var declared = levels{
 		},
 		"app": {
 			"TestAHotfixIsApprovedWithAReasonOnItsPage",
+			"TestWhatTheForgeDoesNotTakeIsAWarning",
+			"TestADeletedBranchIsNoFailure",
+			"TestASecondServerIsToldOfTheFirst",
 			"TestAMatchIsServedWhileItHasADeclaration",
 			"TestAMatchIsSilentUntilItIsOnboarded",
 			"TestAPullRequestAppliedByAPipelineIsShownSo",
