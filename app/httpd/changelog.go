@@ -9,17 +9,11 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
-
 	"github.com/chant-bot/chant/app/internal/rules/changelog"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/server/pageview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/stages/auditing"
 	"github.com/chant-bot/chant/app/internal/util/lists"
-	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/app/web"
-	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -101,17 +95,7 @@ func (log *changeLog) keepNewest(n int) pullLinks {
 
 // addLedgers adds at least the newest n changes of each repository on the filter's days.
 func (s *Server) addLedgers(ctx context.Context, log *changeLog, repos []store.Repo, n int) {
-	ledgers := make([]repoLog, len(repos))
-	errs := make([]error, len(repos))
-	var reading errgroup.Group
-	reading.SetLimit(4)
-	for i, repo := range repos {
-		reading.Go(func() error {
-			ledgers[i], errs[i] = parallel.Catch(func() (repoLog, error) { return s.readLedger(ctx, repo, log.filter, n) })
-			return nil
-		})
-	}
-	_ = reading.Wait() // errs has them
+	ledgers, errs := s.readLedgers(ctx, repos, log.filter, n)
 	for i, repo := range repos {
 		switch gone := errors.Is(errs[i], store.ErrNotFound); {
 		case gone && log.filter.repo == "": // it would fail every download from now on
@@ -132,45 +116,6 @@ func (s *Server) addLedgers(ctx context.Context, log *changeLog, repos []store.R
 		log.older += ledgers[i].Older
 	}
 	slices.Sort(log.envs)
-}
-
-var errNoReader = errors.New("this server reads no repositories")
-
-// repoLog is a repository's changes, with all environments that it declares or has records of.
-type repoLog struct {
-	auditing.Log
-
-	envs []string
-}
-
-func (s *Server) readLedger(ctx context.Context, repo store.Repo, f changeFilter, n int) (repoLog, error) {
-	if s.Roots == nil {
-		return repoLog{}, errNoReader
-	}
-	ledger, err := s.Roots.Ledger(ctx, repo.Key())
-	if err != nil {
-		return repoLog{}, err
-	}
-	index, err := s.openIndex(ctx, repo, ledger.Site, ledger.Declaration)
-	if err != nil {
-		return repoLog{}, err
-	}
-	log, err := index.Log(ctx, f.env, changelog.Days{From: f.from, To: f.to}, n)
-	return repoLog{Log: log, envs: slices.Compact(slices.Sorted(slices.Values(append(index.Envs(), ledger.Envs...))))}, err
-}
-
-// openIndex returns the index of a fetched ledger. Building one can take seconds, so requests take turns, and
-// closing the page does not stop it.
-func (s *Server) openIndex(ctx context.Context, repo store.Repo, site *repository.Site, current *project.Declaration) (*auditing.Index, error) {
-	defer s.Roots.Lock(repo.Key())()
-	if err := ctx.Err(); err != nil {
-		return nil, err
-	}
-	index, err := auditing.OpenIndex(context.WithoutCancel(ctx), site, current, store.NewLedgerIndex(s.Facts.DB, repo.Key(), s.Facts.Now))
-	if err == nil && index.Unstored != nil {
-		s.Log.Warn("storing the index of a ledger", "repository", repo.FullName(), "error", index.Unstored)
-	}
-	return index, err
 }
 
 // match selects the rows that have every word, in themselves or in their line.

@@ -142,7 +142,7 @@ func (s *Server) addChanges(r *http.Request, page *web.Root, repo repoRoots, env
 
 // readRoot returns what the ledger says about a root, for the request's filter.
 func (s *Server) readRoot(r *http.Request, repo repoRoots, env inventory.Env, root inventory.Root, runs []facts.ListedRun) (auditing.Root, error) {
-	index, err := s.openIndex(r.Context(), repo.stored, repo.Site, env.Declaration)
+	index, err := s.openIndex(r.Context(), repo.stored, s.shelfOf(repo.stored), repo.Site, env.Declaration)
 	if err != nil {
 		return auditing.Root{}, err
 	}

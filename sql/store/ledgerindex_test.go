@@ -33,7 +33,13 @@ func keepsIndexParts(t *testing.T, d *store.DB) {
 		}
 	}
 	check(idle, map[string]string{"catalog": "1", "kept": "kept", "dropped": "dropped"})
-	err = d.InTx(ctx, func(tx *sql.Tx) error { return store.Retention{}.Runs(ctx, tx, "ended", now) })
+	names := []string{"catalog", "kept", "dropped"}
+	err = store.ReadAhead(ctx, d, []store.IndexParts{{Of: used, Names: names}, {Of: idle, Names: names}})
+	err = errors.Join(err, d.InTx(ctx, func(tx *sql.Tx) error { return store.Retention{}.Runs(ctx, tx, "ended", now) }))
+	check(used, map[string]string{"catalog": "2", "kept": "kept"})
+	check(idle, map[string]string{"catalog": "1", "kept": "kept", "dropped": "dropped"})
+	used.DropAhead()
+	idle.DropAhead()
 	check(used, map[string]string{"catalog": "2", "kept": "kept"})
 	check(idle, nil)
 }

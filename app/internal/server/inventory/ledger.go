@@ -45,8 +45,11 @@ func (r *Reader) Ledger(ctx context.Context, repoKey string) (Ledger, error) {
 }
 
 // Lock lets one caller at a time work on a repository's ledger.
-func (r *Reader) Lock(repoKey string) (unlock func()) {
+func (r *Reader) Lock(repoKey string) (unlock func(), waited bool) {
 	c := r.cacheOf(cacheKey{repoKey, ledger.Branch})
-	c.mu.Lock()
-	return c.mu.Unlock
+	waited = !c.mu.TryLock()
+	if waited {
+		c.mu.Lock()
+	}
+	return c.mu.Unlock, waited
 }

@@ -42,8 +42,8 @@ type Index struct {
 // indexFormat must change whenever the same records would give other parts.
 const indexFormat = 1
 
-// catalogName is the only part that is not named by its content. So a replica never reads a mix of two indexes.
-const catalogName = "catalog"
+// CatalogName is the only part that is not named by its content. So a replica never reads a mix of two indexes.
+const CatalogName = "catalog"
 
 // catalog lists the parts of an index.
 type catalog struct {
@@ -94,7 +94,7 @@ func OpenIndex(ctx context.Context, site *repository.Site, current *project.Decl
 	if snap.Tip() == "" {
 		return x, nil
 	}
-	err = readPart(ctx, x, catalogName, &x.catalog)
+	err = readPart(ctx, x, CatalogName, &x.catalog)
 	if err == nil {
 		err = x.extend(ctx)
 	}
@@ -171,7 +171,7 @@ func (x *Index) store(ctx context.Context) {
 	}
 	maps.DeleteFunc(x.made, func(name string, _ []byte) bool { return !keep[name] })
 	parts := maps.Clone(x.made)
-	parts[catalogName], _ = json.Marshal(x.catalog) //nolint:errchkjson // it has only plain values
+	parts[CatalogName], _ = json.Marshal(x.catalog) //nolint:errchkjson // it has only plain values
 	x.Unstored = x.shelf.Replace(ctx, parts, keep)
 }
 

@@ -188,9 +188,9 @@ func TestAnIndexSaysWhatAllRecordsSay(t *testing.T) {
 			g.ship(40, "db")
 		}},
 		{"lost parts", func() {
-			maps.DeleteFunc(g.shelf.parts, func(name string, _ []byte) bool { return name != catalogName })
+			maps.DeleteFunc(g.shelf.parts, func(name string, _ []byte) bool { return name != CatalogName })
 		}},
-		{"a damaged catalog", func() { g.shelf.parts[catalogName] = []byte("{") }},
+		{"a damaged catalog", func() { g.shelf.parts[CatalogName] = []byte("{") }},
 		{"a full disk", func() {
 			g.shelf.full = errors.New("full")
 			g.ship(40, "db")

@@ -28,22 +28,33 @@ func (x *Index) Log(ctx context.Context, env string, days changelog.Days, n int)
 	return log, err
 }
 
-func (x *Index) readLines(ctx context.Context, name string, days changelog.Days, n int) (Log, error) {
-	envs := slices.DeleteFunc(slices.Clone(x.catalog.Envs), func(env envIndex) bool { return cmp.Or(name, env.Name) != env.Name })
+// LogParts returns the parts that Log reads, and the number of further lines on those days.
+func (x *Index) LogParts(env string, days changelog.Days, n int) (names []string, older int) {
 	var parts []string
 	var extents []changelog.Extent
-	for _, env := range envs {
-		for _, v := range slices.Backward(env.volumes()) {
+	for _, indexed := range x.envsNamed(env) {
+		for _, v := range slices.Backward(indexed.volumes()) {
 			parts = append(parts, v.Lines)
 			extents = append(extents, v.Extent)
 		}
 	}
 	needed, older := changelog.Needed(extents, days, n)
-	log := Log{Older: older, Warnings: x.warnings(envs)}
 	for i, part := range parts {
-		if !needed[i] {
-			continue
+		if needed[i] {
+			names = append(names, part)
 		}
+	}
+	return names, older
+}
+
+func (x *Index) envsNamed(name string) []envIndex {
+	return slices.DeleteFunc(slices.Clone(x.catalog.Envs), func(env envIndex) bool { return cmp.Or(name, env.Name) != env.Name })
+}
+
+func (x *Index) readLines(ctx context.Context, env string, days changelog.Days, n int) (Log, error) {
+	parts, older := x.LogParts(env, days, n)
+	log := Log{Older: older, Warnings: x.warnings(x.envsNamed(env))}
+	for _, part := range parts {
 		var lines []changelog.Line
 		if err := readPart(ctx, x, part, &lines); err != nil {
 			return Log{}, err
