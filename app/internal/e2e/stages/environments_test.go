@@ -76,6 +76,12 @@ func TestContentsComeFromTheAppliedCommit(t *testing.T) {
 			e.declare(envWith("prod", "none", "alice"), envWith("dev", "app", "alice"))
 			_, err := e.tryApply(applying.ApplyInput{Env: "dev"})
 			e.contains(fmt.Sprint(err), "does not declare environment dev")
+
+			undeclared := gittest.Write(e.t, e.remote, gittest.Commit{Branch: "main", Files: map[string][]byte{workspaceFile: nil}})
+			e.git("update-ref", "refs/tags/ci/green/"+undeclared, undeclared)
+			e.declare(envWith("prod", "app", "alice"))
+			_, err = e.tryApply(applying.ApplyInput{Env: "prod"})
+			e.contains(fmt.Sprint(err), "does not declare environment prod")
 		},
 	}
 	for name, field := range map[string]string{"components": `"components": ["typo"]`, "vars": `"vars": {"size": 2}`} {

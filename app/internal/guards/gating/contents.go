@@ -2,6 +2,7 @@ package gating
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -14,6 +15,9 @@ import (
 // unchanged. An invalid declaration leaves p unchanged too, because its commit fails to plan.
 func WithContents(ctx context.Context, site *repository.Site, p Policy, commit string) (_ Policy, declared bool, err error) {
 	d, err := site.Declaration(ctx, commit)
+	if errors.Is(err, project.ErrNoDeclaration) {
+		return p, false, nil
+	}
 	if failure.ForUser(err) != nil {
 		return p, true, nil //nolint:nilerr // the plan reports it
 	}
