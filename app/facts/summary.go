@@ -152,6 +152,9 @@ func storedSummaryOf(run hosting.Run) storedSummary {
 type ListedRun struct {
 	store.ListedRun
 	RunSummary
+
+	// Overtaken is set only by NewestRuns. Such a run waits for nothing.
+	Overtaken *hosting.Overtaken
 }
 
 // ListRuns pages through applies, newest first; before is the ID to go on from, 0 for
@@ -164,7 +167,33 @@ func (f *Facts) ListRuns(ctx context.Context, before int64, limit int) ([]Listed
 // NewestRuns are the newest apply of each repository, env and project.
 func (f *Facts) NewestRuns(ctx context.Context, limit int) ([]ListedRun, error) {
 	rows, err := f.Runs.NewestOfEach(ctx, limit)
-	return f.summed(ctx, rows, err)
+	runs, err := f.summed(ctx, rows, err)
+	if err != nil {
+		return nil, err
+	}
+	return runs, f.markOvertaken(ctx, runs)
+}
+
+func (f *Facts) markOvertaken(ctx context.Context, runs []ListedRun) error {
+	keys := make([]store.PostKey, len(runs))
+	for i, run := range runs {
+		keys[i] = store.PostKey{RepoKey: run.RepoKey, Target: hosting.OvertakenTarget(run.Env, run.Member)}
+	}
+	stored, err := f.Said.Hashes(ctx, keys)
+	if err != nil {
+		return err
+	}
+	for i, key := range keys {
+		var overtaken hosting.Overtaken
+		if err := json.Unmarshal([]byte(cmp.Or(stored[key], "{}")), &overtaken); err != nil {
+			return fmt.Errorf("reading %s: %w", key.Target, err)
+		}
+		if overtaken.Run == runs[i].ID {
+			runs[i].Overtaken = &overtaken
+			runs[i].Waits = false
+		}
+	}
+	return nil
 }
 
 // RecentRuns are the newest applies of one repository, env and project.

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
@@ -40,4 +41,26 @@ func TestOverviewBeforeTheFirstRepositoryIsRead(t *testing.T) {
 		return []Listed{{Name: "acme/infra", Key: s.seed(1, "infra", report.Failed).Key(), Asked: true}}
 	}
 	s.operator().get("/").want(t, http.StatusOK, ">acme/infra</a></td>")
+}
+
+func TestARunThatTheLedgerHasOvertakenWaitsForNothing(t *testing.T) {
+	t.Parallel()
+	s := newSite(t, engine.GitHub)
+	repo := s.seed(1, "infra", report.Failed)
+	s.waitingRun(repo, "net", 2, nil)
+	s.operator().get("/gates").want(t, http.StatusOK, "chant approve green-")
+	runs, err := s.server.Facts.NewestRuns(t.Context(), 10)
+	must(t, err)
+	commit := strings.Repeat("e", 40)
+	for _, run := range runs {
+		overtaken := hosting.Overtaken{Run: run.ID, Commit: commit, Timestamp: day(1)}
+		must(t, posting.Save(t.Context(), s.server.Facts, repo, hosting.OvertakenTarget(run.Env, run.Member), overtaken))
+	}
+	s.operator().get("/").want(t, http.StatusOK, commit)
+	s.operator().get("/runs?all=1").want(t, http.StatusOK, ">superseded<")
+	for _, path := range []string{"/", "/gates"} {
+		if body := s.operator().get(path).body; strings.Contains(body, "chant approve green-") {
+			t.Errorf("%s still waits:\n%s", path, body)
+		}
+	}
 }

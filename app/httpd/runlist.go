@@ -3,6 +3,7 @@ package httpd
 import (
 	"cmp"
 	"errors"
+	"math"
 	"net/http"
 
 	"github.com/chant-bot/chant/app/facts"
@@ -21,6 +22,9 @@ func (s *Server) runLines(r *http.Request, limit int) (lines []web.RunLine, olde
 	newest := map[store.RunTarget]int64{}
 	for _, run := range runs {
 		newest[run.RunTarget] = run.ID
+		if run.Overtaken != nil { // by a run that the database lacks
+			newest[run.RunTarget] = math.MaxInt64
+		}
 	}
 	type row struct {
 		run  facts.ListedRun

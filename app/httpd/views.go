@@ -152,6 +152,12 @@ func runURL(id int64) string { return fmt.Sprintf("/runs/%d", id) }
 // envOf is an environment by its newest run and the last one that applied.
 func envOf(n facts.ListedRun, applied store.Run, roots changed.Roots) web.Env {
 	e := web.Env{Name: n.Env, Member: n.Member, Branch: n.Branch, Green: n.Commit, Status: statusOf(n.RunSummary), RunURL: runURL(n.ID)}
+	if n.Overtaken != nil {
+		e.Status = "superseded"
+		e.Applied = n.Overtaken.Commit
+		e.AppliedAt = timeOf(n.Overtaken.Timestamp)
+		return e
+	}
 	if e.Status == string(report.Applied) {
 		applied = n.Run // it may have been stored without a summary
 	}

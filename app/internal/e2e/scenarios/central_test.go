@@ -256,8 +256,14 @@ var centralCases = map[string]struct {
 	"a restored server knows what it wrote without its database": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
 		applied, approved := w.restoreAfterLoss(false)
 		w.lacks(w.noted(applied, "prod", "applied"), "cannot confirm")
+		if run := w.newestRun(); run.Overtaken == nil || run.Overtaken.Commit != applied.MergeCommit() {
+			w.t.Errorf("the restored run is overtaken by %+v", run.Overtaken)
+		}
 		w.merge(approved)
 		w.status(approved, "chant/apply", "success", "applied")
+		if run := w.newestRun(); run.Overtaken != nil {
+			w.t.Errorf("the new run is overtaken by %+v", run.Overtaken)
+		}
 
 		forged := w.propose("a", "fourth")
 		w.approves(forged, "pr-4", "alice", "robot-admin")

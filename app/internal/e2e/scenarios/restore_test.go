@@ -3,8 +3,11 @@ package scenarios_test
 import (
 	"os"
 	"path/filepath"
+	"time"
 
+	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/forges/forgetest"
+	"github.com/chant-bot/chant/sql/store"
 )
 
 // restoreAfterLoss lets the server work on an empty state directory, and then restores an older backup of its database.
@@ -41,4 +44,13 @@ func (w *world) restoreAfterLoss(loseStateAgain bool) (applied, approved *forget
 	w.start()
 	w.check(w.watch.Sweep(w.t.Context()))
 	return applied, approved
+}
+
+// newestRun returns the only environment's newest run, as lists show it.
+func (w *world) newestRun() facts.ListedRun {
+	w.t.Helper()
+	w.check(w.watch.Idle(w.t.Context()))
+	db := forgetest.Must(store.Open(w.t.Context(), w.watch.Database))
+	defer db.Close()
+	return forgetest.Must(facts.New(db, time.Now).NewestRuns(w.t.Context(), 1))[0]
 }

@@ -44,6 +44,10 @@ func (r *Reconciler) catchUp(ctx context.Context, client *repository.Client, at 
 	if err != nil || !behind {
 		return false, err
 	}
+	overtaken := hosting.Overtaken{Run: newest.ID, Commit: env.Applied.Commit, Timestamp: env.Applied.Timestamp}
+	if err := posting.SaveChanged(ctx, r.Poster.Posts, client.Repo, hosting.OvertakenTarget(at.Env.Name, at.Member), overtaken); err != nil {
+		return true, err
+	}
 	target := "caught-up:" + at.Env.Name + ":" + at.Member
 	if shown, err := posting.Load[string](ctx, r.Poster.Posts, client.Repo, target); err != nil || shown == env.Applied.Commit {
 		return true, err
