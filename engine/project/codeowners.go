@@ -24,6 +24,16 @@ type CodeOwners struct {
 	unusable Problems
 }
 
+// Lists returns the owners of each line that requires an approval.
+func (c *CodeOwners) Lists() (all [][]string) {
+	for _, e := range c.entries {
+		if !e.advisory {
+			all = append(all, e.Owners)
+		}
+	}
+	return all
+}
+
 type ownersEntry struct {
 	Section string
 	Count   int

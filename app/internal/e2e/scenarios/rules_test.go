@@ -53,6 +53,10 @@ var ruleScenarios = []struct {
 		}
 		w.forge.Team("acme", "dbs").Add(w.forge.User("dba"))
 		w.lacks(w.noted(w.propose("b", "second"), "prod", "`@acme/dbs`"), noTeam)
+		declared := forgetest.Must(w.repo.ReadFile("main", "chant.workspace.json"))
+		misspelt := strings.Replace(declared, `"owners": [`, `"owners": [{"name": "teams", "codeowners": "OWNERS"}, `, 1)
+		adds := w.open(w.forge.User("bob"), "owners", map[string]string{"chant.workspace.json": misspelt, "OWNERS": "/roots/ @sce\n"})
+		w.noted(adds, "prod", "Warning: the account sce does not exist")
 	}},
 	{"a later merge does not stand in for a file owner", "server job", `"applyBy": "root"`, byTeams, func(w *world) {
 		p := w.withSizes("second", "1")

@@ -312,12 +312,13 @@ func TestNamesThatDoNotExist(t *testing.T) {
 				"envs": [{"name": "prod", "approvers": [%q, %q], `, instance.Principal("@acme/dbs"), instance.Principal("alice"), instance.Principal("alcie"))
 			w.commit(map[string]string{
 				"chant.workspace.json": strings.Replace(declaration, `"envs": [{"name": "prod", `, rules, 1),
-				"CODEOWNERS":           "/net/ @acme/platform @alice @nobody ops@example.com\n",
+				"CODEOWNERS":           "/net/ @acme/platform @alice @nobody ops@example.com\n/db/ @reviewr\n",
 			})
 			want := []string{
 				"approvers: warning: the account alcie does not exist, but the environment prod names it",
 				"approvers: failed: the team acme/dbs does not exist…in the rule db",
 				"approvers: warning: the account nobody does not exist, but CODEOWNERS names it",
+				"approvers: failed: the account reviewr does not exist, but CODEOWNERS names it",
 			}
 			if kind == engine.GitHub {
 				want = append(want, "ledger-protection: unchecked", "tag-protection: unchecked")

@@ -4,18 +4,20 @@ import (
 	"context"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/rules/impact"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/note"
 )
 
 // maxLookups bounds the requests for one note.
 const maxLookups = 20
 
-// addAbsent warns of the people and teams whom a note waits for, and who do not exist. A failed lookup costs only
-// its warning.
-func (r Reader) addAbsent(ctx context.Context, client *repository.Client, in *note.Input) {
-	awaited := note.Awaited(*in)
-	for _, entry := range awaited[:min(len(awaited), maxLookups)] {
+// addAbsent warns of the people and teams who do not exist, among those whom a note waits for and some others.
+// A failed lookup costs only its warning.
+func (r Reader) addAbsent(ctx context.Context, client *repository.Client, in *note.Input, others ...string) {
+	entries := lists.Union(note.Awaited(*in), others)
+	for _, entry := range entries[:min(len(entries), maxLookups)] {
 		lookup, err := r.Names.LookUp(ctx, client, entry, r.Now())
 		if err != nil || !lookup.Absent || slices.Contains(in.Ask.Absent, lookup.Name) {
 			continue
@@ -23,4 +25,33 @@ func (r Reader) addAbsent(ctx context.Context, client *repository.Client, in *no
 		in.Ask.Absent = append(slices.Clone(in.Ask.Absent), lookup.Name)
 		in.Warnings = append(slices.Clone(in.Warnings), lookup.Fault()+", so nobody can approve under that name. Correct the list that has it.")
 	}
+}
+
+// addedNames returns the approvers and owners that a pull request adds. After the merge, only they could approve
+// the correction of their own names. It is empty in doubt.
+func (r Reader) addedNames(ctx context.Context, client *repository.Client, head, tip string) []string {
+	added := r.namesAt(ctx, client, head)
+	if len(added) > 0 {
+		added = lists.Without(added, r.namesAt(ctx, client, tip))
+	}
+	if len(added) == 0 {
+		return nil
+	}
+	base, err := client.Clone.MergeBase(ctx, head, tip)
+	if err != nil {
+		return nil
+	}
+	return lists.Without(added, r.namesAt(ctx, client, base))
+}
+
+func (r Reader) namesAt(ctx context.Context, client *repository.Client, commit string) (names []string) {
+	d, err := client.Declaration(ctx, commit)
+	if err != nil { // the plan reports it
+		return nil
+	}
+	for _, list := range impact.DeclaredLists(d, r.DefaultEnv) {
+		names = append(names, list.Names...)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }

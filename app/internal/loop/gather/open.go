@@ -43,6 +43,7 @@ func (r Reader) OpenViews(ctx context.Context, client *repository.Client, change
 	shown := map[string]bool{}
 	var errs []error
 	objected := &Objections{Reader: r, Client: client, Number: change.Number}
+	added := r.addedNames(ctx, client, change.Head, tip)
 	for _, plan := range plans {
 		policy, ok := r.StoredPolicy(b.Declaration, change.BaseBranch, plan.Env)
 		if !ok {
@@ -77,7 +78,7 @@ func (r Reader) OpenViews(ctx context.Context, client *repository.Client, change
 		}
 		errs = append(errs, err)
 		if err == nil {
-			r.addAbsent(ctx, client, &in)
+			r.addAbsent(ctx, client, &in, added...)
 			v := pullview.PlanView(at, policy, plan, in).WithReplanHint(change)
 			v.Earlier = earlier
 			v.Below = below

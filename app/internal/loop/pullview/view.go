@@ -83,7 +83,7 @@ func (v View) WithApply(description string) View {
 // Untouched reports that a note would say no more than the status. It is then only written to correct an earlier one.
 func Untouched(in note.Input) bool {
 	r := in.Report
-	remarks := len(r.Warnings) + len(r.Selection.Unclaimed) + len(r.Selection.Indeterminate) + len(in.TrustChanged)
+	remarks := len(r.Warnings) + len(r.Selection.Unclaimed) + len(r.Selection.Indeterminate) + len(in.TrustChanged) + len(in.Ask.Absent)
 	return r.Status == report.Nothing && len(r.Members) == 0 && r.Message == "" && remarks == 0
 }
 

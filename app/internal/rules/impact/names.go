@@ -32,11 +32,13 @@ func DeclaredLists(d *project.Declaration, defaultEnv string) (all []NameList) {
 		return all
 	}
 	for _, rule := range d.Bot.Rules {
-		where := "the rule " + rule.Name
-		if rule.CodeOwners != nil {
-			where = rule.CodeOwners.File
+		all = append(all, NameList{"the rule " + rule.Name, rule.Approvers})
+		if rule.CodeOwners == nil {
+			continue
 		}
-		all = append(all, NameList{where, project.Rulebook{{Rules: []project.Rule{rule}}}.Owners()})
+		for _, owners := range rule.CodeOwners.Lists() {
+			all = append(all, NameList{rule.CodeOwners.File, owners})
+		}
 	}
 	return all
 }
