@@ -257,6 +257,7 @@ var declared = levels{
 			"TestCentralRules/a_freeze_from_the_command_line_stops_nothing_else",
 			"TestCentralRules/the_forge_confirms_approvals_after_the_database_is_lost",
 			"TestCentralRules/a_state_does_not_leave_the_rule",
+			"TestCentralRules/a_restored_server_blames_nobody_for_a_lost_key",
 			"TestCentralRules/CI_cannot_apply_under_a_rule",
 			"TestCentralRules/too_few_approvers_need_the_operator",
 			"TestCentralRules/the_review_rule_ignores_the_repository's_authors",
@@ -302,6 +303,8 @@ var declared = levels{
 			"TestRules/a_waiver_outlasts_other_roots_and_commits",
 			"TestRules/an_owner_who_approves_after_the_merge_is_named",
 			"TestRules/rules_removed_by_a_direct_push",
+			"TestRules/a_file_keeps_its_owner_until_they_give_it_up",
+			"TestRules/approvers_replaced_without_an_approval",
 			"TestScenarios/a_revocation_during_a_freeze_of_a_whole_apply",
 		},
 		soundness: {
