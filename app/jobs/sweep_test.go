@@ -20,7 +20,8 @@ func TestTheSweepWakesWhoDrainsAnInboxThatNobodyDoes(t *testing.T) {
 	d := sqltest.Open(t)
 	j := &Jobs{DB: d, Deliveries: store.NewDeliveries(d), Sites: noSites{}, Log: slog.New(slog.DiscardHandler)}
 	var err error
-	if j.Runner, err = NewRunner(d, j.Log, j.Pools.Layout, 1); err != nil {
+	j.Runner, err = NewRunner(d, j.Log, j.Pools.Layout, 1)
+	if err != nil {
 		t.Fatal(err)
 	}
 	drains := func() (n int) {
