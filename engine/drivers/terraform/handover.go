@@ -197,14 +197,6 @@ func (w *workdir) initAsPlanned(ctx context.Context, sink engine.Sink) error {
 		return err
 	}
 	text, err := w.runDir.ReadFile(handoverFile)
-	if errors.Is(err, fs.ErrNotExist) { // planned by an earlier release
-		lock := w.pins.Text(nil)
-		if err := w.initialise(ctx, sink); err != nil {
-			return err
-		}
-		w.learnSecrets(ctx, filepath.Join(w.t.RunDir, planFile))
-		return w.writeLock(lock)
-	}
 	if err == nil {
 		err = errors.Join(json.Unmarshal(text, &w.handover), w.forget(), w.underPlannedNames(func() error { return w.restoreFiles(initFiles, w.tree) }))
 	}

@@ -126,13 +126,11 @@ func TestPlanCannotRedirectItsRoot(t *testing.T) {
 func TestApplyReusesThePlansInit(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		main    string
-		earlier bool
-		want    string
+		main string
+		want string
 	}{
-		"with outputs":                  {main: netRoot, want: "apply output"},
-		"without outputs":               {main: backend + `resource "terraform_data" "d" {}`, want: "apply"},
-		"planned by an earlier release": {main: netRoot, earlier: true, want: "init show apply output"},
+		"with outputs":    {main: netRoot, want: "apply output"},
+		"without outputs": {main: backend + `resource "terraform_data" "d" {}`, want: "apply"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -141,9 +139,6 @@ func TestApplyReusesThePlansInit(t *testing.T) {
 			d := s.driver(s.wrapped("echo $1 >>"+log), withOpenStates)
 			s.fresh(d)
 			p := s.plan(d)
-			if tc.earlier {
-				_ = os.Remove(filepath.Join(s.target.RunDir, handoverFile))
-			}
 			p.Target = s.fresh(d)
 			s.apply(d, p)
 			runs, _ := os.ReadFile(log)

@@ -55,11 +55,10 @@ func (w *workdir) holdFiller() string {
 	return "\n"
 }
 
-// sayExit answers until the pipe is closed at either end. A plan that an earlier release started may ask
-// several times, and drops what it has read ahead after each answer.
+// sayExit answers the command's prompt. It waits while the pipe is full.
 func sayExit(pipe *os.File) {
 	for {
-		if _, err := pipe.WriteString("exit\n"); err != nil && !errors.Is(err, syscall.EAGAIN) {
+		if _, err := pipe.WriteString("exit\n"); !errors.Is(err, syscall.EAGAIN) {
 			return
 		}
 		time.Sleep(10 * time.Millisecond)
