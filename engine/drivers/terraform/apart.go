@@ -18,13 +18,13 @@ import (
 // backendConfig are the settings that init is given. For a workspace that is to be
 // apart, the folder that its backend keeps workspaces in is one of that workspace
 // alone: init makes a workspace that is not there only beside no other.
-func (w *workdir) backendConfig() (map[string]string, error) {
-	root := w.t.Root
-	if len(w.t.Apart) == 0 {
+func (b *stateBackend) backendConfig() (map[string]string, error) {
+	root := b.tf.target.Root
+	if len(b.tf.target.Apart) == 0 {
 		return root.BackendConfig, nil
 	}
 	settings := maps.Clone(root.BackendConfig)
-	switch kind := w.config.Backend; {
+	switch kind := b.tf.config.Backend; {
 	case kind == "s3":
 		if settings == nil {
 			settings = map[string]string{}
@@ -33,24 +33,24 @@ func (w *workdir) backendConfig() (map[string]string, error) {
 	case kind == "local" && settings["workspace_dir"] != "":
 		settings["workspace_dir"] = filepath.Join(settings["workspace_dir"], root.Workspace)
 	default:
-		return nil, w.notApart("its backend is %q; use s3, or local with a workspace_dir in backendConfig where the root is declared: only these are known to separate its state from the declared environments", kind)
+		return nil, b.notApart("its backend is %q; use s3, or local with a workspace_dir in backendConfig where the root is declared: only these are known to separate its state from the declared environments", kind)
 	}
 	return settings, nil
 }
 
 // makeApartDir creates the empty directory of a local workspace that is to be apart, which the init of a
 // plan cannot. Such a workspace has no gate, and with the directory its first apply can be a group's.
-func (w *workdir) makeApartDir(settings map[string]string) error {
-	if len(w.t.Apart) == 0 || w.config.Backend != "local" {
+func (b *stateBackend) makeApartDir(settings map[string]string) error {
+	if len(b.tf.target.Apart) == 0 || b.tf.config.Backend != "local" {
 		return nil
 	}
-	dir := filepath.Join(settings["workspace_dir"], w.t.Root.Workspace)
-	i := slices.IndexFunc(w.d.cfg.Writable, func(writable string) bool { return within(writable, dir) })
+	dir := filepath.Join(settings["workspace_dir"], b.tf.target.Root.Workspace)
+	i := slices.IndexFunc(b.tf.cfg.Writable, func(writable string) bool { return within(writable, dir) })
 	if i < 0 {
 		return nil // checkState refuses it
 	}
-	if err := makeDirBelow(w.d.cfg.Writable[i], dir); err != nil {
-		return fmt.Errorf("creating the workspace of root %s: %w", w.t.Root.Name, err)
+	if err := makeDirBelow(b.tf.cfg.Writable[i], dir); err != nil {
+		return fmt.Errorf("creating the workspace of root %s: %w", b.tf.target.Root.Name, err)
 	}
 	return nil
 }
@@ -69,53 +69,53 @@ func makeDirBelow(top, dir string) error {
 	return root.MkdirAll(rel, 0o755)
 }
 
-func (w *workdir) notApart(format string, args ...any) error {
-	return engine.Tell(fmt.Errorf("root %s is not run in workspace %s: %s", w.t.Root.Name, w.t.Root.Workspace, fmt.Sprintf(format, args...)))
+func (b *stateBackend) notApart(format string, args ...any) error {
+	return engine.Tell(fmt.Errorf("root %s is not run in workspace %s: %s", b.tf.target.Root.Name, b.tf.target.Root.Workspace, fmt.Sprintf(format, args...)))
 }
 
 // Place initialises a root and says where its state is. A root that can't be initialised
 // may be waiting for another one to make its backend.
 func (d *Driver) Place(ctx context.Context, t engine.Target) (string, error) {
-	w, err := d.open(ctx, t)
+	w, err := d.opener.open(ctx, t)
 	if err != nil {
 		return "", err
 	}
 	defer w.close()
-	err = w.initialise(ctx, nil)
+	err = w.backend.initialise(ctx, nil)
 	if _, told := errors.AsType[*engine.Told](err); told {
 		return "", nil
 	}
 	if err == nil {
-		err = w.checkState()
+		err = w.backend.checkState()
 	}
 	if err != nil {
 		return "", err
 	}
-	return w.place()
+	return w.backend.place()
 }
 
 // place names where the state of an initialised root is: two roots with one name have
 // one state.
-func (w *workdir) place() (string, error) {
-	if len(w.t.Apart) > 0 {
-		return w.apart()
+func (b *stateBackend) place() (string, error) {
+	if len(b.tf.target.Apart) > 0 {
+		return b.apart()
 	}
-	if w.live() {
-		return "estate:" + w.config.Estate, nil
+	if b.tf.live() {
+		return "estate:" + b.tf.config.Estate, nil
 	}
-	kind, config, err := w.backend()
-	if err != nil || kind == "" && w.newWorkspace { // init saved no settings
+	kind, config, err := b.settings()
+	if err != nil || kind == "" && b.newWorkspace { // init saved no settings
 		return "", err
 	}
-	path, err := w.localState()
+	path, err := b.localState()
 	switch {
 	case err != nil:
 		return "", err
 	case path == "": // not the local backend
-		d, err := digest.Of("terraform-backend", digest.ArrayOf(digest.StringOf(kind), digest.StringOf(w.t.Root.Workspace), digest.StringOf(config.String())))
+		d, err := digest.Of("terraform-backend", digest.ArrayOf(digest.StringOf(kind), digest.StringOf(b.tf.target.Root.Workspace), digest.StringOf(config.String())))
 		return d.String(), err
 	case !filepath.IsAbs(path):
-		path = filepath.Join(w.rel, path)
+		path = filepath.Join(b.tf.rel, path)
 	}
 	return "local:" + path, nil
 }
@@ -126,38 +126,38 @@ func (w *workdir) place() (string, error) {
 // which settings, is proven by a test on the real tool for each of workspacePlace.
 // What the code itself may reach is the business of its credentials and its wall: the
 // directory of a declared root's state is none that it may write to.
-func (w *workdir) apart() (string, error) {
-	if len(w.t.Apart) == 0 {
+func (b *stateBackend) apart() (string, error) {
+	if len(b.tf.target.Apart) == 0 {
 		return "", nil
 	}
-	kind, config, err := w.backend()
+	kind, config, err := b.settings()
 	if err != nil {
 		return "", err
 	}
-	name := w.t.Root.Workspace
-	for _, other := range w.t.Apart {
+	name := b.tf.target.Root.Workspace
+	for _, other := range b.tf.target.Apart {
 		if other.Workspace == name {
-			return "", w.notApart("root %s is declared with the same workspace; give it another", other.Name)
+			return "", b.notApart("root %s is declared with the same workspace; give it another", other.Name)
 		}
 		for key, value := range other.BackendConfig {
 			if slices.Contains(strings.Split(filepath.ToSlash(value), "/"), name) {
-				return "", w.notApart("the backendConfig %q of root %s names it; rename that", key, other.Name)
+				return "", b.notApart("the backendConfig %q of root %s names it; rename that", key, other.Name)
 			}
-			if isOwnPath(other.Workspace, key) && w.d.mayWrite(value) {
-				return "", w.notApart("it can write to the state directory of root %s; use a different directory (writablePaths of the server's configuration, --writable on the command line)", other.Name)
+			if isOwnPath(other.Workspace, key) && b.tf.cfg.mayWrite(value) {
+				return "", b.notApart("it can write to the state directory of root %s; use a different directory (writablePaths of the server's configuration, --writable on the command line)", other.Name)
 			}
 		}
 	}
 	place, ok := workspacePlace(kind, config, name)
 	if !ok {
-		return "", w.notApart("its backend %q could lead out of the workspace's own folder; give it a plain key, without \"..\"", kind)
+		return "", b.notApart("its backend %q could lead out of the workspace's own folder; give it a plain key, without \"..\"", kind)
 	}
 	return place, nil
 }
 
 // mayWrite tells whether applied code may write at an absolute path.
-func (d *Driver) mayWrite(path string) bool {
-	return slices.ContainsFunc(d.cfg.Writable, func(dir string) bool { return within(dir, path) })
+func (c *sandboxConfig) mayWrite(path string) bool {
+	return slices.ContainsFunc(c.Writable, func(dir string) bool { return within(dir, path) })
 }
 
 // isOwnPath tells whether the local backend keeps a declared root's state at this

@@ -40,66 +40,71 @@ func (d *Driver) Apply(ctx context.Context, p engine.Planned, sink engine.Sink) 
 	if st.State != exec.None {
 		return engine.Outcome{}, engine.Tell(fmt.Errorf("applying root %s: its plan was already used (%s); plan again", name, st.State))
 	}
-	w, err := d.openFor(ctx, p, sink)
+	w, err := d.opener.openFor(ctx, p, false, sink)
 	if err != nil {
 		return engine.Outcome{}, err
 	}
 	defer w.close()
-	w.writesStates = true
-	if err := w.beforeApply(ctx, sink); err != nil {
+	return w.applyPlan(ctx, p, sink)
+}
+
+// applyPlan recreates the directory of a saved plan, and applies it there.
+func (w *workdir) applyPlan(ctx context.Context, p engine.Planned, sink engine.Sink) (engine.Outcome, error) {
+	w.tf.writesStates = true
+	if err := w.handover.beforeApply(ctx, sink); err != nil {
 		return engine.Outcome{}, err
 	}
-	if err := w.checkBackend(); err != nil {
+	if err := w.backend.checkBackend(); err != nil {
 		return engine.Outcome{}, err
 	}
-	if err := w.unpushed(ctx); err != nil { // one that ended after this was planned
+	if err := w.guard().unpushed(ctx); err != nil { // one that ended after this was planned
 		return engine.Outcome{}, err
 	}
-	if err := w.copyIn(p); err != nil {
+	if err := w.handover.copyIn(p); err != nil {
 		return engine.Outcome{}, err
 	}
-	if w.handover.replans() {
+	if w.handover.record.replans() {
 		if err := w.replan(ctx, p, sink); err != nil {
 			return engine.Outcome{}, err
 		}
 	}
-	out, err := w.apply(ctx, supervised, sink)
-	if w.scratch == "" { // it may still be running
+	out, err := w.apply(ctx, filepath.Join(p.Target.RunDir, applyDir), sink)
+	if w.tf.inUse() { // it may still be running
 		return out, err
 	}
-	return w.withLeftLock(ctx, p, out), err
+	return w.locks().withLeftLock(ctx, p, out), err
 }
 
 // copyIn puts the saved plan where the run finds it, if it is the one planned.
-func (w *workdir) copyIn(p engine.Planned) error {
+func (h *handoverFiles) copyIn(p engine.Planned) error {
 	f, err := os.Open(p.File)
 	if err != nil {
-		return fmt.Errorf("opening the saved plan of root %s: %w", w.t.Root.Name, err)
+		return fmt.Errorf("opening the saved plan of root %s: %w", h.tf.target.Root.Name, err)
 	}
 	defer func() { _ = f.Close() }()
-	hash, err := copyHashed(w.private, savedPlan, f, 0o444)
+	hash, err := copyHashed(h.tf.private, savedPlan, f, 0o444)
 	if err != nil {
-		return fmt.Errorf("reading the saved plan of root %s: %w", w.t.Root.Name, err)
+		return fmt.Errorf("reading the saved plan of root %s: %w", h.tf.target.Root.Name, err)
 	}
 	if !sameHash(hash, p.Hash) {
-		_ = w.private.Remove(savedPlan)
-		return engine.Tell(fmt.Errorf("the saved plan of root %s was modified (SHA-256 %s, recorded %s); nothing was applied, plan again", w.t.Root.Name, hash, p.Hash))
+		_ = h.tf.private.Remove(savedPlan)
+		return engine.Tell(fmt.Errorf("the saved plan of root %s was modified (SHA-256 %s, recorded %s); nothing was applied, plan again", h.tf.target.Root.Name, hash, p.Hash))
 	}
 	return nil
 }
 
 func (w *workdir) apply(ctx context.Context, supervised string, sink engine.Sink) (engine.Outcome, error) {
-	hold, err := w.d.holdFile(w.t.Member)
+	hold, err := w.tf.cfg.holdFile(w.tf.target.Member)
 	if err != nil {
 		return engine.Outcome{}, err
 	}
-	if err := errors.Join(w.noteWhere(), w.noteBegun()); err != nil {
+	if err := errors.Join(w.guard().noteWhere(), w.guard().noteBegun()); err != nil {
 		return engine.Outcome{}, err
 	}
-	if len(w.t.Secrets) > 0 || w.handover.SecretReader || w.handover.NewSecrets {
+	if len(w.tf.target.Secrets) > 0 || w.handover.record.SecretReader || w.handover.record.NewSecrets {
 		sink = withoutDerivedValues(sink, func(string) bool { return true })
 	}
-	sink = w.withoutSecretIDs(sink)
+	sink = w.handover.withoutSecretIDs(sink)
 	started, res, err := w.supervise(ctx, supervised, hold, sink)
 	stopped, interrupted := errors.AsType[*exec.StoppedError](err)
 	switch {
@@ -108,25 +113,25 @@ func (w *workdir) apply(ctx context.Context, supervised string, sink engine.Sink
 	case interrupted:
 		return w.settle(ctx, res, stopped.Cause), nil
 	case !started:
-		w.d.seenToEnd(w.t)
-		return engine.Outcome{}, fmt.Errorf("applying root %s: %w", w.t.Root.Name, err)
+		w.store().seenToEnd(w.tf.target)
+		return engine.Outcome{}, fmt.Errorf("applying root %s: %w", w.tf.target.Root.Name, err)
 	}
-	return w.d.unknown(ctx, w.t), nil
+	return w.store().unknown(ctx, w.tf.target), nil
 }
 
 // supervise runs the saved plan in the scratch directory to its end. Unless it
 // was started nothing was changed. The error is that of Supervised.Wait.
 func (w *workdir) supervise(ctx context.Context, supervised, hold string, sink engine.Sink) (started bool, res applyResult, err error) {
-	again, err := w.variablesAgain()
+	again, err := w.tf.variablesAgain()
 	if err != nil {
 		return false, res, err
 	}
 	args := slices.Concat(w.applyArgs(), again)
-	cmd, err := w.command(call{args: append(args, filepath.Join(w.scratch, savedPlan)), sink: sink, detached: true, proxies: w.savedProxies(ctx, w.types, sink)})
+	cmd, err := w.tf.command(call{args: append(args, filepath.Join(w.tf.scratch, savedPlan)), sink: sink, detached: true, proxies: w.providers.savedProxies(ctx, w.providers.types, sink)})
 	if err != nil {
 		return false, res, err
 	}
-	cmd.Grace, cmd.Hold = w.d.cfg.ApplyGrace, hold
+	cmd.Grace, cmd.Hold = w.tf.cfg.ApplyGrace, hold
 	if show := cmd.OnLine; show != nil {
 		// Errors wait for the end: they may quote a secret that the apply generates.
 		cmd.OnLine = func(stream, line string) {
@@ -136,9 +141,9 @@ func (w *workdir) supervise(ctx context.Context, supervised, hold string, sink e
 		}
 	}
 	var s *exec.Supervised
-	err = w.d.cfg.Pool.Do(ctx, func() error {
-		if w.t.Ready != nil {
-			if err := w.t.Ready(); err != nil {
+	err = w.tf.cfg.Pool.Do(ctx, func() error {
+		if w.tf.target.Ready != nil {
+			if err := w.tf.target.Ready(); err != nil {
 				return err
 			}
 		}
@@ -149,29 +154,29 @@ func (w *workdir) supervise(ctx context.Context, supervised, hold string, sink e
 		return err
 	})
 	if errors.Is(err, exec.ErrRunning) && s != nil {
-		w.scratch = "" // still in use
+		w.tf.abandon()
 	}
 	if res.ExitCode != 0 {
-		res.state = w.learnAppliedSecrets(ctx)
+		res.state = w.tf.learnAppliedSecrets(ctx)
 	}
-	w.log(sink, string(res.Stderr))
+	w.tf.secrets.log(sink, string(res.Stderr))
 	return s != nil && !errors.Is(err, exec.ErrNotStarted), res, err
 }
 
 func (w *workdir) applyArgs() []string {
-	args := []string{"apply", "-input=false", "-no-color", "-lock=true", w.lockTimeout()}
-	if w.t.Destroy && w.since("tofu", 12) {
+	args := []string{"apply", "-input=false", "-no-color", "-lock=true", w.tf.lockTimeout()}
+	if w.tf.target.Destroy && w.tf.since("tofu", 12) {
 		// Otherwise a destroy that forgets resources, as planned, ends with an error.
 		args = append(args, "-suppress-forget-errors")
 	}
-	return append(args, parallelismFlag(w.t.Root.Parallelism)...)
+	return append(args, parallelismFlag(w.tf.target.Root.Parallelism)...)
 }
 
 // unknown is the outcome of an apply whose end nobody saw. The tool may have come to it.
-func (d *Driver) unknown(ctx context.Context, t engine.Target) engine.Outcome {
+func (s stateStore) unknown(ctx context.Context, t engine.Target) engine.Outcome {
 	out := engine.Outcome{Unknown: true, Error: fmt.Sprintf("root %s: the outcome of the apply is unknown; plan again", t.Root.Name)}
 	out.Progress = unseenProgress(t.RunDir, "")
-	d.keepErrored(ctx, t, false, &out)
+	s.keepErrored(ctx, t, false, &out)
 	return out
 }
 
@@ -195,7 +200,7 @@ const outputsTimeout = 5 * time.Minute
 // stays applied, so outputs are read even when ctx has ended meanwhile.
 func (w *workdir) settle(ctx context.Context, res applyResult, interrupted error) engine.Outcome {
 	if res.ExitCode != 0 {
-		text := w.failure(call{args: []string{"apply"}}, res.Result).Error()
+		text := w.tf.failure(call{args: []string{"apply"}}, res.Result).Error()
 		if interrupted != nil {
 			text = fmt.Sprintf("interrupted (%v): %s", interrupted, text)
 		}
@@ -203,22 +208,22 @@ func (w *workdir) settle(ctx context.Context, res applyResult, interrupted error
 		// A killed tool has not written down what it was creating. An interrupt ends it so only before it begins.
 		out.Unknown = res.ExitCode == killedCode+int(syscall.SIGKILL) || res.ExitCode > killedCode && interrupted == nil
 		out.Progress = res.progress("", out.Unknown)
-		if w.d.keepErrored(ctx, w.t, isPrinted(res.Stderr), &out); out.Fault == nil {
-			w.d.seenToEnd(w.t)
+		if w.store().keepErrored(ctx, w.tf.target, isPrinted(res.Stderr), &out); out.Fault == nil {
+			w.store().seenToEnd(w.tf.target)
 		}
 		return out
 	}
-	w.d.seenToEnd(w.t)
+	w.store().seenToEnd(w.tf.target)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), outputsTimeout)
 	defer cancel()
 	outputs, err := w.outputs(ctx)
 	if err != nil {
 		return unread(err)
 	}
-	if w.handover.SecretIDs {
+	if w.handover.record.SecretIDs {
 		w.markRepeatsOfState(ctx, outputs)
 	} else { // the plan had every secret
-		markRepeats(outputs, asSecrets("", w.secrets))
+		markRepeats(outputs, asSecrets("", w.tf.secrets.values))
 	}
 	return engine.Outcome{Outputs: outputs, Created: w.created(string(res.Stdout))}
 }
@@ -226,9 +231,9 @@ func (w *workdir) settle(ctx context.Context, res applyResult, interrupted error
 // created returns the hashes of the new objects. One whose ID may derive from a secret has a keyed hash, or none.
 func (w *workdir) created(output string) map[string]string {
 	objects := plans.Created(output)
-	for _, address := range w.handover.HiddenIDs {
+	for _, address := range w.handover.record.HiddenIDs {
 		if hash, made := objects[address]; made {
-			objects[address] = w.t.CompareKey.Hash(hash)
+			objects[address] = w.tf.target.CompareKey.Hash(hash)
 		}
 	}
 	maps.DeleteFunc(objects, func(_, hash string) bool { return hash == "" })
@@ -253,9 +258,9 @@ func (d *Driver) Recover(ctx context.Context, p engine.Planned) (engine.Outcome,
 	case st.State == exec.Unknown:
 		return d.cutOff(ctx, p), true, nil
 	}
-	w, err := d.openWith(ctx, p.Target, d.ifInstalled(ctx, p.Engine))
+	w, err := d.opener.openWith(ctx, p.Target, d.opener.host.ifInstalled(ctx, p.Engine))
 	if err != nil && p.Target.Root.Hooks.Any() && ctx.Err() == nil { // a state that the apply left must still be kept
-		out := d.unknown(ctx, p.Target)
+		out := d.opener.store().unknown(ctx, p.Target)
 		out.Fault = errors.Join(out.Fault, err)
 		return out, true, nil
 	}
@@ -263,31 +268,37 @@ func (d *Driver) Recover(ctx context.Context, p engine.Planned) (engine.Outcome,
 		return engine.Outcome{}, true, err
 	}
 	defer w.close()
-	res := applyResult{Result: st.Result}
-	if err := w.initAsPlanned(ctx, nil); res.ExitCode != 0 {
-		res.state = w.learnAppliedSecrets(ctx)
-	} else if err != nil {
-		return unread(err), true, nil
+	return w.recoverOutcome(ctx, p, st.Result), true, nil
+}
+
+// recoverOutcome returns the outcome of an apply that ended after the process that started it.
+func (w *workdir) recoverOutcome(ctx context.Context, p engine.Planned, ended exec.Result) engine.Outcome {
+	res := applyResult{Result: ended}
+	initErr := w.handover.initAsPlanned(ctx, nil)
+	if res.ExitCode != 0 {
+		res.state = w.tf.learnAppliedSecrets(ctx)
+	} else if initErr != nil {
+		return unread(initErr)
 	}
-	return w.withLeftLock(ctx, p, w.settle(ctx, res, nil)), true, nil
+	return w.locks().withLeftLock(ctx, p, w.settle(ctx, res, nil))
 }
 
 // holdFile is the lock that an apply of the member holds while anything of it
 // lives.
-func (d *Driver) holdFile(member string) (string, error) {
-	if d.cfg.Scope == "" || d.cfg.StateDir == "" {
+func (c *sandboxConfig) holdFile(member string) (string, error) {
+	if c.Scope == "" || c.StateDir == "" {
 		return "", nil
 	}
-	dir := filepath.Join(d.cfg.StateDir, "applying")
+	dir := filepath.Join(c.StateDir, "applying")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", fmt.Errorf("creating the directory of apply locks: %w", err)
 	}
-	return filepath.Join(dir, d.memberKey(member)), nil
+	return filepath.Join(dir, memberKey(c.Scope, member)), nil
 }
 
 // memberKey names a member of this driver's scope among those of all.
-func (d *Driver) memberKey(member string) string {
-	key := sha256.Sum256([]byte(d.cfg.Scope + "\x00" + member))
+func memberKey(scope, member string) string {
+	key := sha256.Sum256([]byte(scope + "\x00" + member))
 	return hex.EncodeToString(key[:])
 }
 
@@ -305,7 +316,7 @@ func (d *Driver) Declared(checkout, projectDir string, root project.Root) (map[s
 	if root.Hooks.Any() {
 		return nil, fmt.Errorf("the outputs of root %s are known only after its hooks", root.Name)
 	}
-	config, err := composed.ReadConfig(tree.FS(), []composed.Module{at}, d.planner)
+	config, err := composed.ReadConfig(tree.FS(), []composed.Module{at}, d.opener.planner)
 	if err != nil {
 		return nil, fmt.Errorf("reading the outputs that root %s declares: %w", root.Name, err)
 	}
@@ -315,12 +326,12 @@ func (d *Driver) Declared(checkout, projectDir string, root project.Root) (map[s
 // Outputs reads the outputs that stand now: none for a root that was never
 // applied.
 func (d *Driver) Outputs(ctx context.Context, t engine.Target) (map[string]engine.Output, error) {
-	w, err := d.open(ctx, t)
+	w, err := d.opener.open(ctx, t)
 	if err != nil {
 		return nil, err
 	}
 	defer w.close()
-	if err := w.init(ctx, nil); err != nil {
+	if err := w.backend.init(ctx, nil); err != nil {
 		return nil, err
 	}
 	outputs, err := w.outputs(ctx)
@@ -330,17 +341,17 @@ func (d *Driver) Outputs(ctx context.Context, t engine.Target) (map[string]engin
 
 // outputs reads them in an initialised directory.
 func (w *workdir) outputs(ctx context.Context) (map[string]engine.Output, error) {
-	if w.newWorkspace || w.handover.NoOutputs {
+	if w.backend.newWorkspace || w.handover.record.NoOutputs {
 		return map[string]engine.Output{}, nil
 	}
-	v, err := w.document(ctx, call{args: []string{"output", "-json"}, exact: true})
+	v, err := w.tf.document(ctx, call{args: []string{"output", "-json"}, exact: true})
 	if err != nil {
 		return nil, err
 	}
 	if v.Kind() != digest.Object {
-		return nil, engine.Tell(fmt.Errorf("reading the outputs of root %s: want a JSON object, got %s", w.t.Root.Name, v.Kind()))
+		return nil, engine.Tell(fmt.Errorf("reading the outputs of root %s: want a JSON object, got %s", w.tf.target.Root.Name, v.Kind()))
 	}
-	secrets := documentSecrets(w.t.Credentials)
+	secrets := documentSecrets(w.tf.target.Credentials)
 	outputs := make(map[string]engine.Output, v.Len())
 	for _, name := range v.Keys() {
 		o := v.Get(name)

@@ -19,7 +19,7 @@ func TestADestroyMayForgetResources(t *testing.T) {
 		{"tofu 1.11.5", true, false},
 		{"terraform 1.17.3", true, false},
 	} {
-		w := workdir{d: &Driver{}, engine: c.engine, t: engine.Target{Destroy: c.destroy}}
+		w := workdir{tf: &runner{cfg: &sandboxConfig{}, engine: c.engine, target: engine.Target{Destroy: c.destroy}}}
 		if args := w.applyArgs(); slices.Contains(args, "-suppress-forget-errors") != c.want {
 			t.Errorf("%+v: the arguments are %q", c, args)
 		}

@@ -22,7 +22,7 @@ func locksState(kind string, config digest.Value) bool {
 }
 
 // locksState is false if the backend cannot be read.
-func (w *workdir) locksState() bool {
-	kind, config, err := w.backend()
+func (b *stateBackend) locksState() bool {
+	kind, config, err := b.settings()
 	return err == nil && locksState(kind, config)
 }

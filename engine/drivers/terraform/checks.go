@@ -25,17 +25,24 @@ var shellNotFound = regexp.MustCompile(`(?m)^\S+: (?:line )?\d+: \S+: (?:command
 // They must all read its change-set part.
 func (c Config) RunChecks(ctx context.Context, t engine.Target, p *engine.Planned, sink engine.Sink) error {
 	t.Root.Name = t.Member
-	w := workdir{d: &Driver{cfg: c}, t: t}
-	return w.runChecks(ctx, p, digest.Value{}, sink)
+	cfg := c.sandbox()
+	return checker{cfg: cfg, target: t, secrets: newSecretSet(cfg, t)}.runChecks(ctx, p, digest.Value{}, sink)
+}
+
+// checker runs the policies of one target.
+type checker struct {
+	cfg     *sandboxConfig
+	target  engine.Target
+	secrets *secretSet
 }
 
 // runChecks adds the findings of the target's policies to a plan. A policy that cannot run fails the plan.
-func (w *workdir) runChecks(ctx context.Context, p *engine.Planned, plan digest.Value, sink engine.Sink) error {
-	if len(w.t.Checks) == 0 || p.NoChanges {
+func (ch checker) runChecks(ctx context.Context, p *engine.Planned, plan digest.Value, sink engine.Sink) error {
+	if len(ch.target.Checks) == 0 || p.NoChanges {
 		return nil
 	}
 	planText := sync.OnceValues(plan.MarshalJSON)
-	for _, c := range w.t.Checks {
+	for _, c := range ch.target.Checks {
 		input := planText
 		if c.Check.ChangeSet {
 			input = p.Part.MarshalJSON
@@ -44,14 +51,14 @@ func (w *workdir) runChecks(ctx context.Context, p *engine.Planned, plan digest.
 		if err != nil {
 			return err
 		}
-		findings, err := w.runCheck(ctx, c, text)
+		findings, err := ch.runCheck(ctx, c, text)
 		switch {
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
 		case err != nil && c.Check.WarnOnly:
 			findings = []plans.Finding{{Level: plans.Warned, Message: "It could not run. Once it is enforced, that fails the plan.", Output: err.Error()}}
 		case err != nil && !c.Replaced:
-			return engine.Tell(fmt.Errorf("policy %s could not check root %s: %s", c.Name, w.t.Root.Name, w.checkText(err.Error())))
+			return engine.Tell(fmt.Errorf("policy %s could not check root %s: %s", c.Name, ch.target.Root.Name, ch.checkText(err.Error())))
 		case err != nil:
 			findings = []plans.Finding{{Level: plans.Warned, Message: "It could not run, and this pull request changes it. The apply is checked again.", Output: err.Error()}}
 		}
@@ -60,8 +67,8 @@ func (w *workdir) runChecks(ctx context.Context, p *engine.Planned, plan digest.
 				f.Level = plans.Warned
 				f.Message = "Once it is enforced, it denies this plan: " + f.Message
 			}
-			w.log(sink, strings.TrimSpace(fmt.Sprintf("policy %s: %s %s\n%s", c.Name, f.Level, f.Message, f.Output)))
-			f.Policy, f.Message, f.Output = c.Name, w.checkText(f.Message), w.checkText(f.Output)
+			ch.secrets.log(sink, strings.TrimSpace(fmt.Sprintf("policy %s: %s %s\n%s", c.Name, f.Level, f.Message, f.Output)))
+			f.Policy, f.Message, f.Output = c.Name, ch.checkText(f.Message), ch.checkText(f.Output)
 			if !slices.Contains(p.Details.Findings, f) {
 				p.Details.Findings = append(p.Details.Findings, f)
 			}
@@ -78,16 +85,16 @@ func (w *workdir) runChecks(ctx context.Context, p *engine.Planned, plan digest.
 	return nil
 }
 
-func (w *workdir) checkText(text string) string {
-	return strings.ToValidUTF8(strings.TrimSpace(w.mask(text)), "")
+func (ch checker) checkText(text string) string {
+	return strings.ToValidUTF8(strings.TrimSpace(ch.secrets.mask(text)), "")
 }
 
 // runCheck uses a new directory, because the root's code could write to the plan's.
-func (w *workdir) runCheck(ctx context.Context, c engine.Check, plan []byte) ([]plans.Finding, error) {
+func (ch checker) runCheck(ctx context.Context, c engine.Check, plan []byte) ([]plans.Finding, error) {
 	if c.Err != nil {
 		return nil, c.Err
 	}
-	temp, err := exec.NewTempDir(w.d.cfg.TempDir, "check")
+	temp, err := exec.NewTempDir(ch.cfg.TempDir, "check")
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +105,7 @@ func (w *workdir) runCheck(ctx context.Context, c engine.Check, plan []byte) ([]
 		return nil, err
 	}
 	run := func(script string, args ...string) (exec.Result, error) {
-		return w.checkProcess(ctx, c, file, slices.Concat([]string{"/bin/sh", "-ec", script, "sh"}, args))
+		return ch.checkProcess(ctx, c, file, slices.Concat([]string{"/bin/sh", "-ec", script, "sh"}, args))
 	}
 	if c.Check.Command == "" {
 		return runConftest(c.Check, run)
@@ -112,23 +119,23 @@ func (w *workdir) runCheck(ctx context.Context, c engine.Check, plan []byte) ([]
 }
 
 // checkProcess runs a check with its own files and the plan, and without credentials.
-func (w *workdir) checkProcess(ctx context.Context, c engine.Check, file string, args []string) (res exec.Result, err error) {
-	cfg, home := w.d.cfg, filepath.Dir(file)
-	own := &workdir{d: w.d, t: w.t, scratch: home, env: exec.BaseEnv(home, home, "PLAN_JSON="+file, "SHOWFILE="+file, "CHANT_ROOT="+w.t.Root.Name, "NO_COLOR=1")}
-	if own.private, err = os.OpenRoot(home); err != nil {
+func (ch checker) checkProcess(ctx context.Context, c engine.Check, file string, args []string) (res exec.Result, err error) {
+	cfg, home := ch.cfg, filepath.Dir(file)
+	private, err := os.OpenRoot(home)
+	if err != nil {
 		return res, err
 	}
-	defer func() { _ = own.private.Close() }()
-	own.files = w.newFiles()
-	defer own.files.Remove()
-	own.env = append(own.env, collector...)
-	if own.addPrograms(); cfg.PolicyNetwork {
-		if err := own.addEnv(exec.NetworkEnv(cfg.Env)); err != nil {
+	defer func() { _ = private.Close() }()
+	pairs := exec.BaseEnv(home, home, "PLAN_JSON="+file, "SHOWFILE="+file, "CHANT_ROOT="+ch.target.Root.Name, "NO_COLOR=1")
+	env := newEnvironment(cfg, ch.target, private, pairs)
+	defer env.files.Remove()
+	if cfg.PolicyNetwork {
+		if err := env.addEnv(exec.NetworkEnv(cfg.Env)); err != nil {
 			return res, err
 		}
 	}
-	cmd, err := own.files.Wrap(exec.Cmd{Args: args, Dir: c.Dir, Env: own.env, Grace: time.Second}, exec.View{
-		ReadOnly: append(own.readable, c.Dir), ReadWrite: []string{home}, Limits: cfg.Limits, NoNetwork: !cfg.PolicyNetwork,
+	cmd, err := env.files.Wrap(exec.Cmd{Args: args, Dir: c.Dir, Env: env.pairs, Grace: time.Second}, exec.View{
+		ReadOnly: append(env.readable, c.Dir), ReadWrite: []string{home}, Limits: cfg.Limits, NoNetwork: !cfg.PolicyNetwork,
 	})
 	if err != nil {
 		return res, err

@@ -86,7 +86,7 @@ func TestAnApplyOutlivesAKilledServerAndIsRecovered(t *testing.T) {
 	if _, err := d.Apply(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "already used (running)") {
 		t.Errorf("the same plan again gave %v", err)
 	}
-	if d.cfg.Wall.Mounts() { // otherwise runs of one root wait for each other
+	if d.opener.host.config.Wall.Mounts() { // otherwise runs of one root wait for each other
 		if _, err := d.Apply(context.Background(), second, nil); !errors.Is(err, exec.ErrRunning) {
 			t.Errorf("a second plan beside the orphan gave %v", err)
 		}
@@ -154,7 +154,7 @@ func TestWhatAnApplyLeftThatNobodyCameBackToIsKept(t *testing.T) {
 	all := &known{}
 	again.RunDir, again.Keeper = shortDir(t), all
 	_, err := d.Plan(t.Context(), again, nil)
-	kept := filesIn(t, d.keptDir())
+	kept := filesIn(t, d.opener.store().keptDir())
 	if len(kept) != 1 || err == nil || !strings.Contains(err.Error(), kept[0]) || len(all.kept) != 1 {
 		t.Fatalf("planned: %v; kept are %v, others know of %v", err, kept, all.kept)
 	}
@@ -167,7 +167,7 @@ func TestWhatAnApplyLeftThatNobodyCameBackToIsKept(t *testing.T) {
 	if p, err := d.Plan(t.Context(), again, nil); err != nil || !p.NoChanges {
 		t.Errorf("after it was pushed: %v, %v", entries(p), err)
 	}
-	if left := append(filesIn(t, d.keptDir()), filesIn(t, d.begunDir())...); len(left) > 0 {
+	if left := append(filesIn(t, d.opener.store().keptDir()), filesIn(t, d.opener.store().begunDir())...); len(left) > 0 {
 		t.Errorf("left are %v", left)
 	}
 }
@@ -187,7 +187,7 @@ func TestAnApplyWhoseSupervisorDiedIsUnknownAndNeverRepeated(t *testing.T) {
 	if err != nil || !found || !out.Unknown {
 		t.Errorf("recovered %+v, %v, %v", out, found, err)
 	}
-	if kept := filesIn(t, d.keptDir()); len(kept) != 1 || !strings.Contains(out.Error, kept[0]) {
+	if kept := filesIn(t, d.opener.store().keptDir()); len(kept) != 1 || !strings.Contains(out.Error, kept[0]) {
 		t.Errorf("kept is %v, and the outcome is %q", kept, out.Error)
 	}
 	if _, err := d.Apply(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "already used (unknown)") {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/project"
 )
 
 // directoryKeys may name a directory or a socket. Other variables open regular files only,
@@ -38,49 +39,65 @@ func namedPaths(key, value string) []string {
 }
 
 // addEnv adds variables to the runs' environment and makes the files they name readable.
-func (w *workdir) addEnv(pairs []string) error {
+func (e *environment) addEnv(pairs []string) error {
 	for _, pair := range pairs {
 		key, value, _ := strings.Cut(pair, "=")
 		paths := namedPaths(key, value)
-		if slices.ContainsFunc(paths, w.d.isPrivate) {
-			return engine.Tell(fmt.Errorf("root %s: %s names one of chant's own files, which planned code must not read; move the file out of chant's state directory and configuration", w.t.Root.Name, key))
+		if slices.ContainsFunc(paths, e.cfg.isPrivate) {
+			return engine.Tell(fmt.Errorf("root %s: %s names one of chant's own files, which planned code must not read; move the file out of chant's state directory and configuration", e.root.Name, key))
 		}
-		value, err := w.share(key, value, paths)
+		value, err := e.share(key, value, paths)
 		if err == nil && key == "NETRC" && len(paths) > 0 { // git reads only ~/.netrc
-			err = errors.Join(w.private.RemoveAll("home/.netrc"), w.private.Symlink(value, "home/.netrc"))
+			err = errors.Join(e.private.RemoveAll("home/.netrc"), e.private.Symlink(value, "home/.netrc"))
 		}
 		if err != nil {
-			return fmt.Errorf("sharing the file that %s names with root %s: %w", key, w.t.Root.Name, err)
+			return fmt.Errorf("sharing the file that %s names with root %s: %w", key, e.root.Name, err)
 		}
-		w.env = append(w.env, key+"="+value)
+		e.pairs = append(e.pairs, key+"="+value)
 	}
 	return nil
 }
 
 // share returns the value under which the runs can read a variable's files. An input variable
 // keeps its value, which is part of the plan.
-func (w *workdir) share(key, value string, paths []string) (string, error) {
-	if !strings.HasPrefix(key, "TF_VAR_") || w.d.cfg.Wall.Mounts() {
-		return w.files.Share(value, paths...)
+func (e *environment) share(key, value string, paths []string) (string, error) {
+	if !strings.HasPrefix(key, "TF_VAR_") || e.cfg.Wall.Mounts() {
+		return e.files.Share(value, paths...)
 	}
 	for _, path := range paths {
-		w.readable = append(w.readable, filepath.Clean(path))
+		e.readable = append(e.readable, filepath.Clean(path))
 	}
 	return value, nil
 }
 
-func (w *workdir) newFiles() exec.CredentialFiles {
-	cfg := w.d.cfg
-	return exec.CredentialFiles{Sandbox: cfg.Wall, TempDir: cfg.TempDir, Writable: append([]string{w.t.Worktree, w.t.RunDir}, cfg.Writable...)}
+// environment has the variables of a sandboxed command, and the files that they make readable.
+type environment struct {
+	cfg     *sandboxConfig
+	root    project.Root
+	private *os.Root // the scratch directory, which has the home directory
+
+	pairs []string // KEY=VALUE; the last of a key wins
+	// readable are programs, and the files that input variables name.
+	readable []string
+	files    exec.CredentialFiles
+}
+
+// newEnvironment starts with pairs, the garbage collector's settings and the operator's programs.
+// The caller must remove its files.
+func newEnvironment(cfg *sandboxConfig, t engine.Target, private *os.Root, pairs []string) *environment {
+	e := &environment{cfg: cfg, root: t.Root, private: private, pairs: slices.Concat(pairs, collector)}
+	e.files = exec.CredentialFiles{Sandbox: cfg.Wall, TempDir: cfg.TempDir, Writable: append([]string{t.Worktree, t.RunDir}, cfg.Writable...)}
+	e.addPrograms()
+	return e
 }
 
 // isPrivate reports whether opening a path would expose the server's own files.
-func (d *Driver) isPrivate(path string) bool {
+func (c *sandboxConfig) isPrivate(path string) bool {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {
 		return true
 	}
-	return !d.mayWrite(path) && slices.ContainsFunc(append([]string{d.cfg.StateDir, "/proc"}, d.cfg.Private...), func(private string) bool {
+	return !c.mayWrite(path) && slices.ContainsFunc(append([]string{c.StateDir, "/proc"}, c.Private...), func(private string) bool {
 		abs, err := filepath.Abs(private)
 		if err == nil {
 			abs, err = filepath.EvalSymlinks(abs)

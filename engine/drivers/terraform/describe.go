@@ -28,15 +28,15 @@ type planReader struct {
 }
 
 func (w *workdir) planReader(ctx context.Context, t engine.Target, made madePlan) planReader {
-	f := newInflow(t, made.json, "", sync.OnceValue(w.references))
+	f := newInflow(t, made.json, "", sync.OnceValue(w.tf.modules().references))
 	r := planReader{
-		target: t, options: plans.Options{Planner: w.d.planner, Scope: cmp.Or(t.Root.Estate, t.Root.Workspace)},
+		target: t, options: plans.Options{Planner: w.tf.planner, Scope: cmp.Or(t.Root.Estate, t.Root.Workspace)},
 		schemas: made.schemas, secrets: made.secrets, binder: w.binder(ctx, t, f),
 	}
 	state := sync.OnceValue(func() digest.Value { return stateBefore(made.file) })
 	readsSecret := false
 	if !made.noChanges {
-		f, readsSecret = w.withStateSecrets(ctx, f, state())
+		f, readsSecret = w.remotes.withStateSecrets(ctx, f, state())
 	}
 	if readsSecret || len(t.Secrets) > 0 {
 		r.exposures = sync.OnceValue(func() plans.Exposures { return f.exposures(state()) })
@@ -45,7 +45,7 @@ func (w *workdir) planReader(ctx context.Context, t engine.Target, made madePlan
 }
 
 func (w *workdir) binder(ctx context.Context, t engine.Target, f inflow) binder {
-	isPlain := func(read digest.Value, output string) bool { return w.isPlainOutput(ctx, read, output) }
+	isPlain := func(read digest.Value, output string) bool { return w.remotes.isPlainOutput(ctx, read, output) }
 	return binder{inflow: f, member: t.Member, key: t.CompareKey, isPlain: isPlain}
 }
 

@@ -62,7 +62,7 @@ type warning struct {
 }
 
 // readMessages collects the warnings of plan -json, and renders its log and its errors.
-func (w *workdir) readMessages(stdout []byte) (log, errs string) {
+func (r *runner) readMessages(stdout []byte) (log, errs string) {
 	var all, failed strings.Builder
 	for line := range strings.Lines(string(stdout)) {
 		var m message
@@ -77,12 +77,12 @@ func (w *workdir) readMessages(stdout []byte) (log, errs string) {
 			all.WriteString(d.String())
 			one := warning{text: strings.TrimSuffix(d.Summary+": "+d.Detail, ": "), address: d.Address}
 			if d.Range.Filename != "" {
-				one.file, one.line = filepath.Join(w.rel, d.Range.Filename), d.Range.Start.Line
+				one.file, one.line = filepath.Join(r.rel, d.Range.Filename), d.Range.Start.Line
 			}
-			w.warnings = append(w.warnings, one)
+			r.warnings = append(r.warnings, one)
 		default:
 			all.WriteString(d.String())
-			d.Range.Filename = w.checkoutPath(d.Range.Filename)
+			d.Range.Filename = r.checkoutPath(d.Range.Filename)
 			failed.WriteString(d.String())
 		}
 	}
@@ -90,25 +90,25 @@ func (w *workdir) readMessages(stdout []byte) (log, errs string) {
 }
 
 // checkoutPath makes the file of a diagnostic relative to the checkout.
-func (w *workdir) checkoutPath(name string) string {
+func (r *runner) checkoutPath(name string) string {
 	if name == "" || filepath.IsAbs(name) || name[0] == '<' { // as in "<value for var.x>"
 		return name
 	}
-	return filepath.Join(w.rel, name)
+	return filepath.Join(r.rel, name)
 }
 
 var diagnosticFile = regexp.MustCompile(`(?m)^(  on )(.+?)( line \d)`)
 
 // withCheckoutPaths applies checkoutPath to diagnostics that Terraform has rendered.
-func (w *workdir) withCheckoutPaths(text []byte) []byte {
+func (r *runner) withCheckoutPaths(text []byte) []byte {
 	return diagnosticFile.ReplaceAllFunc(text, func(line []byte) []byte {
 		parts := diagnosticFile.FindStringSubmatch(string(line))
-		return []byte(parts[1] + w.checkoutPath(parts[2]) + parts[3])
+		return []byte(parts[1] + r.checkoutPath(parts[2]) + parts[3])
 	})
 }
 
 // render masks and sorts warnings. Instances of one block give one warning.
-func (w *workdir) render(warnings []warning) []string {
+func (r *runner) render(warnings []warning) []string {
 	var texts []string
 	for _, one := range warnings {
 		if one.file != "" {
@@ -119,7 +119,7 @@ func (w *workdir) render(warnings []warning) []string {
 	slices.Sort(texts)
 	texts = slices.Compact(texts)
 	for i, text := range texts {
-		texts[i] = oneLine(w.withoutPaths(w.mask(text)))
+		texts[i] = oneLine(r.withoutPaths(r.secrets.mask(text)))
 	}
 	return texts
 }
@@ -130,10 +130,10 @@ var groupingWarnings = []string{"Backend configuration ignored", "Redundant empt
 // warningsOf are the group's warnings that concern a member, or no member in particular.
 func (grp *group) warningsOf(m *member) []string {
 	var own []warning
-	for _, a := range m.w.config.Undeclared { // Terraform never sees a member's variable files
+	for _, a := range m.w.tf.config.Undeclared { // Terraform never sees a member's variable files
 		own = append(own, warning{text: fmt.Sprintf("Value for undeclared variable: %s sets %q, which the root does not declare.", a.File, a.Name)})
 	}
-	for _, one := range grp.root.warnings {
+	for _, one := range grp.root.tf.warnings {
 		if summary, _, _ := strings.Cut(one.text, ": "); slices.Contains(groupingWarnings, summary) {
 			continue
 		}
@@ -141,14 +141,14 @@ func (grp *group) warningsOf(m *member) []string {
 			if one.address != "" {
 				return strings.HasPrefix(one.address, "module."+m.id+".")
 			}
-			return strings.HasPrefix(one.file, m.w.rel+"/")
+			return strings.HasPrefix(one.file, m.w.tf.rel+"/")
 		}
 		if concerns(m) || !slices.ContainsFunc(grp.members, concerns) {
 			one.text = grp.readable(one.text)
 			own = append(own, one)
 		}
 	}
-	return grp.root.render(own)
+	return grp.root.tf.render(own)
 }
 
 func oneLine(text string) string { return strings.Join(strings.Fields(text), " ") }

@@ -20,7 +20,7 @@ import (
 // proxying returns a driver that uses the proxy for schemas of any size.
 func (s *site) proxying(mirror string, change ...func(*Config)) *Driver {
 	d := s.driver(append(change, func(c *Config) { c.Mirror, c.CacheDir = mirror, shortDir(s.t) })...)
-	d.smallSchema = 0
+	d.opener.providers.smallSchema = 0
 	return d
 }
 
@@ -30,7 +30,7 @@ func (s *site) bothWays(d *Driver, plan func(context.Context) (digest.Digest, er
 	s.t.Helper()
 	var results []map[string][]string
 	var shown *TextPlan
-	for _, d.cfg.NoSchemaCache = range []bool{true, false} {
+	for _, d.opener.providers.noSchemaCache = range []bool{true, false} {
 		result := map[string][]string{}
 		sum, err := plan(WithTextPlans(s.t.Context(), func(p *TextPlan, json digest.Value) {
 			for _, key := range json.Keys() {
@@ -43,8 +43,8 @@ func (s *site) bothWays(d *Driver, plan func(context.Context) (digest.Digest, er
 			}
 			slices.Sort(result["relevant_attributes"])
 		}))
-		if err != nil || len(result) == 0 || (len(shown.types) == 0) != d.cfg.NoSchemaCache {
-			s.t.Fatalf("with NoSchemaCache %t: %v\n%s", d.cfg.NoSchemaCache, err, s.lines.text())
+		if err != nil || len(result) == 0 || (len(shown.types) == 0) != d.opener.providers.noSchemaCache {
+			s.t.Fatalf("with NoSchemaCache %t: %v\n%s", d.opener.providers.noSchemaCache, err, s.lines.text())
 		}
 		text, err := shown.Render(s.t.Context())
 		if err != nil {
@@ -138,7 +138,7 @@ import {
 }`,
 	})
 	p, types := s.rootBothWays(d)
-	installed, _ := os.ReadDir(filepath.Join(d.cfg.Mirror, "registry.terraform.io", "hashicorp"))
+	installed, _ := os.ReadDir(filepath.Join(d.opener.host.config.Mirror, "registry.terraform.io", "hashicorp"))
 	aws := slices.Concat(types["registry.terraform.io/hashicorp/aws"], types["registry.opentofu.org/hashicorp/aws"])
 	if len(types) != len(installed) || strings.Join(aws, " ") != "aws_cloudwatch_log_group aws_partition aws_sns_topic" {
 		t.Errorf("of the providers %v, the proxies had %v", installed, types)
@@ -163,7 +163,7 @@ func TestTheProxyChangesNoPlanOfAGroup(t *testing.T) { //nolint:tparallel // ano
 		for _, code := range []string{root, emptied + `output "value" { value = "" }`} {
 			s.write(s.checkout, map[string]string{"roots/net/main.tf": code, "roots/app/main.tf": code})
 			var p engine.PlannedGroup
-			s.bothWays(g.d, func(ctx context.Context) (digest.Digest, error) {
+			s.bothWays(driverOf(g), func(ctx context.Context) (digest.Digest, error) {
 				p, err = g.PlanGroup(ctx, engine.GroupTarget{Group: "g1", RunDir: shortDir(t), Members: []engine.GroupMember{
 					s.member("net", `{"value":"v"}`), s.member("app", "", reads("net", "value", "value")),
 				}}, s.lines.add)

@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"maps"
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -19,41 +20,41 @@ const unitSource = "terraform.source"
 
 // downloads identifies what init fetched. Call it before the plan, which may write into a module.
 func (w *workdir) downloads() ([]plans.Download, error) {
-	found, err := w.downloadedModules("")
-	if remote := w.t.RemoteUnit; err == nil && remote != nil && w.unit != nil {
+	found, err := w.tf.modules().downloadedModules("")
+	if remote := w.tf.target.RemoteUnit; err == nil && remote != nil && w.unit != nil {
 		var content string
-		content, err = w.hashFiles(w.unit.download, w.addedByTerragrunt)
+		content, err = hashFiles(w.tf.tree, w.unit.download, w.unit.addedByTerragrunt)
 		found = append(found, plans.Download{Name: unitSource, Content: content, Pinned: plans.IsPinned(remote.Source)})
 	}
 	if err != nil {
-		return nil, fmt.Errorf("reading the modules of root %s: %w", w.t.Root.Name, err)
+		return nil, fmt.Errorf("reading the modules of root %s: %w", w.tf.target.Root.Name, err)
 	}
-	return slices.Concat(found, w.generated, w.installedProviders()), nil
+	return slices.Concat(found, w.generated, w.providers.installedProviders()), nil
 }
 
-func (w *workdir) installedProviders() (found []plans.Download) {
-	for _, address := range slices.Sorted(maps.Keys(w.pins)) {
-		_, locked := w.committed[address]
-		found = append(found, plans.Download{Name: address, Content: w.pins[address].Version, Pinned: locked})
+func (in *installer) installedProviders() (found []plans.Download) {
+	for _, address := range slices.Sorted(maps.Keys(in.pins)) {
+		_, locked := in.committed[address]
+		found = append(found, plans.Download{Name: address, Content: in.pins[address].Version, Pinned: locked})
 	}
 	return found
 }
 
 // downloadedModules hashes each package whose key starts with prefix. Init names a package's
 // directory after the key of the call that fetched it, such as vpc.subnets.
-func (w *workdir) downloadedModules(prefix string) ([]plans.Download, error) {
-	dir := path.Join(w.rel, dataDir, "modules")
-	if _, err := w.tree.Lstat(dir); err != nil {
+func (im installedModules) downloadedModules(prefix string) ([]plans.Download, error) {
+	dir := path.Join(im.rel, dataDir, "modules")
+	if _, err := im.tree.Lstat(dir); err != nil {
 		return nil, nil //nolint:nilerr // the root calls no module
 	}
-	packages, err := fs.ReadDir(w.tree.FS(), dir)
+	packages, err := fs.ReadDir(im.tree.FS(), dir)
 	var found []plans.Download
 	for _, p := range packages {
 		key, wanted := strings.CutPrefix(p.Name(), prefix)
 		if !wanted || p.Type().IsRegular() {
 			continue
 		}
-		content, err := w.hashFiles(path.Join(dir, p.Name()), func(string) bool { return false })
+		content, err := hashFiles(im.tree, path.Join(dir, p.Name()), func(string) bool { return false })
 		if err != nil {
 			return nil, err
 		}
@@ -63,7 +64,7 @@ func (w *workdir) downloadedModules(prefix string) ([]plans.Download, error) {
 }
 
 // hashFiles hashes the names and contents below dir. It follows no link.
-func (w *workdir) hashFiles(dir string, skip func(name string) bool) (string, error) {
+func hashFiles(tree *os.Root, dir string, skip func(name string) bool) (string, error) {
 	sum := sha256.New()
 	visit := func(name string, e fs.DirEntry, err error) error {
 		switch ignored := err == nil && (e.Name() == ".git" || skip(name)); {
@@ -72,29 +73,29 @@ func (w *workdir) hashFiles(dir string, skip func(name string) bool) (string, er
 		case ignored || err != nil || e.IsDir():
 			return err
 		}
-		content, err := w.hashFile(name, e)
+		content, err := hashFile(tree, name, e)
 		fmt.Fprintf(sum, "%q %q\n", strings.TrimPrefix(name, dir), content)
 		return err
 	}
-	info, err := w.tree.Lstat(dir)
+	info, err := tree.Lstat(dir)
 	if err == nil && info.IsDir() {
-		err = fs.WalkDir(w.tree.FS(), dir, visit)
+		err = fs.WalkDir(tree.FS(), dir, visit)
 	} else if err == nil { // init links a module that is on this machine
 		err = visit(dir, fs.FileInfoToDirEntry(info), nil)
 	}
 	return fmt.Sprintf("%s%x", plans.HashPrefix, sum.Sum(nil)), err
 }
 
-func (w *workdir) hashFile(name string, e fs.DirEntry) (string, error) {
+func hashFile(tree *os.Root, name string, e fs.DirEntry) (string, error) {
 	if e.Type()&fs.ModeSymlink != 0 {
-		target, err := w.tree.Readlink(name)
+		target, err := tree.Readlink(name)
 		return "link " + target, err
 	}
-	return w.hashContent(name)
+	return hashContent(tree, name)
 }
 
-func (w *workdir) hashContent(name string) (string, error) {
-	f, err := openRegular(w.tree, name)
+func hashContent(tree *os.Root, name string) (string, error) {
+	f, err := openRegular(tree, name)
 	if err != nil {
 		return "", err
 	}
@@ -106,18 +107,18 @@ func (w *workdir) hashContent(name string) (string, error) {
 
 // addedByTerragrunt matches the files of a unit's download that come from the repository or
 // from this run. The unit's inputs already cover the former.
-func (w *workdir) addedByTerragrunt(name string) bool {
+func (u *unit) addedByTerragrunt(name string) bool {
 	if base := path.Base(name); strings.HasPrefix(base, ".terragrunt") || base == dataDir || base == lockFileName {
 		return true
 	}
-	own, inside := strings.CutPrefix(name, w.rel+"/")
+	own, inside := strings.CutPrefix(name, u.tf.rel+"/")
 	if !inside {
 		return false
 	}
-	if info, err := w.base.Stat(path.Join(w.unit.rel, own)); err == nil && !info.IsDir() || slices.Contains(w.t.RemoteUnit.Generated, own) {
+	if info, err := u.tf.base.Stat(path.Join(u.rel, own)); err == nil && !info.IsDir() || slices.Contains(u.tf.target.RemoteUnit.Generated, own) {
 		return true
 	}
-	f, err := openRegular(w.tree, name)
+	f, err := openRegular(u.tf.tree, name)
 	if err != nil {
 		return false
 	}

@@ -23,6 +23,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/providers"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/versions"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
@@ -94,13 +95,7 @@ type Config struct {
 // is safe for concurrent use; its targets in one directory wait for each other.
 // Two drivers need two worktrees.
 type Driver struct {
-	cfg      Config
-	binary   string
-	planner  string
-	dirs     *keyedLock
-	versions *versions.Chooser
-
-	smallSchema int
+	opener *opener
 }
 
 var (
@@ -120,7 +115,7 @@ func New(cfg Config) (*Driver, error) {
 	if cfg.ApplyGrace == 0 {
 		cfg.ApplyGrace = 15 * time.Minute
 	}
-	binary, planner, err := Find(cfg.Binary)
+	_, planner, err := Find(cfg.Binary)
 	if err != nil {
 		return nil, err
 	}
@@ -132,9 +127,27 @@ func New(cfg Config) (*Driver, error) {
 			return nil, fmt.Errorf("making a terraform driver: %w", err)
 		}
 	}
-	d := &Driver{cfg: cfg, binary: binary, planner: planner, dirs: &keyedLock{}, smallSchema: smallSchema}
-	d.versions = versions.New(versions.Config{Default: cfg.Binary, Dirs: cfg.BinaryDirs, DownloadDir: cfg.DownloadDir, Mirror: cfg.DownloadMirror})
-	return d, nil
+	binaries := versions.New(versions.Config{Default: cfg.Binary, Dirs: cfg.BinaryDirs, DownloadDir: cfg.DownloadDir, Mirror: cfg.DownloadMirror})
+	return &Driver{opener: &opener{host: newHost(cfg.sandbox(), binaries), providers: cfg.installer(), planner: planner}}, nil
+}
+
+func (c Config) sandbox() *sandboxConfig {
+	return &sandboxConfig{
+		Wall: c.Wall, Pool: c.Pool, Limits: c.Limits,
+		Scope: c.Scope, ProjectBinary: c.ProjectBinary,
+		StateDir: c.StateDir, TempDir: c.TempDir, CacheDir: c.CacheDir, Mirror: c.Mirror,
+		Private: c.Private, ReadOnly: c.ReadOnly, Writable: c.Writable,
+		Env: c.Env, Path: c.Path, PolicyNetwork: c.PolicyNetwork,
+		LockTimeout: c.LockTimeout, ApplyGrace: c.ApplyGrace,
+	}
+}
+
+func (c Config) installer() installerConfig {
+	return installerConfig{
+		cache:      providers.Cache{Dir: c.CacheDir, Mirror: c.Mirror, Top: c.AllCaches},
+		peerCaches: c.PeerCaches, cacheLimit: c.CacheLimit,
+		noSchemaCache: c.NoSchemaCache, smallSchema: defaultSmallSchema,
+	}
 }
 
 // Find finds a program by its name on PATH or its path, and tells whether it is

@@ -49,20 +49,20 @@ func (r ranIn) keptAs(keeper engine.Keeper) string {
 
 // noteWhere notes where an apply is about to run. A file that a checkout brings is in the
 // tool's way, which would have no place for the state then but what it prints.
-func (w *workdir) noteWhere() error {
-	place, err := w.place()
+func (g stateGuard) noteWhere() error {
+	place, err := g.backend.place()
 	var text []byte
 	if err == nil {
-		text, err = json.Marshal(ranIn{Worktree: w.t.Worktree, Dir: w.rel, State: place, Kept: newKeptID()})
+		text, err = json.Marshal(ranIn{Worktree: g.tf.target.Worktree, Dir: g.tf.rel, State: place, Kept: newKeptID()})
 	}
 	if err == nil {
-		err = w.tree.RemoveAll(filepath.Join(w.rel, erroredFile))
+		err = g.tf.tree.RemoveAll(filepath.Join(g.tf.rel, erroredFile))
 	}
 	if err == nil {
-		err = writeDurably(filepath.Join(w.t.RunDir, ranFile), text)
+		err = writeDurably(filepath.Join(g.tf.target.RunDir, ranFile), text)
 	}
 	if err != nil {
-		return fmt.Errorf("recording where root %s is applied: %w", w.t.Root.Name, err)
+		return fmt.Errorf("recording where root %s is applied: %w", g.tf.target.Root.Name, err)
 	}
 	return nil
 }
@@ -135,22 +135,22 @@ func erroredOfGroup(runDir string) (digest.Value, error) {
 // keepErrored keeps the state that a failed apply left, has every machine know of it, and
 // says so in its outcome. One that can't be kept is told of too: no file keeps its member
 // from being planned then.
-func (d *Driver) keepErrored(ctx context.Context, t engine.Target, printed bool, out *engine.Outcome) {
+func (s stateStore) keepErrored(ctx context.Context, t engine.Target, printed bool, out *engine.Outcome) {
 	state, ran, err := errored(t.RunDir)
 	if err == nil && state.IsAbsent() && printed {
 		err = errPrinted
 	}
-	if err == nil && state.IsAbsent() || d.cfg.StateDir == "" {
+	if err == nil && state.IsAbsent() || s.dir == "" {
 		return
 	}
 	kept := engine.KeptState{ID: ran.keptAs(t.Keeper), Member: t.Member, File: ran.file()}
 	var path string
 	if err == nil {
-		path, err = d.keepState(t, ran.State, kept.ID, state)
+		path, err = s.keepState(t, ran.State, kept.ID, state)
 	}
 	if err == nil {
 		kept.File = path
-		out.Error = report.WithAdvice(out.Error, d.isKept(t.Member, path))
+		out.Error = report.WithAdvice(out.Error, s.isKept(t.Member, path))
 	} else {
 		advice := "The resources it created are missing from its state, and the unpushed state can't be saved. Import them into the current state"
 		if t.Keeper != nil {

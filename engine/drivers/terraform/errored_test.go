@@ -99,7 +99,7 @@ func TestAStateThatItsBackendDoesNotTakeIsKept(t *testing.T) {
 				t.Fatal(err)
 			}
 			if recovered { // as the next server finds it, in another checkout
-				if err := os.RemoveAll(d.keptDir()); err != nil {
+				if err := os.RemoveAll(d.opener.store().keptDir()); err != nil {
 					t.Fatal(err)
 				}
 				p.Target.Worktree = shortDir(t)
@@ -109,7 +109,7 @@ func TestAStateThatItsBackendDoesNotTakeIsKept(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			kept := filesIn(t, d.keptDir())
+			kept := filesIn(t, d.opener.store().keptDir())
 			if len(kept) != 1 || !strings.Contains(out.Error, kept[0]) || out.Fault != nil {
 				t.Fatalf("kept are %v, and the outcome is %q, %v", kept, out.Error, out.Fault)
 			}
@@ -137,12 +137,12 @@ func TestAStateThatItsBackendDoesNotTakeIsKept(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			lineage := textIn(s.decode(string(state)), "lineage")
+			lineage := textAt(s.decode(string(state)), "lineage")
 			backend.set(false, []byte(strings.Replace(string(state), lineage, "another", 1))) // as a person pushes a first state
-			if p := s.replan(d); !p.NoChanges || len(filesIn(t, d.keptDir())) > 0 {
-				t.Errorf("after it was pushed there is %v to do, and kept is %v", entries(p), filesIn(t, d.keptDir()))
+			if p := s.replan(d); !p.NoChanges || len(filesIn(t, d.opener.store().keptDir())) > 0 {
+				t.Errorf("after it was pushed there is %v to do, and kept is %v", entries(p), filesIn(t, d.opener.store().keptDir()))
 			}
-			if left := filesIn(t, d.begunDir()); len(left) > 0 {
+			if left := filesIn(t, d.opener.store().begunDir()); len(left) > 0 {
 				t.Errorf("an apply that was seen to end is still noted: %v", left)
 			}
 			if diff := cmp.Diff(all.kept, all.stored); diff != "" {
@@ -176,7 +176,7 @@ func TestAKeptStateIsDealtWithWhereOthersKnow(t *testing.T) {
 			s := newSite(t, map[string]string{"roots/net/main.tf": "terraform {\n  backend \"local\" {}\n}\n"})
 			s.target.Vars, s.target.Keeper = nil, &tt.all
 			d := s.driver()
-			if _, err := d.keepState(s.target, "local:"+s.target.Root.BackendConfig["path"], id, s.decode(tt.state)); err != nil {
+			if _, err := d.opener.store().keepState(s.target, "local:"+s.target.Root.BackendConfig["path"], id, s.decode(tt.state)); err != nil {
 				t.Fatal(err)
 			}
 			_, err := d.Plan(t.Context(), s.target, nil)
@@ -190,7 +190,7 @@ func TestAKeptStateIsDealtWithWhereOthersKnow(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := [...]int{len(tt.all.kept), len(tt.all.stored), len(filesIn(t, d.keptDir())), len(asides)}
+			got := [...]int{len(tt.all.kept), len(tt.all.stored), len(filesIn(t, d.opener.store().keptDir())), len(asides)}
 			if want := [...]int{tt.kept, tt.stored, tt.files, tt.asides}; got != want {
 				t.Errorf("kept, stored, files and put aside are %v, want %v", got, want)
 			}
@@ -224,7 +224,7 @@ func TestAKeptStateIsOfOneRoot(t *testing.T) {
 			all := &known{}
 			s.target.Vars, s.target.Keeper = nil, all
 			place := "local:" + s.target.Root.BackendConfig["path"]
-			if _, err := s.driver().keepState(s.target, place, "0123456789ab", s.decode(tt.state)); err != nil {
+			if _, err := s.driver().opener.store().keepState(s.target, place, "0123456789ab", s.decode(tt.state)); err != nil {
 				t.Fatal(err)
 			}
 			s.target.ProjectDir = filepath.Join(s.checkout, tt.project)
@@ -262,9 +262,9 @@ func TestAStateThatCantBeKeptIsKnownToOthers(t *testing.T) {
 			s.target.Keeper = all
 			s.write(s.target.RunDir, map[string]string{ranFile: `{"worktree":"` + s.checkout + `","dir":"roots/net","state":"there","kept":"0123456789ab"}`})
 			s.write(s.checkout, tt.errored)
-			s.write(d.cfg.StateDir, map[string]string{tt.way: "in the way"})
+			s.write(d.opener.host.config.StateDir, map[string]string{tt.way: "in the way"})
 			var out engine.Outcome
-			d.keepErrored(t.Context(), s.target, tt.printed, &out)
+			d.opener.store().keepErrored(t.Context(), s.target, tt.printed, &out)
 			want := filepath.Join(s.checkout, "roots/net", erroredFile)
 			if out.Fault == nil || !slices.Equal(all.kept, []string{"0123456789ab"}) || !slices.Equal(all.files, []string{want}) || !strings.Contains(out.Error, "chant unlock 0123456789ab") {
 				t.Errorf("%+v, others know of %v in %v", out, all.kept, all.files)
@@ -314,14 +314,14 @@ func TestAKeptStateThatIsEncryptedIsNotTakenForOneWithoutResources(t *testing.T)
 	t.Parallel()
 	s := newSite(t, map[string]string{"roots/net/main.tf": netRoot})
 	d := s.driver()
-	kept, err := d.keepState(s.target, "elsewhere", "", s.decode(`{"serial":2,"lineage":"l","meta":{},"encrypted_data":"Wfn0","encryption_version":"v0"}`))
+	kept, err := d.opener.store().keepState(s.target, "elsewhere", "", s.decode(`{"serial":2,"lineage":"l","meta":{},"encrypted_data":"Wfn0","encryption_version":"v0"}`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := d.Plan(t.Context(), s.target, nil); err == nil || !strings.Contains(err.Error(), kept) || !strings.Contains(err.Error(), "remove it after you push it") {
 		t.Errorf("it was planned without what it made: %v", err)
 	}
-	if files := filesIn(t, d.keptDir()); len(files) != 1 {
+	if files := filesIn(t, d.opener.store().keptDir()); len(files) != 1 {
 		t.Errorf("kept is %v", files)
 	}
 }
@@ -329,12 +329,12 @@ func TestAKeptStateThatIsEncryptedIsNotTakenForOneWithoutResources(t *testing.T)
 // A backend that gives nobody its lock is held by nobody, and is freed by nobody.
 func TestOnlyALockThatSomebodyHoldsIsSaidToBeHeld(t *testing.T) {
 	t.Parallel()
-	w := &workdir{d: &Driver{planner: "terraform"}, t: engine.Target{Root: project.Root{Name: "net"}}}
+	tf := &runner{cfg: &sandboxConfig{}, secrets: &secretSet{}, planner: "terraform", target: engine.Target{Root: project.Root{Name: "net"}}}
 	for said, want := range map[string]bool{
 		"Error: Error acquiring the state lock\n\nError message: AccessDenied: not allowed":          false,
 		"Error: Error acquiring the state lock\n\nError message: locked\nLock Info:\n  ID:        1": true,
 	} {
-		err := w.failure(call{args: []string{"plan"}}, exec.Result{ExitCode: 1, Stderr: []byte(said)})
+		err := tf.failure(call{args: []string{"plan"}}, exec.Result{ExitCode: 1, Stderr: []byte(said)})
 		if got := strings.Contains(err.Error(), "force-unlock"); got != want {
 			t.Errorf("%q is told as %q", said, err)
 		}
@@ -351,11 +351,11 @@ func TestAFailedApplyWhoseStateIsStoredKeepsNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.MkdirAll(d.keptDir(), 0o700); err != nil {
+	if err := os.MkdirAll(d.opener.store().keptDir(), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if out.Error == "" || len(filesIn(t, d.keptDir())) > 0 {
-		t.Errorf("%+v, kept is %v", out, filesIn(t, d.keptDir()))
+	if out.Error == "" || len(filesIn(t, d.opener.store().keptDir())) > 0 {
+		t.Errorf("%+v, kept is %v", out, filesIn(t, d.opener.store().keptDir()))
 	}
 }
 

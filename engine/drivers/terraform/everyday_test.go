@@ -222,9 +222,9 @@ func TestRootsRunTheirOwnVersion(t *testing.T) {
 	if p, err := g.PlanGroup(t.Context(), group, nil); err != nil || len(p.Fallbacks) != 1 || !strings.Contains(p.Fallbacks[0].Reason, "1.9.99") {
 		t.Errorf("two versions in a group gave %v, %v", p.Fallbacks, err)
 	}
-	p := s.plan(g.d)
+	p := s.plan(driverOf(g))
 	p.Target.Root.Version = "" // the plan decides
-	s.apply(g.d, p)
+	s.apply(driverOf(g), p)
 	if runs, _ := os.ReadFile(log); p.Engine != planner+" 1.9.99" || oneLine(string(runs)) != "init plan show apply output" {
 		t.Errorf("engine %q ran %q", p.Engine, runs)
 	}

@@ -33,54 +33,54 @@ type fixedPath struct {
 var errShowsPath = errors.New("the plan depends on its working directory")
 
 // fixPath gives the following runs the paths that every plan and apply of the root has.
-func (w *workdir) fixPath(ctx context.Context) error {
-	cfg := w.d.cfg
-	if cfg.Wall.Mounts() || w.fixed != nil {
+func (r *runner) fixPath(ctx context.Context) error {
+	cfg := r.cfg
+	if cfg.Wall.Mounts() || r.fixed != nil {
 		return nil
 	}
-	id := fmt.Sprintf("%d %q %q %q %q", os.Geteuid(), cfg.StateDir, cfg.Scope, w.rel, w.t.Root.Workspace)
-	err := w.takePath(ctx, id, false)
+	id := fmt.Sprintf("%d %q %q %q %q", os.Geteuid(), cfg.StateDir, cfg.Scope, r.rel, r.target.Root.Workspace)
+	err := r.takePath(ctx, id, false)
 	if errors.Is(err, exec.ErrRunning) {
-		err = w.takePath(ctx, id+" spare", true)
+		err = r.takePath(ctx, id+" spare", true)
 	}
 	if err != nil {
-		return fmt.Errorf("preparing the working directory of root %s: %w", w.t.Root.Name, err)
+		return fmt.Errorf("preparing the working directory of root %s: %w", r.target.Root.Name, err)
 	}
 	return nil
 }
 
-func (w *workdir) takePath(ctx context.Context, id string, spare bool) error {
-	name, temp := fmt.Sprintf("chant-%.8x", sha256.Sum256([]byte(id))), filepath.Dir(w.scratch)
-	lockFile := filepath.Join(cmp.Or(w.d.cfg.StateDir, temp), name+".lock")
-	lock, err := w.lockPath(ctx, lockFile)
+func (r *runner) takePath(ctx context.Context, id string, spare bool) error {
+	name, temp := fmt.Sprintf("chant-%.8x", sha256.Sum256([]byte(id))), filepath.Dir(r.scratch)
+	lockFile := filepath.Join(cmp.Or(r.cfg.StateDir, temp), name+".lock")
+	lock, err := r.lockPath(ctx, lockFile)
 	if err != nil {
 		return err
 	}
 	fixed := &fixedPath{dir: filepath.Join(temp, name), lock: lock, spare: spare}
-	if err := w.recreate(ctx, fixed.dir, lockFile); err != nil {
+	if err := r.recreate(ctx, fixed.dir, lockFile); err != nil {
 		lock.Unlock()
 		return err
 	}
-	w.fixed = fixed
-	return w.fixCopies()
+	r.fixed = fixed
+	return r.fixCopies()
 }
 
 // fixCopies names the copies of credential files by the fixed path, because Terragrunt or a hook
 // may write a variable's value into the plan.
-func (w *workdir) fixCopies() error {
-	if w.files.Dir() == "" {
+func (r *runner) fixCopies() error {
+	if r.env.files.Dir() == "" {
 		return nil
 	}
-	link := filepath.Join(w.fixed.dir, "files")
-	for i, pair := range w.env {
-		w.env[i] = strings.ReplaceAll(pair, w.files.Dir(), link)
+	link := filepath.Join(r.fixed.dir, "files")
+	for i, pair := range r.env.pairs {
+		r.env.pairs[i] = strings.ReplaceAll(pair, r.env.files.Dir(), link)
 	}
-	return os.Symlink(w.files.Dir(), link)
+	return os.Symlink(r.env.files.Dir(), link)
 }
 
 // lockPath waits for a path. A plan that may use the spare one gets exec.ErrRunning instead of waiting for an apply.
-func (w *workdir) lockPath(ctx context.Context, lockFile string) (*exec.FileLock, error) {
-	for w.maySpare && ctx.Err() == nil {
+func (r *runner) lockPath(ctx context.Context, lockFile string) (*exec.FileLock, error) {
+	for r.maySpare && ctx.Err() == nil {
 		if last, _ := os.ReadFile(lockFile); len(last) > 0 {
 			if status, err := exec.Recover(filepath.Join(string(last), applyDir)); err == nil && status.State == exec.Running {
 				return nil, exec.ErrRunning
@@ -96,12 +96,12 @@ func (w *workdir) lockPath(ctx context.Context, lockFile string) (*exec.FileLock
 }
 
 // checkSpare returns errShowsPath if a plan would differ in the root's own path.
-func (w *workdir) checkSpare(plan digest.Value) error {
-	if w.fixed == nil || !w.fixed.spare {
+func (r *runner) checkSpare(plan digest.Value) error {
+	if r.fixed == nil || !r.fixed.spare {
 		return nil
 	}
 	text, err := plan.MarshalJSON()
-	if bytes.Contains(text, []byte(filepath.Base(w.fixed.dir))) {
+	if bytes.Contains(text, []byte(filepath.Base(r.fixed.dir))) {
 		return errShowsPath
 	}
 	return err
@@ -109,7 +109,7 @@ func (w *workdir) checkSpare(plan digest.Value) error {
 
 // recreate points the links at this run. An apply can outlive the server and its lock,
 // so the lock file names the last run, and that run's apply is awaited.
-func (w *workdir) recreate(ctx context.Context, dir, lockFile string) error {
+func (r *runner) recreate(ctx context.Context, dir, lockFile string) error {
 	last, err := os.ReadFile(lockFile)
 	if err == nil && len(last) > 0 {
 		_, err = exec.AwaitRecovered(ctx, filepath.Join(string(last), applyDir))
@@ -121,31 +121,31 @@ func (w *workdir) recreate(ctx context.Context, dir, lockFile string) error {
 		return err
 	}
 	return errors.Join(
-		os.WriteFile(lockFile, []byte(w.t.RunDir), 0o600),
-		os.Symlink(strings.TrimSuffix(w.t.Worktree, "/"+w.t.CheckoutName), filepath.Join(dir, "work")),
-		os.Symlink(filepath.Join(w.scratch, "tmp"), filepath.Join(dir, "tmp")),
+		os.WriteFile(lockFile, []byte(r.target.RunDir), 0o600),
+		os.Symlink(strings.TrimSuffix(r.target.Worktree, "/"+r.target.CheckoutName), filepath.Join(dir, "work")),
+		os.Symlink(filepath.Join(r.scratch, "tmp"), filepath.Join(dir, "tmp")),
 	)
 }
 
 // top is the checkout's path as the root's code sees it.
-func (w *workdir) top() string {
+func (r *runner) top() string {
 	switch {
-	case w.d.cfg.Wall.Mounts():
-		return filepath.Join(mountedCheckout, w.t.CheckoutName)
-	case w.fixed != nil:
-		return filepath.Join(w.fixed.dir, "work", w.t.CheckoutName)
+	case r.cfg.Wall.Mounts():
+		return filepath.Join(mountedCheckout, r.target.CheckoutName)
+	case r.fixed != nil:
+		return filepath.Join(r.fixed.dir, "work", r.target.CheckoutName)
 	}
-	return w.t.Worktree
+	return r.target.Worktree
 }
 
 // showFixed makes a command see the fixed paths.
-func (w *workdir) showFixed(cmd *exec.Cmd, view *exec.View, rel string) {
+func (r *runner) showFixed(cmd *exec.Cmd, view *exec.View, rel string) {
 	switch {
-	case w.d.cfg.Wall.Mounts():
-		view.Moved, view.Tmp = exec.Mount{From: w.t.Worktree, At: w.top()}, filepath.Join(w.scratch, "tmp")
+	case r.cfg.Wall.Mounts():
+		view.Moved, view.Tmp = exec.Mount{From: r.target.Worktree, At: r.top()}, filepath.Join(r.scratch, "tmp")
 		cmd.Env = append(cmd.Env, "TMPDIR=/tmp")
-	case w.fixed != nil:
-		cmd.Env = append(cmd.Env, "PWD="+filepath.Join(w.top(), rel), "TMPDIR="+w.fixed.tmp())
+	case r.fixed != nil:
+		cmd.Env = append(cmd.Env, "PWD="+filepath.Join(r.top(), rel), "TMPDIR="+r.fixed.tmp())
 	}
 }
 

@@ -15,12 +15,12 @@ const sha256Config = "[core]\nrepositoryformatversion = 1\n[extensions]\nobjectf
 
 // writeGitDir makes the checkout a repository without history, credentials or hooks. It has a remote
 // and a commit ID only if the target asks, because the ID differs in every plan.
-func (w *workdir) writeGitDir() error {
-	if _, err := w.tree.Lstat(".git"); err == nil {
+func (r *runner) writeGitDir() error {
+	if _, err := r.tree.Lstat(".git"); err == nil {
 		return nil
 	}
 	files := map[string]string{".git/HEAD": "ref: refs/heads/main\n"}
-	if g := w.t.Git; g != nil {
+	if g := r.target.Git; g != nil {
 		files[".git/HEAD"], files[".git/refs/heads/"+g.Branch] = "ref: refs/heads/"+g.Branch+"\n", g.Commit+"\n"
 		if len(g.Commit) == 64 {
 			files[".git/config"] = sha256Config
@@ -29,16 +29,16 @@ func (w *workdir) writeGitDir() error {
 			files[".git/config"] += fmt.Sprintf("[remote \"origin\"]\nurl = \"%s\"\n", strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`).Replace(g.Remote))
 		}
 	}
-	if w.t.Pinned != nil {
-		if err := addPinned(files, *w.t.Pinned); err != nil {
+	if r.target.Pinned != nil {
+		if err := addPinned(files, *r.target.Pinned); err != nil {
 			return err
 		}
 	}
-	err := errors.Join(w.tree.MkdirAll(".git/objects", 0o755), w.tree.MkdirAll(".git/refs", 0o755))
+	err := errors.Join(r.tree.MkdirAll(".git/objects", 0o755), r.tree.MkdirAll(".git/refs", 0o755))
 	for name, text := range files {
-		err = errors.Join(err, w.tree.MkdirAll(path.Dir(name), 0o755), w.tree.WriteFile(name, []byte(text), 0o644))
+		err = errors.Join(err, r.tree.MkdirAll(path.Dir(name), 0o755), r.tree.WriteFile(name, []byte(text), 0o644))
 	}
-	return errors.Join(err, ownAsAround(w.tree, ".git"))
+	return errors.Join(err, ownAsAround(r.tree, ".git"))
 }
 
 // addPinned makes one commit available to git clone.

@@ -28,8 +28,8 @@ const composeDir = ".chant-compose"
 // calls each member as a module, over the members' states joined, and gives each
 // member its part of the state back.
 type Grouper struct {
-	d   *Driver
-	key sealed.Key
+	opener *opener
+	key    sealed.Key
 	// passed is told each step of an apply between which a crash must lose nothing.
 	passed func(step string)
 
@@ -40,11 +40,14 @@ var _ engine.Grouper = (*Grouper)(nil)
 
 // Grouper makes a grouper of the driver's roots. The key seals the journals of
 // applies under way, which hold states.
-func (d *Driver) Grouper(key sealed.Key) (*Grouper, error) {
-	if d.cfg.StateDir == "" || key.IsZero() {
+func (d *Driver) Grouper(key sealed.Key) (*Grouper, error) { return newGrouper(d.opener, key) }
+
+// newGrouper returns a grouper whose journals are encrypted with key.
+func newGrouper(o *opener, key sealed.Key) (*Grouper, error) {
+	if o.host.config.StateDir == "" || key.IsZero() {
 		return nil, errors.New("creating a terraform grouper: it needs a state directory and a key, for the journals of its applies")
 	}
-	return &Grouper{d: d, key: key, passed: func(string) {}, checkpointEvery: checkpointInterval}, nil
+	return &Grouper{opener: o, key: key, passed: func(string) {}, checkpointEvery: checkpointInterval}, nil
 }
 
 // Composer is a driver that plans and applies several roots as one, too.
@@ -169,12 +172,12 @@ func (grp *group) openDirs(ctx context.Context, planned string) error {
 		}
 		target := m.Target
 		target.RunDir, target.Ready = filepath.Join(grp.t.RunDir, "members", m.id), nil
-		if m.w, err = grp.g.d.openWith(ctx, target, planned); err != nil {
+		if m.w, err = grp.g.opener.openWith(ctx, target, planned); err != nil {
 			return err
 		}
-		m.w.grouped = true
+		m.w.backend.grouped = true
 	}
-	grp.root, err = grp.g.d.openWith(ctx, engine.Target{
+	grp.root, err = grp.g.opener.openWith(ctx, engine.Target{
 		Member: grp.t.Group, Env: first.Env, Project: first.Project,
 		Root: project.Root{
 			Name: grp.t.Group, Dir: composeDir + "/" + grp.t.Group, Workspace: first.Root.Workspace, File: composeDir,
@@ -183,14 +186,14 @@ func (grp *group) openDirs(ctx context.Context, planned string) error {
 		},
 		ProjectDir: first.ProjectDir, Worktree: first.Worktree, RunDir: grp.t.RunDir, Credentials: first.Credentials, Ready: grp.t.Ready,
 		PlanOnly: first.PlanOnly, OtherIdentity: first.OtherIdentity,
-	}, grp.members[0].w.engine)
+	}, grp.members[0].w.tf.engine)
 	if err != nil {
 		return err
 	}
-	grp.root.more = []string{grp.stateDir()}
+	grp.root.tf.more = []string{grp.stateDir()}
 	for _, m := range grp.members {
 		if m.w != nil {
-			grp.root.addSecrets(m.w.secrets)
+			grp.root.tf.secrets.add(m.w.tf.secrets.values)
 		}
 	}
 	return nil
@@ -254,8 +257,8 @@ func (grp *group) close() {
 	if grp.root == nil {
 		return
 	}
-	if grp.root.scratch != "" && !grp.keepRoot { // nothing uses it any more
-		_ = grp.root.tree.RemoveAll(grp.root.rel) // it holds the variables' values
+	if !grp.root.tf.inUse() && !grp.keepRoot { // nothing uses it any more
+		_ = grp.root.tf.tree.RemoveAll(grp.root.tf.rel) // it holds the variables' values
 	}
 	grp.root.close()
 }
@@ -276,8 +279,8 @@ func (grp *group) statePath() string {
 
 // each does something for every member, as many at a time as the pool runs.
 func (grp *group) each(f func(*member) error) error {
-	slots := make(chan struct{}, max(grp.g.d.Parallel(), 1))
-	if grp.g.d.Parallel() == 0 {
+	slots := make(chan struct{}, max(grp.g.opener.host.config.parallel(), 1))
+	if grp.g.opener.host.config.parallel() == 0 {
 		slots = make(chan struct{}, len(grp.members))
 	}
 	errs := make([]error, len(grp.members))

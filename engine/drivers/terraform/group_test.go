@@ -337,3 +337,6 @@ output "again" { value = var.from }
 		t.Errorf("the log shows it:\n%s", s.lines.text())
 	}
 }
+
+// driverOf returns the driver that made a grouper.
+func driverOf(g *Grouper) *Driver { return &Driver{opener: g.opener} }

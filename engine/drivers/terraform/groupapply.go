@@ -65,9 +65,9 @@ func (g *Grouper) reopen(ctx context.Context, p engine.PlannedGroup, sink engine
 		grp.close()
 		return nil, fmt.Errorf("opening the group %s: two members have one directory", p.Target.Group)
 	}
-	grp.root.writesStates = true
+	grp.root.tf.writesStates = true
 	for _, m := range grp.members {
-		m.w.writesStates = true
+		m.w.tf.writesStates = true
 	}
 	return grp, nil
 }
@@ -93,7 +93,7 @@ func (grp *group) apply(ctx context.Context, p engine.PlannedGroup) (engine.Grou
 	if outcome, err := grp.takeHolds(ctx, p); err != nil || outcome != nil {
 		return orNone(outcome), err
 	}
-	if err := grp.each(func(m *member) error { return m.w.proveLock(ctx) }); err != nil {
+	if err := grp.each(func(m *member) error { return m.w.locks().proveLock(ctx) }); err != nil {
 		return engine.GroupOutcome{}, err
 	}
 	j, moved, err := grp.pullAll(ctx, p)
@@ -118,9 +118,9 @@ func (grp *group) apply(ctx context.Context, p engine.PlannedGroup) (engine.Grou
 		return engine.GroupOutcome{}, errors.Join(err, grp.drop(journal, j))
 	}
 	grp.g.passed(stepBegun)
-	hide := func(line string) bool { return grp.root.handover.NewSecrets || grp.readsSecrets(line) }
+	hide := func(line string) bool { return grp.root.handover.record.NewSecrets || grp.readsSecrets(line) }
 	stopCheckpoints := grp.keepCheckpoints(ctx, &j)
-	started, res, err := grp.root.supervise(ctx, filepath.Join(p.Target.RunDir, applyDir), "", grp.root.withoutSecretIDs(withoutDerivedValues(grp.sink, hide)))
+	started, res, err := grp.root.supervise(ctx, filepath.Join(p.Target.RunDir, applyDir), "", grp.root.handover.withoutSecretIDs(withoutDerivedValues(grp.sink, hide)))
 	stopCheckpoints()
 	stopped, interrupted := errors.AsType[*exec.StoppedError](err)
 	switch {
@@ -155,13 +155,13 @@ func (grp *group) ready(ctx context.Context, p engine.PlannedGroup, j journaled)
 		err = grp.writeState(joined)
 	}
 	if err == nil {
-		err = grp.root.beforeApply(ctx, grp.sink)
+		err = grp.root.handover.beforeApply(ctx, grp.sink)
 	}
 	if err == nil {
-		err = grp.root.copyIn(engine.Planned{Target: grp.root.t, File: p.File, Hash: p.Hash})
+		err = grp.root.handover.copyIn(engine.Planned{Target: grp.root.tf.target, File: p.File, Hash: p.Hash})
 	}
 	if err == nil {
-		err = grp.root.noteWhere()
+		err = grp.root.guard().noteWhere()
 	}
 	return err
 }
@@ -205,14 +205,14 @@ func orNone(out *engine.GroupOutcome) engine.GroupOutcome {
 // that is an outcome: nothing was started.
 func (grp *group) takeHolds(ctx context.Context, p engine.PlannedGroup) (*engine.GroupOutcome, error) {
 	err := grp.each(func(m *member) error {
-		if _, err := m.w.awaitPushes(ctx); err != nil {
+		if _, err := m.w.backend.awaitPushes(ctx); err != nil {
 			return err
 		}
-		if err := m.w.init(ctx, grp.sink); err != nil {
+		if err := m.w.backend.init(ctx, grp.sink); err != nil {
 			return err
 		}
 		var err error
-		m.hold, err = m.w.hold(ctx)
+		m.hold, err = m.w.locks().hold(ctx)
 		return err
 	})
 	if told, ok := errors.AsType[*engine.Told](err); ok {
@@ -242,13 +242,13 @@ func (grp *group) pullAll(ctx context.Context, p engine.PlannedGroup) (j journal
 	all := make([]*surveyed, len(grp.members))
 	err = grp.each(func(m *member) error {
 		i := m.at
-		config, err := composed.ReadConfig(m.w.tree.FS(), []composed.Module{{Path: filepath.ToSlash(m.w.rel), Root: true}}, m.w.d.planner)
+		config, err := composed.ReadConfig(m.w.tf.tree.FS(), []composed.Module{{Path: filepath.ToSlash(m.w.tf.rel), Root: true}}, m.w.tf.planner)
 		if err != nil {
-			return fmt.Errorf("root %s: %w", m.w.t.Root.Name, err)
+			return fmt.Errorf("root %s: %w", m.w.tf.target.Root.Name, err)
 		}
 		all[i] = &surveyed{config: config}
 		own := journaledMember{Member: m.Target.Member, ID: m.id, Providers: config.Providers, Lineage: newLineage()}
-		own.State, err = m.w.pull(ctx)
+		own.State, err = m.w.backend.pull(ctx)
 		j.Members[i] = own
 		return err
 	})
@@ -257,7 +257,7 @@ func (grp *group) pullAll(ctx context.Context, p engine.PlannedGroup) (j journal
 	}
 	grp.hides = grp.hidden(all)
 	for i, own := range j.Members {
-		grp.root.secrets = append(append(grp.root.secrets, secretsOf(own.State)...), grp.members[i].w.secrets...)
+		grp.root.tf.secrets.values = append(append(grp.root.tf.secrets.values, secretsOf(own.State)...), grp.members[i].w.tf.secrets.values...)
 		d, err := stateDigest(own.State)
 		if err != nil {
 			return j, "", err

@@ -66,7 +66,7 @@ func (grp *group) checkpoint(ctx context.Context, j *journaled, sent map[string]
 			continue
 		}
 		if err := grp.sendCheckpoint(ctx, m, j, part); err != nil {
-			m.w.log(grp.sink, fmt.Sprintf("The state of %s could not be stored yet. The apply continues.", m.Target.Member))
+			m.w.tf.secrets.log(grp.sink, fmt.Sprintf("The state of %s could not be stored yet. The apply continues.", m.Target.Member))
 			continue
 		}
 		sent[m.id] = hash
@@ -77,7 +77,7 @@ func (grp *group) checkpoint(ctx context.Context, j *journaled, sent map[string]
 // sendCheckpoint notes a push before it starts, so that a recovery does not take it for someone else's.
 func (grp *group) sendCheckpoint(ctx context.Context, m *member, j *journaled, part digest.Value) error {
 	own := &j.Members[m.at]
-	now, err := m.w.pull(ctx)
+	now, err := m.w.backend.pull(ctx)
 	if err != nil {
 		return err
 	}
@@ -90,10 +90,10 @@ func (grp *group) sendCheckpoint(ctx context.Context, m *member, j *journaled, p
 	if err := grp.g.journal(grp.t).write(*j); err != nil {
 		return err
 	}
-	if err := m.w.push(ctx, part.String()); err != nil {
+	if err := m.w.backend.push(ctx, part.String()); err != nil {
 		return err
 	}
-	stored, err := m.w.pull(ctx) // Terraform may have rewritten it
+	stored, err := m.w.backend.pull(ctx) // Terraform may have rewritten it
 	if err != nil {
 		return err
 	}

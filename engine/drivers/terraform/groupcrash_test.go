@@ -106,7 +106,7 @@ func (s *site) groupServer(p engine.PlannedGroup, dieAt string, after int) *osex
 		// The consoles that hold the state locks outlive the server.
 		members, _ := filepath.Glob(filepath.Join(p.Target.RunDir, "members", "*"))
 		for _, dir := range members {
-			if err := (&workdir{t: engine.Target{RunDir: dir}}).releaseAll(context.Background()); err != nil {
+			if err := releaseAll(context.Background(), engine.Target{RunDir: dir}); err != nil {
 				s.t.Error(err)
 			}
 		}
@@ -432,7 +432,7 @@ func TestAPartThatCantBePushedIsKeptAndNamed(t *testing.T) {
 	}
 	alone := again.Members[1].Target
 	alone.RunDir = t.TempDir()
-	if _, err := g.d.Plan(t.Context(), alone, nil); err == nil || !strings.Contains(err.Error(), kept[0]) {
+	if _, err := driverOf(g).Plan(t.Context(), alone, nil); err == nil || !strings.Contains(err.Error(), kept[0]) {
 		t.Errorf("app was planned without what it made: %v", err)
 	}
 	s.write(s.state, map[string]string{"app.tfstate": string(data)}) // as a person pushes it

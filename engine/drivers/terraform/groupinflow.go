@@ -30,7 +30,7 @@ func passedOnBy(plan digest.Value, r planReader, declared map[string]bool) passe
 
 // inflow adds the outputs of the members that m reads, by member, to those from outside the group.
 func (m *member) inflow(plan digest.Value, upstream map[string]passedOn) inflow {
-	f := newInflow(m.Target, plan, "module."+m.id+".", sync.OnceValue(m.w.references))
+	f := newInflow(m.Target, plan, "module."+m.id+".", sync.OnceValue(m.w.tf.modules().references))
 	f.Outputs = slices.Clone(f.Outputs)
 	for _, read := range m.Reads {
 		i := slices.IndexFunc(f.Outputs, func(r engine.Received) bool { return slices.Equal(r.Path, read.Path) })

@@ -86,12 +86,12 @@ func (g *Grouper) journal(t engine.GroupTarget) journal {
 	return journal{g.key, filepath.Join(g.journals(), g.scope()+hex.EncodeToString(name[:16]))}
 }
 
-func (g *Grouper) journals() string { return journalsIn(g.d.cfg.StateDir) }
+func (g *Grouper) journals() string { return journalsIn(g.opener.host.config.StateDir) }
 
 func journalsIn(stateDir string) string { return filepath.Join(stateDir, "groups") }
 
 func (g *Grouper) scope() string {
-	name := sha256.Sum256([]byte(g.d.cfg.Scope))
+	name := sha256.Sum256([]byte(g.opener.host.config.Scope))
 	return hex.EncodeToString(name[:8]) + "-"
 }
 
@@ -126,7 +126,9 @@ func unended(dir, scope string, key sealed.Key) ([]engine.UnendedGroup, error) {
 }
 
 // released is where the journals are that somebody's word made void.
-func (g *Grouper) released() string { return filepath.Join(g.d.cfg.StateDir, "groups-released") }
+func (g *Grouper) released() string {
+	return filepath.Join(g.opener.host.config.StateDir, "groups-released")
+}
 
 // Forget implements engine.Grouper.
 func (g *Grouper) Forget(u engine.UnendedGroup) error {

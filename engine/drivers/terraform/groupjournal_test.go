@@ -21,7 +21,7 @@ func TestAnUnendedGroupIsFoundWhereItWasApplied(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return &Grouper{d: &Driver{cfg: Config{StateDir: dir, Scope: scope}}, key: k, passed: func(string) {}}
+		return &Grouper{opener: &opener{host: newHost(&sandboxConfig{StateDir: dir, Scope: scope}, nil)}, key: k, passed: func(string) {}}
 	}
 	unended := func(g *Grouper) []engine.UnendedGroup {
 		found, err := g.Unended()

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -39,12 +40,12 @@ func (grp *group) survey(ctx context.Context, m *member) (*surveyed, error) {
 		s.fallBack(m, report.FallbackConfig, "another member of the group uses the same directory")
 		return s, nil
 	}
-	err := m.w.init(ctx, grp.sink)
+	err := m.w.backend.init(ctx, grp.sink)
 	if err == nil {
-		err = m.w.unpushed(ctx)
+		err = m.w.guard().unpushed(ctx)
 	}
 	if err == nil {
-		err = m.w.refuseMigration(ctx)
+		err = m.w.backend.refuseMigration(ctx)
 	}
 	if told, ok := errors.AsType[*engine.Told](err); ok {
 		s.fallBack(m, report.FallbackPlan, told.Error())
@@ -56,7 +57,7 @@ func (grp *group) survey(ctx context.Context, m *member) (*surveyed, error) {
 	if err := s.look(m); err != nil || s.fallback != nil {
 		return s, err
 	}
-	if s.state, err = m.w.pull(ctx); err == nil && s.kind == "pg" && s.state.IsAbsent() {
+	if s.state, err = m.w.backend.pull(ctx); err == nil && s.kind == "pg" && s.state.IsAbsent() {
 		s.fallBack(m, report.FallbackBackend, "it has no state yet, and PostgreSQL locks a first state with one lock for the whole database")
 	}
 	return s, err
@@ -71,20 +72,20 @@ func (s *surveyed) fallBack(m *member, kind report.FallbackKind, reason string) 
 // look reads what the files of an initialised member say.
 func (s *surveyed) look(m *member) error {
 	var err error
-	if s.kind, s.backend, err = m.w.backend(); err != nil {
+	if s.kind, s.backend, err = m.w.backend.settings(); err != nil {
 		return err
 	}
 	if s.kind == "" {
 		s.kind = "local"
 	}
-	if s.place, err = m.w.place(); err != nil {
+	if s.place, err = m.w.backend.place(); err != nil {
 		return err
 	}
-	modules, err := m.w.modules()
+	modules, err := m.w.tf.modules().list()
 	if err != nil {
 		return err
 	}
-	if s.config, err = composed.ReadConfig(m.w.tree.FS(), modules, m.w.d.planner); err != nil {
+	if s.config, err = composed.ReadConfig(m.w.tf.tree.FS(), modules, m.w.tf.planner); err != nil {
 		s.fallBack(m, report.FallbackConfig, err.Error())
 		return nil
 	}
@@ -94,7 +95,7 @@ func (s *surveyed) look(m *member) error {
 
 // judge finds what of a member alone keeps it out of a group.
 func (s *surveyed) judge(m *member) {
-	encrypted := slices.ContainsFunc(m.w.env, func(pair string) bool { return strings.HasPrefix(pair, "TF_ENCRYPTION=") })
+	encrypted := slices.ContainsFunc(m.w.tf.env.pairs, func(pair string) bool { return strings.HasPrefix(pair, "TF_ENCRYPTION=") })
 	switch {
 	case !slices.Contains(provenBackends, s.kind):
 		s.fallBack(m, report.FallbackBackend, fmt.Sprintf("the backend %q is not known to accept a state push while locked", s.kind))
@@ -117,22 +118,32 @@ func locksS3(config digest.Value) bool {
 	return lockFile || table != ""
 }
 
-// modules are the directories of an initialised member's own configuration and of
+// installedModules reads the configuration of a root and of the modules that init has installed for it.
+type installedModules struct {
+	tree *os.Root // the worktree
+	base *os.Root // the whole checkout, into which links may lead
+	// rel is the root's directory in both.
+	rel      string
+	planner  string
+	rootName string
+}
+
+// list are the directories of an initialised member's own configuration and of
 // all modules it calls, in the worktree.
-func (w *workdir) modules() ([]composed.Module, error) {
-	modules := []composed.Module{{Path: filepath.ToSlash(w.rel), Root: true}}
-	data, found, err := w.readSmall(filepath.Join(w.rel, dataDir, "modules", "modules.json"))
+func (im installedModules) list() ([]composed.Module, error) {
+	modules := []composed.Module{{Path: filepath.ToSlash(im.rel), Root: true}}
+	data, found, err := readSmall(im.tree, filepath.Join(im.rel, dataDir, "modules", "modules.json"))
 	if err != nil || !found {
 		return modules, err
 	}
 	manifest, err := digest.Decode(data)
 	if err != nil {
-		return nil, fmt.Errorf("reading the modules of root %s: %w", w.t.Root.Name, err)
+		return nil, fmt.Errorf("reading the modules of root %s: %w", im.rootName, err)
 	}
 	all := manifest.Get("Modules")
 	for i := range all.Len() {
 		dir, _ := all.At(i).Get("Dir").Text()
-		at := path.Join(filepath.ToSlash(w.rel), dir)
+		at := path.Join(filepath.ToSlash(im.rel), dir)
 		if !slices.ContainsFunc(modules, func(m composed.Module) bool { return m.Path == at }) {
 			modules = append(modules, composed.Module{Path: at})
 		}
@@ -142,21 +153,21 @@ func (w *workdir) modules() ([]composed.Module, error) {
 
 // pull reads the state of an initialised root as its backend holds it, absent for
 // a root that was never applied.
-func (w *workdir) pull(ctx context.Context) (digest.Value, error) {
+func (b *stateBackend) pull(ctx context.Context) (digest.Value, error) {
 	c := call{args: []string{"state", "pull"}, exact: true}
-	res, err := w.run(ctx, c)
+	res, err := b.tf.run(ctx, c)
 	if err != nil {
 		return digest.Value{}, err
 	}
 	if res.ExitCode != 0 {
-		return digest.Value{}, w.failure(c, res)
+		return digest.Value{}, b.tf.failure(c, res)
 	}
 	if strings.TrimSpace(string(res.Stdout)) == "" {
 		return digest.Value{}, nil
 	}
 	v, err := digest.Decode(res.Stdout)
 	if err != nil {
-		return digest.Value{}, fmt.Errorf("reading the state of root %s: %w", w.t.Root.Name, err)
+		return digest.Value{}, fmt.Errorf("reading the state of root %s: %w", b.tf.target.Root.Name, err)
 	}
 	if lineage, _ := v.Get("lineage").Text(); lineage == "" && v.Get("resources").Len() == 0 {
 		return digest.Value{}, nil // as remote backends say it

@@ -14,7 +14,7 @@ import (
 // again with a state that makes the dependent go first.
 func (grp *group) planInOrder(ctx context.Context) (madePlan, error) {
 	w := grp.root
-	warnings := w.warnings
+	warnings := w.tf.warnings
 	made, err := w.plan(ctx, planFile, grp.sink)
 	if err != nil {
 		return made, err
@@ -23,9 +23,9 @@ func (grp *group) planInOrder(ctx context.Context) (madePlan, error) {
 	if len(order) == 0 {
 		return made, nil
 	}
-	w.log(grp.sink, "chant: planning again, so that dependent roots destroy first")
-	w.warnings = warnings
-	if err := errors.Join(w.private.RemoveAll(savedPlan), w.runDir.RemoveAll(planFile), grp.writeState(states.Depend(grp.joined, order))); err != nil {
+	w.tf.secrets.log(grp.sink, "chant: planning again, so that dependent roots destroy first")
+	w.tf.warnings = warnings
+	if err := errors.Join(w.tf.private.RemoveAll(savedPlan), w.tf.runDir.RemoveAll(planFile), grp.writeState(states.Depend(grp.joined, order))); err != nil {
 		return madePlan{}, fmt.Errorf("ordering the destroys of the group %s: %w", grp.t.Group, err)
 	}
 	return w.plan(ctx, planFile, grp.sink)

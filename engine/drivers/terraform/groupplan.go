@@ -49,7 +49,7 @@ func (g *Grouper) PlanGroup(ctx context.Context, t engine.GroupTarget, sink engi
 	if err = cmp.Or(context.Cause(ctx), err); err != nil { // an interruption is not a fallback
 		return engine.PlannedGroup{}, err
 	}
-	p := engine.PlannedGroup{Target: t, Engine: grp.root.engine, File: filepath.Join(t.RunDir, planFile)}
+	p := engine.PlannedGroup{Target: t, Engine: grp.root.tf.engine, File: filepath.Join(t.RunDir, planFile)}
 	if fallbacks := grp.together(all); len(fallbacks) > 0 {
 		return engine.PlannedGroup{Target: t, Fallbacks: fallbacks}, nil
 	}
@@ -75,10 +75,10 @@ func (grp *group) misfit(m *member) *engine.GroupFallback {
 	case m.w == nil:
 	case m.w.unit != nil:
 		return &engine.GroupFallback{Member: m.Target.Member, Kind: report.FallbackEngine, Reason: UnitsRunAlone}
-	case m.w.engine != grp.root.engine:
+	case m.w.tf.engine != grp.root.tf.engine:
 		return &engine.GroupFallback{Member: m.Target.Member, Kind: report.FallbackEngine,
-			Reason: fmt.Sprintf("it uses %s, and %s uses %s", m.w.engine, grp.members[0].Target.Member, grp.root.engine)}
-	case m.w.config.HasEphemeral():
+			Reason: fmt.Sprintf("it uses %s, and %s uses %s", m.w.tf.engine, grp.members[0].Target.Member, grp.root.tf.engine)}
+	case m.w.tf.config.HasEphemeral():
 		return &engine.GroupFallback{Member: m.Target.Member, Kind: report.FallbackConfig,
 			Reason: "it has an ephemeral variable, whose value a group would store in its plan"}
 	}
@@ -115,17 +115,17 @@ func (grp *group) prepare(ctx context.Context, all []*surveyed) (*engine.GroupFa
 		return fallback, err
 	}
 	text := composed.Root(calls)
-	if err := grp.root.runDir.WriteFile(rootFile, []byte(text), 0o600); err != nil {
+	if err := grp.root.tf.runDir.WriteFile(rootFile, []byte(text), 0o600); err != nil {
 		return nil, fmt.Errorf("saving the root of the group %s: %w", grp.t.Group, err)
 	}
 	var files []composed.LockFile
 	joinable := make([]states.Member, len(all))
 	for i, m := range grp.members {
 		joinable[i] = all[i].joinable(m)
-		if len(m.w.pins) > 0 {
-			files = append(files, composed.LockFile{Member: m.Target.Member, Text: m.w.pins.Text(nil)})
+		if len(m.w.providers.pins) > 0 {
+			files = append(files, composed.LockFile{Member: m.Target.Member, Text: m.w.providers.pins.Text(nil)})
 		}
-		grp.root.secrets = append(append(grp.root.secrets, secretsOf(all[i].state)...), m.w.secrets...)
+		grp.root.tf.secrets.values = append(append(grp.root.tf.secrets.values, secretsOf(all[i].state)...), m.w.tf.secrets.values...)
 	}
 	locks, err := composed.MergeLocks(files)
 	if err != nil {
@@ -138,7 +138,7 @@ func (grp *group) prepare(ctx context.Context, all []*surveyed) (*engine.GroupFa
 	if err := errors.Join(grp.writeRoot([]byte(text), locks), grp.writeState(grp.joined)); err != nil {
 		return nil, err
 	}
-	return whole(report.FallbackProvider, grp.root.initialise(ctx, grp.sink))
+	return whole(report.FallbackProvider, grp.root.backend.initialise(ctx, grp.sink))
 }
 
 // calls returns the module calls of the generated root.
@@ -159,9 +159,9 @@ func (grp *group) calls(all []*surveyed) ([]composed.Call, *engine.GroupFallback
 		if fallback != nil {
 			return nil, fallback, nil
 		}
-		source, err := filepath.Rel(grp.root.dir, m.w.dir)
+		source, err := filepath.Rel(grp.root.tf.dir, m.w.tf.dir)
 		if err != nil {
-			return nil, nil, fmt.Errorf("finding root %s from its group: %w", m.w.t.Root.Name, err)
+			return nil, nil, fmt.Errorf("finding root %s from its group: %w", m.w.tf.target.Root.Name, err)
 		}
 		call := composed.Call{ID: m.id, Source: filepath.ToSlash(source), Arguments: arguments, Outputs: all[i].config.Outputs}
 		for _, name := range m.After {
@@ -190,19 +190,19 @@ func (m *member) arguments(ids map[string]string, config composed.Config) (map[s
 
 // given is what the member's variables would get in a root of its own.
 func (m *member) given(ids map[string]string) (composed.Given, error) {
-	given := composed.Given{Env: m.w.env, Vars: m.Target.Vars}
+	given := composed.Given{Env: m.w.tf.env.pairs, Vars: m.Target.Vars}
 	for _, r := range m.Reads {
 		given.Reads = append(given.Reads, composed.Read{Call: ids[r.Member], Output: r.Output, Path: r.Path})
 	}
-	names, err := tffiles.Names(os.DirFS(m.w.dir), ".")
+	names, err := tffiles.Names(os.DirFS(m.w.tf.dir), ".")
 	if err != nil {
-		return composed.Given{}, fmt.Errorf("looking for the variables of root %s: %w", m.w.t.Root.Name, err)
+		return composed.Given{}, fmt.Errorf("looking for the variables of root %s: %w", m.w.tf.target.Root.Name, err)
 	}
 	names = tffiles.VarFiles(names)
 	for i, name := range append(names, m.Target.Root.VarFiles...) {
-		text, found, err := m.w.readSmall(filepath.Join(m.w.rel, filepath.FromSlash(name)))
+		text, found, err := readSmall(m.w.tf.tree, filepath.Join(m.w.tf.rel, filepath.FromSlash(name)))
 		if err != nil || !found && i >= len(names) {
-			return composed.Given{}, fmt.Errorf("reading the variables %s of root %s: %w", name, m.w.t.Root.Name, err)
+			return composed.Given{}, fmt.Errorf("reading the variables %s of root %s: %w", name, m.w.tf.target.Root.Name, err)
 		}
 		if found {
 			given.Files = append(given.Files, composed.File{Name: name, Text: text})
@@ -214,9 +214,9 @@ func (m *member) given(ids map[string]string) (composed.Given, error) {
 // writeRoot puts the generated root in place.
 func (grp *group) writeRoot(text, locks []byte) error {
 	w := grp.root
-	err := w.tree.WriteFile(filepath.Join(w.rel, rootFile), text, 0o644)
+	err := w.tf.tree.WriteFile(filepath.Join(w.tf.rel, rootFile), text, 0o644)
 	if err == nil && len(locks) > 0 {
-		err = w.tree.WriteFile(filepath.Join(w.rel, lockFileName), locks, 0o644)
+		err = w.tf.tree.WriteFile(filepath.Join(w.tf.rel, lockFileName), locks, 0o644)
 	}
 	if err != nil {
 		return fmt.Errorf("writing the root of the group %s: %w", grp.t.Group, err)
@@ -240,17 +240,17 @@ func (grp *group) writeState(joined digest.Value) error {
 // plan plans the generated root and takes its plan apart.
 func (grp *group) plan(ctx context.Context, p *engine.PlannedGroup, all []*surveyed) (*engine.GroupFallback, error) {
 	w := grp.root
-	before, err := w.beforePlan(ctx)
+	before, err := w.handover.beforePlan(ctx)
 	if err != nil {
 		return nil, err
 	}
 	for _, m := range grp.members {
-		if m.downloads, err = w.downloadedModules(m.id + "."); err != nil {
+		if m.downloads, err = w.tf.modules().downloadedModules(m.id + "."); err != nil {
 			return nil, fmt.Errorf("reading the modules of root %s: %w", m.Target.Member, err)
 		}
-		m.downloads = append(m.downloads, m.w.installedProviders()...)
+		m.downloads = append(m.downloads, m.w.providers.installedProviders()...)
 	}
-	w.startReuse(grp.members[0].Target.Reuse, w.modulesByKey, func() (digest.Value, error) { return grp.joined, nil })
+	w.startReuse(grp.members[0].Target.Reuse, w.tf.modules().modulesByKey, func() (digest.Value, error) { return grp.joined, nil })
 	made, err := grp.planInOrder(ctx)
 	if err != nil {
 		return whole(report.FallbackPlan, err)
@@ -258,7 +258,7 @@ func (grp *group) plan(ctx context.Context, p *engine.PlannedGroup, all []*surve
 	p.NoChanges, p.Hash = made.noChanges, made.hash
 	var h handover
 	h.noteGenerated(made.json)
-	if err := w.afterPlan(before, h); err != nil {
+	if err := w.handover.afterPlan(before, h); err != nil {
 		return nil, err
 	}
 	if err = grp.describe(ctx, p, made, all); err == nil {
@@ -293,7 +293,7 @@ func (grp *group) describe(ctx context.Context, p *engine.PlannedGroup, made mad
 	for i, m := range grp.members { // each after those it reads
 		f := m.inflow(plan, upstream)
 		r := planReader{
-			target: m.Target, options: plans.Options{Planner: m.w.d.planner, Scope: m.Target.Root.Workspace},
+			target: m.Target, options: plans.Options{Planner: m.w.tf.planner, Scope: m.Target.Root.Workspace},
 			digest: p.Digest, downloads: m.downloads, schemas: made.schemas, secrets: known[i], binder: grp.root.binder(ctx, m.Target, f),
 		}
 		if grp.hides[m.Target.Member] {
@@ -301,19 +301,19 @@ func (grp *group) describe(ctx context.Context, p *engine.PlannedGroup, made mad
 			r.exposures = sync.OnceValue(func() plans.Exposures { return f.exposures(all[i].state) })
 		}
 		upstream[m.Target.Member] = passedOnBy(own[i], r, all[i].config.Outputs)
-		planned, err := m.describe(r, own[i], p.NoChanges)
+		planned, err := r.describeMember(own[i], p.NoChanges)
 		if err != nil {
-			return engine.Tell(fmt.Errorf("reading the plan of root %s: %w", m.w.t.Root.Name, err))
+			return engine.Tell(fmt.Errorf("reading the plan of root %s: %w", m.w.tf.target.Root.Name, err))
 		}
 		if planned.State, err = stateDigest(all[i].state); err != nil {
 			return err
 		}
 		planned.Warnings = slices.Concat(grp.warningsOf(m), planned.Warnings)
 		m.judgeCredentials(&planned, plan, own[i])
-		planned.Details.CloudReadAt = grp.root.earlierRead(made)
+		planned.Details.CloudReadAt = grp.root.reuse.earlierRead(made)
 		stored := plans.StoredIn(all[i].state)
 		planned.Place, planned.Stored = all[i].place, plans.StoredBefore(own[i], stored.Lineage)
-		planned.Stored.Empty, planned.Stored.Locks = stored.Empty, m.w.locksState()
+		planned.Stored.Empty, planned.Stored.Locks = stored.Empty, m.w.backend.locksState()
 		p.Members = append(p.Members, planned)
 	}
 	return nil
@@ -359,13 +359,14 @@ func (grp *group) memberSecrets(all []secrets.Secret, memberPlans []digest.Value
 	return own
 }
 
-func (m *member) describe(r planReader, plan digest.Value, noChanges bool) (engine.PlannedMember, error) {
+// describeMember returns what reviewers see of one member's part of a group's plan.
+func (r planReader) describeMember(plan digest.Value, noChanges bool) (engine.PlannedMember, error) {
 	read := engine.Planned{NoChanges: noChanges || plans.Unchanged(plan)}
 	if err := r.read(plan, &read); err != nil {
 		return engine.PlannedMember{}, err
 	}
 	planned := engine.PlannedMember{
-		Member: m.Target.Member, NoChanges: read.NoChanges, Part: read.Part, Moves: read.Moves, Outputs: read.Outputs, Details: read.Details,
+		Member: r.target.Member, NoChanges: read.NoChanges, Part: read.Part, Moves: read.Moves, Outputs: read.Outputs, Details: read.Details,
 		Evidence: read.Evidence, Warnings: read.Warnings, Code: read.Code, Unhidden: read.Unhidden,
 	}
 	for _, e := range planned.Part.Entries {
@@ -391,7 +392,7 @@ func (m *member) judgeCredentials(planned *engine.PlannedMember, whole, own dige
 
 // restoreRoot puts the root that was planned in place.
 func (grp *group) restoreRoot() error {
-	text, err := grp.root.runDir.ReadFile(rootFile)
+	text, err := grp.root.tf.runDir.ReadFile(rootFile)
 	if err == nil {
 		err = grp.writeRoot(bytes.Clone(text), nil)
 	}

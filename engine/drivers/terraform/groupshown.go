@@ -18,8 +18,8 @@ func (grp *group) shownRoot(all []*surveyed) string {
 		m := grp.members[i]
 		fmt.Fprintf(&header, "# module.%s is root %q.\n", call.ID, m.Target.Member)
 		for name, value := range call.Arguments {
-			fromEnv := slices.ContainsFunc(m.w.env, func(pair string) bool { return strings.HasPrefix(pair, "TF_VAR_"+name+"=") })
-			if fromEnv || len(m.Target.Secrets) > 0 || m.w.config.Variables[name].Secret() || exec.Mask(value, grp.root.secrets) != value {
+			fromEnv := slices.ContainsFunc(m.w.tf.env.pairs, func(pair string) bool { return strings.HasPrefix(pair, "TF_VAR_"+name+"=") })
+			if fromEnv || len(m.Target.Secrets) > 0 || m.w.tf.config.Variables[name].Secret() || exec.Mask(value, grp.root.tf.secrets.values) != value {
 				call.Arguments[name] = "null # not shown"
 			}
 		}

@@ -97,7 +97,7 @@ func (grp *group) ended(end ending) ended {
 	// 20 seconds only.
 	e := ended{Seen: end.res.ExitCode < killedCode, ExitCode: end.res.ExitCode}
 	if e.ExitCode != 0 {
-		e.Said = grp.root.failure(call{args: []string{"apply"}}, end.res.Result).Error()
+		e.Said = grp.root.tf.failure(call{args: []string{"apply"}}, end.res.Result).Error()
 		if end.interrupted != nil {
 			e.Said = fmt.Sprintf("interrupted (%v): %s", end.interrupted, e.Said)
 		}
@@ -223,7 +223,7 @@ func (grp *group) store(ctx context.Context, m *member, own *journaledMember, pa
 	if own.isUntouched(part) {
 		return "", nil
 	}
-	now, err := m.w.pull(ctx)
+	now, err := m.w.backend.pull(ctx)
 	// A remote backend gives a first state a lineage of its own.
 	if err == nil && (states.Same(now, part) || own.State.IsAbsent() && states.SameContent(now, part)) {
 		return "", nil // pushed as a checkpoint, or before a crash
@@ -233,7 +233,7 @@ func (grp *group) store(ctx context.Context, m *member, own *journaledMember, pa
 	}
 	part = own.following(now, part)
 	if err == nil {
-		err = m.w.push(ctx, part.String())
+		err = m.w.backend.push(ctx, part.String())
 	}
 	if err == nil {
 		return "", nil
@@ -275,10 +275,10 @@ func (grp *group) finish(p engine.PlannedGroup, j journaled, out *engine.GroupOu
 func (grp *group) endRest(ctx context.Context, p engine.PlannedGroup, j journaled) error {
 	if j.Kept {
 		if err := grp.each(func(m *member) error {
-			if err := m.w.init(ctx, nil); err != nil {
+			if err := m.w.backend.init(ctx, nil); err != nil {
 				return err
 			}
-			return m.w.unpushed(ctx)
+			return m.w.guard().unpushed(ctx)
 		}); err != nil {
 			return err
 		}
@@ -314,7 +314,7 @@ func (g *Grouper) RecoverGroup(ctx context.Context, p engine.PlannedGroup) (engi
 			return engine.GroupOutcome{}, true, err
 		}
 	}
-	p.Engine = g.d.ifInstalled(ctx, p.Engine)
+	p.Engine = g.opener.host.ifInstalled(ctx, p.Engine)
 	grp, err := g.reopen(ctx, p, nil)
 	if err != nil {
 		return engine.GroupOutcome{}, true, err
@@ -328,7 +328,7 @@ func (g *Grouper) RecoverGroup(ctx context.Context, p engine.PlannedGroup) (engi
 		out, err := grp.noted(ctx, p)
 		return out, true, err
 	case notStarted && !gone:
-		err := grp.each(func(m *member) error { return m.w.releaseAll(ctx) })
+		err := grp.each(func(m *member) error { return releaseAll(ctx, m.w.tf.target) })
 		if begun && err == nil {
 			err = grp.drop(g.journal(p.Target), j)
 		}
@@ -342,8 +342,8 @@ func (g *Grouper) RecoverGroup(ctx context.Context, p engine.PlannedGroup) (engi
 	}
 	if st.State == exec.Exited {
 		end.res = &applyResult{Result: st.Result}
-		if st.Result.ExitCode != 0 && grp.restoreRoot() == nil && grp.root.initAsPlanned(ctx, nil) == nil {
-			end.res.state = grp.root.learnAppliedSecrets(ctx)
+		if st.Result.ExitCode != 0 && grp.restoreRoot() == nil && grp.root.handover.initAsPlanned(ctx, nil) == nil {
+			end.res.state = grp.root.tf.learnAppliedSecrets(ctx)
 		}
 	}
 	out, err := grp.settle(ctx, p, j, end)
@@ -368,7 +368,7 @@ func unheld(out *engine.GroupOutcome) error {
 func (grp *group) noted(ctx context.Context, p engine.PlannedGroup) (engine.GroupOutcome, error) {
 	text, err := os.ReadFile(filepath.Join(grp.t.RunDir, outcomeFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return grp.unseen(p), grp.each(func(m *member) error { return m.w.releaseAll(ctx) })
+		return grp.unseen(p), grp.each(func(m *member) error { return releaseAll(ctx, m.w.tf.target) })
 	}
 	var out engine.GroupOutcome
 	if err == nil {
@@ -378,13 +378,13 @@ func (grp *group) noted(ctx context.Context, p engine.PlannedGroup) (engine.Grou
 		return engine.GroupOutcome{}, fmt.Errorf("reading the outcome of the group %s: %w", grp.t.Group, err)
 	}
 	return out, grp.each(func(m *member) error {
-		if err := m.w.releaseAll(ctx); err != nil {
+		if err := releaseAll(ctx, m.w.tf.target); err != nil {
 			return err
 		}
-		if err := m.w.init(ctx, nil); err != nil {
+		if err := m.w.backend.init(ctx, nil); err != nil {
 			return err
 		}
-		state, err := m.w.pull(ctx)
+		state, err := m.w.backend.pull(ctx)
 		if i := m.at; i < len(out.Members) {
 			out.Members[i].Outputs = outputsOf(state)
 		}

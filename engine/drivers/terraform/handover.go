@@ -56,77 +56,95 @@ type handover struct {
 	NewWorkspace *digest.Digest `json:"newWorkspace,omitempty"`
 }
 
+// handoverFiles saves a plan's files in its run directory, and restores them for the apply.
+type handoverFiles struct {
+	tf        *runner
+	providers *installer
+	backend   *stateBackend
+	unit      *unit // nil unless the root is a Terragrunt unit
+
+	// record is what the plan saved. It is set by initAsPlanned.
+	record handover
+}
+
+func newHandover(tf *runner, providers *installer, b *stateBackend, u *unit) *handoverFiles {
+	return &handoverFiles{tf: tf, providers: providers, backend: b, unit: u}
+}
+
 // listings are the files of the checkout and of the temporary directory.
 type listings struct{ tree, tmp snapshot.Listing }
 
 // beforePlan saves the result of init before the plan runs code that could change it.
-func (w *workdir) beforePlan(ctx context.Context) (before listings, err error) {
-	if err := w.fixPath(ctx); err != nil || w.t.PlanOnly {
+func (h *handoverFiles) beforePlan(ctx context.Context) (before listings, err error) {
+	if err := h.tf.fixPath(ctx); err != nil || h.tf.target.PlanOnly {
 		return before, err
 	}
-	if before, err = w.listFiles(); err == nil {
-		data := w.realDataDir()
-		err = w.saveFiles(w.tree, initFiles, slices.DeleteFunc(before.tree.Names(), func(name string) bool {
+	if before, err = h.listFiles(); err == nil {
+		data := h.tf.realDataDir()
+		err = h.saveFiles(h.tf.tree, initFiles, slices.DeleteFunc(before.tree.Names(), func(name string) bool {
 			return name != data+"/terraform.tfstate" && name != data+"/"+selectionFile && !strings.HasPrefix(name, data+"/modules/")
 		}))
 	}
 	if err != nil {
-		return before, fmt.Errorf("saving the modules of root %s: %w", w.t.Root.Name, err)
+		return before, fmt.Errorf("saving the modules of root %s: %w", h.tf.target.Root.Name, err)
 	}
-	return before, w.keepLockFile()
+	return before, h.providers.keepLockFile()
 }
 
-func (w *workdir) listFiles() (files listings, err error) {
-	if files.tree, err = snapshot.List(w.tree, "."); err == nil {
-		files.tmp, err = snapshot.List(w.private, "tmp")
+func (h *handoverFiles) listFiles() (files listings, err error) {
+	if files.tree, err = snapshot.List(h.tf.tree, "."); err == nil {
+		files.tmp, err = snapshot.List(h.tf.private, "tmp")
 	}
 	return files, err
 }
 
 // realDataDir is the data directory as a listing names it, without links.
-func (w *workdir) realDataDir() string {
-	top, err1 := filepath.EvalSymlinks(w.t.Worktree)
-	dir, err2 := filepath.EvalSymlinks(w.dir)
+func (r *runner) realDataDir() string {
+	top, err1 := filepath.EvalSymlinks(r.target.Worktree)
+	dir, err2 := filepath.EvalSymlinks(r.dir)
 	rel, err3 := filepath.Rel(top, dir)
 	if errors.Join(err1, err2, err3) != nil {
-		rel = w.rel
+		rel = r.rel
 	}
 	return path.Join(rel, dataDir)
 }
 
 // afterPlan saves what the plan wrote, and completes and saves the handover.
-func (w *workdir) afterPlan(before listings, h handover) error {
-	if w.t.PlanOnly {
+func (h *handoverFiles) afterPlan(before listings, record handover) error {
+	if h.tf.target.PlanOnly {
 		return nil
 	}
-	now, err := w.listFiles()
+	now, err := h.listFiles()
 	if err != nil {
-		return fmt.Errorf("listing what the plan of root %s wrote: %w", w.t.Root.Name, err)
+		return fmt.Errorf("listing what the plan of root %s wrote: %w", h.tf.target.Root.Name, err)
 	}
 	protected := protectedIn(before.tree)
-	if inModule := protected; w.unit != nil {
-		if err := w.saveUpstream(); err != nil {
-			return fmt.Errorf("saving the inputs of root %s: %w", w.t.Root.Name, err)
+	if inModule := protected; h.unit != nil {
+		if err := h.unit.saveUpstream(); err != nil {
+			return fmt.Errorf("saving the inputs of root %s: %w", h.tf.target.Root.Name, err)
 		}
-		h.Download = w.unit.download
+		record.Download = h.unit.download
 		protected = func(name string) bool { return inModule(name) || loadedByTerragrunt(name) }
 	}
 	written, removed := now.tree.Since(before.tree)
 	temporary, _ := now.tmp.Since(before.tmp)
 	// The sandbox's mount point for the saved plan is not the plan's work.
-	temporary = slices.DeleteFunc(temporary, func(name string) bool { return within("/"+name, filepath.Join(w.t.RunDir, planFile)) })
-	h.Repeats = repeatsFor(w.t)
-	h.Inflow = w.t.Inflow
-	h.SecretReader = h.SecretReader || len(w.t.Secrets) > 0
-	h.Lock, h.StepVars, h.Secrets, h.Removed = w.lockText, w.stepVars, w.secrets, slices.DeleteFunc(removed, protected)
-	h.Types = w.types
-	text, err := json.Marshal(h)
-	err = errors.Join(err, w.saveFiles(w.tree, treeFiles, slices.DeleteFunc(written, protected)), w.saveFiles(w.private, tmpFiles, temporary))
+	temporary = slices.DeleteFunc(temporary, func(name string) bool { return within("/"+name, filepath.Join(h.tf.target.RunDir, planFile)) })
+	record.Repeats = repeatsFor(h.tf.target)
+	record.Inflow = h.tf.target.Inflow
+	record.SecretReader = record.SecretReader || len(h.tf.target.Secrets) > 0
+	record.Lock = h.providers.lockText
+	record.StepVars = h.tf.stepVars
+	record.Secrets = h.tf.secrets.values
+	record.Removed = slices.DeleteFunc(removed, protected)
+	record.Types = h.providers.types
+	text, err := json.Marshal(record)
+	err = errors.Join(err, h.saveFiles(h.tf.tree, treeFiles, slices.DeleteFunc(written, protected)), h.saveFiles(h.tf.private, tmpFiles, temporary))
 	if err == nil {
-		err = w.runDir.WriteFile(handoverFile, text, 0o600)
+		err = h.tf.runDir.WriteFile(handoverFile, text, 0o600)
 	}
 	if err != nil {
-		return fmt.Errorf("saving what the plan of root %s wrote: %w", w.t.Root.Name, err)
+		return fmt.Errorf("saving what the plan of root %s wrote: %w", h.tf.target.Root.Name, err)
 	}
 	return nil
 }
@@ -160,22 +178,22 @@ func protectedIn(before snapshot.Listing) func(name string) bool {
 	}
 }
 
-func (w *workdir) saveFiles(from *os.Root, dir string, names []string) error {
-	if err := w.runDir.RemoveAll(dir); err != nil || len(names) == 0 {
+func (h *handoverFiles) saveFiles(from *os.Root, dir string, names []string) error {
+	if err := h.tf.runDir.RemoveAll(dir); err != nil || len(names) == 0 {
 		return err
 	}
-	if err := w.runDir.Mkdir(dir, 0o700); err != nil {
+	if err := h.tf.runDir.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
-	to, err := w.runDir.OpenRoot(dir)
+	to, err := h.tf.runDir.OpenRoot(dir)
 	if err != nil {
 		return err
 	}
 	return errors.Join(snapshot.Copy(from, to, names), to.Close())
 }
 
-func (w *workdir) restoreFiles(dir string, to *os.Root) error {
-	from, err := os.OpenRoot(filepath.Join(w.t.RunDir, dir))
+func (h *handoverFiles) restoreFiles(dir string, to *os.Root) error {
+	from, err := os.OpenRoot(filepath.Join(h.tf.target.RunDir, dir))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
@@ -192,53 +210,54 @@ func (w *workdir) restoreFiles(dir string, to *os.Root) error {
 
 // initAsPlanned gives a fresh checkout the plan's modules and providers. It starts no
 // process if this driver's cache has the providers.
-func (w *workdir) initAsPlanned(ctx context.Context, sink engine.Sink) error {
-	if err := w.restoreLockFile(); err != nil {
+func (h *handoverFiles) initAsPlanned(ctx context.Context, sink engine.Sink) error {
+	if err := h.providers.restoreLockFile(); err != nil {
 		return err
 	}
-	text, err := w.runDir.ReadFile(handoverFile)
+	text, err := h.tf.runDir.ReadFile(handoverFile)
 	if err == nil {
-		err = errors.Join(json.Unmarshal(text, &w.handover), w.forget(), w.underPlannedNames(func() error { return w.restoreFiles(initFiles, w.tree) }))
+		err = errors.Join(json.Unmarshal(text, &h.record), h.backend.forget(), h.unit.underPlannedNames(h.record.Download, func() error { return h.restoreFiles(initFiles, h.tf.tree) }))
 	}
 	if err != nil {
-		return fmt.Errorf("restoring the modules of root %s: %w", w.t.Root.Name, err)
+		return fmt.Errorf("restoring the modules of root %s: %w", h.tf.target.Root.Name, err)
 	}
-	defer w.holdCache()()
-	if err := w.borrowProviders(ctx); err != nil {
+	h.backend.createsState = h.record.NewWorkspace != nil
+	defer h.providers.holdCache()()
+	if err := h.providers.borrowProviders(ctx); err != nil {
 		return err
 	}
-	w.stepVars, w.types = w.handover.StepVars, w.handover.Types
-	w.addSecrets(w.handover.Secrets)
-	w.t.Repeats = []digest.Value{arrayOfTexts(w.handover.Repeats)}
-	if cached := w.d.cache().Allowed(w.pins); cached.Cover(w.pins) && w.handover.NewWorkspace == nil {
-		err = w.link(cached)
-	} else if err = w.tree.RemoveAll(filepath.Join(w.rel, dataDir, "terraform.tfstate")); err == nil {
-		err = w.runInit(ctx, sink)
+	h.tf.stepVars, h.providers.types = h.record.StepVars, h.record.Types
+	h.tf.secrets.add(h.record.Secrets)
+	h.tf.target.Repeats = []digest.Value{arrayOfTexts(h.record.Repeats)}
+	if cached, complete := h.providers.allCached(); complete && h.record.NewWorkspace == nil {
+		err = h.providers.link(cached)
+	} else if err = h.tf.tree.RemoveAll(filepath.Join(h.tf.rel, dataDir, "terraform.tfstate")); err == nil {
+		err = h.backend.runInit(ctx, sink)
 	}
 	if err != nil {
 		return err
 	}
-	return w.writeLock(w.handover.Lock)
+	return h.providers.writeLock(h.record.Lock)
 }
 
 // beforeApply recreates the files and paths that the plan had. What the plan wrote comes
 // after init, so that it has no say in what init installs.
-func (w *workdir) beforeApply(ctx context.Context, sink engine.Sink) error {
-	if err := w.initAsPlanned(ctx, sink); err != nil {
+func (h *handoverFiles) beforeApply(ctx context.Context, sink engine.Sink) error {
+	if err := h.initAsPlanned(ctx, sink); err != nil {
 		return err
 	}
-	if w.handover.replans() {
-		return w.fixPath(ctx) // it is planned again, from the commit's files
+	if h.record.replans() {
+		return h.tf.fixPath(ctx) // it is planned again, from the commit's files
 	}
-	data := w.realDataDir()
-	err := w.underPlannedNames(func() error {
-		return errors.Join(snapshot.Remove(w.tree, w.handover.Removed), w.restoreFiles(treeFiles, w.tree), w.restoreFiles(tmpFiles, w.private))
+	data := h.tf.realDataDir()
+	err := h.unit.underPlannedNames(h.record.Download, func() error {
+		return errors.Join(snapshot.Remove(h.tf.tree, h.record.Removed), h.restoreFiles(treeFiles, h.tf.tree), h.restoreFiles(tmpFiles, h.tf.private))
 	})
 	if err != nil {
-		return fmt.Errorf("restoring what the plan of root %s wrote: %w", w.t.Root.Name, err)
+		return fmt.Errorf("restoring what the plan of root %s wrote: %w", h.tf.target.Root.Name, err)
 	}
-	if w.realDataDir() != data {
-		return engine.Tell(fmt.Errorf("the plan of root %s changed a link that leads to the root's directory; nothing was applied", w.t.Root.Name))
+	if h.tf.realDataDir() != data {
+		return engine.Tell(fmt.Errorf("the plan of root %s changed a link that leads to the root's directory; nothing was applied", h.tf.target.Root.Name))
 	}
-	return w.fixPath(ctx)
+	return h.tf.fixPath(ctx)
 }

@@ -16,11 +16,11 @@ var remoteRunErrors = []string{
 }
 
 // explainHCP rewrites the failures of a root whose state is in HCP Terraform or Terraform Enterprise.
-func (w *workdir) explainHCP(text string) string {
+func (r *runner) explainHCP(text string) string {
 	switch {
-	case w.config.Backend != "cloud" && w.config.Backend != "remote":
+	case r.config.Backend != "cloud" && r.config.Backend != "remote":
 	case slices.ContainsFunc(remoteRunErrors, func(phrase string) bool { return says(text, phrase) }):
-		return report.WithAdvice(fmt.Sprintf("root %s: its workspace uses remote execution, which chant does not support; no run was started", w.t.Root.Name),
+		return report.WithAdvice(fmt.Sprintf("root %s: its workspace uses remote execution, which chant does not support; no run was started", r.target.Root.Name),
 			"Set the workspace's execution mode to Local, and move its variables to the repository and the credentials. See docs/guides/hcp-terraform.md.")
 	case says(text, "error creating workspace"):
 		return report.WithAdvice(text, "Create the workspace with the execution mode Local, and plan again.")

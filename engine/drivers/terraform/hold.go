@@ -25,34 +25,40 @@ type hold struct {
 	s    *exec.Supervised
 }
 
+// locker takes, checks and releases the state lock of one initialised root.
+type locker struct {
+	tf      *runner
+	backend *stateBackend
+}
+
 // endTime bounds the end of a console that was told to end.
 const endTime = time.Minute
 
 // hold takes the lock of the root's state, or finds it held by a console of an
 // earlier call. Somebody else's lock is waited for as long as any run does.
-func (w *workdir) hold(ctx context.Context) (*hold, error) {
-	patience := time.NewTimer(w.d.cfg.LockTimeout)
+func (l locker) hold(ctx context.Context) (*hold, error) {
+	patience := time.NewTimer(l.tf.cfg.LockTimeout)
 	defer patience.Stop()
-	defer func() { _ = w.tree.Remove(filepath.Join(w.rel, promptFile)) }()
+	defer func() { _ = l.tf.tree.Remove(filepath.Join(l.tf.rel, promptFile)) }()
 	for n := 1; ; n++ {
-		h := w.holdAt(n)
+		h := holdAt(l.tf.target.RunDir, n)
 		st, err := exec.Recover(h.dir)
 		if err != nil && !errors.Is(err, exec.ErrNotStarted) {
-			return nil, fmt.Errorf("locking the state of root %s: %w", w.t.Root.Name, err)
+			return nil, fmt.Errorf("locking the state of root %s: %w", l.tf.target.Root.Name, err)
 		}
 		if err != nil || st.State == exec.Exited || st.State == exec.Unknown {
 			continue // an earlier console's
 		}
 		if st.State == exec.None {
-			if err := w.startConsole(ctx, h); err != nil {
-				return nil, fmt.Errorf("locking the state of root %s: %w", w.t.Root.Name, err)
+			if err := l.startConsole(ctx, h); err != nil {
+				return nil, fmt.Errorf("locking the state of root %s: %w", l.tf.target.Root.Name, err)
 			}
 		}
-		ended, err := h.await(ctx, w.holdFiller())
+		ended, err := h.await(ctx, l.holdFiller())
 		if err != nil || ended == nil {
 			return h, err
 		}
-		failure := w.failure(call{args: []string{"console"}}, *ended)
+		failure := l.tf.failure(call{args: []string{"console"}}, *ended)
 		if !says(string(ended.Stderr), "state lock") {
 			return nil, failure
 		}
@@ -66,31 +72,31 @@ func (w *workdir) hold(ctx context.Context) (*hold, error) {
 	}
 }
 
-func (w *workdir) holdAt(n int) *hold {
-	dir := filepath.Join(w.t.RunDir, "hold", strconv.Itoa(n))
-	return &hold{dir: dir, pipe: filepath.Join(w.t.RunDir, "console", strconv.Itoa(n))}
+func holdAt(runDir string, n int) *hold {
+	dir := filepath.Join(runDir, "hold", strconv.Itoa(n))
+	return &hold{dir: dir, pipe: filepath.Join(runDir, "console", strconv.Itoa(n))}
 }
 
 // startConsole starts a console that reads from the hold's pipe. With the member's
 // hold file, so that no apply of the member itself runs beside it.
-func (w *workdir) startConsole(ctx context.Context, h *hold) error {
+func (l locker) startConsole(ctx context.Context, h *hold) error {
 	if err := os.MkdirAll(filepath.Dir(h.pipe), 0o711); err != nil { //nolint:gosec // as a run directory
 		return err
 	}
 	if err := syscall.Mkfifo(h.pipe, 0o600); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	args, err := w.holdCall()
+	args, err := l.holdCall()
 	if err != nil {
 		return err
 	}
-	w.more = append(w.more, h.pipe)
-	cmd, err := w.command(call{args: args, stdin: h.pipe, detached: true})
+	l.tf.more = append(l.tf.more, h.pipe)
+	cmd, err := l.tf.command(call{args: args, stdin: h.pipe, detached: true})
 	if err != nil {
 		return err
 	}
 	cmd.Env = append(cmd.Env, "TF_INPUT=1")
-	if cmd.Hold, err = w.d.holdFile(w.t.Member); err != nil {
+	if cmd.Hold, err = l.tf.cfg.holdFile(l.tf.target.Member); err != nil {
 		return err
 	}
 	h.s, err = exec.StartSupervised(ctx, h.dir, cmd)
@@ -99,19 +105,19 @@ func (w *workdir) startConsole(ctx context.Context, h *hold) error {
 
 // localState is where the local backend of an initialised root keeps its state,
 // "" for another backend.
-func (w *workdir) localState() (string, error) {
-	kind, config, err := w.backend()
+func (b *stateBackend) localState() (string, error) {
+	kind, config, err := b.settings()
 	if err != nil || kind != "local" && kind != "" {
 		return "", err
 	}
 	const name = "terraform.tfstate"
 	path, _ := config.Get("path").Text()
-	if !w.inDefaultWorkspace() {
+	if !b.tf.inDefaultWorkspace() {
 		dir, _ := config.Get("workspace_dir").Text()
 		if dir == "" {
 			dir = name + ".d"
 		}
-		return filepath.Join(dir, w.t.Root.Workspace, name), nil
+		return filepath.Join(dir, b.tf.target.Root.Workspace, name), nil
 	}
 	if path == "" {
 		path = name
@@ -185,14 +191,14 @@ func (h *hold) release(ctx context.Context) error {
 }
 
 // releaseAll ends the consoles that earlier calls for a member left.
-func (w *workdir) releaseAll(ctx context.Context) error {
+func releaseAll(ctx context.Context, t engine.Target) error {
 	for n := 1; ; n++ {
-		h := w.holdAt(n)
+		h := holdAt(t.RunDir, n)
 		st, err := exec.Recover(h.dir)
 		switch {
 		case errors.Is(err, exec.ErrNotStarted):
 		case err != nil:
-			return fmt.Errorf("releasing the state of root %s: %w", w.t.Root.Name, err)
+			return fmt.Errorf("releasing the state of root %s: %w", t.Root.Name, err)
 		case st.State == exec.None:
 			return nil
 		case st.State == exec.Running:
@@ -205,14 +211,14 @@ func (w *workdir) releaseAll(ctx context.Context) error {
 
 // proveLock checks that a held S3 lock excludes others. Some S3-compatible stores accept
 // the conditional write that takes the lock without enforcing it.
-func (w *workdir) proveLock(ctx context.Context) error {
-	kind, _, err := w.backend()
+func (l locker) proveLock(ctx context.Context) error {
+	kind, _, err := l.backend.settings()
 	if err != nil || kind != "s3" {
 		return err
 	}
-	res, err := w.run(ctx, lockProbe())
+	res, err := l.tf.run(ctx, lockProbe())
 	if err == nil && res.ExitCode == 0 {
-		return engine.Tell(fmt.Errorf(`root %s: its backend let two processes take the state lock, so nothing was applied; use a store that enforces locks, or set terraform.compose to "off"`, w.t.Root.Name))
+		return engine.Tell(fmt.Errorf(`root %s: its backend let two processes take the state lock, so nothing was applied; use a store that enforces locks, or set terraform.compose to "off"`, l.tf.target.Root.Name))
 	}
 	return err
 }

@@ -19,17 +19,17 @@ const (
 )
 
 // holdsByPrompt reports whether the console may take no lock, as in Terraform 1.15. It is known to in 1.11.
-func (w *workdir) holdsByPrompt() bool { return w.since("terraform", 12) }
+func (l locker) holdsByPrompt() bool { return l.tf.since("terraform", 12) }
 
 // holdCall prepares a command that takes the state's lock and then waits for input: a console, or a plan that
 // asks for a variable.
-func (w *workdir) holdCall() ([]string, error) {
-	if w.holdsByPrompt() {
-		args := slices.Concat([]string{"plan", "-no-color", "-input=true", "-lock=true", "-refresh=false"}, w.earlyVars, w.placeholders())
-		return args, replaceFile(w.tree, filepath.Join(w.rel, promptFile), []byte(promptText))
+func (l locker) holdCall() ([]string, error) {
+	if l.holdsByPrompt() {
+		args := slices.Concat([]string{"plan", "-no-color", "-input=true", "-lock=true", "-refresh=false"}, l.tf.earlyVars, l.placeholders())
+		return args, replaceFile(l.tf.tree, filepath.Join(l.tf.rel, promptFile), []byte(promptText))
 	}
 	args := []string{"console", "-no-color"}
-	path, err := w.localState()
+	path, err := l.backend.localState()
 	if path != "" { // otherwise it locks terraform.tfstate in its directory, wherever the state is
 		args = append(args, "-state="+path)
 	}
@@ -38,9 +38,9 @@ func (w *workdir) holdCall() ([]string, error) {
 
 // placeholders gives every other variable a value, so that the plan asks only once. Terraform can fail to read its
 // input for a prompt that directly follows another, and would then hold the lock forever.
-func (w *workdir) placeholders() (flags []string) {
-	for _, name := range slices.Sorted(maps.Keys(w.config.Variables)) {
-		if name != promptVariable && !slices.Contains(w.config.Const, name) { // the others are never evaluated
+func (l locker) placeholders() (flags []string) {
+	for _, name := range slices.Sorted(maps.Keys(l.tf.config.Variables)) {
+		if name != promptVariable && !slices.Contains(l.tf.config.Const, name) { // the others are never evaluated
 			flags = append(flags, "-var="+name+"=null")
 		}
 	}
@@ -48,8 +48,8 @@ func (w *workdir) placeholders() (flags []string) {
 }
 
 // holdFiller is input that the command reads without ending.
-func (w *workdir) holdFiller() string {
-	if w.holdsByPrompt() {
+func (l locker) holdFiller() string {
+	if l.holdsByPrompt() {
 		return " "
 	}
 	return "\n"

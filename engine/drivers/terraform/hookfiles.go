@@ -32,27 +32,27 @@ type configuration struct {
 	root    rootconfig.Root
 }
 
-func (w *workdir) configuration(unit bool) (configuration, error) {
-	tree := regularFS{w.tree}
-	c := configuration{files: map[string]string{}, links: map[string]string{}, root: rootconfig.Read(tree, w.rel, w.d.planner, w.t.Root.VarFiles, w.env)}
-	c.modules, _ = tffiles.Reachable(tree, w.rel, w.d.planner)
+func (h hookRunner) configuration(unit bool) (configuration, error) {
+	tree := regularFS{h.tf.tree}
+	c := configuration{files: map[string]string{}, links: map[string]string{}, root: rootconfig.Read(tree, h.tf.rel, h.tf.planner, h.tf.target.Root.VarFiles, h.tf.env.pairs)}
+	c.modules, _ = tffiles.Reachable(tree, h.tf.rel, h.tf.planner)
 	return c, fs.WalkDir(tree, ".", func(name string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() {
 			return err
 		}
-		if loadedFile.MatchString(e.Name()) || w.isVarFile(name) || unit && path.Ext(name) == ".hcl" {
-			c.files[name], _ = w.hashContent(name) // a file that cannot be read matters only if a hook wrote it
+		if loadedFile.MatchString(e.Name()) || h.isVarFile(name) || unit && path.Ext(name) == ".hcl" {
+			c.files[name], _ = hashContent(h.tf.tree, name) // a file that cannot be read matters only if a hook wrote it
 		} else if e.Type()&fs.ModeSymlink != 0 {
-			if info, err := w.tree.Stat(name); err == nil && info.IsDir() { // it may choose a module
-				c.links[name], _ = w.tree.Readlink(name)
+			if info, err := h.tf.tree.Stat(name); err == nil && info.IsDir() { // it may choose a module
+				c.links[name], _ = h.tf.tree.Readlink(name)
 			}
 		}
 		return nil
 	})
 }
 
-func (w *workdir) isVarFile(name string) bool {
-	return varFileName.MatchString(name) || slices.ContainsFunc(w.t.Root.VarFiles, func(file string) bool { return path.Join(w.rel, file) == name })
+func (h hookRunner) isVarFile(name string) bool {
+	return varFileName.MatchString(name) || slices.ContainsFunc(h.tf.target.Root.VarFiles, func(file string) bool { return path.Join(h.tf.rel, file) == name })
 }
 
 // hookFiles is the configuration that hooks changed.
@@ -64,7 +64,7 @@ type hookFiles struct {
 }
 
 // writtenSince goes on after an error, to find every value to mask.
-func (w *workdir) writtenSince(before, after configuration) (written hookFiles, failed error) {
+func (h hookRunner) writtenSince(before, after configuration) (written hookFiles, failed error) {
 	written.files = map[string]string{}
 	for name := range before.files {
 		if _, kept := after.files[name]; !kept {
@@ -76,7 +76,7 @@ func (w *workdir) writtenSince(before, after configuration) (written hookFiles, 
 			written.files[name] = "link " + target
 		}
 	}
-	mask := exec.Masker(slices.Concat(textSecrets(w.t.Credentials), maskable(after.root.Secrets)))
+	mask := exec.Masker(slices.Concat(textSecrets(h.tf.target.Credentials), maskable(after.root.Secrets)))
 	for _, name := range slices.Sorted(maps.Keys(after.files)) {
 		old, existed := before.files[name]
 		// A module that only generated code calls may be none of the root's inputs.
@@ -88,11 +88,11 @@ func (w *workdir) writtenSince(before, after configuration) (written hookFiles, 
 			written.files[name] = after.files[name]
 			continue
 		}
-		data, err := regularFS{w.tree}.ReadFile(name)
+		data, err := regularFS{h.tf.tree}.ReadFile(name)
 		text := string(data)
 		if err != nil {
 			failed = cmp.Or(failed, fmt.Errorf("%s wrote %s, which cannot be read (%w); write a regular file, or a relative link inside the checkout", hooksField, name, err))
-		} else if w.isVarFile(name) {
+		} else if h.isVarFile(name) {
 			public, values, ok := after.root.VarFile(name, data)
 			if text, written.values = public, append(written.values, values...); !ok {
 				failed = cmp.Or(failed, fmt.Errorf("%s wrote %s, which is not a valid var file; run the hook by hand to see why", hooksField, name))

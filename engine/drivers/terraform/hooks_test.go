@@ -21,7 +21,7 @@ variable "pin" {
 // hooked runs hooks in a fresh checkout, without init, and returns the hash of their configuration.
 func (s *site) hooked(ctx context.Context, d *Driver, commands ...string) (string, error) {
 	s.target.Root.Hooks.BeforeInit = commands
-	w, err := d.openFor(ctx, engine.Planned{Target: s.fresh(d)}, s.lines.add)
+	w, err := d.opener.openFor(ctx, engine.Planned{Target: s.fresh(d)}, false, s.lines.add)
 	if err != nil {
 		return "", err
 	}

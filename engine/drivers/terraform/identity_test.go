@@ -153,11 +153,11 @@ func TestAzurePlansRegisterNothingUnlessSomeoneChose(t *testing.T) {
 	} {
 		s := newSite(t, map[string]string{"roots/net/main.tf": backend + tt.code})
 		s.target.Credentials, s.target.OtherIdentity = strings.Fields(tt.env), true
-		w, err := s.driver().openFor(t.Context(), engine.Planned{Target: s.target}, nil)
+		w, err := s.driver().opener.openFor(t.Context(), engine.Planned{Target: s.target}, false, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := w.readerSettings(); !slices.Equal(got, strings.Fields(tt.want)) {
+		if got := w.planner.readerSettings(); !slices.Equal(got, strings.Fields(tt.want)) {
 			t.Errorf("%+v: got %q", tt, got)
 		}
 		w.close()

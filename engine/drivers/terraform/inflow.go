@@ -61,11 +61,11 @@ func (f inflow) addRead(instance string, values digest.Value) {
 }
 
 // references indexes the installed modules of a root. It returns nil if one cannot be read.
-func (w *workdir) references() *origins.Config {
+func (im installedModules) references() *origins.Config {
 	modules, byDir := map[string]tffiles.Module{}, map[string]tffiles.Module{}
-	for key, dir := range w.moduleDirs() {
+	for key, dir := range im.moduleDirs() {
 		if byDir[dir] == nil {
-			module, err := w.loadModule(dir)
+			module, err := im.loadModule(dir)
 			if err != nil {
 				return nil
 			}

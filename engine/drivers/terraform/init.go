@@ -19,59 +19,74 @@ func quoteHCL(s string) string {
 	return strings.NewReplacer("${", "$${", "%{", "%%{").Replace(strconv.Quote(s))
 }
 
-// init initialises the working directory and refuses a root whose state would
-// be lost with the checkout.
-func (w *workdir) init(ctx context.Context, sink engine.Sink) error {
-	if err := w.initialise(ctx, sink); err != nil {
-		return err
-	}
-	return w.checkBackend()
+// stateBackend initialises one root's directory, and reads and writes its state.
+type stateBackend struct {
+	tf        *runner
+	providers *installer
+
+	// unitArgs are the backend flags that Terragrunt passes to init.
+	unitArgs []string
+	// grouped is set for a member of a group, whose workspace must already exist.
+	grouped bool
+	// createsState is set for the apply of a plan that had no state. Its init must create one.
+	createsState bool
+	// newWorkspace reports that init did not find the root's workspace in the backend.
+	newWorkspace bool
 }
 
-func (w *workdir) checkBackend() error {
-	if err := w.checkState(); err != nil {
+func newBackend(tf *runner, providers *installer) *stateBackend {
+	return &stateBackend{tf: tf, providers: providers}
+}
+
+// init initialises the working directory and refuses a root whose state would
+// be lost with the checkout.
+func (b *stateBackend) init(ctx context.Context, sink engine.Sink) error {
+	if err := b.initialise(ctx, sink); err != nil {
 		return err
 	}
-	_, err := w.apart()
+	return b.checkBackend()
+}
+
+func (b *stateBackend) checkBackend() error {
+	if err := b.checkState(); err != nil {
+		return err
+	}
+	_, err := b.apart()
 	return err
 }
 
 // initialise is init wherever the state is kept.
-func (w *workdir) initialise(ctx context.Context, sink engine.Sink) error {
-	if err := w.forget(); err != nil {
+func (b *stateBackend) initialise(ctx context.Context, sink engine.Sink) error {
+	if err := b.forget(); err != nil {
 		return err
 	}
-	if err := w.borrowProviders(ctx); err != nil {
+	if err := b.providers.borrowProviders(ctx); err != nil {
 		return err
 	}
-	return w.runInit(ctx, sink)
+	return b.runInit(ctx, sink)
 }
 
 // runInit is initialise without removing the installed modules.
-func (w *workdir) runInit(ctx context.Context, sink engine.Sink) error {
-	defer w.holdCache()()
-	settings, err := w.backendConfig()
-	if err == nil && w.pins == nil {
-		w.pins, err = w.readLock()
-		w.committed = maps.Clone(w.pins)
+func (b *stateBackend) runInit(ctx context.Context, sink engine.Sink) error {
+	defer b.providers.holdCache()()
+	settings, err := b.backendConfig()
+	if err == nil {
+		err = b.providers.loadPins()
 	}
 	if err == nil {
-		err = w.makeApartDir(settings)
+		err = b.makeApartDir(settings)
 	}
 	if err == nil {
-		err = w.fillCache(ctx, sink)
+		err = b.providers.fillCache(ctx, sink)
 	}
 	if err != nil {
 		return err
 	}
-	args := initArgs()
-	if w.unit != nil {
-		args = append(args, w.unit.backendArgs...)
-	}
+	args := initArgs(b.unitArgs...)
 	for _, key := range slices.Sorted(maps.Keys(settings)) {
 		args = append(args, "-backend-config="+key+"="+settings[key])
 	}
-	return w.initWorkspace(ctx, call{args: args, sink: sink})
+	return b.initWorkspace(ctx, call{args: args, sink: sink})
 }
 
 func initArgs(more ...string) []string {
@@ -83,19 +98,19 @@ func initArgs(more ...string) []string {
 const pgObjects = 4
 
 // initBackend runs init and puts the real providers in place.
-func (w *workdir) initBackend(ctx context.Context, c call) error {
-	got, cached, err := w.install(ctx, c)
-	for try := 0; err != nil && w.config.Backend == "pg" && try < pgObjects; try++ {
-		if kind, _, _ := w.backend(); kind != "" {
+func (b *stateBackend) initBackend(ctx context.Context, c call) error {
+	got, cached, err := b.providers.install(ctx, c)
+	for try := 0; err != nil && b.tf.config.Backend == "pg" && try < pgObjects; try++ {
+		if kind, _, _ := b.settings(); kind != "" {
 			break // something after the backend failed
 		}
-		got, cached, err = w.install(ctx, c)
+		got, cached, err = b.providers.install(ctx, c)
 	}
 	if err != nil {
 		return err
 	}
-	w.pins = got
-	return w.link(cached)
+	b.providers.pins = got
+	return b.providers.link(cached)
 }
 
 // dataDir is where the tool keeps a working directory's own state.
@@ -103,9 +118,9 @@ const dataDir = ".terraform"
 
 // forget removes what an earlier init or the repository left in the data directory. Init
 // would trust the backend, modules and providers there, which are no part of the source.
-func (w *workdir) forget() error {
-	if err := w.tree.RemoveAll(filepath.Join(w.rel, dataDir)); err != nil {
-		return fmt.Errorf("preparing root %s: %w", w.t.Root.Name, err)
+func (b *stateBackend) forget() error {
+	if err := b.tf.tree.RemoveAll(filepath.Join(b.tf.rel, dataDir)); err != nil {
+		return fmt.Errorf("preparing root %s: %w", b.tf.target.Root.Name, err)
 	}
 	return nil
 }
@@ -113,14 +128,14 @@ func (w *workdir) forget() error {
 // checkState refuses a local backend whose state file is not in a declared
 // writable directory: it would vanish with the checkout or the wall's mounts,
 // and what was applied would be forgotten.
-func (w *workdir) checkState() error {
-	if w.live() && len(w.t.Apart) == 0 {
+func (b *stateBackend) checkState() error {
+	if b.tf.live() && len(b.tf.target.Apart) == 0 {
 		return nil
 	}
-	if w.newWorkspace && w.config.Backend != "local" { // init may have saved no settings
+	if b.newWorkspace && b.tf.config.Backend != "local" { // init may have saved no settings
 		return nil
 	}
-	kind, config, err := w.backend()
+	kind, config, err := b.settings()
 	if err != nil {
 		return err
 	}
@@ -128,12 +143,12 @@ func (w *workdir) checkState() error {
 		return nil
 	}
 	key := "path"
-	if !w.inDefaultWorkspace() {
+	if !b.tf.inDefaultWorkspace() {
 		key = "workspace_dir" // the local backend ignores path in other workspaces
 	}
 	path, _ := config.Get(key).Text()
-	for _, dir := range w.d.cfg.Writable {
-		if path != "" && within(dir, path) && !w.isDiscarded(path) {
+	for _, dir := range b.tf.cfg.Writable {
+		if path != "" && within(dir, path) && !b.tf.isDiscarded(path) {
 			return nil
 		}
 	}
@@ -141,36 +156,36 @@ func (w *workdir) checkState() error {
 	if path != "" {
 		file += fmt.Sprintf(" (%s)", path)
 	}
-	if w.unit != nil {
+	if b.tf.isUnit() {
 		return engine.Tell(fmt.Errorf("root %s stores its state in %s that is deleted after the run: give the Terragrunt unit a remote_state block with a remote backend, or with backend \"local\" and an absolute %q inside a directory that applies may write (writablePaths of the server's configuration, --writable on the command line)",
-			w.t.Root.Name, file, key))
+			b.tf.target.Root.Name, file, key))
 	}
 	return engine.Tell(fmt.Errorf("root %s stores its state in %s that is deleted after the run: use a remote backend, or give backend \"local\" an absolute %q (backendConfig of %s in %s) inside a directory that applies may write (writablePaths of the server's configuration, --writable on the command line)",
-		w.t.Root.Name, file, key, w.t.Root.Field(), cmp.Or(w.t.Root.File, "the project's configuration")))
+		b.tf.target.Root.Name, file, key, b.tf.target.Root.Field(), cmp.Or(b.tf.target.Root.File, "the project's configuration")))
 }
 
 // isDiscarded reports whether an absolute path leads into the run's checkout.
-func (w *workdir) isDiscarded(path string) bool {
-	return within(w.t.Worktree, path) || w.fixed != nil && within(w.fixed.dir, path)
+func (r *runner) isDiscarded(path string) bool {
+	return within(r.target.Worktree, path) || r.fixed != nil && within(r.fixed.dir, path)
 }
 
-func (w *workdir) inDefaultWorkspace() bool {
-	return w.t.Root.Workspace == "" || w.t.Root.Workspace == "default"
+func (r *runner) inDefaultWorkspace() bool {
+	return r.target.Root.Workspace == "" || r.target.Root.Workspace == "default"
 }
 
 // backend is what an initialised directory has as its backend: the kind, empty
 // for one that declares none, and its configuration.
-func (w *workdir) backend() (kind string, config digest.Value, err error) {
-	data, found, err := w.readSmall(filepath.Join(w.rel, dataDir, "terraform.tfstate"))
+func (b *stateBackend) settings() (kind string, config digest.Value, err error) {
+	data, found, err := readSmall(b.tf.tree, filepath.Join(b.tf.rel, dataDir, "terraform.tfstate"))
 	if err != nil {
-		return "", digest.Value{}, fmt.Errorf("reading the backend of root %s: %w", w.t.Root.Name, err)
+		return "", digest.Value{}, fmt.Errorf("reading the backend of root %s: %w", b.tf.target.Root.Name, err)
 	}
 	if !found {
 		return "", digest.Value{}, nil
 	}
 	v, err := digest.Decode(data)
 	if err != nil {
-		return "", digest.Value{}, fmt.Errorf("reading the backend of root %s: %w", w.t.Root.Name, err)
+		return "", digest.Value{}, fmt.Errorf("reading the backend of root %s: %w", b.tf.target.Root.Name, err)
 	}
 	kind, _ = v.Get("backend").Get("type").Text()
 	return kind, v.Get("backend").Get("config"), nil

@@ -2,11 +2,9 @@ package terraform
 
 import (
 	"archive/zip"
-	"cmp"
 	"context"
 	"io"
 	"regexp"
-	"slices"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
@@ -17,26 +15,27 @@ var _ engine.Inspector = (*Driver)(nil)
 
 // Inspect implements engine.Inspector.
 func (d *Driver) Inspect(ctx context.Context, t engine.Target) (p engine.Planned, err error) {
-	w, err := d.open(ctx, t)
+	w, err := d.opener.open(ctx, t)
 	if err != nil {
 		return p, err
 	}
 	defer w.close()
-	if err := w.init(ctx, nil); err != nil {
+	if err := w.backend.init(ctx, nil); err != nil {
 		return p, err
 	}
-	if p.State, err = w.place(); err != nil || w.live() {
+	if p.State, err = w.backend.place(); err != nil || w.tf.live() {
 		return p, err
 	}
 	var state digest.Value
-	if err = w.unpushed(ctx); err == nil && !w.newWorkspace {
-		state, err = w.pull(ctx)
+	if err = w.guard().unpushed(ctx); err == nil && !w.backend.newWorkspace {
+		state, err = w.backend.pull(ctx)
 	}
 	if err != nil {
 		return p, err
 	}
-	if p.Stored = plans.StoredIn(state); t.ListWorkspaces && slices.Contains(workspaceBackends, cmp.Or(w.config.Backend, "local")) {
-		p.Stored.Workspaces, err = w.workspaces(ctx)
+	p.Stored = plans.StoredIn(state)
+	if t.ListWorkspaces && w.backend.listsWorkspaces() {
+		p.Stored.Workspaces, err = w.backend.workspaces(ctx)
 	}
 	return p, err
 }

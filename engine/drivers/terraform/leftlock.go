@@ -23,19 +23,19 @@ func lockIDIn(text string) string {
 
 // cutOff is the outcome of an apply that was killed together with its supervisor.
 func (d *Driver) cutOff(ctx context.Context, p engine.Planned) engine.Outcome {
-	out := d.unknown(ctx, p.Target)
+	out := d.opener.store().unknown(ctx, p.Target)
 	if !takesLock(p) {
 		return out
 	}
-	w, err := d.openWith(ctx, p.Target, d.ifInstalled(ctx, p.Engine))
+	w, err := d.opener.openWith(ctx, p.Target, d.opener.host.ifInstalled(ctx, p.Engine))
 	if err != nil {
 		return out
 	}
 	defer w.close()
-	if err := w.initAsPlanned(ctx, nil); err != nil {
+	if err := w.handover.initAsPlanned(ctx, nil); err != nil {
 		return out
 	}
-	return w.withLeftLock(ctx, p, out)
+	return w.locks().withLeftLock(ctx, p, out)
 }
 
 func takesLock(p engine.Planned) bool { return p.Stored != nil && p.Stored.Locks }
@@ -51,12 +51,12 @@ func unlockComment(t engine.Target, id string) string {
 
 // withLeftLock names the state lock that is still held after an apply with an unknown outcome. Plans take no
 // lock, so otherwise only the next apply would find it, as it does if the backend cannot be asked now.
-func (w *workdir) withLeftLock(ctx context.Context, p engine.Planned, out engine.Outcome) engine.Outcome {
+func (l locker) withLeftLock(ctx context.Context, p engine.Planned, out engine.Outcome) engine.Outcome {
 	if !out.Unknown || !takesLock(p) {
 		return out
 	}
-	res, err := w.run(ctx, lockProbe())
-	if id := lockIDIn(w.mask(string(res.Stderr))); err == nil && id != "" {
+	res, err := l.tf.run(ctx, lockProbe())
+	if id := lockIDIn(l.tf.secrets.mask(string(res.Stderr))); err == nil && id != "" {
 		out.Error = report.WithAdvice(out.Error, fmt.Sprintf(
 			"The state was still locked after the interrupted apply. If no other process holds that lock, an administrator releases it with the comment `%s`.", unlockComment(p.Target, id)))
 	}

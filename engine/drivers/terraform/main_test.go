@@ -310,12 +310,12 @@ func filesIn(t *testing.T, dir string) []string {
 
 // shownOutputs are the planned root outputs of a saved plan, as JSON.
 func shownOutputs(d *Driver, p engine.Planned) (map[string]string, error) {
-	w, err := d.open(context.Background(), p.Target)
+	w, err := d.opener.open(context.Background(), p.Target)
 	if err != nil {
 		return nil, err
 	}
 	defer w.close()
-	v, err := w.document(context.Background(), call{args: []string{"show", "-json", p.File}, reads: []string{p.File}, json: true})
+	v, err := w.tf.document(context.Background(), call{args: []string{"show", "-json", p.File}, reads: []string{p.File}, json: true})
 	if err != nil {
 		return nil, err
 	}

@@ -30,48 +30,56 @@ type overlaidBlock struct {
 	only bool
 }
 
+// overlayPlanner plans one root with the overlays of its target.
+type overlayPlanner struct {
+	tf      *runner
+	planner *planner
+	// plan saves a plan under a name in the run directory.
+	plan func(ctx context.Context, name string, sink engine.Sink) (madePlan, error)
+}
+
 // planWithOverlays is plan with the target's overlays, if it has any.
 func (w *workdir) planWithOverlays(ctx context.Context, sink engine.Sink) (madePlan, error) {
-	if len(w.t.Overlays) == 0 {
+	if len(w.tf.target.Overlays) == 0 {
 		return w.plan(ctx, planFile, sink)
 	}
-	made, err := w.planOverlaid(ctx, sink)
+	made, err := overlayPlanner{tf: w.tf, planner: w.planner, plan: w.plan}.planOverlaid(ctx, sink)
 	if told, forUser := errors.AsType[*engine.Told](err); forUser {
 		return made, engine.Tell(errors.New(withoutCopies(told.Error())))
 	}
 	return made, err
 }
 
-func (w *workdir) planOverlaid(ctx context.Context, sink engine.Sink) (madePlan, error) {
-	blocks, err := w.overlaidBlocks()
+func (op overlayPlanner) planOverlaid(ctx context.Context, sink engine.Sink) (madePlan, error) {
+	blocks, err := op.overlaidBlocks()
 	if err != nil {
 		return madePlan{}, err
 	}
-	written, err := w.writeOverrides(blocks)
+	written, err := op.writeOverrides(blocks)
 	defer func() {
 		for _, name := range written {
-			_ = w.tree.Remove(name)
+			_ = op.tf.tree.Remove(name)
 		}
 	}()
 	if err != nil {
-		return madePlan{}, fmt.Errorf("preparing the remote states of root %s: %w", w.t.Root.Name, err)
+		return madePlan{}, fmt.Errorf("preparing the remote states of root %s: %w", op.tf.target.Root.Name, err)
 	}
 	var probe digest.Value
 	if slices.ContainsFunc(blocks, func(b overlaidBlock) bool { return !b.only }) {
-		if probe, err = w.probe(ctx, blocks); err != nil {
+		if probe, err = op.probe(ctx, blocks); err != nil {
 			return madePlan{}, err
 		}
 	}
 	for i, b := range blocks {
-		if err := w.writeTable(i, w.entries(b, probe), w.otherEntry(b)); err != nil {
+		if err := op.writeTable(i, op.entries(b, probe), op.otherEntry(b)); err != nil {
 			return madePlan{}, err
 		}
 	}
-	made, err := w.plan(ctx, planFile, sink)
+	made, err := op.plan(ctx, planFile, sink)
 	if err != nil {
 		return made, err
 	}
-	return made, w.checkOverlays(blocks, made.json)
+	return made, op.checkOverlays(blocks, made.json)
 }
 
 // withoutOverlays returns a plan that was made with overlays without its file.
@@ -89,16 +97,16 @@ func withoutOverlays(p engine.Planned) engine.Planned {
 func withoutCopies(text string) string { return strings.ReplaceAll(text, overlay.Suffix, "") }
 
 // overlaidBlocks finds the blocks that the overlays name in the installed modules.
-func (w *workdir) overlaidBlocks() (blocks []overlaidBlock, _ error) {
-	dirs := w.moduleDirs()
-	for _, o := range w.t.Overlays {
+func (op overlayPlanner) overlaidBlocks() (blocks []overlaidBlock, _ error) {
+	dirs := op.tf.modules().moduleDirs()
+	for _, o := range op.tf.target.Overlays {
 		for _, address := range slices.Sorted(maps.Keys(o.Blocks)) {
 			if slices.ContainsFunc(blocks, func(b overlaidBlock) bool { return slices.Contains(b.addresses, address) }) {
 				continue
 			}
-			b, found := w.findBlock(dirs, address)
+			b, found := op.findBlock(dirs, address)
 			if !found {
-				return nil, engine.Tell(fmt.Errorf("chant cannot find the block of %s in root %s", address, w.t.Root.Name))
+				return nil, engine.Tell(fmt.Errorf("chant cannot find the block of %s in root %s", address, op.tf.target.Root.Name))
 			}
 			blocks = append(blocks, b)
 		}
@@ -106,7 +114,7 @@ func (w *workdir) overlaidBlocks() (blocks []overlaidBlock, _ error) {
 	return blocks, nil
 }
 
-func (w *workdir) findBlock(dirs map[string]string, address string) (b overlaidBlock, found bool) {
+func (op overlayPlanner) findBlock(dirs map[string]string, address string) (b overlaidBlock, found bool) {
 	call, name, _ := strings.Cut(address, remoteStateAddress)
 	for key, dir := range dirs {
 		if callOf(key) == call {
@@ -118,14 +126,14 @@ func (w *workdir) findBlock(dirs map[string]string, address string) (b overlaidB
 			b.addresses = append(b.addresses, callOf(key)+remoteStateAddress+name)
 		}
 	}
-	for i, o := range w.t.Overlays {
+	for i, o := range op.tf.target.Overlays {
 		if slices.ContainsFunc(b.addresses, func(a string) bool { _, reads := o.Blocks[a]; return reads }) {
 			b.overlays = append(b.overlays, i)
 			b.only = !slices.ContainsFunc(b.addresses, func(a string) bool { return !o.Blocks[a] })
 		}
 	}
 	b.only = b.only && len(b.overlays) == 1
-	module, _ := w.loadModule(b.dir)
+	module, _ := op.tf.modules().loadModule(b.dir)
 	b.Block, found = overlay.Find(module, name)
 	return b, found && len(b.addresses) > 0
 }
@@ -139,16 +147,16 @@ func callOf(key string) string {
 }
 
 // readsReal is false for a block whose state may not exist yet.
-func (w *workdir) readsReal(b overlaidBlock) bool {
-	return !b.only || !w.t.Overlays[b.overlays[0]].Empty
+func (op overlayPlanner) readsReal(b overlaidBlock) bool {
+	return !b.only || !op.tf.target.Overlays[b.overlays[0]].Empty
 }
 
 // writeOverrides returns the files that it has added to the modules.
-func (w *workdir) writeOverrides(blocks []overlaidBlock) (written []string, err error) {
+func (op overlayPlanner) writeOverrides(blocks []overlaidBlock) (written []string, err error) {
 	for i, b := range blocks {
-		for name, text := range b.Files(quoteHCL(filepath.Join(w.scratch, tableFile(i))), w.readsReal(b)) {
+		for name, text := range b.Files(quoteHCL(filepath.Join(op.tf.scratch, tableFile(i))), op.readsReal(b)) {
 			written = append(written, path.Join(b.dir, name))
-			err = errors.Join(err, replaceFile(w.tree, path.Join(b.dir, name), []byte(text)))
+			err = errors.Join(err, replaceFile(op.tf.tree, path.Join(b.dir, name), []byte(text)))
 		}
 	}
 	return written, err
@@ -156,59 +164,59 @@ func (w *workdir) writeOverrides(blocks []overlaidBlock) (written []string, err 
 
 func tableFile(block int) string { return fmt.Sprintf("overlay-%d.json", block) }
 
-func (w *workdir) writeTable(block int, reads []overlay.Entry, other overlay.Entry) error {
-	err := replaceFile(w.private, tableFile(block), []byte(overlay.Table(reads, other)))
+func (op overlayPlanner) writeTable(block int, reads []overlay.Entry, other overlay.Entry) error {
+	err := replaceFile(op.tf.private, tableFile(block), []byte(overlay.Table(reads, other)))
 	for _, e := range append(slices.Clone(reads), other) {
-		err = errors.Join(err, replaceFile(w.private, filepath.Base(e.Path), []byte(overlay.State(e.Outputs))))
+		err = errors.Join(err, replaceFile(op.tf.private, filepath.Base(e.Path), []byte(overlay.State(e.Outputs))))
 	}
 	if err != nil {
-		return fmt.Errorf("preparing the remote states of root %s: %w", w.t.Root.Name, err)
+		return fmt.Errorf("preparing the remote states of root %s: %w", op.tf.target.Root.Name, err)
 	}
 	return nil
 }
 
 // entry returns the outputs of some overlays together.
-func (w *workdir) entry(overlays ...int) overlay.Entry {
+func (op overlayPlanner) entry(overlays ...int) overlay.Entry {
 	e := overlay.Entry{Source: digest.NullValue(), Outputs: map[string]engine.Output{}}
 	name := []string{"overlay"}
 	for _, i := range overlays {
-		maps.Copy(e.Outputs, w.t.Overlays[i].Outputs)
+		maps.Copy(e.Outputs, op.tf.target.Overlays[i].Outputs)
 		name = append(name, strconv.Itoa(i))
 	}
-	e.Path = filepath.Join(w.scratch, strings.Join(name, "-")+".tfstate")
+	e.Path = filepath.Join(op.tf.scratch, strings.Join(name, "-")+".tfstate")
 	return e
 }
 
-func (w *workdir) otherEntry(b overlaidBlock) overlay.Entry {
+func (op overlayPlanner) otherEntry(b overlaidBlock) overlay.Entry {
 	if b.only {
-		return w.entry(b.overlays...)
+		return op.entry(b.overlays...)
 	}
-	return w.entry()
+	return op.entry()
 }
 
 // probe returns a plan that shows which state each instance reads. Every instance gets all the new
 // outputs meanwhile. The plan may fail after it has read the states.
-func (w *workdir) probe(ctx context.Context, blocks []overlaidBlock) (digest.Value, error) {
+func (op overlayPlanner) probe(ctx context.Context, blocks []overlaidBlock) (digest.Value, error) {
 	for i, b := range blocks {
-		if err := w.writeTable(i, nil, w.entry(b.overlays...)); err != nil {
+		if err := op.writeTable(i, nil, op.entry(b.overlays...)); err != nil {
 			return digest.Value{}, err
 		}
 	}
-	args, err := w.planArgs()
+	args, err := op.planner.planArgs()
 	if err != nil {
 		return digest.Value{}, err
 	}
-	out := filepath.Join(w.scratch, "probe.tfplan")
-	if _, err := w.run(ctx, call{args: append(args, "-refresh=false", "-out="+out), exact: true, env: w.readerSettings()}); err != nil {
+	out := filepath.Join(op.tf.scratch, "probe.tfplan")
+	if _, err := op.tf.run(ctx, call{args: append(args, "-refresh=false", "-out="+out), exact: true, env: op.planner.readerSettings()}); err != nil {
 		return digest.Value{}, err
 	}
-	return w.learnSecrets(ctx, out), nil
+	return op.tf.learnSecrets(ctx, out), nil
 }
 
 // entries returns the overlay of each instance of a block in a plan.
-func (w *workdir) entries(b overlaidBlock, plan digest.Value) (entries []overlay.Entry) {
+func (op overlayPlanner) entries(b overlaidBlock, plan digest.Value) (entries []overlay.Entry) {
 	for _, read := range b.instances(plan, overlay.Suffix) {
-		e := w.entryFor(b, read)
+		e := op.entryFor(b, read)
 		e.Source = digest.ArrayOf(read.Get("backend"), read.Get("workspace"), read.Get("config"))
 		entries = append(entries, e)
 	}
@@ -216,13 +224,13 @@ func (w *workdir) entries(b overlaidBlock, plan digest.Value) (entries []overlay
 }
 
 // entryFor returns the overlay of the state that an instance of a block's copy has read.
-func (w *workdir) entryFor(b overlaidBlock, read digest.Value) overlay.Entry {
+func (op overlayPlanner) entryFor(b overlaidBlock, read digest.Value) overlay.Entry {
 	for _, i := range b.overlays {
-		if w.t.Overlays[i].Matches(textAt(read, "backend"), textAt(read, "workspace"), read.Get("config")) {
-			return w.entry(i)
+		if op.tf.target.Overlays[i].Matches(textAt(read, "backend"), textAt(read, "workspace"), read.Get("config")) {
+			return op.entry(i)
 		}
 	}
-	return w.entry()
+	return op.entry()
 }
 
 // instances returns the values of the block or of its copy in a plan, by the block's address with instance keys.
@@ -242,21 +250,21 @@ func (b overlaidBlock) has(instance, suffix string) bool {
 }
 
 // checkOverlays fails unless each instance got the overlay of the state that it names.
-func (w *workdir) checkOverlays(blocks []overlaidBlock, plan digest.Value) error {
+func (op overlayPlanner) checkOverlays(blocks []overlaidBlock, plan digest.Value) error {
 	for _, b := range blocks {
 		for _, change := range itemsOf(plan.Get("resource_changes")) {
 			if address := textAt(change, "address"); b.has(address, "") && change.Get("change").Get("actions").String() == `["read"]` {
-				return engine.Tell(fmt.Errorf("root %s reads %s only during its apply", w.t.Root.Name, address))
+				return engine.Tell(fmt.Errorf("root %s reads %s only during its apply", op.tf.target.Root.Name, address))
 			}
 		}
 		copies := b.instances(plan, overlay.Suffix)
 		for address, read := range b.instances(plan, "") {
-			want := w.otherEntry(b)
-			if w.readsReal(b) {
-				want = w.entryFor(b, copies[address])
+			want := op.otherEntry(b)
+			if op.readsReal(b) {
+				want = op.entryFor(b, copies[address])
 			}
 			if textAt(read.Get("config"), "path") != want.Path {
-				return engine.Tell(fmt.Errorf("chant cannot tell which state %s of root %s reads", address, w.t.Root.Name))
+				return engine.Tell(fmt.Errorf("chant cannot tell which state %s of root %s reads", address, op.tf.target.Root.Name))
 			}
 		}
 	}

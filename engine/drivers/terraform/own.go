@@ -21,7 +21,7 @@ import (
 // one of them, or their code may write above them.
 func (d *Driver) Own(checkout, projectDir string, root project.Root) ([]string, error) {
 	all := []string{"."}
-	if !d.cfg.Wall.Mounts() || root.Hooks.Any() {
+	if !d.opener.host.config.Wall.Mounts() || root.Hooks.Any() {
 		return all, nil
 	}
 	tree := os.DirFS(checkout)
@@ -75,7 +75,7 @@ func namesParent(tree fs.FS, file string) bool {
 
 // Parallel implements engine.Planner: while one member's tool runs, another may
 // prepare its files or read what it planned.
-func (d *Driver) Parallel() int { return 2 * d.cfg.Pool.Size() }
+func (d *Driver) Parallel() int { return d.opener.host.config.parallel() }
 
 // plainDir tells whether a directory is there and no link leads to it.
 func plainDir(tree fs.FS, dir string) bool {

@@ -7,10 +7,10 @@ const defaultParallelism = 10
 
 // planParallelism makes Terraform refuse a remote run before it uploads anything, by never passing the default
 // to such a backend. A remote run would be outside the sandbox, with the workspace's credentials.
-func (w *workdir) planParallelism() []string {
-	limit := w.t.Root.Parallelism
+func (p *planner) planParallelism() []string {
+	limit := p.tf.target.Root.Parallelism
 	switch {
-	case w.config.Backend != "cloud":
+	case p.tf.config.Backend != "cloud":
 	case limit == 0:
 		limit = defaultParallelism + 1
 	case limit == defaultParallelism:

@@ -42,13 +42,13 @@ func TestNoSecretReachesAPartialValue(t *testing.T) {
 		if tt.readsSecrets {
 			p.Target.Secrets = []digest.Value{digest.StringOf(secret)}
 		}
-		reader := (&workdir{d: new(Driver)}).planReader(t.Context(), p.Target, madePlan{json: plan, secrets: secrets.InPlan(plan)})
+		reader := (&workdir{tf: &runner{}, remotes: newRemoteReader(nil)}).planReader(t.Context(), p.Target, madePlan{json: plan, secrets: secrets.InPlan(plan)})
 		reader.binder.config = func() *origins.Config { return nil }
 		alone, err := reader.describe(p, plan, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		grouped, err := new(member).describe(reader, plan, false)
+		grouped, err := reader.describeMember(plan, false)
 		if err != nil {
 			t.Fatal(err)
 		}

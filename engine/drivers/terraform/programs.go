@@ -17,10 +17,10 @@ type programs struct {
 }
 
 // findPrograms reads Config.Path.
-func (d *Driver) findPrograms() (p programs) {
+func (c *sandboxConfig) findPrograms() (p programs) {
 	var files []string
-	for _, dir := range filepath.SplitList(d.cfg.Path) {
-		if dir = filepath.Clean(dir); !d.mayShow(dir) || slices.Contains(p.path, dir) {
+	for _, dir := range filepath.SplitList(c.Path) {
+		if dir = filepath.Clean(dir); !c.mayShow(dir) || slices.Contains(p.path, dir) {
 			continue
 		}
 		if p.path = append(p.path, dir); inSystem(dir) {
@@ -40,7 +40,7 @@ func (d *Driver) findPrograms() (p programs) {
 	}
 	slices.Sort(files)
 	for _, file := range slices.Compact(files) {
-		if !inSystem(file) && !d.mayWrite(file) && !slices.ContainsFunc(p.files, func(dir string) bool { return within(dir, file) }) && d.mayShow(file) {
+		if !inSystem(file) && !c.mayWrite(file) && !slices.ContainsFunc(p.files, func(dir string) bool { return within(dir, file) }) && c.mayShow(file) {
 			p.files = append(p.files, file)
 		}
 	}
@@ -62,32 +62,37 @@ func inSystem(path string) bool {
 }
 
 // mayShow refuses a path that has more than programs: chant's files, other runs, a home directory or a clone.
-func (d *Driver) mayShow(path string) bool {
+func (c *sandboxConfig) mayShow(path string) bool {
 	home, _ := os.UserHomeDir()
 	target, _ := filepath.EvalSymlinks(path)
 	_, notClone := os.Lstat(filepath.Join(path, ".git"))
-	return filepath.IsAbs(path) && !d.isPrivate(path) && notClone != nil && !within(target, home) && !within(target, cmp.Or(d.cfg.TempDir, os.TempDir()))
+	return filepath.IsAbs(path) && !c.isPrivate(path) && notClone != nil && !within(target, home) && !within(target, cmp.Or(c.TempDir, os.TempDir()))
 }
 
 // addPrograms puts the operator's directories after the system's. A version manager's shim does not
 // work without its home directory, so it must not hide a program that does.
-func (w *workdir) addPrograms() {
-	found := w.d.findPrograms()
-	for i, pair := range w.env {
+func (e *environment) addPrograms() {
+	found := e.cfg.findPrograms()
+	for i, pair := range e.pairs {
 		if system, ok := strings.CutPrefix(pair, "PATH="); ok {
 			more := slices.DeleteFunc(found.path, func(dir string) bool { return slices.Contains(filepath.SplitList(system), dir) })
-			w.env[i] = strings.Join(append([]string{pair}, more...), ":")
+			e.pairs[i] = strings.Join(append([]string{pair}, more...), ":")
 		}
 	}
-	if sandbox := w.d.cfg.Wall; sandbox.Mounts() || sandbox.Name() == exec.WallLandlock {
-		w.readable = append(w.readable, found.files...)
+	if sandbox := e.cfg.Wall; sandbox.Mounts() || sandbox.Name() == exec.WallLandlock {
+		e.readable = append(e.readable, found.files...)
 	}
 }
 
 // WithPrograms gives another sandboxed command the programs that Terraform has. It returns the command's
 // environment, and the files to show.
 func (c Config) WithPrograms(env []string) (_, readable []string) {
-	w := workdir{d: &Driver{cfg: c}, env: env}
-	w.addPrograms()
-	return w.env, w.readable
+	return c.sandbox().withPrograms(env)
+}
+
+// withPrograms adds the operator's programs to the PATH in env, and returns the files that they need.
+func (c *sandboxConfig) withPrograms(env []string) (_, readable []string) {
+	e := environment{cfg: c, pairs: env}
+	e.addPrograms()
+	return e.pairs, e.readable
 }

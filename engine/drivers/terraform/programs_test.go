@@ -21,7 +21,7 @@ func TestOnlyProgramsOnPathAreShown(t *testing.T) {
 		t.Fatal(err)
 	}
 	path := strings.ReplaceAll("/usr/bin:.::/:@/home:@/clone:@/state/bin:@/missing:@/home/.cargo/bin/:", "@", top) + os.TempDir()
-	p := (&Driver{cfg: Config{Path: path, StateDir: top + "/state"}}).findPrograms()
+	p := (&sandboxConfig{Path: path, StateDir: top + "/state"}).findPrograms()
 	got := strings.ReplaceAll(strings.Join(p.path, ":")+" "+strings.Join(p.files, " "), top, "")
 	if want := "/usr/bin:/home/.cargo/bin /home/.cargo/bin /home/.cargo/lib /tools/run"; got != want {
 		t.Errorf("got %s, want %s", got, want)

@@ -31,11 +31,11 @@ var provisionerOutput = regexp.MustCompile(`-exec\): .*`)
 
 // planProgress passes on the progress of a running plan. Its secrets are not known
 // yet, so IDs and long keys are removed, and all other messages wait for the end.
-func (w *workdir) planProgress(sink engine.Sink) engine.Sink {
+func (p *planner) planProgress(sink engine.Sink) engine.Sink {
 	if sink == nil {
 		return nil
 	}
-	mask := exec.Masker(w.maskedValues())
+	mask := exec.Masker(p.tf.secrets.maskedValues())
 	return func(line string) {
 		var m message
 		if json.Unmarshal([]byte(line), &m) == nil && m.isProgress() && m.Type != "refresh_complete" {
@@ -67,8 +67,8 @@ func withoutDerivedValues(sink engine.Sink, readsSecrets func(line string) bool)
 }
 
 // withoutSecretIDs removes the IDs and the outputs from an apply's log if one may repeat a secret that the apply generates.
-func (w *workdir) withoutSecretIDs(sink engine.Sink) engine.Sink {
-	if sink == nil || !w.handover.SecretIDs {
+func (h *handoverFiles) withoutSecretIDs(sink engine.Sink) engine.Sink {
+	if sink == nil || !h.record.SecretIDs {
 		return sink
 	}
 	sink = withoutDerivedValues(sink, func(string) bool { return false })

@@ -13,10 +13,10 @@ import (
 
 // mayDownload guesses whether init needs a provider that the cache lacks. A wrong guess
 // only costs time.
-func (w *workdir) mayDownload() bool {
-	modules, remote := tffiles.Reachable(w.base.FS(), filepath.ToSlash(w.rel), w.d.planner)
+func (in *installer) mayDownload() bool {
+	modules, remote := tffiles.Reachable(in.tf.base.FS(), filepath.ToSlash(in.tf.rel), in.tf.planner)
 	known := map[string]bool{"terraform": true}
-	for address := range w.pins {
+	for address := range in.pins {
 		prefix, _, _ := strings.Cut(path.Base(address), "-") // google-beta has google_ resources
 		known[prefix] = true
 	}
@@ -26,9 +26,9 @@ func (w *workdir) mayDownload() bool {
 	}
 	for _, m := range modules {
 		if slices.ContainsFunc(slices.Concat(m.Blocks("resource"), m.Blocks("data"), m.Blocks("ephemeral")), unpinned) ||
-			len(w.pins) == 0 && (remote || len(m.Blocks("provider"))+len(tffiles.Nested(m.Blocks("terraform"), "required_providers")) > 0) {
+			len(in.pins) == 0 && (remote || len(m.Blocks("provider"))+len(tffiles.Nested(m.Blocks("terraform"), "required_providers")) > 0) {
 			return true
 		}
 	}
-	return len(w.pins) > 0 && !w.d.cache().Allowed(w.pins).Cover(w.pins)
+	return len(in.pins) > 0 && !in.cache.Allowed(in.pins).Cover(in.pins)
 }

@@ -13,9 +13,7 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/providers"
-	"github.com/chant-bot/chant/engine/project"
 )
 
 const awsLock = `
@@ -46,20 +44,16 @@ func TestOnlyInitsThatMayDownloadWaitForEachOther(t *testing.T) {
 			t.Parallel()
 			s := &site{t: t, checkout: t.TempDir()}
 			s.write(s.checkout, tc.files)
-			cache := t.TempDir()
-			w := &workdir{
-				d: &Driver{cfg: Config{CacheDir: cache}},
-				t: engine.Target{Worktree: s.checkout, ProjectDir: s.checkout, Root: project.Root{Name: "r", Dir: "r"}},
-			}
-			if err := w.locate(); err != nil {
+			tree, err := os.OpenRoot(s.checkout)
+			if err != nil {
 				t.Fatal(err)
 			}
-			defer w.close()
-			var err error
-			if w.pins, err = w.readLock(); err != nil {
+			defer tree.Close()
+			in := newInstaller(Config{CacheDir: t.TempDir()}.installer(), &runner{tree: tree, base: tree, rel: "r"})
+			if err := in.loadPins(); err != nil {
 				t.Fatal(err)
 			}
-			if got := w.mayDownload(); got != tc.want {
+			if got := in.mayDownload(); got != tc.want {
 				t.Errorf("got %v, want %v", got, tc.want)
 			}
 		})
@@ -112,17 +106,17 @@ func (s *site) initLocked(d *Driver, hashes ...string) (string, error) {
 		lock[fakeAddress] = pin
 	}
 	s.write(s.checkout, map[string]string{"roots/net/" + lockFileName: string(lock.Text(nil))})
-	w, err := d.open(s.t.Context(), s.target)
+	w, err := d.opener.open(s.t.Context(), s.target)
 	if err != nil {
 		return "", err
 	}
 	defer w.close()
-	if err := w.init(s.t.Context(), nil); err != nil {
+	if err := w.backend.init(s.t.Context(), nil); err != nil {
 		return "", err
 	}
-	program := filepath.Join(s.checkout, w.providersDir(), pin.Path(), "terraform-provider-fake")
-	if got, err := os.ReadFile(program); string(got) != "genuine" || bytes.Contains(w.lockText, []byte("hashes")) {
-		s.t.Errorf("installed %q (%v) with the lock file %s", got, err, w.lockText)
+	program := filepath.Join(s.checkout, w.providers.providersDir(), pin.Path(), "terraform-provider-fake")
+	if got, err := os.ReadFile(program); string(got) != "genuine" || bytes.Contains(w.providers.lockText, []byte("hashes")) {
+		s.t.Errorf("installed %q (%v) with the lock file %s", got, err, w.providers.lockText)
 	}
 	return program, nil
 }
@@ -159,17 +153,17 @@ func TestOnlyAnIncompleteLockFileWaitsForAWarmCache(t *testing.T) {
 	if _, err := s.initLocked(d, zh); err != nil {
 		t.Fatal(err)
 	}
-	w, err := d.open(t.Context(), s.target)
+	w, err := d.opener.open(t.Context(), s.target)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer w.close()
-	if w.pins, err = w.readLock(); err != nil {
+	if w.providers.pins, err = w.providers.readLock(); err != nil {
 		t.Fatal(err)
 	}
 	for kind, want := range map[string]bool{"fake_thing": false, "random_id": true} {
 		s.write(s.checkout, map[string]string{"roots/net/more.tf": `resource "` + kind + `" "x" {}`})
-		if w.mayDownload() != want {
+		if w.providers.mayDownload() != want {
 			t.Errorf("%s: want %v", kind, want)
 		}
 	}
@@ -181,10 +175,10 @@ func TestCachesShareOnlyWhatTheLockFileVerifies(t *testing.T) {
 	if _, err := s.initLocked(first, zh); err != nil {
 		t.Fatal(err)
 	}
-	h1 := first.cache().Allowed(nil)[providers.Pin{Address: fakeAddress, Version: "1.0.0"}.Path()].Hash
+	h1 := first.opener.providers.cache.Allowed(nil)[providers.Pin{Address: fakeAddress, Version: "1.0.0"}.Path()].Hash
 	s.write("/", map[string]string{archive: "a second fetch fails"})
 	second := s.driver(func(c *Config) {
-		c.Mirror, c.CacheDir, c.PeerCaches = first.cfg.Mirror, t.TempDir(), filepath.Dir(first.cfg.CacheDir)
+		c.Mirror, c.CacheDir, c.PeerCaches = first.opener.host.config.Mirror, t.TempDir(), filepath.Dir(first.opener.host.config.CacheDir)
 	})
 	if _, err := s.initLocked(second, zh); err == nil {
 		t.Error("the other cache's record was trusted")

@@ -10,13 +10,14 @@ import (
 	"unicode"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/providers"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/proxy"
 	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
-// smallSchema is the size in bytes below which Terraform loads a schema faster than it starts a proxy.
-const smallSchema = 256 << 10
+// defaultSmallSchema is the size in bytes below which Terraform loads a schema faster than it starts a proxy.
+const defaultSmallSchema = 256 << 10
 
 // proxies replace providers for one command, by provider address.
 type proxies map[string]proxy.Proxy
@@ -25,19 +26,19 @@ type proxies map[string]proxy.Proxy
 type usedTypes map[string][]string
 
 // findProxies returns the proxies that are worth starting, with their whole schemas.
-func (w *workdir) findProxies(ctx context.Context, pins providers.Lock, sink engine.Sink) proxies {
+func (in *installer) findProxies(ctx context.Context, pins providers.Lock, sink engine.Sink) proxies {
 	found := proxies{}
-	if len(pins) == 0 || w.d.cfg.NoSchemaCache || w.d.planner == "choudoufu" { // which discovers resources of any type
+	if len(pins) == 0 || in.noSchemaCache || in.tf.planner == "choudoufu" { // which discovers resources of any type
 		return found
 	}
 	for address, pin := range pins {
-		if !w.linked.Has(pin) {
+		if !in.linked.Has(pin) {
 			continue
 		}
-		p, err := w.d.proxyFor(ctx, w.linked[pin.Path()])
+		p, err := in.proxyFor(ctx, in.linked[pin.Path()])
 		if err != nil {
-			w.log(sink, fmt.Sprintf("chant: no schema cache for %s: %s", address, oneLine(err.Error())))
-		} else if p.Schema.Size() >= w.d.smallSchema && p.Schema.Stable() {
+			in.tf.secrets.log(sink, fmt.Sprintf("chant: no schema cache for %s: %s", address, oneLine(err.Error())))
+		} else if p.Schema.Size() >= in.smallSchema && p.Schema.Stable() {
 			found[address] = p
 		}
 	}
@@ -45,14 +46,14 @@ func (w *workdir) findProxies(ctx context.Context, pins providers.Lock, sink eng
 }
 
 // planProxies returns proxies with the types that a plan can need.
-func (w *workdir) planProxies(ctx context.Context, sink engine.Sink) (proxies, usedTypes) {
-	found := w.findProxies(ctx, w.pins, sink)
+func (in *installer) planProxies(ctx context.Context, readState func() (digest.Value, error), sink engine.Sink) (proxies, usedTypes) {
+	found := in.findProxies(ctx, in.pins, sink)
 	if len(found) == 0 {
 		return nil, nil
 	}
-	words, err := w.possibleTypes(ctx)
+	words, err := in.possibleTypes(readState)
 	if err != nil { // the plan reports it better, and masks more
-		w.log(sink, "chant: no schema cache: a module or the state could not be read")
+		in.tf.secrets.log(sink, "chant: no schema cache: a module or the state could not be read")
 		return nil, nil
 	}
 	types := usedTypes{}
@@ -65,15 +66,15 @@ func (w *workdir) planProxies(ctx context.Context, sink engine.Sink) (proxies, u
 
 // possibleTypes returns the types in the state, and every word of the configuration. Too many
 // types only cost time, and words need no knowledge of the blocks that can name one.
-func (w *workdir) possibleTypes(ctx context.Context) (map[string]bool, error) {
-	modules, err := w.modules()
+func (in *installer) possibleTypes(readState func() (digest.Value, error)) (map[string]bool, error) {
+	modules, err := in.tf.modules().list()
 	if err != nil {
 		return nil, err
 	}
 	words := map[string]bool{}
 	between := func(r rune) bool { return r != '_' && r != '-' && !unicode.IsLetter(r) && !unicode.IsDigit(r) }
 	for _, m := range modules {
-		files, err := w.loadModule(m.Path)
+		files, err := in.tf.modules().loadModule(m.Path)
 		if err != nil {
 			return nil, err
 		}
@@ -83,32 +84,32 @@ func (w *workdir) possibleTypes(ctx context.Context) (map[string]bool, error) {
 			}
 		}
 	}
-	state, err := w.stateToPlan(ctx)
+	state, err := readState()
 	for _, r := range itemsOf(state.Get("resources")) {
-		words[textIn(r, "type")] = true
+		words[textAt(r, "type")] = true
 	}
 	return words, err
 }
 
-func (w *workdir) loadModule(dir string) (tffiles.Module, error) {
-	files, err := tffiles.Load(w.tree.FS(), dir, w.d.planner)
+func (im installedModules) loadModule(dir string) (tffiles.Module, error) {
+	files, err := tffiles.Load(im.tree.FS(), dir, im.planner)
 	if err != nil { // a link may lead to the shared part of the checkout
-		return tffiles.Load(w.base.FS(), dir, w.d.planner)
+		return tffiles.Load(im.base.FS(), dir, im.planner)
 	}
 	return files, nil
 }
 
 // savedProxies returns proxies for a saved plan. Only the names come from the plan: the schemas
 // are from this driver's cache.
-func (w *workdir) savedProxies(ctx context.Context, types usedTypes, sink engine.Sink) proxies {
+func (in *installer) savedProxies(ctx context.Context, types usedTypes, sink engine.Sink) proxies {
 	pins, used := providers.Lock{}, map[string]bool{}
 	for address, names := range types {
-		pins[address] = w.pins[address]
+		pins[address] = in.pins[address]
 		for _, name := range names {
 			used[name] = true
 		}
 	}
-	found := w.findProxies(ctx, pins, sink)
+	found := in.findProxies(ctx, pins, sink)
 	for address, p := range found {
 		p.Schema, _ = p.Schema.Only(used)
 		found[address] = p
@@ -118,18 +119,18 @@ func (w *workdir) savedProxies(ctx context.Context, types usedTypes, sink engine
 
 // useProxies installs a command's proxies, and restores the providers that an earlier command
 // replaced. It returns the programs that the sandbox must show.
-func (w *workdir) useProxies(wanted proxies) (programs []string, err error) {
-	if len(wanted)+len(w.proxied) == 0 {
+func (in *installer) useProxies(wanted proxies) (programs []string, err error) {
+	if len(wanted)+len(in.proxied) == 0 {
 		return nil, nil
 	}
-	for address, pin := range w.pins {
+	for address, pin := range in.pins {
 		if p, ok := wanted[address]; ok {
-			err = errors.Join(err, p.Install(w.tree, filepath.Join(w.providersDir(), pin.Path())))
+			err = errors.Join(err, p.Install(in.tf.tree, filepath.Join(in.providersDir(), pin.Path())))
 			programs = append(programs, p.Self)
-		} else if _, ok := w.proxied[address]; ok {
-			err = errors.Join(err, w.linkProvider(pin))
+		} else if _, ok := in.proxied[address]; ok {
+			err = errors.Join(err, in.linkProvider(pin))
 		}
 	}
-	w.proxied = wanted
+	in.proxied = wanted
 	return slices.Compact(programs), err
 }

@@ -24,8 +24,8 @@ func (s *site) proxyingCode(body string) *Driver {
 
 func schemaFile(t *testing.T, d *Driver) string {
 	t.Helper()
-	for _, p := range d.cache().Allowed(nil) {
-		return d.cache().SchemaFile(p)
+	for _, p := range d.opener.providers.cache.Allowed(nil) {
+		return d.opener.providers.cache.SchemaFile(p)
 	}
 	t.Fatal("the cache has no provider")
 	return ""
@@ -53,13 +53,13 @@ func TestTheProxyReportsACrashAndRepeatsNoApply(t *testing.T) {
 	crash := func(direct bool) (planner, message string) {
 		s := newSite(t, nil)
 		d := s.proxyingCode(targetA)
-		d.cfg.NoSchemaCache = direct
+		d.opener.providers.noSchemaCache = direct
 		s.write(s.state, map[string]string{"a.fails": "panic"})
 		out, err := d.Apply(t.Context(), s.plan(d), s.lines.add)
 		if changes, _ := os.ReadFile(filepath.Join(s.state, "a.changes")); err != nil || string(changes) != "." {
 			t.Fatalf("changes %q, %+v, %v", changes, out, err)
 		}
-		return d.planner, out.Error
+		return d.opener.planner, out.Error
 	}
 	planner, got := crash(false)
 	if planner == "tofu" { // which may print no trace without the proxy either
@@ -118,7 +118,7 @@ func TestTheProxyStartsProvidersOnlyWhenNeeded(t *testing.T) {
 	expect("warm cache", "(root)(root)")
 	s.apply(s.proxying(wrapped, func(c *Config) { c.Wall = none }), p)
 	expect("apply with its own cache", "()(root)")
-	planner.smallSchema = smallSchema
+	planner.opener.providers.smallSchema = defaultSmallSchema
 	s.replan(planner)
 	expect("small schema", "(root)(root)(root)(root)")
 }

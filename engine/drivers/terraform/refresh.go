@@ -28,6 +28,9 @@ const (
 // reuser shares the refresh of one state.
 type reuser struct {
 	*engine.Reuse
+	tf      *runner
+	planner *planner
+	unit    *unit // nil unless the root is a Terragrunt unit
 
 	key     string
 	state   digest.Value
@@ -43,25 +46,33 @@ type storedRefresh struct {
 	Outputs string `json:"outputs"`
 }
 
-// startReuse prepares an initialised root to share its refresh. state returns what it is planned against.
-func (w *workdir) startReuse(reuse *engine.Reuse, modules func() rootconfig.Modules, state func() (digest.Value, error)) {
-	// Without a provider nothing reads a cloud. A live root has no state.
-	if reuse == nil || len(w.pins) == 0 || w.live() || w.t.Destroy || len(w.t.Replace) > 0 {
-		return
+// startReuse lets an initialised root share its refresh. readState returns the state that it is planned against.
+func (w *workdir) startReuse(settings *engine.Reuse, readModules func() rootconfig.Modules, readState func() (digest.Value, error)) {
+	w.reuse = newReuser(settings, w.planner, w.unit, readModules, readState)
+}
+
+// newReuser returns nil if the plan cannot share a refresh.
+func newReuser(settings *engine.Reuse, p *planner, u *unit, readModules func() rootconfig.Modules, readState func() (digest.Value, error)) *reuser {
+	t := p.tf.target
+	refreshes := len(p.providers.pins) > 0 && !p.tf.live() // it needs a provider and a state
+	forced := t.Destroy || len(t.Replace) > 0
+	if settings == nil || !refreshes || forced {
+		return nil
 	}
-	stored, err := state()
+	state, err := readState()
 	if err != nil { // the plan reports it better
-		return
+		return nil
 	}
-	providers := modules().Providers()
-	w.reuse = &reuser{Reuse: reuse, key: w.refreshKey(reuse, stored, providers), state: stored, outputs: providers.Outputs}
+	configured := readModules().Providers()
+	r := &reuser{Reuse: settings, tf: p.tf, planner: p, unit: u, state: state, outputs: configured.Outputs}
+	r.key = r.refreshKey(configured)
+	return r
 }
 
 // mayReuse reports whether a read of some time can replace the plan's own. A plan that can be applied makes its own.
-func (w *workdir) mayReuse(readAt time.Time) bool {
-	r := w.reuse
+func (r *reuser) mayReuse(readAt time.Time) bool {
 	accepted := r.Accepts == engine.RecentReads || r.Accepts == engine.OwnReads && readAt.After(r.Started)
-	return accepted && w.t.PlanOnly && r.Now().Sub(readAt) < readLife
+	return accepted && r.tf.target.PlanOnly && r.Now().Sub(readAt) < readLife
 }
 
 // earlier returns a time for the note, which is zero for a read of this job.
@@ -72,11 +83,11 @@ func (r *reuser) earlier(readAt time.Time) time.Time {
 	return readAt.UTC()
 }
 
-func (w *workdir) earlierRead(made madePlan) time.Time {
+func (r *reuser) earlierRead(made madePlan) time.Time {
 	if !made.unrefreshed {
 		return time.Time{}
 	}
-	return w.reuse.earlier(made.readAt)
+	return r.earlier(made.readAt)
 }
 
 func (r *reuser) last(ctx context.Context) (last storedRefresh, found bool) {
@@ -84,48 +95,52 @@ func (r *reuser) last(ctx context.Context) (last storedRefresh, found bool) {
 	return last, found && json.Unmarshal(text, &last) == nil
 }
 
-// plan saves a plan under a name in the run directory. It skips the refresh if a recent one shows that it changes nothing.
+// plan saves a plan under a name in the run directory.
 func (w *workdir) plan(ctx context.Context, name string, sink engine.Sink) (madePlan, error) {
-	var through proxies
-	through, w.types = w.planProxies(ctx, sink)
-	r := w.reuse
-	if r == nil {
-		return w.planFully(ctx, through, name, sink)
+	through, types := w.providers.planProxies(ctx, func() (digest.Value, error) { return w.stateToPlan(ctx) }, sink)
+	w.providers.types = types
+	if w.reuse == nil {
+		return w.planner.planFully(ctx, through, name, sink)
 	}
-	last, unlock := w.awaitRefresh(ctx, sink)
+	return w.reuse.planShared(ctx, through, name, sink)
+}
+
+// planShared plans without a refresh if a recent one shows that it would change nothing. Otherwise it
+// refreshes, and stores the result for other plans.
+func (r *reuser) planShared(ctx context.Context, through proxies, name string, sink engine.Sink) (madePlan, error) {
+	last, unlock := r.awaitRefresh(ctx, sink)
 	defer unlock()
 	switch {
 	case last != nil && last.Clean():
-		if made, sufficed, err := w.planWithoutRefresh(ctx, *last, through, name, sink); sufficed || err != nil {
+		if made, sufficed, err := r.planWithoutRefresh(ctx, *last, through, name, sink); sufficed || err != nil {
 			return made, err
 		}
 	case last != nil:
-		w.log(sink, "chant: refreshing, because the refresh at "+clock(last.ReadAt)+" found differences that can change a plan")
+		r.tf.secrets.log(sink, "chant: refreshing, because the refresh at "+clock(last.ReadAt)+" found differences that can change a plan")
 	case r.Accepts == engine.RecentReads:
-		w.log(sink, "chant: refreshing, because no recent plan has read this state with these providers and their configuration")
+		r.tf.secrets.log(sink, "chant: refreshing, because no recent plan has read this state with these providers and their configuration")
 	}
 	started := r.Now()
-	made, err := w.planFully(ctx, through, name, sink)
+	made, err := r.planner.planFully(ctx, through, name, sink)
 	if err != nil {
 		return made, err
 	}
 	made.readAt = started
 	if plans.RefreshesAll(made.json) {
-		made.drift = w.storeRefresh(ctx, made)
+		made.drift = r.storeRefresh(ctx, made)
 	}
 	return made, nil
 }
 
 // awaitRefresh returns a refresh that the plan may use. If there is none, others wait for the plan until unlock is called.
-func (w *workdir) awaitRefresh(ctx context.Context, sink engine.Sink) (_ *storedRefresh, unlock func()) {
-	r := w.reuse
+func (r *reuser) awaitRefresh(ctx context.Context, sink engine.Sink) (_ *storedRefresh, unlock func()) {
 	unlock = func() {}
 	if plans.StoredIn(r.state).Resources == 0 {
 		return nil, unlock
 	}
 	for waited := time.Duration(0); waited < refreshPatience; waited += refreshPoll {
 		unlock, busy := r.Cache.TryLock(ctx, r.key)
-		if last, found := r.last(ctx); found && w.mayReuse(last.ReadAt) {
+		if last, found := r.last(ctx); found && r.mayReuse(last.ReadAt) {
 			unlock()
 			return &last, func() {}
 		}
@@ -133,7 +148,7 @@ func (w *workdir) awaitRefresh(ctx context.Context, sink engine.Sink) (_ *stored
 			return nil, unlock
 		}
 		if waited == 0 {
-			w.log(sink, "chant: waiting for another plan that is refreshing this state")
+			r.tf.secrets.log(sink, "chant: waiting for another plan that is refreshing this state")
 		}
 		if exec.Wait(ctx, refreshPoll) != nil {
 			break
@@ -143,22 +158,22 @@ func (w *workdir) awaitRefresh(ctx context.Context, sink engine.Sink) (_ *stored
 }
 
 // planWithoutRefresh discards a plan that fails, or that the state's stale values may have changed.
-func (w *workdir) planWithoutRefresh(ctx context.Context, last storedRefresh, through proxies, name string, sink engine.Sink) (_ madePlan, sufficed bool, _ error) {
-	w.log(sink, "chant: planning without a refresh, because the one at "+clock(last.ReadAt)+" found no drift")
-	warnings := w.warnings
-	made, err := w.planThrough(ctx, through, name, sink, "-refresh=false")
+func (r *reuser) planWithoutRefresh(ctx context.Context, last storedRefresh, through proxies, name string, sink engine.Sink) (_ madePlan, sufficed bool, _ error) {
+	r.tf.secrets.log(sink, "chant: planning without a refresh, because the one at "+clock(last.ReadAt)+" found no drift")
+	warnings := r.tf.warnings
+	made, err := r.planner.planThrough(ctx, through, name, sink, "-refresh=false")
 	if ctx.Err() != nil {
 		return made, false, errors.Join(err, context.Cause(ctx))
 	}
-	if err == nil && last.Suffices(made.json) && last.Outputs == w.reuse.outputsIn(made.json) {
+	if err == nil && last.Suffices(made.json) && last.Outputs == r.outputsIn(made.json) {
 		made.readAt = last.ReadAt
 		made.unrefreshed = true
 		return made, true, nil
 	}
-	w.log(sink, "chant: planning again with a refresh, because the result may depend on it")
-	w.warnings = warnings
-	if err := errors.Join(w.private.RemoveAll(savedPlan), w.runDir.RemoveAll(name)); err != nil {
-		return madePlan{}, false, fmt.Errorf("preparing root %s: %w", w.t.Root.Name, err)
+	r.tf.secrets.log(sink, "chant: planning again with a refresh, because the result may depend on it")
+	r.tf.warnings = warnings
+	if err := errors.Join(r.tf.private.RemoveAll(savedPlan), r.tf.runDir.RemoveAll(name)); err != nil {
+		return madePlan{}, false, fmt.Errorf("preparing root %s: %w", r.tf.target.Root.Name, err)
 	}
 	return madePlan{}, false, nil
 }
@@ -166,13 +181,12 @@ func (w *workdir) planWithoutRefresh(ctx context.Context, last storedRefresh, th
 func clock(t time.Time) string { return t.UTC().Format("15:04:05 UTC") }
 
 // storeRefresh returns the hash of the drift that a full plan has found.
-func (w *workdir) storeRefresh(ctx context.Context, made madePlan) (drift string) {
-	r := w.reuse
+func (r *reuser) storeRefresh(ctx context.Context, made madePlan) (drift string) {
 	refresh := plans.RefreshOf(made.json, func() digest.Value {
 		if !made.schemas.IsAbsent() {
 			return made.schemas
 		}
-		schemas, _ := w.readSchemas(ctx, made.through) // without them, every difference is drift
+		schemas, _ := r.planner.providers.readSchemas(ctx, made.through) // without them, every difference is drift
 		return schemas
 	})
 	if text, err := json.Marshal(storedRefresh{Refresh: refresh, ReadAt: made.readAt, Outputs: r.outputsIn(made.json)}); err == nil {

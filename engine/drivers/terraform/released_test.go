@@ -40,8 +40,8 @@ func TestReleasedJournalStillYieldsEveryState(t *testing.T) {
 		t.Fatalf("%d members: %v", len(content.Members), err)
 	}
 	for i, want := range []string{`"10.0.0.0/16"`, `"app in 10.0.0.0/16"`} {
-		if m := content.Members[i]; !strings.Contains(text(split[m.ID]), want) {
-			t.Errorf("the state of %s lacks %s: %s", m.Member, want, text(split[m.ID]))
+		if m := content.Members[i]; !strings.Contains(split[m.ID].String(), want) {
+			t.Errorf("the state of %s lacks %s: %s", m.Member, want, split[m.ID].String())
 		}
 	}
 }
@@ -81,12 +81,12 @@ func TestReleasedPlanIsReused(t *testing.T) {
 		t.Fatal(err)
 	}
 	reuse := &engine.Reuse{Cache: cache, Accepts: engine.RecentReads}
-	w := &workdir{t: engine.Target{PlanOnly: true}, reuse: &reuser{Reuse: reuse, key: cache.keyOf(t, "refresh")}}
-	refresh, found := w.reuse.last(t.Context())
+	r := &reuser{Reuse: reuse, key: cache.keyOf(t, "refresh"), tf: &runner{target: engine.Target{PlanOnly: true}}}
+	refresh, found := r.last(t.Context())
 	if !found || !refresh.Clean() {
 		t.Fatalf("the refresh is %+v, want one without drift", refresh)
 	}
-	testenv.ReadWhole(t, []byte(cache.values[w.reuse.key]), refresh)
+	testenv.ReadWhole(t, []byte(cache.values[r.key]), refresh)
 
 	key := cache.keyOf(t, "plan")
 	var stored storedPlan
@@ -97,7 +97,7 @@ func TestReleasedPlanIsReused(t *testing.T) {
 
 	reuse.Started = refresh.ReadAt.Add(time.Minute)
 	reuse.Now = func() time.Time { return reuse.Started }
-	p, reused := w.reusePlan(t.Context(), key, engine.Planned{}, nil)
+	p, reused := r.reusePlan(t.Context(), key, engine.Planned{}, nil)
 	if !reused || len(p.Part.Entries) == 0 {
 		t.Fatalf("the plan was not reused: %+v", p)
 	}

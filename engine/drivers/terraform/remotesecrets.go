@@ -44,13 +44,13 @@ func isMarked(state digest.Value, output string) bool {
 
 // pastSecrets returns what a root last got from the outputs that are sensitive. Its resources may still have these
 // values after a rotation, or after the read was removed.
-func (w *workdir) pastSecrets(ctx context.Context, own digest.Value) (found []secrets.Secret) {
+func (rr *remoteReader) pastSecrets(ctx context.Context, own digest.Value) (found []secrets.Secret) {
 	for _, read := range pastReads(own) {
 		outputs := read.values.Get("outputs")
 		if !secrets.MayRepeat(digest.ArrayOf(itemsOf(outputs)...)) {
 			continue
 		}
-		state := w.remoteState(ctx, read.values)
+		state := rr.remoteState(ctx, read.values)
 		for i, name := range outputs.Keys() {
 			if isMarked(state, name) {
 				found = append(found, asSecrets(read.block, secrets.Texts(allTexts(outputs.At(i))))...)
@@ -65,21 +65,21 @@ const maxHops = 8
 
 // isSecretOutput reports whether an output that was read is sensitive, or passes on one that is. So is each output
 // of a state that cannot be read.
-func (w *workdir) isSecretOutput(ctx context.Context, read digest.Value, output string, hops int) bool {
-	state := w.remoteState(ctx, read)
+func (rr *remoteReader) isSecretOutput(ctx context.Context, read digest.Value, output string, hops int) bool {
+	state := rr.remoteState(ctx, read)
 	if state.IsAbsent() || isMarked(state, output) || hops == maxHops {
 		return true
 	}
-	return w.passesOnSecret(ctx, state, read.Get("outputs").Get(output), hops)
+	return rr.passesOnSecret(ctx, state, read.Get("outputs").Get(output), hops)
 }
 
 // passesOnSecret reports whether a value of a state repeats a secret that its root has read from another one.
-func (w *workdir) passesOnSecret(ctx context.Context, state, value digest.Value, hops int) bool {
+func (rr *remoteReader) passesOnSecret(ctx context.Context, state, value digest.Value, hops int) bool {
 	for _, earlier := range pastReads(state) {
 		outputs := earlier.values.Get("outputs")
 		for i, name := range outputs.Keys() {
 			repeats := len(secrets.Copies(allTexts(outputs.At(i)))(value)) > 0
-			if repeats && w.isSecretOutput(ctx, earlier.values, name, hops+1) {
+			if repeats && rr.isSecretOutput(ctx, earlier.values, name, hops+1) {
 				return true
 			}
 		}
@@ -89,13 +89,13 @@ func (w *workdir) passesOnSecret(ctx context.Context, state, value digest.Value,
 
 // withStateSecrets completes the secrecy of a root's remote outputs from their states. reads says that the root
 // uses one of the secrets that it has found, or may have done so in a block that is gone.
-func (w *workdir) withStateSecrets(ctx context.Context, f inflow, own digest.Value) (_ inflow, reads bool) {
+func (rr *remoteReader) withStateSecrets(ctx context.Context, f inflow, own digest.Value) (_ inflow, reads bool) {
 	found := map[origins.Input]bool{}
 	project := f
 	f.Outputs = slices.Clone(f.Outputs)
 	classify := func(block string, read digest.Value) (hasSecret bool) {
 		for _, output := range read.Get("outputs").Keys() {
-			secret := w.isSecretIn(ctx, project, block, read, output)
+			secret := rr.isSecretIn(ctx, project, block, read, output)
 			f.Outputs = withSecrecy(f.Outputs, block, output, secret)
 			if secret {
 				hasSecret = true
@@ -122,14 +122,14 @@ func (w *workdir) withStateSecrets(ctx context.Context, f inflow, own digest.Val
 }
 
 // isSecretIn does not read the state of one of the project's roots for what its files say.
-func (w *workdir) isSecretIn(ctx context.Context, project inflow, block string, read digest.Value, output string) bool {
+func (rr *remoteReader) isSecretIn(ctx context.Context, project inflow, block string, read digest.Value, output string) bool {
 	secrecy, known := project.secrecyOf(block, output)
 	value := read.Get("outputs").Get(output)
 	switch {
 	case !known:
-		return w.isSecretOutput(ctx, read, output, 0)
+		return rr.isSecretOutput(ctx, read, output, 0)
 	case secrecy == engine.MaybeSecret && secrets.MayRepeat(value):
-		return w.passesOnSecret(ctx, w.remoteState(ctx, read), value, 0)
+		return rr.passesOnSecret(ctx, rr.remoteState(ctx, read), value, 0)
 	}
 	return false
 }

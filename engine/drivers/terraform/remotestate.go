@@ -48,16 +48,16 @@ func (d *Driver) StaleOutputs(ctx context.Context, c engine.StateCheck) ([]engin
 	if err != nil {
 		return nil, err
 	}
-	w, err := d.open(ctx, t)
+	w, err := d.opener.open(ctx, t)
 	if err != nil {
 		return nil, err
 	}
 	defer w.close()
-	config, _ := composed.ReadConfig(w.base.FS(), []composed.Module{{Path: filepath.ToSlash(w.rel), Root: true}}, w.d.planner)
+	config, _ := composed.ReadConfig(w.tf.base.FS(), []composed.Module{{Path: filepath.ToSlash(w.tf.rel), Root: true}}, w.tf.planner)
 	if config.Encryption {
 		return nil, nil
 	}
-	current, err := w.readAgain(ctx, planned)
+	current, err := w.remotes.readAgain(ctx, planned)
 	if err != nil {
 		return nil, fmt.Errorf("checking the remote states that root %s reads: %w", t.Root.Name, err)
 	}
@@ -120,14 +120,14 @@ func remoteReads(state io.Reader, prefix string) ([]remoteRead, error) {
 
 // readAgain applies a scratch configuration that has only these data sources, named s0, s1
 // and so on. It needs no init and no provider. The result is their outputs by address.
-func (w *workdir) readAgain(ctx context.Context, reads []remoteRead) (map[string]digest.Value, error) {
+func (rr *remoteReader) readAgain(ctx context.Context, reads []remoteRead) (map[string]digest.Value, error) {
 	var config strings.Builder
 	values := make([]digest.Value, len(reads))
 	config.WriteString("locals {\n  reads = jsondecode(file(\"reads.json\"))\n}\n")
 	for i, read := range reads {
 		values[i] = digest.ObjectOf(map[string]digest.Value{
 			"backend": read.attributes.Get("backend"), "workspace": read.attributes.Get("workspace"),
-			"config": w.withAbsoluteFiles(read.dynamic("config")), "defaults": read.dynamic("defaults"),
+			"config": rr.withAbsoluteFiles(read.dynamic("config")), "defaults": read.dynamic("defaults"),
 		})
 		fmt.Fprintf(&config, "data \"terraform_remote_state\" \"s%d\" {\n", i)
 		for _, name := range values[i].Keys() {
@@ -136,8 +136,8 @@ func (w *workdir) readAgain(ctx context.Context, reads []remoteRead) (map[string
 		config.WriteString("}\n")
 	}
 	if err := errors.Join(
-		w.private.WriteFile("main.tf", []byte(config.String()), 0o644),
-		w.private.WriteFile("reads.json", []byte(digest.ArrayOf(values...).String()), 0o644),
+		rr.tf.private.WriteFile("main.tf", []byte(config.String()), 0o644),
+		rr.tf.private.WriteFile("reads.json", []byte(digest.ArrayOf(values...).String()), 0o644),
 	); err != nil {
 		return nil, err
 	}
@@ -145,11 +145,11 @@ func (w *workdir) readAgain(ctx context.Context, reads []remoteRead) (map[string
 	var res exec.Result
 	var err error
 	for _, args := range [][]string{{"apply", "-auto-approve", "-input=false", "-no-color"}, {"state", "pull"}} {
-		if res, err = w.run(ctx, call{args: append([]string{"-chdir=" + w.scratch}, args...), noWorkspace: true, exact: true}); err != nil {
+		if res, err = rr.tf.run(ctx, call{args: append([]string{"-chdir=" + rr.tf.scratch}, args...), noWorkspace: true, exact: true}); err != nil {
 			return nil, err
 		}
 		if res.ExitCode != 0 {
-			return nil, w.failure(call{args: []string{"refresh"}}, exec.Result{ExitCode: res.ExitCode, Stderr: res.Stderr})
+			return nil, rr.tf.failure(call{args: []string{"refresh"}}, exec.Result{ExitCode: res.ExitCode, Stderr: res.Stderr})
 		}
 	}
 	again, err := remoteReads(bytes.NewReader(res.Stdout), "")
@@ -163,30 +163,30 @@ func (w *workdir) readAgain(ctx context.Context, reads []remoteRead) (map[string
 // fileSetting matches the backend settings that can name a file relative to the root.
 var fileSetting = regexp.MustCompile(`(credentials|files?|paths?|bundle|workspace_dir)$`)
 
-func (w *workdir) withAbsoluteFiles(config digest.Value) digest.Value {
+func (rr *remoteReader) withAbsoluteFiles(config digest.Value) digest.Value {
 	settings := map[string]digest.Value{}
 	for _, key := range config.Keys() {
 		if settings[key] = config.Get(key); fileSetting.MatchString(key) {
-			settings[key] = w.absoluteFiles(settings[key])
+			settings[key] = rr.absoluteFiles(settings[key])
 		}
 	}
 	return digest.ObjectOf(settings)
 }
 
-func (w *workdir) absoluteFiles(v digest.Value) digest.Value {
+func (rr *remoteReader) absoluteFiles(v digest.Value) digest.Value {
 	if v.Kind() == digest.Array {
 		items := make([]digest.Value, v.Len())
 		for i := range items {
-			items[i] = w.absoluteFiles(v.At(i))
+			items[i] = rr.absoluteFiles(v.At(i))
 		}
 		return digest.ArrayOf(items...)
 	}
 	name, _ := v.Text()
-	if _, err := w.base.Stat(filepath.Join(w.rel, name)); err != nil || name == "" || filepath.IsAbs(name) {
+	if _, err := rr.tf.base.Stat(filepath.Join(rr.tf.rel, name)); err != nil || name == "" || filepath.IsAbs(name) {
 		return v
 	}
-	if w.d.cfg.Wall.Mounts() {
-		return digest.StringOf(filepath.Join(w.top(), w.rel, name))
+	if rr.tf.cfg.Wall.Mounts() {
+		return digest.StringOf(filepath.Join(rr.tf.top(), rr.tf.rel, name))
 	}
-	return digest.StringOf(filepath.Join(w.dir, name))
+	return digest.StringOf(filepath.Join(rr.tf.dir, name))
 }

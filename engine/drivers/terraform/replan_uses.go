@@ -15,18 +15,18 @@ import (
 // planIdentityUses finds where an initialised root would apply a saved plan with something of the
 // plan's identity, because the plan stores what data sources returned.
 func (w *workdir) planIdentityUses() rootconfig.Uses {
-	if !w.t.OtherIdentity {
+	if !w.tf.target.OtherIdentity {
 		return rootconfig.Uses{}
 	}
-	return w.modulesByKey().Uses()
+	return w.tf.modules().modulesByKey().Uses()
 }
 
 // modulesByKey skips what it cannot read, which the plan reports.
-func (w *workdir) modulesByKey() rootconfig.Modules {
+func (im installedModules) modulesByKey() rootconfig.Modules {
 	modules, byDir := rootconfig.Modules{}, rootconfig.Modules{}
-	for key, dir := range w.moduleDirs() {
+	for key, dir := range im.moduleDirs() {
 		if byDir[dir] == nil {
-			byDir[dir], _ = w.loadModule(dir)
+			byDir[dir], _ = im.loadModule(dir)
 		}
 		modules[key] = byDir[dir]
 	}
@@ -34,10 +34,10 @@ func (w *workdir) modulesByKey() rootconfig.Modules {
 }
 
 // moduleDirs returns the directory of each installed module, by its key.
-func (w *workdir) moduleDirs() map[string]string {
-	root := filepath.ToSlash(w.rel)
+func (im installedModules) moduleDirs() map[string]string {
+	root := filepath.ToSlash(im.rel)
 	dirs := map[string]string{"": root}
-	data, _, _ := w.readSmall(filepath.Join(w.rel, dataDir, "modules", "modules.json"))
+	data, _, _ := readSmall(im.tree, filepath.Join(im.rel, dataDir, "modules", "modules.json"))
 	manifest, _ := digest.Decode(data)
 	for _, m := range itemsOf(manifest.Get("Modules")) {
 		dirs[textAt(m, "Key")] = path.Join(root, textAt(m, "Dir"))

@@ -45,38 +45,34 @@ type storedRead struct {
 }
 
 // reusableKey returns the key of a root's plan, or "" if something outside the key can change the result.
-func (w *workdir) reusableKey(p engine.Planned, modules func() rootconfig.Modules, downloads []plans.Download) string {
-	if w.reuse == nil || w.reuse.Source == "" || w.t.Root.Hooks.Any() || w.unit != nil && !w.t.PlainUnit {
+func (r *reuser) reusableKey(p engine.Planned, modules func() rootconfig.Modules, downloads []plans.Download) string {
+	if r == nil || r.Source == "" || r.tf.target.Root.Hooks.Any() || r.isDynamicUnit() {
 		return ""
 	}
-	return w.planKey(p, modules(), downloads)
+	return r.planKey(p, modules(), downloads)
 }
 
 // reusePlan completes p with the result that is stored under a key, if that is still valid.
-func (w *workdir) reusePlan(ctx context.Context, key string, p engine.Planned, sink engine.Sink) (_ engine.Planned, reused bool) {
+func (r *reuser) reusePlan(ctx context.Context, key string, p engine.Planned, sink engine.Sink) (_ engine.Planned, reused bool) {
 	if key == "" {
 		return p, false
 	}
-	r := w.reuse
 	var stored storedPlan
 	text, found := r.Cache.Get(ctx, key)
-	if !found || json.Unmarshal(text, &stored) != nil || !w.mayReuse(stored.ReadAt) {
+	if !found || json.Unmarshal(text, &stored) != nil || !r.mayReuse(stored.ReadAt) {
 		return p, false
 	}
 	if last, found := r.last(ctx); found && last.ReadAt.After(stored.ReadAt) && last.Drift != stored.Drift {
 		return p, false
 	}
 	doc, err := changeset.Parse(stored.Document)
-	if err != nil || len(doc.Members) != 1 || !w.statesAreAs(ctx, key, stored.Reads) {
+	if err != nil || len(doc.Members) != 1 || !r.statesAreAs(ctx, key, stored.Reads) {
 		return p, false
 	}
-	w.log(sink, "chant: reusing the plan that read the cloud at "+clock(stored.ReadAt)+", because its inputs and its state are the same")
+	r.tf.secrets.log(sink, "chant: reusing the plan that read the cloud at "+clock(stored.ReadAt)+", because its inputs and its state are the same")
 	p = stored.complete(p, doc)
 	p.Stored.Objects = plans.StoredIn(r.state).Objects
 	p.Details.CloudReadAt = r.earlier(stored.ReadAt)
-	if !p.NoChanges {
-		w.offerStoredText(ctx, textKey(key, p), sink)
-	}
 	return p, true
 }
 
@@ -103,7 +99,7 @@ func (s storedPlan) complete(p engine.Planned, doc *changeset.Document) engine.P
 }
 
 // statesAreAs reads the remote states of a stored plan again, and reports whether their outputs are the same.
-func (w *workdir) statesAreAs(ctx context.Context, key string, stored []storedRead) bool {
+func (r *reuser) statesAreAs(ctx context.Context, key string, stored []storedRead) bool {
 	if len(stored) == 0 {
 		return true
 	}
@@ -111,7 +107,7 @@ func (w *workdir) statesAreAs(ctx context.Context, key string, stored []storedRe
 	for i, read := range stored {
 		reads[i].attributes = read.Arguments
 	}
-	now, err := w.readAgain(ctx, reads)
+	now, err := r.planner.remotes.readAgain(ctx, reads)
 	for i, read := range stored {
 		if err != nil || read.Outputs != hashOf(key, now[remoteStateAddress+"s"+strconv.Itoa(i)].String()) {
 			return false
@@ -121,12 +117,12 @@ func (w *workdir) statesAreAs(ctx context.Context, key string, stored []storedRe
 }
 
 // storePlan offers a plan's result to later plans with its key.
-func (w *workdir) storePlan(ctx context.Context, key string, p engine.Planned, made madePlan) {
+func (r *reuser) storePlan(ctx context.Context, key string, p engine.Planned, made madePlan) {
 	if key == "" || hasOutsideInput(made.json, p.Code) {
 		return
 	}
-	reads, storable := w.storableReads(key, made)
-	p = w.reuse.Mask(p)
+	reads, storable := r.storableReads(key, made)
+	p = r.Mask(p)
 	doc, err := changeset.Compose([]changeset.Part{p.Part}, "cache")
 	if err != nil || !storable {
 		return
@@ -139,7 +135,7 @@ func (w *workdir) storePlan(ctx context.Context, key string, p engine.Planned, m
 		stored.Outputs[name] = storedOutput{o.Value, o.Type}
 	}
 	if text, err := json.Marshal(stored); err == nil {
-		w.reuse.Cache.Put(ctx, key, text, made.readAt.Add(readLife))
+		r.Cache.Put(ctx, key, text, made.readAt.Add(readLife))
 	}
 }
 
@@ -150,7 +146,7 @@ func hasOutsideInput(plan digest.Value, code plans.RunsCode) bool {
 }
 
 // storableReads returns the remote states that a plan has read, unless an argument of one may be secret.
-func (w *workdir) storableReads(key string, made madePlan) (stored []storedRead, storable bool) {
+func (r *reuser) storableReads(key string, made madePlan) (stored []storedRead, storable bool) {
 	isRemote := func(r digest.Value) bool { return textAt(r, "type") == "terraform_remote_state" }
 	if !slices.ContainsFunc(secrets.Resources(made.json.Get("prior_state").Get("values").Get("root_module")), isRemote) {
 		return nil, true
@@ -161,14 +157,14 @@ func (w *workdir) storableReads(key string, made madePlan) (stored []storedRead,
 	}
 	for _, read := range reads {
 		config := read.dynamic("config")
-		if within(w.scratch, textAt(config, "path")) { // an overlay, which the key has
+		if within(r.tf.scratch, textAt(config, "path")) { // an overlay, which the key has
 			continue
 		}
 		arguments := digest.ObjectOf(map[string]digest.Value{
 			"backend": read.attributes.Get("backend"), "workspace": read.attributes.Get("workspace"),
 			"config": read.attributes.Get("config"), "defaults": read.attributes.Get("defaults"),
 		})
-		if text := arguments.String(); !secrets.OnlyLocates(config) || w.mask(text) != text {
+		if text := arguments.String(); !secrets.OnlyLocates(config) || r.tf.secrets.mask(text) != text {
 			return nil, false
 		}
 		stored = append(stored, storedRead{arguments, hashOf(key, read.dynamic("outputs").String())})

@@ -23,20 +23,20 @@ func hashOf(texts ...string) string {
 }
 
 // refreshKey is equal for the plans that would read the same objects with the same providers.
-func (w *workdir) refreshKey(reuse *engine.Reuse, state digest.Value, providers rootconfig.Providers) string {
+func (r *reuser) refreshKey(providers rootconfig.Providers) string {
 	unused := func(pair string) bool {
 		key, _, _ := strings.Cut(pair, "=")
 		name, isVariable := strings.CutPrefix(key, "TF_VAR_")
 		return isVariable && !slices.Contains(providers.Variables, name)
 	}
-	stored, _ := stateDigest(state) // it cannot fail for text
-	parts := []string{reuse.Scope, w.engine, w.t.Root.Workspace, stored.String(), providers.Text}
-	for _, provider := range w.installedProviders() {
+	stored, _ := stateDigest(r.state) // it cannot fail for text
+	parts := []string{r.Scope, r.tf.engine, r.tf.target.Root.Workspace, stored.String(), providers.Text}
+	for _, provider := range r.planner.providers.installedProviders() {
 		parts = append(parts, provider.Name, provider.Content)
 	}
-	parts = slices.Concat(parts, slices.DeleteFunc(w.ownEnv(), unused), w.valuesOf(providers.Variables))
-	if providers.ReadsFiles || w.unitMayConfigure() {
-		parts = append(parts, reuse.Files)
+	parts = slices.Concat(parts, slices.DeleteFunc(r.ownEnv(), unused), r.valuesOf(providers.Variables))
+	if providers.ReadsFiles || r.unitMayConfigure() {
+		parts = append(parts, r.Files)
 	}
 	return "refresh " + hashOf(parts...)
 }
@@ -50,48 +50,48 @@ func isTemporary(pair string) bool {
 }
 
 // ownEnv returns the variables that a plan gets from its root, and those that set Terraform variables.
-func (w *workdir) ownEnv() (pairs []string) {
-	for _, pair := range w.env {
+func (r *reuser) ownEnv() (pairs []string) {
+	for _, pair := range r.tf.env.pairs {
 		key, _, _ := strings.Cut(pair, "=")
-		_, declared := w.t.Root.EnvVars[key]
-		if declared || strings.HasPrefix(key, "TF_VAR_") || w.isFromUnit(pair) && !isTemporary(pair) {
-			pairs = append(pairs, w.withoutPaths(pair))
+		_, declared := r.tf.target.Root.EnvVars[key]
+		if declared || strings.HasPrefix(key, "TF_VAR_") || r.isFromUnit(pair) && !isTemporary(pair) {
+			pairs = append(pairs, r.tf.withoutPaths(pair))
 		}
 	}
 	slices.Sort(pairs)
 	return pairs
 }
 
-func (w *workdir) isFromUnit(pair string) bool {
-	return w.unit != nil && !slices.Contains(w.unit.env, pair)
+func (r *reuser) isFromUnit(pair string) bool {
+	return r.unit != nil && !slices.Contains(r.unit.env, pair)
 }
 
 // unitMayConfigure reports whether Terragrunt's files can configure a provider in a way that only they show.
-func (w *workdir) unitMayConfigure() bool {
-	return w.unit != nil && !w.t.PlainUnit || slices.ContainsFunc(w.env, func(pair string) bool { return w.isFromUnit(pair) && isTemporary(pair) })
+func (r *reuser) unitMayConfigure() bool {
+	return r.isDynamicUnit() || slices.ContainsFunc(r.tf.env.pairs, func(pair string) bool { return r.isFromUnit(pair) && isTemporary(pair) })
 }
 
 // valuesOf returns what the variable files and the step assign to some variables.
-func (w *workdir) valuesOf(variables []string) (values []string) {
+func (r *reuser) valuesOf(variables []string) (values []string) {
 	if len(variables) == 0 {
 		return nil
 	}
-	for _, tree := range []fs.FS{w.base.FS(), w.tree.FS()} { // Terragrunt and hooks write to the second
-		names, _ := tffiles.Names(tree, filepath.ToSlash(w.rel))
-		for _, name := range slices.Concat(tffiles.VarFiles(names), w.varFiles()) {
-			text, _ := tffiles.Read(tree, filepath.ToSlash(filepath.Join(w.rel, name))) // the plan reports a failure
+	for _, tree := range []fs.FS{r.tf.base.FS(), r.tf.tree.FS()} { // Terragrunt and hooks write to the second
+		names, _ := tffiles.Names(tree, filepath.ToSlash(r.tf.rel))
+		for _, name := range slices.Concat(tffiles.VarFiles(names), r.tf.varFiles()) {
+			text, _ := tffiles.Read(tree, filepath.ToSlash(filepath.Join(r.tf.rel, name))) // the plan reports a failure
 			values = append(values, rootconfig.Assignments(name, text, variables))
 		}
 	}
 	for _, name := range variables {
-		values = append(values, w.t.Vars[name].String())
+		values = append(values, r.tf.target.Vars[name].String())
 	}
 	return values
 }
 
 // planKey is equal for plans that differ only in what they read from the cloud and from remote states.
-func (w *workdir) planKey(p engine.Planned, modules rootconfig.Modules, downloads []plans.Download) string {
-	t := w.t
+func (r *reuser) planKey(p engine.Planned, modules rootconfig.Modules, downloads []plans.Download) string {
+	t := r.tf.target
 	root := t.Root
 	root.Line = 0
 	root.Order = 0
@@ -99,12 +99,12 @@ func (w *workdir) planKey(p engine.Planned, modules rootconfig.Modules, download
 	root.Origin = project.Origin{}
 	settings, _ := json.Marshal(root) //nolint:errchkjson // it has only text, and Vars is left out
 	parts := []string{
-		w.reuse.key, t.Reuse.Source, t.Member, string(settings), p.State, t.CheckoutName, digest.ObjectOf(t.Vars).String(),
+		r.key, t.Reuse.Source, t.Member, string(settings), p.State, t.CheckoutName, digest.ObjectOf(t.Vars).String(),
 		digest.ArrayOf(t.Secrets...).String(), fmt.Sprintf("%q", slices.Sorted(slices.Values(repeatsFor(t)))),
-		fmt.Sprintf("%q %v %q %v %+v", t.DifferingVars, t.OtherIdentity, t.SameIdentityIn, w.newWorkspace, downloads),
+		fmt.Sprintf("%q %v %q %v %+v", t.DifferingVars, t.OtherIdentity, t.SameIdentityIn, r.planner.backend.newWorkspace, downloads),
 	}
 	parts = append(parts, fmt.Sprint(t.Inflow), t.CompareKey.ID())
-	parts = append(parts, w.ownEnv()...)
+	parts = append(parts, r.ownEnv()...)
 	for _, key := range slices.Sorted(maps.Keys(modules)) { // Terragrunt generates some
 		for _, file := range modules[key] {
 			parts = append(parts, key, filepath.Base(file.Path), string(file.Text))
@@ -118,3 +118,6 @@ func (w *workdir) planKey(p engine.Planned, modules rootconfig.Modules, download
 	}
 	return "plan " + hashOf(parts...)
 }
+
+// isDynamicUnit reports whether the root is a Terragrunt unit whose result can depend on more than its files.
+func (r *reuser) isDynamicUnit() bool { return r.unit != nil && !r.tf.target.PlainUnit }

@@ -12,8 +12,8 @@ import (
 )
 
 // lookupEnv returns the value that the runs get so far.
-func (w *workdir) lookupEnv(name string) (value string, set bool) {
-	for _, pair := range slices.Backward(w.env) {
+func (e *environment) lookupEnv(name string) (value string, set bool) {
+	for _, pair := range slices.Backward(e.pairs) {
 		if value, set = strings.CutPrefix(pair, name+"="); set {
 			return value, true
 		}
@@ -26,14 +26,14 @@ const skipChildToken = "TERRAFORM_VAULT_SKIP_CHILD_TOKEN"
 
 // addRootEnv adds the root's own variables. They come from the repository, so unlike credentials they
 // make no file readable.
-func (w *workdir) addRootEnv() error {
-	root := w.t.Root
+func (e *environment) addRootEnv() error {
+	root := e.root
 	for _, name := range slices.Sorted(maps.Keys(root.EnvVars)) {
 		pair := name + "=" + root.EnvVars[name]
-		if other, set := w.lookupEnv(name); set && other != root.EnvVars[name] && name != skipChildToken || checkPairs([]string{pair}) != nil {
+		if other, set := e.lookupEnv(name); set && other != root.EnvVars[name] && name != skipChildToken || checkPairs([]string{pair}) != nil {
 			return engine.Tell(fmt.Errorf(`%s:%d: root %s sets %s in "envVars", and the credentials or chant set it too; remove one of them`, root.File, root.Line, root.Name, name))
 		}
-		w.env = append(w.env, pair)
+		e.pairs = append(e.pairs, pair)
 	}
 	return nil
 }
@@ -47,19 +47,19 @@ var profileRole = regexp.MustCompile(`^([\w.@+-]+)(?:=(arn:[\w-]+:iam::\d+:role/
 var identityKeys = []string{"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_ROLE_ARN", "AWS_WEB_IDENTITY_TOKEN_FILE"}
 
 // writeProfiles moves the AWS identity to ~/.aws/config if the credentials list profiles.
-func (w *workdir) writeProfiles() error {
-	text, err := awsConfig(func(name string) string { value, _ := w.lookupEnv(name); return value })
+func (e *environment) writeProfiles() error {
+	text, err := awsConfig(func(name string) string { value, _ := e.lookupEnv(name); return value })
 	if err != nil {
-		return engine.Tell(fmt.Errorf("root %s: %s: %w", w.t.Root.Name, profileRoles, err))
+		return engine.Tell(fmt.Errorf("root %s: %s: %w", e.root.Name, profileRoles, err))
 	}
 	if text == "" {
 		return nil
 	}
-	w.env = slices.DeleteFunc(w.env, func(pair string) bool {
+	e.pairs = slices.DeleteFunc(e.pairs, func(pair string) bool {
 		key, _, _ := strings.Cut(pair, "=")
 		return slices.Contains(identityKeys, key)
 	})
-	return errors.Join(w.private.Mkdir("home/.aws", 0o700), w.private.WriteFile("home/.aws/config", []byte(text), 0o600))
+	return errors.Join(e.private.Mkdir("home/.aws", 0o700), e.private.WriteFile("home/.aws/config", []byte(text), 0o600))
 }
 
 // awsConfig gives each profile the identity of the credentials, which assumes the profile's role if it has one.

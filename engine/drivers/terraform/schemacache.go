@@ -20,17 +20,17 @@ const schemaTimeout = 2 * time.Minute
 func ProxyMain(args []string) { proxy.Main(args) }
 
 // proxyFor returns a proxy with the whole schema of a verified package.
-func (d *Driver) proxyFor(ctx context.Context, pkg providers.Package) (p proxy.Proxy, err error) {
+func (in *installer) proxyFor(ctx context.Context, pkg providers.Package) (p proxy.Proxy, err error) {
 	if p.Self, err = proxy.Self(); err != nil {
 		return p, err
 	}
-	if d.cfg.Wall.Name() == exec.WallUser && !anyoneCanRun(p.Self) {
+	if in.tf.cfg.Wall.Name() == exec.WallUser && !anyoneCanRun(p.Self) {
 		return p, errors.New("other users cannot run the chant program; install it in a directory such as /usr/local/bin")
 	}
 	if p.Provider, err = proxy.Program(pkg.Dir, path.Base(pkg.Address)); err != nil {
 		return p, err
 	}
-	file := d.cache().SchemaFile(pkg)
+	file := in.cache.SchemaFile(pkg)
 	if p.Schema, err = readSchema(file); err == nil {
 		return p, nil
 	}
@@ -45,7 +45,7 @@ func (d *Driver) proxyFor(ctx context.Context, pkg providers.Package) (p proxy.P
 	if p.Schema, err = readSchema(file); err == nil { // another root stored it meanwhile
 		return p, nil
 	}
-	if p.Schema, err = d.askForSchema(ctx, p); err != nil {
+	if p.Schema, err = in.askForSchema(ctx, p); err != nil {
 		return p, err
 	}
 	return p, writeDurably(file, p.Schema.Encode())
@@ -69,20 +69,20 @@ func readSchema(file string) (proxy.Schema, error) {
 }
 
 // askForSchema starts a provider in a sandbox that has no checkout and no credentials.
-func (d *Driver) askForSchema(ctx context.Context, p proxy.Proxy) (proxy.Schema, error) {
-	dir, err := os.MkdirTemp(d.cfg.TempDir, "chant-")
+func (in *installer) askForSchema(ctx context.Context, p proxy.Proxy) (proxy.Schema, error) {
+	dir, err := os.MkdirTemp(in.tf.cfg.TempDir, "chant-")
 	if err != nil {
 		return proxy.Schema{}, err
 	}
 	defer os.RemoveAll(dir)
-	cmd, err := d.cfg.Wall.Wrap(
+	cmd, err := in.tf.cfg.Wall.Wrap(
 		exec.Cmd{Args: []string{p.Self, proxy.DumpArg, p.Provider}, Dir: dir, Env: exec.BaseEnv(dir, dir, collector...)},
-		exec.View{ReadWrite: []string{dir}, ReadOnly: []string{p.Self, filepath.Dir(p.Provider)}, Limits: d.cfg.Limits})
+		exec.View{ReadWrite: []string{dir}, ReadOnly: []string{p.Self, filepath.Dir(p.Provider)}, Limits: in.tf.cfg.Limits})
 	if err != nil {
 		return proxy.Schema{}, err
 	}
 	var res exec.Result
-	err = d.cfg.Pool.Do(ctx, func() error {
+	err = in.tf.cfg.Pool.Do(ctx, func() error {
 		ctx, cancel := context.WithTimeout(ctx, schemaTimeout)
 		defer cancel()
 		if res, err = exec.Run(ctx, cmd); err != nil {

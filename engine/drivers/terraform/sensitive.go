@@ -17,86 +17,94 @@ import (
 // stateWords identify a printed state, so they must not be masked.
 const stateWords = `"version" "lineage"`
 
-// addSecrets masks more values from now on.
-func (w *workdir) addSecrets(values []string) {
-	for _, v := range values {
-		if v = strings.TrimSpace(v); len(v) >= minTextSecret && !strings.Contains(stateWords, v) {
-			w.secrets = append(w.secrets, v)
-		}
-	}
-	slices.Sort(w.secrets)
-	w.secrets = slices.Compact(w.secrets)
+// secretSet has the values that must not appear in one root's logs and errors.
+type secretSet struct {
+	env, credentials []string // KEY=VALUE pairs
+	// values are the secrets that come from variables, plans and states.
+	values []string
+
+	// The masker is reused until values change, because thousands of secrets take long to prepare.
+	mu         sync.Mutex
+	masker     func(text string) string
+	maskerKnew []string
 }
 
-func (w *workdir) maskedValues() []string {
-	values := slices.Concat(textSecrets(w.d.cfg.Env), textSecrets(w.t.Credentials), w.secrets)
-	for _, secret := range w.secrets {
+func newSecretSet(cfg *sandboxConfig, t engine.Target) *secretSet {
+	return &secretSet{env: cfg.Env, credentials: t.Credentials}
+}
+
+// add masks more values from now on.
+func (s *secretSet) add(values []string) {
+	for _, v := range values {
+		if v = strings.TrimSpace(v); len(v) >= minTextSecret && !strings.Contains(stateWords, v) {
+			s.values = append(s.values, v)
+		}
+	}
+	slices.Sort(s.values)
+	s.values = slices.Compact(s.values)
+}
+
+func (s *secretSet) maskedValues() []string {
+	values := slices.Concat(textSecrets(s.env), textSecrets(s.credentials), s.values)
+	for _, secret := range s.values {
 		values = append(values, secrets.Forms(secret)...)
 	}
 	return values
 }
 
-// masker is reused until there are more secrets, because thousands of them take long to prepare.
-type masker struct {
-	mu      sync.Mutex
-	secrets []string
-	mask    func(text string) string
-}
-
-func (w *workdir) mask(text string) string {
-	m := &w.masker
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	if m.mask == nil || !slices.Equal(m.secrets, w.secrets) {
-		m.secrets = slices.Clone(w.secrets)
-		m.mask = exec.Masker(w.maskedValues())
+func (s *secretSet) mask(text string) string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.masker == nil || !slices.Equal(s.maskerKnew, s.values) {
+		s.maskerKnew = slices.Clone(s.values)
+		s.masker = exec.Masker(s.maskedValues())
 	}
-	return m.mask(text)
+	return s.masker(text)
 }
 
 // log sends text that was held back until its secrets were known.
-func (w *workdir) log(sink engine.Sink, text string) {
+func (s *secretSet) log(sink engine.Sink, text string) {
 	if sink == nil {
 		return
 	}
-	for line := range strings.Lines(w.mask(string(withoutState([]byte(text))))) {
+	for line := range strings.Lines(s.mask(string(withoutState([]byte(text))))) {
 		sink(strings.TrimSuffix(line, "\n"))
 	}
 }
 
 // learnSecrets masks the sensitive values of a plan or state file, or by default of the
 // stored state, and returns its JSON. It only improves the report of another failure, so its own is ignored.
-func (w *workdir) learnSecrets(ctx context.Context, file ...string) digest.Value {
+func (r *runner) learnSecrets(ctx context.Context, file ...string) digest.Value {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
 	c := call{args: append([]string{"show", "-json"}, file...), exact: true}
-	if len(file) > 0 && within(w.t.RunDir, file[0]) {
+	if len(file) > 0 && within(r.target.RunDir, file[0]) {
 		c.reads = file
 	}
-	doc, err := w.document(ctx, c)
+	doc, err := r.document(ctx, c)
 	if err != nil {
 		return digest.Value{}
 	}
-	w.addSecrets(secrets.Texts(secrets.InPlan(doc)))
+	r.secrets.add(secrets.Texts(secrets.InPlan(doc)))
 	return doc
 }
 
 // learnPlanFailure masks what the errors of a failed plan may quote. Terraform saves a partial plan after some errors.
-func (w *workdir) learnPlanFailure(ctx context.Context, file string) {
-	if _, err := w.private.Lstat(savedPlan); err == nil {
-		w.addSecrets(secrets.Texts(w.remoteSecrets(ctx, w.learnSecrets(ctx, file))))
-	} else if !w.live() {
-		state, _ := w.pull(ctx) // the plan's own error is the one to report
-		w.addSecrets(secrets.Texts(secrets.InState(state)))
+func (p *planner) learnPlanFailure(ctx context.Context, file string) {
+	if _, err := p.tf.private.Lstat(savedPlan); err == nil {
+		p.tf.secrets.add(secrets.Texts(p.remotes.remoteSecrets(ctx, p.tf.learnSecrets(ctx, file))))
+	} else if !p.tf.live() {
+		state, _ := p.backend.pull(ctx) // the plan's own error is the one to report
+		p.tf.secrets.add(secrets.Texts(secrets.InState(state)))
 	}
 }
 
 // learnAppliedSecrets masks the values that a failed apply generated, such as passwords, and returns the state that it left.
-func (w *workdir) learnAppliedSecrets(ctx context.Context) digest.Value {
-	if _, err := w.tree.Lstat(filepath.Join(w.rel, erroredFile)); err == nil {
-		return w.learnSecrets(ctx, erroredFile)
+func (r *runner) learnAppliedSecrets(ctx context.Context) digest.Value {
+	if _, err := r.tree.Lstat(filepath.Join(r.rel, erroredFile)); err == nil {
+		return r.learnSecrets(ctx, erroredFile)
 	}
-	return w.learnSecrets(ctx)
+	return r.learnSecrets(ctx)
 }
 
 func scalarsIn(v digest.Value) []string {

@@ -29,6 +29,10 @@ var ErrExcluded = errors.New("its Terragrunt configuration excludes it; remove t
 // stopped when it calls init. Its working directory is then an ordinary root, which the driver
 // initialises and checks. The second run plans or applies there, with the unit's hooks.
 type unit struct {
+	tf *runner
+	// lockFile returns the working copy of the lock file.
+	lockFile func() []byte
+
 	terragrunt  string
 	rel         string   // the unit's directory, relative to the worktree
 	download    string   // the copy of its source, likewise
@@ -58,10 +62,19 @@ var cachePath = regexp.MustCompile(`/\.terragrunt-cache/[\w-]+/[\w-]+`)
 
 func isUnit(tree fs.FS, dir string) bool { return exists(tree, path.Join(dir, "terragrunt.hcl")) }
 
-// enterUnit moves the workdir to the directory that Terragrunt prepares.
-func (w *workdir) enterUnit(ctx context.Context, saved bool) error {
-	root := w.t.Root
-	if len(w.t.Apart) > 0 {
+// enterUnit lets Terragrunt prepare a unit, and moves the runner to the resulting directory. saved is set for
+// the apply of a saved plan.
+func enterUnit(ctx context.Context, tf *runner, saved bool, lockFile func() []byte) (*unit, error) {
+	u := &unit{tf: tf, lockFile: lockFile}
+	if err := u.prepare(ctx, saved); err != nil {
+		return nil, err
+	}
+	return u, nil
+}
+
+func (u *unit) prepare(ctx context.Context, saved bool) error {
+	root := u.tf.target.Root
+	if len(u.tf.target.Apart) > 0 {
 		return engine.Tell(fmt.Errorf("%s:%d: root %s is a Terragrunt unit, which cannot deploy a separate copy for a pull request; use a declared environment", root.File, root.Line, root.Name))
 	}
 	program, err := osexec.LookPath("terragrunt")
@@ -71,74 +84,77 @@ func (w *workdir) enterUnit(ctx context.Context, saved bool) error {
 	if err != nil {
 		return engine.Tell(fmt.Errorf("%s:%d: root %s is a Terragrunt unit, and terragrunt is not on PATH; install version 1.0 or later", root.File, root.Line, root.Name))
 	}
-	if err := w.fixPath(ctx); err != nil {
+	if err := u.tf.fixPath(ctx); err != nil {
 		return err
 	}
-	w.unit, w.readable = &unit{terragrunt: program, rel: path.Dir(w.realDataDir())}, append(w.readable, program)
-	if err := errors.Join(w.writeShim(), w.writeUpstream(saved), w.prepareCheckout()); err != nil {
+	u.terragrunt = program
+	u.rel = path.Dir(u.tf.realDataDir())
+	u.tf.wrapper = u
+	u.tf.env.readable = append(u.tf.env.readable, program)
+	if err := errors.Join(u.writeShim(), u.writeUpstream(saved), u.prepareCheckout()); err != nil {
 		return fmt.Errorf("preparing root %s: %w", root.Name, err)
 	}
-	if !isUnit(w.tree.FS(), w.unit.rel) {
-		if _, err := w.succeed(ctx, call{args: []string{"stack", "generate"}}); err != nil {
+	if !isUnit(u.tf.tree.FS(), u.rel) {
+		if _, err := u.tf.succeed(ctx, call{args: []string{"stack", "generate"}}); err != nil {
 			return err
 		}
 	}
-	if w.t.SelectsWorkspace && root.Workspace == "" {
-		w.unit.env = append(w.unit.env, "CHANT_FIND_WORKSPACE=1")
+	if u.tf.target.SelectsWorkspace && root.Workspace == "" {
+		u.env = append(u.env, "CHANT_FIND_WORKSPACE=1")
 	}
 	c := call{args: []string{"plan"}} // mock_outputs are often allowed for no other command
-	res, err := w.run(ctx, c)
+	res, err := u.tf.run(ctx, c)
 	if err != nil {
 		return err
 	}
-	args, err := w.recorded("call")
+	args, err := u.recorded("call")
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && res.ExitCode == 0:
 		return engine.Tell(fmt.Errorf("%s:%d: root %s: %w", root.File, root.Line, root.Name, ErrExcluded))
 	case errors.Is(err, fs.ErrNotExist):
-		return w.failure(c, res)
+		return u.tf.failure(c, res)
 	case err == nil:
-		err = errors.Join(w.adopt(args[0], args[1:]), w.adoptWorkspace())
+		err = errors.Join(u.adopt(args[0], args[1:]), u.adoptWorkspace())
 	}
 	if err != nil {
 		return engine.Tell(fmt.Errorf("preparing root %s with Terragrunt: %w", root.Name, err))
 	}
-	return w.readConfig()
+	return nil
 }
 
-func (w *workdir) shimFile(name string) string { return filepath.Join(w.scratch, shimDir, name) }
+func (u *unit) shimFile(name string) string { return filepath.Join(u.tf.scratch, shimDir, name) }
 
 // writeShim installs the script that Terragrunt calls, and the real programs for hooks.
-func (w *workdir) writeShim() error {
+func (u *unit) writeShim() error {
 	product := "OpenTofu"
-	if w.d.planner == "terraform" {
+	if u.tf.planner == "terraform" {
 		product = "Terraform"
 	}
-	for i, pair := range w.env {
+	for i, pair := range u.tf.env.pairs {
 		if dirs, ok := strings.CutPrefix(pair, "PATH="); ok {
-			w.env[i] = "PATH=" + w.shimFile("bin") + ":" + dirs
+			u.tf.env.pairs[i] = "PATH=" + u.shimFile("bin") + ":" + dirs
 		}
 	}
-	w.env = append(w.env, "CHANT_BINARY="+w.d.binary, "CHANT_VERSION="+product+" v"+strings.TrimPrefix(w.engine, w.d.planner+" "))
-	w.unit.env = append(slices.Clone(w.env),
-		"TG_TF_PATH="+w.shimFile(w.d.planner), "TG_NON_INTERACTIVE=true", "TG_NO_COLOR=true", "TG_TF_FORWARD_STDOUT=true",
+	u.tf.env.pairs = append(u.tf.env.pairs, "CHANT_BINARY="+u.tf.binary, "CHANT_VERSION="+product+" v"+strings.TrimPrefix(u.tf.engine, u.tf.planner+" "))
+	u.env = append(slices.Clone(u.tf.env.pairs),
+		"TG_TF_PATH="+u.shimFile(u.tf.planner), "TG_NON_INTERACTIVE=true", "TG_NO_COLOR=true", "TG_TF_FORWARD_STDOUT=true",
 		"TG_LOG_LEVEL=error", "TG_LOG_CUSTOM_FORMAT=%msg(path=relative)", "TG_NO_TIPS=true",
 		"TG_PROVIDER_CACHE=false", "TG_NO_AUTO_PROVIDER_CACHE_DIR=true", "TG_NO_AUTO_INIT=false",
-		"CHANT_TOP="+w.top(), "CHANT_UNIT="+strings.TrimSuffix("/"+w.unit.rel, "/."))
+		"CHANT_TOP="+u.tf.top(), "CHANT_UNIT="+strings.TrimSuffix("/"+u.rel, "/."))
 	bin := filepath.Join(shimDir, "bin")
 	return errors.Join(
-		w.private.MkdirAll(bin, 0o700),
-		w.private.WriteFile(filepath.Join(shimDir, w.d.planner), shimScript, 0o700),
-		w.private.WriteFile(filepath.Join(shimDir, cliConfigFile), cliConfig(w.d.cfg.Mirror, "", nil), 0o600),
-		w.private.WriteFile(filepath.Join(bin, w.d.planner), []byte(hookScript), 0o700),
-		w.private.Symlink(w.unit.terragrunt, filepath.Join(bin, "terragrunt")),
+		u.tf.private.MkdirAll(bin, 0o700),
+		u.tf.private.WriteFile(filepath.Join(shimDir, u.tf.planner), shimScript, 0o700),
+		u.tf.private.WriteFile(filepath.Join(shimDir, cliConfigFile), cliConfig(u.tf.cfg.Mirror, "", nil), 0o600),
+		u.tf.private.WriteFile(filepath.Join(bin, u.tf.planner), []byte(hookScript), 0o700),
+		u.tf.private.Symlink(u.terragrunt, filepath.Join(bin, "terragrunt")),
 	)
 }
 
 // writeUpstream gives the shim its answers about dependencies. An apply gets those of its plan.
-func (w *workdir) writeUpstream(saved bool) error {
-	w.unit.upstream = map[string]string{}
-	for dir, outputs := range w.t.Upstream {
+func (u *unit) writeUpstream(saved bool) error {
+	u.upstream = map[string]string{}
+	for dir, outputs := range u.tf.target.Upstream {
 		all := map[string]digest.Value{}
 		for name, o := range outputs {
 			if !o.Type.IsAbsent() {
@@ -146,42 +162,42 @@ func (w *workdir) writeUpstream(saved bool) error {
 			}
 		}
 		if len(all) == len(outputs) {
-			w.unit.upstream[dir] = digest.ObjectOf(all).String()
+			u.upstream[dir] = digest.ObjectOf(all).String()
 		}
 	}
 	if saved {
-		text, err := w.runDir.ReadFile(upstreamFile)
+		text, err := u.tf.runDir.ReadFile(upstreamFile)
 		if err == nil {
-			err = json.Unmarshal(text, &w.unit.upstream)
+			err = json.Unmarshal(text, &u.upstream)
 		}
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
 	}
 	var err error
-	for dir, text := range w.unit.upstream {
+	for dir, text := range u.upstream {
 		dir = filepath.Join(shimDir, "upstream", dir)
-		err = errors.Join(err, w.private.MkdirAll(dir, 0o700), w.private.WriteFile(filepath.Join(dir, "outputs.json"), []byte(text), 0o600))
+		err = errors.Join(err, u.tf.private.MkdirAll(dir, 0o700), u.tf.private.WriteFile(filepath.Join(dir, "outputs.json"), []byte(text), 0o600))
 	}
 	return err
 }
 
-func (w *workdir) saveUpstream() error {
-	text, err := json.Marshal(w.unit.upstream)
-	return errors.Join(err, w.runDir.WriteFile(upstreamFile, text, 0o600))
+func (u *unit) saveUpstream() error {
+	text, err := json.Marshal(u.upstream)
+	return errors.Join(err, u.tf.runDir.WriteFile(upstreamFile, text, 0o600))
 }
 
 // prepareCheckout makes Terragrunt call init.
 // The rest of an existing cache stays, because a failed apply may have left its state there.
-func (w *workdir) prepareCheckout() error {
-	return fs.WalkDir(w.tree.FS(), path.Join(w.unit.rel, unitCache), func(name string, e fs.DirEntry, err error) error {
+func (u *unit) prepareCheckout() error {
+	return fs.WalkDir(u.tf.tree.FS(), path.Join(u.rel, unitCache), func(name string, e fs.DirEntry, err error) error {
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
 			return nil
 		case err != nil || e.Name() != dataDir || !e.IsDir():
 			return err
 		}
-		if err := w.tree.RemoveAll(name); err != nil {
+		if err := u.tf.tree.RemoveAll(name); err != nil {
 			return err
 		}
 		return fs.SkipDir
@@ -189,8 +205,8 @@ func (w *workdir) prepareCheckout() error {
 }
 
 // recorded reads a list that the shim wrote.
-func (w *workdir) recorded(name string) ([]string, error) {
-	f, err := openRegular(w.private, filepath.Join(shimDir, name))
+func (u *unit) recorded(name string) ([]string, error) {
+	f, err := openRegular(u.tf.private, filepath.Join(shimDir, name))
 	if err != nil {
 		return nil, err
 	}
@@ -208,32 +224,32 @@ var (
 )
 
 // adopt takes over the directory, backend settings and environment of Terragrunt's init.
-func (w *workdir) adopt(dir string, args []string) error {
+func (u *unit) adopt(dir string, args []string) error {
 	at := cachePath.FindStringIndex("/" + dir)
-	if at == nil || path.Clean(dir) != dir || !within("/"+path.Join(w.unit.rel, unitCache), "/"+dir) || len(args) == 0 || args[0] != "init" {
+	if at == nil || path.Clean(dir) != dir || !within("/"+path.Join(u.rel, unitCache), "/"+dir) || len(args) == 0 || args[0] != "init" {
 		return errors.New("it did not call init in the unit's cache; use version 1.0 or later")
 	}
-	w.rel, w.dir, w.unit.download = dir, filepath.Join(w.t.Worktree, dir), dir[:at[1]-1]
+	u.tf.rel, u.tf.dir, u.download = dir, filepath.Join(u.tf.target.Worktree, dir), dir[:at[1]-1]
 	for i, arg := range args[1:] {
 		switch {
 		case strings.HasPrefix(strings.TrimLeft(arg, "-"), "backend-config"), strings.TrimLeft(args[i], "-") == "backend-config":
-			w.unit.backendArgs = append(w.unit.backendArgs, arg)
+			u.backendArgs = append(u.backendArgs, arg)
 		case variableFlag.MatchString(arg), variableFlag.MatchString(args[i]) && !strings.Contains(args[i], "="):
-			w.earlyVars = append(w.earlyVars, arg)
+			u.tf.earlyVars = append(u.tf.earlyVars, arg)
 		case !sameInit.MatchString(arg):
 			option, _, _ := strings.Cut(arg, "=")
-			w.warnings = append(w.warnings, warning{text: fmt.Sprintf("chant runs init without %s, which the Terragrunt configuration adds.", option)})
+			u.tf.warnings = append(u.tf.warnings, warning{text: fmt.Sprintf("chant runs init without %s, which the Terragrunt configuration adds.", option)})
 		}
 	}
-	env, err := w.recorded("env")
+	env, err := u.recorded("env")
 	for _, pair := range env {
 		switch key, value, _ := strings.Cut(pair, "="); {
-		case slices.Contains(w.unit.env, pair), key == "PWD":
+		case slices.Contains(u.env, pair), key == "PWD":
 		case key == "TF_WORKSPACE", key == "TF_DATA_DIR":
 			return fmt.Errorf(`its configuration sets %s; remove that, and name a workspace with the root's "workspace"`, key)
 		case checkPairs([]string{pair}) == nil:
-			if w.env = append(w.env, pair); slices.Contains(roleSecrets, key) {
-				w.addSecrets([]string{value})
+			if u.tf.env.pairs = append(u.tf.env.pairs, pair); slices.Contains(roleSecrets, key) {
+				u.tf.secrets.add([]string{value})
 			}
 		}
 	}
@@ -241,41 +257,67 @@ func (w *workdir) adopt(dir string, args []string) error {
 }
 
 // adoptWorkspace treats a workspace that a hook selected as declared, so that commands without hooks use it too.
-func (w *workdir) adoptWorkspace() error {
-	names, err := w.recorded("workspace")
+func (u *unit) adoptWorkspace() error {
+	names, err := u.recorded("workspace")
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil
 	case err != nil:
 		return err
-	case w.t.Root.Workspace != "" || !workspaceName.MatchString(names[0]):
+	case u.tf.target.Root.Workspace != "" || !workspaceName.MatchString(names[0]):
 		return errors.New(`a hook selects another workspace than the root's "workspace", or an invalid one; correct one of them`)
 	}
-	w.t.Root.Workspace = names[0]
-	w.env, w.unit.env = append(w.env, "TF_WORKSPACE="+names[0]), append(w.unit.env, "TF_WORKSPACE="+names[0])
+	u.tf.target.Root.Workspace = names[0]
+	u.tf.env.pairs, u.env = append(u.tf.env.pairs, "TF_WORKSPACE="+names[0]), append(u.env, "TF_WORKSPACE="+names[0])
 	return nil
 }
 
-func (w *workdir) needsTerragrunt(c call) bool {
-	return w.unit != nil && (c.args[0] == "apply" || c.args[0] == "plan" && (w.unit.download == "" || !w.t.PlainUnit))
+func (u *unit) dir() string { return u.rel }
+
+func (u *unit) withoutCache(text string) string { return cachePath.ReplaceAllString(text, "") }
+
+// wrap sends applies, plans and stack commands through Terragrunt. All others run Terraform directly.
+func (u *unit) wrap(args []string, cmd *exec.Cmd) (rel string, err error) {
+	t := u.tf.target
+	switch {
+	case u.needsTerragrunt(args[0]):
+		return u.rel, u.throughTerragrunt(cmd)
+	case args[0] == "stack":
+		cmd.Args[0] = u.terragrunt
+		cmd.Dir = filepath.Join(t.Worktree, t.Stack)
+		cmd.Env = slices.Clone(u.env)
+		return t.Stack, nil
+	}
+	return u.tf.rel, nil
+}
+
+// needsTerragrunt is false for the plan of a plain unit, once Terragrunt has prepared its directory.
+func (u *unit) needsTerragrunt(command string) bool {
+	if command == "plan" {
+		return u.download == "" || !u.tf.target.PlainUnit
+	}
+	return command == "apply"
 }
 
 // throughTerragrunt turns a command of the tool into one of Terragrunt.
-func (w *workdir) throughTerragrunt(cmd *exec.Cmd) error {
-	cmd.Args = append([]string{w.shimFile(w.d.planner), "--launch", w.unit.terragrunt, "run", "--"}, cmd.Args[1:]...)
-	cmd.Dir, cmd.Env = filepath.Join(w.t.Worktree, w.unit.rel), slices.Clone(w.unit.env)
-	if w.unit.download == "" {
+func (u *unit) throughTerragrunt(cmd *exec.Cmd) error {
+	cmd.Args = append([]string{u.shimFile(u.tf.planner), "--launch", u.terragrunt, "run", "--"}, cmd.Args[1:]...)
+	cmd.Dir, cmd.Env = filepath.Join(u.tf.target.Worktree, u.rel), slices.Clone(u.env)
+	if u.download == "" {
 		return nil
 	}
 	// With the marker Terragrunt calls init again, and so runs the hooks that follow it.
-	return errors.Join(replaceFile(w.private, filepath.Join(shimDir, "lock"), w.lockText), replaceFile(w.tree, filepath.Join(w.rel, ".terragrunt-init-required"), nil))
+	return errors.Join(replaceFile(u.tf.private, filepath.Join(shimDir, "lock"), u.lockFile()), replaceFile(u.tf.tree, filepath.Join(u.tf.rel, ".terragrunt-init-required"), nil))
 }
 
-// varFiles are the root's variable files, relative to the directory that the tool runs in.
-func (w *workdir) varFiles() []string {
-	files := slices.Clone(w.t.Root.VarFiles)
-	for i := 0; w.unit != nil && i < len(files); i++ {
-		files[i], _ = filepath.Rel(w.rel, filepath.Join(w.unit.rel, files[i])) // both are in the worktree
+// varFiles returns the root's variable files, relative to the directory that Terraform runs in.
+func (r *runner) varFiles() []string {
+	files := slices.Clone(r.target.Root.VarFiles)
+	if !r.isUnit() {
+		return files
+	}
+	for i, file := range files {
+		files[i], _ = filepath.Rel(r.rel, filepath.Join(r.wrapper.dir(), file)) // both are in the worktree
 	}
 	return files
 }
@@ -288,13 +330,12 @@ func loadedByTerragrunt(name string) bool {
 
 // underPlannedNames calls restore while the source is where it was in the plan. Its directory
 // is named after absolute paths, which differ between runs in a sandbox without mounts.
-func (w *workdir) underPlannedNames(restore func() error) error {
-	planned := w.handover.Download
-	if w.unit == nil || planned == w.unit.download {
+func (u *unit) underPlannedNames(planned string, restore func() error) error {
+	if u == nil || planned == u.download {
 		return restore()
 	}
-	if err := errors.Join(w.tree.MkdirAll(path.Dir(planned), 0o755), w.tree.Rename(w.unit.download, planned)); err != nil {
+	if err := errors.Join(u.tf.tree.MkdirAll(path.Dir(planned), 0o755), u.tf.tree.Rename(u.download, planned)); err != nil {
 		return err
 	}
-	return errors.Join(restore(), w.tree.Rename(planned, w.unit.download))
+	return errors.Join(restore(), u.tf.tree.Rename(planned, u.download))
 }

@@ -26,7 +26,7 @@ type TextPlan struct {
 	Key    string
 	Reused bool
 
-	driver      *Driver
+	opener      *opener
 	engine      string
 	file        []byte
 	constants   []byte
@@ -55,17 +55,17 @@ func (w *workdir) offerText(ctx context.Context, key string, made madePlan, read
 		return
 	}
 	if readsSecrets {
-		w.log(sink, noTextPlan)
+		w.tf.secrets.log(sink, noTextPlan)
 		return
 	}
 	file, err := os.ReadFile(made.file)
 	if err != nil {
-		w.log(sink, "chant: no text plan: "+w.withoutPaths(err.Error()))
+		w.tf.secrets.log(sink, "chant: no text plan: "+w.tf.withoutPaths(err.Error()))
 		return
 	}
 	receive(&TextPlan{
-		Name: w.t.Member, Key: key, driver: w.d, engine: w.engine, file: file, constants: w.constants(made.json), pins: w.pins, types: w.types,
-		credentials: w.t.Credentials, secrets: slices.Clone(w.secrets), names: names,
+		Name: w.tf.target.Member, Key: key, opener: w.opener, engine: w.tf.engine, file: file, constants: w.tf.constants(made.json), pins: w.providers.pins, types: w.providers.types,
+		credentials: w.tf.target.Credentials, secrets: slices.Clone(w.tf.secrets.values), names: names,
 	}, made.json)
 }
 
@@ -76,10 +76,10 @@ func (w *workdir) offerStoredText(ctx context.Context, key string, sink engine.S
 	receive, wanted := ctx.Value(textPlanKey{}).(TextPlanFunc)
 	switch {
 	case !wanted:
-	case len(w.t.Secrets) > 0:
-		w.log(sink, noTextPlan)
+	case len(w.tf.target.Secrets) > 0:
+		w.tf.secrets.log(sink, noTextPlan)
 	default:
-		receive(&TextPlan{Name: w.t.Member, Key: key, Reused: true}, digest.Value{})
+		receive(&TextPlan{Name: w.tf.target.Member, Key: key, Reused: true}, digest.Value{})
 	}
 }
 
@@ -89,15 +89,15 @@ func (p *TextPlan) Size() int { return len(p.file) }
 // Render runs terraform show in the sandbox and returns its output with known secrets
 // masked. It takes no slot of the pool.
 func (p *TextPlan) Render(ctx context.Context) (string, error) {
-	temp, err := exec.NewTempDir(p.driver.cfg.TempDir, "show")
+	temp, err := exec.NewTempDir(p.opener.host.config.TempDir, "show")
 	if err != nil {
 		return "", fmt.Errorf("rendering the plan of %s: %w", p.Name, err)
 	}
 	defer temp.Remove()
 	dir := temp.Path
-	d := *p.driver
-	d.cfg.Pool = nil
-	w, err := d.openWith(ctx, engine.Target{
+	o := *p.opener
+	o.host = o.host.withoutPool()
+	w, err := o.openWith(ctx, engine.Target{
 		Member: p.Name, Root: project.Root{Name: p.Name, Dir: ".", File: composeDir},
 		ProjectDir: dir, Worktree: dir, RunDir: dir, Credentials: p.credentials,
 	}, p.engine)
@@ -105,11 +105,11 @@ func (p *TextPlan) Render(ctx context.Context) (string, error) {
 		return "", err
 	}
 	defer w.close()
-	w.pins, w.secrets = maps.Clone(p.pins), p.secrets
-	if err := errors.Join(w.installPinned(ctx), w.private.WriteFile(savedPlan, p.file, 0o400), replaceFile(w.tree, "terraform.tfvars.json", p.constants)); err != nil {
+	w.providers.pins, w.tf.secrets.values = maps.Clone(p.pins), p.secrets
+	if err := errors.Join(w.installPinned(ctx), w.tf.private.WriteFile(savedPlan, p.file, 0o400), replaceFile(w.tf.tree, "terraform.tfvars.json", p.constants)); err != nil {
 		return "", fmt.Errorf("rendering the plan of %s: %w", p.Name, err)
 	}
-	res, err := w.succeed(ctx, call{args: []string{"show", "-no-color", filepath.Join(w.scratch, savedPlan)}, proxies: w.savedProxies(ctx, p.types, nil)})
+	res, err := w.tf.succeed(ctx, call{args: []string{"show", "-no-color", filepath.Join(w.tf.scratch, savedPlan)}, proxies: w.providers.savedProxies(ctx, p.types, nil)})
 	if err != nil {
 		return "", err
 	}
@@ -119,18 +119,18 @@ func (p *TextPlan) Render(ctx context.Context) (string, error) {
 // installPinned gives an empty directory the pinned providers. The cache can lack some: it
 // is filled without the backend, so not with those that only the state needs.
 func (w *workdir) installPinned(ctx context.Context) error {
-	defer w.holdCache()()
-	if cached := w.d.cache().Allowed(w.pins); cached.Cover(w.pins) {
-		return w.link(cached)
+	defer w.providers.holdCache()()
+	if cached, complete := w.providers.allCached(); complete {
+		return w.providers.link(cached)
 	}
 	text := []byte("terraform {\n  required_providers {\n")
-	for i, address := range slices.Sorted(maps.Keys(w.pins)) {
-		text = fmt.Appendf(text, "    p%d = { source = %s, version = %s }\n", i, quoteHCL(address), quoteHCL(w.pins[address].Version))
+	for i, address := range slices.Sorted(maps.Keys(w.providers.pins)) {
+		text = fmt.Appendf(text, "    p%d = { source = %s, version = %s }\n", i, quoteHCL(address), quoteHCL(w.providers.pins[address].Version))
 	}
-	if err := replaceFile(w.tree, "providers.tf", append(text, "  }\n}\n"...)); err != nil {
+	if err := replaceFile(w.tf.tree, "providers.tf", append(text, "  }\n}\n"...)); err != nil {
 		return err
 	}
-	return w.runInit(ctx, nil)
+	return w.backend.runInit(ctx, nil)
 }
 
 // WithMemberNames replaces the generated names in the text of a group's plan with its members' names.

@@ -12,7 +12,7 @@ import (
 
 // ReleaseLock runs force-unlock, if the root's state is locked with that ID.
 func (d *Driver) ReleaseLock(ctx context.Context, t engine.Target, id string) error {
-	hold, err := d.holdFile(t.Member)
+	hold, err := d.opener.host.config.holdFile(t.Member)
 	if err != nil {
 		return err
 	}
@@ -26,19 +26,19 @@ func (d *Driver) ReleaseLock(ctx context.Context, t engine.Target, id string) er
 		}
 		defer lock.Unlock()
 	}
-	w, err := d.open(ctx, t)
+	w, err := d.opener.open(ctx, t)
 	if err != nil {
 		return err
 	}
 	defer w.close()
-	w.writesStates = true // the lock of a local state is a file beside it
-	if err := w.init(ctx, nil); err != nil {
+	w.tf.writesStates = true // the lock of a local state is a file beside it
+	if err := w.backend.init(ctx, nil); err != nil {
 		return err
 	}
-	if err := w.checkLock(ctx, id); err != nil {
+	if err := w.locks().checkLock(ctx, id); err != nil {
 		return err
 	}
-	_, err = w.succeed(ctx, call{args: []string{"force-unlock", "-no-color", "-force", "--", id}})
+	_, err = w.tf.succeed(ctx, call{args: []string{"force-unlock", "-no-color", "-force", "--", id}})
 	return err
 }
 
@@ -51,22 +51,22 @@ func lockProbe() call {
 }
 
 // checkLock compares the ID, which the http backend does not. It reads it from the error of lockProbe.
-func (w *workdir) checkLock(ctx context.Context, id string) error {
+func (l locker) checkLock(ctx context.Context, id string) error {
 	probe := lockProbe()
-	res, err := w.run(ctx, probe)
+	res, err := l.tf.run(ctx, probe)
 	switch text := string(res.Stderr); {
 	case err != nil:
 		return err
 	case res.ExitCode == 0:
-		return engine.Tell(fmt.Errorf("the state of root %s is not locked, so nothing was released", w.t.Root.Name))
+		return engine.Tell(fmt.Errorf("the state of root %s is not locked, so nothing was released", l.tf.target.Root.Name))
 	case !says(text, "acquiring the state lock"):
-		return w.failure(probe, res)
+		return l.tf.failure(probe, res)
 	}
 	switch found := lockID.FindSubmatch(res.Stderr); {
 	case found == nil:
-		return w.failure(probe, res)
+		return l.tf.failure(probe, res)
 	case string(found[1]) != id:
-		return engine.Tell(fmt.Errorf("the lock of root %s has another ID, %s, so it was not released; check who holds it", w.t.Root.Name, found[1]))
+		return engine.Tell(fmt.Errorf("the lock of root %s has another ID, %s, so it was not released; check who holds it", l.tf.target.Root.Name, found[1]))
 	}
 	return nil
 }

@@ -19,10 +19,10 @@ import (
 // markRepeatsOfState is markRepeats with the secrets of the stored state, which it reads only if it has to.
 func (w *workdir) markRepeatsOfState(ctx context.Context, outputs map[string]engine.Output) {
 	mayRepeat := func(o engine.Output) bool { return !o.Sensitive && secrets.MayRepeat(o.Value) }
-	if w.live() || !slices.ContainsFunc(slices.Collect(maps.Values(outputs)), mayRepeat) {
+	if w.tf.live() || !slices.ContainsFunc(slices.Collect(maps.Values(outputs)), mayRepeat) {
 		return
 	}
-	state, _ := w.pull(ctx) // some credentials can read only the outputs
+	state, _ := w.backend.pull(ctx) // some credentials can read only the outputs
 	markRepeats(outputs, secrets.InState(state))
 }
 
@@ -74,7 +74,7 @@ func asSecrets(address string, texts []string) []secrets.Secret {
 }
 
 // remoteSecrets returns the secrets in the outputs that a plan has read through terraform_remote_state.
-func (w *workdir) remoteSecrets(ctx context.Context, plan digest.Value) (found []secrets.Secret) {
+func (rr *remoteReader) remoteSecrets(ctx context.Context, plan digest.Value) (found []secrets.Secret) {
 	bySource := map[string][]string{}
 	for _, r := range secrets.Resources(plan.Get("prior_state").Get("values").Get("root_module")) {
 		read := r.Get("values")
@@ -84,9 +84,9 @@ func (w *workdir) remoteSecrets(ctx context.Context, plan digest.Value) (found [
 		address, _ := r.Get("address").Text()
 		source := sourceOf(read)
 		if _, known := bySource[source]; !known {
-			state := w.remoteState(ctx, read)
+			state := rr.remoteState(ctx, read)
 			if state.IsAbsent() {
-				w.warnings = append(w.warnings, warning{address: address, text: "chant could not read which outputs of " + address + " are sensitive. Let the plan credentials read that state."})
+				rr.tf.warnings = append(rr.tf.warnings, warning{address: address, text: "chant could not read which outputs of " + address + " are sensitive. Let the plan credentials read that state."})
 			}
 			bySource[source] = secrets.Copies(secrets.InState(state))(read.Get("outputs"))
 		}
@@ -95,29 +95,34 @@ func (w *workdir) remoteSecrets(ctx context.Context, plan digest.Value) (found [
 	return found
 }
 
-// remoteStates has the states that a root reads, by sourceOf, because several modules may read one.
-type remoteStates map[string]digest.Value
+// remoteReader reads the states behind one root's terraform_remote_state data sources.
+type remoteReader struct {
+	tf *runner
+	// states are cached by sourceOf, because several modules may read one.
+	states map[string]digest.Value
+}
+
+func newRemoteReader(tf *runner) *remoteReader {
+	return &remoteReader{tf: tf, states: map[string]digest.Value{}}
+}
 
 func sourceOf(read digest.Value) string {
 	return digest.ArrayOf(read.Get("backend"), read.Get("config"), read.Get("workspace")).String()
 }
 
 // remoteState returns an absent value if the state cannot be read.
-func (w *workdir) remoteState(ctx context.Context, read digest.Value) digest.Value {
-	if w.remotes == nil {
-		w.remotes = remoteStates{}
-	}
+func (rr *remoteReader) remoteState(ctx context.Context, read digest.Value) digest.Value {
 	source := sourceOf(read)
-	if _, pulled := w.remotes[source]; !pulled {
-		w.remotes[source], _ = w.pullRemote(ctx, read)
+	if _, pulled := rr.states[source]; !pulled {
+		rr.states[source], _ = rr.pullRemote(ctx, read)
 	}
-	return w.remotes[source]
+	return rr.states[source]
 }
 
 // isPlainOutput reports whether a remote state shows that an output is no secret. If its root reads other states,
 // one may have lost its mark on the way.
-func (w *workdir) isPlainOutput(ctx context.Context, read digest.Value, output string) bool {
-	state := w.remoteState(ctx, read)
+func (rr *remoteReader) isPlainOutput(ctx context.Context, read digest.Value, output string) bool {
+	state := rr.remoteState(ctx, read)
 	readsOthers := slices.ContainsFunc(itemsOf(state.Get("resources")), func(r digest.Value) bool { return textAt(r, "type") == "terraform_remote_state" })
 	stored := state.Get("outputs").Get(output)
 	isDefault := stored.IsAbsent() && !read.Get("outputs").Get(output).IsNull()
@@ -128,27 +133,27 @@ func (w *workdir) isPlainOutput(ctx context.Context, read digest.Value, output s
 }
 
 // pullRemote reads the state behind a terraform_remote_state data source, in a directory that has only its backend.
-func (w *workdir) pullRemote(ctx context.Context, read digest.Value) (digest.Value, error) {
+func (rr *remoteReader) pullRemote(ctx context.Context, read digest.Value) (digest.Value, error) {
 	const dir = "remote-state"
 	backend, _ := read.Get("backend").Text()
 	workspace, _ := read.Get("workspace").Text()
-	config := w.withAbsoluteFiles(read.Get("config"))
+	config := rr.withAbsoluteFiles(read.Get("config"))
 	for _, key := range []string{backend, "backend", "terraform"} {
 		config = digest.ObjectOf(map[string]digest.Value{key: config})
 	}
 	file := filepath.Join(dir, "backend.tf.json")
-	if err := errors.Join(w.private.RemoveAll(dir), w.private.Mkdir(dir, 0o755), w.private.WriteFile(file, []byte(config.String()), 0o644), ownAsAround(w.private, dir, file)); err != nil {
+	if err := errors.Join(rr.tf.private.RemoveAll(dir), rr.tf.private.Mkdir(dir, 0o755), rr.tf.private.WriteFile(file, []byte(config.String()), 0o644), ownAsAround(rr.tf.private, dir, file)); err != nil {
 		return digest.Value{}, err
 	}
-	at := filepath.Join(w.scratch, dir)
+	at := filepath.Join(rr.tf.scratch, dir)
 	c := call{exact: true, env: []string{"TF_WORKSPACE=" + cmp.Or(workspace, "default")}}
 	// init fails once it has set up the backend, because it may not install the state's providers.
 	c.args = []string{"-chdir=" + at, "init", "-input=false", "-no-color", "-lock=false", "-plugin-dir=" + at}
-	if _, err := w.run(ctx, c); err != nil {
+	if _, err := rr.tf.run(ctx, c); err != nil {
 		return digest.Value{}, err
 	}
 	c.args = []string{"-chdir=" + at, "state", "pull"}
-	res, err := w.run(ctx, c)
+	res, err := rr.tf.run(ctx, c)
 	if err == nil && res.ExitCode != 0 {
 		err = fmt.Errorf("state pull exited with %d", res.ExitCode)
 	}

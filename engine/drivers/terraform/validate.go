@@ -10,17 +10,17 @@ var _ engine.Validator = (*Driver)(nil)
 
 // Validate implements engine.Validator.
 func (d *Driver) Validate(ctx context.Context, t engine.Target) error {
-	w, err := d.open(ctx, t)
+	w, err := d.opener.open(ctx, t)
 	if err != nil {
 		return err
 	}
 	defer w.close()
-	if err := w.init(ctx, nil); err != nil {
+	if err := w.backend.init(ctx, nil); err != nil {
 		return err
 	}
-	if err := w.unpushed(ctx); err != nil {
+	if err := w.guard().unpushed(ctx); err != nil {
 		return err
 	}
-	_, err = w.succeed(ctx, call{args: []string{"validate", "-no-color"}})
+	_, err = w.tf.succeed(ctx, call{args: []string{"validate", "-no-color"}})
 	return err
 }
