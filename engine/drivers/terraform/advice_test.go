@@ -4,14 +4,15 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfoutput"
 	"github.com/chant-bot/chant/engine/report"
 )
 
 func TestAPlanThatNeedsTargetSaysWhatReplacesIt(t *testing.T) {
 	t.Parallel()
 	for argument, want := range map[string][]string{
-		"for_each = toset([terraform_data.a.id])": {inPlaceOfTarget},
-		"count = length(terraform_data.a.id)":     {inPlaceOfTarget},
+		"for_each = toset([terraform_data.a.id])": {tfoutput.InPlaceOfTarget},
+		"count = length(terraform_data.a.id)":     {tfoutput.InPlaceOfTarget},
 		"count = -1":                              nil,
 	} {
 		t.Run(argument, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
 )
 
 func TestCancelledGroupApplyStoresStatesAndReleasesLocks(t *testing.T) {
@@ -55,7 +56,7 @@ func TestApplyOfKilledServerCanBeInterrupted(t *testing.T) {
 	p := s.plan(d)
 	server := s.startServer(p)
 	await(t, ready)
-	if err := errors.Join(server.Process.Kill(), exec.Interrupt(filepath.Join(p.Target.RunDir, applyDir))); err != nil {
+	if err := errors.Join(server.Process.Kill(), exec.Interrupt(filepath.Join(p.Target.RunDir, layout.ApplyDir))); err != nil {
 		t.Fatal(err)
 	}
 	_ = server.Wait()

@@ -18,6 +18,7 @@ import (
 
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/policy"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
@@ -96,7 +97,7 @@ func conftestByChant(t *testing.T, files map[string]string) string {
 	maps.DeleteFunc(own, func(file, _ string) bool {
 		return !slices.ContainsFunc(check.Paths(), func(p string) bool { return strings.HasPrefix(file+"/", p+"/") })
 	})
-	findings, err := runConftest(check, shellAmong(t, own))
+	findings, err := policy.RunConftest(check, shellAmong(t, own))
 	if err != nil {
 		t.Log(err)
 		return "error"

@@ -15,6 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/unpushed"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -86,7 +88,7 @@ func TestAnApplyOutlivesAKilledServerAndIsRecovered(t *testing.T) {
 	if _, err := d.Apply(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "already used (running)") {
 		t.Errorf("the same plan again gave %v", err)
 	}
-	if d.opener.host.config.Wall.Mounts() { // otherwise runs of one root wait for each other
+	if d.opener.Host.Config.Wall.Mounts() { // otherwise runs of one root wait for each other
 		if _, err := d.Apply(context.Background(), second, nil); !errors.Is(err, exec.ErrRunning) {
 			t.Errorf("a second plan beside the orphan gave %v", err)
 		}
@@ -110,7 +112,7 @@ func TestAnApplyOutlivesAKilledServerAndIsRecovered(t *testing.T) {
 func keepsSavedPlan(t *testing.T, temp string) bool {
 	t.Helper()
 	removeErr := exec.RemoveAbandoned(temp)
-	left, err := filepath.Glob(filepath.Join(temp, "chant-run-*", savedPlan))
+	left, err := filepath.Glob(filepath.Join(temp, "chant-run-*", layout.SavedPlan))
 	if err := errors.Join(removeErr, err); err != nil {
 		t.Fatal(err)
 	}
@@ -148,13 +150,13 @@ func TestWhatAnApplyLeftThatNobodyCameBackToIsKept(t *testing.T) {
 	if err := os.WriteFile(goOn, []byte("\n"), 0); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := exec.AwaitRecovered(t.Context(), filepath.Join(p.Target.RunDir, applyDir)); err != nil {
+	if _, err := exec.AwaitRecovered(t.Context(), filepath.Join(p.Target.RunDir, layout.ApplyDir)); err != nil {
 		t.Fatal(err)
 	}
 	all := &known{}
 	again.RunDir, again.Keeper = shortDir(t), all
 	_, err := d.Plan(t.Context(), again, nil)
-	kept := filesIn(t, d.opener.store().keptDir())
+	kept := filesIn(t, d.opener.Store().KeptDir())
 	if len(kept) != 1 || err == nil || !strings.Contains(err.Error(), kept[0]) || len(all.kept) != 1 {
 		t.Fatalf("planned: %v; kept are %v, others know of %v", err, kept, all.kept)
 	}
@@ -167,7 +169,7 @@ func TestWhatAnApplyLeftThatNobodyCameBackToIsKept(t *testing.T) {
 	if p, err := d.Plan(t.Context(), again, nil); err != nil || !p.NoChanges {
 		t.Errorf("after it was pushed: %v, %v", entries(p), err)
 	}
-	if left := append(filesIn(t, d.opener.store().keptDir()), filesIn(t, d.opener.store().begunDir())...); len(left) > 0 {
+	if left := append(filesIn(t, d.opener.Store().KeptDir()), filesIn(t, d.opener.Store().BegunDir())...); len(left) > 0 {
 		t.Errorf("left are %v", left)
 	}
 }
@@ -178,16 +180,16 @@ func TestAnApplyWhoseSupervisorDiedIsUnknownAndNeverRepeated(t *testing.T) {
 	d := s.driver()
 	p := s.plan(d)
 	// What a power loss leaves of an apply that had started.
-	dir := filepath.Join(p.Target.RunDir, applyDir)
+	dir := filepath.Join(p.Target.RunDir, layout.ApplyDir)
 	s.write(dir, map[string]string{"lock": "", "child.lock": "", "started": ""})
 	// Its backend took no state before that: what it made is known to this file alone.
-	s.write(p.Target.RunDir, map[string]string{ranFile: `{"worktree":"` + s.checkout + `","dir":"roots/net"}`})
-	s.write(s.checkout, map[string]string{"roots/net/" + erroredFile: `{"version":4,"serial":1,"lineage":"l","resources":[{}]}`})
+	s.write(p.Target.RunDir, map[string]string{unpushed.RanFile: `{"worktree":"` + s.checkout + `","dir":"roots/net"}`})
+	s.write(s.checkout, map[string]string{"roots/net/" + layout.ErroredFile: `{"version":4,"serial":1,"lineage":"l","resources":[{}]}`})
 	out, found, err := d.Recover(context.Background(), p)
 	if err != nil || !found || !out.Unknown {
 		t.Errorf("recovered %+v, %v, %v", out, found, err)
 	}
-	if kept := filesIn(t, d.opener.store().keptDir()); len(kept) != 1 || !strings.Contains(out.Error, kept[0]) {
+	if kept := filesIn(t, d.opener.Store().KeptDir()); len(kept) != 1 || !strings.Contains(out.Error, kept[0]) {
 		t.Errorf("kept is %v, and the outcome is %q", kept, out.Error)
 	}
 	if _, err := d.Apply(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "already used (unknown)") {

@@ -1,9 +1,17 @@
 package terraform
 
+import (
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
+)
+
 // CredentialSecrets returns the values among KEY=VALUE pairs that logs and errors must mask.
 // Drivers of other step kinds get the same credentials and follow the same rules.
-func CredentialSecrets(pairs []string) []string { return textSecrets(pairs) }
+func CredentialSecrets(pairs []string) []string { return secrets.ForLogs(pairs) }
 
 // CredentialPaths returns the existing paths that a variable names, which a sandboxed
 // program must be able to read.
-func CredentialPaths(key, value string) []string { return namedPaths(key, value) }
+func CredentialPaths(key, value string) []string { return sandbox.NamedPaths(key, value) }
+
+// SecretForms returns the encodings of a secret that a plan's copies are recognised in, or nil for a short one.
+func SecretForms(secret string) []string { return secrets.Forms(secret) }

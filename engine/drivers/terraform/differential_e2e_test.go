@@ -14,23 +14,25 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/installer"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfjson"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 // proxying returns a driver that uses the proxy for schemas of any size.
 func (s *site) proxying(mirror string, change ...func(*Config)) *Driver {
 	d := s.driver(append(change, func(c *Config) { c.Mirror, c.CacheDir = mirror, shortDir(s.t) })...)
-	d.opener.providers.smallSchema = 0
+	d.opener.Providers.SmallSchema = 0
 	return d
 }
 
 // bothWays plans without and then with the proxy, and requires equal results. It returns the
 // types that the proxies had.
-func (s *site) bothWays(d *Driver, plan func(context.Context) (digest.Digest, error)) usedTypes {
+func (s *site) bothWays(d *Driver, plan func(context.Context) (digest.Digest, error)) installer.UsedTypes {
 	s.t.Helper()
 	var results []map[string][]string
 	var shown *TextPlan
-	for _, d.opener.providers.noSchemaCache = range []bool{true, false} {
+	for _, d.opener.Providers.NoSchemaCache = range []bool{true, false} {
 		result := map[string][]string{}
 		sum, err := plan(WithTextPlans(s.t.Context(), func(p *TextPlan, json digest.Value) {
 			for _, key := range json.Keys() {
@@ -38,13 +40,13 @@ func (s *site) bothWays(d *Driver, plan func(context.Context) (digest.Digest, er
 			}
 			// Terraform lists these in random order.
 			result["timestamp"], result["relevant_attributes"], shown = nil, nil, p
-			for _, a := range itemsOf(json.Get("relevant_attributes")) {
+			for _, a := range tfjson.Items(json.Get("relevant_attributes")) {
 				result["relevant_attributes"] = append(result["relevant_attributes"], a.String())
 			}
 			slices.Sort(result["relevant_attributes"])
 		}))
-		if err != nil || len(result) == 0 || (len(shown.types) == 0) != d.opener.providers.noSchemaCache {
-			s.t.Fatalf("with NoSchemaCache %t: %v\n%s", d.opener.providers.noSchemaCache, err, s.lines.text())
+		if err != nil || len(result) == 0 || (len(shown.Types) == 0) != d.opener.Providers.NoSchemaCache {
+			s.t.Fatalf("with NoSchemaCache %t: %v\n%s", d.opener.Providers.NoSchemaCache, err, s.lines.text())
 		}
 		text, err := shown.Render(s.t.Context())
 		if err != nil {
@@ -56,10 +58,10 @@ func (s *site) bothWays(d *Driver, plan func(context.Context) (digest.Digest, er
 	if diff := cmp.Diff(results[0], results[1]); diff != "" {
 		s.t.Errorf("the proxy changed the plan:\n%s", diff)
 	}
-	return shown.types
+	return shown.Types
 }
 
-func (s *site) rootBothWays(d *Driver) (p engine.Planned, types usedTypes) {
+func (s *site) rootBothWays(d *Driver) (p engine.Planned, types installer.UsedTypes) {
 	s.t.Helper()
 	types = s.bothWays(d, func(ctx context.Context) (sum digest.Digest, err error) {
 		s.target.RunDir = shortDir(s.t)
@@ -138,7 +140,7 @@ import {
 }`,
 	})
 	p, types := s.rootBothWays(d)
-	installed, _ := os.ReadDir(filepath.Join(d.opener.host.config.Mirror, "registry.terraform.io", "hashicorp"))
+	installed, _ := os.ReadDir(filepath.Join(d.opener.Host.Config.Mirror, "registry.terraform.io", "hashicorp"))
 	aws := slices.Concat(types["registry.terraform.io/hashicorp/aws"], types["registry.opentofu.org/hashicorp/aws"])
 	if len(types) != len(installed) || strings.Join(aws, " ") != "aws_cloudwatch_log_group aws_partition aws_sns_topic" {
 		t.Errorf("of the providers %v, the proxies had %v", installed, types)

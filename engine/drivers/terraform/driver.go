@@ -1,30 +1,35 @@
-// Package terraform plans, applies and reads Terraform roots with the
-// terraform and tofu programs. Every run of them goes through a wall, a built
-// environment and a pool; an apply runs under a supervisor. The package may
-// start no process but through drivers/exec, and decides nothing about
+// Package terraform plans, applies and reads Terraform roots with the terraform and tofu programs. Every command
+// runs in a sandbox, and an apply runs under a supervisor that outlives chant. The package decides nothing about
 // approvals.
 //
+// It implements the engine's interfaces with its internal packages. Read them in this order:
+//
+//   - sandbox runs one command.
+//   - installer, backends, planner, statelock, hooks, policy and terragrunt each do one job with it.
+//   - workdir combines those to plan or apply one root, and group to plan or apply several.
+//
 // Under bubblewrap, roots share one read-only checkout, and each gets copies of the directories that it
-// may write (own.go). Full copies are slow in a large repository, an overlay needs privileges that
+// may write (see [Driver.Own]). Full copies are slow in a large repository, an overlay needs privileges that
 // containers often lack, and hard links would show one root's writes to the others.
 package terraform
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
 	osexec "os/exec"
 	"path/filepath"
-	"strings"
-	"sync"
 	"time"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/installer"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/providers"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/proxy"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/versions"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/workdir"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
@@ -95,13 +100,14 @@ type Config struct {
 // is safe for concurrent use; its targets in one directory wait for each other.
 // Two drivers need two worktrees.
 type Driver struct {
-	opener *opener
+	opener *workdir.Opener
 }
 
 var (
 	_ engine.Planner      = (*Driver)(nil)
 	_ engine.Applier      = (*Driver)(nil)
 	_ engine.OutputReader = (*Driver)(nil)
+	_ engine.StateChecker = (*Driver)(nil)
 )
 
 // New checks the configuration and finds the binary. It runs nothing.
@@ -128,11 +134,11 @@ func New(cfg Config) (*Driver, error) {
 		}
 	}
 	binaries := versions.New(versions.Config{Default: cfg.Binary, Dirs: cfg.BinaryDirs, DownloadDir: cfg.DownloadDir, Mirror: cfg.DownloadMirror})
-	return &Driver{opener: &opener{host: newHost(cfg.sandbox(), binaries), providers: cfg.installer(), planner: planner}}, nil
+	return &Driver{opener: &workdir.Opener{Host: sandbox.NewHost(cfg.sandbox(), binaries), Providers: cfg.installer(), Planner: planner}}, nil
 }
 
-func (c Config) sandbox() *sandboxConfig {
-	return &sandboxConfig{
+func (c Config) sandbox() *sandbox.Config {
+	return &sandbox.Config{
 		Wall: c.Wall, Pool: c.Pool, Limits: c.Limits,
 		Scope: c.Scope, ProjectBinary: c.ProjectBinary,
 		StateDir: c.StateDir, TempDir: c.TempDir, CacheDir: c.CacheDir, Mirror: c.Mirror,
@@ -142,11 +148,11 @@ func (c Config) sandbox() *sandboxConfig {
 	}
 }
 
-func (c Config) installer() installerConfig {
-	return installerConfig{
-		cache:      providers.Cache{Dir: c.CacheDir, Mirror: c.Mirror, Top: c.AllCaches},
-		peerCaches: c.PeerCaches, cacheLimit: c.CacheLimit,
-		noSchemaCache: c.NoSchemaCache, smallSchema: defaultSmallSchema,
+func (c Config) installer() installer.Config {
+	return installer.Config{
+		Cache:      providers.Cache{Dir: c.CacheDir, Mirror: c.Mirror, Top: c.AllCaches},
+		PeerCaches: c.PeerCaches, CacheLimit: c.CacheLimit,
+		NoSchemaCache: c.NoSchemaCache, SmallSchema: installer.DefaultSmallSchema,
 	}
 }
 
@@ -173,60 +179,12 @@ func Find(name string) (binary, planner string, err error) {
 	return binary, planner, nil
 }
 
-// keyedLock is a mutex per key, waited for together with a context.
-type keyedLock struct {
-	mu   sync.Mutex
-	held map[string]chan struct{}
-}
+// ProxyMain serves a provider's cached schema if this process was started for that, and then exits.
+// The driver starts its own program as that proxy, so main and TestMain must call this first.
+func ProxyMain(args []string) { proxy.Main(args) }
 
-func (l *keyedLock) lock(ctx context.Context, key string) (unlock func(), err error) {
-	for {
-		l.mu.Lock()
-		busy, taken := l.held[key]
-		if !taken {
-			mine := make(chan struct{})
-			if l.held == nil {
-				l.held = make(map[string]chan struct{})
-			}
-			l.held[key] = mine
-			l.mu.Unlock()
-			return func() {
-				l.mu.Lock()
-				delete(l.held, key)
-				l.mu.Unlock()
-				close(mine)
-			}, nil
-		}
-		l.mu.Unlock()
-		select {
-		case <-busy:
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
-		}
-	}
-}
-
-// refusedKeys would change what the tool does behind our back; names ending in
-// "*" are prefixes.
-var refusedKeys = [...]string{
-	"TF_CLI_ARGS*", "TF_REATTACH_PROVIDERS", "TF_CLI_CONFIG_FILE", "TERRAFORM_CONFIG", "TF_DATA_DIR", "TF_WORKSPACE",
-	"TF_PLUGIN_CACHE*", "TF_INPUT", "TF_IN_AUTOMATION", "TF_LOG*", "TF_TEMP_LOG_PATH", "TF_FORK", "PATH", "HOME", "TMPDIR", "LD_*",
-}
-
-// checkPairs refuses environment pairs that are malformed or set by us alone.
-// It names keys only: values may be secrets.
-func checkPairs(pairs []string) error {
-	for _, pair := range pairs {
-		key, _, ok := strings.Cut(pair, "=")
-		if !ok || key == "" {
-			return errors.New("an environment entry is not KEY=VALUE")
-		}
-		for _, refused := range refusedKeys {
-			prefix, wild := strings.CutSuffix(refused, "*")
-			if key == refused || wild && strings.HasPrefix(key, prefix) {
-				return fmt.Errorf("%s can't be set for terraform runs; remove it from the configured credentials and environment", key)
-			}
-		}
-	}
-	return nil
+// WithPrograms gives another sandboxed command the programs that Terraform has. It returns the command's
+// environment, and the files to show.
+func (c Config) WithPrograms(env []string) (_, readable []string) {
+	return c.sandbox().WithPrograms(env)
 }

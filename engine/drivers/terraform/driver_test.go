@@ -12,6 +12,9 @@ import (
 
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/safefile"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
 )
 
 const netRoot = backend + `
@@ -43,7 +46,7 @@ func TestPlanApplyAndReadBack(t *testing.T) {
 	if name := filepath.Base(binary); p.Engine != name+" "+version || p.Part.Member.Planner != name || p.Part.Member.PlanDigest == nil {
 		t.Errorf("engine %q, member %+v", p.Engine, p.Part.Member)
 	}
-	if info, err := os.Stat(p.File); err != nil || info.Mode().Perm()&0o222 != 0 || within(s.checkout, p.File) {
+	if info, err := os.Stat(p.File); err != nil || info.Mode().Perm()&0o222 != 0 || safefile.Within(s.checkout, p.File) {
 		t.Errorf("the saved plan %s: %v, %v", p.File, info, err)
 	}
 
@@ -220,13 +223,13 @@ func TestAPlanThatIsNoPlainFileIsRefused(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := put(filepath.Join(from.Name(), savedPlan)); err != nil {
+		if err := put(filepath.Join(from.Name(), layout.SavedPlan)); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := takeFile(from, savedPlan, to, planFile); err == nil {
+		if _, err := safefile.Take(from, layout.SavedPlan, to, layout.PlanFile); err == nil {
 			t.Errorf("%s was taken for a saved plan", name)
 		}
-		if _, err := to.Stat(planFile); err == nil {
+		if _, err := to.Stat(layout.PlanFile); err == nil {
 			t.Errorf("%s was copied", name)
 		}
 	}
@@ -313,11 +316,11 @@ func TestTheToolIsRunNoMoreOftenThanNeeded(t *testing.T) {
 	for line := range strings.Lines(string(data)) {
 		fields := strings.Fields(line)
 		for i, f := range fields {
-			if strings.HasPrefix(f, "-out=") || strings.HasPrefix(f, "-lock") || strings.HasSuffix(f, planFile) {
+			if strings.HasPrefix(f, "-out=") || strings.HasPrefix(f, "-lock") || strings.HasSuffix(f, layout.PlanFile) {
 				fields[i] = ""
 			}
-			if strings.HasSuffix(f, "/"+stepVariables) {
-				fields[i] = "-var-file=" + stepVariables
+			if strings.HasSuffix(f, "/"+sandbox.StepVariables) {
+				fields[i] = "-var-file=" + sandbox.StepVariables
 			}
 		}
 		got = append(got, strings.Join(strings.Fields(strings.Join(fields, " ")), " "))

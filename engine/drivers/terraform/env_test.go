@@ -8,6 +8,9 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
 )
 
 func TestNothingOfTheMachineReachesTheTool(t *testing.T) {
@@ -77,19 +80,19 @@ resource "terraform_data" "d" {
 			t.Errorf("the token is in %q", text)
 		}
 	}
-	for _, file := range filesIn(t, filepath.Join(p.Target.RunDir, applyDir)) {
+	for _, file := range filesIn(t, filepath.Join(p.Target.RunDir, layout.ApplyDir)) {
 		if data, _ := os.ReadFile(file); strings.Contains(string(data), token) {
 			t.Errorf("the token is in %s", file)
 		}
 	}
-	if files := filesIn(t, filepath.Join(p.Target.RunDir, applyDir)); len(files) == 0 {
+	if files := filesIn(t, filepath.Join(p.Target.RunDir, layout.ApplyDir)); len(files) == 0 {
 		t.Error("the supervisor left no files")
 	}
 }
 
 func TestRegionsAndPathsAreNotMaskedInDocuments(t *testing.T) {
 	t.Parallel()
-	got := documentSecrets([]string{"AWS_REGION=eu-central-1-long", "AWS_SECRET_ACCESS_KEY=abcdefghijklmnop", "SHORT=abc", "GOOGLE_APPLICATION_CREDENTIALS=/run/secrets/google.json"})
+	got := secrets.ForDocuments([]string{"AWS_REGION=eu-central-1-long", "AWS_SECRET_ACCESS_KEY=abcdefghijklmnop", "SHORT=abc", "GOOGLE_APPLICATION_CREDENTIALS=/run/secrets/google.json"})
 	if diff := cmp.Diff([]string{"abcdefghijklmnop"}, got); diff != "" {
 		t.Error(diff)
 	}

@@ -17,8 +17,11 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
-	"github.com/chant-bot/chant/engine/drivers/exec"
-	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/group"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfjson"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfoutput"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/unpushed"
 )
 
 // stateServer is a backend of the kind http that takes no state while it is broken.
@@ -85,8 +88,8 @@ func TestAStateThatItsBackendDoesNotTakeIsKept(t *testing.T) {
 			server := httptest.NewServer(backend)
 			t.Cleanup(server.Close)
 			s := newSite(t, map[string]string{
-				"roots/net/main.tf":        strings.Replace(netRoot, `"local"`, `"http"`, 1),
-				"roots/net/" + erroredFile: "somebody committed this",
+				"roots/net/main.tf":               strings.Replace(netRoot, `"local"`, `"http"`, 1),
+				"roots/net/" + layout.ErroredFile: "somebody committed this",
 			})
 			s.target.Root.BackendConfig = map[string]string{"address": server.URL}
 			all := &known{}
@@ -99,17 +102,17 @@ func TestAStateThatItsBackendDoesNotTakeIsKept(t *testing.T) {
 				t.Fatal(err)
 			}
 			if recovered { // as the next server finds it, in another checkout
-				if err := os.RemoveAll(d.opener.store().keptDir()); err != nil {
+				if err := os.RemoveAll(d.opener.Store().KeptDir()); err != nil {
 					t.Fatal(err)
 				}
 				p.Target.Worktree = shortDir(t)
 				p.Target.ProjectDir = p.Target.Worktree
-				s.write(p.Target.Worktree, map[string]string{"roots/net/main.tf": "", "roots/net/" + erroredFile: "somebody committed this"})
+				s.write(p.Target.Worktree, map[string]string{"roots/net/main.tf": "", "roots/net/" + layout.ErroredFile: "somebody committed this"})
 				if out, _, err = d.Recover(context.Background(), p); err != nil {
 					t.Fatal(err)
 				}
 			}
-			kept := filesIn(t, d.opener.store().keptDir())
+			kept := filesIn(t, d.opener.Store().KeptDir())
 			if len(kept) != 1 || !strings.Contains(out.Error, kept[0]) || out.Fault != nil {
 				t.Fatalf("kept are %v, and the outcome is %q, %v", kept, out.Error, out.Fault)
 			}
@@ -137,12 +140,12 @@ func TestAStateThatItsBackendDoesNotTakeIsKept(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			lineage := textAt(s.decode(string(state)), "lineage")
+			lineage := tfjson.TextAt(s.decode(string(state)), "lineage")
 			backend.set(false, []byte(strings.Replace(string(state), lineage, "another", 1))) // as a person pushes a first state
-			if p := s.replan(d); !p.NoChanges || len(filesIn(t, d.opener.store().keptDir())) > 0 {
-				t.Errorf("after it was pushed there is %v to do, and kept is %v", entries(p), filesIn(t, d.opener.store().keptDir()))
+			if p := s.replan(d); !p.NoChanges || len(filesIn(t, d.opener.Store().KeptDir())) > 0 {
+				t.Errorf("after it was pushed there is %v to do, and kept is %v", entries(p), filesIn(t, d.opener.Store().KeptDir()))
 			}
-			if left := filesIn(t, d.opener.store().begunDir()); len(left) > 0 {
+			if left := filesIn(t, d.opener.Store().BegunDir()); len(left) > 0 {
 				t.Errorf("an apply that was seen to end is still noted: %v", left)
 			}
 			if diff := cmp.Diff(all.kept, all.stored); diff != "" {
@@ -176,7 +179,7 @@ func TestAKeptStateIsDealtWithWhereOthersKnow(t *testing.T) {
 			s := newSite(t, map[string]string{"roots/net/main.tf": "terraform {\n  backend \"local\" {}\n}\n"})
 			s.target.Vars, s.target.Keeper = nil, &tt.all
 			d := s.driver()
-			if _, err := d.opener.store().keepState(s.target, "local:"+s.target.Root.BackendConfig["path"], id, s.decode(tt.state)); err != nil {
+			if _, err := d.opener.Store().KeepState(s.target, "local:"+s.target.Root.BackendConfig["path"], id, s.decode(tt.state)); err != nil {
 				t.Fatal(err)
 			}
 			_, err := d.Plan(t.Context(), s.target, nil)
@@ -190,7 +193,7 @@ func TestAKeptStateIsDealtWithWhereOthersKnow(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := [...]int{len(tt.all.kept), len(tt.all.stored), len(filesIn(t, d.opener.store().keptDir())), len(asides)}
+			got := [...]int{len(tt.all.kept), len(tt.all.stored), len(filesIn(t, d.opener.Store().KeptDir())), len(asides)}
 			if want := [...]int{tt.kept, tt.stored, tt.files, tt.asides}; got != want {
 				t.Errorf("kept, stored, files and put aside are %v, want %v", got, want)
 			}
@@ -224,7 +227,7 @@ func TestAKeptStateIsOfOneRoot(t *testing.T) {
 			all := &known{}
 			s.target.Vars, s.target.Keeper = nil, all
 			place := "local:" + s.target.Root.BackendConfig["path"]
-			if _, err := s.driver().opener.store().keepState(s.target, place, "0123456789ab", s.decode(tt.state)); err != nil {
+			if _, err := s.driver().opener.Store().KeepState(s.target, place, "0123456789ab", s.decode(tt.state)); err != nil {
 				t.Fatal(err)
 			}
 			s.target.ProjectDir = filepath.Join(s.checkout, tt.project)
@@ -251,8 +254,8 @@ func TestAStateThatCantBeKeptIsKnownToOthers(t *testing.T) {
 		errored map[string]string
 		printed bool
 	}{
-		"no file can be made":       {way: "kept", errored: map[string]string{"roots/net/" + erroredFile: `{"serial":1,"lineage":"l","resources":[]}`}},
-		"half of it was written":    {way: "other", errored: map[string]string{"roots/net/" + erroredFile: `{"serial":`}},
+		"no file can be made":       {way: "kept", errored: map[string]string{"roots/net/" + layout.ErroredFile: `{"serial":1,"lineage":"l","resources":[]}`}},
+		"half of it was written":    {way: "other", errored: map[string]string{"roots/net/" + layout.ErroredFile: `{"serial":`}},
 		"the tool wrote it nowhere": {way: "other", printed: true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -260,12 +263,12 @@ func TestAStateThatCantBeKeptIsKnownToOthers(t *testing.T) {
 			s := newSite(t, map[string]string{"roots/net/main.tf": netRoot})
 			all, d := &known{}, s.driver()
 			s.target.Keeper = all
-			s.write(s.target.RunDir, map[string]string{ranFile: `{"worktree":"` + s.checkout + `","dir":"roots/net","state":"there","kept":"0123456789ab"}`})
+			s.write(s.target.RunDir, map[string]string{unpushed.RanFile: `{"worktree":"` + s.checkout + `","dir":"roots/net","state":"there","kept":"0123456789ab"}`})
 			s.write(s.checkout, tt.errored)
-			s.write(d.opener.host.config.StateDir, map[string]string{tt.way: "in the way"})
+			s.write(d.opener.Host.Config.StateDir, map[string]string{tt.way: "in the way"})
 			var out engine.Outcome
-			d.opener.store().keepErrored(t.Context(), s.target, tt.printed, &out)
-			want := filepath.Join(s.checkout, "roots/net", erroredFile)
+			d.opener.Store().KeepErrored(t.Context(), s.target, tt.printed, &out)
+			want := filepath.Join(s.checkout, "roots/net", layout.ErroredFile)
 			if out.Fault == nil || !slices.Equal(all.kept, []string{"0123456789ab"}) || !slices.Equal(all.files, []string{want}) || !strings.Contains(out.Error, "chant unlock 0123456789ab") {
 				t.Errorf("%+v, others know of %v in %v", out, all.kept, all.files)
 			}
@@ -280,7 +283,7 @@ func TestWhatAnApplyCouldWriteNowhereIsNotMadeAgain(t *testing.T) {
 	backend := &stateServer{}
 	server := httptest.NewServer(backend)
 	t.Cleanup(server.Close)
-	root := strings.Replace(failing("mkdir "+erroredFile), `"local"`, `"http"`, 1)
+	root := strings.Replace(failing("mkdir "+layout.ErroredFile), `"local"`, `"http"`, 1)
 	s := newSite(t, map[string]string{"roots/net/main.tf": root})
 	s.target.Root.BackendConfig = map[string]string{"address": server.URL}
 	s.target.Vars = map[string]digest.Value{"net": digest.StringOf("x"), "names": s.decode(`["a"]`)}
@@ -293,7 +296,7 @@ func TestWhatAnApplyCouldWriteNowhereIsNotMadeAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(all.kept) != 1 || !strings.Contains(out.Error, stateLeftOut) || !strings.Contains(out.Error, "chant unlock "+all.kept[0]) {
+	if len(all.kept) != 1 || !strings.Contains(out.Error, tfoutput.StateLeftOut) || !strings.Contains(out.Error, "chant unlock "+all.kept[0]) {
 		t.Fatalf("others know of %v, and people are told %q, %v", all.kept, out.Error, out.Fault)
 	}
 	backend.set(false, nil)
@@ -314,48 +317,33 @@ func TestAKeptStateThatIsEncryptedIsNotTakenForOneWithoutResources(t *testing.T)
 	t.Parallel()
 	s := newSite(t, map[string]string{"roots/net/main.tf": netRoot})
 	d := s.driver()
-	kept, err := d.opener.store().keepState(s.target, "elsewhere", "", s.decode(`{"serial":2,"lineage":"l","meta":{},"encrypted_data":"Wfn0","encryption_version":"v0"}`))
+	kept, err := d.opener.Store().KeepState(s.target, "elsewhere", "", s.decode(`{"serial":2,"lineage":"l","meta":{},"encrypted_data":"Wfn0","encryption_version":"v0"}`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := d.Plan(t.Context(), s.target, nil); err == nil || !strings.Contains(err.Error(), kept) || !strings.Contains(err.Error(), "remove it after you push it") {
 		t.Errorf("it was planned without what it made: %v", err)
 	}
-	if files := filesIn(t, d.opener.store().keptDir()); len(files) != 1 {
+	if files := filesIn(t, d.opener.Store().KeptDir()); len(files) != 1 {
 		t.Errorf("kept is %v", files)
-	}
-}
-
-// A backend that gives nobody its lock is held by nobody, and is freed by nobody.
-func TestOnlyALockThatSomebodyHoldsIsSaidToBeHeld(t *testing.T) {
-	t.Parallel()
-	tf := &runner{cfg: &sandboxConfig{}, secrets: &secretSet{}, planner: "terraform", target: engine.Target{Root: project.Root{Name: "net"}}}
-	for said, want := range map[string]bool{
-		"Error: Error acquiring the state lock\n\nError message: AccessDenied: not allowed":          false,
-		"Error: Error acquiring the state lock\n\nError message: locked\nLock Info:\n  ID:        1": true,
-	} {
-		err := tf.failure(call{args: []string{"plan"}}, exec.Result{ExitCode: 1, Stderr: []byte(said)})
-		if got := strings.Contains(err.Error(), "force-unlock"); got != want {
-			t.Errorf("%q is told as %q", said, err)
-		}
 	}
 }
 
 // An apply that failed and stored its state leaves nothing, whatever the checkout holds.
 func TestAFailedApplyWhoseStateIsStoredKeepsNothing(t *testing.T) {
 	t.Parallel()
-	s := newSite(t, map[string]string{"roots/net/main.tf": failing("exit 1"), "roots/net/" + erroredFile: `{"version":4}`})
+	s := newSite(t, map[string]string{"roots/net/main.tf": failing("exit 1"), "roots/net/" + layout.ErroredFile: `{"version":4}`})
 	s.target.Vars = map[string]digest.Value{"net": digest.StringOf("x"), "names": s.decode(`["a"]`)}
 	d := s.driver()
 	out, err := d.Apply(t.Context(), s.plan(d), s.lines.add)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.MkdirAll(d.opener.store().keptDir(), 0o700); err != nil {
+	if err := os.MkdirAll(d.opener.Store().KeptDir(), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if out.Error == "" || len(filesIn(t, d.opener.store().keptDir())) > 0 {
-		t.Errorf("%+v, kept is %v", out, filesIn(t, d.opener.store().keptDir()))
+	if out.Error == "" || len(filesIn(t, d.opener.Store().KeptDir())) > 0 {
+		t.Errorf("%+v, kept is %v", out, filesIn(t, d.opener.Store().KeptDir()))
 	}
 }
 
@@ -366,7 +354,7 @@ func killedOnceApplied(t *testing.T) (s *site, g *Grouper, p engine.PlannedGroup
 	s = newSite(t, groupRoots())
 	g = s.grouper()
 	p = s.planGroup(g, s.netAndApp())
-	killed(t, s.groupServer(p, stepApplied, 0))
+	killed(t, s.groupServer(p, group.StepApplied, 0))
 	return s, g, p, filepath.Join(p.Target.RunDir, "state", "terraform.tfstate")
 }
 
@@ -379,7 +367,7 @@ func TestAJoinedStateThatWasWrittenBesideItsPlaceIsGivenBack(t *testing.T) {
 		err = os.WriteFile(joined, nil, 0o600)
 	}
 	if err == nil {
-		err = os.WriteFile(filepath.Join(s.checkout, composeDir, p.Target.Group, erroredFile), made, 0o600)
+		err = os.WriteFile(filepath.Join(s.checkout, layout.ComposeDir, p.Target.Group, layout.ErroredFile), made, 0o600)
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -398,51 +386,7 @@ func TestAJoinedStateThatWasWrittenBesideItsPlaceIsGivenBack(t *testing.T) {
 		t.Fatalf("recovered %s: %+v, %v, %v", statuses(out), out, found, err)
 	}
 	s.placed(map[string]string{"net": "net", "app": "app"})
-	if _, err := os.Stat(filepath.Join(p.Target.RunDir, erroredFile)); !os.IsNotExist(err) {
+	if _, err := os.Stat(filepath.Join(p.Target.RunDir, layout.ErroredFile)); !os.IsNotExist(err) {
 		t.Errorf("the state is left in the run directory: %v", err)
-	}
-}
-
-// What the tool can write nowhere it prints, with all secrets of the root.
-func TestAStateThatIsPrintedIsShownToNobody(t *testing.T) {
-	t.Parallel()
-	const said = "Error: x\n{\n  \"version\": 4,\n  \"outputs\": {\n    \"secret\": \"hunter2\"\n  }\n}\nError: y\n{\n  \"code\": 403\n}\n{\nend\n"
-	const want = "Error: x\n" + stateLeftOut + "\nError: y\n{\n  \"code\": 403\n}\n{\nend\n"
-	if got := string(withoutState([]byte(said))); got != want {
-		t.Errorf("got %q, want %q", got, want)
-	}
-}
-
-// tofu prints it in one line, which comes in pieces where it is long.
-func TestAStateThatIsPrintedInOneLineIsShownToNobody(t *testing.T) {
-	t.Parallel()
-	const begins = `{"version":4,"serial":1,"lineage":"l","outputs":{"secret":"hunter2"},`
-	long := begins + strings.Repeat("x", exec.MaxLine)
-	var got []string
-	show := shownLines(func(line string) { got = append(got, line) })
-	for _, line := range []string{"Error: x", long, strings.Repeat("hunter2", exec.MaxLine), "hunter2}", "{", begins + "}", `{"code":403}`} {
-		show("stderr", line)
-	}
-	want := []string{"Error: x", stateLeftOut, "{", stateLeftOut, `{"code":403}`}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("(-want +got):\n%s", diff)
-	}
-	if text := string(withoutState([]byte("Error: x\n" + long + "hunter2}\nhow to go on\n"))); strings.Contains(text, "hunter2") || !strings.HasPrefix(text, "Error: x\n"+stateLeftOut+"\n") {
-		t.Errorf("people are shown %q", text)
-	}
-}
-
-// The lines of the other stream may come at any place of it.
-func TestAStateThatIsPrintedIsNotShownBetweenOtherLines(t *testing.T) {
-	t.Parallel()
-	var got []string
-	show := shownLines(func(line string) { got = append(got, line) })
-	for _, line := range []string{"{", `  "version": 4,`, `  "secret": "hunter2"`, `  "more": "hunter3"`, "}", "Error: y"} {
-		show("stderr", line)
-		show("stdout", "}")
-	}
-	want := []string{"}", stateLeftOut, "}", "}", "}", "}", "Error: y", "}"}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Errorf("(-want +got):\n%s", diff)
 	}
 }

@@ -9,6 +9,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfoutput"
 )
 
 func wantAll(t *testing.T, text string, parts ...string) {
@@ -170,7 +172,7 @@ func TestCredentialsNameFilesButNotTheServers(t *testing.T) {
 		{"SSL_CERT_DIR", dir}:  {dir},
 		{"TF_VAR_prefix", dir}: {},
 	} {
-		if diff := cmp.Diff(want, namedPaths(pair[0], pair[1])); diff != "" {
+		if diff := cmp.Diff(want, sandbox.NamedPaths(pair[0], pair[1])); diff != "" {
 			t.Errorf("%s: %s", pair[0], diff)
 		}
 	}
@@ -225,7 +227,7 @@ func TestRootsRunTheirOwnVersion(t *testing.T) {
 	p := s.plan(driverOf(g))
 	p.Target.Root.Version = "" // the plan decides
 	s.apply(driverOf(g), p)
-	if runs, _ := os.ReadFile(log); p.Engine != planner+" 1.9.99" || oneLine(string(runs)) != "init plan show apply output" {
+	if runs, _ := os.ReadFile(log); p.Engine != planner+" 1.9.99" || tfoutput.OneLine(string(runs)) != "init plan show apply output" {
 		t.Errorf("engine %q ran %q", p.Engine, runs)
 	}
 }

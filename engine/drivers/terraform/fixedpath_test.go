@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
 )
 
 func TestAPlanWaitsForAnApplyOnlyIfItShowsItsPath(t *testing.T) {
@@ -38,7 +39,7 @@ func TestAPlanWaitsForAnApplyOnlyIfItShowsItsPath(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.target.RunDir = shortDir(t)
-	if _, err := d.planIn(t.Context(), s.target, true, nil); !errors.Is(err, errShowsPath) {
+	if _, err := d.planIn(t.Context(), s.target, true, nil); !errors.Is(err, sandbox.ErrShowsPath) {
 		t.Errorf("a plan with the spare path in a value gave %v", err)
 	}
 	if err := errors.Join(os.WriteFile(goOn, []byte("\n"), 0o600), <-applied); err != nil {

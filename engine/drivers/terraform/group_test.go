@@ -102,7 +102,7 @@ func (s *site) grouper(change ...func(*Config)) *Grouper {
 	if err != nil {
 		s.t.Fatal(err)
 	}
-	g.checkpointEvery = time.Hour // a slow machine must not change what a test sees
+	g.CheckpointEvery = time.Hour // a slow machine must not change what a test sees
 	return g
 }
 
@@ -339,4 +339,4 @@ output "again" { value = var.from }
 }
 
 // driverOf returns the driver that made a grouper.
-func driverOf(g *Grouper) *Driver { return &Driver{opener: g.opener} }
+func driverOf(g *Grouper) *Driver { return &Driver{opener: g.Opener} }

@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
 )
 
 func TestAGroupCarriesAValueWithinOneApply(t *testing.T) {
@@ -247,7 +248,7 @@ func TestAGroupThatIsNotReadyDoesNotStart(t *testing.T) {
 	if out := s.applyGroup(g, p); statuses(out) != "net applied, app applied" {
 		t.Errorf("then %s", statuses(out))
 	}
-	if _, err := os.Stat(filepath.Join(s.checkout, composeDir, "g1")); !os.IsNotExist(err) {
+	if _, err := os.Stat(filepath.Join(s.checkout, layout.ComposeDir, "g1")); !os.IsNotExist(err) {
 		t.Errorf("the generated root is left: %v", err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/group"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -148,8 +149,8 @@ func TestAGroupsStatesInProvenBackends(t *testing.T) {
 				t.Fatal(err)
 			}
 			locked := 0
-			g.passed = func(step string) {
-				if step == stepDone {
+			g.Passed = func(step string) {
+				if step == group.StepDone {
 					return
 				}
 				for _, name := range []string{"net", "app"} {

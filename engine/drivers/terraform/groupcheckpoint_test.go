@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/group"
 )
 
 // pausedGroup is a site whose apply waits in app, after net has finished. resume lets it end.
@@ -34,10 +34,10 @@ func TestAFinishedMemberIsStoredWhileItsGroupApplies(t *testing.T) {
 	t.Parallel()
 	s, resume := pausedGroup(t)
 	g := s.grouper(func(c *Config) { c.Pool = exec.NewPool(1) })
-	g.checkpointEvery = 50 * time.Millisecond
+	g.CheckpointEvery = 50 * time.Millisecond
 	stored := false
-	g.passed = func(step string) {
-		if step == stepCheckpoint && !stored && strings.Contains(s.stateOr("net"), `"name": "net"`) {
+	g.Passed = func(step string) {
+		if step == group.StepCheckpoint && !stored && strings.Contains(s.stateOr("net"), `"name": "net"`) {
 			stored = true
 			resume()
 		}
@@ -57,26 +57,11 @@ func TestARecoveryReplacesACheckpoint(t *testing.T) {
 	s, resume := pausedGroup(t)
 	g := s.grouper()
 	p := s.planGroup(g, s.netAndApp())
-	killed(t, s.groupServer(p, stepCheckpoint, 0))
+	killed(t, s.groupServer(p, group.StepCheckpoint, 0))
 	resume()
 	out, found, err := g.RecoverGroup(t.Context(), p)
 	if err != nil || !found || statuses(out) != "net applied, app applied" {
 		t.Errorf("recovered %s: %+v, %v, %v", statuses(out), out, found, err)
 	}
 	s.placed(map[string]string{"net": "net", "app": "app", "waits": "app"})
-}
-
-func TestAPartFollowsTheCheckpointsOfAFirstState(t *testing.T) {
-	t.Parallel()
-	state := func(lineage string, serial int64) digest.Value {
-		return digest.ObjectOf(map[string]digest.Value{"lineage": digest.StringOf(lineage), "serial": digest.IntOf(serial)})
-	}
-	m := journaledMember{Sent: checkpoints{Count: 2, Contents: []string{"a hash of something else"}}}
-	now := state("the backend's", 4)
-	if got, want := m.following(now, state("chant's", 1)), state("the backend's", 5); !got.Equal(want) {
-		t.Errorf("got %s, want %s", got, want)
-	}
-	if m.mayHave(now) {
-		t.Error("a state that was never sent counts as a checkpoint")
-	}
 }

@@ -16,6 +16,9 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/sealed"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/group"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/statelock"
 )
 
 // groupServerArg makes the test program a server that applies a group and dies at
@@ -61,11 +64,11 @@ func actAsGroupServer(path string) error {
 	if err != nil {
 		return err
 	}
-	g.checkpointEvery = time.Hour
-	if s.DieAt == stepCheckpoint {
-		g.checkpointEvery = 50 * time.Millisecond
+	g.CheckpointEvery = time.Hour
+	if s.DieAt == group.StepCheckpoint {
+		g.CheckpointEvery = 50 * time.Millisecond
 	}
-	g.passed = func(step string) {
+	g.Passed = func(step string) {
 		if step != s.DieAt {
 			return
 		}
@@ -106,7 +109,7 @@ func (s *site) groupServer(p engine.PlannedGroup, dieAt string, after int) *osex
 		// The consoles that hold the state locks outlive the server.
 		members, _ := filepath.Glob(filepath.Join(p.Target.RunDir, "members", "*"))
 		for _, dir := range members {
-			if err := releaseAll(context.Background(), engine.Target{RunDir: dir}); err != nil {
+			if err := statelock.ReleaseAll(context.Background(), engine.Target{RunDir: dir}); err != nil {
 				s.t.Error(err)
 			}
 		}
@@ -145,13 +148,13 @@ func TestAGroupsApplyThatIsKilledAtAnyStepIsEndedByTheNextServer(t *testing.T) {
 		after int
 		found bool
 	}{
-		"after the pull, before the apply": {stepPulled, 0, false},
-		"after the caller knew of it":      {stepBegun, 0, false},
-		"after the apply":                  {stepApplied, 0, true},
-		"between two pushes":               {stepPushed, 0, true},
-		"after the last push":              {stepPushed, 1, true},
-		"when all have their states":       {stepGiven, 0, true},
-		"after all":                        {stepDone, 0, true},
+		"after the pull, before the apply": {group.StepPulled, 0, false},
+		"after the caller knew of it":      {group.StepBegun, 0, false},
+		"after the apply":                  {group.StepApplied, 0, true},
+		"between two pushes":               {group.StepPushed, 0, true},
+		"after the last push":              {group.StepPushed, 1, true},
+		"when all have their states":       {group.StepGiven, 0, true},
+		"after all":                        {group.StepDone, 0, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -161,13 +164,13 @@ func TestAGroupsApplyThatIsKilledAtAnyStepIsEndedByTheNextServer(t *testing.T) {
 			target.Members[1].Target.Vars["names"] = s.decode(`["one"]`)
 			p := s.planGroup(g, target)
 			killed(t, s.groupServer(p, tc.step, tc.after))
-			if _, err := os.Stat(filepath.Join(s.state, "mark")); (err == nil) != (tc.step != stepPulled && tc.step != stepDone) {
+			if _, err := os.Stat(filepath.Join(s.state, "mark")); (err == nil) != (tc.step != group.StepPulled && tc.step != group.StepDone) {
 				t.Errorf("the others know of it: %v", err)
 			}
 			// The locks outlive the server, so nobody comes between.
 			if binary, err := tool(); err != nil {
 				t.Fatal(err)
-			} else if tc.step != stepDone && tc.step != stepGiven {
+			} else if tc.step != group.StepDone && tc.step != group.StepGiven {
 				out, err := osexec.Command(binary, "-chdir="+filepath.Join(s.checkout, "roots/net"), "plan", "-input=false").CombinedOutput()
 				if err == nil || !strings.Contains(string(out), "state lock") {
 					t.Errorf("a plan of net beside it: %v, %s", err, out)
@@ -250,7 +253,7 @@ func TestAGroupsApplyWhoseEndNobodySawGivesBackWhatItMade(t *testing.T) {
 	server := s.groupServer(p, "", 0)
 	await(t, ready)
 	// The server and the group it supervises, tool and all.
-	apply := filepath.Join(p.Target.RunDir, applyDir)
+	apply := filepath.Join(p.Target.RunDir, layout.ApplyDir)
 	pids := processesOf(t, p.Target.RunDir)
 	for _, signal := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGKILL} { // none sees another one die
 		for _, pid := range append([]int{server.Process.Pid}, pids...) {
@@ -397,8 +400,8 @@ func TestAPartThatCantBePushedIsKeptAndNamed(t *testing.T) {
 	target := s.netAndApp()
 	p := s.planGroup(g, target)
 	foreign := `{"version":4,"terraform_version":"1.9.0","serial":40,"lineage":"another","outputs":{},"resources":[],"check_results":null}`
-	g.passed = func(step string) {
-		if step == stepApplied {
+	g.Passed = func(step string) {
+		if step == group.StepApplied {
 			s.write(s.state, map[string]string{"app.tfstate": foreign})
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/group"
 )
 
 // marked tells that others know of an apply.
@@ -102,7 +104,7 @@ func TestAJournalThatIsVoidIsPutAside(t *testing.T) {
 	g := s.grouper()
 	p := s.planGroup(g, s.netAndApp())
 	p.Target.Memo = []byte("memo")
-	killed(t, s.groupServer(p, stepApplied, 0))
+	killed(t, s.groupServer(p, group.StepApplied, 0))
 	left, err := g.Unended()
 	if err != nil || len(left) != 1 {
 		t.Fatalf("left are %+v, %v", left, err)

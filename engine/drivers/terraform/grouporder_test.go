@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
 )
 
 // The subnet is a directory, which cannot be deleted while the server is in it. The server's root reads it only
@@ -33,7 +34,7 @@ func TestAGroupDestroysAReadersResourcesFirst(t *testing.T) {
 `, count, path, create, destroy)
 		}
 		return map[string]string{
-			"roots/net/main.tf": backend + object(quoteHCL(subnet), "mkdir", "rmdir") + `output "ids" { value = terraform_data.it[*].output }`,
+			"roots/net/main.tf": backend + object(sandbox.QuoteHCL(subnet), "mkdir", "rmdir") + `output "ids" { value = terraform_data.it[*].output }`,
 			"roots/mid/main.tf": backend + "variable \"ids\" { type = list(string) }\n" + `output "ids" { value = var.ids }`,
 			"roots/app/main.tf": backend + "variable \"ids\" { type = list(string) }\n" + object(`"${var.ids[0]}/server"`, "touch", "sleep 1; rm"),
 		}

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/group"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -118,7 +119,7 @@ func TestGroupsOnS3(t *testing.T) {
 		s := newS3Group(t, moto, "power", "use_lockfile")
 		g := s.grouper(func(c *Config) { c.LockTimeout = time.Millisecond })
 		p := s.planGroup(g, s.target)
-		killed(t, s.groupServer(p, stepPushed, 0))
+		killed(t, s.groupServer(p, group.StepPushed, 0))
 		pids := processesOf(t, p.Target.RunDir)
 		for _, signal := range []syscall.Signal{syscall.SIGSTOP, syscall.SIGKILL} {
 			for _, pid := range pids {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
-	"github.com/chant-bot/chant/engine/drivers/terraform/internal/snapshot"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfoutput"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
@@ -93,21 +93,6 @@ resource "terraform_data" "d" {
 	})
 }
 
-func TestPlanCannotChangeWhatTerraformLoads(t *testing.T) {
-	t.Parallel()
-	protected := protectedIn(snapshot.Listing{"r/main.tf": {}, "r/.terraform/modules/m/main.tf": {}})
-	for name, want := range map[string]bool{
-		"r/.terraform": true, "r/main.tf": true, "r/x.tf.json": true, "r/main.tf/x": true, "r/a.auto.tfvars": true, "r/.terraform.lock.hcl": true,
-		"r/terraform-provisioner-x": true, "r/terraform.d/plugins/x": true, "r/.terraform/providers/x": true,
-		"r/.terraform/terraform.tfstate": true, "r/.terraform/modules/modules.json": true, "r/.terraform/modules/m/x.tofu": true,
-		"r/f.zip": false, "r/build/packaged.tf": false, "r/.terraform/f.zip": false, "r/.terraform/modules/m/f.zip": false,
-	} {
-		if protected(name) != want {
-			t.Errorf("%s: want protected = %v", name, want)
-		}
-	}
-}
-
 func TestPlanCannotRedirectItsRoot(t *testing.T) {
 	t.Parallel()
 	s := newSite(t, map[string]string{"roots/real/main.tf": netRoot, "roots/other/main.tf": netRoot})
@@ -142,7 +127,7 @@ func TestApplyReusesThePlansInit(t *testing.T) {
 			p.Target = s.fresh(d)
 			s.apply(d, p)
 			runs, _ := os.ReadFile(log)
-			if diff := cmp.Diff("version init plan show "+tc.want, oneLine(string(runs))); diff != "" {
+			if diff := cmp.Diff("version init plan show "+tc.want, tfoutput.OneLine(string(runs))); diff != "" {
 				t.Error(diff)
 			}
 		})

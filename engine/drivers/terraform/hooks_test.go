@@ -21,12 +21,12 @@ variable "pin" {
 // hooked runs hooks in a fresh checkout, without init, and returns the hash of their configuration.
 func (s *site) hooked(ctx context.Context, d *Driver, commands ...string) (string, error) {
 	s.target.Root.Hooks.BeforeInit = commands
-	w, err := d.opener.openFor(ctx, engine.Planned{Target: s.fresh(d)}, false, s.lines.add)
+	w, err := d.opener.OpenFor(ctx, engine.Planned{Target: s.fresh(d)}, false, s.lines.add)
 	if err != nil {
 		return "", err
 	}
-	defer w.close()
-	return w.generated[0].Content, nil
+	defer w.Close()
+	return w.Generated[0].Content, nil
 }
 
 func TestHooksHashConfigurationAndNoSecret(t *testing.T) {

@@ -1,10 +1,8 @@
 package terraform
 
 import (
-	"archive/zip"
 	"context"
-	"io"
-	"regexp"
+	"errors"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
@@ -15,48 +13,48 @@ var _ engine.Inspector = (*Driver)(nil)
 
 // Inspect implements engine.Inspector.
 func (d *Driver) Inspect(ctx context.Context, t engine.Target) (p engine.Planned, err error) {
-	w, err := d.opener.open(ctx, t)
+	w, err := d.opener.Open(ctx, t)
 	if err != nil {
 		return p, err
 	}
-	defer w.close()
-	if err := w.backend.init(ctx, nil); err != nil {
+	defer w.Close()
+	if err := w.Backend.Init(ctx, nil); err != nil {
 		return p, err
 	}
-	if p.State, err = w.backend.place(); err != nil || w.tf.live() {
+	if p.State, err = w.Backend.Place(); err != nil || w.TF.Live() {
 		return p, err
 	}
 	var state digest.Value
-	if err = w.guard().unpushed(ctx); err == nil && !w.backend.newWorkspace {
-		state, err = w.backend.pull(ctx)
+	if err = w.Guard().Check(ctx); err == nil && !w.Backend.NewWorkspace {
+		state, err = w.Backend.Pull(ctx)
 	}
 	if err != nil {
 		return p, err
 	}
 	p.Stored = plans.StoredIn(state)
-	if t.ListWorkspaces && w.backend.listsWorkspaces() {
-		p.Stored.Workspaces, err = w.backend.workspaces(ctx)
+	if t.ListWorkspaces && w.Backend.ListsWorkspaces() {
+		p.Stored.Workspaces, err = w.Backend.Workspaces(ctx)
 	}
 	return p, err
 }
 
-var lineageField = regexp.MustCompile(`"lineage":\s*"([\w-]*)"`)
-
-// lineageOf reads the header of the state in a saved plan. It returns "" for an encrypted plan.
-func lineageOf(file string) string {
-	plan, err := zip.OpenReader(file)
+// Place initialises a root and says where its state is. A root that can't be initialised
+// may be waiting for another one to make its backend.
+func (d *Driver) Place(ctx context.Context, t engine.Target) (string, error) {
+	w, err := d.opener.Open(ctx, t)
 	if err != nil {
-		return ""
+		return "", err
 	}
-	defer func() { _ = plan.Close() }()
-	state, err := plan.Open("tfstate")
+	defer w.Close()
+	err = w.Backend.Initialise(ctx, nil)
+	if _, told := errors.AsType[*engine.Told](err); told {
+		return "", nil
+	}
+	if err == nil {
+		err = w.Backend.CheckState()
+	}
 	if err != nil {
-		return ""
+		return "", err
 	}
-	defer state.Close()
-	header, _ := io.ReadAll(io.LimitReader(state, 256))
-	if m := lineageField.FindSubmatch(header); m != nil {
-		return string(m[1])
-	}
-	return ""
+	return w.Backend.Place()
 }

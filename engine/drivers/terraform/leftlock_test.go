@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
 )
 
 func TestAKilledApplyIsUnknownAndNamesTheLockThatItLeft(t *testing.T) {
@@ -42,7 +44,7 @@ func TestAKilledApplyIsUnknownAndNamesTheLockThatItLeft(t *testing.T) {
 
 	// The supervisor was killed too.
 	p.Target.RunDir = shortDir(t)
-	s.write(filepath.Join(p.Target.RunDir, applyDir), map[string]string{"lock": "", "child.lock": "", "started": ""})
+	s.write(filepath.Join(p.Target.RunDir, layout.ApplyDir), map[string]string{"lock": "", "child.lock": "", "started": ""})
 	if out, _, err := d.Recover(t.Context(), p); err != nil || !out.Unknown || !strings.Contains(out.Error, unlock) {
 		t.Errorf("recovered %+v, %v", out, err)
 	}

@@ -18,6 +18,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
 	"github.com/chant-bot/chant/engine/drivers/terraform/testprovider"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/engine/project"
@@ -310,12 +311,12 @@ func filesIn(t *testing.T, dir string) []string {
 
 // shownOutputs are the planned root outputs of a saved plan, as JSON.
 func shownOutputs(d *Driver, p engine.Planned) (map[string]string, error) {
-	w, err := d.opener.open(context.Background(), p.Target)
+	w, err := d.opener.Open(context.Background(), p.Target)
 	if err != nil {
 		return nil, err
 	}
-	defer w.close()
-	v, err := w.tf.document(context.Background(), call{args: []string{"show", "-json", p.File}, reads: []string{p.File}, json: true})
+	defer w.Close()
+	v, err := w.TF.Document(context.Background(), sandbox.Call{Args: []string{"show", "-json", p.File}, Reads: []string{p.File}, Json: true})
 	if err != nil {
 		return nil, err
 	}

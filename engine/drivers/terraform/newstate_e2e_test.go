@@ -22,6 +22,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
@@ -120,7 +121,7 @@ func (s *site) plansAsNew(t *testing.T, applyWith ...string) {
 	}
 	p.Target = s.fresh(d)
 	p.Target.Credentials = applyWith
-	if out := s.apply(d, p); text(out.Outputs["in"].Value) != quoteHCL(cmp.Or(s.target.Root.Workspace, "default")) {
+	if out := s.apply(d, p); text(out.Outputs["in"].Value) != sandbox.QuoteHCL(cmp.Or(s.target.Root.Workspace, "default")) {
 		t.Errorf("outputs %v", out.Outputs)
 	}
 	if after := s.replan(d); !after.NoChanges || p.State != "" && after.State != p.State {

@@ -11,6 +11,8 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfjson"
 )
 
 const (
@@ -175,14 +177,16 @@ func overlaidSite(t *testing.T, c overlayCase, outputs map[string]engine.Output)
 	s.target.Root.BackendConfig = map[string]string{"path": s.statePath("app")}
 	s.target.Overlays = []engine.Overlay{{
 		Blocks: c.blocks, Outputs: outputs, Empty: c.absent,
-		Matches: func(_, _ string, config digest.Value) bool { return textAt(config, "path") == s.statePath("net") },
+		Matches: func(_, _ string, config digest.Value) bool {
+			return tfjson.TextAt(config, "path") == s.statePath("net")
+		},
 	}}
 	return s
 }
 
 func (s *site) checkNothingRemains(p engine.Planned, c overlayCase) {
 	s.t.Helper()
-	if _, err := os.Stat(filepath.Join(s.target.RunDir, planFile)); err == nil || p.File != "" {
+	if _, err := os.Stat(filepath.Join(s.target.RunDir, layout.PlanFile)); err == nil || p.File != "" {
 		s.t.Error("the plan is saved")
 	}
 	if state, _ := os.ReadFile(s.statePath("net")); c.absent != (state == nil) || !c.absent && string(state) != upstreamState {

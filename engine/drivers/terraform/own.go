@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/terragrunt"
 	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -21,11 +22,11 @@ import (
 // one of them, or their code may write above them.
 func (d *Driver) Own(checkout, projectDir string, root project.Root) ([]string, error) {
 	all := []string{"."}
-	if !d.opener.host.config.Wall.Mounts() || root.Hooks.Any() {
+	if !d.opener.Host.Config.Wall.Mounts() || root.Hooks.Any() {
 		return all, nil
 	}
 	tree := os.DirFS(checkout)
-	if isUnit(tree, path.Join(projectDir, root.Dir)) { // Terragrunt writes in its dependencies too
+	if terragrunt.IsUnit(tree, path.Join(projectDir, root.Dir)) { // Terragrunt writes in its dependencies too
 		return all, nil
 	}
 	start := path.Join(projectDir, root.Dir)
@@ -75,7 +76,7 @@ func namesParent(tree fs.FS, file string) bool {
 
 // Parallel implements engine.Planner: while one member's tool runs, another may
 // prepare its files or read what it planned.
-func (d *Driver) Parallel() int { return d.opener.host.config.parallel() }
+func (d *Driver) Parallel() int { return d.opener.Host.Config.Parallel() }
 
 // plainDir tells whether a directory is there and no link leads to it.
 func plainDir(tree fs.FS, dir string) bool {

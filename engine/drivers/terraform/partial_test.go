@@ -8,7 +8,11 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/origins"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/planner"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/remotestate"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/workdir"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
@@ -42,13 +46,13 @@ func TestNoSecretReachesAPartialValue(t *testing.T) {
 		if tt.readsSecrets {
 			p.Target.Secrets = []digest.Value{digest.StringOf(secret)}
 		}
-		reader := (&workdir{tf: &runner{}, remotes: newRemoteReader(nil)}).planReader(t.Context(), p.Target, madePlan{json: plan, secrets: secrets.InPlan(plan)})
-		reader.binder.config = func() *origins.Config { return nil }
-		alone, err := reader.describe(p, plan, nil)
+		reader := (&workdir.Workdir{TF: &sandbox.Runner{}, Remotes: remotestate.NewReader(nil)}).PlanReader(t.Context(), p.Target, planner.Plan{Json: plan, Secrets: secrets.InPlan(plan)})
+		reader.Binder.Config = func() *origins.Config { return nil }
+		alone, err := reader.Describe(p, plan, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
-		grouped, err := reader.describeMember(plan, false)
+		grouped, err := reader.DescribeMember(plan, false)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,7 +13,11 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/installer"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/providers"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfoutput"
 )
 
 const awsLock = `
@@ -49,11 +53,11 @@ func TestOnlyInitsThatMayDownloadWaitForEachOther(t *testing.T) {
 				t.Fatal(err)
 			}
 			defer tree.Close()
-			in := newInstaller(Config{CacheDir: t.TempDir()}.installer(), &runner{tree: tree, base: tree, rel: "r"})
-			if err := in.loadPins(); err != nil {
+			in := installer.New(Config{CacheDir: t.TempDir()}.installer(), &sandbox.Runner{Tree: tree, Base: tree, Rel: "r"})
+			if err := in.LoadPins(); err != nil {
 				t.Fatal(err)
 			}
-			if got := in.mayDownload(); got != tc.want {
+			if got := in.MayDownload(); got != tc.want {
 				t.Errorf("got %v, want %v", got, tc.want)
 			}
 		})
@@ -68,13 +72,6 @@ func TestProvidersOfTheCheckoutNeverGetIntoTheCache(t *testing.T) {
 	s.plan(s.driver(func(c *Config) { c.CacheDir = cache }))
 	if files := filesIn(t, cache); len(files) != 1 || filepath.Base(files[0]) != ".use" {
 		t.Errorf("the cache holds %v, want only its lock", files)
-	}
-}
-
-func TestTheCLIConfigurationQuotesItsPaths(t *testing.T) {
-	t.Parallel()
-	if got := string(cliConfig(`/c/"${x}"`, "", nil)); !strings.Contains(got, `path = "/c/\"$${x}\""`) {
-		t.Errorf("got %s", got)
 	}
 }
 
@@ -105,18 +102,18 @@ func (s *site) initLocked(d *Driver, hashes ...string) (string, error) {
 	if len(hashes) > 0 {
 		lock[fakeAddress] = pin
 	}
-	s.write(s.checkout, map[string]string{"roots/net/" + lockFileName: string(lock.Text(nil))})
-	w, err := d.opener.open(s.t.Context(), s.target)
+	s.write(s.checkout, map[string]string{"roots/net/" + layout.LockFileName: string(lock.Text(nil))})
+	w, err := d.opener.Open(s.t.Context(), s.target)
 	if err != nil {
 		return "", err
 	}
-	defer w.close()
-	if err := w.backend.init(s.t.Context(), nil); err != nil {
+	defer w.Close()
+	if err := w.Backend.Init(s.t.Context(), nil); err != nil {
 		return "", err
 	}
-	program := filepath.Join(s.checkout, w.providers.providersDir(), pin.Path(), "terraform-provider-fake")
-	if got, err := os.ReadFile(program); string(got) != "genuine" || bytes.Contains(w.providers.lockText, []byte("hashes")) {
-		s.t.Errorf("installed %q (%v) with the lock file %s", got, err, w.providers.lockText)
+	program := filepath.Join(s.checkout, w.Providers.ProvidersDir(), pin.Path(), "terraform-provider-fake")
+	if got, err := os.ReadFile(program); string(got) != "genuine" || bytes.Contains(w.Providers.LockText, []byte("hashes")) {
+		s.t.Errorf("installed %q (%v) with the lock file %s", got, err, w.Providers.LockText)
 	}
 	return program, nil
 }
@@ -129,7 +126,7 @@ func TestProviderIsFetchedOnceAndCheckedAgainstEveryLockFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.initLocked(d, otherH1, otherZH); err == nil || !says(err.Error(), "checksum") {
+	if _, err := s.initLocked(d, otherH1, otherZH); err == nil || !tfoutput.Says(err.Error(), "checksum") {
 		t.Errorf("a lock file without the package's checksum gave %v", err)
 	}
 	if _, err := s.initLocked(d, otherH1, otherZH, zh); err != nil {
@@ -153,17 +150,17 @@ func TestOnlyAnIncompleteLockFileWaitsForAWarmCache(t *testing.T) {
 	if _, err := s.initLocked(d, zh); err != nil {
 		t.Fatal(err)
 	}
-	w, err := d.opener.open(t.Context(), s.target)
+	w, err := d.opener.Open(t.Context(), s.target)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer w.close()
-	if w.providers.pins, err = w.providers.readLock(); err != nil {
+	defer w.Close()
+	if w.Providers.Pins, err = w.Providers.ReadLock(); err != nil {
 		t.Fatal(err)
 	}
 	for kind, want := range map[string]bool{"fake_thing": false, "random_id": true} {
 		s.write(s.checkout, map[string]string{"roots/net/more.tf": `resource "` + kind + `" "x" {}`})
-		if w.providers.mayDownload() != want {
+		if w.Providers.MayDownload() != want {
 			t.Errorf("%s: want %v", kind, want)
 		}
 	}
@@ -175,10 +172,10 @@ func TestCachesShareOnlyWhatTheLockFileVerifies(t *testing.T) {
 	if _, err := s.initLocked(first, zh); err != nil {
 		t.Fatal(err)
 	}
-	h1 := first.opener.providers.cache.Allowed(nil)[providers.Pin{Address: fakeAddress, Version: "1.0.0"}.Path()].Hash
+	h1 := first.opener.Providers.Cache.Allowed(nil)[providers.Pin{Address: fakeAddress, Version: "1.0.0"}.Path()].Hash
 	s.write("/", map[string]string{archive: "a second fetch fails"})
 	second := s.driver(func(c *Config) {
-		c.Mirror, c.CacheDir, c.PeerCaches = first.opener.host.config.Mirror, t.TempDir(), filepath.Dir(first.opener.host.config.CacheDir)
+		c.Mirror, c.CacheDir, c.PeerCaches = first.opener.Host.Config.Mirror, t.TempDir(), filepath.Dir(first.opener.Host.Config.CacheDir)
 	})
 	if _, err := s.initLocked(second, zh); err == nil {
 		t.Error("the other cache's record was trusted")

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/installer"
 )
 
 func (s *site) proxyingCode(body string) *Driver {
@@ -24,8 +25,8 @@ func (s *site) proxyingCode(body string) *Driver {
 
 func schemaFile(t *testing.T, d *Driver) string {
 	t.Helper()
-	for _, p := range d.opener.providers.cache.Allowed(nil) {
-		return d.opener.providers.cache.SchemaFile(p)
+	for _, p := range d.opener.Providers.Cache.Allowed(nil) {
+		return d.opener.Providers.Cache.SchemaFile(p)
 	}
 	t.Fatal("the cache has no provider")
 	return ""
@@ -53,13 +54,13 @@ func TestTheProxyReportsACrashAndRepeatsNoApply(t *testing.T) {
 	crash := func(direct bool) (planner, message string) {
 		s := newSite(t, nil)
 		d := s.proxyingCode(targetA)
-		d.opener.providers.noSchemaCache = direct
+		d.opener.Providers.NoSchemaCache = direct
 		s.write(s.state, map[string]string{"a.fails": "panic"})
 		out, err := d.Apply(t.Context(), s.plan(d), s.lines.add)
 		if changes, _ := os.ReadFile(filepath.Join(s.state, "a.changes")); err != nil || string(changes) != "." {
 			t.Fatalf("changes %q, %+v, %v", changes, out, err)
 		}
-		return d.opener.planner, out.Error
+		return d.opener.Planner, out.Error
 	}
 	planner, got := crash(false)
 	if planner == "tofu" { // which may print no trace without the proxy either
@@ -118,7 +119,7 @@ func TestTheProxyStartsProvidersOnlyWhenNeeded(t *testing.T) {
 	expect("warm cache", "(root)(root)")
 	s.apply(s.proxying(wrapped, func(c *Config) { c.Wall = none }), p)
 	expect("apply with its own cache", "()(root)")
-	planner.opener.providers.smallSchema = defaultSmallSchema
+	planner.opener.Providers.SmallSchema = installer.DefaultSmallSchema
 	s.replan(planner)
 	expect("small schema", "(root)(root)(root)(root)")
 }

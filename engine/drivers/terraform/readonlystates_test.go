@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
@@ -93,7 +94,7 @@ func TestOnlyAnApplyChangesLocalStates(t *testing.T) {
 			}
 
 			s.target.Root.Hooks.BeforeInit = []string{"touch " + s.state + "/marker"}
-			if _, err := d.Plan(t.Context(), s.target, nil); err == nil || !strings.Contains(err.Error(), statesAreReadOnly) {
+			if _, err := d.Plan(t.Context(), s.target, nil); err == nil || !strings.Contains(err.Error(), sandbox.StatesAreReadOnly) {
 				t.Errorf("a hook that needs to write there gave %v", err)
 			}
 		})

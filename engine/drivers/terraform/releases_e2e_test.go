@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/backends"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
@@ -88,7 +89,7 @@ func TestOpenTofuTakesOverAStateOnlyWhenAsked(t *testing.T) {
 		t.Errorf("with tofu as the default: %v", err)
 	}
 	ship(driver("tofu", "tofu"))
-	if state, err := os.ReadFile(s.statePath("net")); err != nil || !strings.Contains(string(state), tofuHost) {
+	if state, err := os.ReadFile(s.statePath("net")); err != nil || !strings.Contains(string(state), backends.TofuHost) {
 		t.Fatalf("the state did not move: %v\n%s", err, state)
 	}
 	ship(byDefault)

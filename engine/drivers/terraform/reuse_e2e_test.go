@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/reuse"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -202,7 +203,7 @@ func TestNothingIsReusedAfterItsBasisHasChanged(t *testing.T) {
 	for kind, want := range map[string]bool{"external": true, "tfe_outputs": true, "aws_ami": false} {
 		resources := `{"root_module": {"resources": [{"mode": "data", "type": "` + kind + `"}]}}`
 		plan := r.decode(`{"configuration": ` + resources + `, "prior_state": {"values": ` + resources + `}}`)
-		if code, err := plans.Code(plan); err != nil || hasOutsideInput(plan, code) != want {
+		if code, err := plans.Code(plan); err != nil || reuse.HasOutsideInput(plan, code) != want {
 			t.Errorf("a plan that reads %s has an outside input: want %v: %v", kind, want, err)
 		}
 	}

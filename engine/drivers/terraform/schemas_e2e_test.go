@@ -31,7 +31,7 @@ func TestAReplacementHasTheComputedValuesOfItsSchema(t *testing.T) {
 			c.Mirror = testenv.Providers(t)
 			c.CacheDir = shortDir(t)
 		})
-		d.opener.providers.smallSchema = 0
+		d.opener.Providers.SmallSchema = 0
 		created := s.plan(d)
 		s.apply(d, created)
 		s.write(s.checkout, map[string]string{"roots/net/main.tf": prefix + code("8")})

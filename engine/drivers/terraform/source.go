@@ -13,6 +13,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/safefile"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -51,14 +53,14 @@ func SourcePaths(projectDir string, root project.Root, checkout fs.FS, given ...
 		return nil, fmt.Errorf("reading the modules of root %s: %w", root.Name, err)
 	}
 	s := sources{checkout: checkout, start: start, kept: map[string]bool{}, read: map[string]bool{}, mentioned: map[string]bool{}}
-	s.due = append(append(dirs, varFiles(projectDir, root)...), path.Join(start, lockFileName))
+	s.due = append(append(dirs, varFiles(projectDir, root)...), path.Join(start, layout.LockFileName))
 	for _, text := range given {
 		s.mentions(start, path.Join(start, "given"), text)
 	}
 	for len(s.due) > 0 {
 		p := s.due[0]
 		s.due = s.due[1:]
-		if s.kept[p] || !exists(checkout, p) {
+		if s.kept[p] || !safefile.Exists(checkout, p) {
 			continue
 		}
 		s.kept[p] = true
@@ -85,7 +87,7 @@ func (s *sources) follow(p string) error {
 		switch {
 		case err != nil:
 			return err
-		case e.IsDir() && (e.Name() == dataDir || e.Name() == ".git"):
+		case e.IsDir() && (e.Name() == layout.DataDir || e.Name() == ".git"):
 			return fs.SkipDir
 		case e.Type()&fs.ModeSymlink != 0:
 			target, err := fs.ReadLink(s.checkout, at)
@@ -153,7 +155,7 @@ func (s *sources) mentions(p, at, text string) {
 		var found, above []string
 		for _, from := range []string{path.Dir(at), p, s.start} {
 			candidate := path.Join(from, m[1])
-			if exists(s.checkout, candidate) {
+			if safefile.Exists(s.checkout, candidate) {
 				found = append(found, candidate)
 			}
 			above = append(above, path.Dir(candidate))
@@ -169,12 +171,4 @@ func (s *sources) mentions(p, at, text string) {
 			}
 		}
 	}
-}
-
-func exists(checkout fs.FS, p string) bool {
-	if !fs.ValidPath(p) {
-		return false
-	}
-	_, err := fs.Lstat(checkout, p)
-	return err == nil
 }

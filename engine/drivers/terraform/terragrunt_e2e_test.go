@@ -13,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/workdir"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/record"
@@ -110,7 +111,7 @@ generate "signed" {
 	}
 	s = newSite(t, nil)
 	s.publish(repo, map[string]string{"net/main.tf": backend, "scripts/run.sh": "reviewed"})
-	s.checkMovingModule(repo, unitSource, downloads)
+	s.checkMovingModule(repo, workdir.UnitSource, downloads)
 }
 
 func TestAUnitWithAGitSourceAndS3(t *testing.T) {

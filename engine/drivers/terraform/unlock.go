@@ -3,16 +3,16 @@ package terraform
 import (
 	"context"
 	"fmt"
-	"regexp"
 	"time"
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
 )
 
 // ReleaseLock runs force-unlock, if the root's state is locked with that ID.
 func (d *Driver) ReleaseLock(ctx context.Context, t engine.Target, id string) error {
-	hold, err := d.opener.host.config.holdFile(t.Member)
+	hold, err := d.opener.Host.Config.ApplyLockFile(t.Member)
 	if err != nil {
 		return err
 	}
@@ -26,47 +26,18 @@ func (d *Driver) ReleaseLock(ctx context.Context, t engine.Target, id string) er
 		}
 		defer lock.Unlock()
 	}
-	w, err := d.opener.open(ctx, t)
+	w, err := d.opener.Open(ctx, t)
 	if err != nil {
 		return err
 	}
-	defer w.close()
-	w.tf.writesStates = true // the lock of a local state is a file beside it
-	if err := w.backend.init(ctx, nil); err != nil {
+	defer w.Close()
+	w.TF.WritesStates = true // the lock of a local state is a file beside it
+	if err := w.Backend.Init(ctx, nil); err != nil {
 		return err
 	}
-	if err := w.locks().checkLock(ctx, id); err != nil {
+	if err := w.Locks().CheckLock(ctx, id); err != nil {
 		return err
 	}
-	_, err = w.tf.succeed(ctx, call{args: []string{"force-unlock", "-no-color", "-force", "--", id}})
+	_, err = w.TF.Succeed(ctx, sandbox.Call{Args: []string{"force-unlock", "-no-color", "-force", "--", id}})
 	return err
-}
-
-// lockID is first in the backend's own message. The lock's details that follow may be those of the refused attempt.
-var lockID = regexp.MustCompile(`(?m)(?:locked:\s+ID=|lock ID:\s+"|^\s*ID:\s+)([^\s"]+)`)
-
-// lockProbe takes the lock and changes nothing.
-func lockProbe() call {
-	return call{args: []string{"untaint", "-no-color", "-allow-missing", "-lock-timeout=0s", "chant_probe.lock"}}
-}
-
-// checkLock compares the ID, which the http backend does not. It reads it from the error of lockProbe.
-func (l locker) checkLock(ctx context.Context, id string) error {
-	probe := lockProbe()
-	res, err := l.tf.run(ctx, probe)
-	switch text := string(res.Stderr); {
-	case err != nil:
-		return err
-	case res.ExitCode == 0:
-		return engine.Tell(fmt.Errorf("the state of root %s is not locked, so nothing was released", l.tf.target.Root.Name))
-	case !says(text, "acquiring the state lock"):
-		return l.tf.failure(probe, res)
-	}
-	switch found := lockID.FindSubmatch(res.Stderr); {
-	case found == nil:
-		return l.tf.failure(probe, res)
-	case string(found[1]) != id:
-		return engine.Tell(fmt.Errorf("the lock of root %s has another ID, %s, so it was not released; check who holds it", l.tf.target.Root.Name, found[1]))
-	}
-	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/origins"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/review"
 	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
@@ -67,8 +68,8 @@ provider "k8s" {
 			return nil
 		}
 		target := engine.Target{Inflow: &engine.Inflow{Outputs: []engine.Received{{State: state, Output: "host"}, {State: state, Output: "token", Secrecy: engine.Secret}}}}
-		b := binder{inflow: newInflow(target, plan, "", config), plan: plan, key: plans.Key(c.key)}
-		if got := describeInputs(b.inputs()); got != c.want {
+		b := review.Binder{Inflow: review.NewInflow(target, plan, "", config), Plan: plan, Key: plans.Key(c.key)}
+		if got := describeInputs(b.Inputs()); got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}

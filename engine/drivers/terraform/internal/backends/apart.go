@@ -1,0 +1,163 @@
+package backends
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/safefile"
+)
+
+// backendConfig are the settings that init is given. For a workspace that is to be
+// apart, the folder that its backend keeps workspaces in is one of that workspace
+// alone: init makes a workspace that is not there only beside no other.
+func (b *Backend) backendConfig() (map[string]string, error) {
+	root := b.tf.Target.Root
+	if len(b.tf.Target.Apart) == 0 {
+		return root.BackendConfig, nil
+	}
+	settings := maps.Clone(root.BackendConfig)
+	switch kind := b.tf.RootConfig.Backend; {
+	case kind == "s3":
+		if settings == nil {
+			settings = map[string]string{}
+		}
+		settings["workspace_key_prefix"] = root.Workspace
+	case kind == "local" && settings["workspace_dir"] != "":
+		settings["workspace_dir"] = filepath.Join(settings["workspace_dir"], root.Workspace)
+	default:
+		return nil, b.notApart("its backend is %q; use s3, or local with a workspace_dir in backendConfig where the root is declared: only these are known to separate its state from the declared environments", kind)
+	}
+	return settings, nil
+}
+
+// makeApartDir creates the empty directory of a local workspace that is to be apart, which the init of a
+// plan cannot. Such a workspace has no gate, and with the directory its first apply can be a group's.
+func (b *Backend) makeApartDir(settings map[string]string) error {
+	if len(b.tf.Target.Apart) == 0 || b.tf.RootConfig.Backend != "local" {
+		return nil
+	}
+	dir := filepath.Join(settings["workspace_dir"], b.tf.Target.Root.Workspace)
+	i := slices.IndexFunc(b.tf.Config.Writable, func(writable string) bool { return safefile.Within(writable, dir) })
+	if i < 0 {
+		return nil // checkState refuses it
+	}
+	if err := makeDirBelow(b.tf.Config.Writable[i], dir); err != nil {
+		return fmt.Errorf("creating the workspace of root %s: %w", b.tf.Target.Root.Name, err)
+	}
+	return nil
+}
+
+// makeDirBelow follows no link out of top.
+func makeDirBelow(top, dir string) error {
+	rel, err := filepath.Rel(top, dir)
+	if err != nil {
+		return err
+	}
+	root, err := os.OpenRoot(top)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = root.Close() }()
+	return root.MkdirAll(rel, 0o755)
+}
+
+func (b *Backend) notApart(format string, args ...any) error {
+	return engine.Tell(fmt.Errorf("root %s is not run in workspace %s: %s", b.tf.Target.Root.Name, b.tf.Target.Root.Workspace, fmt.Sprintf(format, args...)))
+}
+
+// Place names where the state of an initialised root is: two roots with one name have
+// one state.
+func (b *Backend) Place() (string, error) {
+	if len(b.tf.Target.Apart) > 0 {
+		return b.apart()
+	}
+	if b.tf.Live() {
+		return "estate:" + b.tf.RootConfig.Estate, nil
+	}
+	kind, config, err := b.Settings()
+	if err != nil || kind == "" && b.NewWorkspace { // init saved no settings
+		return "", err
+	}
+	path, err := b.LocalState()
+	switch {
+	case err != nil:
+		return "", err
+	case path == "": // not the local backend
+		d, err := digest.Of("terraform-backend", digest.ArrayOf(digest.StringOf(kind), digest.StringOf(b.tf.Target.Root.Workspace), digest.StringOf(config.String())))
+		return d.String(), err
+	case !filepath.IsAbs(path):
+		path = filepath.Join(b.tf.Rel, path)
+	}
+	return "local:" + path, nil
+}
+
+// apart says where the state of the root's workspace is and refuses one that is not
+// proven to be apart from those of the declared roots in Target.Apart. A workspace is
+// a state of its own by the tool's own rule; which backends keep that rule, and by
+// which settings, is proven by a test on the real tool for each of workspacePlace.
+// What the code itself may reach is the business of its credentials and its wall: the
+// directory of a declared root's state is none that it may write to.
+func (b *Backend) apart() (string, error) {
+	if len(b.tf.Target.Apart) == 0 {
+		return "", nil
+	}
+	kind, config, err := b.Settings()
+	if err != nil {
+		return "", err
+	}
+	name := b.tf.Target.Root.Workspace
+	for _, other := range b.tf.Target.Apart {
+		if other.Workspace == name {
+			return "", b.notApart("root %s is declared with the same workspace; give it another", other.Name)
+		}
+		for key, value := range other.BackendConfig {
+			if slices.Contains(strings.Split(filepath.ToSlash(value), "/"), name) {
+				return "", b.notApart("the backendConfig %q of root %s names it; rename that", key, other.Name)
+			}
+			if isOwnPath(other.Workspace, key) && b.tf.Config.MayWrite(value) {
+				return "", b.notApart("it can write to the state directory of root %s; use a different directory (writablePaths of the server's configuration, --writable on the command line)", other.Name)
+			}
+		}
+	}
+	place, ok := workspacePlace(kind, config, name)
+	if !ok {
+		return "", b.notApart("its backend %q could lead out of the workspace's own folder; give it a plain key, without \"..\"", kind)
+	}
+	return place, nil
+}
+
+// isOwnPath tells whether the local backend keeps a declared root's state at this
+// setting.
+func isOwnPath(workspace, key string) bool {
+	if workspace == "" || workspace == "default" {
+		return key == "path"
+	}
+	return key == "workspace_dir"
+}
+
+// workspacePlace is where a backend keeps the state of a named workspace; it is not
+// ok where the settings could lead elsewhere, or the backend is not known here.
+func workspacePlace(kind string, config digest.Value, workspace string) (string, bool) {
+	text := func(key string) string {
+		s, _ := config.Get(key).Text()
+		return s
+	}
+	switch kind {
+	case "local": // path is ignored in a named workspace
+		dir := text("workspace_dir")
+		return "local:" + filepath.Join(dir, workspace), filepath.IsAbs(dir) && filepath.Base(dir) == workspace
+	case "s3":
+		// The parts are joined as a path, so that one with ".." would lead out of the
+		// workspace's folder and onto any key of the bucket.
+		key := strings.Join([]string{text("workspace_key_prefix"), workspace, text("key")}, "/")
+		return "s3:" + text("bucket") + "/" + key, text("key") != "" && path.Join(key) == key && strings.HasPrefix(key, workspace+"/")
+	}
+	return "", false
+}

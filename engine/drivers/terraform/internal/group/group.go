@@ -1,0 +1,275 @@
+// Package group plans and applies several roots in one Terraform run. It generates a root that calls each
+// member as a module, joins the members' states, and splits the result again. A journal lets it finish after a
+// crash.
+package group
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/sealed"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/safefile"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/statelock"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/workdir"
+	plans "github.com/chant-bot/chant/engine/plans/terraform"
+	"github.com/chant-bot/chant/engine/plans/terraform/states"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Grouper implements engine.Grouper: it plans and applies a generated root that
+// calls each member as a module, over the members' states joined, and gives each
+// member its part of the state back.
+type Grouper struct {
+	Opener *workdir.Opener
+	key    sealed.Key
+	// Passed is told each step of an apply between which a crash must lose nothing.
+	Passed func(step string)
+
+	CheckpointEvery time.Duration
+}
+
+var _ engine.Grouper = (*Grouper)(nil)
+
+// group is one group's directories, opened for a few runs of the tool.
+type group struct {
+	g       *Grouper
+	t       engine.GroupTarget
+	root    *workdir.Workdir // the generated root
+	members []*member
+	sink    engine.Sink // nil: nothing is shown
+	names   *strings.Replacer
+	joined  digest.Value // the members' states, while planning
+	// keepRoot leaves the generated root's directory, and what may be there, in place.
+	keepRoot bool
+	// hides are the members that may show a secret, by name, as far as it is known.
+	hides map[string]bool
+}
+
+// member is one member of an opened group.
+type member struct {
+	engine.GroupMember
+	at   int    // in the group
+	id   string // of its module call
+	w    *workdir.Workdir
+	hold *statelock.Hold
+
+	downloads []plans.Download
+}
+
+var groupName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$`)
+
+// checkGroup refuses a target that no caller should make.
+func checkGroup(t engine.GroupTarget) error {
+	fail := func(format string, args ...any) error {
+		return fmt.Errorf("opening the group %s: %s", t.Group, fmt.Sprintf(format, args...))
+	}
+	if !groupName.MatchString(t.Group) || len(t.Members) == 0 {
+		return fail("want a one-word name and at least one member")
+	}
+	var before []string
+	for _, m := range t.Members {
+		first := t.Members[0].Target
+		switch {
+		case m.Target.Worktree != first.Worktree || m.Target.ProjectDir != first.ProjectDir || m.Target.Base != "":
+			return fail("its members do not share a complete worktree")
+		case !slices.Equal(m.Target.Credentials, first.Credentials):
+			return fail("its members have different credentials")
+		case slices.Contains(before, m.Target.Member):
+			return fail("it has the member %s twice", m.Target.Member)
+		case m.Target.Destroy:
+			return fail("%s is to be destroyed, which a group cannot do", m.Target.Member)
+		}
+		for _, r := range m.Reads {
+			if !slices.Contains(before, r.Member) || len(r.Path) == 0 {
+				return fail("%s reads the output %s of %s, which is not an earlier member", m.Target.Member, r.Output, r.Member)
+			}
+		}
+		for _, name := range m.After {
+			if !slices.Contains(before, name) {
+				return fail("%s comes after %s, which is not an earlier member", m.Target.Member, name)
+			}
+		}
+		before = append(before, m.Target.Member)
+	}
+	return nil
+}
+
+// open opens the members' directories and makes that of the generated root. The
+// caller must close the group. planned is the engine of a saved plan, or empty.
+func (g *Grouper) open(ctx context.Context, t engine.GroupTarget, planned string, sink engine.Sink) (*group, error) {
+	if err := checkGroup(t); err != nil {
+		return nil, err
+	}
+	grp := &group{g: g, t: t}
+	var names []string
+	for i, m := range t.Members {
+		id := fmt.Sprintf("m%d", i+1)
+		names = append(names, "module."+id+".", m.Target.Member+": ", states.OutputName(id, ""), m.Target.Member+": ")
+		grp.members = append(grp.members, &member{GroupMember: m, at: i, id: id})
+	}
+	grp.names = strings.NewReplacer(names...)
+	if sink != nil {
+		sink = withoutGroupingWarnings(sink)
+		var mu sync.Mutex
+		grp.sink = func(line string) {
+			mu.Lock()
+			defer mu.Unlock()
+			sink(grp.names.Replace(line))
+		}
+	}
+	if err := grp.openDirs(ctx, planned); err != nil {
+		grp.close()
+		return nil, err
+	}
+	return grp, nil
+}
+
+func (grp *group) openDirs(ctx context.Context, planned string) error {
+	if err := grp.makeRoot(); err != nil {
+		return err
+	}
+	first := grp.t.Members[0].Target
+	var err error
+	for _, m := range grp.members {
+		// One directory of two members would be waited for forever.
+		if grp.sharesDir(m) {
+			continue
+		}
+		target := m.Target
+		target.RunDir, target.Ready = filepath.Join(grp.t.RunDir, "members", m.id), nil
+		if m.w, err = grp.g.Opener.OpenWith(ctx, target, planned); err != nil {
+			return err
+		}
+		m.w.Backend.Grouped = true
+	}
+	grp.root, err = grp.g.Opener.OpenWith(ctx, engine.Target{
+		Member: grp.t.Group, Env: first.Env, Project: first.Project,
+		Root: project.Root{
+			Name: grp.t.Group, Dir: layout.ComposeDir + "/" + grp.t.Group, Workspace: first.Root.Workspace, File: layout.ComposeDir,
+			BackendConfig: map[string]string{"path": grp.statePath(), "workspace_dir": grp.stateDir()},
+			Parallelism:   grp.parallelism(),
+		},
+		ProjectDir: first.ProjectDir, Worktree: first.Worktree, RunDir: grp.t.RunDir, Credentials: first.Credentials, Ready: grp.t.Ready,
+		PlanOnly: first.PlanOnly, OtherIdentity: first.OtherIdentity,
+	}, grp.members[0].w.TF.Engine)
+	if err != nil {
+		return err
+	}
+	grp.root.TF.More = []string{grp.stateDir()}
+	for _, m := range grp.members {
+		if m.w != nil {
+			grp.root.TF.Secrets.Add(m.w.TF.Secrets.Values)
+		}
+	}
+	return nil
+}
+
+// sharesDir tells whether a member before this one has its directory.
+func (grp *group) sharesDir(m *member) bool {
+	for _, other := range grp.members {
+		if other == m {
+			return false
+		}
+		if filepath.Clean(other.Target.Root.Dir) == filepath.Clean(m.Target.Root.Dir) {
+			return true
+		}
+	}
+	return false
+}
+
+// makeRoot makes the generated root's directory, without what may be there.
+func (grp *group) makeRoot() error {
+	project, err := os.OpenRoot(grp.t.Members[0].Target.ProjectDir)
+	if err == nil {
+		defer func() { _ = project.Close() }()
+		dir := filepath.Join(layout.ComposeDir, grp.t.Group)
+		err = errors.Join(project.RemoveAll(dir), project.MkdirAll(dir, 0o755), safefile.InheritOwner(project, layout.ComposeDir, dir))
+	}
+	if err == nil {
+		err = errors.Join(os.MkdirAll(grp.t.RunDir, 0o711), grp.makeStateDir()) //nolint:gosec // others may pass through
+	}
+	if err != nil {
+		return fmt.Errorf("creating the root of the group %s: %w", grp.t.Group, err)
+	}
+	return nil
+}
+
+func (grp *group) close() {
+	for _, m := range grp.members {
+		if m.w != nil {
+			m.w.Close()
+		}
+	}
+	if grp.root == nil {
+		return
+	}
+	if !grp.root.TF.InUse() && !grp.keepRoot { // nothing uses it any more
+		_ = grp.root.TF.Tree.RemoveAll(grp.root.TF.Rel) // it holds the variables' values
+	}
+	grp.root.Close()
+}
+
+// stateDir is where the joined state is while the tool needs it.
+func (grp *group) stateDir() string { return filepath.Join(grp.t.RunDir, "state") }
+
+func (grp *group) makeStateDir() error { return os.MkdirAll(filepath.Dir(grp.statePath()), 0o711) } //nolint:gosec // as a run directory
+
+// statePath is the joined state of the group's workspace.
+func (grp *group) statePath() string {
+	const name = "terraform.tfstate"
+	if workspace := grp.t.Members[0].Target.Root.Workspace; workspace != "" && workspace != "default" {
+		return filepath.Join(grp.stateDir(), workspace, name)
+	}
+	return filepath.Join(grp.stateDir(), name)
+}
+
+// each does something for every member, as many at a time as the pool runs.
+func (grp *group) each(f func(*member) error) error {
+	slots := make(chan struct{}, max(grp.g.Opener.Host.Config.Parallel(), 1))
+	if grp.g.Opener.Host.Config.Parallel() == 0 {
+		slots = make(chan struct{}, len(grp.members))
+	}
+	errs := make([]error, len(grp.members))
+	var wg sync.WaitGroup
+	for i, m := range grp.members {
+		wg.Go(func() {
+			slots <- struct{}{}
+			defer func() { <-slots }()
+			errs[i] = f(m)
+		})
+	}
+	wg.Wait()
+	return errors.Join(errs...)
+}
+
+// readable is a text of the tool in the words of the members.
+func (grp *group) readable(text string) string { return grp.names.Replace(text) }
+
+// New returns a grouper whose journals are encrypted with key.
+func New(o *workdir.Opener, key sealed.Key) (*Grouper, error) {
+	if o.Host.Config.StateDir == "" || key.IsZero() {
+		return nil, errors.New("creating a terraform grouper: it needs a state directory and a key, for the journals of its applies")
+	}
+	return &Grouper{Opener: o, key: key, Passed: func(string) {}, CheckpointEvery: checkpointInterval}, nil
+}
+
+// parallelism is the lowest that a member sets, or 0.
+func (grp *group) parallelism() (limit int) {
+	for _, m := range grp.members {
+		if own := m.Target.Root.Parallelism; own != 0 && (limit == 0 || own < limit) {
+			limit = own
+		}
+	}
+	return limit
+}

@@ -1,0 +1,208 @@
+// Package planner runs terraform plan in an initialised directory, and returns the saved plan with its JSON.
+package planner
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/backends"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/installer"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/remotestate"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/review"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/safefile"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/secrets"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfjson"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfoutput"
+	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
+)
+
+// Planner runs terraform plan in an initialised directory.
+type Planner struct {
+	TF        *sandbox.Runner
+	Providers *installer.Installer
+	Backend   *backends.Backend
+	Remotes   *remotestate.Reader
+}
+
+// Plan is a saved plan and its JSON form.
+type Plan struct {
+	File, Hash string
+	NoChanges  bool // exit code 0 under -detailed-exitcode
+	Json       digest.Value
+	Schemas    digest.Value     // see schemasFor
+	Secrets    []secrets.Secret // of the plan, and of the remote states that it reads
+	failure    string           // unmasked errors of a plan through proxies
+	Through    sandbox.Proxies
+	// ReadAt is when the refresh began that the plan relies on, and drift is what that found. Both need Target.Reuse.
+	ReadAt      time.Time
+	Drift       string
+	Unrefreshed bool
+}
+
+// PlanFully is plan with a refresh. A proxy that lacks a type makes the plan fail, so only a failure
+// without proxies is reported.
+func (p *Planner) PlanFully(ctx context.Context, through sandbox.Proxies, name string, sink engine.Sink) (Plan, error) {
+	warnings := p.TF.Warnings
+	made, err := p.PlanThrough(ctx, through, name, sink)
+	if err == nil || len(through) == 0 || ctx.Err() != nil {
+		return made, err
+	}
+	p.TF.Secrets.Log(sink, "chant: the plan failed; planning again without the schema cache")
+	p.TF.Warnings, p.Providers.Types = warnings, nil
+	if err := p.TF.Private.RemoveAll(layout.SavedPlan); err != nil {
+		return Plan{}, fmt.Errorf("preparing root %s: %w", p.TF.Target.Root.Name, err)
+	}
+	cause := cmp.Or(made.failure, err.Error())
+	if made, err = p.PlanThrough(ctx, nil, name, sink); err == nil { // so its secrets are known
+		p.TF.Secrets.Log(sink, "chant: the plan with the schema cache had failed:\n"+cause)
+	}
+	return made, err
+}
+
+// ReaderSettings keeps Azure's provider from registering resource providers in a plan, which a reader may not do.
+// The provider refuses this setting beside the older one, so any choice of the operator or of the root stays.
+func (p *Planner) ReaderSettings() []string {
+	const name = "ARM_RESOURCE_PROVIDER_REGISTRATIONS"
+	_, azure := p.TF.Env.LookupEnv("ARM_CLIENT_ID")
+	_, chosen := p.TF.Env.LookupEnv(name)
+	_, older := p.TF.Env.LookupEnv("ARM_SKIP_PROVIDER_REGISTRATION")
+	if !azure || chosen || older || !p.TF.Target.OtherIdentity {
+		return nil
+	}
+	for _, module := range p.TF.Modules().ByKey() {
+		if slices.ContainsFunc(module, func(f tffiles.File) bool { return bytes.Contains(f.Text, []byte("skip_provider_registration")) }) {
+			return nil
+		}
+	}
+	return []string{name + "=none"}
+}
+
+// planParallelism makes Terraform refuse a remote run before it uploads anything, by never passing the default
+// to such a backend. A remote run would be outside the sandbox, with the workspace's credentials.
+func (p *Planner) planParallelism() []string {
+	limit := p.TF.Target.Root.Parallelism
+	switch {
+	case p.TF.RootConfig.Backend != "cloud":
+	case limit == 0:
+		limit = defaultParallelism + 1
+	case limit == defaultParallelism:
+		limit--
+	}
+	return ParallelismFlag(limit)
+}
+
+// PlanThrough takes no state lock, so read-only credentials are enough. Diagnostics are logged at
+// the end, when the plan's secrets are known.
+func (p *Planner) PlanThrough(ctx context.Context, through sandbox.Proxies, name string, sink engine.Sink, flags ...string) (made Plan, err error) {
+	args, err := p.PlanArgs()
+	if err != nil {
+		return Plan{}, err
+	}
+	out := filepath.Join(p.TF.Scratch, layout.SavedPlan)
+	c := sandbox.Call{Args: slices.Concat(args, flags, []string{"-out=" + out}), Exact: true, Sink: p.planProgress(sink), Proxies: through, Env: p.ReaderSettings()}
+	res, err := p.TF.Run(ctx, c)
+	if err != nil {
+		return Plan{}, err
+	}
+	if p.TF.Live() {
+		res.Stdout = nil // the text plan, which is redacted elsewhere
+	}
+	log, errs := p.TF.ReadMessages(res.Stdout)
+	final, log := len(through) == 0, log+string(res.Stderr)
+	defer func() {
+		if err == nil || final {
+			p.TF.Secrets.Log(sink, log)
+		}
+	}()
+	if p.TF.IsUnit() && errs != "" { // an errors block can hide the exit code
+		res.ExitCode = 1
+	}
+	if res.ExitCode != 0 && res.ExitCode != 2 {
+		if !final { // its secrets are not known
+			return Plan{failure: string(res.Stderr) + errs}, errors.Join(fmt.Errorf("the plan of root %s failed", p.TF.Target.Root.Name), context.Cause(ctx))
+		}
+		p.learnPlanFailure(ctx, out)
+		res.Stderr = append(res.Stderr, errs...)
+		return Plan{}, p.TF.Failure(c, res)
+	}
+	made = Plan{File: filepath.Join(p.TF.Target.RunDir, name), NoChanges: res.ExitCode == 0, Through: through}
+	if made.Hash, err = safefile.Take(p.TF.Private, layout.SavedPlan, p.TF.RunDir, name); err != nil {
+		return Plan{}, fmt.Errorf("saving the plan of root %s: %w", p.TF.Target.Root.Name, err)
+	}
+	if p.TF.Target.Made != nil {
+		p.TF.Target.Made()
+	}
+	made.Json, err = p.TF.Document(ctx, sandbox.Call{Args: []string{"show", "-json", made.File}, Reads: []string{made.File}, Json: true, Proxies: through})
+	made.Secrets = secrets.InPlan(made.Json)
+	if !made.NoChanges || review.HasRemoteKey(made.Json) {
+		made.Secrets = slices.Concat(made.Secrets, p.Remotes.RemoteSecrets(ctx, made.Json), p.Remotes.PastSecrets(ctx, tfjson.StateBefore(made.File)))
+	}
+	p.TF.Secrets.Add(secrets.Texts(secrets.WithFormer(made.Json, made.Secrets, p.TF.Target)))
+	made.Schemas = p.Providers.SchemasFor(ctx, made.Json, through, sink)
+	return made, err
+}
+
+func (p *Planner) PlanArgs() ([]string, error) {
+	args := []string{"plan", "-input=false", "-no-color", "-json", "-lock=false", "-detailed-exitcode"}
+	if p.TF.Live() {
+		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "-json" }) // which it refuses
+	}
+	if p.TF.Target.Destroy {
+		args = append(args, "-destroy")
+	}
+	for _, address := range p.TF.Target.Replace {
+		args = append(args, "-replace="+address)
+	}
+	args = append(args, p.planParallelism()...)
+	vars, err := p.TF.Variables()
+	return append(args, vars...), err
+}
+
+// planProgress passes on the progress of a running plan. Its secrets are not known
+// yet, so IDs and long keys are removed, and all other messages wait for the end.
+func (p *Planner) planProgress(sink engine.Sink) engine.Sink {
+	if sink == nil {
+		return nil
+	}
+	mask := exec.Masker(p.TF.Secrets.MaskedValues())
+	return func(line string) {
+		var m tfoutput.Message
+		if json.Unmarshal([]byte(line), &m) == nil && m.IsProgress() && m.Type != "refresh_complete" {
+			text := tfoutput.LongKey.ReplaceAllString(m.Text, "[...]")
+			sink(mask(tfoutput.ResourceID.ReplaceAllString(text, "")))
+		}
+	}
+}
+
+// learnPlanFailure masks what the errors of a failed plan may quote. Terraform saves a partial plan after some errors.
+func (p *Planner) learnPlanFailure(ctx context.Context, file string) {
+	if _, err := p.TF.Private.Lstat(layout.SavedPlan); err == nil {
+		p.TF.Secrets.Add(secrets.Texts(p.Remotes.RemoteSecrets(ctx, p.TF.LearnSecrets(ctx, file))))
+	} else if !p.TF.Live() {
+		state, _ := p.Backend.Pull(ctx) // the plan's own error is the one to report
+		p.TF.Secrets.Add(secrets.Texts(secrets.InState(state)))
+	}
+}
+
+// defaultParallelism is Terraform's, and the only one that a remote run of HCP Terraform accepts.
+const defaultParallelism = 10
+
+func ParallelismFlag(limit int) []string {
+	if limit == 0 {
+		return nil
+	}
+	return []string{"-parallelism=" + strconv.Itoa(limit)}
+}

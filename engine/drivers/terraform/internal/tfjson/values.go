@@ -1,0 +1,63 @@
+// Package tfjson reads values from Terraform's plans and states.
+package tfjson
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/digest"
+)
+
+func Items(v digest.Value) []digest.Value {
+	items := make([]digest.Value, v.Len())
+	for i := range items {
+		items[i] = v.At(i)
+	}
+	return items
+}
+
+func TextAt(v digest.Value, key string) string {
+	text, _ := v.Get(key).Text()
+	return text
+}
+
+func Scalars(v digest.Value) []string {
+	if text, ok := v.Text(); ok {
+		return []string{text}
+	}
+	if text, ok := v.NumberText(); ok {
+		return []string{text}
+	}
+	var all []string
+	for _, item := range Items(v) {
+		all = append(all, Scalars(item)...)
+	}
+	return all
+}
+
+func AnyTrue(v digest.Value) bool {
+	is, _ := v.Bool()
+	return is || slices.ContainsFunc(Items(v), AnyTrue)
+}
+
+func ArrayOfTexts(texts []string) digest.Value {
+	items := make([]digest.Value, len(texts))
+	for i, text := range texts {
+		items[i] = digest.StringOf(text)
+	}
+	return digest.ArrayOf(items...)
+}
+
+func PlainTexts(object digest.Value) map[string]string {
+	texts := map[string]string{}
+	for i, key := range object.Keys() {
+		if text, ok := object.At(i).Text(); ok {
+			texts[key] = text
+		}
+	}
+	return texts
+}
+
+// Hash returns an [engine.Received.Hash].
+func Hash(v digest.Value) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(v.String()))) }

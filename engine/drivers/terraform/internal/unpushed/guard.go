@@ -1,0 +1,126 @@
+package unpushed
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/backends"
+	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
+	"github.com/chant-bot/chant/engine/plans/terraform/states"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Guard stops a root from being planned or applied while it has an unpushed state.
+type Guard struct {
+	Store   Store
+	TF      *sandbox.Runner
+	Backend *backends.Backend
+}
+
+// isDealtWith refuses a root as long as a kept state is neither where it belongs nor void.
+// One that belongs elsewhere is not looked for here: where a root keeps its state says code
+// that nobody approved yet.
+func (g Guard) isDealtWith(ctx context.Context, path string, belongs bool) error {
+	id := keptID(path)
+	known := id != "" && g.TF.Target.Keeper != nil
+	if known {
+		void, err := g.TF.Target.Keeper.Void(ctx, id)
+		if err != nil {
+			return fmt.Errorf("checking the lock for an unpushed state of root %s: %w", g.TF.Target.Root.Name, err)
+		}
+		if void {
+			return g.Store.putAside(path)
+		}
+	}
+	pushed, hidden, err := g.isPushed(ctx, path)
+	if err != nil {
+		return err
+	}
+	if !pushed || !belongs {
+		return g.notPushed(ctx, path, known, hidden)
+	}
+	if known {
+		if err := g.TF.Target.Keeper.Stored(ctx, id); err != nil {
+			return fmt.Errorf("recording that the state of root %s was pushed: %w", g.TF.Target.Root.Name, err)
+		}
+	}
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("removing an unpushed state of root %s: %w", g.TF.Target.Root.Name, err)
+	}
+	return nil
+}
+
+// isPushed tells whether the present state is the kept one. One that is hidden, as where
+// tofu encrypted it, lists nothing, as a root without a state does.
+func (g Guard) isPushed(ctx context.Context, path string) (pushed, hidden bool, err error) {
+	text, err := os.ReadFile(path)
+	if err != nil {
+		return false, false, fmt.Errorf("reading an unpushed state of root %s: %w", g.TF.Target.Root.Name, err)
+	}
+	now, err := g.Backend.Pull(ctx)
+	if err != nil {
+		return false, false, err
+	}
+	kept, unread := digest.Decode(text)
+	hidden = kept.Get("resources").Kind() != digest.Array
+	return unread == nil && !hidden && states.SameContent(now, kept), hidden, nil
+}
+
+// notPushed says so, and has others know, whom a crash may have kept from that.
+func (g Guard) notPushed(ctx context.Context, path string, known, hidden bool) error {
+	done := "remove it once the current state has all its resources"
+	if known {
+		done = "once the current state has all its resources, " + isDealt(path)
+	}
+	advice := fmt.Sprintf("Push the file %s (%s state push), or %s.", path, g.TF.Planner, done)
+	switch {
+	case hidden && known:
+		advice += " chant can't read the file (it may be encrypted), so unlock it even after you push it."
+	case hidden:
+		advice += " chant can't read the file (it may be encrypted), so remove it after you push it."
+	}
+	if known && g.TF.Target.Keeper.Keep(ctx, engine.KeptState{ID: keptID(path), Member: g.TF.Target.Member, File: path}) != nil {
+		advice += " " + notLocked
+	}
+	why := fmt.Sprintf("root %s is not planned: an apply left an unpushed state in %s on this machine, and a plan without it would create existing resources again", g.TF.Target.Root.Name, path)
+	return engine.Tell(errors.New(report.WithAdvice(why, advice)))
+}
+
+// Check refuses an initialised root of which a state is kept that is not the present
+// one: planned from that, what exists would be made again. A state that was pushed
+// meanwhile is kept no longer.
+func (g Guard) Check(ctx context.Context) error {
+	if err := g.keepLeft(ctx); err != nil {
+		return err
+	}
+	entries, err := os.ReadDir(g.Store.KeptDir())
+	if g.Store.Dir == "" || errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return fmt.Errorf("looking for unpushed states of root %s: %w", g.TF.Target.Root.Name, err)
+	}
+	place, err := g.Backend.Place()
+	if err != nil {
+		return err
+	}
+	own, here := g.Store.keptPrefix(g.TF.Target), g.Store.keptOf(place)
+	for _, e := range entries {
+		name := e.Name()
+		belongs := len(name) > len(own) && strings.HasPrefix(name[len(own):], here)
+		if !belongs && !strings.HasPrefix(name, own) {
+			continue
+		}
+		if err := g.isDealtWith(ctx, filepath.Join(g.Store.KeptDir(), name), belongs); err != nil {
+			return err
+		}
+	}
+	return nil
+}
