@@ -64,13 +64,13 @@ func withoutUserInfo(text string) string { return userInfo.ReplaceAllString(text
 
 // sourceOf decides how an owned clone reaches an address that a commit names. Credentials go
 // only to the URL that Auth.Allowed returns, never to the address as written.
-func (c *Clone) sourceOf(ctx context.Context, address string) (Source, error) {
+func (g *runner) sourceOf(ctx context.Context, address string) (Source, error) {
 	u := parseAddress(address)
 	if u == nil {
 		return Source{}, errors.New("the server does not fetch from this kind of address; use an https, ssh or relative URL")
 	}
-	if c.auth.Allowed != nil {
-		if source, ok, err := c.auth.Allowed(ctx, u); ok || err != nil {
+	if g.auth.Allowed != nil {
+		if source, ok, err := g.auth.Allowed(ctx, u); ok || err != nil {
 			return source, err
 		}
 	}
@@ -84,10 +84,10 @@ func withListingAdvice(err error) error {
 
 // Address returns the remote's URL as configured, without credentials. It is "" if there is no remote.
 func (c *Clone) Address(ctx context.Context) (string, error) {
-	if c.remote == "" {
+	if c.cmd.remote == "" {
 		return "", nil
 	}
-	out, err := c.git(ctx, "config", "--get", "remote."+c.remote+".url")
+	out, err := c.cmd.git(ctx, "config", "--get", "remote."+c.cmd.remote+".url")
 	address := strings.TrimSpace(string(out))
 	if scheme, rest, ok := strings.Cut(address, "://"); ok {
 		if at := strings.LastIndex(rest, "@"); at >= 0 && (scheme != "ssh" || strings.Contains(rest[:at], ":")) {

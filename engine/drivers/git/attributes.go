@@ -44,11 +44,11 @@ func (x *export) convert(ctx context.Context, tree string) error {
 		return err
 	}
 	defer func() { _ = os.RemoveAll(gitDir) }()
-	scratch := &Clone{program: x.clone.program, dir: filepath.Join(x.root.Name(), x.prefix), env: ownedEnv(gitDir)}
+	scratch := &runner{program: x.clone.cmd.program, dir: filepath.Join(x.root.Name(), x.prefix), env: ownedEnv(gitDir)}
 	if err := scratch.initBare(ctx, gitDir, tree); err != nil {
 		return err
 	}
-	scratch.env = append(scratch.env, "GIT_DIR="+gitDir, "GIT_WORK_TREE=.", "GIT_OBJECT_DIRECTORY="+x.clone.objects, "GIT_ATTR_NOSYSTEM=1")
+	scratch.env = append(scratch.env, "GIT_DIR="+gitDir, "GIT_WORK_TREE=.", "GIT_OBJECT_DIRECTORY="+x.clone.repo.objectDir, "GIT_ATTR_NOSYSTEM=1")
 	if _, err := scratch.git(ctx, "read-tree", tree); err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func (x *export) convert(ctx context.Context, tree string) error {
 }
 
 // attributed lists the files that git converts and those in LFS, relative to their repository.
-func (x *export) attributed(ctx context.Context, scratch *Clone) (converted, lfs []string, err error) {
+func (x *export) attributed(ctx context.Context, scratch *runner) (converted, lfs []string, err error) {
 	paths := make([]string, len(x.files))
 	for i, e := range x.files {
 		paths[i] = x.relative(e.Path)
@@ -89,8 +89,8 @@ func (x *export) attributed(ctx context.Context, scratch *Clone) (converted, lfs
 }
 
 // withPaths runs a command that reads NUL-terminated paths from its input.
-func (c *Clone) withPaths(ctx context.Context, paths []string, args ...string) (string, error) {
-	res, err := c.run(ctx, call{args: args, stdin: strings.NewReader(strings.Join(paths, "\x00") + "\x00")})
+func (g *runner) withPaths(ctx context.Context, paths []string, args ...string) (string, error) {
+	res, err := g.run(ctx, call{args: args, stdin: strings.NewReader(strings.Join(paths, "\x00") + "\x00")})
 	if err != nil {
 		return "", err
 	}
@@ -98,12 +98,12 @@ func (c *Clone) withPaths(ctx context.Context, paths []string, args ...string) (
 }
 
 // initBare creates a bare repository whose object format is that of the given object id.
-func (c *Clone) initBare(ctx context.Context, dir, oid string) error {
+func (g *runner) initBare(ctx context.Context, dir, oid string) error {
 	format := "sha1"
 	if len(oid) > 40 {
 		format = "sha256"
 	}
-	if _, err := c.git(ctx, "init", "--bare", "--quiet", "--template=", "--object-format="+format, dir); err != nil {
+	if _, err := g.git(ctx, "init", "--bare", "--quiet", "--template=", "--object-format="+format, dir); err != nil {
 		return fmt.Errorf("creating a repository: %w", err)
 	}
 	return nil

@@ -35,9 +35,10 @@ type catFile struct {
 	tags    map[string]TagRef
 }
 
-func newCatFile(c *Clone) *catFile {
+func newCatFile(repo *repository) *catFile {
 	f := &catFile{commits: map[string]Commit{}, tags: map[string]TagRef{}}
-	f.clone, f.args = c, []string{"cat-file", "--batch-command"}
+	f.repo = repo
+	f.args = []string{"cat-file", "--batch-command"}
 	f.onEnd = func() { f.commits, f.tags = map[string]Commit{}, map[string]TagRef{} }
 	return f
 }
@@ -76,7 +77,7 @@ func (f *catFile) ask(ctx context.Context, verb, name string) (object, error) {
 func (f *catFile) stream(ctx context.Context, exchange func(*conversation) error) error {
 	f.mu.Lock()
 	err := f.request(ctx, func(v *conversation) error { // checks that the process still runs
-		if err := v.send("info " + f.clone.hash.none() + "\n"); err != nil {
+		if err := v.send("info " + f.repo.hash.none() + "\n"); err != nil {
 			return err
 		}
 		_, err := v.line()

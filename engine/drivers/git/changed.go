@@ -21,7 +21,7 @@ func (c *Clone) ChangedFiles(ctx context.Context, base, head string) ([]string, 
 	if head, err = c.TreeOf(ctx, head); err != nil {
 		return nil, err
 	}
-	d := &comparison{clone: c}
+	d := &comparison{objects: c.objects}
 	if err := d.directory(ctx, base, head, ""); err != nil {
 		return nil, fmt.Errorf("comparing the trees %s and %s: %w", base, head, err)
 	}
@@ -32,9 +32,9 @@ func (c *Clone) ChangedFiles(ctx context.Context, base, head string) ([]string, 
 // comparison collects the paths that differ. A few trees can name more paths than
 // memory holds, so it ends where a process would have been stopped.
 type comparison struct {
-	clone *Clone
-	paths []string
-	size  int64 // bytes
+	objects *objectStore
+	paths   []string
+	size    int64 // bytes
 }
 
 func (d *comparison) add(path string) error {
@@ -50,11 +50,11 @@ func (d *comparison) directory(ctx context.Context, old, now, at string) error {
 	if err := context.Cause(ctx); err != nil || old == now {
 		return err
 	}
-	a, err := d.clone.readTree(ctx, old)
+	a, err := d.objects.readTree(ctx, old)
 	if err != nil {
 		return err
 	}
-	b, err := d.clone.readTree(ctx, now)
+	b, err := d.objects.readTree(ctx, now)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ func (c *Clone) Changing(ctx context.Context, tip, path string) ([]Commit, error
 	if err != nil {
 		return nil, err
 	}
-	out, err := c.git(ctx, "log", "-z", "--first-parent", "--no-follow", "--no-show-signature", "--no-mailmap", "--no-color", "--no-notes", logFormat, tip, "--", ":(top,literal)"+path)
+	out, err := c.cmd.git(ctx, "log", "-z", "--first-parent", "--no-follow", "--no-show-signature", "--no-mailmap", "--no-color", "--no-notes", logFormat, tip, "--", ":(top,literal)"+path)
 	if err != nil {
 		return nil, fmt.Errorf("reading history of %s: %w", path, err)
 	}

@@ -321,8 +321,8 @@ func TestEveryLayoutOpensAsGitSeesIt(t *testing.T) {
 		c := must[*Clone](t)(Existing(t.Context(), dir, Access{}))
 		remote, _, _ := strings.Cut(gittest.Run(t, dir, "remote"), "\n")
 		want := remote + "\n" + gittest.Run(t, dir, "rev-parse", "--path-format=absolute", "--show-object-format", "--git-common-dir", "--git-path", "objects")
-		format := map[int]string{20: "sha1", 32: "sha256"}[c.hash.size]
-		if got := strings.Join([]string{c.Remote(), format, c.gitDir(), c.objects}, "\n"); got != want {
+		format := map[int]string{20: "sha1", 32: "sha256"}[c.repo.hash.size]
+		if got := strings.Join([]string{c.Remote(), format, c.repo.gitDir(), c.repo.objectDir}, "\n"); got != want {
 			t.Errorf("%s: got %q, want %q", name, got, want)
 		}
 	}

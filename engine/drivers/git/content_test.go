@@ -89,8 +89,8 @@ func TestServerFetchesNestedSubmodules(t *testing.T) {
 	unpushed := pin(t, top, "ssh://git@127.0.0.1:22/leaf.git", strings.Repeat("1", 40))
 	skipped := pin(t, top, leaf+"\nupdate = none", content)
 	c := openClone(t, top)
-	c.auth = bearer("token")
-	c.auth.Allowed = func(_ context.Context, u *url.URL) (Source, bool, error) {
+	c.cmd.auth = bearer("token")
+	c.cmd.auth.Allowed = func(_ context.Context, u *url.URL) (Source, bool, error) {
 		if s := servers[u.Path]; s != nil {
 			return Source{URL: s.URL, Auth: bearer("token")}, true, nil
 		}
@@ -162,7 +162,7 @@ func TestServerFetchesLFSContent(t *testing.T) {
 	good := write(t, repo, "main", ".gitattributes", "*.bin filter=lfs -text\n", "d/a.bin", pointer, "plain.bin", "plain", "example.txt", pointer)
 	elsewhere := write(t, repo, "main", ".lfsconfig", "[lfs]\nurl = "+web.URL+"/other.git/info/lfs\n")
 	c := openClone(t, repo)
-	c.auth = bearer("token")
+	c.cmd.auth = bearer("token")
 	if err := c.MoveRemote(t.Context(), web.URL+"/a.git"); err != nil {
 		t.Fatal(err)
 	}
@@ -171,7 +171,7 @@ func TestServerFetchesLFSContent(t *testing.T) {
 	if leaked.Load() {
 		t.Error("the token reached another address")
 	}
-	gittest.Touch(t, filepath.Join(c.gitDir(), "lfs/objects", oid[:2], oid[2:4], oid))
+	gittest.Touch(t, filepath.Join(c.repo.gitDir(), "lfs/objects", oid[:2], oid[2:4], oid))
 	wantContentError(t, c, good, "d/a.bin", "checksum")
 }
 

@@ -18,16 +18,16 @@ import (
 const crowd = 256
 
 // crowded reports whether the clone has many refs.
-func (c *Clone) crowded() bool {
+func (r *repository) crowded() bool {
 	const packedBytes = 128 // of an annotated tag
-	if info, err := os.Stat(filepath.Join(c.gitDir(), "packed-refs")); err == nil && info.Size() >= crowd*packedBytes {
+	if info, err := os.Stat(filepath.Join(r.gitDir(), "packed-refs")); err == nil && info.Size() >= crowd*packedBytes {
 		return true
 	}
-	return c.manyLooseTags()
+	return r.manyLooseTags()
 }
 
-func (c *Clone) manyLooseTags() bool {
-	dir, err := os.Open(filepath.Join(c.gitDir(), "refs", "tags", "ci", "green"))
+func (r *repository) manyLooseTags() bool {
+	dir, err := os.Open(filepath.Join(r.gitDir(), "refs", "tags", "ci", "green"))
 	if err != nil {
 		return false
 	}
@@ -37,7 +37,7 @@ func (c *Clone) manyLooseTags() bool {
 }
 
 // outdated returns the refspecs whose refs here are not the remote's. In doubt that is all of them.
-func (c *Clone) outdated(ctx context.Context, refspecs []string) ([]string, error) {
+func (f *fetcher) outdated(ctx context.Context, refspecs []string) ([]string, error) {
 	var kinds []string // unlike a pattern, these limit what the remote sends
 	for _, spec := range refspecs {
 		switch {
@@ -55,7 +55,7 @@ func (c *Clone) outdated(ctx context.Context, refspecs []string) ([]string, erro
 	if len(kinds) < len(refspecs) { // no option selects the other refs, such as a lease
 		kinds = nil
 	}
-	res, err := c.run(ctx, call{remote: true, large: true, args: slices.Concat([]string{"ls-remote", "--quiet", "--refs"}, kinds, []string{"--", c.remote})})
+	res, err := f.cmd.run(ctx, call{remote: true, large: true, args: slices.Concat([]string{"ls-remote", "--quiet", "--refs"}, kinds, []string{"--", f.cmd.remote})})
 	if err == nil {
 		err = failure("git ls-remote", res)
 	}
@@ -66,26 +66,32 @@ func (c *Clone) outdated(ctx context.Context, refspecs []string) ([]string, erro
 		return refspecs, nil //nolint:nilerr // the fetch reports it
 	}
 	lines := string(res.Stdout)
-	return slices.DeleteFunc(slices.Clone(refspecs), func(spec string) bool { return c.holds(ctx, spec, lines) }), nil
+	return slices.DeleteFunc(slices.Clone(refspecs), func(spec string) bool { return f.refs.holds(ctx, spec, lines) }), nil
+}
+
+// packer collects the objects that one push must send.
+type packer struct {
+	repo    *repository
+	objects *objectStore
 }
 
 // outbox is a temporary object directory with only what one push needs, so that git skips all other refs.
 type outbox struct {
-	clone *Clone
-	dir   string
+	packer packer
+	dir    string
 }
 
 // openOutbox returns the directory for a deletion, a commit without parents, or a child of what the remote
 // holds. For anything else it returns "". The caller removes the directory.
-func (c *Clone) openOutbox(ctx context.Context, sha, expected string) string {
-	if !c.crowded() || c.grafted() || hasSetting(c.config, "remote.", ".promisor") || hasSetting(c.config, "extensions.partialclone", "") {
+func (p packer) openOutbox(ctx context.Context, sha, expected string) string {
+	if !p.repo.crowded() || p.repo.grafted() || hasSetting(p.repo.config, "remote.", ".promisor") || hasSetting(p.repo.config, "extensions.partialclone", "") {
 		return ""
 	}
 	dir, err := os.MkdirTemp("", "chant-push-")
 	if err != nil {
 		return ""
 	}
-	if sha != "" && (outbox{c, dir}).addCommit(ctx, sha, expected) != nil {
+	if sha != "" && (outbox{p, dir}).addCommit(ctx, sha, expected) != nil {
 		_ = os.RemoveAll(dir)
 		return ""
 	}
@@ -101,24 +107,24 @@ type addition struct {
 }
 
 // additions lists the objects of a commit without parents, or those that a child of expected adds. The commit is first.
-func (c *Clone) additions(ctx context.Context, sha, expected string) ([]addition, error) {
-	commit, ok := c.readCommit(ctx, sha)
+func (p packer) additions(ctx context.Context, sha, expected string) ([]addition, error) {
+	commit, ok := p.objects.readCommit(ctx, sha)
 	if !ok || !IsCommitID(sha) || len(commit.Parents) > 1 || commit.Parent != "" && commit.Parent != expected {
 		return nil, errNotOneCommit
 	}
 	var parent Commit
 	if commit.Parent != "" {
-		if parent, ok = c.readCommit(ctx, commit.Parent); !ok {
+		if parent, ok = p.objects.readCommit(ctx, commit.Parent); !ok {
 			return nil, errNotOneCommit
 		}
 	}
-	return c.addTree(ctx, []addition{{id: sha, old: commit.Parent}}, commit.Tree, parent.Tree)
+	return p.addTree(ctx, []addition{{id: sha, old: commit.Parent}}, commit.Tree, parent.Tree)
 }
 
 // addTree appends a tree, and what it has that its old version lacks.
-func (c *Clone) addTree(ctx context.Context, added []addition, id, oldID string) ([]addition, error) {
-	now, nowErr := c.readTree(ctx, id)
-	old, oldErr := c.readTree(ctx, oldID)
+func (p packer) addTree(ctx context.Context, added []addition, id, oldID string) ([]addition, error) {
+	now, nowErr := p.objects.readTree(ctx, id)
+	old, oldErr := p.objects.readTree(ctx, oldID)
 	err := errors.Join(nowErr, oldErr)
 	added = append(added, addition{id: id, old: oldID, isTree: true})
 	for i, j := 0, 0; err == nil && i < len(now.starts); i++ {
@@ -133,7 +139,7 @@ func (c *Clone) addTree(ctx context.Context, added []addition, id, oldID string)
 			before = old.entry(j).oid
 		}
 		if e := now.entry(i); e.isTree() {
-			added, err = c.addTree(ctx, added, e.oid, before)
+			added, err = p.addTree(ctx, added, e.oid, before)
 		} else {
 			added = append(added, addition{id: e.oid, old: before})
 		}
@@ -142,11 +148,11 @@ func (c *Clone) addTree(ctx context.Context, added []addition, id, oldID string)
 }
 
 // objectOf reads an object. A tree is usually in the cache.
-func (c *Clone) objectOf(ctx context.Context, id string, isTree bool) (object, error) {
+func (s *objectStore) objectOf(ctx context.Context, id string, isTree bool) (object, error) {
 	if !isTree {
-		return c.cat.contents(ctx, id)
+		return s.cat.contents(ctx, id)
 	}
-	t, err := c.readTree(ctx, id)
+	t, err := s.readTree(ctx, id)
 	if err != nil {
 		return object{}, err
 	}
@@ -155,7 +161,7 @@ func (c *Clone) objectOf(ctx context.Context, id string, isTree bool) (object, e
 
 // addCommit also adds the old versions, which tell git what not to send.
 func (o outbox) addCommit(ctx context.Context, sha, expected string) error {
-	added, err := o.clone.additions(ctx, sha, expected)
+	added, err := o.packer.additions(ctx, sha, expected)
 	if err != nil {
 		return err
 	}
@@ -186,7 +192,7 @@ func (o outbox) copy(ctx context.Context, id string, isTree bool) error {
 	if id == "" {
 		return nil
 	}
-	object, err := o.clone.objectOf(ctx, id, isTree)
+	object, err := o.packer.objects.objectOf(ctx, id, isTree)
 	if err != nil {
 		return err
 	}
@@ -198,7 +204,7 @@ func (o outbox) write(id, kind string, data []byte) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	if os.Link(o.clone.loosePath(id), path) == nil {
+	if os.Link(o.packer.objects.loosePath(id), path) == nil {
 		return nil
 	}
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

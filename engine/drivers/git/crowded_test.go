@@ -28,7 +28,7 @@ func crowdedClone(t *testing.T) (remote string, c *Clone) {
 	}
 	c = openClone(t, remote)
 	gittest.Run(t, c.Dir(), "pack-refs", "--all")
-	if !c.crowded() {
+	if !c.repo.crowded() {
 		t.Fatal("the clone is not crowded")
 	}
 	return remote, c
@@ -52,13 +52,13 @@ func TestACrowdedCloneFetchesExactlyWhatChanged(t *testing.T) {
 			step.change = append(step.change, "main")
 		}
 		gittest.Run(t, remote, step.change...)
-		if got := must[[]string](t)(c.outdated(t.Context(), specs)); !slices.Equal(got, step.outdated) {
+		if got := must[[]string](t)(c.fetcher.outdated(t.Context(), specs)); !slices.Equal(got, step.outdated) {
 			t.Errorf("after %q, %q are outdated, want %q", step.change, got, step.outdated)
 		}
 		if err := c.Fetch(t.Context(), specs...); err != nil {
 			t.Fatal(err)
 		}
-		if got := must[[]string](t)(c.outdated(t.Context(), specs)); len(got) > 0 {
+		if got := must[[]string](t)(c.fetcher.outdated(t.Context(), specs)); len(got) > 0 {
 			t.Errorf("after %q and a fetch, %q are outdated", step.change, got)
 		}
 	}
@@ -93,7 +93,7 @@ func TestACrowdedClonePushesWholeCommits(t *testing.T) {
 		{orphan, "refs/chant/lease", "", true},
 		{"", "refs/chant/lease", orphan, true},
 	} {
-		dir := c.openOutbox(ctx, push.sha, push.expected)
+		dir := c.pusher.packer.openOutbox(ctx, push.sha, push.expected)
 		if _ = os.RemoveAll(dir); dir != "" != push.outbox {
 			t.Errorf("%+v has the outbox %q", push, dir)
 		}
@@ -116,9 +116,9 @@ func TestAnOutboxHasAllTheHistoryThatGitLooksFor(t *testing.T) {
 	remote, dir := crowdedCheckout(t)
 	c, _, parent := pushChild(t, dir)
 	_, _, child := pushChild(t, dir)
-	box := c.openOutbox(t.Context(), child, parent)
+	box := c.pusher.packer.openOutbox(t.Context(), child, parent)
 	defer os.RemoveAll(box)
-	res, err := c.run(t.Context(), call{args: []string{"rev-list", child}, objects: box, env: []string{shallowAt(box)}})
+	res, err := c.cmd.run(t.Context(), call{args: []string{"rev-list", child}, objects: box, env: []string{shallowAt(box)}})
 	if want := child + "\n" + parent + "\n"; err != nil || res.ExitCode != 0 || string(res.Stdout) != want {
 		t.Errorf("git lists %s%s: %v", res.Stdout, res.Stderr, err)
 	}

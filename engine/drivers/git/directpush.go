@@ -33,43 +33,43 @@ type receiver struct {
 }
 
 // pushDirectly reports whether the remote has made the moves. Without an error, false means that it has made none.
-func (c *Clone) pushDirectly(ctx context.Context, moves []Move, option string) (bool, error) {
-	if !c.canList() || !c.crowded() {
+func (p *pusher) pushDirectly(ctx context.Context, moves []Move, option string) (bool, error) {
+	if !p.http.canList() || !p.repo.crowded() {
 		return false, nil
 	}
-	request, possible := c.pushRequest(ctx, moves, option)
-	if !possible || !c.remoteIsAt(ctx, moves) {
+	request, possible := p.pushRequest(ctx, moves, option)
+	if !possible || !p.http.remoteIsAt(ctx, moves) {
 		return false, nil
 	}
-	tracking := c.trackingMoves(ctx, moves)
-	accepted, err := c.postPush(ctx, request, moves)
+	tracking := p.trackingMoves(ctx, moves)
+	accepted, err := p.http.postPush(ctx, request, moves)
 	if err != nil {
-		c.receiver.mu.Lock()
-		defer c.receiver.mu.Unlock()
-		c.receiver.unanswered = time.Now()
+		p.http.receiver.mu.Lock()
+		defer p.http.receiver.mu.Unlock()
+		p.http.receiver.unanswered = time.Now()
 		return false, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
 	if accepted {
-		_ = c.MoveRefs(ctx, tracking...) // a fetch was faster, or the next one corrects it
+		_ = p.refs.move(ctx, tracking...) // a fetch was faster, or the next one corrects it
 	}
 	return accepted, nil
 }
 
 // remoteIsAt checks the old values first, as git does. A remote ignores that of a deletion if it lacks the object.
-func (c *Clone) remoteIsAt(ctx context.Context, moves []Move) bool {
+func (h *httpRemote) remoteIsAt(ctx context.Context, moves []Move) bool {
 	var refs []string
 	for _, m := range moves {
 		refs = append(refs, m.Ref)
 	}
-	there, listed := c.listRefs(ctx, refs)
+	there, listed := h.listRefs(ctx, refs)
 	return listed && !slices.ContainsFunc(moves, func(m Move) bool { return there[m.Ref] != m.Old || m.New == m.Old })
 }
 
 // trackingMoves returns what some moves mean for the tracking refs, as they are now.
-func (c *Clone) trackingMoves(ctx context.Context, moves []Move) (tracking []Move) {
+func (p *pusher) trackingMoves(ctx context.Context, moves []Move) (tracking []Move) {
 	for _, m := range moves {
 		if branch, found := strings.CutPrefix(m.Ref, "refs/heads/"); found {
-			old, _ := c.Ref(ctx, trackingPrefix+branch) // the move fails then
+			old, _ := p.refs.read(ctx, trackingPrefix+branch) // the move fails then
 			tracking = append(tracking, Move{Ref: trackingPrefix + branch, Old: old, New: m.New})
 		}
 	}
@@ -77,8 +77,8 @@ func (c *Clone) trackingMoves(ctx context.Context, moves []Move) (tracking []Mov
 }
 
 // pushRequest returns the commands and the pack of a push, unless it needs git.
-func (c *Clone) pushRequest(ctx context.Context, moves []Move, option string) (request []byte, possible bool) {
-	offered := c.capabilities(ctx)
+func (p *pusher) pushRequest(ctx context.Context, moves []Move, option string) (request []byte, possible bool) {
+	offered := p.http.capabilities(ctx)
 	wanted := []string{"report-status"}
 	if len(moves) > 1 {
 		wanted = append(wanted, "atomic")
@@ -91,7 +91,7 @@ func (c *Clone) pushRequest(ctx context.Context, moves []Move, option string) (r
 	}
 	var commands strings.Builder
 	for i, m := range moves {
-		line := c.orNone(m.Old) + " " + c.orNone(m.New) + " " + m.Ref
+		line := p.orNone(m.Old) + " " + p.orNone(m.New) + " " + m.Ref
 		if i == 0 {
 			line += "\x00 " + strings.Join(wanted, " ")
 		}
@@ -105,40 +105,40 @@ func (c *Clone) pushRequest(ctx context.Context, moves []Move, option string) (r
 	if moves[0].New == "" {
 		return []byte(commands.String()), true
 	}
-	pack, err := c.thinPack(ctx, moves[0].New, moves[0].Old)
+	pack, err := p.packer.thinPack(ctx, moves[0].New, moves[0].Old)
 	return append([]byte(commands.String()), pack...), err == nil && len(pack) <= maxDirectPack && !slices.Contains(offered, "no-thin")
 }
 
-func (c *Clone) orNone(oid string) string {
+func (p *pusher) orNone(oid string) string {
 	if oid == "" {
-		return c.hash.none()
+		return p.repo.hash.none()
 	}
 	return oid
 }
 
 // capabilities returns what the remote offers, or nothing while git must push.
-func (c *Clone) capabilities(ctx context.Context) []string {
-	r := &c.receiver
+func (h *httpRemote) capabilities(ctx context.Context) []string {
+	r := &h.receiver
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if time.Since(r.unanswered) < directPause {
 		return nil
 	}
 	if r.capabilities == nil {
-		r.capabilities = c.askCapabilities(ctx)
+		r.capabilities = h.askCapabilities(ctx)
 	}
 	return r.capabilities
 }
 
 // askCapabilities reads the remote's list of refs up to the end of the first, which has them after a zero byte.
-func (c *Clone) askCapabilities(ctx context.Context) []string {
+func (h *httpRemote) askCapabilities(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, listingTimeout)
 	defer cancel()
-	req, err := c.request(ctx, http.MethodGet, "info/refs?service=git-receive-pack", http.NoBody)
+	req, err := h.request(ctx, http.MethodGet, "info/refs?service=git-receive-pack", http.NoBody)
 	if err != nil {
 		return nil
 	}
-	resp, err := c.listed.client.Do(req)
+	resp, err := h.listed.client.Do(req)
 	if err != nil {
 		return nil
 	}
@@ -155,16 +155,16 @@ func (c *Clone) askCapabilities(ctx context.Context) []string {
 var errNoReport = errors.New("the remote did not report the result of the push")
 
 // postPush returns an error if the result is not known.
-func (c *Clone) postPush(ctx context.Context, request []byte, moves []Move) (accepted bool, _ error) {
+func (h *httpRemote) postPush(ctx context.Context, request []byte, moves []Move) (accepted bool, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, directTimeout)
 	defer cancel()
-	req, err := c.request(ctx, http.MethodPost, "git-receive-pack", bytes.NewReader(request))
+	req, err := h.request(ctx, http.MethodPost, "git-receive-pack", bytes.NewReader(request))
 	if err != nil {
 		return false, nil // nothing was sent, and git reports it
 	}
 	req.Header.Set("Content-Type", "application/x-git-receive-pack-request")
 	req.Header.Set("Accept", "application/x-git-receive-pack-result")
-	resp, err := c.listed.client.Do(req)
+	resp, err := h.listed.client.Do(req)
 	if err != nil {
 		return false, err
 	}

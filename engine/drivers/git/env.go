@@ -109,22 +109,22 @@ const minTokenLength = 16
 
 // remoteEnv is the environment of one command that talks to the remote, and the
 // values its output must not show.
-func (c *Clone) remoteEnv(ctx context.Context, push bool) (env, secrets []string, err error) {
-	if c.token != nil {
-		return c.token.addTo(ctx, c.env, push)
+func (g *runner) remoteEnv(ctx context.Context, push bool) (env, secrets []string, err error) {
+	if g.token != nil {
+		return g.token.addTo(ctx, g.env, push)
 	}
-	if c.auth.Header == nil {
-		return c.env, nil, nil
+	if g.auth.Header == nil {
+		return g.env, nil, nil
 	}
-	header, err := c.auth.Header(ctx)
+	header, err := g.auth.Header(ctx)
 	if err != nil {
-		return nil, nil, fmt.Errorf("getting credentials for %s: %w", c.remoteURL(), err)
+		return nil, nil, fmt.Errorf("getting credentials for %s: %w", g.remoteURL(), err)
 	}
 	if header == "" {
-		return c.env, nil, nil
+		return g.env, nil, nil
 	}
 	// Scoped to the URL: another remote or a submodule never sees it.
-	env = withSettings(c.env, []setting{{"http." + c.remoteURL() + ".extraHeader", header}})
+	env = withSettings(g.env, []setting{{"http." + g.remoteURL() + ".extraHeader", header}})
 	_, value, _ := strings.Cut(header, ":")
 	secrets = []string{strings.TrimSpace(value)}
 	if fields := strings.Fields(value); len(fields) > 1 {

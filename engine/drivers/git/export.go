@@ -13,7 +13,7 @@ import (
 
 // Pack writes a commit without its parents into dir, as a pack and its index.
 func (c *Clone) Pack(ctx context.Context, commit, dir string) error {
-	res, err := c.run(ctx, call{args: []string{"pack-objects", "--revs", "--stdout", "--quiet"}, stdin: strings.NewReader("--shallow " + commit + "\n" + commit + "\n"), large: true})
+	res, err := c.cmd.run(ctx, call{args: []string{"pack-objects", "--revs", "--stdout", "--quiet"}, stdin: strings.NewReader("--shallow " + commit + "\n" + commit + "\n"), large: true})
 	if err == nil {
 		err = failure("git pack-objects", res)
 	}
@@ -22,7 +22,7 @@ func (c *Clone) Pack(ctx context.Context, commit, dir string) error {
 		err = os.WriteFile(file, res.Stdout, 0o600)
 	}
 	if err == nil {
-		_, err = c.git(ctx, "index-pack", file)
+		_, err = c.cmd.git(ctx, "index-pack", file)
 	}
 	return err
 }
@@ -30,7 +30,7 @@ func (c *Clone) Pack(ctx context.Context, commit, dir string) error {
 // CommitWorkingTree returns a commit on top of HEAD with the files as they are, except those that git ignores.
 // It changes no ref and no index. dir is for a temporary file.
 func (c *Clone) CommitWorkingTree(ctx context.Context, dir string, at time.Time) (string, error) {
-	out, err := c.git(ctx, "rev-parse", "--path-format=absolute", "--git-path", "index")
+	out, err := c.cmd.git(ctx, "rev-parse", "--path-format=absolute", "--git-path", "index")
 	if err != nil {
 		return "", err
 	}
@@ -42,7 +42,7 @@ func (c *Clone) CommitWorkingTree(ctx context.Context, dir string, at time.Time)
 		{"add", "--all", "--", ":/", ":(top,exclude,glob)**/.terraform/**", ":(top,exclude,glob)**/.terragrunt-cache/**", ":(top,exclude,glob)**/.terragrunt-stack/**"},
 		{"write-tree"},
 	} {
-		res, err := c.run(ctx, call{args: args, index: index})
+		res, err := c.cmd.run(ctx, call{args: args, index: index})
 		if err != nil {
 			return "", err
 		}

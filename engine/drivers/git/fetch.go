@@ -9,6 +9,18 @@ import (
 	"sync"
 )
 
+// fetcher runs a clone's fetches, and skips those that would bring nothing.
+type fetcher struct {
+	cmd     *runner
+	repo    *repository
+	objects *objectStore
+	refs    *refStore
+	http    *httpRemote
+
+	queue    *fetchQueue
+	deferred deferredTags
+}
+
 // Fetch brings the given refspecs from the remote, forgetting what is gone
 // there where a refspec is a pattern. Without refspecs it brings all branches,
 // into refs/remotes/<remote>, and the ci tags. Fetches of a clone run one at a
@@ -17,20 +29,20 @@ import (
 // were before the last fetch of the same refspecs, nothing is fetched. A ref
 // that is not there is ErrUnknownRevision. The ci tags may be left to [Clone.UpdateTags].
 func (c *Clone) Fetch(ctx context.Context, refspecs ...string) error {
-	if c.remote == "" {
+	if c.cmd.remote == "" {
 		return errors.New("fetching: the repository has no remote")
 	}
 	if len(refspecs) == 0 {
-		refspecs = []string{"+refs/heads/*:refs/remotes/" + c.remote + "/*", ciTagRefspec}
+		refspecs = []string{"+refs/heads/*:refs/remotes/" + c.cmd.remote + "/*", ciTagRefspec}
 	}
 	c.mend(ctx)
-	refspecs = c.deferTags(refspecs)
-	asked, moved := c.ask(ctx, refspecs)
+	refspecs = c.fetcher.deferTags(refspecs)
+	asked, moved := c.fetcher.ask(ctx, refspecs)
 	if !moved {
 		return nil
 	}
-	return c.fetches.do(ctx, asked.key(refspecs), func(ctx context.Context) error {
-		return c.fetchMoved(ctx, refspecs, asked)
+	return c.fetcher.queue.do(ctx, asked.key(refspecs), func(ctx context.Context) error {
+		return c.fetcher.fetchMoved(ctx, refspecs, asked)
 	})
 }
 
@@ -39,51 +51,51 @@ func (c *Clone) Fetch(ctx context.Context, refspecs ...string) error {
 // its id, for which git needs no list of refs; where the remote gives only what it
 // lists, source is the ref that holds it there.
 func (c *Clone) FetchCommit(ctx context.Context, commit, source, ref string) error {
-	if c.remote == "" {
+	if c.cmd.remote == "" {
 		return errors.New("fetching: the repository has no remote")
 	}
 	c.mend(ctx)
-	return c.fetches.do(ctx, commit+" "+source, func(ctx context.Context) error {
+	return c.fetcher.queue.do(ctx, commit+" "+source, func(ctx context.Context) error {
 		if _, err := c.Resolve(ctx, commit+"^{commit}"); err == nil {
 			return nil
 		}
-		err := c.fetch(ctx, []string{"+" + commit + ":" + ref})
+		err := c.fetcher.fetch(ctx, []string{"+" + commit + ":" + ref})
 		if errors.Is(err, ErrUnknownRevision) {
-			err = c.fetch(ctx, []string{"+" + source + ":" + ref})
+			err = c.fetcher.fetch(ctx, []string{"+" + source + ":" + ref})
 		}
 		return err
 	})
 }
 
-func (c *Clone) fetch(ctx context.Context, refspecs []string) error {
-	return c.fetchRefs(ctx, refspecs, slices.ContainsFunc(refspecs, isPattern))
+func (f *fetcher) fetch(ctx context.Context, refspecs []string) error {
+	return f.fetchRefs(ctx, refspecs, slices.ContainsFunc(refspecs, isPattern))
 }
 
-func (c *Clone) fetchRefs(ctx context.Context, refspecs []string, prune bool) error {
+func (f *fetcher) fetchRefs(ctx context.Context, refspecs []string, prune bool) error {
 	args := []string{"fetch", "--quiet", "--no-tags", "--no-write-fetch-head", "--no-auto-maintenance", "--no-recurse-submodules"}
 	if prune {
 		args = append(args, "--prune")
 	}
-	fetch := call{args: append(append(args, "--", c.remote), refspecs...), remote: true}
-	defer c.packTags(ctx)
-	if !prune && !slices.Contains(refspecs, ciTagRefspec) && c.fetchBesideTags(ctx, fetch) {
-		return c.health.fetched(nil)
+	fetch := call{args: append(append(args, "--", f.cmd.remote), refspecs...), remote: true}
+	defer f.packTags(ctx)
+	if !prune && !slices.Contains(refspecs, ciTagRefspec) && f.fetchBesideTags(ctx, fetch) {
+		return f.cmd.health.fetched(nil)
 	}
-	res, err := c.run(ctx, fetch)
+	res, err := f.cmd.run(ctx, fetch)
 	// A push from this clone also moves the tracking ref, possibly during the fetch.
 	for tries := 1; tries < 3 && err == nil && hasAny(string(res.Stderr), " but expected ", "incorrect old value", "reference already exists"); tries++ {
-		res, err = c.run(ctx, fetch)
+		res, err = f.cmd.run(ctx, fetch)
 	}
-	if err == nil && res.ExitCode != 0 && c.cache && isBlockedRef(string(res.Stderr)) && c.prune(ctx) == nil {
-		res, err = c.run(ctx, fetch)
+	if err == nil && res.ExitCode != 0 && f.cmd.cache && isBlockedRef(string(res.Stderr)) && f.prune(ctx) == nil {
+		res, err = f.cmd.run(ctx, fetch)
 	}
 	if err == nil {
 		err = failure("git fetch", res)
 	}
-	if c.cache && errors.Is(err, ErrUnknownRevision) {
-		c.forgetMissing(ctx, string(res.Stderr))
+	if f.cmd.cache && errors.Is(err, ErrUnknownRevision) {
+		f.forgetMissing(ctx, string(res.Stderr))
 	}
-	if err = c.health.fetched(err); err != nil {
+	if err = f.cmd.health.fetched(err); err != nil {
 		return fmt.Errorf("fetching %s: %w", strings.Join(refspecs, " "), err)
 	}
 	return nil

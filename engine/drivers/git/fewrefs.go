@@ -15,37 +15,37 @@ import (
 // returns the variables that select it. It returns none if git could then act differently.
 //
 // The push still moves the clone's tracking ref, because a loose ref replaces a packed one.
-func (c *Clone) withoutPackedRefs(outbox string, moves []Move) []string {
+func (r *repository) withoutPackedRefs(outbox string, moves []Move) []string {
 	// Git could not delete a packed tracking ref. Leases have none.
 	deletesTracked := slices.ContainsFunc(moves, func(m Move) bool { return m.New == "" && !strings.HasPrefix(m.Ref, "refs/chant/") })
 	// Conditional includes and some extensions depend on the git directory. A relative remote depends on the top.
-	if deletesTracked || !c.atTop || hasSetting(c.config, "includeif.", "") || hasSetting(c.config, "extensions.", "") {
+	if deletesTracked || !r.atTop || hasSetting(r.config, "includeif.", "") || hasSetting(r.config, "extensions.", "") {
 		return nil
 	}
-	return c.shareLooseRefs(outbox)
+	return r.shareLooseRefs(outbox)
 }
 
-func (c *Clone) shareLooseRefs(dir string) []string {
+func (r *repository) shareLooseRefs(dir string) []string {
 	share := func(name string) error {
-		return os.Symlink(filepath.Join(c.gitDir(), name), filepath.Join(dir, name))
+		return os.Symlink(filepath.Join(r.gitDir(), name), filepath.Join(dir, name))
 	}
 	err := errors.Join(share("refs"), os.WriteFile(filepath.Join(dir, "HEAD"), []byte("ref: refs/heads/chant/none\n"), 0o600))
-	if _, missing := os.Stat(filepath.Join(c.gitDir(), "logs")); missing == nil {
+	if _, missing := os.Stat(filepath.Join(r.gitDir(), "logs")); missing == nil {
 		err = errors.Join(err, share("logs"))
 	}
 	if err != nil {
 		return nil
 	}
-	return []string{"GIT_DIR=" + dir, "GIT_COMMON_DIR=" + c.gitDir()}
+	return []string{"GIT_DIR=" + dir, "GIT_COMMON_DIR=" + r.gitDir()}
 }
 
 // fetchBesideTags runs a fetch that deletes nothing where it sees no packed refs but the tracking refs. It
 // reports whether that was possible and succeeded.
-func (c *Clone) fetchBesideTags(ctx context.Context, fetch call) bool {
-	if !c.cache || !c.crowded() || hasSetting(c.config, "extensions.", "") {
+func (f *fetcher) fetchBesideTags(ctx context.Context, fetch call) bool {
+	if !f.cmd.cache || !f.repo.crowded() || hasSetting(f.repo.config, "extensions.", "") {
 		return false
 	}
-	tracking, ok := c.packedRefs(trackingPrefix)
+	tracking, ok := f.refs.packedRefs(trackingPrefix)
 	dir, err := os.MkdirTemp("", "chant-fetch-")
 	if err != nil {
 		return false
@@ -55,20 +55,20 @@ func (c *Clone) fetchBesideTags(ctx context.Context, fetch call) bool {
 	for _, ref := range tracking {
 		packed.WriteString(ref.oid + " " + ref.name + "\n")
 	}
-	fetch.env = c.shareLooseRefs(dir)
+	fetch.env = f.repo.shareLooseRefs(dir)
 	if !ok || fetch.env == nil || os.WriteFile(filepath.Join(dir, "packed-refs"), []byte(packed.String()), 0o600) != nil {
 		return false
 	}
-	res, err := c.run(ctx, fetch)
+	res, err := f.cmd.run(ctx, fetch)
 	return err == nil && res.ExitCode == 0
 }
 
 // packTags packs the refs of a clone of ours once it has many tags in files, which nothing can hide from git.
-func (c *Clone) packTags(ctx context.Context) {
-	if !c.cache || !c.manyLooseTags() {
+func (f *fetcher) packTags(ctx context.Context) {
+	if !f.cmd.cache || !f.repo.manyLooseTags() {
 		return
 	}
-	c.health.packing.Add(1)
-	defer c.health.packing.Add(-1)
-	_, _ = c.git(ctx, "pack-refs", "--all") // it only saves time
+	f.cmd.health.packing.Add(1)
+	defer f.cmd.health.packing.Add(-1)
+	_, _ = f.cmd.git(ctx, "pack-refs", "--all") // it only saves time
 }

@@ -26,7 +26,7 @@ func pushChild(t *testing.T, dir string) (c *Clone, parent, child string) {
 	t.Helper()
 	c = must[*Clone](t)(Existing(t.Context(), dir, Access{}))
 	t.Cleanup(c.Close)
-	if !c.crowded() {
+	if !c.repo.crowded() {
 		t.Fatal("the checkout is not crowded")
 	}
 	parent = must[string](t)(c.Resolve(t.Context(), "refs/remotes/origin/main"))
@@ -44,7 +44,7 @@ func TestAPushWithoutPackedRefsMovesTheTrackingRef(t *testing.T) {
 	remote, dir := crowdedCheckout(t)
 	packed := must[[]byte](t)(os.ReadFile(filepath.Join(dir, ".git", "packed-refs")))
 	c, parent, child := pushChild(t, dir)
-	if c.withoutPackedRefs(t.TempDir(), []Move{{Ref: "refs/heads/main", New: child}, {Ref: "refs/chant/lease/a"}}) == nil {
+	if c.repo.withoutPackedRefs(t.TempDir(), []Move{{Ref: "refs/heads/main", New: child}, {Ref: "refs/chant/lease/a"}}) == nil {
 		t.Error("git sees the packed refs")
 	}
 	there, here := gittest.Run(t, remote, "rev-parse", "main"), gittest.Run(t, dir, "rev-parse", "origin/main")

@@ -10,7 +10,11 @@ import (
 
 // TreeOf is the id of a commit's tree.
 func (c *Clone) TreeOf(ctx context.Context, commit string) (string, error) {
-	o, err := c.cat.info(ctx, commit+"^{tree}")
+	return c.objects.treeOf(ctx, commit)
+}
+
+func (s *objectStore) treeOf(ctx context.Context, commit string) (string, error) {
+	o, err := s.cat.info(ctx, commit+"^{tree}")
 	if err != nil {
 		return "", fmt.Errorf("resolving the tree of %q: %w", commit, err)
 	}
@@ -29,7 +33,7 @@ func (c *Clone) ReadFile(ctx context.Context, commit, path string) ([]byte, bool
 
 // ReadTreeFile is ReadFile from a tree's id; the empty id is the empty tree.
 func (c *Clone) ReadTreeFile(ctx context.Context, tree, path string) ([]byte, bool, error) {
-	e, found, err := c.lookup(ctx, tree, path)
+	e, found, err := c.objects.lookup(ctx, tree, path)
 	if err != nil || !found {
 		return nil, false, err
 	}
@@ -67,7 +71,7 @@ func (c *Clone) ListSubtree(ctx context.Context, tree, dir string) ([]TreeEntry,
 func (c *Clone) ListSubtreeFrom(ctx context.Context, tree, dir, start string) ([]TreeEntry, bool, error) {
 	dir = cleanPath(dir)
 	if dir != "" {
-		e, found, err := c.lookup(ctx, tree, dir)
+		e, found, err := c.objects.lookup(ctx, tree, dir)
 		if err != nil || !found {
 			return nil, false, err
 		}
@@ -76,7 +80,7 @@ func (c *Clone) ListSubtreeFrom(ctx context.Context, tree, dir, start string) ([
 		}
 		tree = e.OID
 	}
-	t, err := c.readTree(ctx, tree)
+	t, err := c.objects.readTree(ctx, tree)
 	if err != nil {
 		return nil, false, fmt.Errorf("listing %q: %w", dir, err)
 	}
@@ -104,7 +108,7 @@ func (c *Clone) ObjectIDs(ctx context.Context, commit string, paths ...string) (
 			ids[p] = tree
 			continue
 		}
-		e, found, err := c.lookup(ctx, tree, p)
+		e, found, err := c.objects.lookup(ctx, tree, p)
 		if err != nil {
 			return nil, err
 		}
@@ -117,10 +121,10 @@ func (c *Clone) ObjectIDs(ctx context.Context, commit string, paths ...string) (
 
 // lookup walks down a tree. It asks for objects by id only: a path never
 // reaches git as a name to interpret.
-func (c *Clone) lookup(ctx context.Context, tree, at string) (TreeEntry, bool, error) {
+func (s *objectStore) lookup(ctx context.Context, tree, at string) (TreeEntry, bool, error) {
 	names := strings.Split(cleanPath(at), "/")
 	for i, name := range names {
-		t, err := c.readTree(ctx, tree)
+		t, err := s.readTree(ctx, tree)
 		if err != nil {
 			return TreeEntry{}, false, fmt.Errorf("reading %s: %w", at, err)
 		}

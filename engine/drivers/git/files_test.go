@@ -248,8 +248,8 @@ func TestObjectsSurviveTheEndOfTheReader(t *testing.T) {
 		if content, _, err := c.ReadFile(t.Context(), sha, "a"); err != nil || string(content) != "1" {
 			t.Fatalf("got %q, %v", content, err)
 		}
-		c.cat.mu.Lock()
-		_ = c.cat.live.conn.Close() // as if the process had died while idle
-		c.cat.mu.Unlock()
+		c.objects.cat.mu.Lock()
+		_ = c.objects.cat.live.conn.Close() // as if the process had died while idle
+		c.objects.cat.mu.Unlock()
 	}
 }

@@ -16,9 +16,9 @@ func openClone(t *testing.T, remote string) *Clone {
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
-	c.cat.end()
-	c.updater.end()
-	c.residents = &residentSet{limit: 2} // so that parallel tests cannot end this clone's processes
+	c.objects.cat.end()
+	c.refs.updater.end()
+	c.repo.residents = &residentSet{limit: 2} // so that parallel tests cannot end this clone's processes
 	if err := c.Fetch(t.Context()); err != nil {
 		t.Fatal(err)
 	}

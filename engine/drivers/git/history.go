@@ -10,10 +10,22 @@ import (
 	"time"
 )
 
+// history walks and merges commits. It starts git only if reading a few objects does not give the answer.
+type history struct {
+	cmd     *runner
+	repo    *repository
+	objects *objectStore
+	lines   lineCache
+}
+
 // Resolve names the commit a revision stands for, tags peeled.
 // ErrUnknownRevision says that there is none.
 func (c *Clone) Resolve(ctx context.Context, rev string) (string, error) {
-	o, err := c.cat.info(ctx, rev+"^{commit}")
+	return c.objects.resolve(ctx, rev)
+}
+
+func (s *objectStore) resolve(ctx context.Context, rev string) (string, error) {
+	o, err := s.cat.info(ctx, rev+"^{commit}")
 	switch {
 	case errors.Is(err, ErrUnknownRevision):
 		return "", fmt.Errorf("%w %q", ErrUnknownRevision, rev)
@@ -26,14 +38,14 @@ func (c *Clone) Resolve(ctx context.Context, rev string) (string, error) {
 // MergeBase finds the best common ancestor. Two commits without one are
 // ErrUnknownRevision.
 func (c *Clone) MergeBase(ctx context.Context, a, b string) (string, error) {
-	a, b, err := c.resolveTwo(ctx, a, b)
+	a, b, err := c.objects.resolveTwo(ctx, a, b)
 	if err != nil {
 		return "", err
 	}
-	if a == b || c.justBelow(ctx, a, b) {
+	if a == b || c.history.justBelow(ctx, a, b) {
 		return a, nil
 	}
-	out, err := c.git(ctx, "merge-base", a, b)
+	out, err := c.cmd.git(ctx, "merge-base", a, b)
 	if isExit(err, 1) {
 		return "", fmt.Errorf("merge base of %s and %s: %w: they share no history", a, b, ErrUnknownRevision)
 	}
@@ -48,10 +60,10 @@ const nearby = 32
 
 // IsAncestor tells whether a is b or an ancestor of it.
 func (c *Clone) IsAncestor(ctx context.Context, a, b string) (bool, error) {
-	if a == b || c.justBelow(ctx, a, b) {
+	if a == b || c.history.justBelow(ctx, a, b) {
 		return true, nil
 	}
-	_, err := c.git(ctx, "merge-base", "--is-ancestor", a, b)
+	_, err := c.cmd.git(ctx, "merge-base", "--is-ancestor", a, b)
 	if isExit(err, 1) {
 		return false, nil
 	}
@@ -64,9 +76,9 @@ func (c *Clone) IsAncestor(ctx context.Context, a, b string) (bool, error) {
 // justBelow tells whether a, by its id, is among the nearest first parents of b.
 // Branches that only grow, the ledger above all, are compared so for the cost
 // of a read.
-func (c *Clone) justBelow(ctx context.Context, a, b string) bool {
+func (h *history) justBelow(ctx context.Context, a, b string) bool {
 	for range nearby {
-		commit, err := c.cat.contents(ctx, b)
+		commit, err := h.objects.cat.contents(ctx, b)
 		if err != nil || commit.kind != "commit" {
 			return false
 		}
@@ -94,12 +106,12 @@ type Walk struct {
 
 // FirstParents walks the first-parent line of tip, newest first.
 func (c *Clone) FirstParents(ctx context.Context, tip string, w Walk) ([]Commit, error) {
-	tip, stop, err := c.resolveRange(ctx, tip, w.Stop)
+	tip, stop, err := c.objects.resolveRange(ctx, tip, w.Stop)
 	if err != nil {
 		return nil, err
 	}
 	w.Stop = stop
-	if line, ok := c.walk(ctx, tip, w); ok {
+	if line, ok := c.history.walk(ctx, tip, w); ok {
 		return line, nil
 	}
 	args := []string{"--first-parent"}
@@ -109,21 +121,21 @@ func (c *Clone) FirstParents(ctx context.Context, tip string, w Walk) ([]Commit,
 	if w.Max > 0 {
 		args = append(args, "--max-count="+strconv.Itoa(w.Max))
 	}
-	return c.log(ctx, args, w.Stop, tip)
+	return c.history.log(ctx, args, w.Stop, tip)
 }
 
 // Commits lists every commit that head has and base has not, newest first: the
 // commits of a pull request, for who wrote it.
 func (c *Clone) Commits(ctx context.Context, base, head string) ([]Commit, error) {
-	head, base, err := c.resolveRange(ctx, head, base)
+	head, base, err := c.objects.resolveRange(ctx, head, base)
 	if err != nil {
 		return nil, err
 	}
-	line, ok := c.walk(ctx, head, Walk{Stop: base})
+	line, ok := c.history.walk(ctx, head, Walk{Stop: base})
 	if ok && !slices.ContainsFunc(line, func(c Commit) bool { return len(c.Parents) > 1 }) {
 		return line, nil
 	}
-	return c.log(ctx, nil, base, head)
+	return c.history.log(ctx, nil, base, head)
 }
 
 // Commit reads one commit.
@@ -140,7 +152,7 @@ func (c *Clone) Commit(ctx context.Context, rev string) (Commit, error) {
 
 // Message returns the message of the commit with an ID.
 func (c *Clone) Message(ctx context.Context, sha string) (string, error) {
-	o, err := c.cat.contents(ctx, sha)
+	o, err := c.objects.cat.contents(ctx, sha)
 	if err != nil {
 		return "", fmt.Errorf("reading commit %s: %w", sha, err)
 	}
@@ -154,29 +166,29 @@ const logFields = 5
 const logFormat = "--format=tformat:%H%x00%P%x00%T%x00%ct%x00%B"
 
 // resolveRange resolves a tip, and a stop unless it is empty.
-func (c *Clone) resolveRange(ctx context.Context, tip, stop string) (string, string, error) {
+func (s *objectStore) resolveRange(ctx context.Context, tip, stop string) (string, string, error) {
 	if stop != "" {
-		return c.resolveTwo(ctx, tip, stop)
+		return s.resolveTwo(ctx, tip, stop)
 	}
-	tip, err := c.Resolve(ctx, tip)
+	tip, err := s.resolve(ctx, tip)
 	return tip, "", err
 }
 
 // log lists commits reachable from tip and not from stop, which are commit IDs.
-func (c *Clone) log(ctx context.Context, args []string, stop, tip string) ([]Commit, error) {
+func (h *history) log(ctx context.Context, args []string, stop, tip string) ([]Commit, error) {
 	args = append([]string{"log", "-z", "--no-show-signature", "--no-mailmap", "--no-color", "--no-notes", logFormat}, args...)
 	args = append(args, tip)
 	if stop != "" {
 		args = append(args, "^"+stop)
 	}
-	grafted := c.grafted()
-	out, err := c.git(ctx, append(args, "--")...)
+	grafted := h.repo.grafted()
+	out, err := h.cmd.git(ctx, append(args, "--")...)
 	if err != nil {
 		return nil, fmt.Errorf("reading history of %s: %w", tip, err)
 	}
 	commits, err := parseLog(string(out))
 	if !grafted {
-		c.cat.remember(commits...)
+		h.objects.cat.remember(commits...)
 	}
 	return commits, err
 }
@@ -224,11 +236,11 @@ func coAuthors(message string) []Person {
 	return people
 }
 
-func (c *Clone) resolveTwo(ctx context.Context, a, b string) (string, string, error) {
-	x, err := c.Resolve(ctx, a)
+func (s *objectStore) resolveTwo(ctx context.Context, a, b string) (string, string, error) {
+	x, err := s.resolve(ctx, a)
 	if err != nil {
 		return "", "", err
 	}
-	y, err := c.Resolve(ctx, b)
+	y, err := s.resolve(ctx, b)
 	return x, y, err
 }

@@ -30,16 +30,16 @@ func committerVars(environ []string) map[string]string {
 // and _EMAIL, else the repository's configured identity, each half that is
 // missing filled with chant and chant@localhost. Nothing is written to the
 // configuration.
-func (c *Clone) Committer() (Person, error) { return c.identity(c.config), nil }
+func (c *Clone) Committer() (Person, error) { return c.identity(c.repo.config), nil }
 
 // Identity is Committer with the pushing account as the default, which is what push
 // rules expect. An API outage must not stop a ledger write, so it falls back to Committer.
 func (c *Clone) Identity(ctx context.Context) (Person, error) {
-	if own, err := c.Committer(); !c.owned && own.Email != defaultEmail {
+	if own, err := c.Committer(); !c.cmd.owned && own.Email != defaultEmail {
 		return own, err
 	}
-	if c.account.Load() == nil && c.auth.Account != nil {
-		if account, err := c.auth.Account(ctx); err == nil {
+	if c.account.Load() == nil && c.cmd.auth.Account != nil {
+		if account, err := c.cmd.auth.Account(ctx); err == nil {
 			c.account.Store(&account)
 		}
 	}
@@ -52,7 +52,7 @@ func (c *Clone) Identity(ctx context.Context) (Person, error) {
 func (c *Clone) identity(config []setting) Person {
 	configured := func(key string) string { return strings.TrimSpace(valueOf(config, key)) }
 	named := c.process
-	if c.owned { // git's own variables are the user's, not the server's
+	if c.cmd.owned { // git's own variables are the user's, not the server's
 		named = map[string]string{nameVar: named[nameVar], emailVar: named[emailVar]}
 	}
 	return Person{

@@ -51,17 +51,17 @@ func (d *deferredTags) fetched(refs []string, as int) {
 }
 
 // deferTags returns the refspecs to fetch now.
-func (c *Clone) deferTags(refspecs []string) []string {
-	if len(refspecs) == 1 || !slices.Contains(refspecs, ciTagRefspec) || !c.canList() || !c.crowded() {
+func (f *fetcher) deferTags(refspecs []string) []string {
+	if len(refspecs) == 1 || !slices.Contains(refspecs, ciTagRefspec) || !f.http.canList() || !f.repo.crowded() {
 		return refspecs
 	}
-	c.deferred.leftOut()
+	f.deferred.leftOut()
 	return slices.DeleteFunc(slices.Clone(refspecs), func(spec string) bool { return spec == ciTagRefspec })
 }
 
 // UpdateTags makes some ci tags at least as new as the last fetch that named the ci tags.
 func (c *Clone) UpdateTags(ctx context.Context, names ...string) error {
-	refs, as := c.deferred.outdated(tagRefs(names))
+	refs, as := c.fetcher.deferred.outdated(tagRefs(names))
 	if len(refs) == 0 {
 		return nil
 	}
@@ -69,18 +69,18 @@ func (c *Clone) UpdateTags(ctx context.Context, names ...string) error {
 		return c.updateAllTags(ctx)
 	}
 	// In this order, a tag that is pushed meanwhile is never taken for a deleted one.
-	here, err := c.namedRefs(ctx, refs)
+	here, err := c.refs.namedRefs(ctx, refs)
 	if err != nil {
 		return err
 	}
-	there, listed := c.listRefs(ctx, refs)
+	there, listed := c.http.listRefs(ctx, refs)
 	if !listed {
 		return c.updateAllTags(ctx)
 	}
 	if err := c.followTags(ctx, here, there, refs); err != nil {
 		return fmt.Errorf("updating ci tags: %w", err)
 	}
-	c.deferred.fetched(refs, as)
+	c.fetcher.deferred.fetched(refs, as)
 	return nil
 }
 
@@ -100,12 +100,12 @@ func (c *Clone) followTags(ctx context.Context, here, there map[string]string, r
 	if len(changed)+len(gone) == 0 {
 		return nil
 	}
-	err := c.fetches.do(ctx, fmt.Sprint(there, gone), func(ctx context.Context) error {
-		defer c.listed.forget()
+	err := c.fetcher.queue.do(ctx, fmt.Sprint(there, gone), func(ctx context.Context) error {
+		defer c.http.listed.forget()
 		if err := c.MoveRefs(ctx, gone...); err != nil || len(changed) == 0 {
 			return err
 		}
-		return c.fetch(ctx, changed)
+		return c.fetcher.fetch(ctx, changed)
 	})
 	if err != nil && ctx.Err() == nil { // a tag may have changed again
 		return c.updateAllTags(ctx)
@@ -114,20 +114,20 @@ func (c *Clone) followTags(ctx context.Context, here, there map[string]string, r
 }
 
 func (c *Clone) updateAllTags(ctx context.Context) error {
-	refs, as := c.deferred.outdated([]string{ciTags})
+	refs, as := c.fetcher.deferred.outdated([]string{ciTags})
 	if len(refs) == 0 {
 		return nil
 	}
 	if err := c.Fetch(ctx, ciTagRefspec); err != nil {
 		return err
 	}
-	c.deferred.fetched(refs, as)
+	c.fetcher.deferred.fetched(refs, as)
 	return nil
 }
 
 // listRefs returns the objects of those refs that the remote has.
-func (c *Clone) listRefs(ctx context.Context, refs []string) (objects map[string]string, listed bool) {
-	lines, listed := c.listLines(ctx, refs)
+func (h *httpRemote) listRefs(ctx context.Context, refs []string) (objects map[string]string, listed bool) {
+	lines, listed := h.listLines(ctx, refs)
 	objects = map[string]string{}
 	for _, line := range lines {
 		if fields := strings.Fields(line); len(fields) > 1 {

@@ -28,13 +28,13 @@ func (x *export) replacePointers(ctx context.Context, files []string) error {
 	if len(files) == 0 {
 		return nil
 	}
-	config, err := x.clone.settings(ctx, `^(lfs\.(storage|url)|remote\..*\.lfsurl)$`)
+	config, err := x.clone.cmd.settings(ctx, `^(lfs\.(storage|url)|remote\..*\.lfsurl)$`)
 	if err != nil {
 		return err
 	}
 	store := cmp.Or(valueOf(config, "lfs.storage"), "lfs")
 	if !filepath.IsAbs(store) {
-		store = filepath.Join(x.clone.gitDir(), store)
+		store = filepath.Join(x.clone.repo.gitDir(), store)
 	}
 	var fetchErr error
 	fetched := false
@@ -44,7 +44,7 @@ func (x *export) replacePointers(ctx context.Context, files []string) error {
 		if err == nil && oid != "" {
 			object := filepath.Join(store, "objects", oid[:2], oid[2:4], oid)
 			if _, missing := os.Stat(object); missing != nil && !fetched {
-				fetched, fetchErr = true, x.fetchLFS(ctx, lfsURL(config, x.clone.remote) != "")
+				fetched, fetchErr = true, x.fetchLFS(ctx, lfsURL(config, x.clone.cmd.remote) != "")
 			}
 			if err = x.copyObject(object, file); err != nil {
 				err = cmp.Or(fetchErr, err)
@@ -106,28 +106,28 @@ func (x *export) fetchLFS(ctx context.Context, configured bool) error {
 		return errors.New("git-lfs is not on PATH; install it where chant runs")
 	}
 	c := x.clone
-	lfs := &Clone{program: program, dir: c.dir, env: c.env, token: c.token}
+	lfs := &runner{program: program, dir: c.cmd.dir, env: c.cmd.env, token: c.cmd.token}
 	committed, err := x.committedSettings(ctx, ".lfsconfig")
 	if err != nil {
 		return err
 	}
-	endpoint := lfsURL(committed, c.remote)
-	if c.owned {
-		if endpoint, lfs.auth, err = c.lfsEndpoint(ctx, endpoint); err != nil {
+	endpoint := lfsURL(committed, c.cmd.remote)
+	if c.cmd.owned {
+		if endpoint, lfs.auth, err = c.cmd.lfsEndpoint(ctx, endpoint); err != nil {
 			return err
 		}
 		// Download addresses come with their own authorization.
 		lfs.url.Store(new(endpoint + "/objects/batch"))
-		lfs.env = append(slices.Clip(lfs.env), "PATH="+filepath.Dir(c.program)+":"+filepath.Dir(program)+":/usr/bin:/bin")
+		lfs.env = append(slices.Clip(lfs.env), "PATH="+filepath.Dir(c.cmd.program)+":"+filepath.Dir(program)+":/usr/bin:/bin")
 	}
 	if endpoint != "" && !configured {
 		lfs.env = withSettings(lfs.env, []setting{{"lfs.url", endpoint}})
 	}
-	res, err := lfs.run(ctx, call{args: []string{"fetch", "--include=", "--exclude=", cmp.Or(c.remote, "origin"), x.commit}, remote: true})
+	res, err := lfs.run(ctx, call{args: []string{"fetch", "--include=", "--exclude=", cmp.Or(c.cmd.remote, "origin"), x.commit}, remote: true})
 	if err == nil {
 		err = res.Err("git lfs fetch")
 	}
-	anonymous := c.owned && lfs.auth.Header == nil
+	anonymous := c.cmd.owned && lfs.auth.Header == nil
 	if err != nil && anonymous {
 		return withListingAdvice(err)
 	}
@@ -135,12 +135,12 @@ func (x *export) fetchLFS(ctx context.Context, configured bool) error {
 }
 
 // lfsEndpoint chooses the LFS server of an owned clone. committed is the address in .lfsconfig.
-func (c *Clone) lfsEndpoint(ctx context.Context, committed string) (string, Auth, error) {
-	source := Source{URL: c.remoteURL(), Auth: c.auth}
+func (g *runner) lfsEndpoint(ctx context.Context, committed string) (string, Auth, error) {
+	source := Source{URL: g.remoteURL(), Auth: g.auth}
 	if committed != "" {
 		repository, standard := strings.CutSuffix(strings.TrimRight(committed, "/"), "/info/lfs")
 		var err error
-		if source, err = c.sourceOf(ctx, repository); err != nil {
+		if source, err = g.sourceOf(ctx, repository); err != nil {
 			return "", Auth{}, fmt.Errorf(".lfsconfig: %w", err)
 		}
 		if source.Auth.Header == nil && strings.HasPrefix(committed, "http") && !standard {

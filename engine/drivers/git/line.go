@@ -22,17 +22,17 @@ func (c *Clone) Line(ctx context.Context, tip string) ([]Commit, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.grafted() {
+	if c.repo.grafted() {
 		return c.FirstParents(ctx, tip, Walk{})
 	}
-	c.lines.mu.Lock()
-	defer c.lines.mu.Unlock()
+	c.history.lines.mu.Lock()
+	defer c.history.lines.mu.Unlock()
 	var newer []Commit
-	for at := tip; len(c.lines.lines) > 0 && at != "" && len(newer) < maxNewer; {
-		if line, found := c.lines.extend(newer, at); found {
+	for at := tip; len(c.history.lines.lines) > 0 && at != "" && len(newer) < maxNewer; {
+		if line, found := c.history.lines.extend(newer, at); found {
 			return line, nil
 		}
-		commit, ok := c.readCommit(ctx, at)
+		commit, ok := c.objects.readCommit(ctx, at)
 		if !ok {
 			break
 		}
@@ -46,7 +46,7 @@ func (c *Clone) Line(ctx context.Context, tip string) ([]Commit, error) {
 	for i := range line {
 		line[i] = detached(line[i])
 	}
-	return c.lines.add(line), nil
+	return c.history.lines.add(line), nil
 }
 
 // maxNewer is how many commits are read one by one in search of a known line.

@@ -22,6 +22,13 @@ const (
 	maxListing     = 16 << 20 // bytes
 )
 
+// httpRemote speaks git's HTTP protocol to the remote, for the requests that are too small to start git for.
+type httpRemote struct {
+	cmd      *runner
+	listed   *remoteRefs
+	receiver receiver
+}
+
 // remoteRefs remembers, by refspec, what the remote listed before its last
 // fetch. Whoever moves refs here or there makes it forget.
 type remoteRefs struct {
@@ -82,67 +89,67 @@ func (a answer) key(refspecs []string) string {
 // ask tells whether the remote holds something else than before the last fetch
 // of these refspecs. Those fetched for the first time are not asked for: it may
 // be the only one.
-func (c *Clone) ask(ctx context.Context, refspecs []string) (a answer, moved bool) {
-	before, moves := c.listed.snapshot(refspecs)
+func (f *fetcher) ask(ctx context.Context, refspecs []string) (a answer, moved bool) {
+	before, moves := f.http.listed.snapshot(refspecs)
 	a.moves = moves
 	if before == nil {
 		return a, true
 	}
-	a.now = c.list(ctx, refspecs)
-	c.recall(ctx, refspecs, before, a)
+	a.now = f.http.list(ctx, refspecs)
+	f.recall(ctx, refspecs, before, a)
 	return a, !same(before, a.now)
 }
 
 // fetchMoved fetches, unless somebody else did since the remote was asked.
-func (c *Clone) fetchMoved(ctx context.Context, refspecs []string, a answer) error {
-	before, moves := c.listed.snapshot(refspecs)
+func (f *fetcher) fetchMoved(ctx context.Context, refspecs []string, a answer) error {
+	before, moves := f.http.listed.snapshot(refspecs)
 	if moves == a.moves && same(before, a.now) {
 		return nil
 	}
-	if !c.point(ctx, refspecs, before, a.now) {
-		if err := c.fetchOutdated(ctx, refspecs, a.now); err != nil {
+	if !f.point(ctx, refspecs, before, a.now) {
+		if err := f.fetchOutdated(ctx, refspecs, a.now); err != nil {
 			return err
 		}
 	}
-	c.listed.remember(refspecs, a.now, a.moves)
+	f.http.listed.remember(refspecs, a.now, a.moves)
 	return nil
 }
 
 // fetchOutdated leaves out, in a crowded clone, the refspecs that would bring nothing.
-func (c *Clone) fetchOutdated(ctx context.Context, refspecs []string, now []listing) error {
-	if !c.crowded() {
-		return c.fetch(ctx, refspecs)
+func (f *fetcher) fetchOutdated(ctx context.Context, refspecs []string, now []listing) error {
+	if !f.repo.crowded() {
+		return f.fetch(ctx, refspecs)
 	}
 	if now == nil {
-		outdated, err := c.outdated(ctx, refspecs)
+		outdated, err := f.outdated(ctx, refspecs)
 		if err != nil || len(outdated) == 0 {
 			return err
 		}
-		return c.fetch(ctx, outdated)
+		return f.fetch(ctx, outdated)
 	}
 	var outdated []string
 	prune := false
 	for i, spec := range refspecs {
-		if !c.holds(ctx, spec, now[i].lines) {
+		if !f.refs.holds(ctx, spec, now[i].lines) {
 			outdated = append(outdated, spec)
-			prune = prune || c.mayPrune(ctx, spec, now[i].lines)
+			prune = prune || f.refs.mayPrune(ctx, spec, now[i].lines)
 		}
 	}
 	if len(outdated) == 0 {
 		return nil
 	}
-	return c.fetchRefs(ctx, outdated, prune)
+	return f.fetchRefs(ctx, outdated, prune)
 }
 
 // mayPrune reports whether a pattern has a ref here that a listing lacks.
-func (c *Clone) mayPrune(ctx context.Context, spec, lines string) bool {
+func (rs *refStore) mayPrune(ctx context.Context, spec, lines string) bool {
 	if !isPattern(spec) {
 		return false
 	}
 	source, target, _ := strings.Cut(strings.TrimPrefix(spec, "+"), ":")
 	there := listedRefs(lines, source)
 	source, target = strings.TrimSuffix(source, "*"), strings.TrimSuffix(target, "*")
-	here, err := c.localRefs(ctx, target)
+	here, err := rs.localRefs(ctx, target)
 	return err != nil || slices.ContainsFunc(here, func(ours namedRef) bool {
 		_, found := slices.BinarySearchFunc(there, namedRef{name: source + ours.name[len(target):]}, byName)
 		return !found
@@ -153,26 +160,26 @@ func isPattern(spec string) bool { return strings.HasSuffix(spec, "*") }
 
 // recall fills in what is not known of before, and what was made to be forgotten,
 // where the refs here are those the remote lists.
-func (c *Clone) recall(ctx context.Context, refspecs []string, before []listing, a answer) {
+func (f *fetcher) recall(ctx context.Context, refspecs []string, before []listing, a answer) {
 	for i, spec := range refspecs {
-		if a.now != nil && !before[i].known && c.holds(ctx, spec, a.now[i].lines) {
+		if a.now != nil && !before[i].known && f.refs.holds(ctx, spec, a.now[i].lines) {
 			before[i] = a.now[i]
-			c.listed.learn(spec, a.now[i], a.moves)
+			f.http.listed.learn(spec, a.now[i], a.moves)
 		}
 	}
 }
 
 // holds tells whether a refspec's refs here are those in a listing, which may have others too. They were
 // written by fetches and pushes that ended well, so that what they need is here too.
-func (c *Clone) holds(ctx context.Context, spec, lines string) bool {
+func (rs *refStore) holds(ctx context.Context, spec, lines string) bool {
 	source, target, _ := strings.Cut(strings.TrimPrefix(spec, "+"), ":")
 	there := listedRefs(lines, source)
 	source, target = strings.TrimSuffix(source, "*"), strings.TrimSuffix(target, "*")
 	if !strings.HasSuffix(spec, "*") {
-		here, err := c.Ref(ctx, target)
+		here, err := rs.read(ctx, target)
 		return err == nil && here != "" && len(there) > 0 && here == there[0].oid
 	}
-	here, err := c.localRefs(ctx, target)
+	here, err := rs.localRefs(ctx, target)
 	return err == nil && slices.EqualFunc(here, there, func(ours, theirs namedRef) bool {
 		return ours.oid == theirs.oid && ours.name[len(target):] == theirs.name[len(source):]
 	})
@@ -204,7 +211,7 @@ func (l listing) object() string {
 // point moves the refs here to what the remote lists where other refs here point
 // there already: a pull request's head is the tip of its branch, and was fetched as
 // the one of them. It is false where something has to be fetched.
-func (c *Clone) point(ctx context.Context, refspecs []string, before, now []listing) bool {
+func (f *fetcher) point(ctx context.Context, refspecs []string, before, now []listing) bool {
 	if now == nil || before == nil {
 		return false
 	}
@@ -220,14 +227,14 @@ func (c *Clone) point(ctx context.Context, refspecs []string, before, now []list
 		if object == "" {
 			return false
 		}
-		out, err := c.git(ctx, "for-each-ref", "--count=1", "--points-at="+object, "refs/remotes", "refs/heads", "refs/chant")
+		out, err := f.cmd.git(ctx, "for-each-ref", "--count=1", "--points-at="+object, "refs/remotes", "refs/heads", "refs/chant")
 		if err != nil || len(out) == 0 {
 			return false
 		}
 		_, target, _ := strings.Cut(spec, ":")
 		fmt.Fprintf(&input, "update %s\x00%s\x00\x00", target, object)
 	}
-	return c.transact(ctx, input.String()) == nil
+	return f.refs.transact(ctx, input.String()) == nil
 }
 
 // same tells whether two answers are known and equal.
@@ -296,20 +303,20 @@ func matches(pattern, ref string) bool {
 }
 
 // canList reports whether the remote can be asked without git.
-func (c *Clone) canList() bool {
-	c.listed.mu.Lock()
-	defer c.listed.mu.Unlock()
-	return c.owned && !c.listed.off && (strings.HasPrefix(c.remoteURL(), "http://") || strings.HasPrefix(c.remoteURL(), "https://"))
+func (h *httpRemote) canList() bool {
+	h.listed.mu.Lock()
+	defer h.listed.mu.Unlock()
+	return h.cmd.owned && !h.listed.off && (strings.HasPrefix(h.cmd.remoteURL(), "http://") || strings.HasPrefix(h.cmd.remoteURL(), "https://"))
 }
 
 // list is the remote's answer for the sources of refspecs, nil when it cannot
 // be had this way. What is wrong with the remote, the fetch that follows says.
-func (c *Clone) list(ctx context.Context, refspecs []string) []listing {
+func (h *httpRemote) list(ctx context.Context, refspecs []string) []listing {
 	sources := make([]string, len(refspecs))
 	for i, spec := range refspecs {
 		sources[i], _, _ = strings.Cut(strings.TrimPrefix(spec, "+"), ":")
 	}
-	lines, listed := c.listLines(ctx, sources)
+	lines, listed := h.listLines(ctx, sources)
 	if !listed {
 		return nil
 	}
@@ -331,8 +338,8 @@ func (c *Clone) list(ctx context.Context, refspecs []string) []listing {
 }
 
 // listLines returns the remote's lines for some refs or patterns. It may have others too.
-func (c *Clone) listLines(ctx context.Context, patterns []string) (lines []string, listed bool) {
-	if !c.canList() {
+func (h *httpRemote) listLines(ctx context.Context, patterns []string) (lines []string, listed bool) {
+	if !h.canList() {
 		return nil, false
 	}
 	var body strings.Builder
@@ -346,15 +353,15 @@ func (c *Clone) listLines(ctx context.Context, patterns []string) (lines []strin
 		packet(&body, "ref-prefix "+strings.TrimSuffix(pattern, "*")+"\n")
 	}
 	body.WriteString("0000")
-	text, err := c.postListing(ctx, body.String())
+	text, err := h.postListing(ctx, body.String())
 	if err != nil || len(text) == maxListing {
 		return nil, false
 	}
 	lines, listed = packets(text)
 	if !listed {
-		c.listed.mu.Lock()
-		defer c.listed.mu.Unlock()
-		c.listed.off = true
+		h.listed.mu.Lock()
+		defer h.listed.mu.Unlock()
+		h.listed.off = true
 	}
 	return lines, listed
 }
@@ -363,33 +370,33 @@ func (c *Clone) listLines(ctx context.Context, patterns []string) (lines []strin
 func packet(b *strings.Builder, line string) { fmt.Fprintf(b, "%04x%s", len(line)+4, line) }
 
 // request returns one to the remote, with credentials.
-func (c *Clone) request(ctx context.Context, method, path string, body io.Reader) (*http.Request, error) {
-	req, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(c.remoteURL(), "/")+"/"+path, body)
+func (h *httpRemote) request(ctx context.Context, method, path string, body io.Reader) (*http.Request, error) {
+	req, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(h.cmd.remoteURL(), "/")+"/"+path, body)
 	if err != nil {
 		return nil, err
 	}
 	req.Header.Set("User-Agent", "git/2 (chant)")
-	if c.auth.Header == nil {
+	if h.cmd.auth.Header == nil {
 		return req, nil
 	}
-	header, err := c.auth.Header(ctx)
+	header, err := h.cmd.auth.Header(ctx)
 	if name, value, found := strings.Cut(header, ":"); found {
 		req.Header.Set(name, strings.TrimSpace(value))
 	}
 	return req, err
 }
 
-func (c *Clone) postListing(ctx context.Context, body string) (string, error) {
+func (h *httpRemote) postListing(ctx context.Context, body string) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, listingTimeout)
 	defer cancel()
-	req, err := c.request(ctx, http.MethodPost, "git-upload-pack", strings.NewReader(body))
+	req, err := h.request(ctx, http.MethodPost, "git-upload-pack", strings.NewReader(body))
 	if err != nil {
 		return "", err
 	}
 	req.Header.Set("Git-Protocol", "version=2")
 	req.Header.Set("Content-Type", "application/x-git-upload-pack-request")
 	req.Header.Set("Accept", "application/x-git-upload-pack-result")
-	resp, err := c.listed.client.Do(req)
+	resp, err := h.listed.client.Do(req)
 	if err != nil {
 		return "", err
 	}

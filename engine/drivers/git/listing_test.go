@@ -73,18 +73,18 @@ func TestNothingIsFetchedWhereTheRefsHereAreThoseListed(t *testing.T) {
 		"a removal": func() { gittest.Run(t, remote, "tag", "-d", "ci/green/deep") },
 	} {
 		change()
-		c.listed.forget()
-		before := c.listed.moves
+		c.http.listed.forget()
+		before := c.http.listed.moves
 		tags()
 		want := gittest.Run(t, remote, "for-each-ref", "--format=%(objectname) %(refname)", "refs/tags/ci/")
 		if got := gittest.Run(t, c.Dir(), "for-each-ref", "--format=%(objectname) %(refname)", "refs/tags/ci/"); got != want {
 			t.Errorf("after %s: %q, want %q", name, got, want)
 		}
-		if c.listed.moves != before {
+		if c.http.listed.moves != before {
 			t.Errorf("after %s it was forgotten again", name)
 		}
 	}
-	c.listed.forget()
+	c.http.listed.forget()
 	if n := fetch(); n != 0 {
 		t.Errorf("%d commands talked to a remote whose refs were here", n)
 	}
@@ -146,7 +146,7 @@ func TestACommitIsFetchedByItsIDOrByWhatHoldsIt(t *testing.T) {
 		want := head
 		if listed { // by protocol version 0 a remote gives what it lists
 			want = newer
-			if err := c.setConfig(t.Context(), "protocol.version", "0"); err != nil {
+			if err := c.cmd.setConfig(t.Context(), "protocol.version", "0"); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -189,14 +189,14 @@ func TestARefThatASlowFetchMovedBackIsFetchedAgain(t *testing.T) {
 	c, _, fetch := served(t)
 	fetch()
 	old, specs := origin(t, c), []string{mainSpec}
-	slow, _ := c.ask(t.Context(), specs)
+	slow, _ := c.fetcher.ask(t.Context(), specs)
 	ours := gittest.Write(t, c.Dir(), gittest.Commit{Branch: "ours", From: old, Files: files("b", "1")})
 	if err := c.PushRef(t.Context(), ours, "refs/heads/main", old); err != nil {
 		t.Fatal(err)
 	}
 	fetch()
 	gittest.Run(t, c.Dir(), "update-ref", "refs/remotes/origin/main", old)
-	c.listed.remember(specs, slow.now, slow.moves)
+	c.http.listed.remember(specs, slow.now, slow.moves)
 	fetch()
 	if got := origin(t, c); got != ours {
 		t.Errorf("at %s, want %s", got, ours)
@@ -310,7 +310,7 @@ func TestHoldsComparesListingsInAnyOrder(t *testing.T) {
 		{a + two + "\trefs/far/c\n", false},
 		{a + b + two + "\trefs/far/c\n", false},
 	} {
-		if got := c.holds(t.Context(), "+refs/far/*:refs/here/*", tt.lines); got != tt.want {
+		if got := c.refs.holds(t.Context(), "+refs/far/*:refs/here/*", tt.lines); got != tt.want {
 			t.Errorf("holds(%q) = %t", tt.lines, got)
 		}
 	}

@@ -20,24 +20,24 @@ type namedRef struct{ name, oid string }
 func byName(a, b namedRef) int { return strings.Compare(a.name, b.name) }
 
 // localRefs returns the refs whose names start with prefix, as they are now, sorted by name.
-func (c *Clone) localRefs(ctx context.Context, prefix string) ([]namedRef, error) {
-	return c.localRefsWhere(ctx, prefix, func(string) bool { return true })
+func (rs *refStore) localRefs(ctx context.Context, prefix string) ([]namedRef, error) {
+	return rs.localRefsWhere(ctx, prefix, func(string) bool { return true })
 }
 
 // localRefsWhere is localRefs for only the refs that want accepts.
-func (c *Clone) localRefsWhere(ctx context.Context, prefix string, want func(ref string) bool) ([]namedRef, error) {
+func (rs *refStore) localRefsWhere(ctx context.Context, prefix string, want func(ref string) bool) ([]namedRef, error) {
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
 	loose := map[string]string{}
 	// Packing moves refs from files into packed-refs, so this order misses none.
-	if c.hasRefFiles() && c.looseRefs(path.Dir(prefix), prefix, want, loose) {
-		if packed, ok := c.packedRefs(prefix); ok {
+	if rs.hasRefFiles() && rs.looseRefs(path.Dir(prefix), prefix, want, loose) {
+		if packed, ok := rs.packedRefs(prefix); ok {
 			return overlaid(slices.DeleteFunc(slices.Clone(packed), func(ref namedRef) bool { return !want(ref.name) }), loose), nil
 		}
 	}
 	var refs []namedRef
-	out, err := c.git(ctx, "for-each-ref", "--format=%(objectname) %(refname)", prefix+"*", prefix+"*/**")
+	out, err := rs.cmd.git(ctx, "for-each-ref", "--format=%(objectname) %(refname)", prefix+"*", prefix+"*/**")
 	for line := range strings.Lines(string(out)) {
 		if oid, ref, _ := strings.Cut(strings.TrimSuffix(line, "\n"), " "); want(ref) {
 			refs = append(refs, namedRef{ref, oid})
@@ -46,22 +46,22 @@ func (c *Clone) localRefsWhere(ctx context.Context, prefix string, want func(ref
 	return refs, err
 }
 
-func (c *Clone) hasRefFiles() bool {
-	return isRepository(c.gitDir()) && !hasSetting(c.config, "extensions.refstorage", "")
+func (rs *refStore) hasRefFiles() bool {
+	return isRepository(rs.repo.gitDir()) && !hasSetting(rs.repo.config, "extensions.refstorage", "")
 }
 
 // namedRefs returns the objects of those refs that are here. The cost does not depend on the number of others.
-func (c *Clone) namedRefs(ctx context.Context, refs []string) (map[string]string, error) {
+func (rs *refStore) namedRefs(ctx context.Context, refs []string) (map[string]string, error) {
 	wanted := make(map[string]bool, len(refs))
 	for _, ref := range refs {
 		wanted[ref] = true
 	}
 	want := func(ref string) bool { return wanted[ref] }
 	objects := map[string]string{}
-	if c.hasRefFiles() && c.readNamed(refs, want, objects) {
+	if rs.hasRefFiles() && rs.readNamed(refs, want, objects) {
 		return objects, context.Cause(ctx)
 	}
-	found, err := c.localRefsWhere(ctx, "refs/", want)
+	found, err := rs.localRefsWhere(ctx, "refs/", want)
 	clear(objects)
 	for _, ref := range found {
 		objects[ref.name] = ref.oid
@@ -70,17 +70,17 @@ func (c *Clone) namedRefs(ctx context.Context, refs []string) (map[string]string
 }
 
 // readNamed adds some refs from the files. It reports false if git must read them.
-func (c *Clone) readNamed(refs []string, want func(string) bool, objects map[string]string) bool {
+func (rs *refStore) readNamed(refs []string, want func(string) bool, objects map[string]string) bool {
 	dirs := map[string]bool{}
 	for _, ref := range refs {
 		dirs[path.Dir(ref)] = true
 	}
 	for dir := range dirs {
-		if !c.looseRefs(dir, dir+"/", want, objects) {
+		if !rs.looseRefs(dir, dir+"/", want, objects) {
 			return false
 		}
 	}
-	packed, ok := c.packedRefs("")
+	packed, ok := rs.packedRefs("")
 	for _, ref := range refs {
 		if i, found := slices.BinarySearchFunc(packed, namedRef{name: ref}, byName); found && objects[ref] == "" {
 			objects[ref] = packed[i].oid
@@ -109,8 +109,8 @@ func overlaid(packed []namedRef, loose map[string]string) []namedRef {
 
 // looseRefs adds the refs that have a file below dir. It reports false if git must read one,
 // such as a symbolic ref.
-func (c *Clone) looseRefs(dir, prefix string, want func(string) bool, refs map[string]string) bool {
-	entries, err := os.ReadDir(filepath.Join(c.gitDir(), dir))
+func (rs *refStore) looseRefs(dir, prefix string, want func(string) bool, refs map[string]string) bool {
+	entries, err := os.ReadDir(filepath.Join(rs.repo.gitDir(), dir))
 	if err != nil {
 		return errors.Is(err, fs.ErrNotExist)
 	}
@@ -119,13 +119,13 @@ func (c *Clone) looseRefs(dir, prefix string, want func(string) bool, refs map[s
 		switch {
 		case !strings.HasPrefix(ref, prefix):
 		case e.IsDir():
-			if !c.looseRefs(ref, prefix, want, refs) {
+			if !rs.looseRefs(ref, prefix, want, refs) {
 				return false
 			}
 		case want(ref) && validRef(ref): // a lock file is not
-			data, err := os.ReadFile(filepath.Join(c.gitDir(), ref))
+			data, err := os.ReadFile(filepath.Join(rs.repo.gitDir(), ref))
 			oid := strings.TrimSuffix(string(data), "\n")
-			if err != nil || !e.Type().IsRegular() || !IsCommitID(oid) || oid == c.hash.none() {
+			if err != nil || !e.Type().IsRegular() || !IsCommitID(oid) || oid == rs.repo.hash.none() {
 				return false
 			}
 			refs[ref] = oid
@@ -147,8 +147,8 @@ func (p *packedFile) is(info fs.FileInfo) bool {
 
 // packedRefs returns the packed refs with a prefix, sorted. They are shared, so they must not be changed. It
 // reports false if git must read them.
-func (c *Clone) packedRefs(prefix string) (refs []namedRef, ok bool) {
-	file, err := os.Open(filepath.Join(c.gitDir(), "packed-refs"))
+func (rs *refStore) packedRefs(prefix string) (refs []namedRef, ok bool) {
+	file, err := os.Open(filepath.Join(rs.repo.gitDir(), "packed-refs"))
 	if err != nil {
 		return nil, errors.Is(err, fs.ErrNotExist)
 	}
@@ -157,7 +157,7 @@ func (c *Clone) packedRefs(prefix string) (refs []namedRef, ok bool) {
 	if err != nil {
 		return nil, false
 	}
-	packed := c.packed.Load()
+	packed := rs.packed.Load()
 	if !packed.is(info) {
 		var text strings.Builder
 		text.Grow(int(info.Size()))
@@ -165,7 +165,7 @@ func (c *Clone) packedRefs(prefix string) (refs []namedRef, ok bool) {
 			return nil, false
 		}
 		packed = parsePacked(info, text.String())
-		c.packed.Store(packed)
+		rs.packed.Store(packed)
 	}
 	first, _ := slices.BinarySearchFunc(packed.refs, namedRef{name: prefix}, byName)
 	refs = packed.refs[first:]

@@ -28,7 +28,7 @@ func TestLocalRefsEqualThoseThatGitLists(t *testing.T) {
 					want = append(want, namedRef{f[0], f[1]})
 				}
 			}
-			if got := must[[]namedRef](t)(c.localRefs(t.Context(), prefix)); !slices.Equal(got, want) {
+			if got := must[[]namedRef](t)(c.refs.localRefs(t.Context(), prefix)); !slices.Equal(got, want) {
 				t.Errorf("%s after %s: got %v, want %v", prefix, command, got, want)
 			}
 		}
@@ -39,7 +39,7 @@ func TestValidRefAgreesWithGit(t *testing.T) {
 	t.Parallel()
 	c := openClone(t, gittest.Bare(t))
 	for _, name := range []string{"a/b.c", "é@", "a./b", "-a", "", "a/", "a//b", ".a", "a/.b", "a.", "a..b", "a.lock", "a.lock/b", "a@{b", "a b", "a\x7f", "a:b", "a*", "a?", "a[", `a\`, "a~", "a^"} {
-		_, err := c.git(t.Context(), "check-ref-format", "refs/tags/"+name)
+		_, err := c.cmd.git(t.Context(), "check-ref-format", "refs/tags/"+name)
 		if got := validRef("refs/tags/" + name); got != (err == nil) {
 			t.Errorf("%q: valid is %t, git says %v", name, got, err)
 		}

@@ -14,21 +14,21 @@ const lockAge = time.Minute
 
 // clearLocks removes the lock files that killed commands have left in a clone of ours, and reports whether
 // there was one.
-func (c *Clone) clearLocks() (cleared bool) {
-	if !c.owned || c.health.packing.Load() > 0 {
+func (g *runner) clearLocks() (cleared bool) {
+	if !g.owned || g.health.packing.Load() > 0 {
 		return false
 	}
 	// Two callers could both see one old lock, and the slower one remove its successor.
-	c.health.clearing.Lock()
-	defer c.health.clearing.Unlock()
+	g.health.clearing.Lock()
+	defer g.health.clearing.Unlock()
 	// Other directories have checkouts, whose files may have any name. What cannot be read or removed, git reports.
-	_ = fs.WalkDir(os.DirFS(c.dir), ".", func(name string, entry fs.DirEntry, err error) error {
+	_ = fs.WalkDir(os.DirFS(g.dir), ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil:
 		case entry.IsDir() && name != "." && name != "objects" && !strings.HasPrefix(name+"/", "refs/") && !strings.HasPrefix(name, "objects/info"):
 			return fs.SkipDir
 		case strings.HasSuffix(name, ".lock") && isOld(entry):
-			cleared = os.Remove(filepath.Join(c.dir, name)) == nil || cleared
+			cleared = os.Remove(filepath.Join(g.dir, name)) == nil || cleared
 		}
 		return nil //nolint:nilerr // see above
 	})

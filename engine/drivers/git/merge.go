@@ -23,7 +23,7 @@ func (c *Clone) MergeResult(ctx context.Context, base, head string) (commit, tre
 // DraftMerge is MergeResult that also stores a merge with conflicts. Those files are as git leaves them for a
 // person to resolve, so their content means nothing.
 func (c *Clone) DraftMerge(ctx context.Context, base, head string) (commit, tree string, conflicts []string, err error) {
-	if base, head, err = c.resolveTwo(ctx, base, head); err != nil {
+	if base, head, err = c.objects.resolveTwo(ctx, base, head); err != nil {
 		return "", "", nil, err
 	}
 	// A commit can be here before its tree while a fetch of it runs, and git before
@@ -33,21 +33,21 @@ func (c *Clone) DraftMerge(ctx context.Context, base, head string) (commit, tree
 			return "", "", nil, fmt.Errorf("merging %s into %s: %w", head, base, err)
 		}
 	}
-	if tree, conflicts, err = c.mergeTree(ctx, base, head); err != nil {
+	if tree, conflicts, err = c.history.mergeTree(ctx, base, head); err != nil {
 		return "", "", nil, fmt.Errorf("merging %s into %s: %w", head, base, err)
 	}
-	commit, err = c.mergeCommit(ctx, base, head, tree)
+	commit, err = c.history.mergeCommit(ctx, base, head, tree)
 	return commit, tree, conflicts, err
 }
 
 // mergeTree is the tree of a merge. A head that stands on top of base has nothing
 // to merge with: its tree it is, without a process.
-func (c *Clone) mergeTree(ctx context.Context, base, head string) (tree string, conflicts []string, err error) {
-	if c.justBelow(ctx, base, head) {
-		tree, err = c.TreeOf(ctx, head)
+func (h *history) mergeTree(ctx context.Context, base, head string) (tree string, conflicts []string, err error) {
+	if h.justBelow(ctx, base, head) {
+		tree, err = h.objects.treeOf(ctx, head)
 		return tree, nil, err
 	}
-	out, err := c.git(ctx, "merge-tree", "--write-tree", "-z", "--name-only", "--no-messages", base, head)
+	out, err := h.cmd.git(ctx, "merge-tree", "--write-tree", "-z", "--name-only", "--no-messages", base, head)
 	fields := strings.Split(strings.TrimRight(string(out), "\x00"), "\x00")
 	if isExit(err, 1) && len(fields) > 1 {
 		for _, file := range fields[1:] { // git renames a file that is in the way of a directory or a link
@@ -60,20 +60,20 @@ func (c *Clone) mergeTree(ctx context.Context, base, head string) (tree string, 
 
 // mergeCommit dates the commit by its parents, so that it depends on nothing
 // else.
-func (c *Clone) mergeCommit(ctx context.Context, base, head, tree string) (string, error) {
-	at, err := c.committedAt(ctx, base)
+func (h *history) mergeCommit(ctx context.Context, base, head, tree string) (string, error) {
+	at, err := h.objects.committedAt(ctx, base)
 	if err != nil {
 		return "", err
 	}
-	h, err := c.committedAt(ctx, head)
+	headAt, err := h.objects.committedAt(ctx, head)
 	if err != nil {
 		return "", err
 	}
-	if h.After(at) {
-		at = h
+	if headAt.After(at) {
+		at = headAt
 	}
 	by := Signature{Person: Person{Name: "chant", Email: "chant@localhost"}, At: at}
-	return c.WriteCommit(CommitSpec{
+	return h.objects.writeCommit(CommitSpec{
 		Tree: tree, Parents: []string{base, head}, Author: by, Committer: by,
 		Message: fmt.Sprintf("Merge %s into %s", head, base),
 	})
@@ -81,8 +81,8 @@ func (c *Clone) mergeCommit(ctx context.Context, base, head, tree string) (strin
 
 // committedAt reads the committer's time out of a commit's own text: log would
 // be a process for it.
-func (c *Clone) committedAt(ctx context.Context, commit string) (time.Time, error) {
-	o, err := c.cat.contents(ctx, commit)
+func (s *objectStore) committedAt(ctx context.Context, commit string) (time.Time, error) {
+	o, err := s.cat.contents(ctx, commit)
 	if err != nil {
 		return time.Time{}, fmt.Errorf("reading commit %s: %w", commit, err)
 	}

@@ -19,6 +19,13 @@ import (
 	"sync"
 )
 
+// objectStore reads and writes blobs, trees, commits and tags without starting a process for each.
+type objectStore struct {
+	repo  *repository
+	cat   *catFile
+	trees *treeCache
+}
+
 // hashFormat is the repository's object format.
 type hashFormat struct {
 	size int // of an id, in bytes
@@ -57,12 +64,12 @@ const largeTree = 64 << 10
 // writeObject stores one object as git's loose file and returns its id. The
 // format is git's simplest and has never changed; hash-object, mktree and
 // commit-tree would each be a process.
-func (c *Clone) writeObject(kind string, data []byte) (string, error) {
+func (s *objectStore) writeObject(kind string, data []byte) (string, error) {
 	if kind == "tree" && len(data) >= largeTree {
-		return c.writeLargeTree(data)
+		return s.writeLargeTree(data)
 	}
-	oid := c.hash.id(kind, data)
-	path := c.loosePath(oid)
+	oid := s.repo.hash.id(kind, data)
+	path := s.loosePath(oid)
 	if _, err := os.Stat(path); err == nil {
 		return oid, nil
 	}
@@ -77,13 +84,13 @@ func (c *Clone) writeObject(kind string, data []byte) (string, error) {
 }
 
 // writeLargeTree hashes a tree while it is written, because each takes about as long. It is nearly always new.
-func (c *Clone) writeLargeTree(data []byte) (string, error) {
+func (s *objectStore) writeLargeTree(data []byte) (string, error) {
 	hashed := make(chan string, 1)
-	go func() { hashed <- c.hash.id("tree", data) }()
-	temp, err := writeTemp(c.objects, zlib.NoCompression, "tree", data)
+	go func() { hashed <- s.repo.hash.id("tree", data) }()
+	temp, err := writeTemp(s.repo.objectDir, zlib.NoCompression, "tree", data)
 	oid := <-hashed
 	if err == nil {
-		err = publish(temp, c.loosePath(oid))
+		err = publish(temp, s.loosePath(oid))
 	}
 	if err != nil {
 		return "", fmt.Errorf("storing a tree: %w", err)
@@ -91,7 +98,9 @@ func (c *Clone) writeLargeTree(data []byte) (string, error) {
 	return oid, nil
 }
 
-func (c *Clone) loosePath(oid string) string { return filepath.Join(c.objects, oid[:2], oid[2:]) }
+func (s *objectStore) loosePath(oid string) string {
+	return filepath.Join(s.repo.objectDir, oid[:2], oid[2:])
+}
 
 // writeTemp writes an object to a read-only file, on disk before a ref can name it.
 // A leftover of a crash has the name that git's own cleaning looks for.
@@ -152,12 +161,16 @@ func ensureDir(dir string) error {
 }
 
 // WriteBlob stores a blob and returns its object id.
-func (c *Clone) WriteBlob(data []byte) (string, error) { return c.writeObject("blob", data) }
+func (c *Clone) WriteBlob(data []byte) (string, error) { return c.objects.writeObject("blob", data) }
 
 // ReadBlob reads a blob by its object id; ErrUnknownRevision when it is not
 // here.
 func (c *Clone) ReadBlob(ctx context.Context, oid string) ([]byte, error) {
-	o, err := c.cat.contents(ctx, oid)
+	return c.objects.readBlob(ctx, oid)
+}
+
+func (s *objectStore) readBlob(ctx context.Context, oid string) ([]byte, error) {
+	o, err := s.cat.contents(ctx, oid)
 	if err != nil {
 		return nil, err
 	}
@@ -168,24 +181,24 @@ func (c *Clone) ReadBlob(ctx context.Context, oid string) ([]byte, error) {
 }
 
 // readTree reads a tree by its id; the empty id is the empty tree.
-func (c *Clone) readTree(ctx context.Context, oid string) (*tree, error) {
+func (s *objectStore) readTree(ctx context.Context, oid string) (*tree, error) {
 	if oid == "" {
-		return &tree{idSize: c.hash.size}, nil
+		return &tree{idSize: s.repo.hash.size}, nil
 	}
-	if t, found := c.trees.get(oid); found {
+	if t, found := s.trees.get(oid); found {
 		return t, nil
 	}
-	o, err := c.cat.contents(ctx, oid)
+	o, err := s.cat.contents(ctx, oid)
 	if err != nil {
 		return nil, err
 	}
 	if o.kind != "tree" {
 		return nil, fmt.Errorf("object %s is a %s, not a tree", oid, o.kind)
 	}
-	t, err := parseTree(o.data, c.hash.size)
+	t, err := parseTree(o.data, s.repo.hash.size)
 	if err != nil {
 		return nil, fmt.Errorf("object %s: %w", oid, err)
 	}
-	c.trees.put(oid, t)
+	s.trees.put(oid, t)
 	return t, nil
 }

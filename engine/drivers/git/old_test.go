@@ -94,7 +94,7 @@ func TestAnOldCloneFetchesWithoutReadingItsTags(t *testing.T) {
 func TestManyFetchedTagsArePacked(t *testing.T) {
 	t.Parallel()
 	remote, _ := crowdedClone(t)
-	if c := openClone(t, remote); c.manyLooseTags() || !c.crowded() {
+	if c := openClone(t, remote); c.repo.manyLooseTags() || !c.repo.crowded() {
 		t.Error("the tags are still in files")
 	}
 }
@@ -129,7 +129,7 @@ func TestAnOldClonePushesWithoutTheListOfRefs(t *testing.T) {
 	held := child(t, c, "", files("record", "1"))
 	check(t, c.PushRef(ctx, held, lease, ""))
 	second := child(t, c, first, files("flat/2000b", "new", "dir/b", "3"))
-	if pack := must[[]byte](t)(c.thinPack(ctx, second, first)); len(pack) > 1000 {
+	if pack := must[[]byte](t)(c.pusher.packer.thinPack(ctx, second, first)); len(pack) > 1000 {
 		t.Errorf("two small files take %d bytes", len(pack))
 	}
 	check(t, c.PushAndDelete(ctx, Move{Ref: "refs/heads/main", Old: first, New: second}, lease, held))
@@ -165,10 +165,10 @@ func TestAnOldCloneReportsAFailedPushAsGitDoes(t *testing.T) {
 	if err := c.PushRef(ctx, next, "refs/heads/main", tip); !errors.Is(err, ErrUnreachable) {
 		t.Errorf("a push without an answer: %v", err)
 	}
-	if c.capabilities(ctx) != nil {
+	if c.http.capabilities(ctx) != nil {
 		t.Error("git does not do the next push")
 	}
-	c.receiver.unanswered = time.Time{}
+	c.http.receiver.unanswered = time.Time{}
 	gittest.Hook(t, remote, "pre-receive", "echo protected >&2; exit 1")
 	err := c.PushRef(ctx, child(t, c, next, files("a", "2")), "refs/heads/main", next)
 	if rejected, forbidden := Forbidden(err); !forbidden || rejected.Remote != "protected" {

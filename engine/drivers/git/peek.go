@@ -7,7 +7,7 @@ import (
 
 // PeekRefs is RemoteRefs in one request and without a process, where the remote allows it.
 func (c *Clone) PeekRefs(ctx context.Context, patterns ...string) (map[string]string, error) {
-	listings := c.list(ctx, patterns)
+	listings := c.http.list(ctx, patterns)
 	if listings == nil {
 		return c.RemoteRefs(ctx, patterns...)
 	}

@@ -16,13 +16,13 @@ func isBlockedRef(stderr string) bool {
 }
 
 // prune removes the tracking refs of the branches that the remote no longer has.
-func (c *Clone) prune(ctx context.Context) error {
+func (f *fetcher) prune(ctx context.Context) error {
 	// In this order, a branch that is pushed meanwhile is never taken for a deleted one.
-	here, err := c.localRefs(ctx, trackingPrefix)
+	here, err := f.refs.localRefs(ctx, trackingPrefix)
 	if err != nil {
 		return err
 	}
-	there, err := c.RemoteRefs(ctx, "refs/heads/*")
+	there, err := f.cmd.listRemote(ctx, "refs/heads/*")
 	if err != nil {
 		return err
 	}
@@ -32,16 +32,16 @@ func (c *Clone) prune(ctx context.Context) error {
 			gone = append(gone, Move{Ref: ref.name, Old: ref.oid})
 		}
 	}
-	return c.MoveRefs(ctx, gone...)
+	return f.refs.move(ctx, gone...)
 }
 
 // forgetMissing removes the tracking ref of the branch that a fetch did not find.
-func (c *Clone) forgetMissing(ctx context.Context, stderr string) {
+func (f *fetcher) forgetMissing(ctx context.Context, stderr string) {
 	found := missingBranch.FindStringSubmatch(stderr)
 	if found == nil {
 		return
 	}
-	if oid, err := c.Ref(ctx, trackingPrefix+found[1]); err == nil {
-		_ = c.MoveRefs(ctx, Move{Ref: trackingPrefix + found[1], Old: oid}) // prune removes it once it is in the way
+	if oid, err := f.refs.read(ctx, trackingPrefix+found[1]); err == nil {
+		_ = f.refs.move(ctx, Move{Ref: trackingPrefix + found[1], Old: oid}) // prune removes it once it is in the way
 	}
 }

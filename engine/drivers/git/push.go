@@ -9,29 +9,38 @@ import (
 	"strings"
 )
 
+// pusher moves the remote's refs, each only if it still has the expected value.
+type pusher struct {
+	cmd    *runner
+	repo   *repository
+	refs   *refStore
+	http   *httpRemote
+	packer packer
+}
+
 // PushRef makes the remote's ref hold sha (an object id, or a ref here), or
 // deletes it when sha is empty, on the condition that it holds expected now (empty: that it does not exist). No
 // other ref is touched. The error is a *Rejected when the remote refused, and
 // ErrUnreachable when there was no answer: then the push may have landed.
 // Pushing what the remote holds already is no error.
 func (c *Clone) PushRef(ctx context.Context, sha, ref, expected string) error {
-	return c.push(ctx, []Move{{Ref: ref, Old: expected, New: sha}}, "")
+	return c.pusher.push(ctx, []Move{{Ref: ref, Old: expected, New: sha}}, "")
 }
 
 // PushAndDelete is PushRef for move, and deletes another ref in the same push. The remote does both or neither.
 func (c *Clone) PushAndDelete(ctx context.Context, move Move, ref, expected string) error {
-	return c.push(ctx, []Move{move, {Ref: ref, Old: expected}}, "")
+	return c.pusher.push(ctx, []Move{move, {Ref: ref, Old: expected}}, "")
 }
 
 // push is PushRef with a push option, which is dropped if the remote accepts none. Only the first move sends objects.
-func (c *Clone) push(ctx context.Context, moves []Move, option string, settings ...setting) error {
+func (p *pusher) push(ctx context.Context, moves []Move, option string, settings ...setting) error {
 	sha, ref, expected := moves[0].New, moves[0].Ref, moves[0].Old
-	if c.remote == "" {
+	if p.cmd.remote == "" {
 		return fmt.Errorf("pushing %s: the repository has no remote", ref)
 	}
-	c.listed.forget()
-	defer c.listed.forget()
-	pushed, err := c.pushDirectly(ctx, moves, option)
+	p.http.listed.forget()
+	defer p.http.listed.forget()
+	pushed, err := p.pushDirectly(ctx, moves, option)
 	if err != nil {
 		return fmt.Errorf("pushing %s: %w", ref, err)
 	}
@@ -45,13 +54,13 @@ func (c *Clone) push(ctx context.Context, moves []Move, option string, settings 
 	if len(moves) > 1 {
 		flags = append(flags, "--atomic")
 	}
-	push := call{remote: true, args: c.pushArgs(moves, flags...), settings: settings, objects: c.openOutbox(ctx, sha, expected)}
+	push := call{remote: true, args: p.cmd.pushArgs(moves, flags...), settings: settings, objects: p.packer.openOutbox(ctx, sha, expected)}
 	if push.objects != "" {
 		defer os.RemoveAll(push.objects)
 		push.settings = append(slices.Clip(settings), setting{"push.negotiate", "false"})
-		push.env = append(c.withoutPackedRefs(push.objects, moves), shallowAt(push.objects))
+		push.env = append(p.repo.withoutPackedRefs(push.objects, moves), shallowAt(push.objects))
 	}
-	res, err := c.run(ctx, push)
+	res, err := p.cmd.run(ctx, push)
 	if err != nil {
 		return fmt.Errorf("pushing %s: %w", ref, err)
 	}
@@ -69,7 +78,7 @@ func (c *Clone) push(ctx context.Context, moves []Move, option string, settings 
 		return &Rejected{Ref: ref, Reason: "no permission to push (HTTP 403)", Remote: remoteLines(stderr)}
 	}
 	if option != "" && strings.Contains(stderr, "does not support push options") {
-		return c.push(ctx, moves, "", settings...)
+		return p.push(ctx, moves, "", settings...)
 	}
 	if sha == "" && strings.Contains(stderr, "remote ref does not exist") {
 		return nil
@@ -82,9 +91,9 @@ func (c *Clone) push(ctx context.Context, moves []Move, option string, settings 
 }
 
 // pushArgs returns a git push that makes each move only if the remote has its old value.
-func (c *Clone) pushArgs(moves []Move, flags ...string) []string {
+func (g *runner) pushArgs(moves []Move, flags ...string) []string {
 	args := append([]string{"push", "--porcelain", "--no-verify", "--no-follow-tags", "--no-signed", "--recurse-submodules=no"}, flags...)
-	operands := []string{"--", c.remote}
+	operands := []string{"--", g.remote}
 	for _, m := range moves {
 		args, operands = append(args, "--force-with-lease="+m.Ref+":"+m.Old), append(operands, m.New+":"+m.Ref)
 	}

@@ -19,18 +19,18 @@ const (
 
 // mend makes a broken clone again. If that fails, the fetch that follows says so.
 func (c *Clone) mend(ctx context.Context) {
-	if !c.cache || !c.health.due(time.Now()) {
+	if !c.cmd.cache || !c.cmd.health.due(time.Now()) {
 		return
 	}
-	_ = c.fetches.do(ctx, "clone again", func(ctx context.Context) error {
-		if !c.health.due(time.Now()) { // another caller came first
+	_ = c.fetcher.queue.do(ctx, "clone again", func(ctx context.Context) error {
+		if !c.cmd.health.due(time.Now()) { // another caller came first
 			return nil
 		}
-		err := c.cloneAgain(ctx, c.remoteURL())
+		err := cloneAgain(ctx, c.cmd.dir, c.cmd.auth, c.cmd.remoteURL())
 		c.Close()
-		c.listed.forget()
+		c.http.listed.forget()
 		if ctx.Err() == nil {
-			c.health.cloned(time.Now(), err)
+			c.cmd.health.cloned(time.Now(), err)
 		}
 		return err
 	})
@@ -38,19 +38,19 @@ func (c *Clone) mend(ctx context.Context) {
 
 // cloneAgain replaces the repository with a new one that has the remote's branches and ci tags, and the refs
 // that only this one has. Worktrees are copies, so running steps lose nothing.
-func (c *Clone) cloneAgain(ctx context.Context, remoteURL string) error {
-	next, broken := c.dir+nextSuffix, c.dir+brokenSuffix
-	err := c.makeNext(ctx, next, remoteURL)
+func cloneAgain(ctx context.Context, dir string, auth Auth, remoteURL string) error {
+	next, broken := dir+nextSuffix, dir+brokenSuffix
+	err := makeNext(ctx, dir, next, auth, remoteURL)
 	if err == nil {
 		err = RemoveWorktree(broken)
 	}
 	if err == nil {
-		err = os.Rename(c.dir, broken)
+		err = os.Rename(dir, broken)
 	}
 	if err != nil {
-		return fmt.Errorf("the clone %s is broken, and cloning again failed: %w", c.dir, errors.Join(err, os.RemoveAll(next)))
+		return fmt.Errorf("the clone %s is broken, and cloning again failed: %w", dir, errors.Join(err, os.RemoveAll(next)))
 	}
-	return os.Rename(next, c.dir)
+	return os.Rename(next, dir)
 }
 
 // finishCloning puts a successor in place, if a crash came between the two renames.
@@ -63,11 +63,11 @@ func finishCloning(dir string) error {
 	return nil
 }
 
-func (c *Clone) makeNext(ctx context.Context, dir, remoteURL string) error {
+func makeNext(ctx context.Context, old, dir string, auth Auth, remoteURL string) error {
 	if err := os.RemoveAll(dir); err != nil {
 		return err
 	}
-	next, err := create(ctx, dir, c.auth)
+	next, err := create(ctx, dir, auth)
 	if err == nil {
 		err = next.adopt(ctx, remoteURL)
 	}
@@ -75,39 +75,39 @@ func (c *Clone) makeNext(ctx context.Context, dir, remoteURL string) error {
 		return err
 	}
 	defer next.Close()
-	if err := next.fetch(ctx, []string{originRefspec, ciTagRefspec}); err != nil {
+	if err := next.fetcher.fetch(ctx, []string{originRefspec, ciTagRefspec}); err != nil {
 		return err
 	}
-	own, err := ownRefs(c.dir)
+	own, err := ownRefs(old)
 	if err != nil {
 		return err
 	}
 	var moves []Move
 	complete := true
 	for ref, oid := range own {
-		_, err := next.cat.info(ctx, oid)
+		_, err := next.objects.cat.info(ctx, oid)
 		complete = complete && err == nil
 		moves = append(moves, Move{Ref: ref, New: oid})
 	}
 	if complete {
 		return next.MoveRefs(ctx, moves...)
 	}
-	if err := next.rescue(ctx, c.dir, moves); err != nil {
+	if err := next.refs.rescue(ctx, old, moves); err != nil {
 		return fmt.Errorf("it has ledger commits that the remote lacks, and they cannot be read; check that nobody has reset the ledger, then stop the server and move the clone away: %w", err)
 	}
 	return nil
 }
 
 // rescue sets refs whose objects are only in another repository, and copies those.
-func (c *Clone) rescue(ctx context.Context, from string, moves []Move) error {
-	alternates := filepath.Join(c.objects, "info", "alternates")
+func (rs *refStore) rescue(ctx context.Context, from string, moves []Move) error {
+	alternates := filepath.Join(rs.repo.objectDir, "info", "alternates")
 	if err := os.WriteFile(alternates, []byte(filepath.Join(from, "objects")+"\n"), 0o600); err != nil {
 		return err
 	}
-	if err := c.MoveRefs(ctx, moves...); err != nil {
+	if err := rs.move(ctx, moves...); err != nil {
 		return err
 	}
-	if _, err := c.git(ctx, "repack", "-a", "-d", "--quiet"); err != nil {
+	if _, err := rs.cmd.git(ctx, "repack", "-a", "-d", "--quiet"); err != nil {
 		return err
 	}
 	return os.Remove(alternates)

@@ -7,14 +7,29 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 )
+
+// refStore reads and moves a clone's local refs.
+type refStore struct {
+	cmd     *runner
+	repo    *repository
+	objects *objectStore
+	listed  *remoteRefs // forgotten whenever a ref moves
+	updater *resident
+	packed  atomic.Pointer[packedFile]
+}
 
 // Ref reads the object id a full ref name holds now, "" when there is none.
 func (c *Clone) Ref(ctx context.Context, ref string) (string, error) {
+	return c.refs.read(ctx, ref)
+}
+
+func (rs *refStore) read(ctx context.Context, ref string) (string, error) {
 	if !strings.HasPrefix(ref, "refs/") {
 		return "", fmt.Errorf("reading %q: not a full ref name", ref)
 	}
-	o, err := c.cat.info(ctx, ref)
+	o, err := rs.objects.cat.info(ctx, ref)
 	if errors.Is(err, ErrUnknownRevision) {
 		return "", nil
 	}
@@ -32,11 +47,15 @@ type Move struct{ Ref, Old, New string }
 // It returns ErrRefMoved when one holds another value, ErrStaleLock when a lock
 // file is in the way, each with the ref's name.
 func (c *Clone) MoveRefs(ctx context.Context, moves ...Move) error {
+	return c.refs.move(ctx, moves...)
+}
+
+func (rs *refStore) move(ctx context.Context, moves ...Move) error {
 	var input strings.Builder
 	for _, m := range moves {
 		old, verb := m.Old, "update"
 		if old == "" {
-			old = c.hash.none()
+			old = rs.repo.hash.none()
 		}
 		switch {
 		case m.Old == m.New:
@@ -51,10 +70,10 @@ func (c *Clone) MoveRefs(ctx context.Context, moves ...Move) error {
 	if input.Len() == 0 {
 		return nil
 	}
-	defer c.listed.forget()
-	err := c.transact(ctx, input.String())
-	if errors.Is(err, ErrStaleLock) && c.clearLocks() {
-		err = c.transact(ctx, input.String())
+	defer rs.listed.forget()
+	err := rs.transact(ctx, input.String())
+	if errors.Is(err, ErrStaleLock) && rs.cmd.clearLocks() {
+		err = rs.transact(ctx, input.String())
 	}
 	if err == nil {
 		return nil
@@ -63,7 +82,7 @@ func (c *Clone) MoveRefs(ctx context.Context, moves ...Move) error {
 		return fmt.Errorf("moving %s: %w", moves[0].Ref, err)
 	}
 	for _, m := range moves {
-		now, readErr := c.Ref(ctx, m.Ref)
+		now, readErr := rs.read(ctx, m.Ref)
 		if readErr == nil && now != m.Old {
 			return fmt.Errorf("moving %s from %s: %w: it is at %s", m.Ref, shown(m.Old), ErrRefMoved, shown(now))
 		}
@@ -72,8 +91,8 @@ func (c *Clone) MoveRefs(ctx context.Context, moves ...Move) error {
 }
 
 // transact runs commands of git update-ref as one transaction.
-func (c *Clone) transact(ctx context.Context, commands string) error {
-	r := c.updater
+func (rs *refStore) transact(ctx context.Context, commands string) error {
+	r := rs.updater
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err := r.request(ctx, func(v *conversation) error { return v.confirmed("", "start") }); err != nil {
@@ -110,10 +129,14 @@ func shown(oid string) string {
 // RemoteRefs lists the commits, or tag objects, of the remote's refs that patterns
 // name now; a pattern is a full ref name, or one that ends in *. Nothing is fetched.
 func (c *Clone) RemoteRefs(ctx context.Context, patterns ...string) (map[string]string, error) {
-	if c.remote == "" || len(patterns) == 0 {
+	return c.cmd.listRemote(ctx, patterns...)
+}
+
+func (g *runner) listRemote(ctx context.Context, patterns ...string) (map[string]string, error) {
+	if g.remote == "" || len(patterns) == 0 {
 		return nil, nil
 	}
-	res, err := c.run(ctx, call{remote: true, args: append([]string{"ls-remote", "--quiet", "--refs", "--", c.remote}, patterns...)})
+	res, err := g.run(ctx, call{remote: true, args: append([]string{"ls-remote", "--quiet", "--refs", "--", g.remote}, patterns...)})
 	if err == nil {
 		err = failure("git ls-remote", res)
 	}

@@ -19,7 +19,7 @@ func TestARejectionHasTheRemotesTextWithoutSecrets(t *testing.T) {
 	sha := write(t, remote, "main", "a", "1")
 	gittest.Hook(t, remote, "pre-receive", `printf '\033[31mno tags\033[0m\n\nsee https://u:pw@example.com `+token+`\n' >&2; exit 1`)
 	c := openClone(t, remote)
-	c.auth.Header = func(context.Context) (string, error) {
+	c.cmd.auth.Header = func(context.Context) (string, error) {
 		return "Authorization: Basic " + base64.StdEncoding.EncodeToString([]byte("bot:"+token)), nil
 	}
 	// This remote accepts no push options, so the push is repeated without one.

@@ -8,7 +8,7 @@ import (
 
 // Authorship returns what a rebase preserves of a commit: its author, author date and subject.
 func (c *Clone) Authorship(ctx context.Context, commit string) (string, error) {
-	o, err := c.cat.contents(ctx, commit)
+	o, err := c.objects.cat.contents(ctx, commit)
 	if err != nil {
 		return "", fmt.Errorf("reading commit %s: %w", commit, err)
 	}
@@ -36,7 +36,7 @@ func (c *Clone) DraftReplay(ctx context.Context, from, to, onto string) (commit 
 	if err != nil {
 		return "", nil, err
 	}
-	at, err := c.committedAt(ctx, from)
+	at, err := c.objects.committedAt(ctx, from)
 	if err != nil {
 		return "", nil, err
 	}
@@ -57,7 +57,7 @@ func IsCommitID(s string) bool {
 
 // Addresses returns the lower-case addresses of a commit's author, committer and co-authors.
 func (c *Clone) Addresses(ctx context.Context, commit Commit) ([]string, error) {
-	o, err := c.cat.contents(ctx, commit.SHA)
+	o, err := c.objects.cat.contents(ctx, commit.SHA)
 	if err != nil {
 		return nil, fmt.Errorf("reading commit %s: %w", commit.SHA, err)
 	}
@@ -84,6 +84,6 @@ func (c *Clone) OnlyMerges(ctx context.Context, commit Commit, base string) bool
 	if onBase, _ := c.IsAncestor(ctx, commit.Parents[1], base); !onBase {
 		return false
 	}
-	tree, conflicts, err := c.mergeTree(ctx, commit.Parents[0], commit.Parents[1])
+	tree, conflicts, err := c.history.mergeTree(ctx, commit.Parents[0], commit.Parents[1])
 	return err == nil && len(conflicts) == 0 && tree == commit.Tree
 }

@@ -23,7 +23,7 @@ const idleTime = 30 * time.Second
 // resident is a git command that serves many requests. It starts on demand and
 // ends when idle, so a clone needs no Close.
 type resident struct {
-	clone *Clone
+	repo  *repository
 	args  []string
 	onEnd func() // called with mu held; may be nil
 
@@ -52,14 +52,14 @@ func (r *resident) start(ctx context.Context) error {
 	}
 	r.used()
 	// A process whose repository was removed would report every ref as missing.
-	dir, err := os.Stat(r.clone.gitDir())
+	dir, err := os.Stat(r.repo.gitDir())
 	if r.live != nil && (err != nil || !os.SameFile(dir, r.live.dir)) {
 		r.drop()
 	}
 	if err != nil || r.live != nil {
 		return err
 	}
-	r.live, err = r.clone.converse(ctx, dir, r.args...)
+	r.live, err = r.repo.converse(ctx, dir, r.args...)
 	return err
 }
 
@@ -84,7 +84,7 @@ func (r *resident) used() {
 	}
 	r.idle.Reset(idleTime)
 	// One that is locked is in use, and its idle timer ends it later.
-	if surplus := r.clone.residents.touch(r); surplus != nil && surplus.mu.TryLock() {
+	if surplus := r.repo.residents.touch(r); surplus != nil && surplus.mu.TryLock() {
 		defer surplus.mu.Unlock()
 		surplus.endLocked()
 	}
@@ -101,7 +101,7 @@ func (r *resident) endLocked() {
 	if r.idle != nil {
 		r.idle.Stop()
 	}
-	r.clone.residents.remove(r)
+	r.repo.residents.remove(r)
 	r.drop()
 }
 
@@ -136,20 +136,20 @@ type conversation struct {
 // converse starts a git command with one socket as both its input and its
 // output. That keeps exec.Run, which collects output until the end, the only
 // way a process is started.
-func (c *Clone) converse(ctx context.Context, dir fs.FileInfo, args ...string) (*conversation, error) {
+func (r *repository) converse(ctx context.Context, dir fs.FileInfo, args ...string) (*conversation, error) {
 	ours, theirs, err := socketPair()
 	if err != nil {
 		return nil, fmt.Errorf("starting git %s: %w", args[0], err)
 	}
 	cmd := exec.Cmd{
-		Args: append([]string{"sh", "-c", `exec "$0" "$@" >&0`, c.program}, args...),
-		Dir:  c.dir, Env: c.env, Stdin: theirs, MaxOutput: 1 << 20, Grace: time.Second,
+		Args: append([]string{"sh", "-c", `exec "$0" "$@" >&0`, r.cmd.program}, args...),
+		Dir:  r.cmd.dir, Env: r.cmd.env, Stdin: theirs, MaxOutput: 1 << 20, Grace: time.Second,
 	}
 	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	ended := make(chan error, 1)
 	go func() {
 		res, err := exec.Run(running, cmd)
-		c.health.observe(res)
+		r.cmd.health.observe(res)
 		if err == nil {
 			err = failure("git "+args[0], res)
 		}

@@ -32,7 +32,7 @@ func TestResidentProcessesSeeWhatOthersChange(t *testing.T) {
 	c := openClone(t, remote)
 	move(t, c, Move{Ref: ref, New: at})
 	must[string](t)(c.Ref(t.Context(), ref))
-	reader, updater := running(&c.cat.resident), running(c.updater)
+	reader, updater := running(&c.objects.cat.resident), running(c.refs.updater)
 	for _, content := range []string{"1", "2"} {
 		next := write(t, remote, "main", "a", content)
 		gittest.Run(t, c.Dir(), "fetch", "--quiet", "origin", "main:"+ref)
@@ -46,7 +46,7 @@ func TestResidentProcessesSeeWhatOthersChange(t *testing.T) {
 		}
 		move(t, c, Move{Ref: ref, Old: next, New: at})
 	}
-	if running(&c.cat.resident) != reader || running(c.updater) != updater {
+	if running(&c.objects.cat.resident) != reader || running(c.refs.updater) != updater {
 		t.Error("a process was replaced")
 	}
 	gittest.Run(t, c.Dir(), "update-ref", "-d", ref)
@@ -63,7 +63,7 @@ func TestIdleProcessesEndWithoutClose(t *testing.T) {
 	c := openClone(t, remote)
 	move(t, c, Move{Ref: "refs/heads/x", New: sha})
 	must[Commit](t)(c.Commit(t.Context(), sha))
-	for _, r := range []*resident{&c.cat.resident, c.updater} {
+	for _, r := range []*resident{&c.objects.cat.resident, c.refs.updater} {
 		v := running(r)
 		if !r.idle.Reset(0) {
 			t.Fatal("no idle timer runs")
@@ -73,7 +73,7 @@ func TestIdleProcessesEndWithoutClose(t *testing.T) {
 			t.Error("the process is still in use")
 		}
 	}
-	if _, found := c.cat.parsed(sha); found {
+	if _, found := c.objects.cat.parsed(sha); found {
 		t.Error("the commit is still in memory")
 	}
 	move(t, c, Move{Ref: "refs/heads/x", Old: sha})
@@ -87,13 +87,13 @@ func TestTheLeastRecentlyUsedProcessMakesRoom(t *testing.T) {
 	var clones [3]*Clone
 	for i := range clones {
 		clones[i] = openClone(t, remote)
-		clones[i].cat.end()
-		clones[i].updater.end()
-		clones[i].residents = shared
+		clones[i].objects.cat.end()
+		clones[i].refs.updater.end()
+		clones[i].repo.residents = shared
 	}
 	read := func(i int) {
 		t.Helper()
-		if got := must[object](t)(clones[i].cat.info(t.Context(), sha)); got.oid != sha {
+		if got := must[object](t)(clones[i].objects.cat.info(t.Context(), sha)); got.oid != sha {
 			t.Fatalf("read %s, want %s", got.oid, sha)
 		}
 	}
@@ -101,7 +101,7 @@ func TestTheLeastRecentlyUsedProcessMakesRoom(t *testing.T) {
 		t.Helper()
 		var got [3]bool
 		for i, c := range clones {
-			got[i] = running(&c.cat.resident) != nil
+			got[i] = running(&c.objects.cat.resident) != nil
 		}
 		if got != want {
 			t.Fatalf("running: %v, want %v", got, want)
@@ -109,15 +109,15 @@ func TestTheLeastRecentlyUsedProcessMakesRoom(t *testing.T) {
 	}
 	read(0)
 	read(1)
-	second := running(&clones[1].cat.resident)
+	second := running(&clones[1].objects.cat.resident)
 	read(0)
 	read(2)
 	expect([3]bool{true, false, true})
 	_ = second.wait() // returns only once the process has ended
 
-	clones[0].cat.mu.Lock() // as during a request
+	clones[0].objects.cat.mu.Lock() // as during a request
 	read(1)
-	clones[0].cat.mu.Unlock()
+	clones[0].objects.cat.mu.Unlock()
 	expect([3]bool{true, true, true})
 }
 
@@ -128,14 +128,14 @@ func TestAProcessThatDiedWhileIdleIsReplaced(t *testing.T) {
 	c := openClone(t, remote)
 	move(t, c, Move{Ref: "refs/heads/x", New: sha})
 	must[string](t)(c.Resolve(t.Context(), sha))
-	for _, r := range []*resident{&c.cat.resident, c.updater} {
+	for _, r := range []*resident{&c.objects.cat.resident, c.refs.updater} {
 		v := running(r)
 		if err := v.send("nonsense\x00\n"); err != nil || v.wait() == nil {
 			t.Fatalf("git %s did not fail: %v", r.args[0], err)
 		}
 	}
 	move(t, c, Move{Ref: "refs/heads/x", Old: sha})
-	if err := c.cat.stream(t.Context(), func(v *conversation) error { return v.send("") }); err != nil {
+	if err := c.objects.cat.stream(t.Context(), func(v *conversation) error { return v.send("") }); err != nil {
 		t.Error(err)
 	}
 }
@@ -174,11 +174,11 @@ func TestCancellingEndsAnExchangeThatHangs(t *testing.T) {
 	sha := write(t, remote, "main", "a", "1")
 	c := openClone(t, remote)
 	for name, run := range map[string]func(context.Context, func(*conversation) error) error{
-		"stream": c.cat.stream,
+		"stream": c.objects.cat.stream,
 		"request": func(ctx context.Context, exchange func(*conversation) error) error {
-			c.updater.mu.Lock()
-			defer c.updater.mu.Unlock()
-			return c.updater.request(ctx, exchange)
+			c.refs.updater.mu.Lock()
+			defer c.refs.updater.mu.Unlock()
+			return c.refs.updater.request(ctx, exchange)
 		},
 	} {
 		ctx, cancel := context.WithCancel(t.Context())

@@ -23,7 +23,7 @@ type Rewriter interface {
 // Rewrite stores a changed copy of a branch's history, and returns its tip. The branch does not move.
 func (c *Clone) Rewrite(ctx context.Context, ref string, r Rewriter) (string, error) {
 	const scratch = "refs/chant/rewrite"
-	exported, err := c.pipe(ctx, nil, "fast-export", "--no-data", "--reencode=yes", "--refspec="+ref+":"+scratch, ref, "--")
+	exported, err := c.cmd.pipe(ctx, nil, "fast-export", "--no-data", "--reencode=yes", "--refspec="+ref+":"+scratch, ref, "--")
 	if err != nil {
 		return "", err
 	}
@@ -43,13 +43,13 @@ func (c *Clone) Rewrite(ctx context.Context, ref string, r Rewriter) (string, er
 			end := strings.LastIndexByte(argument, '>') + 1
 			line = verb + " " + r.Text(argument[:end]) + argument[end:]
 		case "M":
-			if line, err = c.rewriteFile(ctx, line, r); err != nil {
+			if line, err = c.objects.rewriteFile(ctx, line, r); err != nil {
 				return "", err
 			}
 		}
 		stream.WriteString(line + "\n")
 	}
-	if _, err := c.pipe(ctx, stream.Bytes(), "fast-import", "--quiet", "--force"); err != nil {
+	if _, err := c.cmd.pipe(ctx, stream.Bytes(), "fast-import", "--quiet", "--force"); err != nil {
 		return "", err
 	}
 	tip, err := c.Ref(ctx, scratch)
@@ -60,7 +60,7 @@ func (c *Clone) Rewrite(ctx context.Context, ref string, r Rewriter) (string, er
 }
 
 // rewriteFile takes and returns the line "M MODE ID PATH".
-func (c *Clone) rewriteFile(ctx context.Context, line string, r Rewriter) (string, error) {
+func (s *objectStore) rewriteFile(ctx context.Context, line string, r Rewriter) (string, error) {
 	fields := strings.SplitN(line, " ", 4)
 	if len(fields) < 4 || fields[1] == modeGitlink {
 		return line, nil
@@ -69,20 +69,20 @@ func (c *Clone) rewriteFile(ctx context.Context, line string, r Rewriter) (strin
 	if unquoted, err := strconv.Unquote(path); err == nil {
 		path = unquoted
 	}
-	old, err := c.ReadBlob(ctx, fields[2])
+	old, err := s.readBlob(ctx, fields[2])
 	if err != nil {
 		return "", err
 	}
 	data, err := r.File(path, old)
 	if err == nil && !bytes.Equal(data, old) {
-		fields[2], err = c.WriteBlob(data)
+		fields[2], err = s.writeObject("blob", data)
 	}
 	return strings.Join(fields, " "), err
 }
 
 // pipe is git for a command with an input or a large output.
-func (c *Clone) pipe(ctx context.Context, input []byte, args ...string) ([]byte, error) {
-	res, err := c.run(ctx, call{args: args, stdin: bytes.NewReader(input), large: true})
+func (g *runner) pipe(ctx context.Context, input []byte, args ...string) ([]byte, error) {
+	res, err := g.run(ctx, call{args: args, stdin: bytes.NewReader(input), large: true})
 	if err != nil {
 		return nil, err
 	}
@@ -91,11 +91,11 @@ func (c *Clone) pipe(ctx context.Context, input []byte, args ...string) ([]byte,
 
 // Versions returns the ID of each content that some files have had in a history.
 func (c *Clone) Versions(ctx context.Context, tip string, paths []string) (map[string][]string, error) {
-	out, err := c.pipe(ctx, []byte(tip+"\n--\n"+strings.Join(paths, "\n")+"\n"),
+	out, err := c.cmd.pipe(ctx, []byte(tip+"\n--\n"+strings.Join(paths, "\n")+"\n"),
 		"log", "--stdin", "--full-history", "-m", "--root", "--raw", "-z", "--no-abbrev", "--no-renames", "--no-show-signature", "--format=")
 	versions := map[string][]string{}
 	for f := strings.Split(string(out), "\x00"); len(f) >= 2; f = f[2:] {
-		if change := strings.Fields(f[0]); len(change) == 5 && change[3] != c.hash.none() {
+		if change := strings.Fields(f[0]); len(change) == 5 && change[3] != c.repo.hash.none() {
 			versions[f[1]] = append(versions[f[1]], change[3])
 		}
 	}
@@ -112,7 +112,7 @@ func (c *Clone) Former(ctx context.Context, refs ...string) (commits []string, _
 		if now == "" {
 			continue
 		}
-		logged, err := c.pipe(ctx, nil, "rev-list", "--walk-reflogs", ref, "--")
+		logged, err := c.cmd.pipe(ctx, nil, "rev-list", "--walk-reflogs", ref, "--")
 		if err != nil {
 			return nil, err
 		}
@@ -126,33 +126,33 @@ func (c *Clone) Former(ctx context.Context, refs ...string) (commits []string, _
 // refs that keep some of them. Other loose objects stay, because running plans use unreferenced ones.
 func (c *Clone) Purge(ctx context.Context, former []string, tip string, refs ...string) (holders []string, _ error) {
 	dropped := []byte(strings.Join(append(slices.Clip(former), "^"+tip), "\n") + "\n")
-	objects, objectsErr := c.pipe(ctx, dropped, "rev-list", "--stdin", "--objects", "--no-object-names")
-	commits, err := c.pipe(ctx, dropped, "rev-list", "--stdin", "--topo-order")
+	objects, objectsErr := c.cmd.pipe(ctx, dropped, "rev-list", "--stdin", "--objects", "--no-object-names")
+	commits, err := c.cmd.pipe(ctx, dropped, "rev-list", "--stdin", "--topo-order")
 	if err := errors.Join(objectsErr, err); err != nil || len(commits) == 0 {
 		return nil, err
 	}
 	list := strings.Fields(string(commits))
-	held, err := c.git(ctx, "for-each-ref", "--format=%(refname)", "--contains="+list[len(list)-1])
+	held, err := c.cmd.git(ctx, "for-each-ref", "--format=%(refname)", "--contains="+list[len(list)-1])
 	if err != nil {
 		return nil, err
 	}
 	for _, ref := range refs {
-		if _, err := c.git(ctx, "reflog", "exists", ref); err != nil {
+		if _, err := c.cmd.git(ctx, "reflog", "exists", ref); err != nil {
 			continue
 		}
-		if _, err := c.git(ctx, "reflog", "expire", "--expire=all", ref); err != nil {
+		if _, err := c.cmd.git(ctx, "reflog", "expire", "--expire=all", ref); err != nil {
 			return nil, err
 		}
 	}
 	defer c.Close() // the reader has the old packs open
-	if _, err := c.git(ctx, "repack", "-a", "-d", "-l", "-q"); err != nil {
+	if _, err := c.cmd.git(ctx, "repack", "-a", "-d", "-l", "-q"); err != nil {
 		return nil, err
 	}
 	for id := range strings.FieldsSeq(string(objects)) { // whatever is still reachable is packed now
-		if err := os.Remove(filepath.Join(c.objects, id[:2], id[2:])); err != nil && !errors.Is(err, os.ErrNotExist) {
+		if err := os.Remove(filepath.Join(c.repo.objectDir, id[:2], id[2:])); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return nil, err
 		}
 	}
-	info := filepath.Join(c.objects, "info") // a graph that names deleted commits is corrupt
+	info := filepath.Join(c.repo.objectDir, "info") // a graph that names deleted commits is corrupt
 	return strings.Fields(string(held)), errors.Join(os.RemoveAll(filepath.Join(info, "commit-graph")), os.RemoveAll(filepath.Join(info, "commit-graphs")))
 }

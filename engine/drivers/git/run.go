@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"github.com/chant-bot/chant/engine/drivers/exec"
@@ -15,6 +16,24 @@ import (
 // remoteTimeout bounds one command that talks to the remote; a first fetch of a
 // large repository is the longest.
 const remoteTimeout = 15 * time.Minute
+
+// runner runs git commands in one directory, and gives credentials to those that contact the remote.
+type runner struct {
+	program string // an absolute path, because a child's PATH may find another git
+	dir     string
+	env     []string
+
+	remote string                 // its name, or "" if there is none
+	url    atomic.Pointer[string] // of the remote; known only if owned is set
+	auth   Auth
+	token  *tokenAuth // for a user's checkout; may be nil
+
+	// owned is set for a clone that chant made. The user's git configuration does not apply to it.
+	owned bool
+	// cache is set for an owned clone that is not a submodule's. It may be pruned and cloned again.
+	cache  bool
+	health health
+}
 
 // call is one git command.
 type call struct {
@@ -29,30 +48,30 @@ type call struct {
 }
 
 // run runs a command, and repeats it once if what stopped it is gone. A non-zero exit is no error.
-func (c *Clone) run(ctx context.Context, k call) (exec.Result, error) {
-	res, err := c.runOnce(ctx, k)
-	c.health.observe(res)
+func (g *runner) run(ctx context.Context, k call) (exec.Result, error) {
+	res, err := g.runOnce(ctx, k)
+	g.health.observe(res)
 	again := false
 	switch stderr := string(res.Stderr); {
 	case isStaleLock(stderr) || strings.Contains(stderr, "could not lock config file"):
-		again = c.clearLocks() && k.args[0] != "push" // which meets a lock here only after it has changed the remote
-	case k.remote && c.auth.Refused != nil && hasAny(stderr, "Authentication failed", "could not read Username", "returned error: 401"):
-		again = c.auth.Refused()
+		again = g.clearLocks() && k.args[0] != "push" // which meets a lock here only after it has changed the remote
+	case k.remote && g.auth.Refused != nil && hasAny(stderr, "Authentication failed", "could not read Username", "returned error: 401"):
+		again = g.auth.Refused()
 	}
 	if err != nil || res.ExitCode == 0 || !again || k.stdin != nil {
 		return res, err
 	}
-	return c.runOnce(ctx, k)
+	return g.runOnce(ctx, k)
 }
 
-func (c *Clone) runOnce(ctx context.Context, k call) (exec.Result, error) {
-	cmd := exec.Cmd{Args: append([]string{c.program}, k.args...), Dir: c.dir, Env: c.env, Stdin: k.stdin, Grace: time.Second}
+func (g *runner) runOnce(ctx context.Context, k call) (exec.Result, error) {
+	cmd := exec.Cmd{Args: append([]string{g.program}, k.args...), Dir: g.dir, Env: g.env, Stdin: k.stdin, Grace: time.Second}
 	if k.remote {
 		bounded, cancel := context.WithTimeoutCause(ctx, remoteTimeout,
 			fmt.Errorf("%w: timed out after %s", ErrUnreachable, remoteTimeout))
 		defer cancel()
 		ctx = bounded
-		env, secrets, err := c.remoteEnv(ctx, k.args[0] == "push")
+		env, secrets, err := g.remoteEnv(ctx, k.args[0] == "push")
 		if err != nil {
 			return exec.Result{}, err
 		}
@@ -78,8 +97,8 @@ func (c *Clone) runOnce(ctx context.Context, k call) (exec.Result, error) {
 
 // git runs a local command and returns its output; a non-zero exit is an error
 // that quotes what git said.
-func (c *Clone) git(ctx context.Context, args ...string) ([]byte, error) {
-	res, err := c.run(ctx, call{args: args})
+func (g *runner) git(ctx context.Context, args ...string) ([]byte, error) {
+	res, err := g.run(ctx, call{args: args})
 	if err != nil {
 		return nil, err
 	}

@@ -8,12 +8,9 @@ import (
 	"strings"
 )
 
-// gitDir is the directory that all worktrees of the repository share.
-func (c *Clone) gitDir() string { return c.common }
-
 // settings lists the configuration whose keys match a pattern, in order.
-func (c *Clone) settings(ctx context.Context, pattern string, flags ...string) ([]setting, error) {
-	out, err := c.git(ctx, slices.Concat([]string{"config", "-z"}, flags, []string{"--get-regexp", pattern})...)
+func (g *runner) settings(ctx context.Context, pattern string, flags ...string) ([]setting, error) {
+	out, err := g.git(ctx, slices.Concat([]string{"config", "-z"}, flags, []string{"--get-regexp", pattern})...)
 	if err != nil && !isExit(err, 1) { // 1 means no match
 		return nil, err
 	}
@@ -27,8 +24,8 @@ func (c *Clone) settings(ctx context.Context, pattern string, flags ...string) (
 }
 
 // readConfig reads the whole configuration, in order, and the file of the repository's own part.
-func (c *Clone) readConfig(ctx context.Context) (all []setting, file string, err error) {
-	out, err := c.git(ctx, "config", "-z", "--list", "--show-scope", "--show-origin")
+func (g *runner) readConfig(ctx context.Context) (all []setting, file string, err error) {
+	out, err := g.git(ctx, "config", "-z", "--list", "--show-scope", "--show-origin")
 	for f := strings.Split(string(out), "\x00"); len(f) >= 3; f = f[3:] {
 		if f[0] == "local" && file == "" {
 			file = strings.TrimPrefix(f[1], "file:")
@@ -61,7 +58,7 @@ func (x *export) committedSettings(ctx context.Context, name string) ([]setting,
 	if !slices.ContainsFunc(x.files, func(e TreeEntry) bool { return e.Path == name }) {
 		return nil, nil
 	}
-	reader := &Clone{program: x.clone.program, dir: x.root.Name(), env: append(slices.Clip(x.clone.env), "GIT_DIR=/dev/null")}
+	reader := &runner{program: x.clone.cmd.program, dir: x.root.Name(), env: append(slices.Clip(x.clone.cmd.env), "GIT_DIR=/dev/null")}
 	all, err := reader.settings(ctx, ".", "--no-includes", "--file=./"+name)
 	if err != nil {
 		return nil, fmt.Errorf("reading %s: %w", name, err)

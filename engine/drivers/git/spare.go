@@ -27,23 +27,25 @@ type Borrowed struct {
 	Dirs  map[string]map[string]fs.FileMode
 	Files map[string][]byte
 
-	clone *Clone
-	dir   string
-	keep  bool
+	repo *repository
+	dir  string
+	keep bool
 }
 
 // CacheDir is a directory in the git directory, for data that may be deleted at any time.
-func (c *Clone) CacheDir() string { return filepath.Join(c.gitDir(), "chant", "cache") }
+func (c *Clone) CacheDir() string { return c.repo.cacheDir() }
+
+func (r *repository) cacheDir() string { return filepath.Join(r.gitDir(), "chant", "cache") }
 
 // spare has a name that keeps Terragrunt's search for units out of it.
-func (c *Clone) spare(i int) string {
-	return filepath.Join(c.CacheDir(), ".terragrunt-cache", strconv.Itoa(i))
+func (r *repository) spare(i int) string {
+	return filepath.Join(r.cacheDir(), ".terragrunt-cache", strconv.Itoa(i))
 }
 
 // Borrow is Worktree, but writes only what differs from a released worktree. dir must be absent,
 // and its parent must exist.
 func (c *Clone) Borrow(ctx context.Context, commit, dir string) (*Borrowed, error) {
-	present, err := c.takeSpare(dir)
+	present, err := c.repo.takeSpare(dir)
 	if err != nil {
 		return nil, fmt.Errorf("making the worktree: %w", err)
 	}
@@ -51,7 +53,7 @@ func (c *Clone) Borrow(ctx context.Context, commit, dir string) (*Borrowed, erro
 	if err := x.into(ctx, dir); err != nil {
 		return nil, err
 	}
-	b := &Borrowed{clone: c, dir: dir, Dirs: make(map[string]map[string]fs.FileMode, len(x.listed)), Files: make(map[string][]byte, len(present))}
+	b := &Borrowed{repo: c.repo, dir: dir, Dirs: make(map[string]map[string]fs.FileMode, len(x.listed)), Files: make(map[string][]byte, len(present))}
 	for at, entries := range x.listed {
 		b.list(filepath.Clean(at), entries)
 	}
@@ -85,9 +87,9 @@ func (b *Borrowed) list(dir string, entries []entry) {
 
 // Release keeps the worktree as a spare, or removes it. Nothing may use it any more.
 func (b *Borrowed) Release() error {
-	if b.keep && os.MkdirAll(filepath.Dir(b.clone.CacheDir()), 0o711) == nil && os.MkdirAll(filepath.Dir(b.clone.spare(0)), 0o700) == nil { //nolint:gosec // the sandbox's user passes through to the runs
+	if b.keep && os.MkdirAll(filepath.Dir(b.repo.cacheDir()), 0o711) == nil && os.MkdirAll(filepath.Dir(b.repo.spare(0)), 0o700) == nil { //nolint:gosec // the sandbox's user passes through to the runs
 		for i := range maxSpares {
-			if os.Rename(b.dir, b.clone.spare(i)) == nil {
+			if os.Rename(b.dir, b.repo.spare(i)) == nil {
 				return nil
 			}
 		}
@@ -96,14 +98,14 @@ func (b *Borrowed) Release() error {
 }
 
 // takeSpare moves a spare to dir, or else leaves dir empty. Only one process can win a rename.
-func (c *Clone) takeSpare(dir string) (inventory, error) {
-	s, found := &inspection{hash: c.hash, dir: dir}, inventory{}
+func (r *repository) takeSpare(dir string) (inventory, error) {
+	s, found := &inspection{hash: r.hash, dir: dir}, inventory{}
 	if err := os.Mkdir(dir, 0o777); err != nil { //nolint:gosec // it shows the umask
 		return nil, err
 	}
 	err := unix.Stat(dir, &s.fresh)
 	for i := 0; i < maxSpares && err == nil; i++ {
-		if unix.Rename(c.spare(i), dir) != nil { // os.Rename replaces no directory
+		if unix.Rename(r.spare(i), dir) != nil { // os.Rename replaces no directory
 			continue
 		}
 		if found[""], err = s.directory(found, unix.AT_FDCWD, dir, ""); err == nil {
@@ -120,7 +122,7 @@ func (x *export) entries(ctx context.Context, oid, at string) ([]entry, error) {
 	if have != nil && have.oid == oid {
 		return have.entries, nil
 	}
-	t, err := x.clone.readTree(ctx, oid)
+	t, err := x.clone.objects.readTree(ctx, oid)
 	if err != nil {
 		return nil, err
 	}

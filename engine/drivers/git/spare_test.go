@@ -88,7 +88,7 @@ func TestBorrowedEqualsANewWorktree(t *testing.T) {
 func TestDamagedSpareIsRepaired(t *testing.T) {
 	t.Parallel()
 	c, commits := largeCommits(t, nil)
-	file := filepath.Join(c.spare(0), "same", "1")
+	file := filepath.Join(c.repo.spare(0), "same", "1")
 	b := borrow(t, c, commits[0])
 	for _, damage := range []func() error{
 		func() error { return os.WriteFile(file, []byte("y"), 0o600) },
@@ -118,7 +118,7 @@ func TestSparesAreBounded(t *testing.T) {
 			t.Errorf("a released worktree is still there: %v", err)
 		}
 	}
-	if kept, _ := os.ReadDir(filepath.Dir(c.spare(0))); len(kept) != maxSpares {
+	if kept, _ := os.ReadDir(filepath.Dir(c.repo.spare(0))); len(kept) != maxSpares {
 		t.Errorf("%d spares, want %d", len(kept), maxSpares)
 	}
 }
@@ -129,7 +129,7 @@ func TestInventoryHasGitsOrder(t *testing.T) {
 	if err := borrow(t, c, commits[0]).Release(); err != nil {
 		t.Fatal(err)
 	}
-	found := must[inventory](t)(c.takeSpare(filepath.Join(t.TempDir(), "tree")))
+	found := must[inventory](t)(c.repo.takeSpare(filepath.Join(t.TempDir(), "tree")))
 	if got, want := found[""].oid, must[string](t)(c.TreeOf(t.Context(), commits[0])); got != want {
 		t.Errorf("the spare has the id %s, want %s", got, want)
 	}

@@ -93,10 +93,10 @@ func (x *export) openSubmodule(ctx context.Context, s submodule) (*Clone, error)
 	if s.url == "" {
 		return nil, errors.New(".gitmodules has no URL for it; add one, or remove it with `git rm --cached`")
 	}
-	if !x.top.owned {
+	if !x.top.cmd.owned {
 		return x.openUserSubmodule(ctx, s)
 	}
-	source, err := x.top.sourceOf(ctx, resolveAddress(x.clone.remoteURL(), s.url))
+	source, err := x.top.cmd.sourceOf(ctx, resolveAddress(x.clone.cmd.remoteURL(), s.url))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", s.url, err)
 	}
@@ -109,19 +109,19 @@ func (x *export) openSubmodule(ctx context.Context, s submodule) (*Clone, error)
 
 // openUserSubmodule prefers the user's own copy, and otherwise fetches with the user's credentials.
 func (x *export) openUserSubmodule(ctx context.Context, s submodule) (*Clone, error) {
-	if clone := x.clone.initializedSubmodule(ctx, s); clone != nil {
+	if clone := initializedSubmodule(ctx, x.clone.cmd, s); clone != nil {
 		return clone, nil
 	}
-	remotes, err := x.clone.settings(ctx, `^remote\..*\.url$`)
+	remotes, err := x.clone.cmd.settings(ctx, `^remote\..*\.url$`)
 	if err != nil {
 		return nil, err
 	}
 	// CI checkouts store their token in the repository's configuration, scoped to the forge's URL.
-	scoped, err := x.top.settings(ctx, `^((http|credential|url)\..+\..+|core\.sshcommand)$`, "--local", "--includes")
+	scoped, err := x.top.cmd.settings(ctx, `^((http|credential|url)\..+\..+|core\.sshcommand)$`, "--local", "--includes")
 	if err != nil {
 		return nil, err
 	}
-	address := resolveAddress(cmp.Or(valueOf(remotes, "remote."+x.clone.remote+".url"), x.clone.dir), s.url)
+	address := resolveAddress(cmp.Or(valueOf(remotes, "remote."+x.clone.cmd.remote+".url"), x.clone.cmd.dir), s.url)
 	clone, err := x.top.cachedSubmodule(ctx, Source{URL: address}, s.commit, scoped)
 	if err == nil {
 		return clone, nil
@@ -135,8 +135,8 @@ func (x *export) openUserSubmodule(ctx context.Context, s submodule) (*Clone, er
 }
 
 // initializedSubmodule returns the checkout's own copy of a submodule if it has the commit.
-func (c *Clone) initializedSubmodule(ctx context.Context, s submodule) *Clone {
-	dir := filepath.Join(c.dir, s.path)
+func initializedSubmodule(ctx context.Context, checkout *runner, s submodule) *Clone {
+	dir := filepath.Join(checkout.dir, s.path)
 	if _, err := os.Lstat(filepath.Join(dir, ".git")); err != nil {
 		return nil
 	}
@@ -144,16 +144,16 @@ func (c *Clone) initializedSubmodule(ctx context.Context, s submodule) *Clone {
 	if err != nil {
 		return nil
 	}
-	if !clone.hasCommit(ctx, s.commit) {
+	if !clone.objects.hasCommit(ctx, s.commit) {
 		clone.Close()
 		return nil
 	}
-	clone.token = c.token
+	clone.cmd.token = checkout.token
 	return clone
 }
 
-func (c *Clone) hasCommit(ctx context.Context, commit string) bool {
-	o, err := c.cat.info(ctx, commit)
+func (s *objectStore) hasCommit(ctx context.Context, commit string) bool {
+	o, err := s.cat.info(ctx, commit)
 	return err == nil && o.kind == "commit"
 }
 
@@ -162,42 +162,42 @@ func (c *Clone) hasCommit(ctx context.Context, commit string) bool {
 // own cache: a repository that is no longer allowed is not served from an earlier fetch.
 func (c *Clone) cachedSubmodule(ctx context.Context, source Source, commit string, extra []setting) (*Clone, error) {
 	key := sha256.Sum256(fmt.Appendf(nil, "%s %t", withoutUserInfo(source.URL), source.Auth.Header != nil))
-	dir := filepath.Join(c.gitDir(), "chant-submodules", fmt.Sprintf("%x", key[:16]))
-	env := withSettings(c.env, append(slices.Clip(extra), setting{"remote.origin.url", source.URL}))
-	clone := &Clone{
-		program: c.program, dir: dir, remote: "origin", owned: c.owned, token: c.token,
-		auth: Auth{Header: source.Auth.Header, Refused: source.Auth.Refused, Allowed: c.auth.Allowed},
+	dir := filepath.Join(c.repo.gitDir(), "chant-submodules", fmt.Sprintf("%x", key[:16]))
+	env := withSettings(c.cmd.env, append(slices.Clip(extra), setting{"remote.origin.url", source.URL}))
+	clone := &Clone{cmd: &runner{
+		program: c.cmd.program, dir: dir, remote: "origin", owned: c.cmd.owned, token: c.cmd.token,
+		auth: Auth{Header: source.Auth.Header, Refused: source.Auth.Refused, Allowed: c.cmd.auth.Allowed},
 		env:  append(env, "GIT_DIR="+dir, "GIT_PROTOCOL_FROM_USER=0"), // as `git submodule` sets it
-	}
-	clone.url.Store(&source.URL)
+	}}
+	clone.cmd.url.Store(&source.URL)
 	lock, _ := c.submodules.LoadOrStore(dir, new(sync.Mutex))
 	mu, _ := lock.(*sync.Mutex)
 	mu.Lock()
 	defer mu.Unlock()
 	if _, err := os.Stat(filepath.Join(dir, "objects")); err != nil {
-		if err := c.initBare(ctx, dir, commit); err != nil {
+		if err := c.cmd.initBare(ctx, dir, commit); err != nil {
 			return nil, err
 		}
 	}
 	if err := clone.prepare(ctx); err != nil {
 		return nil, err
 	}
-	if err := clone.fetchPinned(ctx, commit); err != nil {
+	if err := clone.fetcher.fetchPinned(ctx, commit); err != nil {
 		clone.Close()
 		return nil, fmt.Errorf("%s: %w", source.URL, err)
 	}
 	return clone, nil
 }
 
-func (c *Clone) fetchPinned(ctx context.Context, commit string) error {
-	if c.hasCommit(ctx, commit) {
+func (f *fetcher) fetchPinned(ctx context.Context, commit string) error {
+	if f.objects.hasCommit(ctx, commit) {
 		return nil
 	}
-	err := c.fetch(ctx, []string{"+" + commit + ":refs/pinned/" + commit})
+	err := f.fetch(ctx, []string{"+" + commit + ":refs/pinned/" + commit})
 	if errors.Is(err, ErrUnknownRevision) { // some servers give only what a ref names
-		err = c.fetch(ctx, []string{originRefspec, "+refs/tags/*:refs/tags/*"})
+		err = f.fetch(ctx, []string{originRefspec, "+refs/tags/*:refs/tags/*"})
 	}
-	if err == nil && !c.hasCommit(ctx, commit) {
+	if err == nil && !f.objects.hasCommit(ctx, commit) {
 		err = fmt.Errorf("commit %s was not found; push it", commit)
 	}
 	return err

@@ -19,26 +19,26 @@ func (c *Clone) CITags(ctx context.Context) ([]TagRef, error) {
 	if err := c.updateAllTags(ctx); err != nil {
 		return nil, err
 	}
-	refs, err := c.localRefs(ctx, "refs/tags/ci/")
+	refs, err := c.refs.localRefs(ctx, "refs/tags/ci/")
 	if err != nil {
 		return nil, fmt.Errorf("listing ci tags: %w", err)
 	}
-	return c.readTags(ctx, refs)
+	return c.objects.readTags(ctx, refs)
 }
 
 // Tags returns those of some ci tags that are here, sorted by name. Call [Clone.UpdateTags] first.
 func (c *Clone) Tags(ctx context.Context, names ...string) ([]TagRef, error) {
-	objects, err := c.namedRefs(ctx, tagRefs(names))
+	objects, err := c.refs.namedRefs(ctx, tagRefs(names))
 	if err != nil {
 		return nil, fmt.Errorf("listing ci tags: %w", err)
 	}
-	return c.readTags(ctx, overlaid(nil, objects))
+	return c.objects.readTags(ctx, overlaid(nil, objects))
 }
 
-func (c *Clone) readTags(ctx context.Context, refs []namedRef) ([]TagRef, error) {
+func (s *objectStore) readTags(ctx context.Context, refs []namedRef) ([]TagRef, error) {
 	var tags []TagRef
 	for _, ref := range refs {
-		tag, err := c.tagAt(ctx, ref.oid)
+		tag, err := s.tagAt(ctx, ref.oid)
 		tag.Name = strings.TrimPrefix(ref.name, "refs/tags/")
 		if err != nil {
 			return nil, fmt.Errorf("reading tag %s: %w", tag.Name, err)
@@ -49,31 +49,31 @@ func (c *Clone) readTags(ctx context.Context, refs []namedRef) ([]TagRef, error)
 }
 
 // tagAt returns the tag of a ref that points at an object, without its name.
-func (c *Clone) tagAt(ctx context.Context, oid string) (TagRef, error) {
-	c.cat.mu.Lock()
-	tag, found := c.cat.tags[oid]
-	c.cat.mu.Unlock()
+func (s *objectStore) tagAt(ctx context.Context, oid string) (TagRef, error) {
+	s.cat.mu.Lock()
+	tag, found := s.cat.tags[oid]
+	s.cat.mu.Unlock()
 	if found {
 		return tag, nil
 	}
 	tag.Object = oid
-	o, err := c.cat.info(ctx, oid)
+	o, err := s.cat.info(ctx, oid)
 	if err == nil {
-		err = c.peel(ctx, &tag, o.kind)
+		err = s.peel(ctx, &tag, o.kind)
 	}
-	c.cat.mu.Lock()
-	defer c.cat.mu.Unlock()
-	if err == nil && len(c.cat.tags) < maxParsed {
-		c.cat.tags[oid] = tag
+	s.cat.mu.Lock()
+	defer s.cat.mu.Unlock()
+	if err == nil && len(s.cat.tags) < maxParsed {
+		s.cat.tags[oid] = tag
 	}
 	return tag, err
 }
 
 // peel fills in what the tag's object says and where it leads.
-func (c *Clone) peel(ctx context.Context, tag *TagRef, kind string) error {
+func (s *objectStore) peel(ctx context.Context, tag *TagRef, kind string) error {
 	at := tag.Object
 	for depth := 0; kind == "tag" && depth < maxTagDepth; depth++ {
-		o, err := c.cat.contents(ctx, at)
+		o, err := s.cat.contents(ctx, at)
 		if err != nil {
 			return err
 		}
@@ -142,7 +142,7 @@ func (c *Clone) PushTag(ctx context.Context, name, commit, message string, at ti
 	}
 	ref := "refs/tags/" + name
 	// With this refspec, git push also writes the tag here.
-	err = c.push(ctx, []Move{{Ref: ref, New: oid}}, option, setting{"remote." + c.remote + ".fetch", ref + ":" + ref})
+	err = c.pusher.push(ctx, []Move{{Ref: ref, New: oid}}, option, setting{"remote." + c.cmd.remote + ".fetch", ref + ":" + ref})
 	if refused, ok := errors.AsType[*Rejected](err); ok && refused.Stale {
 		return fmt.Errorf("tagging %s: %w", name, ErrTagExists)
 	}
@@ -172,7 +172,7 @@ func (c *Clone) tagObject(ctx context.Context, name, commit, message string, at 
 	if err != nil {
 		return "", err
 	}
-	return c.writeObject("tag", fmt.Appendf(nil, "object %s\ntype commit\ntag %s\ntagger %s\n\n%s",
+	return c.objects.writeObject("tag", fmt.Appendf(nil, "object %s\ntype commit\ntag %s\ntagger %s\n\n%s",
 		sha, name, Signature{Person: who, At: at}.line(), message))
 }
 
@@ -185,25 +185,25 @@ func (c *Clone) DeleteTags(ctx context.Context, tags []TagRef) error {
 	if len(tags) == 0 {
 		return nil
 	}
-	defer c.listed.forget()
-	err := c.pushDeletions(ctx, tags)
+	defer c.http.listed.forget()
+	err := c.pusher.pushDeletions(ctx, tags)
 	if _, refused := errors.AsType[*Rejected](err); !refused || len(tags) <= fewRefs {
 		return err
 	}
 	for batch := range slices.Chunk(tags, fewRefs) {
-		if err := c.pushDeletions(ctx, batch); err != nil {
+		if err := c.pusher.pushDeletions(ctx, batch); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (c *Clone) pushDeletions(ctx context.Context, tags []TagRef) error {
+func (p *pusher) pushDeletions(ctx context.Context, tags []TagRef) error {
 	deletions := make([]Move, len(tags))
 	for i, t := range tags {
 		deletions[i] = Move{Ref: "refs/tags/" + t.Name, Old: t.Object}
 	}
-	res, err := c.run(ctx, call{remote: true, args: c.pushArgs(deletions)})
+	res, err := p.cmd.run(ctx, call{remote: true, args: p.cmd.pushArgs(deletions)})
 	if err != nil {
 		return err
 	}

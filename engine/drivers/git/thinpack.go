@@ -19,14 +19,14 @@ const refDelta = 7
 const deltaFrom = 4 << 10
 
 // thinPack packs a tag whose commit the remote has, or what [Clone.additions] lists.
-func (c *Clone) thinPack(ctx context.Context, id, expected string) ([]byte, error) {
-	top, err := c.cat.info(ctx, id)
+func (p packer) thinPack(ctx context.Context, id, expected string) ([]byte, error) {
+	top, err := p.objects.cat.info(ctx, id)
 	if err != nil || top.oid != id {
 		return nil, errors.Join(errNotOneCommit, err)
 	}
 	added := []addition{{id: id}}
 	if top.kind != "tag" {
-		added, err = c.additions(ctx, id, expected)
+		added, err = p.additions(ctx, id, expected)
 	}
 	if err != nil {
 		return nil, err
@@ -38,26 +38,26 @@ func (c *Clone) thinPack(ctx context.Context, id, expected string) ([]byte, erro
 			continue
 		}
 		packed[a.id] = true
-		if err := c.packEntry(ctx, &entries, a); err != nil {
+		if err := p.packEntry(ctx, &entries, a); err != nil {
 			return nil, err
 		}
 	}
 	pack := binary.BigEndian.AppendUint32([]byte("PACK\x00\x00\x00\x02"), uint32(len(packed))) //nolint:gosec // those of one commit
 	pack = append(pack, entries.Bytes()...)
-	sum := c.hash.new()
+	sum := p.repo.hash.new()
 	sum.Write(pack)
 	return sum.Sum(pack), nil
 }
 
-func (c *Clone) packEntry(ctx context.Context, pack *bytes.Buffer, a addition) error {
-	o, err := c.objectOf(ctx, a.id, a.isTree)
+func (p packer) packEntry(ctx context.Context, pack *bytes.Buffer, a addition) error {
+	o, err := p.objects.objectOf(ctx, a.id, a.isTree)
 	if err != nil {
 		return err
 	}
 	if !a.isTree || a.old == "" || len(o.data) < deltaFrom {
 		return writeEntry(pack, packTypes[o.kind], nil, o.data)
 	}
-	old, treeErr := c.readTree(ctx, a.old)
+	old, treeErr := p.objects.readTree(ctx, a.old)
 	base, err := hex.DecodeString(a.old)
 	if err := errors.Join(treeErr, err); err != nil {
 		return err

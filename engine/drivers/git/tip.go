@@ -10,10 +10,10 @@ import (
 // FetchOnlyTip fetches a branch's last commit without its history, and returns it. It makes the clone
 // shallow, so use it in a temporary one. A missing branch is ErrUnknownRevision.
 func (c *Clone) FetchOnlyTip(ctx context.Context, branch string) (string, error) {
-	ref := "refs/remotes/" + c.remote + "/" + branch
-	res, err := c.run(ctx, call{remote: true, args: []string{
+	ref := "refs/remotes/" + c.cmd.remote + "/" + branch
+	res, err := c.cmd.run(ctx, call{remote: true, args: []string{
 		"fetch", "--quiet", "--depth=1", "--no-tags", "--no-write-fetch-head", "--no-auto-maintenance", "--no-recurse-submodules",
-		"--", c.remote, "+refs/heads/" + branch + ":" + ref,
+		"--", c.cmd.remote, "+refs/heads/" + branch + ":" + ref,
 	}})
 	if err == nil {
 		err = failure("git fetch", res)

@@ -45,7 +45,7 @@ const (
 
 // tokenAuth authenticates a checkout, its submodules and its LFS downloads.
 type tokenAuth struct {
-	checkout      *Clone
+	checkout      *repository
 	origin, value string
 	pushValue     func(ctx context.Context) (string, error)
 
@@ -103,16 +103,16 @@ func (t *tokenAuth) addTo(ctx context.Context, base []string, push bool) (env, s
 
 // decide looks for the checkout's own credentials. Those in .netrc take precedence without a check.
 func (t *tokenAuth) decide(ctx context.Context) (tokenUse, error) {
-	c := t.checkout
-	address, err := c.pushAddress(ctx)
+	repo := t.checkout
+	address, err := repo.pushAddress(ctx)
 	if err != nil {
 		return useUndecided, err
 	}
 	if originOf(address) != t.origin {
 		return useNever, nil
 	}
-	if hasSetting(c.config, "http.", ".extraheader") {
-		header, err := c.run(ctx, call{args: []string{"config", "--get-urlmatch", "http.extraHeader", withoutUserInfo(address)}})
+	if hasSetting(repo.config, "http.", ".extraheader") {
+		header, err := repo.cmd.run(ctx, call{args: []string{"config", "--get-urlmatch", "http.extraHeader", withoutUserInfo(address)}})
 		if err != nil {
 			return useUndecided, err
 		}
@@ -120,10 +120,10 @@ func (t *tokenAuth) decide(ctx context.Context) (tokenUse, error) {
 			return useNever, nil
 		}
 	}
-	if !c.mayHavePassword(address) {
+	if !repo.mayHavePassword(address) {
 		return useAlways, nil
 	}
-	own, err := c.run(ctx, call{args: []string{"credential", "fill"}, stdin: strings.NewReader("url=" + address + "\n\n")})
+	own, err := repo.cmd.run(ctx, call{args: []string{"credential", "fill"}, stdin: strings.NewReader("url=" + address + "\n\n")})
 	switch {
 	case err != nil:
 		return useUndecided, err
@@ -136,19 +136,19 @@ func (t *tokenAuth) decide(ctx context.Context) (tokenUse, error) {
 }
 
 // pushAddress returns the remote's first push address. Only git knows how to rewrite one.
-func (c *Clone) pushAddress(ctx context.Context) (string, error) {
-	addresses := slices.DeleteFunc(slices.Clone(c.config), func(s setting) bool { return s.key != "remote."+c.remote+".url" })
-	if len(addresses) == 1 && !hasSetting(c.config, "url.", "") && !hasSetting(c.config, "remote.", ".pushurl") {
+func (r *repository) pushAddress(ctx context.Context) (string, error) {
+	addresses := slices.DeleteFunc(slices.Clone(r.config), func(s setting) bool { return s.key != "remote."+r.cmd.remote+".url" })
+	if len(addresses) == 1 && !hasSetting(r.config, "url.", "") && !hasSetting(r.config, "remote.", ".pushurl") {
 		return addresses[0].value, nil
 	}
-	out, err := c.git(ctx, "remote", "get-url", "--push", "--", c.remote)
+	out, err := r.cmd.git(ctx, "remote", "get-url", "--push", "--", r.cmd.remote)
 	return strings.TrimSpace(string(out)), err
 }
 
 // mayHavePassword reports whether git has any of the sources in gitcredentials(7) for an address.
-func (c *Clone) mayHavePassword(address string) bool {
-	return strings.Contains(address, "@") || hasSetting(c.config, "credential.", "") || hasSetting(c.config, "core.askpass", "") ||
-		slices.ContainsFunc(c.env, func(kv string) bool {
+func (r *repository) mayHavePassword(address string) bool {
+	return strings.Contains(address, "@") || hasSetting(r.config, "credential.", "") || hasSetting(r.config, "core.askpass", "") ||
+		slices.ContainsFunc(r.cmd.env, func(kv string) bool {
 			name, program, _ := strings.Cut(kv, "=")
 			return program != "" && (name == "GIT_ASKPASS" || name == "SSH_ASKPASS")
 		})

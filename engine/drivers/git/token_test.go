@@ -23,8 +23,8 @@ func basicAuth(pair string) string { return "Basic " + base64.StdEncoding.Encode
 func checkoutWith(t *testing.T, dir string, access Access) *Clone {
 	t.Helper()
 	c := must[*Clone](t)(Existing(t.Context(), dir, access))
-	c.env = append(c.env, "GIT_CONFIG_GLOBAL=/dev/null", "GIT_CONFIG_NOSYSTEM=1", "GIT_ASKPASS=")
-	if err := c.locate(t.Context()); err != nil { // again, without this machine's configuration
+	c.cmd.env = append(c.cmd.env, "GIT_CONFIG_GLOBAL=/dev/null", "GIT_CONFIG_NOSYSTEM=1", "GIT_ASKPASS=")
+	if err := c.repo.locate(t.Context()); err != nil { // again, without this machine's configuration
 		t.Fatal(err)
 	}
 	t.Cleanup(c.Close)
@@ -73,7 +73,7 @@ func TestAnAskpassProgramCountsAsCredentials(t *testing.T) {
 	gittest.Run(t, dir, "remote", "add", "origin", server.URL)
 	gittest.Hook(t, dir, "askpass", "echo own")
 	c := checkoutWith(t, dir, Access{Server: server.URL, Token: testToken})
-	c.env = append(c.env, "GIT_ASKPASS="+filepath.Join(dir, "hooks", "askpass"))
+	c.cmd.env = append(c.cmd.env, "GIT_ASKPASS="+filepath.Join(dir, "hooks", "askpass"))
 	server.Require(basicAuth("own:own"))
 	if err := c.Fetch(t.Context()); err != nil {
 		t.Error(err)

@@ -13,18 +13,18 @@ const maxParsed = 1 << 15
 
 // walk is FirstParents without a process, for commit IDs. It reports false if git log must
 // answer: too many commits are new, or w.Stop is not on the line.
-func (c *Clone) walk(ctx context.Context, tip string, w Walk) (line []Commit, ok bool) {
-	if c.grafted() {
+func (h *history) walk(ctx context.Context, tip string, w Walk) (line []Commit, ok bool) {
+	if h.repo.grafted() {
 		return nil, false
 	}
 	for at, reads := tip, 0; at != w.Stop; {
 		if w.Max > 0 && len(line) == w.Max {
 			return line, w.Stop == ""
 		}
-		commit, found := c.cat.parsed(at)
+		commit, found := h.objects.cat.parsed(at)
 		if !found && at != "" && reads < nearby {
 			reads++
-			commit, found = c.readCommit(ctx, at)
+			commit, found = h.objects.readCommit(ctx, at)
 		}
 		if !found {
 			return nil, false
@@ -39,10 +39,10 @@ func (c *Clone) walk(ctx context.Context, tip string, w Walk) (line []Commit, ok
 
 // Merged returns the commits that the merges of a line of first parents bring in, in no order.
 func (c *Clone) Merged(ctx context.Context, line []Commit) ([]string, error) {
-	if merged, ok := c.walkMerged(ctx, line); ok {
+	if merged, ok := c.history.walkMerged(ctx, line); ok {
 		return merged, nil
 	}
-	all, err := c.log(ctx, nil, line[len(line)-1].Parent, line[0].SHA)
+	all, err := c.history.log(ctx, nil, line[len(line)-1].Parent, line[0].SHA)
 	own := idsOf(line)
 	var merged []string
 	for _, commit := range all {
@@ -55,11 +55,11 @@ func (c *Clone) Merged(ctx context.Context, line []Commit) ([]string, error) {
 
 // walkMerged is Merged without a process. It reports false if git log must answer:
 // too many commits are new, or a branch does not start on the line.
-func (c *Clone) walkMerged(ctx context.Context, line []Commit) (merged []string, ok bool) {
+func (h *history) walkMerged(ctx context.Context, line []Commit) (merged []string, ok bool) {
 	if len(line) == 0 {
 		return nil, true
 	}
-	if c.grafted() {
+	if h.repo.grafted() {
 		return nil, false
 	}
 	seen := idsOf(line)
@@ -75,10 +75,10 @@ func (c *Clone) walkMerged(ctx context.Context, line []Commit) (merged []string,
 			continue
 		}
 		seen[at] = true
-		commit, found := c.cat.parsed(at)
+		commit, found := h.objects.cat.parsed(at)
 		if !found && reads < nearby {
 			reads++
-			commit, found = c.readCommit(ctx, at)
+			commit, found = h.objects.readCommit(ctx, at)
 		}
 		if !found || commit.Parent == "" {
 			return nil, false
@@ -98,14 +98,14 @@ func idsOf(commits []Commit) map[string]bool {
 }
 
 // grafted reports whether git may see other parents than the commits name.
-func (c *Clone) grafted() bool {
-	_, err := os.Stat(filepath.Join(c.gitDir(), "info", "grafts"))
-	return err == nil || c.Shallow()
+func (r *repository) grafted() bool {
+	_, err := os.Stat(filepath.Join(r.gitDir(), "info", "grafts"))
+	return err == nil || r.shallow()
 }
 
 // readCommit reads a commit with the usual headers. Any other is left to git log.
-func (c *Clone) readCommit(ctx context.Context, sha string) (commit Commit, ok bool) {
-	o, err := c.cat.contents(ctx, sha)
+func (s *objectStore) readCommit(ctx context.Context, sha string) (commit Commit, ok bool) {
+	o, err := s.cat.contents(ctx, sha)
 	if err != nil || o.kind != "commit" {
 		return Commit{}, false
 	}
@@ -127,7 +127,7 @@ func (c *Clone) readCommit(ctx context.Context, sha string) (commit Commit, ok b
 	if commit.CommitterTime = signatureTime(lines[1]); commit.CommitterTime.Unix() < 0 {
 		return Commit{}, false
 	}
-	c.cat.remember(commit)
+	s.cat.remember(commit)
 	return commit, true
 }
 

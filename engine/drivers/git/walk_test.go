@@ -31,12 +31,12 @@ func TestAWalkEqualsGitLogOrDeclines(t *testing.T) {
 		"a second committer":  {people + "committer D <d@e> 9 +0000\n\nx\n", false},
 		"no committer's time": {"author A <a@b> 5 +0100\ncommitter C <c@d>\n\nx\n", false},
 	} {
-		sha := must[string](t)(c.writeObject("commit", []byte("tree "+tree+"\nparent "+root+"\n"+tt.text)))
-		got, walked := c.walk(t.Context(), sha, Walk{})
+		sha := must[string](t)(c.objects.writeObject("commit", []byte("tree "+tree+"\nparent "+root+"\n"+tt.text)))
+		got, walked := c.history.walk(t.Context(), sha, Walk{})
 		if walked != tt.walked {
 			t.Errorf("%s: walked is %t", name, walked)
 		} else if walked {
-			if diff := cmp.Diff(must[[]Commit](t)(c.log(t.Context(), nil, "", sha)), got); diff != "" {
+			if diff := cmp.Diff(must[[]Commit](t)(c.history.log(t.Context(), nil, "", sha)), got); diff != "" {
 				t.Errorf("%s: %s", name, diff)
 			}
 		}
@@ -58,7 +58,7 @@ func TestALongHistoryNeedsGitLogOnce(t *testing.T) {
 	line := must[[]Commit](t)(c.FirstParents(t.Context(), grow(), Walk{}))
 	want := fmt.Sprint(line)
 	line[0].Parents[0] = "changed by the caller"
-	if got, walked := c.walk(t.Context(), grow(), Walk{}); !walked || len(got) != 3*nearby+2 || fmt.Sprint(got[1:]) != want {
+	if got, walked := c.history.walk(t.Context(), grow(), Walk{}); !walked || len(got) != 3*nearby+2 || fmt.Sprint(got[1:]) != want {
 		t.Errorf("walked is %t, with %d commits", walked, len(got))
 	}
 }
@@ -91,7 +91,7 @@ func TestMergedHasWhatTheMergesOfALineBringIn(t *testing.T) {
 			got = append(got, names[id])
 		}
 		slices.Sort(got)
-		if _, walked := c.walkMerged(t.Context(), line); strings.Join(got, " ") != tt.want || walked != tt.walked {
+		if _, walked := c.history.walkMerged(t.Context(), line); strings.Join(got, " ") != tt.want || walked != tt.walked {
 			t.Errorf("%+v: got %v, and walked is %t", tt, got, walked)
 		}
 	}

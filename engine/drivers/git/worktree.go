@@ -153,7 +153,7 @@ func (x *export) write(ctx context.Context) error {
 	for _, e := range all {
 		questions.WriteString("contents " + e.OID + "\n")
 	}
-	return x.clone.cat.stream(ctx, func(v *conversation) error {
+	return x.clone.objects.cat.stream(ctx, func(v *conversation) error {
 		go func() { _ = v.send(questions.String()) }() // the reading side sees a failure
 		for _, e := range all {
 			if err := x.writeFile(v, e); err != nil {

@@ -105,7 +105,7 @@ func TestWorktreeRefusesHostileNames(t *testing.T) {
 	blob := must[string](t)(c.WriteBlob([]byte("x")))
 	for _, name := range []string{"..", ".", ".git", ".GiT", "a/b", "a\nb"} {
 		raw := rawTree(t, entry{mode: modeFile, name: name, oid: blob})
-		tree := must[string](t)(c.writeObject("tree", raw))
+		tree := must[string](t)(c.objects.writeObject("tree", raw))
 		commit := must[string](t)(c.WriteCommit(CommitSpec{Tree: tree, Message: "x"}))
 		if err := c.Worktree(t.Context(), commit, filepath.Join(t.TempDir(), "tree")); err == nil {
 			t.Errorf("a file named %q was written", name)

@@ -23,17 +23,19 @@ type CommitSpec struct {
 }
 
 // WriteCommit stores a commit; no ref moves.
-func (c *Clone) WriteCommit(s CommitSpec) (string, error) {
+func (c *Clone) WriteCommit(s CommitSpec) (string, error) { return c.objects.writeCommit(s) }
+
+func (s *objectStore) writeCommit(spec CommitSpec) (string, error) {
 	var b strings.Builder
-	fmt.Fprintf(&b, "tree %s\n", s.Tree)
-	for _, p := range s.Parents {
+	fmt.Fprintf(&b, "tree %s\n", spec.Tree)
+	for _, p := range spec.Parents {
 		fmt.Fprintf(&b, "parent %s\n", p)
 	}
-	fmt.Fprintf(&b, "author %s\ncommitter %s\n\n%s", s.Author.line(), s.Committer.line(), s.Message)
-	if !strings.HasSuffix(s.Message, "\n") {
+	fmt.Fprintf(&b, "author %s\ncommitter %s\n\n%s", spec.Author.line(), spec.Committer.line(), spec.Message)
+	if !strings.HasSuffix(spec.Message, "\n") {
 		b.WriteByte('\n')
 	}
-	return c.writeObject("commit", []byte(b.String()))
+	return s.writeObject("commit", []byte(b.String()))
 }
 
 func (s Signature) line() string {
@@ -69,7 +71,7 @@ func (c *Clone) WriteTree(ctx context.Context, base string, files map[string][]b
 			return "", fmt.Errorf("storing %s: it is both a file and a directory", path)
 		}
 	}
-	return c.applyEdit(ctx, base, "", root)
+	return c.objects.applyEdit(ctx, base, "", root)
 }
 
 // CheckPath tells whether a path may stand in a tree we write or check out.
@@ -124,8 +126,8 @@ func (t *treeEdit) add(path []string, oid string) bool {
 	return t.dirs[name].add(path[1:], oid)
 }
 
-func (c *Clone) applyEdit(ctx context.Context, base, at string, edit *treeEdit) (string, error) {
-	old, err := c.readTree(ctx, base)
+func (s *objectStore) applyEdit(ctx context.Context, base, at string, edit *treeEdit) (string, error) {
+	old, err := s.readTree(ctx, base)
 	if err != nil {
 		return "", fmt.Errorf("reading directory %q: %w", at, err)
 	}
@@ -141,7 +143,7 @@ func (c *Clone) applyEdit(ctx context.Context, base, at string, edit *treeEdit) 
 		if err != nil {
 			return "", err
 		}
-		oid, err := c.applyEdit(ctx, before, join(at, name), below)
+		oid, err := s.applyEdit(ctx, before, join(at, name), below)
 		if err != nil {
 			return "", err
 		}
@@ -151,11 +153,11 @@ func (c *Clone) applyEdit(ctx context.Context, base, at string, edit *treeEdit) 
 	if err != nil {
 		return "", fmt.Errorf("writing directory %q: %w", at, err)
 	}
-	oid, err := c.writeObject("tree", edited.raw)
+	oid, err := s.writeObject("tree", edited.raw)
 	if err != nil {
 		return "", err
 	}
-	c.trees.put(oid, edited)
+	s.trees.put(oid, edited)
 	return oid, nil
 }
 
