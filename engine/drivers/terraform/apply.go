@@ -16,12 +16,11 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/statelock"
 )
 
-// Apply applies exactly the saved plan, under a supervisor that outlives this
-// process. The target's worktree may be the one that was planned in or a fresh
-// checkout of the same commit; a root with hooks needs the latter.
-// A plan that went stale, and any other end but
-// success, is a failed Outcome in which the tool says why. Only choudoufu reports
-// Moved. A run directory is applied from once.
+// Apply applies the saved plan, under a supervisor that outlives this process. The target's worktree may be the
+// plan's own or a fresh checkout of the same commit. A root with hooks needs a fresh one.
+//
+// If Terraform fails, for example on a stale plan, the Outcome has its message and the error is nil. Only
+// choudoufu reports Moved. A run directory can be applied once.
 func (d *Driver) Apply(ctx context.Context, p engine.Planned, sink engine.Sink) (engine.Outcome, error) {
 	name := p.Target.Root.Name
 	supervised := filepath.Join(p.Target.RunDir, layout.ApplyDir)
@@ -40,11 +39,11 @@ func (d *Driver) Apply(ctx context.Context, p engine.Planned, sink engine.Sink) 
 	return w.Apply(ctx, p, sink)
 }
 
-// Recover waits for an apply that a dead server left running, then tells how
-// it ended. When ctx ends first the apply is left alone.
+// Recover waits for an apply that an earlier process started, and returns its outcome. It reports false if the
+// apply never started. If ctx ends first, the apply keeps running.
 func (d *Driver) Recover(ctx context.Context, p engine.Planned) (engine.Outcome, bool, error) {
 	name := p.Target.Root.Name
-	if safefile.IsGone(p.Target.RunDir) { // it may be on another machine
+	if safefile.IsMissing(p.Target.RunDir) { // it may be on another machine
 		return engine.Outcome{Unknown: true, Error: fmt.Sprintf("root %s: the files of its apply are not on this machine, so the outcome is unknown", name)}, true, nil
 	}
 	st, err := exec.AwaitRecovered(ctx, filepath.Join(p.Target.RunDir, layout.ApplyDir))
@@ -56,7 +55,7 @@ func (d *Driver) Recover(ctx context.Context, p engine.Planned) (engine.Outcome,
 	case st.State == exec.None:
 		return engine.Outcome{}, false, nil
 	case st.State == exec.Unknown:
-		return d.cutOff(ctx, p), true, nil
+		return d.killedOutcome(ctx, p), true, nil
 	}
 	w, err := d.opener.OpenWith(ctx, p.Target, d.opener.Host.IfInstalled(ctx, p.Engine))
 	if err != nil && p.Target.Root.Hooks.Any() && ctx.Err() == nil { // a state that the apply left must still be kept
@@ -71,8 +70,8 @@ func (d *Driver) Recover(ctx context.Context, p engine.Planned) (engine.Outcome,
 	return w.RecoverOutcome(ctx, p, st.Result), true, nil
 }
 
-// cutOff is the outcome of an apply that was killed together with its supervisor.
-func (d *Driver) cutOff(ctx context.Context, p engine.Planned) engine.Outcome {
+// killedOutcome returns the outcome of an apply that was killed together with its supervisor.
+func (d *Driver) killedOutcome(ctx context.Context, p engine.Planned) engine.Outcome {
 	out := d.opener.Store().UnknownOutcome(ctx, p.Target)
 	if !statelock.TakesLock(p) {
 		return out

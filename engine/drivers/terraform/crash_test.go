@@ -156,7 +156,7 @@ func TestWhatAnApplyLeftThatNobodyCameBackToIsKept(t *testing.T) {
 	all := &known{}
 	again.RunDir, again.Keeper = shortDir(t), all
 	_, err := d.Plan(t.Context(), again, nil)
-	kept := filesIn(t, d.opener.Store().KeptDir())
+	kept := filesIn(t, d.opener.Store().StatesDir())
 	if len(kept) != 1 || err == nil || !strings.Contains(err.Error(), kept[0]) || len(all.kept) != 1 {
 		t.Fatalf("planned: %v; kept are %v, others know of %v", err, kept, all.kept)
 	}
@@ -169,7 +169,7 @@ func TestWhatAnApplyLeftThatNobodyCameBackToIsKept(t *testing.T) {
 	if p, err := d.Plan(t.Context(), again, nil); err != nil || !p.NoChanges {
 		t.Errorf("after it was pushed: %v, %v", entries(p), err)
 	}
-	if left := append(filesIn(t, d.opener.Store().KeptDir()), filesIn(t, d.opener.Store().BegunDir())...); len(left) > 0 {
+	if left := append(filesIn(t, d.opener.Store().StatesDir()), filesIn(t, d.opener.Store().NotesDir())...); len(left) > 0 {
 		t.Errorf("left are %v", left)
 	}
 }
@@ -183,13 +183,13 @@ func TestAnApplyWhoseSupervisorDiedIsUnknownAndNeverRepeated(t *testing.T) {
 	dir := filepath.Join(p.Target.RunDir, layout.ApplyDir)
 	s.write(dir, map[string]string{"lock": "", "child.lock": "", "started": ""})
 	// Its backend took no state before that: what it made is known to this file alone.
-	s.write(p.Target.RunDir, map[string]string{unpushed.RanFile: `{"worktree":"` + s.checkout + `","dir":"roots/net"}`})
+	s.write(p.Target.RunDir, map[string]string{unpushed.ApplyDirFile: `{"worktree":"` + s.checkout + `","dir":"roots/net"}`})
 	s.write(s.checkout, map[string]string{"roots/net/" + layout.ErroredFile: `{"version":4,"serial":1,"lineage":"l","resources":[{}]}`})
 	out, found, err := d.Recover(context.Background(), p)
 	if err != nil || !found || !out.Unknown {
 		t.Errorf("recovered %+v, %v, %v", out, found, err)
 	}
-	if kept := filesIn(t, d.opener.Store().KeptDir()); len(kept) != 1 || !strings.Contains(out.Error, kept[0]) {
+	if kept := filesIn(t, d.opener.Store().StatesDir()); len(kept) != 1 || !strings.Contains(out.Error, kept[0]) {
 		t.Errorf("kept is %v, and the outcome is %q", kept, out.Error)
 	}
 	if _, err := d.Apply(context.Background(), p, nil); err == nil || !strings.Contains(err.Error(), "already used (unknown)") {

@@ -13,5 +13,6 @@ func CredentialSecrets(pairs []string) []string { return secrets.ForLogs(pairs) 
 // program must be able to read.
 func CredentialPaths(key, value string) []string { return sandbox.NamedPaths(key, value) }
 
-// SecretForms returns the encodings of a secret that a plan's copies are recognised in, or nil for a short one.
+// SecretForms returns the encodings in which a plan may repeat a secret, such as base64. It returns nil for a
+// short secret.
 func SecretForms(secret string) []string { return secrets.Forms(secret) }

@@ -33,13 +33,13 @@ import (
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// Config is what a driver is made of. One driver serves one repository and
-// environment (Scope); drivers may share StateDir, CacheDir and Pool.
+// Config configures a driver. One driver serves one repository and environment (Scope). Drivers may share
+// StateDir, CacheDir and Pool.
 type Config struct {
-	// Binary is terraform or tofu: a name on PATH or a path. Its base name
-	// tells which of the two it is.
+	// Binary is terraform or tofu, as a name on PATH or a path. Its base name says which of the two it is.
 	Binary string
-	// ProjectBinary is the project's setting. Only tofu there lets OpenTofu take over a state of Terraform.
+	// ProjectBinary is the project's "binary" setting. If it is tofu, OpenTofu may take over a state that Terraform
+	// wrote.
 	ProjectBinary string
 	// BinaryDirs hold other versions that the operator installed, for roots that need them.
 	BinaryDirs []string
@@ -49,16 +49,13 @@ type Config struct {
 	// Private are the server's own files and directories besides StateDir. Credentials
 	// that name a path in them are refused.
 	Private []string
-	// StateDir is a directory of the server's own, for locks.
+	// StateDir is a private directory for locks, journals and unpushed states.
 	StateDir string
-	// Scope names the repository and environment, "github:github.com/42 prod".
-	// Per scope and member one apply runs at a time on this machine, orphans
-	// counted. Empty leaves that out.
+	// Scope names the repository and environment, such as "github:github.com/42 prod". A root of a scope has one
+	// apply at a time on this machine, even across restarts. If it is empty, that is not enforced.
 	Scope string
-	// CacheDir keeps providers that inits downloaded; empty for none. Walled
-	// code only reads it. It is not to be shared between code of different
-	// trust, such as pull requests and applies: what one init was given by its
-	// checkout's lock file and sources, later ones use.
+	// CacheDir stores downloaded providers, and may be empty. Sandboxed code can only read it. Do not share it
+	// between pull requests and applies: later inits use the packages that one checkout's lock file selected.
 	CacheDir string
 	// PeerCaches is the parent directory of the repository's other caches, or empty. A
 	// package is copied from them only if it matches a checksum in the committed lock file.
@@ -78,10 +75,10 @@ type Config struct {
 	// it short: providers make sockets in it, whose paths end at 108 bytes.
 	TempDir string
 	Wall    exec.Wall
-	Pool    *exec.Pool // nil bounds nothing
-	Limits  exec.Limits
-	// Env are KEY=VALUE pairs for every run that are no secrets, such as
-	// HTTPS_PROXY.
+	// Pool limits how many commands run at once. If it is nil, there is no limit.
+	Pool   *exec.Pool
+	Limits exec.Limits
+	// Env has KEY=VALUE pairs for every command, such as HTTPS_PROXY. They are not secret.
 	Env []string
 	// Path is the operator's PATH. Planned code can read and run the programs on it.
 	Path string
@@ -96,9 +93,8 @@ type Config struct {
 	ApplyGrace time.Duration
 }
 
-// Driver implements engine.Planner, engine.Applier and engine.OutputReader. It
-// is safe for concurrent use; its targets in one directory wait for each other.
-// Two drivers need two worktrees.
+// Driver implements engine.Planner, engine.Applier and engine.OutputReader. It is safe for concurrent use:
+// targets in the same directory wait for each other. Two drivers must not share a worktree.
 type Driver struct {
 	opener *workdir.Opener
 }
@@ -156,8 +152,8 @@ func (c Config) installer() installer.Config {
 	}
 }
 
-// Find finds a program by its name on PATH or its path, and tells whether it is
-// terraform or tofu. That there is none, or another, is an *engine.Told.
+// Find resolves a program's name or path, and reports whether it is terraform or tofu. An error for a missing
+// program is an *engine.Told.
 func Find(name string) (binary, planner string, err error) {
 	found, err := osexec.LookPath(name)
 	if err == nil {

@@ -102,7 +102,7 @@ func TestAStateThatItsBackendDoesNotTakeIsKept(t *testing.T) {
 				t.Fatal(err)
 			}
 			if recovered { // as the next server finds it, in another checkout
-				if err := os.RemoveAll(d.opener.Store().KeptDir()); err != nil {
+				if err := os.RemoveAll(d.opener.Store().StatesDir()); err != nil {
 					t.Fatal(err)
 				}
 				p.Target.Worktree = shortDir(t)
@@ -112,7 +112,7 @@ func TestAStateThatItsBackendDoesNotTakeIsKept(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			kept := filesIn(t, d.opener.Store().KeptDir())
+			kept := filesIn(t, d.opener.Store().StatesDir())
 			if len(kept) != 1 || !strings.Contains(out.Error, kept[0]) || out.Fault != nil {
 				t.Fatalf("kept are %v, and the outcome is %q, %v", kept, out.Error, out.Fault)
 			}
@@ -142,10 +142,10 @@ func TestAStateThatItsBackendDoesNotTakeIsKept(t *testing.T) {
 			}
 			lineage := tfjson.TextAt(s.decode(string(state)), "lineage")
 			backend.set(false, []byte(strings.Replace(string(state), lineage, "another", 1))) // as a person pushes a first state
-			if p := s.replan(d); !p.NoChanges || len(filesIn(t, d.opener.Store().KeptDir())) > 0 {
-				t.Errorf("after it was pushed there is %v to do, and kept is %v", entries(p), filesIn(t, d.opener.Store().KeptDir()))
+			if p := s.replan(d); !p.NoChanges || len(filesIn(t, d.opener.Store().StatesDir())) > 0 {
+				t.Errorf("after it was pushed there is %v to do, and kept is %v", entries(p), filesIn(t, d.opener.Store().StatesDir()))
 			}
-			if left := filesIn(t, d.opener.Store().BegunDir()); len(left) > 0 {
+			if left := filesIn(t, d.opener.Store().NotesDir()); len(left) > 0 {
 				t.Errorf("an apply that was seen to end is still noted: %v", left)
 			}
 			if diff := cmp.Diff(all.kept, all.stored); diff != "" {
@@ -179,7 +179,7 @@ func TestAKeptStateIsDealtWithWhereOthersKnow(t *testing.T) {
 			s := newSite(t, map[string]string{"roots/net/main.tf": "terraform {\n  backend \"local\" {}\n}\n"})
 			s.target.Vars, s.target.Keeper = nil, &tt.all
 			d := s.driver()
-			if _, err := d.opener.Store().KeepState(s.target, "local:"+s.target.Root.BackendConfig["path"], id, s.decode(tt.state)); err != nil {
+			if _, err := d.opener.Store().Save(s.target, "local:"+s.target.Root.BackendConfig["path"], id, s.decode(tt.state)); err != nil {
 				t.Fatal(err)
 			}
 			_, err := d.Plan(t.Context(), s.target, nil)
@@ -193,7 +193,7 @@ func TestAKeptStateIsDealtWithWhereOthersKnow(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			got := [...]int{len(tt.all.kept), len(tt.all.stored), len(filesIn(t, d.opener.Store().KeptDir())), len(asides)}
+			got := [...]int{len(tt.all.kept), len(tt.all.stored), len(filesIn(t, d.opener.Store().StatesDir())), len(asides)}
 			if want := [...]int{tt.kept, tt.stored, tt.files, tt.asides}; got != want {
 				t.Errorf("kept, stored, files and put aside are %v, want %v", got, want)
 			}
@@ -227,7 +227,7 @@ func TestAKeptStateIsOfOneRoot(t *testing.T) {
 			all := &known{}
 			s.target.Vars, s.target.Keeper = nil, all
 			place := "local:" + s.target.Root.BackendConfig["path"]
-			if _, err := s.driver().opener.Store().KeepState(s.target, place, "0123456789ab", s.decode(tt.state)); err != nil {
+			if _, err := s.driver().opener.Store().Save(s.target, place, "0123456789ab", s.decode(tt.state)); err != nil {
 				t.Fatal(err)
 			}
 			s.target.ProjectDir = filepath.Join(s.checkout, tt.project)
@@ -263,11 +263,11 @@ func TestAStateThatCantBeKeptIsKnownToOthers(t *testing.T) {
 			s := newSite(t, map[string]string{"roots/net/main.tf": netRoot})
 			all, d := &known{}, s.driver()
 			s.target.Keeper = all
-			s.write(s.target.RunDir, map[string]string{unpushed.RanFile: `{"worktree":"` + s.checkout + `","dir":"roots/net","state":"there","kept":"0123456789ab"}`})
+			s.write(s.target.RunDir, map[string]string{unpushed.ApplyDirFile: `{"worktree":"` + s.checkout + `","dir":"roots/net","state":"there","kept":"0123456789ab"}`})
 			s.write(s.checkout, tt.errored)
 			s.write(d.opener.Host.Config.StateDir, map[string]string{tt.way: "in the way"})
 			var out engine.Outcome
-			d.opener.Store().KeepErrored(t.Context(), s.target, tt.printed, &out)
+			d.opener.Store().SaveErrored(t.Context(), s.target, tt.printed, &out)
 			want := filepath.Join(s.checkout, "roots/net", layout.ErroredFile)
 			if out.Fault == nil || !slices.Equal(all.kept, []string{"0123456789ab"}) || !slices.Equal(all.files, []string{want}) || !strings.Contains(out.Error, "chant unlock 0123456789ab") {
 				t.Errorf("%+v, others know of %v in %v", out, all.kept, all.files)
@@ -296,7 +296,7 @@ func TestWhatAnApplyCouldWriteNowhereIsNotMadeAgain(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(all.kept) != 1 || !strings.Contains(out.Error, tfoutput.StateLeftOut) || !strings.Contains(out.Error, "chant unlock "+all.kept[0]) {
+	if len(all.kept) != 1 || !strings.Contains(out.Error, tfoutput.StateOmitted) || !strings.Contains(out.Error, "chant unlock "+all.kept[0]) {
 		t.Fatalf("others know of %v, and people are told %q, %v", all.kept, out.Error, out.Fault)
 	}
 	backend.set(false, nil)
@@ -317,14 +317,14 @@ func TestAKeptStateThatIsEncryptedIsNotTakenForOneWithoutResources(t *testing.T)
 	t.Parallel()
 	s := newSite(t, map[string]string{"roots/net/main.tf": netRoot})
 	d := s.driver()
-	kept, err := d.opener.Store().KeepState(s.target, "elsewhere", "", s.decode(`{"serial":2,"lineage":"l","meta":{},"encrypted_data":"Wfn0","encryption_version":"v0"}`))
+	kept, err := d.opener.Store().Save(s.target, "elsewhere", "", s.decode(`{"serial":2,"lineage":"l","meta":{},"encrypted_data":"Wfn0","encryption_version":"v0"}`))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := d.Plan(t.Context(), s.target, nil); err == nil || !strings.Contains(err.Error(), kept) || !strings.Contains(err.Error(), "remove it after you push it") {
 		t.Errorf("it was planned without what it made: %v", err)
 	}
-	if files := filesIn(t, d.opener.Store().KeptDir()); len(files) != 1 {
+	if files := filesIn(t, d.opener.Store().StatesDir()); len(files) != 1 {
 		t.Errorf("kept is %v", files)
 	}
 }
@@ -339,11 +339,11 @@ func TestAFailedApplyWhoseStateIsStoredKeepsNothing(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := os.MkdirAll(d.opener.Store().KeptDir(), 0o700); err != nil {
+	if err := os.MkdirAll(d.opener.Store().StatesDir(), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if out.Error == "" || len(filesIn(t, d.opener.Store().KeptDir())) > 0 {
-		t.Errorf("%+v, kept is %v", out, filesIn(t, d.opener.Store().KeptDir()))
+	if out.Error == "" || len(filesIn(t, d.opener.Store().StatesDir())) > 0 {
+		t.Errorf("%+v, kept is %v", out, filesIn(t, d.opener.Store().StatesDir()))
 	}
 }
 

@@ -18,17 +18,17 @@ const (
 	UnitsRunAlone = terragrunt.UnitsRunAlone
 )
 
-// Grouper makes a grouper of the driver's roots. The key seals the journals of
-// applies under way, which hold states.
+// Grouper returns a grouper for the driver's roots. The key encrypts the journals of running applies, which
+// contain states.
 func (d *Driver) Grouper(key sealed.Key) (*Grouper, error) { return group.New(d.opener, key) }
 
-// Composer is a driver that plans and applies several roots as one, too.
+// Composer is a driver that can also plan and apply groups.
 type Composer struct {
 	*Driver
 	engine.Grouper
 }
 
-// Composer makes one of the driver. The key is as for Grouper.
+// Composer adds a grouper to the driver. See [Driver.Grouper] for the key.
 func (d *Driver) Composer(key sealed.Key) (*Composer, error) {
 	g, err := d.Grouper(key)
 	if err != nil {

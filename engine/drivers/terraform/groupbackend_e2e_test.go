@@ -149,7 +149,7 @@ func TestAGroupsStatesInProvenBackends(t *testing.T) {
 				t.Fatal(err)
 			}
 			locked := 0
-			g.Passed = func(step string) {
+			g.AfterStep = func(step string) {
 				if step == group.StepDone {
 					return
 				}

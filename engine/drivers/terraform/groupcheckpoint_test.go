@@ -36,7 +36,7 @@ func TestAFinishedMemberIsStoredWhileItsGroupApplies(t *testing.T) {
 	g := s.grouper(func(c *Config) { c.Pool = exec.NewPool(1) })
 	g.CheckpointEvery = 50 * time.Millisecond
 	stored := false
-	g.Passed = func(step string) {
+	g.AfterStep = func(step string) {
 		if step == group.StepCheckpoint && !stored && strings.Contains(s.stateOr("net"), `"name": "net"`) {
 			stored = true
 			resume()

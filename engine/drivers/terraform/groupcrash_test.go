@@ -68,7 +68,7 @@ func actAsGroupServer(path string) error {
 	if s.DieAt == group.StepCheckpoint {
 		g.CheckpointEvery = 50 * time.Millisecond
 	}
-	g.Passed = func(step string) {
+	g.AfterStep = func(step string) {
 		if step != s.DieAt {
 			return
 		}
@@ -400,7 +400,7 @@ func TestAPartThatCantBePushedIsKeptAndNamed(t *testing.T) {
 	target := s.netAndApp()
 	p := s.planGroup(g, target)
 	foreign := `{"version":4,"terraform_version":"1.9.0","serial":40,"lineage":"another","outputs":{},"resources":[],"check_results":null}`
-	g.Passed = func(step string) {
+	g.AfterStep = func(step string) {
 		if step == group.StepApplied {
 			s.write(s.state, map[string]string{"app.tfstate": foreign})
 		}

@@ -23,7 +23,7 @@ func TestAzurePlansRegisterNothingUnlessSomeoneChose(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := w.Planner.ReaderSettings(); !slices.Equal(got, strings.Fields(tt.want)) {
+		if got := w.Planner.ReadOnlyEnv(); !slices.Equal(got, strings.Fields(tt.want)) {
 			t.Errorf("%+v: got %q", tt, got)
 		}
 		w.Close()

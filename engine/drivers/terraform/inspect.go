@@ -21,7 +21,7 @@ func (d *Driver) Inspect(ctx context.Context, t engine.Target) (p engine.Planned
 	if err := w.Backend.Init(ctx, nil); err != nil {
 		return p, err
 	}
-	if p.State, err = w.Backend.Place(); err != nil || w.TF.Live() {
+	if p.State, err = w.Backend.Location(); err != nil || w.TF.IsStateless() {
 		return p, err
 	}
 	var state digest.Value
@@ -38,15 +38,15 @@ func (d *Driver) Inspect(ctx context.Context, t engine.Target) (p engine.Planned
 	return p, err
 }
 
-// Place initialises a root and says where its state is. A root that can't be initialised
-// may be waiting for another one to make its backend.
+// Place initialises a root and returns the location of its state. It returns "" if init fails, because another
+// root may have to create the backend first.
 func (d *Driver) Place(ctx context.Context, t engine.Target) (string, error) {
 	w, err := d.opener.Open(ctx, t)
 	if err != nil {
 		return "", err
 	}
 	defer w.Close()
-	err = w.Backend.Initialise(ctx, nil)
+	err = w.Backend.InitUnchecked(ctx, nil)
 	if _, told := errors.AsType[*engine.Told](err); told {
 		return "", nil
 	}
@@ -56,5 +56,5 @@ func (d *Driver) Place(ctx context.Context, t engine.Target) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return w.Backend.Place()
+	return w.Backend.Location()
 }

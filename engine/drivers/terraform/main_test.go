@@ -316,7 +316,7 @@ func shownOutputs(d *Driver, p engine.Planned) (map[string]string, error) {
 		return nil, err
 	}
 	defer w.Close()
-	v, err := w.TF.Document(context.Background(), sandbox.Call{Args: []string{"show", "-json", p.File}, Reads: []string{p.File}, Json: true})
+	v, err := w.TF.Document(context.Background(), sandbox.Call{Args: []string{"show", "-json", p.File}, Reads: []string{p.File}, JSON: true})
 	if err != nil {
 		return nil, err
 	}

@@ -38,8 +38,7 @@ func (d *Driver) Declared(checkout, projectDir string, root project.Root) (map[s
 	return config.Outputs, nil
 }
 
-// Outputs reads the outputs that stand now: none for a root that was never
-// applied.
+// Outputs reads a root's current outputs. A root that was never applied has none.
 func (d *Driver) Outputs(ctx context.Context, t engine.Target) (map[string]engine.Output, error) {
 	w, err := d.opener.Open(ctx, t)
 	if err != nil {

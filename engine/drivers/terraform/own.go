@@ -15,11 +15,11 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Own implements engine.Planner. A root may write to its own directory and to
-// those of the local modules it calls: archives and provisioners commonly write
-// to path.module. It has all of the checkout where the wall can't show the rest
-// read-only, and where the root is at the top or has hooks, a symbolic link leads to
-// one of them, or their code may write above them.
+// Own implements engine.Planner. A root may write to its own directory and to those of its local modules,
+// because archives and provisioners often write to path.module.
+//
+// It gets the whole checkout if the sandbox cannot mount the rest read-only, if the root is at the top or has
+// hooks, if a symbolic link leads to one of these directories, or if their code may write above them.
 func (d *Driver) Own(checkout, projectDir string, root project.Root) ([]string, error) {
 	all := []string{"."}
 	if !d.opener.Host.Config.Wall.Mounts() || root.Hooks.Any() {
@@ -74,11 +74,10 @@ func namesParent(tree fs.FS, file string) bool {
 	return parentPath.Match(text) && parentPath.Match(onlyReads.ReplaceAll(text, nil))
 }
 
-// Parallel implements engine.Planner: while one member's tool runs, another may
-// prepare its files or read what it planned.
+// Parallel implements engine.Planner.
 func (d *Driver) Parallel() int { return d.opener.Host.Config.Parallel() }
 
-// plainDir tells whether a directory is there and no link leads to it.
+// plainDir reports whether a directory exists and its path has no symbolic link.
 func plainDir(tree fs.FS, dir string) bool {
 	for ; dir != "."; dir = path.Dir(dir) {
 		info, err := fs.Lstat(tree, dir)

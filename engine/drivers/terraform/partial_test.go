@@ -46,7 +46,7 @@ func TestNoSecretReachesAPartialValue(t *testing.T) {
 		if tt.readsSecrets {
 			p.Target.Secrets = []digest.Value{digest.StringOf(secret)}
 		}
-		reader := (&workdir.Workdir{TF: &sandbox.Runner{}, Remotes: remotestate.NewReader(nil)}).PlanReader(t.Context(), p.Target, planner.Plan{Json: plan, Secrets: secrets.InPlan(plan)})
+		reader := (&workdir.Workdir{TF: &sandbox.Runner{}, Remotes: remotestate.NewReader(nil)}).PlanReader(t.Context(), p.Target, planner.Plan{JSON: plan, Secrets: secrets.InPlan(plan)})
 		reader.Binder.Config = func() *origins.Config { return nil }
 		alone, err := reader.Describe(p, plan, nil)
 		if err != nil {

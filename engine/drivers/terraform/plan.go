@@ -27,8 +27,8 @@ func WithTextPlans(ctx context.Context, f TextPlanFunc) context.Context {
 	return workdir.WithTextPlans(ctx, f)
 }
 
-// Plan runs init, plan and show. The saved plan is copied out of reach at once
-// and shown from there, so that what is shown is what is hashed.
+// Plan runs init, plan and show. The saved plan is first copied to where the root's code cannot change it, so
+// the plan that is shown is the one that is hashed.
 func (d *Driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (engine.Planned, error) {
 	t.PlanOnly = t.PlanOnly || len(t.Overlays) > 0
 	p, err := d.planIn(ctx, t, t.PlanOnly, sink)

@@ -126,7 +126,7 @@ func TestProviderIsFetchedOnceAndCheckedAgainstEveryLockFile(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.initLocked(d, otherH1, otherZH); err == nil || !tfoutput.Says(err.Error(), "checksum") {
+	if _, err := s.initLocked(d, otherH1, otherZH); err == nil || !tfoutput.Contains(err.Error(), "checksum") {
 		t.Errorf("a lock file without the package's checksum gave %v", err)
 	}
 	if _, err := s.initLocked(d, otherH1, otherZH, zh); err != nil {

@@ -18,12 +18,11 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// jsonModuleCalls finds what moduleCalls misses.
+// jsonModuleCalls finds local module calls in JSON configuration.
 var jsonModuleCalls = scan{isJSONConfig, regexp.MustCompile(`"source"\s*:\s*"(\.{1,2}(?:/[^"]*)?)"`)}
 
-// references finds mentions of files outside a file's own directory, such as
-// file("../policy.json") or a script's ". ../../lib/common.sh", and what follows
-// each: a name ends where text can't be part of one.
+// references matches a "../" path, as in file("../policy.json") or ". ../../lib/common.sh". The second group is
+// the next character, if that does not end a path.
 var references = regexp.MustCompile(`((?:\.\./)+[\w.@+/-]*)([^\s"'();,<>|&\]}]?)`)
 
 // escapes are ways to write the characters of a "../" in configuration.
@@ -35,17 +34,12 @@ func isJSONConfig(name string) bool {
 	return strings.HasSuffix(name, ".tf.json") || strings.HasSuffix(name, ".tofu.json")
 }
 
-// SourcePaths lists the paths whose git objects make a member's source, relative
-// to the checkout, sorted, existing ones only: the watched paths and the lock
-// file, and, since here a path too many costs an approval while one too few could
-// hide a change, module calls in JSON, the targets of links, and what any of their
-// files mentions by "../" paths, scripts and variable values like configuration,
-// and so on from there. given are further texts that the root is given, its
-// variables. A root that builds a path in a way the text does not show is not seen
-// through.
+// SourcePaths returns the sorted paths, relative to the checkout, whose content makes up a root's source hash.
+// It starts with the root, its local modules, its variable files and its lock file. It then follows symbolic
+// links and every "../" path in those files or in given, the values of its variables. A surplus path only costs
+// an approval, while a missing one could hide a change. It cannot find a path that the code computes.
 //
-// These are the paths of source hash version 1. Stored approvals depend on them, so
-// they must not change.
+// These are the paths of source hash version 1. Stored approvals depend on them, so they must not change.
 func SourcePaths(projectDir string, root project.Root, checkout fs.FS, given ...string) ([]string, error) {
 	start := path.Join(projectDir, root.Dir)
 	dirs, err := moduleDirs(checkout, start, moduleCalls, jsonModuleCalls)
@@ -53,13 +47,13 @@ func SourcePaths(projectDir string, root project.Root, checkout fs.FS, given ...
 		return nil, fmt.Errorf("reading the modules of root %s: %w", root.Name, err)
 	}
 	s := sources{checkout: checkout, start: start, kept: map[string]bool{}, read: map[string]bool{}, mentioned: map[string]bool{}}
-	s.due = append(append(dirs, varFiles(projectDir, root)...), path.Join(start, layout.LockFileName))
+	s.queue = append(append(dirs, varFiles(projectDir, root)...), path.Join(start, layout.LockFileName))
 	for _, text := range given {
 		s.mentions(start, path.Join(start, "given"), text)
 	}
-	for len(s.due) > 0 {
-		p := s.due[0]
-		s.due = s.due[1:]
+	for len(s.queue) > 0 {
+		p := s.queue[0]
+		s.queue = s.queue[1:]
 		if s.kept[p] || !safefile.Exists(checkout, p) {
 			continue
 		}
@@ -71,17 +65,19 @@ func SourcePaths(projectDir string, root project.Root, checkout fs.FS, given ...
 	return slices.Sorted(maps.Keys(s.kept)), nil
 }
 
-// sources are a member's source paths while they are looked for.
+// sources is the state of the search in SourcePaths.
 type sources struct {
-	checkout  fs.FS
-	start     string   // the root's directory, in which the tool and its scripts run
-	due       []string // found and not looked at yet
+	checkout fs.FS
+	// start is the root's directory, in which Terraform and its scripts run.
+	start string
+	// queue has the paths that were found but not yet read.
+	queue     []string
 	kept      map[string]bool
 	read      map[string]bool // files
 	mentioned map[string]bool
 }
 
-// follow finds what the files at or below a path lead to.
+// follow queues the paths that the files at or below p refer to.
 func (s *sources) follow(p string) error {
 	return fs.WalkDir(s.checkout, p, func(at string, e fs.DirEntry, err error) error {
 		switch {
@@ -91,7 +87,7 @@ func (s *sources) follow(p string) error {
 			return fs.SkipDir
 		case e.Type()&fs.ModeSymlink != 0:
 			target, err := fs.ReadLink(s.checkout, at)
-			s.due = append(s.due, path.Join(path.Dir(at), target))
+			s.queue = append(s.queue, path.Join(path.Dir(at), target))
 			return err
 		case !e.Type().IsRegular() || s.read[at]:
 			return nil
@@ -101,8 +97,8 @@ func (s *sources) follow(p string) error {
 	})
 }
 
-// search reads a file in pieces, because it can have any size. If the file was itself named, a script for one,
-// the files beside it that its text names are sources too.
+// search reads a file in pieces, because it can have any size. If the file was referred to by name, as a script
+// is, it also queues the files in its directory that it names.
 func (s *sources) search(p, at string) error {
 	var siblings []fs.DirEntry
 	f, err := s.checkout.Open(at)
@@ -126,7 +122,7 @@ func (s *sources) search(p, at string) error {
 			}
 		}
 	}
-	s.due = append(s.due, slices.Sorted(maps.Keys(named))...)
+	s.queue = append(s.queue, slices.Sorted(maps.Keys(named))...)
 	return errors.Join(err, pieces.Err())
 }
 
@@ -144,8 +140,8 @@ func splitPiece(data []byte, atEOF bool) (advance int, piece []byte, _ error) {
 	return end, data[:end], nil
 }
 
-// mentions notes what the text of a file below p names by "../" paths: relative to
-// the file, to the module it is in, or to the root.
+// mentions queues the "../" paths in the text of a file below p. Each may be relative to the file, to its module
+// or to the root.
 func (s *sources) mentions(p, at, text string) {
 	config := isConfig(at) || isJSONConfig(at)
 	if config {
@@ -167,7 +163,7 @@ func (s *sources) mentions(p, at, text string) {
 		for _, name := range found {
 			if !s.mentioned[name] {
 				s.mentioned[name] = true
-				s.due = append(s.due, name)
+				s.queue = append(s.queue, name)
 			}
 		}
 	}

@@ -19,9 +19,8 @@ type scan struct {
 	pattern *regexp.Regexp
 }
 
-// moduleCalls finds local module calls by text: a
-// commented-out one is found too. A bare ".." counts besides. Source hash version 1 depends on
-// these exact matches; other code reads configuration with tffiles.
+// moduleCalls finds local module calls by their text, even in comments. Source hash version 1 depends on these
+// exact matches. Other code reads configuration with tffiles.
 var moduleCalls = scan{isConfig, regexp.MustCompile(`source\s*=\s*"(\.{1,2}(?:/[^"]*)?)"`)}
 
 func isConfig(name string) bool {

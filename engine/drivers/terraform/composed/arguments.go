@@ -14,8 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
-// Given is what a member's variables are given, each source winning over those
-// before it, as the tool does.
+// Given has the sources of a member's variables. As in Terraform, a later field overrides an earlier one.
 type Given struct {
 	Env   []string // KEY=VALUE, of which TF_VAR_* matter
 	Files []File   // of variables, in the tool's order
@@ -29,20 +28,20 @@ type File struct {
 	Text []byte
 }
 
-// Read is a value that comes of another member's output.
+// Read is a value that comes from another member's output.
 type Read struct {
 	Call   string   // the id of its module call
 	Output string   // dot path: the output, and keys in it
 	Path   []string // in Vars: the variable, then keys and indexes
 }
 
-// ReadError is a read that a module call can't express.
+// ReadError means that a module call cannot express a Read.
 type ReadError struct{ Problem string }
 
 func (e *ReadError) Error() string { return e.Problem }
 
-// Arguments are the expressions of a member's module call, by variable: what
-// each variable would have got in a root of its own.
+// Arguments returns the expressions of a member's module call, by variable. Each gives the value that the
+// variable would have if the member were planned alone.
 func (c Config) Arguments(g Given) (map[string]string, error) {
 	arguments := map[string]string{}
 	for _, pair := range g.Env {
@@ -73,8 +72,8 @@ func (c Config) Arguments(g Given) (map[string]string, error) {
 	return arguments, c.fromReads(g, arguments)
 }
 
-// Assignments are the text of a file that gives a root of its own the step's values, by
-// variable: one line each, sorted. An absent value is left out.
+// Assignments returns a variable file with a step's values, one on each line and sorted. It leaves out absent
+// values.
 func (c Config) Assignments(vars map[string]digest.Value) (string, error) {
 	var b strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(vars)) {
@@ -90,10 +89,9 @@ func (c Config) Assignments(vars map[string]digest.Value) (string, error) {
 	return b.String(), nil
 }
 
-// fromValue is the expression of a value that a step gives a variable. A text is what the
-// variable would make of it on the command line, and so is a value that is no text where
-// the variable takes one. Any other is itself: read as an expression, a text within it
-// that looks like a template would become another one.
+// fromValue returns the expression for a value that a step gives a variable. A string is parsed as on the
+// command line, and so is any value of a variable that takes text literally. Other values become literals, so
+// that a string inside them is not read as a template.
 func (c Config) fromValue(name string, v digest.Value) (string, error) {
 	kind, ok := c.Variables[name]
 	if !ok {

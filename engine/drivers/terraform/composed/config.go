@@ -18,22 +18,23 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
-// Config is what a member's configuration says, as far as calling it needs that.
+// Config has what the generated root must know about a member's configuration.
 type Config struct {
 	Variables map[string]Parsing
 	Outputs   map[string]bool // whether declared sensitive
-	// Providers are the root's own provider configurations, as states write them.
+	// Providers lists the root's own provider configurations, as a state names them.
 	Providers []string
-	// ProviderBlocks: it or a module of it configures a provider, so its call
-	// can't have depends_on.
+	// ProviderBlocks reports that the root or one of its modules configures a provider. Its call then cannot have
+	// depends_on.
 	ProviderBlocks bool
 	Encryption     bool // of state and plan, in tofu
 	RemoteStates   []RemoteState
-	// Problems are what keeps it from being called, each a sentence's end.
+	// Problems lists the reasons why the root cannot be called as a module.
 	Problems []string
 }
 
-// Parsing is how the tool reads a variable's value where it is given as text.
+// Parsing is how Terraform reads a value from the command line or the environment. An untyped or primitive
+// variable takes the text literally. Any other parses it as an expression.
 type Parsing int
 
 // Untyped variables and those of a primitive type take the text itself, others
@@ -143,10 +144,10 @@ func declared(variables map[string]Parsing, name string) bool {
 	return ok
 }
 
-// attribute is an argument of a block, nil for none.
+// attribute returns an argument of a block, or nil.
 func attribute(b *hcl.Block, name string) hcl.Expression { return tffiles.Argument(b.Body, name) }
 
-// isTrue takes what can't be read for true: too much is hidden then, not too little.
+// isTrue returns true for an expression that it cannot read, so that a value is hidden when in doubt.
 func isTrue(e hcl.Expression) bool {
 	if e == nil {
 		return false
@@ -155,7 +156,7 @@ func isTrue(e hcl.Expression) bool {
 	return diags.HasErrors() || !v.IsKnown() || v.IsNull() || v.Type().FriendlyName() != "bool" || v.True()
 }
 
-// plainText is a literal text; false for anything else.
+// plainText returns the value of a string literal, and false for any other expression.
 func plainText(e hcl.Expression) (string, bool) {
 	if e == nil {
 		return "", false
@@ -167,7 +168,7 @@ func plainText(e hcl.Expression) (string, bool) {
 	return v.AsString(), true
 }
 
-// parsing is how a variable of that type constraint, nil for none, is read.
+// parsing returns the Parsing for a type constraint, which may be nil.
 func parsing(kind hcl.Expression) Parsing {
 	if kind == nil {
 		return Untyped
@@ -200,7 +201,7 @@ func (r *reader) settings(b *hcl.Block) {
 	}
 }
 
-// sourceOf is the source of a required provider, "" for none that is a text.
+// sourceOf returns the source of a required provider, or "" if that is not a literal.
 func sourceOf(e hcl.Expression) string {
 	pairs, diags := hcl.ExprMap(e)
 	if diags.HasErrors() {

@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
-// selection is what a lock file holds of one provider.
+// selection is one provider's entry in a lock file.
 type selection struct {
 	version string
 	member  string // that it is first of
@@ -24,9 +24,8 @@ type LockFile struct {
 	Text   []byte
 }
 
-// MergeLocks is the lock file of a root that uses the providers of all members.
-// Two that select different versions of one can't be in one root: the error names
-// them.
+// MergeLocks returns a lock file with the providers of all members. It fails, and names the members, if two
+// select different versions of a provider.
 func MergeLocks(files []LockFile) ([]byte, error) {
 	all := map[string]*selection{}
 	for _, file := range files {

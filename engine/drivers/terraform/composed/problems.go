@@ -11,8 +11,8 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 )
 
-// fileFunctions take a path, which is relative to the directory the tool runs
-// in: the root's own, or the one above. One with path.module is the same in both.
+// fileFunctions take a path relative to Terraform's working directory, which is different in a group. A path
+// that starts with path.module is not affected.
 var fileFunctions = []string{
 	"file", "filebase64", "filebase64sha256", "filebase64sha512", "filemd5", "filesha1", "filesha256", "filesha512",
 	"fileexists", "fileset", "templatefile", "abspath",
@@ -71,7 +71,7 @@ func (s *search) visit(node hclsyntax.Node) hcl.Diagnostics {
 	return nil
 }
 
-// pathOf is path.module, path.root or path.cwd, "" for what is no path.
+// pathOf returns "path.module", "path.root" or "path.cwd" for such a reference, and otherwise "".
 func pathOf(t *hclsyntax.ScopeTraversalExpr) string {
 	if t.Traversal.RootName() != "path" {
 		return ""
@@ -90,7 +90,7 @@ func (s *search) isAllowed(at hcl.Range) bool {
 	})
 }
 
-// namesModule tells whether an expression starts at path.module.
+// namesModule reports whether an expression starts with path.module.
 func namesModule(e hclsyntax.Expression) bool {
 	if t, ok := e.(*hclsyntax.TemplateExpr); ok && len(t.Parts) > 0 {
 		return namesModule(t.Parts[0])
@@ -105,7 +105,8 @@ func namesModule(e hclsyntax.Expression) bool {
 	return ok && pathOf(t) == "path.module"
 }
 
-// jsonPaths is what configuration in JSON is not searched for in any finer way.
+// jsonPaths matches anything in JSON configuration that may depend on the working directory. JSON is not
+// analysed further.
 var jsonPaths = regexp.MustCompile(`path\.(?:cwd|root|module)|\b(?:core::)?(?:file\w*|templatefile|abspath)\(`)
 
 func textProblems(name string, src []byte) []string {
@@ -154,14 +155,12 @@ func (r *reader) provisioners(file string, b *hcl.Block) {
 	}
 }
 
-// identity are the settings of backends that tell two states apart, in whatever
-// backend.
+// identity lists the settings, of any backend, that distinguish one state from another.
 var identity = []string{"path", "address", "bucket", "key", "prefix", "container_name", "storage_account_name", "schema_name", "secret_suffix", "namespace"}
 
-// Reads tells whether a remote state may be the one that a backend keeps: it is
-// not when the backends differ, or a setting which tells states apart does. As
-// workspaces and links lead to one state by several texts, those of which one
-// ends with the other are no difference, nor are paths of one file name.
+// Reads reports whether the data source may read the state of a backend. It errs towards true, because
+// workspaces and links give a state several names: two settings count as equal if one ends with the other, and
+// two paths if their file names match.
 func (s RemoteState) Reads(backend string, config map[string]string) bool {
 	if s.Backend != "" && s.Backend != backend {
 		return false

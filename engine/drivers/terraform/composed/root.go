@@ -20,7 +20,7 @@ type Call struct {
 	Outputs   map[string]bool   // all of the member's, and whether they are sensitive
 }
 
-// Root is the text of the root that makes the calls and hands on every output.
+// Root returns the text of a root that makes the calls and exports all their outputs.
 func Root(calls []Call) string {
 	var b strings.Builder
 	b.WriteString("terraform {\n  backend \"local\" {}\n}\n")
@@ -40,7 +40,7 @@ func Root(calls []Call) string {
 	return b.String()
 }
 
-// literal is a JSON value as an expression.
+// literal returns a JSON value as an HCL expression.
 func literal(v digest.Value) string {
 	switch v.Kind() {
 	case digest.Absent, digest.Null:
@@ -65,7 +65,7 @@ func literal(v digest.Value) string {
 	}
 }
 
-// quote is a text as an expression in which no template is read.
+// quote returns an HCL string literal, with template sequences escaped.
 func quote(text string) string {
 	var b strings.Builder
 	b.WriteByte('"')

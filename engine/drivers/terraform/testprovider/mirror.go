@@ -17,12 +17,11 @@ import (
 // Source is the provider's address, as required_providers names it.
 const Source = "example.test/chant/probe"
 
-// Version is the one there is.
+// Version is the provider's only version.
 const Version = "1.0.0"
 
-// Mirror is a directory that terraform and tofu install the provider from: their
-// filesystem mirror. The zero value builds it when it is asked for the first time; the
-// test program removes it at its end.
+// Mirror is a filesystem mirror that has the provider. The zero value builds it on first use. TestMain must call
+// Remove.
 type Mirror struct {
 	once sync.Once
 	dir  string

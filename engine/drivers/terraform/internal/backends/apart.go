@@ -14,9 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/safefile"
 )
 
-// backendConfig are the settings that init is given. For a workspace that is to be
-// apart, the folder that its backend keeps workspaces in is one of that workspace
-// alone: init makes a workspace that is not there only beside no other.
+// backendConfig returns the settings to pass to init. A pull request's own workspace (see Target.Apart) gets a
+// directory to itself, because init creates a missing workspace only if it finds no other.
 func (b *Backend) backendConfig() (map[string]string, error) {
 	root := b.tf.Target.Root
 	if len(b.tf.Target.Apart) == 0 {
@@ -32,14 +31,14 @@ func (b *Backend) backendConfig() (map[string]string, error) {
 	case kind == "local" && settings["workspace_dir"] != "":
 		settings["workspace_dir"] = filepath.Join(settings["workspace_dir"], root.Workspace)
 	default:
-		return nil, b.notApart("its backend is %q; use s3, or local with a workspace_dir in backendConfig where the root is declared: only these are known to separate its state from the declared environments", kind)
+		return nil, b.notIsolated("its backend is %q; use s3, or local with a workspace_dir in backendConfig where the root is declared: only these are known to separate its state from the declared environments", kind)
 	}
 	return settings, nil
 }
 
-// makeApartDir creates the empty directory of a local workspace that is to be apart, which the init of a
-// plan cannot. Such a workspace has no gate, and with the directory its first apply can be a group's.
-func (b *Backend) makeApartDir(settings map[string]string) error {
+// makeIsolatedDir creates the directory of a pull request's local workspace, which the init of a plan may not
+// write. The workspace then exists, so its first apply can be in a group.
+func (b *Backend) makeIsolatedDir(settings map[string]string) error {
 	if len(b.tf.Target.Apart) == 0 || b.tf.RootConfig.Backend != "local" {
 		return nil
 	}
@@ -54,7 +53,7 @@ func (b *Backend) makeApartDir(settings map[string]string) error {
 	return nil
 }
 
-// makeDirBelow follows no link out of top.
+// makeDirBelow creates dir without following a link out of top.
 func makeDirBelow(top, dir string) error {
 	rel, err := filepath.Rel(top, dir)
 	if err != nil {
@@ -68,17 +67,17 @@ func makeDirBelow(top, dir string) error {
 	return root.MkdirAll(rel, 0o755)
 }
 
-func (b *Backend) notApart(format string, args ...any) error {
+func (b *Backend) notIsolated(format string, args ...any) error {
 	return engine.Tell(fmt.Errorf("root %s is not run in workspace %s: %s", b.tf.Target.Root.Name, b.tf.Target.Root.Workspace, fmt.Sprintf(format, args...)))
 }
 
-// Place names where the state of an initialised root is: two roots with one name have
-// one state.
-func (b *Backend) Place() (string, error) {
+// Location identifies where an initialised root stores its state. Two roots with the same location share a
+// state.
+func (b *Backend) Location() (string, error) {
 	if len(b.tf.Target.Apart) > 0 {
-		return b.apart()
+		return b.isolatedLocation()
 	}
-	if b.tf.Live() {
+	if b.tf.IsStateless() {
 		return "estate:" + b.tf.RootConfig.Estate, nil
 	}
 	kind, config, err := b.Settings()
@@ -98,13 +97,9 @@ func (b *Backend) Place() (string, error) {
 	return "local:" + path, nil
 }
 
-// apart says where the state of the root's workspace is and refuses one that is not
-// proven to be apart from those of the declared roots in Target.Apart. A workspace is
-// a state of its own by the tool's own rule; which backends keep that rule, and by
-// which settings, is proven by a test on the real tool for each of workspacePlace.
-// What the code itself may reach is the business of its credentials and its wall: the
-// directory of a declared root's state is none that it may write to.
-func (b *Backend) apart() (string, error) {
+// isolatedLocation returns the location of a pull request's workspace. It fails unless that state is separate
+// from those of the declared roots in Target.Apart, and the sandbox cannot write to theirs.
+func (b *Backend) isolatedLocation() (string, error) {
 	if len(b.tf.Target.Apart) == 0 {
 		return "", nil
 	}
@@ -115,36 +110,35 @@ func (b *Backend) apart() (string, error) {
 	name := b.tf.Target.Root.Workspace
 	for _, other := range b.tf.Target.Apart {
 		if other.Workspace == name {
-			return "", b.notApart("root %s is declared with the same workspace; give it another", other.Name)
+			return "", b.notIsolated("root %s is declared with the same workspace; give it another", other.Name)
 		}
 		for key, value := range other.BackendConfig {
 			if slices.Contains(strings.Split(filepath.ToSlash(value), "/"), name) {
-				return "", b.notApart("the backendConfig %q of root %s names it; rename that", key, other.Name)
+				return "", b.notIsolated("the backendConfig %q of root %s names it; rename that", key, other.Name)
 			}
-			if isOwnPath(other.Workspace, key) && b.tf.Config.MayWrite(value) {
-				return "", b.notApart("it can write to the state directory of root %s; use a different directory (writablePaths of the server's configuration, --writable on the command line)", other.Name)
+			if isStatePath(other.Workspace, key) && b.tf.Config.MayWrite(value) {
+				return "", b.notIsolated("it can write to the state directory of root %s; use a different directory (writablePaths of the server's configuration, --writable on the command line)", other.Name)
 			}
 		}
 	}
-	place, ok := workspacePlace(kind, config, name)
+	place, ok := workspaceLocation(kind, config, name)
 	if !ok {
-		return "", b.notApart("its backend %q could lead out of the workspace's own folder; give it a plain key, without \"..\"", kind)
+		return "", b.notIsolated("its backend %q could lead out of the workspace's own folder; give it a plain key, without \"..\"", kind)
 	}
 	return place, nil
 }
 
-// isOwnPath tells whether the local backend keeps a declared root's state at this
-// setting.
-func isOwnPath(workspace, key string) bool {
+// isStatePath reports whether a setting of the local backend locates the state of a workspace.
+func isStatePath(workspace, key string) bool {
 	if workspace == "" || workspace == "default" {
 		return key == "path"
 	}
 	return key == "workspace_dir"
 }
 
-// workspacePlace is where a backend keeps the state of a named workspace; it is not
-// ok where the settings could lead elsewhere, or the backend is not known here.
-func workspacePlace(kind string, config digest.Value, workspace string) (string, bool) {
+// workspaceLocation returns where a backend stores a named workspace. It reports false if the settings could
+// lead elsewhere, or if no test covers the backend.
+func workspaceLocation(kind string, config digest.Value, workspace string) (string, bool) {
 	text := func(key string) string {
 		s, _ := config.Get(key).Text()
 		return s

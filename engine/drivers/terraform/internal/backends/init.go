@@ -33,47 +33,48 @@ type Backend struct {
 	NewWorkspace bool
 }
 
+// New returns the backend of a runner's root. It runs nothing.
 func New(tf *sandbox.Runner, providers *installer.Installer) *Backend {
 	return &Backend{tf: tf, providers: providers}
 }
 
-// Init initialises the working directory and refuses a root whose state would
-// be lost with the checkout.
+// Init initialises the directory and checks the backend.
 func (b *Backend) Init(ctx context.Context, sink engine.Sink) error {
-	if err := b.Initialise(ctx, sink); err != nil {
+	if err := b.InitUnchecked(ctx, sink); err != nil {
 		return err
 	}
-	return b.CheckBackend()
+	return b.Check()
 }
 
-func (b *Backend) CheckBackend() error {
+// Check refuses an initialised root whose state would be lost, or is not isolated as its target requires.
+func (b *Backend) Check() error {
 	if err := b.CheckState(); err != nil {
 		return err
 	}
-	_, err := b.apart()
+	_, err := b.isolatedLocation()
 	return err
 }
 
-// Initialise is init wherever the state is kept.
-func (b *Backend) Initialise(ctx context.Context, sink engine.Sink) error {
-	if err := b.Forget(); err != nil {
+// InitUnchecked removes the result of any earlier init, and runs init.
+func (b *Backend) InitUnchecked(ctx context.Context, sink engine.Sink) error {
+	if err := b.RemoveDataDir(); err != nil {
 		return err
 	}
 	if err := b.providers.BorrowProviders(ctx); err != nil {
 		return err
 	}
-	return b.RunInit(ctx, sink)
+	return b.Reinit(ctx, sink)
 }
 
-// RunInit is initialise without removing the installed modules.
-func (b *Backend) RunInit(ctx context.Context, sink engine.Sink) error {
+// Reinit runs init, and keeps the modules that are already installed.
+func (b *Backend) Reinit(ctx context.Context, sink engine.Sink) error {
 	defer b.providers.HoldCache()()
 	settings, err := b.backendConfig()
 	if err == nil {
 		err = b.providers.LoadPins()
 	}
 	if err == nil {
-		err = b.makeApartDir(settings)
+		err = b.makeIsolatedDir(settings)
 	}
 	if err == nil {
 		err = b.providers.FillCache(ctx, sink)
@@ -88,8 +89,8 @@ func (b *Backend) RunInit(ctx context.Context, sink engine.Sink) error {
 	return b.initWorkspace(ctx, sandbox.Call{Args: args, Sink: sink})
 }
 
-// pgObjects counts what init creates in a new PostgreSQL database: a sequence, a schema, a
-// table and an index. It fails whenever another root's init creates one at the same time.
+// pgObjects is the number of objects that init creates in a new PostgreSQL database: a sequence, a schema, a
+// table and an index. Init can fail on each, if another root creates it at the same time.
 const pgObjects = 4
 
 // initBackend runs init and puts the real providers in place.
@@ -108,20 +109,19 @@ func (b *Backend) initBackend(ctx context.Context, c sandbox.Call) error {
 	return b.providers.Link(cached)
 }
 
-// Forget removes what an earlier init or the repository left in the data directory. Init
-// would trust the backend, modules and providers there, which are no part of the source.
-func (b *Backend) Forget() error {
+// RemoveDataDir removes the .terraform directory that an earlier init or the repository left. Init would trust
+// the backend, modules and providers in it, which no approval covers.
+func (b *Backend) RemoveDataDir() error {
 	if err := b.tf.Tree.RemoveAll(filepath.Join(b.tf.Rel, layout.DataDir)); err != nil {
 		return fmt.Errorf("preparing root %s: %w", b.tf.Target.Root.Name, err)
 	}
 	return nil
 }
 
-// CheckState refuses a local backend whose state file is not in a declared
-// writable directory: it would vanish with the checkout or the wall's mounts,
-// and what was applied would be forgotten.
+// CheckState refuses a local state outside the writable directories. It would be deleted with the checkout, and
+// the applied resources would be forgotten.
 func (b *Backend) CheckState() error {
-	if b.tf.Live() && len(b.tf.Target.Apart) == 0 {
+	if b.tf.IsStateless() && len(b.tf.Target.Apart) == 0 {
 		return nil
 	}
 	if b.NewWorkspace && b.tf.RootConfig.Backend != "local" { // init may have saved no settings
@@ -156,8 +156,8 @@ func (b *Backend) CheckState() error {
 		b.tf.Target.Root.Name, file, key, b.tf.Target.Root.Field(), cmp.Or(b.tf.Target.Root.File, "the project's configuration")))
 }
 
-// backend is what an initialised directory has as its backend: the kind, empty
-// for one that declares none, and its configuration.
+// Settings returns the type and the configuration of the initialised backend. The type is empty if the root
+// declares none.
 func (b *Backend) Settings() (kind string, config digest.Value, err error) {
 	data, found, err := safefile.ReadSmall(b.tf.Tree, filepath.Join(b.tf.Rel, layout.DataDir, "terraform.tfstate"))
 	if err != nil {

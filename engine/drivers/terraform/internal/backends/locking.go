@@ -24,12 +24,14 @@ func locksState(kind string, config digest.Value) bool {
 	return false
 }
 
-// LocksState is false if the backend cannot be read.
+// LocksState reports whether the root's state lock excludes other machines. It is false if the backend cannot be
+// read.
 func (b *Backend) LocksState() bool {
 	kind, config, err := b.Settings()
 	return err == nil && locksState(kind, config)
 }
 
+// LocksS3 reports whether the configuration of an S3 backend enables locking.
 func LocksS3(config digest.Value) bool {
 	lockFile, _ := config.Get("use_lockfile").Bool()
 	table, _ := config.Get("dynamodb_table").Text()

@@ -13,8 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
 )
 
-// LocalState is where the local backend of an initialised root keeps its state,
-// "" for another backend.
+// LocalState returns the path of an initialised root's local state, or "" for another backend.
 func (b *Backend) LocalState() (string, error) {
 	kind, config, err := b.Settings()
 	if err != nil || kind != "local" && kind != "" {
@@ -35,10 +34,9 @@ func (b *Backend) LocalState() (string, error) {
 	return path, nil
 }
 
-// Pull reads the state of an initialised root as its backend holds it, absent for
-// a root that was never applied.
+// Pull reads the state of an initialised root. The value is absent if the root was never applied.
 func (b *Backend) Pull(ctx context.Context) (digest.Value, error) {
-	c := sandbox.Call{Args: []string{"state", "pull"}, Exact: true}
+	c := sandbox.Call{Args: []string{"state", "pull"}, Unmasked: true}
 	res, err := b.tf.Run(ctx, c)
 	if err != nil {
 		return digest.Value{}, err

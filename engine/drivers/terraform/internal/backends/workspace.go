@@ -51,7 +51,7 @@ func (b *Backend) initWorkspace(ctx context.Context, c sandbox.Call) error {
 		}
 		err := b.initBackend(ctx, c)
 		// The default state may be missing too, but that says nothing about this workspace.
-		if b.lacksState(err) && (b.lacksState(failed) || tfoutput.Says(failed.Error(), tfoutput.MissingSelection)) {
+		if b.lacksState(err) && (b.lacksState(failed) || tfoutput.Contains(failed.Error(), tfoutput.MissingSelection)) {
 			return b.initWithoutState(ctx)
 		}
 		if err != nil {
@@ -76,8 +76,8 @@ func (b *Backend) noteNewWorkspace() error {
 	return nil
 }
 
-// noStateErrors match how init fails with read-only credentials once a backend has answered that it has no
-// state. The first three then take a lock to write an empty one. A failed read has another message.
+// noStateErrors match the errors of an init with read-only credentials that finds no state, by backend. Most
+// backends then try to take a lock, to write an empty state. A failed read has a different message.
 var noStateErrors = map[string]*regexp.Regexp{
 	"azurerm":    regexp.MustCompile(`(?i)loading state: .*failed to lock azure state`),
 	"gcs":        regexp.MustCompile(`(?i)loading state: .*writing "gs://[^"]+\.tflock" failed`),
@@ -112,9 +112,9 @@ func (b *Backend) initWithoutState(ctx context.Context) error {
 	return nil
 }
 
-// Workspaces lists those of the initialised backend.
+// Workspaces lists the workspaces of the initialised backend.
 func (b *Backend) Workspaces(ctx context.Context) ([]string, error) {
-	res, err := b.tf.Succeed(ctx, sandbox.Call{Args: []string{"workspace", "list", "-no-color"}, NoWorkspace: true, Exact: true})
+	res, err := b.tf.Succeed(ctx, sandbox.Call{Args: []string{"workspace", "list", "-no-color"}, NoWorkspace: true, Unmasked: true})
 	var names []string
 	for _, m := range listedWorkspace.FindAllSubmatch(res.Stdout, -1) {
 		names = append(names, string(m[1]))
@@ -125,7 +125,7 @@ func (b *Backend) Workspaces(ctx context.Context) ([]string, error) {
 // listedWorkspace leaves out the warnings around the list.
 var listedWorkspace = regexp.MustCompile(`(?m)^[* ] (\S+)\s*$`)
 
-// EmptyBackendFile sorts last, so that it overrides other overrides.
+// EmptyBackendFile is an override file. Its name sorts last, so that it wins over the root's own.
 const EmptyBackendFile = "zzzz_chant_override.tf"
 
 // UseEmptyState switches to an empty local state, because a backend creates a workspace

@@ -33,11 +33,11 @@ const (
 	StepDone       = "done"
 )
 
-// ApplyGroup implements engine.Grouper: it takes every member's lock, refuses when
-// a state is another than the one planned from, applies the saved plan under a
-// supervisor and gives each member its part of the state, however the apply ended.
+// ApplyGroup implements engine.Grouper. It locks every member's state, and refuses if one has changed since the
+// plan. It then applies the saved plan under a supervisor, and pushes each member's part of the state, even
+// after a failure.
 func (g *Grouper) ApplyGroup(ctx context.Context, p engine.PlannedGroup, sink engine.Sink) (engine.GroupOutcome, error) {
-	if err := g.unused(p); err != nil {
+	if err := g.checkUnused(p); err != nil {
 		return engine.GroupOutcome{}, err
 	}
 	grp, err := g.reopen(ctx, p, sink)
@@ -57,7 +57,7 @@ func (g *Grouper) ApplyGroup(ctx context.Context, p engine.PlannedGroup, sink en
 	return out, err
 }
 
-// reopen is open for the apply of what PlanGroup made a plan of.
+// reopen opens a planned group for its apply or recovery.
 func (g *Grouper) reopen(ctx context.Context, p engine.PlannedGroup, sink engine.Sink) (*group, error) {
 	if len(p.Members) != len(p.Target.Members) {
 		return nil, fmt.Errorf("opening the group %s: %d plans of %d members", p.Target.Group, len(p.Members), len(p.Target.Members))
@@ -77,8 +77,8 @@ func (g *Grouper) reopen(ctx context.Context, p engine.PlannedGroup, sink engine
 	return grp, nil
 }
 
-// unused refuses a plan that was applied from, or begun to.
-func (g *Grouper) unused(p engine.PlannedGroup) error {
+// checkUnused refuses a plan whose apply has already begun.
+func (g *Grouper) checkUnused(p engine.PlannedGroup) error {
 	st, err := exec.Recover(filepath.Join(p.Target.RunDir, layout.ApplyDir))
 	if err != nil {
 		return fmt.Errorf("applying the group %s: %w", p.Target.Group, err)
@@ -93,7 +93,7 @@ func (g *Grouper) unused(p engine.PlannedGroup) error {
 	return nil
 }
 
-// apply goes from the locks of the members to their new states.
+// apply locks the members' states, applies the plan and pushes the new states.
 func (grp *group) apply(ctx context.Context, p engine.PlannedGroup) (engine.GroupOutcome, error) {
 	if outcome, err := grp.takeHolds(ctx, p); err != nil || outcome != nil {
 		return orNone(outcome), err
@@ -111,19 +111,19 @@ func (grp *group) apply(ctx context.Context, p engine.PlannedGroup) (engine.Grou
 		return out, nil
 	}
 	journal := grp.g.journal(p.Target)
-	if err = grp.ready(ctx, p, j); err == nil {
+	if err = grp.prepareApply(ctx, p, j); err == nil {
 		j.Unstarted = true
 		err = journal.begin(j)
 	}
 	if err != nil {
 		return engine.GroupOutcome{}, err
 	}
-	grp.g.Passed(StepPulled)
+	grp.g.AfterStep(StepPulled)
 	if err := grp.begin(journal, &j); err != nil {
 		return engine.GroupOutcome{}, errors.Join(err, grp.drop(journal, j))
 	}
-	grp.g.Passed(StepBegun)
-	hide := func(line string) bool { return grp.root.Handover.Record.NewSecrets || grp.readsSecrets(line) }
+	grp.g.AfterStep(StepBegun)
+	hide := func(line string) bool { return grp.root.Handover.Record.NewSecrets || grp.isSecretLine(line) }
 	stopCheckpoints := grp.keepCheckpoints(ctx, &j)
 	started, res, err := grp.root.Supervise(ctx, filepath.Join(p.Target.RunDir, layout.ApplyDir), "", grp.root.Handover.WithoutSecretIDs(tfoutput.WithoutDerivedValues(grp.sink, hide)))
 	stopCheckpoints()
@@ -132,7 +132,7 @@ func (grp *group) apply(ctx context.Context, p engine.PlannedGroup) (engine.Grou
 	case !started:
 		return engine.GroupOutcome{}, errors.Join(fmt.Errorf("applying the group %s: %w", p.Target.Group, err), grp.drop(journal, j))
 	case errors.Is(err, exec.ErrRunning):
-		out := grp.unseen(p)
+		out := grp.unknownOutcome(p)
 		out.Fault = err
 		return out, nil
 	}
@@ -146,15 +146,15 @@ func (grp *group) apply(ctx context.Context, p engine.PlannedGroup) (engine.Grou
 	out, err := grp.settle(ctx, p, j, end)
 	if err != nil { // it was tried, so that is an outcome
 		grp.keepRoot = true // with the state that the tool may have left there
-		out = grp.unseen(p)
+		out = grp.unknownOutcome(p)
 		out.Error += "; its last known states are in the journal " + grp.g.journal(p.Target).path
 		out.Fault = err
 	}
 	return out, nil
 }
 
-// ready puts everything in place that the apply needs.
-func (grp *group) ready(ctx context.Context, p engine.PlannedGroup, j journaled) error {
+// prepareApply restores the joined state, the plan and its files.
+func (grp *group) prepareApply(ctx context.Context, p engine.PlannedGroup, j record) error {
 	joined, err := states.Join(j.joinable())
 	if err == nil {
 		err = grp.writeState(joined)
@@ -171,9 +171,9 @@ func (grp *group) ready(ctx context.Context, p engine.PlannedGroup, j journaled)
 	return err
 }
 
-// begin tells the caller that it begins, and then the journal: from here on it may have
-// started.
-func (grp *group) begin(journal journal, j *journaled) error {
+// begin tells the caller that the apply begins, and then records that in the journal. From then on, recovery
+// assumes that it may have started.
+func (grp *group) begin(journal journal, j *record) error {
 	if grp.t.Begun != nil {
 		if err := grp.t.Begun(journal.path); err != nil {
 			return fmt.Errorf("applying the group %s: %w", grp.t.Group, err)
@@ -183,16 +183,16 @@ func (grp *group) begin(journal journal, j *journaled) error {
 	return journal.write(*j)
 }
 
-// drop ends the journal of an apply that was not started.
-func (grp *group) drop(journal journal, j journaled) error {
-	if err := grp.settled(); err != nil {
+// drop removes the journal of an apply that did not start.
+func (grp *group) drop(journal journal, j record) error {
+	if err := grp.notifySettled(); err != nil {
 		j.Unstarted = true
 		return errors.Join(err, journal.write(j))
 	}
 	return errors.Join(journal.remove(), os.RemoveAll(grp.stateDir()))
 }
 
-func (grp *group) settled() error {
+func (grp *group) notifySettled() error {
 	if grp.t.Settled == nil {
 		return nil
 	}
@@ -206,8 +206,8 @@ func orNone(out *engine.GroupOutcome) engine.GroupOutcome {
 	return *out
 }
 
-// takeHolds initialises every member and takes its lock. What the tool refuses of
-// that is an outcome: nothing was started.
+// takeHolds initialises every member and takes its state lock. If Terraform refuses, it returns an outcome in
+// which nothing was started.
 func (grp *group) takeHolds(ctx context.Context, p engine.PlannedGroup) (*engine.GroupOutcome, error) {
 	err := grp.each(func(m *member) error {
 		if _, err := m.w.Backend.AwaitPushes(ctx); err != nil {
@@ -221,13 +221,13 @@ func (grp *group) takeHolds(ctx context.Context, p engine.PlannedGroup) (*engine
 		return err
 	})
 	if told, ok := errors.AsType[*engine.Told](err); ok {
-		out := notStarted(p, grp.readable(told.Error()))
+		out := notStarted(p, grp.withMemberNames(told.Error()))
 		return &out, nil
 	}
 	return nil, err
 }
 
-// notStarted is an outcome in which nothing was applied, and why.
+// notStarted returns an outcome in which nothing was applied.
 func notStarted(p engine.PlannedGroup, why string) engine.GroupOutcome {
 	out := engine.GroupOutcome{Error: why}
 	for _, m := range p.Members {
@@ -240,19 +240,19 @@ func notStarted(p engine.PlannedGroup, why string) engine.GroupOutcome {
 	return out
 }
 
-// pullAll pulls the states under their locks into a journal to be. moved says
-// which one is not the state that was planned from.
-func (grp *group) pullAll(ctx context.Context, p engine.PlannedGroup) (j journaled, moved string, err error) {
-	j = journaled{Group: grp.t.Group, RunDir: grp.t.RunDir, Memo: grp.t.Memo, Members: make([]journaledMember, len(grp.members))}
+// pullAll pulls the locked states into a new journal record. If one has changed since the plan, moved is the
+// message that says so.
+func (grp *group) pullAll(ctx context.Context, p engine.PlannedGroup) (j record, moved string, err error) {
+	j = record{Group: grp.t.Group, RunDir: grp.t.RunDir, Memo: grp.t.Memo, Members: make([]memberRecord, len(grp.members))}
 	all := make([]*surveyed, len(grp.members))
 	err = grp.each(func(m *member) error {
-		i := m.at
+		i := m.index
 		config, err := composed.ReadConfig(m.w.TF.Tree.FS(), []composed.Module{{Path: filepath.ToSlash(m.w.TF.Rel), Root: true}}, m.w.TF.Planner)
 		if err != nil {
 			return fmt.Errorf("root %s: %w", m.w.TF.Target.Root.Name, err)
 		}
 		all[i] = &surveyed{config: config}
-		own := journaledMember{Member: m.Target.Member, ID: m.id, Providers: config.Providers, Lineage: newLineage()}
+		own := memberRecord{Member: m.Target.Member, ID: m.id, Providers: config.Providers, Lineage: newLineage()}
 		own.State, err = m.w.Backend.Pull(ctx)
 		j.Members[i] = own
 		return err
@@ -260,7 +260,7 @@ func (grp *group) pullAll(ctx context.Context, p engine.PlannedGroup) (j journal
 	if err != nil {
 		return j, "", err
 	}
-	grp.hides = grp.hidden(all)
+	grp.readsSecret = grp.secretReaders(all)
 	for i, own := range j.Members {
 		grp.root.TF.Secrets.Values = append(append(grp.root.TF.Secrets.Values, secrets.InStateOutputs(own.State)...), grp.members[i].w.TF.Secrets.Values...)
 		d, err := tfjson.StateDigest(own.State)
@@ -274,10 +274,10 @@ func (grp *group) pullAll(ctx context.Context, p engine.PlannedGroup) (j journal
 	return j, "", nil
 }
 
-// readsSecrets reports whether a line of the apply is about a member that reads a sensitive output.
-func (grp *group) readsSecrets(line string) bool {
+// isSecretLine reports whether a line of the apply is about a member that reads a sensitive output.
+func (grp *group) isSecretLine(line string) bool {
 	return slices.ContainsFunc(grp.members, func(m *member) bool {
-		return grp.hides[m.Target.Member] && strings.HasPrefix(line, "module."+m.id+".")
+		return grp.readsSecret[m.Target.Member] && strings.HasPrefix(line, "module."+m.id+".")
 	})
 }
 

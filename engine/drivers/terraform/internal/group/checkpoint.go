@@ -17,7 +17,7 @@ import (
 // checkpointInterval is less than the 20 seconds after which Terraform stores a root's state during an apply.
 const checkpointInterval = 15 * time.Second
 
-// checkpoints records what a member's backend has got during an apply.
+// checkpoints records the states that were pushed to a member's backend during an apply.
 type checkpoints struct {
 	Count int64 `json:"count"`
 	// Contents are the hashes of the states that the backend may have now.
@@ -26,7 +26,7 @@ type checkpoints struct {
 
 // keepCheckpoints stores the members' states while the apply runs, so that they survive the loss of this machine.
 // It changes j until stop has returned.
-func (grp *group) keepCheckpoints(ctx context.Context, j *journaled) (stop func()) {
+func (grp *group) keepCheckpoints(ctx context.Context, j *record) (stop func()) {
 	// Applies may have every slot for hours.
 	ctx = exec.Unlimited(context.WithoutCancel(ctx))
 	ending := make(chan struct{})
@@ -50,7 +50,7 @@ func (grp *group) keepCheckpoints(ctx context.Context, j *journaled) (stop func(
 }
 
 // checkpoint stores each part that has changed. sent has, by member, the hash of the last one that was stored.
-func (grp *group) checkpoint(ctx context.Context, j *journaled, sent map[string]string) {
+func (grp *group) checkpoint(ctx context.Context, j *record, sent map[string]string) {
 	joined, err := grp.readState()
 	if err != nil { // Terraform may be writing it
 		return
@@ -71,13 +71,14 @@ func (grp *group) checkpoint(ctx context.Context, j *journaled, sent map[string]
 			continue
 		}
 		sent[m.id] = hash
-		grp.g.Passed(StepCheckpoint)
+		grp.g.AfterStep(StepCheckpoint)
 	}
 }
 
-// sendCheckpoint notes a push before it starts, so that a recovery does not take it for someone else's.
-func (grp *group) sendCheckpoint(ctx context.Context, m *member, j *journaled, part digest.Value) error {
-	own := &j.Members[m.at]
+// sendCheckpoint pushes a member's part. It records the push in the journal first, so that recovery does not
+// mistake it for another writer's.
+func (grp *group) sendCheckpoint(ctx context.Context, m *member, j *record, part digest.Value) error {
+	own := &j.Members[m.index]
 	now, err := m.w.Backend.Pull(ctx)
 	if err != nil {
 		return err
@@ -104,13 +105,14 @@ func (grp *group) sendCheckpoint(ctx context.Context, m *member, j *journaled, p
 
 var errChangedMeanwhile = engine.Tell(errors.New("its state changed during the apply, though it was locked"))
 
-// isUntouched reports whether the backend still has a member's first state, and that equals a part.
-func (m *journaledMember) isUntouched(part digest.Value) bool {
+// isUntouched reports whether there is nothing to push: no checkpoint was sent, and part equals the state before
+// the apply.
+func (m *memberRecord) isUntouched(part digest.Value) bool {
 	return m.Sent.Count == 0 && states.Same(m.State, part)
 }
 
 // mayHave reports whether a state in the backend is the one from before the apply, or a checkpoint.
-func (m *journaledMember) mayHave(now digest.Value) bool {
+func (m *memberRecord) mayHave(now digest.Value) bool {
 	if m.Sent.Count > 0 {
 		return slices.Contains(m.Sent.Contents, states.ContentHash(now))
 	}
@@ -121,7 +123,7 @@ func (m *journaledMember) mayHave(now digest.Value) bool {
 
 // following returns a part with a lineage and a serial that let it replace a checkpoint. now is absent if the
 // backend could not be read.
-func (m *journaledMember) following(now, part digest.Value) digest.Value {
+func (m *memberRecord) following(now, part digest.Value) digest.Value {
 	if m.Sent.Count == 0 {
 		return part
 	}

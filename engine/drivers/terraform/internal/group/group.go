@@ -27,40 +27,41 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Grouper implements engine.Grouper: it plans and applies a generated root that
-// calls each member as a module, over the members' states joined, and gives each
-// member its part of the state back.
+// Grouper implements engine.Grouper.
 type Grouper struct {
 	Opener *workdir.Opener
 	key    sealed.Key
-	// Passed is told each step of an apply between which a crash must lose nothing.
-	Passed func(step string)
+	// AfterStep is called after each step of an apply, so that tests can crash there.
+	AfterStep func(step string)
 
+	// CheckpointEvery is how often the members' states are stored during an apply.
 	CheckpointEvery time.Duration
 }
 
 var _ engine.Grouper = (*Grouper)(nil)
 
-// group is one group's directories, opened for a few runs of the tool.
+// group has the open directories of a group and its members.
 type group struct {
 	g       *Grouper
 	t       engine.GroupTarget
 	root    *workdir.Workdir // the generated root
 	members []*member
-	sink    engine.Sink // nil: nothing is shown
-	names   *strings.Replacer
-	joined  digest.Value // the members' states, while planning
-	// keepRoot leaves the generated root's directory, and what may be there, in place.
+	// sink may be nil.
+	sink   engine.Sink
+	names  *strings.Replacer
+	joined digest.Value // the members' states, while planning
+	// keepRoot stops close from deleting the generated root, which may hold a state.
 	keepRoot bool
-	// hides are the members that may show a secret, by name, as far as it is known.
-	hides map[string]bool
+	// readsSecret marks, by name, the members whose values may derive from a sensitive output.
+	readsSecret map[string]bool
 }
 
 // member is one member of an opened group.
 type member struct {
 	engine.GroupMember
-	at   int    // in the group
-	id   string // of its module call
+	index int
+	// id is the name of its module call.
+	id   string
 	w    *workdir.Workdir
 	hold *statelock.Hold
 
@@ -69,7 +70,7 @@ type member struct {
 
 var groupName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{0,99}$`)
 
-// checkGroup refuses a target that no caller should make.
+// checkGroup rejects an invalid target. An error here is a bug in the caller.
 func checkGroup(t engine.GroupTarget) error {
 	fail := func(format string, args ...any) error {
 		return fmt.Errorf("opening the group %s: %s", t.Group, fmt.Sprintf(format, args...))
@@ -116,7 +117,7 @@ func (g *Grouper) open(ctx context.Context, t engine.GroupTarget, planned string
 	for i, m := range t.Members {
 		id := fmt.Sprintf("m%d", i+1)
 		names = append(names, "module."+id+".", m.Target.Member+": ", states.OutputName(id, ""), m.Target.Member+": ")
-		grp.members = append(grp.members, &member{GroupMember: m, at: i, id: id})
+		grp.members = append(grp.members, &member{GroupMember: m, index: i, id: id})
 	}
 	grp.names = strings.NewReplacer(names...)
 	if sink != nil {
@@ -166,7 +167,7 @@ func (grp *group) openDirs(ctx context.Context, planned string) error {
 	if err != nil {
 		return err
 	}
-	grp.root.TF.More = []string{grp.stateDir()}
+	grp.root.TF.ExtraWritable = []string{grp.stateDir()}
 	for _, m := range grp.members {
 		if m.w != nil {
 			grp.root.TF.Secrets.Add(m.w.TF.Secrets.Values)
@@ -175,7 +176,7 @@ func (grp *group) openDirs(ctx context.Context, planned string) error {
 	return nil
 }
 
-// sharesDir tells whether a member before this one has its directory.
+// sharesDir reports whether an earlier member has the same directory.
 func (grp *group) sharesDir(m *member) bool {
 	for _, other := range grp.members {
 		if other == m {
@@ -188,7 +189,7 @@ func (grp *group) sharesDir(m *member) bool {
 	return false
 }
 
-// makeRoot makes the generated root's directory, without what may be there.
+// makeRoot creates an empty directory for the generated root.
 func (grp *group) makeRoot() error {
 	project, err := os.OpenRoot(grp.t.Members[0].Target.ProjectDir)
 	if err == nil {
@@ -220,12 +221,12 @@ func (grp *group) close() {
 	grp.root.Close()
 }
 
-// stateDir is where the joined state is while the tool needs it.
+// stateDir holds the joined state during a plan or an apply.
 func (grp *group) stateDir() string { return filepath.Join(grp.t.RunDir, "state") }
 
 func (grp *group) makeStateDir() error { return os.MkdirAll(filepath.Dir(grp.statePath()), 0o711) } //nolint:gosec // as a run directory
 
-// statePath is the joined state of the group's workspace.
+// statePath returns the file of the joined state.
 func (grp *group) statePath() string {
 	const name = "terraform.tfstate"
 	if workspace := grp.t.Members[0].Target.Root.Workspace; workspace != "" && workspace != "default" {
@@ -234,7 +235,7 @@ func (grp *group) statePath() string {
 	return filepath.Join(grp.stateDir(), name)
 }
 
-// each does something for every member, as many at a time as the pool runs.
+// each calls f for every member concurrently, within the driver's limit.
 func (grp *group) each(f func(*member) error) error {
 	slots := make(chan struct{}, max(grp.g.Opener.Host.Config.Parallel(), 1))
 	if grp.g.Opener.Host.Config.Parallel() == 0 {
@@ -253,18 +254,18 @@ func (grp *group) each(f func(*member) error) error {
 	return errors.Join(errs...)
 }
 
-// readable is a text of the tool in the words of the members.
-func (grp *group) readable(text string) string { return grp.names.Replace(text) }
+// withMemberNames replaces the generated module names in Terraform's output with the members' names.
+func (grp *group) withMemberNames(text string) string { return grp.names.Replace(text) }
 
 // New returns a grouper whose journals are encrypted with key.
 func New(o *workdir.Opener, key sealed.Key) (*Grouper, error) {
 	if o.Host.Config.StateDir == "" || key.IsZero() {
 		return nil, errors.New("creating a terraform grouper: it needs a state directory and a key, for the journals of its applies")
 	}
-	return &Grouper{Opener: o, key: key, Passed: func(string) {}, CheckpointEvery: checkpointInterval}, nil
+	return &Grouper{Opener: o, key: key, AfterStep: func(string) {}, CheckpointEvery: checkpointInterval}, nil
 }
 
-// parallelism is the lowest that a member sets, or 0.
+// parallelism returns the lowest parallelism that a member sets, or 0.
 func (grp *group) parallelism() (limit int) {
 	for _, m := range grp.members {
 		if own := m.Target.Root.Parallelism; own != 0 && (limit == 0 || own < limit) {

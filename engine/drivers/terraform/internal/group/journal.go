@@ -25,44 +25,50 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// journaled is what has to be known to give every member of a group its state,
-// from before the apply until the last one has it.
-type journaled struct {
-	Group   string            `json:"group"`
-	RunDir  string            `json:"runDir"` // in which the joined state is during the apply
-	Memo    []byte            `json:"memo"`   // the caller's
-	Members []journaledMember `json:"members"`
-	// Joined is the joined state once the apply ended, absent before.
+// record is the content of a journal. It has everything needed to give each member its state, from before the
+// apply until the last push.
+type record struct {
+	Group string `json:"group"`
+	// RunDir holds the joined state during the apply.
+	RunDir string `json:"runDir"`
+	// Memo is opaque data of the caller.
+	Memo    []byte         `json:"memo"`
+	Members []memberRecord `json:"members"`
+	// Joined is the joined state after the apply. It is absent until then.
 	Joined digest.Value `json:"joined,omitzero"`
-	// Ended says how the apply ended, with Joined.
-	Ended ended `json:"ended"`
-	// Unstarted: nothing was applied yet. Given: every member has its state. Kept: every
-	// member has it but those of which it is in a file. With either nothing but that is
-	// left to do, and the states are left out.
+	// Ended is set together with Joined.
+	Ended exitRecord `json:"ended"`
+	// Unstarted says that nothing was applied yet.
 	Unstarted bool `json:"unstarted,omitempty"`
-	Given     bool `json:"given,omitempty"`
-	Kept      bool `json:"kept,omitempty"`
+	// AllPushed says that every member's backend has its state. Only the caller remains to be told, so the record
+	// has no states.
+	AllPushed bool `json:"given,omitempty"`
+	// SomeUnpushed is like AllPushed, but some states are only saved in files.
+	SomeUnpushed bool `json:"kept,omitempty"`
 }
 
-type journaledMember struct {
-	Member    string       `json:"member"`
-	ID        string       `json:"id"`
-	State     digest.Value `json:"state,omitzero"` // as it was pulled
-	Lineage   string       `json:"lineage"`        // of a first state
-	Providers []string     `json:"providers"`
-	Sent      checkpoints  `json:"sent,omitzero"`
+type memberRecord struct {
+	Member string `json:"member"`
+	ID     string `json:"id"`
+	// State is the state before the apply.
+	State digest.Value `json:"state,omitzero"`
+	// Lineage is used if the member has no state yet.
+	Lineage   string      `json:"lineage"`
+	Providers []string    `json:"providers"`
+	Sent      checkpoints `json:"sent,omitzero"`
 }
 
-// ended is the end of an apply. Seen is false when nobody observed it.
-type ended struct {
-	Seen     bool   `json:"seen"`
-	ExitCode int    `json:"exitCode"`
-	Said     string `json:"said"` // of a failure, for people
+// exitRecord says how an apply ended. Seen is false if its exit was not observed, or it was killed.
+type exitRecord struct {
+	Seen     bool `json:"seen"`
+	ExitCode int  `json:"exitCode"`
+	// Message describes a failure to the user.
+	Message string `json:"said"`
 	// Progress is by member ID.
 	Progress map[string]run.Progress `json:"progress,omitempty"`
 }
 
-func (j journaled) joinable() []states.Member {
+func (j record) joinable() []states.Member {
 	all := make([]states.Member, len(j.Members))
 	for i, m := range j.Members {
 		all[i] = states.Member{ID: m.ID, State: m.State, Lineage: m.Lineage, Providers: m.Providers}
@@ -72,17 +78,17 @@ func (j journaled) joinable() []states.Member {
 
 func newLineage() string { return uuid.NewString() }
 
-// journalPurpose keeps a journal apart from other sealed files.
+// journalPurpose is bound into the encryption, so that no other sealed file can pass for a journal.
 const journalPurpose = "terraform group"
 
-// journal is the sealed file of one group's apply.
+// journal is the encrypted file that makes one group's apply recoverable.
 type journal struct {
 	key  sealed.Key
 	path string
 }
 
-// journal is where that of a group's run is. Groups with one run directory are
-// one. Its name begins with its scope's, so that it can be told without the key.
+// journal returns the journal of a run directory. Its name starts with a hash of the scope, so that a scope's
+// journals can be listed without the key.
 func (g *Grouper) journal(t engine.GroupTarget) journal {
 	name := sha256.Sum256([]byte(t.RunDir))
 	return journal{g.key, filepath.Join(g.journals(), g.scope()+hex.EncodeToString(name[:16]))}
@@ -102,7 +108,7 @@ func (g *Grouper) Unended() ([]engine.UnendedGroup, error) {
 	return unended(g.journals(), g.scope(), g.key)
 }
 
-// Unended are those of every scope that have their journals in a state directory.
+// Unended returns the unfinished applies of every scope that has its journals in stateDir.
 func Unended(stateDir string, key sealed.Key) ([]engine.UnendedGroup, error) {
 	return unended(journalsIn(stateDir), "", key)
 }
@@ -127,16 +133,16 @@ func unended(dir, scope string, key sealed.Key) ([]engine.UnendedGroup, error) {
 	return out, nil
 }
 
-// released is where the journals are that somebody's word made void.
-func (g *Grouper) released() string {
+// archiveDir holds the journals that a user has dismissed.
+func (g *Grouper) archiveDir() string {
 	return filepath.Join(g.Opener.Host.Config.StateDir, "groups-released")
 }
 
 // Forget implements engine.Grouper.
 func (g *Grouper) Forget(u engine.UnendedGroup) error {
-	err := os.MkdirAll(g.released(), 0o700)
+	err := os.MkdirAll(g.archiveDir(), 0o700)
 	if err == nil {
-		err = os.Rename(u.Journal, filepath.Join(g.released(), filepath.Base(u.Journal)))
+		err = os.Rename(u.Journal, filepath.Join(g.archiveDir(), filepath.Base(u.Journal)))
 	}
 	if err != nil {
 		return fmt.Errorf("archiving the journal of a group: %w", err)
@@ -144,9 +150,8 @@ func (g *Grouper) Forget(u engine.UnendedGroup) error {
 	return nil
 }
 
-// begin writes it for the first time. Without it nothing may be applied, and people are
-// told what is wrong with the place where it has to be.
-func (j journal) begin(content journaled) error {
+// begin writes the first record. Nothing may be applied without it, so a system error is shown to the user.
+func (j journal) begin(content record) error {
 	err := j.write(content)
 	if no, ok := errors.AsType[syscall.Errno](err); ok {
 		return engine.Tell(fmt.Errorf("nothing was applied: the journal of the group %s can't be written to the state directory of the machine that applies (%w); fix that and apply again", content.Group, no))
@@ -154,7 +159,7 @@ func (j journal) begin(content journaled) error {
 	return err
 }
 
-func (j journal) write(content journaled) error {
+func (j journal) write(content record) error {
 	text, err := json.Marshal(content)
 	if err == nil {
 		err = j.key.Write(j.path, journalPurpose, text)
@@ -165,36 +170,36 @@ func (j journal) write(content journaled) error {
 	return nil
 }
 
-// read reads it; begun is false when there is none.
-func (j journal) read() (content journaled, begun bool, err error) {
+// read returns the record. begun is false if there is no journal.
+func (j journal) read() (content record, begun bool, err error) {
 	text, err := j.key.Read(j.path, journalPurpose)
 	if errors.Is(err, fs.ErrNotExist) {
-		return journaled{}, false, nil
+		return record{}, false, nil
 	}
 	if err == nil {
 		err = json.Unmarshal(text, &content)
 	}
 	if err != nil {
-		return journaled{}, false, fmt.Errorf("reading the journal of a group: %w", err)
+		return record{}, false, fmt.Errorf("reading the journal of a group: %w", err)
 	}
 	return content, true, nil
 }
 
-// UnsettledIn tells that any of the groups in a directory of runs is unsettled.
+// UnsettledIn reports whether any run directory in dir is unsettled.
 func UnsettledIn(dir string) bool {
 	runs, _ := os.ReadDir(dir) // what can't be read can't be removed either
 	return slices.ContainsFunc(runs, func(e fs.DirEntry) bool { return unsettled(filepath.Join(dir, e.Name())) })
 }
 
-// unsettled tells that an apply of a group began in a run directory, and that its
-// members do not all have their states: the joined state may be nowhere else.
+// unsettled reports whether a group's apply began in a run directory and has not stored every member's state.
+// The directory may then hold the only copy.
 func unsettled(runDir string) bool {
 	st, err := exec.Recover(filepath.Join(runDir, layout.ApplyDir))
 	begun := st.State != exec.None
 	if err != nil { // of any other there is no telling
 		begun = !errors.Is(err, exec.ErrNotStarted)
 	}
-	return begun && safefile.IsGone(filepath.Join(runDir, outcomeFile))
+	return begun && safefile.IsMissing(filepath.Join(runDir, outcomeFile))
 }
 
 func (j journal) remove() error {

@@ -25,7 +25,7 @@ func TestAnUnendedGroupIsFoundWhereItWasApplied(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return &Grouper{Opener: &workdir.Opener{Host: sandbox.NewHost(&sandbox.Config{StateDir: dir, Scope: scope}, nil)}, key: k, Passed: func(string) {}}
+		return &Grouper{Opener: &workdir.Opener{Host: sandbox.NewHost(&sandbox.Config{StateDir: dir, Scope: scope}, nil)}, key: k, AfterStep: func(string) {}}
 	}
 	unended := func(g *Grouper) []engine.UnendedGroup {
 		found, err := g.Unended()
@@ -39,7 +39,7 @@ func TestAnUnendedGroupIsFoundWhereItWasApplied(t *testing.T) {
 	if got := unended(g); len(got) > 0 {
 		t.Errorf("before anything was applied there is %v", got)
 	}
-	if err := g.journal(target).write(journaled{Group: "net", RunDir: target.RunDir, Memo: []byte("of the caller")}); err != nil {
+	if err := g.journal(target).write(record{Group: "net", RunDir: target.RunDir, Memo: []byte("of the caller")}); err != nil {
 		t.Fatal(err)
 	}
 	if got := unended(g); len(got) != 1 || string(got[0].Memo) != "of the caller" || got[0].Err != nil {

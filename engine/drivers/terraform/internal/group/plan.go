@@ -34,9 +34,8 @@ import (
 // rootFile is the generated root in its directory, and kept in a run directory.
 const rootFile = "main.tf"
 
-// PlanGroup implements engine.Grouper. Whatever keeps a member out of the group is
-// a fallback, also that the whole of it can't be planned; what the members' own
-// plans would fail of then shows there.
+// PlanGroup implements engine.Grouper. A member that cannot be in the group is a fallback, not an error. If the
+// group's plan fails, every member is one, so that its own plan shows the error.
 func (g *Grouper) PlanGroup(ctx context.Context, t engine.GroupTarget, sink engine.Sink) (engine.PlannedGroup, error) {
 	grp, err := g.open(ctx, t, "", sink)
 	if err != nil {
@@ -47,18 +46,18 @@ func (g *Grouper) PlanGroup(ctx context.Context, t engine.GroupTarget, sink engi
 	all := make([]*surveyed, len(grp.members))
 	err = grp.each(func(m *member) error {
 		if f := grp.misfit(m); f != nil {
-			all[m.at] = &surveyed{fallback: f}
+			all[m.index] = &surveyed{fallback: f}
 			return nil
 		}
 		s, err := grp.survey(ctx, m)
-		all[m.at] = s
+		all[m.index] = s
 		return err
 	})
 	if err = cmp.Or(context.Cause(ctx), err); err != nil { // an interruption is not a fallback
 		return engine.PlannedGroup{}, err
 	}
 	p := engine.PlannedGroup{Target: t, Engine: grp.root.TF.Engine, File: filepath.Join(t.RunDir, layout.PlanFile)}
-	if fallbacks := grp.together(all); len(fallbacks) > 0 {
+	if fallbacks := grp.conflicts(all); len(fallbacks) > 0 {
 		return engine.PlannedGroup{Target: t, Fallbacks: fallbacks}, nil
 	}
 	fallback, err := grp.prepare(ctx, all)
@@ -75,7 +74,7 @@ func (g *Grouper) PlanGroup(ctx context.Context, t engine.GroupTarget, sink engi
 	return p, nil
 }
 
-// misfit finds what excludes a member before anything runs.
+// misfit returns a reason to exclude a member that is known before init, or nil.
 func (grp *group) misfit(m *member) *engine.GroupFallback {
 	switch {
 	case m.Target.Root.Hooks.Any():
@@ -93,9 +92,9 @@ func (grp *group) misfit(m *member) *engine.GroupFallback {
 	return nil
 }
 
-// dissolve is a fallback of one member, or of every one when it names none.
+// dissolve returns f for its member, or for every member if it names none.
 func (grp *group) dissolve(f engine.GroupFallback) []engine.GroupFallback {
-	f.Reason = grp.readable(f.Reason)
+	f.Reason = grp.withMemberNames(f.Reason)
 	if f.Member != "" {
 		return []engine.GroupFallback{f}
 	}
@@ -107,8 +106,9 @@ func (grp *group) dissolve(f engine.GroupFallback) []engine.GroupFallback {
 	return sortedFallbacks(all)
 }
 
-// whole is a fallback of all members for what the tool said, or the error.
-func whole(kind report.FallbackKind, err error) (*engine.GroupFallback, error) {
+// fallbackForAll turns an error that is meant for the user into a fallback of all members. It returns any other
+// error as it is.
+func fallbackForAll(kind report.FallbackKind, err error) (*engine.GroupFallback, error) {
 	if told, ok := errors.AsType[*engine.Told](err); ok {
 		reason, _ := report.SplitAdvice(told.Error()) // the members may plan alone
 		return &engine.GroupFallback{Kind: kind, Reason: reason}, nil
@@ -146,7 +146,7 @@ func (grp *group) prepare(ctx context.Context, all []*surveyed) (*engine.GroupFa
 	if err := errors.Join(grp.writeRoot([]byte(text), locks), grp.writeState(grp.joined)); err != nil {
 		return nil, err
 	}
-	return whole(report.FallbackProvider, grp.root.Backend.Initialise(ctx, grp.sink))
+	return fallbackForAll(report.FallbackProvider, grp.root.Backend.InitUnchecked(ctx, grp.sink))
 }
 
 // calls returns the module calls of the generated root.
@@ -196,7 +196,7 @@ func (m *member) arguments(ids map[string]string, config composed.Config) (map[s
 	return arguments, nil
 }
 
-// given is what the member's variables would get in a root of its own.
+// given returns the values that the member's variables would get if it were planned alone.
 func (m *member) given(ids map[string]string) (composed.Given, error) {
 	given := composed.Given{Env: m.w.TF.Env.Pairs, Vars: m.Target.Vars}
 	for _, r := range m.Reads {
@@ -232,8 +232,7 @@ func (grp *group) writeRoot(text, locks []byte) error {
 	return nil
 }
 
-// writeState puts the joined state where the tool finds it, in a directory that no
-// run has used.
+// writeState writes the joined state into a new directory, where the generated root's backend reads it.
 func (grp *group) writeState(joined digest.Value) error {
 	err := errors.Join(os.RemoveAll(grp.stateDir()), grp.makeStateDir())
 	if err == nil {
@@ -245,7 +244,7 @@ func (grp *group) writeState(joined digest.Value) error {
 	return nil
 }
 
-// plan plans the generated root and takes its plan apart.
+// plan plans the generated root, and splits the plan by member.
 func (grp *group) plan(ctx context.Context, p *engine.PlannedGroup, all []*surveyed) (*engine.GroupFallback, error) {
 	w := grp.root
 	before, err := w.Handover.BeforePlan(ctx)
@@ -261,24 +260,24 @@ func (grp *group) plan(ctx context.Context, p *engine.PlannedGroup, all []*surve
 	w.StartReuse(grp.members[0].Target.Reuse, w.TF.Modules().ByKey, func() (digest.Value, error) { return grp.joined, nil })
 	made, err := grp.planInOrder(ctx)
 	if err != nil {
-		return whole(report.FallbackPlan, err)
+		return fallbackForAll(report.FallbackPlan, err)
 	}
 	p.NoChanges, p.Hash = made.NoChanges, made.Hash
 	var h handover.Record
-	h.NoteGenerated(made.Json)
+	h.NoteGenerated(made.JSON)
 	if err := w.Handover.AfterPlan(before, h); err != nil {
 		return nil, err
 	}
 	if err = grp.describe(ctx, p, made, all); err == nil {
-		readsSecrets := slices.ContainsFunc(grp.members, func(m *member) bool { return grp.hides[m.Target.Member] })
+		readsSecrets := slices.ContainsFunc(grp.members, func(m *member) bool { return grp.readsSecret[m.Target.Member] })
 		w.OfferText(ctx, "", made, readsSecrets, grp.names, grp.sink)
 	}
-	return whole(report.FallbackPlan, err)
+	return fallbackForAll(report.FallbackPlan, err)
 }
 
-// describe fills in what the plan JSON says of each member.
+// describe adds each member's part of the plan to p.
 func (grp *group) describe(ctx context.Context, p *engine.PlannedGroup, made planner.Plan, all []*surveyed) error {
-	plan := made.Json
+	plan := made.JSON
 	ids := make([]string, len(grp.members))
 	for i, m := range grp.members {
 		ids[i] = m.id
@@ -295,20 +294,20 @@ func (grp *group) describe(ctx context.Context, p *engine.PlannedGroup, made pla
 	if p.Digest, err = plans.GroupDigest(grp.t.Group, byName); err != nil {
 		return engine.Tell(err)
 	}
-	grp.hides = grp.hidden(all)
+	grp.readsSecret = grp.secretReaders(all)
 	known := grp.memberSecrets(made.Secrets, own)
-	upstream := map[string]review.PassedOn{}
+	upstream := map[string]review.Upstream{}
 	for i, m := range grp.members { // each after those it reads
 		f := m.inflow(plan, upstream)
 		r := review.Reader{
 			Target: m.Target, Options: plans.Options{Planner: m.w.TF.Planner, Scope: m.Target.Root.Workspace},
 			Digest: p.Digest, Downloads: m.downloads, Schemas: made.Schemas, Secrets: known[i], Binder: grp.root.Binder(ctx, m.Target, f),
 		}
-		if grp.hides[m.Target.Member] {
-			f.SecretVariables = f.SecretVariables || slices.ContainsFunc(m.Reads, func(read engine.GroupRead) bool { return grp.hides[read.Member] })
+		if grp.readsSecret[m.Target.Member] {
+			f.SecretVariables = f.SecretVariables || slices.ContainsFunc(m.Reads, func(read engine.GroupRead) bool { return grp.readsSecret[read.Member] })
 			r.Exposures = sync.OnceValue(func() plans.Exposures { return f.Exposures(all[i].state) })
 		}
-		upstream[m.Target.Member] = review.PassedOnBy(own[i], r, all[i].config.Outputs)
+		upstream[m.Target.Member] = review.NewUpstream(own[i], r, all[i].config.Outputs)
 		planned, err := r.DescribeMember(own[i], p.NoChanges)
 		if err != nil {
 			return engine.Tell(fmt.Errorf("reading the plan of root %s: %w", m.w.TF.Target.Root.Name, err))
@@ -327,15 +326,15 @@ func (grp *group) describe(ctx context.Context, p *engine.PlannedGroup, made pla
 	return nil
 }
 
-// outputs are what a member declares, by name, and whether it is sensitive.
+// outputs returns the outputs that a member declares, and whether each is sensitive.
 func (grp *group) outputs(all []*surveyed, name string) map[string]bool {
 	at := slices.IndexFunc(grp.members, func(m *member) bool { return m.Target.Member == name })
 	return all[at].config.Outputs // a member is read by members only
 }
 
-// hidden are the members whose attributes may show a secret: one reads a sensitive
-// output, or anything of another that does and may hand it on unmarked.
-func (grp *group) hidden(all []*surveyed) map[string]bool {
+// secretReaders returns the members whose values may derive from a secret. Such a member reads a sensitive
+// output, or any output of another such member.
+func (grp *group) secretReaders(all []*surveyed) map[string]bool {
 	hidden := map[string]bool{}
 	for _, m := range grp.members { // each after those it reads
 		hidden[m.Target.Member] = len(m.Target.Secrets) > 0 || slices.ContainsFunc(m.Reads, func(r engine.GroupRead) bool {
@@ -346,8 +345,8 @@ func (grp *group) hidden(all []*surveyed) map[string]bool {
 	return hidden
 }
 
-// memberSecrets divides those of the group's plan. Each member gets the ones that it would have by itself: its
-// own, and those in the outputs of the members that it reads.
+// memberSecrets divides the secrets of the group's plan. Each member gets those that it would have alone: its
+// own, and those in the outputs that it reads.
 func (grp *group) memberSecrets(all []secrets.Secret, memberPlans []digest.Value) [][]secrets.Secret {
 	own := make([][]secrets.Secret, len(grp.members))
 	inOutputs := map[string][]string{}
@@ -367,7 +366,8 @@ func (grp *group) memberSecrets(all []secrets.Secret, memberPlans []digest.Value
 	return own
 }
 
-// judgeCredentials adds what follows from the difference between the plan and apply credentials.
+// judgeCredentials adds the denials and warnings that result from planning and applying with different
+// credentials.
 func (m *member) judgeCredentials(planned *engine.PlannedMember, whole, own digest.Value) {
 	p := engine.Planned{NoChanges: planned.NoChanges, Evidence: planned.Evidence, Details: planned.Details, Warnings: planned.Warnings}
 	m.w.DenyStoredVariables(&p)
@@ -377,7 +377,7 @@ func (m *member) judgeCredentials(planned *engine.PlannedMember, whole, own dige
 	planned.Warnings = p.Warnings
 }
 
-// restoreRoot puts the root that was planned in place.
+// restoreRoot writes the generated root that the plan saved.
 func (grp *group) restoreRoot() error {
 	text, err := grp.root.TF.RunDir.ReadFile(rootFile)
 	if err == nil {
@@ -398,7 +398,7 @@ func (grp *group) planInOrder(ctx context.Context) (planner.Plan, error) {
 	if err != nil {
 		return made, err
 	}
-	order := plans.DestroyOrder(made.Json, grp.upstream())
+	order := plans.DestroyOrder(made.JSON, grp.upstream())
 	if len(order) == 0 {
 		return made, nil
 	}
@@ -446,8 +446,9 @@ func (grp *group) shownRoot(all []*surveyed) string {
 	return header.String() + composed.Root(calls)
 }
 
-// inflow adds the outputs of the members that m reads, by member, to those from outside the group.
-func (m *member) inflow(plan digest.Value, upstream map[string]review.PassedOn) review.Inflow {
+// inflow returns what a member gets from other roots, inside and outside the group. upstream has the earlier
+// members, by name.
+func (m *member) inflow(plan digest.Value, upstream map[string]review.Upstream) review.Inflow {
 	f := review.NewInflow(m.Target, plan, "module."+m.id+".", sync.OnceValue(m.w.TF.Modules().References))
 	f.Outputs = slices.Clone(f.Outputs)
 	for _, read := range m.Reads {

@@ -26,30 +26,32 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// ending is how an apply ended, as far as it was seen.
+// ending is what this process knows about the end of an apply.
 type ending struct {
-	res         *tfoutput.ApplyResult // nil: nobody saw it
-	interrupted error                 // why it was asked to end
-	// errored is the joined state where it could not be written to its place, and unread
-	// why that can't be told.
+	// res is nil if the exit was not observed.
+	res *tfoutput.ApplyResult
+	// interrupted is why the apply was stopped, or nil.
+	interrupted error
+	// errored is the joined state, if Terraform could not write it to the backend's file. unread is the error of
+	// looking for it.
 	errored digest.Value
 	unread  error
 }
 
-// settle gives every member its part of the joined state, and says how each ended.
-// What applied stays applied, so it goes on when ctx has ended meanwhile.
-func (grp *group) settle(ctx context.Context, p engine.PlannedGroup, j journaled, end ending) (engine.GroupOutcome, error) {
+// settle gives every member its part of the joined state, and returns the outcome. It continues after ctx has
+// ended, because the changes are already made.
+func (grp *group) settle(ctx context.Context, p engine.PlannedGroup, j record, end ending) (engine.GroupOutcome, error) {
 	ctx = context.WithoutCancel(ctx)
-	grp.g.Passed(StepApplied)
+	grp.g.AfterStep(StepApplied)
 	if j.Joined.IsAbsent() {
 		var err error
-		if j.Joined, err = grp.left(end); err != nil {
+		if j.Joined, err = grp.finalState(end); err != nil {
 			return engine.GroupOutcome{}, grp.unreadable(err)
 		}
-		j.Ended = grp.ended(end)
+		j.Ended = grp.exitRecord(end)
 		j.Ended.Progress = grp.progress(end)
 		for _, secret := range secrets.InStateOutputs(j.Joined) { // one that the apply made was masked by nobody
-			j.Ended.Said = strings.ReplaceAll(j.Ended.Said, secret, "***")
+			j.Ended.Message = strings.ReplaceAll(j.Ended.Message, secret, "***")
 		}
 		if err := grp.g.journal(p.Target).write(j); err != nil {
 			return engine.GroupOutcome{}, err
@@ -62,23 +64,22 @@ func (grp *group) settle(ctx context.Context, p engine.PlannedGroup, j journaled
 	return out, grp.finish(p, j, &out, kept)
 }
 
-// left is the joined state as the apply left it.
-func (grp *group) left(end ending) (digest.Value, error) {
+// finalState returns the joined state after the apply.
+func (grp *group) finalState(end ending) (digest.Value, error) {
 	if end.unread != nil || !end.errored.IsAbsent() {
 		return end.errored, end.unread
 	}
 	return grp.readState()
 }
 
-// unreadable is what people are told of a joined state that can't be given back: a tool
-// that lost its power writes half of one. What was made since the last checkpoint
-// is written down there alone.
+// unreadable returns the error for a damaged joined state, as after a power loss. That file is the only record
+// of what was created since the last checkpoint.
 func (grp *group) unreadable(why error) error {
 	return engine.Tell(fmt.Errorf("the state of the group %s, in %s on the machine that applied, can't be used (%w); the members' states may lack the end of the apply, so check that file for resources created since", grp.t.Group, grp.statePath(), why))
 }
 
-// unseen is the outcome of an apply of whose end nothing is known.
-func (grp *group) unseen(p engine.PlannedGroup) engine.GroupOutcome {
+// unknownOutcome returns the outcome of an apply whose end is not known.
+func (grp *group) unknownOutcome(p engine.PlannedGroup) engine.GroupOutcome {
 	out := notStarted(p, fmt.Sprintf("group %s: the outcome of the apply is unknown; plan again", grp.t.Group))
 	out.Unknown = true
 	for i := range out.Members {
@@ -90,17 +91,17 @@ func (grp *group) unseen(p engine.PlannedGroup) engine.GroupOutcome {
 	return out
 }
 
-func (grp *group) ended(end ending) ended {
+func (grp *group) exitRecord(end ending) exitRecord {
 	if end.res == nil {
-		return ended{Said: "the outcome of the apply is unknown"}
+		return exitRecord{Message: "the outcome of the apply is unknown"}
 	}
 	// Killed, it may have made what it did not write down: tofu writes a state every
 	// 20 seconds only.
-	e := ended{Seen: end.res.ExitCode < tfoutput.KilledCode, ExitCode: end.res.ExitCode}
+	e := exitRecord{Seen: end.res.ExitCode < tfoutput.KilledCode, ExitCode: end.res.ExitCode}
 	if e.ExitCode != 0 {
-		e.Said = grp.root.TF.Failure(sandbox.Call{Args: []string{"apply"}}, end.res.Result).Error()
+		e.Message = grp.root.TF.Failure(sandbox.Call{Args: []string{"apply"}}, end.res.Result).Error()
 		if end.interrupted != nil {
-			e.Said = fmt.Sprintf("interrupted (%v): %s", end.interrupted, e.Said)
+			e.Message = fmt.Sprintf("interrupted (%v): %s", end.interrupted, e.Message)
 		}
 	}
 	return e
@@ -120,7 +121,7 @@ func (grp *group) progress(end ending) map[string]run.Progress {
 	return all
 }
 
-// readState is the joined state as the tool left it.
+// readState reads the joined state from its file.
 func (grp *group) readState() (digest.Value, error) {
 	dir, err := os.OpenRoot(grp.stateDir())
 	if err != nil {
@@ -143,13 +144,14 @@ func (grp *group) readState() (digest.Value, error) {
 	return digest.Decode(text)
 }
 
-// split pushes the parts, one member after the other. anyKept: a part is in a file.
-func (grp *group) split(ctx context.Context, p engine.PlannedGroup, j journaled) (out engine.GroupOutcome, anyKept bool, err error) {
+// split pushes each member's part of the joined state, in order. anyKept reports that a part could only be saved
+// in a file.
+func (grp *group) split(ctx context.Context, p engine.PlannedGroup, j record) (out engine.GroupOutcome, anyKept bool, err error) {
 	parts, err := states.Split(j.Joined, j.joinable())
 	if err != nil {
 		return engine.GroupOutcome{}, false, grp.unreadable(err)
 	}
-	said := grp.readable(j.Ended.Said)
+	said := grp.withMemberNames(j.Ended.Message)
 	out = engine.GroupOutcome{Unknown: !j.Ended.Seen, Error: said}
 	for i, m := range grp.members {
 		part := parts[m.id]
@@ -170,13 +172,13 @@ func (grp *group) split(ctx context.Context, p engine.PlannedGroup, j journaled)
 			out.Error = strings.TrimPrefix(out.Error+"\n"+kept, "\n")
 		}
 		out.Members = append(out.Members, one)
-		grp.g.Passed(StepPushed)
+		grp.g.AfterStep(StepPushed)
 	}
 	return out, anyKept, nil
 }
 
-// memberStatus is how a member ended, by what became of its changes.
-func memberStatus(p engine.PlannedMember, e ended, id string, before, after digest.Value) report.OutcomeStatus {
+// memberStatus returns a member's status, by which of its planned changes reached the state.
+func memberStatus(p engine.PlannedMember, e exitRecord, id string, before, after digest.Value) report.OutcomeStatus {
 	if p.NoChanges {
 		return report.OutcomeNoChanges
 	}
@@ -200,13 +202,13 @@ func memberStatus(p engine.PlannedMember, e ended, id string, before, after dige
 		return report.OutcomeApplied
 	case touched || !states.Same(before, after):
 		return report.OutcomePartial
-	case strings.Contains(e.Said, "module."+id+".") || !e.Seen:
+	case strings.Contains(e.Message, "module."+id+".") || !e.Seen:
 		return report.OutcomeFailed
 	}
 	return report.OutcomeNotStarted
 }
 
-// outputsOf are the outputs in a state.
+// outputsOf returns the outputs in a state.
 func outputsOf(state digest.Value) map[string]engine.Output {
 	outputs := map[string]engine.Output{}
 	own := state.Get("outputs")
@@ -218,9 +220,9 @@ func outputsOf(state digest.Value) map[string]engine.Output {
 	return outputs
 }
 
-// store gives a member its part, unless it has that already. If someone else has written the state, or the
-// backend refuses, the part is kept in a file and told.
-func (grp *group) store(ctx context.Context, m *member, own *journaledMember, part digest.Value) (kept string, err error) {
+// store pushes a member's part, unless the backend already has it. If another writer has changed the state, or
+// the push fails, it saves the part in a file and returns a message for the user.
+func (grp *group) store(ctx context.Context, m *member, own *memberRecord, part digest.Value) (kept string, err error) {
 	if own.isUntouched(part) {
 		return "", nil
 	}
@@ -230,7 +232,7 @@ func (grp *group) store(ctx context.Context, m *member, own *journaledMember, pa
 		return "", nil // pushed as a checkpoint, or before a crash
 	}
 	if err == nil && !own.mayHave(now) {
-		return grp.keep(m, own.following(digest.Value{}, part), errChangedMeanwhile)
+		return grp.saveUnpushed(m, own.following(digest.Value{}, part), errChangedMeanwhile)
 	}
 	part = own.following(now, part)
 	if err == nil {
@@ -239,27 +241,26 @@ func (grp *group) store(ctx context.Context, m *member, own *journaledMember, pa
 	if err == nil {
 		return "", nil
 	}
-	return grp.keep(m, part, err)
+	return grp.saveUnpushed(m, part, err)
 }
 
 // outcomeFile holds how a group ended once every part is stored or kept.
 const outcomeFile = "outcome.json"
 
-// finish notes the outcome, without its outputs, and ends the journal, or what of it has
-// to wait: whoever the caller can't tell yet that every member has its state, which is
-// the outcome's fault, and a state in a file.
-func (grp *group) finish(p engine.PlannedGroup, j journaled, out *engine.GroupOutcome, kept bool) error {
+// finish saves the outcome, without its outputs, and removes the journal. A short journal stays if a state is
+// only in a file, or if the caller could not be told. The latter is the outcome's Fault.
+func (grp *group) finish(p engine.PlannedGroup, j record, out *engine.GroupOutcome, kept bool) error {
 	text, err := json.Marshal(out)
 	if err == nil {
 		err = safefile.WriteDurably(filepath.Join(grp.t.RunDir, outcomeFile), text)
 	}
 	if err == nil {
-		rest := journaled{Group: j.Group, RunDir: j.RunDir, Memo: j.Memo, Given: !kept, Kept: kept}
+		rest := record{Group: j.Group, RunDir: j.RunDir, Memo: j.Memo, AllPushed: !kept, SomeUnpushed: kept}
 		err = errors.Join(grp.g.journal(p.Target).write(rest), os.RemoveAll(grp.stateDir()), os.RemoveAll(filepath.Join(grp.t.RunDir, layout.ErroredFile)))
 	}
 	if err == nil && !kept {
-		grp.g.Passed(StepGiven)
-		if fault := grp.settled(); fault != nil {
+		grp.g.AfterStep(StepGiven)
+		if fault := grp.notifySettled(); fault != nil {
 			out.Fault = errors.Join(out.Fault, fault)
 			return nil
 		}
@@ -268,13 +269,14 @@ func (grp *group) finish(p engine.PlannedGroup, j journaled, out *engine.GroupOu
 	if err != nil {
 		return fmt.Errorf("finishing the apply of the group %s: %w", grp.t.Group, err)
 	}
-	grp.g.Passed(StepDone)
+	grp.g.AfterStep(StepDone)
 	return nil
 }
 
-// endRest does what was left to do once every member had its state, or a file holds it.
-func (grp *group) endRest(ctx context.Context, p engine.PlannedGroup, j journaled) error {
-	if j.Kept {
+// finishLater removes the short journal that finish left, once no state is unpushed and the caller has been
+// told.
+func (grp *group) finishLater(ctx context.Context, p engine.PlannedGroup, j record) error {
+	if j.SomeUnpushed {
 		if err := grp.each(func(m *member) error {
 			if err := m.w.Backend.Init(ctx, nil); err != nil {
 				return err
@@ -284,16 +286,15 @@ func (grp *group) endRest(ctx context.Context, p engine.PlannedGroup, j journale
 			return err
 		}
 	}
-	if err := grp.settled(); err != nil {
+	if err := grp.notifySettled(); err != nil {
 		return err
 	}
 	return grp.g.journal(p.Target).remove()
 }
 
-// RecoverGroup implements engine.Grouper. It waits for an apply that still runs;
-// when ctx ends first that is left alone. Where the files of the run are gone and with
-// them the joined state, the journal stays for a person: what applied is written down
-// nowhere.
+// RecoverGroup implements engine.Grouper. It waits for an apply that is still running, and leaves it running if
+// ctx ends first. If the run's files are gone and the journal has no joined state, it keeps the journal for the
+// user, because nothing records what was applied.
 func (g *Grouper) RecoverGroup(ctx context.Context, p engine.PlannedGroup) (engine.GroupOutcome, bool, error) {
 	j, begun, err := g.journal(p.Target).read()
 	if err != nil {
@@ -304,8 +305,8 @@ func (g *Grouper) RecoverGroup(ctx context.Context, p engine.PlannedGroup) (engi
 	if err != nil && !notStarted {
 		return engine.GroupOutcome{}, true, fmt.Errorf("recovering the apply of the group %s: %w", p.Target.Group, err)
 	}
-	rest := j.Given || j.Kept
-	gone := notStarted && begun && !rest && !j.Unstarted && safefile.IsGone(p.File)
+	rest := j.AllPushed || j.SomeUnpushed
+	gone := notStarted && begun && !rest && !j.Unstarted && safefile.IsMissing(p.File)
 	if gone && j.Joined.IsAbsent() {
 		return engine.GroupOutcome{}, true, engine.Tell(fmt.Errorf("the files of an apply of the group %s are missing, so its outcome is unknown; the states before it are in the journal %s", p.Target.Group, g.journal(p.Target).path))
 	}
@@ -323,10 +324,10 @@ func (g *Grouper) RecoverGroup(ctx context.Context, p engine.PlannedGroup) (engi
 	defer grp.close()
 	switch {
 	case rest:
-		if err := grp.endRest(ctx, p, j); err != nil {
+		if err := grp.finishLater(ctx, p, j); err != nil {
 			return engine.GroupOutcome{}, true, err
 		}
-		out, err := grp.noted(ctx, p)
+		out, err := grp.savedOutcome(ctx, p)
 		return out, true, err
 	case notStarted && !gone:
 		err := grp.each(func(m *member) error { return statelock.ReleaseAll(ctx, m.w.TF.Target) })
@@ -335,11 +336,11 @@ func (g *Grouper) RecoverGroup(ctx context.Context, p engine.PlannedGroup) (engi
 		}
 		return engine.GroupOutcome{}, false, err
 	case !begun:
-		out, err := grp.noted(ctx, p)
+		out, err := grp.savedOutcome(ctx, p)
 		return out, true, err
 	}
 	if held, err := grp.takeHolds(ctx, p); err != nil || held != nil {
-		return engine.GroupOutcome{}, true, errors.Join(err, unheld(held))
+		return engine.GroupOutcome{}, true, errors.Join(err, lockError(held))
 	}
 	if st.State == exec.Exited {
 		end.res = &tfoutput.ApplyResult{Result: st.Result}
@@ -351,20 +352,20 @@ func (g *Grouper) RecoverGroup(ctx context.Context, p engine.PlannedGroup) (engi
 	return out, true, errors.Join(err, grp.release(ctx))
 }
 
-// unheld is a member whose lock can't be had now: the journal stays, and the
-// recovery is to be tried again.
-func unheld(out *engine.GroupOutcome) error {
+// lockError returns the error of a recovery that could not lock a member. The journal stays, so it can be tried
+// again.
+func lockError(out *engine.GroupOutcome) error {
 	if out == nil {
 		return nil
 	}
 	return engine.Tell(errors.New(out.Error))
 }
 
-// noted is the outcome of an apply that ended, with the outputs that stand.
-func (grp *group) noted(ctx context.Context, p engine.PlannedGroup) (engine.GroupOutcome, error) {
+// savedOutcome returns the outcome that finish saved, with the members' current outputs.
+func (grp *group) savedOutcome(ctx context.Context, p engine.PlannedGroup) (engine.GroupOutcome, error) {
 	text, err := os.ReadFile(filepath.Join(grp.t.RunDir, outcomeFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return grp.unseen(p), grp.each(func(m *member) error { return statelock.ReleaseAll(ctx, m.w.TF.Target) })
+		return grp.unknownOutcome(p), grp.each(func(m *member) error { return statelock.ReleaseAll(ctx, m.w.TF.Target) })
 	}
 	var out engine.GroupOutcome
 	if err == nil {
@@ -381,21 +382,21 @@ func (grp *group) noted(ctx context.Context, p engine.PlannedGroup) (engine.Grou
 			return err
 		}
 		state, err := m.w.Backend.Pull(ctx)
-		if i := m.at; i < len(out.Members) {
+		if i := m.index; i < len(out.Members) {
 			out.Members[i].Outputs = outputsOf(state)
 		}
 		return err
 	})
 }
 
-// keep saves a member's part that can't be pushed, and says so.
-func (grp *group) keep(m *member, part digest.Value, why error) (string, error) {
+// saveUnpushed saves a member's part that cannot be pushed, and returns the message for the user.
+func (grp *group) saveUnpushed(m *member, part digest.Value, why error) (string, error) {
 	store := grp.g.Opener.Store()
-	place, err := m.w.Backend.Place()
+	place, err := m.w.Backend.Location()
 	if err != nil {
 		return "", err
 	}
-	path, err := store.KeepState(m.Target, place, "", part)
+	path, err := store.Save(m.Target, place, "", part)
 	if err != nil {
 		return "", err
 	}
@@ -403,5 +404,5 @@ func (grp *group) keep(m *member, part digest.Value, why error) (string, error) 
 	if _, ok := errors.AsType[*engine.Told](why); !ok {
 		text = "its backend could not be reached"
 	}
-	return report.WithAdvice(m.Target.Member+" was applied, but its state can't be stored: "+text, store.IsKept(m.Target.Member, path)), nil
+	return report.WithAdvice(m.Target.Member+" was applied, but its state can't be stored: "+text, store.Advice(m.Target.Member, path)), nil
 }

@@ -17,18 +17,17 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// provenBackends are those of which a test on the real tool shows that a state's
-// lock can be held by an open console, and the state pushed under it.
+// provenBackends are the backends that are tested to accept a state push while an idle command holds the lock.
 var provenBackends = []string{"local", "pg", "s3"}
 
-// surveyed is what is known of a member before its group is planned.
+// surveyed is what is known about a member before its group is planned.
 type surveyed struct {
 	config  composed.Config
 	kind    string       // of its backend
 	backend digest.Value // its configuration
 	place   string       // of its state
 	state   digest.Value // absent for a root that was never applied
-	// why it can't be in the group; no more than the first is looked for
+	// fallback is the first reason found why it must be planned alone, or nil.
 	fallback *engine.GroupFallback
 }
 
@@ -53,7 +52,7 @@ func (grp *group) survey(ctx context.Context, m *member) (*surveyed, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.look(m); err != nil || s.fallback != nil {
+	if err := s.read(m); err != nil || s.fallback != nil {
 		return s, err
 	}
 	if s.state, err = m.w.Backend.Pull(ctx); err == nil && s.kind == "pg" && s.state.IsAbsent() {
@@ -68,8 +67,8 @@ func (s *surveyed) fallBack(m *member, kind report.FallbackKind, reason string) 
 	}
 }
 
-// look reads what the files of an initialised member say.
-func (s *surveyed) look(m *member) error {
+// read reads the backend and the configuration of an initialised member.
+func (s *surveyed) read(m *member) error {
 	var err error
 	if s.kind, s.backend, err = m.w.Backend.Settings(); err != nil {
 		return err
@@ -77,7 +76,7 @@ func (s *surveyed) look(m *member) error {
 	if s.kind == "" {
 		s.kind = "local"
 	}
-	if s.place, err = m.w.Backend.Place(); err != nil {
+	if s.place, err = m.w.Backend.Location(); err != nil {
 		return err
 	}
 	modules, err := m.w.TF.Modules().List()
@@ -92,7 +91,7 @@ func (s *surveyed) look(m *member) error {
 	return nil
 }
 
-// judge finds what of a member alone keeps it out of a group.
+// judge sets the fallback if the member could not be in any group.
 func (s *surveyed) judge(m *member) {
 	encrypted := slices.ContainsFunc(m.w.TF.Env.Pairs, func(pair string) bool { return strings.HasPrefix(pair, "TF_ENCRYPTION=") })
 	switch {
@@ -111,13 +110,13 @@ func (s *surveyed) judge(m *member) {
 	}
 }
 
-// joinable is the member as its state is joined.
+// joinable returns the member in the form that states.Join takes.
 func (s *surveyed) joinable(m *member) states.Member {
 	return states.Member{ID: m.id, State: s.state, Providers: s.config.Providers}
 }
 
-// together finds what keeps members out of one group with the others.
-func (grp *group) together(all []*surveyed) []engine.GroupFallback {
+// conflicts returns the fallbacks of all members, including those that conflict with another member.
+func (grp *group) conflicts(all []*surveyed) []engine.GroupFallback {
 	first := grp.members[0]
 	for i, m := range grp.members {
 		s := all[i]

@@ -13,7 +13,7 @@ import (
 // groupingWarnings are the summaries of warnings caused by calling a root as a module.
 var groupingWarnings = []string{"Backend configuration ignored", "Redundant empty provider block"}
 
-// warningsOf are the group's warnings that concern a member, or no member in particular.
+// warningsOf returns the group's warnings that concern m, or no member in particular.
 func (grp *group) warningsOf(m *member) []string {
 	var own []sandbox.Warning
 	for _, a := range m.w.TF.RootConfig.Undeclared { // Terraform never sees a member's variable files
@@ -30,11 +30,11 @@ func (grp *group) warningsOf(m *member) []string {
 			return strings.HasPrefix(one.File, m.w.TF.Rel+"/")
 		}
 		if concerns(m) || !slices.ContainsFunc(grp.members, concerns) {
-			one.Text = grp.readable(one.Text)
+			one.Text = grp.withMemberNames(one.Text)
 			own = append(own, one)
 		}
 	}
-	return grp.root.TF.Render(own)
+	return grp.root.TF.RenderWarnings(own)
 }
 
 // groupingDetail matches the start of each paragraph of the groupingWarnings.

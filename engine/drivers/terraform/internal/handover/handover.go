@@ -28,7 +28,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfoutput"
 )
 
-// Record is what an apply needs besides the saved plan, and is as secret as that.
+// Record has what an apply needs besides the saved plan. It is as secret as the plan.
 type Record struct {
 	// Lock is the lock file as the plan saw it. Terraform refuses any other.
 	Lock     []byte   `json:"lock"`
@@ -39,16 +39,16 @@ type Record struct {
 	NewSecrets bool `json:"newSecrets,omitempty"`
 	// SecretIDs says that an ID may repeat a secret that is not known before the apply.
 	SecretIDs bool `json:"secretIds,omitempty"`
-	// Repeats are the secrets in the unmarked outputs that the plan was given.
+	// Repeats has the secrets inside the plan's inputs that were not marked sensitive.
 	Repeats []string `json:"repeats,omitempty"`
-	// Inflow and SecretReader are for a second plan, whose target does not have them.
+	// Inflow and SecretReader describe the values from other roots, in case the apply has to plan again.
 	Inflow       *engine.Inflow `json:"inflow,omitempty"`
 	SecretReader bool           `json:"secretReader,omitempty"`
 	// HiddenIDs are the new objects whose ID may derive from a secret.
 	HiddenIDs []string `json:"hiddenIds,omitempty"`
-	// NoOutputs spares the process that reads outputs.
+	// NoOutputs says that the root has no outputs, so the apply need not read them.
 	NoOutputs bool `json:"noOutputs"`
-	// Download is the directory in which Terragrunt put the source together.
+	// Download is the directory into which Terragrunt copied the source.
 	Download string `json:"download,omitempty"`
 	// Tokens says that a provider takes a credential from a data source.
 	Tokens bool `json:"tokens,omitempty"`
@@ -69,6 +69,7 @@ type Files struct {
 	Record Record
 }
 
+// New returns the handover of a root. u may be nil.
 func New(tf *sandbox.Runner, providers *installer.Installer, b *backends.Backend, u *terragrunt.Unit) *Files {
 	return &Files{tf: tf, providers: providers, backend: b, unit: u}
 }
@@ -110,11 +111,11 @@ func protectedIn(before snapshot.Listing) func(name string) bool {
 	}
 }
 
-// Replans reports whether the saved plan cannot be applied: it was made with the wrong identity, or
-// against a stand-in for a missing workspace.
+// Replans reports whether the apply must plan again: the saved plan has a token of the plan's credentials, or
+// was made against an empty state in place of a missing workspace.
 func (h Record) Replans() bool { return h.Tokens || h.NewWorkspace != nil }
 
-// NoteGenerated notes the secrets that an apply generates. They cannot be masked while it runs.
+// NoteGenerated records whether the apply of a plan generates secrets, which cannot be masked while it runs.
 func (h *Record) NoteGenerated(plan digest.Value) {
 	for _, r := range tfjson.Items(plan.Get("resource_changes")) {
 		kind, _ := r.Get("type").Text()
@@ -128,7 +129,7 @@ func (h *Record) NoteGenerated(plan digest.Value) {
 	}
 }
 
-// CopyIn puts the saved plan where the run finds it, if it is the one planned.
+// CopyIn checks the saved plan's hash, and copies it to where the sandbox can read it.
 func (h *Files) CopyIn(p engine.Planned) error {
 	f, err := os.Open(p.File)
 	if err != nil {
@@ -160,7 +161,7 @@ func (h *Files) BeforePlan(ctx context.Context) (before listings, err error) {
 	if err != nil {
 		return before, fmt.Errorf("saving the modules of root %s: %w", h.tf.Target.Root.Name, err)
 	}
-	return before, h.providers.KeepLockFile()
+	return before, h.providers.SaveLockFile()
 }
 
 func (h *Files) listFiles() (files listings, err error) {
@@ -242,15 +243,15 @@ func (h *Files) restoreFiles(dir string, to *os.Root) error {
 	return snapshot.Copy(from, to, files.Names())
 }
 
-// InitAsPlanned gives a fresh checkout the plan's modules and providers. It starts no
-// process if this driver's cache has the providers.
+// InitAsPlanned gives a fresh checkout the plan's modules and providers. It runs init only if the cache lacks a
+// provider or the workspace is new.
 func (h *Files) InitAsPlanned(ctx context.Context, sink engine.Sink) error {
 	if err := h.providers.RestoreLockFile(); err != nil {
 		return err
 	}
 	text, err := h.tf.RunDir.ReadFile(handoverFile)
 	if err == nil {
-		err = errors.Join(json.Unmarshal(text, &h.Record), h.backend.Forget(), h.unit.UnderPlannedNames(h.Record.Download, func() error { return h.restoreFiles(initFiles, h.tf.Tree) }))
+		err = errors.Join(json.Unmarshal(text, &h.Record), h.backend.RemoveDataDir(), h.unit.UnderPlannedNames(h.Record.Download, func() error { return h.restoreFiles(initFiles, h.tf.Tree) }))
 	}
 	if err != nil {
 		return fmt.Errorf("restoring the modules of root %s: %w", h.tf.Target.Root.Name, err)
@@ -266,7 +267,7 @@ func (h *Files) InitAsPlanned(ctx context.Context, sink engine.Sink) error {
 	if cached, complete := h.providers.AllCached(); complete && h.Record.NewWorkspace == nil {
 		err = h.providers.Link(cached)
 	} else if err = h.tf.Tree.RemoveAll(filepath.Join(h.tf.Rel, layout.DataDir, "terraform.tfstate")); err == nil {
-		err = h.backend.RunInit(ctx, sink)
+		err = h.backend.Reinit(ctx, sink)
 	}
 	if err != nil {
 		return err
@@ -274,8 +275,8 @@ func (h *Files) InitAsPlanned(ctx context.Context, sink engine.Sink) error {
 	return h.providers.WriteLock(h.Record.Lock)
 }
 
-// BeforeApply recreates the files and paths that the plan had. What the plan wrote comes
-// after init, so that it has no say in what init installs.
+// BeforeApply recreates the files and paths that the plan had. It restores what the plan wrote after init, so
+// that those files cannot affect what init installs.
 func (h *Files) BeforeApply(ctx context.Context, sink engine.Sink) error {
 	if err := h.InitAsPlanned(ctx, sink); err != nil {
 		return err

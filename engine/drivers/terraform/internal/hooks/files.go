@@ -24,9 +24,9 @@ var (
 	pluginName  = regexp.MustCompile(`(^|/)terraform-provi(der|sioner)-[^/]*$`)
 )
 
-// configuration is what Terraform could load from the checkout at one moment.
+// configuration is a snapshot of the files that Terraform could load from the checkout.
 type configuration struct {
-	// files has hashes, because a sandbox that switches users changes the times of all files.
+	// files maps paths to hashes. Times would not do, because a sandbox that switches users changes them all.
 	files   map[string]string
 	links   map[string]string
 	modules map[string]tffiles.Module
@@ -58,13 +58,14 @@ func (h hookRunner) isVarFile(name string) bool {
 
 // hookFiles is the configuration that hooks changed.
 type hookFiles struct {
-	// files identifies each without its known secrets, which could be guessed from a hash.
+	// files maps paths to hashes. Known secrets are masked first, because they could be guessed from a hash.
 	files map[string]string
-	// values are all those of the var files.
+	// values has every value in the var files.
 	values []string
 }
 
-// writtenSince goes on after an error, to find every value to mask.
+// writtenSince returns the difference between two snapshots. It continues after an error, to find every value to
+// mask.
 func (h hookRunner) writtenSince(before, after configuration) (written hookFiles, failed error) {
 	written.files = map[string]string{}
 	for name := range before.files {

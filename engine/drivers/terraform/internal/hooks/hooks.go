@@ -22,8 +22,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Run runs the root's hooks and identifies the configuration that they wrote. If saved is
-// a plan to apply, that must be the configuration which it was made from.
+// Run runs the root's hooks, and returns a hash of the configuration that they wrote. If saved is a plan to
+// apply, it fails unless the plan had the same hash.
 func Run(ctx context.Context, tf *sandbox.Runner, saved engine.Planned, unit bool, sink engine.Sink) ([]plans.Download, error) {
 	h := hookRunner{tf}
 	root := tf.Target.Root
@@ -91,7 +91,7 @@ func (h hookRunner) runHookCommands(ctx context.Context, log *strings.Builder) e
 	return nil
 }
 
-// hookEnv has nothing that differs between a pull request's plan and the apply.
+// hookEnv returns the variables of a hook. None may differ between a pull request's plan and the apply.
 func (h hookRunner) hookEnv() []string {
 	return []string{"WORKSPACE=" + cmp.Or(h.tf.Target.Root.Workspace, "default"), "DIR=" + filepath.Join(h.tf.Top(), h.tf.Rel), "REPO_REL_DIR=" + h.tf.Rel}
 }

@@ -26,7 +26,7 @@ import (
 // and the real packages are linked in afterwards.
 const placeholderDir = "placeholders"
 
-// HoldCache keeps every cached package until done is called, which then enforces the size limit.
+// HoldCache stops packages from being evicted until done is called. done then enforces the cache's size limit.
 func (in *Installer) HoldCache() (done func()) {
 	cache := in.Cache
 	if cache.Dir == "" {
@@ -41,12 +41,13 @@ func (in *Installer) HoldCache() (done func()) {
 	}
 }
 
+// ProvidersDir returns where init installs providers, relative to the worktree.
 func (in *Installer) ProvidersDir() string {
 	return filepath.Join(in.tf.Rel, layout.DataDir, "providers")
 }
 
-// BorrowProviders fills the cache from its peers. It must run before the committed lock
-// file is replaced: a plan's selections include checksums from the plan's cache.
+// BorrowProviders copies missing packages from the repository's other caches. It must run before the committed
+// lock file is replaced, because only that file's checksums are trusted.
 func (in *Installer) BorrowProviders(ctx context.Context) error {
 	cache, peers := in.Cache, in.PeerCaches
 	if cache.Dir == "" || peers == "" {
@@ -70,8 +71,8 @@ func (in *Installer) BorrowProviders(ctx context.Context) error {
 	return nil
 }
 
-// FillCache downloads and verifies the providers that the cache lacks. It leaves the
-// backend out, because a backend's settings can run a program of the repository.
+// FillCache downloads and verifies the providers that the cache lacks. It runs init without the backend, whose
+// settings can run a program of the repository.
 func (in *Installer) FillCache(ctx context.Context, sink engine.Sink) error {
 	cache := in.Cache
 	if cache.Dir == "" || !in.MayDownload() {
@@ -102,11 +103,11 @@ func (in *Installer) FillCache(ctx context.Context, sink engine.Sink) error {
 	return nil
 }
 
-// Install runs an init. It returns the selected providers with their real checksums, and
-// the packages for which init was offered placeholders.
+// Install runs an init. It returns the selected providers with their real checksums, and the cached packages
+// that init saw as placeholders.
 func (in *Installer) Install(ctx context.Context, c sandbox.Call) (providers.Lock, providers.Packages, error) {
 	cached := in.Cache.Allowed(in.Pins)
-	if err := errors.Join(in.offer(cached), in.tf.Tree.RemoveAll(in.ProvidersDir()), in.WriteLock(in.Pins.Text(cached))); err != nil {
+	if err := errors.Join(in.writePlaceholders(cached), in.tf.Tree.RemoveAll(in.ProvidersDir()), in.WriteLock(in.Pins.Text(cached))); err != nil {
 		return nil, nil, fmt.Errorf("preparing the providers of root %s: %w", in.tf.Target.Root.Name, err)
 	}
 	if _, err := in.tf.Succeed(ctx, c); err != nil {
@@ -126,8 +127,8 @@ func (in *Installer) Install(ctx context.Context, c sandbox.Call) (providers.Loc
 	return got, cached, err
 }
 
-// offer writes the placeholders and the CLI configuration that names them.
-func (in *Installer) offer(cached providers.Packages) error {
+// writePlaceholders writes the placeholders and the CLI configuration that names them.
+func (in *Installer) writePlaceholders(cached providers.Packages) error {
 	err := in.tf.Private.RemoveAll(placeholderDir)
 	var mirror string
 	var pinned []string
@@ -186,6 +187,7 @@ func (in *Installer) MayDownload() bool {
 	return len(in.Pins) > 0 && !in.Cache.Allowed(in.Pins).Cover(in.Pins)
 }
 
+// InitArgs returns the arguments of a non-interactive init.
 func InitArgs(more ...string) []string {
 	return append([]string{"init", "-input=false", "-no-color"}, more...)
 }

@@ -71,6 +71,7 @@ func (in *Installer) AllCached() (_ providers.Packages, complete bool) {
 	return cached, cached.Cover(in.Pins)
 }
 
+// Downloads returns the selected providers and their versions.
 func (in *Installer) Downloads() (found []plans.Download) {
 	for _, address := range slices.Sorted(maps.Keys(in.Pins)) {
 		_, locked := in.Committed[address]

@@ -40,8 +40,8 @@ func (in *Installer) WriteLock(text []byte) error {
 	return safefile.Replace(in.tf.Tree, name, text)
 }
 
-// KeepLockFile saves the plan's provider selections with their checksums.
-func (in *Installer) KeepLockFile() error {
+// SaveLockFile saves the plan's provider selections with their checksums.
+func (in *Installer) SaveLockFile() error {
 	if err := in.tf.RunDir.WriteFile(layout.LocksFile, in.Pins.Text(nil), 0o600); err != nil {
 		return fmt.Errorf("saving the lock file of root %s: %w", in.tf.Target.Root.Name, err)
 	}

@@ -62,8 +62,8 @@ func (in *Installer) PlanProxies(ctx context.Context, readState func() (digest.V
 	return found, types
 }
 
-// possibleTypes returns the types in the state, and every word of the configuration. Too many
-// types only cost time, and words need no knowledge of the blocks that can name one.
+// possibleTypes returns the resource types in the state, and every word of the configuration. A surplus word
+// only costs time, and no block that can name a type is missed.
 func (in *Installer) possibleTypes(readState func() (digest.Value, error)) (map[string]bool, error) {
 	modules, err := in.tf.Modules().List()
 	if err != nil {
@@ -89,8 +89,8 @@ func (in *Installer) possibleTypes(readState func() (digest.Value, error)) (map[
 	return words, err
 }
 
-// SavedProxies returns proxies for a saved plan. Only the names come from the plan: the schemas
-// are from this driver's cache.
+// SavedProxies returns the proxies for a saved plan. It trusts the plan only for the names of types, and takes
+// their schemas from the cache.
 func (in *Installer) SavedProxies(ctx context.Context, types UsedTypes, sink engine.Sink) sandbox.Proxies {
 	pins, used := providers.Lock{}, map[string]bool{}
 	for address, names := range types {

@@ -98,8 +98,8 @@ func (in *Installer) askForSchema(ctx context.Context, p proxy.Proxy) (proxy.Sch
 	return proxy.Decode(res.Stdout)
 }
 
-// SchemasFor returns the providers' schemas if a plan's evidence needs them. Proxies list only the types in use.
-// A failure does not fail the plan, because without schemas more is compared.
+// SchemasFor returns the providers' schemas if they are needed to compare a plan with the approved one. It only
+// logs a failure, because without schemas the comparison is stricter.
 func (in *Installer) SchemasFor(ctx context.Context, plan digest.Value, through sandbox.Proxies, sink engine.Sink) digest.Value {
 	if !plans.NeedsSchemas(plan) {
 		return digest.Value{}
@@ -111,6 +111,7 @@ func (in *Installer) SchemasFor(ctx context.Context, plan digest.Value, through 
 	return schemas
 }
 
+// ReadSchemas returns the output of terraform providers schema.
 func (in *Installer) ReadSchemas(ctx context.Context, through sandbox.Proxies) (digest.Value, error) {
-	return in.tf.Document(ctx, sandbox.Call{Args: []string{"providers", "schema", "-json"}, Exact: true, Proxies: through})
+	return in.tf.Document(ctx, sandbox.Call{Args: []string{"providers", "schema", "-json"}, Unmasked: true, Proxies: through})
 }

@@ -3,17 +3,17 @@ package layout
 
 import "regexp"
 
-// DataDir is where the tool keeps a working directory's own state.
+// DataDir is where Terraform keeps a working directory's backend settings, modules and providers.
 const DataDir = ".terraform"
 
+// LockFileName is the dependency lock file.
 const LockFileName = ".terraform.lock.hcl"
 
-// ErroredFile is where the tool writes a state that the backend did not take, in the
-// directory that it runs in. What the apply made is then known to that file alone, and
-// goes with the checkout unless it is taken out of it.
+// ErroredFile is where Terraform writes a state that the backend rejected. It is then the only record of what
+// the apply created, and would be lost with the checkout.
 const ErroredFile = "errored.tfstate"
 
-// ComposeDir is where generated roots are, in the project's directory.
+// ComposeDir holds the generated roots of groups, in the project's directory.
 const ComposeDir = ".chant-compose"
 
 // The files of a run directory.
@@ -23,11 +23,11 @@ const (
 	ApplyDir  = "apply"
 )
 
-// SavedPlan is the plan's name in a scratch directory.
+// SavedPlan is the plan's name in a command's scratch directory.
 const SavedPlan = "saved.tfplan"
 
 // LoadedFile matches the names that Terraform loads from a module's directory.
 var LoadedFile = regexp.MustCompile(`\.(tf|tofu|tfvars)(\.json)?$|^terraform-provi(der|sioner)-|^\.terraform\.lock\.hcl$`)
 
-// HooksField also names the hooks' configuration among a plan's downloads.
+// HooksField is the setting that declares hooks. It is also the name of their output among a plan's downloads.
 const HooksField = "hooks.beforeInit"

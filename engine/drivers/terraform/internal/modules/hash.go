@@ -68,6 +68,7 @@ func hashFile(tree *os.Root, name string, e fs.DirEntry) (string, error) {
 	return HashContent(tree, name)
 }
 
+// HashContent returns the SHA-256 of a regular file, in hex.
 func HashContent(tree *os.Root, name string) (string, error) {
 	f, err := safefile.OpenRegular(tree, name)
 	if err != nil {

@@ -28,8 +28,7 @@ type Installed struct {
 	RootName string
 }
 
-// List are the directories of an initialised member's own configuration and of
-// all modules it calls, in the worktree.
+// List returns the directories of the root and of every module that it calls.
 func (im Installed) List() ([]composed.Module, error) {
 	modules := []composed.Module{{Path: filepath.ToSlash(im.Rel), Root: true}}
 	data, found, err := safefile.ReadSmall(im.Tree, filepath.Join(im.Rel, layout.DataDir, "modules", "modules.json"))
@@ -63,6 +62,7 @@ func (im Installed) Dirs() map[string]string {
 	return dirs
 }
 
+// Load reads the configuration files in a directory.
 func (im Installed) Load(dir string) (tffiles.Module, error) {
 	files, err := tffiles.Load(im.Tree.FS(), dir, im.Planner)
 	if err != nil { // a link may lead to the shared part of the checkout
@@ -71,7 +71,7 @@ func (im Installed) Load(dir string) (tffiles.Module, error) {
 	return files, nil
 }
 
-// ByKey skips what it cannot read, which the plan reports.
+// ByKey reads each module, by its key in init's manifest. It skips an unreadable one, which the plan reports.
 func (im Installed) ByKey() rootconfig.Modules {
 	modules, byDir := rootconfig.Modules{}, rootconfig.Modules{}
 	for key, dir := range im.Dirs() {

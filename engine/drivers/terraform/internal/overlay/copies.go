@@ -2,5 +2,5 @@ package overlay
 
 import "strings"
 
-// WithoutCopies names a block in place of its copy.
+// WithoutCopies replaces the name of a block's copy with that of the block, for a message to the user.
 func WithoutCopies(text string) string { return strings.ReplaceAll(text, Suffix, "") }

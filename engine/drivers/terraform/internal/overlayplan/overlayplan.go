@@ -45,7 +45,8 @@ type overlaidBlock struct {
 	only bool
 }
 
-func (op Planner) PlanOverlaid(ctx context.Context, sink engine.Sink) (planner.Plan, error) {
+// Run redirects the root's remote states to the overlays, plans, and checks that each read the right one.
+func (op Planner) Run(ctx context.Context, sink engine.Sink) (planner.Plan, error) {
 	blocks, err := op.overlaidBlocks()
 	if err != nil {
 		return planner.Plan{}, err
@@ -74,10 +75,10 @@ func (op Planner) PlanOverlaid(ctx context.Context, sink engine.Sink) (planner.P
 	if err != nil {
 		return made, err
 	}
-	return made, op.checkOverlays(blocks, made.Json)
+	return made, op.checkOverlays(blocks, made.JSON)
 }
 
-// WithoutOverlays returns a plan that was made with overlays without its file.
+// WithoutOverlays removes the file from a plan that was made with overlays, so that it cannot be applied.
 func WithoutOverlays(p engine.Planned) engine.Planned {
 	p.File = ""
 	p.Hash = ""
@@ -138,7 +139,7 @@ func callOf(key string) string {
 	return "module." + strings.ReplaceAll(key, ".", ".module.") + "."
 }
 
-// readsReal is false for a block whose state may not exist yet.
+// readsReal reports whether a block also reads its real state. It does not if that state may not exist yet.
 func (op Planner) readsReal(b overlaidBlock) bool {
 	return !b.only || !op.TF.Target.Overlays[b.overlays[0]].Empty
 }
@@ -167,7 +168,7 @@ func (op Planner) writeTable(block int, reads []overlay.Entry, other overlay.Ent
 	return nil
 }
 
-// entry returns the outputs of some overlays together.
+// entry returns an entry with the merged outputs of some overlays.
 func (op Planner) entry(overlays ...int) overlay.Entry {
 	e := overlay.Entry{Source: digest.NullValue(), Outputs: map[string]engine.Output{}}
 	name := []string{"overlay"}
@@ -186,8 +187,8 @@ func (op Planner) otherEntry(b overlaidBlock) overlay.Entry {
 	return op.entry()
 }
 
-// probe returns a plan that shows which state each instance reads. Every instance gets all the new
-// outputs meanwhile. The plan may fail after it has read the states.
+// probe makes a preliminary plan, to learn which state each instance of a block reads. Every instance gets all
+// the new outputs for it. It does not matter if the plan fails after those reads.
 func (op Planner) probe(ctx context.Context, blocks []overlaidBlock) (digest.Value, error) {
 	for i, b := range blocks {
 		if err := op.writeTable(i, nil, op.entry(b.overlays...)); err != nil {
@@ -199,7 +200,7 @@ func (op Planner) probe(ctx context.Context, blocks []overlaidBlock) (digest.Val
 		return digest.Value{}, err
 	}
 	out := filepath.Join(op.TF.Scratch, "probe.tfplan")
-	if _, err := op.TF.Run(ctx, sandbox.Call{Args: append(args, "-refresh=false", "-out="+out), Exact: true, Env: op.Planner.ReaderSettings()}); err != nil {
+	if _, err := op.TF.Run(ctx, sandbox.Call{Args: append(args, "-refresh=false", "-out="+out), Unmasked: true, Env: op.Planner.ReadOnlyEnv()}); err != nil {
 		return digest.Value{}, err
 	}
 	return op.TF.LearnSecrets(ctx, out), nil

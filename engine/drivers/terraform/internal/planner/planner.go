@@ -41,22 +41,23 @@ type Planner struct {
 type Plan struct {
 	File, Hash string
 	NoChanges  bool // exit code 0 under -detailed-exitcode
-	Json       digest.Value
-	Schemas    digest.Value     // see schemasFor
-	Secrets    []secrets.Secret // of the plan, and of the remote states that it reads
-	failure    string           // unmasked errors of a plan through proxies
-	Through    sandbox.Proxies
+	JSON       digest.Value
+	// Schemas is absent unless the plan's evidence needs it.
+	Schemas digest.Value
+	Secrets []secrets.Secret // of the plan, and of the remote states that it reads
+	failure string           // unmasked errors of a plan through proxies
+	Proxies sandbox.Proxies
 	// ReadAt is when the refresh began that the plan relies on, and drift is what that found. Both need Target.Reuse.
 	ReadAt      time.Time
 	Drift       string
 	Unrefreshed bool
 }
 
-// PlanFully is plan with a refresh. A proxy that lacks a type makes the plan fail, so only a failure
-// without proxies is reported.
+// PlanFully plans with a refresh, and saves the plan under a name in the run directory. If it fails with
+// proxies, which may lack a resource type, it plans again without them.
 func (p *Planner) PlanFully(ctx context.Context, through sandbox.Proxies, name string, sink engine.Sink) (Plan, error) {
 	warnings := p.TF.Warnings
-	made, err := p.PlanThrough(ctx, through, name, sink)
+	made, err := p.PlanOnce(ctx, through, name, sink)
 	if err == nil || len(through) == 0 || ctx.Err() != nil {
 		return made, err
 	}
@@ -66,19 +67,20 @@ func (p *Planner) PlanFully(ctx context.Context, through sandbox.Proxies, name s
 		return Plan{}, fmt.Errorf("preparing root %s: %w", p.TF.Target.Root.Name, err)
 	}
 	cause := cmp.Or(made.failure, err.Error())
-	if made, err = p.PlanThrough(ctx, nil, name, sink); err == nil { // so its secrets are known
+	if made, err = p.PlanOnce(ctx, nil, name, sink); err == nil { // so its secrets are known
 		p.TF.Secrets.Log(sink, "chant: the plan with the schema cache had failed:\n"+cause)
 	}
 	return made, err
 }
 
-// ReaderSettings keeps Azure's provider from registering resource providers in a plan, which a reader may not do.
-// The provider refuses this setting beside the older one, so any choice of the operator or of the root stays.
-func (p *Planner) ReaderSettings() []string {
+// ReadOnlyEnv returns the variable that stops Azure's provider from registering resource providers, which
+// read-only credentials may not do. It returns none if the operator or the root has set that or its older form,
+// because the provider refuses both together.
+func (p *Planner) ReadOnlyEnv() []string {
 	const name = "ARM_RESOURCE_PROVIDER_REGISTRATIONS"
-	_, azure := p.TF.Env.LookupEnv("ARM_CLIENT_ID")
-	_, chosen := p.TF.Env.LookupEnv(name)
-	_, older := p.TF.Env.LookupEnv("ARM_SKIP_PROVIDER_REGISTRATION")
+	_, azure := p.TF.Env.Lookup("ARM_CLIENT_ID")
+	_, chosen := p.TF.Env.Lookup(name)
+	_, older := p.TF.Env.Lookup("ARM_SKIP_PROVIDER_REGISTRATION")
 	if !azure || chosen || older || !p.TF.Target.OtherIdentity {
 		return nil
 	}
@@ -90,8 +92,9 @@ func (p *Planner) ReaderSettings() []string {
 	return []string{name + "=none"}
 }
 
-// planParallelism makes Terraform refuse a remote run before it uploads anything, by never passing the default
-// to such a backend. A remote run would be outside the sandbox, with the workspace's credentials.
+// planParallelism returns the -parallelism flag. For HCP Terraform it never passes the default, so that
+// Terraform refuses a remote run before it uploads anything. Such a run would be outside the sandbox, with the
+// workspace's credentials.
 func (p *Planner) planParallelism() []string {
 	limit := p.TF.Target.Root.Parallelism
 	switch {
@@ -104,20 +107,20 @@ func (p *Planner) planParallelism() []string {
 	return ParallelismFlag(limit)
 }
 
-// PlanThrough takes no state lock, so read-only credentials are enough. Diagnostics are logged at
+// PlanOnce runs one plan. It takes no state lock, so read-only credentials are enough. It logs diagnostics at
 // the end, when the plan's secrets are known.
-func (p *Planner) PlanThrough(ctx context.Context, through sandbox.Proxies, name string, sink engine.Sink, flags ...string) (made Plan, err error) {
+func (p *Planner) PlanOnce(ctx context.Context, through sandbox.Proxies, name string, sink engine.Sink, flags ...string) (made Plan, err error) {
 	args, err := p.PlanArgs()
 	if err != nil {
 		return Plan{}, err
 	}
 	out := filepath.Join(p.TF.Scratch, layout.SavedPlan)
-	c := sandbox.Call{Args: slices.Concat(args, flags, []string{"-out=" + out}), Exact: true, Sink: p.planProgress(sink), Proxies: through, Env: p.ReaderSettings()}
+	c := sandbox.Call{Args: slices.Concat(args, flags, []string{"-out=" + out}), Unmasked: true, Sink: p.planProgress(sink), Proxies: through, Env: p.ReadOnlyEnv()}
 	res, err := p.TF.Run(ctx, c)
 	if err != nil {
 		return Plan{}, err
 	}
-	if p.TF.Live() {
+	if p.TF.IsStateless() {
 		res.Stdout = nil // the text plan, which is redacted elsewhere
 	}
 	log, errs := p.TF.ReadMessages(res.Stdout)
@@ -138,26 +141,27 @@ func (p *Planner) PlanThrough(ctx context.Context, through sandbox.Proxies, name
 		res.Stderr = append(res.Stderr, errs...)
 		return Plan{}, p.TF.Failure(c, res)
 	}
-	made = Plan{File: filepath.Join(p.TF.Target.RunDir, name), NoChanges: res.ExitCode == 0, Through: through}
+	made = Plan{File: filepath.Join(p.TF.Target.RunDir, name), NoChanges: res.ExitCode == 0, Proxies: through}
 	if made.Hash, err = safefile.Take(p.TF.Private, layout.SavedPlan, p.TF.RunDir, name); err != nil {
 		return Plan{}, fmt.Errorf("saving the plan of root %s: %w", p.TF.Target.Root.Name, err)
 	}
 	if p.TF.Target.Made != nil {
 		p.TF.Target.Made()
 	}
-	made.Json, err = p.TF.Document(ctx, sandbox.Call{Args: []string{"show", "-json", made.File}, Reads: []string{made.File}, Json: true, Proxies: through})
-	made.Secrets = secrets.InPlan(made.Json)
-	if !made.NoChanges || review.HasRemoteKey(made.Json) {
-		made.Secrets = slices.Concat(made.Secrets, p.Remotes.RemoteSecrets(ctx, made.Json), p.Remotes.PastSecrets(ctx, tfjson.StateBefore(made.File)))
+	made.JSON, err = p.TF.Document(ctx, sandbox.Call{Args: []string{"show", "-json", made.File}, Reads: []string{made.File}, JSON: true, Proxies: through})
+	made.Secrets = secrets.InPlan(made.JSON)
+	if !made.NoChanges || review.HasRemoteKey(made.JSON) {
+		made.Secrets = slices.Concat(made.Secrets, p.Remotes.RemoteSecrets(ctx, made.JSON), p.Remotes.PastSecrets(ctx, tfjson.StateBefore(made.File)))
 	}
-	p.TF.Secrets.Add(secrets.Texts(secrets.WithFormer(made.Json, made.Secrets, p.TF.Target)))
-	made.Schemas = p.Providers.SchemasFor(ctx, made.Json, through, sink)
+	p.TF.Secrets.Add(secrets.Texts(secrets.WithFormer(made.JSON, made.Secrets, p.TF.Target)))
+	made.Schemas = p.Providers.SchemasFor(ctx, made.JSON, through, sink)
 	return made, err
 }
 
+// PlanArgs returns the arguments of the root's plan, without -out.
 func (p *Planner) PlanArgs() ([]string, error) {
 	args := []string{"plan", "-input=false", "-no-color", "-json", "-lock=false", "-detailed-exitcode"}
-	if p.TF.Live() {
+	if p.TF.IsStateless() {
 		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "-json" }) // which it refuses
 	}
 	if p.TF.Target.Destroy {
@@ -167,7 +171,7 @@ func (p *Planner) PlanArgs() ([]string, error) {
 		args = append(args, "-replace="+address)
 	}
 	args = append(args, p.planParallelism()...)
-	vars, err := p.TF.Variables()
+	vars, err := p.TF.VariableFlags()
 	return append(args, vars...), err
 }
 
@@ -191,15 +195,16 @@ func (p *Planner) planProgress(sink engine.Sink) engine.Sink {
 func (p *Planner) learnPlanFailure(ctx context.Context, file string) {
 	if _, err := p.TF.Private.Lstat(layout.SavedPlan); err == nil {
 		p.TF.Secrets.Add(secrets.Texts(p.Remotes.RemoteSecrets(ctx, p.TF.LearnSecrets(ctx, file))))
-	} else if !p.TF.Live() {
+	} else if !p.TF.IsStateless() {
 		state, _ := p.Backend.Pull(ctx) // the plan's own error is the one to report
 		p.TF.Secrets.Add(secrets.Texts(secrets.InState(state)))
 	}
 }
 
-// defaultParallelism is Terraform's, and the only one that a remote run of HCP Terraform accepts.
+// defaultParallelism is Terraform's default, and the only value that a remote run of HCP Terraform accepts.
 const defaultParallelism = 10
 
+// ParallelismFlag returns the flag for a limit, or none for 0.
 func ParallelismFlag(limit int) []string {
 	if limit == 0 {
 		return nil

@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
+// RunConftest runs conftest through a shell, and returns its findings.
 func RunConftest(c project.Check, run func(script string, args ...string) (exec.Result, error)) ([]plans.Finding, error) {
 	const script = `exec conftest test "$PLAN_JSON" "$@" --no-color --output json`
 	if c.Conftest.Problem != "" {

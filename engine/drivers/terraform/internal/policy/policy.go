@@ -34,7 +34,7 @@ func (ch Checker) checkText(text string) string {
 	return strings.ToValidUTF8(strings.TrimSpace(ch.Secrets.Mask(text)), "")
 }
 
-// runCheck uses a new directory, because the root's code could write to the plan's.
+// runCheck runs one policy. It uses a new directory, because the root's code could write to the plan's.
 func (ch Checker) runCheck(ctx context.Context, c engine.Check, plan []byte) ([]plans.Finding, error) {
 	if c.Err != nil {
 		return nil, c.Err
@@ -75,7 +75,7 @@ func (ch Checker) checkProcess(ctx context.Context, c engine.Check, file string,
 	env := sandbox.NewEnvironment(cfg, ch.Target, private, pairs)
 	defer env.Files.Remove()
 	if cfg.PolicyNetwork {
-		if err := env.AddEnv(exec.NetworkEnv(cfg.Env)); err != nil {
+		if err := env.Add(exec.NetworkEnv(cfg.Env)); err != nil {
 			return res, err
 		}
 	}

@@ -58,7 +58,8 @@ func (p Package) matches(pin Pin) bool {
 
 func key(text string) string { return fmt.Sprintf("%.12x", sha256.Sum256([]byte(text))) }
 
-// records are separate for each mirror, since a mirror is the only permitted source.
+// records returns the directory of the records. Each mirror has its own, because a mirror is the only permitted
+// source.
 func (c Cache) records() string { return filepath.Join(c.Dir, "records", key(c.Mirror+" "+platform)) }
 
 func (c Cache) record(p Package) string {

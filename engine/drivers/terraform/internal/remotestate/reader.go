@@ -24,11 +24,13 @@ type Reader struct {
 	states map[string]digest.Value
 }
 
+// NewReader returns a reader that runs commands with a root's credentials.
 func NewReader(tf *sandbox.Runner) *Reader {
 	return &Reader{tf: tf, states: map[string]digest.Value{}}
 }
 
-// RemoteSecrets returns the secrets in the outputs that a plan has read through terraform_remote_state.
+// RemoteSecrets returns the secrets in the outputs that a plan has read through terraform_remote_state. The data
+// source drops their sensitive marks, so it reads the states themselves.
 func (rr *Reader) RemoteSecrets(ctx context.Context, plan digest.Value) (found []secrets.Secret) {
 	bySource := map[string][]string{}
 	for _, r := range secrets.Resources(plan.Get("prior_state").Get("values").Get("root_module")) {
@@ -54,7 +56,7 @@ func sourceOf(read digest.Value) string {
 	return digest.ArrayOf(read.Get("backend"), read.Get("config"), read.Get("workspace")).String()
 }
 
-// remoteState returns an absent value if the state cannot be read.
+// remoteState returns the state behind a data source, or an absent value if it cannot be read.
 func (rr *Reader) remoteState(ctx context.Context, read digest.Value) digest.Value {
 	source := sourceOf(read)
 	if _, pulled := rr.states[source]; !pulled {
@@ -63,8 +65,8 @@ func (rr *Reader) remoteState(ctx context.Context, read digest.Value) digest.Val
 	return rr.states[source]
 }
 
-// IsPlainOutput reports whether a remote state shows that an output is no secret. If its root reads other states,
-// one may have lost its mark on the way.
+// IsPlainOutput reports whether a remote state proves that an output is not secret. It does not if that state
+// reads others, because the output may repeat one of their secrets.
 func (rr *Reader) IsPlainOutput(ctx context.Context, read digest.Value, output string) bool {
 	state := rr.remoteState(ctx, read)
 	readsOthers := slices.ContainsFunc(tfjson.Items(state.Get("resources")), func(r digest.Value) bool { return tfjson.TextAt(r, "type") == "terraform_remote_state" })
@@ -90,7 +92,7 @@ func (rr *Reader) pullRemote(ctx context.Context, read digest.Value) (digest.Val
 		return digest.Value{}, err
 	}
 	at := filepath.Join(rr.tf.Scratch, dir)
-	c := sandbox.Call{Exact: true, Env: []string{"TF_WORKSPACE=" + cmp.Or(workspace, "default")}}
+	c := sandbox.Call{Unmasked: true, Env: []string{"TF_WORKSPACE=" + cmp.Or(workspace, "default")}}
 	// init fails once it has set up the backend, because it may not install the state's providers.
 	c.Args = []string{"-chdir=" + at, "init", "-input=false", "-no-color", "-lock=false", "-plugin-dir=" + at}
 	if _, err := rr.tf.Run(ctx, c); err != nil {

@@ -28,8 +28,8 @@ type Read struct {
 // Dynamic returns an attribute that the state stores together with its type.
 func (r Read) Dynamic(name string) digest.Value { return r.Attributes.Get(name).Get("value") }
 
-// PlannedReads uses the state inside the saved plan, because the plan's JSON is not stored
-// and has its credentials masked.
+// PlannedReads returns the remote states that a saved plan has read. It uses the state inside the plan file,
+// because the plan's JSON is not stored and has its credentials masked.
 func PlannedReads(file, prefix string) ([]Read, error) {
 	plan, err := zip.OpenReader(file)
 	if errors.Is(err, zip.ErrFormat) { // encrypted
@@ -99,7 +99,7 @@ func (rr *Reader) ReadAgain(ctx context.Context, reads []Read) (map[string]diges
 	var res exec.Result
 	var err error
 	for _, args := range [][]string{{"apply", "-auto-approve", "-input=false", "-no-color"}, {"state", "pull"}} {
-		if res, err = rr.tf.Run(ctx, sandbox.Call{Args: append([]string{"-chdir=" + rr.tf.Scratch}, args...), NoWorkspace: true, Exact: true}); err != nil {
+		if res, err = rr.tf.Run(ctx, sandbox.Call{Args: append([]string{"-chdir=" + rr.tf.Scratch}, args...), NoWorkspace: true, Unmasked: true}); err != nil {
 			return nil, err
 		}
 		if res.ExitCode != 0 {

@@ -14,10 +14,11 @@ import (
 
 // A root's files say which of the project's outputs are secret. For any other, only the states can tell.
 
-// A pastRead is an instance of terraform_remote_state as a state file has it, with the outputs of that time.
+// pastRead is an instance of terraform_remote_state in a state file. It has the outputs as they were at the last
+// apply.
 type pastRead struct {
 	block string
-	// values has the form that a plan gives them.
+	// values has the same form as in a plan.
 	values digest.Value
 }
 
@@ -42,8 +43,8 @@ func isMarked(state digest.Value, output string) bool {
 	return tfjson.AnyTrue(state.Get("outputs").Get(output).Get("sensitive"))
 }
 
-// PastSecrets returns what a root last got from the outputs that are sensitive. Its resources may still have these
-// values after a rotation, or after the read was removed.
+// PastSecrets returns the sensitive outputs that a root read at its last apply. Its resources may still have
+// these values after a rotation, or after the data source was removed.
 func (rr *Reader) PastSecrets(ctx context.Context, own digest.Value) (found []secrets.Secret) {
 	for _, read := range pastReads(own) {
 		outputs := read.values.Get("outputs")
@@ -63,8 +64,8 @@ func (rr *Reader) PastSecrets(ctx context.Context, own digest.Value) (found []se
 // maxHops bounds the states through which a value is followed. Beyond that, it counts as secret.
 const maxHops = 8
 
-// isSecretOutput reports whether an output that was read is sensitive, or passes on one that is. So is each output
-// of a state that cannot be read.
+// isSecretOutput reports whether an output is sensitive, or repeats one that is. If its state cannot be read, it
+// counts as secret.
 func (rr *Reader) isSecretOutput(ctx context.Context, read digest.Value, output string, hops int) bool {
 	state := rr.remoteState(ctx, read)
 	if state.IsAbsent() || isMarked(state, output) || hops == maxHops {
@@ -87,8 +88,8 @@ func (rr *Reader) passesOnSecret(ctx context.Context, state, value digest.Value,
 	return false
 }
 
-// WithStateSecrets completes the secrecy of a root's remote outputs from their states. reads says that the root
-// uses one of the secrets that it has found, or may have done so in a block that is gone.
+// WithStateSecrets adds to f the secrecy of the remote outputs that only their states can tell. reads reports
+// that the root uses such a secret, or may have in a block that was removed. own is the root's state.
 func (rr *Reader) WithStateSecrets(ctx context.Context, f review.Inflow, own digest.Value) (_ review.Inflow, reads bool) {
 	found := map[origins.Input]bool{}
 	project := f
@@ -121,7 +122,8 @@ func (rr *Reader) WithStateSecrets(ctx context.Context, f review.Inflow, own dig
 	return f, f.Config() == nil || f.Config().Derived(func(in origins.Input) bool { return found[in] }).Any()
 }
 
-// isSecretIn does not read the state of one of the project's roots for what its files say.
+// isSecretIn reports whether a state shows an output to be secret. It reads no state if the project's
+// configuration already decides that.
 func (rr *Reader) isSecretIn(ctx context.Context, project review.Inflow, block string, read digest.Value, output string) bool {
 	secrecy, known := project.SecrecyOf(block, output)
 	value := read.Get("outputs").Get(output)

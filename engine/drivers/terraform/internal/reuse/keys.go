@@ -24,7 +24,7 @@ func hashOf(texts ...string) string {
 	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", texts)))
 }
 
-// refreshKey is equal for the plans that would read the same objects with the same providers.
+// refreshKey returns a key that is equal for plans which would read the same objects with the same providers.
 func (r *Reuser) refreshKey(providers rootconfig.Providers) string {
 	unused := func(pair string) bool {
 		key, _, _ := strings.Cut(pair, "=")
@@ -68,7 +68,8 @@ func (r *Reuser) isFromUnit(pair string) bool {
 	return r.unit != nil && !slices.Contains(r.unit.Env, pair)
 }
 
-// unitMayConfigure reports whether Terragrunt's files can configure a provider in a way that only they show.
+// unitMayConfigure reports whether Terragrunt's files may configure a provider in a way that the root's own
+// files do not show.
 func (r *Reuser) unitMayConfigure() bool {
 	return r.isDynamicUnit() || slices.ContainsFunc(r.TF.Env.Pairs, func(pair string) bool { return r.isFromUnit(pair) && isTemporary(pair) })
 }
@@ -91,7 +92,8 @@ func (r *Reuser) valuesOf(variables []string) (values []string) {
 	return values
 }
 
-// planKey is equal for plans that differ only in what they read from the cloud and from remote states.
+// planKey returns a key that is equal for plans which differ only in what they read from the cloud and from
+// remote states.
 func (r *Reuser) planKey(p engine.Planned, modules rootconfig.Modules, downloads []plans.Download) string {
 	t := r.TF.Target
 	root := t.Root

@@ -19,7 +19,7 @@ import (
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// storedPlan is the masked result of a plan. It has no plan file, and no identity of an object.
+// storedPlan is the masked result of a plan. It has no plan file and no object IDs.
 type storedPlan struct {
 	ReadAt time.Time `json:"readAt"`
 	// Drift is what its refresh found. A later refresh that finds something else outdates the plan.
@@ -70,7 +70,7 @@ func (r *Reuser) ReusePlan(ctx context.Context, key string, p engine.Planned, si
 		return p, false
 	}
 	doc, err := changeset.Parse(stored.Document)
-	if err != nil || len(doc.Members) != 1 || !r.statesAreAs(ctx, key, stored.Reads) {
+	if err != nil || len(doc.Members) != 1 || !r.remoteStatesUnchanged(ctx, key, stored.Reads) {
 		return p, false
 	}
 	r.TF.Secrets.Log(sink, "chant: reusing the plan that read the cloud at "+clock(stored.ReadAt)+", because its inputs and its state are the same")
@@ -80,7 +80,8 @@ func (r *Reuser) ReusePlan(ctx context.Context, key string, p engine.Planned, si
 	return p, true
 }
 
-// TextKey includes the digest, because a later plan with the same key may have found drift.
+// TextKey returns the key of a plan's text. It includes the digest, because a later plan with the same key may
+// have found drift.
 func TextKey(key string, p engine.Planned) string {
 	if key == "" {
 		return ""
@@ -102,8 +103,8 @@ func (s storedPlan) complete(p engine.Planned, doc *changeset.Document) engine.P
 	}
 }
 
-// statesAreAs reads the remote states of a stored plan again, and reports whether their outputs are the same.
-func (r *Reuser) statesAreAs(ctx context.Context, key string, stored []storedRead) bool {
+// remoteStatesUnchanged reads the remote states of a stored plan again, and reports whether their outputs are the same.
+func (r *Reuser) remoteStatesUnchanged(ctx context.Context, key string, stored []storedRead) bool {
 	if len(stored) == 0 {
 		return true
 	}
@@ -120,9 +121,9 @@ func (r *Reuser) statesAreAs(ctx context.Context, key string, stored []storedRea
 	return true
 }
 
-// StorePlan offers a plan's result to later plans with its key.
+// StorePlan stores a plan's result for later plans with the same key, unless it cannot be repeated.
 func (r *Reuser) StorePlan(ctx context.Context, key string, p engine.Planned, made planner.Plan) {
-	if key == "" || HasOutsideInput(made.Json, p.Code) {
+	if key == "" || HasOutsideInput(made.JSON, p.Code) {
 		return
 	}
 	reads, storable := r.storableReads(key, made)
@@ -139,7 +140,7 @@ func (r *Reuser) StorePlan(ctx context.Context, key string, p engine.Planned, ma
 		stored.Outputs[name] = storedOutput{o.Value, o.Type}
 	}
 	if text, err := json.Marshal(stored); err == nil {
-		r.Cache.Put(ctx, key, text, made.ReadAt.Add(readLife))
+		r.Cache.Put(ctx, key, text, made.ReadAt.Add(maxAge))
 	}
 }
 
@@ -152,7 +153,7 @@ func HasOutsideInput(plan digest.Value, code plans.RunsCode) bool {
 // storableReads returns the remote states that a plan has read, unless an argument of one may be secret.
 func (r *Reuser) storableReads(key string, made planner.Plan) (stored []storedRead, storable bool) {
 	isRemote := func(r digest.Value) bool { return tfjson.TextAt(r, "type") == "terraform_remote_state" }
-	if !slices.ContainsFunc(secrets.Resources(made.Json.Get("prior_state").Get("values").Get("root_module")), isRemote) {
+	if !slices.ContainsFunc(secrets.Resources(made.JSON.Get("prior_state").Get("values").Get("root_module")), isRemote) {
 		return nil, true
 	}
 	reads, err := remotestate.PlannedReads(made.File, "")

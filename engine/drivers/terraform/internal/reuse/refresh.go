@@ -25,14 +25,14 @@ import (
 )
 
 const (
-	// readLife is how long a read of the cloud serves other plans.
-	readLife = 30 * time.Minute
+	// maxAge is how long other plans may rely on a refresh.
+	maxAge = 30 * time.Minute
 	// refreshPatience is how long a plan waits for the refresh of another, which may hang.
 	refreshPatience = 10 * time.Minute
 	refreshPoll     = 200 * time.Millisecond
 )
 
-// Reuser shares the refresh of one state.
+// Reuser shares the refresh and the result of one root's plan with other plans. A nil Reuser shares nothing.
 type Reuser struct {
 	*engine.Reuse
 	TF      *sandbox.Runner
@@ -53,13 +53,15 @@ type storedRefresh struct {
 	Outputs string `json:"outputs"`
 }
 
-// mayReuse reports whether a read of some time can replace the plan's own. A plan that can be applied makes its own.
+// mayReuse reports whether a refresh from that time is recent enough. A plan that can be applied always makes
+// its own.
 func (r *Reuser) mayReuse(readAt time.Time) bool {
 	accepted := r.Accepts == engine.RecentReads || r.Accepts == engine.OwnReads && readAt.After(r.Started)
-	return accepted && r.TF.Target.PlanOnly && r.Now().Sub(readAt) < readLife
+	return accepted && r.TF.Target.PlanOnly && r.Now().Sub(readAt) < maxAge
 }
 
-// earlier returns a time for the note, which is zero for a read of this job.
+// earlier returns the time of a refresh to show in the pull request's note. It is zero if this job made the
+// refresh.
 func (r *Reuser) earlier(readAt time.Time) time.Time {
 	if readAt.After(r.Started) {
 		return time.Time{}
@@ -67,6 +69,7 @@ func (r *Reuser) earlier(readAt time.Time) time.Time {
 	return readAt.UTC()
 }
 
+// EarlierRead returns when the refresh that a plan skipped was made, or zero if there is nothing to show.
 func (r *Reuser) EarlierRead(made planner.Plan) time.Time {
 	if !made.Unrefreshed {
 		return time.Time{}
@@ -79,7 +82,8 @@ func (r *Reuser) last(ctx context.Context) (last storedRefresh, found bool) {
 	return last, found && json.Unmarshal(text, &last) == nil
 }
 
-// awaitRefresh returns a refresh that the plan may use. If there is none, others wait for the plan until unlock is called.
+// awaitRefresh returns a stored refresh that the plan may use. If there is none, it takes a lock, so that other
+// plans wait for this one's refresh until unlock is called.
 func (r *Reuser) awaitRefresh(ctx context.Context, sink engine.Sink) (_ *storedRefresh, unlock func()) {
 	unlock = func() {}
 	if plans.StoredIn(r.State).Resources == 0 {
@@ -104,15 +108,16 @@ func (r *Reuser) awaitRefresh(ctx context.Context, sink engine.Sink) (_ *storedR
 	return nil, unlock
 }
 
-// planWithoutRefresh discards a plan that fails, or that the state's stale values may have changed.
+// planWithoutRefresh plans with -refresh=false. It discards the plan, and reports false, if it fails or may
+// depend on stale values in the state.
 func (r *Reuser) planWithoutRefresh(ctx context.Context, last storedRefresh, through sandbox.Proxies, name string, sink engine.Sink) (_ planner.Plan, sufficed bool, _ error) {
 	r.TF.Secrets.Log(sink, "chant: planning without a refresh, because the one at "+clock(last.ReadAt)+" found no drift")
 	warnings := r.TF.Warnings
-	made, err := r.planner.PlanThrough(ctx, through, name, sink, "-refresh=false")
+	made, err := r.planner.PlanOnce(ctx, through, name, sink, "-refresh=false")
 	if ctx.Err() != nil {
 		return made, false, errors.Join(err, context.Cause(ctx))
 	}
-	if err == nil && last.Suffices(made.Json) && last.Outputs == r.outputsIn(made.Json) {
+	if err == nil && last.Suffices(made.JSON) && last.Outputs == r.outputsIn(made.JSON) {
 		made.ReadAt = last.ReadAt
 		made.Unrefreshed = true
 		return made, true, nil
@@ -127,17 +132,17 @@ func (r *Reuser) planWithoutRefresh(ctx context.Context, last storedRefresh, thr
 
 func clock(t time.Time) string { return t.UTC().Format("15:04:05 UTC") }
 
-// storeRefresh returns the hash of the drift that a full plan has found.
+// storeRefresh stores what a plan's refresh found, and returns the hash of the drift.
 func (r *Reuser) storeRefresh(ctx context.Context, made planner.Plan) (drift string) {
-	refresh := plans.RefreshOf(made.Json, func() digest.Value {
+	refresh := plans.RefreshOf(made.JSON, func() digest.Value {
 		if !made.Schemas.IsAbsent() {
 			return made.Schemas
 		}
-		schemas, _ := r.planner.Providers.ReadSchemas(ctx, made.Through) // without them, every difference is drift
+		schemas, _ := r.planner.Providers.ReadSchemas(ctx, made.Proxies) // without them, every difference is drift
 		return schemas
 	})
-	if text, err := json.Marshal(storedRefresh{Refresh: refresh, ReadAt: made.ReadAt, Outputs: r.outputsIn(made.Json)}); err == nil {
-		r.Cache.Put(ctx, r.key, text, made.ReadAt.Add(readLife))
+	if text, err := json.Marshal(storedRefresh{Refresh: refresh, ReadAt: made.ReadAt, Outputs: r.outputsIn(made.JSON)}); err == nil {
+		r.Cache.Put(ctx, r.key, text, made.ReadAt.Add(maxAge))
 	}
 	return refresh.Drift
 }
@@ -163,7 +168,7 @@ func (r *Reuser) outputsIn(plan digest.Value) string {
 // New returns nil if the plan cannot share a refresh.
 func New(settings *engine.Reuse, p *planner.Planner, u *terragrunt.Unit, readModules func() rootconfig.Modules, readState func() (digest.Value, error)) *Reuser {
 	t := p.TF.Target
-	refreshes := len(p.Providers.Pins) > 0 && !p.TF.Live() // it needs a provider and a state
+	refreshes := len(p.Providers.Pins) > 0 && !p.TF.IsStateless() // it needs a provider and a state
 	forced := t.Destroy || len(t.Replace) > 0
 	if settings == nil || !refreshes || forced {
 		return nil
@@ -199,7 +204,7 @@ func (r *Reuser) Plan(ctx context.Context, through sandbox.Proxies, name string,
 		return made, err
 	}
 	made.ReadAt = started
-	if plans.RefreshesAll(made.Json) {
+	if plans.RefreshesAll(made.JSON) {
 		made.Drift = r.storeRefresh(ctx, made)
 	}
 	return made, nil

@@ -15,7 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
 )
 
-// identity is who a data source says is planning.
+// identity is the cloud identity that runs the plan, as a data source such as aws_caller_identity returns it.
 type identity struct {
 	source string // its address, without instance keys
 	// spelling matches the identity inside any text, and name is that of an AWS role or user.
@@ -66,7 +66,7 @@ func identitiesIn(module digest.Value, sameIn []string) (found []identity) {
 	return found
 }
 
-// isFixed reports whether a provider assumes the role by a literal ARN, and so does in the apply too.
+// isFixed reports whether a provider assumes this role by a literal ARN. The apply then has the same identity.
 func (id identity) isFixed(plan digest.Value) bool {
 	return slices.ContainsFunc(tfjson.Items(plan.Get("configuration").Get("provider_config")), func(provider digest.Value) bool {
 		return slices.ContainsFunc(tfjson.Items(provider.Get("expressions").Get("assume_role")), func(role digest.Value) bool {
@@ -105,8 +105,8 @@ func (id identity) places(writes []write, uses []rootconfig.Use) (places []strin
 	return places
 }
 
-// IdentityPlaces returns, by the type of a data source, where the apply would name the plan's identity that it returns.
-// own is the target's part of the whole plan.
+// IdentityPlaces returns the arguments in which the apply would store the plan's identity, by the type of the
+// data source that returned it. whole is the plan, and own is the target's part of it.
 func IdentityPlaces(t engine.Target, uses []rootconfig.Use, whole, own digest.Value) map[string][]string {
 	if !t.OtherIdentity {
 		return nil
@@ -120,11 +120,11 @@ func IdentityPlaces(t engine.Target, uses []rootconfig.Use, whole, own digest.Va
 	return byType
 }
 
-// describingPlace matches the values that only describe something, and so give no right by themselves.
+// describingPlace matches outputs, tags and descriptions, which grant no permission.
 var describingPlace = regexp.MustCompile(`^output\.|\.(tags|tags_all|\w*labels|description)$`)
 
-// JudgeIdentities denies a plan that may give a right to the plan's identity, and warns of one that only names it.
-// It quotes no value, since any may be sensitive.
+// JudgeIdentities denies a plan that may grant a permission to the plan's identity, and warns about one that
+// only names it. It quotes no value, because any may be sensitive.
 func JudgeIdentities(p *engine.Planned, places map[string][]string) {
 	if p.NoChanges {
 		return

@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
 )
 
-// Inflow is what the plan of one root has got from other roots.
+// Inflow has the values that one root's plan got from other roots, through variables or remote states.
 type Inflow struct {
 	engine.Inflow
 
@@ -66,7 +66,7 @@ func entersAt(r engine.Received, variable string) bool {
 	return len(r.Path) > 0 && r.Path[0] == variable
 }
 
-// outputsOf returns the names of the outputs that an input of a remote state stands for.
+// outputsOf returns the outputs that a reference to a remote state reads: the one that it names, or all.
 func (f Inflow) outputsOf(in origins.Input) (names []string) {
 	if in.Output != "" {
 		return []string{in.Output}
@@ -77,7 +77,8 @@ func (f Inflow) outputsOf(in origins.Input) (names []string) {
 	return names
 }
 
-// SecrecyOf returns that of a remote state's output, if the project has it.
+// SecrecyOf returns the secrecy of a remote state's output. known is false unless a root of the project declares
+// the output.
 func (f Inflow) SecrecyOf(state, output string) (_ engine.Secrecy, known bool) {
 	i := slices.IndexFunc(f.Outputs, func(r engine.Received) bool { return r.State == state && r.Output == output })
 	if i < 0 {
@@ -101,7 +102,7 @@ func (f Inflow) isSecret(in origins.Input) bool {
 	return slices.ContainsFunc(f.Outputs, func(r engine.Received) bool { return r.Secrecy == engine.Secret && entersAt(r, in.Variable) })
 }
 
-// allExposed is the answer for a plan whose values cannot be followed.
+// allExposed treats every value as derived from a secret, for a root whose references cannot be followed.
 func allExposed() plans.Exposures {
 	return plans.Exposures{
 		Attribute: func(digest.Value, string) plans.Exposure { return plans.BothExposed },
@@ -110,8 +111,8 @@ func allExposed() plans.Exposures {
 	}
 }
 
-// Exposures says which values of a reader's plan may derive from a secret. state is the one before the plan, and
-// may be absent.
+// Exposures says which values of the plan may derive from another root's secret. state is the one before the
+// plan, and may be absent.
 func (f Inflow) Exposures(state digest.Value) plans.Exposures {
 	untraced := slices.ContainsFunc(f.Outputs, func(r engine.Received) bool { return r.Secrecy == engine.Secret && entersAnywhere(r) })
 	if untraced || f.Config() == nil {

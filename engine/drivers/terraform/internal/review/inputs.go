@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
 )
 
-// Binder lists the outputs of other roots that reach a provider or a provisioner. No plan shows the arguments of those,
-// so an approval has to name the values.
+// Binder finds the outputs of other roots that reach a provider or a provisioner. A plan does not show their
+// arguments, so the approval must cover these values separately.
 type Binder struct {
 	Inflow
 
@@ -23,17 +23,19 @@ type Binder struct {
 	Member string
 	Key    plans.Key
 	known  []secrets.Secret
-	// IsPlain answers for an output that the project does not know. It is given the values of its data source.
+	// IsPlain reports whether an output from outside the project is known not to be secret. read has the values of
+	// its data source.
 	IsPlain func(read digest.Value, output string) bool
 }
 
+// Inputs returns the hashes of those outputs, sorted by name.
 func (b Binder) Inputs() []plans.Input {
 	if len(b.Reads)+len(b.deferred)+len(b.Outputs) == 0 {
 		return nil
 	}
 	all := map[string]plans.Input{}
 	for _, sink := range b.sinks() {
-		usedBy := b.user(sink)
+		usedBy := b.usedBy(sink)
 		for _, in := range b.inputsOf(sink, usedBy != "") {
 			in.UsedBy = cmp.Or(all[in.Name].UsedBy, usedBy)
 			all[in.Name] = in
@@ -42,7 +44,8 @@ func (b Binder) Inputs() []plans.Input {
 	return slices.SortedFunc(maps.Values(all), func(x, y plans.Input) int { return cmp.Compare(x.Name, y.Name) })
 }
 
-// sinks returns one that gets every input if the references cannot be followed.
+// sinks returns the providers and provisioners with their inputs. If references cannot be followed, it returns
+// one sink that gets every input.
 func (b Binder) sinks() []origins.Sink {
 	if b.Config() != nil {
 		return b.Config().Sinks(b.opens())
@@ -70,8 +73,8 @@ func (b Binder) opens() func(address, attribute string) bool {
 	}
 }
 
-// user names a sink if the apply runs it, and otherwise returns "".
-func (b Binder) user(sink origins.Sink) string {
+// usedBy describes a sink for the reviewer, or returns "" if the apply does not run it.
+func (b Binder) usedBy(sink origins.Sink) string {
 	if sink.Resource != "" {
 		// A provisioner that runs at a destroy can refer only to its own resource.
 		runs := func(r digest.Value) bool {
@@ -110,8 +113,8 @@ func (b Binder) callsProvider(local string) bool {
 	return b.Plan.Get("action_invocations").Len() > 0 || slices.ContainsFunc(tfjson.Items(b.Plan.Get("resource_changes")), calls)
 }
 
-// inputsOf includes those of a sink that does not run, so that an approved new value counts for a later plan that
-// runs it. Only a root of the project can have such a value.
+// inputsOf returns the inputs of a sink. If the sink does not run, it still returns those from the project's own
+// roots, so that an approved value counts for a later plan that runs it.
 func (b Binder) inputsOf(sink origins.Sink, runs bool) (inputs []plans.Input) {
 	for _, r := range b.Outputs {
 		reaches := func(in origins.Input) bool { return in.State == "" && entersAt(r, in.Variable) }

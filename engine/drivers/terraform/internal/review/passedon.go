@@ -11,24 +11,24 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// PassedOn is what the readers of a member get from its plan.
-type PassedOn struct {
+// Upstream has the planned outputs of a group's member, for the members that read them.
+type Upstream struct {
 	// changes are the plan's output_changes.
 	changes  digest.Value
 	isSecret func(output string) bool
 	known    []secrets.Secret
 }
 
-// PassedOnBy is given the member's plan and its reader. declared says which outputs are sensitive.
-func PassedOnBy(plan digest.Value, r Reader, declared map[string]bool) PassedOn {
+// NewUpstream takes a member's plan and its Reader. declared says which outputs are sensitive.
+func NewUpstream(plan digest.Value, r Reader, declared map[string]bool) Upstream {
 	isSecret := func(output string) bool {
 		return declared[output] || r.Exposures != nil && r.Exposures().Output(output) == plans.BothExposed
 	}
-	return PassedOn{plan.Get("output_changes"), isSecret, r.Secrets}
+	return Upstream{plan.Get("output_changes"), isSecret, r.Secrets}
 }
 
 // Complete sets the hash and the secrecy of the output at a dot path.
-func (p PassedOn) Complete(r engine.Received, path string) engine.Received {
+func (p Upstream) Complete(r engine.Received, path string) engine.Received {
 	output, within, _ := strings.Cut(path, ".")
 	value, unknown := p.changes.Get(output).Get("after"), p.changes.Get(output).Get("after_unknown")
 	if within != "" {

@@ -17,11 +17,12 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
 )
 
-// Reader reads what reviewers see of the plan of one root.
+// Reader extracts what reviewers see from one root's plan.
 type Reader struct {
-	Target    engine.Target
-	Options   plans.Options
-	Digest    digest.Digest // also of what is not shown
+	Target  engine.Target
+	Options plans.Options
+	// Digest covers the whole plan, including hidden values.
+	Digest    digest.Digest
 	Downloads []plans.Download
 	Schemas   digest.Value
 	Secrets   []secrets.Secret
@@ -30,7 +31,7 @@ type Reader struct {
 	Binder    Binder
 }
 
-// Describe fills in what the plan JSON says.
+// Describe completes p from the plan's JSON.
 func (r Reader) Describe(p engine.Planned, plan digest.Value, downloads []plans.Download) (_ engine.Planned, err error) {
 	unreadable := func(err error) (engine.Planned, error) {
 		return engine.Planned{}, engine.Tell(fmt.Errorf("reading the plan of root %s: %w", r.Target.Root.Name, err))
@@ -82,7 +83,8 @@ func (r Reader) read(plan digest.Value, p *engine.Planned) (err error) {
 	return err
 }
 
-// conceal hides what may derive from a sensitive output. A plan without changes has nothing that is worth following.
+// conceal hides the values that may derive from a sensitive output. In a plan without changes it hides all,
+// which is cheaper than tracing them.
 func (r Reader) conceal(plan digest.Value, noChanges bool) digest.Value {
 	switch {
 	case r.Exposures == nil:
@@ -93,8 +95,8 @@ func (r Reader) conceal(plan digest.Value, noChanges bool) digest.Value {
 	return plans.Conceal(plan, r.Exposures())
 }
 
-// readChanges sets the part and the evidence. hidden is plan without the copies of secrets, and shown is that with
-// chant's own marks.
+// readChanges sets the change set and the evidence. hidden is the plan with the copies of secrets replaced.
+// shown also marks the values that may derive from a secret.
 func (r Reader) readChanges(plan, hidden, shown digest.Value, p *engine.Planned) (err error) {
 	volatile := r.Target.Root.Volatile
 	p.Part, err = plans.Part(r.Target.Member, shown, r.Options)

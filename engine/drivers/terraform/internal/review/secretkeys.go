@@ -63,7 +63,8 @@ func (r Reader) refuseSecretKeys(plan digest.Value) error {
 	return nil
 }
 
-// receivedSecrets returns the secrets that come from other roots. A text that is also a key there is only a name.
+// receivedSecrets returns the secrets that come from other roots. It leaves out a text that is also a map key
+// there, because keys are not secret.
 func (r Reader) receivedSecrets() []secrets.Secret {
 	remote := slices.DeleteFunc(slices.Clone(r.Secrets), func(s secrets.Secret) bool { return !strings.Contains(s.Address, tfjson.RemoteStateAddress) })
 	values := slices.Clone(r.Target.Secrets)

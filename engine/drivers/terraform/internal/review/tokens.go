@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
 )
 
-// write is a change that the apply sends somewhere: of a resource, an output or an action, or a deferred read.
+// write is something that the apply does: a change to a resource or an output, an action, or a deferred read.
 type write struct {
 	// address has no instance keys.
 	address string
@@ -39,7 +39,8 @@ func writesOf(plan digest.Value) (writes []write) {
 	return writes
 }
 
-// side returns one side of an argument, or of an output if argument is empty.
+// side returns an argument from one field of the change, such as "before" or "after". For an output, argument is
+// empty.
 func (c write) side(name, argument string) digest.Value {
 	if argument == "" {
 		return c.change.Get(name)
@@ -60,8 +61,9 @@ func (c write) leavesOpen(argument string) bool {
 
 func place(address, argument string) string { return strings.TrimSuffix(address+"."+argument, ".") }
 
-// JudgeTokens decides whether the apply must plan again. A token that is a planned value is no reason
-// to: the new plan would have another, which no approval covers. plan has its volatile values marked.
+// JudgeTokens reports whether the apply must plan again, because the plan holds a token that was issued to the
+// plan's credentials. If the token is a planned value it only warns, because a new plan would differ from the
+// approved one. plan has its volatile values marked.
 func JudgeTokens(uses []rootconfig.Use, plan digest.Value) (replan bool, warnings []string) {
 	if len(uses) == 0 {
 		return false, nil

@@ -48,7 +48,7 @@ type Caller struct {
 	Attributes []string
 }
 
-// Callers has them by type.
+// Callers lists those data sources by type.
 var Callers = map[string]Caller{
 	"aws_caller_identity":           {"aws", []string{"arn", "user_id"}},
 	"azurerm_client_config":         {"azure", []string{"object_id", "client_id"}},
@@ -63,7 +63,8 @@ func namesCaller(kind, _ string, path []string) bool {
 
 var issuer = regexp.MustCompile(`_(token|credentials|auth|jwt)$|^google_client_config$`)
 
-// isIssued leaves out stored secrets, which are the same for every reader.
+// isIssued reports whether a data source returns a credential for its reader. A stored secret is not one,
+// because it is the same for every reader.
 func isIssued(kind, name string, path []string) bool {
 	if kind == "external" || kind == "http" {
 		return strings.Contains(strings.ToLower(name+" "+strings.Join(path, " ")), "token")

@@ -19,8 +19,7 @@ import (
 // maxPlanFile bounds a saved plan in bytes.
 const maxPlanFile = 1 << 30
 
-// OpenRegular opens a file that code of a pull request may have put there: a
-// link or a pipe is refused, and nothing blocks.
+// OpenRegular opens a file without blocking. It refuses a link or a pipe.
 func OpenRegular(dir *os.Root, name string) (*os.File, error) {
 	f, err := dir.OpenFile(name, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -37,6 +36,7 @@ func OpenRegular(dir *os.Root, name string) (*os.File, error) {
 	return f, nil
 }
 
+// ReadAtMost reads r to its end, and fails if it has more than limit bytes.
 func ReadAtMost(r io.Reader, limit int64) ([]byte, error) {
 	data, err := io.ReadAll(io.LimitReader(r, limit+1))
 	if err == nil && int64(len(data)) > limit {
@@ -45,9 +45,8 @@ func ReadAtMost(r io.Reader, limit int64) ([]byte, error) {
 	return data, err
 }
 
-// CopyHashed writes a private copy of a file and returns the SHA-256 of the
-// bytes written, in hex. A copy, not a rename: a process left over from the
-// run may still hold the original open. The copy is whole or absent.
+// CopyHashed writes src to a new file atomically, and returns its SHA-256 in hex. It copies because a leftover
+// process may still have the original open.
 func CopyHashed(dir *os.Root, name string, src io.Reader, mode os.FileMode) (string, error) {
 	partial := name + ".partial"
 	if err := dir.RemoveAll(partial); err != nil {
@@ -71,8 +70,7 @@ func CopyHashed(dir *os.Root, name string, src io.Reader, mode os.FileMode) (str
 // SameHash compares in constant time.
 func SameHash(a, b string) bool { return subtle.ConstantTimeCompare([]byte(a), []byte(b)) == 1 }
 
-// WriteDurably writes a private file whole or not at all, and survives a power
-// loss.
+// WriteDurably writes a file atomically, with mode 0600, and syncs it to disk.
 func WriteDurably(path string, data []byte) error {
 	tmp, err := os.CreateTemp(filepath.Dir(path), ".new-*")
 	if err != nil {
@@ -92,10 +90,12 @@ func WriteDurably(path string, data []byte) error {
 	return errors.Join(dir.Sync(), dir.Close())
 }
 
+// Open opens a file without blocking on a pipe.
 func (r FS) Open(name string) (fs.File, error) {
 	return r.Root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 }
 
+// ReadFile reads a regular file of limited size.
 func (r FS) ReadFile(name string) ([]byte, error) {
 	f, err := OpenRegular(r.Root, name)
 	if err != nil {
@@ -124,7 +124,7 @@ func Replace(dir *os.Root, name string, text []byte) error {
 	return dir.WriteFile(name, text, 0o644)
 }
 
-// Take moves a file out of a directory that hostile code could write to.
+// Take moves a file out of a directory that untrusted code can write to, and returns its SHA-256.
 func Take(from *os.Root, name string, to *os.Root, as string) (hash string, err error) {
 	f, err := OpenRegular(from, name)
 	if err != nil {
@@ -137,15 +137,13 @@ func Take(from *os.Root, name string, to *os.Root, as string) (hash string, err 
 	return hash, from.Remove(name)
 }
 
-// FS reads a directory that code has written to: ReadFile is bounded, and refuses a pipe.
+// FS reads a directory that untrusted code has written to.
 type FS struct{ Root *os.Root }
 
-// SmallLimit bounds the small files of ours and the tool's that are read
-// back from a worktree.
+// SmallLimit is the largest file that ReadSmall reads, in bytes.
 const SmallLimit = 1 << 20
 
-// ReadSmall reads a small regular file of the worktree; found is false when it
-// is absent.
+// ReadSmall reads a small regular file. A missing file is not an error.
 func ReadSmall(tree *os.Root, rel string) (data []byte, found bool, err error) {
 	f, err := OpenRegular(tree, rel)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -162,8 +160,8 @@ func ReadSmall(tree *os.Root, rel string) (data []byte, found bool, err error) {
 // maxConfigFile bounds a file that is read into memory, in bytes.
 const maxConfigFile = 64 << 20
 
-// InheritOwner gives new directories to whom the directory they are in was given: a
-// wall by user gives a worktree away once, as a whole.
+// InheritOwner gives new files the owner of the tree that they are in. A sandbox that switches users changes the
+// owner of a worktree only once, so it would miss them.
 func InheritOwner(around *os.Root, dirs ...string) error {
 	info, err := around.Stat(".")
 	if err != nil {
@@ -181,17 +179,19 @@ func InheritOwner(around *os.Root, dirs ...string) error {
 	return nil
 }
 
-// Within tells whether an absolute path lies in a directory.
+// Within reports whether an absolute path is dir or is inside it.
 func Within(dir, path string) bool {
 	rel, err := filepath.Rel(dir, path)
 	return err == nil && filepath.IsAbs(path) && filepath.IsLocal(rel)
 }
 
-func IsGone(file string) bool {
+// IsMissing reports whether a file is known not to exist.
+func IsMissing(file string) bool {
 	_, err := os.Stat(file)
 	return errors.Is(err, fs.ErrNotExist)
 }
 
+// Exists reports whether a tree has a path. It does not follow a link.
 func Exists(checkout fs.FS, p string) bool {
 	if !fs.ValidPath(p) {
 		return false

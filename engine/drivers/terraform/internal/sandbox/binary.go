@@ -9,8 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/versions"
 )
 
-// chooseBinary gives the workdir a copy of the driver that runs the root's binary: the
-// engine of a saved plan, or without one what the root asks for.
+// chooseBinary selects the binary that made a saved plan, or else the one that the root asks for.
 func (r *Runner) chooseBinary(ctx context.Context, binaries *versions.Chooser, planned string) (err error) {
 	var b versions.Binary
 	if planned != "" {
@@ -32,15 +31,15 @@ func (r *Runner) chooseBinary(ctx context.Context, binaries *versions.Chooser, p
 // RereadsVariables reports whether the binary evaluates variables again when it applies a
 // saved plan, and refuses values that differ. OpenTofu does since 1.8.
 func (r *Runner) RereadsVariables() bool {
-	return r.Planner == "choudoufu" || r.Since("tofu", 8)
+	return r.Planner == "choudoufu" || r.IsAtLeast("tofu", 8)
 }
 
-// Since reports whether the binary is a planner in version 1.minor or later.
-func (r *Runner) Since(planner string, minor int) bool {
+// IsAtLeast reports whether the binary is planner, in version 1.minor or later.
+func (r *Runner) IsAtLeast(planner string, minor int) bool {
 	var gotMajor, gotMinor int
 	_, _ = fmt.Sscanf(r.Engine, planner+" %d.%d", &gotMajor, &gotMinor)
 	return gotMajor > 1 || gotMajor == 1 && gotMinor >= minor
 }
 
-// Live reports whether choudoufu runs the root without a state, from tags on its resources.
-func (r *Runner) Live() bool { return r.Planner == "choudoufu" && r.RootConfig.Estate != "" }
+// IsStateless reports whether choudoufu runs the root without a state, from the tags on its resources.
+func (r *Runner) IsStateless() bool { return r.Planner == "choudoufu" && r.RootConfig.Estate != "" }

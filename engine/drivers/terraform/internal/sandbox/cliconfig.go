@@ -6,11 +6,12 @@ import (
 	"strings"
 )
 
+// CLIConfigFile is the name of Terraform's CLI configuration in the scratch directory.
 const CLIConfigFile = "cli.tfrc"
 
-// CLIConfig replaces the machine's CLI configuration. The mirror or registry is not asked
-// about pinned providers that have a placeholder. Naming the sources also turns off the
-// implied mirror terraform.d/plugins, through which a repository could fill the cache.
+// CLIConfig returns a CLI configuration to use instead of the machine's. Init takes the pinned providers from
+// the placeholders directory, and others from the mirror or their registry. Listing these sources also disables
+// terraform.d/plugins, through which a repository could put its own packages into the cache.
 func CLIConfig(mirror, placeholders string, pinned []string) []byte {
 	text := []byte("disable_checkpoint = true\nprovider_installation {\n")
 	if placeholders != "" {
@@ -27,7 +28,7 @@ func CLIConfig(mirror, placeholders string, pinned []string) []byte {
 	return fmt.Appendf(text, "  %s\n    exclude = [%s]\n  }\n}\n", source, strings.Join(quoted, ", "))
 }
 
-// QuoteHCL writes a string literal in which HCL reads no template.
+// QuoteHCL returns an HCL string literal, with template sequences escaped.
 func QuoteHCL(s string) string {
 	return strings.NewReplacer("${", "$${", "%{", "%%{").Replace(strconv.Quote(s))
 }

@@ -15,27 +15,33 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfoutput"
 )
 
-// Call is one run of the tool.
+// Call describes one command.
 type Call struct {
-	Args     []string
-	Sink     engine.Sink // nil: nothing is shown
-	Json     bool        // the output is a document: only certain secrets are masked
-	Exact    bool        // the output is a state: it is stored again, so nothing is masked
-	Reads    []string    // further readable paths
-	Stdin    string      // a pipe that is held open and read from
+	Args []string
+	// Sink gets the output line by line. It may be nil.
+	Sink engine.Sink
+	// JSON says that the output is a plan, in which only long credentials are masked.
+	JSON bool
+	// Unmasked leaves the output as it is, for a state that is stored again or text that is masked later.
+	Unmasked bool
+	// Reads has other paths that the command may read.
+	Reads []string
+	// Stdin is the path of a named pipe to read from. It never reaches its end.
+	Stdin    string
 	Detached bool
 	Proxies  Proxies
-	Env      []string // further variables
+	// Env has more variables.
+	Env []string
 	// NoWorkspace leaves TF_WORKSPACE out.
 	NoWorkspace bool
-	// Hook names a hook, whose args start with its own program.
+	// Hook is the name of a hook. Args then starts with the hook's own program.
 	Hook string
 }
 
-// Proxies replace providers for one command, by provider address.
+// Proxies has the proxies that replace providers for one command, by provider address.
 type Proxies map[string]proxy.Proxy
 
-// Command builds the walled command of a call.
+// Command returns the sandboxed command for a call. It does not start it.
 func (r *Runner) Command(c Call) (exec.Cmd, error) {
 	cmd := exec.Cmd{Args: append([]string{r.Binary}, r.withEarlyVariables(c.Args)...), Dir: r.Dir, Env: slices.Clone(r.Env.Pairs)}
 	rel := r.Rel
@@ -50,8 +56,8 @@ func (r *Runner) Command(c Call) (exec.Cmd, error) {
 		cmd.Args = c.Args
 	}
 	switch {
-	case c.Exact:
-	case c.Json:
+	case c.Unmasked:
+	case c.JSON:
 		cmd.Scrub = secrets.ForDocuments(r.Target.Credentials)
 	default:
 		cmd.Scrub = r.Secrets.MaskedValues()
@@ -71,7 +77,7 @@ func (r *Runner) Command(c Call) (exec.Cmd, error) {
 	}
 	cfg := r.Config
 	view := exec.View{
-		ReadWrite: append(append(r.own(), r.Scratch), r.More...),
+		ReadWrite: append(append(r.writableDirs(), r.Scratch), r.ExtraWritable...),
 		ReadOnly:  slices.Concat([]string{r.Binary}, programs, c.Reads, r.Env.Readable),
 		Shared:    cfg.Writable, SharedReadOnly: !r.WritesStates,
 		Limits: cfg.Limits, Detached: c.Detached,
@@ -94,8 +100,8 @@ func (r *Runner) Command(c Call) (exec.Cmd, error) {
 	return cmd, nil
 }
 
-// own are the directories of the worktree that its code may write to.
-func (r *Runner) own() []string {
+// writableDirs returns the directories of the worktree that the root's code may write to.
+func (r *Runner) writableDirs() []string {
 	if r.Target.Base == "" {
 		return []string{r.Target.Worktree}
 	}
@@ -106,8 +112,7 @@ func (r *Runner) own() []string {
 	return own
 }
 
-// Run runs the tool once in a slot of the pool. The exit code is the caller's
-// to judge.
+// Run waits for a slot of the pool and runs a command. A non-zero exit code is not an error.
 func (r *Runner) Run(ctx context.Context, c Call) (exec.Result, error) {
 	cmd, err := r.Command(c)
 	if err != nil {
@@ -124,7 +129,7 @@ func (r *Runner) Run(ctx context.Context, c Call) (exec.Result, error) {
 	return res, nil
 }
 
-// Succeed is run for a call that must exit with 0.
+// Succeed is Run for a command that must exit with 0.
 func (r *Runner) Succeed(ctx context.Context, c Call) (exec.Result, error) {
 	res, err := r.Run(ctx, c)
 	if err == nil && res.ExitCode != 0 {
@@ -133,7 +138,7 @@ func (r *Runner) Succeed(ctx context.Context, c Call) (exec.Result, error) {
 	return res, err
 }
 
-// Document runs a call whose standard output is one JSON value.
+// Document runs a command and parses its standard output as JSON.
 func (r *Runner) Document(ctx context.Context, c Call) (digest.Value, error) {
 	res, err := r.Succeed(ctx, c)
 	if err != nil {
@@ -153,4 +158,5 @@ func (r *Runner) name(c Call) string {
 	return cmp.Or(c.Hook, r.Planner+" "+c.Args[0])
 }
 
+// LockTimeoutFlag returns the flag that limits the wait for the state lock.
 func (r *Runner) LockTimeoutFlag() string { return "-lock-timeout=" + r.Config.LockTimeout.String() }

@@ -14,12 +14,12 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Much of a run's time is garbage collection. The soft limit bounds the memory that
-// collecting less often costs. An operator's own values come later and win.
+// GcSettings make Terraform collect garbage less often, which otherwise takes much of its time. The operator's
+// own values override them.
 var GcSettings = []string{"GOGC=400", "GOMEMLIMIT=2GiB"}
 
-// directoryKeys may name a directory or a socket. Other variables open regular files only,
-// since a value such as "/home" need not mean this machine.
+// directoryKeys are the variables that may name a directory or a socket. Others can share only regular files,
+// because a value such as "/home" need not be a path on this machine.
 var directoryKeys = []string{
 	"SSL_CERT_DIR", "GIT_SSL_CAPATH", "VAULT_CAPATH", "CONSUL_CAPATH", "AZURE_CONFIG_DIR", "CLOUDSDK_CONFIG", "DOCKER_CONFIG", "DOCKER_CERT_PATH", "SSH_AUTH_SOCK",
 }
@@ -42,8 +42,8 @@ func NamedPaths(key, value string) []string {
 	})
 }
 
-// AddEnv adds variables to the runs' environment and makes the files they name readable.
-func (e *environment) AddEnv(pairs []string) error {
+// Add adds variables, and makes the files that they name readable in the sandbox.
+func (e *environment) Add(pairs []string) error {
 	for _, pair := range pairs {
 		key, value, _ := strings.Cut(pair, "=")
 		paths := NamedPaths(key, value)
@@ -62,8 +62,8 @@ func (e *environment) AddEnv(pairs []string) error {
 	return nil
 }
 
-// share returns the value under which the runs can read a variable's files. An input variable
-// keeps its value, which is part of the plan.
+// share makes a variable's files readable, and returns the value that commands must get. A TF_VAR_ variable
+// keeps its value, because that is part of the plan.
 func (e *environment) share(key, value string, paths []string) (string, error) {
 	if !strings.HasPrefix(key, "TF_VAR_") || e.cfg.Wall.Mounts() {
 		return e.Files.Share(value, paths...)
@@ -95,15 +95,15 @@ func NewEnvironment(cfg *Config, t engine.Target, private *os.Root, pairs []stri
 	return e
 }
 
-// refusedKeys would change what the tool does behind our back; names ending in
-// "*" are prefixes.
+// refusedKeys are the variables that would change how Terraform runs without chant knowing. A trailing "*" marks
+// a prefix.
 var refusedKeys = [...]string{
 	"TF_CLI_ARGS*", "TF_REATTACH_PROVIDERS", "TF_CLI_CONFIG_FILE", "TERRAFORM_CONFIG", "TF_DATA_DIR", "TF_WORKSPACE",
 	"TF_PLUGIN_CACHE*", "TF_INPUT", "TF_IN_AUTOMATION", "TF_LOG*", "TF_TEMP_LOG_PATH", "TF_FORK", "PATH", "HOME", "TMPDIR", "LD_*",
 }
 
-// CheckPairs refuses environment pairs that are malformed or set by us alone.
-// It names keys only: values may be secrets.
+// CheckPairs refuses a malformed pair, or a variable that only chant may set. Its error has no value, because
+// that may be secret.
 func CheckPairs(pairs []string) error {
 	for _, pair := range pairs {
 		key, _, ok := strings.Cut(pair, "=")

@@ -15,21 +15,22 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// readOnly is what the system says of a write outside a member's own directories.
+// readOnly is the system's error for a write outside the root's own directories.
 const readOnly = "read-only file system"
 
+// StatesAreReadOnly is advice for an error that WasDeniedStates recognises.
 const StatesAreReadOnly = "Plans and hooks can only read the directories of writablePaths and --writable. " +
 	"Write to $TMPDIR or the root's directory, or move the write to a resource or a command step."
 
 // WasDeniedStates reports whether an error is about a write to Config.Writable that the sandbox refused.
 func (r *Runner) WasDeniedStates(text string) bool {
-	denied := tfoutput.Says(text, readOnly) || tfoutput.Says(text, "permission denied")
+	denied := tfoutput.Contains(text, readOnly) || tfoutput.Contains(text, "permission denied")
 	named := slices.ContainsFunc(r.Config.Writable, func(dir string) bool { return strings.Contains(text, dir) })
 	return denied && named && !r.WritesStates
 }
 
-// Failure is a run that did not exit as wanted, in the tool's own words. Where
-// the checkout and the scratch directory are is nobody's business.
+// Failure returns the error to show for a failed command. It masks secrets, removes this machine's paths and
+// adds advice.
 func (r *Runner) Failure(c Call, res exec.Result) error {
 	res.Stderr = []byte(r.Secrets.Mask(string(tfoutput.WithoutState(res.Stderr))))
 	if r.name(c) == r.Planner+" init" {
@@ -37,14 +38,14 @@ func (r *Runner) Failure(c Call, res exec.Result) error {
 	}
 	err := res.Err(r.name(c))
 	// Without who holds it, it is a backend that gives nobody the lock.
-	if text := err.Error(); tfoutput.Says(text, "acquiring the state lock") && tfoutput.Says(text, "lock info:") {
+	if text := err.Error(); tfoutput.Contains(text, "acquiring the state lock") && tfoutput.Contains(text, "lock info:") {
 		err = fmt.Errorf("its state is locked by another process, so this run did not start; try again later. An interrupted apply can leave its lock: release that with the comment `%s` or with %s force-unlock: %w", UnlockComment(r.Target, tfoutput.LockIDIn(text)), r.Planner, err)
 	}
 	err = fmt.Errorf("root %s: %w", r.Target.Root.Name, err)
 	text := r.explainHCP(r.WithoutPaths(err.Error()))
 	if r.WasDeniedStates(text) {
 		text = report.WithAdvice(text, StatesAreReadOnly)
-	} else if r.Target.Base != "" && tfoutput.Says(text, readOnly) {
+	} else if r.Target.Base != "" && tfoutput.Contains(text, readOnly) {
 		text = report.WithAdvice(text, fmt.Sprintf(`In the checkout, code of root %s may write below %s only: its own directory and those of the local modules it calls. To write elsewhere, name that path with "../" in its configuration.`, r.Target.Root.Name, strings.Join(r.Target.Own, ", ")))
 	}
 	if res.ExitCode == tfoutput.KilledCode+int(syscall.SIGKILL) {
@@ -62,6 +63,7 @@ func (r *Runner) Failure(c Call, res exec.Result) error {
 	return engine.Tell(err)
 }
 
+// WithoutPaths makes the paths in a message relative, so that it does not show where the run's directories are.
 func (r *Runner) WithoutPaths(text string) string {
 	if r.IsUnit() {
 		text = r.Wrapper.WithoutCache(text)
@@ -74,7 +76,7 @@ func (r *Runner) WithoutPaths(text string) string {
 	return text
 }
 
-// UnlockComment is the command that releases a root's state lock.
+// UnlockComment returns the pull request comment that releases a root's state lock.
 func UnlockComment(t engine.Target, id string) string {
 	line := fmt.Sprintf("chant unlock %s %s --lock-id %s", cmp.Or(t.Env, "ENV"), t.Root.Name, cmp.Or(id, "ID"))
 	if t.Project != "" {
@@ -95,12 +97,12 @@ var remoteRunErrors = []string{
 func (r *Runner) explainHCP(text string) string {
 	switch {
 	case r.RootConfig.Backend != "cloud" && r.RootConfig.Backend != "remote":
-	case slices.ContainsFunc(remoteRunErrors, func(phrase string) bool { return tfoutput.Says(text, phrase) }):
+	case slices.ContainsFunc(remoteRunErrors, func(phrase string) bool { return tfoutput.Contains(text, phrase) }):
 		return report.WithAdvice(fmt.Sprintf("root %s: its workspace uses remote execution, which chant does not support; no run was started", r.Target.Root.Name),
 			"Set the workspace's execution mode to Local, and move its variables to the repository and the credentials. See docs/guides/hcp-terraform.md.")
-	case tfoutput.Says(text, "error creating workspace"):
+	case tfoutput.Contains(text, "error creating workspace"):
 		return report.WithAdvice(text, "Create the workspace with the execution mode Local, and plan again.")
-	case tfoutput.Says(text, tfoutput.MissingSelection), tfoutput.Says(text, "no existing workspaces"):
+	case tfoutput.Contains(text, tfoutput.MissingSelection), tfoutput.Contains(text, "no existing workspaces"):
 		return report.WithAdvice(text, `Set the root's "workspace" to one that exists and matches the tags or prefix in its configuration.`)
 	}
 	return text

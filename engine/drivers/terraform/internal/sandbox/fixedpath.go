@@ -21,19 +21,21 @@ import (
 // and states through path.cwd and abspath, so it must never change.
 const mountedCheckout = "/chant-work"
 
-// fixedPath stands in for mounts: a locked directory with links to one run's checkout and
-// temporary directory. Terraform reports its working directory as PWD names it.
+// fixedPath gives a root the same path in every run, in a sandbox that cannot mount. It is a locked directory
+// with links to the run's checkout and temporary directory. It works because Terraform takes its working
+// directory from PWD.
 type fixedPath struct {
 	dir  string
 	lock *exec.FileLock
-	// spare is set if it stands in for the root's own path, which an apply is using.
+	// spare is set for a root's second path, which a plan uses while an apply has the first.
 	spare bool
 }
 
-// ErrShowsPath means that a plan made in the spare path has that path in a value.
+// ErrShowsPath means that a plan which ran under the spare path has that path in one of its values.
 var ErrShowsPath = errors.New("the plan depends on its working directory")
 
-// FixPath gives the following runs the paths that every plan and apply of the root has.
+// FixPath makes later commands see the same paths in every plan and apply of the root, because values such as
+// path.cwd end up in the plan.
 func (r *Runner) FixPath(ctx context.Context) error {
 	cfg := r.Config
 	if cfg.Wall.Mounts() || r.fixed != nil {
@@ -66,8 +68,8 @@ func (r *Runner) takePath(ctx context.Context, id string, spare bool) error {
 	return r.fixCopies()
 }
 
-// fixCopies names the copies of credential files by the fixed path, because Terragrunt or a hook
-// may write a variable's value into the plan.
+// fixCopies makes variables refer to the copied credential files through the fixed path, because Terragrunt or a
+// hook may write a variable's value into the plan.
 func (r *Runner) fixCopies() error {
 	if r.Env.Files.Dir() == "" {
 		return nil
@@ -79,7 +81,8 @@ func (r *Runner) fixCopies() error {
 	return os.Symlink(r.Env.Files.Dir(), link)
 }
 
-// lockPath waits for a path. A plan that may use the spare one gets exec.ErrRunning instead of waiting for an apply.
+// lockPath waits for the lock of a fixed path. If an apply holds it and the spare path may be used, it returns
+// exec.ErrRunning instead.
 func (r *Runner) lockPath(ctx context.Context, lockFile string) (*exec.FileLock, error) {
 	for r.MaySpare && ctx.Err() == nil {
 		if last, _ := os.ReadFile(lockFile); len(last) > 0 {
@@ -96,7 +99,7 @@ func (r *Runner) lockPath(ctx context.Context, lockFile string) (*exec.FileLock,
 	return exec.LockFile(ctx, lockFile)
 }
 
-// CheckSpare returns errShowsPath if a plan would differ in the root's own path.
+// CheckSpare returns ErrShowsPath if a plan contains the spare path.
 func (r *Runner) CheckSpare(plan digest.Value) error {
 	if r.fixed == nil || !r.fixed.spare {
 		return nil
@@ -108,8 +111,8 @@ func (r *Runner) CheckSpare(plan digest.Value) error {
 	return err
 }
 
-// recreate points the links at this run. An apply can outlive the server and its lock,
-// so the lock file names the last run, and that run's apply is awaited.
+// recreate points the links of a fixed path at this run. It first waits for the apply of the previous run, which
+// the lock file names, because an apply can outlive the process that held the lock.
 func (r *Runner) recreate(ctx context.Context, dir, lockFile string) error {
 	last, err := os.ReadFile(lockFile)
 	if err == nil && len(last) > 0 {

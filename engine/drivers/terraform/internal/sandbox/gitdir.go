@@ -14,8 +14,8 @@ import (
 
 const sha256Config = "[core]\nrepositoryformatversion = 1\n[extensions]\nobjectformat = sha256\n"
 
-// WriteGitDir makes the checkout a repository without history, credentials or hooks. It has a remote
-// and a commit ID only if the target asks, because the ID differs in every plan.
+// WriteGitDir makes the checkout a git repository without history, credentials or hooks. It adds a remote and a
+// commit ID only if the target asks for them, because the ID differs in every plan.
 func (r *Runner) WriteGitDir() error {
 	if _, err := r.Tree.Lstat(".git"); err == nil {
 		return nil

@@ -47,7 +47,7 @@ type Config struct {
 // runs, another can prepare its files or read its plan.
 func (c *Config) Parallel() int { return 2 * c.Pool.Size() }
 
-// MayWrite tells whether applied code may write at an absolute path.
+// MayWrite reports whether an apply may write to an absolute path.
 func (c *Config) MayWrite(path string) bool {
 	return slices.ContainsFunc(c.Writable, func(dir string) bool { return safefile.Within(dir, path) })
 }
@@ -67,8 +67,8 @@ func (c *Config) isPrivate(path string) bool {
 	})
 }
 
-// ApplyLockFile is the lock that an apply of the member holds while anything of it
-// lives.
+// ApplyLockFile returns the file that every process of a root's apply keeps locked, or "" if applies are not
+// serialised.
 func (c *Config) ApplyLockFile(member string) (string, error) {
 	if c.Scope == "" || c.StateDir == "" {
 		return "", nil
@@ -77,11 +77,11 @@ func (c *Config) ApplyLockFile(member string) (string, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return "", fmt.Errorf("creating the directory of apply locks: %w", err)
 	}
-	return filepath.Join(dir, MemberKey(c.Scope, member)), nil
+	return filepath.Join(dir, RootKey(c.Scope, member)), nil
 }
 
-// MemberKey names a member of this driver's scope among those of all.
-func MemberKey(scope, member string) string {
+// RootKey returns a file name that identifies a root among those of all scopes.
+func RootKey(scope, member string) string {
 	key := sha256.Sum256([]byte(scope + "\x00" + member))
 	return hex.EncodeToString(key[:])
 }
@@ -93,12 +93,13 @@ type Host struct {
 	dirs     *keyedLock
 }
 
+// NewHost returns a host that runs the binaries that a chooser selects.
 func NewHost(cfg *Config, binaries *versions.Chooser) Host {
 	return Host{Config: cfg, versions: binaries, dirs: &keyedLock{}}
 }
 
-// IfInstalled returns the engine, or "" if it is gone. Recovery applies nothing, so it can
-// use the root's present binary after an upgrade.
+// IfInstalled returns engine, or "" if that version is no longer installed. Recovery applies nothing, so after
+// an upgrade it can use the root's current binary.
 func (h Host) IfInstalled(ctx context.Context, engine string) string {
 	if _, err := h.versions.Exact(ctx, engine); err != nil {
 		return ""
@@ -150,7 +151,7 @@ func (h Host) prepare(ctx context.Context, r *Runner, planned string) error {
 	return r.buildEnv()
 }
 
-// keyedLock is a mutex per key, waited for together with a context.
+// keyedLock is a set of mutexes, one for each key. A context can cancel the wait.
 type keyedLock struct {
 	mu   sync.Mutex
 	held map[string]chan struct{}

@@ -48,7 +48,8 @@ func (c *Config) findPrograms() (p programs) {
 	return p
 }
 
-// libraries are what the programs in a bin directory may load. The rest of its parent can hold credentials.
+// libraries returns the paths that the programs in a bin directory may load. It leaves out the rest of the
+// parent directory, which can hold credentials.
 func libraries(dir string) (paths []string) {
 	if filepath.Base(dir) == "bin" && strings.Count(dir, "/") > 2 {
 		for _, name := range []string{"bin", "lib", "lib64", "libexec", "pyvenv.cfg"} {
@@ -62,7 +63,8 @@ func inSystem(path string) bool {
 	return slices.ContainsFunc([]string{"/usr", "/bin", "/sbin", "/lib"}, func(dir string) bool { return safefile.Within(dir, path) })
 }
 
-// mayShow refuses a path that has more than programs: chant's files, other runs, a home directory or a clone.
+// mayShow reports whether a path is safe to show in the sandbox. Chant's own files, other runs, a home directory
+// and a git clone are not.
 func (c *Config) mayShow(path string) bool {
 	home, _ := os.UserHomeDir()
 	target, _ := filepath.EvalSymlinks(path)

@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// LookupEnv returns the value that the runs get so far.
-func (e *environment) LookupEnv(name string) (value string, set bool) {
+// Lookup returns the current value of a variable.
+func (e *environment) Lookup(name string) (value string, set bool) {
 	for _, pair := range slices.Backward(e.Pairs) {
 		if value, set = strings.CutPrefix(pair, name+"="); set {
 			return value, true
@@ -21,7 +21,7 @@ func (e *environment) LookupEnv(name string) (value string, set bool) {
 	return "", false
 }
 
-// skipChildToken is a default that comes with a Vault role, so a root may set it otherwise.
+// skipChildToken is set by default with a Vault role, so a root may override it.
 const skipChildToken = "TERRAFORM_VAULT_SKIP_CHILD_TOKEN"
 
 // addRootEnv adds the root's own variables. They come from the repository, so unlike credentials they
@@ -30,7 +30,7 @@ func (e *environment) addRootEnv() error {
 	root := e.root
 	for _, name := range slices.Sorted(maps.Keys(root.EnvVars)) {
 		pair := name + "=" + root.EnvVars[name]
-		if other, set := e.LookupEnv(name); set && other != root.EnvVars[name] && name != skipChildToken || CheckPairs([]string{pair}) != nil {
+		if other, set := e.Lookup(name); set && other != root.EnvVars[name] && name != skipChildToken || CheckPairs([]string{pair}) != nil {
 			return engine.Tell(fmt.Errorf(`%s:%d: root %s sets %s in "envVars", and the credentials or chant set it too; remove one of them`, root.File, root.Line, root.Name, name))
 		}
 		e.Pairs = append(e.Pairs, pair)
@@ -43,12 +43,12 @@ const profileRoles = "AWS_PROFILE_ROLES"
 
 var profileRole = regexp.MustCompile(`^([\w.@+-]+)(?:=(arn:[\w-]+:iam::\d+:role/[\w+=.@/-]+))?$`)
 
-// identityKeys would win over a named profile in older versions of Terraform and of the AWS provider.
+// identityKeys override a named profile in older versions of Terraform and of the AWS provider.
 var identityKeys = []string{"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_ROLE_ARN", "AWS_WEB_IDENTITY_TOKEN_FILE"}
 
 // writeProfiles moves the AWS identity to ~/.aws/config if the credentials list profiles.
 func (e *environment) writeProfiles() error {
-	text, err := awsConfig(func(name string) string { value, _ := e.LookupEnv(name); return value })
+	text, err := awsConfig(func(name string) string { value, _ := e.Lookup(name); return value })
 	if err != nil {
 		return engine.Tell(fmt.Errorf("root %s: %s: %w", e.root.Name, profileRoles, err))
 	}

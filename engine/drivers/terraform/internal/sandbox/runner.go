@@ -50,8 +50,8 @@ type Runner struct {
 	Wrapper Wrapper
 	// InstallProxies is called before each command. It returns the programs that the sandbox must show.
 	InstallProxies func(wanted Proxies) (programs []string, err error)
-	// More are other paths that commands may write to.
-	More []string
+	// ExtraWritable has other paths that commands may write to.
+	ExtraWritable []string
 	// WritesStates lets commands change Config.Writable. It is set only after an approval, and only after
 	// the hooks have run, so that they have the same rights in an apply as in its plan.
 	WritesStates bool
@@ -105,6 +105,7 @@ func (r *Runner) locate() error {
 	return r.CheckVarFiles()
 }
 
+// CheckVarFiles fails if one of the root's var files is not in the checkout.
 func (r *Runner) CheckVarFiles() error {
 	root := r.Target.Root
 	for _, file := range root.VarFiles {
@@ -115,8 +116,8 @@ func (r *Runner) CheckVarFiles() error {
 	return nil
 }
 
-// openDirs makes the run's and the scratch directory and holds on to both
-// before any code of a checkout runs.
+// openDirs creates the run directory and the scratch directory. It opens both before any code of the checkout
+// runs.
 func (r *Runner) openDirs() error {
 	// Others may pass through, for isolation by user, but not look in.
 	err := os.MkdirAll(r.Target.RunDir, 0o711) //nolint:gosec // a directory
@@ -146,7 +147,7 @@ func (r *Runner) buildEnv() error {
 	if workspace := r.Target.Root.Workspace; workspace != "" {
 		r.Env.Pairs = append(r.Env.Pairs, "TF_WORKSPACE="+workspace)
 	}
-	if err := r.Env.AddEnv(slices.Concat(r.Config.Env, r.Target.Credentials)); err != nil {
+	if err := r.Env.Add(slices.Concat(r.Config.Env, r.Target.Credentials)); err != nil {
 		return err
 	}
 	return cmp.Or(r.Env.addRootEnv(), r.Env.writeProfiles())
@@ -177,7 +178,7 @@ func (r *Runner) ReadConfig() error {
 		}
 	}
 	if r.RereadsVariables() && r.RootConfig.Early || len(r.RootConfig.Const) > 0 {
-		flags, _ := r.Variables() // the plan reports a wrong one
+		flags, _ := r.VariableFlags() // the plan reports a wrong one
 		r.EarlyVars = append(r.EarlyVars, flags...)
 	}
 	return nil
@@ -188,11 +189,12 @@ func (r *Runner) Modules() modules.Installed {
 	return modules.Installed{Tree: r.Tree, Base: r.Base, Rel: r.Rel, Planner: r.Planner, RootName: r.Target.Root.Name}
 }
 
+// InDefaultWorkspace reports whether the root uses Terraform's default workspace.
 func (r *Runner) InDefaultWorkspace() bool {
 	return r.Target.Root.Workspace == "" || r.Target.Root.Workspace == "default"
 }
 
-// RealDataDir is the data directory as a listing names it, without links.
+// RealDataDir returns the root's .terraform directory relative to the worktree, with links resolved.
 func (r *Runner) RealDataDir() string {
 	top, err1 := filepath.EvalSymlinks(r.Target.Worktree)
 	dir, err2 := filepath.EvalSymlinks(r.Dir)

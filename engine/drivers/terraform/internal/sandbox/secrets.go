@@ -17,7 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfoutput"
 )
 
-// stateWords identify a printed state, so they must not be masked.
+// stateWords are what tfoutput recognises a printed state by, so they must not be masked.
 const stateWords = `"version" "lineage"`
 
 // SecretSet has the values that must not appear in one root's logs and errors.
@@ -32,6 +32,7 @@ type SecretSet struct {
 	maskerKnew []string
 }
 
+// NewSecretSet returns a set with the secrets in the operator's variables and the target's credentials.
 func NewSecretSet(cfg *Config, t engine.Target) *SecretSet {
 	return &SecretSet{env: cfg.Env, credentials: t.Credentials}
 }
@@ -47,6 +48,7 @@ func (s *SecretSet) Add(values []string) {
 	s.Values = slices.Compact(s.Values)
 }
 
+// MaskedValues returns every text to mask, including the encoded forms of each secret.
 func (s *SecretSet) MaskedValues() []string {
 	values := slices.Concat(secrets.ForLogs(s.env), secrets.ForLogs(s.credentials), s.Values)
 	for _, secret := range s.Values {
@@ -55,6 +57,7 @@ func (s *SecretSet) MaskedValues() []string {
 	return values
 }
 
+// Mask replaces the secrets in a text.
 func (s *SecretSet) Mask(text string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -65,7 +68,7 @@ func (s *SecretSet) Mask(text string) string {
 	return s.masker(text)
 }
 
-// Log sends text that was held back until its secrets were known.
+// Log masks a text and sends it to a sink, which may be nil.
 func (s *SecretSet) Log(sink engine.Sink, text string) {
 	if sink == nil {
 		return
@@ -75,12 +78,13 @@ func (s *SecretSet) Log(sink engine.Sink, text string) {
 	}
 }
 
-// LearnSecrets masks the sensitive values of a plan or state file, or by default of the
-// stored state, and returns its JSON. It only improves the report of another failure, so its own is ignored.
+// LearnSecrets adds the sensitive values of a plan or state file to the secrets, and returns the file's JSON.
+// Without a file, it reads the backend's state. It ignores its own failure, because it only helps to report
+// another.
 func (r *Runner) LearnSecrets(ctx context.Context, file ...string) digest.Value {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
 	defer cancel()
-	c := Call{Args: append([]string{"show", "-json"}, file...), Exact: true}
+	c := Call{Args: append([]string{"show", "-json"}, file...), Unmasked: true}
 	if len(file) > 0 && safefile.Within(r.Target.RunDir, file[0]) {
 		c.Reads = file
 	}

@@ -14,10 +14,9 @@ import (
 // StepVariables is the file of the step's variables in a scratch directory.
 const StepVariables = "step.tfvars"
 
-// Variables are the flags that give the root its values: its files, then the step's
-// variables, which win. Those are in a file because arguments are limited in size and
-// visible to other processes.
-func (r *Runner) Variables() ([]string, error) {
+// VariableFlags returns the flags that set the root's variables: its var files, and then the step's values,
+// which override them. Those go in a file, because arguments are limited in size and visible to other processes.
+func (r *Runner) VariableFlags() ([]string, error) {
 	var flags []string
 	for _, file := range r.VarFiles() {
 		flags = append(flags, "-var-file="+filepath.FromSlash(file))
@@ -59,7 +58,7 @@ func (r *Runner) withEarlyVariables(args []string) []string {
 	return slices.Concat(args[:words], r.EarlyVars, args[words:])
 }
 
-// Constants is a variable file with the values that the const variables have in a plan.
+// Constants returns a JSON variable file with a plan's values of the variables that are declared const.
 func (r *Runner) Constants(plan digest.Value) []byte {
 	values := map[string]digest.Value{}
 	for _, name := range r.RootConfig.Const {
@@ -68,13 +67,13 @@ func (r *Runner) Constants(plan digest.Value) []byte {
 	return []byte(digest.ObjectOf(values).String())
 }
 
-// VariablesAgain are the flags that an apply needs besides the saved plan, which does not
-// hold ephemeral values.
-func (r *Runner) VariablesAgain() ([]string, error) {
+// ApplyVariableFlags returns the variable flags that an apply needs besides the saved plan, which has no
+// ephemeral values.
+func (r *Runner) ApplyVariableFlags() ([]string, error) {
 	if !r.RereadsVariables() && !r.RootConfig.HasEphemeral() {
 		return nil, nil
 	}
-	return r.Variables()
+	return r.VariableFlags()
 }
 
 // VarFiles returns the root's variable files, relative to the directory that Terraform runs in.

@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfoutput"
 )
 
-// Warning is for the reviewer. Its file is relative to the checkout.
+// Warning is shown to the reviewer. Its file is relative to the checkout.
 type Warning struct {
 	Text, Address, File string
 	line                int
@@ -63,8 +63,8 @@ func (r *Runner) withCheckoutPaths(text []byte) []byte {
 	})
 }
 
-// Render masks and sorts warnings. Instances of one block give one warning.
-func (r *Runner) Render(warnings []Warning) []string {
+// RenderWarnings masks and sorts warnings. The instances of one block give one warning.
+func (r *Runner) RenderWarnings(warnings []Warning) []string {
 	var texts []string
 	for _, one := range warnings {
 		if one.File != "" {

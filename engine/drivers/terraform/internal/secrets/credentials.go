@@ -81,8 +81,8 @@ func ForLogs(pairs []string) []string {
 	return secretValues(pairs, MinMasked, func(key, value string) bool { return isPublic(pairs, key, value) })
 }
 
-// ForDocuments returns the values to mask in plans and outputs. It masks less than
-// textSecrets, because two masked values compare equal.
+// ForDocuments returns the values to mask in plans and outputs. It returns fewer than ForLogs, because a change
+// between two masked values would be invisible.
 func ForDocuments(pairs []string) []string {
 	return secretValues(pairs, minDocumentSecret, func(key, value string) bool {
 		return isPublic(pairs, key, value) || addressName.MatchString(key) || filepath.IsAbs(value) && !base64Key.MatchString(value)
@@ -95,6 +95,7 @@ const (
 	minDocumentSecret = 12
 )
 
+// Maskable returns the values that are long enough to mask.
 func Maskable(values []string) []string {
 	return slices.DeleteFunc(slices.Clone(values), func(v string) bool { return len(strings.TrimSpace(v)) < MinMasked })
 }

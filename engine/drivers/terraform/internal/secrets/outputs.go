@@ -8,6 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfjson"
 )
 
+// FromTexts returns texts as the secrets of the object at an address.
 func FromTexts(address string, texts []string) []Secret {
 	all := make([]Secret, len(texts))
 	for i, text := range texts {
@@ -16,9 +17,10 @@ func FromTexts(address string, texts []string) []Secret {
 	return all
 }
 
+// AllIn treats the whole of a value as secret.
 func AllIn(v digest.Value) []Secret { return InValue(v, digest.BoolOf(true)) }
 
-// MarkRepeats sets the Repeats of some outputs.
+// MarkRepeats records, for each output that is not sensitive, the known secrets that its value contains.
 func MarkRepeats(outputs map[string]engine.Output, known []Secret) {
 	copies := Copies(known)
 	for name, o := range outputs {
@@ -32,7 +34,8 @@ func MarkRepeats(outputs map[string]engine.Output, known []Secret) {
 	}
 }
 
-// RepeatsFor returns the secrets in the unmarked outputs that chant passes to a root.
+// RepeatsFor returns the secrets inside the outputs that chant passes to a root, where those outputs are not
+// marked sensitive.
 func RepeatsFor(t engine.Target) (repeats []string) {
 	arrays := slices.Clone(t.Repeats)
 	for _, outputs := range t.Upstream {
@@ -49,13 +52,14 @@ func RepeatsFor(t engine.Target) (repeats []string) {
 	return repeats
 }
 
-// WithFormer adds to a plan's secrets those in its target's inputs, and the older values of both.
+// WithFormer returns a plan's own secrets, those in its target's inputs, and the values that both had before the
+// change.
 func WithFormer(plan digest.Value, own []Secret, t engine.Target) []Secret {
 	known := slices.Concat(own, FromTexts("", RepeatsFor(t)), InValue(digest.ArrayOf(t.Secrets...), digest.BoolOf(true)))
 	return append(known, Former(plan, known)...)
 }
 
-// InStateOutputs are the texts in a state's sensitive outputs.
+// InStateOutputs returns the strings in a state's sensitive outputs.
 func InStateOutputs(state digest.Value) []string {
 	outputs := state.Get("outputs")
 	var secrets []string
@@ -67,6 +71,7 @@ func InStateOutputs(state digest.Value) []string {
 	return secrets
 }
 
+// TextsIn returns the strings in a value that are long enough to mask.
 func TextsIn(v digest.Value) []string {
 	if text, ok := v.Text(); ok && len(text) >= MinMasked {
 		return []string{text}

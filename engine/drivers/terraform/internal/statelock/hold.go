@@ -21,12 +21,14 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfoutput"
 )
 
-// Hold keeps the lock of a root's state: a console holds it while its input is
-// open (see holdCall). It runs under a supervisor and outlives this process, as an apply does, so
-// that nobody writes a state whose resources are in a journal.
+// Hold is a state lock that an idle Terraform command holds while it waits for input. The command is called the
+// console. Like an apply, it runs under a supervisor and outlives this process, so that nobody writes the state
+// before an interrupted group is recovered.
 type Hold struct {
-	dir  string // of the supervised console
-	pipe string // its input
+	// dir is the supervisor's directory.
+	dir string
+	// pipe is the console's input.
+	pipe string
 	s    *exec.Supervised
 }
 
@@ -36,11 +38,11 @@ type Locker struct {
 	Backend *backends.Backend
 }
 
-// endTime bounds the end of a console that was told to end.
-const endTime = time.Minute
+// exitTimeout limits the wait for a console to exit.
+const exitTimeout = time.Minute
 
-// Hold takes the lock of the root's state, or finds it held by a console of an
-// earlier call. Somebody else's lock is waited for as long as any run does.
+// Hold takes the root's state lock, or adopts the console of an earlier call. If another process holds the lock,
+// it waits up to Config.LockTimeout.
 func (l Locker) Hold(ctx context.Context) (*Hold, error) {
 	patience := time.NewTimer(l.TF.Config.LockTimeout)
 	defer patience.Stop()
@@ -64,7 +66,7 @@ func (l Locker) Hold(ctx context.Context) (*Hold, error) {
 			return h, err
 		}
 		failure := l.TF.Failure(sandbox.Call{Args: []string{"console"}}, *ended)
-		if !tfoutput.Says(string(ended.Stderr), "state lock") {
+		if !tfoutput.Contains(string(ended.Stderr), "state lock") {
 			return nil, failure
 		}
 		select {
@@ -82,8 +84,8 @@ func holdAt(runDir string, n int) *Hold {
 	return &Hold{dir: dir, pipe: filepath.Join(runDir, "console", strconv.Itoa(n))}
 }
 
-// startConsole starts a console that reads from the hold's pipe. With the member's
-// hold file, so that no apply of the member itself runs beside it.
+// startConsole starts a console that reads from the hold's pipe. It also takes the root's apply lock, so that
+// the root cannot be applied alone meanwhile.
 func (l Locker) startConsole(ctx context.Context, h *Hold) error {
 	if err := os.MkdirAll(filepath.Dir(h.pipe), 0o711); err != nil { //nolint:gosec // as a run directory
 		return err
@@ -95,7 +97,7 @@ func (l Locker) startConsole(ctx context.Context, h *Hold) error {
 	if err != nil {
 		return err
 	}
-	l.TF.More = append(l.TF.More, h.pipe)
+	l.TF.ExtraWritable = append(l.TF.ExtraWritable, h.pipe)
 	cmd, err := l.TF.Command(sandbox.Call{Args: args, Stdin: h.pipe, Detached: true})
 	if err != nil {
 		return err
@@ -108,11 +110,11 @@ func (l Locker) startConsole(ctx context.Context, h *Hold) error {
 	return err
 }
 
-// pipeSize is more than a pipe holds anywhere.
+// pipeSize returns more bytes than a pipe can buffer on any system.
 func pipeSize() int { return 16*os.Getpagesize() + 1 }
 
-// await returns once the console reads its input, which it does with the lock
-// held, or how it ended before that.
+// await waits until the console reads its input, which it does only with the lock held. If the console exits
+// first, it returns the result.
 func (h *Hold) await(ctx context.Context, filler string) (ended *exec.Result, err error) {
 	// For both, so that opening it waits for nobody and it is never broken.
 	pipe, err := os.OpenFile(h.pipe, os.O_RDWR, 0)
@@ -122,7 +124,7 @@ func (h *Hold) await(ctx context.Context, filler string) (ended *exec.Result, er
 	// A console that is abandoned while it starts would take the lock and never release it.
 	lasting, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(endTime, cancel) })()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(exitTimeout, cancel) })()
 	type end struct {
 		st  exec.Status
 		err error
@@ -150,9 +152,9 @@ func (h *Hold) await(ctx context.Context, filler string) (ended *exec.Result, er
 	}
 }
 
-// Release ends the console, and with it the lock.
+// Release ends the console, which releases the lock.
 func (h *Hold) Release(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), endTime)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), exitTimeout)
 	defer cancel()
 	pipe, err := os.OpenFile(h.pipe, os.O_WRONLY|syscall.O_NONBLOCK, 0)
 	switch {
@@ -173,7 +175,7 @@ func (h *Hold) Release(ctx context.Context) error {
 	return nil
 }
 
-// ReleaseAll ends the consoles that earlier calls for a member left.
+// ReleaseAll ends every console that was started in a target's run directory.
 func ReleaseAll(ctx context.Context, t engine.Target) error {
 	for n := 1; ; n++ {
 		h := holdAt(t.RunDir, n)

@@ -20,8 +20,9 @@ const (
 	promptText     = "variable \"" + promptVariable + "\" {\n  type = list(string)\n}\n"
 )
 
-// holdsByPrompt reports whether the console may take no lock, as in Terraform 1.15. It is known to in 1.11.
-func (l Locker) holdsByPrompt() bool { return l.TF.Since("terraform", 12) }
+// holdsByPrompt reports whether a plan must hold the lock. terraform console takes the lock in version 1.11, but
+// not in 1.15.
+func (l Locker) holdsByPrompt() bool { return l.TF.IsAtLeast("terraform", 12) }
 
 // holdCall prepares a command that takes the state's lock and then waits for input: a console, or a plan that
 // asks for a variable.
@@ -49,7 +50,7 @@ func (l Locker) placeholders() (flags []string) {
 	return flags
 }
 
-// holdFiller is input that the command reads without ending.
+// holdFiller returns input that the command reads without exiting.
 func (l Locker) holdFiller() string {
 	if l.holdsByPrompt() {
 		return " "

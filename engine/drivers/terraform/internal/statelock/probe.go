@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// lockProbe takes the lock and changes nothing.
+// lockProbe returns a command that takes the state lock and changes nothing.
 func lockProbe() sandbox.Call {
 	return sandbox.Call{Args: []string{"untaint", "-no-color", "-allow-missing", "-lock-timeout=0s", "chant_probe.lock"}}
 }
@@ -29,7 +29,8 @@ func (l Locker) ProveLock(ctx context.Context) error {
 	return err
 }
 
-// CheckLock compares the ID, which the http backend does not. It reads it from the error of lockProbe.
+// CheckLock fails unless the state is locked with an ID. The http backend's force-unlock does not check that
+// itself.
 func (l Locker) CheckLock(ctx context.Context, id string) error {
 	probe := lockProbe()
 	res, err := l.TF.Run(ctx, probe)
@@ -38,7 +39,7 @@ func (l Locker) CheckLock(ctx context.Context, id string) error {
 		return err
 	case res.ExitCode == 0:
 		return engine.Tell(fmt.Errorf("the state of root %s is not locked, so nothing was released", l.TF.Target.Root.Name))
-	case !tfoutput.Says(text, "acquiring the state lock"):
+	case !tfoutput.Contains(text, "acquiring the state lock"):
 		return l.TF.Failure(probe, res)
 	}
 	switch found := tfoutput.LockID.FindSubmatch(res.Stderr); {
@@ -50,10 +51,11 @@ func (l Locker) CheckLock(ctx context.Context, id string) error {
 	return nil
 }
 
+// TakesLock reports whether the apply of a plan locks a remote state.
 func TakesLock(p engine.Planned) bool { return p.Stored != nil && p.Stored.Locks }
 
-// WithLeftLock names the state lock that is still held after an apply with an unknown outcome. Plans take no
-// lock, so otherwise only the next apply would find it, as it does if the backend cannot be asked now.
+// WithLeftLock adds advice to an unknown outcome if the apply left its state locked. Plans take no lock, so
+// otherwise only the next apply would notice.
 func (l Locker) WithLeftLock(ctx context.Context, p engine.Planned, out engine.Outcome) engine.Outcome {
 	if !out.Unknown || !TakesLock(p) {
 		return out

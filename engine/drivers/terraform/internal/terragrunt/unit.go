@@ -41,9 +41,9 @@ const UnitsRunAlone = "it is a Terragrunt unit, which Terragrunt plans and appli
 // ErrExcluded is returned for a unit that Terragrunt refuses to run.
 var ErrExcluded = errors.New("its Terragrunt configuration excludes it; remove the exclude block to run it")
 
-// A Unit takes two runs of Terragrunt. The first downloads the source, generates files and is
-// stopped when it calls init. Its working directory is then an ordinary root, which the driver
-// initialises and checks. The second run plans or applies there, with the unit's hooks.
+// A Unit takes two runs of Terragrunt. The first downloads the source and generates files, and is stopped when
+// it calls init. Its working directory is then an ordinary root, which the driver initialises and checks. The
+// second run plans or applies there, with the unit's hooks.
 type Unit struct {
 	tf *sandbox.Runner
 	// lockFile returns the working copy of the lock file.
@@ -60,7 +60,8 @@ type Unit struct {
 //go:embed terragrunt.sh
 var shimScript []byte
 
-// hookScript is the tool on PATH. Terragrunt asks for its version at every start.
+// hookScript is the terraform or tofu that hooks find on PATH. It answers -version itself, because Terragrunt
+// asks at every start.
 const hookScript = `#!/bin/sh
 [ "$*" != -version ] || exec echo "$CHANT_VERSION"
 [ "$1" != workspace ] || [ -z "$TG_CTX_HOOK_NAME" ] || exec "$TG_TF_PATH" "$@"
@@ -76,6 +77,7 @@ const (
 // cachePath matches the part of a path that Terragrunt's cache adds.
 var cachePath = regexp.MustCompile(`/\.terragrunt-cache/[\w-]+/[\w-]+`)
 
+// IsUnit reports whether a directory has a Terragrunt configuration.
 func IsUnit(tree fs.FS, dir string) bool {
 	return safefile.Exists(tree, path.Join(dir, "terragrunt.hcl"))
 }
@@ -132,7 +134,8 @@ func (u *Unit) prepare(ctx context.Context, saved bool) error {
 
 func (u *Unit) shimFile(name string) string { return filepath.Join(u.tf.Scratch, shimDir, name) }
 
-// writeShim installs the script that Terragrunt calls, and the real programs for hooks.
+// writeShim installs the shim, a script that Terragrunt calls in place of Terraform. It also puts the real
+// programs on PATH for hooks.
 func (u *Unit) writeShim() error {
 	product := "OpenTofu"
 	if u.tf.Planner == "terraform" {
@@ -159,7 +162,8 @@ func (u *Unit) writeShim() error {
 	)
 }
 
-// writeUpstream gives the shim its answers about dependencies. An apply gets those of its plan.
+// writeUpstream writes the outputs of dependencies, which the shim returns instead of reading their states. An
+// apply gets those of its plan.
 func (u *Unit) writeUpstream(saved bool) error {
 	u.upstream = map[string]string{}
 	for dir, outputs := range u.tf.Target.Upstream {
@@ -190,13 +194,14 @@ func (u *Unit) writeUpstream(saved bool) error {
 	return err
 }
 
+// SaveUpstream saves the outputs of the unit's dependencies, so that the apply gets the same ones.
 func (u *Unit) SaveUpstream() error {
 	text, err := json.Marshal(u.upstream)
 	return errors.Join(err, u.tf.RunDir.WriteFile(upstreamFile, text, 0o600))
 }
 
-// prepareCheckout makes Terragrunt call init.
-// The rest of an existing cache stays, because a failed apply may have left its state there.
+// prepareCheckout removes the .terraform directories from the unit's cache, so that Terragrunt calls init. The
+// rest stays, because a failed apply may have left its state there.
 func (u *Unit) prepareCheckout() error {
 	return fs.WalkDir(u.tf.Tree.FS(), path.Join(u.rel, unitCache), func(name string, e fs.DirEntry, err error) error {
 		switch {
@@ -280,8 +285,10 @@ func (u *Unit) adoptWorkspace() error {
 	return nil
 }
 
+// Dir implements sandbox.Wrapper.
 func (u *Unit) Dir() string { return u.rel }
 
+// WithoutCache implements sandbox.Wrapper.
 func (u *Unit) WithoutCache(text string) string { return cachePath.ReplaceAllString(text, "") }
 
 // Wrap sends applies, plans and stack commands through Terragrunt. All others run Terraform directly.
@@ -307,7 +314,7 @@ func (u *Unit) needsTerragrunt(command string) bool {
 	return command == "apply"
 }
 
-// throughTerragrunt turns a command of the tool into one of Terragrunt.
+// throughTerragrunt rewrites a Terraform command to run through Terragrunt.
 func (u *Unit) throughTerragrunt(cmd *exec.Cmd) error {
 	cmd.Args = append([]string{u.shimFile(u.tf.Planner), "--launch", u.terragrunt, "run", "--"}, cmd.Args[1:]...)
 	cmd.Dir, cmd.Env = filepath.Join(u.tf.Target.Worktree, u.rel), slices.Clone(u.Env)
@@ -318,8 +325,8 @@ func (u *Unit) throughTerragrunt(cmd *exec.Cmd) error {
 	return errors.Join(safefile.Replace(u.tf.Private, filepath.Join(shimDir, "lock"), u.lockFile()), safefile.Replace(u.tf.Tree, filepath.Join(u.tf.Rel, ".terragrunt-init-required"), nil))
 }
 
-// UnderPlannedNames calls restore while the source is where it was in the plan. Its directory
-// is named after absolute paths, which differ between runs in a sandbox without mounts.
+// UnderPlannedNames calls restore while the downloaded source is in planned, its directory during the plan.
+// Terragrunt names that directory after absolute paths, which can differ between runs. u may be nil.
 func (u *Unit) UnderPlannedNames(planned string, restore func() error) error {
 	if u == nil || planned == u.Download {
 		return restore()

@@ -11,12 +11,13 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform/states"
 )
 
-// MaxState bounds a joined state in bytes.
+// MaxState is the largest state that is read, in bytes.
 const MaxState = 1 << 30
 
+// RemoteStateAddress starts the address of a terraform_remote_state data source.
 const RemoteStateAddress = "data.terraform_remote_state."
 
-// StateDigest names a state exactly, serial and all.
+// StateDigest hashes a whole state, including its serial.
 func StateDigest(state digest.Value) (digest.Digest, error) {
 	if !state.IsAbsent() {
 		state = states.Ordered(state)
@@ -24,7 +25,7 @@ func StateDigest(state digest.Value) (digest.Digest, error) {
 	return digest.Of("terraform-state", digest.StringOf(state.String())) // as text: numbers are exact
 }
 
-// StoredAddress returns that of a resource in a state file, without instance keys.
+// StoredAddress returns the address of a resource in a state file, without instance keys.
 func StoredAddress(r digest.Value) string {
 	address := TextAt(r, "type") + "." + TextAt(r, "name")
 	if TextAt(r, "mode") == "data" {

@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
+// Items returns the elements of an array or the values of an object.
 func Items(v digest.Value) []digest.Value {
 	items := make([]digest.Value, v.Len())
 	for i := range items {
@@ -17,11 +18,13 @@ func Items(v digest.Value) []digest.Value {
 	return items
 }
 
+// TextAt returns the string at a key of an object, or "".
 func TextAt(v digest.Value, key string) string {
 	text, _ := v.Get(key).Text()
 	return text
 }
 
+// Scalars returns every string and number in a value, at any depth.
 func Scalars(v digest.Value) []string {
 	if text, ok := v.Text(); ok {
 		return []string{text}
@@ -36,11 +39,14 @@ func Scalars(v digest.Value) []string {
 	return all
 }
 
+// AnyTrue reports whether a value contains true. Terraform marks the sensitive and unknown parts of a value that
+// way.
 func AnyTrue(v digest.Value) bool {
 	is, _ := v.Bool()
 	return is || slices.ContainsFunc(Items(v), AnyTrue)
 }
 
+// ArrayOfTexts returns an array of strings.
 func ArrayOfTexts(texts []string) digest.Value {
 	items := make([]digest.Value, len(texts))
 	for i, text := range texts {
@@ -49,6 +55,7 @@ func ArrayOfTexts(texts []string) digest.Value {
 	return digest.ArrayOf(items...)
 }
 
+// PlainTexts returns the fields of an object that are strings.
 func PlainTexts(object digest.Value) map[string]string {
 	texts := map[string]string{}
 	for i, key := range object.Keys() {

@@ -6,15 +6,16 @@ import (
 	"syscall"
 )
 
-// InPlaceOfTarget fits before and after the merge, because a driver does not know which it is.
+// InPlaceOfTarget is advice for a plan that needs -target. It must fit both before and after the merge.
 const InPlaceOfTarget = "chant has no `-target` or `-exclude`. Merge the resources that the unknown value comes from in a pull request of their own, " +
 	"and add what uses the value once they are applied. If both are merged already, first take out what uses it."
 
+// IfKilled is advice for a command that got SIGKILL.
 const IfKilled = "Unless the run was cancelled or timed out, the usual cause is a lack of memory. Give chant more memory, or lower its `workers` setting so that fewer roots run at once."
 
 const printedRoles = " in the Terraform that `chant oidc aws` prints"
 
-// knownErrors are those with a way out that Terraform does not name. Most are rights that a first set-up lacks.
+// knownErrors have a remedy that Terraform does not name. Most are permissions that a first setup lacks.
 var knownErrors = []struct {
 	said   *regexp.Regexp
 	advice string
@@ -82,7 +83,7 @@ func AdviceFor(text string) (advice []string) {
 func SocketAdvice(text, tmp string) (advice string, applies bool) {
 	const longestName = len("/plugin4294967295")
 	excess := len(tmp) + longestName - (len(syscall.RawSockaddrUnix{}.Path) - 1)
-	if excess <= 0 || !Says(text, "unrecognized remote plugin message") {
+	if excess <= 0 || !Contains(text, "unrecognized remote plugin message") {
 		return "", false
 	}
 	return fmt.Sprintf("The path of chant's temporary directory is too long for a provider's socket. Start chant with a TMPDIR that is shorter by %d or more characters.", excess), true

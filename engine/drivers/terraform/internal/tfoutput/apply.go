@@ -65,7 +65,8 @@ type progressReader struct {
 	destroys map[string]destroys // by address
 }
 
-// destroys are the overlapping deletes at one address. The line that completes one does not name its deposed object.
+// destroys tracks the concurrent deletes at one address. The line that completes one does not say which deposed
+// object it was.
 type destroys struct {
 	names   []string
 	running int
@@ -153,7 +154,8 @@ func (res ApplyResult) Progress(prefix string, killed bool) run.Progress {
 
 var resourceError = regexp.MustCompile(`(?m)^  with [\w-]+\.`)
 
-// lacksOutput detects output that a limit or a full disk has cut, or that a flag such as -json or -concise has replaced.
+// lacksOutput reports whether progress lines are missing, because the output was cut or a flag such as -json
+// replaced it.
 func (res ApplyResult) lacksOutput() bool {
 	output := withoutReturns(string(res.Stdout))
 	cut := int64(len(res.Stdout)) >= exec.DefaultMaxOutput || output != "" && !strings.HasSuffix(output, "\n")
@@ -176,7 +178,8 @@ func addObjects(objects map[string]run.Object, module digest.Value, prefix strin
 	}
 }
 
-// UnseenProgress returns what an apply had completed when its supervisor was lost. It may have continued after that.
+// UnseenProgress returns what an apply had completed when its supervisor was lost. It may have continued after
+// that.
 func UnseenProgress(runDir, prefix string) run.Progress {
 	output, _ := exec.SavedOutput(filepath.Join(runDir, layout.ApplyDir)) // without it, every outcome is unknown
 	p := ReadProgress(string(output), prefix)

@@ -14,9 +14,9 @@ var LongKey = regexp.MustCompile(`\["(?:[^"\\]|\\.){8,}"\]`)
 
 var provisionerOutput = regexp.MustCompile(`-exec\): .*`)
 
-// WithoutDerivedValues removes from an apply's output what may derive from a secret that
-// Terraform does not know of: the root outputs, and the IDs and provisioner output on the
-// lines that readsSecrets selects.
+// WithoutDerivedValues filters an apply's output for values that may derive from a secret which Terraform does
+// not mark. It drops the root's outputs. On the lines that readsSecrets selects, it also drops IDs and
+// provisioner output.
 func WithoutDerivedValues(sink engine.Sink, readsSecrets func(line string) bool) engine.Sink {
 	if sink == nil {
 		return nil

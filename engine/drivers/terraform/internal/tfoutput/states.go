@@ -8,32 +8,33 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
-// HasState tells that there is a state in what the tool printed.
-func HasState(text []byte) bool { return bytes.Contains(WithoutState(text), []byte(StateLeftOut)) }
+// HasState reports whether Terraform's output contains a state.
+func HasState(text []byte) bool { return bytes.Contains(WithoutState(text), []byte(StateOmitted)) }
 
-// statesBegin are the first lines of a state that terraform prints where it can write it
-// nowhere: it holds every secret that the root has.
-var statesBegin = [...]string{"{", `  "version": `}
+// stateStart has the first two lines of a state. Terraform prints a state that it cannot save, with all its
+// secrets.
+var stateStart = [...]string{"{", `  "version": `}
 
-// isStateLine tells that a line is a state as tofu prints it: whole in one line.
+// isStateLine reports whether a line is a state as OpenTofu prints it, all on one line.
 func isStateLine(line string) bool {
 	return strings.HasPrefix(line, `{"`) && strings.Contains(line, `"lineage":`)
 }
 
-const StateLeftOut = "(state omitted)"
+// StateOmitted replaces a state in a log.
+const StateOmitted = "(state omitted)"
 
-// WithoutState is what the tool printed without a state in it.
+// WithoutState replaces each state in Terraform's output with StateOmitted.
 func WithoutState(text []byte) []byte {
 	var out []byte
-	sink := statesOut(func(line string) { out = append(append(out, line...), '\n') })
+	sink := omitStates(func(line string) { out = append(append(out, line...), '\n') })
 	for line := range strings.Lines(string(text)) {
 		sink(strings.TrimSuffix(line, "\n"))
 	}
 	return out
 }
 
-// ShownLines hands the lines of a tool's streams on to a sink, but no state. The two come
-// in between each other, and each is looked at by itself.
+// ShownLines returns a function that passes a command's lines to a sink, without any state. It filters stdout
+// and stderr separately, because their lines interleave.
 func ShownLines(to engine.Sink) func(stream, line string) {
 	if to == nil {
 		return nil
@@ -41,14 +42,14 @@ func ShownLines(to engine.Sink) func(stream, line string) {
 	streams := map[string]engine.Sink{}
 	return func(stream, line string) {
 		if streams[stream] == nil {
-			streams[stream] = statesOut(to)
+			streams[stream] = omitStates(to)
 		}
 		streams[stream](line)
 	}
 }
 
-// statesOut is a sink that lets lines through to another one, but no state.
-func statesOut(to engine.Sink) engine.Sink {
+// omitStates returns a sink that passes on every line that is not part of a state.
+func omitStates(to engine.Sink) engine.Sink {
 	begun, within, goesOn := false, false, false
 	return func(line string) {
 		was := begun
@@ -60,19 +61,19 @@ func statesOut(to engine.Sink) engine.Sink {
 		case within:
 			within = line != "}"
 			return
-		case was && strings.HasPrefix(line, statesBegin[1]):
+		case was && strings.HasPrefix(line, stateStart[1]):
 			within = true
-			to(StateLeftOut)
+			to(StateOmitted)
 			return
 		case was:
-			to(statesBegin[0])
+			to(stateStart[0])
 		}
 		switch {
-		case line == statesBegin[0]:
+		case line == stateStart[0]:
 			begun = true // what it begins the next line tells
 		case isStateLine(line):
 			goesOn = len(line) >= exec.MaxLine
-			to(StateLeftOut)
+			to(StateOmitted)
 		default:
 			to(line)
 		}

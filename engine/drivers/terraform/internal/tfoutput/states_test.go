@@ -13,7 +13,7 @@ import (
 func TestAStateThatIsPrintedIsShownToNobody(t *testing.T) {
 	t.Parallel()
 	const said = "Error: x\n{\n  \"version\": 4,\n  \"outputs\": {\n    \"secret\": \"hunter2\"\n  }\n}\nError: y\n{\n  \"code\": 403\n}\n{\nend\n"
-	const want = "Error: x\n" + StateLeftOut + "\nError: y\n{\n  \"code\": 403\n}\n{\nend\n"
+	const want = "Error: x\n" + StateOmitted + "\nError: y\n{\n  \"code\": 403\n}\n{\nend\n"
 	if got := string(WithoutState([]byte(said))); got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
@@ -29,11 +29,11 @@ func TestAStateThatIsPrintedInOneLineIsShownToNobody(t *testing.T) {
 	for _, line := range []string{"Error: x", long, strings.Repeat("hunter2", exec.MaxLine), "hunter2}", "{", begins + "}", `{"code":403}`} {
 		show("stderr", line)
 	}
-	want := []string{"Error: x", StateLeftOut, "{", StateLeftOut, `{"code":403}`}
+	want := []string{"Error: x", StateOmitted, "{", StateOmitted, `{"code":403}`}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}
-	if text := string(WithoutState([]byte("Error: x\n" + long + "hunter2}\nhow to go on\n"))); strings.Contains(text, "hunter2") || !strings.HasPrefix(text, "Error: x\n"+StateLeftOut+"\n") {
+	if text := string(WithoutState([]byte("Error: x\n" + long + "hunter2}\nhow to go on\n"))); strings.Contains(text, "hunter2") || !strings.HasPrefix(text, "Error: x\n"+StateOmitted+"\n") {
 		t.Errorf("people are shown %q", text)
 	}
 }
@@ -47,7 +47,7 @@ func TestAStateThatIsPrintedIsNotShownBetweenOtherLines(t *testing.T) {
 		show("stderr", line)
 		show("stdout", "}")
 	}
-	want := []string{"}", StateLeftOut, "}", "}", "}", "}", "Error: y", "}"}
+	want := []string{"}", StateOmitted, "}", "}", "}", "}", "Error: y", "}"}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Errorf("(-want +got):\n%s", diff)
 	}

@@ -6,16 +6,20 @@ import (
 	"strings"
 )
 
+// OneLine replaces each run of white space with one space.
 func OneLine(text string) string { return strings.Join(strings.Fields(text), " ") }
 
-// Says finds a lower-case phrase wherever Terraform wrapped it. It is for adding hints
-// to a failure, not for deciding whether something failed.
-func Says(text, phrase string) bool { return strings.Contains(strings.ToLower(OneLine(text)), phrase) }
+// Contains reports whether text has a lower-case phrase, wherever Terraform wrapped the line. Use it to add
+// advice to a failure, not to detect one.
+func Contains(text, phrase string) bool {
+	return strings.Contains(strings.ToLower(OneLine(text)), phrase)
+}
 
-// KilledCode is the least exit code of a process that a signal ended.
+// KilledCode is the lowest exit code of a process that a signal ended.
 const KilledCode = 128
 
-// LockID is first in the backend's own message. The lock's details that follow may be those of the refused attempt.
+// LockID matches the ID of the held lock in Terraform's error. The first match is the right one, because later
+// details may describe the refused attempt.
 var LockID = regexp.MustCompile(`(?m)(?:locked:\s+ID=|lock ID:\s+"|^\s*ID:\s+)([^\s"]+)`)
 
 // plainID matches no character that could end a code span or add a word to a command.

@@ -19,36 +19,37 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// begun notes an apply that somebody started: whoever did may be killed before they keep
-// the state that it leaves, and nobody come back to its run.
-type begun struct {
+// startNote records that an apply has started. If chant is killed before it saves a rejected state, the next
+// plan finds the run through this note.
+type startNote struct {
 	RunDir string `json:"runDir"`
-	State  string `json:"state"` // keptOf its place
+	// State is the locationKey of the root's state.
+	State string `json:"state"`
 }
 
-// BegunDir holds the notes.
-func (s Store) BegunDir() string { return filepath.Join(s.Dir, "begun") }
+// NotesDir returns the directory of the notes of started applies.
+func (s Store) NotesDir() string { return filepath.Join(s.Dir, "begun") }
 
-func (s Store) begunFile(t engine.Target) string {
+func (s Store) noteFile(t engine.Target) string {
 	run := sha256.Sum256([]byte(t.RunDir))
-	return filepath.Join(s.BegunDir(), s.keptPrefix(t)+hex.EncodeToString(run[:8])+".json")
+	return filepath.Join(s.NotesDir(), s.rootPrefix(t)+hex.EncodeToString(run[:8])+".json")
 }
 
-// NoteBegun notes the apply that is about to start.
-func (g Guard) NoteBegun() error {
+// NoteStart records that an apply is about to start.
+func (g Guard) NoteStart() error {
 	if g.Store.Dir == "" {
 		return nil
 	}
-	place, err := g.Backend.Place()
+	place, err := g.Backend.Location()
 	var text []byte
 	if err == nil {
-		text, err = json.Marshal(begun{RunDir: g.TF.Target.RunDir, State: g.Store.keptOf(place)})
+		text, err = json.Marshal(startNote{RunDir: g.TF.Target.RunDir, State: g.Store.locationKey(place)})
 	}
 	if err == nil {
-		err = os.MkdirAll(g.Store.BegunDir(), 0o700)
+		err = os.MkdirAll(g.Store.NotesDir(), 0o700)
 	}
 	if err == nil {
-		err = safefile.WriteDurably(g.Store.begunFile(g.TF.Target), text)
+		err = safefile.WriteDurably(g.Store.noteFile(g.TF.Target), text)
 	}
 	if err != nil {
 		return fmt.Errorf("recording the start of the apply of root %s: %w", g.TF.Target.Root.Name, err)
@@ -56,31 +57,30 @@ func (g Guard) NoteBegun() error {
 	return nil
 }
 
-// SeenToEnd takes the note away of an apply of which nothing is left to be kept. One that
-// stays has the next plan look once more.
-func (s Store) SeenToEnd(t engine.Target) {
+// NoteEnd removes the note of an apply that has left nothing to save. If that fails, the next plan checks the
+// run again.
+func (s Store) NoteEnd(t engine.Target) {
 	if s.Dir != "" {
-		_ = os.Remove(s.begunFile(t))
+		_ = os.Remove(s.noteFile(t))
 	}
 }
 
-// keepLeft keeps what applies of the root left, or of what has its place, that nobody saw
-// end.
-func (g Guard) keepLeft(ctx context.Context) error {
-	entries, err := os.ReadDir(g.Store.BegunDir())
+// saveAbandoned saves the states left by interrupted applies of this root, or of another with the same location.
+func (g Guard) saveAbandoned(ctx context.Context) error {
+	entries, err := os.ReadDir(g.Store.NotesDir())
 	if g.Store.Dir == "" || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	var place string
 	if err == nil {
-		place, err = g.Backend.Place()
+		place, err = g.Backend.Location()
 	}
 	for _, e := range entries {
 		if strings.HasPrefix(e.Name(), ".") { // one that a killed write left is none
 			continue
 		}
 		if err == nil {
-			err = g.keepLeftBy(ctx, filepath.Join(g.Store.BegunDir(), e.Name()), place)
+			err = g.saveAbandonedRun(ctx, filepath.Join(g.Store.NotesDir(), e.Name()), place)
 		}
 	}
 	if err != nil {
@@ -89,23 +89,23 @@ func (g Guard) keepLeft(ctx context.Context) error {
 	return nil
 }
 
-// keepLeftBy does so with one of them.
-func (g Guard) keepLeftBy(ctx context.Context, note, place string) error {
+// saveAbandonedRun saves the state of the apply in one note, if that apply has ended.
+func (g Guard) saveAbandonedRun(ctx context.Context, note, place string) error {
 	text, err := os.ReadFile(note)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // seen to end meanwhile
 	}
-	var b begun
+	var b startNote
 	if err == nil {
 		err = json.Unmarshal(text, &b)
 	}
 	if err != nil {
 		return err
 	}
-	if b.State != g.Store.keptOf(place) && !strings.HasPrefix(filepath.Base(note), g.Store.keptPrefix(g.TF.Target)) {
+	if b.State != g.Store.locationKey(place) && !strings.HasPrefix(filepath.Base(note), g.Store.rootPrefix(g.TF.Target)) {
 		return nil
 	}
-	if !safefile.IsGone(b.RunDir) {
+	if !safefile.IsMissing(b.RunDir) {
 		st, err := exec.Recover(filepath.Join(b.RunDir, layout.ApplyDir))
 		notStarted := errors.Is(err, exec.ErrNotStarted)
 		if err != nil && !notStarted {
@@ -114,12 +114,12 @@ func (g Guard) keepLeftBy(ctx context.Context, note, place string) error {
 		if !notStarted && (st.State == exec.None || st.State == exec.Running) {
 			return nil // it is about to start, or has its state's lock
 		}
-		state, ran, err := errored(b.RunDir)
+		state, ran, err := readErrored(b.RunDir)
 		if err == nil && !state.IsAbsent() {
-			_, err = g.Store.KeepState(g.TF.Target, ran.State, ran.keptAs(g.TF.Target.Keeper), state)
+			_, err = g.Store.Save(g.TF.Target, ran.State, ran.idFor(g.TF.Target.Keeper), state)
 		}
 		if err != nil {
-			err = g.unkept(ctx, ran, err)
+			err = g.unsavedError(ctx, ran, err)
 		}
 		if err != nil {
 			return err
@@ -131,20 +131,20 @@ func (g Guard) keepLeftBy(ctx context.Context, note, place string) error {
 	return nil
 }
 
-// unkept is why a root can't be planned of which a state was left that can't be kept, nil
-// once somebody answers for the present one.
-func (g Guard) unkept(ctx context.Context, ran ranIn, why error) error {
-	if g.TF.Target.Keeper == nil || ran.Kept == "" {
+// unsavedError returns the error for a state that was left but cannot be saved. It returns nil once a user has
+// dismissed the state.
+func (g Guard) unsavedError(ctx context.Context, ran applySite, why error) error {
+	if g.TF.Target.Keeper == nil || ran.ID == "" {
 		return why
 	}
-	void, err := g.TF.Target.Keeper.Void(ctx, ran.Kept)
+	void, err := g.TF.Target.Keeper.Void(ctx, ran.ID)
 	if err == nil && void {
 		return nil
 	}
 	if err == nil {
-		err = g.TF.Target.Keeper.Keep(ctx, engine.KeptState{ID: ran.Kept, Member: g.TF.Target.Member, File: ran.file()})
+		err = g.TF.Target.Keeper.Keep(ctx, engine.KeptState{ID: ran.ID, Member: g.TF.Target.Member, File: ran.file()})
 	}
 	told := fmt.Sprintf("root %s is not planned: an apply created resources that are missing from its state, and the local file %s that lists them can't be saved", g.TF.Target.Root.Name, ran.file())
-	told = report.WithAdvice(told, "Import the missing resources into the current state, and then "+unlockWith(ran.Kept)+".")
+	told = report.WithAdvice(told, "Import the missing resources into the current state, and then "+unlockWith(ran.ID)+".")
 	return errors.Join(engine.Tell(errors.New(told)), why, err)
 }

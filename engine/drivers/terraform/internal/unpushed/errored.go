@@ -17,44 +17,47 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// RanFile is where a run directory notes ranIn.
-const RanFile = "ran-in.json"
+// ApplyDirFile is the file in a run directory that says where its apply runs.
+const ApplyDirFile = "ran-in.json"
 
-// ranIn is where an apply runs, for whoever has to look for what it left there.
-type ranIn struct {
+// applySite says where an apply runs, so that a state which it leaves can be found after a crash.
+type applySite struct {
 	Worktree string `json:"worktree"`
-	Dir      string `json:"dir"`   // relative to it
-	State    string `json:"state"` // place of the root's state
-	Kept     string `json:"kept"`  // id of the state, should it be kept
+	// Dir is relative to the worktree.
+	Dir string `json:"dir"`
+	// State is the location of the root's state.
+	State string `json:"state"`
+	// ID is for the state, if it has to be saved.
+	ID string `json:"kept"`
 }
 
-// file is where the tool leaves a state that it can't store.
-func (r ranIn) file() string { return filepath.Join(r.Worktree, r.Dir, layout.ErroredFile) }
+// file returns where Terraform leaves a state that it cannot store.
+func (r applySite) file() string { return filepath.Join(r.Worktree, r.Dir, layout.ErroredFile) }
 
-// keptAs is the id of its state, "" where nobody is told of it.
-func (r ranIn) keptAs(keeper engine.Keeper) string {
+// idFor returns the ID of the state, or "" if there is no keeper to tell other machines.
+func (r applySite) idFor(keeper engine.Keeper) string {
 	switch {
 	case keeper == nil:
 		return ""
-	case r.Kept == "": // of a version that drew none, or not read
-		return newKeptID()
+	case r.ID == "": // of a version that drew none, or not read
+		return newID()
 	}
-	return r.Kept
+	return r.ID
 }
 
-// NoteWhere notes where an apply is about to run. A file that a checkout brings is in the
-// tool's way, which would have no place for the state then but what it prints.
+// NoteWhere records where an apply is about to run. It removes a committed errored.tfstate, which could make
+// Terraform print a rejected state instead of saving it.
 func (g Guard) NoteWhere() error {
-	place, err := g.Backend.Place()
+	place, err := g.Backend.Location()
 	var text []byte
 	if err == nil {
-		text, err = json.Marshal(ranIn{Worktree: g.TF.Target.Worktree, Dir: g.TF.Rel, State: place, Kept: newKeptID()})
+		text, err = json.Marshal(applySite{Worktree: g.TF.Target.Worktree, Dir: g.TF.Rel, State: place, ID: newID()})
 	}
 	if err == nil {
 		err = g.TF.Tree.RemoveAll(filepath.Join(g.TF.Rel, layout.ErroredFile))
 	}
 	if err == nil {
-		err = safefile.WriteDurably(filepath.Join(g.TF.Target.RunDir, RanFile), text)
+		err = safefile.WriteDurably(filepath.Join(g.TF.Target.RunDir, ApplyDirFile), text)
 	}
 	if err != nil {
 		return fmt.Errorf("recording where root %s is applied: %w", g.TF.Target.Root.Name, err)
@@ -62,8 +65,8 @@ func (g Guard) NoteWhere() error {
 	return nil
 }
 
-// read reads the file, nil for none.
-func (r ranIn) read() ([]byte, error) {
+// read returns the rejected state, or nil if there is none.
+func (r applySite) read() ([]byte, error) {
 	tree, err := os.OpenRoot(r.Worktree)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
@@ -83,10 +86,10 @@ func (r ranIn) read() ([]byte, error) {
 	return safefile.ReadAtMost(f, tfjson.MaxState)
 }
 
-// errored is the state that the apply of a run directory left because its backend did not
-// take it, absent for none, and where that ran.
-func errored(runDir string) (state digest.Value, ran ranIn, err error) {
-	text, err := os.ReadFile(filepath.Join(runDir, RanFile))
+// readErrored returns the rejected state that a run's apply left, and where that apply ran. The value is absent
+// if there is none.
+func readErrored(runDir string) (state digest.Value, ran applySite, err error) {
+	text, err := os.ReadFile(filepath.Join(runDir, ApplyDirFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return digest.Value{}, ran, nil
 	}
@@ -109,8 +112,8 @@ func errored(runDir string) (state digest.Value, ran ranIn, err error) {
 	return state, ran, nil
 }
 
-// ErroredOfGroup is errored, taken into the run directory: whoever opens the group once
-// more makes its root anew, and would find the joined state from before the apply alone.
+// ErroredOfGroup returns the rejected state of a group's apply. It copies the state into the run directory,
+// because reopening the group recreates its generated root.
 func ErroredOfGroup(runDir string) (digest.Value, error) {
 	taken := filepath.Join(runDir, layout.ErroredFile)
 	text, err := os.ReadFile(taken)
@@ -120,32 +123,31 @@ func ErroredOfGroup(runDir string) (digest.Value, error) {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return digest.Value{}, fmt.Errorf("reading an unpushed state: %w", err)
 	}
-	state, _, err := errored(runDir)
+	state, _, err := readErrored(runDir)
 	if err == nil && !state.IsAbsent() {
 		err = safefile.WriteDurably(taken, []byte(state.String()))
 	}
 	return state, err
 }
 
-// KeepErrored keeps the state that a failed apply left, has every machine know of it, and
-// says so in its outcome. One that can't be kept is told of too: no file keeps its member
-// from being planned then.
-func (s Store) KeepErrored(ctx context.Context, t engine.Target, printed bool, out *engine.Outcome) {
-	state, ran, err := errored(t.RunDir)
+// SaveErrored saves the state that a failed apply left, tells the other machines, and adds advice to the
+// outcome. It tells them even if saving fails, because then no file stops the next plan.
+func (s Store) SaveErrored(ctx context.Context, t engine.Target, printed bool, out *engine.Outcome) {
+	state, ran, err := readErrored(t.RunDir)
 	if err == nil && state.IsAbsent() && printed {
 		err = errPrinted
 	}
 	if err == nil && state.IsAbsent() || s.Dir == "" {
 		return
 	}
-	kept := engine.KeptState{ID: ran.keptAs(t.Keeper), Member: t.Member, File: ran.file()}
+	kept := engine.KeptState{ID: ran.idFor(t.Keeper), Member: t.Member, File: ran.file()}
 	var path string
 	if err == nil {
-		path, err = s.KeepState(t, ran.State, kept.ID, state)
+		path, err = s.Save(t, ran.State, kept.ID, state)
 	}
 	if err == nil {
 		kept.File = path
-		out.Error = report.WithAdvice(out.Error, s.IsKept(t.Member, path))
+		out.Error = report.WithAdvice(out.Error, s.Advice(t.Member, path))
 	} else {
 		advice := "The resources it created are missing from its state, and the unpushed state can't be saved. Import them into the current state"
 		if t.Keeper != nil {
@@ -165,6 +167,6 @@ func (s Store) KeepErrored(ctx context.Context, t engine.Target, printed bool, o
 
 const notLocked = "The lock could not be recorded, so other machines would create the same resources again: do not apply this root elsewhere."
 
-// errPrinted is a state that was written nowhere: what is printed has no secret any more,
-// and is no state that could be pushed.
+// errPrinted means that Terraform could only print the state. The printed copy has its secrets masked, so it
+// cannot be pushed.
 var errPrinted = engine.Tell(errors.New("terraform could not save the state and printed it instead"))

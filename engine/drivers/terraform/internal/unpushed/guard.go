@@ -24,11 +24,11 @@ type Guard struct {
 	Backend *backends.Backend
 }
 
-// isDealtWith refuses a root as long as a kept state is neither where it belongs nor void.
-// One that belongs elsewhere is not looked for here: where a root keeps its state says code
-// that nobody approved yet.
-func (g Guard) isDealtWith(ctx context.Context, path string, belongs bool) error {
-	id := keptID(path)
+// checkSaved fails unless a saved state was pushed, or dismissed with chant unlock. belongs says that the root
+// still has the state's location. If not, an equal state proves nothing, because unapproved code chose the new
+// location.
+func (g Guard) checkSaved(ctx context.Context, path string, belongs bool) error {
+	id := idOf(path)
 	known := id != "" && g.TF.Target.Keeper != nil
 	if known {
 		void, err := g.TF.Target.Keeper.Void(ctx, id)
@@ -36,7 +36,7 @@ func (g Guard) isDealtWith(ctx context.Context, path string, belongs bool) error
 			return fmt.Errorf("checking the lock for an unpushed state of root %s: %w", g.TF.Target.Root.Name, err)
 		}
 		if void {
-			return g.Store.putAside(path)
+			return g.Store.archive(path)
 		}
 	}
 	pushed, hidden, err := g.isPushed(ctx, path)
@@ -57,8 +57,8 @@ func (g Guard) isDealtWith(ctx context.Context, path string, belongs bool) error
 	return nil
 }
 
-// isPushed tells whether the present state is the kept one. One that is hidden, as where
-// tofu encrypted it, lists nothing, as a root without a state does.
+// isPushed reports whether the backend has the saved state. hidden is set for a file without a resource list,
+// such as one that OpenTofu encrypted. It cannot be compared.
 func (g Guard) isPushed(ctx context.Context, path string) (pushed, hidden bool, err error) {
 	text, err := os.ReadFile(path)
 	if err != nil {
@@ -73,11 +73,12 @@ func (g Guard) isPushed(ctx context.Context, path string) (pushed, hidden bool, 
 	return unread == nil && !hidden && states.SameContent(now, kept), hidden, nil
 }
 
-// notPushed says so, and has others know, whom a crash may have kept from that.
+// notPushed returns the error for an unpushed state. It also records the state for other machines again, in case
+// a crash prevented that.
 func (g Guard) notPushed(ctx context.Context, path string, known, hidden bool) error {
 	done := "remove it once the current state has all its resources"
 	if known {
-		done = "once the current state has all its resources, " + isDealt(path)
+		done = "once the current state has all its resources, " + howToDismiss(path)
 	}
 	advice := fmt.Sprintf("Push the file %s (%s state push), or %s.", path, g.TF.Planner, done)
 	switch {
@@ -86,39 +87,38 @@ func (g Guard) notPushed(ctx context.Context, path string, known, hidden bool) e
 	case hidden:
 		advice += " chant can't read the file (it may be encrypted), so remove it after you push it."
 	}
-	if known && g.TF.Target.Keeper.Keep(ctx, engine.KeptState{ID: keptID(path), Member: g.TF.Target.Member, File: path}) != nil {
+	if known && g.TF.Target.Keeper.Keep(ctx, engine.KeptState{ID: idOf(path), Member: g.TF.Target.Member, File: path}) != nil {
 		advice += " " + notLocked
 	}
 	why := fmt.Sprintf("root %s is not planned: an apply left an unpushed state in %s on this machine, and a plan without it would create existing resources again", g.TF.Target.Root.Name, path)
 	return engine.Tell(errors.New(report.WithAdvice(why, advice)))
 }
 
-// Check refuses an initialised root of which a state is kept that is not the present
-// one: planned from that, what exists would be made again. A state that was pushed
-// meanwhile is kept no longer.
+// Check refuses an initialised root that has an unpushed state, because its plan would create existing resources
+// again. It removes a saved state that has since been pushed.
 func (g Guard) Check(ctx context.Context) error {
-	if err := g.keepLeft(ctx); err != nil {
+	if err := g.saveAbandoned(ctx); err != nil {
 		return err
 	}
-	entries, err := os.ReadDir(g.Store.KeptDir())
+	entries, err := os.ReadDir(g.Store.StatesDir())
 	if g.Store.Dir == "" || errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("looking for unpushed states of root %s: %w", g.TF.Target.Root.Name, err)
 	}
-	place, err := g.Backend.Place()
+	place, err := g.Backend.Location()
 	if err != nil {
 		return err
 	}
-	own, here := g.Store.keptPrefix(g.TF.Target), g.Store.keptOf(place)
+	own, here := g.Store.rootPrefix(g.TF.Target), g.Store.locationKey(place)
 	for _, e := range entries {
 		name := e.Name()
 		belongs := len(name) > len(own) && strings.HasPrefix(name[len(own):], here)
 		if !belongs && !strings.HasPrefix(name, own) {
 			continue
 		}
-		if err := g.isDealtWith(ctx, filepath.Join(g.Store.KeptDir(), name), belongs); err != nil {
+		if err := g.checkSaved(ctx, filepath.Join(g.Store.StatesDir(), name), belongs); err != nil {
 			return err
 		}
 	}

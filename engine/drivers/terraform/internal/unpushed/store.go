@@ -30,53 +30,52 @@ type Store struct {
 	Planner string // the program that advice names
 }
 
-// KeptDir holds the states that an apply left and no backend took.
-func (s Store) KeptDir() string { return filepath.Join(s.Dir, "kept") }
+// StatesDir returns the directory of the saved states. A file's name is rootPrefix, locationKey, and a
+// description.
+func (s Store) StatesDir() string { return filepath.Join(s.Dir, "kept") }
 
-// keptPrefix begins the names of a member's files in it. Two projects of a workspace may
-// have members of one name.
-func (s Store) keptPrefix(t engine.Target) string {
+// rootPrefix starts the names of a root's files. It includes the project, because two workspace projects may
+// have roots of the same name.
+func (s Store) rootPrefix(t engine.Target) string {
 	project, _ := filepath.Rel(t.Worktree, t.ProjectDir) // an opened target has it
-	return sandbox.MemberKey(s.Scope, filepath.Join(project, t.Member))[:16] + "-"
+	return sandbox.RootKey(s.Scope, filepath.Join(project, t.Member))[:16] + "-"
 }
 
-// keptOf follows in their names, for the place that the state belongs in: a root that is
-// renamed has its state where it was. Where that is, credentials say too, and they are
-// those of an environment.
-func (s Store) keptOf(place string) string {
+// locationKey identifies where a state belongs, so that a renamed root still finds it. It includes the scope,
+// because an environment's credentials also decide which backend is reached.
+func (s Store) locationKey(place string) string {
 	key := sha256.Sum256([]byte(s.Scope + "\x00" + place))
 	return hex.EncodeToString(key[:8]) + "-"
 }
 
-// keptEnd ends the name of a state that was kept of a root by itself: its id, by which
-// every machine knows of it. Of a group's member its group is known.
-var keptEnd = regexp.MustCompile(`\.([0-9a-f]{12})\.tfstate$`)
+// idSuffix matches the ID in a saved state's name, by which other machines know it. The state of a group's
+// member has no ID.
+var idSuffix = regexp.MustCompile(`\.([0-9a-f]{12})\.tfstate$`)
 
-// newKeptID is drawn once for each apply: two of them may leave the same state.
-func newKeptID() string {
+// newID returns a random ID, because two applies may leave the same state.
+func newID() string {
 	var id [6]byte
 	_, _ = rand.Read(id[:]) // never fails
 	return hex.EncodeToString(id[:])
 }
 
-// keptID is the id in a name, "" for none.
-func keptID(name string) string {
-	if m := keptEnd.FindStringSubmatch(name); m != nil {
+// idOf returns the ID in a file's name, or "".
+func idOf(name string) string {
+	if m := idSuffix.FindStringSubmatch(name); m != nil {
 		return m[1]
 	}
 	return ""
 }
 
-// KeepState saves a state that its backend did not take, for a person to look at. Nothing
-// of the member, nor of what has its place, is planned as long as it is there. Its id is ""
-// in a group.
-func (s Store) KeepState(t engine.Target, place, id string, state digest.Value) (path string, err error) {
+// Save writes a state that the backend rejected to a file for the user. While the file exists, neither the root
+// nor another with the same location is planned. id is empty for a group's member.
+func (s Store) Save(t engine.Target, place, id string, state digest.Value) (path string, err error) {
 	what := fmt.Sprintf("%s-%s-%s", t.Member, tfjson.TextAt(state, "lineage"), state.Get("serial"))
 	if id != "" {
 		what += "." + id
 	}
-	path = filepath.Join(s.KeptDir(), s.keptPrefix(t)+s.keptOf(place)+url.PathEscape(what+".tfstate"))
-	if err = os.MkdirAll(s.KeptDir(), 0o700); err == nil {
+	path = filepath.Join(s.StatesDir(), s.rootPrefix(t)+s.locationKey(place)+url.PathEscape(what+".tfstate"))
+	if err = os.MkdirAll(s.StatesDir(), 0o700); err == nil {
 		err = safefile.WriteDurably(path, []byte(state.String()))
 	}
 	if err != nil {
@@ -87,7 +86,7 @@ func (s Store) KeepState(t engine.Target, place, id string, state digest.Value) 
 
 // Has reports whether the state with an ID is saved here.
 func (s Store) Has(id string) (bool, error) {
-	entries, err := os.ReadDir(s.KeptDir())
+	entries, err := os.ReadDir(s.StatesDir())
 	if s.Dir == "" || errors.Is(err, fs.ErrNotExist) {
 		return false, nil
 	}
@@ -95,26 +94,26 @@ func (s Store) Has(id string) (bool, error) {
 		return false, fmt.Errorf("looking for unpushed states: %w", err)
 	}
 	for _, e := range entries {
-		if keptID(e.Name()) == id {
+		if idOf(e.Name()) == id {
 			return true, nil
 		}
 	}
 	return false, nil
 }
 
-// IsKept says where a state is that its backend did not take, and what to do.
-func (s Store) IsKept(member, path string) string {
+// Advice tells the user where a state is saved and what to do with it.
+func (s Store) Advice(member, path string) string {
 	where := "there "
-	if keptID(path) != "" {
+	if idOf(path) != "" {
 		where = ""
 	}
-	return fmt.Sprintf("The unpushed state is saved in %s on the machine that applied, and %s cannot be planned %suntil you compare it with the current state and push it (%s state push), or %s.", path, member, where, s.Planner, isDealt(path))
+	return fmt.Sprintf("The unpushed state is saved in %s on the machine that applied, and %s cannot be planned %suntil you compare it with the current state and push it (%s state push), or %s.", path, member, where, s.Planner, howToDismiss(path))
 }
 
-// isDealt is how people say that a kept state is dealt with: one that others know of is
-// not by its file alone.
-func isDealt(path string) string {
-	if id := keptID(path); id != "" {
+// howToDismiss tells the user how to dismiss a saved state. Removing the file is not enough if other machines
+// know its ID.
+func howToDismiss(path string) string {
+	if id := idOf(path); id != "" {
 		return unlockWith(id)
 	}
 	return "remove the file"
@@ -124,8 +123,8 @@ func unlockWith(id string) string {
 	return fmt.Sprintf("have an administrator comment `chant unlock %s` (or run that in a checkout that can push to the ledger)", id)
 }
 
-// putAside takes a kept state away that is void by somebody's word.
-func (s Store) putAside(path string) error {
+// archive moves away a state that a user has dismissed.
+func (s Store) archive(path string) error {
 	aside := filepath.Join(s.Dir, "kept-released")
 	err := os.MkdirAll(aside, 0o700)
 	if err == nil {
@@ -137,10 +136,11 @@ func (s Store) putAside(path string) error {
 	return nil
 }
 
-// UnknownOutcome is the outcome of an apply whose end nobody saw. The tool may have come to it.
+// UnknownOutcome returns the outcome of an apply whose exit was not observed. It saves any state that the apply
+// left.
 func (s Store) UnknownOutcome(ctx context.Context, t engine.Target) engine.Outcome {
 	out := engine.Outcome{Unknown: true, Error: fmt.Sprintf("root %s: the outcome of the apply is unknown; plan again", t.Root.Name)}
 	out.Progress = tfoutput.UnseenProgress(t.RunDir, "")
-	s.KeepErrored(ctx, t, false, &out)
+	s.SaveErrored(ctx, t, false, &out)
 	return out
 }

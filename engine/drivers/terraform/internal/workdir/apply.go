@@ -29,7 +29,7 @@ func (w *Workdir) Apply(ctx context.Context, p engine.Planned, sink engine.Sink)
 	if err := w.Handover.BeforeApply(ctx, sink); err != nil {
 		return engine.Outcome{}, err
 	}
-	if err := w.Backend.CheckBackend(); err != nil {
+	if err := w.Backend.Check(); err != nil {
 		return engine.Outcome{}, err
 	}
 	if err := w.Guard().Check(ctx); err != nil { // one that ended after this was planned
@@ -55,7 +55,7 @@ func (w *Workdir) applyCopied(ctx context.Context, supervised string, sink engin
 	if err != nil {
 		return engine.Outcome{}, err
 	}
-	if err := errors.Join(w.Guard().NoteWhere(), w.Guard().NoteBegun()); err != nil {
+	if err := errors.Join(w.Guard().NoteWhere(), w.Guard().NoteStart()); err != nil {
 		return engine.Outcome{}, err
 	}
 	if len(w.TF.Target.Secrets) > 0 || w.Handover.Record.SecretReader || w.Handover.Record.NewSecrets {
@@ -66,20 +66,20 @@ func (w *Workdir) applyCopied(ctx context.Context, supervised string, sink engin
 	stopped, interrupted := errors.AsType[*exec.StoppedError](err)
 	switch {
 	case err == nil:
-		return w.settle(ctx, res, nil), nil
+		return w.outcome(ctx, res, nil), nil
 	case interrupted:
-		return w.settle(ctx, res, stopped.Cause), nil
+		return w.outcome(ctx, res, stopped.Cause), nil
 	case !started:
-		w.store().SeenToEnd(w.TF.Target)
+		w.store().NoteEnd(w.TF.Target)
 		return engine.Outcome{}, fmt.Errorf("applying root %s: %w", w.TF.Target.Root.Name, err)
 	}
 	return w.store().UnknownOutcome(ctx, w.TF.Target), nil
 }
 
-// Supervise runs the saved plan in the scratch directory to its end. Unless it
-// was started nothing was changed. The error is that of Supervised.Wait.
+// Supervise applies the saved plan under a supervisor, and waits for it. If started is false, nothing was
+// changed. The error is that of Supervised.Wait.
 func (w *Workdir) Supervise(ctx context.Context, supervised, hold string, sink engine.Sink) (started bool, res tfoutput.ApplyResult, err error) {
-	again, err := w.TF.VariablesAgain()
+	again, err := w.TF.ApplyVariableFlags()
 	if err != nil {
 		return false, res, err
 	}
@@ -122,17 +122,17 @@ func (w *Workdir) Supervise(ctx context.Context, supervised, hold string, sink e
 
 func (w *Workdir) applyArgs() []string {
 	args := []string{"apply", "-input=false", "-no-color", "-lock=true", w.TF.LockTimeoutFlag()}
-	if w.TF.Target.Destroy && w.TF.Since("tofu", 12) {
+	if w.TF.Target.Destroy && w.TF.IsAtLeast("tofu", 12) {
 		// Otherwise a destroy that forgets resources, as planned, ends with an error.
 		args = append(args, "-suppress-forget-errors")
 	}
 	return append(args, planner.ParallelismFlag(w.TF.Target.Root.Parallelism)...)
 }
 
-// unread is an apply whose outputs could not be read after it.
-func unread(err error) engine.Outcome {
+// outputsUnreadable returns the outcome of a successful apply whose outputs could not be read.
+func outputsUnreadable(err error) engine.Outcome {
 	const what = "applied, but its outputs can't be read"
-	if tfoutput.Says(err.Error(), syscall.ENOSPC.Error()) {
+	if tfoutput.Contains(err.Error(), syscall.ENOSPC.Error()) {
 		return engine.Outcome{} // a step that needs them reads them again
 	}
 	all := run.Progress{Rest: record.OutcomeApplied}
@@ -145,9 +145,9 @@ func unread(err error) engine.Outcome {
 // outputsTimeout bounds reading outputs after an apply whose context ended.
 const outputsTimeout = 5 * time.Minute
 
-// settle turns the observed end of an apply into its outcome. What applied
-// stays applied, so outputs are read even when ctx has ended meanwhile.
-func (w *Workdir) settle(ctx context.Context, res tfoutput.ApplyResult, interrupted error) engine.Outcome {
+// outcome turns the result of an apply into its outcome. It reads the outputs even if ctx has ended, because the
+// changes are already made.
+func (w *Workdir) outcome(ctx context.Context, res tfoutput.ApplyResult, interrupted error) engine.Outcome {
 	if res.ExitCode != 0 {
 		text := w.TF.Failure(sandbox.Call{Args: []string{"apply"}}, res.Result).Error()
 		if interrupted != nil {
@@ -157,17 +157,17 @@ func (w *Workdir) settle(ctx context.Context, res tfoutput.ApplyResult, interrup
 		// A killed tool has not written down what it was creating. An interrupt ends it so only before it begins.
 		out.Unknown = res.ExitCode == tfoutput.KilledCode+int(syscall.SIGKILL) || res.ExitCode > tfoutput.KilledCode && interrupted == nil
 		out.Progress = res.Progress("", out.Unknown)
-		if w.store().KeepErrored(ctx, w.TF.Target, tfoutput.HasState(res.Stderr), &out); out.Fault == nil {
-			w.store().SeenToEnd(w.TF.Target)
+		if w.store().SaveErrored(ctx, w.TF.Target, tfoutput.HasState(res.Stderr), &out); out.Fault == nil {
+			w.store().NoteEnd(w.TF.Target)
 		}
 		return out
 	}
-	w.store().SeenToEnd(w.TF.Target)
+	w.store().NoteEnd(w.TF.Target)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), outputsTimeout)
 	defer cancel()
 	outputs, err := w.Outputs(ctx)
 	if err != nil {
-		return unread(err)
+		return outputsUnreadable(err)
 	}
 	if w.Handover.Record.SecretIDs {
 		w.MarkRepeatsOfState(ctx, outputs)
@@ -196,17 +196,17 @@ func (w *Workdir) RecoverOutcome(ctx context.Context, p engine.Planned, ended ex
 	if res.ExitCode != 0 {
 		res.State = w.TF.LearnAppliedSecrets(ctx)
 	} else if initErr != nil {
-		return unread(initErr)
+		return outputsUnreadable(initErr)
 	}
-	return w.Locks().WithLeftLock(ctx, p, w.settle(ctx, res, nil))
+	return w.Locks().WithLeftLock(ctx, p, w.outcome(ctx, res, nil))
 }
 
-// Outputs reads them in an initialised directory.
+// Outputs reads the outputs of an initialised root.
 func (w *Workdir) Outputs(ctx context.Context) (map[string]engine.Output, error) {
 	if w.Backend.NewWorkspace || w.Handover.Record.NoOutputs {
 		return map[string]engine.Output{}, nil
 	}
-	v, err := w.TF.Document(ctx, sandbox.Call{Args: []string{"output", "-json"}, Exact: true})
+	v, err := w.TF.Document(ctx, sandbox.Call{Args: []string{"output", "-json"}, Unmasked: true})
 	if err != nil {
 		return nil, err
 	}
@@ -227,10 +227,11 @@ func (w *Workdir) Outputs(ctx context.Context) (map[string]engine.Output, error)
 
 // An output loses its marks on the way to another root, so only its own state says which parts are secret.
 
-// MarkRepeatsOfState is markRepeats with the secrets of the stored state, which it reads only if it has to.
+// MarkRepeatsOfState finds the state's secrets inside outputs that are not marked sensitive. It pulls the state
+// only if an output is long enough to hold one.
 func (w *Workdir) MarkRepeatsOfState(ctx context.Context, outputs map[string]engine.Output) {
 	mayRepeat := func(o engine.Output) bool { return !o.Sensitive && secrets.MayRepeat(o.Value) }
-	if w.TF.Live() || !slices.ContainsFunc(slices.Collect(maps.Values(outputs)), mayRepeat) {
+	if w.TF.IsStateless() || !slices.ContainsFunc(slices.Collect(maps.Values(outputs)), mayRepeat) {
 		return
 	}
 	state, _ := w.Backend.Pull(ctx) // some credentials can read only the outputs

@@ -12,9 +12,9 @@ import (
 
 var liveRefusal = regexp.MustCompile(`approved plan (no longer matches the live system|belongs to a different estate)`)
 
-// targetMoved recognises choudoufu's refusal of a saved plan, which changes nothing.
+// targetMoved reports whether choudoufu refused the saved plan as stale. Nothing was changed then.
 func (w *Workdir) targetMoved(res exec.Result) bool {
-	return w.TF.Live() && res.ExitCode == 3 && (liveRefusal.Match(res.Stderr) || liveRefusal.Match(res.Stdout))
+	return w.TF.IsStateless() && res.ExitCode == 3 && (liveRefusal.Match(res.Stderr) || liveRefusal.Match(res.Stdout))
 }
 
 // checkLive enforces the root settings that only choudoufu has.

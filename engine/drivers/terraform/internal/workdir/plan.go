@@ -31,7 +31,7 @@ func (w *Workdir) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (
 	if err := w.Backend.Init(ctx, sink); err != nil {
 		return engine.Planned{}, err
 	}
-	place, err := w.Backend.Place()
+	place, err := w.Backend.Location()
 	if err != nil {
 		return engine.Planned{}, err
 	}
@@ -69,7 +69,7 @@ func (w *Workdir) stateToPlan(ctx context.Context) (digest.Value, error) {
 	return w.Backend.Pull(ctx)
 }
 
-// planAnew completes p with a new plan. key is that of reusePlan.
+// planAnew completes p with a new plan, and stores the result for reuse under key.
 func (w *Workdir) planAnew(ctx context.Context, p engine.Planned, key string, downloads []plans.Download, sink engine.Sink) (engine.Planned, error) {
 	t := p.Target
 	uses := w.PlanIdentityUses()
@@ -85,37 +85,37 @@ func (w *Workdir) planAnew(ctx context.Context, p engine.Planned, key string, do
 	}
 	made, err := w.planWithOverlays(ctx, sink)
 	if err == nil {
-		err = w.TF.CheckSpare(made.Json)
+		err = w.TF.CheckSpare(made.JSON)
 	}
 	if err != nil {
 		return engine.Planned{}, err
 	}
 	p.File, p.Hash, p.NoChanges = made.File, made.Hash, made.NoChanges
 	reader := w.PlanReader(ctx, p.Target, made)
-	if p, err = reader.Describe(p, made.Json, downloads); err != nil {
+	if p, err = reader.Describe(p, made.JSON, downloads); err != nil {
 		return engine.Planned{}, err
 	}
 	if err := w.checkLive(p.Part); err != nil {
 		return engine.Planned{}, err
 	}
-	if err := w.checker().Run(ctx, &p, made.Json, sink); err != nil {
+	if err := w.checker().Run(ctx, &p, made.JSON, sink); err != nil {
 		return engine.Planned{}, err
 	}
-	if !w.TF.Live() {
-		p.Stored = plans.StoredBefore(made.Json, tfjson.LineageOf(made.File))
+	if !w.TF.IsStateless() {
+		p.Stored = plans.StoredBefore(made.JSON, tfjson.LineageOf(made.File))
 		p.Stored.Locks = w.Backend.LocksState()
 	}
 	w.DenyStoredVariables(&p)
-	p.Warnings = append(w.TF.Render(w.TF.Warnings), p.Warnings...)
+	p.Warnings = append(w.TF.RenderWarnings(w.TF.Warnings), p.Warnings...)
 	w.OfferText(ctx, reuse.TextKey(key, p), made, reader.Exposures != nil, strings.NewReplacer(), sink)
-	h := handover.Record{NoOutputs: made.Json.Get("output_changes").Len() == 0, SecretReader: reader.Exposures != nil}
-	h.NoteGenerated(made.Json)
-	h.HiddenIDs = reader.HiddenIDs(made.Json)
+	h := handover.Record{NoOutputs: made.JSON.Get("output_changes").Len() == 0, SecretReader: reader.Exposures != nil}
+	h.NoteGenerated(made.JSON)
+	h.HiddenIDs = reader.HiddenIDs(made.JSON)
 	var tokenWarnings []string
-	if h.Tokens, tokenWarnings = review.JudgeTokens(uses.Tokens, plans.Volatile(made.Json, t.Root.Volatile)); !p.NoChanges {
+	if h.Tokens, tokenWarnings = review.JudgeTokens(uses.Tokens, plans.Volatile(made.JSON, t.Root.Volatile)); !p.NoChanges {
 		p.Warnings = slices.Concat(p.Warnings, tokenWarnings)
 	}
-	review.JudgeIdentities(&p, review.IdentityPlaces(t, uses.Identities, made.Json, made.Json))
+	review.JudgeIdentities(&p, review.IdentityPlaces(t, uses.Identities, made.JSON, made.JSON))
 	if w.Backend.NewWorkspace {
 		h.NewWorkspace = p.Part.Member.PlanDigest
 	}
@@ -149,15 +149,17 @@ func (w *Workdir) planWithOverlays(ctx context.Context, sink engine.Sink) (plann
 	if len(w.TF.Target.Overlays) == 0 {
 		return w.SavePlan(ctx, layout.PlanFile, sink)
 	}
-	made, err := overlayplan.Planner{TF: w.TF, Planner: w.Planner, Plan: w.SavePlan}.PlanOverlaid(ctx, sink)
+	made, err := overlayplan.Planner{TF: w.TF, Planner: w.Planner, Plan: w.SavePlan}.Run(ctx, sink)
 	if told, forUser := errors.AsType[*engine.Told](err); forUser {
 		return made, engine.Tell(errors.New(overlay.WithoutCopies(told.Error())))
 	}
 	return made, err
 }
 
+// PlanReader returns the reader of a plan. It may pull remote states, to learn which of their outputs are
+// secret.
 func (w *Workdir) PlanReader(ctx context.Context, t engine.Target, made planner.Plan) review.Reader {
-	f := review.NewInflow(t, made.Json, "", sync.OnceValue(w.TF.Modules().References))
+	f := review.NewInflow(t, made.JSON, "", sync.OnceValue(w.TF.Modules().References))
 	r := review.Reader{
 		Target: t, Options: plans.Options{Planner: w.TF.Planner, Scope: cmp.Or(t.Root.Estate, t.Root.Workspace)},
 		Schemas: made.Schemas, Secrets: made.Secrets, Binder: w.Binder(ctx, t, f),
@@ -173,6 +175,7 @@ func (w *Workdir) PlanReader(ctx context.Context, t engine.Target, made planner.
 	return r
 }
 
+// Binder returns the binder of a plan's inputs from other roots.
 func (w *Workdir) Binder(ctx context.Context, t engine.Target, f review.Inflow) review.Binder {
 	isPlain := func(read digest.Value, output string) bool { return w.Remotes.IsPlainOutput(ctx, read, output) }
 	return review.Binder{Inflow: f, Member: t.Member, Key: t.CompareKey, IsPlain: isPlain}
@@ -195,8 +198,8 @@ func (w *Workdir) downloads() ([]plans.Download, error) {
 	return slices.Concat(found, w.Generated, w.Providers.Downloads()), nil
 }
 
-// PlanIdentityUses finds where an initialised root would apply a saved plan with something of the
-// plan's identity, because the plan stores what data sources returned.
+// PlanIdentityUses finds the arguments that get a token or an identity from a data source. The saved plan would
+// carry those of the plan's credentials into the apply.
 func (w *Workdir) PlanIdentityUses() rootconfig.Uses {
 	if !w.TF.Target.OtherIdentity {
 		return rootconfig.Uses{}

@@ -14,7 +14,8 @@ import (
 	plans "github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// replan replaces the saved plan with one of the same files, modules and providers.
+// replan replaces the saved plan with one that is made with the apply credentials, from the same files, modules
+// and providers. It fails unless the approval covers the new plan.
 func (w *Workdir) replan(ctx context.Context, approved engine.Planned, sink engine.Sink) error {
 	if w.TF.Target.Ready != nil {
 		if err := w.TF.Target.Ready(); err != nil {
@@ -41,9 +42,9 @@ func (w *Workdir) replan(ctx context.Context, approved engine.Planned, sink engi
 	if w.Handover.Record.SecretReader && len(target.Secrets) == 0 {
 		target.Secrets = []digest.Value{digest.NullValue()}
 	}
-	p, err := w.PlanReader(ctx, target, made).Describe(engine.Planned{Target: approved.Target, File: made.File, Hash: made.Hash}, made.Json, nil)
+	p, err := w.PlanReader(ctx, target, made).Describe(engine.Planned{Target: approved.Target, File: made.File, Hash: made.Hash}, made.JSON, nil)
 	if err == nil && w.Handover.Record.Tokens {
-		err = w.checker().Run(ctx, &p, made.Json, sink)
+		err = w.checker().Run(ctx, &p, made.JSON, sink)
 	}
 	if err != nil {
 		return err
@@ -51,8 +52,8 @@ func (w *Workdir) replan(ctx context.Context, approved engine.Planned, sink engi
 	if approved.Evidence != nil {
 		p.Evidence.Downloads = approved.Evidence.Downloads
 	}
-	w.Handover.Record.NoteGenerated(made.Json)
-	p.Stored = plans.StoredBefore(made.Json, tfjson.LineageOf(made.File))
+	w.Handover.Record.NoteGenerated(made.JSON)
+	p.Stored = plans.StoredBefore(made.JSON, tfjson.LineageOf(made.File))
 	switch want := cmp.Or(w.Handover.Record.NewWorkspace, approved.Part.Member.PlanDigest); {
 	case w.Handover.Record.Tokens && w.TF.Target.Accept != nil:
 		err = cmp.Or(w.checkLive(p.Part), w.TF.Target.Accept(p))

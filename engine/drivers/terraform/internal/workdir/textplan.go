@@ -69,9 +69,9 @@ func (w *Workdir) OfferText(ctx context.Context, key string, made planner.Plan, 
 		return
 	}
 	receive(&TextPlan{
-		Name: w.TF.Target.Member, Key: key, opener: w.opener, engine: w.TF.Engine, file: file, constants: w.TF.Constants(made.Json), pins: w.Providers.Pins, Types: w.Providers.Types,
+		Name: w.TF.Target.Member, Key: key, opener: w.opener, engine: w.TF.Engine, file: file, constants: w.TF.Constants(made.JSON), pins: w.Providers.Pins, Types: w.Providers.Types,
 		credentials: w.TF.Target.Credentials, secrets: slices.Clone(w.TF.Secrets.Values), names: names,
-	}, made.Json)
+	}, made.JSON)
 }
 
 const noTextPlan = "chant: no text plan: this plan reads a sensitive output of another root"
@@ -121,8 +121,8 @@ func (p *TextPlan) Render(ctx context.Context) (string, error) {
 	return string(res.Stdout), nil
 }
 
-// installPinned gives an empty directory the pinned providers. The cache can lack some: it
-// is filled without the backend, so not with those that only the state needs.
+// installPinned installs the pinned providers in an empty directory. The cache lacks those that only the state
+// needs, so it may have to run init.
 func (w *Workdir) installPinned(ctx context.Context) error {
 	defer w.Providers.HoldCache()()
 	if cached, complete := w.Providers.AllCached(); complete {
@@ -135,7 +135,7 @@ func (w *Workdir) installPinned(ctx context.Context) error {
 	if err := safefile.Replace(w.TF.Tree, "providers.tf", append(text, "  }\n}\n"...)); err != nil {
 		return err
 	}
-	return w.Backend.RunInit(ctx, nil)
+	return w.Backend.Reinit(ctx, nil)
 }
 
 // WithMemberNames replaces the generated names in the text of a group's plan with its members' names.
