@@ -168,7 +168,7 @@ func Find(name string) (binary, planner string, err error) {
 		return "", "", engine.Tell(fmt.Errorf("%s cannot be run: %w", name, err))
 	}
 	planner = plans.PlannerOf(binary)
-	// Behind the wall only the file itself is visible, not the links to it.
+	// The sandbox shows only the file itself, not the links to it.
 	if binary, err = filepath.EvalSymlinks(binary); err != nil {
 		return "", "", fmt.Errorf("finding %s: %w", name, err)
 	}

@@ -83,7 +83,8 @@ func (d *Driver) StaleOutputs(ctx context.Context, c engine.StateCheck) ([]engin
 	}
 	var stale []engine.StaleOutput
 	for i, read := range planned {
-		then, now := read.Dynamic("outputs"), current[tfjson.RemoteStateAddress+"s"+strconv.Itoa(i)]
+		then := read.Dynamic("outputs")
+		now := current[tfjson.RemoteStateAddress+"s"+strconv.Itoa(i)]
 		for _, name := range slices.Concat(then.Keys(), now.Keys()) {
 			output := engine.StaleOutput{Address: read.Address, Output: name}
 			if then.Get(name).String() != now.Get(name).String() && !slices.Contains(stale, output) {

@@ -61,7 +61,12 @@ var (
 func writesAbove(tree fs.FS, dir string) bool {
 	found := false
 	_ = fs.WalkDir(tree, dir, func(name string, e fs.DirEntry, err error) error {
-		if found = err != nil || codeFile.MatchString(e.Name()) && namesParent(tree, name); found {
+		if err != nil {
+			found = true
+		} else if codeFile.MatchString(e.Name()) {
+			found = namesParent(tree, name)
+		}
+		if found {
 			return fs.SkipAll
 		}
 		return nil

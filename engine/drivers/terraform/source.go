@@ -130,7 +130,8 @@ const maxPiece = 1 << 20
 
 // splitPiece cuts after a line, or else after a character that ends a path.
 func splitPiece(data []byte, atEOF bool) (advance int, piece []byte, _ error) {
-	if len(data) == 0 || !atEOF && len(data) < maxPiece {
+	needsMore := !atEOF && len(data) < maxPiece
+	if len(data) == 0 || needsMore {
 		return 0, nil, nil
 	}
 	end := len(data)
@@ -156,7 +157,7 @@ func (s *sources) mentions(p, at, text string) {
 			}
 			above = append(above, path.Dir(candidate))
 		}
-		// A name cut off at an expression is somewhere in its directory.
+		// A path that continues with an expression may be any file of its directory.
 		if len(found) == 0 && (config || m[2] != "") {
 			found = above
 		}

@@ -17,7 +17,7 @@ import (
 // Given has the sources of a member's variables. As in Terraform, a later field overrides an earlier one.
 type Given struct {
 	Env   []string // KEY=VALUE, of which TF_VAR_* matter
-	Files []File   // of variables, in the tool's order
+	Files []File   // variable files, in Terraform's order
 	Vars  map[string]digest.Value
 	Reads []Read
 }
@@ -111,7 +111,7 @@ func (c Config) fromValue(name string, v digest.Value) (string, error) {
 	return literal(v), nil
 }
 
-// fromText is the expression of a variable's value that was given as text.
+// fromText returns the expression for a variable's value from the command line or the environment.
 func fromText(kind Parsing, text string) (string, error) {
 	if kind == Untyped || kind == Primitive {
 		return quote(text), nil
@@ -127,8 +127,7 @@ func fromText(kind Parsing, text string) (string, error) {
 	return string(hclwrite.TokensForValue(v).Bytes()), nil
 }
 
-// fromFile adds the variables of a file; those that are not declared the tool
-// ignores too.
+// fromFile adds the values in a variable file. Like Terraform, it ignores undeclared variables.
 func (c Config) fromFile(file File, arguments map[string]string) error {
 	if strings.HasSuffix(file.Name, ".json") {
 		v, err := digest.Decode(file.Text)
@@ -162,9 +161,8 @@ func (c Config) fromFile(file File, arguments map[string]string) error {
 	return nil
 }
 
-// fromReads adds the variables that get outputs of other members. Without a type, a set
-// or a map would be a tuple or an object in a root of its own; what "any" makes of a
-// text can't be known.
+// fromReads adds the variables that get outputs of other members. Each needs a type: a root that is planned
+// alone gets outputs as text, so an untyped set or map would become a tuple or an object there.
 func (c Config) fromReads(g Given, arguments map[string]string) error {
 	for _, read := range g.Reads {
 		name := read.Path[0]
@@ -192,7 +190,7 @@ func (c Config) fromReads(g Given, arguments map[string]string) error {
 	return nil
 }
 
-// expression is the read as the calling root writes it.
+// expression returns the reference to the output in the generated root.
 func (r Read) expression() string {
 	keys := strings.Split(r.Output, ".")
 	for i, key := range keys[1:] {
@@ -201,16 +199,16 @@ func (r Read) expression() string {
 	return "module." + r.Call + "." + strings.Join(keys, "")
 }
 
-// leaf is an expression somewhere in a value.
+// leaf is an expression that replaces one part of a value.
 type leaf struct {
 	path       []string
 	expression string
 }
 
-// tree is a value's leaves that are expressions.
+// tree has the leaves of one value.
 type tree []leaf
 
-// expression is the value v with the leaves put in.
+// expression returns v as HCL, with each leaf in its place.
 func (t tree) expression(v digest.Value) (string, error) {
 	if len(t) == 0 {
 		return literal(v), nil

@@ -1,7 +1,5 @@
-// Package composed reads the configuration of a group's members and writes the
-// root that calls each of them as a module. It reads files and runs nothing; what
-// would mean something else in a module than in a root of its own it finds and
-// names.
+// Package composed reads the configuration of a group's members, and generates the root that calls each as a
+// module. It reports the code that would behave differently in a module, such as path.root. It runs nothing.
 package composed
 
 import (
@@ -220,9 +218,8 @@ func sourceOf(e hcl.Expression) string {
 	return ""
 }
 
-// finish names the module's provider configurations once all of its files are
-// read. Only those of the root matter: a module's own are named by its states
-// under its own address.
+// finish resolves the addresses of the provider configurations, after all files are read. Only the root's
+// matter, because a state names those of a module under the module's address.
 func (r *reader) finish() {
 	if !r.root {
 		return

@@ -18,8 +18,7 @@ var fileFunctions = []string{
 	"fileexists", "fileset", "templatefile", "abspath",
 }
 
-// syntaxProblems finds what means something else where the file's module is
-// called from a root elsewhere.
+// syntaxProblems finds the paths in a file that would change if its root were called as a module.
 func syntaxProblems(name string, body *hclsyntax.Body) []string {
 	s := &search{name: name}
 	_ = hclsyntax.VisitAll(body, s.allow)
@@ -27,8 +26,8 @@ func syntaxProblems(name string, body *hclsyntax.Body) []string {
 	return s.found
 }
 
-// search looks for paths. allowed are the places where path.module leads to the
-// same file from anywhere and the text of the path is not kept.
+// search finds references to paths. allowed has the uses of path.module that only open a file, so the path
+// itself is not stored.
 type search struct {
 	name    string
 	allowed []hcl.Range
@@ -141,7 +140,7 @@ func (r *reader) data(file string, b *hcl.Block) {
 	}
 }
 
-// provisioners finds those that read files or run in the tool's directory.
+// provisioners reports the provisioners that depend on Terraform's working directory.
 func (r *reader) provisioners(file string, b *hcl.Block) {
 	content, _, _ := b.Body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "provisioner", LabelNames: []string{"type"}}}})
 	for _, p := range content.Blocks {

@@ -45,7 +45,7 @@ func (b *Backend) makeIsolatedDir(settings map[string]string) error {
 	dir := filepath.Join(settings["workspace_dir"], b.tf.Target.Root.Workspace)
 	i := slices.IndexFunc(b.tf.Config.Writable, func(writable string) bool { return safefile.Within(writable, dir) })
 	if i < 0 {
-		return nil // checkState refuses it
+		return nil // CheckState refuses it
 	}
 	if err := makeDirBelow(b.tf.Config.Writable[i], dir); err != nil {
 		return fmt.Errorf("creating the workspace of root %s: %w", b.tf.Target.Root.Name, err)
@@ -81,8 +81,11 @@ func (b *Backend) Location() (string, error) {
 		return "estate:" + b.tf.RootConfig.Estate, nil
 	}
 	kind, config, err := b.Settings()
-	if err != nil || kind == "" && b.NewWorkspace { // init saved no settings
+	if err != nil {
 		return "", err
+	}
+	if kind == "" && b.NewWorkspace { // init saved no settings
+		return "", nil
 	}
 	path, err := b.LocalState()
 	switch {

@@ -93,7 +93,7 @@ func (b *Backend) Reinit(ctx context.Context, sink engine.Sink) error {
 // table and an index. Init can fail on each, if another root creates it at the same time.
 const pgObjects = 4
 
-// initBackend runs init and puts the real providers in place.
+// initBackend runs init, and replaces the placeholders with the real providers.
 func (b *Backend) initBackend(ctx context.Context, c sandbox.Call) error {
 	got, cached, err := b.providers.Install(ctx, c)
 	for try := 0; err != nil && b.tf.RootConfig.Backend == "pg" && try < pgObjects; try++ {

@@ -21,8 +21,10 @@ const (
 // Its first apply rewrites the providers' addresses, and Terraform then fails to install them.
 func (b *Backend) RefuseMigration(ctx context.Context) error {
 	onTofu := func(address string) bool { return strings.HasPrefix(address, TofuHost) }
-	selected, committed := slices.Collect(maps.Keys(b.providers.Pins)), slices.Collect(maps.Keys(b.providers.Committed))
-	if !b.tf.DefaultTofu || b.NewWorkspace || !slices.ContainsFunc(selected, onTofu) || slices.ContainsFunc(committed, onTofu) {
+	selected := slices.Collect(maps.Keys(b.providers.Pins))
+	committed := slices.Collect(maps.Keys(b.providers.Committed))
+	choseTofu := !b.tf.DefaultTofu || slices.ContainsFunc(committed, onTofu)
+	if choseTofu || b.NewWorkspace || !slices.ContainsFunc(selected, onTofu) {
 		return nil
 	}
 	state, err := b.Pull(ctx)
@@ -33,7 +35,8 @@ func (b *Backend) RefuseMigration(ctx context.Context) error {
 	for i := range resources.Len() {
 		provider, _ := resources.At(i).Get("provider").Text()
 		_, name, _ := strings.Cut(provider, `provider["`+terraformHost)
-		if name, _, _ = strings.Cut(name, `"`); slices.Contains(selected, TofuHost+name) {
+		name, _, _ = strings.Cut(name, `"`)
+		if slices.Contains(selected, TofuHost+name) {
 			root := b.tf.Target.Root
 			return engine.Tell(fmt.Errorf("%s:%d: %s", root.File, root.Line, report.WithAdvice(
 				fmt.Sprintf("Terraform wrote the state of root %s, and an apply with the default binary, tofu, would move it to OpenTofu", root.Name),

@@ -16,7 +16,8 @@ import (
 // LocalState returns the path of an initialised root's local state, or "" for another backend.
 func (b *Backend) LocalState() (string, error) {
 	kind, config, err := b.Settings()
-	if err != nil || kind != "local" && kind != "" {
+	isLocal := kind == "local" || kind == ""
+	if err != nil || !isLocal {
 		return "", err
 	}
 	const name = "terraform.tfstate"

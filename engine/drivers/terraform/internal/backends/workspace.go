@@ -38,20 +38,23 @@ func (b *Backend) initWorkspace(ctx context.Context, c sandbox.Call) error {
 		}
 		return err
 	}
-	name, data := b.tf.Target.Root.Workspace, filepath.Join(b.tf.Rel, layout.DataDir)
+	name := b.tf.Target.Root.Workspace
+	data := filepath.Join(b.tf.Rel, layout.DataDir)
 	selection := filepath.Join(data, SelectionFile)
 	if err := errors.Join(b.tf.Tree.MkdirAll(data, 0o755), safefile.Replace(b.tf.Tree, selection, []byte(name)), safefile.InheritOwner(b.tf.Tree, data, selection)); err != nil {
 		return fmt.Errorf("selecting the workspace of root %s: %w", b.tf.Target.Root.Name, err)
 	}
 	sink := c.Sink
-	c.NoWorkspace, c.Sink = true, nil // a failure is expected for a new workspace
+	c.NoWorkspace = true
+	c.Sink = nil // a failure is expected for a new workspace
 	if failed := b.initBackend(ctx, c); failed != nil {
 		if c.Sink = sink; b.tf.Tree.Remove(selection) != nil {
 			return failed
 		}
 		err := b.initBackend(ctx, c)
 		// The default state may be missing too, but that says nothing about this workspace.
-		if b.lacksState(err) && (b.lacksState(failed) || tfoutput.Contains(failed.Error(), tfoutput.MissingSelection)) {
+		workspaceMissing := b.lacksState(failed) || tfoutput.Contains(failed.Error(), tfoutput.MissingSelection)
+		if workspaceMissing && b.lacksState(err) {
 			return b.initWithoutState(ctx)
 		}
 		if err != nil {
@@ -97,7 +100,8 @@ func (b *Backend) initWithoutState(ctx context.Context) error {
 	if err := b.noteNewWorkspace(); err != nil {
 		return err
 	}
-	settings, withoutBackend := filepath.Join(b.tf.Rel, layout.DataDir, "terraform.tfstate"), sandbox.Call{Args: installer.InitArgs("-backend=false"), NoWorkspace: true}
+	settings := filepath.Join(b.tf.Rel, layout.DataDir, "terraform.tfstate")
+	withoutBackend := sandbox.Call{Args: installer.InitArgs("-backend=false"), NoWorkspace: true}
 	if err := b.tf.Tree.Rename(settings, settings+".aside"); errors.Is(err, fs.ErrNotExist) { // pg fails before they are saved
 		return b.initBackend(ctx, withoutBackend)
 	} else if err != nil {

@@ -22,14 +22,14 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// The steps of an apply, after each of which a crash must lose nothing.
+// The steps of an apply. A crash after any of them must lose no state.
 const (
 	StepPulled     = "pulled"
-	StepBegun      = "begun"      // the caller knows
+	StepBegun      = "begun"      // the caller was told that the apply begins
 	StepCheckpoint = "checkpoint" // one member's state, while the apply runs
 	StepApplied    = "applied"
 	StepPushed     = "pushed" // one member's state
-	StepGiven      = "given"  // every member has its state, and nobody was told
+	StepGiven      = "given"  // every member has its state, but the caller was not told yet
 	StepDone       = "done"
 )
 
@@ -50,9 +50,9 @@ func (g *Grouper) ApplyGroup(ctx context.Context, p engine.PlannedGroup, sink en
 	}
 	out, err := grp.apply(ctx, p)
 	if out.Unknown && errors.Is(out.Fault, exec.ErrRunning) {
-		return out, nil // RecoverGroup ends what still runs, and its holds
+		return out, nil // RecoverGroup will wait for the apply and release the locks
 	}
-	// What applied has applied, whether or not its locks can be given back.
+	// A lock that cannot be released does not change the outcome.
 	out.Fault = errors.Join(out.Fault, grp.release(ctx))
 	return out, err
 }
@@ -144,8 +144,8 @@ func (grp *group) apply(ctx context.Context, p engine.PlannedGroup) (engine.Grou
 		end.res = nil
 	}
 	out, err := grp.settle(ctx, p, j, end)
-	if err != nil { // it was tried, so that is an outcome
-		grp.keepRoot = true // with the state that the tool may have left there
+	if err != nil { // resources may have changed, so the caller needs an outcome
+		grp.keepRoot = true // Terraform may have left a state there
 		out = grp.unknownOutcome(p)
 		out.Error += "; its last known states are in the journal " + grp.g.journal(p.Target).path
 		out.Fault = err

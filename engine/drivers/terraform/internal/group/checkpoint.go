@@ -134,3 +134,12 @@ func (m *memberRecord) following(now, part digest.Value) digest.Value {
 	// A backend may add one to the serial of each push.
 	return states.Advance(part, lineage, 2*m.Sent.Count)
 }
+
+// isStored reports whether the state in the backend already equals a part.
+func (m *memberRecord) isStored(now, part digest.Value) bool {
+	if states.Same(now, part) {
+		return true
+	}
+	// A remote backend replaces the lineage of a root's first state.
+	return m.State.IsAbsent() && states.SameContent(now, part)
+}

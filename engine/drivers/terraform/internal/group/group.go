@@ -4,6 +4,7 @@
 package group
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -143,12 +144,13 @@ func (grp *group) openDirs(ctx context.Context, planned string) error {
 	first := grp.t.Members[0].Target
 	var err error
 	for _, m := range grp.members {
-		// One directory of two members would be waited for forever.
+		// Locking the same directory twice would block forever.
 		if grp.sharesDir(m) {
 			continue
 		}
 		target := m.Target
-		target.RunDir, target.Ready = filepath.Join(grp.t.RunDir, "members", m.id), nil
+		target.RunDir = filepath.Join(grp.t.RunDir, "members", m.id)
+		target.Ready = nil
 		if m.w, err = grp.g.Opener.OpenWith(ctx, target, planned); err != nil {
 			return err
 		}
@@ -198,7 +200,7 @@ func (grp *group) makeRoot() error {
 		err = errors.Join(project.RemoveAll(dir), project.MkdirAll(dir, 0o755), safefile.InheritOwner(project, layout.ComposeDir, dir))
 	}
 	if err == nil {
-		err = errors.Join(os.MkdirAll(grp.t.RunDir, 0o711), grp.makeStateDir()) //nolint:gosec // others may pass through
+		err = errors.Join(os.MkdirAll(grp.t.RunDir, 0o711), grp.makeStateDir()) //nolint:gosec // the sandbox's user must reach files inside
 	}
 	if err != nil {
 		return fmt.Errorf("creating the root of the group %s: %w", grp.t.Group, err)
@@ -215,7 +217,7 @@ func (grp *group) close() {
 	if grp.root == nil {
 		return
 	}
-	if !grp.root.TF.InUse() && !grp.keepRoot { // nothing uses it any more
+	if !grp.root.TF.InUse() && !grp.keepRoot {
 		_ = grp.root.TF.Tree.RemoveAll(grp.root.TF.Rel) // it holds the variables' values
 	}
 	grp.root.Close()
@@ -224,7 +226,7 @@ func (grp *group) close() {
 // stateDir holds the joined state during a plan or an apply.
 func (grp *group) stateDir() string { return filepath.Join(grp.t.RunDir, "state") }
 
-func (grp *group) makeStateDir() error { return os.MkdirAll(filepath.Dir(grp.statePath()), 0o711) } //nolint:gosec // as a run directory
+func (grp *group) makeStateDir() error { return os.MkdirAll(filepath.Dir(grp.statePath()), 0o711) } //nolint:gosec // the sandbox's user must reach the file
 
 // statePath returns the file of the joined state.
 func (grp *group) statePath() string {
@@ -268,8 +270,8 @@ func New(o *workdir.Opener, key sealed.Key) (*Grouper, error) {
 // parallelism returns the lowest parallelism that a member sets, or 0.
 func (grp *group) parallelism() (limit int) {
 	for _, m := range grp.members {
-		if own := m.Target.Root.Parallelism; own != 0 && (limit == 0 || own < limit) {
-			limit = own
+		if own := m.Target.Root.Parallelism; own != 0 {
+			limit = min(own, cmp.Or(limit, own))
 		}
 	}
 	return limit

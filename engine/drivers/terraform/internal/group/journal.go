@@ -120,7 +120,7 @@ func unended(dir, scope string, key sealed.Key) ([]engine.UnendedGroup, error) {
 	}
 	var out []engine.UnendedGroup
 	for _, e := range entries {
-		if !strings.HasPrefix(e.Name(), scope) || strings.HasPrefix(e.Name(), ".") { // one that a killed write left is none
+		if !strings.HasPrefix(e.Name(), scope) || strings.HasPrefix(e.Name(), ".") { // a dot marks an unfinished write
 			continue
 		}
 		path := filepath.Join(dir, e.Name())
@@ -187,7 +187,7 @@ func (j journal) read() (content record, begun bool, err error) {
 
 // UnsettledIn reports whether any run directory in dir is unsettled.
 func UnsettledIn(dir string) bool {
-	runs, _ := os.ReadDir(dir) // what can't be read can't be removed either
+	runs, _ := os.ReadDir(dir) // the caller cannot delete what it cannot list
 	return slices.ContainsFunc(runs, func(e fs.DirEntry) bool { return unsettled(filepath.Join(dir, e.Name())) })
 }
 
@@ -196,7 +196,7 @@ func UnsettledIn(dir string) bool {
 func unsettled(runDir string) bool {
 	st, err := exec.Recover(filepath.Join(runDir, layout.ApplyDir))
 	begun := st.State != exec.None
-	if err != nil { // of any other there is no telling
+	if err != nil { // after any other error, assume that it began
 		begun = !errors.Is(err, exec.ErrNotStarted)
 	}
 	return begun && safefile.IsMissing(filepath.Join(runDir, outcomeFile))

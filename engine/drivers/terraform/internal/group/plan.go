@@ -110,7 +110,7 @@ func (grp *group) dissolve(f engine.GroupFallback) []engine.GroupFallback {
 // error as it is.
 func fallbackForAll(kind report.FallbackKind, err error) (*engine.GroupFallback, error) {
 	if told, ok := errors.AsType[*engine.Told](err); ok {
-		reason, _ := report.SplitAdvice(told.Error()) // the members may plan alone
+		reason, _ := report.SplitAdvice(told.Error()) // its advice may not apply to a member alone
 		return &engine.GroupFallback{Kind: kind, Reason: reason}, nil
 	}
 	return nil, err
@@ -137,11 +137,11 @@ func (grp *group) prepare(ctx context.Context, all []*surveyed) (*engine.GroupFa
 	}
 	locks, err := composed.MergeLocks(files)
 	if err != nil {
-		return &engine.GroupFallback{Kind: report.FallbackProvider, Reason: err.Error()}, nil //nolint:nilerr // it is the fallback
+		return &engine.GroupFallback{Kind: report.FallbackProvider, Reason: err.Error()}, nil //nolint:nilerr // the fallback reports it
 	}
 	grp.joined, err = states.Join(joinable)
 	if err != nil {
-		return &engine.GroupFallback{Kind: report.FallbackConfig, Reason: err.Error()}, nil //nolint:nilerr // as above
+		return &engine.GroupFallback{Kind: report.FallbackConfig, Reason: err.Error()}, nil //nolint:nilerr // the fallback reports it
 	}
 	if err := errors.Join(grp.writeRoot([]byte(text), locks), grp.writeState(grp.joined)); err != nil {
 		return nil, err
@@ -209,7 +209,9 @@ func (m *member) given(ids map[string]string) (composed.Given, error) {
 	names = tffiles.VarFiles(names)
 	for i, name := range append(names, m.Target.Root.VarFiles...) {
 		text, found, err := safefile.ReadSmall(m.w.TF.Tree, filepath.Join(m.w.TF.Rel, filepath.FromSlash(name)))
-		if err != nil || !found && i >= len(names) {
+		optional := i < len(names) // one that Terraform loads by itself
+		missing := !found && !optional
+		if err != nil || missing {
 			return composed.Given{}, fmt.Errorf("reading the variables %s of root %s: %w", name, m.w.TF.Target.Root.Name, err)
 		}
 		if found {
@@ -262,7 +264,8 @@ func (grp *group) plan(ctx context.Context, p *engine.PlannedGroup, all []*surve
 	if err != nil {
 		return fallbackForAll(report.FallbackPlan, err)
 	}
-	p.NoChanges, p.Hash = made.NoChanges, made.Hash
+	p.NoChanges = made.NoChanges
+	p.Hash = made.Hash
 	var h handover.Record
 	h.NoteGenerated(made.JSON)
 	if err := w.Handover.AfterPlan(before, h); err != nil {
@@ -297,7 +300,7 @@ func (grp *group) describe(ctx context.Context, p *engine.PlannedGroup, made pla
 	grp.readsSecret = grp.secretReaders(all)
 	known := grp.memberSecrets(made.Secrets, own)
 	upstream := map[string]review.Upstream{}
-	for i, m := range grp.members { // each after those it reads
+	for i, m := range grp.members { // members are in dependency order
 		f := m.inflow(plan, upstream)
 		r := review.Reader{
 			Target: m.Target, Options: plans.Options{Planner: m.w.TF.Planner, Scope: m.Target.Root.Workspace},
@@ -319,8 +322,10 @@ func (grp *group) describe(ctx context.Context, p *engine.PlannedGroup, made pla
 		m.judgeCredentials(&planned, plan, own[i])
 		planned.Details.CloudReadAt = grp.root.Reuse.EarlierRead(made)
 		stored := plans.StoredIn(all[i].state)
-		planned.Place, planned.Stored = all[i].place, plans.StoredBefore(own[i], stored.Lineage)
-		planned.Stored.Empty, planned.Stored.Locks = stored.Empty, m.w.Backend.LocksState()
+		planned.Place = all[i].place
+		planned.Stored = plans.StoredBefore(own[i], stored.Lineage)
+		planned.Stored.Empty = stored.Empty
+		planned.Stored.Locks = m.w.Backend.LocksState()
 		p.Members = append(p.Members, planned)
 	}
 	return nil
@@ -329,14 +334,14 @@ func (grp *group) describe(ctx context.Context, p *engine.PlannedGroup, made pla
 // outputs returns the outputs that a member declares, and whether each is sensitive.
 func (grp *group) outputs(all []*surveyed, name string) map[string]bool {
 	at := slices.IndexFunc(grp.members, func(m *member) bool { return m.Target.Member == name })
-	return all[at].config.Outputs // a member is read by members only
+	return all[at].config.Outputs // checkGroup has verified the name
 }
 
 // secretReaders returns the members whose values may derive from a secret. Such a member reads a sensitive
 // output, or any output of another such member.
 func (grp *group) secretReaders(all []*surveyed) map[string]bool {
 	hidden := map[string]bool{}
-	for _, m := range grp.members { // each after those it reads
+	for _, m := range grp.members { // members are in dependency order
 		hidden[m.Target.Member] = len(m.Target.Secrets) > 0 || slices.ContainsFunc(m.Reads, func(r engine.GroupRead) bool {
 			output, _, _ := strings.Cut(r.Output, ".")
 			return hidden[r.Member] || grp.outputs(all, r.Member)[output]
@@ -350,7 +355,7 @@ func (grp *group) secretReaders(all []*surveyed) map[string]bool {
 func (grp *group) memberSecrets(all []secrets.Secret, memberPlans []digest.Value) [][]secrets.Secret {
 	own := make([][]secrets.Secret, len(grp.members))
 	inOutputs := map[string][]string{}
-	for i, m := range grp.members { // each after those it reads
+	for i, m := range grp.members { // members are in dependency order
 		own[i] = secrets.InPlan(memberPlans[i])
 		for _, s := range all {
 			if address, isOwn := strings.CutPrefix(s.Address, "module."+m.id+"."); isOwn {
@@ -412,8 +417,9 @@ func (grp *group) planInOrder(ctx context.Context) (planner.Plan, error) {
 
 // upstream lists, by ID, the members that each one depends on, directly or not.
 func (grp *group) upstream() map[string][]string {
-	ids, upstream := map[string]string{}, map[string][]string{}
-	for _, m := range grp.members { // each after those that it depends on
+	ids := map[string]string{}
+	upstream := map[string][]string{}
+	for _, m := range grp.members { // members are in dependency order
 		ids[m.Target.Member] = m.id
 		names := slices.Clone(m.After)
 		for _, r := range m.Reads {
@@ -430,7 +436,7 @@ func (grp *group) upstream() map[string][]string {
 
 // shownRoot returns the generated root without the arguments that may hold a secret.
 func (grp *group) shownRoot(all []*surveyed) string {
-	calls, _, _ := grp.calls(all) // the plan was made from them
+	calls, _, _ := grp.calls(all) // this succeeded for the plan
 	var header strings.Builder
 	header.WriteString("# Generated by chant for inspection. It has no state; do not apply it.\n")
 	for i, call := range calls {

@@ -50,7 +50,7 @@ func (grp *group) settle(ctx context.Context, p engine.PlannedGroup, j record, e
 		}
 		j.Ended = grp.exitRecord(end)
 		j.Ended.Progress = grp.progress(end)
-		for _, secret := range secrets.InStateOutputs(j.Joined) { // one that the apply made was masked by nobody
+		for _, secret := range secrets.InStateOutputs(j.Joined) { // one that the apply generated is not masked yet
 			j.Ended.Message = strings.ReplaceAll(j.Ended.Message, secret, "***")
 		}
 		if err := grp.g.journal(p.Target).write(j); err != nil {
@@ -84,7 +84,8 @@ func (grp *group) unknownOutcome(p engine.PlannedGroup) engine.GroupOutcome {
 	out.Unknown = true
 	for i := range out.Members {
 		if out.Members[i].Status == report.OutcomeNotStarted {
-			out.Members[i].Status, out.Members[i].Error = report.OutcomePartial, "its outcome is unknown"
+			out.Members[i].Status = report.OutcomePartial
+			out.Members[i].Error = "its outcome is unknown"
 			out.Members[i].Progress = tfoutput.UnseenProgress(grp.t.RunDir, grp.members[i].addressPrefix())
 		}
 	}
@@ -95,8 +96,8 @@ func (grp *group) exitRecord(end ending) exitRecord {
 	if end.res == nil {
 		return exitRecord{Message: "the outcome of the apply is unknown"}
 	}
-	// Killed, it may have made what it did not write down: tofu writes a state every
-	// 20 seconds only.
+	// A killed apply may have created resources that are not in the state, which OpenTofu writes only
+	// every 20 seconds.
 	e := exitRecord{Seen: end.res.ExitCode < tfoutput.KilledCode, ExitCode: end.res.ExitCode}
 	if e.ExitCode != 0 {
 		e.Message = grp.root.TF.Failure(sandbox.Call{Args: []string{"apply"}}, end.res.Result).Error()
@@ -168,7 +169,9 @@ func (grp *group) split(ctx context.Context, p engine.PlannedGroup, j record) (o
 		}
 		if kept != "" {
 			anyKept = true
-			one.Status, one.Error, one.Outputs = report.OutcomePartial, kept, nil
+			one.Status = report.OutcomePartial
+			one.Error = kept
+			one.Outputs = nil
 			out.Error = strings.TrimPrefix(out.Error+"\n"+kept, "\n")
 		}
 		out.Members = append(out.Members, one)
@@ -186,7 +189,8 @@ func memberStatus(p engine.PlannedMember, e exitRecord, id string, before, after
 		return report.OutcomeApplied
 	}
 	progress := states.NewProgress(before, after)
-	finished, touched := 0, false
+	finished := 0
+	touched := false
 	for _, c := range p.Changes {
 		switch progress.Of(c.Address) {
 		case states.Finished:
@@ -227,8 +231,7 @@ func (grp *group) store(ctx context.Context, m *member, own *memberRecord, part 
 		return "", nil
 	}
 	now, err := m.w.Backend.Pull(ctx)
-	// A remote backend gives a first state a lineage of its own.
-	if err == nil && (states.Same(now, part) || own.State.IsAbsent() && states.SameContent(now, part)) {
+	if err == nil && own.isStored(now, part) {
 		return "", nil // pushed as a checkpoint, or before a crash
 	}
 	if err == nil && !own.mayHave(now) {
@@ -301,17 +304,20 @@ func (g *Grouper) RecoverGroup(ctx context.Context, p engine.PlannedGroup) (engi
 		return engine.GroupOutcome{}, true, err
 	}
 	st, err := exec.AwaitRecovered(ctx, filepath.Join(p.Target.RunDir, layout.ApplyDir))
-	notStarted := errors.Is(err, exec.ErrNotStarted) || err == nil && st.State == exec.None
+	noSupervisor := err == nil && st.State == exec.None
+	notStarted := noSupervisor || errors.Is(err, exec.ErrNotStarted)
 	if err != nil && !notStarted {
 		return engine.GroupOutcome{}, true, fmt.Errorf("recovering the apply of the group %s: %w", p.Target.Group, err)
 	}
-	rest := j.AllPushed || j.SomeUnpushed
-	gone := notStarted && begun && !rest && !j.Unstarted && safefile.IsMissing(p.File)
+	statesHandled := j.AllPushed || j.SomeUnpushed
+	mayHaveApplied := begun && !statesHandled && !j.Unstarted
+	// Without the run's files, an apply that ran looks like one that never started.
+	gone := notStarted && mayHaveApplied && safefile.IsMissing(p.File)
 	if gone && j.Joined.IsAbsent() {
 		return engine.GroupOutcome{}, true, engine.Tell(fmt.Errorf("the files of an apply of the group %s are missing, so its outcome is unknown; the states before it are in the journal %s", p.Target.Group, g.journal(p.Target).path))
 	}
 	var end ending
-	if !rest && j.Joined.IsAbsent() {
+	if !statesHandled && j.Joined.IsAbsent() {
 		if end.errored, err = unpushed.ErroredOfGroup(p.Target.RunDir); err != nil {
 			return engine.GroupOutcome{}, true, err
 		}
@@ -323,7 +329,7 @@ func (g *Grouper) RecoverGroup(ctx context.Context, p engine.PlannedGroup) (engi
 	}
 	defer grp.close()
 	switch {
-	case rest:
+	case statesHandled:
 		if err := grp.finishLater(ctx, p, j); err != nil {
 			return engine.GroupOutcome{}, true, err
 		}

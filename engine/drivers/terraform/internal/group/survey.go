@@ -23,9 +23,9 @@ var provenBackends = []string{"local", "pg", "s3"}
 // surveyed is what is known about a member before its group is planned.
 type surveyed struct {
 	config  composed.Config
-	kind    string       // of its backend
-	backend digest.Value // its configuration
-	place   string       // of its state
+	kind    string       // the backend's type
+	backend digest.Value // the backend's configuration
+	place   string       // the location of its state
 	state   digest.Value // absent for a root that was never applied
 	// fallback is the first reason found why it must be planned alone, or nil.
 	fallback *engine.GroupFallback

@@ -34,7 +34,7 @@ type Record struct {
 	Lock     []byte   `json:"lock"`
 	StepVars string   `json:"stepVars"`
 	Secrets  []string `json:"secrets"`
-	Removed  []string `json:"removed"` // from the checkout
+	Removed  []string `json:"removed"` // the files that the plan deleted from the checkout
 	// NewSecrets says that the apply generates a secret which Terraform does not mask.
 	NewSecrets bool `json:"newSecrets,omitempty"`
 	// SecretIDs says that an ID may repeat a secret that is not known before the apply.
@@ -65,7 +65,7 @@ type Files struct {
 	backend   *backends.Backend
 	unit      *terragrunt.Unit // nil unless the root is a Terragrunt unit
 
-	// Record is what the plan saved. It is set by initAsPlanned.
+	// Record is what the plan saved. It is set by InitAsPlanned.
 	Record Record
 }
 
@@ -103,7 +103,8 @@ func protectedIn(before snapshot.Listing) func(name string) bool {
 		}
 		for ; name != "."; name = path.Dir(name) {
 			base := path.Base(name)
-			if modules[path.Dir(name)] && (base == "terraform.d" || layout.LoadedFile.MatchString(base)) {
+			loaded := base == "terraform.d" || layout.LoadedFile.MatchString(base)
+			if loaded && modules[path.Dir(name)] {
 				return true
 			}
 		}
@@ -119,11 +120,13 @@ func (h Record) Replans() bool { return h.Tokens || h.NewWorkspace != nil }
 func (h *Record) NoteGenerated(plan digest.Value) {
 	for _, r := range tfjson.Items(plan.Get("resource_changes")) {
 		kind, _ := r.Get("type").Text()
-		sensitive, unknown := r.Get("change").Get("after_sensitive"), r.Get("change").Get("after_unknown")
+		sensitive := r.Get("change").Get("after_sensitive")
+		unknown := r.Get("change").Get("after_unknown")
 		for _, name := range unknown.Keys() {
 			if tfjson.AnyTrue(sensitive.Get(name)) && tfjson.AnyTrue(unknown.Get(name)) {
 				h.SecretIDs = true
-				h.NewSecrets = h.NewSecrets || kind == "terraform_data" && name == "input"
+				losesMark := kind == "terraform_data" && name == "input" // Terraform copies it to "output" unmarked
+				h.NewSecrets = h.NewSecrets || losesMark
 			}
 		}
 	}
@@ -261,7 +264,8 @@ func (h *Files) InitAsPlanned(ctx context.Context, sink engine.Sink) error {
 	if err := h.providers.BorrowProviders(ctx); err != nil {
 		return err
 	}
-	h.tf.StepVars, h.providers.Types = h.Record.StepVars, h.Record.Types
+	h.tf.StepVars = h.Record.StepVars
+	h.providers.Types = h.Record.Types
 	h.tf.Secrets.Add(h.Record.Secrets)
 	h.tf.Target.Repeats = []digest.Value{tfjson.ArrayOfTexts(h.Record.Repeats)}
 	if cached, complete := h.providers.AllCached(); complete && h.Record.NewWorkspace == nil {

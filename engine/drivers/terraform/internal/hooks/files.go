@@ -41,10 +41,11 @@ func (h hookRunner) configuration(unit bool) (configuration, error) {
 		if err != nil || e.IsDir() {
 			return err
 		}
-		if layout.LoadedFile.MatchString(e.Name()) || h.isVarFile(name) || unit && path.Ext(name) == ".hcl" {
+		forTerragrunt := unit && path.Ext(name) == ".hcl"
+		if layout.LoadedFile.MatchString(e.Name()) || h.isVarFile(name) || forTerragrunt {
 			c.files[name], _ = modules.HashContent(h.tf.Tree, name) // a file that cannot be read matters only if a hook wrote it
 		} else if e.Type()&fs.ModeSymlink != 0 {
-			if info, err := h.tf.Tree.Stat(name); err == nil && info.IsDir() { // it may choose a module
+			if info, err := h.tf.Tree.Stat(name); err == nil && info.IsDir() { // the link may select a module
 				c.links[name], _ = h.tf.Tree.Readlink(name)
 			}
 		}
@@ -81,7 +82,7 @@ func (h hookRunner) writtenSince(before, after configuration) (written hookFiles
 	mask := exec.Masker(slices.Concat(secrets.ForLogs(h.tf.Target.Credentials), secrets.Maskable(after.root.Secrets)))
 	for _, name := range slices.Sorted(maps.Keys(after.files)) {
 		old, existed := before.files[name]
-		// A module that only generated code calls may be none of the root's inputs.
+		// A module that only generated code calls is not in the root's source hash, so it counts as written.
 		called := after.modules[path.Dir(name)] != nil && before.modules[path.Dir(name)] == nil
 		if existed && old == after.files[name] && !called {
 			continue
@@ -96,7 +97,9 @@ func (h hookRunner) writtenSince(before, after configuration) (written hookFiles
 			failed = cmp.Or(failed, fmt.Errorf("%s wrote %s, which cannot be read (%w); write a regular file, or a relative link inside the checkout", layout.HooksField, name, err))
 		} else if h.isVarFile(name) {
 			public, values, ok := after.root.VarFile(name, data)
-			if text, written.values = public, append(written.values, values...); !ok {
+			text = public
+			written.values = append(written.values, values...)
+			if !ok {
 				failed = cmp.Or(failed, fmt.Errorf("%s wrote %s, which is not a valid var file; run the hook by hand to see why", layout.HooksField, name))
 			}
 		}

@@ -38,7 +38,7 @@ func Run(ctx context.Context, tf *sandbox.Runner, saved engine.Planned, unit boo
 	failed := h.runHookCommands(ctx, &log)
 	after, err := h.configuration(unit)
 	written, unreadable := h.writtenSince(before, after)
-	// The output waited for the secrets that the hooks may have decrypted.
+	// The output is logged only now, so that the secrets which the hooks decrypted can be masked.
 	secrets := slices.Concat(tf.Secrets.MaskedValues(), secrets.Maskable(after.root.Secrets), secrets.Maskable(written.values))
 	tf.Secrets.Log(sink, exec.Mask(log.String(), secrets))
 	if _, exited := errors.AsType[*exec.ExitError](failed); failed != nil && !exited {
@@ -60,7 +60,8 @@ func Run(ctx context.Context, tf *sandbox.Runner, saved engine.Planned, unit boo
 	}
 	// It is listed even without files, so that configuration which disappears is a difference too.
 	generated := plans.Download{Name: layout.HooksField, Content: plans.HashPrefix + hashText(fmt.Sprintf("%q", written.files)), Pinned: len(written.files) == 0}
-	if saved.File != "" && (saved.Evidence == nil || !slices.Contains(saved.Evidence.Downloads, generated)) {
+	asPlanned := saved.Evidence != nil && slices.Contains(saved.Evidence.Downloads, generated)
+	if saved.File != "" && !asPlanned {
 		return nil, engine.Tell(fmt.Errorf("%s:%d: root %s: %s wrote other configuration for the apply than for the plan, so nothing was applied; make it write the same in every run and with both sets of credentials, and plan again", root.File, root.Line, root.Name, layout.HooksField))
 	}
 	if names := slices.Sorted(maps.Keys(written.files)); len(names) > 0 {

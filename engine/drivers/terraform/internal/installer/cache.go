@@ -34,7 +34,7 @@ func (in *Installer) HoldCache() (done func()) {
 	}
 	release, err := cache.Hold()
 	return func() {
-		if err == nil { // otherwise link fails too, if it needs the cache
+		if err == nil { // a cache that cannot be held makes Link fail later
 			release()
 		}
 		_ = cache.Trim(in.CacheLimit) // the next run tries again
@@ -49,7 +49,8 @@ func (in *Installer) ProvidersDir() string {
 // BorrowProviders copies missing packages from the repository's other caches. It must run before the committed
 // lock file is replaced, because only that file's checksums are trusted.
 func (in *Installer) BorrowProviders(ctx context.Context) error {
-	cache, peers := in.Cache, in.PeerCaches
+	cache := in.Cache
+	peers := in.PeerCaches
 	if cache.Dir == "" || peers == "" {
 		return nil
 	}
@@ -179,8 +180,12 @@ func (in *Installer) MayDownload() bool {
 		return !known[prefix]
 	}
 	for _, m := range modules {
-		if slices.ContainsFunc(slices.Concat(m.Blocks("resource"), m.Blocks("data"), m.Blocks("ephemeral")), unpinned) ||
-			len(in.Pins) == 0 && (remote || len(m.Blocks("provider"))+len(tffiles.Nested(m.Blocks("terraform"), "required_providers")) > 0) {
+		if slices.ContainsFunc(slices.Concat(m.Blocks("resource"), m.Blocks("data"), m.Blocks("ephemeral")), unpinned) {
+			return true
+		}
+		required := tffiles.Nested(m.Blocks("terraform"), "required_providers")
+		mayUseProvider := remote || len(required) > 0 || len(m.Blocks("provider")) > 0
+		if mayUseProvider && len(in.Pins) == 0 {
 			return true
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // Config configures the provider cache.
 type Config struct {
 	Cache providers.Cache
-	// PeerCaches, cacheLimit and noSchemaCache are described in terraform.Config.
+	// PeerCaches, CacheLimit and NoSchemaCache are described in terraform.Config.
 	PeerCaches    string
 	CacheLimit    int64
 	NoSchemaCache bool

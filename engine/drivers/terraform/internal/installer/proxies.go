@@ -26,7 +26,7 @@ type UsedTypes map[string][]string
 // findProxies returns the proxies that are worth starting, with their whole schemas.
 func (in *Installer) findProxies(ctx context.Context, pins providers.Lock, sink engine.Sink) sandbox.Proxies {
 	found := sandbox.Proxies{}
-	if len(pins) == 0 || in.NoSchemaCache || in.tf.Planner == "choudoufu" { // which discovers resources of any type
+	if len(pins) == 0 || in.NoSchemaCache || in.tf.Planner == "choudoufu" { // choudoufu discovers resources of any type
 		return found
 	}
 	for address, pin := range pins {
@@ -50,7 +50,7 @@ func (in *Installer) PlanProxies(ctx context.Context, readState func() (digest.V
 		return nil, nil
 	}
 	words, err := in.possibleTypes(readState)
-	if err != nil { // the plan reports it better, and masks more
+	if err != nil { // the plan will fail too, with a masked message
 		in.tf.Secrets.Log(sink, "chant: no schema cache: a module or the state could not be read")
 		return nil, nil
 	}
@@ -92,7 +92,8 @@ func (in *Installer) possibleTypes(readState func() (digest.Value, error)) (map[
 // SavedProxies returns the proxies for a saved plan. It trusts the plan only for the names of types, and takes
 // their schemas from the cache.
 func (in *Installer) SavedProxies(ctx context.Context, types UsedTypes, sink engine.Sink) sandbox.Proxies {
-	pins, used := providers.Lock{}, map[string]bool{}
+	pins := providers.Lock{}
+	used := map[string]bool{}
 	for address, names := range types {
 		pins[address] = in.Pins[address]
 		for _, name := range names {

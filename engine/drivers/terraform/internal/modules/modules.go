@@ -73,7 +73,8 @@ func (im Installed) Load(dir string) (tffiles.Module, error) {
 
 // ByKey reads each module, by its key in init's manifest. It skips an unreadable one, which the plan reports.
 func (im Installed) ByKey() rootconfig.Modules {
-	modules, byDir := rootconfig.Modules{}, rootconfig.Modules{}
+	modules := rootconfig.Modules{}
+	byDir := rootconfig.Modules{}
 	for key, dir := range im.Dirs() {
 		if byDir[dir] == nil {
 			byDir[dir], _ = im.Load(dir)
@@ -85,7 +86,8 @@ func (im Installed) ByKey() rootconfig.Modules {
 
 // References indexes the installed modules of a root. It returns nil if one cannot be read.
 func (im Installed) References() *origins.Config {
-	modules, byDir := map[string]tffiles.Module{}, map[string]tffiles.Module{}
+	modules := map[string]tffiles.Module{}
+	byDir := map[string]tffiles.Module{}
 	for key, dir := range im.Dirs() {
 		if byDir[dir] == nil {
 			module, err := im.Load(dir)

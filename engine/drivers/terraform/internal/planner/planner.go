@@ -62,12 +62,13 @@ func (p *Planner) PlanFully(ctx context.Context, through sandbox.Proxies, name s
 		return made, err
 	}
 	p.TF.Secrets.Log(sink, "chant: the plan failed; planning again without the schema cache")
-	p.TF.Warnings, p.Providers.Types = warnings, nil
+	p.TF.Warnings = warnings
+	p.Providers.Types = nil
 	if err := p.TF.Private.RemoveAll(layout.SavedPlan); err != nil {
 		return Plan{}, fmt.Errorf("preparing root %s: %w", p.TF.Target.Root.Name, err)
 	}
 	cause := cmp.Or(made.failure, err.Error())
-	if made, err = p.PlanOnce(ctx, nil, name, sink); err == nil { // so its secrets are known
+	if made, err = p.PlanOnce(ctx, nil, name, sink); err == nil { // the first failure can now be masked
 		p.TF.Secrets.Log(sink, "chant: the plan with the schema cache had failed:\n"+cause)
 	}
 	return made, err
@@ -124,17 +125,18 @@ func (p *Planner) PlanOnce(ctx context.Context, through sandbox.Proxies, name st
 		res.Stdout = nil // the text plan, which is redacted elsewhere
 	}
 	log, errs := p.TF.ReadMessages(res.Stdout)
-	final, log := len(through) == 0, log+string(res.Stderr)
+	log += string(res.Stderr)
+	final := len(through) == 0 // a plan through proxies is repeated if it fails
 	defer func() {
 		if err == nil || final {
 			p.TF.Secrets.Log(sink, log)
 		}
 	}()
-	if p.TF.IsUnit() && errs != "" { // an errors block can hide the exit code
+	if p.TF.IsUnit() && errs != "" { // Terragrunt's errors block can hide the exit code
 		res.ExitCode = 1
 	}
 	if res.ExitCode != 0 && res.ExitCode != 2 {
-		if !final { // its secrets are not known
+		if !final { // the errors cannot be masked yet, so they are returned apart
 			return Plan{failure: string(res.Stderr) + errs}, errors.Join(fmt.Errorf("the plan of root %s failed", p.TF.Target.Root.Name), context.Cause(ctx))
 		}
 		p.learnPlanFailure(ctx, out)
@@ -162,7 +164,7 @@ func (p *Planner) PlanOnce(ctx context.Context, through sandbox.Proxies, name st
 func (p *Planner) PlanArgs() ([]string, error) {
 	args := []string{"plan", "-input=false", "-no-color", "-json", "-lock=false", "-detailed-exitcode"}
 	if p.TF.IsStateless() {
-		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "-json" }) // which it refuses
+		args = slices.DeleteFunc(args, func(arg string) bool { return arg == "-json" }) // choudoufu refuses it without a state
 	}
 	if p.TF.Target.Destroy {
 		args = append(args, "-destroy")

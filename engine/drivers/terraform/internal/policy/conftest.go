@@ -51,12 +51,14 @@ func readConftest(res exec.Result, failOnWarn bool) (findings []plans.Finding, _
 	if err := json.Unmarshal(res.Stdout, &results); err != nil {
 		return nil, fmt.Errorf("conftest exited with %d and no readable result: %s", res.ExitCode, cmp.Or(strings.TrimSpace(string(res.Stderr)), err.Error()))
 	}
-	passed, denied := 0, false
+	passed := 0
+	denied := false
 	add := func(all messages, denies bool) {
 		for _, m := range all {
 			f := plans.Finding{Level: plans.Warned, Message: m.Text}
 			if denies && res.ExitCode != 0 {
-				f.Level, denied = plans.Denied, true
+				f.Level = plans.Denied
+				denied = true
 			}
 			findings = append(findings, f)
 		}

@@ -58,14 +58,17 @@ func (ch Checker) runCheck(ctx context.Context, c engine.Check, plan []byte) ([]
 	res, err := run(c.Check.Command)
 	f := plans.Finding{Level: plans.Passed, Output: strings.ReplaceAll(string(res.Stdout), home+"/", "")}
 	if res.ExitCode != 0 {
-		f.Level, f.Message, f.Output = plans.Denied, fmt.Sprint("its command exited with ", res.ExitCode), f.Output+string(res.Stderr)
+		f.Level = plans.Denied
+		f.Message = fmt.Sprint("its command exited with ", res.ExitCode)
+		f.Output = f.Output + string(res.Stderr)
 	}
 	return []plans.Finding{f}, err
 }
 
 // checkProcess runs a check with its own files and the plan, and without credentials.
 func (ch Checker) checkProcess(ctx context.Context, c engine.Check, file string, args []string) (res exec.Result, err error) {
-	cfg, home := ch.Config, filepath.Dir(file)
+	cfg := ch.Config
+	home := filepath.Dir(file)
 	private, err := os.OpenRoot(home)
 	if err != nil {
 		return res, err
@@ -92,11 +95,13 @@ func (ch Checker) checkProcess(ctx context.Context, c engine.Check, file string,
 		return cmp.Or(context.Cause(ctx), err)
 	})
 	const cannotRun, notFound = 126, 127 // as the shell reports them; higher codes are signals
-	switch said := strings.TrimSpace(string(res.Stderr)); {
+	said := strings.TrimSpace(string(res.Stderr))
+	fromLauncher := strings.HasPrefix(said, "bwrap:") || strings.HasPrefix(said, "sh: ")
+	switch {
 	case err != nil:
 	case res.ExitCode == notFound || shellNotFound.MatchString(said): // a pipe or a negation hides the code
 		err = errors.New(said + `; install the program on chant's PATH, or list a script in the policy's "files"`)
-	case res.ExitCode >= cannotRun || res.ExitCode != 0 && (strings.HasPrefix(said, "bwrap:") || strings.HasPrefix(said, "sh: ")):
+	case res.ExitCode >= cannotRun, res.ExitCode != 0 && fromLauncher:
 		err = fmt.Errorf("exit code %d: %s", res.ExitCode, said)
 	}
 	return res, err
@@ -134,7 +139,9 @@ func (ch Checker) Run(ctx context.Context, p *engine.Planned, plan digest.Value,
 				f.Message = "Once it is enforced, it denies this plan: " + f.Message
 			}
 			ch.Secrets.Log(sink, strings.TrimSpace(fmt.Sprintf("policy %s: %s %s\n%s", c.Name, f.Level, f.Message, f.Output)))
-			f.Policy, f.Message, f.Output = c.Name, ch.checkText(f.Message), ch.checkText(f.Output)
+			f.Policy = c.Name
+			f.Message = ch.checkText(f.Message)
+			f.Output = ch.checkText(f.Output)
 			if !slices.Contains(p.Details.Findings, f) {
 				p.Details.Findings = append(p.Details.Findings, f)
 			}

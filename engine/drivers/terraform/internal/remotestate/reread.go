@@ -60,7 +60,8 @@ func remoteReads(state io.Reader, prefix string) ([]Read, error) {
 	var reads []Read
 	resources := v.Get("resources")
 	for i := range resources.Len() {
-		r, instances := tfjson.PlainTexts(resources.At(i)), resources.At(i).Get("instances")
+		r := tfjson.PlainTexts(resources.At(i))
+		instances := resources.At(i).Get("instances")
 		module, within := strings.CutPrefix(strings.TrimPrefix(states.WithoutKeys(r["module"])+".", "."), prefix)
 		if !within || r["mode"]+"."+r["type"]+"." != tfjson.RemoteStateAddress {
 			continue

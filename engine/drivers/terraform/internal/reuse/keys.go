@@ -56,7 +56,8 @@ func (r *Reuser) ownEnv() (pairs []string) {
 	for _, pair := range r.TF.Env.Pairs {
 		key, _, _ := strings.Cut(pair, "=")
 		_, declared := r.TF.Target.Root.EnvVars[key]
-		if declared || strings.HasPrefix(key, "TF_VAR_") || r.isFromUnit(pair) && !isTemporary(pair) {
+		setByUnit := r.isFromUnit(pair) && !isTemporary(pair)
+		if declared || setByUnit || strings.HasPrefix(key, "TF_VAR_") {
 			pairs = append(pairs, r.TF.WithoutPaths(pair))
 		}
 	}
@@ -71,7 +72,8 @@ func (r *Reuser) isFromUnit(pair string) bool {
 // unitMayConfigure reports whether Terragrunt's files may configure a provider in a way that the root's own
 // files do not show.
 func (r *Reuser) unitMayConfigure() bool {
-	return r.isDynamicUnit() || slices.ContainsFunc(r.TF.Env.Pairs, func(pair string) bool { return r.isFromUnit(pair) && isTemporary(pair) })
+	fromAssumedRole := func(pair string) bool { return r.isFromUnit(pair) && isTemporary(pair) }
+	return r.isDynamicUnit() || slices.ContainsFunc(r.TF.Env.Pairs, fromAssumedRole)
 }
 
 // valuesOf returns what the variable files and the step assign to some variables.

@@ -162,7 +162,7 @@ func (r *Reuser) storableReads(key string, made planner.Plan) (stored []storedRe
 	}
 	for _, read := range reads {
 		config := read.Dynamic("config")
-		if safefile.Within(r.TF.Scratch, tfjson.TextAt(config, "path")) { // an overlay, which the key has
+		if safefile.Within(r.TF.Scratch, tfjson.TextAt(config, "path")) { // an overlay, which is part of the key
 			continue
 		}
 		arguments := digest.ObjectOf(map[string]digest.Value{

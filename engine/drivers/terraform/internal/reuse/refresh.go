@@ -41,7 +41,7 @@ type Reuser struct {
 
 	key     string
 	State   digest.Value
-	outputs []rootconfig.RemoteOutput // that configure providers
+	outputs []rootconfig.RemoteOutput // the remote outputs that configure providers
 }
 
 // storedRefresh is the last full refresh of a state.
@@ -56,7 +56,8 @@ type storedRefresh struct {
 // mayReuse reports whether a refresh from that time is recent enough. A plan that can be applied always makes
 // its own.
 func (r *Reuser) mayReuse(readAt time.Time) bool {
-	accepted := r.Accepts == engine.RecentReads || r.Accepts == engine.OwnReads && readAt.After(r.Started)
+	ownRead := r.Accepts == engine.OwnReads && readAt.After(r.Started)
+	accepted := r.Accepts == engine.RecentReads || ownRead
 	return accepted && r.TF.Target.PlanOnly && r.Now().Sub(readAt) < maxAge
 }
 
@@ -168,7 +169,7 @@ func (r *Reuser) outputsIn(plan digest.Value) string {
 // New returns nil if the plan cannot share a refresh.
 func New(settings *engine.Reuse, p *planner.Planner, u *terragrunt.Unit, readModules func() rootconfig.Modules, readState func() (digest.Value, error)) *Reuser {
 	t := p.TF.Target
-	refreshes := len(p.Providers.Pins) > 0 && !p.TF.IsStateless() // it needs a provider and a state
+	refreshes := len(p.Providers.Pins) > 0 && !p.TF.IsStateless() // a refresh needs a provider and a state
 	forced := t.Destroy || len(t.Replace) > 0
 	if settings == nil || !refreshes || forced {
 		return nil

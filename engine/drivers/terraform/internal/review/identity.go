@@ -29,7 +29,8 @@ const minIdentity = 8
 var awsCaller = regexp.MustCompile(`^arn:[\w-]+:\w+::(\d+):(?:assumed-(role)/([^/]+)/.*|(user)/(?:.*/)?([^/]+))$`)
 
 func identityOf(data digest.Value) identity {
-	id, values := identity{source: states.WithoutKeys(tfjson.TextAt(data, "address"))}, data.Get("values")
+	id := identity{source: states.WithoutKeys(tfjson.TextAt(data, "address"))}
+	values := data.Get("values")
 	var spellings []string
 	for _, attribute := range rootconfig.Callers[tfjson.TextAt(data, "type")].Attributes {
 		value := tfjson.TextAt(values, attribute)
@@ -45,7 +46,7 @@ func identityOf(data digest.Value) identity {
 		id.name = m[3] + m[5]
 		spellings = append(spellings, "::"+m[1]+":(assumed-)?"+m[2]+m[4]+`/([^\s":]*/)?`+regexp.QuoteMeta(id.name))
 	}
-	if len(spellings) > 0 && !strings.HasSuffix(tfjson.TextAt(values, "arn"), ":root") { // which stands for the whole account
+	if len(spellings) > 0 && !strings.HasSuffix(tfjson.TextAt(values, "arn"), ":root") { // an account's root ARN stands for the whole account
 		id.spelling = regexp.MustCompile(`(?i)(` + strings.Join(spellings, "|") + `)($|[^\w+=.@-])`)
 	}
 	return id
@@ -78,7 +79,8 @@ func (id identity) isFixed(plan digest.Value) bool {
 func (id identity) isIn(c write, argument string) bool {
 	byName := id.name != "" && slices.Contains([]string{"role", "roles", "user", "users"}, argument)
 	return c.sets(argument) && slices.ContainsFunc(tfjson.Scalars(c.side("after", argument)), func(text string) bool {
-		return id.spelling.MatchString(text) || byName && text == id.name
+		isName := byName && text == id.name
+		return isName || id.spelling.MatchString(text)
 	})
 }
 
@@ -97,7 +99,9 @@ func (id identity) places(writes []write, uses []rootconfig.Use) (places []strin
 		for _, u := range uses {
 			// A group's plan has the member's data sources in a module.
 			ours := u.Address == c.address && strings.HasSuffix("."+id.source, "."+u.Source)
-			if ours && (u.Kind == rootconfig.Provisioner && c.creates || c.leavesOpen(u.Argument)) {
+			provisions := u.Kind == rootconfig.Provisioner && c.creates
+			hidden := provisions || c.leavesOpen(u.Argument)
+			if ours && hidden {
 				places = append(places, place(c.address, u.Argument))
 			}
 		}

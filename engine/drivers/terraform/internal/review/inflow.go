@@ -156,10 +156,12 @@ func hasKey(m map[string]bool, key string) bool {
 // its values is gone, but the state lists what it has depended on.
 func (f Inflow) withoutOldSecrets(state digest.Value, derived *origins.Derived) map[string]bool {
 	harmless := map[string]bool{}
-	if f.SecretVariables || slices.ContainsFunc(f.Outputs, func(r engine.Received) bool { return r.Secrecy == engine.Secret && r.State == "" }) {
+	isSecretVariable := func(r engine.Received) bool { return r.Secrecy == engine.Secret && r.State == "" }
+	if f.SecretVariables || slices.ContainsFunc(f.Outputs, isSecretVariable) {
 		return harmless
 	}
-	dependencies, outputs := map[string][]string{}, map[string][]string{}
+	dependencies := map[string][]string{}
+	outputs := map[string][]string{}
 	for _, r := range tfjson.Items(state.Get("resources")) {
 		address := tfjson.StoredAddress(r)
 		for _, instance := range tfjson.Items(r.Get("instances")) {

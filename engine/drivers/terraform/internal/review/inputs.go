@@ -108,7 +108,8 @@ func (b Binder) callsProvider(local string) bool {
 	}
 	calls := func(r digest.Value) bool {
 		idle := r.Get("change").Get("actions").String() == `["no-op"]` && r.Get("change").Get("importing").IsNull()
-		return !idle && (len(sources) == 0 || slices.Contains(sources, tfjson.TextAt(r, "provider_name")))
+		matches := len(sources) == 0 || slices.Contains(sources, tfjson.TextAt(r, "provider_name"))
+		return matches && !idle
 	}
 	return b.Plan.Get("action_invocations").Len() > 0 || slices.ContainsFunc(tfjson.Items(b.Plan.Get("resource_changes")), calls)
 }
@@ -118,7 +119,8 @@ func (b Binder) callsProvider(local string) bool {
 func (b Binder) inputsOf(sink origins.Sink, runs bool) (inputs []plans.Input) {
 	for _, r := range b.Outputs {
 		reaches := func(in origins.Input) bool { return in.State == "" && entersAt(r, in.Variable) }
-		if entersAnywhere(r) && r.Name != "" || slices.ContainsFunc(sink.Inputs, reaches) {
+		untraced := entersAnywhere(r) && r.Name != ""
+		if untraced || slices.ContainsFunc(sink.Inputs, reaches) {
 			inputs = append(inputs, b.received(r))
 		}
 	}
@@ -152,7 +154,11 @@ func (b Binder) remote(in origins.Input) plans.Input {
 		}
 		for _, output := range b.outputsOf(in) {
 			secrecy, known := b.SecrecyOf(in.State, output)
-			plain = plain && (secrecy == engine.Plain || !known && b.IsPlain(read, output))
+			if known {
+				plain = plain && secrecy == engine.Plain
+			} else {
+				plain = plain && b.IsPlain(read, output)
+			}
 		}
 	}
 	value := digest.ObjectOf(values)

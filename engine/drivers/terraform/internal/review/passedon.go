@@ -22,7 +22,10 @@ type Upstream struct {
 // NewUpstream takes a member's plan and its Reader. declared says which outputs are sensitive.
 func NewUpstream(plan digest.Value, r Reader, declared map[string]bool) Upstream {
 	isSecret := func(output string) bool {
-		return declared[output] || r.Exposures != nil && r.Exposures().Output(output) == plans.BothExposed
+		if declared[output] {
+			return true
+		}
+		return r.Exposures != nil && r.Exposures().Output(output) == plans.BothExposed
 	}
 	return Upstream{plan.Get("output_changes"), isSecret, r.Secrets}
 }
@@ -30,7 +33,8 @@ func NewUpstream(plan digest.Value, r Reader, declared map[string]bool) Upstream
 // Complete sets the hash and the secrecy of the output at a dot path.
 func (p Upstream) Complete(r engine.Received, path string) engine.Received {
 	output, within, _ := strings.Cut(path, ".")
-	value, unknown := p.changes.Get(output).Get("after"), p.changes.Get(output).Get("after_unknown")
+	value := p.changes.Get(output).Get("after")
+	unknown := p.changes.Get(output).Get("after_unknown")
 	if within != "" {
 		value = project.ValueAt(value, within)
 		unknown = unknownAt(unknown, within)

@@ -50,7 +50,7 @@ func (r Reader) Describe(p engine.Planned, plan digest.Value, downloads []plans.
 	return p, nil
 }
 
-// read fills in p from a plan whose volatile values are marked.
+// read completes p from a plan in which the volatile values are marked.
 func (r Reader) read(plan digest.Value, p *engine.Planned) (err error) {
 	if err := r.refuseSecretKeys(plan); err != nil {
 		return err

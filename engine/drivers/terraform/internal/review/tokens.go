@@ -51,7 +51,10 @@ func (c write) side(name, argument string) digest.Value {
 // sets reports whether the plan has a new value for an argument.
 func (c write) sets(argument string) bool {
 	after := c.side("after", argument)
-	return !after.IsNull() && (c.creates || !after.Equal(c.side("before", argument)))
+	if after.IsNull() {
+		return false
+	}
+	return c.creates || !after.Equal(c.side("before", argument))
 }
 
 // leavesOpen reports whether the apply computes an argument, or a part of it.

@@ -38,7 +38,10 @@ func (r *Runner) RereadsVariables() bool {
 func (r *Runner) IsAtLeast(planner string, minor int) bool {
 	var gotMajor, gotMinor int
 	_, _ = fmt.Sscanf(r.Engine, planner+" %d.%d", &gotMajor, &gotMinor)
-	return gotMajor > 1 || gotMajor == 1 && gotMinor >= minor
+	if gotMajor != 1 {
+		return gotMajor > 1
+	}
+	return gotMinor >= minor
 }
 
 // IsStateless reports whether choudoufu runs the root without a state, from the tags on its resources.

@@ -63,7 +63,7 @@ func (r *Runner) Command(c Call) (exec.Cmd, error) {
 		cmd.Scrub = r.Secrets.MaskedValues()
 	}
 	if c.Stdin != "" {
-		// Opened for writing too, so that it never ends by itself.
+		// The pipe is opened for writing too, so that the command never reads EOF.
 		cmd.Args = append([]string{"/bin/sh", "-c", `pipe=$1; shift; exec "$@" <>"$pipe"`, "sh", c.Stdin}, cmd.Args...)
 	}
 	cmd.Env = append(cmd.Env, c.Env...)

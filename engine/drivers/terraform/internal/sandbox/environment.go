@@ -38,7 +38,10 @@ func NamedPaths(key, value string) []string {
 	slices.Sort(paths)
 	return slices.DeleteFunc(slices.Compact(paths), func(path string) bool {
 		info, err := os.Stat(path)
-		return !filepath.IsAbs(path) || err != nil || !info.Mode().IsRegular() && !slices.Contains(directoryKeys, key)
+		if err != nil || !filepath.IsAbs(path) {
+			return true
+		}
+		return !info.Mode().IsRegular() && !slices.Contains(directoryKeys, key)
 	})
 }
 
@@ -112,7 +115,8 @@ func CheckPairs(pairs []string) error {
 		}
 		for _, refused := range refusedKeys {
 			prefix, wild := strings.CutSuffix(refused, "*")
-			if key == refused || wild && strings.HasPrefix(key, prefix) {
+			hasPrefix := wild && strings.HasPrefix(key, prefix)
+			if key == refused || hasPrefix {
 				return fmt.Errorf("%s can't be set for terraform runs; remove it from the configured credentials and environment", key)
 			}
 		}

@@ -37,7 +37,7 @@ func (r *Runner) Failure(c Call, res exec.Result) error {
 		res.Stderr = r.withCheckoutPaths(res.Stderr)
 	}
 	err := res.Err(r.name(c))
-	// Without who holds it, it is a backend that gives nobody the lock.
+	// Without "Lock Info", the backend refused the lock for another reason, such as a missing permission.
 	if text := err.Error(); tfoutput.Contains(text, "acquiring the state lock") && tfoutput.Contains(text, "lock info:") {
 		err = fmt.Errorf("its state is locked by another process, so this run did not start; try again later. An interrupted apply can leave its lock: release that with the comment `%s` or with %s force-unlock: %w", UnlockComment(r.Target, tfoutput.LockIDIn(text)), r.Planner, err)
 	}

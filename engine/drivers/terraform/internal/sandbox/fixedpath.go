@@ -53,7 +53,8 @@ func (r *Runner) FixPath(ctx context.Context) error {
 }
 
 func (r *Runner) takePath(ctx context.Context, id string, spare bool) error {
-	name, temp := fmt.Sprintf("chant-%.8x", sha256.Sum256([]byte(id))), filepath.Dir(r.Scratch)
+	name := fmt.Sprintf("chant-%.8x", sha256.Sum256([]byte(id)))
+	temp := filepath.Dir(r.Scratch)
 	lockFile := filepath.Join(cmp.Or(r.Config.StateDir, temp), name+".lock")
 	lock, err := r.lockPath(ctx, lockFile)
 	if err != nil {
@@ -131,7 +132,7 @@ func (r *Runner) recreate(ctx context.Context, dir, lockFile string) error {
 	)
 }
 
-// Top is the checkout's path as the root's code sees it.
+// Top returns the checkout's path as the root's code sees it.
 func (r *Runner) Top() string {
 	switch {
 	case r.Config.Wall.Mounts():
@@ -146,7 +147,8 @@ func (r *Runner) Top() string {
 func (r *Runner) showFixed(cmd *exec.Cmd, view *exec.View, rel string) {
 	switch {
 	case r.Config.Wall.Mounts():
-		view.Moved, view.Tmp = exec.Mount{From: r.Target.Worktree, At: r.Top()}, filepath.Join(r.Scratch, "tmp")
+		view.Moved = exec.Mount{From: r.Target.Worktree, At: r.Top()}
+		view.Tmp = filepath.Join(r.Scratch, "tmp")
 		cmd.Env = append(cmd.Env, "TMPDIR=/tmp")
 	case r.fixed != nil:
 		cmd.Env = append(cmd.Env, "PWD="+filepath.Join(r.Top(), rel), "TMPDIR="+r.fixed.tmp())

@@ -22,7 +22,8 @@ func (r *Runner) WriteGitDir() error {
 	}
 	files := map[string]string{".git/HEAD": "ref: refs/heads/main\n"}
 	if g := r.Target.Git; g != nil {
-		files[".git/HEAD"], files[".git/refs/heads/"+g.Branch] = "ref: refs/heads/"+g.Branch+"\n", g.Commit+"\n"
+		files[".git/HEAD"] = "ref: refs/heads/" + g.Branch + "\n"
+		files[".git/refs/heads/"+g.Branch] = g.Commit + "\n"
 		if len(g.Commit) == 64 {
 			files[".git/config"] = sha256Config
 		}
@@ -44,7 +45,8 @@ func (r *Runner) WriteGitDir() error {
 
 // addPinned makes one commit available to git clone.
 func addPinned(files map[string]string, pinned engine.Pinned) error {
-	files[".git/shallow"], files[".git/refs/heads/chant-pinned"] = pinned.Commit+"\n", pinned.Commit+"\n"
+	files[".git/shallow"] = pinned.Commit + "\n"
+	files[".git/refs/heads/chant-pinned"] = pinned.Commit + "\n"
 	if len(pinned.Commit) == 64 && files[".git/config"] == "" {
 		files[".git/config"] = sha256Config
 	}

@@ -63,7 +63,10 @@ func (c *Config) isPrivate(path string) bool {
 		if err == nil {
 			abs, err = filepath.EvalSymlinks(abs)
 		}
-		return private != "" && err == nil && (safefile.Within(abs, path) || safefile.Within(path, abs))
+		if private == "" || err != nil {
+			return false
+		}
+		return safefile.Within(abs, path) || safefile.Within(path, abs)
 	})
 }
 

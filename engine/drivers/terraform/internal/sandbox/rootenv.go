@@ -30,7 +30,9 @@ func (e *environment) addRootEnv() error {
 	root := e.root
 	for _, name := range slices.Sorted(maps.Keys(root.EnvVars)) {
 		pair := name + "=" + root.EnvVars[name]
-		if other, set := e.Lookup(name); set && other != root.EnvVars[name] && name != skipChildToken || CheckPairs([]string{pair}) != nil {
+		other, set := e.Lookup(name)
+		conflicts := set && other != root.EnvVars[name] && name != skipChildToken
+		if conflicts || CheckPairs([]string{pair}) != nil {
 			return engine.Tell(fmt.Errorf(`%s:%d: root %s sets %s in "envVars", and the credentials or chant set it too; remove one of them`, root.File, root.Line, root.Name, name))
 		}
 		e.Pairs = append(e.Pairs, pair)
@@ -68,7 +70,8 @@ func awsConfig(env func(name string) string) (string, error) {
 	if len(entries) == 0 {
 		return "", nil
 	}
-	identity, source := "", "source_profile = default\n"
+	identity := ""
+	source := "source_profile = default\n"
 	switch {
 	case env("AWS_CONFIG_FILE") != "":
 		return "", errors.New("AWS_CONFIG_FILE is set too; remove one of them")
@@ -88,14 +91,16 @@ func awsConfig(env func(name string) string) (string, error) {
 	if name := env("AWS_ROLE_SESSION_NAME"); name != "" {
 		session = "role_session_name = " + name + "\n"
 	}
-	sections, seen := []string{"[default]\n" + identity}, map[string]bool{"default": true}
+	sections := []string{"[default]\n" + identity}
+	seen := map[string]bool{"default": true}
 	for i, entry := range entries {
 		m := profileRole.FindStringSubmatch(entry)
 		if m == nil || seen[m[1]] {
 			return "", fmt.Errorf("item %d is not valid, is default, or repeats a profile; write NAME or NAME=ROLE_ARN, separated by commas", i+1)
 		}
 		settings := identity
-		if seen[m[1]] = true; m[2] != "" {
+		seen[m[1]] = true
+		if m[2] != "" {
 			settings = "role_arn = " + m[2] + "\n" + source + session
 		}
 		sections = append(sections, "[profile "+m[1]+"]\n"+settings)

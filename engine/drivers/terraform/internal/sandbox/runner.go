@@ -39,7 +39,7 @@ type Runner struct {
 	Private *os.Root // the same, opened before untrusted code could replace its path
 	RunDir  *os.Root // holds the saved plan, and outlives the runner
 
-	// RootConfig is what the root's files declare. It is set by readConfig.
+	// RootConfig is what the root's files declare. It is set by ReadConfig.
 	RootConfig rootconfig.Root
 	StepVars   string   // the text of the step's variable file
 	EarlyVars  []string // variable flags for commands other than plan
@@ -92,14 +92,14 @@ func (r *Runner) locate() error {
 		return fmt.Errorf("finding the directory of root %s: %w", root.Name, err)
 	}
 	r.Dir = filepath.Join(r.Target.Worktree, r.Rel)
-	if r.Target.Stack != "" || root.Hooks.Any() { // they may generate the whole root
+	if r.Target.Stack != "" || root.Hooks.Any() { // a stack or a hook may generate the whole root
 		_ = safefile.MakeDirs(tree, r.Rel) // a failure is reported below
 	}
 	info, err := tree.Stat(r.Rel)
 	if err != nil || !info.IsDir() {
 		return engine.Tell(fmt.Errorf("%s:%d: the directory %q of root %s is not a directory of the checkout; correct \"dir\", or delete the root's entry to remove it", root.File, root.Line, root.Dir, root.Name))
 	}
-	if root.Hooks.Any() { // they may write the var files
+	if root.Hooks.Any() { // hooks may write the var files
 		return nil
 	}
 	return r.CheckVarFiles()
@@ -119,7 +119,7 @@ func (r *Runner) CheckVarFiles() error {
 // openDirs creates the run directory and the scratch directory. It opens both before any code of the checkout
 // runs.
 func (r *Runner) openDirs() error {
-	// Others may pass through, for isolation by user, but not look in.
+	// A sandbox that switches users must reach files inside, but may not list them.
 	err := os.MkdirAll(r.Target.RunDir, 0o711) //nolint:gosec // a directory
 	if err != nil {
 		return err
@@ -156,7 +156,7 @@ func (r *Runner) buildEnv() error {
 // ReadConfig refuses a directory that is not a root, and masks its secret variables.
 func (r *Runner) ReadConfig() error {
 	root := r.Target.Root
-	if root.File == layout.ComposeDir { // generated later
+	if root.File == layout.ComposeDir { // a group's root has no files yet
 		return nil
 	}
 	for _, name := range []string{"terragrunt.hcl.json", "terragrunt.stack.hcl"} {
@@ -177,7 +177,8 @@ func (r *Runner) ReadConfig() error {
 			r.Secrets.Add(tfjson.Scalars(value))
 		}
 	}
-	if r.RereadsVariables() && r.RootConfig.Early || len(r.RootConfig.Const) > 0 {
+	evaluatesEarly := r.RereadsVariables() && r.RootConfig.Early
+	if evaluatesEarly || len(r.RootConfig.Const) > 0 {
 		flags, _ := r.VariableFlags() // the plan reports a wrong one
 		r.EarlyVars = append(r.EarlyVars, flags...)
 	}
@@ -207,13 +208,14 @@ func (r *Runner) RealDataDir() string {
 
 // IsDiscarded reports whether an absolute path leads into the run's checkout.
 func (r *Runner) IsDiscarded(path string) bool {
-	return safefile.Within(r.Target.Worktree, path) || r.fixed != nil && safefile.Within(r.fixed.dir, path)
+	inFixedPath := r.fixed != nil && safefile.Within(r.fixed.dir, path)
+	return inFixedPath || safefile.Within(r.Target.Worktree, path)
 }
 
 // Abandon leaves the scratch directory to a command that is still running.
 func (r *Runner) Abandon() { r.Scratch = "" }
 
-// InUse reports whether abandon was called.
+// InUse reports whether Abandon was called.
 func (r *Runner) InUse() bool { return r.Scratch == "" }
 
 // Close unlocks the root's directory, and removes the temporary files unless a command still uses them.

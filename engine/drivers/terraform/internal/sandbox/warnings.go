@@ -33,7 +33,8 @@ func (r *Runner) ReadMessages(stdout []byte) (log, errs string) {
 			all.WriteString(d.String())
 			one := Warning{Text: strings.TrimSuffix(d.Summary+": "+d.Detail, ": "), Address: d.Address}
 			if d.Range.Filename != "" {
-				one.File, one.line = filepath.Join(r.Rel, d.Range.Filename), d.Range.Start.Line
+				one.File = filepath.Join(r.Rel, d.Range.Filename)
+				one.line = d.Range.Start.Line
 			}
 			r.Warnings = append(r.Warnings, one)
 		default:

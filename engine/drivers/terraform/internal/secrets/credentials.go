@@ -58,7 +58,9 @@ func isPublic(pairs []string, key, value string) bool {
 func embeddedSecrets(value string, shortest int) []string {
 	var found []string
 	for _, m := range urlUser.FindAllStringSubmatch(value, -1) {
-		scheme, user, secret := m[1], m[2], m[3]
+		scheme := m[1]
+		user := m[2]
+		secret := m[3]
 		if strings.HasPrefix(scheme, "http") && (secret == "" || secret == "x-oauth-basic") { //nolint:gosec // a placeholder beside a token
 			secret = user
 		}
@@ -85,7 +87,8 @@ func ForLogs(pairs []string) []string {
 // between two masked values would be invisible.
 func ForDocuments(pairs []string) []string {
 	return secretValues(pairs, minDocumentSecret, func(key, value string) bool {
-		return isPublic(pairs, key, value) || addressName.MatchString(key) || filepath.IsAbs(value) && !base64Key.MatchString(value)
+		isPath := filepath.IsAbs(value) && !base64Key.MatchString(value)
+		return isPublic(pairs, key, value) || addressName.MatchString(key) || isPath
 	})
 }
 

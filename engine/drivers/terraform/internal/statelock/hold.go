@@ -54,7 +54,7 @@ func (l Locker) Hold(ctx context.Context) (*Hold, error) {
 			return nil, fmt.Errorf("locking the state of root %s: %w", l.TF.Target.Root.Name, err)
 		}
 		if err != nil || st.State == exec.Exited || st.State == exec.Unknown {
-			continue // an earlier console's
+			continue // this number belongs to a console that has exited
 		}
 		if st.State == exec.None {
 			if err := l.startConsole(ctx, h); err != nil {
@@ -87,7 +87,7 @@ func holdAt(runDir string, n int) *Hold {
 // startConsole starts a console that reads from the hold's pipe. It also takes the root's apply lock, so that
 // the root cannot be applied alone meanwhile.
 func (l Locker) startConsole(ctx context.Context, h *Hold) error {
-	if err := os.MkdirAll(filepath.Dir(h.pipe), 0o711); err != nil { //nolint:gosec // as a run directory
+	if err := os.MkdirAll(filepath.Dir(h.pipe), 0o711); err != nil { //nolint:gosec // the sandbox's user must reach the pipe
 		return err
 	}
 	if err := syscall.Mkfifo(h.pipe, 0o600); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -116,7 +116,7 @@ func pipeSize() int { return 16*os.Getpagesize() + 1 }
 // await waits until the console reads its input, which it does only with the lock held. If the console exits
 // first, it returns the result.
 func (h *Hold) await(ctx context.Context, filler string) (ended *exec.Result, err error) {
-	// For both, so that opening it waits for nobody and it is never broken.
+	// O_RDWR neither blocks until there is a reader, nor fails with EPIPE after it exits.
 	pipe, err := os.OpenFile(h.pipe, os.O_RDWR, 0)
 	if err != nil {
 		return nil, fmt.Errorf("opening the input of a console: %w", err)
@@ -134,9 +134,9 @@ func (h *Hold) await(ctx context.Context, filler string) (ended *exec.Result, er
 		st, err := exec.AwaitRecovered(lasting, h.dir)
 		ends <- end{st, err}
 	}()
-	read := make(chan error, 1) // for one that nobody waits for
+	read := make(chan error, 1) // buffered, because the console may exit first
 	go func() {
-		// More than the pipe holds goes in only once some of it was read.
+		// This is more than the pipe buffers, so the write returns only once the console reads.
 		_, err := pipe.WriteString(strings.Repeat(filler, pipeSize()))
 		read <- err
 	}()

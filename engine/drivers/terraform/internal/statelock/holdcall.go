@@ -43,7 +43,7 @@ func (l Locker) holdCall() ([]string, error) {
 // input for a prompt that directly follows another, and would then hold the lock forever.
 func (l Locker) placeholders() (flags []string) {
 	for _, name := range slices.Sorted(maps.Keys(l.TF.RootConfig.Variables)) {
-		if name != promptVariable && !slices.Contains(l.TF.RootConfig.Const, name) { // the others are never evaluated
+		if name != promptVariable && !slices.Contains(l.TF.RootConfig.Const, name) { // the plan ends before it evaluates these
 			flags = append(flags, "-var="+name+"=null")
 		}
 	}

@@ -51,7 +51,7 @@ type Unit struct {
 
 	terragrunt  string
 	rel         string   // the unit's directory, relative to the worktree
-	Download    string   // the copy of its source, likewise
+	Download    string   // the copy of its source, relative to the worktree
 	Env         []string // for Terragrunt
 	BackendArgs []string
 	upstream    map[string]string // output -json of dependencies, by directory
@@ -239,15 +239,20 @@ var (
 // adopt takes over the directory, backend settings and environment of Terragrunt's init.
 func (u *Unit) adopt(dir string, args []string) error {
 	at := cachePath.FindStringIndex("/" + dir)
-	if at == nil || path.Clean(dir) != dir || !safefile.Within("/"+path.Join(u.rel, unitCache), "/"+dir) || len(args) == 0 || args[0] != "init" {
+	inCache := at != nil && path.Clean(dir) == dir && safefile.Within("/"+path.Join(u.rel, unitCache), "/"+dir)
+	isInit := len(args) > 0 && args[0] == "init"
+	if !inCache || !isInit {
 		return errors.New("it did not call init in the unit's cache; use version 1.0 or later")
 	}
-	u.tf.Rel, u.tf.Dir, u.Download = dir, filepath.Join(u.tf.Target.Worktree, dir), dir[:at[1]-1]
+	u.tf.Rel = dir
+	u.tf.Dir = filepath.Join(u.tf.Target.Worktree, dir)
+	u.Download = dir[:at[1]-1]
 	for i, arg := range args[1:] {
+		previous := args[i] // a flag's value may be a separate argument
 		switch {
-		case strings.HasPrefix(strings.TrimLeft(arg, "-"), "backend-config"), strings.TrimLeft(args[i], "-") == "backend-config":
+		case strings.HasPrefix(strings.TrimLeft(arg, "-"), "backend-config"), strings.TrimLeft(previous, "-") == "backend-config":
 			u.BackendArgs = append(u.BackendArgs, arg)
-		case variableFlag.MatchString(arg), variableFlag.MatchString(args[i]) && !strings.Contains(args[i], "="):
+		case variableFlag.MatchString(arg), variableFlag.MatchString(previous) && !strings.Contains(previous, "="):
 			u.tf.EarlyVars = append(u.tf.EarlyVars, arg)
 		case !sameInit.MatchString(arg):
 			option, _, _ := strings.Cut(arg, "=")
@@ -281,7 +286,8 @@ func (u *Unit) adoptWorkspace() error {
 		return errors.New(`a hook selects another workspace than the root's "workspace", or an invalid one; correct one of them`)
 	}
 	u.tf.Target.Root.Workspace = names[0]
-	u.tf.Env.Pairs, u.Env = append(u.tf.Env.Pairs, "TF_WORKSPACE="+names[0]), append(u.Env, "TF_WORKSPACE="+names[0])
+	u.tf.Env.Pairs = append(u.tf.Env.Pairs, "TF_WORKSPACE="+names[0])
+	u.Env = append(u.Env, "TF_WORKSPACE="+names[0])
 	return nil
 }
 
@@ -317,7 +323,8 @@ func (u *Unit) needsTerragrunt(command string) bool {
 // throughTerragrunt rewrites a Terraform command to run through Terragrunt.
 func (u *Unit) throughTerragrunt(cmd *exec.Cmd) error {
 	cmd.Args = append([]string{u.shimFile(u.tf.Planner), "--launch", u.terragrunt, "run", "--"}, cmd.Args[1:]...)
-	cmd.Dir, cmd.Env = filepath.Join(u.tf.Target.Worktree, u.rel), slices.Clone(u.Env)
+	cmd.Dir = filepath.Join(u.tf.Target.Worktree, u.rel)
+	cmd.Env = slices.Clone(u.Env)
 	if u.Download == "" {
 		return nil
 	}
@@ -347,7 +354,9 @@ func (u *Unit) Added(name string) bool {
 	if !inside {
 		return false
 	}
-	if info, err := u.tf.Base.Stat(path.Join(u.rel, own)); err == nil && !info.IsDir() || slices.Contains(u.tf.Target.RemoteUnit.Generated, own) {
+	info, err := u.tf.Base.Stat(path.Join(u.rel, own))
+	committed := err == nil && !info.IsDir()
+	if committed || slices.Contains(u.tf.Target.RemoteUnit.Generated, own) {
 		return true
 	}
 	f, err := safefile.OpenRegular(u.tf.Tree, name)

@@ -158,7 +158,8 @@ var resourceError = regexp.MustCompile(`(?m)^  with [\w-]+\.`)
 // replaced it.
 func (res ApplyResult) lacksOutput() bool {
 	output := withoutReturns(string(res.Stdout))
-	cut := int64(len(res.Stdout)) >= exec.DefaultMaxOutput || output != "" && !strings.HasSuffix(output, "\n")
+	endsMidLine := output != "" && !strings.HasSuffix(output, "\n")
+	cut := endsMidLine || int64(len(res.Stdout)) >= exec.DefaultMaxOutput
 	noError := len(res.Stderr) == 0 && res.ExitCode < KilledCode
 	noProgress := resourceError.Match(res.Stderr) && !strings.Contains(output, "ing...")
 	return cut || noError || noProgress

@@ -50,29 +50,31 @@ func ShownLines(to engine.Sink) func(stream, line string) {
 
 // omitStates returns a sink that passes on every line that is not part of a state.
 func omitStates(to engine.Sink) engine.Sink {
-	begun, within, goesOn := false, false, false
+	heldBrace := false
+	inState := false
+	inLongLine := false
 	return func(line string) {
-		was := begun
-		begun = false
+		afterBrace := heldBrace
+		heldBrace = false
 		switch {
-		case goesOn: // a long line comes in pieces
-			goesOn = len(line) >= exec.MaxLine
+		case inLongLine: // a long line comes in pieces
+			inLongLine = len(line) >= exec.MaxLine
 			return
-		case within:
-			within = line != "}"
+		case inState:
+			inState = line != "}"
 			return
-		case was && strings.HasPrefix(line, stateStart[1]):
-			within = true
+		case afterBrace && strings.HasPrefix(line, stateStart[1]):
+			inState = true
 			to(StateOmitted)
 			return
-		case was:
+		case afterBrace:
 			to(stateStart[0])
 		}
 		switch {
 		case line == stateStart[0]:
-			begun = true // what it begins the next line tells
+			heldBrace = true // the next line shows whether this starts a state
 		case isStateLine(line):
-			goesOn = len(line) >= exec.MaxLine
+			inLongLine = len(line) >= exec.MaxLine
 			to(StateOmitted)
 		default:
 			to(line)

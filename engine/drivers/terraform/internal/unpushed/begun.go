@@ -76,7 +76,7 @@ func (g Guard) saveAbandoned(ctx context.Context) error {
 		place, err = g.Backend.Location()
 	}
 	for _, e := range entries {
-		if strings.HasPrefix(e.Name(), ".") { // one that a killed write left is none
+		if strings.HasPrefix(e.Name(), ".") { // a dot marks an unfinished write
 			continue
 		}
 		if err == nil {
@@ -93,7 +93,7 @@ func (g Guard) saveAbandoned(ctx context.Context) error {
 func (g Guard) saveAbandonedRun(ctx context.Context, note, place string) error {
 	text, err := os.ReadFile(note)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // seen to end meanwhile
+		return nil // the apply has ended meanwhile
 	}
 	var b startNote
 	if err == nil {
@@ -111,8 +111,9 @@ func (g Guard) saveAbandonedRun(ctx context.Context, note, place string) error {
 		if err != nil && !notStarted {
 			return err
 		}
-		if !notStarted && (st.State == exec.None || st.State == exec.Running) {
-			return nil // it is about to start, or has its state's lock
+		pending := st.State == exec.None || st.State == exec.Running
+		if pending && !notStarted {
+			return nil // the apply is about to start, or still holds the state lock
 		}
 		state, ran, err := readErrored(b.RunDir)
 		if err == nil && !state.IsAbsent() {

@@ -39,7 +39,7 @@ func (r applySite) idFor(keeper engine.Keeper) string {
 	switch {
 	case keeper == nil:
 		return ""
-	case r.ID == "": // of a version that drew none, or not read
+	case r.ID == "": // the file has no ID, or could not be read
 		return newID()
 	}
 	return r.ID
@@ -137,7 +137,8 @@ func (s Store) SaveErrored(ctx context.Context, t engine.Target, printed bool, o
 	if err == nil && state.IsAbsent() && printed {
 		err = errPrinted
 	}
-	if err == nil && state.IsAbsent() || s.Dir == "" {
+	nothingLeft := err == nil && state.IsAbsent()
+	if nothingLeft || s.Dir == "" {
 		return
 	}
 	kept := engine.KeptState{ID: ran.idFor(t.Keeper), Member: t.Member, File: ran.file()}

@@ -111,7 +111,8 @@ func (g Guard) Check(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	own, here := g.Store.rootPrefix(g.TF.Target), g.Store.locationKey(place)
+	own := g.Store.rootPrefix(g.TF.Target)
+	here := g.Store.locationKey(place)
 	for _, e := range entries {
 		name := e.Name()
 		belongs := len(name) > len(own) && strings.HasPrefix(name[len(own):], here)

@@ -37,7 +37,7 @@ func (s Store) StatesDir() string { return filepath.Join(s.Dir, "kept") }
 // rootPrefix starts the names of a root's files. It includes the project, because two workspace projects may
 // have roots of the same name.
 func (s Store) rootPrefix(t engine.Target) string {
-	project, _ := filepath.Rel(t.Worktree, t.ProjectDir) // an opened target has it
+	project, _ := filepath.Rel(t.Worktree, t.ProjectDir) // both paths are absolute
 	return sandbox.RootKey(s.Scope, filepath.Join(project, t.Member))[:16] + "-"
 }
 

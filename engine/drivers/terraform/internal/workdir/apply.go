@@ -32,7 +32,7 @@ func (w *Workdir) Apply(ctx context.Context, p engine.Planned, sink engine.Sink)
 	if err := w.Backend.Check(); err != nil {
 		return engine.Outcome{}, err
 	}
-	if err := w.Guard().Check(ctx); err != nil { // one that ended after this was planned
+	if err := w.Guard().Check(ctx); err != nil { // another apply may have left one since the plan
 		return engine.Outcome{}, err
 	}
 	if err := w.Handover.CopyIn(p); err != nil {
@@ -44,7 +44,7 @@ func (w *Workdir) Apply(ctx context.Context, p engine.Planned, sink engine.Sink)
 		}
 	}
 	out, err := w.applyCopied(ctx, filepath.Join(p.Target.RunDir, layout.ApplyDir), sink)
-	if w.TF.InUse() { // it may still be running
+	if w.TF.InUse() { // the apply may still be running
 		return out, err
 	}
 	return w.Locks().WithLeftLock(ctx, p, out), err
@@ -88,7 +88,8 @@ func (w *Workdir) Supervise(ctx context.Context, supervised, hold string, sink e
 	if err != nil {
 		return false, res, err
 	}
-	cmd.Grace, cmd.Hold = w.TF.Config.ApplyGrace, hold
+	cmd.Grace = w.TF.Config.ApplyGrace
+	cmd.Hold = hold
 	if show := cmd.OnLine; show != nil {
 		// Errors wait for the end: they may quote a secret that the apply generates.
 		cmd.OnLine = func(stream, line string) {
@@ -154,10 +155,14 @@ func (w *Workdir) outcome(ctx context.Context, res tfoutput.ApplyResult, interru
 			text = fmt.Sprintf("interrupted (%v): %s", interrupted, text)
 		}
 		out := engine.Outcome{Error: text, Moved: w.targetMoved(res.Result)}
-		// A killed tool has not written down what it was creating. An interrupt ends it so only before it begins.
-		out.Unknown = res.ExitCode == tfoutput.KilledCode+int(syscall.SIGKILL) || res.ExitCode > tfoutput.KilledCode && interrupted == nil
+		// If a signal ends Terraform, its state may lack what it was creating. Our own interrupt is an
+		// exception: it is fatal only before Terraform has begun to apply.
+		killed := res.ExitCode == tfoutput.KilledCode+int(syscall.SIGKILL)
+		otherSignal := res.ExitCode > tfoutput.KilledCode && interrupted == nil
+		out.Unknown = killed || otherSignal
 		out.Progress = res.Progress("", out.Unknown)
-		if w.store().SaveErrored(ctx, w.TF.Target, tfoutput.HasState(res.Stderr), &out); out.Fault == nil {
+		w.store().SaveErrored(ctx, w.TF.Target, tfoutput.HasState(res.Stderr), &out)
+		if out.Fault == nil {
 			w.store().NoteEnd(w.TF.Target)
 		}
 		return out
@@ -171,7 +176,7 @@ func (w *Workdir) outcome(ctx context.Context, res tfoutput.ApplyResult, interru
 	}
 	if w.Handover.Record.SecretIDs {
 		w.MarkRepeatsOfState(ctx, outputs)
-	} else { // the plan had every secret
+	} else { // the apply generated no secret, so all are known
 		secrets.MarkRepeats(outputs, secrets.FromTexts("", w.TF.Secrets.Values))
 	}
 	return engine.Outcome{Outputs: outputs, Created: w.created(string(res.Stdout))}

@@ -14,7 +14,8 @@ var liveRefusal = regexp.MustCompile(`approved plan (no longer matches the live 
 
 // targetMoved reports whether choudoufu refused the saved plan as stale. Nothing was changed then.
 func (w *Workdir) targetMoved(res exec.Result) bool {
-	return w.TF.IsStateless() && res.ExitCode == 3 && (liveRefusal.Match(res.Stderr) || liveRefusal.Match(res.Stdout))
+	refused := liveRefusal.Match(res.Stderr) || liveRefusal.Match(res.Stdout)
+	return w.TF.IsStateless() && res.ExitCode == 3 && refused
 }
 
 // checkLive enforces the root settings that only choudoufu has.
@@ -24,7 +25,8 @@ func (w *Workdir) checkLive(part changeset.Part) error {
 		return engine.Tell(fmt.Errorf("%s:%d: the files of root %s do not name its estate; write estate = %q in estate.chdf.hcl", root.File, root.Line, root.Name, root.Estate))
 	}
 	for _, e := range part.Entries {
-		if root.Delete == "never" && (e.Action == changeset.Delete || e.Action == changeset.Replace) {
+		deletes := e.Action == changeset.Delete || e.Action == changeset.Replace
+		if deletes && root.Delete == "never" {
 			return engine.Tell(fmt.Errorf(`%s:%d: the plan would %s %s, and root %s has "delete": "never"; change the code or the setting`, root.File, root.Line, e.Action, e.Address, root.Name))
 		}
 	}

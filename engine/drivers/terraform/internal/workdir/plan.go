@@ -90,7 +90,9 @@ func (w *Workdir) planAnew(ctx context.Context, p engine.Planned, key string, do
 	if err != nil {
 		return engine.Planned{}, err
 	}
-	p.File, p.Hash, p.NoChanges = made.File, made.Hash, made.NoChanges
+	p.File = made.File
+	p.Hash = made.Hash
+	p.NoChanges = made.NoChanges
 	reader := w.PlanReader(ctx, p.Target, made)
 	if p, err = reader.Describe(p, made.JSON, downloads); err != nil {
 		return engine.Planned{}, err

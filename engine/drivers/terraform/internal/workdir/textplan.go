@@ -76,7 +76,7 @@ func (w *Workdir) OfferText(ctx context.Context, key string, made planner.Plan, 
 
 const noTextPlan = "chant: no text plan: this plan reads a sensitive output of another root"
 
-// offerStoredText is offerText for a reused plan.
+// offerStoredText is OfferText for a reused plan.
 func (w *Workdir) offerStoredText(ctx context.Context, key string, sink engine.Sink) {
 	receive, wanted := ctx.Value(textPlanKey{}).(TextPlanFunc)
 	switch {
@@ -110,7 +110,8 @@ func (p *TextPlan) Render(ctx context.Context) (string, error) {
 		return "", err
 	}
 	defer w.Close()
-	w.Providers.Pins, w.TF.Secrets.Values = maps.Clone(p.pins), p.secrets
+	w.Providers.Pins = maps.Clone(p.pins)
+	w.TF.Secrets.Values = p.secrets
 	if err := errors.Join(w.installPinned(ctx), w.TF.Private.WriteFile(layout.SavedPlan, p.file, 0o400), safefile.Replace(w.TF.Tree, "terraform.tfvars.json", p.constants)); err != nil {
 		return "", fmt.Errorf("rendering the plan of %s: %w", p.Name, err)
 	}

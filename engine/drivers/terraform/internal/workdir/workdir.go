@@ -58,12 +58,12 @@ func (o *Opener) Open(ctx context.Context, t engine.Target) (*Workdir, error) {
 	return o.OpenWith(ctx, t, "")
 }
 
-// OpenWith is open with the engine of a saved plan.
+// OpenWith is Open with the engine of a saved plan.
 func (o *Opener) OpenWith(ctx context.Context, t engine.Target, planned string) (*Workdir, error) {
 	return o.OpenFor(ctx, engine.Planned{Target: t, Engine: planned}, false, nil)
 }
 
-// OpenFor is open for a plan that is to be made or applied. With maySpare, it does not wait for an apply that
+// OpenFor is Open for a plan that is to be made or applied. With maySpare, it does not wait for an apply that
 // has the root's fixed path. sink gets the output of hooks.
 func (o *Opener) OpenFor(ctx context.Context, p engine.Planned, maySpare bool, sink engine.Sink) (*Workdir, error) {
 	tf, err := o.Host.Open(ctx, p.Target, p.Engine)
