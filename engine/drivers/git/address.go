@@ -90,7 +90,9 @@ func (c *Clone) Address(ctx context.Context) (string, error) {
 	out, err := c.cmd.git(ctx, "config", "--get", "remote."+c.cmd.remote+".url")
 	address := strings.TrimSpace(string(out))
 	if scheme, rest, ok := strings.Cut(address, "://"); ok {
-		if at := strings.LastIndex(rest, "@"); at >= 0 && (scheme != "ssh" || strings.Contains(rest[:at], ":")) {
+		at := strings.LastIndex(rest, "@")
+		onlySSHUser := scheme == "ssh" && at >= 0 && !strings.Contains(rest[:at], ":")
+		if at >= 0 && !onlySSHUser {
 			address = scheme + "://" + rest[at+1:]
 		}
 	}

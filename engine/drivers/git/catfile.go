@@ -13,20 +13,20 @@ import (
 // maxObject bounds one object read into memory, in bytes.
 const maxObject = 64 << 20
 
-// UnfitError is about what was committed: no second try reads it.
+// UnfitError means that committed content cannot be used, for example because it is too large. Trying again does
+// not help.
 type UnfitError struct{ reason string }
 
 func (e *UnfitError) Error() string { return e.reason }
 
-// object is one object, or where a name points when data was not asked for.
+// object is a git object. data is nil if only its ID and type were read.
 type object struct {
 	oid, kind string
 	data      []byte
 }
 
-// catFile answers questions about objects and refs from one running
-// `git cat-file`, started when first asked: a process for each object would
-// cost more than everything else the ledger does.
+// catFile reads objects and refs through one long-running git cat-file, which starts on first use. A process for
+// each object would be far slower.
 type catFile struct {
 	resident
 
@@ -48,7 +48,7 @@ func (f *catFile) contents(ctx context.Context, name string) (object, error) {
 	return f.ask(ctx, "contents", name)
 }
 
-// info tells an object's id and type. ErrUnknownRevision says there is none.
+// info returns an object's ID and type, or ErrUnknownRevision.
 func (f *catFile) info(ctx context.Context, name string) (object, error) {
 	return f.ask(ctx, "info", name)
 }
@@ -72,8 +72,8 @@ func (f *catFile) ask(ctx context.Context, verb, name string) (object, error) {
 	return o, err
 }
 
-// stream lends the process to a long exchange, which must read every reply unless it fails.
-// Other questions start a second process meanwhile.
+// stream gives exchange the process to itself. exchange must read every reply unless it fails. Other requests
+// start a second process meanwhile.
 func (f *catFile) stream(ctx context.Context, exchange func(*conversation) error) error {
 	f.mu.Lock()
 	err := f.request(ctx, func(v *conversation) error { // checks that the process still runs

@@ -10,9 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
-// ChangedFiles lists the paths that differ between two commits, sorted; a
-// rename is two paths. Trees are compared as they are read, since a process would
-// cost more than most changes.
+// ChangedFiles lists the paths that differ between two commits, sorted. A rename is two paths. It compares the
+// trees itself, because starting git would usually take longer.
 func (c *Clone) ChangedFiles(ctx context.Context, base, head string) ([]string, error) {
 	base, err := c.TreeOf(ctx, base)
 	if err != nil {
@@ -29,8 +28,8 @@ func (c *Clone) ChangedFiles(ctx context.Context, base, head string) ([]string, 
 	return d.paths, nil
 }
 
-// comparison collects the paths that differ. A few trees can name more paths than
-// memory holds, so it ends where a process would have been stopped.
+// comparison collects the paths that differ. It limits their total size, because a few trees can name more paths
+// than fit in memory.
 type comparison struct {
 	objects *objectStore
 	paths   []string
@@ -45,7 +44,7 @@ func (d *comparison) add(path string) error {
 	return nil
 }
 
-// directory compares two trees by their ids, "" for none, that stand at a path.
+// directory compares two trees at a path. An empty ID is an empty tree.
 func (d *comparison) directory(ctx context.Context, old, now, at string) error {
 	if err := context.Cause(ctx); err != nil || old == now {
 		return err
@@ -80,7 +79,7 @@ func (d *comparison) directory(ctx context.Context, old, now, at string) error {
 	return nil
 }
 
-// entry is one name that differs: what it was and what it is, nil for nothing.
+// entry compares the old and the new entry of one name. Either may be nil.
 func (d *comparison) entry(ctx context.Context, gone, come *entry, at string) error {
 	var trees [2]string
 	name, file := "", false
@@ -96,7 +95,7 @@ func (d *comparison) entry(ctx context.Context, gone, come *entry, at string) er
 		}
 	}
 	if file {
-		return d.add(join(at, name)) // a directory of its name stands elsewhere in the order
+		return d.add(join(at, name)) // a directory of the same name is a separate entry
 	}
 	return d.directory(ctx, trees[0], trees[1], join(at, name))
 }

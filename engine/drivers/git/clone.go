@@ -28,8 +28,8 @@ type Clone struct {
 	missing    atomic.Pointer[func(*ContentError)] // see SkipMissingContent
 }
 
-// originRefspec keeps the remote's branches apart from ours: a mirror fetch
-// would destroy a ledger commit that is not pushed yet.
+// originRefspec fetches the remote's branches into tracking refs. Mirroring them would overwrite a ledger commit
+// that is not pushed yet.
 const originRefspec = "+refs/heads/*:refs/remotes/origin/*"
 
 const ciTags = "refs/tags/ci/*"
@@ -37,13 +37,12 @@ const ciTags = "refs/tags/ci/*"
 // ciTagRefspec makes a remotely deleted ci tag disappear here too.
 const ciTagRefspec = "+" + ciTags + ":" + ciTags
 
-// Open opens the bare clone in dir, making it when it is not there. It does not
-// talk to the remote: Fetch brings what is missing. One process at a time owns
-// dir. The URL must hold no credentials; they come from auth, as one header
-// that reaches git by its environment only.
+// Open opens the bare clone in dir, and creates it if needed. It does not contact the remote: call Fetch for
+// that. Only one process may use dir at a time. The URL must have no credentials. They come from auth, as a
+// header that is passed in git's environment.
 //
-// The clone repairs itself: it prunes refs that are in the way, clears old lock
-// files, and is made again from the remote if it is damaged.
+// The clone repairs itself: it prunes conflicting refs, removes old lock files, and is cloned again if it is
+// damaged.
 func Open(ctx context.Context, dir, remoteURL string, auth Auth) (*Clone, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
@@ -56,14 +55,14 @@ func Open(ctx context.Context, dir, remoteURL string, auth Auth) (*Clone, error)
 	if err != nil {
 		return nil, err
 	}
-	if err = c.adopt(ctx, remoteURL); err == nil || !c.cmd.health.due(time.Now()) {
+	if err = c.configure(ctx, remoteURL); err == nil || !c.cmd.health.due(time.Now()) {
 		return c, err
 	}
 	if err := cloneAgain(ctx, abs, auth, remoteURL); err != nil {
 		return nil, err
 	}
 	c.cmd.health.cloned(time.Now(), nil)
-	return c, c.adopt(ctx, remoteURL)
+	return c, c.configure(ctx, remoteURL)
 }
 
 // create makes a bare repository in dir, unless there is one.
@@ -75,7 +74,7 @@ func create(ctx context.Context, dir string, auth Auth) (*Clone, error) {
 	if err != nil {
 		return nil, fmt.Errorf("opening the clone %s: %w", dir, err)
 	}
-	env := append(ownedEnv(dir), "GIT_CEILING_DIRECTORIES="+filepath.Dir(dir)) // git must not pass over a broken one
+	env := append(ownedEnv(dir), "GIT_CEILING_DIRECTORIES="+filepath.Dir(dir)) // git must not fall back to a parent repository
 	cmd := &runner{program: program, dir: dir, remote: "origin", auth: auth, env: env, owned: true, cache: true}
 	c := &Clone{cmd: cmd, process: committerVars(environ())}
 	if _, err := os.Stat(filepath.Join(dir, "HEAD")); err != nil {
@@ -86,8 +85,8 @@ func create(ctx context.Context, dir string, auth Auth) (*Clone, error) {
 	return c, nil
 }
 
-// adopt makes a clone of ours what Open promises.
-func (c *Clone) adopt(ctx context.Context, remoteURL string) error {
+// configure prepares an owned clone, and points its origin at remoteURL.
+func (c *Clone) configure(ctx context.Context, remoteURL string) error {
 	if err := c.prepare(ctx); err != nil {
 		return err
 	}
@@ -115,7 +114,7 @@ func (c *Clone) MoveRemote(ctx context.Context, remoteURL string) error {
 	return nil
 }
 
-// remoteURL is the address of the remote, "" where it is not known.
+// remoteURL returns the remote's address, or "" if it is not known.
 func (g *runner) remoteURL() string {
 	if url := g.url.Load(); url != nil {
 		return *url
@@ -175,25 +174,22 @@ func (g *runner) setConfig(ctx context.Context, key, value string) error {
 // Remote is the remote's name, "" when the repository has none.
 func (c *Clone) Remote() string { return c.cmd.remote }
 
-// Owned tells whether the clone was made by Open. In a checkout of the user's a
-// write that could not be pushed stays as a local fact; in a clone of ours it
-// does not.
+// Owned reports whether Open made the clone. A write that cannot be pushed is kept in a user's checkout, but not
+// in an owned clone.
 func (c *Clone) Owned() bool { return c.cmd.owned }
 
 // Dir is where git runs: the bare clone, or the user's checkout.
 func (c *Clone) Dir() string { return c.cmd.dir }
 
-// Close ends the processes that read objects and move refs, as idleness does. The
-// clone stays usable.
+// Close stops the long-running git processes, which otherwise stop when idle. The clone stays usable.
 func (c *Clone) Close() {
 	c.objects.cat.end()
 	c.refs.updater.end()
 }
 
-// Maintain packs what has piled up, when git thinks it is time. Fetch never
-// does, so that no fetch waits for it; call it now and then.
+// Maintain runs git gc --auto. Fetch never does, so that it stays fast. Call this periodically.
 func (c *Clone) Maintain(ctx context.Context) error {
-	c.cmd.clearLocks() // which is not possible while it packs
+	c.cmd.clearLocks() // this is disabled while git packs
 	c.cmd.health.packing.Add(1)
 	defer c.cmd.health.packing.Add(-1)
 	if _, err := c.cmd.git(ctx, "gc", "--auto", "--quiet"); err != nil {

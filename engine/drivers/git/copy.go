@@ -9,12 +9,9 @@ import (
 	"path/filepath"
 )
 
-// CopyWorktree copies directories of a worktree that Worktree made, and that
-// nothing else wrote to, into to, which must not be there: many exports of one
-// commit cost one walk of its objects. The directories are relative to the
-// worktree, none within another; "." is all of it. Links were checked when they
-// were written, and stay as they are. After an error to holds part of the files;
-// remove it.
+// CopyWorktree copies directories of an unmodified result of Worktree, which is cheaper than exporting the
+// commit again. to must not exist. dirs are relative to the worktree and must not overlap; "." is all of it.
+// Links are copied as they are, because Worktree has checked them. After an error, the caller must remove to.
 func CopyWorktree(from, to string, dirs ...string) error {
 	if err := os.Mkdir(to, 0o755); err != nil { //nolint:gosec // a tool under another user reads it
 		return fmt.Errorf("copying a worktree: %w", err)

@@ -14,13 +14,13 @@ import (
 // git fetch parses the object of every local ref, even if it brings nothing, and git push that of every
 // ref that the remote lists. With a tag for each merge, that soon costs more than the rest of a run.
 
-// crowd is roughly the number of refs from which avoiding that work pays.
-const crowd = 256
+// manyRefs is roughly the number of refs from which avoiding that work pays.
+const manyRefs = 256
 
-// crowded reports whether the clone has many refs.
-func (r *repository) crowded() bool {
+// hasManyRefs reports whether the clone has at least about manyRefs refs.
+func (r *repository) hasManyRefs() bool {
 	const packedBytes = 128 // of an annotated tag
-	if info, err := os.Stat(filepath.Join(r.gitDir(), "packed-refs")); err == nil && info.Size() >= crowd*packedBytes {
+	if info, err := os.Stat(filepath.Join(r.gitDir(), "packed-refs")); err == nil && info.Size() >= manyRefs*packedBytes {
 		return true
 	}
 	return r.manyLooseTags()
@@ -32,11 +32,11 @@ func (r *repository) manyLooseTags() bool {
 		return false
 	}
 	defer func() { _ = dir.Close() }()
-	names, _ := dir.Readdirnames(crowd)
-	return len(names) == crowd
+	names, _ := dir.Readdirnames(manyRefs)
+	return len(names) == manyRefs
 }
 
-// outdated returns the refspecs whose refs here are not the remote's. In doubt that is all of them.
+// outdated returns the refspecs whose local refs differ from the remote's. If it cannot tell, it returns all.
 func (f *fetcher) outdated(ctx context.Context, refspecs []string) ([]string, error) {
 	var kinds []string // unlike a pattern, these limit what the remote sends
 	for _, spec := range refspecs {
@@ -81,10 +81,11 @@ type outbox struct {
 	dir    string
 }
 
-// openOutbox returns the directory for a deletion, a commit without parents, or a child of what the remote
-// holds. For anything else it returns "". The caller removes the directory.
+// openOutbox creates an outbox, and returns its directory, which the caller must remove. It supports a deletion,
+// a root commit and a child of the remote's commit. For other pushes, or in a clone with few refs, it returns
+// "".
 func (p packer) openOutbox(ctx context.Context, sha, expected string) string {
-	if !p.repo.crowded() || p.repo.grafted() || hasSetting(p.repo.config, "remote.", ".promisor") || hasSetting(p.repo.config, "extensions.partialclone", "") {
+	if !p.repo.hasManyRefs() || p.repo.grafted() || hasSetting(p.repo.config, "remote.", ".promisor") || hasSetting(p.repo.config, "extensions.partialclone", "") {
 		return ""
 	}
 	dir, err := os.MkdirTemp("", "chant-push-")
@@ -109,7 +110,8 @@ type addition struct {
 // additions lists the objects of a commit without parents, or those that a child of expected adds. The commit is first.
 func (p packer) additions(ctx context.Context, sha, expected string) ([]addition, error) {
 	commit, ok := p.objects.readCommit(ctx, sha)
-	if !ok || !IsCommitID(sha) || len(commit.Parents) > 1 || commit.Parent != "" && commit.Parent != expected {
+	otherParent := commit.Parent != "" && commit.Parent != expected
+	if !ok || !IsCommitID(sha) || len(commit.Parents) > 1 || otherParent {
 		return nil, errNotOneCommit
 	}
 	var parent Commit
@@ -121,7 +123,7 @@ func (p packer) additions(ctx context.Context, sha, expected string) ([]addition
 	return p.addTree(ctx, []addition{{id: sha, old: commit.Parent}}, commit.Tree, parent.Tree)
 }
 
-// addTree appends a tree, and what it has that its old version lacks.
+// addTree appends a tree and the objects in it that its old version lacks.
 func (p packer) addTree(ctx context.Context, added []addition, id, oldID string) ([]addition, error) {
 	now, nowErr := p.objects.readTree(ctx, id)
 	old, oldErr := p.objects.readTree(ctx, oldID)
@@ -159,7 +161,8 @@ func (s *objectStore) objectOf(ctx context.Context, id string, isTree bool) (obj
 	return object{oid: id, kind: "tree", data: t.raw}, nil
 }
 
-// addCommit also adds the old versions, which tell git what not to send.
+// addCommit copies the objects that a commit adds. It also copies their old versions, which tell git what not to
+// send.
 func (o outbox) addCommit(ctx context.Context, sha, expected string) error {
 	added, err := o.packer.additions(ctx, sha, expected)
 	if err != nil {
@@ -180,7 +183,7 @@ func shallowAt(outbox string) string {
 	return "GIT_SHALLOW_FILE=" + filepath.Join(outbox, boundaryFile)
 }
 
-// endHistoryAt stops git's search for ancestors, in which newer versions fail at a missing commit.
+// endHistoryAt marks a commit as having no parents. Newer versions of git fail if they find an ancestor missing.
 func (o outbox) endHistoryAt(id string) error {
 	if id == "" {
 		return nil

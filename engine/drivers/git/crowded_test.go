@@ -20,7 +20,7 @@ func crowdedClone(t *testing.T) (remote string, c *Clone) {
 	write(t, remote, "main", "kept/a", "1", "dir/b", "1", "dir/c", "1")
 	tip := write(t, remote, "main", "dir/b", "2")
 	var packed strings.Builder
-	for i := range 2 * crowd {
+	for i := range 2 * manyRefs {
 		fmt.Fprintf(&packed, "%s refs/tags/ci/green/%040d\n", tip, i)
 	}
 	if err := os.WriteFile(filepath.Join(remote, "packed-refs"), []byte(packed.String()), 0o600); err != nil {
@@ -28,7 +28,7 @@ func crowdedClone(t *testing.T) (remote string, c *Clone) {
 	}
 	c = openClone(t, remote)
 	gittest.Run(t, c.Dir(), "pack-refs", "--all")
-	if !c.repo.crowded() {
+	if !c.repo.hasManyRefs() {
 		t.Fatal("the clone is not crowded")
 	}
 	return remote, c

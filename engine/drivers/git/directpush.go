@@ -14,14 +14,15 @@ import (
 	"time"
 )
 
-// git push starts by reading every ref of the remote, and no version of the protocol can ask for fewer. So a
-// crowded clone of ours sends a small push itself (gitprotocol-pack). Only its success is believed: after
-// a refusal, git pushes again and reports why.
+// git push starts by reading every ref of the remote, and no version of the protocol can ask for fewer. So an
+// owned clone with many refs sends a small push itself (see gitprotocol-pack). After a refusal, git pushes
+// again, to report the reason.
 
 const (
 	maxDirectPack = 1 << 20 // bytes
 	directTimeout = time.Minute
-	// directPause is how long git does all pushes after one had no answer, in case this way is the cause.
+	// directPause is how long only git pushes after a direct push got no answer, in case the direct push was the
+	// cause.
 	directPause = time.Hour
 )
 
@@ -32,9 +33,10 @@ type receiver struct {
 	unanswered   time.Time
 }
 
-// pushDirectly reports whether the remote has made the moves. Without an error, false means that it has made none.
+// pushDirectly pushes over HTTP without git, and reports whether the remote accepted. If it returns false and no
+// error, the remote is unchanged.
 func (p *pusher) pushDirectly(ctx context.Context, moves []Move, option string) (bool, error) {
-	if !p.http.canList() || !p.repo.crowded() {
+	if !p.http.canList() || !p.repo.hasManyRefs() {
 		return false, nil
 	}
 	request, possible := p.pushRequest(ctx, moves, option)
@@ -55,7 +57,8 @@ func (p *pusher) pushDirectly(ctx context.Context, moves []Move, option string) 
 	return accepted, nil
 }
 
-// remoteIsAt checks the old values first, as git does. A remote ignores that of a deletion if it lacks the object.
+// remoteIsAt reports whether the remote has the old value of every move. The remote's own check is not enough:
+// it skips that for a deletion if it lacks the object.
 func (h *httpRemote) remoteIsAt(ctx context.Context, moves []Move) bool {
 	var refs []string
 	for _, m := range moves {
@@ -65,11 +68,11 @@ func (h *httpRemote) remoteIsAt(ctx context.Context, moves []Move) bool {
 	return listed && !slices.ContainsFunc(moves, func(m Move) bool { return there[m.Ref] != m.Old || m.New == m.Old })
 }
 
-// trackingMoves returns what some moves mean for the tracking refs, as they are now.
+// trackingMoves returns the moves of the local tracking refs that follow from a push.
 func (p *pusher) trackingMoves(ctx context.Context, moves []Move) (tracking []Move) {
 	for _, m := range moves {
 		if branch, found := strings.CutPrefix(m.Ref, "refs/heads/"); found {
-			old, _ := p.refs.read(ctx, trackingPrefix+branch) // the move fails then
+			old, _ := p.refs.read(ctx, trackingPrefix+branch) // after an error, the move fails harmlessly
 			tracking = append(tracking, Move{Ref: trackingPrefix + branch, Old: old, New: m.New})
 		}
 	}
@@ -116,7 +119,7 @@ func (p *pusher) orNone(oid string) string {
 	return oid
 }
 
-// capabilities returns what the remote offers, or nothing while git must push.
+// capabilities returns the remote's receive-pack capabilities, or none while direct pushes are paused.
 func (h *httpRemote) capabilities(ctx context.Context) []string {
 	r := &h.receiver
 	r.mu.Lock()
@@ -130,7 +133,7 @@ func (h *httpRemote) capabilities(ctx context.Context) []string {
 	return r.capabilities
 }
 
-// askCapabilities reads the remote's list of refs up to the end of the first, which has them after a zero byte.
+// askCapabilities reads the capabilities, which follow a zero byte in the first line of the remote's refs.
 func (h *httpRemote) askCapabilities(ctx context.Context) []string {
 	ctx, cancel := context.WithTimeout(ctx, listingTimeout)
 	defer cancel()

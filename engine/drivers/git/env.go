@@ -12,26 +12,25 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
-// setting is one configuration value given to a single command by the
-// environment, so that it stands in no file and in no argument list.
+// setting is a git configuration value. It is passed in the environment, so that it appears in no file or
+// argument list.
 type setting struct{ key, value string }
 
-// guards hold in every repository: no hook of it runs, and nothing prompts.
-func guards() []setting {
+// safeSettings apply to every repository. Above all, they stop its hooks from running.
+func safeSettings() []setting {
 	return []setting{
 		{"core.hooksPath", "/dev/null"},
 		{"core.fsmonitor", "false"},
 		{"core.bigFileThreshold", "64m"}, // git streams a larger file, and does not load it
 		{"gc.autoDetach", "false"},
-		// What a fetch brings appears all at once, as one pack. Unpacked, a commit
-		// would be here before its tree is, and who finds the commit reads the tree.
+		// Keep each fetch as one pack, so that a concurrent reader never finds a commit without its tree.
 		{"fetch.unpackLimit", "1"},
 	}
 }
 
-// walls hold in clones of ours: only transports that run no program of the
-// remote's choosing, no credential helper, and no transfer that stands still.
-func walls() []setting {
+// ownedSettings apply to owned clones. They allow only transports that cannot run a program, disable credential
+// helpers, and abort a stalled transfer.
+func ownedSettings() []setting {
 	return []setting{
 		{"protocol.allow", "never"},
 		{"protocol.http.allow", "always"},
@@ -42,23 +41,22 @@ func walls() []setting {
 		{"core.attributesFile", "/dev/null"},
 		{"http.lowSpeedLimit", "100"},
 		{"http.lowSpeedTime", "60"},
-		// Packing what fetches brought leaves alone what the first of them did.
+		// Do not repack the large pack of the first fetch.
 		{"gc.bigPackThreshold", "64m"},
 	}
 }
 
-// ownedEnv is built from nothing: no configuration but the clone's own, and proxy and CA settings.
+// ownedEnv returns the environment for an owned clone. It inherits only proxy and CA settings.
 func ownedEnv(home string) []string {
 	env := exec.BaseEnv(home, os.TempDir(),
 		"GIT_CONFIG_GLOBAL=/dev/null", "GIT_CONFIG_NOSYSTEM=1", "GIT_TERMINAL_PROMPT=0",
 		"GIT_ASKPASS=", "SSH_ASKPASS=", "GIT_SSH_COMMAND=ssh -o BatchMode=yes")
 	env = append(env, exec.NetworkEnv(environ())...)
-	return withSettings(env, append(guards(), walls()...))
+	return withSettings(env, append(safeSettings(), ownedSettings()...))
 }
 
-// droppedVars point git at another repository than the directory's, as they do
-// inside hooks and aliases from where chant may be called, or choose another
-// language for its messages.
+// droppedVars would point git at another repository, as they do when a hook or an alias runs chant, or change
+// the language of its messages.
 func droppedVars() []string {
 	return []string{
 		"GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_PREFIX", "GIT_COMMON_DIR",
@@ -66,16 +64,15 @@ func droppedVars() []string {
 	}
 }
 
-// userEnv is the user's own environment, with messages in the one language this
-// package reads and without prompts: a child in its own process group cannot
-// read the terminal.
+// userEnv returns the user's environment with English messages, which this package parses. It disables prompts,
+// because a child in its own process group cannot read the terminal.
 func userEnv(environ []string) []string {
 	dropped := droppedVars()
 	env := slices.DeleteFunc(slices.Clone(environ), func(kv string) bool {
 		name, _, _ := strings.Cut(kv, "=")
 		return slices.Contains(dropped, name)
 	})
-	return withSettings(append(env, "LC_ALL=C.UTF-8", "GIT_TERMINAL_PROMPT=0"), guards())
+	return withSettings(append(env, "LC_ALL=C.UTF-8", "GIT_TERMINAL_PROMPT=0"), safeSettings())
 }
 
 // withSettings adds to the settings that the environment holds already.
@@ -98,8 +95,7 @@ func withSettings(env []string, settings []setting) []string {
 	return append(env, countVar+strconv.Itoa(count))
 }
 
-// environ is this process's environment: what a checkout's git runs in, and where
-// a committer is named.
+// environ returns this process's environment.
 func environ() []string {
 	return os.Environ() //nolint:forbidigo // git's own configuration is part of it
 }
@@ -107,8 +103,8 @@ func environ() []string {
 // minTokenLength prevents a short password from masking parts of git's own output.
 const minTokenLength = 16
 
-// remoteEnv is the environment of one command that talks to the remote, and the
-// values its output must not show.
+// remoteEnv returns the environment of a command that contacts the remote, and the secrets to mask in its
+// output.
 func (g *runner) remoteEnv(ctx context.Context, push bool) (env, secrets []string, err error) {
 	if g.token != nil {
 		return g.token.addTo(ctx, g.env, push)

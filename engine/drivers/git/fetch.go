@@ -21,13 +21,12 @@ type fetcher struct {
 	deferred deferredTags
 }
 
-// Fetch brings the given refspecs from the remote, forgetting what is gone
-// there where a refspec is a pattern. Without refspecs it brings all branches,
-// into refs/remotes/<remote>, and the ci tags. Fetches of a clone run one at a
-// time; callers that wait for the same refspecs share the next one, which
-// starts after they asked. When the remote's refs are what they
-// were before the last fetch of the same refspecs, nothing is fetched. A ref
-// that is not there is ErrUnknownRevision. The ci tags may be left to [Clone.UpdateTags].
+// Fetch fetches refspecs, and prunes those that are patterns. By default it fetches all branches into
+// refs/remotes/<remote>, and the ci tags. It may leave the tags to [Clone.UpdateTags]. A missing ref is
+// ErrUnknownRevision.
+//
+// A clone runs one fetch at a time, and callers that wait for the same refspecs share the next one. It skips the
+// fetch if the remote's refs have not changed since the last.
 func (c *Clone) Fetch(ctx context.Context, refspecs ...string) error {
 	if c.cmd.remote == "" {
 		return errors.New("fetching: the repository has no remote")
@@ -35,7 +34,7 @@ func (c *Clone) Fetch(ctx context.Context, refspecs ...string) error {
 	if len(refspecs) == 0 {
 		refspecs = []string{"+refs/heads/*:refs/remotes/" + c.cmd.remote + "/*", ciTagRefspec}
 	}
-	c.mend(ctx)
+	c.repair(ctx)
 	refspecs = c.fetcher.deferTags(refspecs)
 	asked, moved := c.fetcher.ask(ctx, refspecs)
 	if !moved {
@@ -46,15 +45,13 @@ func (c *Clone) Fetch(ctx context.Context, refspecs ...string) error {
 	})
 }
 
-// FetchCommit brings a commit into ref, unless it is here when its turn comes: a
-// fetch before it may have brought it under another name. The commit is asked for by
-// its id, for which git needs no list of refs; where the remote gives only what it
-// lists, source is the ref that holds it there.
+// FetchCommit fetches a commit into ref, unless the clone already has it. It asks for the commit by ID, which
+// avoids listing refs. If the remote refuses that, it fetches source, the remote ref that has the commit.
 func (c *Clone) FetchCommit(ctx context.Context, commit, source, ref string) error {
 	if c.cmd.remote == "" {
 		return errors.New("fetching: the repository has no remote")
 	}
-	c.mend(ctx)
+	c.repair(ctx)
 	return c.fetcher.queue.do(ctx, commit+" "+source, func(ctx context.Context) error {
 		if _, err := c.Resolve(ctx, commit+"^{commit}"); err == nil {
 			return nil
@@ -78,7 +75,7 @@ func (f *fetcher) fetchRefs(ctx context.Context, refspecs []string, prune bool) 
 	}
 	fetch := call{args: append(append(args, "--", f.cmd.remote), refspecs...), remote: true}
 	defer f.packTags(ctx)
-	if !prune && !slices.Contains(refspecs, ciTagRefspec) && f.fetchBesideTags(ctx, fetch) {
+	if !prune && !slices.Contains(refspecs, ciTagRefspec) && f.fetchHidingTags(ctx, fetch) {
 		return f.cmd.health.fetched(nil)
 	}
 	res, err := f.cmd.run(ctx, fetch)
@@ -109,7 +106,7 @@ type fetchQueue struct {
 	waiting map[string]*fetchCall
 }
 
-// fetchCall is one fetch to come, or running.
+// fetchCall is a queued or running fetch.
 type fetchCall struct {
 	callers int
 	cancel  context.CancelFunc
@@ -154,7 +151,7 @@ func (q *fetchQueue) run(ctx context.Context, key string, call *fetchCall, fetch
 		return
 	}
 	defer func() { <-q.turn }()
-	q.forget(key, call) // whoever asks from here on may have seen later things
+	q.forget(key, call) // a later caller may need newer refs, so it must not join
 	call.err = fetch(ctx)
 }
 

@@ -39,10 +39,10 @@ func (r *repository) shareLooseRefs(dir string) []string {
 	return []string{"GIT_DIR=" + dir, "GIT_COMMON_DIR=" + r.gitDir()}
 }
 
-// fetchBesideTags runs a fetch that deletes nothing where it sees no packed refs but the tracking refs. It
-// reports whether that was possible and succeeded.
-func (f *fetcher) fetchBesideTags(ctx context.Context, fetch call) bool {
-	if !f.cmd.cache || !f.repo.crowded() || hasSetting(f.repo.config, "extensions.", "") {
+// fetchHidingTags runs a fetch that sees no packed refs except the tracking refs, which is faster in a clone
+// with many tags. The fetch must not prune. It reports whether it succeeded.
+func (f *fetcher) fetchHidingTags(ctx context.Context, fetch call) bool {
+	if !f.cmd.cache || !f.repo.hasManyRefs() || hasSetting(f.repo.config, "extensions.", "") {
 		return false
 	}
 	tracking, ok := f.refs.packedRefs(trackingPrefix)
@@ -63,7 +63,8 @@ func (f *fetcher) fetchBesideTags(ctx context.Context, fetch call) bool {
 	return err == nil && res.ExitCode == 0
 }
 
-// packTags packs the refs of a clone of ours once it has many tags in files, which nothing can hide from git.
+// packTags packs the refs of an owned clone that has many loose tags, because only packed refs can be hidden
+// from git.
 func (f *fetcher) packTags(ctx context.Context) {
 	if !f.cmd.cache || !f.repo.manyLooseTags() {
 		return

@@ -26,7 +26,7 @@ func pushChild(t *testing.T, dir string) (c *Clone, parent, child string) {
 	t.Helper()
 	c = must[*Clone](t)(Existing(t.Context(), dir, Access{}))
 	t.Cleanup(c.Close)
-	if !c.repo.crowded() {
+	if !c.repo.hasManyRefs() {
 		t.Fatal("the checkout is not crowded")
 	}
 	parent = must[string](t)(c.Resolve(t.Context(), "refs/remotes/origin/main"))

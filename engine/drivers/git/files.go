@@ -85,7 +85,7 @@ func (c *Clone) ListSubtreeFrom(ctx context.Context, tree, dir, start string) ([
 		return nil, false, fmt.Errorf("listing %q: %w", dir, err)
 	}
 	list := []TreeEntry{}
-	for i, _ := t.place([]byte(start), false); i < len(t.starts); i++ {
+	for i, _ := t.search([]byte(start), false); i < len(t.starts); i++ {
 		e := t.entry(i)
 		if !strings.HasPrefix(e.name, start) {
 			break
@@ -119,8 +119,7 @@ func (c *Clone) ObjectIDs(ctx context.Context, commit string, paths ...string) (
 	return ids, nil
 }
 
-// lookup walks down a tree. It asks for objects by id only: a path never
-// reaches git as a name to interpret.
+// lookup finds a path in a tree. It reads objects only by ID, so git never interprets the path.
 func (s *objectStore) lookup(ctx context.Context, tree, at string) (TreeEntry, bool, error) {
 	names := strings.Split(cleanPath(at), "/")
 	for i, name := range names {
@@ -129,10 +128,12 @@ func (s *objectStore) lookup(ctx context.Context, tree, at string) (TreeEntry, b
 			return TreeEntry{}, false, fmt.Errorf("reading %s: %w", at, err)
 		}
 		e, found := t.find(name)
-		if !found || i < len(names)-1 && !e.isTree() {
+		last := i == len(names)-1
+		fileInTheWay := !last && !e.isTree()
+		if !found || fileInTheWay {
 			return TreeEntry{}, false, nil
 		}
-		if i == len(names)-1 {
+		if last {
 			return treeEntry(e, strings.Join(names[:i], "/")), true, nil
 		}
 		tree = e.oid
@@ -163,8 +164,7 @@ func kindOf(mode string) string {
 	return "of mode " + mode
 }
 
-// cleanPath removes what does not name anything; the root is "". A path that
-// leads out of the tree names nothing in it.
+// cleanPath is path.Clean, but returns "" for the root.
 func cleanPath(p string) string {
 	if p = path.Clean(p); p == "." {
 		return ""

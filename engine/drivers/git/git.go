@@ -1,7 +1,6 @@
-// Package git drives the git command for everything the engine reads from and
-// writes to a repository: commits, trees, ci tags, single refs. It never
-// rewrites a ref of a remote without a lease, never runs a hook, a filter or a
-// merge driver of the repository, and holds no rule about what a file means.
+// Package git reads and writes a repository's commits, trees, tags and refs. It changes a remote's ref only if
+// that has the expected value. It never runs a repository's hooks, filters or merge drivers, and does not
+// interpret its files.
 package git
 
 import (
@@ -17,12 +16,11 @@ import (
 // repository.
 var ErrUnknownRevision = errors.New("unknown revision")
 
-// ErrUnreachable says that the remote did not answer, or did not let us in;
-// nothing is known about what it holds.
+// ErrUnreachable means that the remote did not answer, or refused the credentials.
 var ErrUnreachable = errors.New("remote is unreachable")
 
-// ErrStaleLock says that a .lock file of git stands in the way. It is never
-// contention between writers of ours: whoever held it may be gone.
+// ErrStaleLock means that a git .lock file is in the way. Chant's own writers do not cause it, so the process
+// that made the file may be gone.
 var ErrStaleLock = errors.New("a git lock file is in the way")
 
 // ErrRefMoved says that a ref no longer held the value it was to be moved
@@ -36,8 +34,9 @@ var ErrTagExists = errors.New("tag already exists")
 //
 //nolint:errname // an outcome that callers branch on, named as one
 type Rejected struct {
-	Ref    string
-	Reason string // the remote's or git's own words
+	Ref string
+	// Reason is the message of the remote or of git.
+	Reason string
 	// Stale says that the remote ref was not what the lease expected: fetch,
 	// decide again, and try again. Otherwise the remote forbids the push.
 	Stale bool
@@ -71,7 +70,7 @@ type Auth struct {
 // Person is an author, committer, tagger or co-author as the commit spells it.
 type Person struct{ Name, Email string }
 
-// Commit is one commit. Times are the commit's own; nobody checked them.
+// Commit is one commit. Its time is as its committer stated it, and is not verified.
 type Commit struct {
 	SHA           string
 	Parent        string   // first parent, "" for a root

@@ -15,15 +15,15 @@ import (
 const (
 	// maxFailures is how many fetches in a row may fail for no known reason before a clone counts as broken.
 	maxFailures = 3
-	// clonePause limits the cost of a fault that a new clone does not cure.
+	// clonePause is the least time between two attempts to clone again, in case that does not help.
 	clonePause = 5 * time.Minute
 )
 
-// damage matches git's words for files of its own that it cannot read.
+// damage matches git's errors for a corrupt repository.
 var damage = regexp.MustCompile(`is corrupt|corrupt loose object|object file .* is empty|index file .* is too small|does not match index|` +
 	`fatal: not a git repository|bad config line|line in .*packed-refs|bad object refs/|reference broken`)
 
-// health tells when a clone has to be made again.
+// health tracks the errors that show that a clone must be cloned again.
 type health struct {
 	packing  atomic.Int32
 	clearing sync.Mutex
@@ -46,7 +46,7 @@ func (h *health) observe(res exec.Result) {
 	}
 }
 
-// fetched counts the result of a fetch. It adds to an error why the clone could not be made again.
+// fetched counts the result of a fetch. If cloning again has failed, it adds the reason to the error.
 func (h *health) fetched(err error) error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -18,8 +18,7 @@ type history struct {
 	lines   lineCache
 }
 
-// Resolve names the commit a revision stands for, tags peeled.
-// ErrUnknownRevision says that there is none.
+// Resolve returns the ID of the commit that a revision names, or ErrUnknownRevision. It peels tags.
 func (c *Clone) Resolve(ctx context.Context, rev string) (string, error) {
 	return c.objects.resolve(ctx, rev)
 }
@@ -42,7 +41,7 @@ func (c *Clone) MergeBase(ctx context.Context, a, b string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if a == b || c.history.justBelow(ctx, a, b) {
+	if a == b || c.history.isRecentAncestor(ctx, a, b) {
 		return a, nil
 	}
 	out, err := c.cmd.git(ctx, "merge-base", a, b)
@@ -55,12 +54,12 @@ func (c *Clone) MergeBase(ctx context.Context, a, b string) (string, error) {
 	return strings.TrimSpace(string(out)), nil
 }
 
-// nearby is how many commits are read one by one before a process is asked.
+// nearby is how many commits are read one by one before git is started instead.
 const nearby = 32
 
-// IsAncestor tells whether a is b or an ancestor of it.
+// IsAncestor reports whether a is b or an ancestor of b.
 func (c *Clone) IsAncestor(ctx context.Context, a, b string) (bool, error) {
-	if a == b || c.history.justBelow(ctx, a, b) {
+	if a == b || c.history.isRecentAncestor(ctx, a, b) {
 		return true, nil
 	}
 	_, err := c.cmd.git(ctx, "merge-base", "--is-ancestor", a, b)
@@ -73,10 +72,9 @@ func (c *Clone) IsAncestor(ctx context.Context, a, b string) (bool, error) {
 	return true, nil
 }
 
-// justBelow tells whether a, by its id, is among the nearest first parents of b.
-// Branches that only grow, the ledger above all, are compared so for the cost
-// of a read.
-func (h *history) justBelow(ctx context.Context, a, b string) bool {
+// isRecentAncestor reports whether the commit ID a is among the nearest first parents of b. That answers most
+// questions about an append-only branch, such as the ledger, without starting git.
+func (h *history) isRecentAncestor(ctx context.Context, a, b string) bool {
 	for range nearby {
 		commit, err := h.objects.cat.contents(ctx, b)
 		if err != nil || commit.kind != "commit" {
@@ -95,8 +93,7 @@ func (h *history) justBelow(ctx context.Context, a, b string) bool {
 
 // Walk bounds a first-parent walk. The zero value goes to the root.
 type Walk struct {
-	// Since keeps commits whose committer time is not before it, to the second.
-	// It filters: a commit with an old time hides none below it.
+	// Since leaves out commits with an earlier committer time, to the second. The walk continues past them.
 	Since time.Time
 	// Stop leaves out what Stop reaches. When Stop is on the line, the last
 	// commit's Parent is Stop.
@@ -124,8 +121,7 @@ func (c *Clone) FirstParents(ctx context.Context, tip string, w Walk) ([]Commit,
 	return c.history.log(ctx, args, w.Stop, tip)
 }
 
-// Commits lists every commit that head has and base has not, newest first: the
-// commits of a pull request, for who wrote it.
+// Commits lists the commits that head has and base lacks, newest first.
 func (c *Clone) Commits(ctx context.Context, base, head string) ([]Commit, error) {
 	head, base, err := c.objects.resolveRange(ctx, head, base)
 	if err != nil {
@@ -219,8 +215,8 @@ func parseLog(out string) ([]Commit, error) {
 	return commits, nil
 }
 
-// coAuthors reads every Co-authored-by line wherever it stands in the message:
-// it decides who may not approve, so a line too many is the safe side.
+// coAuthors returns every Co-authored-by line, wherever it is in the message. Co-authors may not approve, so
+// finding too many is the safe error.
 func coAuthors(message string) []Person {
 	const trailer = "co-authored-by:"
 	var people []Person

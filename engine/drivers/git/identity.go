@@ -26,10 +26,8 @@ func committerVars(environ []string) map[string]string {
 	return vars
 }
 
-// Committer is who our commits and tags are by: CHANT_LIFECYCLE_COMMITTER_NAME
-// and _EMAIL, else the repository's configured identity, each half that is
-// missing filled with chant and chant@localhost. Nothing is written to the
-// configuration.
+// Committer returns the identity for chant's commits and tags. It uses CHANT_LIFECYCLE_COMMITTER_NAME and
+// _EMAIL, then the repository's configuration, and then chant and chant@localhost.
 func (c *Clone) Committer() (Person, error) { return c.identity(c.repo.config), nil }
 
 // Identity is Committer with the pushing account as the default, which is what push

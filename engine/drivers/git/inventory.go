@@ -33,7 +33,8 @@ type item struct {
 	size    int64
 }
 
-// inspection takes an inventory. It makes its own system calls, because os needs twice as many for a file.
+// inspection builds an inventory. It makes its own system calls, because package os needs twice as many for each
+// file.
 type inspection struct {
 	hash  hashFormat
 	dir   string
@@ -54,7 +55,8 @@ func (s *inspection) directory(found inventory, parent int, name, at string) (*i
 	f := os.NewFile(uintptr(fd), s.dir+"/"+at)
 	defer func() { _ = f.Close() }()
 	listed, err := f.ReadDir(-1)
-	if err != nil || at != "" && stat.Mode != s.fresh.Mode {
+	modeChanged := at != "" && stat.Mode != s.fresh.Mode
+	if err != nil || modeChanged {
 		return nil, errors.Join(err, errNotExported)
 	}
 	dir := &item{entry: entry{mode: modeTree}, entries: make([]entry, len(listed))}

@@ -8,16 +8,16 @@ import (
 	"sync"
 )
 
-// Each merge leaves a tag, so a list of them all soon costs more than the rest of a job. A crowded clone
-// of ours therefore leaves the ci tags out of a fetch, and asks the remote about those that are read next.
+// Each merge leaves a tag, so a list of them all soon costs more than the rest of a job. An owned clone
+// with many refs therefore leaves the ci tags out of a fetch, and updates each one when it is read.
 
 // manyTags is the number of tags from which it is cheaper to list them all.
 const manyTags = 1024
 
-// deferredTags knows which ci tags are as new as the last fetch that asked for them.
+// deferredTags records which ci tags have been updated since a fetch last left them out.
 type deferredTags struct {
 	mu      sync.Mutex
-	fetches int             // that left them out
+	fetches int             // counts the fetches that left the tags out
 	allAt   int             // the value of fetches when all were last fetched
 	current map[string]bool // by ref
 }
@@ -29,7 +29,7 @@ func (d *deferredTags) leftOut() {
 	d.current = map[string]bool{}
 }
 
-// outdated returns those of some refs that may have changed. as identifies the moment for [deferredTags.fetched].
+// outdated returns the refs that may have changed on the remote. Pass as to [deferredTags.fetched].
 func (d *deferredTags) outdated(refs []string) (_ []string, as int) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -52,7 +52,7 @@ func (d *deferredTags) fetched(refs []string, as int) {
 
 // deferTags returns the refspecs to fetch now.
 func (f *fetcher) deferTags(refspecs []string) []string {
-	if len(refspecs) == 1 || !slices.Contains(refspecs, ciTagRefspec) || !f.http.canList() || !f.repo.crowded() {
+	if len(refspecs) == 1 || !slices.Contains(refspecs, ciTagRefspec) || !f.http.canList() || !f.repo.hasManyRefs() {
 		return refspecs
 	}
 	f.deferred.leftOut()
@@ -84,7 +84,7 @@ func (c *Clone) UpdateTags(ctx context.Context, names ...string) error {
 	return nil
 }
 
-// followTags makes the refs here what the remote has listed.
+// followTags updates local tags to match the remote's listing.
 func (c *Clone) followTags(ctx context.Context, here, there map[string]string, refs []string) error {
 	var changed []string
 	var gone []Move

@@ -9,7 +9,7 @@ import (
 // maxLines is how many branches' histories a clone remembers.
 const maxLines = 4
 
-// lineCache has whole lines of first parents, the most recently extended first.
+// lineCache has the first-parent histories of a few branches, the most recently extended first.
 type lineCache struct {
 	mu    sync.Mutex
 	lines [][]Commit
@@ -49,10 +49,10 @@ func (c *Clone) Line(ctx context.Context, tip string) ([]Commit, error) {
 	return c.history.lines.add(line), nil
 }
 
-// maxNewer is how many commits are read one by one in search of a known line.
+// maxNewer is how many commits are read one by one to reach a cached history.
 const maxNewer = 8 * nearby
 
-// extend returns some newer commits followed by the known line from a commit, which must be near its top.
+// extend returns newer followed by the cached history that starts at from. from must be near the tip of one.
 func (l *lineCache) extend(newer []Commit, from string) (_ []Commit, found bool) {
 	for i, line := range l.lines {
 		at := slices.IndexFunc(line[:min(len(line), maxNewer)], func(c Commit) bool { return c.SHA == from })

@@ -12,10 +12,8 @@ import (
 	"time"
 )
 
-// A fetch that finds nothing new costs a process and several requests, and most
-// of them do. So a clone of ours asks the remote for the same refs first, with
-// one request of git's protocol version 2 (gitprotocol-v2, ls-refs), and
-// fetches only when the answer is another one than before its last fetch.
+// Most fetches find nothing new, yet each costs a process and several requests. So an owned clone first lists
+// the remote's refs with one request (ls-refs in gitprotocol-v2), and fetches only if they have changed.
 
 const (
 	listingTimeout = 10 * time.Second
@@ -29,20 +27,22 @@ type httpRemote struct {
 	receiver receiver
 }
 
-// remoteRefs remembers, by refspec, what the remote listed before its last
-// fetch. Whoever moves refs here or there makes it forget.
+// remoteRefs remembers, by refspec, what the remote listed before the last fetch. Anything that moves a local or
+// remote ref must call forget.
 type remoteRefs struct {
 	client *http.Client
 
 	mu     sync.Mutex
 	before map[string]listing
-	moves  int  // how often it was made to forget
-	off    bool // the remote does not speak version 2
+	// moves counts the calls of forget.
+	moves int
+	off   bool // the remote does not speak version 2
 }
 
-// listing are the lines of the refs a refspec names.
+// listing has the remote's lines for one refspec.
 type listing struct {
-	known bool // false: fetched before, and not known what of
+	// known is false if the refspec was fetched, but the remote's refs at that time are not known.
+	known bool
 	lines string
 }
 
@@ -50,13 +50,13 @@ func newRemoteRefs() *remoteRefs {
 	return &remoteRefs{
 		before: map[string]listing{},
 		client: &http.Client{
-			// A redirect would show the credentials to somebody else.
+			// A redirect would send the credentials to another host.
 			CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 		},
 	}
 }
 
-// forget says that refs have moved, or may have.
+// forget discards the listings, because refs may have moved.
 func (r *remoteRefs) forget() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -66,15 +66,14 @@ func (r *remoteRefs) forget() {
 	}
 }
 
-// answer is what the remote listed when it was asked, and how often anybody had
-// been made to forget by then.
+// answer is the remote's listing, with the value of remoteRefs.moves when it was requested.
 type answer struct {
 	now   []listing // nil: it was not asked
 	moves int
 }
 
-// key tells fetches that bring different things apart: who saw the remote moved
-// on must not be content with a fetch that started before.
+// key identifies a fetch in the queue. It includes the listing, so that a caller who saw newer refs does not
+// join an older fetch.
 func (a answer) key(refspecs []string) string {
 	var b strings.Builder
 	for i, spec := range refspecs {
@@ -86,9 +85,8 @@ func (a answer) key(refspecs []string) string {
 	return b.String()
 }
 
-// ask tells whether the remote holds something else than before the last fetch
-// of these refspecs. Those fetched for the first time are not asked for: it may
-// be the only one.
+// ask reports whether the remote's refs have changed since these refspecs were last fetched. It does not ask
+// before a first fetch, which is needed anyway.
 func (f *fetcher) ask(ctx context.Context, refspecs []string) (a answer, moved bool) {
 	before, moves := f.http.listed.snapshot(refspecs)
 	a.moves = moves
@@ -100,13 +98,13 @@ func (f *fetcher) ask(ctx context.Context, refspecs []string) (a answer, moved b
 	return a, !same(before, a.now)
 }
 
-// fetchMoved fetches, unless somebody else did since the remote was asked.
+// fetchMoved fetches, unless another caller has fetched the same refs since the remote was asked.
 func (f *fetcher) fetchMoved(ctx context.Context, refspecs []string, a answer) error {
 	before, moves := f.http.listed.snapshot(refspecs)
 	if moves == a.moves && same(before, a.now) {
 		return nil
 	}
-	if !f.point(ctx, refspecs, before, a.now) {
+	if !f.updateLocally(ctx, refspecs, before, a.now) {
 		if err := f.fetchOutdated(ctx, refspecs, a.now); err != nil {
 			return err
 		}
@@ -115,9 +113,9 @@ func (f *fetcher) fetchMoved(ctx context.Context, refspecs []string, a answer) e
 	return nil
 }
 
-// fetchOutdated leaves out, in a crowded clone, the refspecs that would bring nothing.
+// fetchOutdated fetches. In a clone with many refs, it leaves out the refspecs that are up to date.
 func (f *fetcher) fetchOutdated(ctx context.Context, refspecs []string, now []listing) error {
-	if !f.repo.crowded() {
+	if !f.repo.hasManyRefs() {
 		return f.fetch(ctx, refspecs)
 	}
 	if now == nil {
@@ -141,7 +139,7 @@ func (f *fetcher) fetchOutdated(ctx context.Context, refspecs []string, now []li
 	return f.fetchRefs(ctx, outdated, prune)
 }
 
-// mayPrune reports whether a pattern has a ref here that a listing lacks.
+// mayPrune reports whether a pattern matches a local ref that the remote's listing lacks.
 func (rs *refStore) mayPrune(ctx context.Context, spec, lines string) bool {
 	if !isPattern(spec) {
 		return false
@@ -158,8 +156,7 @@ func (rs *refStore) mayPrune(ctx context.Context, spec, lines string) bool {
 
 func isPattern(spec string) bool { return strings.HasSuffix(spec, "*") }
 
-// recall fills in what is not known of before, and what was made to be forgotten,
-// where the refs here are those the remote lists.
+// recall restores the forgotten listing of each refspec whose local refs match the remote's.
 func (f *fetcher) recall(ctx context.Context, refspecs []string, before []listing, a answer) {
 	for i, spec := range refspecs {
 		if a.now != nil && !before[i].known && f.refs.holds(ctx, spec, a.now[i].lines) {
@@ -169,8 +166,8 @@ func (f *fetcher) recall(ctx context.Context, refspecs []string, before []listin
 	}
 }
 
-// holds tells whether a refspec's refs here are those in a listing, which may have others too. They were
-// written by fetches and pushes that ended well, so that what they need is here too.
+// holds reports whether a refspec's local refs match the remote's listing. Their objects are then present too,
+// because only a successful fetch or push writes them.
 func (rs *refStore) holds(ctx context.Context, spec, lines string) bool {
 	source, target, _ := strings.Cut(strings.TrimPrefix(spec, "+"), ":")
 	there := listedRefs(lines, source)
@@ -202,16 +199,15 @@ func listedRefs(lines, pattern string) []namedRef {
 	return refs
 }
 
-// object is what the only ref of a listing points at, "" where there is none.
+// object returns the object of a listing's only ref, or "".
 func (l listing) object() string {
 	object, _, _ := strings.Cut(l.lines, " ")
 	return object
 }
 
-// point moves the refs here to what the remote lists where other refs here point
-// there already: a pull request's head is the tip of its branch, and was fetched as
-// the one of them. It is false where something has to be fetched.
-func (f *fetcher) point(ctx context.Context, refspecs []string, before, now []listing) bool {
+// updateLocally updates refs without a fetch, if other local refs already have their new values. For example, a
+// pull request's head is often the tip of a fetched branch. It reports false if a fetch is needed.
+func (f *fetcher) updateLocally(ctx context.Context, refspecs []string, before, now []listing) bool {
 	if now == nil || before == nil {
 		return false
 	}
@@ -237,13 +233,13 @@ func (f *fetcher) point(ctx context.Context, refspecs []string, before, now []li
 	return f.refs.transact(ctx, input.String()) == nil
 }
 
-// same tells whether two answers are known and equal.
+// same reports whether two sets of listings are known and equal.
 func same(before, now []listing) bool {
 	return now != nil && slices.Equal(before, now) && !slices.ContainsFunc(now, func(l listing) bool { return !l.known })
 }
 
-// snapshot is what is remembered of refspecs, nil when none was ever fetched or
-// there is no asking.
+// snapshot returns the remembered listings. They are nil if none of the refspecs was fetched, or the remote
+// cannot be asked.
 func (r *remoteRefs) snapshot(refspecs []string) (before []listing, moves int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -259,8 +255,7 @@ func (r *remoteRefs) snapshot(refspecs []string) (before []listing, moves int) {
 	return before, r.moves
 }
 
-// remember keeps what was listed before a fetch, and drops what other refspecs
-// brought to the same refs here.
+// remember stores the listings of a fetch. It discards those of other refspecs that write the same local refs.
 func (r *remoteRefs) remember(refspecs []string, now []listing, moves int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -280,7 +275,7 @@ func (r *remoteRefs) remember(refspecs []string, now []listing, moves int) {
 	}
 }
 
-// learn keeps what the remote lists and the refs here are.
+// learn stores a listing that matches the local refs, unless refs have moved since it was requested.
 func (r *remoteRefs) learn(spec string, now listing, moves int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -289,28 +284,33 @@ func (r *remoteRefs) learn(spec string, now listing, moves int) {
 	}
 }
 
-// sharesTarget tells whether two refspecs write one ref here.
+// sharesTarget reports whether two refspecs can write the same local ref.
 func sharesTarget(a, b string) bool {
 	_, a, _ = strings.Cut(a, ":")
 	_, b, _ = strings.Cut(b, ":")
 	return matches(a, b) || matches(b, a)
 }
 
-// matches tells whether a ref, or a pattern of them, is within a pattern.
+// matches reports whether a pattern includes a ref or another pattern.
 func matches(pattern, ref string) bool {
 	prefix, wild := strings.CutSuffix(pattern, "*")
-	return pattern == ref || wild && strings.HasPrefix(ref, prefix)
+	if wild {
+		return strings.HasPrefix(ref, prefix)
+	}
+	return pattern == ref
 }
 
 // canList reports whether the remote can be asked without git.
 func (h *httpRemote) canList() bool {
 	h.listed.mu.Lock()
 	defer h.listed.mu.Unlock()
-	return h.cmd.owned && !h.listed.off && (strings.HasPrefix(h.cmd.remoteURL(), "http://") || strings.HasPrefix(h.cmd.remoteURL(), "https://"))
+	address := h.cmd.remoteURL()
+	isHTTP := strings.HasPrefix(address, "http://") || strings.HasPrefix(address, "https://")
+	return h.cmd.owned && isHTTP && !h.listed.off
 }
 
-// list is the remote's answer for the sources of refspecs, nil when it cannot
-// be had this way. What is wrong with the remote, the fetch that follows says.
+// list returns the remote's listing for each refspec, or nil after any failure. The fetch that follows reports
+// the cause.
 func (h *httpRemote) list(ctx context.Context, refspecs []string) []listing {
 	sources := make([]string, len(refspecs))
 	for i, spec := range refspecs {
@@ -369,7 +369,7 @@ func (h *httpRemote) listLines(ctx context.Context, patterns []string) (lines []
 // packet writes one line of git's protocol: its length in hex, itself included.
 func packet(b *strings.Builder, line string) { fmt.Fprintf(b, "%04x%s", len(line)+4, line) }
 
-// request returns one to the remote, with credentials.
+// request returns an HTTP request to the remote, with credentials.
 func (h *httpRemote) request(ctx context.Context, method, path string, body io.Reader) (*http.Request, error) {
 	req, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(h.cmd.remoteURL(), "/")+"/"+path, body)
 	if err != nil {
@@ -408,8 +408,7 @@ func (h *httpRemote) postListing(ctx context.Context, body string) (string, erro
 	return string(text), err
 }
 
-// packets splits text into lines up to its flush packet; whole is false for
-// anything else, an error the remote reports included.
+// packets splits pkt-lines up to the flush packet. whole is false if the text is malformed or reports an error.
 func packets(text string) (lines []string, whole bool) {
 	for len(text) >= 4 {
 		size, err := strconv.ParseUint(text[:4], 16, 16)

@@ -199,7 +199,10 @@ func validRef(ref string) bool {
 	if strings.Contains(ref, "//") || strings.Contains(ref, "@{") || strings.HasSuffix(ref, "/") {
 		return false
 	}
-	return !strings.Contains(ref, ".") || !hasAny(ref, "/.", "..", ".lock/") && !strings.HasSuffix(ref, ".") && !strings.HasSuffix(ref, ".lock")
+	if !strings.Contains(ref, ".") { // the common case, and faster
+		return true
+	}
+	return !hasAny(ref, "/.", "..", ".lock/") && !strings.HasSuffix(ref, ".") && !strings.HasSuffix(ref, ".lock")
 }
 
 // notInRef is a table, because every listing checks thousands of tags.

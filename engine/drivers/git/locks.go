@@ -8,12 +8,11 @@ import (
 	"time"
 )
 
-// lockAge is far longer than git holds a lock, except while it packs. A lock file does not name its holder,
-// which may be the git of a server that has just been killed.
+// lockAge is the age from which a lock file counts as abandoned. Git holds one far more briefly, except while it
+// packs. The file does not name its holder, so age is the only sign.
 const lockAge = time.Minute
 
-// clearLocks removes the lock files that killed commands have left in a clone of ours, and reports whether
-// there was one.
+// clearLocks removes the abandoned lock files of an owned clone, and reports whether it found one.
 func (g *runner) clearLocks() (cleared bool) {
 	if !g.owned || g.health.packing.Load() > 0 {
 		return false
@@ -35,7 +34,8 @@ func (g *runner) clearLocks() (cleared bool) {
 	return cleared
 }
 
-// isOld includes a time in the future, which a wrong clock has left.
+// isOld reports whether a file's time is more than lockAge away. A time in the future counts, because a wrong
+// clock can leave one.
 func isOld(entry fs.DirEntry) bool {
 	info, err := entry.Info()
 	return err == nil && time.Since(info.ModTime()).Abs() > lockAge

@@ -40,10 +40,10 @@ func (c *Clone) DraftMerge(ctx context.Context, base, head string) (commit, tree
 	return commit, tree, conflicts, err
 }
 
-// mergeTree is the tree of a merge. A head that stands on top of base has nothing
-// to merge with: its tree it is, without a process.
+// mergeTree returns the tree of a merge. If head descends from base, that is head's own tree, and git is not
+// started.
 func (h *history) mergeTree(ctx context.Context, base, head string) (tree string, conflicts []string, err error) {
-	if h.justBelow(ctx, base, head) {
+	if h.isRecentAncestor(ctx, base, head) {
 		tree, err = h.objects.treeOf(ctx, head)
 		return tree, nil, err
 	}
@@ -58,8 +58,8 @@ func (h *history) mergeTree(ctx context.Context, base, head string) (tree string
 	return fields[0], nil, err
 }
 
-// mergeCommit dates the commit by its parents, so that it depends on nothing
-// else.
+// mergeCommit stores a merge commit. It takes the later time of its parents, so that the same parents give the
+// same ID.
 func (h *history) mergeCommit(ctx context.Context, base, head, tree string) (string, error) {
 	at, err := h.objects.committedAt(ctx, base)
 	if err != nil {
@@ -79,8 +79,7 @@ func (h *history) mergeCommit(ctx context.Context, base, head, tree string) (str
 	})
 }
 
-// committedAt reads the committer's time out of a commit's own text: log would
-// be a process for it.
+// committedAt returns a commit's committer time.
 func (s *objectStore) committedAt(ctx context.Context, commit string) (time.Time, error) {
 	o, err := s.cat.contents(ctx, commit)
 	if err != nil {

@@ -56,14 +56,12 @@ func objectHeader(kind string, data []byte) string {
 	return kind + " " + strconv.Itoa(len(data)) + "\x00"
 }
 
-// largeTree is the size in bytes from which a tree is stored uncompressed: it is
-// mostly object ids, which do not compress, and a flat directory of many files
-// is rewritten with every file. Packing compresses it later.
+// largeTree is the size in bytes from which a tree is stored uncompressed. A tree is mostly object IDs, which do
+// not compress, and a large directory is rewritten for every new file.
 const largeTree = 64 << 10
 
-// writeObject stores one object as git's loose file and returns its id. The
-// format is git's simplest and has never changed; hash-object, mktree and
-// commit-tree would each be a process.
+// writeObject stores a loose object and returns its ID. It writes the file itself, because the format is simple
+// and stable, and git would need a process for each object.
 func (s *objectStore) writeObject(kind string, data []byte) (string, error) {
 	if kind == "tree" && len(data) >= largeTree {
 		return s.writeLargeTree(data)
@@ -102,8 +100,8 @@ func (s *objectStore) loosePath(oid string) string {
 	return filepath.Join(s.repo.objectDir, oid[:2], oid[2:])
 }
 
-// writeTemp writes an object to a read-only file, on disk before a ref can name it.
-// A leftover of a crash has the name that git's own cleaning looks for.
+// writeTemp writes an object to a read-only temporary file, and syncs it. git gc removes files of that name
+// after a crash.
 func writeTemp(dir string, level int, kind string, data []byte) (string, error) {
 	if err := ensureDir(dir); err != nil {
 		return "", err

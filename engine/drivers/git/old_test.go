@@ -59,7 +59,7 @@ func TestTagsThatAreReadAreAsNewAsTheLastFetch(t *testing.T) {
 			t.Errorf("%d requests without a fetch in between", n)
 		}
 	}
-	if all := must[[]TagRef](t)(c.CITags(t.Context())); len(all) != 2*crowd || all[len(all)-1].Name != "ci/green/unread" {
+	if all := must[[]TagRef](t)(c.CITags(t.Context())); len(all) != 2*manyRefs || all[len(all)-1].Name != "ci/green/unread" {
 		t.Errorf("the list of all tags has %d", len(all))
 	}
 	check(t, c.Fetch(t.Context(), mainSpec, ciTagRefspec))
@@ -94,7 +94,7 @@ func TestAnOldCloneFetchesWithoutReadingItsTags(t *testing.T) {
 func TestManyFetchedTagsArePacked(t *testing.T) {
 	t.Parallel()
 	remote, _ := crowdedClone(t)
-	if c := openClone(t, remote); c.repo.manyLooseTags() || !c.repo.crowded() {
+	if c := openClone(t, remote); c.repo.manyLooseTags() || !c.repo.hasManyRefs() {
 		t.Error("the tags are still in files")
 	}
 }

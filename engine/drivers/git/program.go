@@ -7,6 +7,7 @@ import (
 	"os"
 	osexec "os/exec"
 	"regexp"
+	"slices"
 	"strconv"
 	"time"
 
@@ -16,7 +17,7 @@ import (
 // The oldest git that merges without a worktree (git-merge-tree, --write-tree).
 const oldestMajor, oldestMinor = 2, 38
 
-// find finds the program.
+// find returns the path of git.
 func find() (string, error) {
 	program, err := osexec.LookPath("git")
 	if errors.Is(err, osexec.ErrNotFound) {
@@ -29,7 +30,7 @@ var versionLine = regexp.MustCompile(`^git version (\d+)\.(\d+)`)
 
 const versionTimeout = 10 * time.Second
 
-// Check tells why the git of this machine cannot be worked with, nil when it can.
+// Check returns an error if git is missing or too old.
 func Check(ctx context.Context) error {
 	program, err := find()
 	if err != nil {
@@ -45,11 +46,11 @@ func Check(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("reading the version of %s: %w", program, err)
 	}
-	return recent(string(res.Stdout))
+	return checkVersion(string(res.Stdout))
 }
 
-// recent judges what git says of its version.
-func recent(said string) error {
+// checkVersion returns an error unless the output of git version names a supported one.
+func checkVersion(said string) error {
 	m := versionLine.FindStringSubmatch(said)
 	if m == nil {
 		return fmt.Errorf("unexpected git version %q; install git %d.%d or newer", said, oldestMajor, oldestMinor)
@@ -59,7 +60,7 @@ func recent(said string) error {
 	if err := errors.Join(majorErr, minorErr); err != nil {
 		return fmt.Errorf("reading the version of git: %w", err)
 	}
-	if major < oldestMajor || major == oldestMajor && minor < oldestMinor {
+	if slices.Compare([]int{major, minor}, []int{oldestMajor, oldestMinor}) < 0 {
 		return fmt.Errorf("git %d.%d is too old; install git %d.%d or newer", major, minor, oldestMajor, oldestMinor)
 	}
 	return nil

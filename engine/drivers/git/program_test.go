@@ -16,7 +16,7 @@ func TestAGitThatCannotMergeWithoutAWorktreeIsRefused(t *testing.T) {
 		"hello":                                 `unexpected git version "hello"`,
 		"git version 99999999999999999999999.1": "reading the version of git",
 	} {
-		err := recent(said)
+		err := checkVersion(said)
 		if want == "" && err != nil || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%q: %v, want %q", said, err, want)
 		}

@@ -18,11 +18,11 @@ type pusher struct {
 	packer packer
 }
 
-// PushRef makes the remote's ref hold sha (an object id, or a ref here), or
-// deletes it when sha is empty, on the condition that it holds expected now (empty: that it does not exist). No
-// other ref is touched. The error is a *Rejected when the remote refused, and
-// ErrUnreachable when there was no answer: then the push may have landed.
-// Pushing what the remote holds already is no error.
+// PushRef sets the remote's ref to sha, if it still has the value expected. sha is an object ID or a local ref,
+// and an empty one deletes the ref. An empty expected means that the ref must not exist. It is no error if the
+// remote already has sha.
+//
+// The error is a *Rejected if the remote refused. After ErrUnreachable, the push may or may not have happened.
 func (c *Clone) PushRef(ctx context.Context, sha, ref, expected string) error {
 	return c.pusher.push(ctx, []Move{{Ref: ref, Old: expected, New: sha}}, "")
 }
@@ -86,7 +86,7 @@ func (p *pusher) push(ctx context.Context, moves []Move, option string, settings
 	if errors.Is(err, ErrStaleLock) || errors.Is(err, ErrUnreachable) {
 		return fmt.Errorf("pushing %s: %w", ref, err)
 	}
-	// Whatever it was, it happened while talking to the remote.
+	// After any other failure, the remote may or may not have changed.
 	return fmt.Errorf("pushing %s: %w: %w", ref, ErrUnreachable, err)
 }
 
@@ -111,7 +111,7 @@ func rejection(stdout string) (reason string, refused bool) {
 	return "", false
 }
 
-// isStale tells a ref that moved under us from a remote that forbids the push.
+// isStale reports whether a push was rejected because the ref had moved, and not because it is forbidden.
 func isStale(reason string) bool {
 	return hasAny(reason, "stale info", "non-fast-forward", "fetch first", "failed to update ref",
 		"cannot lock ref", "failed to lock", "incorrect old value", "reference already exists", "remote ref updated since checkout")

@@ -11,14 +11,14 @@ import (
 	"time"
 )
 
-// A clone's successor is made beside it, and the broken one stays until the next time.
+// A new clone is made beside the broken one, which is then kept until the next repair.
 const (
 	nextSuffix   = ".next"
 	brokenSuffix = ".broken"
 )
 
-// mend makes a broken clone again. If that fails, the fetch that follows says so.
-func (c *Clone) mend(ctx context.Context) {
+// repair clones again if the clone is broken. If that fails, the next fetch reports it.
+func (c *Clone) repair(ctx context.Context) {
 	if !c.cmd.cache || !c.cmd.health.due(time.Now()) {
 		return
 	}
@@ -53,7 +53,7 @@ func cloneAgain(ctx context.Context, dir string, auth Auth, remoteURL string) er
 	return os.Rename(next, dir)
 }
 
-// finishCloning puts a successor in place, if a crash came between the two renames.
+// finishCloning puts a new clone in place, if a crash came between the two renames of cloneAgain.
 func finishCloning(dir string) error {
 	_, missing := os.Stat(dir)
 	_, brokenErr := os.Stat(dir + brokenSuffix)
@@ -69,7 +69,7 @@ func makeNext(ctx context.Context, old, dir string, auth Auth, remoteURL string)
 	}
 	next, err := create(ctx, dir, auth)
 	if err == nil {
-		err = next.adopt(ctx, remoteURL)
+		err = next.configure(ctx, remoteURL)
 	}
 	if err != nil {
 		return err
@@ -98,7 +98,7 @@ func makeNext(ctx context.Context, old, dir string, auth Auth, remoteURL string)
 	return nil
 }
 
-// rescue sets refs whose objects are only in another repository, and copies those.
+// rescue sets refs whose objects are only in the repository from, and copies those objects.
 func (rs *refStore) rescue(ctx context.Context, from string, moves []Move) error {
 	alternates := filepath.Join(rs.repo.objectDir, "info", "alternates")
 	if err := os.WriteFile(alternates, []byte(filepath.Join(from, "objects")+"\n"), 0o600); err != nil {
@@ -113,13 +113,14 @@ func (rs *refStore) rescue(ctx context.Context, from string, moves []Move) error
 	return os.Remove(alternates)
 }
 
-// isOwnRef reports whether no fetch can restore a ref: it has unpushed commits, or the last tip of the
-// ledger that was trusted.
+// isOwnRef reports whether a fetch cannot restore a ref. Such a ref has unpushed commits, or records the last
+// trusted tip of the ledger.
 func isOwnRef(ref string) bool {
 	return strings.HasPrefix(ref, "refs/heads/") || strings.HasPrefix(ref, "refs/chant/ledger-")
 }
 
-// ownRefs reads such refs without git, which may refuse the repository. One that names no commit has nothing to keep.
+// ownRefs reads the refs that isOwnRef accepts. It reads the files itself, because git may refuse a damaged
+// repository.
 func ownRefs(dir string) (map[string]string, error) {
 	refs, files := map[string]string{}, os.DirFS(dir)
 	add := func(ref, oid string) {

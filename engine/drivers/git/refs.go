@@ -126,8 +126,8 @@ func shown(oid string) string {
 	return oid
 }
 
-// RemoteRefs lists the commits, or tag objects, of the remote's refs that patterns
-// name now; a pattern is a full ref name, or one that ends in *. Nothing is fetched.
+// RemoteRefs returns the objects of the remote's refs that match patterns. A pattern is a full ref name, and may
+// end in *. Nothing is fetched.
 func (c *Clone) RemoteRefs(ctx context.Context, patterns ...string) (map[string]string, error) {
 	return c.cmd.listRemote(ctx, patterns...)
 }

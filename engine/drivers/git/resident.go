@@ -115,15 +115,14 @@ func (r *resident) drop() {
 	}
 }
 
-// brokenError is a conversation that ended or lost its place.
+// brokenError means that a conversation has ended or is out of step, so its process cannot be used again.
 type brokenError struct{ err error }
 
 func (b *brokenError) Error() string { return b.err.Error() }
 func (b *brokenError) Unwrap() error { return b.err }
 
-// conversation is a git process that answers on the same socket it is asked on.
-// It ends when the socket closes: it outlives the context it was started with,
-// and never this process.
+// conversation is a running git process, with one socket as its input and output. It exits when the socket
+// closes, so it outlives the context that started it but not this process.
 type conversation struct {
 	conn  *os.File
 	in    *bufio.Reader
@@ -133,9 +132,8 @@ type conversation struct {
 	wait func() error
 }
 
-// converse starts a git command with one socket as both its input and its
-// output. That keeps exec.Run, which collects output until the end, the only
-// way a process is started.
+// converse starts a conversation. It uses a socket because exec.Run, which starts every process, returns a
+// pipe's output only at the end.
 func (r *repository) converse(ctx context.Context, dir fs.FileInfo, args ...string) (*conversation, error) {
 	ours, theirs, err := socketPair()
 	if err != nil {

@@ -5,8 +5,8 @@ import (
 	"sync"
 )
 
-// residentSet limits how many resident processes wait for a request. Without it, a server that visits
-// every repository in turn holds a process, a thread and their buffers for each.
+// residentSet limits how many resident processes wait for a request. Without it, a server would keep a process
+// and a thread for every repository that it visits.
 type residentSet struct {
 	limit int
 

@@ -80,7 +80,7 @@ func (s *objectStore) rewriteFile(ctx context.Context, line string, r Rewriter) 
 	return strings.Join(fields, " "), err
 }
 
-// pipe is git for a command with an input or a large output.
+// pipe is like runner.git, for a command with an input or a large output.
 func (g *runner) pipe(ctx context.Context, input []byte, args ...string) ([]byte, error) {
 	res, err := g.run(ctx, call{args: args, stdin: bytes.NewReader(input), large: true})
 	if err != nil {
@@ -102,7 +102,7 @@ func (c *Clone) Versions(ctx context.Context, tip string, paths []string) (map[s
 	return versions, err
 }
 
-// Former returns what some refs hold and, by their reflogs, have held.
+// Former returns the commits that refs point to now, and those in their reflogs.
 func (c *Clone) Former(ctx context.Context, refs ...string) (commits []string, _ error) {
 	for _, ref := range refs {
 		now, err := c.Ref(ctx, ref)

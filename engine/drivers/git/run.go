@@ -47,14 +47,15 @@ type call struct {
 	remote   bool      // talks to the remote: credentials and a time limit
 }
 
-// run runs a command, and repeats it once if what stopped it is gone. A non-zero exit is no error.
+// run runs a command. It tries once more after removing an old lock file or renewing the credentials. A non-zero
+// exit code is not an error.
 func (g *runner) run(ctx context.Context, k call) (exec.Result, error) {
 	res, err := g.runOnce(ctx, k)
 	g.health.observe(res)
 	again := false
 	switch stderr := string(res.Stderr); {
 	case isStaleLock(stderr) || strings.Contains(stderr, "could not lock config file"):
-		again = g.clearLocks() && k.args[0] != "push" // which meets a lock here only after it has changed the remote
+		again = g.clearLocks() && k.args[0] != "push" // a push takes local locks only after changing the remote
 	case k.remote && g.auth.Refused != nil && hasAny(stderr, "Authentication failed", "could not read Username", "returned error: 401"):
 		again = g.auth.Refused()
 	}
@@ -95,8 +96,7 @@ func (g *runner) runOnce(ctx context.Context, k call) (exec.Result, error) {
 	return exec.Run(ctx, cmd)
 }
 
-// git runs a local command and returns its output; a non-zero exit is an error
-// that quotes what git said.
+// git runs a local command and returns its output. A non-zero exit code is an error, with git's message.
 func (g *runner) git(ctx context.Context, args ...string) ([]byte, error) {
 	res, err := g.run(ctx, call{args: args})
 	if err != nil {
@@ -123,8 +123,8 @@ func failure(command string, res exec.Result) error {
 	return err
 }
 
-// unreachableTexts are git's and curl's words for a remote that did not answer
-// or did not let us in.
+// unreachableTexts returns the messages of git and curl for a remote that did not answer or refused the
+// credentials.
 func unreachableTexts() []string {
 	return []string{
 		"unable to access", "Could not resolve", "Could not read from remote repository",
@@ -134,7 +134,7 @@ func unreachableTexts() []string {
 	}
 }
 
-// isStaleLock reads the only sign there is of a lock file in the way.
+// isStaleLock reports whether git's error is about an existing lock file.
 func isStaleLock(stderr string) bool {
 	return strings.Contains(stderr, "Unable to create '") && strings.Contains(stderr, ".lock': File exists")
 }
@@ -148,7 +148,7 @@ func hasAny(text string, parts ...string) bool {
 	return false
 }
 
-// isExit tells whether err is a command's exit with that code.
+// isExit reports whether err is a command's exit with that code.
 func isExit(err error, code int) bool { //nolint:unparam // the code reads best at the call
 	var exit *exec.ExitError
 	return errors.As(err, &exit) && exit.ExitCode == code

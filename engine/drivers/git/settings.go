@@ -40,8 +40,12 @@ func (g *runner) readConfig(ctx context.Context) (all []setting, file string, er
 func firstRemote(config []setting) (first string) {
 	for _, s := range config {
 		rest, ok := strings.CutPrefix(s.key, "remote.")
-		if end := strings.LastIndexByte(rest, '.'); ok && end > 0 && rest[0] != '/' && (first == "" || rest[:end] < first) {
-			first = rest[:end]
+		end := strings.LastIndexByte(rest, '.')
+		if !ok || end <= 0 || rest[0] == '/' {
+			continue
+		}
+		if name := rest[:end]; first == "" || name < first {
+			first = name
 		}
 	}
 	return first

@@ -22,8 +22,8 @@ const (
 
 // Borrowed is a worktree that may be made from an earlier one.
 type Borrowed struct {
-	// Dirs has the type of each entry of a directory, and Files the content of a regular file, by
-	// path. They spare reads from the disk; any path may be missing.
+	// Dirs has the type of each directory entry, and Files the content of regular files, by path. They are only a
+	// cache: any path may be missing.
 	Dirs  map[string]map[string]fs.FileMode
 	Files map[string][]byte
 
@@ -37,7 +37,8 @@ func (c *Clone) CacheDir() string { return c.repo.cacheDir() }
 
 func (r *repository) cacheDir() string { return filepath.Join(r.gitDir(), "chant", "cache") }
 
-// spare has a name that keeps Terragrunt's search for units out of it.
+// spare returns the path of a spare worktree. Its parent's name makes Terragrunt skip it when it searches for
+// units.
 func (r *repository) spare(i int) string {
 	return filepath.Join(r.cacheDir(), ".terragrunt-cache", strconv.Itoa(i))
 }
@@ -137,7 +138,9 @@ func (x *export) entries(ctx context.Context, oid, at string) ([]entry, error) {
 		byName[e.name] = e
 	}
 	for _, e := range have.entries {
-		if want := byName[e.name]; want == e || want.isTree() && e.isTree() {
+		want := byName[e.name]
+		bothDirs := want.isTree() && e.isTree()
+		if want == e || bothDirs {
 			continue
 		}
 		x.present.forget(join(at, e.name))

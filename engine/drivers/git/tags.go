@@ -69,7 +69,7 @@ func (s *objectStore) tagAt(ctx context.Context, oid string) (TagRef, error) {
 	return tag, err
 }
 
-// peel fills in what the tag's object says and where it leads.
+// peel sets a tag's annotation and commit from its object.
 func (s *objectStore) peel(ctx context.Context, tag *TagRef, kind string) error {
 	at := tag.Object
 	for depth := 0; kind == "tag" && depth < maxTagDepth; depth++ {
@@ -131,10 +131,9 @@ func signatureTime(signature string) time.Time {
 	return time.Unix(seconds, 0).UTC()
 }
 
-// PushTag makes an annotated tag on the remote, and here once it stands there: what
-// looks at the tags of this clone meanwhile sees none that the remote may yet
-// refuse. A name that is taken is ErrTagExists: nothing is ever moved or forced.
-// option is a push option, such as GitLab's ci.skip, or empty.
+// PushTag creates an annotated tag on the remote, and only then in the clone, so that readers never see a tag
+// that the remote refuses. It returns ErrTagExists if the name is taken. option is a push option, such as
+// GitLab's ci.skip, or empty.
 func (c *Clone) PushTag(ctx context.Context, name, commit, message string, at time.Time, option string) error {
 	oid, err := c.tagObject(ctx, name, commit, message, at)
 	if err != nil {
@@ -149,17 +148,17 @@ func (c *Clone) PushTag(ctx context.Context, name, commit, message string, at ti
 	if err != nil {
 		return err
 	}
-	if here, err := c.Ref(ctx, ref); err != nil || here != "" { // a refspec of the user's comes first
+	if here, err := c.Ref(ctx, ref); err != nil || here != "" { // git push has usually written it
 		return err
 	}
 	err = c.MoveRefs(ctx, Move{Ref: ref, New: oid})
 	if errors.Is(err, ErrRefMoved) {
-		return nil // a fetch was faster, and brings it from now on
+		return nil // a concurrent fetch has written it
 	}
 	return err
 }
 
-// tagObject writes the object of an annotated tag, which nothing names yet.
+// tagObject stores an annotated tag's object, without a ref.
 func (c *Clone) tagObject(ctx context.Context, name, commit, message string, at time.Time) (oid string, err error) {
 	sha, err := c.Resolve(ctx, commit)
 	if err != nil {

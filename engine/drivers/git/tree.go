@@ -43,9 +43,8 @@ func inTreeOrder(a, b entry) int {
 
 var errBadTree = errors.New("tree object is malformed")
 
-// tree is a tree object with the place of each entry in it. A flat directory of
-// many files is looked up and rewritten with every file added to it, so neither
-// may cost a walk over all names. A tree is never changed once made.
+// tree is an immutable tree object with the offset of each entry. The offsets allow a binary search, which
+// matters for a directory with thousands of files.
 type tree struct {
 	raw    []byte
 	starts []int32 // where each entry begins
@@ -131,7 +130,7 @@ func (t *tree) against(i int, other *tree, j int) int {
 	return t.compare(i, name, isTree)
 }
 
-// line is entry i as it is written.
+// line returns the bytes of entry i.
 func (t *tree) line(i int) []byte { return t.raw[t.starts[i]:t.end(i)] }
 
 func byteAfter[T string | []byte](name T, at int, isTree bool) byte {
@@ -144,24 +143,23 @@ func byteAfter[T string | []byte](name T, at int, isTree bool) byte {
 	return 0
 }
 
-// place is where a name stands, or would.
-func (t *tree) place(name []byte, isTree bool) (i int, found bool) {
+// search returns the index of a name, or where it would be inserted.
+func (t *tree) search(name []byte, isTree bool) (i int, found bool) {
 	return sort.Find(len(t.starts), func(i int) int { return -t.compare(i, name, isTree) })
 }
 
-// find looks a name up, whatever it is.
+// find returns the file or directory with a name.
 func (t *tree) find(name string) (entry, bool) {
 	for _, isTree := range []bool{false, true} {
-		if i, found := t.place([]byte(name), isTree); found {
+		if i, found := t.search([]byte(name), isTree); found {
 			return t.entry(i), true
 		}
 	}
 	return entry{}, false
 }
 
-// edit is the tree with entries added or replaced, every other entry kept as it
-// stands. The caller makes sure that no edit turns a file into a directory or
-// back.
+// edit returns a copy of the tree with entries added or replaced. No edit may turn a file into a directory, or
+// the reverse.
 func (t *tree) edit(edits []entry) (*tree, error) {
 	type change struct {
 		entry
@@ -171,7 +169,7 @@ func (t *tree) edit(edits []entry) (*tree, error) {
 	}
 	changes := make([]change, len(edits))
 	for i, e := range edits {
-		at, found := t.place([]byte(e.name), e.isTree())
+		at, found := t.search([]byte(e.name), e.isTree())
 		changes[i] = change{entry: e, at: at, replaces: found}
 	}
 	slices.SortFunc(changes, func(a, b change) int {
@@ -194,7 +192,7 @@ func (t *tree) edit(edits []entry) (*tree, error) {
 	return out, nil
 }
 
-// copy takes the entries of a range over as they stand.
+// copy appends a range of another tree's entries.
 func (t *tree) copy(src *tree, from, to int) {
 	if from >= to {
 		return
@@ -221,7 +219,7 @@ func (t *tree) append(e entry) error {
 	return nil
 }
 
-// treeCache keeps trees by object id up to a bound of bytes, then starts afresh.
+// treeCache keeps trees by object ID. It is emptied when it reaches its limit in bytes.
 type treeCache struct {
 	mu    sync.Mutex
 	bound int

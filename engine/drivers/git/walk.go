@@ -156,7 +156,8 @@ func (f *catFile) remember(commits ...Commit) {
 	}
 }
 
-// detached copies a commit, whose strings are parts of a text with whole messages.
+// detached returns a deep copy of a commit, so that a cached one does not keep the whole output of git log in
+// memory.
 func detached(commit Commit) Commit {
 	commit.SHA, commit.Tree = strings.Clone(commit.SHA), strings.Clone(commit.Tree)
 	commit.Parents, commit.CoAuthors = slices.Clone(commit.Parents), slices.Clone(commit.CoAuthors)

@@ -36,7 +36,7 @@ func (c *Clone) Worktree(ctx context.Context, commit, dir string) error {
 }
 
 func (x *export) into(ctx context.Context, dir string) error {
-	root, err := os.OpenRoot(dir) // no write of ours follows a link out of it
+	root, err := os.OpenRoot(dir) // so that no write follows a link out of dir
 	if err != nil {
 		return fmt.Errorf("making the worktree: %w", err)
 	}
@@ -49,13 +49,12 @@ func (x *export) into(ctx context.Context, dir string) error {
 	return x.checkLinks()
 }
 
-// RemoveWorktree removes a worktree, also one that a tool left directories in
-// that cannot be written.
+// RemoveWorktree removes a worktree, even if it has read-only directories.
 func RemoveWorktree(dir string) error {
 	if err := os.RemoveAll(dir); err == nil {
 		return nil
 	}
-	// Best effort: the removal below says what is left.
+	// Errors are ignored, because the removal below reports what is left.
 	_ = filepath.WalkDir(dir, func(p string, d fs.DirEntry, err error) error {
 		if err == nil && d.IsDir() {
 			_ = os.Chmod(p, 0o700) //nolint:gosec // a directory about to be removed
@@ -68,7 +67,7 @@ func RemoveWorktree(dir string) error {
 	return nil
 }
 
-// export is one commit on its way to a directory.
+// export writes the files of one commit to a directory.
 type export struct {
 	top    *Clone // the outermost repository
 	clone  *Clone
@@ -76,9 +75,11 @@ type export struct {
 	root   *os.Root
 	prefix string // the submodule's directory in root, "" for top
 
-	present inventory          // what root has already
-	listed  map[string][]entry // by directory; nil if nobody asks
-	size    int64              // bytes written
+	// present has the files that are already in root.
+	present inventory
+	// listed collects the entries of each directory, unless it is nil.
+	listed map[string][]entry
+	size   int64 // bytes written
 	// incomplete says that content was skipped.
 	incomplete bool
 
@@ -142,8 +143,7 @@ func (x *export) directory(ctx context.Context, tree, at string) error {
 	return nil
 }
 
-// write fetches all contents from one process, asking for the next while the
-// ones before are written.
+// write writes all files and links. It sends its requests to git cat-file ahead of reading the replies.
 func (x *export) write(ctx context.Context) error {
 	all := slices.DeleteFunc(slices.Concat(x.files, x.links), func(e TreeEntry) bool { return x.present[e.Path] != nil })
 	if len(all) == 0 {
@@ -213,15 +213,14 @@ func confined(link, to string) string {
 	return to
 }
 
-// leavesRoot judges a link by its text, which also holds for a target that is
-// not there yet.
+// leavesRoot reports whether a link's target leads out of the worktree. It looks only at the text, so the target
+// need not exist.
 func leavesRoot(dir, target string) bool {
 	to := path.Join(dir, target)
 	return to == ".." || strings.HasPrefix(to, "../")
 }
 
-// checkLinks follows every link as the file system does: one that stays inside
-// by its text can still lead out through another.
+// checkLinks disables the links that lead out of the worktree through another link.
 func (x *export) checkLinks() error {
 	for _, e := range x.links {
 		_, err := x.root.Stat(e.Path)

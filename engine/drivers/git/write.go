@@ -22,7 +22,7 @@ type CommitSpec struct {
 	Message           string
 }
 
-// WriteCommit stores a commit; no ref moves.
+// WriteCommit stores a commit. It moves no ref.
 func (c *Clone) WriteCommit(s CommitSpec) (string, error) { return c.objects.writeCommit(s) }
 
 func (s *objectStore) writeCommit(spec CommitSpec) (string, error) {
@@ -53,10 +53,8 @@ func headerSafe(s string) string {
 	return strings.TrimSpace(s)
 }
 
-// WriteTree stores the tree that base becomes with the given files added or
-// replaced, and returns its id; base is a tree's id, "" for the empty one.
-// Everything else of base is kept as it stands. Paths are slash-separated. A
-// file never replaces a directory, nor a directory a file.
+// WriteTree stores a copy of the tree base with files added or replaced, and returns its ID. An empty base is
+// the empty tree. Paths are slash-separated. A file cannot replace a directory, or the reverse.
 func (c *Clone) WriteTree(ctx context.Context, base string, files map[string][]byte) (string, error) {
 	root := &treeEdit{}
 	for path, content := range files {
@@ -74,7 +72,7 @@ func (c *Clone) WriteTree(ctx context.Context, base string, files map[string][]b
 	return c.objects.applyEdit(ctx, base, "", root)
 }
 
-// CheckPath tells whether a path may stand in a tree we write or check out.
+// CheckPath returns an error for a path that is not safe to store in a tree or to check out.
 func CheckPath(path string) error {
 	for name := range strings.SplitSeq(path, "/") {
 		if err := checkName(name); err != nil {
@@ -96,7 +94,7 @@ func checkName(name string) error {
 	return nil
 }
 
-// treeEdit is what is to change in one directory and below.
+// treeEdit has the files to write in one directory and below.
 type treeEdit struct {
 	files map[string]string // name to blob id
 	dirs  map[string]*treeEdit
@@ -161,7 +159,7 @@ func (s *objectStore) applyEdit(ctx context.Context, base, at string, edit *tree
 	return oid, nil
 }
 
-// replaced finds the id that name stands for now, "" when it is new.
+// replaced returns the current ID of a name in a tree, or "" if it is new.
 func replaced(t *tree, at, name string, wantTree bool) (string, error) {
 	old, found := t.find(name)
 	if found && old.isTree() != wantTree {
