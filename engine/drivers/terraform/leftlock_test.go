@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -43,7 +44,9 @@ func TestAKilledApplyIsUnknownAndNamesTheLockThatItLeft(t *testing.T) {
 	}
 
 	// The supervisor was killed too.
-	p.Target.RunDir = shortDir(t)
+	if err := os.RemoveAll(filepath.Join(p.Target.RunDir, layout.ApplyDir)); err != nil {
+		t.Fatal(err)
+	}
 	s.write(filepath.Join(p.Target.RunDir, layout.ApplyDir), map[string]string{"lock": "", "child.lock": "", "started": ""})
 	if out, _, err := d.Recover(t.Context(), p); err != nil || !out.Unknown || !strings.Contains(out.Error, unlock) {
 		t.Errorf("recovered %+v, %v", out, err)
