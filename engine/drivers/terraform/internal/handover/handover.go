@@ -82,8 +82,8 @@ const (
 	tmpFiles     = "tmp-files"  // written by the plan in the temporary directory
 )
 
-// listings are the files of the checkout and of the temporary directory.
-type listings struct{ tree, tmp snapshot.Listing }
+// Listings are the files of the checkout and of the temporary directory.
+type Listings struct{ tree, tmp snapshot.Listing }
 
 // protectedIn returns a test for the paths that a plan may not change for its apply:
 // configuration, variable files, plugins and Terraform's own data.
@@ -151,7 +151,7 @@ func (h *Files) CopyIn(p engine.Planned) error {
 }
 
 // BeforePlan saves the result of init before the plan runs code that could change it.
-func (h *Files) BeforePlan(ctx context.Context) (before listings, err error) {
+func (h *Files) BeforePlan(ctx context.Context) (before Listings, err error) {
 	if err := h.tf.FixPath(ctx); err != nil || h.tf.Target.PlanOnly {
 		return before, err
 	}
@@ -167,7 +167,7 @@ func (h *Files) BeforePlan(ctx context.Context) (before listings, err error) {
 	return before, h.providers.SaveLockFile()
 }
 
-func (h *Files) listFiles() (files listings, err error) {
+func (h *Files) listFiles() (files Listings, err error) {
 	if files.tree, err = snapshot.List(h.tf.Tree, "."); err == nil {
 		files.tmp, err = snapshot.List(h.tf.Private, "tmp")
 	}
@@ -175,7 +175,7 @@ func (h *Files) listFiles() (files listings, err error) {
 }
 
 // AfterPlan saves what the plan wrote, and completes and saves the handover.
-func (h *Files) AfterPlan(before listings, record Record) error {
+func (h *Files) AfterPlan(before Listings, record Record) error {
 	if h.tf.Target.PlanOnly {
 		return nil
 	}

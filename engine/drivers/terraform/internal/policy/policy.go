@@ -60,7 +60,7 @@ func (ch Checker) runCheck(ctx context.Context, c engine.Check, plan []byte) ([]
 	if res.ExitCode != 0 {
 		f.Level = plans.Denied
 		f.Message = fmt.Sprint("its command exited with ", res.ExitCode)
-		f.Output = f.Output + string(res.Stderr)
+		f.Output += string(res.Stderr)
 	}
 	return []plans.Finding{f}, err
 }

@@ -46,7 +46,7 @@ func NamedPaths(key, value string) []string {
 }
 
 // Add adds variables, and makes the files that they name readable in the sandbox.
-func (e *environment) Add(pairs []string) error {
+func (e *Environment) Add(pairs []string) error {
 	for _, pair := range pairs {
 		key, value, _ := strings.Cut(pair, "=")
 		paths := NamedPaths(key, value)
@@ -67,7 +67,7 @@ func (e *environment) Add(pairs []string) error {
 
 // share makes a variable's files readable, and returns the value that commands must get. A TF_VAR_ variable
 // keeps its value, because that is part of the plan.
-func (e *environment) share(key, value string, paths []string) (string, error) {
+func (e *Environment) share(key, value string, paths []string) (string, error) {
 	if !strings.HasPrefix(key, "TF_VAR_") || e.cfg.Wall.Mounts() {
 		return e.Files.Share(value, paths...)
 	}
@@ -77,8 +77,8 @@ func (e *environment) share(key, value string, paths []string) (string, error) {
 	return value, nil
 }
 
-// environment has the variables of a sandboxed command, and the files that they make readable.
-type environment struct {
+// Environment has the variables of a sandboxed command, and the files that they make readable.
+type Environment struct {
 	cfg     *Config
 	root    project.Root
 	private *os.Root // the scratch directory, which has the home directory
@@ -91,8 +91,8 @@ type environment struct {
 
 // NewEnvironment starts with pairs, the garbage collector's settings and the operator's programs.
 // The caller must remove its files.
-func NewEnvironment(cfg *Config, t engine.Target, private *os.Root, pairs []string) *environment {
-	e := &environment{cfg: cfg, root: t.Root, private: private, Pairs: slices.Concat(pairs, GcSettings)}
+func NewEnvironment(cfg *Config, t engine.Target, private *os.Root, pairs []string) *Environment {
+	e := &Environment{cfg: cfg, root: t.Root, private: private, Pairs: slices.Concat(pairs, GcSettings)}
 	e.Files = exec.CredentialFiles{Sandbox: cfg.Wall, TempDir: cfg.TempDir, Writable: append([]string{t.Worktree, t.RunDir}, cfg.Writable...)}
 	e.addPrograms()
 	return e

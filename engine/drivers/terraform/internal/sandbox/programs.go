@@ -74,7 +74,7 @@ func (c *Config) mayShow(path string) bool {
 
 // addPrograms puts the operator's directories after the system's. A version manager's shim does not
 // work without its home directory, so it must not hide a program that does.
-func (e *environment) addPrograms() {
+func (e *Environment) addPrograms() {
 	found := e.cfg.findPrograms()
 	for i, pair := range e.Pairs {
 		if system, ok := strings.CutPrefix(pair, "PATH="); ok {
@@ -89,7 +89,7 @@ func (e *environment) addPrograms() {
 
 // WithPrograms adds the operator's programs to the PATH in env, and returns the files that they need.
 func (c *Config) WithPrograms(env []string) (_, readable []string) {
-	e := environment{cfg: c, Pairs: env}
+	e := Environment{cfg: c, Pairs: env}
 	e.addPrograms()
 	return e.Pairs, e.Readable
 }

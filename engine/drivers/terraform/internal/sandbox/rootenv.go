@@ -12,7 +12,7 @@ import (
 )
 
 // Lookup returns the current value of a variable.
-func (e *environment) Lookup(name string) (value string, set bool) {
+func (e *Environment) Lookup(name string) (value string, set bool) {
 	for _, pair := range slices.Backward(e.Pairs) {
 		if value, set = strings.CutPrefix(pair, name+"="); set {
 			return value, true
@@ -26,7 +26,7 @@ const skipChildToken = "TERRAFORM_VAULT_SKIP_CHILD_TOKEN"
 
 // addRootEnv adds the root's own variables. They come from the repository, so unlike credentials they
 // make no file readable.
-func (e *environment) addRootEnv() error {
+func (e *Environment) addRootEnv() error {
 	root := e.root
 	for _, name := range slices.Sorted(maps.Keys(root.EnvVars)) {
 		pair := name + "=" + root.EnvVars[name]
@@ -49,7 +49,7 @@ var profileRole = regexp.MustCompile(`^([\w.@+-]+)(?:=(arn:[\w-]+:iam::\d+:role/
 var identityKeys = []string{"AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN", "AWS_ROLE_ARN", "AWS_WEB_IDENTITY_TOKEN_FILE"}
 
 // writeProfiles moves the AWS identity to ~/.aws/config if the credentials list profiles.
-func (e *environment) writeProfiles() error {
+func (e *Environment) writeProfiles() error {
 	text, err := awsConfig(func(name string) string { value, _ := e.Lookup(name); return value })
 	if err != nil {
 		return engine.Tell(fmt.Errorf("root %s: %s: %w", e.root.Name, profileRoles, err))

@@ -22,7 +22,7 @@ import (
 type Runner struct {
 	Config  *Config
 	Target  engine.Target
-	Env     *environment
+	Env     *Environment
 	Secrets *SecretSet
 
 	Binary  string // path
