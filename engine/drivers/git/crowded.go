@@ -52,7 +52,7 @@ func (f *fetcher) outdated(ctx context.Context, refspecs []string) ([]string, er
 	if len(kinds) == 0 {
 		return refspecs, nil
 	}
-	if len(kinds) < len(refspecs) { // no option selects the other refs, such as a lease
+	if len(kinds) < len(refspecs) { // ls-remote has no flag for other refs, such as leases
 		kinds = nil
 	}
 	res, err := f.cmd.run(ctx, call{remote: true, large: true, args: slices.Concat([]string{"ls-remote", "--quiet", "--refs"}, kinds, []string{"--", f.cmd.remote})})

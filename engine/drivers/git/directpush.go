@@ -52,7 +52,7 @@ func (p *pusher) pushDirectly(ctx context.Context, moves []Move, option string) 
 		return false, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
 	if accepted {
-		_ = p.refs.move(ctx, tracking...) // a fetch was faster, or the next one corrects it
+		_ = p.refs.move(ctx, tracking...) // after a failure, a fetch updates the tracking refs
 	}
 	return accepted, nil
 }

@@ -71,5 +71,5 @@ func (f *fetcher) packTags(ctx context.Context) {
 	}
 	f.cmd.health.packing.Add(1)
 	defer f.cmd.health.packing.Add(-1)
-	_, _ = f.cmd.git(ctx, "pack-refs", "--all") // it only saves time
+	_, _ = f.cmd.git(ctx, "pack-refs", "--all") // a failure only costs time
 }

@@ -31,7 +31,7 @@ type health struct {
 	mu       sync.Mutex
 	damaged  bool
 	failures int
-	tried    time.Time // when it was last made again
+	tried    time.Time // when cloning again was last tried
 	problem  error     // why that failed
 }
 

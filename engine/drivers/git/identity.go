@@ -50,7 +50,7 @@ func (c *Clone) Identity(ctx context.Context) (Person, error) {
 func (c *Clone) identity(config []setting) Person {
 	configured := func(key string) string { return strings.TrimSpace(valueOf(config, key)) }
 	named := c.process
-	if c.cmd.owned { // git's own variables are the user's, not the server's
+	if c.cmd.owned { // a server ignores GIT_COMMITTER_NAME and GIT_COMMITTER_EMAIL
 		named = map[string]string{nameVar: named[nameVar], emailVar: named[emailVar]}
 	}
 	return Person{

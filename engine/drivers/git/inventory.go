@@ -38,7 +38,7 @@ type item struct {
 type inspection struct {
 	hash  hashFormat
 	dir   string
-	fresh unix.Stat_t // of a new directory, for the owner and the umask
+	fresh unix.Stat_t // the status of a new directory, which gives the expected owner and mode
 
 	read, held atomic.Int64
 }

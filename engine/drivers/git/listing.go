@@ -68,7 +68,7 @@ func (r *remoteRefs) forget() {
 
 // answer is the remote's listing, with the value of remoteRefs.moves when it was requested.
 type answer struct {
-	now   []listing // nil: it was not asked
+	now   []listing // nil if the remote was not asked
 	moves int
 }
 
@@ -259,7 +259,7 @@ func (r *remoteRefs) snapshot(refspecs []string) (before []listing, moves int) {
 func (r *remoteRefs) remember(refspecs []string, now []listing, moves int) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.moves != moves { // the fetch may have undone a push's update of a tracking ref
+	if r.moves != moves { // a concurrent push makes the listing unreliable
 		now = nil
 	}
 	for i, spec := range refspecs {

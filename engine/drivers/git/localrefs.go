@@ -122,7 +122,7 @@ func (rs *refStore) looseRefs(dir, prefix string, want func(string) bool, refs m
 			if !rs.looseRefs(ref, prefix, want, refs) {
 				return false
 			}
-		case want(ref) && validRef(ref): // a lock file is not
+		case want(ref) && validRef(ref): // validRef also skips lock files
 			data, err := os.ReadFile(filepath.Join(rs.repo.gitDir(), ref))
 			oid := strings.TrimSuffix(string(data), "\n")
 			if err != nil || !e.Type().IsRegular() || !IsCommitID(oid) || oid == rs.repo.hash.none() {

@@ -81,7 +81,7 @@ func (s *objectStore) writeObject(kind string, data []byte) (string, error) {
 	return oid, nil
 }
 
-// writeLargeTree hashes a tree while it is written, because each takes about as long. It is nearly always new.
+// writeLargeTree hashes and writes a tree concurrently. It does not check for an existing object, which is rare.
 func (s *objectStore) writeLargeTree(data []byte) (string, error) {
 	hashed := make(chan string, 1)
 	go func() { hashed <- s.repo.hash.id("tree", data) }()

@@ -42,6 +42,6 @@ func (f *fetcher) forgetMissing(ctx context.Context, stderr string) {
 		return
 	}
 	if oid, err := f.refs.read(ctx, trackingPrefix+found[1]); err == nil {
-		_ = f.refs.move(ctx, Move{Ref: trackingPrefix + found[1], Old: oid}) // prune removes it once it is in the way
+		_ = f.refs.move(ctx, Move{Ref: trackingPrefix + found[1], Old: oid}) // after a failure, a later prune removes the ref
 	}
 }

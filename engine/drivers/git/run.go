@@ -149,7 +149,7 @@ func hasAny(text string, parts ...string) bool {
 }
 
 // isExit reports whether err is a command's exit with that code.
-func isExit(err error, code int) bool { //nolint:unparam // the code reads best at the call
+func isExit(err error, code int) bool { //nolint:unparam // callers are clearer with the code spelled out
 	var exit *exec.ExitError
 	return errors.As(err, &exit) && exit.ExitCode == code
 }

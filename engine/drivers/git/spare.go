@@ -17,7 +17,7 @@ import (
 const (
 	maxSpares     = 4
 	maxSpareSize  = 128 << 20 // bytes
-	minSpareFiles = 200       // fewer are written in a few milliseconds
+	minSpareFiles = 200       // a smaller worktree is quick to write again
 )
 
 // Borrowed is a worktree that may be made from an earlier one.
@@ -88,7 +88,7 @@ func (b *Borrowed) list(dir string, entries []entry) {
 
 // Release keeps the worktree as a spare, or removes it. Nothing may use it any more.
 func (b *Borrowed) Release() error {
-	if b.keep && os.MkdirAll(filepath.Dir(b.repo.cacheDir()), 0o711) == nil && os.MkdirAll(filepath.Dir(b.repo.spare(0)), 0o700) == nil { //nolint:gosec // the sandbox's user passes through to the runs
+	if b.keep && os.MkdirAll(filepath.Dir(b.repo.cacheDir()), 0o711) == nil && os.MkdirAll(filepath.Dir(b.repo.spare(0)), 0o700) == nil { //nolint:gosec // the sandbox's user must reach the run directories inside
 		for i := range maxSpares {
 			if os.Rename(b.dir, b.repo.spare(i)) == nil {
 				return nil
@@ -101,7 +101,7 @@ func (b *Borrowed) Release() error {
 // takeSpare moves a spare to dir, or else leaves dir empty. Only one process can win a rename.
 func (r *repository) takeSpare(dir string) (inventory, error) {
 	s, found := &inspection{hash: r.hash, dir: dir}, inventory{}
-	if err := os.Mkdir(dir, 0o777); err != nil { //nolint:gosec // it shows the umask
+	if err := os.Mkdir(dir, 0o777); err != nil { //nolint:gosec // its mode reveals the umask
 		return nil, err
 	}
 	err := unix.Stat(dir, &s.fresh)
@@ -151,7 +151,7 @@ func (x *export) entries(ctx context.Context, oid, at string) ([]entry, error) {
 	return wanted, nil
 }
 
-// rewritten accounts for files that no longer equal their blobs.
+// rewritten records the files that a conversion has changed, so that their cached content is not used.
 func (x *export) rewritten(files []string) error {
 	for _, file := range files {
 		info, err := x.root.Lstat(join(x.prefix, file))

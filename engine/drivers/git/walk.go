@@ -37,7 +37,7 @@ func (h *history) walk(ctx context.Context, tip string, w Walk) (line []Commit, 
 	return line, true
 }
 
-// Merged returns the commits that the merges of a line of first parents bring in, in no order.
+// Merged returns the commits that the merges in a first-parent history bring in, in no order.
 func (c *Clone) Merged(ctx context.Context, line []Commit) ([]string, error) {
 	if merged, ok := c.history.walkMerged(ctx, line); ok {
 		return merged, nil

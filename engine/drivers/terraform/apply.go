@@ -43,7 +43,7 @@ func (d *Driver) Apply(ctx context.Context, p engine.Planned, sink engine.Sink) 
 // apply never started. If ctx ends first, the apply keeps running.
 func (d *Driver) Recover(ctx context.Context, p engine.Planned) (engine.Outcome, bool, error) {
 	name := p.Target.Root.Name
-	if safefile.IsMissing(p.Target.RunDir) { // it may be on another machine
+	if safefile.IsMissing(p.Target.RunDir) { // the apply may have run on another machine
 		return engine.Outcome{Unknown: true, Error: fmt.Sprintf("root %s: the files of its apply are not on this machine, so the outcome is unknown", name)}, true, nil
 	}
 	st, err := exec.AwaitRecovered(ctx, filepath.Join(p.Target.RunDir, layout.ApplyDir))
@@ -58,7 +58,7 @@ func (d *Driver) Recover(ctx context.Context, p engine.Planned) (engine.Outcome,
 		return d.killedOutcome(ctx, p), true, nil
 	}
 	w, err := d.opener.OpenWith(ctx, p.Target, d.opener.Host.IfInstalled(ctx, p.Engine))
-	if err != nil && p.Target.Root.Hooks.Any() && ctx.Err() == nil { // a state that the apply left must still be kept
+	if err != nil && p.Target.Root.Hooks.Any() && ctx.Err() == nil { // a hook may have failed, but a state that the apply left must still be saved
 		out := d.opener.Store().UnknownOutcome(ctx, p.Target)
 		out.Fault = errors.Join(out.Fault, err)
 		return out, true, nil

@@ -16,7 +16,7 @@ func (d *Driver) ReleaseLock(ctx context.Context, t engine.Target, id string) er
 	if err != nil {
 		return err
 	}
-	if hold != "" { // an apply outlives the process that started it, and so its lease
+	if hold != "" { // an apply can still be running after its lease has expired
 		running := engine.Tell(fmt.Errorf("an earlier apply of root %s is still running on this machine; wait until it ends", t.Root.Name))
 		waiting, cancel := context.WithTimeoutCause(ctx, 2*time.Second, running)
 		defer cancel()

@@ -25,7 +25,7 @@ type Config struct {
 	// ProviderBlocks reports that the root or one of its modules configures a provider. Its call then cannot have
 	// depends_on.
 	ProviderBlocks bool
-	Encryption     bool // of state and plan, in tofu
+	Encryption     bool // whether OpenTofu encrypts its state and plans
 	RemoteStates   []RemoteState
 	// Problems lists the reasons why the root cannot be called as a module.
 	Problems []string
@@ -47,8 +47,8 @@ const (
 // RemoteState is one terraform_remote_state data source.
 type RemoteState struct {
 	Address string
-	Backend string            // empty when it is not a plain text
-	Config  map[string]string // what of it is plain text
+	Backend string            // empty unless it is a string literal
+	Config  map[string]string // the settings that are string literals
 }
 
 // Module is a directory of configuration.
@@ -173,7 +173,7 @@ func parsing(kind hcl.Expression) Parsing {
 	}
 	word := hcl.ExprAsKeyword(kind)
 	if text, ok := plainText(kind); ok && word == "" {
-		word = text // as configuration of before 0.12 says it
+		word = text // before Terraform 0.12, types were quoted
 	}
 	switch word {
 	case "string", "number", "bool":

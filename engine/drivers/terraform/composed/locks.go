@@ -14,7 +14,7 @@ import (
 // selection is one provider's entry in a lock file.
 type selection struct {
 	version string
-	member  string // that it is first of
+	member  string // the first member that selected it
 	hashes  []string
 }
 

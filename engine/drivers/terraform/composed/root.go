@@ -16,7 +16,7 @@ type Call struct {
 	ID        string
 	Source    string            // relative, starting with ./ or ../
 	Arguments map[string]string // expressions
-	After     []string          // ids of calls that come before it and give it nothing
+	After     []string          // IDs of the calls that it depends on without reading their outputs
 	Outputs   map[string]bool   // all of the member's, and whether they are sensitive
 }
 

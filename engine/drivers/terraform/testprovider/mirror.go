@@ -51,7 +51,7 @@ func (m *Mirror) build(ctx context.Context) error {
 	if m.dir, err = os.MkdirTemp("", "chant-mirror-"); err != nil {
 		return err
 	}
-	if err := os.Chmod(m.dir, 0o755); err != nil { //nolint:gosec // other users' runs read it
+	if err := os.Chmod(m.dir, 0o755); err != nil { //nolint:gosec // a sandbox that switches users must read it
 		return err
 	}
 	binary := filepath.Join(m.dir, filepath.FromSlash(Source), Version, runtime.GOOS+"_"+runtime.GOARCH, "terraform-provider-probe_v"+Version)

@@ -45,7 +45,7 @@ func (b *Backend) makeIsolatedDir(settings map[string]string) error {
 	dir := filepath.Join(settings["workspace_dir"], b.tf.Target.Root.Workspace)
 	i := slices.IndexFunc(b.tf.Config.Writable, func(writable string) bool { return safefile.Within(writable, dir) })
 	if i < 0 {
-		return nil // CheckState refuses it
+		return nil // CheckState refuses a directory that is not writable
 	}
 	if err := makeDirBelow(b.tf.Config.Writable[i], dir); err != nil {
 		return fmt.Errorf("creating the workspace of root %s: %w", b.tf.Target.Root.Name, err)

@@ -53,7 +53,7 @@ func (b *Backend) Pull(ctx context.Context) (digest.Value, error) {
 		return digest.Value{}, fmt.Errorf("reading the state of root %s: %w", b.tf.Target.Root.Name, err)
 	}
 	if lineage, _ := v.Get("lineage").Text(); lineage == "" && v.Get("resources").Len() == 0 {
-		return digest.Value{}, nil // as remote backends say it
+		return digest.Value{}, nil // a remote backend returns an empty state if it has none
 	}
 	return v, nil
 }

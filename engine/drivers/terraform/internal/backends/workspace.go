@@ -102,7 +102,7 @@ func (b *Backend) initWithoutState(ctx context.Context) error {
 	}
 	settings := filepath.Join(b.tf.Rel, layout.DataDir, "terraform.tfstate")
 	withoutBackend := sandbox.Call{Args: installer.InitArgs("-backend=false"), NoWorkspace: true}
-	if err := b.tf.Tree.Rename(settings, settings+".aside"); errors.Is(err, fs.ErrNotExist) { // pg fails before they are saved
+	if err := b.tf.Tree.Rename(settings, settings+".aside"); errors.Is(err, fs.ErrNotExist) { // the pg backend fails before init saves its settings
 		return b.initBackend(ctx, withoutBackend)
 	} else if err != nil {
 		return fmt.Errorf("preparing root %s: %w", b.tf.Target.Root.Name, err)

@@ -281,7 +281,7 @@ func (grp *group) isSecretLine(line string) bool {
 	})
 }
 
-// release ends the consoles that hold the members' locks.
+// release unlocks the members' states.
 func (grp *group) release(ctx context.Context) error {
 	return grp.each(func(m *member) error {
 		if m.hold == nil {

@@ -53,7 +53,7 @@ func (g *Grouper) PlanGroup(ctx context.Context, t engine.GroupTarget, sink engi
 		all[m.index] = s
 		return err
 	})
-	if err = cmp.Or(context.Cause(ctx), err); err != nil { // an interruption is not a fallback
+	if err = cmp.Or(context.Cause(ctx), err); err != nil { // do not mistake a cancelled init for a member that must be planned alone
 		return engine.PlannedGroup{}, err
 	}
 	p := engine.PlannedGroup{Target: t, Engine: grp.root.TF.Engine, File: filepath.Join(t.RunDir, layout.PlanFile)}

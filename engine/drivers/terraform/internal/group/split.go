@@ -50,7 +50,7 @@ func (grp *group) settle(ctx context.Context, p engine.PlannedGroup, j record, e
 		}
 		j.Ended = grp.exitRecord(end)
 		j.Ended.Progress = grp.progress(end)
-		for _, secret := range secrets.InStateOutputs(j.Joined) { // one that the apply generated is not masked yet
+		for _, secret := range secrets.InStateOutputs(j.Joined) { // a secret that the apply generated is not masked yet
 			j.Ended.Message = strings.ReplaceAll(j.Ended.Message, secret, "***")
 		}
 		if err := grp.g.journal(p.Target).write(j); err != nil {

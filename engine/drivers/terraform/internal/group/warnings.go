@@ -47,7 +47,7 @@ func withoutGroupingWarnings(sink engine.Sink) engine.Sink {
 	return func(line string) {
 		if summary, isWarning := strings.CutPrefix(line, "Warning: "); isWarning {
 			dropping = slices.Contains(groupingWarnings, summary)
-		} else if strings.HasSuffix(line, " has been successfully initialized!") { // no blank line precedes it
+		} else if strings.HasSuffix(line, " has been successfully initialized!") { // this line can follow a warning without a blank line
 			dropping = false
 		} else if dropping && afterBlank && line != "" {
 			dropping = groupingDetail.MatchString(line)

@@ -286,7 +286,7 @@ func (h *Files) BeforeApply(ctx context.Context, sink engine.Sink) error {
 		return err
 	}
 	if h.Record.Replans() {
-		return h.tf.FixPath(ctx) // it is planned again, from the commit's files
+		return h.tf.FixPath(ctx) // the apply plans again, so it needs nothing that the first plan wrote
 	}
 	data := h.tf.RealDataDir()
 	err := h.unit.UnderPlannedNames(h.Record.Download, func() error {

@@ -58,7 +58,7 @@ func Run(ctx context.Context, tf *sandbox.Runner, saved engine.Planned, unit boo
 		}
 		return nil, engine.Tell(fmt.Errorf("%s:%d: root %s: %s", root.File, root.Line, root.Name, text))
 	}
-	// It is listed even without files, so that configuration which disappears is a difference too.
+	// Return a hash even without files, so that a hook which stops writing them needs a new approval too.
 	generated := plans.Download{Name: layout.HooksField, Content: plans.HashPrefix + hashText(fmt.Sprintf("%q", written.files)), Pinned: len(written.files) == 0}
 	asPlanned := saved.Evidence != nil && slices.Contains(saved.Evidence.Downloads, generated)
 	if saved.File != "" && !asPlanned {

@@ -54,7 +54,7 @@ func (in *Installer) BorrowProviders(ctx context.Context) error {
 	if cache.Dir == "" || peers == "" {
 		return nil
 	}
-	if release, err := cache.Hold(); err == nil { // a new package is not claimed yet, so nothing is trimmed here
+	if release, err := cache.Hold(); err == nil { // no run has claimed a new package yet, so do not trim the cache here
 		defer release()
 	}
 	committed, err := in.ReadLock()
@@ -100,7 +100,7 @@ func (in *Installer) FillCache(ctx context.Context, sink engine.Sink) error {
 			return fmt.Errorf("caching provider %s of root %s: %w", address, in.tf.Target.Root.Name, err)
 		}
 	}
-	maps.Copy(in.Pins, got) // the others may be for resources that are only in the state
+	maps.Copy(in.Pins, got) // keep the other pins, which resources in the state may need
 	return nil
 }
 

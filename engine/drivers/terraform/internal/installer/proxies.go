@@ -23,7 +23,7 @@ const DefaultSmallSchema = 256 << 10
 // UsedTypes are the resource types and data sources that a plan's proxies had, by provider address.
 type UsedTypes map[string][]string
 
-// findProxies returns the proxies that are worth starting, with their whole schemas.
+// findProxies returns a proxy for each cached provider whose schema is large enough to gain from one.
 func (in *Installer) findProxies(ctx context.Context, pins providers.Lock, sink engine.Sink) sandbox.Proxies {
 	found := sandbox.Proxies{}
 	if len(pins) == 0 || in.NoSchemaCache || in.tf.Planner == "choudoufu" { // choudoufu discovers resources of any type
@@ -43,7 +43,7 @@ func (in *Installer) findProxies(ctx context.Context, pins providers.Lock, sink 
 	return found
 }
 
-// PlanProxies returns proxies with the types that a plan can need.
+// PlanProxies returns proxies whose schemas have only the resource types that a plan can need.
 func (in *Installer) PlanProxies(ctx context.Context, readState func() (digest.Value, error), sink engine.Sink) (sandbox.Proxies, UsedTypes) {
 	found := in.findProxies(ctx, in.Pins, sink)
 	if len(found) == 0 {

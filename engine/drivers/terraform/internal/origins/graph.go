@@ -177,7 +177,7 @@ func (b *block) withinInstance(path []string) []string {
 	return path
 }
 
-// walk visits each node that some nodes are made of once. visit returns false to skip the sources of its node.
+// walk visits, once each, the nodes that the given ones depend on. visit returns false to skip the sources of its node.
 func (c *Config) walk(start []node, seen map[node]bool, visit func(n node, sources []node) bool) {
 	for queue := slices.Clone(start); len(queue) > 0; queue = queue[1:] {
 		n := queue[0]

@@ -183,7 +183,7 @@ var imports = name{object: "import"}
 func (c *Config) argumentsOf(body hcl.Body) map[string][]hcl.Expression {
 	found := map[string][]hcl.Expression{}
 	native, isNative := body.(*hclsyntax.Body)
-	attributes, diags := body.JustAttributes() // it returns them even if there are blocks
+	attributes, diags := body.JustAttributes() // JustAttributes returns the attributes even if it complains about blocks
 	for argument, a := range attributes {
 		found[argument] = []hcl.Expression{a.Expr}
 	}

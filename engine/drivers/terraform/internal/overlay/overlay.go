@@ -22,7 +22,7 @@ const Suffix = "_chant_real"
 
 const dataSource = "terraform_remote_state"
 
-// copied are the arguments of a copy. Its conditions are left out, because they are about the new values.
+// copied are the arguments that a block's copy gets. Postconditions are left out, because they must check the overlay.
 var copied = []string{"backend", "config", "count", "defaults", "depends_on", "for_each", "provider", "workspace"}
 
 // Block is a terraform_remote_state block of a module.

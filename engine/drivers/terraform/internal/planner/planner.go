@@ -47,7 +47,7 @@ type Plan struct {
 	Secrets []secrets.Secret // of the plan, and of the remote states that it reads
 	failure string           // unmasked errors of a plan through proxies
 	Proxies sandbox.Proxies
-	// ReadAt is when the refresh began that the plan relies on, and drift is what that found. Both need Target.Reuse.
+	// ReadAt is when the plan's refresh began, and Drift is the hash of what it found. Both need Target.Reuse.
 	ReadAt      time.Time
 	Drift       string
 	Unrefreshed bool
@@ -136,7 +136,7 @@ func (p *Planner) PlanOnce(ctx context.Context, through sandbox.Proxies, name st
 		res.ExitCode = 1
 	}
 	if res.ExitCode != 0 && res.ExitCode != 2 {
-		if !final { // the errors cannot be masked yet, so they are returned apart
+		if !final { // the errors cannot be masked yet, so keep them out of the returned error
 			return Plan{failure: string(res.Stderr) + errs}, errors.Join(fmt.Errorf("the plan of root %s failed", p.TF.Target.Root.Name), context.Cause(ctx))
 		}
 		p.learnPlanFailure(ctx, out)

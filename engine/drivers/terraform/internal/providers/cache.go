@@ -179,7 +179,7 @@ func (c Cache) Borrow(peers string, lock Lock) error {
 			if have.Has(pin) || p.Dir != peer.stored(p) || !slices.Contains(pin.Hashes, p.Hash) {
 				continue
 			}
-			if c.Add(tree, Cache{Dir: e.Name()}.stored(p), pin, pin, false) == nil { // else it is downloaded
+			if c.Add(tree, Cache{Dir: e.Name()}.stored(p), pin, pin, false) == nil { // after a failure, init downloads the package
 				have[name] = p
 			}
 		}

@@ -48,7 +48,7 @@ func (c Cache) Claim(p Package, runDir string) error {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	if all, _ := os.ReadDir(dir); len(all)%64 == 63 { // so that they do not pile up below the limit
+	if all, _ := os.ReadDir(dir); len(all)%64 == 63 { // drop old claims here too, because Trim does so only above the limit
 		claimed(dir)
 	}
 	file := filepath.Join(dir, key(runDir))
@@ -115,7 +115,7 @@ func (c Cache) Trim(limit int64) error {
 		}
 		release, busy := it.cache.lock(syscall.LOCK_EX | syscall.LOCK_NB)
 		if !claimed(it.cache.claims(it.id)) {
-			excess -= it.size // even if it must wait, no newer package goes in its place
+			excess -= it.size // count it even if it is in use, so that no newer package is removed instead
 			for i := 0; i < len(it.paths) && busy == nil; i++ {
 				err = errors.Join(err, os.RemoveAll(it.paths[i]))
 			}

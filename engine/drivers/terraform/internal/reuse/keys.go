@@ -31,7 +31,7 @@ func (r *Reuser) refreshKey(providers rootconfig.Providers) string {
 		name, isVariable := strings.CutPrefix(key, "TF_VAR_")
 		return isVariable && !slices.Contains(providers.Variables, name)
 	}
-	stored, _ := tfjson.StateDigest(r.State) // it cannot fail for text
+	stored, _ := tfjson.StateDigest(r.State) // hashing a string cannot fail
 	parts := []string{r.Scope, r.TF.Engine, r.TF.Target.Root.Workspace, stored.String(), providers.Text}
 	for _, provider := range r.planner.Providers.Downloads() {
 		parts = append(parts, provider.Name, provider.Content)
@@ -81,7 +81,7 @@ func (r *Reuser) valuesOf(variables []string) (values []string) {
 	if len(variables) == 0 {
 		return nil
 	}
-	for _, tree := range []fs.FS{r.TF.Base.FS(), r.TF.Tree.FS()} { // Terragrunt and hooks write to the second
+	for _, tree := range []fs.FS{r.TF.Base.FS(), r.TF.Tree.FS()} { // generated files are only in the worktree
 		names, _ := tffiles.Names(tree, filepath.ToSlash(r.TF.Rel))
 		for _, name := range slices.Concat(tffiles.VarFiles(names), r.TF.VarFiles()) {
 			text, _ := tffiles.Read(tree, filepath.ToSlash(filepath.Join(r.TF.Rel, name))) // the plan reports a failure
@@ -111,7 +111,7 @@ func (r *Reuser) planKey(p engine.Planned, modules rootconfig.Modules, downloads
 	}
 	parts = append(parts, fmt.Sprint(t.Inflow), t.CompareKey.ID())
 	parts = append(parts, r.ownEnv()...)
-	for _, key := range slices.Sorted(maps.Keys(modules)) { // Terragrunt generates some
+	for _, key := range slices.Sorted(maps.Keys(modules)) { // the source hash lacks the files that Terragrunt generates
 		for _, file := range modules[key] {
 			parts = append(parts, key, filepath.Base(file.Path), string(file.Text))
 		}

@@ -139,7 +139,7 @@ func (r *Reuser) storeRefresh(ctx context.Context, made planner.Plan) (drift str
 		if !made.Schemas.IsAbsent() {
 			return made.Schemas
 		}
-		schemas, _ := r.planner.Providers.ReadSchemas(ctx, made.Proxies) // without them, every difference is drift
+		schemas, _ := r.planner.Providers.ReadSchemas(ctx, made.Proxies) // without schemas, every difference counts as drift
 		return schemas
 	})
 	if text, err := json.Marshal(storedRefresh{Refresh: refresh, ReadAt: made.ReadAt, Outputs: r.outputsIn(made.JSON)}); err == nil {
@@ -175,7 +175,7 @@ func New(settings *engine.Reuse, p *planner.Planner, u *terragrunt.Unit, readMod
 		return nil
 	}
 	state, err := readState()
-	if err != nil { // the plan reports it better
+	if err != nil { // the plan will fail too, with a clearer message
 		return nil
 	}
 	configured := readModules().Providers()

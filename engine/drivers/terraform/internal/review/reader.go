@@ -63,7 +63,7 @@ func (r Reader) read(plan digest.Value, p *engine.Planned) (err error) {
 	p.Moves = plans.Moves(shown)
 	if hidden, changed := secrets.Hide(plan, secrets.WithFormer(plan, r.Secrets, r.Target)); changed {
 		p.Unhidden = &engine.Planned{Part: p.Part, Evidence: p.Evidence}
-		shown = r.conceal(withUnmarked(hidden, unmarked), p.NoChanges) // what remains are numbers and short strings
+		shown = r.conceal(withUnmarked(hidden, unmarked), p.NoChanges) // Hide does not replace numbers and short strings
 		if err := r.readChanges(plan, hidden, shown, p); err != nil {
 			return err
 		}
@@ -159,7 +159,7 @@ func unpinnedWarnings(e *plans.Evidence) (warnings []string) {
 	for _, name := range e.Unpinned() {
 		if strings.Contains(name, "/") {
 			providers = append(providers, name)
-		} else if name != layout.HooksField { // it has its own warning
+		} else if name != layout.HooksField { // hooks get their own warning
 			modules = append(modules, name)
 		}
 	}

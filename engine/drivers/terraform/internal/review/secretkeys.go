@@ -18,7 +18,7 @@ var textKeys = regexp.MustCompile(`\[("(?:[^"\\]|\\.)*")\]`)
 // keysOf returns the for_each keys in a change's present and previous address.
 func keysOf(change digest.Value) (keys []string) {
 	for _, match := range textKeys.FindAllStringSubmatch(tfjson.TextAt(change, "address")+tfjson.TextAt(change, "previous_address"), -1) {
-		key, _ := digest.Decode([]byte(match[1])) // an escape that JSON lacks gives no text
+		key, _ := digest.Decode([]byte(match[1])) // a key with an escape that is not valid JSON is skipped
 		keys = append(keys, tfjson.Scalars(key)...)
 	}
 	return keys

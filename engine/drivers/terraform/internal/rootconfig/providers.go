@@ -75,7 +75,7 @@ func (w *providerWalk) block(key string, b *hcl.Block) {
 }
 
 func (w *providerWalk) body(key string, body hcl.Body) {
-	own, _ := body.JustAttributes() // it returns them even if there are blocks
+	own, _ := body.JustAttributes() // JustAttributes returns the attributes even if it complains about blocks
 	for _, name := range slices.Sorted(maps.Keys(own)) {
 		w.expression(key, name, own[name].Expr)
 	}
@@ -174,7 +174,7 @@ func labelled(module tffiles.Module, kind, name string) hcl.Blocks {
 
 // Assignments returns the text that a variable file gives to some variables.
 func Assignments(file string, text []byte, variables []string) string {
-	text = []byte(strings.TrimLeft(string(text), "\ufeff")) // ranges do not count it
+	text = []byte(strings.TrimLeft(string(text), "\ufeff")) // HCL's source ranges do not count a byte order mark
 	body, _ := tffiles.Parse(file, text)
 	var assigned strings.Builder
 	for _, name := range variables {

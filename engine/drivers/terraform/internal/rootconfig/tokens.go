@@ -28,7 +28,7 @@ func TokenProviders(module tffiles.Module, root bool) (names []string) {
 	return names
 }
 
-// namesCredential skips an exec that is written as an object, whose command is often get-token.
+// namesCredential reports whether an argument's name suggests a credential. It ignores exec, whose program runs again in the apply.
 func namesCredential(a *hcl.Attribute, text []byte) bool {
 	object, ok := a.Expr.(*hclsyntax.ObjectConsExpr)
 	if !ok {
@@ -41,7 +41,7 @@ func namesCredential(a *hcl.Attribute, text []byte) bool {
 
 // arguments includes those of nested blocks, except exec, whose program runs again in the apply.
 func arguments(body hcl.Body) (all []*hcl.Attribute) {
-	own, _ := body.JustAttributes() // it returns them even if there are blocks
+	own, _ := body.JustAttributes() // JustAttributes returns the attributes even if it complains about blocks
 	for name, a := range own {
 		if name != "exec" {
 			all = append(all, a)

@@ -76,7 +76,7 @@ func isIssued(kind, name string, path []string) bool {
 func (modules Modules) Uses() Uses {
 	x := modules.index()
 	f := finder{issued: x.flow(isIssued), caller: x.flow(namesCaller), data: x.flow(func(string, string, []string) bool { return true })}
-	f.caller.certain = true // a warning that stays after its fix would be ignored
+	f.caller.certain = true // skip overridden defaults, so that the warning ends once the user has fixed the code
 	for _, key := range slices.Sorted(maps.Keys(modules)) {
 		for _, name := range TokenProviders(modules[key], key == "") {
 			f.add(&f.Tokens, Use{Kind: Configuration, Address: "provider " + name})
@@ -118,7 +118,7 @@ func (f *finder) block(key string, b *hcl.Block) {
 			case slices.Contains([]string{"count", "for_each", "depends_on", "lifecycle", "precondition", "exec"}, name):
 				continue
 			case b.Type == "provider" || b.Type == "ephemeral":
-				if name == "assume_role" { // its target may be named after the caller
+				if name == "assume_role" { // the assumed role's name may be built from the caller's
 					token.Source = cmp.Or(token.Source, identity.Source)
 				}
 				token, identity = Use{Kind: Configuration, Address: address, Source: token.Source}, Use{}

@@ -13,7 +13,7 @@ import (
 // VarFile reads a variable file. public has its assignments to the root's variables that are not
 // secret, in order of name. values are the strings and numbers of all assignments.
 func (r Root) VarFile(name string, text []byte) (public string, values []string, ok bool) {
-	text = bytes.TrimLeft(text, "\ufeff") // ranges do not count it
+	text = bytes.TrimLeft(text, "\ufeff") // HCL's source ranges do not count a byte order mark
 	body, syntax := tffiles.Parse(name, text)
 	attributes, blocks := body.JustAttributes()
 	var b strings.Builder

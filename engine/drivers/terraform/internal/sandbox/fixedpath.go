@@ -122,7 +122,7 @@ func (r *Runner) recreate(ctx context.Context, dir, lockFile string) error {
 	if err != nil && !errors.Is(err, exec.ErrNotStarted) && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
-	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o711)); err != nil { //nolint:gosec // the run's user passes through
+	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o711)); err != nil { //nolint:gosec // the sandbox's user must reach the links inside
 		return err
 	}
 	return errors.Join(

@@ -179,7 +179,7 @@ func (r *Runner) ReadConfig() error {
 	}
 	evaluatesEarly := r.RereadsVariables() && r.RootConfig.Early
 	if evaluatesEarly || len(r.RootConfig.Const) > 0 {
-		flags, _ := r.VariableFlags() // the plan reports a wrong one
+		flags, _ := r.VariableFlags() // the plan reports an invalid variable
 		r.EarlyVars = append(r.EarlyVars, flags...)
 	}
 	return nil

@@ -61,7 +61,7 @@ func embeddedSecrets(value string, shortest int) []string {
 		scheme := m[1]
 		user := m[2]
 		secret := m[3]
-		if strings.HasPrefix(scheme, "http") && (secret == "" || secret == "x-oauth-basic") { //nolint:gosec // a placeholder beside a token
+		if strings.HasPrefix(scheme, "http") && (secret == "" || secret == "x-oauth-basic") { //nolint:gosec // x-oauth-basic is a dummy password; the user name is the token
 			secret = user
 		}
 		if secret != "" && len(secret) < shortest {

@@ -48,7 +48,7 @@ func replaced(finder *search.Finder, before, after digest.Value) (texts []string
 	return texts
 }
 
-// inPlaceOfCopies returns what an old string has where the new one has copies, if all other text is the same.
+// inPlaceOfCopies finds the old values of rotated secrets: the parts of before at which after has a known secret, if the rest is equal.
 func inPlaceOfCopies(finder *search.Finder, before, after string) (texts []string) {
 	if before == after || !isLong(before) {
 		return nil

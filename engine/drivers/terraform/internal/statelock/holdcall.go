@@ -33,7 +33,7 @@ func (l Locker) holdCall() ([]string, error) {
 	}
 	args := []string{"console", "-no-color"}
 	path, err := l.Backend.LocalState()
-	if path != "" { // otherwise it locks terraform.tfstate in its directory, wherever the state is
+	if path != "" { // without -state, console locks ./terraform.tfstate wherever the real state is
 		args = append(args, "-state="+path)
 	}
 	return args, err

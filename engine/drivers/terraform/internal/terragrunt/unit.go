@@ -112,7 +112,7 @@ func (u *Unit) prepare(ctx context.Context, saved bool) error {
 	if u.tf.Target.SelectsWorkspace && root.Workspace == "" {
 		u.Env = append(u.Env, "CHANT_FIND_WORKSPACE=1")
 	}
-	c := sandbox.Call{Args: []string{"plan"}} // mock_outputs are often allowed for no other command
+	c := sandbox.Call{Args: []string{"plan"}} // units often allow mock_outputs only for plan
 	res, err := u.tf.Run(ctx, c)
 	if err != nil {
 		return err

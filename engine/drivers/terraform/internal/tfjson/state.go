@@ -22,7 +22,7 @@ func StateDigest(state digest.Value) (digest.Digest, error) {
 	if !state.IsAbsent() {
 		state = states.Ordered(state)
 	}
-	return digest.Of("terraform-state", digest.StringOf(state.String())) // as text: numbers are exact
+	return digest.Of("terraform-state", digest.StringOf(state.String())) // hash the text, so that no number is rounded
 }
 
 // StoredAddress returns the address of a resource in a state file, without instance keys.

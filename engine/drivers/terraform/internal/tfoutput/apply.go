@@ -34,7 +34,7 @@ func ReadProgress(output, prefix string) run.Progress {
 	r := progressReader{Progress: run.Progress{Rest: record.OutcomeNotStarted, Unread: true}, destroys: map[string]destroys{}}
 	incomplete := false
 	for line := range strings.Lines(withoutReturns(output)) {
-		if line == "Outputs:\n" { // their values can be any text
+		if line == "Outputs:\n" { // an output's value could imitate a progress line
 			incomplete = true
 			break
 		}
@@ -182,7 +182,7 @@ func addObjects(objects map[string]run.Object, module digest.Value, prefix strin
 // UnseenProgress returns what an apply had completed when its supervisor was lost. It may have continued after
 // that.
 func UnseenProgress(runDir, prefix string) run.Progress {
-	output, _ := exec.SavedOutput(filepath.Join(runDir, layout.ApplyDir)) // without it, every outcome is unknown
+	output, _ := exec.SavedOutput(filepath.Join(runDir, layout.ApplyDir)) // if the output is lost, every outcome is unknown
 	p := ReadProgress(string(output), prefix)
 	p.LoseOutput()
 	return p

@@ -40,7 +40,7 @@ func (d *diagnostic) String() string {
 	}
 	if d.Range.Filename != "" {
 		fmt.Fprintf(&b, "  on %s line %d", d.Range.Filename, d.Range.Start.Line)
-		if d.Snippet.Context != "" { // without one it may be a line of a variable file
+		if d.Snippet.Context != "" { // a line outside any block may be a secret in a variable file
 			fmt.Fprintf(&b, ", in %s:\n  %s", d.Snippet.Context, d.Snippet.Code)
 		}
 		b.WriteString("\n")

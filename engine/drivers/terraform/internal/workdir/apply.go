@@ -134,7 +134,7 @@ func (w *Workdir) applyArgs() []string {
 func outputsUnreadable(err error) engine.Outcome {
 	const what = "applied, but its outputs can't be read"
 	if tfoutput.Contains(err.Error(), syscall.ENOSPC.Error()) {
-		return engine.Outcome{} // a step that needs them reads them again
+		return engine.Outcome{} // the disk is full; a later step that needs the outputs reads them again
 	}
 	all := run.Progress{Rest: record.OutcomeApplied}
 	if told, ok := errors.AsType[*engine.Told](err); ok {
