@@ -7,23 +7,23 @@ package mutants
 var deployed = []mutant{
 	{
 		name: "pr-env: the state of any backend will do", function: "backendConfig",
-		old: "	default:\n		return nil, w.notApart(", new: "	case false:\n		return nil, w.notApart(", killers: "./engine/drivers/terraform", run: "TestAState|TestAWorkspace",
+		old: "	default:\n		return nil, b.notIsolated(", new: "	case false:\n		return nil, b.notIsolated(", killers: "./engine/drivers/terraform", run: "TestAState|TestAWorkspace",
 	},
 	{
-		name: "pr-env: a key leads out of its folder", function: "workspacePlace",
+		name: "pr-env: a key leads out of its folder", function: "workspaceLocation",
 		old: "path.Join(key) == key &&", new: "path.Join(key) != \"\" &&", killers: "./engine/drivers/terraform", run: "TestAWorkspace",
 	},
 	{
-		name: "pr-env: a declared root has the workspace", function: "apart",
+		name: "pr-env: a declared root has the workspace", function: "isolatedLocation",
 		old: "if other.Workspace == name {", new: "if false {", killers: "./engine/drivers/terraform", run: "TestAState",
 	},
 	{
-		name: "pr-env: its code may write declared states", function: "apart",
-		old: "if isOwnPath(other.Workspace, key) && w.d.mayWrite(value) {", new: "if false && isOwnPath(other.Workspace, key) && w.d.mayWrite(value) {",
+		name: "pr-env: its code may write declared states", function: "isolatedLocation",
+		old: "if isStatePath(other.Workspace, key) && b.tf.Config.MayWrite(value) {", new: "if false && isStatePath(other.Workspace, key) && b.tf.Config.MayWrite(value) {",
 		killers: "./engine/drivers/terraform", run: "TestAState",
 	},
 	{
-		name: "pr-env: a declared state has its name", function: "apart",
+		name: "pr-env: a declared state has its name", function: "isolatedLocation",
 		old: "if slices.Contains(strings.Split(filepath.ToSlash(value), \"/\"), name) {", new: "if false {", killers: "./engine/drivers/terraform", run: "TestAState",
 	},
 	{

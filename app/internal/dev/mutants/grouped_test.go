@@ -56,7 +56,7 @@ var grouped = []mutant{
 	{
 		name: "group: what an apply left that nobody saw end is not given back", function: "RecoverGroup",
 		old:     "out, err := grp.settle(ctx, p, j, end)\n\treturn out, true, errors.Join(err, grp.release(ctx))",
-		new:     "_, _ = j, end\n\tout, err := grp.noted(ctx, p)\n\treturn out, true, errors.Join(err, grp.release(ctx))",
+		new:     "_, _ = j, end\n\tout, err := grp.savedOutcome(ctx, p)\n\treturn out, true, errors.Join(err, grp.release(ctx))",
 		killers: "./engine/drivers/terraform", run: "TestAGroupsApplyThatIsKilledAtAnyStep",
 	},
 	{
@@ -77,20 +77,20 @@ var grouped = []mutant{
 		old: "return e.applier.Keeps(o.ID)", new: "return true, nil", killers: "./app/internal/stages/recovery", run: "TestUnpushedStateLocksEveryMachine",
 	},
 	{
-		name: "kept state: nobody else is told", function: "keepErrored",
+		name: "kept state: nobody else is told", function: "SaveErrored",
 		old: "if t.Keeper == nil {\n\t\treturn", new: "if t.Keeper == nil || t.Keeper != nil {\n\t\treturn", killers: "./engine/drivers/terraform", run: "TestAStateThatItsBackendDoesNotTake",
 	},
 	{
-		name: "kept state: its mark is gone though it is not stored", function: "isDealtWith",
+		name: "kept state: its mark is gone though it is not stored", function: "checkSaved",
 		old: "if !pushed || !belongs {", new: "if (!pushed || !belongs) && !known {", killers: "./engine/drivers/terraform", run: "TestAKeptStateIsDealtWith",
 	},
 	{
-		name: "kept state: it is stored wherever the code looks", function: "isDealtWith",
+		name: "kept state: it is stored wherever the code looks", function: "checkSaved",
 		old: "if !pushed || !belongs {", new: "if !pushed {", killers: "./engine/drivers/terraform", run: "TestAKeptStateIsOfOneRoot",
 	},
 	{
-		name: "kept state: what a killed command left is not looked for", function: "unpushed",
-		old: "if err := w.keepLeft(ctx); err != nil {", new: "if false {\n\t\tvar err error", killers: "./engine/drivers/terraform", run: "TestWhatAnApplyLeftThatNobody",
+		name: "kept state: what a killed command left is not looked for", function: "Check",
+		old: "if err := g.saveAbandoned(ctx); err != nil {", new: "if false {\n\t\tvar err error", killers: "./engine/drivers/terraform", run: "TestWhatAnApplyLeftThatNobody",
 	},
 	{
 		name: "kept state: a void one is planned without", function: "Void",

@@ -39,5 +39,5 @@ var overlapping = []mutant{
 	{name: "a cancel holds nothing", function: "stop", old: "cancelled && !done", new: "cancelled && !done && false", killers: "./app/internal/e2e/stages", run: overlaps},
 	{name: "an attempt forgets its approvers", function: "earlierApprovers", old: "if a.Unfinished == nil {", new: "if true {", killers: "./app/internal/e2e/stages", run: overlaps},
 	{name: "a group runs the unapproved code of a member without changes", function: "NotRun", old: "delete(nothing, name)", new: "_ = name", killers: "./app/internal/stages/planning", run: "TestAGroupRuns"},
-	{name: "a module's files are not hashed", function: "hashFiles", old: "strings.TrimPrefix(name, dir), content)", new: "strings.TrimPrefix(name, dir), content[:0])", killers: "./engine/drivers/terraform", run: "TestADownloadedModuleIsEvidence"},
+	{name: "a module's files are not hashed", function: "HashFiles", old: "strings.TrimPrefix(name, dir), content)", new: "strings.TrimPrefix(name, dir), content[:0])", killers: "./engine/drivers/terraform", run: "TestADownloadedModuleIsEvidence"},
 }

@@ -50,7 +50,7 @@ var readers = []mutant{
 	},
 	{
 		name: "overlay: a block may read another state", function: "checkOverlays",
-		old: `textAt(read.Get("config"), "path") != want.Path`, new: `textAt(read.Get("config"), "path") == "" && want.Path == ""`,
+		old: `tfjson.TextAt(read.Get("config"), "path") != want.Path`, new: `tfjson.TextAt(read.Get("config"), "path") == "" && want.Path == ""`,
 		killers: "./engine/drivers/terraform", run: "TestAReaderIsPlannedWithPlannedOutputs", slow: true,
 	},
 	{

@@ -76,7 +76,7 @@ func (b *Backend) Push(ctx context.Context, state string) error {
 	defer func() { _ = b.tf.RunDir.Remove(pushFile) }()
 	file := filepath.Join(b.tf.Target.RunDir, pushFile)
 	c := sandbox.Call{Args: []string{"state", "push", "-no-color", "-lock=false", file}, Reads: []string{file}, Detached: true}
-	cmd, err := b.tf.Command(c)
+	cmd, err := b.tf.BuildCommand(c)
 	if err != nil {
 		return err
 	}

@@ -41,8 +41,8 @@ type Call struct {
 // Proxies has the proxies that replace providers for one command, by provider address.
 type Proxies map[string]proxy.Proxy
 
-// Command returns the sandboxed command for a call. It does not start it.
-func (r *Runner) Command(c Call) (exec.Cmd, error) {
+// BuildCommand returns the sandboxed command for a call. It does not start it.
+func (r *Runner) BuildCommand(c Call) (exec.Cmd, error) {
 	cmd := exec.Cmd{Args: append([]string{r.Binary}, r.withEarlyVariables(c.Args)...), Dir: r.Dir, Env: slices.Clone(r.Env.Pairs)}
 	rel := r.Rel
 	if r.Wrapper != nil {
@@ -114,7 +114,7 @@ func (r *Runner) writableDirs() []string {
 
 // Run waits for a slot of the pool and runs a command. A non-zero exit code is not an error.
 func (r *Runner) Run(ctx context.Context, c Call) (exec.Result, error) {
-	cmd, err := r.Command(c)
+	cmd, err := r.BuildCommand(c)
 	if err != nil {
 		return exec.Result{}, err
 	}

@@ -98,7 +98,7 @@ func (l Locker) startConsole(ctx context.Context, h *Hold) error {
 		return err
 	}
 	l.TF.ExtraWritable = append(l.TF.ExtraWritable, h.pipe)
-	cmd, err := l.TF.Command(sandbox.Call{Args: args, Stdin: h.pipe, Detached: true})
+	cmd, err := l.TF.BuildCommand(sandbox.Call{Args: args, Stdin: h.pipe, Detached: true})
 	if err != nil {
 		return err
 	}

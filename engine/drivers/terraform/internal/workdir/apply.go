@@ -84,7 +84,7 @@ func (w *Workdir) Supervise(ctx context.Context, supervised, hold string, sink e
 		return false, res, err
 	}
 	args := slices.Concat(w.applyArgs(), again)
-	cmd, err := w.TF.Command(sandbox.Call{Args: append(args, filepath.Join(w.TF.Scratch, layout.SavedPlan)), Sink: sink, Detached: true, Proxies: w.Providers.SavedProxies(ctx, w.Providers.Types, sink)})
+	cmd, err := w.TF.BuildCommand(sandbox.Call{Args: append(args, filepath.Join(w.TF.Scratch, layout.SavedPlan)), Sink: sink, Detached: true, Proxies: w.Providers.SavedProxies(ctx, w.Providers.Types, sink)})
 	if err != nil {
 		return false, res, err
 	}
