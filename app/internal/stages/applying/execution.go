@@ -77,7 +77,7 @@ func (ex *execution) executor() (*executor.Executor, error) {
 		State: &ex.pass.State, Tasks: executor.TasksOf(ex.session, ex.pass.Set),
 		Save: func(ctx context.Context) error { return ex.in.Journal.Save(ctx, a.Apply) },
 		Memo: recovery.Memo{Repo: ex.in.Site.Repo.Key(), Env: a.Policy.Env.Name, Member: ex.in.Member, Commit: a.State.Commit}, Token: a.Token,
-	}, errors.Join(ex.session.ResetWorktrees(ex.pass.Set.Trees), ex.reader.ResetWorktrees(""))
+	}, errors.Join(ex.session.ResetWorktrees(), ex.reader.ResetWorktrees())
 }
 
 // approvers falls back to those of the whole apply, for a round that their approval covers.

@@ -150,9 +150,6 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 	if set.adopted, err = p.adopted(ctx, members); err != nil {
 		return nil, err
 	}
-	if in.KeepTrees {
-		set.Trees = in.trees.dir
-	}
 	return set, errors.Join(p.addUnreviewed(ctx, set, members), p.addRuleChanges(set, members))
 }
 

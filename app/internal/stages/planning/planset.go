@@ -49,8 +49,6 @@ type PlanSet struct {
 	Warnings []string `json:"warnings,omitempty"`
 	// StateChanges are those of Warnings about states that are destroyed, left behind or unexpectedly empty.
 	StateChanges []string `json:"stateChanges,omitempty"`
-	// Trees is the directory of the plans' worktrees, or "" if it was deleted.
-	Trees string `json:"trees"`
 
 	started time.Time // of the first part that another worker has planned
 	origin  *gating.Origin
@@ -215,7 +213,7 @@ func (p *PlanSet) Only(names []string) (*PlanSet, error) {
 	if err != nil {
 		return nil, err
 	}
-	set := &PlanSet{Document: doc, Sources: map[string]string{}, SourcesV1: map[string]string{}, Members: map[string]*PlannedMember{}, DependsOn: map[string][]string{}, Trees: p.Trees, Groups: p.Groups, Positions: p.Positions}
+	set := &PlanSet{Document: doc, Sources: map[string]string{}, SourcesV1: map[string]string{}, Members: map[string]*PlannedMember{}, DependsOn: map[string][]string{}, Groups: p.Groups, Positions: p.Positions}
 	components := map[string]bool{}
 	for _, u := range p.Units {
 		if slices.Contains(names, u.Member) {

@@ -105,17 +105,15 @@ func (s *Session) Open(ctx context.Context, purpose stage.CredentialKind) (*Sess
 	if err := o.openRemovals(ctx); err != nil {
 		return nil, err
 	}
-	return &o, o.ResetWorktrees("")
+	return &o, o.ResetWorktrees()
 }
 
-// ResetWorktrees gives later steps fresh worktrees. planned is PlanSet.Trees of their plans.
-func (s *Session) ResetWorktrees(planned string) (err error) {
+// ResetWorktrees gives later steps fresh worktrees.
+func (s *Session) ResetWorktrees() (err error) {
 	name := map[stage.CredentialKind]string{stage.ForPlan: "planning", stage.ForApply: "applying"}[s.purpose]
-	if s.in.trees, err = newWorktrees(s.Stage, s.in.Checkout, s.driver, s.in.RunDir, name); err == nil {
-		s.in.trees.written = planned
-	}
+	s.in.trees, err = newWorktrees(s.Stage, s.in.Checkout, s.driver, s.in.RunDir, name)
 	for _, old := range s.removed {
-		err = cmp.Or(err, old.ResetWorktrees(""))
+		err = cmp.Or(err, old.ResetWorktrees())
 	}
 	return err
 }

@@ -22,8 +22,6 @@ type worktrees struct {
 	planner engine.Planner
 	from    string // directory of a Checkout
 	dir     string // of the copies, private to the phase
-	// written is the directory of the planning phase's copies, or empty. See restorePlanFiles.
-	written string
 
 	mu   sync.Mutex          // one copy at a time: the first member starts while the next is copied
 	made map[string][]string // private directories, by member
@@ -32,7 +30,7 @@ type worktrees struct {
 
 // newWorktrees creates a phase's directory. The name must be unique.
 func newWorktrees(st *stage.Stage, c *repository.Checkout, planner engine.Planner, runDir, phase string) (*worktrees, error) {
-	t := &worktrees{planner: planner, from: c.Dir, dir: filepath.Join(runDir, phase+"-"+st.NewID()+savedByDriver), made: map[string][]string{}}
+	t := &worktrees{planner: planner, from: c.Dir, dir: filepath.Join(runDir, phase+"-"+st.NewID()), made: map[string][]string{}}
 	if err := repository.MakeDir(t.dir); err != nil {
 		return nil, fmt.Errorf("creating the directory of worktrees: %w", err)
 	}
@@ -70,11 +68,7 @@ func (t *worktrees) prepareGroup(name string, targets []engine.Target, projectDi
 	defer t.mu.Unlock()
 	dir := filepath.Join(t.dir, SafeName(name))
 	if _, made := t.made[name]; !made {
-		err := git.CopyWorktree(t.from, dir, ".")
-		if err == nil {
-			err = t.restorePlanFiles(name, dir)
-		}
-		if err != nil {
+		if err := git.CopyWorktree(t.from, dir, "."); err != nil {
 			_ = os.RemoveAll(dir)
 			return fmt.Errorf("creating the worktree of %s: %w", name, err)
 		}
@@ -86,7 +80,7 @@ func (t *worktrees) prepareGroup(name string, targets []engine.Target, projectDi
 	return nil
 }
 
-// copy makes the member's own directories, with what its plan wrote there.
+// copy makes the member's own directories.
 func (t *worktrees) copy(target *engine.Target, projectDir, dir string) ([]string, error) {
 	own, err := t.planner.Own(t.from, projectDir, target.Root)
 	if err := cmp.Or(err, repository.MakeDir(filepath.Dir(dir))); err != nil {
@@ -95,13 +89,7 @@ func (t *worktrees) copy(target *engine.Target, projectDir, dir string) ([]strin
 	if target.Git != nil {
 		own = []string{"."}
 	}
-	if err := git.CopyWorktree(t.from, dir, own...); err != nil {
-		return own, err
-	}
-	if err := t.restorePlanFiles(target.Member, dir); err != nil {
-		return nil, fmt.Errorf("copying the files that its plan wrote: %w", err)
-	}
-	return own, nil
+	return own, git.CopyWorktree(t.from, dir, own...)
 }
 
 // remove deletes a member's worktree.
