@@ -9,7 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/install/pipeline"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
-	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -106,7 +106,7 @@ func (w workingTree) generate(cwd string, o BuildOptions) (*pipeline.Result, err
 	}
 	return pipeline.Generate(pipeline.Input{
 		Options: o.Options, Repository: os.DirFS(w.dir), Workspace: w.Workspace, Project: p,
-		CountWaves: func(env project.Env) (int, error) { return planning.CountWaves(w.dir, p, env) },
+		CountWaves: func(env project.Env) (int, error) { return scoping.CountWaves(w.dir, p, env) },
 	})
 }
 

@@ -11,6 +11,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/selecting"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -50,7 +52,7 @@ type listedRoot struct {
 	Match        string            `json:"match,omitempty"`
 	Guess        []string          `json:"guess,omitempty"`
 	State        string            `json:"state"`
-	SelectedBy   *planning.Reason  `json:"selectedBy,omitempty"`
+	SelectedBy   *selecting.Reason `json:"selectedBy,omitempty"`
 	Resources    *int              `json:"resources,omitempty"`
 	Undeclared   []string          `json:"undeclaredWorkspaces,omitempty"`
 }
@@ -236,8 +238,8 @@ func rootFindings(c *repository.Checkout) (findings []finding, err error) {
 			findings = append(findings, finding{Check: "roots", Severity: "warning", Path: p.Config.File, Message: warning})
 		}
 	}
-	findings = append(findings, problemFindings(planning.MissingVarFiles(c))...)
-	shared, err := planning.SharedStates(c)
+	findings = append(findings, problemFindings(scanning.MissingVarFiles(c))...)
+	shared, err := scanning.SharedStates(c)
 	for _, s := range shared {
 		one, other := s.Roots[0], s.Roots[1]
 		f := finding{Check: "same-state", Severity: "error", Path: other.File}

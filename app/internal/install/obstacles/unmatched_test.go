@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/install/schemas"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
-	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 )
@@ -171,7 +171,7 @@ func reported(t *testing.T, changed files) string {
 	}
 	w, err := tfscan.Load(dir, declare.Options{})
 	if err == nil {
-		err = planning.MissingVarFiles(repository.Unpacked(dir, w)).Err()
+		err = scanning.MissingVarFiles(repository.Unpacked(dir, w)).Err()
 	}
 	if err != nil {
 		return err.Error()

@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -55,7 +56,7 @@ func rootsOf(p project.Project, session *planning.Session) (roots []Root) {
 				root.Needs, root.Depth = append(root.Needs, upstream.Name), max(root.Depth, upstream.Depth+1)
 			}
 		}
-		for _, ref := range planning.MembersOf(c) {
+		for _, ref := range stepref.Members(c) {
 			root.Name, root.Dir = ref.Member(), ""
 			root.Reads = planning.MembersReadBy(session, ref)
 			root.Outputs, root.OutputsKnown = planning.OutputNames(session, ref)

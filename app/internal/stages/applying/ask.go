@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -30,7 +30,7 @@ type request struct {
 	// description is for the pending record. A gate step has its own.
 	description string
 	// step is a component's gate step, and members are those that it guards.
-	step    planning.StepRef
+	step    stepref.Ref
 	members []string
 }
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/resume"
 	"github.com/chant-bot/chant/engine/run"
@@ -22,7 +22,7 @@ func (a *attempt) passedBefore() (members []string) {
 	r, here := cmp.Or(a.Stopped, &resume.Record{}), a.place()
 	here.FanOut = r.Digest // nothing is selected yet
 	for _, name := range r.Completed {
-		for _, step := range planning.StepsOf(a.components[name]) {
+		for _, step := range stepref.All(a.components[name]) {
 			if !step.IsGate() && r.Of(here) == "" {
 				members = append(members, step.Member())
 			}

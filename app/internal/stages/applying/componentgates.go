@@ -8,19 +8,20 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/run"
 )
 
 // gatesIn returns the gate steps of a component.
-func gatesIn(c *project.Component) []planning.StepRef {
-	return slices.DeleteFunc(planning.StepsOf(c), func(s planning.StepRef) bool { return !s.IsGate() })
+func gatesIn(c *project.Component) []stepref.Ref {
+	return slices.DeleteFunc(stepref.All(c), func(s stepref.Ref) bool { return !s.IsGate() })
 }
 
 // trailingGates returns the gates that end those of the components that are part of the apply.
-func (a *attempt) trailingGates(components []string) []planning.StepRef {
-	var steps []planning.StepRef
+func (a *attempt) trailingGates(components []string) []stepref.Ref {
+	var steps []stepref.Ref
 	for _, name := range components {
 		for _, g := range gatesIn(a.components[name]) {
 			if g.IsTrailing() && a.Set.Has(name) {
@@ -32,10 +33,10 @@ func (a *attempt) trailingGates(components []string) []planning.StepRef {
 }
 
 // gatesBefore returns the gates that must be open before a member starts.
-func (a *attempt) gatesBefore(member string) []planning.StepRef {
+func (a *attempt) gatesBefore(member string) []stepref.Ref {
 	m := a.Set.Members[member]
 	c := a.components[m.Component]
-	return append(executor.GatesBefore(planning.StepRef{Component: c, Index: m.Step}), a.trailingGates(c.Dependencies())...)
+	return append(executor.GatesBefore(stepref.Ref{Component: c, Index: m.Step}), a.trailingGates(c.Dependencies())...)
 }
 
 // endsAtGate reports whether a gate has to be checked even if nothing is left to apply.
@@ -48,7 +49,7 @@ func (a *Apply) holdAtGate(member string) {
 	}
 }
 
-func (ex *execution) gatesOpen(ctx context.Context, step planning.StepRef) (bool, error) {
+func (ex *execution) gatesOpen(ctx context.Context, step stepref.Ref) (bool, error) {
 	for _, g := range ex.apply.gatesBefore(step.Member()) {
 		if open, err := ex.checkGate(ctx, g); err != nil {
 			return false, err
@@ -90,7 +91,7 @@ func (a *Apply) deployed(component string) bool {
 
 // guarded returns the members that a gate is about: those behind it that have changes, or all
 // of its component's if it is the last step.
-func guarded(g planning.StepRef, set *planning.PlanSet) []string {
+func guarded(g stepref.Ref, set *planning.PlanSet) []string {
 	var members []string
 	nothing := set.Nothing()
 	for _, u := range set.Units {
@@ -102,7 +103,7 @@ func guarded(g planning.StepRef, set *planning.PlanSet) []string {
 }
 
 // checkGate reports whether a component's gate step lets its members pass.
-func (ex *execution) checkGate(ctx context.Context, step planning.StepRef) (bool, error) {
+func (ex *execution) checkGate(ctx context.Context, step stepref.Ref) (bool, error) {
 	a := ex.apply
 	if a.Release != nil {
 		r, needed := ex.releaseRequest(step)
@@ -120,7 +121,7 @@ func (ex *execution) checkGate(ctx context.Context, step planning.StepRef) (bool
 
 // componentRequest returns a component's gate as a gate of the green commit. It has the approvers and the
 // review rule of a round, and an approval does not count for another commit. It may guard no members.
-func (a *Apply) componentRequest(step planning.StepRef) (request, error) {
+func (a *Apply) componentRequest(step stepref.Ref) (request, error) {
 	component := step.Component.Name
 	set := a.Set
 	for _, p := range a.Later {

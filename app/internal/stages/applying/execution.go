@@ -169,7 +169,7 @@ func (ex *execution) mayStart(ctx context.Context, tasks []*executor.Task) (refu
 		step.Wanted, err = ex.checkWanted(ctx, env, tasks)
 	}
 	if err == nil && env.MayStart(step).Guard == rootstate.Gates {
-		step.Gates, err = executor.CheckGates(tasks, func(t *executor.Task) (bool, error) { return ex.gatesOpen(ctx, t.StepRef) })
+		step.Gates, err = executor.CheckGates(tasks, func(t *executor.Task) (bool, error) { return ex.gatesOpen(ctx, t.Ref) })
 	}
 	if err == nil && env.MayStart(step).Guard == rootstate.Rules {
 		step.Rules, err = ex.checkRules(ctx, snap)

@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -54,10 +55,10 @@ func TestStepWithMissingFilesHasUnknownOutcome(t *testing.T) {
 	if !a.plansMissing() {
 		t.Fatal("the plans are gone, and nobody sees it")
 	}
-	net := planning.StepRef{Component: &project.Component{Name: "net", Deploy: []project.DeployPhase{{Steps: []project.Step{{}}}}}}
+	net := stepref.Ref{Component: &project.Component{Name: "net", Deploy: []project.DeployPhase{{Steps: []project.Step{{}}}}}}
 	session := &planning.Session{}
 	ex := &executor.Executor{
-		Session: session, Outputs: session.Outputs(), State: &a.State, Tasks: map[string]*executor.Task{"net": {StepRef: net, Set: a.Set}},
+		Session: session, Outputs: session.Outputs(), State: &a.State, Tasks: map[string]*executor.Task{"net": {Ref: net, Set: a.Set}},
 		Save: func(context.Context) error { return nil },
 	}
 	stagetest.Must(t, ex.Recover(t.Context()))

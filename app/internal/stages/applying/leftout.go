@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/removals"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
@@ -22,15 +22,15 @@ import (
 // It refuses if nobody has excluded such a root.
 func (rn *runner) findLeftOut(ctx context.Context) (rootstate.LeftOut, error) {
 	a := rn.apply
-	left := rootstate.LeftOut{States: planning.LeftStates(rn.session), Missed: map[string][]string{}, Abandons: rn.session.Input().Project.Abandons}
-	left.Awaited = planning.AwaitedStates(rn.session)
+	left := rootstate.LeftOut{States: rn.session.Left.States, Missed: map[string][]string{}, Abandons: rn.session.Input().Project.Abandons}
+	left.Awaited = rn.session.Scope.AwaitedStates()
 	for _, m := range a.Merges {
 		roots, err := rn.missedRoots(ctx, m)
 		if err != nil {
 			return left, err
 		}
 		if len(roots) > 0 && a.Correction == nil {
-			if err := planning.RefuseLeftOut(ctx, rn.session, m); err != nil {
+			if err := rn.session.Left.RefuseLeftOut(ctx, rn.session.Scope, m); err != nil {
 				return left, err
 			}
 		}
@@ -53,7 +53,7 @@ func (rn *runner) missedRoots(ctx context.Context, m record.Merge) ([]string, er
 			return root == project.RulesMember || t.records.HasRun(rootstate.Range{Commits: a.Range, Ahead: a.Ahead}, root, m.Commit)
 		})
 	}
-	missed, err := planning.LeftOut(ctx, rn.session, m, m.Commit, gone(m.Changed))
+	missed, err := removals.LeftOut(ctx, rn.session.Scope, m, m.Commit, gone(m.Changed))
 	if err != nil || m.PR == nil {
 		return missed, err
 	}
@@ -63,10 +63,10 @@ func (rn *runner) missedRoots(ctx context.Context, m record.Merge) ([]string, er
 	}
 	approved := gating.ApprovedDocument(t.snap, t.Prefix, approval)
 	if approved == nil { // as after a comment that a CI job read
-		earlier, err := planning.LeftOutByFiles(ctx, rn.session, m, approval.Base)
+		earlier, err := removals.LeftOutByFiles(ctx, rn.session.Scope, m, approval.Base)
 		return lists.Union(missed, gone(earlier)), err
 	}
-	earlier, err := planning.LeftOut(ctx, rn.session, m, approval.Base, gone(gates.MembersOf(approved)))
+	earlier, err := removals.LeftOut(ctx, rn.session.Scope, m, approval.Base, gone(gates.MembersOf(approved)))
 	return lists.Union(missed, earlier), err
 }
 

@@ -58,7 +58,7 @@ func (rn *runner) planTarget(ctx context.Context) (err error) {
 		return nil
 	}
 	a.Open = a.Set.LockIDs()
-	a.Members = rn.session.Members()
+	a.Members = rn.session.Scope.Members()
 	a.Upstream = rn.session.Upstream(a.Set)
 	left, err := rn.findLeftOut(ctx)
 	if refusal, refused := errors.AsType[*failure.Refusal](err); refused {
@@ -132,7 +132,7 @@ func (rn *runner) checkOut(ctx context.Context, dir string) (err error) {
 		return err
 	}
 	a.components = rn.session.Components()
-	a.identities = rn.session.Identities()
+	a.identities = rn.session.Scope.Identities()
 	a.machine, err = rn.Machine()
 	return err
 }

@@ -29,7 +29,7 @@ func (a *Apply) update(edit repository.EnvEdit) ledger.Decide {
 // them at once, so that notes and other runs know the new names too.
 func (a *attempt) followRoots(ctx context.Context, in ApplyInput, session *planning.Session, left rootstate.LeftOut) error {
 	follow := a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
-		for _, name := range session.Former() {
+		for _, name := range session.Scope.Former {
 			former, err := repository.ReadEnv(snap, a.Prefix, name)
 			if err != nil {
 				return nil, err

@@ -216,7 +216,7 @@ func (p *promoter) canCheck(policy gating.Policy) bool {
 // readAuthors gives the gates what they need under the review rule.
 func (p *promoter) readAuthors(ctx context.Context) (err error) {
 	a := p.apply
-	upstream := p.session.UpstreamOf(a.Set.Selection.Order())
+	upstream := p.session.Scope.UpstreamOf(a.Set.Selection.Order())
 	for name := range a.Set.Members { // a removed root has no component
 		upstream[name] = a.Upstream[name]
 	}

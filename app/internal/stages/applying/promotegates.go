@@ -8,6 +8,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
@@ -87,7 +88,7 @@ func releaseKind(name string) gates.Kind {
 
 // releaseRequest returns a component's gate for the whole document, or for the component's declaration
 // if it has nothing but gates. It is not needed if it guards no changes, or if a round of it has opened.
-func (ex *execution) releaseRequest(step planning.StepRef) (_ request, needed bool) {
+func (ex *execution) releaseRequest(step stepref.Ref) (_ request, needed bool) {
 	a := ex.apply
 	g := gates.Gate{Kind: gates.Component, Op: step.Component.Name, Name: step.Step().Gate.Name, Component: step.Component.Name}
 	if at := ex.pass.Asked; at != nil && a.byComponents() && a.opOf(*at) == g.Op && at.Base == g.Name {
@@ -98,7 +99,7 @@ func (ex *execution) releaseRequest(step planning.StepRef) (_ request, needed bo
 		set = a.Set
 	}
 	r := request{GatedPlan: GatedPlan{Gate: g, Plan: set}, step: step}
-	if planning.MembersOf(step.Component)[0].IsGate() {
+	if stepref.Members(step.Component)[0].IsGate() {
 		return r, true
 	}
 	r.Digest = set.Document.Digest
@@ -111,7 +112,7 @@ func (ex *execution) releaseRequest(step planning.StepRef) (_ request, needed bo
 }
 
 // checkOwners reports whether a step of a release has the owners and waivers that it needs.
-func (ex *execution) checkOwners(ctx context.Context, step planning.StepRef) (bool, error) {
+func (ex *execution) checkOwners(ctx context.Context, step stepref.Ref) (bool, error) {
 	set, err := ex.session.ForOwners(ctx, step, ex.pass.Set)
 	if err != nil || set == nil {
 		return err == nil, err

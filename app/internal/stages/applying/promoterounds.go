@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/run"
@@ -67,12 +68,12 @@ func (a *Apply) isOpened(member string) bool {
 
 // roundGate returns the base gate of a member's round: the preceding gate in its component, or else
 // the release's first, if any.
-func (a *attempt) roundGate(member string) []planning.StepRef {
+func (a *attempt) roundGate(member string) []stepref.Ref {
 	m := a.Set.Members[member]
-	var own []planning.StepRef
+	var own []stepref.Ref
 	for _, g := range gatesIn(a.components[m.Component]) {
 		if g.Index < m.Step {
-			own = []planning.StepRef{g}
+			own = []stepref.Ref{g}
 		}
 	}
 	if len(own) > 0 {

@@ -71,7 +71,7 @@ func (in ApplyInput) replacementTarget(ctx context.Context, st *stage.Stage) (Ta
 // changes of their own left, and read the new outputs when they apply those.
 func (c *Correction) narrow(session *planning.Session, plan *planning.PlanInput) (err error) {
 	if r := c.repair(); r != nil {
-		plan.Only = slices.DeleteFunc(session.Members(), func(name string) bool { return c.roots.At(name) != plan.Head })
+		plan.Only = slices.DeleteFunc(session.Scope.Members(), func(name string) bool { return c.roots.At(name) != plan.Head })
 		_, err = session.Root(r.Root)
 	}
 	return err

@@ -8,7 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -64,7 +64,7 @@ func (a *Apply) finishedWave(wave int) *report.Wave {
 func (a *attempt) partThatFinished(snap *ledger.Snapshot, components []string) (*record.Apply, error) {
 	var members []string
 	for _, name := range components {
-		for _, step := range planning.MembersOf(cmp.Or(a.components[name], &project.Component{})) {
+		for _, step := range stepref.Members(cmp.Or(a.components[name], &project.Component{})) {
 			members = append(members, step.Member())
 		}
 	}

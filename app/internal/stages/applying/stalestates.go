@@ -47,7 +47,7 @@ func (ex *execution) holdStaleReaders(ctx context.Context) error {
 				set = p.Set
 			}
 		}
-		if stale[name], err = ex.session.StaleStates(ctx, tasks[name].StepRef, set); err != nil {
+		if stale[name], err = ex.session.StaleStates(ctx, tasks[name].Ref, set); err != nil {
 			return err
 		}
 		if len(stale[name]) > 0 {

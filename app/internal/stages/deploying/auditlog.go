@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
-	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -26,7 +26,7 @@ type auditLog struct {
 	token, started string
 
 	mu     sync.Mutex
-	passed map[planning.StepRef][]record.DeployedGate
+	passed map[stepref.Ref][]record.DeployedGate
 	steps  []*loggedStep
 	// deployed are the roots that are now at the deployment's commit.
 	deployed []string
@@ -35,7 +35,7 @@ type auditLog struct {
 }
 
 type loggedStep struct {
-	ref       planning.StepRef
+	ref       stepref.Ref
 	gates     []record.DeployedGate
 	resources []record.ResourceChange
 	// outcome is empty if a guard stopped the step after all.
@@ -43,11 +43,11 @@ type loggedStep struct {
 }
 
 func newAuditLog(d *Deployment) *auditLog {
-	return &auditLog{d: d, token: d.session.NewID(), started: gate.Timestamp(d.session.Now()), passed: map[planning.StepRef][]record.DeployedGate{}}
+	return &auditLog{d: d, token: d.session.NewID(), started: gate.Timestamp(d.session.Now()), passed: map[stepref.Ref][]record.DeployedGate{}}
 }
 
 // pass notes a gate in front of a step, if an approval has opened it.
-func (l *auditLog) pass(step planning.StepRef, answer gating.GateAnswer) {
+func (l *auditLog) pass(step stepref.Ref, answer gating.GateAnswer) {
 	g := gating.Passed(answer)
 	if g == nil {
 		return
@@ -64,7 +64,7 @@ func (l *auditLog) start(ctx context.Context, t *executor.Task) {
 		return
 	}
 	l.mu.Lock()
-	l.steps = append(l.steps, &loggedStep{ref: t.StepRef, gates: slices.Clone(l.passed[t.StepRef]), resources: changesOf(t), outcome: record.OutcomeUnknown})
+	l.steps = append(l.steps, &loggedStep{ref: t.Ref, gates: slices.Clone(l.passed[t.Ref]), resources: changesOf(t), outcome: record.OutcomeUnknown})
 	l.mu.Unlock()
 	l.write(ctx)
 }
@@ -80,7 +80,7 @@ func changesOf(t *executor.Task) (all []record.ResourceChange) {
 }
 
 // end notes how a step ended, for the next write.
-func (l *auditLog) end(step planning.StepRef, state *run.MemberState) {
+func (l *auditLog) end(step stepref.Ref, state *run.MemberState) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	// Code that has neither run nor been approved still needs its approvers in the next deployment.
@@ -88,7 +88,7 @@ func (l *auditLog) end(step planning.StepRef, state *run.MemberState) {
 	if reached && !step.IsGate() {
 		l.deployed = append(l.deployed, step.Member())
 	}
-	if state.Status == run.NoChanges && planning.IsStateless(step) {
+	if state.Status == run.NoChanges && stepref.IsStateless(step) {
 		l.unchanged = append(l.unchanged, step.Member())
 	}
 	delete(l.passed, step)
@@ -147,7 +147,7 @@ func (l *auditLog) files(snap *ledger.Snapshot) (files []ledger.File, _ error) {
 // stepRecords tells later plans that the steps without a state may have deployed this commit.
 func (l *auditLog) stepRecords(snap *ledger.Snapshot, prefix string) ([]ledger.File, error) {
 	in := l.d.in
-	started := slices.DeleteFunc(slices.Clone(l.steps), func(s *loggedStep) bool { return !planning.IsStateless(s.ref) || s.outcome == "" })
+	started := slices.DeleteFunc(slices.Clone(l.steps), func(s *loggedStep) bool { return !stepref.IsStateless(s.ref) || s.outcome == "" })
 	if len(started)+len(l.unchanged) == 0 {
 		return nil, nil
 	}

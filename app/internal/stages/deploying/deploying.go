@@ -108,7 +108,7 @@ func deploymentOf(ctx context.Context, st *stage.Stage, in DeployInput, policy g
 	if err != nil {
 		return nil, err
 	}
-	planning.DeployByHand(session)
+	session.Scope.History.ByHand = true
 	d := &Deployment{in: in, policy: policy, session: session, op: op, command: strings.TrimSpace("run " + in.Op)}
 	return d, graph.Validate(d.Components())
 }

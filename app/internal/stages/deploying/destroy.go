@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
-	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
@@ -62,13 +62,13 @@ type teardown struct {
 type deployedState struct {
 	pullenv.Entry
 
-	steps    []planning.StepRef
+	steps    []stepref.Ref
 	unopened string
 }
 
 // step returns the index of the root's step in its component, or -1.
 func (s deployedState) step() int {
-	return slices.IndexFunc(s.steps, func(step planning.StepRef) bool { return !step.IsGate() && step.Member() == s.Root })
+	return slices.IndexFunc(s.steps, func(step stepref.Ref) bool { return !step.IsGate() && step.Member() == s.Root })
 }
 
 // DestroyPullEnv destroys every state that the ledger lists, dependents first, from the commits
@@ -159,7 +159,7 @@ func (e *teardown) order(ctx context.Context, deployed []pullenv.Entry) (order [
 		case err != nil:
 			state.unopened = e.Words(ctx, err)
 		default:
-			state.steps, deps = planning.StepsOf(c), append(deps, c.Dependencies()...)
+			state.steps, deps = stepref.All(c), append(deps, c.Dependencies()...)
 		}
 		e.states[entry.Component] = append(e.states[entry.Component], state)
 		dependsOn[entry.Component] = append(dependsOn[entry.Component], deps...)
@@ -258,7 +258,7 @@ func (e *teardown) destroyComponent(ctx context.Context, name string) error {
 }
 
 // destroyState plans and applies the destruction of one state.
-func (e *teardown) destroyState(ctx context.Context, entry pullenv.Entry, step planning.StepRef) error {
+func (e *teardown) destroyState(ctx context.Context, entry pullenv.Entry, step stepref.Ref) error {
 	d, err := e.deployment(ctx, entry)
 	if err != nil {
 		return err
@@ -268,7 +268,7 @@ func (e *teardown) destroyState(ctx context.Context, entry pullenv.Entry, step p
 		return err
 	}
 	defer d.session.RemoveWorktree(entry.Root)
-	switch state, err := stateOf(&executor.Task{StepRef: step, Set: set}); {
+	switch state, err := stateOf(&executor.Task{Ref: step, Set: set}); {
 	case err != nil:
 		return err
 	case state != entry.State:

@@ -6,14 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
-	"github.com/google/uuid"
-
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/guards/statelock"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/compose"
@@ -24,6 +22,8 @@ import (
 	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/uuid"
 )
 
 // grouping is a driver whose group applies end with a given outcome.
@@ -95,7 +95,7 @@ func TestLockedMemberIsNotPlanned(t *testing.T) {
 		if got := r.refused[name]; got.Kind != report.FallbackPlan {
 			t.Errorf("%s in its group: %+v", name, got)
 		}
-		if _, err := r.plans.Step(t.Context(), planning.StepRef{Component: c}); err == nil || err.Error() != "waits" {
+		if _, err := r.plans.Step(t.Context(), stepref.Ref{Component: c}); err == nil || err.Error() != "waits" {
 			t.Errorf("%s alone: %v", name, err)
 		}
 		if _, err := r.outputs.Public(t.Context(), name); failure.ForUser(err) == nil {

@@ -7,13 +7,13 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
-	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/project"
 )
 
 // gatesFunc checks the gates in front of a step.
-type gatesFunc = func(context.Context, planning.StepRef) (bool, error)
+type gatesFunc = func(context.Context, stepref.Ref) (bool, error)
 
 // mayStart is the [executor.Guard] of a job. It reads the ledger and the rules again, so that a freeze, a
 // revocation or a stricter rule also stops a deployment that is running.
@@ -33,7 +33,7 @@ func (j *job) mayStart(ctx context.Context, tasks []*executor.Task, gatesOpen ga
 	}
 	if err == nil && env.MayStart(step).Guard == rootstate.Gates {
 		step.Gates, err = executor.CheckGates(tasks, func(t *executor.Task) (bool, error) {
-			if open, err := gatesOpen(ctx, t.StepRef); err != nil || !open || !j.meetsTip(t) {
+			if open, err := gatesOpen(ctx, t.Ref); err != nil || !open || !j.meetsTip(t) {
 				return false, err
 			}
 			return j.checkOwners(ctx, t)
@@ -53,7 +53,7 @@ func (j *job) readLedger(ctx context.Context, forStep bool) (env rootstate.Env, 
 	if err == nil {
 		env, err = repository.ReadHolds(snap, prefix, j.in.Env)
 	}
-	env.Follow(j.session.Identities())
+	env.Follow(j.session.Scope.Identities())
 	if err != nil || j.passed == nil {
 		return env, rootstate.Checked(""), err
 	}
@@ -82,7 +82,7 @@ func checkPolicies(tasks []*executor.Task) rootstate.Check {
 
 // checkOwners reports whether a plan has the owners and waivers that it needs.
 func (j *job) checkOwners(ctx context.Context, t *executor.Task) (bool, error) {
-	set, err := j.session.ForOwners(ctx, t.StepRef, t.Set)
+	set, err := j.session.ForOwners(ctx, t.Ref, t.Set)
 	if err != nil || set == nil {
 		return err == nil, err
 	}
@@ -91,7 +91,7 @@ func (j *job) checkOwners(ctx context.Context, t *executor.Task) (bool, error) {
 		return false, err
 	}
 	answer, err := gates.Owners(t.Component.Name, j.in.Commit, set.Side()).Answer(ctx)
-	j.log.pass(t.StepRef, answer)
+	j.log.pass(t.Ref, answer)
 	if err != nil || answer.Approved {
 		return answer.Approved, err
 	}

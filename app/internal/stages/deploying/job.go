@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
@@ -43,7 +44,7 @@ type finished struct {
 }
 
 // execute runs steps that belong to one component or one group, and returns them in order.
-func (j *job) execute(ctx context.Context, steps ...planning.StepRef) ([]finished, error) {
+func (j *job) execute(ctx context.Context, steps ...stepref.Ref) ([]finished, error) {
 	config := run.Config{Waves: [][]string{nil}, DependsOn: map[string][]string{}, Positions: map[string]project.Position{}}
 	tasks := map[string]*executor.Task{}
 	for _, step := range steps {
@@ -54,7 +55,7 @@ func (j *job) execute(ctx context.Context, steps ...planning.StepRef) ([]finishe
 		} else if j.planned != nil {
 			unit.Group = j.planned.Members[unit.Member].Group
 		}
-		tasks[unit.Member], config.Positions[unit.Member] = &executor.Task{StepRef: step, Set: j.planned}, step.Position()
+		tasks[unit.Member], config.Positions[unit.Member] = &executor.Task{Ref: step, Set: j.planned}, step.Position()
 		config.Units, config.Waves[0] = append(config.Units, unit), lists.Union(config.Waves[0], []string{unit.Component})
 		config.DependsOn[unit.Component] = step.Component.Dependencies()
 	}
@@ -85,7 +86,7 @@ func (j *job) execute(ctx context.Context, steps ...planning.StepRef) ([]finishe
 	j.halted = state.Halted != ""
 	var all []finished
 	for _, name := range state.Order {
-		j.log.end(tasks[name].StepRef, state.Members[name])
+		j.log.end(tasks[name].Ref, state.Members[name])
 		all = append(all, finished{tasks[name], state.Members[name]})
 	}
 	return all, err
@@ -93,7 +94,7 @@ func (j *job) execute(ctx context.Context, steps ...planning.StepRef) ([]finishe
 
 // gatesOpen checks the gates in front of a step. In front of a rollback are only those that
 // the component passed.
-func (j *job) gatesOpen(ctx context.Context, step planning.StepRef) (bool, error) {
+func (j *job) gatesOpen(ctx context.Context, step stepref.Ref) (bool, error) {
 	for _, g := range executor.GatesBefore(step) {
 		if step.IsRollback() && !j.answers[g.Index].Approved {
 			continue
@@ -168,11 +169,11 @@ func (j *job) rollBack(ctx context.Context, steps []finished) (records []executo
 		}
 		records = append(records, executor.StepRecord{Component: c.Name, Phase: s.state.Phase, Kind: s.state.Step, Status: executor.RollbackOptedOut, Note: why})
 	}
-	var undo []planning.StepRef
+	var undo []stepref.Ref
 	for i := len(steps); i < len(c.WithRollback().Steps()); i++ {
-		undo = append(undo, planning.StepRef{Component: c, Index: i})
+		undo = append(undo, stepref.Ref{Component: c, Index: i})
 	}
-	slices.SortStableFunc(undo, func(a, b planning.StepRef) int { return b.Position()[0].First - a.Position()[0].First })
+	slices.SortStableFunc(undo, func(a, b stepref.Ref) int { return b.Position()[0].First - a.Position()[0].First })
 	for _, step := range undo {
 		if !wanted {
 			records = append(records, executor.StepRecord{Component: c.Name, Phase: step.Unit().Phase, Kind: step.Step().Kind, Status: executor.StepSkipped})

@@ -14,6 +14,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/declare"
@@ -92,8 +93,8 @@ type opStep struct {
 
 	task  *executor.Task
 	state *run.MemberState
-	root  planning.StepRef // the step of a component that applies its root
-	job   *job             // of a terraformApply
+	root  stepref.Ref // the step of a component that applies its root
+	job   *job        // of a terraformApply
 
 	// These are set by a step that plans a member.
 	part     changeset.Part
@@ -132,7 +133,7 @@ func RunOp(ctx context.Context, d *Deployment, host OpHost) (OpResult, error) {
 func (r *opRun) prepare(ctx context.Context) error {
 	claims := r.session.Input().Project.Claims()
 	for i, declared := range r.op.Steps {
-		s := &opStep{OpStep: declared, task: &executor.Task{StepRef: planning.StepRef{Component: r.op.Component, Index: i}}}
+		s := &opStep{OpStep: declared, task: &executor.Task{Ref: stepref.Ref{Component: r.op.Component, Index: i}}}
 		r.steps = append(r.steps, s)
 		switch s.Kind {
 		case project.OpGate:
@@ -145,10 +146,10 @@ func (r *opRun) prepare(ctx context.Context) error {
 			if c.Disabled {
 				return failure.Refusef("%s:%d: root %s belongs to the disabled component %s; enable it in %s", s.File, s.Line, s.Member, c.Name, c.File)
 			}
-			s.root = planning.StepRef{Component: c, Index: slices.IndexFunc(c.Steps(), func(step project.Step) bool { return step.RootOf() == s.Member })}
-			r.warnOnce(r.session.Warnings([]string{c.Name}))
+			s.root = stepref.Ref{Component: c, Index: slices.IndexFunc(c.Steps(), func(step project.Step) bool { return step.RootOf() == s.Member })}
+			r.warnOnce(r.session.Scope.Warnings([]string{c.Name}))
 		case project.OpTerraformApply:
-			s.task.StepRef = r.steps[s.Reads[0]].root
+			s.task.Ref = r.steps[s.Reads[0]].root
 			if c := s.task.Component; slices.ContainsFunc(c.Steps(), project.Step.IsCommand) {
 				r.warnOnce([]string{"an Op applies only the root " + s.Member + "; to run the commands and verify phases of " + c.Name + " too, use chant run --components"})
 			}
@@ -211,11 +212,11 @@ func (r *opRun) mayStart(ctx context.Context, tasks []*executor.Task) (rootstate
 	return r.jobOf(tasks[0]).mayStart(ctx, tasks, r.gatesOpen)
 }
 
-func (r *opRun) jobOf(t *executor.Task) *job { return r.steps[r.indexOf(t.StepRef)].job }
+func (r *opRun) jobOf(t *executor.Task) *job { return r.steps[r.indexOf(t.Ref)].job }
 
 // indexOf finds the step whose task has ref.
-func (r *opRun) indexOf(ref planning.StepRef) int {
-	return slices.IndexFunc(r.steps, func(s *opStep) bool { return s.task.StepRef == ref })
+func (r *opRun) indexOf(ref stepref.Ref) int {
+	return slices.IndexFunc(r.steps, func(s *opStep) bool { return s.task.Ref == ref })
 }
 
 func (r *opRun) sumUp() {
@@ -228,7 +229,7 @@ func (r *opRun) sumUp() {
 			}
 		}
 		if s.job != nil {
-			r.log.end(s.task.StepRef, s.state)
+			r.log.end(s.task.Ref, s.state)
 		}
 		all.Add(s.state, s.task.Took, s.answer.Reason)
 		switch {
@@ -256,9 +257,9 @@ func (r *opRun) checkReaders(ctx context.Context) error {
 		if s.job == nil || !slices.ContainsFunc(r.steps, appliedSince) {
 			continue
 		}
-		stale, _, err := r.outputs.Compare(ctx, s.task.StepRef, s.task.Set.Members[s.Member])
+		stale, _, err := r.outputs.Compare(ctx, s.task.Ref, s.task.Set.Members[s.Member])
 		if err == nil && len(stale) == 0 {
-			stale, err = r.session.StaleStates(ctx, s.task.StepRef, s.task.Set)
+			stale, err = r.session.StaleStates(ctx, s.task.Ref, s.task.Set)
 		}
 		if err != nil {
 			return err

@@ -8,7 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
-	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/fanout"
@@ -23,7 +23,7 @@ const usedBy = "the run that used it"
 
 // gatesOpen checks a gate when the run reaches it. Before a root applies, it checks the earlier
 // gates again, and those of the root's component, which an Op must not bypass.
-func (r *opRun) gatesOpen(ctx context.Context, ref planning.StepRef) (bool, error) {
+func (r *opRun) gatesOpen(ctx context.Context, ref stepref.Ref) (bool, error) {
 	index := r.indexOf(ref)
 	s := r.steps[index]
 	if s.Gate != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/engine/compose"
@@ -54,7 +55,7 @@ type rollout struct {
 // RollOut runs the pending components wave by wave. A failure blocks only its dependents.
 func (d *Deployment) RollOut(ctx context.Context, in RolloutInput) (executor.Rollout, error) {
 	r := &rollout{Deployment: d, in: in, refused: map[string]compose.Refusal{}, composed: in.Run.Plan.Waves}
-	d.warnOnce(d.session.Warnings(in.Run.Plan.Order()))
+	d.warnOnce(d.session.Scope.Warnings(in.Run.Plan.Order()))
 	if in.Wave > 0 {
 		if err := in.Run.LeftBefore(in.Wave); err != nil {
 			return executor.Rollout{}, err
@@ -68,7 +69,7 @@ func (d *Deployment) RollOut(ctx context.Context, in RolloutInput) (executor.Rol
 		r.emit(run.Event{Type: "run-start", Waves: r.composed})
 	} else {
 		err = d.Deploy(ctx, func() error {
-			d.prepareGates(ctx, d.session.UpstreamOf(in.Run.Plan.Order()))
+			d.prepareGates(ctx, d.session.Scope.UpstreamOf(in.Run.Plan.Order()))
 			if err := r.waves(ctx); err != nil {
 				return err
 			}
@@ -153,13 +154,13 @@ func (r *rollout) run(ctx context.Context, w rolloutWave, planned *planning.Plan
 }
 
 // start returns a job for one component, or for those of a group.
-func (r *rollout) start(planned *planning.PlanSet, components ...string) (*job, []planning.StepRef) {
+func (r *rollout) start(planned *planning.PlanSet, components ...string) (*job, []stepref.Ref) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	var steps []planning.StepRef
+	var steps []stepref.Ref
 	for _, name := range components {
 		r.emit(run.Event{Type: "component-start", Wave: r.waveOf(name), Component: name})
-		steps = append(steps, planning.StepsOf(r.session.Components()[name])...)
+		steps = append(steps, stepref.All(r.session.Components()[name])...)
 	}
 	r.running = lists.Union(r.running, components)
 	return &job{Deployment: r.Deployment, source: r.in.Sources[components[0]], planned: planned, passed: r.passed, opened: r.opened, save: r.save, answers: map[int]gating.GateAnswer{}}, steps
@@ -233,7 +234,7 @@ func (r *rollout) fail(ctx context.Context, name, phase, kind string, cause erro
 // a resumed run applies them again.
 func (r *rollout) failStaleReaders(ctx context.Context) (err error) {
 	for _, t := range r.succeeded {
-		stale, cause := r.session.StaleStates(ctx, t.StepRef, t.Set)
+		stale, cause := r.session.StaleStates(ctx, t.Ref, t.Set)
 		if len(stale) > 0 {
 			cause = executor.InputChanged(t.Member(), stale[0])
 		}

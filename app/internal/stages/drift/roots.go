@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -135,7 +136,7 @@ func (s *survey) plan(ctx context.Context, st *stage.Stage, commit string) (*pla
 		if c.Disabled {
 			continue
 		}
-		for _, ref := range planning.MembersOf(c) {
+		for _, ref := range stepref.Members(c) {
 			name := ref.Member()
 			members++
 			// A command cannot drift. It is due only if a correction of its commit has left it to do.

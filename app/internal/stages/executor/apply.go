@@ -45,7 +45,7 @@ func (ex *Executor) load(ctx context.Context, unit []string) (savedPlan, error) 
 	if t.Step().IsCommand() {
 		return ex.loadCommand(unit), nil
 	}
-	driver, plan, done, err := ex.sessionFor(unit...).SavedPlan(ctx, t.StepRef, t.Set)
+	driver, plan, done, err := ex.sessionFor(unit...).SavedPlan(ctx, t.Ref, t.Set)
 	plan.Target.Secrets = t.secrets
 	plan.Target.Accept = func(again engine.Planned) error { return ex.accept(t, again) }
 	return savedPlan{
@@ -96,10 +96,10 @@ func (ex *Executor) hasChanges(ctx context.Context, unit []string) (changes bool
 		return false, t.Read(ctx)
 	}
 	if t.Set == nil {
-		if t.Set, err = ex.Plan(ctx, t.StepRef); err != nil {
+		if t.Set, err = ex.Plan(ctx, t.Ref); err != nil {
 			return false, err
 		}
-		if _, t.secrets, err = ex.Outputs.Compare(ctx, t.StepRef, t.Set.Members[t.Member()]); err != nil {
+		if _, t.secrets, err = ex.Outputs.Compare(ctx, t.Ref, t.Set.Members[t.Member()]); err != nil {
 			return false, err
 		}
 	}

@@ -17,7 +17,7 @@ func (ex *Executor) loadCommand(unit []string) savedPlan {
 		name: t.Member(), title: t.Member(), prefix: t.Member(), done: func() {},
 		apply: func(ctx context.Context, ready func() error, sink engine.Sink) (map[string]stepEnd, error) {
 			var end run.Outcome
-			if err := ex.sessionFor(t.Member()).RunCommand(ctx, ex.Outputs, t.StepRef, t.Step(), ready, sink); err != nil {
+			if err := ex.sessionFor(t.Member()).RunCommand(ctx, ex.Outputs, t.Ref, t.Step(), ready, sink); err != nil {
 				end.Error = ex.Session.Words(ctx, err)
 			}
 			return sameEnd(unit, end), nil
@@ -33,7 +33,7 @@ func (ex *Executor) loadCommand(unit []string) savedPlan {
 // so its approval is checked again for each.
 func (ex *Executor) onFailure(ctx context.Context, member string, end run.Outcome) (problems string) {
 	t := ex.Tasks[member]
-	commands := ex.Session.OnFailure(t.StepRef)
+	commands := ex.Session.OnFailure(t.Ref)
 	if len(commands) == 0 || end.Error == "" || end.Unknown || end.Moved || t.Set.Nothing()[t.Member()] {
 		return ""
 	}
@@ -44,7 +44,7 @@ func (ex *Executor) onFailure(ctx context.Context, member string, end run.Outcom
 	defer func() { _ = log.End() }() // a command that it stopped has said so
 	for _, step := range commands {
 		refused := Interrupted(ctx)
-		err := ex.sessionFor(t.Member()).RunCommand(stepCtx, ex.Outputs, t.StepRef, step, func() error {
+		err := ex.sessionFor(t.Member()).RunCommand(stepCtx, ex.Outputs, t.Ref, step, func() error {
 			refused = cmp.Or(refused, ex.ready(ctx, []string{member}))
 			return refused
 		}, ex.sink(log, name))

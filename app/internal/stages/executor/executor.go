@@ -16,6 +16,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/stages/recovery"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/digest"
@@ -26,7 +27,7 @@ import (
 
 // Task is one step to run.
 type Task struct {
-	planning.StepRef
+	stepref.Ref
 	// Set has the step's saved plan. If it is nil, Executor.Plan makes one when the step starts.
 	Set *planning.PlanSet
 	// Read is the work of a step that changes nothing, and so has no plan to apply.
@@ -44,11 +45,11 @@ type Executor struct {
 	State   *run.State
 	Tasks   map[string]*Task // by member of State
 	// Plan makes the plan of a task that has none.
-	Plan func(ctx context.Context, step planning.StepRef) (*planning.PlanSet, error)
+	Plan func(ctx context.Context, step stepref.Ref) (*planning.PlanSet, error)
 	// Save stores State. It is called before a step starts and after it ends.
 	Save func(ctx context.Context) error
 	// GatesOpen checks the gates in front of a step before it is planned. A closed gate holds the step.
-	GatesOpen func(ctx context.Context, step planning.StepRef) (bool, error)
+	GatesOpen func(ctx context.Context, step stepref.Ref) (bool, error)
 	// Admit sees a plan with changes that the guard has allowed. An error fails the step. It may be nil.
 	Admit func(ctx context.Context, t *Task) error
 	// Approvers returns the people under whose approval some members apply. It may be nil.
@@ -70,7 +71,7 @@ type Executor struct {
 func TasksOf(s *planning.Session, set *planning.PlanSet) map[string]*Task {
 	tasks := map[string]*Task{}
 	for name, m := range set.Members {
-		tasks[name] = &Task{StepRef: planning.StepRef{Component: s.Components()[m.Component], Index: m.Step}, Set: set}
+		tasks[name] = &Task{Ref: stepref.Ref{Component: s.Components()[m.Component], Index: m.Step}, Set: set}
 	}
 	return tasks
 }
@@ -164,7 +165,7 @@ func (ex *Executor) hold(ctx context.Context, unit []string) (held bool, err err
 func (ex *Executor) gatesOpen(ctx context.Context, name string) (bool, error) {
 	ex.mu.Lock()
 	defer ex.mu.Unlock()
-	return ex.GatesOpen(ctx, ex.Tasks[name].StepRef)
+	return ex.GatesOpen(ctx, ex.Tasks[name].Ref)
 }
 
 // holdAtGate starts a step that is itself the gate, so that events show where the run waits.
@@ -180,10 +181,10 @@ func (ex *Executor) changedInputs(ctx context.Context, t *Task) (moved []run.Inp
 	if t.Set == nil || t.IsGate() {
 		return nil, nil
 	}
-	if moved, t.secrets, err = ex.Outputs.Compare(ctx, t.StepRef, t.Set.Members[t.Member()]); err != nil || len(moved) > 0 {
+	if moved, t.secrets, err = ex.Outputs.Compare(ctx, t.Ref, t.Set.Members[t.Member()]); err != nil || len(moved) > 0 {
 		return moved, err
 	}
-	return ex.Session.StaleStates(ctx, t.StepRef, t.Set)
+	return ex.Session.StaleStates(ctx, t.Ref, t.Set)
 }
 
 // InputChanged is the failure of a step whose plan read an old value, in a run without rounds.
@@ -192,8 +193,8 @@ func InputChanged(member string, read run.InputRead) error {
 }
 
 // GatesBefore returns the gates of a step's component up to and including the step.
-func GatesBefore(step planning.StepRef) []planning.StepRef {
-	return slices.DeleteFunc(planning.StepsOf(step.Component), func(g planning.StepRef) bool { return !g.IsGate() || g.Index > step.Index })
+func GatesBefore(step stepref.Ref) []stepref.Ref {
+	return slices.DeleteFunc(stepref.All(step.Component), func(g stepref.Ref) bool { return !g.IsGate() || g.Index > step.Index })
 }
 
 // finish stores how each step of a unit ended.
@@ -202,7 +203,7 @@ func (ex *Executor) finish(ctx context.Context, unit []string, ends map[string]s
 		for _, name := range unit {
 			t, end := ex.Tasks[name], ends[name]
 			if !end.NoChanges || end.outputs != nil {
-				ex.Outputs.Applied(t.StepRef, end.outputs)
+				ex.Outputs.Applied(t.Ref, end.outputs)
 			}
 			if len(end.created) > 0 && t.Set.Members[name].Planned.Stored != nil {
 				t.Set.Members[name].Planned.Stored.Created = end.created

@@ -12,7 +12,7 @@ var errUncovered = errors.New("its plan with the apply credentials is not covere
 
 // accept decides whether a plan that the driver made with the apply credentials may apply.
 func (ex *Executor) accept(t *Task, again engine.Planned) error {
-	uncovered, err := ex.Session.CompareReplanned(t.StepRef, t.Set, again)
+	uncovered, err := ex.Session.CompareReplanned(t.Ref, t.Set, again)
 	switch {
 	case uncovered == nil:
 		return err

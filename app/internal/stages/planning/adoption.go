@@ -3,11 +3,12 @@ package planning
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync/atomic"
 
+	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/statecheck"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -22,19 +23,19 @@ func (p *planner) adopted(ctx context.Context, members []*member) ([]report.Root
 	if err != nil || !slices.Contains(files, config.File) {
 		return nil, err
 	}
-	before, err := in.scanAt(ctx, in.Onto)
+	before, err := in.scope.Scanner.At(ctx, in.Onto)
 	if err != nil {
 		return nil, err
 	}
 	var names []string
 	for _, m := range members {
-		scan := in.scope.roots[m.name]
-		if scan == nil || before != nil && before.has(m.name, in.scope.stateOf(m.name)) {
+		scan := in.scope.Roots[m.name]
+		if scan == nil || before != nil && before.HasRoot(m.name, in.scope.StateOf(m.name)) {
 			continue
 		}
-		code := anchorOf(in.Project, in.Project.Roots[m.name])
+		code := scanning.AnchorOf(in.Project, in.Project.Roots[m.name])
 		if scan.Unit != nil {
-			code = in.scope.homeOf(m.name)
+			code = in.scope.HomeOf(m.name)
 		}
 		if found, err := in.Site.Clone.ObjectIDs(ctx, in.Onto, code); err != nil {
 			return nil, err
@@ -74,44 +75,22 @@ func (p *planner) readStates(ctx context.Context, roots []string) ([]report.Root
 }
 
 func (p *planner) readState(ctx context.Context, name string, listWorkspaces bool) report.RootState {
-	root, location := p.in.Project.Roots[name], p.in.scope.roots[name].State
+	root, location := p.in.Project.Roots[name], p.Scope.Roots[name].State
 	row := report.RootState{Root: name, State: p.StateOf(name), Guess: root.StateGuesses()}
 	if location.Backend() == "remote" {
 		row.Problem = "not read, because init can create a workspace in this backend; run terraform state list in the root's directory instead"
 		return row
 	}
-	found, err := p.read(ctx, name, listWorkspaces)
+	found, err := p.readStored(ctx, name, listWorkspaces)
 	if found.Stored != nil && err == nil {
 		row.Resources = &found.Stored.Resources
-		row.Undeclared, err = p.in.scope.undeclaredWorkspaces(name, found.Stored.Workspaces)
-		if found.Stored.Empty && err == nil && !p.in.scope.roots[name].Empty {
-			row.Problem, err = p.unconfirmed(ctx, root)
+		row.Undeclared, err = p.Scope.UndeclaredWorkspaces(name, found.Stored.Workspaces)
+		if found.Stored.Empty && err == nil && !p.Scope.Roots[name].Empty {
+			row.Problem, err = statecheck.UnconfirmedGuess(ctx, p.Scope, root)
 		}
 	}
 	if err != nil {
 		row.Problem = strings.TrimSpace(p.Words(ctx, err))
 	}
 	return row
-}
-
-// undeclaredWorkspaces returns those workspaces of a root's backend that no root of any environment has.
-func (s *scanned) undeclaredWorkspaces(name string, workspaces []string) (undeclared []string, err error) {
-	for _, workspace := range workspaces {
-		if workspace == "default" { // every backend lists it
-			continue
-		}
-		req := *s.requests[name]
-		req.Root.Workspace = workspace
-		there, err := s.tree.Scan(req)
-		if err != nil {
-			return nil, err
-		}
-		has := func(other string) bool {
-			return s.project.Roots[other].Workspace == workspace && s.roots[other].State.MayBe(there.State)
-		}
-		if !slices.ContainsFunc(slices.Collect(maps.Keys(s.roots)), has) {
-			undeclared = append(undeclared, workspace)
-		}
-	}
-	return undeclared, nil
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/statelock"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -17,12 +18,12 @@ import (
 
 // Estate returns the members that a session would plan, and how they are related.
 func Estate(ctx context.Context, s *Session) (rootstate.Estate, error) {
-	selection, _, err := s.in.selectComponents(ctx)
-	at := rootstate.Estate{Roots: s.Identities(), Upstream: map[string][]string{}, Orders: map[string]int{}}
+	selection, _, err := s.in.selector().Select(ctx)
+	at := rootstate.Estate{Roots: s.Scope.Identities(), Upstream: map[string][]string{}, Orders: map[string]int{}}
 	orders := graph.Orders(s.in.Project.Components)
 	for _, name := range selection.Order() {
-		for _, ref := range MembersOf(s.components[name]) {
-			at.Selected, at.Upstream[ref.Member()] = append(at.Selected, ref.Member()), s.upstreamOf(name, ref.Index)
+		for _, ref := range stepref.Members(s.components[name]) {
+			at.Selected, at.Upstream[ref.Member()] = append(at.Selected, ref.Member()), s.Scope.UpstreamOfStep(name, ref.Index)
 			at.Orders[ref.Member()] = orders[name]
 		}
 	}
@@ -38,7 +39,7 @@ func LeaveOut(in *PlanInput, busy map[string]record.Stop) {
 		open[name] = failure.Refusef("%s %s", name, stop)
 	}
 	for _, c := range in.Project.Components {
-		if slices.ContainsFunc(MembersOf(c), func(ref StepRef) bool { return busy[ref.Member()].Busy() }) {
+		if slices.ContainsFunc(stepref.Members(c), func(ref stepref.Ref) bool { return busy[ref.Member()].Busy() }) {
 			in.Applied = lists.Union(in.Applied, []string{c.Name})
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -22,7 +23,7 @@ import (
 
 // addChangedInputs finds the changed inputs of each member that a CODEOWNERS file applies to.
 func (s *Session) addChangedInputs(ctx context.Context, members []*member) error {
-	r := &s.in.scope.rules
+	r := s.in.rules
 	r.scanning.Lock()
 	defer r.scanning.Unlock()
 	edits := map[string][]string{}
@@ -31,8 +32,8 @@ func (s *Session) addChangedInputs(ctx context.Context, members []*member) error
 		return all, err
 	})
 	for _, m := range members {
-		owner, step := s.owner(m.StepRef)
-		_, inputs := owner.in.scope.inputsOf(step)
+		owner, step := s.owner(m.Ref)
+		_, inputs := owner.Scope.InputsOf(step)
 		if inputs == nil || s.in.instance != nil || !project.OwnsFiles(r.all, m.name) {
 			continue
 		}
@@ -76,7 +77,7 @@ func (s *Session) addChangedInputs(ctx context.Context, members []*member) error
 // changedSettings returns those of the edited files that have owners, and changed a member's settings.
 func (s *Session) changedSettings(ctx context.Context, member, from, to string, edited []string) ([]string, error) {
 	owned := slices.DeleteFunc(slices.Clone(edited), func(file string) bool {
-		return !s.in.scope.declares(file) || len(project.FileOwners(s.in.scope.rules.all, member, []string{file})) == 0
+		return !s.Scope.IsDeclaration(file) || len(project.FileOwners(s.in.rules.all, member, []string{file})) == 0
 	})
 	if len(owned) == 0 {
 		return nil, nil
@@ -152,7 +153,7 @@ func (in PlanInput) changedSince(ctx context.Context, base, member string, input
 		_, err := os.Lstat(filepath.Join(in.Checkout.Dir, file))
 		return err == nil
 	})
-	if len(changed)+len(deleted) == 0 && !slices.ContainsFunc(edited, in.scope.declares) {
+	if len(changed)+len(deleted) == 0 && !slices.ContainsFunc(edited, in.scope.IsDeclaration) {
 		return nil, nil
 	}
 	before, name, err := in.memberAt(ctx, base, member)
@@ -160,21 +161,21 @@ func (in PlanInput) changedSince(ctx context.Context, base, member string, input
 		return changed, err
 	}
 	if in.hasFileOwners(member, deleted...) {
-		changed = append(changed, history.CodeAmong(ctx, in.Site.Clone, before.inputsNamed(name), deleted, base, in.Checkout.Commit)...)
+		changed = append(changed, history.CodeAmong(ctx, in.Site.Clone, before.InputsNamed(name), deleted, base, in.Checkout.Commit)...)
 	}
 	return append(changed, lists.Without(in.droppedInputs(before, name, member, inputs), deleted)...), nil
 }
 
 // droppedInputs returns the owned files that a member used under an earlier name, and no longer does. That has the
 // effect of deleting them. A file in a root's directory stays an input, so the root's settings and modules count too.
-func (in PlanInput) droppedInputs(before *scanned, name, member string, inputs *tfscan.Inputs) []string {
-	files := before.inputsNamed(name).Files()
+func (in PlanInput) droppedInputs(before *scanning.Scan, name, member string, inputs *tfscan.Inputs) []string {
+	files := before.InputsNamed(name).Files()
 	dropped := lists.Without(files, inputs.Among(files))
-	if then, now := before.roots[name], in.scope.roots[member]; then != nil && now != nil {
-		old, root := before.root(name), in.scope.root(member)
+	if then, now := before.Roots[name], in.scope.Roots[member]; then != nil && now != nil {
+		old, root := before.Root(name), in.scope.Root(member)
 		dropped = slices.Concat(dropped,
-			gates.Displaced(before.pathsIn(old, old.VarFiles), in.scope.pathsIn(root, root.VarFiles)),
-			gates.Displaced(before.pathsIn(old, old.BackendFiles), in.scope.pathsIn(root, root.BackendFiles)))
+			gates.Displaced(before.PathsIn(old, old.VarFiles), in.scope.PathsIn(root, root.VarFiles)),
+			gates.Displaced(before.PathsIn(old, old.BackendFiles), in.scope.PathsIn(root, root.BackendFiles)))
 		unused := lists.Without(then.Uses, now.Uses)
 		for _, file := range files {
 			if slices.Contains(unused, path.Dir(file)) {
@@ -185,54 +186,24 @@ func (in PlanInput) droppedInputs(before *scanned, name, member string, inputs *
 	return slices.DeleteFunc(dropped, func(file string) bool { return !in.hasFileOwners(member, file) })
 }
 
-// pathsIn returns the paths in the workspace of files that a root names.
-func (s *scanned) pathsIn(root project.Root, names []string) (paths []string) {
-	for _, name := range names {
-		paths = append(paths, path.Join(s.project.Dir, root.Dir, name))
-	}
-	return paths
-}
-
 func (in PlanInput) hasFileOwners(member string, files ...string) bool {
-	return len(project.FileOwners(in.scope.rules.all, member, files)) > 0
+	return len(project.FileOwners(in.rules.all, member, files)) > 0
 }
 
 // memberAt returns the project at a commit, and the name that a member had there. The project is nil if
 // it lacks the member's inputs.
-func (in PlanInput) memberAt(ctx context.Context, commit, member string) (*scanned, string, error) {
-	before, err := in.scanAt(ctx, commit)
+func (in PlanInput) memberAt(ctx context.Context, commit, member string) (*scanning.Scan, string, error) {
+	before, err := in.scope.Scanner.At(ctx, commit)
 	if err != nil || before == nil {
 		return nil, "", err
 	}
-	if in.scope.roots[member] != nil {
-		member = cmp.Or(before.rootWith(member, in.scope.stateOf(member)), member)
+	if in.scope.Roots[member] != nil {
+		member = cmp.Or(before.RootWith(member, in.scope.StateOf(member)), member)
 	}
-	if before.inputsNamed(member) == nil {
+	if before.InputsNamed(member) == nil {
 		return nil, "", nil
 	}
 	return before, member, nil
-}
-
-// inputsNamed returns those of a member, or nil.
-func (s *scanned) inputsNamed(member string) *tfscan.Inputs {
-	ref, found := s.member(member)
-	if !found {
-		return nil
-	}
-	_, inputs := s.inputsOf(ref)
-	return inputs
-}
-
-func (s *scanned) inputsByMember() map[string]*tfscan.Inputs {
-	all := map[string]*tfscan.Inputs{}
-	for _, c := range s.project.Components {
-		for _, ref := range MembersOf(c) {
-			if _, inputs := s.inputsOf(ref); inputs != nil {
-				all[ref.Member()] = inputs
-			}
-		}
-	}
-	return all
 }
 
 // ReadInputs completes a book with the inputs of its members, if a later set may take their owners away.
@@ -240,17 +211,17 @@ func ReadInputs(ctx context.Context, st *stage.Stage, site *repository.Site, env
 	if !book.NeedsInputs(later) {
 		return nil
 	}
-	in := PlanInput{Site: site, Env: env, kinds: st.Kinds, Project: project.Project{Member: member}, RunDir: filepath.Join(st.Dir, "inputs-"+st.NewID())}
-	defer os.RemoveAll(in.RunDir)
+	scanner := &scanning.Scanner{Site: site, Env: env, Kinds: st.Kinds, Member: member, RunDir: filepath.Join(st.Dir, "inputs-"+st.NewID())}
+	defer os.RemoveAll(scanner.RunDir)
 	for i := range book {
 		book[i].Inputs = map[string][]string{}
 		commit := book[i].Commit
 		if _, err := site.Clone.Resolve(ctx, commit); err != nil { // a force push removed it
 			commit = book[0].Commit
 		}
-		if err := in.withCommit(ctx, commit, func(s *scanned) error {
+		if err := scanner.WithCommit(ctx, commit, func(s *scanning.Scan) error {
 			if s != nil {
-				for name, inputs := range s.inputsByMember() {
+				for name, inputs := range s.InputsByMember() {
 					book[i].Inputs[name] = inputs.Files()
 				}
 			}

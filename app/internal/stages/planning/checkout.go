@@ -5,25 +5,15 @@ import (
 	"context"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/stages/planning/statecheck"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 )
 
-// readRemote reads the repository's address if some root asks for it or for its name.
-func (s *scope) readRemote(ctx context.Context, in PlanInput) (err error) {
-	for _, root := range s.roots {
-		if root.UsesGit || root.UsesName {
-			s.remote, err = in.Site.Clone.Address(ctx)
-			break
-		}
-	}
-	return err
-}
-
 // describeCheckout gives a root what it asks about its clone. Other roots keep their paths, which
 // their states may contain.
 func (in PlanInput) describeCheckout(target *engine.Target) {
-	root, remote := in.scope.roots[target.Member], in.scope.remote
+	root, remote := in.scope.Roots[target.Member], in.scope.Remote
 	if root == nil {
 		return
 	}
@@ -53,7 +43,7 @@ func (p *planner) checkUnnamedState(ctx context.Context, target engine.Target, p
 	session.in.unnamed = true
 	if old := (&planner{Session: &session, outputs: p.outputs}).inspect(ctx, target.Member).Stored; old != nil && old.Resources > 0 {
 		return failure.Refusef("the state of root %s depends on the name of the checkout, which is now %q; an earlier release stored %s under the sandbox's name. Migrate that state, or write its location out in the configuration",
-			target.Member, target.CheckoutName, resources(old.Resources))
+			target.Member, target.CheckoutName, statecheck.Resources(old.Resources))
 	}
 	return nil
 }

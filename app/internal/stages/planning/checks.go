@@ -6,9 +6,11 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/statecheck"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -23,7 +25,7 @@ func uniqueNames(members []*member) error {
 		}
 		for _, one := range []*member{m, other} {
 			if !one.IsGate() && one.Step().RootOf() == "" {
-				return nameTaken(one.StepRef)
+				return scanning.NameTaken(one.Ref)
 			}
 		}
 		return failure.Refusef("%s:%d: two steps plan member %q; give each step a root of its own", m.Step().File, m.Step().Line, m.name)
@@ -32,13 +34,13 @@ func uniqueNames(members []*member) error {
 }
 
 // checkStep refuses a step that cannot be planned with any input values.
-func (s *Session) checkStep(ref StepRef) error {
+func (s *Session) checkStep(ref stepref.Ref) error {
 	_, err := s.in.kindOf(ref.Step())
 	err = cmp.Or(err, s.checkCommands(ref))
-	if inputs := s.in.scope.steps[ref.id()]; err == nil && inputs != nil {
-		return inputs.err
+	if inputs := s.Scope.Steps[ref.ID()]; err == nil && inputs != nil {
+		return inputs.Err
 	}
-	return cmp.Or(err, s.in.scope.unitErrs[ref.Step().RootOf()], s.checkExclude(ref.Step().RootOf()))
+	return cmp.Or(err, s.Scope.UnitErrs[ref.Step().RootOf()], s.checkExclude(ref.Step().RootOf()))
 }
 
 // CheckRunnable refuses components that cannot run completely, before any of them starts.
@@ -50,8 +52,8 @@ func (s *Session) CheckRunnable(names []string) error {
 			return failure.Refusef("component %q is not declared at %s; declared: %s", name, project.Short(s.in.Checkout.Commit), strings.Join(slices.Sorted(maps.Keys(s.components)), ", "))
 		case c.Excluded != "":
 			return &failure.Refusal{Message: c.Excluded}
-		case s.in.scope.conflicts[name] != nil:
-			return s.in.scope.conflicts[name]
+		case s.Scope.Conflicts[name] != nil:
+			return s.Scope.Conflicts[name]
 		}
 		for _, step := range c.OnFailure(c.Steps()...) {
 			if !step.IsCommand() {
@@ -59,7 +61,7 @@ func (s *Session) CheckRunnable(names []string) error {
 			}
 		}
 		for i, step := range c.WithRollback().Steps() {
-			switch ref := (StepRef{c, i}); {
+			switch ref := (stepref.Ref{Component: c, Index: i}); {
 			case step.Gate == nil && s.checkStep(ref) != nil:
 				return s.checkStep(ref)
 			case step.Gate != nil && ref.IsRollback():
@@ -73,7 +75,7 @@ func (s *Session) CheckRunnable(names []string) error {
 // refuseUndeclared refuses a read of an undeclared output. A value left in the state would vanish
 // at the next apply.
 func (p *planner) refuseUndeclared(m *member) error {
-	for _, read := range m.outputReads() {
+	for _, read := range m.OutputReads() {
 		from := p.components[read.Component]
 		if from == nil || read.State != "" {
 			continue
@@ -110,7 +112,7 @@ func (p *planner) locateState(ctx context.Context, m *member) error {
 	if m.Step().RootOf() == "" || p.outputs.cannotEvaluate(ctx, m.name) {
 		return nil
 	}
-	_, target, done, err := p.bind(ctx, m.StepRef, nil)
+	_, target, done, err := p.bind(ctx, m.Ref, nil)
 	defer done()
 	if err != nil {
 		return err
@@ -126,48 +128,21 @@ func (p *planner) locateState(ctx context.Context, m *member) error {
 // refuseSharedStates fails members that share a state, since each would destroy the other's
 // resources.
 func (p *planner) refuseSharedStates(ctx context.Context, members []*member) {
-	var taken stateOwners
+	var taken statecheck.Owners
 	named := map[string]*member{}
 	for _, m := range members {
 		if m.planned.RemovedAt != "" { // see checkRemoval
 			continue
 		}
 		m.claimed = cmp.Or(m.planned.Planned.State, m.claimed)
-		other := taken.claim(m.name, m.planned.Planned.State)
+		other := taken.Claim(m.name, m.planned.Planned.State)
 		if other == "" {
 			named[m.name] = m
 			continue
 		}
 		for _, both := range []*member{named[other], m} {
 			both.planned.Planned = engine.Planned{}
-			p.fail(ctx, both, sharedState(other, m.name))
+			p.fail(ctx, both, statecheck.SharedState(other, m.name))
 		}
 	}
-}
-
-// stateOwners maps state locations to members. The zero value is empty.
-type stateOwners struct {
-	mu sync.Mutex
-	by map[string]string
-}
-
-// claim records a member's state location, if known, and returns another member that has it, or "".
-func (s *stateOwners) claim(member, place string) (other string) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	switch by := s.by[place]; {
-	case place == "", by == member:
-		return ""
-	case by != "":
-		return by
-	}
-	if s.by == nil {
-		s.by = map[string]string{}
-	}
-	s.by[place] = member
-	return ""
-}
-
-func sharedState(one, other string) error {
-	return failure.Refusef("%s and %s share one state, so each would destroy the other's resources; give each root its own state", one, other)
 }

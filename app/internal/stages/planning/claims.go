@@ -11,6 +11,8 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -41,7 +43,7 @@ type claimReader struct {
 
 func (r claimReader) read(ctx context.Context) (map[string]string, error) {
 	type answer struct {
-		at    placedStep
+		at    scanning.PlacedStep
 		other leftovers.Other
 		err   error
 	}
@@ -61,17 +63,17 @@ func (r claimReader) read(ctx context.Context) (map[string]string, error) {
 	return leftovers.Claims(others), nil
 }
 
-func (r claimReader) otherSteps() (steps []placedStep) {
+func (r claimReader) otherSteps() (steps []scanning.PlacedStep) {
 	kind, _ := r.in.kinds.Of(project.Step{Kind: r.own.Kind}) // it has a lister
 	related := append([]string{kind.Name}, kind.AlsoDeployedBy...)
 	for _, p := range r.in.Checkout.Workspace.Projects {
 		for _, c := range p.Components {
-			for _, ref := range StepsOf(c) {
+			for _, ref := range stepref.All(c) {
 				if !slices.Contains(related, ref.Step().Kind) {
 					continue
 				}
 				for _, env := range r.envsOf(c) {
-					at := placedStep{ref, r.in.Checkout, p, env}
+					at := scanning.PlacedStep{Ref: ref, Checkout: r.in.Checkout, Project: p, Env: env}
 					if !r.isHere(at) || p.Member != r.in.Project.Member || ref.Member() != r.own.Member {
 						steps = append(steps, at)
 					}
@@ -95,19 +97,19 @@ func (r claimReader) envsOf(c *project.Component) (envs []project.Env) {
 	return envs
 }
 
-func (r claimReader) isHere(at placedStep) bool {
-	return at.env.Name == r.in.Env.Name && at.env.Deploys(at.Component)
+func (r claimReader) isHere(at scanning.PlacedStep) bool {
+	return at.Env.Name == r.in.Env.Name && at.Env.Deploys(at.Component)
 }
 
 // ask fails only for a step that this project deploys here. The credentials need not reach any other.
-func (r claimReader) ask(ctx context.Context, at placedStep) (leftovers.Other, error) {
+func (r claimReader) ask(ctx context.Context, at scanning.PlacedStep) (leftovers.Other, error) {
 	other := leftovers.Other{Member: at.Member(), SameEnv: r.isHere(at)}
-	if at.env.Name != r.in.Env.Name {
-		other.Member += " of environment " + at.env.Name
+	if at.Env.Name != r.in.Env.Name {
+		other.Member += " of environment " + at.Env.Name
 	}
 	var err error
 	other.Now, err = r.declared(ctx, at)
-	if err != nil && other.SameEnv && at.project.Member == r.in.Project.Member && !at.Component.Disabled {
+	if err != nil && other.SameEnv && at.Project.Member == r.in.Project.Member && !at.Component.Disabled {
 		return other, engine.Tell(fmt.Errorf("nothing can be deleted while it is unknown what step %s declares; correct that step (%s:%d), or disable its component: %s",
 			at.Member(), at.Step().File, at.Step().Line, r.Words(ctx, err)))
 	}
@@ -118,15 +120,15 @@ func (r claimReader) ask(ctx context.Context, at placedStep) (leftovers.Other, e
 		other.Before = other.Now
 		return other, nil
 	}
-	checkout, _ := r.checkoutAt(ctx, r.since) // if the past is unreadable, everything counts as new
-	if before, found := stepsAt(checkout, at.project.Member, at.env)[at.Member()]; found && !r.isHere(before) {
+	checkout, _ := r.Scope.History.CheckoutAt(ctx, r.since) // if the past is unreadable, everything counts as new
+	if before, found := scanning.StepsAt(checkout, at.Project.Member, at.Env)[at.Member()]; found && !r.isHere(before) {
 		other.Before, _ = r.declared(ctx, before)
 	}
 	return other, nil
 }
 
 // declared gives a field without a value that of the planned step, because the two may have one destination.
-func (r claimReader) declared(ctx context.Context, at placedStep) ([]kinds.Resource, error) {
+func (r claimReader) declared(ctx context.Context, at scanning.PlacedStep) ([]kinds.Resource, error) {
 	target, missing, err := r.targetOf(ctx, at, r.own)
 	if err != nil {
 		return nil, err
@@ -139,12 +141,12 @@ func (r claimReader) declared(ctx context.Context, at placedStep) ([]kinds.Resou
 		}
 	}
 	identity := []engine.Target{{Member: r.own.Member, Kind: target.Kind}}
-	ownEntry := r.isHere(at) && at.project.Member == r.in.Project.Member && r.entryOf(at.Member()).Name != r.entryOf(r.own.Member).Name
+	ownEntry := r.isHere(at) && at.Project.Member == r.in.Project.Member && r.logins().entryOf(at.Member()).Name != r.logins().entryOf(r.own.Member).Name
 	if ownEntry {
 		identity[0].Member = at.Member()
 	}
 	if ownEntry || !sameKind { // another kind may need variables that this one does not get
-		done, err := r.login(ctx, at.Member()+"-"+r.NewID(), identity)
+		done, err := r.logins().login(ctx, at.Member()+"-"+r.NewID(), identity)
 		defer done()
 		if err != nil {
 			return nil, err
@@ -163,7 +165,7 @@ func (r claimReader) declared(ctx context.Context, at placedStep) ([]kinds.Resou
 
 // aliases returns what a step of another kind declares of this one's resources.
 func (r claimReader) aliases(ctx context.Context, step project.Step, target engine.Target) (aliases []kinds.Resource, _ error) {
-	lister := r.listerOf(step)
+	lister := listerOf(r.Stage, step)
 	if lister == nil {
 		return nil, nil
 	}

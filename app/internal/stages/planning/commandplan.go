@@ -2,11 +2,9 @@ package planning
 
 import (
 	"context"
-	"fmt"
 	"slices"
-	"strings"
 
-	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
@@ -16,37 +14,18 @@ import (
 // planCommand plans a command as an action, and runs nothing. The plan is not empty whatever the
 // other steps change. So it needs an approval, and its commit is not applied until it has passed.
 func (p *planner) planCommand(ctx context.Context, m *member) error {
-	if err := p.checkGrant(ctx, credentialsFrom(m.StepRef)); err != nil {
+	if err := p.logins().checkGrant(ctx, credentialsFrom(m.Ref)); err != nil {
 		return err
 	}
 	c, _ := m.Step().Command() // see checkCommands
 	if err := p.planComposition(m, c.Run); err != nil {
 		return err
 	}
-	m.part.SideEffects = []changeset.SideEffect{{Address: shownCommand(m.Step()), Type: project.CommandKind}}
+	m.part.SideEffects = []changeset.SideEffect{{Address: scoping.CommandLine(m.Step()), Type: project.CommandKind}}
 	m.planned.Planned.Part = m.part
 	err := p.checkPart(ctx, m, &m.planned.Planned, nil)
 	redactFindings(&m.planned.Planned)
 	return err
-}
-
-// shownCommand is a command on one line.
-func shownCommand(step project.Step) string {
-	c, _ := step.Command()
-	text := strings.Join(strings.Fields(strings.ReplaceAll(redact.Text(strings.TrimSpace(c.Run)), "\n", " ; ")), " ")
-	if short := fmt.Sprintf("%.200s", text); short != text {
-		return short + " ..."
-	}
-	return text
-}
-
-// announceOnFailure tells the reviewer of the commands that no member shows.
-func (s *scope) announceOnFailure(c *project.Component) {
-	for _, step := range c.OnFailure(c.Steps()...) {
-		if step.IsCommand() {
-			s.warn(c.Name, fmt.Sprintf("%s:%d: if its phase fails, %s runs: %s", step.File, step.Line, c.Name, shownCommand(step)))
-		}
-	}
 }
 
 // skipPassed empties the plan of each command that has passed with this code, unless a step before it
@@ -74,5 +53,5 @@ func (p *planner) skipPassed(members []*member) error {
 // hasPassed reports whether an earlier run finished a member, and nothing has reached its component since.
 func (in PlanInput) hasPassed(m *member) bool {
 	commit, ahead := in.Ahead[m.name]
-	return slices.Contains(in.Passed, m.name) || ahead && !in.scope.reachedSince[commit][m.Component.Name] && !slices.Contains(in.Unfinished, m.name)
+	return slices.Contains(in.Passed, m.name) || ahead && !in.findings.ReachedSince(commit, m.Component.Name) && !slices.Contains(in.Unfinished, m.name)
 }

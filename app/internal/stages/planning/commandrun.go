@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/kinds/command"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
+	"github.com/chant-bot/chant/app/internal/stages/planning/upstream"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
@@ -15,7 +17,7 @@ import (
 )
 
 // OnFailure returns the commands that follow a step's failure. A teardown has none.
-func (s *Session) OnFailure(ref StepRef) []project.Step {
+func (s *Session) OnFailure(ref stepref.Ref) []project.Step {
 	if s.in.instance != nil && s.in.instance.Destroy {
 		return nil
 	}
@@ -23,14 +25,14 @@ func (s *Session) OnFailure(ref StepRef) []project.Step {
 }
 
 // RunCommand runs step, which is ref's own or one of its OnFailure, with the current outputs.
-func (s *Session) RunCommand(ctx context.Context, o *Outputs, ref StepRef, step project.Step, ready func() error, sink engine.Sink) error {
+func (s *Session) RunCommand(ctx context.Context, o *Outputs, ref stepref.Ref, step project.Step, ready func() error, sink engine.Sink) error {
 	declared, invalid := step.Command()
-	files, err := s.in.scope.commandFiles(step)
+	files, err := s.Scope.CommandFiles(step)
 	if err := cmp.Or(invalid, err); err != nil {
 		return err
 	}
 	identity := []engine.Target{{Member: credentialsFrom(ref)}}
-	done, err := s.login(ctx, ref.Member()+" command", identity)
+	done, err := s.logins().login(ctx, ref.Member()+" command", identity)
 	defer done()
 	if err != nil {
 		return err
@@ -50,17 +52,17 @@ func (s *Session) RunCommand(ctx context.Context, o *Outputs, ref StepRef, step 
 }
 
 // addVariables resolves a command's "env". After a failure, outputs are expected to be missing.
-func (o *Outputs) addVariables(ctx context.Context, call *command.Call, ref StepRef, step project.Step, sink engine.Sink) error {
-	_, reads, _ := upstream{}.resolve(step, o.session.in.Env)
+func (o *Outputs) addVariables(ctx context.Context, call *command.Call, ref stepref.Ref, step project.Step, sink engine.Sink) error {
+	_, reads, _ := stepref.ResolveEnv(step, o.session.in.Env)
 	var sources []string
 	for _, read := range reads {
 		sources = lists.Union(sources, []string{read.Component})
 	}
 	u := o.forReads(ctx, ref, sources)
-	values, missing, err := u.resolve(step, o.session.in.Env)
+	values, missing, err := u.Resolve(step, o.session.in.Env)
 	for _, read := range missing {
 		if step == ref.Step() {
-			return cmp.Or(u.errs[read.Component], failure.Refusef("%s:%d: command.env: %s has no value; declare that output, or correct the name", step.File, read.Line, read))
+			return cmp.Or(u.Errs[read.Component], failure.Refusef("%s:%d: command.env: %s has no value; declare that output, or correct the name", step.File, read.Line, read))
 		}
 		sink(read.String() + " has no value")
 	}
@@ -68,13 +70,13 @@ func (o *Outputs) addVariables(ctx context.Context, call *command.Call, ref Step
 		call.Env = append(call.Env, name+"="+plainText(values["env"].Get(name)))
 	}
 	for _, read := range reads {
-		if value, sensitive := u.lookupAsText(read.Component, read.Output); sensitive {
-			for _, secret := range secretsIn(value, u.values) {
-				call.Secrets = slices.Concat(call.Secrets, textsOf(secret), []string{plainText(secret)})
+		if value, sensitive := u.LookupAsText(read.Component, read.Output); sensitive {
+			for _, secret := range upstream.SecretsIn(value, u.Outputs) {
+				call.Secrets = slices.Concat(call.Secrets, upstream.TextsOf(secret), []string{plainText(secret)})
 			}
 		}
 	}
-	call.Secrets = slices.DeleteFunc(call.Secrets, func(text string) bool { return len(text) < leastSecret })
+	call.Secrets = slices.DeleteFunc(call.Secrets, func(text string) bool { return len(text) < upstream.LeastSecret })
 	return err
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -53,29 +54,16 @@ func (in PullInput) readsAny(ctx context.Context, st *stage.Stage, commit string
 		envs = []project.Env{{Name: st.DefaultEnv}}
 	}
 	for _, at := range (PullInput{}).wanted(envs, checkout.Workspace.Projects) {
-		s, err := PlanInput{Site: in.Site, Env: at.env, kinds: st.Kinds}.scan(checkout, at.project)
+		scanner := scanning.Scanner{Env: at.env, Kinds: st.Kinds}
+		s, err := scanner.Scan(checkout, at.project)
 		if err != nil {
 			return false, err
 		}
-		if declares, err := s.declarationAmong(files); err != nil || declares || s.inputAmong(files) {
+		if declares, err := s.HasDeclarationAmong(files); err != nil || declares || s.HasInputAmong(files) {
 			return err == nil, err
 		}
 	}
 	return false, nil
-}
-
-func (s *scanned) inputAmong(files []string) bool {
-	for _, root := range s.roots {
-		if root.Inputs.Touched(files) {
-			return true
-		}
-	}
-	for _, step := range s.steps {
-		if step.files.Touched(files) {
-			return true
-		}
-	}
-	return false
 }
 
 // conflictWarnings names the base's commit, so that the warning stays true when the branch moves.

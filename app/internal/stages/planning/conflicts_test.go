@@ -16,37 +16,37 @@ func TestWhichConflictsFailAPlan(t *testing.T) {
 	owned := `{"name":"estate","schema":1,"minReader":"0.108.0","x-bot":{"envs":[` + devAndProd + `],"rules":[{"name":"o","codeOwners":{"file":"docs/OWNERS"}}]}}`
 	for name, tt := range map[string]struct {
 		file              string // both sides write it, unless they have their own
-		base, ours, later layout
+		base, ours, later stagetest.Layout
 		fails             bool
 	}{
 		"a README":                    {file: "README.md"},
 		"a README in a root":          {file: "a/README.md"},
 		"a module that nobody calls":  {file: "mod/main.tf"},
-		"an edit of a deleted file":   {file: "notes.txt", base: layout{"notes.txt": "old"}, later: layout{"notes.txt": ""}},
+		"an edit of a deleted file":   {file: "notes.txt", base: stagetest.Layout{"notes.txt": "old"}, later: stagetest.Layout{"notes.txt": ""}},
 		"a root":                      {file: "a/main.tf", fails: true},
 		"another environment's root":  {file: "b/main.tf", fails: true},
-		"a module":                    {file: "mod/main.tf", base: layout{"a/m.tf": `module "m" { source = "../mod" }`}, fails: true},
-		"a var file":                  {file: "x.tfvars", base: layout{}.roots(`"a":{"dir":"a","varFiles":["../x.tfvars"]},"b":{"dir":"b"}`), fails: true},
-		"a README that a root reads":  {file: "README.md", base: layout{"a/m.tf": `locals { x = file("../README.md") }`}, fails: true},
+		"a module":                    {file: "mod/main.tf", base: stagetest.Layout{"a/m.tf": `module "m" { source = "../mod" }`}, fails: true},
+		"a var file":                  {file: "x.tfvars", base: stagetest.Layout{}.Roots(`"a":{"dir":"a","varFiles":["../x.tfvars"]},"b":{"dir":"b"}`), fails: true},
+		"a README that a root reads":  {file: "README.md", base: stagetest.Layout{"a/m.tf": `locals { x = file("../README.md") }`}, fails: true},
 		"a declaration":               {file: "chant.config.json", fails: true},
 		"the signers":                 {file: ".chant/allowed_signers", fails: true},
-		"the code owners":             {file: "docs/OWNERS", base: layout{"chant.workspace.json": owned, "docs/OWNERS": "# old"}, fails: true},
+		"the code owners":             {file: "docs/OWNERS", base: stagetest.Layout{"chant.workspace.json": owned, "docs/OWNERS": "# old"}, fails: true},
 		"the submodules":              {file: ".gitmodules", fails: true},
-		"a file and a directory":      {file: "data", base: layout{"a/m.tf": `locals { x = file("../data") }`}, later: layout{"data/x": "1"}, fails: true},
-		"a root that the change ends": {file: "b/main.tf", ours: layout{"b/main.tf": "# ours", "b.component.json": ""}.roots(`"a":{"dir":"a"}`), fails: true},
-		"a root that the base ends":   {file: "b/main.tf", later: layout{"b/main.tf": "# later", "b.component.json": ""}.roots(`"a":{"dir":"a"}`), fails: true},
+		"a file and a directory":      {file: "data", base: stagetest.Layout{"a/m.tf": `locals { x = file("../data") }`}, later: stagetest.Layout{"data/x": "1"}, fails: true},
+		"a root that the change ends": {file: "b/main.tf", ours: stagetest.Layout{"b/main.tf": "# ours", "b.component.json": ""}.Roots(`"a":{"dir":"a"}`), fails: true},
+		"a root that the base ends":   {file: "b/main.tf", later: stagetest.Layout{"b/main.tf": "# later", "b.component.json": ""}.Roots(`"a":{"dir":"a"}`), fails: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			remote := gittest.Bare(t)
-			layout{}.envs(devAndProd).roots(`"a":{"dir":"a"},"b":{"dir":"b"}`).component("a", "a", "").component("b", "b", "").
-				state("a", "a").state("b", "b").commit(t, remote, "main")
-			gittest.Run(t, remote, "branch", "change", tt.base.commit(t, remote, "main"))
-			write := func(l layout, branch string) string {
+			stagetest.Layout{}.Envs(devAndProd).Roots(`"a":{"dir":"a"},"b":{"dir":"b"}`).Component("a", "a", "").Component("b", "b", "").
+				State("a", "a").State("b", "b").Commit(t, remote, "main")
+			gittest.Run(t, remote, "branch", "change", tt.base.Commit(t, remote, "main"))
+			write := func(l stagetest.Layout, branch string) string {
 				if l == nil {
-					l = layout{tt.file: "# " + branch}
+					l = stagetest.Layout{tt.file: "# " + branch}
 				}
-				return l.commit(t, remote, branch)
+				return l.Commit(t, remote, branch)
 			}
 			in := PullInput{Head: write(tt.ours, "change"), BaseTip: write(tt.later, "main"), BaseBranch: "main", Env: "dev", Dir: t.TempDir()}
 			in.Site = stagetest.NewSite(t, remote)
@@ -64,3 +64,5 @@ func TestWhichConflictsFailAPlan(t *testing.T) {
 		})
 	}
 }
+
+const devAndProd = `{"name":"dev","gate":"dev","components":["a*"]},{"name":"prod","components":["b*"]}`

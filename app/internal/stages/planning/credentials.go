@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
@@ -31,20 +33,40 @@ func (s *Session) Approved(plan digest.Digest, by []string) *Session {
 	return &approved
 }
 
+// logins gives the steps of a session their credentials.
+type logins struct {
+	stage    *stage.Stage
+	site     *repository.Site
+	env      string
+	project  project.Project
+	commit   string
+	runDir   string
+	purpose  stage.CredentialKind
+	shared   []string // for all steps, unless the host has credentials for single roots
+	approval approval
+}
+
+func (s *Session) logins() logins {
+	return logins{
+		stage: s.Stage, site: s.in.Site, env: s.in.Env.Name, project: s.in.Project, commit: s.in.Checkout.Commit,
+		runDir: s.in.RunDir, purpose: s.purpose, shared: s.credentials, approval: s.approval,
+	}
+}
+
 // openCredentials loads the one set of a host that has none for single roots.
 func (s *Session) openCredentials(ctx context.Context) (err error) {
 	if host, byRoot := s.Credentials.(stage.RootCredentials); byRoot {
-		return s.updateGrants(ctx, host)
+		return s.logins().updateGrants(ctx, host)
 	}
 	s.credentials, err = s.Credentials.For(ctx, s.in.Site.Repo, s.in.Env.Name, s.purpose)
 	return err
 }
 
 // entryOf returns the restricted entry of a member, or the zero Entry.
-func (s *Session) entryOf(member string) stage.Entry {
-	if host, byRoot := s.Credentials.(stage.RootCredentials); byRoot {
-		for _, e := range host.Entries(s.in.Site.Repo, s.in.Env.Name) {
-			if slices.ContainsFunc(e.Roots, func(glob string) bool { return project.MatchName(glob, s.qualified(member)) }) {
+func (l logins) entryOf(member string) stage.Entry {
+	if host, byRoot := l.stage.Credentials.(stage.RootCredentials); byRoot {
+		for _, e := range host.Entries(l.site.Repo, l.env) {
+			if slices.ContainsFunc(e.Roots, func(glob string) bool { return project.MatchName(glob, l.qualified(member)) }) {
 				return e
 			}
 		}
@@ -52,53 +74,53 @@ func (s *Session) entryOf(member string) stage.Entry {
 	return stage.Entry{}
 }
 
-func (s *Session) qualified(member string) string {
-	return strings.TrimPrefix(s.in.Project.Member+"/", "/") + member
+func (l logins) qualified(member string) string {
+	return strings.TrimPrefix(l.project.Member+"/", "/") + member
 }
 
 // login gives one step, or the members of one group, their credentials until done is called. done is never nil.
-func (s *Session) login(ctx context.Context, step string, targets []engine.Target) (done func(), err error) {
+func (l logins) login(ctx context.Context, step string, targets []engine.Target) (done func(), err error) {
 	done = func() {}
-	host, byRoot := s.Credentials.(stage.RootCredentials)
+	host, byRoot := l.stage.Credentials.(stage.RootCredentials)
 	if !byRoot {
-		return done, s.handOut(ctx, stage.Access{}, s.credentials, targets)
+		return done, l.handOut(ctx, stage.Access{}, l.shared, targets)
 	}
-	entry := s.entryOf(targets[0].Member)
+	entry := l.entryOf(targets[0].Member)
 	a := stage.Access{
-		Repo: s.in.Site.Repo, Env: s.in.Env.Name, Kind: s.purpose, Entry: entry.Name,
-		Step: path.Join(s.in.RunDir, step), Commit: s.in.Checkout.Commit, Digest: s.approval.digest, Approvers: s.approval.by,
+		Repo: l.site.Repo, Env: l.env, Kind: l.purpose, Entry: entry.Name,
+		Step: path.Join(l.runDir, step), Commit: l.commit, Digest: l.approval.digest, Approvers: l.approval.by,
 	}
 	for _, t := range targets {
-		if s.entryOf(t.Member).Name != entry.Name {
+		if l.entryOf(t.Member).Name != entry.Name {
 			return done, engine.Tell(failure.Refusef("%s and %s were planned together, and now have different credentials; restore the server's credentials entries, or apply again", targets[0].Member, t.Member))
 		}
-		if err := s.checkGrant(ctx, t.Member); err != nil {
+		if err := l.checkGrant(ctx, t.Member); err != nil {
 			return done, err
 		}
-		a.Roots = append(a.Roots, s.qualified(t.Member))
+		a.Roots = append(a.Roots, l.qualified(t.Member))
 	}
 	pairs, release, err := host.Open(ctx, a)
 	switch {
-	case err != nil && s.purpose == stage.ForApply: // not the step's failure: it starts when the run is tried again
+	case err != nil && l.purpose == stage.ForApply: // not the step's failure: it starts when the run is tried again
 		return done, fmt.Errorf("%w of %s: %w", ErrApplyCredentials, step, err)
 	case err != nil:
 		return done, engine.Tell(fmt.Errorf("the server could not load the plan credentials of %s; its operator finds the cause with chant doctor or in the log (%s), and `chant plan` then tries again",
-			step, strings.TrimPrefix(s.Words(ctx, err), "internal error, ")))
+			step, strings.TrimPrefix(l.stage.Words(ctx, err), "internal error, ")))
 	}
-	return release, s.handOut(ctx, a, pairs, targets)
+	return release, l.handOut(ctx, a, pairs, targets)
 }
 
 // handOut gives a set to targets of one kind. A plan gets only what that kind may have.
-func (s *Session) handOut(ctx context.Context, a stage.Access, pairs []string, targets []engine.Target) (err error) {
+func (l logins) handOut(ctx context.Context, a stage.Access, pairs []string, targets []engine.Target) (err error) {
 	var differing, same []string
 	var other bool
-	if s.purpose == stage.ForPlan {
-		if host, known := s.Credentials.(stage.ApplySet); known {
+	if l.purpose == stage.ForPlan {
+		if host, known := l.stage.Credentials.(stage.ApplySet); known {
 			apply := host.StoredForApply(ctx, a)
 			differing, other = differingVars(pairs, apply)
 			same = sameIdentityIn(pairs, apply)
 		}
-		if pairs, err = s.Kinds.PlanCredentials(targets[0].Kind, pairs); err != nil {
+		if pairs, err = l.stage.Kinds.PlanCredentials(targets[0].Kind, pairs); err != nil {
 			return err
 		}
 	}
@@ -110,8 +132,8 @@ func (s *Session) handOut(ctx context.Context, a stage.Access, pairs []string, t
 }
 
 // credentialsFrom returns the member whose credentials a step gets. A command has those of its component's first other step.
-func credentialsFrom(ref StepRef) string {
-	for _, other := range StepsOf(ref.Component) {
+func credentialsFrom(ref stepref.Ref) string {
+	for _, other := range stepref.All(ref.Component) {
 		if ref.Step().IsCommand() && !other.IsGate() && !other.Step().IsCommand() {
 			return other.Member()
 		}
@@ -129,4 +151,14 @@ func differingVars(plan, apply []string) (names []string, other bool) {
 		}
 	}
 	return names, apply == nil || !slices.Equal(apply, plan)
+}
+
+// identityOf identifies the credentials that a member plans with.
+func (l logins) identityOf(ctx context.Context, member string) (identity string, known bool) {
+	host, can := l.stage.Credentials.(stage.Identifier)
+	if !can {
+		return "", false
+	}
+	identity, err := host.Identity(ctx, stage.Access{Repo: l.site.Repo, Env: l.env, Kind: l.purpose, Entry: l.entryOf(member).Name, Roots: []string{l.qualified(member)}})
+	return identity, err == nil
 }

@@ -29,7 +29,7 @@ func (p *planner) destroyWarnings(members []*member) []string {
 			}
 		}
 		if (d.unplanned || len(d.destroys) > 0) && m.planned.RemovedAt == "" { // removed roots go in reverse order
-			d.upstream = p.withDependencies([]string{d.component})[1:]
+			d.upstream = p.Scope.WithDependencies([]string{d.component})[1:]
 			all = append(all, d)
 		}
 	}

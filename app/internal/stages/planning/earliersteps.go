@@ -9,7 +9,8 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
@@ -22,15 +23,15 @@ import (
 func (p *planner) withEarlier(ctx context.Context, m *member, target engine.Target) (leftovers.Step, error) {
 	now := cmp.Or(p.present, p)
 	step := leftovers.Step{Target: target}
-	if !IsStateless(m.StepRef) || p.in.instance != nil || p.in.scope.steps[m.id()] == nil {
+	if !stepref.IsStateless(m.Ref) || p.in.instance != nil || p.Scope.Steps[m.ID()] == nil {
 		return step, nil
 	}
 	step.Target.Followed = slices.ContainsFunc(now.in.Envs, func(env project.Env) bool { return slices.Contains(env.After, now.in.Env.Name) })
-	step.Lister = p.listerOf(m.Step())
+	step.Lister = listerOf(p.Stage, m.Step())
 	if step.Lister == nil {
 		return step, nil
 	}
-	runs, err := now.in.deployedBy(ctx, m.name)
+	runs, err := now.Scope.History.StepRuns(ctx, m.name)
 	if err != nil {
 		return step, err
 	}
@@ -59,14 +60,14 @@ func (p *planner) unappliedVersions(ctx context.Context, m *member, target engin
 	in := cmp.Or(p.present, p).in
 	commits := []string{in.Onto}
 	if in.Onto == "" {
-		passed, err := in.passedSince(ctx, applied)
+		passed, err := in.scope.History.PassedSince(ctx, applied)
 		if err != nil {
 			return nil, err
 		}
 		commits = nil
 		for _, l := range passed {
-			if p.in.scope.steps[m.id()].files.Touched(l.files) || slices.ContainsFunc(l.files, in.scope.declares) {
-				commits = append(commits, l.commit)
+			if p.Scope.Steps[m.ID()].Files.Touched(l.Files) || slices.ContainsFunc(l.Files, in.scope.IsDeclaration) {
+				commits = append(commits, l.Commit)
 			}
 		}
 	}
@@ -90,23 +91,23 @@ type version struct {
 // versionAt checks a commit out only if the step may differ there.
 func (p *planner) versionAt(ctx context.Context, m *member, target engine.Target, commit string) (version, error) {
 	now := cmp.Or(p.present, p)
-	files, err := now.in.changedBetween(ctx, commit, p.in.Checkout.Commit)
+	files, err := now.Scope.History.ChangedBetween(ctx, commit, p.in.Checkout.Commit)
 	if errors.Is(err, git.ErrUnknownRevision) {
 		return version{problem: "this clone does not have that commit"}, nil
 	} else if err != nil {
 		return version{}, err
 	}
 	target.Destroy = false
-	touched := p.in.scope.steps[m.id()].files.Touched(files)
-	if !touched && !slices.ContainsFunc(files, p.in.scope.declares) {
+	touched := p.Scope.Steps[m.ID()].Files.Touched(files)
+	if !touched && !slices.ContainsFunc(files, p.Scope.IsDeclaration) {
 		return version{EarlierStep: engine.EarlierStep{Target: target, Commit: commit, Same: true}, found: true}, nil
 	}
-	checkout, err := now.checkoutAt(ctx, commit)
-	at, found := stepsAt(checkout, now.in.Project.Member, now.in.Env)[m.name]
+	checkout, err := now.Scope.History.CheckoutAt(ctx, commit)
+	at, found := scanning.StepsAt(checkout, now.in.Project.Member, now.in.Env)[m.name]
 	switch {
 	case failure.ForUser(err) != nil: // such as a submodule that is gone
 		return version{problem: failure.ForUser(err).Error()}, nil //nolint:nilerr // no later commit can correct it
-	case !found && touched && hasComponentStep(checkout, now.in.Project.Member, m.StepRef):
+	case !found && touched && scanning.HasComponentStep(checkout, now.in.Project.Member, m.Ref):
 		return version{problem: "it was not in environment " + now.in.Env.Name}, nil
 	case err != nil, !found, at.Step().Kind != target.Kind:
 		return version{}, err
@@ -117,19 +118,6 @@ func (p *planner) versionAt(ctx context.Context, m *member, target engine.Target
 	if err != nil || len(missing) > 0 {
 		return version{problem: "there is no value for its " + strings.Join(missing, " and ")}, err
 	}
-	same := !touched && at.project.Dir == p.in.Project.Dir && maps.EqualFunc(then.Input, target.Input, digest.Equal)
+	same := !touched && at.Project.Dir == p.in.Project.Dir && maps.EqualFunc(then.Input, target.Input, digest.Equal)
 	return version{EarlierStep: engine.EarlierStep{Target: then, Commit: commit, Same: same}, found: true}, nil
-}
-
-// hasComponentStep reports whether a checkout has a step in any environment. checkout may be nil.
-func hasComponentStep(checkout *repository.Checkout, projectName string, ref StepRef) bool {
-	if checkout == nil {
-		return false
-	}
-	p, _ := repository.FindProject(checkout.Workspace, projectName) // it may be new
-	return slices.ContainsFunc(p.Components, func(c *project.Component) bool {
-		return c.Name == ref.Component.Name && slices.ContainsFunc(MembersOf(c), func(its StepRef) bool {
-			return its.Member() == ref.Member() && its.Step().Kind == ref.Step().Kind
-		})
-	})
 }

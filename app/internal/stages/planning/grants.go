@@ -24,24 +24,24 @@ func grantID(p project.Project, member, dir string) string {
 }
 
 // checkGrant refuses a restricted entry to a root that its owners have not accepted, since a pull request can name any root.
-func (s *Session) checkGrant(ctx context.Context, member string) error {
-	e := s.entryOf(member)
-	host, byRoot := s.Credentials.(stage.RootCredentials)
+func (l logins) checkGrant(ctx context.Context, member string) error {
+	e := l.entryOf(member)
+	host, byRoot := l.stage.Credentials.(stage.RootCredentials)
 	if !byRoot || e.Name == "" {
 		return nil
 	}
-	dir := project.Locations(s.in.Project)[member].Dir
-	id := grantID(s.in.Project, member, dir)
-	if granted, err := host.Granted(ctx, s.in.Site.Repo, s.in.Env.Name, e, id); granted || err != nil {
+	dir := project.Locations(l.project)[member].Dir
+	id := grantID(l.project, member, dir)
+	if granted, err := host.Granted(ctx, l.site.Repo, l.env, e, id); granted || err != nil {
 		return err
 	}
 	return engine.Tell(failure.Refusef("%q in the directory %q is new, renamed or moved, so it does not get the credentials %s yet. One of %s can allow that with this comment:\n\nchant grant %s %s %s",
-		member, dir, e.Name, strings.Join(e.Owners, ", "), s.in.Env.Name, e.Name, id))
+		member, dir, e.Name, strings.Join(e.Owners, ", "), l.env, e.Name, id))
 }
 
 // updateGrants follows the last applied commit or, before any apply, the default branch.
-func (s *Session) updateGrants(ctx context.Context, host stage.RootCredentials) error {
-	site, env, member := s.in.Site, s.in.Env.Name, s.in.Project.Member
+func (l logins) updateGrants(ctx context.Context, host stage.RootCredentials) error {
+	site, env, member := l.site, l.env, l.project.Member
 	entries := host.Entries(site.Repo, env)
 	if len(entries) == 0 {
 		return nil
@@ -56,22 +56,22 @@ func (s *Session) updateGrants(ctx context.Context, host stage.RootCredentials) 
 	}
 	applied := cmp.Or(records.Applied, &record.Apply{})
 	for _, e := range entries {
-		if err := host.Adopt(ctx, site.Repo, env, e, func() ([]string, error) { return s.rootsAt(ctx, applied.Commit, true) }); err != nil {
+		if err := host.Adopt(ctx, site.Repo, env, e, func() ([]string, error) { return l.rootsAt(ctx, applied.Commit, true) }); err != nil {
 			return err
 		}
 	}
-	return host.Expire(ctx, site.Repo, env, member, applied.Timestamp, func() ([]string, error) { return s.rootsAt(ctx, applied.Commit, false) })
+	return host.Expire(ctx, site.Repo, env, member, applied.Timestamp, func() ([]string, error) { return l.rootsAt(ctx, applied.Commit, false) })
 }
 
 // rootsAt returns the IDs of the roots of this project, or of all. "" is the default branch.
-func (s *Session) rootsAt(ctx context.Context, commit string, all bool) (ids []string, err error) {
-	site := s.in.Site
+func (l logins) rootsAt(ctx context.Context, commit string, all bool) (ids []string, err error) {
+	site := l.site
 	if commit == "" {
 		if commit, err = site.TipOf(ctx, site.DefaultBranch); err != nil {
 			return nil, err
 		}
 	}
-	dir := filepath.Join(s.in.RunDir, "existing-"+s.NewID())
+	dir := filepath.Join(l.runDir, "existing-"+l.stage.NewID())
 	defer func() { _ = git.RemoveWorktree(dir) }()
 	checkout, err := site.Checkout(ctx, commit, dir)
 	if _, invalid := errors.AsType[project.Problems](err); invalid || errors.Is(err, project.ErrNoDeclaration) {
@@ -81,7 +81,7 @@ func (s *Session) rootsAt(ctx context.Context, commit string, all bool) (ids []s
 	}
 	for _, p := range checkout.Workspace.Projects {
 		for member, at := range project.Locations(p) {
-			if all || p.Member == s.in.Project.Member {
+			if all || p.Member == l.project.Member {
 				ids = append(ids, grantID(p, member, at.Dir))
 			}
 		}

@@ -10,6 +10,8 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
+	"github.com/chant-bot/chant/app/internal/stages/planning/upstream"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
@@ -29,7 +31,7 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 	targets := make([]engine.Target, len(g.Members))
 	outside := p.outputs.of(ctx, lists.Without(readBy(p.components, g.Members...), g.Members)...)
 	for i, name := range g.Members {
-		m := newMember(StepRef{p.components[name], 0})
+		m := newMember(stepref.Ref{Component: p.components[name], Index: 0})
 		m.planned.Group = g.ID
 		if slices.Contains(one.plan.Members, m.name) {
 			return dissolved(g, fmt.Sprintf("two of %s apply root %s", strings.Join(g.Members, ", "), m.name))
@@ -45,10 +47,10 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 		}
 		vars, err := p.resolveInGroup(m, g, one.plan, outside)
 		if err == nil {
-			targets[i], err = p.in.bareTarget(m.StepRef, vars)
-			targets[i].Secrets = p.in.scope.secrets(m.StepRef, outside)
-			targets[i].Repeats = outside.repeats(m.StepRef)
-			targets[i].Inflow = p.in.scope.inflow(m.StepRef, outside)
+			targets[i], err = p.in.bareTarget(m.Ref, vars)
+			targets[i].Secrets = upstream.Secrets(p.Scope, m.Ref, outside)
+			targets[i].Repeats = outside.Repeats(m.Ref)
+			targets[i].Inflow = upstream.Inflow(p.Scope, m.Ref, outside)
 		}
 		if err != nil {
 			one.refused[name] = compose.Refusal{Kind: report.FallbackReads, Reason: p.Words(ctx, err)}
@@ -86,7 +88,7 @@ func (p *planner) callPlanGroup(ctx context.Context, plan *GroupPlan, targets []
 		return engine.PlannedGroup{}, fmt.Errorf("planning %s: the driver has no groups", plan)
 	}
 	tree := plan.Name()
-	done, err := p.login(ctx, tree, targets)
+	done, err := p.logins().login(ctx, tree, targets)
 	defer done()
 	if err != nil {
 		return engine.PlannedGroup{}, err
@@ -107,13 +109,13 @@ func (p *planner) callPlanGroup(ctx context.Context, plan *GroupPlan, targets []
 }
 
 // take gives each member of a group its part of the plan.
-func (one *plannedGroup) take(planned engine.PlannedGroup, outside upstream, g compose.Group) {
+func (one *plannedGroup) take(planned engine.PlannedGroup, outside upstream.Values, g compose.Group) {
 	planned.Target = engine.GroupTarget{} // credentials and values are not stored with the plan
 	one.plan.Planned = planned
 	for i, m := range one.members {
 		own := planned.Members[i]
 		m.part = own.Part
-		for _, r := range outside.reads(m.StepRef) {
+		for _, r := range outside.Reads(m.Ref) {
 			if slices.Contains(g.Members, r.From) {
 				m.planned.Within = append(m.planned.Within, run.InputRead{From: r.From, Output: r.Output})
 			} else {
@@ -128,13 +130,13 @@ func (one *plannedGroup) take(planned engine.PlannedGroup, outside upstream, g c
 }
 
 // resolveInGroup resolves a member's inputs from outside the group, and lists its reads within it.
-func (p *planner) resolveInGroup(m *member, g compose.Group, plan *GroupPlan, outside upstream) (map[string]digest.Value, error) {
+func (p *planner) resolveInGroup(m *member, g compose.Group, plan *GroupPlan, outside upstream.Values) (map[string]digest.Value, error) {
 	for _, read := range m.Component.Reads() {
-		if err := outside.errs[read.Component]; blocksRead(read, err) {
+		if err := outside.Errs[read.Component]; blocksRead(read, err) {
 			return nil, err
 		}
 	}
-	values, missing, err := outside.resolve(m.Step(), p.in.Env)
+	values, missing, err := outside.Resolve(m.Step(), p.in.Env)
 	if err != nil {
 		return nil, err
 	}

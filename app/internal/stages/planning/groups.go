@@ -108,13 +108,13 @@ func (s *Session) ComposeInput(selection graph.Selection) compose.Input {
 		Live:  s.in.live(), Refused: map[string]compose.Refusal{}, Credentials: map[string]string{},
 	}
 	for root, component := range s.in.Project.Claims() {
-		in.Credentials[component] = s.entryOf(root).Name
+		in.Credentials[component] = s.logins().entryOf(root).Name
 		if why := s.in.runsAlone(root); why != "" {
 			in.Refused[component] = compose.Refusal{Kind: report.FallbackEngine, Reason: why}
 		}
 	}
-	for _, r := range s.in.scope.removals {
-		in.Refused[r.component] = compose.Refusal{Kind: report.FallbackAlone, Reason: "its root is removed"}
+	for _, r := range s.Scope.Removals {
+		in.Refused[r.Component] = compose.Refusal{Kind: report.FallbackAlone, Reason: "its root is removed"}
 	}
 	for _, name := range s.in.Applied {
 		in.Refused[name] = compose.Refusal{Kind: report.FallbackAlone, Reason: "an earlier apply of this commit applied it"}
@@ -124,8 +124,8 @@ func (s *Session) ComposeInput(selection graph.Selection) compose.Input {
 
 // runsAlone says why a root joins no group, or returns "".
 func (in PlanInput) runsAlone(name string) string {
-	switch root, scan := in.Project.Roots[name], in.scope.roots[name]; {
-	case in.scope.unitOf(name) != nil:
+	switch root, scan := in.Project.Roots[name], in.scope.Roots[name]; {
+	case in.scope.UnitOf(name) != nil:
 		return terraform.UnitsRunAlone
 	case root.Hooks.Any():
 		return terraform.HooksRunAlone
@@ -167,7 +167,7 @@ func (p *planner) unknown(ctx context.Context, order []string) map[report.Unknow
 	out := map[report.UnknownInput]bool{}
 	for _, name := range order {
 		for _, read := range p.components[name].Reads() {
-			if value, _ := u.lookup(read.Component, read.Output); value.IsAbsent() && read.State == "" {
+			if value, _ := u.Lookup(read.Component, read.Output); value.IsAbsent() && read.State == "" {
 				out[report.UnknownInput{From: read.Component, Output: read.Output}] = true
 			}
 		}

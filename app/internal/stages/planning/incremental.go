@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/stages/planning/statecheck"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
@@ -19,7 +21,7 @@ import (
 type Incremental struct {
 	session *Session
 	outputs *Outputs
-	states  stateOwners
+	states  statecheck.Owners
 }
 
 // Incremental needs a session that is open for planning.
@@ -35,7 +37,7 @@ func (inc *Incremental) planner() *planner {
 }
 
 // Step plans one step.
-func (inc *Incremental) Step(ctx context.Context, ref StepRef) (*PlanSet, error) {
+func (inc *Incremental) Step(ctx context.Context, ref stepref.Ref) (*PlanSet, error) {
 	p, m := inc.planner(), newMember(ref)
 	if err := inc.plan(ctx, p, m); err != nil {
 		return nil, err
@@ -68,20 +70,20 @@ func (inc *Incremental) accept(m *member) error {
 	if m.IsRollback() || in.instance != nil && in.instance.Destroy {
 		return nil
 	}
-	switch other := inc.states.claim(m.name, m.planned.Planned.State); {
+	switch other := inc.states.Claim(m.name, m.planned.Planned.State); {
 	case other == "":
 		return nil
 	case in.instance != nil:
 		return failure.Refusef("roots %s and %s share one state in workspace %s; give each a state of its own (workspace_dir of a local backend, key of s3)", other, m.name, in.Env.Name)
 	default:
-		return sharedState(other, m.name)
+		return statecheck.SharedState(other, m.name)
 	}
 }
 
 func (inc *Incremental) members(components []string) []*member {
 	var all []*member
 	for _, name := range components {
-		for _, ref := range MembersOf(inc.session.components[name]) {
+		for _, ref := range stepref.Members(inc.session.components[name]) {
 			all = append(all, newMember(ref))
 		}
 	}
@@ -91,11 +93,11 @@ func (inc *Incremental) members(components []string) []*member {
 // CheckStates refuses two roots with one state before any of the components runs. A location
 // that is not known yet is checked when its root is planned.
 func (inc *Incremental) CheckStates(ctx context.Context, components []string) error {
-	seen, scope := map[string]bool{"": true}, inc.session.in.scope
+	seen, scope := map[string]bool{"": true}, inc.session.Scope
 	for _, m := range inc.members(components) {
-		for _, twin := range scope.twinsOf(m.name) {
+		for _, twin := range scope.SameStateAs(m.name) {
 			if inc.session.in.instance == nil { // a copy has one workspace for all roots, and deploys only some
-				components = lists.Union(components, []string{scope.claims[twin]})
+				components = lists.Union(components, []string{scope.Claims[twin]})
 			}
 		}
 	}
@@ -124,7 +126,7 @@ func (inc *Incremental) Wave(ctx context.Context, components []string, sources m
 	if err := uniqueNames(all); err != nil {
 		return nil, nil, err
 	}
-	parallel.Each(p.Parallel(), all, func(m *member) { inc.outputs.forStep(ctx, m.StepRef) }) // before plans use the worktrees
+	parallel.Each(p.Parallel(), all, func(m *member) { inc.outputs.forStep(ctx, m.Ref) }) // before plans use the worktrees
 	parallel.Each(p.Parallel(), all, func(m *member) {
 		if m.IsGate() {
 			m.planned.Cause = p.planComposition(m, sources[m.Component.Name].String())
@@ -162,4 +164,17 @@ func (inc *Incremental) Groups(ctx context.Context, in compose.Input, due func(c
 		sets = append(sets, set)
 	}
 	return c, sets, err
+}
+
+// GatedStep is Step with the plan's sources, which a gate on the plan compares.
+func (inc *Incremental) GatedStep(ctx context.Context, ref stepref.Ref) (*PlanSet, error) {
+	p, m := inc.planner(), newMember(ref)
+	if err := inc.plan(ctx, p, m); err != nil {
+		return nil, err
+	}
+	set, err := p.compose([]*member{m})
+	if err != nil {
+		return nil, err
+	}
+	return set, p.addSources(ctx, set, []*member{m})
 }

@@ -22,9 +22,9 @@ func TestOnlyKubernetesStepsPlanWithTheKubeconfig(t *testing.T) {
 		t.Fatal(err)
 	}
 	login := func(purpose stage.CredentialKind, kind string, pairs ...string) ([]string, error) {
-		s := &Session{Stage: &stage.Stage{Kinds: kinds.Registry{kubectl.Kind()}}, purpose: purpose, credentials: pairs}
+		l := logins{stage: &stage.Stage{Kinds: kinds.Registry{kubectl.Kind()}}, purpose: purpose, shared: pairs}
 		targets := []engine.Target{{Kind: kind}}
-		done, err := s.login(t.Context(), "step", targets)
+		done, err := l.login(t.Context(), "step", targets)
 		done()
 		return targets[0].Credentials, err
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -34,8 +35,8 @@ func (p *planner) awaitUpstreams(ctx context.Context, members []*member) {
 
 // unappliedAbove returns a read of each upstream component, or earlier phase, that has something to apply.
 func (p *planner) unappliedAbove(ctx context.Context, m *member, members []*member) (reads []project.Read, _ error) {
-	for _, name := range p.withDependencies([]string{m.Component.Name}) {
-		for _, ref := range StepsOf(p.components[name]) {
+	for _, name := range p.Scope.WithDependencies([]string{m.Component.Name}) {
+		for _, ref := range stepref.All(p.components[name]) {
 			own := name == m.Component.Name
 			if ref.IsGate() || ref.Component.Disabled || own && (ref.Index >= m.Index || ref.Position().Concurrent(m.Position())) {
 				continue
@@ -48,7 +49,7 @@ func (p *planner) unappliedAbove(ctx context.Context, m *member, members []*memb
 			}
 			read := project.Read{Source: project.FromOutput, Component: name, Output: upstreamResources, Step: m.Index, Line: m.Step().Line}
 			if own {
-				read.Component = phasePrefix + ref.Component.PhaseOf(ref.Index)
+				read.Component = stepref.PhasePrefix + ref.Component.PhaseOf(ref.Index)
 			}
 			reads = append(reads, read)
 			break
@@ -58,18 +59,18 @@ func (p *planner) unappliedAbove(ctx context.Context, m *member, members []*memb
 }
 
 // isDue reports whether a step has changes in this plan, or in a merge below the pull request that it has not applied.
-func (p *planner) isDue(ctx context.Context, ref StepRef, members []*member) (bool, error) {
-	if i := slices.IndexFunc(members, func(m *member) bool { return m.id() == ref.id() }); i >= 0 {
+func (p *planner) isDue(ctx context.Context, ref stepref.Ref, members []*member) (bool, error) {
+	if i := slices.IndexFunc(members, func(m *member) bool { return m.ID() == ref.ID() }); i >= 0 {
 		return !members[i].planned.Planned.NoChanges, nil
 	}
-	_, inputs := p.in.scope.inputsOf(ref)
+	_, inputs := p.Scope.InputsOf(ref)
 	if p.in.Onto == "" || inputs == nil {
 		return false, nil
 	}
-	runs, err := p.in.deployedBy(ctx, ref.Member())
+	runs, err := p.Scope.History.StepRuns(ctx, ref.Member())
 	if err != nil {
 		return false, err
 	}
-	files, err := p.in.changedBetween(ctx, runs.Applied, p.in.Onto)
+	files, err := p.Scope.History.ChangedBetween(ctx, runs.Applied, p.in.Onto)
 	return inputs.Touched(files) || slices.Contains(files, ref.Component.File), err
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/compose"
@@ -126,7 +127,7 @@ func (p *planner) makeHoles(ctx context.Context, members []*member, moved map[re
 			continue
 		}
 		unknown := slices.Clone(m.planned.Unknown)
-		for _, read := range m.outputReads() {
+		for _, read := range m.OutputReads() {
 			input := report.UnknownInput{From: read.Component, Output: read.Output}
 			same := func(r project.Read) bool {
 				return r.Component == read.Component && r.Output == read.Output && slices.Equal(r.Path, read.Path)
@@ -159,7 +160,7 @@ func (p *planner) makeHoles(ctx context.Context, members []*member, moved map[re
 // valid reports whether a member's failure to plan can be due to its inputs.
 func (p *planner) valid(ctx context.Context, m *member) bool {
 	if m.Step().RootOf() == "" { // the preview reports an invalid step
-		driver, _, _ := p.withFiles(m.StepRef, nil)
+		driver, _, _ := p.withFiles(m.Ref, nil)
 		_, can := driver.(kinds.Previewer)
 		return can
 	}
@@ -172,7 +173,7 @@ func (p *planner) valid(ctx context.Context, m *member) bool {
 	}
 	p.in.trees.remove(m.name) // the failed plan may have changed its files
 	defer p.in.trees.remove(m.name)
-	_, target, done, err := p.bind(ctx, m.StepRef, nil)
+	_, target, done, err := p.bind(ctx, m.Ref, nil)
 	defer done()
 	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
 	return err == nil && runctl.Read(ctx, func(ctx context.Context) error { return validator.Validate(ctx, target) }) == nil
@@ -180,9 +181,9 @@ func (p *planner) valid(ctx context.Context, m *member) bool {
 
 // phaseMoves reports whether an earlier step of m's component changes the output that it reads.
 func phaseMoves(members []*member, m *member, read project.Read) bool {
-	phase, ok := strings.CutPrefix(read.Component, phasePrefix)
+	phase, ok := strings.CutPrefix(read.Component, stepref.PhasePrefix)
 	return ok && slices.ContainsFunc(members, func(from *member) bool {
-		return slices.Contains(m.stepsOfPhase(phase), from.StepRef) && slices.ContainsFunc(from.planned.Planned.Moves, func(move string) bool {
+		return slices.Contains(m.StepsOfPhase(phase), from.Ref) && slices.ContainsFunc(from.planned.Planned.Moves, func(move string) bool {
 			move = "outputs." + move + "."
 			return strings.HasPrefix(move, read.Output+".") || strings.HasPrefix(read.Output+".", move)
 		})

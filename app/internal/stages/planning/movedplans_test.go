@@ -9,15 +9,15 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/google/go-cmp/cmp"
 )
 
 // moving is a driver whose plans move outputs, and that groups all but refused.
@@ -166,7 +166,7 @@ func TestAppliedComponentChangesNoOutputs(t *testing.T) {
 			t.Parallel()
 			p := &planner{Session: &Session{Stage: &stage.Stage{}, in: PlanInput{Applied: tt.applied}}}
 			moves, err := p.moves([]*member{{
-				name: "net", StepRef: StepRef{Component: &project.Component{Name: "net"}}, part: tt.part,
+				name: "net", Ref: stepref.Ref{Component: &project.Component{Name: "net"}}, part: tt.part,
 				planned: &PlannedMember{Planned: engine.Planned{Moves: []string{"stamp"}}},
 			}})
 			if err != nil || len(moves["net"]) != tt.want {

@@ -9,6 +9,8 @@ import (
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
+	"github.com/chant-bot/chant/app/internal/stages/planning/upstream"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/engine"
@@ -17,60 +19,58 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// outputs are those of one step, phase or component, by name.
-type outputs = map[string]engine.Output
-
 // Outputs reads the current outputs of steps, once each. They never come from a stored record.
 type Outputs struct {
 	session *Session
-	paths   *secretPaths
+	paths   *upstream.SecretPaths
 
 	mu    sync.Mutex
-	steps map[stepID]func() (outputs, error)
+	steps map[stepref.ID]func() (upstream.Outputs, error)
 	// load reads the outputs of a step that steps lacks.
-	load func(context.Context, StepRef) (outputs, error)
+	load func(context.Context, stepref.Ref) (upstream.Outputs, error)
 }
 
 // Outputs returns an empty cache that reads with the session's credentials.
 func (s *Session) Outputs() *Outputs {
-	o := &Outputs{session: s, paths: newSecretPaths(s.driver, s.in, s.components), steps: map[stepID]func() (outputs, error){}}
+	declared := func(root project.Root) (map[string]bool, error) { return s.in.declaredOutputs(s.driver, root) }
+	o := &Outputs{session: s, paths: upstream.NewSecretPaths(s.in.Project.Roots, s.components, declared), steps: map[stepref.ID]func() (upstream.Outputs, error){}}
 	o.load = o.read
 	return o
 }
 
 // with returns the outputs as they will be once some steps have changed theirs.
-func (o *Outputs) with(changes map[stepID]outputs) *Outputs {
-	load := func(ctx context.Context, ref StepRef) (outputs, error) {
-		values, err := o.merged(ctx, []StepRef{ref})
+func (o *Outputs) with(changes map[stepref.ID]upstream.Outputs) *Outputs {
+	load := func(ctx context.Context, ref stepref.Ref) (upstream.Outputs, error) {
+		values, err := o.merged(ctx, []stepref.Ref{ref})
 		if err != nil {
 			return nil, err
 		}
-		maps.Copy(values, changes[ref.id()])
+		maps.Copy(values, changes[ref.ID()])
 		maps.DeleteFunc(values, func(_ string, out engine.Output) bool { return out.Value.IsAbsent() })
 		return values, nil
 	}
-	return &Outputs{session: o.session, paths: o.paths, steps: map[stepID]func() (outputs, error){}, load: load}
+	return &Outputs{session: o.session, paths: o.paths, steps: map[stepref.ID]func() (upstream.Outputs, error){}, load: load}
 }
 
 // Applied replaces the outputs of a step. With nil, they are read again when needed.
-func (o *Outputs) Applied(ref StepRef, values map[string]engine.Output) {
+func (o *Outputs) Applied(ref stepref.Ref, values map[string]engine.Output) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	delete(o.steps, ref.id())
+	delete(o.steps, ref.ID())
 	if values != nil {
-		o.steps[ref.id()] = func() (outputs, error) { return values, nil }
+		o.steps[ref.ID()] = func() (upstream.Outputs, error) { return values, nil }
 	}
 }
 
 // merged returns the outputs of steps; a later step wins.
-func (o *Outputs) merged(ctx context.Context, refs []StepRef) (outputs, error) {
-	all := outputs{}
+func (o *Outputs) merged(ctx context.Context, refs []stepref.Ref) (upstream.Outputs, error) {
+	all := upstream.Outputs{}
 	for _, ref := range refs {
 		o.mu.Lock()
-		if o.steps[ref.id()] == nil {
-			o.steps[ref.id()] = sync.OnceValues(func() (outputs, error) { return o.load(ctx, ref) })
+		if o.steps[ref.ID()] == nil {
+			o.steps[ref.ID()] = sync.OnceValues(func() (upstream.Outputs, error) { return o.load(ctx, ref) })
 		}
-		read := o.steps[ref.id()]
+		read := o.steps[ref.ID()]
 		o.mu.Unlock()
 		values, err := read()
 		if err != nil {
@@ -81,27 +81,27 @@ func (o *Outputs) merged(ctx context.Context, refs []StepRef) (outputs, error) {
 	return all, nil
 }
 
-func (o *Outputs) read(ctx context.Context, ref StepRef) (outputs, error) {
+func (o *Outputs) read(ctx context.Context, ref stepref.Ref) (upstream.Outputs, error) {
 	s := o.session
 	if _, err := s.in.kinds.Of(ref.Step()); err != nil || ref.Step().IsCommand() {
 		return nil, nil // gates, commands and unsupported steps have no outputs
 	}
-	if IsStateless(ref) && s.in.scope.removalOf(ref) != nil {
+	if stepref.IsStateless(ref) && s.Scope.RemovalOf(ref) != nil {
 		return nil, nil
 	}
 	if err := s.in.Open.Of(ref.Member()); err != nil {
 		return nil, err
 	}
-	var u upstream
+	var u upstream.Values
 	if ref.Step().RootOf() == "" && !ref.IsRollback() { // an upstream output may name its target
 		u = o.forStep(ctx, ref)
 	}
-	for _, read := range ref.outputReads() {
-		if err := u.errs[read.Component]; err != nil {
+	for _, read := range ref.OutputReads() {
+		if err := u.Errs[read.Component]; err != nil {
 			return nil, err
 		}
 	}
-	values, missing, err := u.resolve(ref.Step(), s.in.Env)
+	values, missing, err := u.Resolve(ref.Step(), s.in.Env)
 	// Without one of its fields, the driver could read another target.
 	if err != nil || ref.Step().RootOf() == "" && slices.ContainsFunc(missing, func(r project.Read) bool { return len(r.Path) == 1 }) {
 		return nil, err
@@ -112,7 +112,7 @@ func (o *Outputs) read(ctx context.Context, ref StepRef) (outputs, error) {
 		return nil, err
 	}
 	target.Input, target.Upstream = values, o.ofUnitsAbove(ctx, ref.Step().RootOf())
-	var read outputs
+	var read upstream.Outputs
 	err = runctl.Read(ctx, func(ctx context.Context) (err error) {
 		read, err = driver.Outputs(ctx, target)
 		return err
@@ -120,137 +120,54 @@ func (o *Outputs) read(ctx context.Context, ref StepRef) (outputs, error) {
 	if err != nil {
 		// Terragrunt cannot evaluate a unit before its dependencies have outputs. Its readers wait with it.
 		if absent, _ := o.absentDependencies(ctx, ref.Step().RootOf()); absent.lacking && ctx.Err() == nil {
-			return outputs{}, nil
+			return upstream.Outputs{}, nil
 		}
 		return nil, fmt.Errorf("reading the outputs of %s: %w", ref.Component.Name, err)
 	}
 	return read, nil
 }
 
-// upstream holds outputs, and failures to read them, by component or by phasePrefix and phase.
-type upstream struct {
-	values map[string]outputs
-	errs   map[string]error
-}
-
-// phasePrefix tells a phase of the reader's own component from another component.
-const phasePrefix = "@"
-
 // of reads components, and those above them whose secrets they may pass on.
-func (o *Outputs) of(ctx context.Context, names ...string) upstream {
-	u := upstream{values: map[string]outputs{}, errs: map[string]error{}}
+func (o *Outputs) of(ctx context.Context, names ...string) upstream.Values {
+	u := upstream.Values{Outputs: map[string]upstream.Outputs{}, Errs: map[string]error{}}
 	var mu sync.Mutex
-	parallel.Each(o.session.Parallel(), lists.Union(o.paths.unread(names, nil), names), func(name string) {
-		values, err := o.merged(ctx, StepsOf(o.session.components[name]))
+	parallel.Each(o.session.Parallel(), lists.Union(o.paths.Unread(names, nil), names), func(name string) {
+		values, err := o.merged(ctx, stepref.All(o.session.components[name]))
 		mu.Lock()
 		defer mu.Unlock()
-		u.values[name], u.errs[name] = values, err
+		u.Outputs[name], u.Errs[name] = values, err
 	})
-	u.values = o.paths.mark(names, u.values, u.errs)
+	u.Outputs = o.paths.Mark(names, u.Outputs, u.Errs)
 	return u
 }
 
 // forReads reads the components and phases that some of a step's reads come from.
-func (o *Outputs) forReads(ctx context.Context, ref StepRef, sources []string) upstream {
-	phases := slices.DeleteFunc(slices.Clone(sources), func(name string) bool { return !strings.HasPrefix(name, phasePrefix) })
+func (o *Outputs) forReads(ctx context.Context, ref stepref.Ref, sources []string) upstream.Values {
+	phases := slices.DeleteFunc(slices.Clone(sources), func(name string) bool { return !strings.HasPrefix(name, stepref.PhasePrefix) })
 	names := lists.Without(sources, phases)
 	if len(phases) > 0 { // a phase may pass on a secret that the component read
-		names = lists.Union(names, o.paths.unread([]string{ref.Component.Name}, nil))
+		names = lists.Union(names, o.paths.Unread([]string{ref.Component.Name}, nil))
 	}
 	u := o.of(ctx, names...)
 	for _, phase := range phases {
-		known := maps.Clone(u.values)
-		known[ref.Component.Name], u.errs[phase] = o.merged(ctx, ref.stepsOfPhase(strings.TrimPrefix(phase, phasePrefix)))
-		u.values[phase] = o.paths.mark([]string{ref.Component.Name}, known, u.errs)[ref.Component.Name]
+		known := maps.Clone(u.Outputs)
+		known[ref.Component.Name], u.Errs[phase] = o.merged(ctx, ref.StepsOfPhase(strings.TrimPrefix(phase, stepref.PhasePrefix)))
+		u.Outputs[phase] = o.paths.Mark([]string{ref.Component.Name}, known, u.Errs)[ref.Component.Name]
 	}
 	return u
 }
 
-func (o *Outputs) forStep(ctx context.Context, ref StepRef) upstream {
+func (o *Outputs) forStep(ctx context.Context, ref stepref.Ref) upstream.Values {
 	var sources []string
-	for _, read := range ref.outputReads() {
+	for _, read := range ref.OutputReads() {
 		sources = lists.Union(sources, []string{read.Component})
 	}
 	return o.forReads(ctx, ref, sources)
 }
 
-// lookup follows a dot path into the outputs of a component or a phase.
-func (u upstream) lookup(from, path string) (value digest.Value, sensitive bool) {
-	outs := u.values[from]
-	if strings.HasPrefix(from, phasePrefix) {
-		for name, out := range outs {
-			sensitive = sensitive || out.Sensitive && (path == "outputs" || strings.HasPrefix(path+".", "outputs."+name+"."))
-		}
-		return project.ValueAt(phaseValue(outs), path), sensitive
-	}
-	if path == project.AllOutputs && len(outs) > 0 {
-		for _, out := range outs {
-			sensitive = sensitive || out.Sensitive
-		}
-		return digest.ObjectOf(plainValues(outs)), sensitive
-	}
-	name, _, _ := strings.Cut(path, ".")
-	return project.ValueAt(digest.ObjectOf(plainValues(outs)), path), outs[name].Sensitive
-}
-
-// lookupAsText is lookup for code that shows the value as it is. A value that repeats a secret is then sensitive too.
-func (u upstream) lookupAsText(from, path string) (value digest.Value, sensitive bool) {
-	value, sensitive = u.lookup(from, path)
-	for _, out := range u.values[from] {
-		sensitive = sensitive || !out.Repeats.IsAbsent() && containsSecret(value, []digest.Value{out.Repeats})
-	}
-	return value, sensitive
-}
-
-// resolve replaces a step's references by their values, and returns those that have none.
-func (u upstream) resolve(step project.Step, env project.Env) (map[string]digest.Value, []project.Read, error) {
-	in := project.Inputs{Outputs: map[string]map[string]digest.Value{}, Phases: map[string]digest.Value{}, Env: env.Name, Vars: env.Vars}
-	for name, outs := range u.values {
-		if phase, ok := strings.CutPrefix(name, phasePrefix); ok {
-			in.Phases[phase] = phaseValue(outs)
-		} else {
-			in.Outputs[name] = plainValues(outs)
-		}
-	}
-	values, missing, err := project.Resolve(step, in)
-	for i, read := range missing {
-		if read.Source == project.FromPhase {
-			missing[i].Source, missing[i].Component = project.FromOutput, phasePrefix+read.Component
-		}
-	}
-	return values, missing, err
-}
-
-func phaseValue(outs outputs) digest.Value {
-	return digest.ObjectOf(map[string]digest.Value{"outputs": digest.ObjectOf(plainValues(outs))})
-}
-
-func plainValues(outs outputs) map[string]digest.Value {
-	values := make(map[string]digest.Value, len(outs))
-	for name, out := range outs {
-		values[name] = out.Value
-	}
-	return values
-}
-
-// reads lists the values that a step is planned with, for the apply to compare.
-func (u upstream) reads(ref StepRef) []run.InputRead {
-	var out []run.InputRead
-	for _, read := range ref.outputReads() {
-		value, sensitive := u.lookupAsText(read.Component, read.Output)
-		switch {
-		case read.State == "":
-			out = append(out, run.PlannedRead(read.Component, read.Output, value, sensitive))
-		case u.errs[read.Component] == nil:
-			out = append(out, run.StateRead(read.Component, read.Output, value, sensitive))
-		}
-	}
-	return out
-}
-
 // Compare returns the reads of a saved plan whose values have changed, which includes all
 // those of a hole, and the secrets among the current values.
-func (o *Outputs) Compare(ctx context.Context, ref StepRef, m *PlannedMember) (moved []run.InputRead, secrets []digest.Value, err error) {
+func (o *Outputs) Compare(ctx context.Context, ref stepref.Ref, m *PlannedMember) (moved []run.InputRead, secrets []digest.Value, err error) {
 	var reads []run.InputRead
 	for _, read := range m.Unknown {
 		reads = append(reads, run.PlannedRead(read.Component, read.Output, digest.Value{}, false))
@@ -262,21 +179,21 @@ func (o *Outputs) Compare(ctx context.Context, ref StepRef, m *PlannedMember) (m
 	}
 	u := o.forReads(ctx, ref, sources)
 	for _, read := range reads {
-		if err := u.errs[read.From]; err != nil {
+		if err := u.Errs[read.From]; err != nil {
 			return nil, nil, err
 		}
-		if now, changed := read.Moved(u.lookupAsText(read.From, read.Output)); changed {
+		if now, changed := read.Moved(u.LookupAsText(read.From, read.Output)); changed {
 			moved = append(moved, now)
 		}
 	}
-	return moved, o.session.in.scope.secrets(ref, u), nil
+	return moved, upstream.Secrets(o.session.Scope, ref, u), nil
 }
 
 // Public returns a component's outputs without those that are or contain a secret.
 func (o *Outputs) Public(ctx context.Context, component string) (map[string]digest.Value, error) {
 	u := o.of(ctx, component)
-	maps.DeleteFunc(u.values[component], func(_ string, out engine.Output) bool { return out.Sensitive || !out.Repeats.IsAbsent() })
-	return plainValues(u.values[component]), u.errs[component]
+	maps.DeleteFunc(u.Outputs[component], func(_ string, out engine.Output) bool { return out.Sensitive || !out.Repeats.IsAbsent() })
+	return upstream.PlainValues(u.Outputs[component]), u.Errs[component]
 }
 
 // readBy returns the components whose outputs the named ones read, sorted.

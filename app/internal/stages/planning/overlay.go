@@ -8,6 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
+	"github.com/chant-bot/chant/app/internal/stages/planning/upstream"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
@@ -32,12 +35,10 @@ func overlaidInputs(m *PlannedMember) []string {
 	return slices.Sorted(maps.Keys(m.Planned.Evidence.Overlay))
 }
 
-func inputName(component, output string) string { return component + "." + output }
-
 func hashesOf(reads []run.InputRead) map[string]string {
 	hashes := make(map[string]string, len(reads))
 	for _, r := range reads {
-		hashes[inputName(r.From, r.Output)] = r.Hash
+		hashes[upstream.InputName(r.From, r.Output)] = r.Hash
 	}
 	return hashes
 }
@@ -51,17 +52,17 @@ type outputChanges struct {
 }
 
 func (c outputChanges) readsOf(m *member) []project.Read {
-	return slices.DeleteFunc(m.outputReads(), func(r project.Read) bool {
+	return slices.DeleteFunc(m.OutputReads(), func(r project.Read) bool {
 		return !c.moved[report.UnknownInput{From: r.Component, Output: r.Output}]
 	})
 }
 
 // planned returns the new outputs of each step that has some.
-func (c outputChanges) planned() map[stepID]outputs {
-	all := map[stepID]outputs{}
+func (c outputChanges) planned() map[stepref.ID]upstream.Outputs {
+	all := map[stepref.ID]upstream.Outputs{}
 	for component := range c.moves {
 		for _, m := range c.members[component] {
-			all[m.id()] = m.planned.Planned.Outputs
+			all[m.ID()] = m.planned.Planned.Outputs
 		}
 	}
 	return all
@@ -92,7 +93,7 @@ func (c outputChanges) whyUnknown(read project.Read, matched func(root string) b
 		for _, name := range c.changing(from, read) {
 			changes = true
 			if why := whyHidden(from, name); why != "" {
-				return inputName(read.Component, name) + why
+				return upstream.InputName(read.Component, name) + why
 			}
 			if !matched(from.name) {
 				return "chant cannot tell which state " + read.State + " reads"
@@ -100,7 +101,7 @@ func (c outputChanges) whyUnknown(read project.Read, matched func(root string) b
 		}
 	}
 	if !changes {
-		return inputName(read.Component, read.Output) + " has no value"
+		return upstream.InputName(read.Component, read.Output) + " has no value"
 	}
 	return ""
 }
@@ -147,7 +148,7 @@ func (p *planner) readsChangedState(m *member, c outputChanges) bool {
 	if len(c.moved) == 0 || m.planned.Group != "" || m.planned.Error != "" && !m.rejected {
 		return false
 	}
-	if _, busy := p.in.busy[m.name]; busy || p.in.Uncovered[m.name] != nil || p.in.scope.removalOf(m.StepRef) != nil {
+	if _, busy := p.in.busy[m.name]; busy || p.in.Uncovered[m.name] != nil || p.Scope.RemovalOf(m.Ref) != nil {
 		return false
 	}
 	reads := c.readsOf(m)
@@ -155,11 +156,11 @@ func (p *planner) readsChangedState(m *member, c outputChanges) bool {
 }
 
 func (p *planner) whyWaits(m *member, c outputChanges) (why string) {
-	s := p.in.scope
+	s := p.Scope
 	for _, read := range c.readsOf(m) {
 		why = cmp.Or(why, c.whyUnknown(read, func(root string) bool {
-			return slices.ContainsFunc(s.matched[m.name], func(match stateMatch) bool { return match.address == read.State && match.root == root }) ||
-				slices.ContainsFunc(s.units[m.name], func(link unitLink) bool { return link.Address == read.State && link.root == root })
+			return slices.ContainsFunc(s.StateMatches[m.name], func(match scoping.StateMatch) bool { return match.Address == read.State && match.Root == root }) ||
+				slices.ContainsFunc(s.UnitLinks[m.name], func(link scoping.UnitLink) bool { return link.Address == read.State && link.Root == root })
 		}))
 	}
 	return why
@@ -167,38 +168,38 @@ func (p *planner) whyWaits(m *member, c outputChanges) (why string) {
 
 // whyUnbound names a read that cannot be bound to an approval, because the ledger may store no hash of a secret.
 func (p *planner) whyUnbound(ctx context.Context, m *member, reads []project.Read) string {
-	u := p.outputs.forStep(ctx, m.StepRef)
+	u := p.outputs.forStep(ctx, m.Ref)
 	for _, read := range reads {
-		if u.errs[read.Component] != nil {
+		if u.Errs[read.Component] != nil {
 			return "the outputs of " + read.Component + " cannot be read"
 		}
-		if _, sensitive := u.lookupAsText(read.Component, read.Output); sensitive {
-			return inputName(read.Component, read.Output) + " is sensitive"
+		if _, sensitive := u.LookupAsText(read.Component, read.Output); sensitive {
+			return upstream.InputName(read.Component, read.Output) + " is sensitive"
 		}
 	}
 	return ""
 }
 
 // overlaysOf returns an overlay for each state that a root's blocks read and whose outputs change.
-func (p *planner) overlaysOf(ctx context.Context, root string, planned map[stepID]outputs) (overlays []engine.Overlay) {
-	s := p.in.scope
+func (p *planner) overlaysOf(ctx context.Context, root string, planned map[stepref.ID]upstream.Outputs) (overlays []engine.Overlay) {
+	s := p.Scope
 	blocks := map[string]map[string]bool{} // by upstream root
-	for _, match := range s.matched[root] {
-		if blocks[match.root] == nil {
-			blocks[match.root] = map[string]bool{}
+	for _, match := range s.StateMatches[root] {
+		if blocks[match.Root] == nil {
+			blocks[match.Root] = map[string]bool{}
 		}
-		blocks[match.root][match.address] = match.only
+		blocks[match.Root][match.Address] = match.Only
 	}
-	for _, upstream := range slices.Sorted(maps.Keys(blocks)) {
-		changed := planned[stepOf(p.components[s.claims[upstream]], upstream).id()]
-		if len(changed) == 0 || s.claims[upstream] == s.claims[root] || slices.Contains(s.unordered[s.claims[root]], s.claims[upstream]) {
+	for _, from := range slices.Sorted(maps.Keys(blocks)) {
+		changed := planned[stepref.OfRoot(p.components[s.Claims[from]], from).ID()]
+		if len(changed) == 0 || s.Claims[from] == s.Claims[root] || slices.Contains(s.Unordered[s.Claims[root]], s.Claims[from]) {
 			continue
 		}
-		current, err := p.outputs.ofRoot(ctx, upstream)
+		current, err := p.outputs.ofRoot(ctx, from)
 		overlays = append(overlays, engine.Overlay{
-			Blocks: blocks[upstream], Outputs: changed, Empty: err == nil && len(current) == 0,
+			Blocks: blocks[from], Outputs: changed, Empty: err == nil && len(current) == 0,
 			Matches: func(backend, workspace string, config digest.Value) bool {
-				return s.tree.Names(*s.requests[root], s.roots[upstream].State, backend, workspace, config)
+				return s.Tree.Names(*s.Requests[root], s.Roots[from].State, backend, workspace, config)
 			},
 		})
 	}
@@ -210,7 +211,7 @@ func (p *planner) overlaysOf(ctx context.Context, root string, planned map[stepI
 func (p *planner) planOverlaid(ctx context.Context, m *member, reads []project.Read, overlays []engine.Overlay) {
 	var names []string
 	for _, read := range reads {
-		names = append(names, inputName(read.Component, read.Output))
+		names = append(names, upstream.InputName(read.Component, read.Output))
 	}
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	p.Progress(fmt.Sprintf("planning %s with the new value of %s", m.name, strings.Join(names, ", ")))
@@ -219,7 +220,7 @@ func (p *planner) planOverlaid(ctx context.Context, m *member, reads []project.R
 
 	session := *p.Session
 	session.in.planOnly = true
-	again := newMember(m.StepRef)
+	again := newMember(m.Ref)
 	again.overlays = overlays
 	err := (&planner{Session: &session, outputs: p.outputs, present: p.present}).planStep(ctx, again)
 	switch {

@@ -5,6 +5,7 @@ import (
 	"maps"
 
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/graph"
 )
 
 // PlanOnly is PlanAll for some members.
@@ -31,4 +32,27 @@ func Join(sets []*PlanSet, version string) (*PlanSet, error) {
 	var err error
 	all.Document, err = changeset.Compose(parts, version)
 	return all, err
+}
+
+// PlanStacks plans every step of the environment that is not a Terraform root, changed or not.
+// Roots are only read.
+func (s *Session) PlanStacks(ctx context.Context) (*PlanSet, error) {
+	only := *s
+	only.in.Only = append([]string{}, s.Scope.StatelessSteps()...)
+	return only.PlanAll(ctx)
+}
+
+// PlanAll plans every component of the environment, changed or not.
+func (s *Session) PlanAll(ctx context.Context) (*PlanSet, error) {
+	var all graph.Changes
+	for _, c := range s.in.Project.Components {
+		if !c.Disabled {
+			all.Components = append(all.Components, c.Name)
+		}
+	}
+	selection, err := graph.SelectChanges(s.in.Project.Components, all)
+	if err != nil {
+		return nil, err
+	}
+	return s.plan(ctx, selection, s.Scope.Warnings(selection.Order()))
 }

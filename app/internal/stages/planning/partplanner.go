@@ -10,6 +10,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning/selecting"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine/graph"
 )
 
@@ -67,25 +69,25 @@ func (pp *PartPlanner) open(ctx context.Context, st *stage.Stage, in PullInput, 
 	if err != nil {
 		return err
 	}
-	if pp.selection, _, err = s.in.selectComponents(ctx); err != nil {
+	if pp.selection, _, err = s.in.selector().Select(ctx); err != nil {
 		return err
 	}
 	if pp.session, err = s.Open(ctx, stage.ForPlan); err != nil {
 		return err
 	}
 	pp.outputs = pp.session.Outputs()
-	pp.selection.Waves = filterWaves(pp.selection.Waves, pp.planner().planned)
+	pp.selection.Waves = selecting.FilterWaves(pp.selection.Waves, pp.planner().planned)
 	return nil
 }
 
 func (pp *PartPlanner) planner() *planner {
-	return &planner{Session: pp.session, outputs: pp.outputs, alone: map[stepID]*member{}}
+	return &planner{Session: pp.session, outputs: pp.outputs, alone: map[stepref.ID]*member{}}
 }
 
 // Plan returns a part's result for Workers. After an error, plan no further part.
 func (pp *PartPlanner) Plan(ctx context.Context, part Part) ([]byte, error) {
 	p, selection, started := pp.planner(), pp.selection, pp.session.Now()
-	selection.Waves = filterWaves(selection.Waves, func(name string) bool { return slices.Contains(part.Components, name) })
+	selection.Waves = selecting.FilterWaves(selection.Waves, func(name string) bool { return slices.Contains(part.Components, name) })
 	groups, members, err := p.planSelection(runctl.WithReuse(ctx, part.Reuse), selection)
 	if err != nil {
 		return nil, err

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/compose"
@@ -103,7 +104,7 @@ func (p *planner) decodePart(of Part, packed []byte) (plannedPart, error) {
 		part.groups.plans = append(part.groups.plans, &GroupPlan{ID: g.ID, Capability: g.Capability, Members: g.Members, Planned: engine.PlannedGroup{Digest: g.Digest}})
 	}
 	for _, name := range of.Components {
-		for _, ref := range MembersOf(p.components[name]) {
+		for _, ref := range stepref.Members(p.components[name]) {
 			row, found := doc.Member(ref.Member())
 			if !found {
 				return plannedPart{}, fmt.Errorf("it lacks %s", ref.Member())
@@ -117,7 +118,7 @@ func (p *planner) decodePart(of Part, packed []byte) (plannedPart, error) {
 	return part, nil
 }
 
-func (sent partMember) member(ref StepRef) *member {
+func (sent partMember) member(ref stepref.Ref) *member {
 	m := newMember(ref)
 	m.elsewhere = true
 	m.notices = sent.Notices

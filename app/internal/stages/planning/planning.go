@@ -1,4 +1,13 @@
-// Package planning selects the components that a change reaches and plans their steps.
+// Package planning plans the steps that a change reaches, and gives later stages their drivers and credentials.
+//
+// A plan goes through the packages below this one in this order:
+//
+//   - scanning reads the project's files.
+//   - scoping assigns its components to environments, and links them.
+//   - removals adds the roots to destroy, from the history that deployed reads.
+//   - selecting picks the components that the change reaches.
+//   - This package plans them, with the outputs of package upstream.
+//   - statecheck compares the plans with the states of other roots and earlier commits.
 package planning
 
 import (
@@ -13,6 +22,10 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning/removals"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
+	"github.com/chant-bot/chant/app/internal/stages/planning/selecting"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
@@ -68,7 +81,12 @@ type PlanInput struct {
 	// Open lists locked members, which are neither planned nor read.
 	Open statelock.Locked
 
-	scope      *scope
+	// These are set by NewSession, and shared by the copies of its input.
+	scope    *scoping.Scope
+	left     *removals.Left
+	findings *selecting.Findings
+	rules    *rules
+
 	trees      *worktrees
 	keeper     engine.Keeper
 	compareKey []byte
@@ -93,11 +111,11 @@ func PlanMembers(ctx context.Context, st *stage.Stage, in PlanInput) (*PlanSet, 
 	if err != nil {
 		return nil, err
 	}
-	selection, warnings, err := s.in.selectComponents(ctx)
+	selection, warnings, err := s.in.selector().Select(ctx)
 	if err != nil {
 		return nil, err
 	}
-	undeclared, err := s.in.checkUndeclared(ctx)
+	undeclared, err := s.in.selector().CheckUndeclared(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -109,9 +127,9 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 	if err != nil {
 		return nil, err
 	}
-	p := &planner{Session: s, outputs: s.Outputs(), alone: map[stepID]*member{}}
+	p := &planner{Session: s, outputs: s.Outputs(), alone: map[stepref.ID]*member{}}
 	in := s.in
-	selection.Waves = filterWaves(selection.Waves, p.planned)
+	selection.Waves = selecting.FilterWaves(selection.Waves, p.planned)
 	if err := uniqueNames(p.newMembers(selection.Order())); err != nil {
 		return nil, err
 	}
@@ -134,7 +152,7 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 		return nil, err
 	}
 	for _, m := range members {
-		if err := in.scope.bindMove(m); err != nil {
+		if err := bindMove(in.scope, m); err != nil {
 			return nil, err
 		}
 	}
@@ -146,7 +164,7 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 		return nil, err
 	}
 	set.Selection, set.FanOut, set.Groups, set.Fallbacks = selection, fanOut, groups.plans, groups.Fallbacks
-	set.StateChanges, set.Warnings, set.Upstream = notices, slices.Concat(notices, p.destroyWarnings(members), warnings), p.upstream(selection.Order())
+	set.StateChanges, set.Warnings, set.Upstream = notices, slices.Concat(notices, p.destroyWarnings(members), warnings), p.upstreamMembers(selection.Order())
 	if set.adopted, err = p.adopted(ctx, members); err != nil {
 		return nil, err
 	}
@@ -160,13 +178,13 @@ type planner struct {
 	// present is set while an earlier commit plans the destroy of what this planner's commit has removed.
 	present *planner
 
-	alone  map[stepID]*member // planned outside a group
+	alone  map[stepref.ID]*member // planned outside a group
 	ending sync.Once
 }
 
 func (p *planner) newMembers(components []string) (members []*member) {
 	for _, name := range components {
-		for _, ref := range MembersOf(p.components[name]) {
+		for _, ref := range stepref.Members(p.components[name]) {
 			members = append(members, newMember(ref))
 		}
 	}
@@ -176,21 +194,21 @@ func (p *planner) newMembers(components []string) (members []*member) {
 // readOutputs reads what some components need, before any plan uses the worktrees.
 func (p *planner) readOutputs(ctx context.Context, components []string) {
 	p.outputs.of(ctx, readBy(p.components, components...)...)
-	parallel.Each(p.Parallel(), p.newMembers(components), func(m *member) { p.outputs.forStep(ctx, m.StepRef) })
+	parallel.Each(p.Parallel(), p.newMembers(components), func(m *member) { p.outputs.forStep(ctx, m.Ref) })
 }
 
 // planAll plans the remaining ungrouped steps concurrently. Only running steps have worktrees.
 func (p *planner) planAll(ctx context.Context, order []string, grouped map[string]*member) []*member {
 	var all, due, together []*member
 	for _, name := range order {
-		for _, ref := range MembersOf(p.components[name]) {
+		for _, ref := range stepref.Members(p.components[name]) {
 			name := ref.Member()
 			switch m := grouped[name]; {
 			case m != nil:
 				together = append(together, m)
 			case !p.in.plans(name):
 			default:
-				of := ref.id()
+				of := ref.ID()
 				if p.alone[of] == nil {
 					p.alone[of] = newMember(ref)
 					due = append(due, p.alone[of])
@@ -244,7 +262,7 @@ func (p *planner) fail(ctx context.Context, m *member, err error) {
 // compose makes a set of planned members, without their sources.
 func (p *planner) compose(members []*member) (*PlanSet, error) {
 	set := &PlanSet{Members: map[string]*PlannedMember{}, DependsOn: map[string][]string{}, Positions: map[string]project.Position{}, dir: p.in.RunDir}
-	set.renamed = p.in.scope.renamed
+	set.renamed = p.Left.Renamed
 	orders := graph.Orders(p.in.Project.Components)
 	parts := make([]changeset.Part, 0, len(members))
 	for _, m := range members {
@@ -275,5 +293,17 @@ func (in PlanInput) plans(member string) bool {
 
 // planned reports whether a component has a step to plan.
 func (p *planner) planned(component string) bool {
-	return slices.ContainsFunc(MembersOf(p.components[component]), func(ref StepRef) bool { return p.in.plans(ref.Member()) })
+	return slices.ContainsFunc(stepref.Members(p.components[component]), func(ref stepref.Ref) bool { return p.in.plans(ref.Member()) })
+}
+
+// upstreamMembers returns the members of the components that some depend on, directly or not.
+func (p *planner) upstreamMembers(components []string) (members []string) {
+	for _, name := range p.Scope.WithDependencies(components)[len(components):] {
+		if c := p.components[name]; c != nil {
+			for _, ref := range stepref.Members(c) {
+				members = append(members, ref.Member())
+			}
+		}
+	}
+	return members
 }

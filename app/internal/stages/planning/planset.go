@@ -10,6 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/stages/planning/selecting"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
@@ -195,15 +196,6 @@ func (p *PlanSet) DigestOf(members []string) (digest.Digest, error) {
 	}))
 }
 
-// filterWaves filters the waves' components. Empty waves remain, to preserve numbering.
-func filterWaves(waves [][]string, wanted func(component string) bool) [][]string {
-	out := make([][]string, len(waves))
-	for i, wave := range waves {
-		out[i] = slices.DeleteFunc(slices.Clone(wave), func(name string) bool { return !wanted(name) })
-	}
-	return out
-}
-
 // Only returns a subset with its own document.
 func (p *PlanSet) Only(names []string) (*PlanSet, error) {
 	if len(names) == len(p.Members) {
@@ -223,7 +215,7 @@ func (p *PlanSet) Only(names []string) (*PlanSet, error) {
 			set.DependsOn[u.Component], components[u.Component] = p.DependsOn[u.Component], true
 		}
 	}
-	set.Selection.Waves = filterWaves(p.Selection.Waves, func(name string) bool { return components[name] })
+	set.Selection.Waves = selecting.FilterWaves(p.Selection.Waves, func(name string) bool { return components[name] })
 	return set, nil
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
@@ -32,11 +33,11 @@ type rules struct {
 
 // readRules does nothing for a session whose plans are neither approved nor applied.
 func (s *Session) readRules(ctx context.Context) (err error) {
-	in, r := s.in, &s.in.scope.rules
+	in, r := s.in, s.in.rules
 	if in.Env.DeclaredAt == "" || !in.KeepTrees && in.Onto == "" {
 		return nil
 	}
-	snap := in.scope.ledger
+	snap := in.scope.History.Fetched()
 	if snap == nil {
 		if snap, err = in.Site.Snapshot(ctx); err != nil {
 			return in.unlessWithoutRules(ctx, err)
@@ -69,9 +70,6 @@ func (s *Session) readRules(ctx context.Context) (err error) {
 		c.Replaced = slices.ContainsFunc(r.changes, func(change project.RuleChange) bool { return change.Old.Key() == rule.Key() })
 		r.checks = append(r.checks, c)
 	}
-	for _, old := range in.scope.sessions { // they plan the destroys of removed roots
-		old.in.scope.rules.checks = r.checks
-	}
 	return nil
 }
 
@@ -86,7 +84,7 @@ func (in PlanInput) unlessWithoutRules(ctx context.Context, ledgerErr error) err
 
 // findRuleChanges leaves earlier unapproved changes to a pull request that edits the rules or the declaration.
 func (in PlanInput) findRuleChanges(ctx context.Context, book project.Rulebook, planned project.RuleSet) error {
-	r := &in.scope.rules
+	r := in.rules
 	changes, _ := book.Changes(planned)
 	if len(changes) == 0 {
 		return nil
@@ -114,7 +112,7 @@ func (in PlanInput) checksOf(root string) []engine.Check {
 	if in.instance != nil && in.instance.Destroy {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(in.scope.rules.checks), func(c engine.Check) bool { return !c.Selects(root) })
+	return slices.DeleteFunc(slices.Clone(in.rules.checks), func(c engine.Check) bool { return !c.Selects(root) })
 }
 
 // isEnforced is false for a policy on trial, which must not change how roots are planned.
@@ -138,7 +136,7 @@ func (s *Session) unchecked(m *member) bool {
 	plan := m.planned.Planned
 	planned := m.planned.Error == "" && !m.planned.IsHole() && !m.part.Member.ReadsUnknown()
 	selected := slices.ContainsFunc(s.in.checksOf(m.name), func(c engine.Check) bool { return c.Check.ChangeSet || m.Step().RootOf() != "" })
-	return len(s.in.scope.rules.checks) > 0 && planned && !plan.NoChanges && !selected
+	return len(s.in.rules.checks) > 0 && planned && !plan.NoChanges && !selected
 }
 
 // redactFindings masks what looks like a secret. The driver has masked the known ones.
@@ -166,16 +164,16 @@ func findingText(text string) string {
 
 // HasOwners reports whether a plan of a root may need an owner.
 func (s *Session) HasOwners(root string) bool {
-	rules, scan := s.in.scope.rules.all, s.in.scope.roots[root]
+	rules, scan := s.in.rules.all, s.Scope.Roots[root]
 	return slices.ContainsFunc(rules, func(r project.Rule) bool { return !r.IsPolicy() && r.Selects(root) }) ||
 		scan != nil && project.OwnsFiles(rules, root) && len(project.FileOwners(rules, root, scan.Inputs.Files())) > 0
 }
 
 // ForOwners returns a step's part of a set, with its sources, if applying it needs an owner or a waiver. Otherwise it is nil.
-func (s *Session) ForOwners(ctx context.Context, ref StepRef, set *PlanSet) (*PlanSet, error) {
+func (s *Session) ForOwners(ctx context.Context, ref stepref.Ref, set *PlanSet) (*PlanSet, error) {
 	m := newMember(ref)
 	m.planned = set.Members[m.name]
-	if len(s.in.scope.rules.all)+len(set.Side().Objections(m.name)) == 0 || !slices.ContainsFunc(gate.Plan{Side: set.Side(), Nothing: set.Nothing()}.Needs(s.in.scope.rules.all), func(n gate.Need) bool {
+	if len(s.in.rules.all)+len(set.Side().Objections(m.name)) == 0 || !slices.ContainsFunc(gate.Plan{Side: set.Side(), Nothing: set.Nothing()}.Needs(s.in.rules.all), func(n gate.Need) bool {
 		return n.Member == m.name && !n.Idle
 	}) {
 		return nil, nil

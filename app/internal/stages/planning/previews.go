@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
@@ -34,8 +35,8 @@ func (p *planner) previewHoles(ctx context.Context, members []*member) {
 }
 
 func (p *planner) preview(ctx context.Context, m *member) error {
-	u := p.outputs.forStep(ctx, m.StepRef)
-	values, _, err := u.resolve(m.Step(), p.in.Env)
+	u := p.outputs.forStep(ctx, m.Ref)
+	values, _, err := u.Resolve(m.Step(), p.in.Env)
 	if err != nil {
 		return err
 	}
@@ -44,7 +45,7 @@ func (p *planner) preview(ctx context.Context, m *member) error {
 			return nil
 		}
 	}
-	driver, target, done, err := p.bind(ctx, m.StepRef, values)
+	driver, target, done, err := p.bind(ctx, m.Ref, values)
 	defer done()
 	previewer, can := driver.(kinds.Previewer)
 	if err != nil || !can {
@@ -68,7 +69,7 @@ func (p *planner) preview(ctx context.Context, m *member) error {
 	p.Progress("previewed " + m.name)
 	m.part, m.planned.Previewed = shape.Part, true
 	m.planned.Planned = engine.Planned{Engine: planned.Engine, State: planned.State, Code: planned.Code, Details: planned.Details, Evidence: planned.Evidence, Warnings: planned.Warnings}
-	m.planned.Reads = slices.DeleteFunc(u.reads(m.StepRef), m.planned.AllowsAny)
+	m.planned.Reads = slices.DeleteFunc(u.Reads(m.Ref), m.planned.AllowsAny)
 	return nil
 }
 
@@ -80,3 +81,23 @@ func (m *PlannedMember) AllowsAny(r run.InputRead) bool {
 
 // IsHole reports whether the member waits for an input and has no preview.
 func (m *PlannedMember) IsHole() bool { return len(m.Unknown) > 0 && !m.Previewed }
+
+// noteUncomparable marks a plan that only its own gate can approve, or warns of that in an earlier plan.
+func (p *planner) noteUncomparable(plan *engine.Planned) {
+	inputs := plan.Evidence.Uncomparable()
+	if len(inputs) == 0 {
+		return
+	}
+	if p.in.KeepTrees {
+		plan.Evidence.AtGate = true
+		return
+	}
+	why := "without CHANT_COMPARE_KEY, chant cannot compare a value that may be secret"
+	if inputs[0].Unread {
+		why = "chant cannot read its value yet"
+	}
+	warning := "An approval of this plan will not cover its apply: " + strings.ReplaceAll(inputs[0].Describe(), "`", "") + ", and " + why + "."
+	if !slices.Contains(plan.Warnings, warning) {
+		plan.Warnings = append(slices.Clip(plan.Warnings), warning)
+	}
+}

@@ -6,10 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/rules/impact"
+	"github.com/chant-bot/chant/app/internal/rules/waiting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/digest"
@@ -96,7 +99,7 @@ func PlanPull(ctx context.Context, st *stage.Stage, in PullInput) ([]PullPlan, T
 			return nil, Trust{}, err
 		}
 		plan.Tree = tree
-		plan.addStateChanges(removedMembers(trust.Declaration, checkout.Workspace.Projects))
+		plan.addStateChanges(removedProjects(trust.Declaration, checkout.Workspace.Projects))
 		if plan.Report.Status != report.Nothing { // a warning would give an untouched environment a note
 			plan.Report.Warnings = append(in.conflictWarnings(conflicts), plan.Report.Warnings...)
 		}
@@ -338,4 +341,33 @@ func PlanStatus(p *PlanSet) report.Status {
 		}
 	}
 	return report.Planned
+}
+
+// refuseObstacles refuses a pull request after which an environment could not apply under the server's rules. base may be nil.
+func refuseObstacles(site *repository.Site, base, head *project.Declaration) error {
+	for _, env := range head.Envs("") {
+		rules := repository.Enforced(site, env.Name)
+		switch added := impact.Added(base, head, env, rules); {
+		case len(added) == 0:
+		case added[0].Code == impact.InCI:
+			return failure.Refusef("%s:%d: %s", head.File, env.Line, waiting.ForCI(env.Name, rules[0]).Description)
+		default:
+			return failure.Refusef("%s:%d: under the server's rules, %s; change the declaration, or ask %s", head.File, env.Line, added[0].Message, rules[0].Contact)
+		}
+	}
+	return nil
+}
+
+// removedProjects describes the projects that a change takes out of the workspace. No plan is made for them.
+func removedProjects(before *project.Declaration, now []project.Project) (notices []string) {
+	for _, m := range before.Members {
+		if m.Kind == "chant" && !slices.ContainsFunc(now, func(p project.Project) bool { return p.Member == m.Name || p.Dir == m.Dir }) {
+			notices = append(notices, fmt.Sprintf("workspace member %s is removed, and any resources of its roots are left behind; to destroy them, remove and apply those roots first", m.Name))
+		}
+	}
+	return notices
+}
+
+func (p *PullPlan) addStateChanges(notices []string) {
+	p.Report.StateChanges, p.Report.Warnings = slices.Concat(notices, p.Report.StateChanges), slices.Concat(notices, p.Report.Warnings)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -13,15 +14,15 @@ import (
 )
 
 // Root returns the step that applies a Terraform root in the session's environment.
-func (s *Session) Root(name string) (StepRef, error) {
+func (s *Session) Root(name string) (stepref.Ref, error) {
 	if c := s.components[s.in.Project.Claims()[name]]; c != nil && !c.Disabled {
-		for _, ref := range MembersOf(c) {
+		for _, ref := range stepref.Members(c) {
 			if ref.Step().RootOf() == name {
 				return ref, nil
 			}
 		}
 	}
-	return StepRef{}, failure.Refusef("%s has no Terraform root %s at its applied commit %s; apply the root first", s.in.Env.Name, name, project.Short(s.in.Head))
+	return stepref.Ref{}, failure.Refusef("%s has no Terraform root %s at its applied commit %s; apply the root first", s.in.Env.Name, name, project.Short(s.in.Head))
 }
 
 // checkReplaced refuses a plan that leaves out a requested address, which Terraform ignores. A
@@ -38,7 +39,7 @@ func checkReplaced(part changeset.Part, addresses []string) error {
 }
 
 // ReleaseLock releases the state lock of a root. The session must be open for applying.
-func (s *Session) ReleaseLock(ctx context.Context, root StepRef, id string) error {
+func (s *Session) ReleaseLock(ctx context.Context, root stepref.Ref, id string) error {
 	driver, can := s.driver.(interface {
 		ReleaseLock(ctx context.Context, t engine.Target, id string) error
 	})

@@ -3,6 +3,7 @@ package planning
 import (
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/cover"
 )
@@ -15,7 +16,7 @@ type Uncovered struct {
 }
 
 // CompareReplanned returns nil if a step's plan in set covers the one that its driver has just made.
-func (s *Session) CompareReplanned(ref StepRef, set *PlanSet, again engine.Planned) (*Uncovered, error) {
+func (s *Session) CompareReplanned(ref stepref.Ref, set *PlanSet, again engine.Planned) (*Uncovered, error) {
 	redactFindings(&again)
 	m := newMember(ref)
 	// It shows the new plan, and has the old one's files: the driver plans once more when it applies.

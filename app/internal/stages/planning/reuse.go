@@ -8,7 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
-	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/stages/planning/statecheck"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
@@ -21,7 +21,7 @@ func (p *planner) reuseFor(ctx context.Context, members ...*member) *engine.Reus
 	if o.Cache == nil || p.in.instance != nil || members[0].Step().RootOf() == "" {
 		return nil
 	}
-	identity, known := p.identityOf(ctx, members[0].name)
+	identity, known := p.logins().identityOf(ctx, members[0].name)
 	if !known {
 		return nil
 	}
@@ -37,26 +37,16 @@ func (p *planner) reuseFor(ctx context.Context, members ...*member) *engine.Reus
 		maps.DeleteFunc(files, func(name, _ string) bool { return tffiles.IsConfig(name) })
 		reuse.Files += textMap(files).String()
 		// An apply's plan has no use for others, and a stored plan lacks the identities of objects.
-		if reuse.Accepts != engine.NoReads && len(members) == 1 && !p.needsIdentities(m.Component.Name) {
+		if reuse.Accepts != engine.NoReads && len(members) == 1 && !statecheck.ComparesObjects(p.Scope, m.Component.Name) {
 			reuse.Source = p.in.Project.Member + " " + source
 		}
 	}
 	return reuse
 }
 
-// identityOf identifies the credentials that a member plans with.
-func (s *Session) identityOf(ctx context.Context, member string) (identity string, known bool) {
-	host, can := s.Credentials.(stage.Identifier)
-	if !can {
-		return "", false
-	}
-	identity, err := host.Identity(ctx, stage.Access{Repo: s.in.Site.Repo, Env: s.in.Env.Name, Kind: s.purpose, Entry: s.entryOf(member).Name, Roots: []string{s.qualified(member)}})
-	return identity, err == nil
-}
-
 // sourceBeforePlan is a root's source hash without its tool, and the hashes of its files.
 func (s *Session) sourceBeforePlan(m *member) (source string, files map[string]string, _ error) {
-	root, inputs := s.in.scope.inputsOf(m.StepRef)
+	root, inputs := s.Scope.InputsOf(m.Ref)
 	if inputs == nil {
 		return "", nil, fmt.Errorf("root %s has no inputs", m.name)
 	}
@@ -64,7 +54,7 @@ func (s *Session) sourceBeforePlan(m *member) (source string, files map[string]s
 	if err != nil {
 		return "", nil, err
 	}
-	settings, err := sourceSettings(root, newMember(m.StepRef), s.in.Env)
+	settings, err := sourceSettings(root, newMember(m.Ref), s.in.Env)
 	if err != nil {
 		return "", nil, err
 	}

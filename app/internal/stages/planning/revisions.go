@@ -15,6 +15,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -51,15 +53,15 @@ func (r Revision) Reads(member string, files []string) bool {
 // Revisions computes the sources that a plan's members have at other commits, without
 // running a planner.
 type Revisions struct {
-	in     PlanInput
-	shown  gating.Shown
-	byTree map[string]Revision
+	scanner *scanning.Scanner
+	shown   gating.Shown
+	byTree  map[string]Revision
 }
 
 // NewRevisions returns the revisions of the plan that shown describes.
 func NewRevisions(st *stage.Stage, site *repository.Site, env project.Env, member string, shown gating.Shown) *Revisions {
-	in := PlanInput{Site: site, Env: env, kinds: st.Kinds, Project: project.Project{Member: member}, RunDir: filepath.Join(st.Dir, "sources-"+st.NewID())}
-	return &Revisions{in: in, shown: shown, byTree: map[string]Revision{}}
+	scanner := &scanning.Scanner{Site: site, Env: env, Kinds: st.Kinds, Member: member, RunDir: filepath.Join(st.Dir, "sources-"+st.NewID())}
+	return &Revisions{scanner: scanner, shown: shown, byTree: map[string]Revision{}}
 }
 
 // At has no members if commit is "" or has no valid declaration.
@@ -68,19 +70,19 @@ func (r *Revisions) At(ctx context.Context, commit string) (Revision, error) {
 	if commit == "" {
 		return rev, nil
 	}
-	tree, err := r.in.Site.Clone.TreeOf(ctx, commit)
+	tree, err := r.scanner.Site.Clone.TreeOf(ctx, commit)
 	if known, ok := r.byTree[tree]; err != nil || ok {
 		return known, err
 	}
-	defer os.RemoveAll(r.in.RunDir)
-	err = r.in.withCommit(ctx, commit, func(s *scanned) error {
+	defer os.RemoveAll(r.scanner.RunDir)
+	err = r.scanner.WithCommit(ctx, commit, func(s *scanning.Scan) error {
 		if s == nil {
 			return nil
 		}
-		rev.declares = s.declares
+		rev.declares = s.IsDeclaration
 		var failed error
-		for _, c := range s.project.Components {
-			for _, ref := range MembersOf(c) {
+		for _, c := range s.Project.Components {
+			for _, ref := range stepref.Members(c) {
 				if r.shown.Sources[ref.Member()] != "" {
 					failed = errors.Join(failed, r.add(rev, s, ref))
 				}
@@ -92,13 +94,13 @@ func (r *Revisions) At(ctx context.Context, commit string) (Revision, error) {
 	return rev, err
 }
 
-func (r *Revisions) add(rev Revision, s *scanned, ref StepRef) error {
-	root, inputs := s.inputsOf(ref)
+func (r *Revisions) add(rev Revision, s *scanning.Scan, ref stepref.Ref) error {
+	root, inputs := s.InputsOf(ref)
 	m, name := newMember(ref), ref.Member()
 	m.planned.Planned.Engine = OriginOf(r.shown).Engines[name]
-	settings, err := sourceSettings(root, m, r.in.Env)
+	settings, err := sourceSettings(root, m, r.scanner.Env)
 	if err == nil && inputs == nil { // a component of gates
-		inputs, err = s.tree.Paths()
+		inputs, err = s.Tree.Paths()
 	}
 	if err != nil {
 		return err
@@ -116,12 +118,12 @@ func (r *Revisions) add(rev Revision, s *scanned, ref StepRef) error {
 
 // Changed lists the files that differ between two commits and affect a member of now. Comments and spacing do not.
 func (r *Revisions) Changed(ctx context.Context, now Revision, member, from, to string) ([]string, error) {
-	all, err := r.in.Site.Clone.ChangedFiles(ctx, from, to)
+	all, err := r.scanner.Site.Clone.ChangedFiles(ctx, from, to)
 	inputs := now.inputs[member]
 	if err != nil || inputs == nil {
 		return all, err
 	}
-	files := history.CodeAmong(ctx, r.in.Site.Clone, inputs, all, from, to)
+	files := history.CodeAmong(ctx, r.scanner.Site.Clone, inputs, all, from, to)
 	declarations := slices.DeleteFunc(all, func(file string) bool { return !now.declares(file) })
 	if len(declarations) == 0 {
 		return files, nil
@@ -148,7 +150,7 @@ func (r *Revisions) Unread(ctx context.Context, commit, member string, files []s
 
 // Uncancelled leaves out each merge that a later one reverts for a member of now, together with that one.
 func (r *Revisions) Uncancelled(ctx context.Context, now Revision, member string, oldestFirst []record.Merge) ([]record.Merge, error) {
-	return history.Uncancelled(ctx, r.in.Site.Clone, revisionCode{r, now}, r.in.Env.Name, member, oldestFirst)
+	return history.Uncancelled(ctx, r.scanner.Site.Clone, revisionCode{r, now}, r.scanner.Env.Name, member, oldestFirst)
 }
 
 // revisionCode implements history.Code.

@@ -17,7 +17,7 @@ import (
 // addRuleChanges shows a pull request's changes to rules as a member of its plan, so that they are approved
 // like any other change. No apply has that member.
 func (p *planner) addRuleChanges(set *PlanSet, members []*member) error {
-	r := &p.in.scope.rules
+	r := p.in.rules
 	if set.rules, set.Warnings = r.key, append(set.Warnings, r.warnings...); len(r.changes) == 0 {
 		return nil
 	}

@@ -11,9 +11,14 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning/removals"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
+	"github.com/chant-bot/chant/app/internal/stages/planning/selecting"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -21,6 +26,9 @@ import (
 // one set of credentials and its own worktrees, and can call drivers.
 type Session struct {
 	*stage.Stage
+	Scope *scoping.Scope
+	Left  *removals.Left
+
 	in         PlanInput
 	components map[string]*project.Component
 
@@ -41,26 +49,83 @@ type Instance struct {
 // NewSession reads the project's inputs and dependencies. instance is nil for a declared
 // environment.
 func NewSession(ctx context.Context, st *stage.Stage, in PlanInput, instance *Instance) (*Session, error) {
-	declared, resolved := in.Project, in.scope != nil
-	in.kinds, in.instance = st.Kinds, instance
-	if instance != nil {
-		in.Project.Roots, in.Envs = inWorkspace(declared.Roots, in.Env.Name), nil
+	in.kinds = st.Kinds
+	in.instance = instance
+	if in.scope != nil { // in is the Input of another session
+		return newSession(st, in), nil
 	}
-	err := in.resolve(ctx)
-	if err == nil && instance != nil {
-		in.scope.declared, err = in.scan(in.Checkout, declared)
-	}
+	scope, err := in.readScope(ctx, st)
 	if err != nil {
 		return nil, err
 	}
-	s := &Session{Stage: st, in: in, components: in.scope.components}
-	if !resolved && in.tracksStates() {
-		err = s.findRemovals(ctx)
+	left, err := removals.Find(ctx, scope, func(step project.Step) bool { return listerOf(st, step) != nil })
+	if err != nil {
+		return nil, err
 	}
-	if !resolved && err == nil {
-		err = s.readRules(ctx)
+	s := newSession(st, in.within(scope, left))
+	return s, s.readRules(ctx)
+}
+
+func newSession(st *stage.Stage, in PlanInput) *Session {
+	return &Session{Stage: st, Scope: in.scope, Left: in.left, in: in, components: in.scope.Components}
+}
+
+func (in PlanInput) readScope(ctx context.Context, st *stage.Stage) (*scoping.Scope, error) {
+	request := scoping.Input{
+		Site: in.Site, Checkout: in.Checkout, Project: in.Project, Env: in.Env, Envs: in.Envs, Kinds: st.Kinds,
+		Base: in.Base, Onto: in.Onto, States: in.States, Ahead: in.Ahead, Tried: in.Tried,
+		ForApply: in.KeepTrees, Survey: in.survey, RunDir: in.RunDir, NewID: st.NewID,
 	}
-	return s, err
+	if in.instance == nil {
+		return scoping.New(ctx, request)
+	}
+	request.Project.Roots = inWorkspace(in.Project.Roots, in.Env.Name)
+	request.Envs = nil
+	scope, err := scoping.New(ctx, request)
+	if err != nil {
+		return nil, err
+	}
+	scope.AsDeclared, err = scope.Scanner.Scan(in.Checkout, in.Project)
+	return scope, err
+}
+
+// within returns the input with the project and the environments of a scope.
+func (in PlanInput) within(scope *scoping.Scope, left *removals.Left) PlanInput {
+	in.Checkout = scope.Checkout
+	in.Project = scope.Linked
+	in.Env = scope.Env
+	in.Envs = scope.Envs
+	in.scope = scope
+	in.left = left
+	in.findings = selecting.NewFindings()
+	in.rules = &rules{}
+	return in
+}
+
+// earlier returns a session for the code of an earlier commit. Today's policies check its plans.
+func (s *Session) earlier(old *scoping.Scope) *Session {
+	in := PlanInput{
+		Site: s.in.Site, Base: old.Checkout.Commit, Head: old.Checkout.Commit, RunDir: old.History.RunDir,
+		Progress: s.in.Progress, KeepTrees: s.in.KeepTrees, kinds: s.in.kinds,
+	}
+	in = in.within(old, &removals.Left{})
+	in.rules.checks = s.in.rules.checks
+	return newSession(s.Stage, in)
+}
+
+// selector describes the input's change. NewSession must have made the input.
+func (in PlanInput) selector() selecting.Selector {
+	return selecting.Selector{
+		Scope: in.scope, Left: in.left, Findings: in.findings,
+		Base: in.Base, Head: in.Head, Tried: in.Tried, Ahead: in.Ahead,
+		Unfinished: in.Unfinished, Components: in.Components, Roots: in.Roots, Paths: in.Paths,
+		IgnoreRemoved: in.instance != nil || in.survey, Partial: in.Only != nil,
+	}
+}
+
+// Reasons returns, by root, why the change from Base to Head selects it.
+func (s *Session) Reasons(ctx context.Context) (map[string]selecting.Reason, error) {
+	return s.in.selector().Reasons(ctx)
 }
 
 // SessionAt is NewSession for a workspace member of a commit, which it checks out into the
@@ -147,7 +212,7 @@ func (s *Session) Progress(line string) {
 
 // bind returns a step's driver and its target, with files, and with credentials until done is called.
 // done is never nil. values is nil unless the step is to be planned or read.
-func (s *Session) bind(ctx context.Context, ref StepRef, values map[string]digest.Value) (_ kinds.Driver, _ engine.Target, done func(), _ error) {
+func (s *Session) bind(ctx context.Context, ref stepref.Ref, values map[string]digest.Value) (_ kinds.Driver, _ engine.Target, done func(), _ error) {
 	if old, step := s.owner(ref); old != s {
 		old.approval = s.approval
 		return old.bind(ctx, step, values)
@@ -157,13 +222,13 @@ func (s *Session) bind(ctx context.Context, ref StepRef, values map[string]diges
 		return nil, target, func() {}, err
 	}
 	targets := []engine.Target{target}
-	if done, err = s.login(ctx, ref.Member(), targets); err == nil {
+	if done, err = s.logins().login(ctx, ref.Member(), targets); err == nil {
 		err = s.prepareUnit(ctx, &targets[0])
 	}
 	return driver, targets[0], done, err
 }
 
-func (s *Session) withFiles(ref StepRef, values map[string]digest.Value) (kinds.Driver, engine.Target, error) {
+func (s *Session) withFiles(ref stepref.Ref, values map[string]digest.Value) (kinds.Driver, engine.Target, error) {
 	kind, err := s.in.kindOf(ref.Step())
 	if err != nil {
 		return nil, engine.Target{}, err
@@ -187,7 +252,7 @@ func (s *Session) withFiles(ref StepRef, values map[string]digest.Value) (kinds.
 }
 
 // SavedPlan returns a step's plan in set with this session's credentials and files. For done, see bind.
-func (s *Session) SavedPlan(ctx context.Context, ref StepRef, set *PlanSet) (_ kinds.Driver, _ engine.Planned, done func(), _ error) {
+func (s *Session) SavedPlan(ctx context.Context, ref stepref.Ref, set *PlanSet) (_ kinds.Driver, _ engine.Planned, done func(), _ error) {
 	at := *s
 	at.in.RunDir = cmp.Or(set.dir, s.in.RunDir)
 	plan := set.Members[ref.Member()].Planned
@@ -211,15 +276,43 @@ func (s *Session) SavedGroup(ctx context.Context, g *GroupPlan) (_ engine.Groupe
 			return nil, plan, done, failure.Refusef("no component has the root %s", name)
 		}
 		index := slices.IndexFunc(c.Steps(), func(step project.Step) bool { return step.RootOf() == name })
-		target, err := s.in.bareTarget(StepRef{c, index}, nil)
+		target, err := s.in.bareTarget(stepref.Ref{Component: c, Index: index}, nil)
 		if err != nil {
 			return nil, plan, done, err
 		}
 		targets = append(targets, target)
 	}
-	done, err := s.login(ctx, g.Name(), targets)
+	done, err := s.logins().login(ctx, g.Name(), targets)
 	if err == nil {
 		plan.Target, err = s.in.groupTarget(g, targets)
 	}
 	return grouper, plan, done, err
+}
+
+// Upstream returns, for each member of a set, the members that it depends on or reads, directly or not.
+// For a command, these include the rest of its component, whose changes it prepares or checks.
+func (s *Session) Upstream(set *PlanSet) map[string][]string {
+	all := map[string][]string{}
+	for name, m := range set.Members {
+		if upstream := s.Scope.UpstreamOfStep(m.Component, m.Step); upstream != nil {
+			all[name] = upstream
+		}
+	}
+	return all
+}
+
+// AllWaves returns the waves of the change, with the components that an apply by root has already finished.
+func (s *Session) AllWaves(ctx context.Context) ([][]string, error) {
+	in := s.in
+	in.Ahead = nil
+	selection, _, err := in.selector().SelectChanged(ctx)
+	return selection.Waves, err
+}
+
+// Select returns what the change from base to head reaches, and warnings about it.
+func (s *Session) Select(ctx context.Context, base, head string, paths []string) (graph.Selection, []string, error) {
+	in := s.in
+	in.Base, in.Head, in.Paths = base, head, paths
+	in.scope.History.HandBase = base
+	return in.selector().Select(ctx)
 }

@@ -10,6 +10,9 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/rules/pools"
+	"github.com/chant-bot/chant/app/internal/stages/planning/selecting"
+	"github.com/chant-bot/chant/app/internal/stages/planning/statecheck"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/compose"
 	"github.com/chant-bot/chant/engine/graph"
@@ -55,7 +58,7 @@ func (p *planner) planShared(ctx context.Context, selection graph.Selection) (*g
 		}
 	}
 	rest := selection
-	rest.Waves = filterWaves(selection.Waves, func(name string) bool { return !done[name] })
+	rest.Waves = selecting.FilterWaves(selection.Waves, func(name string) bool { return !done[name] })
 	groups, members, err := p.planSelection(ctx, rest)
 	if err != nil {
 		return nil, nil, err
@@ -82,10 +85,11 @@ func (p *planner) planParts(ctx context.Context, selection graph.Selection) (pla
 	if p.in.workers == nil {
 		return nil, nil
 	}
+	staysHere := func(component string) bool { return statecheck.ComparesObjects(p.Scope, component) }
 	var parts []Part
 	basis := p.basis(selection)
 	for _, components := range pools.Parts(selection.Order(), p.readsOrFollows) {
-		if !slices.ContainsFunc(components, p.needsIdentities) {
+		if !slices.ContainsFunc(components, staysHere) {
 			parts = append(parts, Part{Env: p.in.Env.Name, Member: p.in.Project.Member, BaseTip: p.in.Onto, Components: components, Basis: basis, Reuse: runctl.From(ctx).Reuse})
 		}
 	}
@@ -107,33 +111,12 @@ func (p *planner) planParts(ctx context.Context, selection graph.Selection) (pla
 }
 
 func (p *planner) readsOrFollows(component string) []string {
-	return lists.Union(p.withDependencies([]string{component}), p.in.scope.unordered[component])
-}
-
-// needsIdentities reports whether checkRemoval compares a component's objects. Their identities may be
-// secret, so they do not leave the machine that has read them.
-func (p *planner) needsIdentities(component string) bool {
-	now := p.in.scope
-	for _, r := range now.removals {
-		if r.component == component {
-			return true
-		}
-		if r.kind != "" || r.old == nil {
-			continue
-		}
-		for _, root := range p.components[component].Roots() {
-			// Terragrunt can generate an import block.
-			if now.roots[root] == nil || !r.old.in.scope.hasState(now.stateOf(root)) || now.unitOf(root) != nil || len(now.readCode(root).importing) > 0 {
-				return true
-			}
-		}
-	}
-	return false
+	return lists.Union(p.Scope.WithDependencies([]string{component}), p.Scope.Unordered[component])
 }
 
 func (p *planner) basis(selection graph.Selection) string {
-	s := p.in.scope
-	facts := fmt.Appendf(nil, "%q %q %q %q %q", p.Version, p.in.Checkout.Commit, s.rules.key, selection.Waves, s.moves)
+	s := p.Scope
+	facts := fmt.Appendf(nil, "%q %q %q %q %q", p.Version, p.in.Checkout.Commit, p.in.rules.key, selection.Waves, s.Moves)
 	return fmt.Sprintf("%.16x", sha256.Sum256(facts))
 }
 
@@ -142,12 +125,12 @@ func (p *planner) basis(selection graph.Selection) string {
 func (p *planner) join(selection graph.Selection, parts []plannedPart) (*groupPlans, []*member, error) {
 	in := p.ComposeInput(selection)
 	in.Unknown = map[report.UnknownInput]bool{}
-	byID, plans := map[stepID]*member{}, map[string]*GroupPlan{}
+	byID, plans := map[stepref.ID]*member{}, map[string]*GroupPlan{}
 	for _, part := range parts {
 		maps.Copy(in.Unknown, part.groups.unknown)
 		maps.Copy(in.Refused, part.groups.refused)
 		for _, m := range part.members {
-			byID[m.id()] = m
+			byID[m.ID()] = m
 		}
 		for _, g := range part.groups.plans {
 			plans[g.ID] = g
@@ -160,7 +143,9 @@ func (p *planner) join(selection graph.Selection, parts []plannedPart) (*groupPl
 	groups := &groupPlans{Composition: whole}
 	for _, g := range whole.Groups {
 		plan := plans[g.ID]
-		if plan == nil || !slices.EqualFunc(plan.Members, g.Members, func(member, component string) bool { return member == StepRef{p.components[component], 0}.Member() }) {
+		if plan == nil || !slices.EqualFunc(plan.Members, g.Members, func(member, component string) bool {
+			return member == stepref.Ref{Component: p.components[component], Index: 0}.Member()
+		}) {
 			return nil, nil, nil
 		}
 		plan.Wave = g.Wave
@@ -168,8 +153,8 @@ func (p *planner) join(selection graph.Selection, parts []plannedPart) (*groupPl
 	}
 	var alone, grouped []*member
 	for _, name := range selection.Order() {
-		for _, ref := range MembersOf(p.components[name]) {
-			m := byID[ref.id()]
+		for _, ref := range stepref.Members(p.components[name]) {
+			m := byID[ref.ID()]
 			m.planned.Planned.State = m.state()
 			if m.planned.Group == "" {
 				alone = append(alone, m)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/engine/project"
@@ -37,7 +38,7 @@ func (s *Session) ComponentSources(ctx context.Context, names []string) (map[str
 	out := map[string]digest.Digest{}
 	for _, name := range names {
 		var members []*member
-		for _, ref := range slices.DeleteFunc(StepsOf(s.components[name]), StepRef.IsGate) {
+		for _, ref := range slices.DeleteFunc(stepref.All(s.components[name]), stepref.Ref.IsGate) {
 			members = append(members, newMember(ref))
 		}
 		hashes, err := s.sources(ctx, members)
@@ -68,10 +69,10 @@ func (s *Session) sources(ctx context.Context, members []*member) (sourceHashes,
 }
 
 func (s *Session) addSource(ctx context.Context, h sourceHashes, m *member) error {
-	if old, step := s.owner(m.StepRef); old != s {
-		return old.addSource(ctx, h, &member{StepRef: step, name: m.name, planned: m.planned})
+	if old, step := s.owner(m.Ref); old != s {
+		return old.addSource(ctx, h, &member{Ref: step, name: m.name, planned: m.planned})
 	}
-	root, inputs := s.in.scope.inputsOf(m.StepRef)
+	root, inputs := s.Scope.InputsOf(m.Ref)
 	subject, err := sourceSettings(root, m, s.in.Env)
 	if err != nil {
 		return err
@@ -82,13 +83,13 @@ func (s *Session) addSource(ctx context.Context, h sourceHashes, m *member) erro
 			return err
 		}
 	}
-	move := s.in.scope.moves[m.Component.Name]
+	move := s.Scope.Moves[m.Component.Name]
 	if m.name == s.in.destroy {
 		move = "removed" + s.in.unapplied // an approval from before that commit does not count
 	}
 	v2, err := sourceV2(subject, root, files, move)
 	h.current[m.name], h.stable[m.name] = v2, v2
-	if err != nil || s.in.scope.steps[m.id()] != nil || s.in.scope.unitOf(m.name) != nil || move+root.Binary+root.Version != "" || len(root.Watch)+len(root.Volatile)+len(root.EnvVars) > 0 || root.Hooks.Any() {
+	if err != nil || s.Scope.Steps[m.ID()] != nil || s.Scope.UnitOf(m.name) != nil || move+root.Binary+root.Version != "" || len(root.Watch)+len(root.Volatile)+len(root.EnvVars) > 0 || root.Hooks.Any() {
 		return err
 	}
 

@@ -9,6 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -16,9 +17,9 @@ import (
 // StaleStates returns the remote state values that a saved plan uses and that have changed
 // since. It catches what linkRemoteStates cannot order: cycles, unknown locations and states
 // that others write. It reads with the plan credentials, as the plan did.
-func (s *Session) StaleStates(ctx context.Context, ref StepRef, set *PlanSet) ([]run.InputRead, error) {
+func (s *Session) StaleStates(ctx context.Context, ref stepref.Ref, set *PlanSet) ([]run.InputRead, error) {
 	in, name := s.in, ref.Step().RootOf()
-	if name == "" || set.Members[name].Planned.File == "" || ref.IsRollback() || in.scope.removals[name] != nil {
+	if name == "" || set.Members[name].Planned.File == "" || ref.IsRollback() || in.scope.Removals[name] != nil {
 		return nil, nil
 	}
 	driver, err := s.TerraformDriver(ctx, in.Site.Repo, in.Env.Name, in.Project, stage.ForPlan)
@@ -45,7 +46,7 @@ func (s *Session) StaleStates(ctx context.Context, ref StepRef, set *PlanSet) ([
 		return err
 	})
 	cleanup()
-	root := in.scope.roots[name]
+	root := in.scope.Roots[name]
 	if errors.Is(err, fs.ErrNotExist) { // resumed on another machine: only a new plan can tell
 		stale, err = nil, nil
 		for _, state := range root.RemoteStates {

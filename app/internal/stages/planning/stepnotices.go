@@ -7,43 +7,44 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
+	"github.com/chant-bot/chant/app/internal/stages/planning/removals"
 	"github.com/chant-bot/chant/engine"
 )
 
 // stepNotices returns what reviewers must know about the resources that steps without a state destroy or leave behind.
 func (p *planner) stepNotices(ctx context.Context, members []*member) (notices []string) {
 	for _, m := range members {
-		if r := p.in.scope.removalOf(m.StepRef); r != nil && r.kind != "" && m.planned.Error == "" && m.planned.RemovedAt != "" && !m.planned.Planned.NoChanges {
-			notices = append(notices, r.notices(p.in.Project, m.name)...)
+		if r := p.Scope.RemovalOf(m.Ref); r != nil && r.Kind != "" && m.planned.Error == "" && m.planned.RemovedAt != "" && !m.planned.Planned.NoChanges {
+			notices = append(notices, removals.Notices(r, p.in.Project, m.name)...)
 		}
 		notices = append(notices, m.notices...)
 	}
-	for _, left := range p.in.scope.leftSteps {
+	for _, left := range p.Left.Steps {
 		named, err := p.describeLeft(ctx, left)
 		if err != nil || len(named) == 0 { // abandoning a step must work without its cluster
-			named = []string{fmt.Sprintf("step %s %s, so what it deployed is left behind", left.Member(), left.why)}
+			named = []string{fmt.Sprintf("step %s %s, so what it deployed is left behind", left.Member(), left.Why)}
 		}
 		notices = append(notices, named...)
 	}
 	return notices
 }
 
-func (p *planner) describeLeft(ctx context.Context, left leftStep) (notices []string, err error) {
-	lister := p.listerOf(left.Step())
+func (p *planner) describeLeft(ctx context.Context, left removals.LeftStep) (notices []string, err error) {
+	lister := listerOf(p.Stage, left.Step())
 	if lister == nil {
 		return nil, nil
 	}
-	commit := left.checkout.Commit
-	left.checkout, err = p.checkoutAt(ctx, commit) // a scan has no files
-	if err != nil || left.checkout == nil {
+	commit := left.Checkout.Commit
+	left.Checkout, err = p.Scope.History.CheckoutAt(ctx, commit) // a scan has no files
+	if err != nil || left.Checkout == nil {
 		return nil, err
 	}
-	target, missing, err := p.targetOf(ctx, left.placedStep, engine.Target{RunDir: filepath.Join(p.in.RunDir, "left-"+p.NewID())})
+	target, missing, err := p.targetOf(ctx, left.PlacedStep, engine.Target{RunDir: filepath.Join(p.in.RunDir, "left-"+p.NewID())})
 	if err != nil || len(missing) > 0 {
 		return nil, err
 	}
 	targets := []engine.Target{target}
-	done, err := p.login(ctx, target.Member, targets)
+	done, err := p.logins().login(ctx, target.Member, targets)
 	defer done()
 	if err != nil {
 		return nil, err
@@ -52,7 +53,7 @@ func (p *planner) describeLeft(ctx context.Context, left leftStep) (notices []st
 	target.Claimed = p.claimsBeside(lister, target, commit)
 	err = runctl.Read(ctx, func(ctx context.Context) error {
 		resources, err := lister.Declared(ctx, target)
-		notices = leftovers.Describe(ctx, target, left.why, resources)
+		notices = leftovers.Describe(ctx, target, left.Why, resources)
 		return err
 	})
 	return notices, err

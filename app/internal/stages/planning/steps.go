@@ -10,10 +10,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/guards/statelock"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
 	"github.com/chant-bot/chant/app/internal/rules/deployable"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
+	"github.com/chant-bot/chant/app/internal/stages/planning/upstream"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/app/internal/util/settings"
@@ -26,7 +30,7 @@ import (
 
 // member is one step while it is planned.
 type member struct {
-	StepRef
+	stepref.Ref
 	name string
 
 	planned  *PlannedMember
@@ -46,8 +50,8 @@ type member struct {
 	started   time.Time
 }
 
-func newMember(ref StepRef) *member {
-	return &member{StepRef: ref, name: ref.Member(), planned: &PlannedMember{Component: ref.Component.Name, Step: ref.Index}}
+func newMember(ref stepref.Ref) *member {
+	return &member{Ref: ref, name: ref.Member(), planned: &PlannedMember{Component: ref.Component.Name, Step: ref.Index}}
 }
 
 // planStep plans one step against the current outputs. If it reads one that has no value, it
@@ -60,7 +64,7 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 		m.planned.Planned.NoChanges = true
 		return p.planComposition(m, "")
 	}
-	if err := cmp.Or(p.checkStep(m.StepRef), p.in.Open.Of(m.name)); err != nil {
+	if err := cmp.Or(p.checkStep(m.Ref), p.in.Open.Of(m.name)); err != nil {
 		return err
 	}
 	if m.Step().IsCommand() {
@@ -70,12 +74,12 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 		*m.planned, m.part = *u.member.planned, u.member.part
 		return nil
 	}
-	if r := p.in.scope.removalOf(m.StepRef); r != nil {
+	if r := p.Scope.RemovalOf(m.Ref); r != nil {
 		return p.planRemoval(ctx, m, r)
 	}
-	u := p.outputs.forStep(ctx, m.StepRef)
-	for _, read := range m.outputReads() {
-		if err := u.errs[read.Component]; blocksRead(read, err) {
+	u := p.outputs.forStep(ctx, m.Ref)
+	for _, read := range m.OutputReads() {
+		if err := u.Errs[read.Component]; blocksRead(read, err) {
 			return err
 		}
 	}
@@ -83,18 +87,18 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 	if err := cmp.Or(err, p.refuseUndeclared(m)); err != nil {
 		return err
 	}
-	values, unresolved, err := u.resolve(m.Step(), p.in.Env)
+	values, unresolved, err := u.Resolve(m.Step(), p.in.Env)
 	if err != nil {
 		return err
 	}
 	if i := slices.IndexFunc(unresolved, func(r project.Read) bool { return r.Source == project.FromEnv }); i >= 0 {
 		return p.missingVar(m.Step(), unresolved[i])
 	}
-	if m.planned.Unknown = slices.Concat(unresolved, u.missingImports(m.StepRef), absent.reads); len(m.planned.Unknown) > 0 {
+	if m.planned.Unknown = slices.Concat(unresolved, u.MissingImports(m.Ref), absent.reads); len(m.planned.Unknown) > 0 {
 		return nil
 	}
-	m.planned.Reads = u.reads(m.StepRef)
-	driver, target, done, err := p.bind(ctx, m.StepRef, values)
+	m.planned.Reads = u.Reads(m.Ref)
+	driver, target, done, err := p.bind(ctx, m.Ref, values)
 	defer done()
 	if err != nil {
 		return err
@@ -117,14 +121,14 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 }
 
 // callDriver makes a plan or a preview, with a log and a timeout.
-func (p *planner) callDriver(ctx context.Context, m *member, u upstream, target engine.Target, plan leftovers.PlanFunc) (engine.Planned, error) {
+func (p *planner) callDriver(ctx context.Context, m *member, u upstream.Values, target engine.Target, plan leftovers.PlanFunc) (engine.Planned, error) {
 	kind, err := p.in.kindOf(m.Step())
-	if err := cmp.Or(err, p.in.scope.checkInputs(kind, m.StepRef, target.Input)); err != nil {
+	if err := cmp.Or(err, p.Scope.CheckInputs(kind, m.Ref, target.Input)); err != nil {
 		return engine.Planned{}, err
 	}
-	target.Secrets = p.in.scope.secrets(m.StepRef, u)
-	target.Repeats = u.repeats(m.StepRef)
-	target.Inflow = p.in.scope.inflow(m.StepRef, u)
+	target.Secrets = upstream.Secrets(p.Scope, m.Ref, u)
+	target.Repeats = u.Repeats(m.Ref)
+	target.Inflow = upstream.Inflow(p.Scope, m.Ref, u)
 	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
 	target.Reuse = p.reuseFor(ctx, m)
 	known, err := p.withEarlier(ctx, m, target)
@@ -204,10 +208,10 @@ func (p *planner) hole(m *member) error {
 }
 
 // bareTarget is a step's target without files.
-func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value) (engine.Target, error) {
+func (in PlanInput) bareTarget(ref stepref.Ref, values map[string]digest.Value) (engine.Target, error) {
 	step, name := ref.Step(), ref.Member()
 	target := engine.Target{
-		Member: name, Kind: step.Kind, Input: values, Vars: stepVars(values), Destroy: name == in.destroy,
+		Member: name, Kind: step.Kind, Input: values, Vars: stepref.Vars(values), Destroy: name == in.destroy,
 		Env: in.Env.Name, Project: in.Project.Member,
 		Keeper: in.keeper, CompareKey: in.compareKey, PlanOnly: in.planOnly, Replace: in.Roots[name],
 		RunDir: filepath.Join(in.RunDir, "members", SafeName(name)),
@@ -231,37 +235,27 @@ func (in PlanInput) bareTarget(ref StepRef, values map[string]digest.Value) (eng
 	}
 	in.describeCheckout(&target)
 	target.Checks = in.checksOf(name)
-	if unit := in.scope.unitOf(name); unit != nil {
+	if unit := in.scope.UnitOf(name); unit != nil {
 		if unit.Stack != nil {
 			target.Stack = unit.Stack.Dir
 		}
 		target.Root.Binary, target.PlainUnit = cmp.Or(target.Root.Binary, unit.Binary), unit.Plain
-		target.SelectsWorkspace = !unit.Plain && in.scope.roots[name].SelectsWorkspace
+		target.SelectsWorkspace = !unit.Plain && in.scope.Roots[name].SelectsWorkspace
 		if unit.Source != "" {
 			target.RemoteUnit = &engine.RemoteUnit{Source: unit.Source, Generated: unit.Generated}
 		}
 	}
-	return target, in.scope.refuseRoot(name)
+	return target, refuseRoot(in.scope, name)
 }
 
 // fixedVars are the variables of a step that read no output. OpenTofu may need them to find the state.
 func (in PlanInput) fixedVars(step project.Step) map[string]digest.Value {
-	values, unresolved, _ := upstream{}.resolve(step, in.Env) // planning reports an invalid step
-	vars := stepVars(values)
+	values, unresolved, _ := stepref.ResolveEnv(step, in.Env) // planning reports an invalid step
+	vars := stepref.Vars(values)
 	for _, read := range unresolved {
 		if len(read.Path) > 1 && read.Path[0] == "vars" {
 			delete(vars, read.Path[1])
 		}
-	}
-	return vars
-}
-
-// stepVars picks the vars object out of a resolved step.
-func stepVars(values map[string]digest.Value) map[string]digest.Value {
-	vars := map[string]digest.Value{}
-	v := values["vars"]
-	for _, key := range v.Keys() {
-		vars[key] = v.Get(key)
 	}
 	return vars
 }
@@ -274,4 +268,45 @@ func failedPart(name, message string) changeset.Part {
 	return changeset.Part{Member: changeset.Member{
 		Member: name, Lexicon: "chant", Planner: "chant", Status: changeset.Failed, Error: message,
 	}}
+}
+
+// bindMove makes a move part of the member's plan, so that it needs an approval of its own
+// even if no resource changes.
+func bindMove(s *scoping.Scope, m *member) error {
+	move := s.Moves[m.Component.Name]
+	if move == "" || m.part.Member.PlanDigest == nil {
+		return nil
+	}
+	m.planned.Inherited = len(s.Former) > 0
+	m.planned.AheadBefore = s.AheadBefore[m.name]
+	return m.bindTo("environment-move", move)
+}
+
+// bindTo makes something that no resource shows a change of the member's plan.
+func (m *member) bindTo(purpose, text string) error {
+	d, err := digest.Of(purpose, textList([]string{m.part.Member.PlanDigest.String(), text}))
+	m.part.Member.PlanDigest = &d
+	m.planned.Planned.NoChanges = false
+	return err
+}
+
+// blocksRead reports whether a failure to read an upstream's outputs fails their reader.
+// Terraform reads remote state by itself, even if the upstream root does not initialise.
+func blocksRead(read project.Read, err error) bool {
+	_, unfinished := errors.AsType[statelock.LockedError](err)
+	return unfinished || err != nil && read.State == ""
+}
+
+// refuseRoot refuses a root that uses files which are no part of the commit.
+func refuseRoot(s *scoping.Scope, name string) error {
+	if s.Roots[name] == nil {
+		return nil
+	}
+	if problem := s.Roots[name].OverLimit; problem != "" {
+		return failure.Refusef("%s", problem)
+	}
+	if links := s.Roots[name].Inputs.OutsideLinks(); len(links) > 0 {
+		return failure.Refusef("root %s uses %s, a symbolic link that leads outside the repository; commit the file itself or link to a path inside", name, links[0])
+	}
+	return nil
 }

@@ -15,18 +15,18 @@ import (
 
 // prepareUnit does what a Terragrunt unit needs once it has its credentials.
 func (s *Session) prepareUnit(ctx context.Context, target *engine.Target) error {
-	unit := s.in.scope.unitOf(target.Member)
+	unit := s.Scope.UnitOf(target.Member)
 	if unit == nil || !unit.Conditional && unit.Pinned == "" {
 		return nil
 	}
 	if unit.Conditional {
-		req := *s.in.scope.requests[target.Member]
+		req := *s.Scope.Requests[target.Member]
 		req.Environ = map[string]string{}
 		for _, pair := range target.Credentials {
 			name, value, _ := strings.Cut(pair, "=")
 			req.Environ[name] = value
 		}
-		exact, err := s.in.scope.tree.Scan(req)
+		exact, err := s.Scope.Tree.Scan(req)
 		if err != nil {
 			return err
 		}
@@ -64,7 +64,7 @@ func (s *Session) packPinned(ctx context.Context, target *engine.Target, pinned 
 // checkExclude refuses a unit that Terragrunt's own runs leave out, and that chant's would apply. The code of an
 // earlier commit can still destroy it, because nobody can correct that.
 func (s *Session) checkExclude(root string) error {
-	unit := s.in.scope.unitOf(root)
+	unit := s.Scope.UnitOf(root)
 	if unit == nil || !unit.OnlyAlone || s.in.destroy == root {
 		return nil
 	}

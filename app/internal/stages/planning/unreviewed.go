@@ -43,19 +43,19 @@ func (s *Session) notRun(ctx context.Context, members []*member) (idle map[strin
 	}
 	records := history.In(snap, project.LedgerPrefix(in.Project.Member), in.Env.Name)
 	var below rootstate.Span
-	if in.tracksStates() {
-		origin := gating.Origin{Base: cmp.Or(in.Onto, in.Checkout.Commit), Renamed: in.scope.renamed}
+	if in.scope.History.TracksStates() {
+		origin := gating.Origin{Base: cmp.Or(in.Onto, in.Checkout.Commit), Renamed: in.left.Renamed}
 		below, err = records.Below(ctx, in.Site, origin, nil, in.Env.ApplyOnMerge)
 		if err != nil {
 			return nil, nil, err
 		}
 	}
-	below.Idle, err = records.Idle(s.Former(), s.Identities)
+	below.Idle, err = records.Idle(s.Scope.Former, s.Scope.Identities)
 	if err != nil {
 		return nil, nil, err
 	}
 	if in.Onto != "" {
-		pull := history.Pull{Below: below, Base: in.Onto, Merged: in.Checkout.Commit, Roots: emptyStates(members), Renamed: in.scope.renamed}
+		pull := history.Pull{Below: below, Base: in.Onto, Merged: in.Checkout.Commit, Roots: emptyStates(members), Renamed: in.left.Renamed}
 		uses, err = records.Uses(ctx, in.Site.Clone, Declared{Session: s}, pull)
 		if err != nil {
 			return nil, nil, err

@@ -1,10 +1,8 @@
 package planning
 
 import (
-	"cmp"
 	"context"
 	"path/filepath"
-	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/gating"
 	"github.com/chant-bot/chant/app/internal/host/stage"
@@ -12,7 +10,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
-	"github.com/chant-bot/chant/engine/project"
 )
 
 // Untouched reports whether merging a pull request into baseTip selects no component in any
@@ -64,39 +61,13 @@ func (in PlanInput) selectsNothing(ctx context.Context, st *stage.Stage, branch 
 		if err != nil {
 			return false, err
 		}
-		if changed, err := s.in.scope.declarationAmong(files); err != nil || changed || s.in.mayAddRoot(ctx, files) {
+		if changed, err := s.Scope.HasDeclarationAmong(files); err != nil || changed || s.in.selector().MayAddRoot(ctx, files) {
 			return false, err
 		}
-		selection, _, err := s.in.selectComponents(ctx)
+		selection, _, err := s.in.selector().Select(ctx)
 		if err != nil || len(selection.Order())+len(selection.Unclaimed) > 0 {
 			return false, err
 		}
 	}
 	return len(places) > 0, nil
-}
-
-// declarationAmong reports whether files include a declaration, an Op or the signers, also
-// through a link or a submodule.
-func (s *scanned) declarationAmong(files []string) (bool, error) {
-	d := s.checkout.Workspace.Declaration
-	paths := []string{d.File, project.TrustFile, project.SignersFile}
-	if d.Identity != nil && d.Identity.SignersFile != "" {
-		paths = append(paths, d.Identity.SignersFile)
-	}
-	for _, r := range cmp.Or(d.Bot, &project.Bot{}).Rules {
-		if paths = append(paths, r.Check.Paths()...); r.CodeOwners != nil {
-			paths = append(paths, r.CodeOwners.File)
-		}
-	}
-	for _, c := range s.project.Components {
-		paths = append(paths, c.File)
-	}
-	for _, root := range s.project.Roots {
-		paths = append(paths, root.File)
-	}
-	read, err := s.tree.Paths(paths...)
-	if err != nil {
-		return false, err
-	}
-	return read.Touched(files) || slices.ContainsFunc(files, s.declares) || touchesAny([]string{"**/*.op.*"}, files), nil
 }

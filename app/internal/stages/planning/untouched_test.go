@@ -13,53 +13,53 @@ import (
 
 func TestUntouched(t *testing.T) {
 	t.Parallel()
-	web := layout{"web/package.json": "{}"}
-	declared := func(fields string) layout {
-		return layout{"chant.workspace.json": `{"name":"estate","schema":1,` + fields + `}`}
+	web := stagetest.Layout{"web/package.json": "{}"}
+	declared := func(fields string) stagetest.Layout {
+		return stagetest.Layout{"chant.workspace.json": `{"name":"estate","schema":1,` + fields + `}`}
 	}
-	ruled := layout{"chant.config.json": `{"terraform":{"roots":{"a":{"dir":"a"},"b":{"dir":"b"}},"rules":[{"match":"new/{x}"}]}}`}
+	ruled := stagetest.Layout{"chant.config.json": `{"terraform":{"roots":{"a":{"dir":"a"},"b":{"dir":"b"}},"rules":[{"match":"new/{x}"}]}}`}
 	onlyB := declared(`"x-bot":{"plan":{"paths":["b/**"]}}`)
-	member := declared(`"members":[{"name":"top","dir":".","kind":"chant"},{"name":"m","dir":"m","kind":"chant"}]`).state("m/c", "c").
-		with("m/chant.config.json", `{"terraform":{"roots":{"c":{"dir":"c"}}}}`).
-		with("m/c.component.json", layout{}.component("c", "c", "")["c.component.json"])
-	linked := layout{"a.component.json@": "defs/a.json", "defs/a.json": layout{}.component("a", "a", "")["a.component.json"]}
+	member := declared(`"members":[{"name":"top","dir":".","kind":"chant"},{"name":"m","dir":"m","kind":"chant"}]`).State("m/c", "c").
+		With("m/chant.config.json", `{"terraform":{"roots":{"c":{"dir":"c"}}}}`).
+		With("m/c.component.json", stagetest.Layout{}.Component("c", "c", "")["c.component.json"])
+	linked := stagetest.Layout{"a.component.json@": "defs/a.json", "defs/a.json": stagetest.Layout{}.Component("a", "a", "")["a.component.json"]}
 	for name, tt := range map[string]struct {
-		base, change, later layout // later is merged after the branch began
+		base, change, later stagetest.Layout // later is merged after the branch began
 		fork, want          bool
 	}{
 		"an unrelated file":          {change: web, want: true},
-		"behind a change to a root":  {change: web, later: edits("a"), want: true},
+		"behind a change to a root":  {change: web, later: stagetest.Edits("a"), want: true},
 		"beside a member":            {base: member, change: web, want: true},
-		"outside plan.paths":         {base: onlyB, change: edits("a"), want: true},
-		"a new file in a root":       {change: edits("a")},
-		"a lock file":                {change: layout{"a/.terraform.lock.hcl": "# new"}},
-		"a deleted file":             {change: layout{"a/backend.tf": ""}},
-		"the second environment":     {change: edits("b")},
-		"a member's root":            {base: member, change: edits("m/c")},
-		"a module":                   {base: edits("mod").with("a/m.tf", `module "m" { source = "../mod" }`), change: layout{"mod/more.tf": "# more"}},
-		"a module that main adopted": {base: edits("mod"), change: layout{"mod/more.tf": "# more"}, later: layout{"a/m.tf": `module "m" { source = "../mod" }`}},
-		"a root without a component": {base: layout{"a.component.json": ""}, change: edits("a")},
-		"a root that a rule matches": {base: ruled, change: edits("new/x")},
-		"beside a rule":              {base: ruled, change: edits("example"), want: true},
-		"an undeclared backend":      {change: layout{}.state("lab", "lab")},
-		"the approval rules":         {base: onlyB, change: layout{}.envs(`{"name":"dev"}`)},
-		"a new component":            {change: layout{}.component("a2", "a", "")},
-		"a linked component":         {base: linked, change: layout{"defs/a.json": "{}"}},
-		"an Op":                      {change: layout{"ops/x.op.json": "{}"}},
-		"the signers":                {change: layout{".chant/allowed_signers": "# none"}},
-		"a conflict":                 {change: web, later: layout{"web/package.json": "[]"}},
-		"an invalid base":            {base: layout{"a.component.json": "{"}, change: web},
-		"no environment on main":     {base: layout{}.envs(`{"name":"dev","branch":"release"}`), change: web},
+		"outside plan.paths":         {base: onlyB, change: stagetest.Edits("a"), want: true},
+		"a new file in a root":       {change: stagetest.Edits("a")},
+		"a lock file":                {change: stagetest.Layout{"a/.terraform.lock.hcl": "# new"}},
+		"a deleted file":             {change: stagetest.Layout{"a/backend.tf": ""}},
+		"the second environment":     {change: stagetest.Edits("b")},
+		"a member's root":            {base: member, change: stagetest.Edits("m/c")},
+		"a module":                   {base: stagetest.Edits("mod").With("a/m.tf", `module "m" { source = "../mod" }`), change: stagetest.Layout{"mod/more.tf": "# more"}},
+		"a module that main adopted": {base: stagetest.Edits("mod"), change: stagetest.Layout{"mod/more.tf": "# more"}, later: stagetest.Layout{"a/m.tf": `module "m" { source = "../mod" }`}},
+		"a root without a component": {base: stagetest.Layout{"a.component.json": ""}, change: stagetest.Edits("a")},
+		"a root that a rule matches": {base: ruled, change: stagetest.Edits("new/x")},
+		"beside a rule":              {base: ruled, change: stagetest.Edits("example"), want: true},
+		"an undeclared backend":      {change: stagetest.Layout{}.State("lab", "lab")},
+		"the approval rules":         {base: onlyB, change: stagetest.Layout{}.Envs(`{"name":"dev"}`)},
+		"a new component":            {change: stagetest.Layout{}.Component("a2", "a", "")},
+		"a linked component":         {base: linked, change: stagetest.Layout{"defs/a.json": "{}"}},
+		"an Op":                      {change: stagetest.Layout{"ops/x.op.json": "{}"}},
+		"the signers":                {change: stagetest.Layout{".chant/allowed_signers": "# none"}},
+		"a conflict":                 {change: web, later: stagetest.Layout{"web/package.json": "[]"}},
+		"an invalid base":            {base: stagetest.Layout{"a.component.json": "{"}, change: web},
+		"no environment on main":     {base: stagetest.Layout{}.Envs(`{"name":"dev","branch":"release"}`), change: web},
 		"a fork":                     {change: web, fork: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			remote := gittest.Bare(t)
-			layout{}.envs(devAndProd).roots(`"a":{"dir":"a"},"b":{"dir":"b"}`).component("a", "a", "").component("b", "b", "").
-				state("a", "a").state("b", "b").commit(t, remote, "main")
-			gittest.Run(t, remote, "branch", "change", tt.base.commit(t, remote, "main"))
-			change := engine.Change{Number: 1, Head: tt.change.commit(t, remote, "change"), BaseBranch: "main", Fork: tt.fork}
-			tip, site := tt.later.commit(t, remote, "main"), stagetest.NewSite(t, remote)
+			stagetest.Layout{}.Envs(devAndProd).Roots(`"a":{"dir":"a"},"b":{"dir":"b"}`).Component("a", "a", "").Component("b", "b", "").
+				State("a", "a").State("b", "b").Commit(t, remote, "main")
+			gittest.Run(t, remote, "branch", "change", tt.base.Commit(t, remote, "main"))
+			change := engine.Change{Number: 1, Head: tt.change.Commit(t, remote, "change"), BaseBranch: "main", Fork: tt.fork}
+			tip, site := tt.later.Commit(t, remote, "main"), stagetest.NewSite(t, remote)
 			stagetest.Must(t, site.FetchBranch(t.Context(), "main"))
 			// Without drivers and credentials, any attempt to plan panics.
 			st := &stage.Stage{Kinds: stagetest.Kinds(), Dir: t.TempDir(), DefaultEnv: "local", NewID: rand.Text}

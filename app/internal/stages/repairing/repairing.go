@@ -107,7 +107,7 @@ func (e Env) identities(ctx context.Context, commit, member string) ([]rootstate
 	if err != nil {
 		return nil, err
 	}
-	return session.Identities(), nil
+	return session.Scope.Identities(), nil
 }
 
 func namesOf(roots []rootstate.Identity) (names []string) {

@@ -1,0 +1,162 @@
+// Package deployed reads from the ledger and from git which commits an environment has applied, or has started to.
+package deployed
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"github.com/chant-bot/chant/app/internal/guards/history"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// History reads what an environment has deployed of one project. Set the exported fields before the first call.
+type History struct {
+	Site     *repository.Site
+	Checkout *repository.Checkout // the commit that is planned
+	Member   string               // the workspace project
+	Env      string
+	// Base is the commit to assume as deployed if the ledger has none.
+	Base string
+	// Onto is the commit that a pull request merges into, or "".
+	Onto string
+	// States, Ahead and Tried are what an apply found on the ledger when it started. States is nil outside an apply.
+	States *record.States
+	Ahead  map[string]string
+	Tried  []string
+	// ByHand is set for a fan-out or a run that a user has started. HandBase is the base that the user gave.
+	ByHand   bool
+	HandBase string
+	// RunDir receives the checkouts of CheckoutAt, and NewID names them.
+	RunDir string
+	NewID  func() string
+
+	fetched *ledger.Snapshot // see Fetched
+
+	mu        sync.Mutex // guards the caches below, because steps are planned concurrently
+	past      *Progress
+	commits   []string // see CommitsOf
+	checkouts map[string]*repository.Checkout
+	changed   map[[2]string][]string
+	landings  map[string][]Landing
+}
+
+// Fetched returns the ledger that Progress has fetched for a pull request, or nil.
+func (h *History) Fetched() *ledger.Snapshot { return h.fetched }
+
+// SinceApplied returns the commit that was applied, or failing that the base of the environment or
+// the change, and the files that differ from it.
+func (h *History) SinceApplied(ctx context.Context, snap *ledger.Snapshot, env, applied string) (commit string, files []string, err error) {
+	return h.since(ctx, snap, env, applied, h.Base)
+}
+
+func (h *History) since(ctx context.Context, snap *ledger.Snapshot, env, applied, base string) (commit string, files []string, err error) {
+	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(h.Member), env)
+	if err != nil {
+		return "", nil, err
+	}
+	commit = cmp.Or(applied, records.Base(), base)
+	// An environment that is ahead of the checkout has accepted every move in it.
+	shared, err := h.Site.Clone.MergeBase(ctx, commit, h.Checkout.Commit)
+	if errors.Is(err, git.ErrUnknownRevision) {
+		shared, err = base, nil
+	}
+	if err != nil {
+		return "", nil, err
+	}
+	files, err = h.Site.Clone.ChangedFiles(ctx, shared, h.Checkout.Commit)
+	return shared, files, err
+}
+
+// TracksStates reports whether the plan follows roots that are removed or get another state.
+func (h *History) TracksStates() bool { return h.Onto != "" || h.States != nil }
+
+// lineSince returns the mainline that the checkout follows, down to a commit, and the ledger that it was read with.
+func (h *History) lineSince(ctx context.Context, commit string) ([]git.Commit, *ledger.Snapshot, error) {
+	snap, err := h.Site.Ledger.Offline(ctx) // it was fetched to find the commit
+	if err != nil {
+		return nil, nil, err
+	}
+	line, err := repository.MainlineOf(h.Site, snap, h.Env, h.Member).Walk(ctx, cmp.Or(h.Onto, h.Checkout.Commit), git.Walk{Stop: commit})
+	return line, snap, err
+}
+
+// CheckoutAt returns nil for a commit that is missing or has no valid declaration.
+func (h *History) CheckoutAt(ctx context.Context, commit string) (*repository.Checkout, error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if commit == h.Checkout.Commit {
+		return h.Checkout, nil
+	}
+	if checkout, known := h.checkouts[commit]; known {
+		return checkout, nil
+	}
+	checkout, err := h.Site.Checkout(ctx, commit, filepath.Join(h.RunDir, "deployed-"+h.NewID()))
+	_, invalid := errors.AsType[project.Problems](err)
+	switch {
+	case invalid, errors.Is(err, project.ErrNoDeclaration), errors.Is(err, git.ErrUnknownRevision):
+		checkout = nil
+	case err != nil:
+		return nil, err
+	}
+	if h.checkouts == nil {
+		h.checkouts = map[string]*repository.Checkout{}
+	}
+	h.checkouts[commit] = checkout
+	return checkout, nil
+}
+
+// ChangedBetween is ChangedFiles, once for all steps.
+func (h *History) ChangedBetween(ctx context.Context, from, to string) ([]string, error) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	key := [2]string{from, to}
+	if files, known := h.changed[key]; known || from == to {
+		return files, nil
+	}
+	files, err := h.Site.Clone.ChangedFiles(ctx, from, to)
+	if err != nil {
+		return nil, err
+	}
+	if h.changed == nil {
+		h.changed = map[[2]string][]string{}
+	}
+	h.changed[key] = files
+	return files, nil
+}
+
+// Landing is a merge or a pushed commit.
+type Landing struct {
+	Base, Commit string
+	Files        []string
+}
+
+// LandingsSince lists them oldest first.
+func (h *History) LandingsSince(ctx context.Context, commit string) (all []Landing, err error) {
+	line, snap, err := h.lineSince(ctx, commit)
+	if err != nil {
+		return nil, err
+	}
+	landings, err := history.In(snap, project.LedgerPrefix(h.Member), h.Env).Landings(line)
+	if err != nil {
+		return nil, err
+	}
+	for _, l := range slices.Backward(landings) {
+		if l.From == "" { // the repository's first commit
+			continue
+		}
+		files, err := h.Site.Clone.ChangedFiles(ctx, l.From, l.To)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, Landing{l.From, l.To, files})
+	}
+	return all, nil
+}

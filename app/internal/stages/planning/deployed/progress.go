@@ -1,0 +1,80 @@
+package deployed
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Progress has the commits whose code an environment has run.
+type Progress struct {
+	record.Roots
+
+	tried  []string
+	States map[string]record.State
+	steps  map[string]record.StepRuns
+}
+
+// Progress is given for an apply, so that it is the same after a restart.
+func (h *History) Progress(ctx context.Context) (Progress, error) {
+	if h.States != nil {
+		return Progress{record.Roots{Commit: h.Base, Ahead: h.Ahead}, h.Tried, h.States.Roots, h.States.Steps}, nil
+	}
+	snap, err := h.Site.Ledger.Snapshot(ctx)
+	h.fetched = snap
+	if err != nil {
+		return Progress{}, err
+	}
+	env, err := repository.ReadEnv(snap, project.LedgerPrefix(h.Member), h.Env)
+	if err != nil {
+		return Progress{}, err
+	}
+	p := Progress{Roots: env.Commits(), States: env.States.Roots, steps: env.States.Steps}
+	if attempt := env.Attempt; attempt != nil && !attempt.Settled {
+		p.tried = slices.Concat(attempt.Started, []string{attempt.Commit})
+	}
+	p.Commit, _, err = h.since(ctx, snap, h.Env, p.Commit, h.Onto)
+	return p, err
+}
+
+// CommitsOf returns the commits of p that the checkout follows, newest first.
+func (h *History) CommitsOf(ctx context.Context, p Progress) ([]string, error) {
+	named := slices.Concat(p.tried, slices.Collect(maps.Values(p.Ahead)))
+	for _, s := range p.States {
+		named = append(named, s.Started)
+	}
+	for _, runs := range p.steps {
+		named = slices.Concat(named, runs.Started, []string{runs.Applied})
+	}
+	if named = lists.Without(named, []string{"", p.Commit}); len(named) == 0 {
+		return []string{p.Commit}, nil
+	}
+	line, _, err := h.lineSince(ctx, p.Commit)
+	return append(slices.DeleteFunc(repository.SHAs(line), func(sha string) bool { return !slices.Contains(named, sha) }), p.Commit), err
+}
+
+// MayHaveRun reports whether a root's state can come from the code of commits[i].
+func (p Progress) MayHaveRun(root string, commits []string, i int) bool {
+	if runs := p.steps[root]; runs.Applied != "" || len(runs.Started) > 0 {
+		runs = p.stepRuns(root, commits)
+		return runs.Applied == commits[i] || slices.Contains(runs.Started, commits[i])
+	}
+	at := slices.Index(commits, p.At(root))
+	if at < 0 {
+		at = len(commits) - 1
+	}
+	return i == at || i < at && (slices.Contains(p.tried, commits[i]) || p.States[root].Started == commits[i])
+}
+
+// stepRuns returns those of commits whose files a step without a state may have deployed.
+func (p Progress) stepRuns(member string, commits []string) record.StepRuns {
+	runs := p.steps[member]
+	started := slices.Concat(runs.Started, p.tried, []string{p.States[member].Started})
+	return rootstate.Deployed(commits, []string{p.At(member), runs.Applied}, started)
+}

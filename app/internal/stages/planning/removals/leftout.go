@@ -1,0 +1,97 @@
+package removals
+
+import (
+	"context"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// LeftOutByFiles is LeftOut for a merge whose approved plan is not stored. It names a new root by its directory.
+func LeftOutByFiles(ctx context.Context, s *scoping.Scope, m record.Merge, since string) ([]string, error) {
+	before, err := s.Scanner.AtIfChanged(ctx, since, s.IsDeclaration)
+	if before == nil {
+		return nil, err
+	}
+	files, err := s.Site.Clone.ChangedFiles(ctx, m.Base, m.Commit)
+	if err != nil {
+		return nil, err
+	}
+	touched := slices.DeleteFunc(s.DroppedSince(before), func(name string) bool {
+		return !before.Roots[name].Inputs.Touched(files) || !s.Env.Deploys(before.ComponentOf(name))
+	})
+	left, err := LeftOut(ctx, s, m, since, touched)
+	if err != nil || !before.Project.HasRootRules() || slices.ContainsFunc(files, project.IsDeclaration) { // it may exclude what it adds
+		return left, err
+	}
+	known := before.AccountsFor()
+	used := s.UsedDirs()
+	added, err := s.DeployableDirs(files, func(dir string) bool { return used[dir] || known(dir) })
+	return append(left, added...), err
+}
+
+// LeftOut returns those of some roots that a merge changes, and that the rules have left out since a commit of the branch.
+func LeftOut(ctx context.Context, s *scoping.Scope, m record.Merge, since string, roots []string) (left []string, _ error) {
+	roots = lists.Without(roots, slices.Collect(maps.Keys(s.Linked.Roots)))
+	if len(roots) == 0 {
+		return nil, nil
+	}
+	before, err := s.Scanner.AtIfChanged(ctx, since, s.IsDeclaration)
+	if before == nil {
+		return nil, err
+	}
+	files, err := s.Site.Clone.ChangedFiles(ctx, m.Base, m.Commit)
+	if err != nil {
+		return nil, err
+	}
+	isOwn := func(name string) bool { // a plan also has the changes of earlier merges
+		return slices.Contains(roots, name) && (slices.Contains(m.Changed, name) || before.Roots[name].Inputs.Touched(files) || slices.ContainsFunc(files, before.IsDeclaration))
+	}
+	f := &finder{scope: s}
+	dropped, err := f.droppedSince(ctx, since, isOwn)
+	for _, t := range dropped {
+		if t.left {
+			left = append(left, t.names[0])
+		}
+	}
+	added := lists.Without(roots, slices.Concat(m.Changed, slices.Collect(maps.Keys(before.Roots))))
+	if err != nil || len(added) == 0 {
+		return left, err
+	}
+	// No commit of the branch has declared these, so only their files tell them from renamed ones.
+	used := s.UsedDirs()
+	unused, err := s.DeployableDirs(files, func(dir string) bool { return used[dir] })
+	if len(unused) > 0 {
+		left = append(left, added...)
+	}
+	return left, err
+}
+
+// RefuseLeftOut refuses to pass a merge whose roots the rules have lost, unless the project excludes them.
+func (left *Left) RefuseLeftOut(ctx context.Context, s *scoping.Scope, m record.Merge) error {
+	files, err := s.Site.Clone.ChangedFiles(ctx, m.Base, m.Commit)
+	if err != nil {
+		return err
+	}
+	dirs, err := s.UndeclaredDirs(left.WithDirs(files))
+	if err != nil || len(dirs) == 0 {
+		return err
+	}
+	return failure.Refusef("an edit of the rules has left out a root that %s changes: %s", rootstate.MergeName(m), s.UndeclaredMessage(dirs))
+}
+
+// WithDirs adds files that stand for the roots which an edit of the rules leaves in place.
+func (left *Left) WithDirs(files []string) []string {
+	for _, dir := range left.dirs {
+		files = append(files, path.Join(dir, "main.tf"), path.Join(dir, tfscan.StackFile))
+	}
+	return files
+}

@@ -1,0 +1,28 @@
+package removals
+
+import (
+	"fmt"
+
+	"github.com/chant-bot/chant/app/internal/rules/deployable"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/settings"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Notices describe the destroy.
+func Notices(r *scoping.Removal, p project.Project, name string) []string {
+	notices := []string{fmt.Sprintf("%s %s is removed, so this plan destroys its resources with its code of %s; %s", r.Noun(), name, project.Short(r.Old.Checkout.Commit), AbandonHint(p, name))}
+	if r.Unapplied != "" {
+		notices = append(notices, fmt.Sprintf("the changes to %s %s up to %s have not applied, and the destroy does not use them", r.Noun(), name, project.Short(r.Unapplied)))
+	}
+	return notices
+}
+
+func AbandonHint(p project.Project, root string) string {
+	return "to leave them in place, " + settings.In(deployable.ConfigFile(p), settings.Set("terraform.abandon", settings.Texts(root))).Add()
+}
+
+func MayBeRenamed(removed, successor string) error {
+	return failure.Refusef("chant cannot tell whether root %s now has its state; if it does not, remove %s after %[1]s has applied", successor, removed)
+}

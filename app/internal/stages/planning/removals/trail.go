@@ -1,0 +1,114 @@
+package removals
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"regexp"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/stages/planning/deployed"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/git"
+)
+
+// trail is what the merges after a root's last apply did to it. A destroy does not run their code,
+// but must not defeat it.
+type trail struct {
+	// name and state are the last that it had, and at is the commit with that code.
+	name  string
+	state scanning.StateID
+	at    *scanning.Scan
+
+	names     []string
+	files     []string // its inputs that changed
+	gone      bool
+	abandoned bool
+	// last is the newest commit that declares it, and left says that only an edit of the rules ended that.
+	last *scanning.Scan
+	left bool
+}
+
+// follow traces a root of before through the later landings, by its name or its state.
+func (f *finder) follow(ctx context.Context, before *scanning.Scan, name string, landings []deployed.Landing) (trail, error) {
+	t := trail{name: name, state: before.StateOf(name), at: before, last: before, names: []string{name}}
+	for _, l := range landings {
+		inputs := t.at.Roots[t.name].Inputs
+		files := slices.DeleteFunc(slices.Clone(l.Files), func(file string) bool { return !inputs.Touched([]string{file}) })
+		if len(files) == 0 && !slices.ContainsFunc(l.Files, f.scope.IsDeclaration) {
+			continue
+		}
+		at, err := f.scope.Scanner.At(ctx, l.Commit)
+		if err != nil {
+			return t, err
+		} else if at == nil {
+			continue
+		}
+		wasGone := t.gone
+		if t.advance(at, files); !t.gone {
+			t.last = at
+		} else if !wasGone {
+			if t.left, err = leftByRules(ctx, f.scope.Site.Clone, t.last, at, t.name); err != nil {
+				return t, err
+			}
+		}
+	}
+	if !t.gone { // a pull request removes it
+		var err error
+		if t.left, err = leftByRules(ctx, f.scope.Site.Clone, t.last, f.scope.Scan, t.name); err != nil {
+			return t, err
+		}
+	}
+	t.abandoned = t.abandoned || slices.ContainsFunc(t.names, f.scope.Project.Abandons)
+	return t, nil
+}
+
+func (t *trail) advance(at *scanning.Scan, files []string) {
+	name := t.name
+	if at.Roots[name] == nil {
+		names := slices.Sorted(maps.Keys(at.Roots))
+		i := slices.IndexFunc(names, func(other string) bool { return at.StateOf(other) == t.state })
+		if i < 0 {
+			t.gone, t.abandoned = true, t.abandoned || slices.ContainsFunc(t.names, at.Project.Abandons)
+			return
+		}
+		name = names[i]
+	}
+	state := at.StateOf(name)
+	if state.Location.InCheckout() { // it has lost its backend, and cannot apply
+		state = t.state
+	}
+	if t.gone || len(files) > 0 || name != t.name || state != t.state {
+		*t = trail{name: name, state: state, at: at, names: lists.Union(t.names, []string{name}), files: lists.Union(t.files, files)}
+	}
+}
+
+// protection matches the settings that keep a resource from being destroyed.
+var protection = regexp.MustCompile(`(?m)(prevent_destroy|skip_destroy|(deletion|termination)_protection\w*)"?\s*[=:]\s*true|\bdestroy"?\s*[=:]\s*false|^removed\s*\{|DeletionPolicy"?\s*:\s*["']?(Retain|Snapshot)|DeletionProtection\w*"?\s*:\s*["']?true|deletion-policy"?\s*:\s*["']?abandon`)
+
+// checkTrail refuses a destroy that would use the wrong state, or ignore a newer protection.
+func (f *finder) checkTrail(ctx context.Context, before *scanning.Scan, t trail) error {
+	if t.state != before.StateOf(t.names[0]) {
+		return failure.Refusef("a merge that has not applied moves its state; %s", removeLater)
+	}
+	return f.checkProtection(ctx, before, t)
+}
+
+const removeLater = "remove it only after that has applied, and restore it if it is removed already"
+
+func (f *finder) checkProtection(ctx context.Context, before *scanning.Scan, t trail) error {
+	for _, file := range t.files {
+		then, _, thenErr := f.scope.Site.Clone.ReadFile(ctx, before.Checkout.Commit, file)
+		last, _, err := f.scope.Site.Clone.ReadFile(ctx, t.at.Checkout.Commit, file)
+		if err := cmp.Or(thenErr, err); err != nil && !errors.As(err, new(*git.UnfitError)) { // a link or a submodule
+			return err
+		}
+		if len(protection.FindAll(last, -1)) > len(protection.FindAll(then, -1)) {
+			return failure.Refusef("a merge that has not applied protects or forgets a resource in %s; %s", file, removeLater)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,164 @@
+package scanning
+
+import (
+	"context"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Scanner scans one project for one environment, at any commit. Scan needs only Env and Kinds.
+type Scanner struct {
+	Env   project.Env
+	Kinds kinds.Registry
+
+	Site *repository.Site
+	// Member names the workspace project.
+	Member string
+	// Checkout is the commit that is planned. It may be nil, except for AtIfChanged.
+	Checkout *repository.Checkout
+	// RunDir receives the temporary checkouts of other commits.
+	RunDir string
+
+	earlier map[string]*Scan // by commit
+
+	anchorsMu sync.Mutex
+	anchors   map[string]map[string]bool // by commit
+}
+
+// Cached returns what At has returned for a commit, and whether At was called for it.
+func (sc *Scanner) Cached(commit string) (_ *Scan, tried bool) {
+	s, tried := sc.earlier[commit]
+	return s, tried
+}
+
+// AnchorsAt returns the AnchorOf each root of a commit. It is safe for concurrent use.
+func (sc *Scanner) AnchorsAt(ctx context.Context, commit string) (_ map[string]bool, err error) {
+	sc.anchorsMu.Lock()
+	defer sc.anchorsMu.Unlock()
+	if sc.anchors == nil {
+		sc.anchors = map[string]map[string]bool{}
+	}
+	if sc.anchors[commit] == nil {
+		sc.anchors[commit], err = sc.readAnchors(ctx, commit)
+	}
+	return sc.anchors[commit], err
+}
+
+func (sc *Scanner) readAnchors(ctx context.Context, commit string) (map[string]bool, error) {
+	found := map[string]bool{}
+	if _, err := sc.Site.Declaration(ctx, commit); failure.ForUser(err) != nil { // spares a checkout
+		return found, nil //nolint:nilerr // it declares nothing
+	}
+	return found, sc.WithCommit(ctx, commit, func(s *Scan) error {
+		if s != nil {
+			for _, root := range s.Project.Roots {
+				found[AnchorOf(s.Project, root)] = true
+			}
+		}
+		return nil
+	})
+}
+
+// AtIfChanged returns the project at an earlier commit, without its files. It returns nil if that is invalid,
+// or if no file that matters has changed since.
+func (sc *Scanner) AtIfChanged(ctx context.Context, commit string, matters func(file string) bool) (*Scan, error) {
+	files, err := sc.Site.Clone.ChangedFiles(ctx, commit, sc.Checkout.Commit)
+	if err != nil || !slices.ContainsFunc(files, matters) {
+		return nil, err
+	}
+	return sc.At(ctx, commit)
+}
+
+func (sc *Scanner) At(ctx context.Context, commit string) (_ *Scan, err error) {
+	if sc.earlier == nil {
+		sc.earlier = map[string]*Scan{}
+	}
+	if sc.earlier[commit] == nil {
+		err = sc.WithCommit(ctx, commit, func(s *Scan) error {
+			sc.earlier[commit] = s
+			return nil
+		})
+	}
+	return sc.earlier[commit], err
+}
+
+func (sc *Scanner) Scan(c *repository.Checkout, p project.Project) (*Scan, error) {
+	tree, env := repository.TreeOf(c), sc.Env
+	steps := make(map[string]project.Step, len(p.Roots))
+	for _, component := range p.Components {
+		for _, step := range component.Steps() {
+			steps[step.RootOf()] = step
+		}
+	}
+	s := &Scan{Checkout: c, Project: p, Steps: map[stepref.ID]*StepInputs{}, Tree: tree}
+	s.ByName = sync.OnceValue(func() map[string]stepref.Ref { return membersByName(p) })
+	if err := s.watchFailures(); err != nil {
+		return nil, err
+	}
+	names := slices.Sorted(maps.Keys(p.Roots))
+	requests := make([]tfscan.Request, len(names))
+	for i, name := range names {
+		values, unresolved, err := project.Resolve(steps[name], project.Inputs{Env: env.Name, Vars: env.Vars})
+		if err != nil {
+			return nil, err
+		}
+		req := tfscan.Request{ProjectDir: p.Dir, Root: s.Root(name), Vars: stepref.Vars(values)}
+		for _, read := range unresolved {
+			if len(read.Path) > 1 && read.Path[0] == "vars" {
+				req.Unknown = append(req.Unknown, read.Path[1])
+			}
+		}
+		requests[i] = req
+	}
+	roots, err := tree.ScanAll(requests)
+	if err != nil {
+		return nil, err
+	}
+	s.Roots, s.Requests = make(map[string]*tfscan.Root, len(names)), make(map[string]*tfscan.Request, len(names))
+	for i, name := range names {
+		s.Roots[name], s.Requests[name] = roots[i], &requests[i]
+	}
+	repository.SaveScans(c)
+	return s, sc.scanSteps(s)
+}
+
+// WithCommit calls use with the project as another commit has it, or with nil if that
+// commit has no valid declaration of it.
+func (sc *Scanner) WithCommit(ctx context.Context, commit string, use func(*Scan) error) error {
+	if err := repository.MakeDir(sc.RunDir); err != nil {
+		return err
+	}
+	dir, err := os.MkdirTemp(sc.RunDir, "commit-")
+	if err != nil {
+		return err
+	}
+	defer func() { _ = git.RemoveWorktree(dir) }()
+	var p project.Project
+	checkout, release, err := repository.BorrowBeside(ctx, sc.Site, sc.Checkout, commit, filepath.Join(dir, "tree"))
+	if err == nil {
+		defer release()
+		p, err = repository.FindProject(checkout.Workspace, sc.Member)
+	}
+	if failure.ForUser(err) != nil {
+		return use(nil)
+	}
+	if err != nil {
+		return err
+	}
+	s, err := sc.Scan(checkout, p)
+	if err != nil {
+		return err
+	}
+	return use(s)
+}

@@ -1,0 +1,45 @@
+package scoping
+
+import (
+	"context"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
+	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// movesOfLeft finds the components that give a left-out state of an environment to another one.
+func (s *Scope) movesOfLeft(owner string, states map[string]record.LeftState) {
+	if len(states) == 0 {
+		return
+	}
+	for _, c := range s.Project.Components {
+		for _, root := range c.Roots() {
+			left, found := states[s.StateOf(root).Hash()]
+			gained := lists.Without(EnvsWith(s.Envs, c), append([]string{owner}, left.Envs...))
+			switch {
+			case !found || c.Disabled || len(gained) == 0:
+			case owner == s.Env.Name:
+				s.move(c, root, owner)
+			case slices.Contains(gained, s.Env.Name):
+				s.awaitMove(c, owner)
+			}
+		}
+	}
+}
+
+// inheritLeft handles the gained states that an environment had left out before it was deleted.
+func (s *Scope) inheritLeft(ctx context.Context, snap *ledger.Snapshot, former string, gained map[scanning.StateID]*project.Component) error {
+	records, err := repository.ReadStates(snap, project.LedgerPrefix(s.Project.Member), former)
+	for state, c := range gained {
+		left, found := records.States.Left[state.Hash()]
+		if found && err == nil && !s.Project.Abandons(left.Root) {
+			err = s.inheritAt(ctx, snap, former, left.Commit, map[scanning.StateID]*project.Component{state: c})
+		}
+	}
+	return err
+}

@@ -1,0 +1,31 @@
+package scoping
+
+import "slices"
+
+// SameStateAs returns the other enabled roots whose files give the same state location, sorted.
+func (s *Scope) SameStateAs(root string) (twins []string) {
+	own := s.Roots[root]
+	if own == nil || own.State.InCheckout() {
+		return nil
+	}
+	for other, scan := range s.Roots {
+		if other == root || scan.State != own.State || s.Claims[other] == "" || s.Components[s.Claims[other]].Disabled {
+			continue
+		}
+		if own.State.Resolved() || s.StateOf(other) == s.StateOf(root) {
+			twins = append(twins, other)
+		}
+	}
+	slices.Sort(twins)
+	return twins
+}
+
+// PlacesState reports whether a file can decide which state a component has.
+func (s *Scope) PlacesState(file string) bool {
+	for _, root := range s.Roots {
+		if root.PlacesState(file) {
+			return true
+		}
+	}
+	return s.IsDeclaration(file)
+}

@@ -1,0 +1,110 @@
+package selecting
+
+import (
+	"context"
+	"path"
+	"slices"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// CheckUndeclared finds the signed gates and the roots that lack a declaration.
+func (sel Selector) CheckUndeclared(ctx context.Context) ([]string, error) {
+	ofGates, err := sel.checkSignedGates(ctx)
+	if err != nil {
+		return nil, err
+	}
+	ofRoots, err := sel.checkUndeclaredRoots(ctx)
+	return append(ofRoots, ofGates...), err
+}
+
+// checkUndeclaredRoots names the roots that a change has and the project lacks. With rules, that fails a pull request.
+// An apply warns, and leaves the rest to RefuseLeftOut.
+func (sel Selector) checkUndeclaredRoots(ctx context.Context) (warnings []string, err error) {
+	if !sel.Scope.History.TracksStates() || sel.Partial {
+		return nil, nil
+	}
+	files, err := sel.changedFiles(ctx, sel.Base)
+	if err != nil || !scanning.TouchesAny(sel.Paths, files) {
+		return nil, err
+	}
+	s := sel.Scope
+	warnings = s.UnusedVarFileWarnings(files)
+	files = sel.Left.WithDirs(files)
+	dirs, err := s.UndeclaredDirs(files)
+	if len(dirs) > 0 && s.Project.HasRootRules() && sel.Scope.Onto != "" {
+		return nil, failure.Refusef("%s", s.UndeclaredMessage(dirs))
+	}
+	if err == nil && sel.isFirstDeclaration(ctx) { // roots may have been merged since it was written
+		dirs, err = s.AllUndeclaredDirs()
+	}
+	if len(dirs) > 0 {
+		warnings = append(warnings, s.UndeclaredMessage(dirs))
+	}
+	if s.Project.Config != nil && slices.Contains(files, s.Project.Config.File) {
+		warnings = append(warnings, s.Project.RootRuleWarnings()...)
+	}
+	return warnings, err
+}
+
+// isFirstDeclaration reports whether the plan is of a pull request into a branch that has none.
+func (sel Selector) isFirstDeclaration(ctx context.Context) bool {
+	if sel.Scope.Onto == "" {
+		return false
+	}
+	declared, err := repository.Declared(ctx, sel.Scope.Site.Clone, sel.Scope.Onto)
+	return err == nil && !declared
+}
+
+// MayAddRoot judges a change by the text of its files, for a caller that has only the earlier checkout.
+func (sel Selector) MayAddRoot(ctx context.Context, files []string) bool {
+	accounted := sel.Scope.AccountsFor()
+	return slices.ContainsFunc(files, func(file string) bool {
+		switch {
+		case accounted(path.Dir(file)):
+			return false
+		case !tfscan.IsConfig(file):
+			return path.Base(file) == "terragrunt.hcl" || path.Base(file) == tfscan.StackFile
+		}
+		text, _, err := sel.Scope.Site.Clone.ReadFile(ctx, sel.Head, file)
+		return err != nil || tfscan.MayHaveBackend(text) // a link may lead to one
+	})
+}
+
+// checkSignedGates refuses an entry of identity.gates that guards nothing. A pull request is judged by its result,
+// and an apply by the branch's tip, so that a correction ends the refusal. An entry that resembles no gate may be
+// for a command's flag, so it stops only the pull requests that can have caused it.
+func (sel Selector) checkSignedGates(ctx context.Context) (warnings []string, err error) {
+	if sel.Scope.Checkout == nil || sel.Scope.Checkout.Workspace == nil || !sel.Scope.Checkout.Workspace.Declaration.Identity.NeedsSigners() {
+		return nil, nil
+	}
+	w := *sel.Scope.Checkout.Workspace
+	applies := sel.Scope.Onto == "" && sel.Scope.ForApply && sel.Scope.Env.DeclaredAt != ""
+	if applies {
+		w.Declaration, err = sel.Scope.Site.Declaration(ctx, sel.Scope.Env.DeclaredAt)
+		if err != nil {
+			return nil, err
+		}
+	}
+	gates := declare.UndeclaredGates(sel.Scope.Checkout.Dir, &w, sel.Scope.Env.Gate, sel.Scope.Env.WaveGate)
+	var edited []string
+	if len(gates) > 0 && sel.Scope.Onto != "" {
+		edited, err = sel.Scope.Site.Clone.ChangedFiles(ctx, sel.Scope.Onto, sel.Scope.Checkout.Commit)
+		if err != nil {
+			return nil, err
+		}
+	}
+	declares := slices.ContainsFunc(edited, project.IsDeclaration) || scanning.TouchesAny([]string{"**/*.op.*"}, edited)
+	for _, gate := range gates {
+		if declares || gate.Misspelt && (applies || sel.Scope.Onto != "") {
+			return nil, failure.Refusef("%s", gate.Problem)
+		}
+		warnings = append(warnings, gate.String())
+	}
+	return warnings, nil
+}

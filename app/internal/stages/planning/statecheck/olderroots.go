@@ -1,0 +1,187 @@
+package statecheck
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
+	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/git"
+)
+
+// olderRootNotices names those of some roots with empty states whose code is older than their declaration. Another
+// tool has probably applied them to another state.
+func olderRootNotices(ctx context.Context, s *scoping.Scope, roots []string) (notices []string, err error) {
+	if s.Onto == "" {
+		return nil, nil
+	}
+	a := &ages{scope: s, roots: roots, edits: map[string][]git.Commit{}, checkedOut: map[string]map[string]bool{}}
+	var older []string
+	for _, name := range slices.Sorted(slices.Values(roots)) {
+		if is, err := a.isOlder(ctx, name); err != nil {
+			return nil, err
+		} else if is {
+			older = append(older, name)
+		}
+	}
+	const perNotice = 5 // the note shortens a long one
+	for names := range slices.Chunk(older, perNotice) {
+		subject := fmt.Sprintf("root %s is older than its declaration, and its state is empty", names[0])
+		if len(names) > 1 {
+			subject = fmt.Sprintf("roots %s are older than their declaration, and their states are empty", strings.Join(names, ", "))
+		}
+		notices = append(notices, subject+". If this code is deployed already, this plan creates a second copy; check the workspace, the backend settings and the credentials")
+	}
+	return notices, nil
+}
+
+// ages reads the history of some roots of a pull request.
+type ages struct {
+	scope *scoping.Scope
+
+	roots      []string
+	edits      map[string][]git.Commit    // by file, newest first
+	checkedOut map[string]map[string]bool // by commit, the roots whose code it has
+}
+
+// isOlder reports whether an edit of the declaration made a root of code that was there before.
+func (a *ages) isOlder(ctx context.Context, name string) (bool, error) {
+	if had, err := a.hasCode(ctx, a.scope.Onto, name); err != nil || !had {
+		return false, err
+	}
+	edit, found, err := a.declaringEdit(ctx, name)
+	if err != nil || !found {
+		return false, err
+	}
+	if had, err := a.hasCode(ctx, edit.Parent, name); err != nil || !had {
+		return false, err
+	}
+	isNew, err := a.isNewVariant(ctx, edit.Parent, name)
+	return !isNew, err
+}
+
+// declaringEdit finds none for a root that an unchanged rule picked up.
+func (a *ages) declaringEdit(ctx context.Context, name string) (_ git.Commit, found bool, err error) {
+	edits, err := a.editsOf(ctx, a.scope.Linked.Roots[name].File)
+	if err != nil {
+		return git.Commit{}, false, err
+	}
+	declares := func(commit string) bool {
+		at, scanErr := a.scanWith(ctx, commit, name)
+		err = cmp.Or(err, scanErr)
+		return at != nil && at.HasRoot(name, a.scope.StateOf(name))
+	}
+	i := 0
+	if len(edits) > 0 && declares(edits[0].Parent) { // each question can cost a checkout
+		i = sort.Search(len(edits), func(i int) bool { return !declares(edits[i].Parent) })
+	}
+	if i == len(edits) || !declares(edits[i].SHA) {
+		return git.Commit{}, false, err
+	}
+	return edits[i], true, err
+}
+
+// editsOf counts the pull request as one commit.
+func (a *ages) editsOf(ctx context.Context, file string) ([]git.Commit, error) {
+	if edits, known := a.edits[file]; known {
+		return edits, nil
+	}
+	clone := a.scope.Site.Clone
+	edits, err := clone.Changing(ctx, a.scope.Onto, file)
+	if err != nil {
+		return nil, err
+	}
+	changed, err := clone.ChangedFiles(ctx, a.scope.Onto, a.scope.Checkout.Commit)
+	if slices.Contains(changed, file) || slices.Contains(changed, a.scope.Checkout.Workspace.Declaration.File) {
+		edits = slices.Insert(edits, 0, git.Commit{SHA: a.scope.Checkout.Commit, Parent: a.scope.Onto})
+	}
+	a.edits[file] = edits
+	return edits, err
+}
+
+// scanWith returns the project at a commit, or nil if that lacks the declaration or a root's code.
+func (a *ages) scanWith(ctx context.Context, commit, name string) (*scanning.Scan, error) {
+	if commit == a.scope.Checkout.Commit {
+		return a.scope.Scan, nil
+	}
+	if has, err := a.hasCode(ctx, commit, name); err != nil || !has {
+		return nil, err
+	}
+	if at, tried := a.scope.Scanner.Cached(commit); tried {
+		return at, nil
+	}
+	return a.scope.Scanner.At(ctx, commit)
+}
+
+// isNewVariant reports whether a commit deploys a root's directory already, and lacks a var or backend file of the root.
+func (a *ages) isNewVariant(ctx context.Context, commit, name string) (bool, error) {
+	before, err := a.scanWith(ctx, commit, name)
+	if before == nil || !before.UsedDirs()[a.dirOf(name)] {
+		return false, err
+	}
+	root := a.scope.Linked.Roots[name]
+	var files []string
+	for _, file := range slices.Concat(root.VarFiles, root.BackendFiles) {
+		files = append(files, path.Join(a.dirOf(name), file))
+	}
+	found, err := a.scope.Site.Clone.ObjectIDs(ctx, commit, files...)
+	return len(found) < len(files), err
+}
+
+func (a *ages) dirOf(name string) string {
+	return path.Join(a.scope.Project.Dir, a.scope.Linked.Roots[name].Dir)
+}
+
+// hasCode reports whether a commit, which may be "", has Terraform files or a unit in a root's directory.
+func (a *ages) hasCode(ctx context.Context, commit, name string) (bool, error) {
+	if commit == "" {
+		return false, nil
+	}
+	listed, err := a.listsCode(ctx, a.scope.Checkout.Commit, name)
+	switch {
+	case err != nil:
+		return false, err
+	case listed:
+		return a.listsCode(ctx, commit, name)
+	case a.checkedOut[commit] == nil: // it is in a stack or a submodule, or behind a link
+		a.checkedOut[commit], err = a.codeInCheckout(ctx, commit)
+	}
+	return a.checkedOut[commit][name], err
+}
+
+func (a *ages) listsCode(ctx context.Context, commit, name string) (bool, error) {
+	entries, err := a.scope.Site.Clone.ListTree(ctx, commit, a.dirOf(name))
+	if errors.Is(err, git.ErrUnknownRevision) || errors.As(err, new(*git.UnfitError)) {
+		return false, nil
+	}
+	return slices.ContainsFunc(entries, func(e git.TreeEntry) bool { return tfscan.IsCode(e.Path) }), err
+}
+
+func (a *ages) codeInCheckout(ctx context.Context, commit string) (map[string]bool, error) {
+	if err := repository.MakeDir(a.scope.History.RunDir); err != nil {
+		return nil, err
+	}
+	dir := filepath.Join(a.scope.History.RunDir, "code-"+a.scope.History.NewID())
+	defer func() { _ = git.RemoveWorktree(dir) }()
+	found := map[string]bool{}
+	err := a.scope.Site.Clone.Worktree(ctx, commit, dir)
+	if failure.ForUser(err) != nil {
+		return found, nil // an old submodule that is gone must not fail the plan
+	}
+	tree := tfscan.NewTree(os.DirFS(dir))
+	for i := 0; i < len(a.roots) && err == nil; i++ {
+		found[a.roots[i]], err = tree.HasCode(a.dirOf(a.roots[i]))
+	}
+	return found, err
+}

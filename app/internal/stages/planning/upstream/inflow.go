@@ -1,0 +1,123 @@
+package upstream
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
+	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/run"
+)
+
+// Inflow returns Target.Inflow, which is nil for a step that is not a root.
+func Inflow(s *scoping.Scope, ref stepref.Ref, u Values) *engine.Inflow {
+	scan := s.Roots[ref.Step().RootOf()]
+	if scan == nil {
+		return nil
+	}
+	inflow := &engine.Inflow{SecretVariables: s.SecretReaders[ref.Member()]&scoping.ThroughVariable != 0}
+	for _, read := range ref.OutputReads() {
+		if scoping.RouteOf(read) == scoping.ThroughVariable {
+			inflow.Outputs = append(inflow.Outputs, received(s, read, scan.Unit, u)...)
+		}
+	}
+	for _, state := range scan.RemoteStates {
+		inflow.Outputs = append(inflow.Outputs, outputsOfState(s, ref.Step().RootOf(), state, u)...)
+	}
+	return inflow
+}
+
+// received describes an output that enters through a variable or a Terragrunt dependency. unit may be nil.
+func received(s *scoping.Scope, read project.Read, unit *tfscan.Unit, u Values) (all []engine.Received) {
+	r := engine.Received{Name: InputName(read.Component, read.Output), Secrecy: secrecyOf(s, read.Component, read.Output, u)}
+	if value, _ := u.Lookup(read.Component, read.Output); u.Errs[read.Component] == nil {
+		r.Hash = run.StateRead(read.Component, read.Output, value, true).Hash
+	}
+	if len(read.Path) > 1 && read.Path[0] == "vars" {
+		r.Path = read.Path[1:]
+	}
+	if read.State == "" || unit == nil || !unit.OnlyInputs {
+		return []engine.Received{r}
+	}
+	for _, input := range unit.OpenInputs {
+		r.Path = []string{input}
+		all = append(all, r)
+	}
+	return all
+}
+
+// outputsOfState returns nothing unless each instance of a block is known to read the state of one root.
+func outputsOfState(s *scoping.Scope, reader string, state *tfscan.RemoteState, u Values) (all []engine.Received) {
+	secrecy := map[string]engine.Secrecy{}
+	for _, root := range rootsReadBy(s, reader, state) {
+		for _, output := range s.Roots[root].Outputs {
+			secrecy[output] = max(secrecy[output], secrecyOf(s, s.Claims[root], output, u))
+		}
+	}
+	for _, output := range slices.Sorted(maps.Keys(secrecy)) {
+		all = append(all, engine.Received{State: state.Address, Output: output, Secrecy: secrecy[output]})
+	}
+	return all
+}
+
+// rootsReadBy returns those whose states a block reads, or nil if it may read another state.
+func rootsReadBy(s *scoping.Scope, reader string, state *tfscan.RemoteState) (roots []string) {
+	for _, match := range s.StateMatches[reader] {
+		if match.Address == state.Address {
+			roots = append(roots, match.Root)
+		}
+	}
+	if len(roots) < len(state.Locations) {
+		return nil
+	}
+	return roots
+}
+
+func secrecyOf(s *scoping.Scope, component, output string, u Values) engine.Secrecy {
+	if _, sensitive := u.Lookup(component, output); sensitive || declaresSensitive(s, component, output) {
+		return engine.Secret
+	}
+	if _, repeats := u.LookupAsText(component, output); repeats || u.Errs[component] != nil || mayReadSecret(s, component, map[string]bool{}) {
+		return engine.MaybeSecret
+	}
+	return engine.Plain
+}
+
+func declaresSensitive(s *scoping.Scope, component, output string) bool {
+	name, _, _ := strings.Cut(output, ".")
+	declares := func(ref stepref.Ref) bool {
+		var sensitive []string
+		if root := s.Roots[ref.Step().RootOf()]; root != nil {
+			sensitive = root.Sensitive
+		} else if step := s.Steps[ref.ID()]; step != nil {
+			sensitive = step.Links.Sensitive
+		}
+		return slices.Contains(sensitive, name) || name == project.AllOutputs && len(sensitive) > 0
+	}
+	c := s.Components[component]
+	return c != nil && slices.ContainsFunc(stepref.All(c), declares)
+}
+
+// mayReadSecret reports whether a secret can reach a component, whose outputs then lack its mark.
+func mayReadSecret(s *scoping.Scope, component string, seen map[string]bool) bool {
+	c := s.Components[component]
+	if c == nil || seen[component] {
+		return c == nil
+	}
+	seen[component] = true
+	for _, ref := range stepref.All(c) {
+		if s.SecretReaders[ref.Member()] != 0 || readsForeignState(s, ref.Step().RootOf()) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(c.Reads(), func(read project.Read) bool { return mayReadSecret(s, read.Component, seen) })
+}
+
+func readsForeignState(s *scoping.Scope, root string) bool {
+	scan := s.Roots[root]
+	return scan != nil && slices.ContainsFunc(scan.RemoteStates, func(state *tfscan.RemoteState) bool { return rootsReadBy(s, root, state) == nil })
+}
