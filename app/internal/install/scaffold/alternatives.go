@@ -11,14 +11,14 @@ import (
 // peers lists the files of one directory and extension under each name that they set.
 type peers map[string][]string
 
-func (s *scanner) peersOf(file string) peers {
+func (co *checkout) peersOf(file string) peers {
 	dir, ext := path.Dir(file), path.Ext(file)
-	if known := s.peers[dir+"/"+ext]; known != nil {
+	if known := co.peers[dir+"/"+ext]; known != nil {
 		return known
 	}
 	found := peers{}
 	alike := map[string]int{}
-	for _, other := range s.filesIn(dir) {
+	for _, other := range co.filesIn(dir) {
 		if path.Dir(other) != dir || path.Ext(other) != ext || sampleFile.MatchString(path.Base(other)) {
 			continue
 		}
@@ -26,24 +26,24 @@ func (s *scanner) peersOf(file string) peers {
 			continue
 		}
 		// Two files stand for all that set the same names.
-		key := strings.Join(s.assigned(other), " ")
+		key := strings.Join(co.assigned(other), " ")
 		if alike[key]++; alike[key] > 2 {
 			continue
 		}
-		for _, name := range s.assigned(other) {
+		for _, name := range co.assigned(other) {
 			found[name] = append(found[name], other)
 		}
 	}
-	s.peers[dir+"/"+ext] = found
+	co.peers[dir+"/"+ext] = found
 	return found
 }
 
 // hasAlternative reports whether a file beside this one sets most of the same names, so that they cannot be meant together.
-func (s *scanner) hasAlternative(file string) bool {
-	names, others := s.assigned(file), s.peersOf(file)
+func (co *checkout) hasAlternative(file string) bool {
+	names, others := co.assigned(file), co.peersOf(file)
 	return slices.ContainsFunc(names, func(name string) bool {
 		return slices.ContainsFunc(others[name], func(other string) bool {
-			theirs := s.assigned(other)
+			theirs := co.assigned(other)
 			return other != file && 2*len(lists.Among(names, theirs)) > min(len(names), len(theirs))
 		})
 	})

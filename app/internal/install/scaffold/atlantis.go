@@ -11,7 +11,7 @@ import (
 )
 
 func (a *importer) importAtlantis() error {
-	a.warn("atlantis", "Atlantis and chant will both plan each pull request. See docs/guides/atlantis.md for running them side by side.")
+	a.result.warn("atlantis", "Atlantis and chant will both plan each pull request. See docs/guides/atlantis.md for running them side by side.")
 	discovery := a.top.Get("autodiscover")
 	mode := cmp.Or(looseyaml.Text(discovery.Get("mode")), "auto")
 	a.discover = mode == "enabled" || mode == "auto" && len(looseyaml.List(a.top.Get("projects"))) == 0
@@ -31,7 +31,7 @@ func (a *importer) importField(r *Root, f project.Field) {
 		if version := strings.TrimPrefix(value, "v"); exactVersion.MatchString(version) {
 			r.Version = version
 		} else if value != "" {
-			a.lose(what, "it is not an exact version; use required_version")
+			a.result.lose(what, "it is not an exact version; use required_version")
 		}
 	case "policy_check":
 		r.project.unchecked, a.policies.used = value == "false", a.policies.used || value != "false"
@@ -42,17 +42,17 @@ func (a *importer) importField(r *Root, f project.Field) {
 			if name == "policies_passed" {
 				a.policies.used = true
 			} else if !slices.Contains([]string{"approved", "mergeable", "undiverged"}, name) {
-				a.lose(what+" "+name, "require a CI check in ci.green instead")
+				a.result.lose(what+" "+name, "require a CI check in ci.green instead")
 			}
 		}
 	case "autoplan":
 		if looseyaml.Text(f.Value.Get("enabled")) == "false" {
-			a.lose(what+".enabled", "chant plans every root that a change touches; use --exclude for one that it must not deploy")
+			a.result.lose(what+".enabled", "chant plans every root that a change touches; use --exclude for one that it must not deploy")
 		}
 		for _, pattern := range looseyaml.Texts(f.Value.Get("when_modified")) {
 			a.importPattern(r, "when_modified", r.Dir, pattern)
 		}
 	default:
-		a.loseField(r.project.shown+": ", f)
+		a.result.loseField(r.project.shown+": ", f)
 	}
 }

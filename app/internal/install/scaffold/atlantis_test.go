@@ -7,7 +7,6 @@ import (
 	"testing"
 	"testing/fstest"
 
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -19,15 +18,17 @@ func importText(t *testing.T, text string, declared ...project.Root) *Result {
 		"app/gen.sh": {Data: []byte("./nested")}, "app/init.sh": {Data: []byte("terraform init")},
 		"app/a.tfvars": {}, "app/b.tfvars": {}, "app/env/blue.tfvars": {}, "unit/terragrunt.hcl": {}, "unit/main.tf": {Data: []byte(plainCode)},
 	}
-	s := &scanner{warned: map[[2]string]bool{}, fsys: files, tree: tfscan.NewTree(files), result: &Result{Branch: "main"}, existing: &existing{byDir: map[string][]project.Root{"app": declared}}}
-	s.Survey.Files = slices.Sorted(maps.Keys(files))
-	for _, step := range []func() error{s.scanDirs, s.findRoots} {
+	s := newScanner(Options{}, files)
+	s.result.Branch = "main"
+	s.existing.byDir["app"] = declared
+	s.checkout.survey.Files = slices.Sorted(maps.Keys(files))
+	for _, step := range []func() error{s.layout.scanDirs, s.findRoots} {
 		if err := step(); err != nil {
 			t.Fatal(err)
 		}
 	}
 	s.matchDeclared()
-	return s.result
+	return s.result.Result
 }
 
 // summary has a line for each root and each warning that names something.

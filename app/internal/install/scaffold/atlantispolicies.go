@@ -14,7 +14,6 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/install/cifiles"
 	"github.com/chant-bot/chant/app/internal/util/looseyaml"
-	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/project"
@@ -31,47 +30,52 @@ type policyEntry struct {
 	MinApprovals int      `json:"minApprovals,omitempty"`
 }
 
-// atlantisPolicies is what the projects and workflows say about policies. The sets are in the server's file.
-type atlantisPolicies struct {
-	used bool
-	// steps has what each policy_check step adds to every set.
-	steps []policyEntry
+// policyImporter turns the policy sets of an Atlantis server into x-bot.policies.
+type policyImporter struct {
+	checkout *checkout
+	existing *existing
+	result   *findings
+	// serverFile is the path of the server's repos.yaml, which has the sets.
+	serverFile string
+
+	used  bool          // a project or a workflow asks for policies
+	steps []policyEntry // what each policy_check step adds to every set
 }
 
 // newPolicies returns the encoded entries for the policy sets that are not declared yet.
-func (s *scanner) newPolicies() (entries []string, err error) {
-	server, err := s.readServerFile()
+func (pi *policyImporter) newPolicies() (entries []string, err error) {
+	server, err := pi.readServerFile()
 	if err != nil {
 		return nil, err
 	}
 	top, declared := server.Get("policies"), []project.Rule(nil)
-	if w := s.existing.workspace; w != nil && w.Declaration.Bot != nil {
+	if w := pi.existing.workspace; w != nil && w.Declaration.Bot != nil {
 		declared = w.Declaration.Bot.Rules
 	}
 	sets := looseyaml.List(top.Get("policy_sets"))
-	if len(sets) == 0 && (s.AtlantisRepos != "" || s.policies.used && len(declared) == 0) {
-		s.lose("policies", "no policy_sets were found; name the server's repos.yaml with --atlantis-repos")
+	if len(sets) == 0 && (pi.serverFile != "" || pi.used && len(declared) == 0) {
+		pi.result.lose("policies", "no policy_sets were found; name the server's repos.yaml with --atlantis-repos")
 	}
 	if len(sets) == 0 {
 		return nil, nil
 	}
-	common := s.commonPolicy(server)
+	common := pi.commonPolicy(server)
 	for _, set := range sets {
-		e := s.importPolicy(top, set, common)
+		e := pi.importPolicy(top, set, common)
 		if e.Name != "" && !slices.ContainsFunc(declared, func(r project.Rule) bool { return r.Name == e.Name }) {
 			entries = append(entries, encode(e))
-			s.warn("policies", "Install conftest for these policies, and check their owners. See docs/guides/policies.md.", e.Name)
+			pi.result.warn("policies", "Install conftest for these policies, and check their owners. See docs/guides/policies.md.", e.Name)
 		}
 	}
 	return entries, nil
 }
 
-func (s *scanner) readServerFile() (*project.Node, error) {
-	file := s.AtlantisRepos
-	if file == "" && !s.has("repos.yaml") {
+func (pi *policyImporter) readServerFile() (*project.Node, error) {
+	file := pi.serverFile
+	if file == "" && !pi.checkout.has("repos.yaml") {
 		return nil, nil
 	}
-	dir, name := s.fsys, "repos.yaml"
+	dir, name := pi.checkout.fsys, "repos.yaml"
 	if file != "" {
 		dir = declare.SmallFiles(os.DirFS(filepath.Dir(file)))
 		name = filepath.Base(file)
@@ -84,56 +88,51 @@ func (s *scanner) readServerFile() (*project.Node, error) {
 	if err != nil && file != "" {
 		return nil, fmt.Errorf("--atlantis-repos: %w", err)
 	} else if err != nil { // it may be another tool's
-		s.lose("repos.yaml", err.Error())
+		pi.result.lose("repos.yaml", err.Error())
 	}
 	return server, nil
 }
 
 // commonPolicy returns the settings that all sets share.
-func (s *scanner) commonPolicy(server *project.Node) (e policyEntry) {
+func (pi *policyImporter) commonPolicy(server *project.Node) (e policyEntry) {
 	for _, flow := range looseyaml.Fields(server.Get("workflows")) {
 		what := "workflow " + flow.Name + ": policy_check"
 		for _, step := range looseyaml.List(flow.Value.Get("policy_check").Get("steps")) {
 			if step.Get("run") != nil {
-				s.lose(what+": run", s.asCommandPolicy())
+				pi.result.lose(what+": run", pi.result.asCommandPolicy())
 			} else if step.Text == "policy_check" || step.Get("policy_check") != nil {
-				s.policyStep(what, step.Get("policy_check"))
+				pi.policyStep(what, step.Get("policy_check"))
 			}
 		}
 	}
-	for i, step := range s.policies.steps {
+	for i, step := range pi.steps {
 		if i == 0 {
 			e = step
 		} else if encode(step) != encode(e) {
-			s.lose("policy_check: extra_args", `the workflows differ, and the first is used; add a policy with "roots" for the others`)
+			pi.result.lose("policy_check: extra_args", `the workflows differ, and the first is used; add a policy with "roots" for the others`)
 		}
 	}
 	if version := looseyaml.Text(server.Get("policies").Get("conftest_version")); version != "" {
-		s.lose("policies: conftest_version "+version, "chant runs the conftest on its PATH")
+		pi.result.lose("policies: conftest_version "+version, "chant runs the conftest on its PATH")
 	}
-	for _, r := range s.result.Roots {
+	for _, r := range pi.result.Roots {
 		if r.project == nil || !r.project.unchecked {
 			e.Roots = append(e.Roots, r.Name)
 		}
 	}
 	switch len(e.Roots) {
-	case len(s.result.Roots):
+	case len(pi.result.Roots):
 		e.Roots = nil
 	case 0:
-		s.lose("policy_check: false", "every project has it, and a policy needs a root; remove the policies if they are not wanted")
+		pi.result.lose("policy_check: false", "every project has it, and a policy needs a root; remove the policies if they are not wanted")
 	default:
-		s.warn("policies", `Some projects have policy_check: false, so the policies list the other roots. Add new ones to their "roots".`)
+		pi.result.warn("policies", `Some projects have policy_check: false, so the policies list the other roots. Add new ones to their "roots".`)
 	}
 	return e
 }
 
-func (s *scanner) asCommandPolicy() string {
-	policy := settings.Object(settings.Set("name", settings.Text("custom")), settings.Set("command", settings.Text("PROGRAM")))
-	return "to run it as a policy, which gets $SHOWFILE, " + settings.In(s.existing.workspaceFile, settings.Set("x-bot.policies", settings.List(policy))).Add()
-}
-
 // policyStep reads the conftest flags of a policy_check step.
-func (s *scanner) policyStep(what string, n *project.Node) {
+func (pi *policyImporter) policyStep(what string, n *project.Node) {
 	var e policyEntry
 	args := shellVars{}.arguments(slices.Concat(shellCommands(strings.Join(looseyaml.Texts(n.Get("extra_args")), " "))...))
 	for i := 0; i < len(args); i++ {
@@ -141,7 +140,7 @@ func (s *scanner) policyStep(what string, n *project.Node) {
 		if value == "" && i+1 < len(args) && !strings.HasPrefix(args[i+1], "-") {
 			value, i = args[i+1], i+1
 		}
-		switch local := s.inRepository(value); {
+		switch local := pi.checkout.inRepository(value); {
 		case slices.Contains([]string{"--all-namespaces", "--fail-on-warn", "--no-fail", "--strict", "--combine", "-n", "--namespace", "--rego-version"}, flag) && !isUnknown(value):
 			e.Args = append(e.Args, strings.TrimSuffix(flag+"="+value, "="))
 		case (flag == "-p" || flag == "--policy") && local != "":
@@ -149,37 +148,27 @@ func (s *scanner) policyStep(what string, n *project.Node) {
 		case (flag == "-d" || flag == "--data") && local != "":
 			e.Args, e.Files = append(e.Args, "--data="+local), append(e.Files, local)
 		default:
-			s.lose(what+": "+flag, `commit any files that it names, and add them to the policy's "policy", "files" or "args"`)
+			pi.result.lose(what+": "+flag, `commit any files that it names, and add them to the policy's "policy", "files" or "args"`)
 		}
 	}
-	s.policies.used, s.policies.steps = true, append(s.policies.steps, e)
-}
-
-// inRepository returns the longest end of a path on the server that the repository has, or "".
-func (s *scanner) inRepository(onServer string) string {
-	for p := strings.TrimPrefix(path.Clean("/"+onServer), "/"); p != ""; _, p, _ = strings.Cut(p, "/") {
-		if s.has(p) || len(s.filesIn(p)) > 0 {
-			return p
-		}
-	}
-	return ""
+	pi.used, pi.steps = true, append(pi.steps, e)
 }
 
 // importPolicy returns an entry without a name if the set cannot be imported.
-func (s *scanner) importPolicy(top, set *project.Node, e policyEntry) policyEntry {
+func (pi *policyImporter) importPolicy(top, set *project.Node, e policyEntry) policyEntry {
 	text := func(name string) string { return looseyaml.Text(set.Get(name)) }
-	what, local := "policy set "+text("name"), s.inRepository(text("path"))
-	if !slices.ContainsFunc(slices.Concat([]string{local}, s.filesIn(local)), func(file string) bool { return path.Ext(file) == ".rego" }) {
-		s.lose(what, "the repository has no Rego files at an end of "+text("path")+"; commit them there, and run again")
-		s.warn("policy-left-out", "These policy sets are not imported, so chant does not check them.", text("name"))
+	what, local := "policy set "+text("name"), pi.checkout.inRepository(text("path"))
+	if !slices.ContainsFunc(slices.Concat([]string{local}, pi.checkout.filesIn(local)), func(file string) bool { return path.Ext(file) == ".rego" }) {
+		pi.result.lose(what, "the repository has no Rego files at an end of "+text("path")+"; commit them there, and run again")
+		pi.result.warn("policy-left-out", "These policy sets are not imported, so chant does not check them.", text("name"))
 		return policyEntry{}
 	}
 	e.Name, e.Policy = cmp.Or(slug(text("name"), 40), slug(local, 40)), sortedSet(append([]string{local}, e.Policy...))
-	e.Owners = sortedSet(slices.Concat(s.policyOwners(top.Get("owners")), s.policyOwners(set.Get("owners"))))
+	e.Owners = sortedSet(slices.Concat(pi.policyOwners(top.Get("owners")), pi.policyOwners(set.Get("owners"))))
 	e.MinApprovals, _ = strconv.Atoi(cmp.Or(text("approve_count"), looseyaml.Text(top.Get("approve_count"))))
 	for _, f := range slices.Concat(top.Fields, set.Fields) { // the review rule does what prevent_self_approve did
 		if !slices.Contains([]string{"name", "path", "source", "owners", "approve_count", "prevent_self_approve", "policy_sets", "conftest_version"}, f.Name) {
-			s.loseField("policies: ", f)
+			pi.result.loseField("policies: ", f)
 		}
 	}
 	return e
@@ -188,15 +177,15 @@ func (s *scanner) importPolicy(top, set *project.Node, e policyEntry) policyEntr
 // remoteOwner captures the host as the forge's pages have it, and the organisation.
 var remoteOwner = regexp.MustCompile(`^(?:https?://(?:[^/]*@)?([^/]+)/|(?:ssh://)?[^/@]+@([^:/]+)(?::\d+/|[:/]))([^/]+)/`)
 
-func (s *scanner) policyOwners(n *project.Node) (owners []string) {
-	m := remoteOwner.FindStringSubmatch(s.Survey.Remote)
-	if m == nil || s.result.Forge == "" {
+func (pi *policyImporter) policyOwners(n *project.Node) (owners []string) {
+	m := remoteOwner.FindStringSubmatch(pi.checkout.survey.Remote)
+	if m == nil || pi.result.Forge == "" {
 		if n != nil {
-			s.warn("policy-owners", `The remote does not tell the forge, so the policies have no "owners", and any approver can waive them. Add the owners.`)
+			pi.result.warn("policy-owners", `The remote does not tell the forge, so the policies have no "owners", and any approver can waive them. Add the owners.`)
 		}
 		return nil
 	}
-	forge := engine.Instance{Kind: engine.ForgeKind(strings.Replace(s.result.Forge, cifiles.Gitea, cifiles.Forgejo, 1)), Host: m[1] + m[2]}
+	forge := engine.Instance{Kind: engine.ForgeKind(strings.Replace(pi.result.Forge, cifiles.Gitea, cifiles.Forgejo, 1)), Host: m[1] + m[2]}
 	for _, user := range looseyaml.Texts(n.Get("users")) {
 		owners = append(owners, forge.Principal(user))
 	}

@@ -2,10 +2,8 @@ package scaffold
 
 import (
 	"cmp"
-	"net/url"
 	"regexp"
 	"slices"
-	"strings"
 
 	"github.com/chant-bot/chant/app/internal/util/settings"
 )
@@ -14,24 +12,6 @@ import (
 const CredentialsWarning = "credentials"
 
 var remotePath = regexp.MustCompile(`^(?:\w+://[^/]+/|[^/]+:)((?:[\w.-]+/)+[\w.-]+?)(?:\.git)?/?$`)
-
-func (s *scanner) repository() string {
-	if m := remotePath.FindStringSubmatch(s.Survey.Remote); m != nil {
-		return m[1]
-	}
-	return "OWNER/NAME"
-}
-
-// webHost has a port only if the remote is a web address.
-func (s *scanner) webHost() string {
-	if u, err := url.Parse(s.Survey.Remote); err == nil && strings.HasPrefix(u.Scheme, "http") {
-		return strings.ToLower(u.Host)
-	}
-	if host, _ := s.remote(); strings.Contains(host, ".") { // otherwise an alias of SSH
-		return host
-	}
-	return ""
-}
 
 // CredentialsBlock has an entry for each environment that needs one. A checkout does not show the server's file.
 func (r *Result) CredentialsBlock() settings.Block {
@@ -77,12 +57,7 @@ func nameOrList(names []string) settings.Value {
 	return settings.Texts(names...)
 }
 
-// warnAboutEntry is for a fix in the entry or rule of a root, whose value only a person knows. Its message has FILE for their file.
-func (s *scanner) warnAboutEntry(code, message string, about ...string) {
-	s.warn(code, strings.ReplaceAll(message, "FILE", s.existing.configFile), about...)
-}
-
-func (s *scanner) unreadCI() string {
+func (ci *ciReader) unreadCI() string {
 	const message = "These CI files were not read. To require a check that every push reports, remove any greenOnMerge, and "
-	return message + settings.In(s.existing.workspaceFile, settings.Green(s.result.Branch)).Add()
+	return message + settings.In(ci.existing.workspaceFile, settings.Green(ci.result.Branch)).Add()
 }

@@ -53,10 +53,10 @@ func TestBlocksTakeTheirNamesFromTheRemote(t *testing.T) {
 		"ssh://git@gitlab.acme.dev:22/a/b/infra.git": {"gitlab", "a/b/infra", "gitlab@gitlab.acme.dev:LOGIN"},
 		"/srv/git/infra.git":                         {"", "OWNER/NAME", "forgejo@forge.example.com:LOGIN"},
 	} {
-		s := &scanner{Options: Options{Survey: git.Survey{Remote: remote}}}
-		r := &Result{Forge: want[0], host: s.webHost()}
-		if block := r.ApproversBlock("prod").JSON(); s.repository() != want[1] || !strings.Contains(block, `"`+want[2]+`"`) {
-			t.Errorf("%s: got %s and %s", remote, s.repository(), block)
+		co := &checkout{survey: git.Survey{Remote: remote}}
+		r := &Result{Forge: want[0], host: co.webHost()}
+		if block := r.ApproversBlock("prod").JSON(); co.repository() != want[1] || !strings.Contains(block, `"`+want[2]+`"`) {
+			t.Errorf("%s: got %s and %s", remote, co.repository(), block)
 		}
 	}
 }

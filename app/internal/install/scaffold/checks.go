@@ -10,20 +10,21 @@ import (
 	"github.com/chant-bot/chant/app/internal/install/cifiles"
 )
 
+// ciReader finds the forge, and the CI checks that a commit must pass.
+type ciReader struct {
+	checkout   *checkout
+	existing   *existing
+	result     *findings
+	givenForge string // overrides what the remote tells
+}
+
 // remoteParts finds the host and the repository's name in a URL or an scp-style address.
 var remoteParts = regexp.MustCompile(`^(?:\w+://)?(?:[^/]*@)?([^/:]*).*?([^/:]+?)(?:\.git)?/?$`)
 
-func (s *scanner) remote() (host, name string) {
-	if m := remoteParts.FindStringSubmatch(s.Survey.Remote); m != nil {
-		return strings.ToLower(m[1]), m[2]
-	}
-	return "", ""
-}
-
 // forge tells the forge by the remote's host, and then by the CI files.
-func (s *scanner) forge() string {
-	host, _ := s.remote()
-	holds := func(dir string) bool { return len(s.filesIn(dir+"/workflows")) > 0 }
+func (ci *ciReader) forge() string {
+	host, _ := ci.checkout.remote()
+	holds := func(dir string) bool { return len(ci.checkout.filesIn(dir+"/workflows")) > 0 }
 	for _, name := range []string{cifiles.GitHub, cifiles.GitLab, cifiles.Forgejo, cifiles.Gitea} {
 		if strings.Contains(host, name) {
 			return name
@@ -34,28 +35,28 @@ func (s *scanner) forge() string {
 		return cifiles.Forgejo
 	case holds(".gitea"):
 		return cifiles.Gitea
-	case s.has(".gitlab-ci.yml"):
-		s.warnGuessedForge(holds(".github"), "GitLab")
+	case ci.checkout.has(".gitlab-ci.yml"):
+		ci.warnGuessedForge(holds(".github"), "GitLab")
 		return cifiles.GitLab
 	case holds(".github"):
-		s.warnGuessedForge(true, "GitHub")
+		ci.warnGuessedForge(true, "GitHub")
 		return cifiles.GitHub
 	}
 	return ""
 }
 
-func (s *scanner) warnGuessedForge(doubtful bool, name string) {
-	if doubtful && s.existing.workspace == nil {
-		s.warn("forge", "The remote does not tell the forge, so checks are named as on "+name+". On another forge no commit would become green: run again with --force --forge NAME.")
+func (ci *ciReader) warnGuessedForge(doubtful bool, name string) {
+	if doubtful && ci.existing.workspace == nil {
+		ci.result.warn("forge", "The remote does not tell the forge, so checks are named as on "+name+". On another forge no commit would become green: run again with --force --forge NAME.")
 	}
 }
 
-func (s *scanner) readChecks() {
-	r := s.result
-	if r.Forge = s.Forge; r.Forge == "" {
-		r.Forge = s.forge()
+func (ci *ciReader) readChecks() {
+	r := ci.result
+	if r.Forge = ci.givenForge; r.Forge == "" {
+		r.Forge = ci.forge()
 	}
-	workflows := cifiles.Read(s.fsys, cmp.Or(r.Forge, cifiles.GitHub), r.Branch)
+	workflows := cifiles.Read(ci.checkout.fsys, cmp.Or(r.Forge, cifiles.GitHub), r.Branch)
 	r.Required = append(r.Required, cifiles.Required(workflows)...)
 	r.GreenOnMerge = len(r.Required) == 0
 	for _, w := range workflows {
@@ -64,40 +65,40 @@ func (s *scanner) readChecks() {
 				r.OtherChecks = append(r.OtherChecks, OtherCheck{c, w.File})
 			}
 		}
-		s.warnAboutWorkflow(w)
+		ci.warnAboutWorkflow(w)
 	}
-	if s.existing.workspace != nil {
-		s.keepDeclaredChecks()
+	if ci.existing.workspace != nil {
+		ci.keepDeclaredChecks()
 	}
 	for _, file := range slices.Sorted(maps.Keys(otherCI)) {
-		if s.has(file) {
-			s.warn("ci-unread", s.unreadCI(), file)
+		if ci.checkout.has(file) {
+			ci.result.warn("ci-unread", ci.unreadCI(), file)
 		}
 	}
 }
 
-func (s *scanner) warnAboutWorkflow(w cifiles.Workflow) {
+func (ci *ciReader) warnAboutWorkflow(w cifiles.Workflow) {
 	if w.Err != nil {
-		s.warn("ci-unread", "A CI file could not be read: "+w.Err.Error())
+		ci.result.warn("ci-unread", "A CI file could not be read: "+w.Err.Error())
 	}
 	if len(w.Unread) > 0 {
-		s.warn("ci-unread", s.unreadCI(), w.Unread...)
+		ci.result.warn("ci-unread", ci.unreadCI(), w.Unread...)
 	}
-	if w.OnTags && s.result.Forge != cifiles.GitLab { // there the server's tags skip CI
-		s.warn("ci-on-tags", "These workflows would run again for each ci/* tag that chant pushes. Give on.push a branches filter, or tags-ignore: ['ci/**'].", w.File)
+	if w.OnTags && ci.result.Forge != cifiles.GitLab { // there the server's tags skip CI
+		ci.result.warn("ci-on-tags", "These workflows would run again for each ci/* tag that chant pushes. Give on.push a branches filter, or tags-ignore: ['ci/**'].", w.File)
 	}
 	for _, job := range w.Applies {
-		s.addApplier("CI job "+job, w.File)
-		s.warn("ci-applies", "These jobs already apply Terraform, without chant's approvals. Remove them when chant takes over.", w.File+": "+job)
+		ci.result.addApplier("CI job "+job, w.File)
+		ci.result.warn("ci-applies", "These jobs already apply Terraform, without chant's approvals. Remove them when chant takes over.", w.File+": "+job)
 	}
 }
 
 // keepDeclaredChecks reports what the declaration requires. A check that it lacks may have
 // been removed on purpose, so it is only pointed out.
-func (s *scanner) keepDeclaredChecks() {
-	r, found := s.result, s.result.Required
+func (ci *ciReader) keepDeclaredChecks() {
+	r, found := ci.result, ci.result.Required
 	r.Required, r.GreenOnMerge = []string{}, false
-	if green := s.existing.workspace.Declaration.Green; green != nil {
+	if green := ci.existing.workspace.Declaration.Green; green != nil {
 		r.GreenOnMerge = green.OnMerge
 		for _, phase := range green.Require {
 			r.Required = append(r.Required, green.Phases[phase].Runs...)
@@ -105,7 +106,7 @@ func (s *scanner) keepDeclaredChecks() {
 	}
 	for _, name := range found {
 		if !slices.ContainsFunc(r.Required, func(pattern string) bool { return cifiles.Overlap(pattern, name) }) {
-			s.warn("check-not-required", "Every push runs these checks, but ci.green does not require them.", name)
+			ci.result.warn("check-not-required", "Every push runs these checks, but ci.green does not require them.", name)
 		}
 	}
 }

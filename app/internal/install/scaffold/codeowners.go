@@ -29,11 +29,11 @@ var codeOwnersDirs = map[string][]string{
 }
 
 // ownersRules returns the ways to read the repository's CODEOWNERS, the most likely first.
-func (s *scanner) ownersRules() []ownersRule {
-	forge := s.result.Forge
+func (rd *renderer) ownersRules() []ownersRule {
+	forge := rd.result.Forge
 	for _, dir := range slices.Concat(codeOwnersDirs[forge], []string{".github", ".gitlab", ".gitea", ".forgejo", ".", "docs"}) {
 		rule := ownersRule{Name: "teams", CodeOwners: path.Join(dir, "CODEOWNERS")}
-		if !s.has(rule.CodeOwners) {
+		if !rd.checkout.has(rule.CodeOwners) {
 			continue
 		}
 		if (forge == cifiles.Gitea || forge == cifiles.Forgejo) && (dir == "." || dir == "docs") { // it may be left from another forge
@@ -46,54 +46,54 @@ func (s *scanner) ownersRules() []ownersRule {
 
 // proposeOwners renders a new declaration again with the repository's CODEOWNERS, unless that would leave a plan that nobody can approve.
 // Of two ways to read the file, it takes the one under which fewer lines have no effect.
-func (s *scanner) proposeOwners(policies []string) {
-	rules := s.ownersRules()
-	if s.existing.workspace != nil || len(rules) == 0 {
+func (rd *renderer) proposeOwners(policies []string) {
+	rules := rd.ownersRules()
+	if rd.existing.workspace != nil || len(rules) == 0 {
 		return
 	}
 	var best *ownersRule
 	var fewest []string
 	for _, rule := range rules {
-		problems, usable := s.tryOwners(policies, rule)
+		problems, usable := rd.tryOwners(policies, rule)
 		if usable && (best == nil || len(problems) < len(fewest)) {
 			best = &rule
 			fewest = problems
 		} else if best == nil {
-			s.ownersProblems = problems
+			rd.ownersProblems = problems
 		}
 	}
 	if best == nil {
 		return
 	}
-	s.put(s.existing.workspaceFile, s.workspaceText(policies, encode(*best)))
-	s.result.CodeOwners = best.CodeOwners
-	s.warn("codeowners", "A plan that changes something needs the owners that this file names. An owner cannot approve their own change, so give each line a team or two people.", best.CodeOwners)
-	s.warnAboutLines("", fewest)
-	s.warnAboutTeams(best.CodeOwners)
+	rd.put(rd.existing.workspaceFile, rd.workspaceText(policies, encode(*best)))
+	rd.result.CodeOwners = best.CodeOwners
+	rd.result.warn("codeowners", "A plan that changes something needs the owners that this file names. An owner cannot approve their own change, so give each line a team or two people.", best.CodeOwners)
+	rd.result.warnAboutLines("", fewest)
+	rd.warnAboutTeams(best.CodeOwners)
 }
 
 var teamName = regexp.MustCompile(`@[\w.-]+/[\w.-]+`)
 
-func (s *scanner) warnAboutTeams(file string) {
-	if forge := s.result.Forge; forge != cifiles.Gitea && forge != cifiles.Forgejo {
+func (rd *renderer) warnAboutTeams(file string) {
+	if forge := rd.result.Forge; forge != cifiles.Gitea && forge != cifiles.Forgejo {
 		return
 	}
-	data, _ := fs.ReadFile(s.fsys, file) // it has just loaded
+	data, _ := fs.ReadFile(rd.checkout.fsys, file) // it has just loaded
 	if teams := teamName.FindAllString(commentLine.ReplaceAllString(string(data), ""), -1); teams != nil {
-		s.warn("codeowners", "Add chant's account to each of these teams, or it cannot see their members, and nobody can approve for them.", teams...)
+		rd.result.warn("codeowners", "Add chant's account to each of these teams, or it cannot see their members, and nobody can approve for them.", teams...)
 	}
 }
 
-func (s *scanner) tryOwners(policies []string, rule ownersRule) (problems []string, usable bool) {
-	pending := s.pending()
-	pending[s.existing.workspaceFile] = []byte(s.workspaceText(policies, encode(rule)))
-	w, err := s.load(pending)
+func (rd *renderer) tryOwners(policies []string, rule ownersRule) (problems []string, usable bool) {
+	pending := rd.result.pending()
+	pending[rd.existing.workspaceFile] = []byte(rd.workspaceText(policies, encode(rule)))
+	w, err := rd.checkout.load(pending)
 	if err != nil {
 		first, _, _ := strings.Cut(err.Error(), "\n")
 		return []string{first}, false
 	}
-	problems = declare.RuleWarnings(s.Dir, w)
-	for _, p := range project.Unmatched(w, s.Survey.Files) {
+	problems = declare.RuleWarnings(rd.checkout.dir, w)
+	for _, p := range project.Unmatched(w, rd.checkout.survey.Files) {
 		problems = append(problems, p.String())
 	}
 	problems = slices.DeleteFunc(problems, func(text string) bool { return !strings.HasPrefix(text, rule.CodeOwners) })
@@ -101,24 +101,14 @@ func (s *scanner) tryOwners(policies []string, rule ownersRule) (problems []stri
 }
 
 // adviseOwners says how to use a CODEOWNERS that the declaration leaves out.
-func (s *scanner) adviseOwners(d *project.Declaration) {
-	rules := s.ownersRules()
+func (rd *renderer) adviseOwners(d *project.Declaration) {
+	rules := rd.ownersRules()
 	if len(rules) == 0 || slices.ContainsFunc(d.Bot.Rules, func(r project.Rule) bool { return r.CodeOwners != nil }) {
 		return
 	}
 	rule := rules[0]
 	fields := settings.Object(settings.Set("name", settings.Text(rule.Name)), settings.Set("codeowners", settings.Text(rule.CodeOwners)), settings.Set("syntax", settings.Text(rule.Syntax)))
 	block := settings.In(d.File, settings.Set("x-bot.owners", settings.List(fields)))
-	s.warn("codeowners", "chant does not use this file yet. To have owners approve the plans of their roots, "+block.Add(), rule.CodeOwners)
-	s.warnAboutLines("Correct this first: ", s.ownersProblems)
-}
-
-func (s *scanner) warnAboutLines(prefix string, problems []string) {
-	const shown = 10
-	for _, problem := range problems[:min(len(problems), shown)] {
-		s.warn("codeowners", prefix+problem)
-	}
-	if len(problems) > shown {
-		s.warn("codeowners", "CODEOWNERS has more such lines. Once the declaration uses it, chant workspace check lists them.")
-	}
+	rd.result.warn("codeowners", "chant does not use this file yet. To have owners approve the plans of their roots, "+block.Add(), rule.CodeOwners)
+	rd.result.warnAboutLines("Correct this first: ", rd.ownersProblems)
 }

@@ -21,12 +21,12 @@ func (a *importer) importDigger() error {
 	if err := a.importListed("projects", "workflows", "generate_projects", "respect_layers", "traverse_to_nested_projects"); err != nil || generate == nil {
 		return err
 	}
-	a.lose("generate_projects", `today's directories are declared; run init again for new ones, or write "rules"`)
+	a.result.lose("generate_projects", `today's directories are declared; run init again for new ones, or write "rules"`)
 	blocks := looseyaml.List(generate.Get("blocks"))
 	if len(blocks) == 0 || generate.Get("include") != nil || hasUnits(generate) {
 		blocks = append([]*project.Node{generate}, blocks...)
 	} else {
-		a.loseOthers("generate_projects: ", generate, "blocks")
+		a.result.loseOthers("generate_projects: ", generate, "blocks")
 	}
 	for _, block := range blocks {
 		if err := a.importBlock(block); err != nil {
@@ -43,8 +43,8 @@ func hasUnits(block *project.Node) bool {
 // importBlock imports a project with the block's settings for each directory that it selects.
 func (a *importer) importBlock(block *project.Node) error {
 	found := false
-	for _, d := range a.sortedDirs() {
-		if !a.generates(block, d) || a.notRoot(d) != "" {
+	for _, d := range a.layout.sortedDirs() {
+		if !a.generates(block, d) || a.layout.notRoot(d) != "" {
 			continue
 		}
 		found = true
@@ -53,7 +53,7 @@ func (a *importer) importBlock(block *project.Node) error {
 		}
 	}
 	if !found {
-		a.leaveOut(fmt.Sprintf("generate_projects on line %d", block.Line), "it matches no root; init understands only *, ? and ** in a pattern")
+		a.result.leaveOut(fmt.Sprintf("generate_projects on line %d", block.Line), "it matches no root; init understands only *, ? and ** in a pattern")
 	}
 	return nil
 }
@@ -63,7 +63,7 @@ func (a *importer) generates(block *project.Node, d *directory) bool {
 		return d.Unit != nil && below(d.path, path.Join(".", looseyaml.Text(block.Get("root_dir"))))
 	}
 	for dir := path.Dir(d.path); dir != "."; dir = path.Dir(dir) {
-		if a.dirs[dir] != nil && !isOn(a.top.Get("traverse_to_nested_projects")) {
+		if a.layout.dirs[dir] != nil && !isOn(a.top.Get("traverse_to_nested_projects")) {
 			return false
 		}
 	}
@@ -111,10 +111,10 @@ func (a *importer) diggerWorkflow(name string) *project.Node {
 	if flow == nil && name != "default" {
 		return nil
 	}
-	a.loseOthers("workflow "+name+": ", flow, "plan", "apply", "env_vars")
+	a.result.loseOthers("workflow "+name+": ", flow, "plan", "apply", "env_vars")
 	stages := &project.Node{Kind: project.Object}
 	for _, stage := range []string{"plan", "apply"} {
-		a.loseOthers("workflow "+name+": "+stage+": ", flow.Get(stage), "steps")
+		a.result.loseOthers("workflow "+name+": "+stage+": ", flow.Get(stage), "steps")
 		written := looseyaml.List(flow.Get(stage).Get("steps"))
 		if len(written) == 0 {
 			written = []*project.Node{scalar("init"), scalar(stage)}

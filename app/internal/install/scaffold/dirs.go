@@ -15,6 +15,21 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
+// layout knows what each directory holds, and which environment its path names.
+type layout struct {
+	checkout *checkout
+	existing *existing
+	result   *findings
+	// include and exclude are the globs of the Options.
+	include, exclude []string
+
+	dirs           map[string]*directory
+	loose          map[string][]string // var and backend files, by the directory that may use them
+	families       map[string]bool     // see family
+	wrappers       map[string]wrapping // by the directory that they serve
+	unlistedStacks []string            // Terragrunt stacks whose units cannot be determined
+}
+
 const (
 	unitFile     = "terragrunt.hcl"
 	sampleReason = "example, template or test"
@@ -40,64 +55,42 @@ var (
 	modulesDir = regexp.MustCompile(`(?i)(^|/)([._]*module|([^/]*[-_.])?modules)(/|$)`)
 )
 
-func (s *scanner) has(file string) bool {
-	_, found := slices.BinarySearch(s.Survey.Files, file)
-	return found
+func (lay *layout) sortedDirs() []*directory {
+	return slices.SortedFunc(maps.Values(lay.dirs), func(a, b *directory) int { return strings.Compare(a.path, b.path) })
 }
 
-// filesIn returns the files at any depth below a directory.
-func (s *scanner) filesIn(dir string) []string {
-	if dir == "." {
-		return s.Survey.Files
-	}
-	from, _ := slices.BinarySearch(s.Survey.Files, dir+"/")
-	to, _ := slices.BinarySearch(s.Survey.Files, dir+"0") // "0" follows "/"
-	return s.Survey.Files[from:to]
-}
-
-func (s *scanner) sortedDirs() []*directory {
-	return slices.SortedFunc(maps.Values(s.dirs), func(a, b *directory) int { return strings.Compare(a.path, b.path) })
-}
-
-func (s *scanner) scanDirs() error {
-	s.dirs = map[string]*directory{}
-	for _, file := range s.Survey.Files {
+func (lay *layout) scanDirs() error {
+	lay.dirs = map[string]*directory{}
+	for _, file := range lay.checkout.survey.Files {
 		switch dir, name := path.Dir(file), path.Base(file); {
 		case cacheDir.MatchString(file):
 		case name == unitFile+".json":
-			s.skip(dir, name+" is not supported")
+			lay.result.skip(dir, name+" is not supported")
 		case name == unitFile, tfscan.IsConfig(file):
-			s.dirs[dir] = &directory{path: dir}
+			lay.dirs[dir] = &directory{path: dir}
 		}
 	}
-	if err := s.addStackUnits(); err != nil {
+	if err := lay.addStackUnits(); err != nil {
 		return err
 	}
-	for _, d := range s.sortedDirs() {
+	for _, d := range lay.sortedDirs() {
 		var err error
-		if d.Outline, err = s.tree.Outline(tfscan.Request{Root: project.Root{Dir: d.path}}); err != nil {
+		if d.Outline, err = lay.checkout.tree.Outline(tfscan.Request{Root: project.Root{Dir: d.path}}); err != nil {
 			return err
 		}
-		d.usesTofu = sync.OnceValue(func() bool { return s.usesTofu(d.path) })
-		s.markUsed(d)
+		d.usesTofu = sync.OnceValue(func() bool { return lay.usesTofu(d.path) })
+		lay.markUsed(d)
 	}
-	s.markLinked()
-	maps.DeleteFunc(s.dirs, func(_ string, d *directory) bool { return s.onlySettings(d) })
-	s.indexFamilies(maps.Keys(s.dirs))
-	s.indexLooseFiles()
+	lay.markLinked()
+	maps.DeleteFunc(lay.dirs, func(_ string, d *directory) bool { return lay.checkout.onlySettings(d) })
+	lay.indexFamilies(maps.Keys(lay.dirs))
+	lay.indexLooseFiles()
 	return nil
 }
 
-// onlySettings reports whether a directory's .tf files are backend files rather than configuration.
-func (s *scanner) onlySettings(d *directory) bool {
-	return d.Unit == nil && !d.Declares && !slices.ContainsFunc(s.filesIn(d.path), func(file string) bool {
-		return path.Dir(file) == d.path && tfscan.IsConfig(file) && !s.tree.OnlySettings(file)
-	})
-}
-
-func (s *scanner) markUsed(user *directory) {
+func (lay *layout) markUsed(user *directory) {
 	for _, dir := range user.Modules {
-		if d := s.dirs[dir]; d != nil {
+		if d := lay.dirs[dir]; d != nil {
 			d.called, d.sourced = true, d.sourced || user.Unit != nil
 		}
 	}
@@ -105,29 +98,29 @@ func (s *scanner) markUsed(user *directory) {
 		return
 	}
 	for _, file := range user.Inputs.Files() {
-		if d := s.dirs[path.Dir(file)]; d != nil && d != user && path.Base(file) == unitFile && (below(user.path, d.path) || slices.Contains(user.Unit.Includes, file)) {
+		if d := lay.dirs[path.Dir(file)]; d != nil && d != user && path.Base(file) == unitFile && (below(user.path, d.path) || slices.Contains(user.Unit.Includes, file)) {
 			d.included = true
 		}
 	}
 }
 
-func (s *scanner) markLinked() {
-	for _, file := range s.Survey.Files {
+func (lay *layout) markLinked() {
+	for _, file := range lay.checkout.survey.Files {
 		from := path.Dir(file)
-		if !tfscan.IsConfig(file) || s.dirs[from] == nil {
+		if !tfscan.IsConfig(file) || lay.dirs[from] == nil {
 			continue
 		}
-		target, err := fs.ReadLink(s.fsys, file)
-		if d := s.dirs[path.Join(from, path.Dir(target))]; err == nil && !path.IsAbs(target) && d != nil && d.path != from {
+		target, err := fs.ReadLink(lay.checkout.fsys, file)
+		if d := lay.dirs[path.Join(from, path.Dir(target))]; err == nil && !path.IsAbs(target) && d != nil && d.path != from {
 			d.linked = true
 		}
 	}
 }
 
 // onlyShares reports whether a directory's files are linked to, and name no state where they are.
-func (s *scanner) onlyShares(d *directory) bool {
+func (lay *layout) onlyShares(d *directory) bool {
 	stateless := d.State.InCheckout() || len(d.BackendLacks) > 0
-	return d.linked && (d.Backend == "" || stateless && len(s.loose[d.path]) == 0 && envOfLabel(path.Base(d.path)) == "")
+	return d.linked && (d.Backend == "" || stateless && len(lay.loose[d.path]) == 0 && envOfLabel(path.Base(d.path)) == "")
 }
 
 func below(dir, top string) bool { return top == "." || strings.HasPrefix(dir+"/", top+"/") }
@@ -139,15 +132,15 @@ func matchesDir(globs []string, dir string) bool {
 // checkGlobs refuses a flag that would have no effect, which is usually mistyped.
 func (s *scanner) checkGlobs() error {
 	var errs []error
-	for _, glob := range s.Include {
+	for _, glob := range s.layout.include {
 		matches := func(dir string) bool { return matchesDir([]string{glob}, dir) }
-		if !slices.ContainsFunc(slices.Collect(maps.Keys(s.dirs)), matches) && !s.includesManifests(matches) {
+		if !slices.ContainsFunc(slices.Collect(maps.Keys(s.layout.dirs)), matches) && !s.includesManifests(matches) {
 			errs = append(errs, fmt.Errorf("--include %q matches no directory with Terraform or Terragrunt files", glob))
 		}
 	}
-	for _, glob := range s.Exclude {
+	for _, glob := range s.layout.exclude {
 		matches := func(file string) bool { return matchesDir([]string{glob}, path.Dir(file)) }
-		if !slices.Contains(s.existing.exclude, glob) && !slices.ContainsFunc(s.Survey.Files, matches) {
+		if !slices.Contains(s.existing.exclude, glob) && !slices.ContainsFunc(s.checkout.survey.Files, matches) {
 			errs = append(errs, fmt.Errorf("--exclude %q matches no directory", glob))
 		}
 	}
@@ -157,40 +150,40 @@ func (s *scanner) checkGlobs() error {
 	return nil
 }
 
-func (s *scanner) matchesExclude(dir string) bool {
-	return matchesDir(s.Exclude, dir) || (matchesDir(s.existing.exclude, dir) || s.existing.byDir[dir] == nil && s.existing.project.Excludes(dir)) && !matchesDir(s.Include, dir)
+func (lay *layout) matchesExclude(dir string) bool {
+	return matchesDir(lay.exclude, dir) || (matchesDir(lay.existing.exclude, dir) || lay.existing.byDir[dir] == nil && lay.existing.project.Excludes(dir)) && !matchesDir(lay.include, dir)
 }
 
 // keepExcludedAsDeclared adds no root to an excluded directory, and names those that it has already.
 func (s *scanner) keepExcludedAsDeclared() {
 	s.result.Roots = slices.DeleteFunc(s.result.Roots, func(r *Root) bool {
-		return s.drops(r, !r.Declared && (s.matchesExclude(r.Dir) || s.matchesExclude(r.anchor())), "excluded")
+		return s.result.drops(r, !r.Declared && (s.layout.matchesExclude(r.Dir) || s.layout.matchesExclude(r.anchor())), "excluded")
 	})
 	roots := s.existing.project.Roots
 	for _, name := range slices.Sorted(maps.Keys(roots)) {
-		if s.matchesExclude(roots[name].Dir) && roots[name].Origin.Rule == "" {
-			s.warn("still-declared", "These roots match an exclusion but stay declared, so chant still plans and applies them. To drop them, delete their entries from "+s.existing.configFile+".", name)
+		if s.layout.matchesExclude(roots[name].Dir) && roots[name].Origin.Rule == "" {
+			s.result.warn("still-declared", "These roots match an exclusion but stay declared, so chant still plans and applies them. To drop them, delete their entries from "+s.existing.configFile+".", name)
 		}
 	}
 }
 
 // excluded says why a directory must not be declared, whatever it holds.
-func (s *scanner) excluded(dir string) string {
+func (lay *layout) excluded(dir string) string {
 	switch {
-	case s.matchesExclude(dir) && s.existing.byDir[dir] == nil:
+	case lay.matchesExclude(dir) && lay.existing.byDir[dir] == nil:
 		return "excluded"
 	case strings.ContainsAny(dir, `:\`) || strings.ContainsFunc(dir, func(r rune) bool { return r < ' ' }):
 		return "its name has a character that a root's dir cannot have"
-	case s.ofAnotherProject(dir):
+	case lay.ofAnotherProject(dir):
 		return "part of another project of the workspace"
 	}
 	return ""
 }
 
 // isSample tells a directory of tests from the environment "test" by what is around it.
-func (s *scanner) isSample(dir string) bool {
+func (lay *layout) isSample(dir string) bool {
 	if m := testDir.FindStringSubmatch(dir); m != nil {
-		if key, _ := family(m[1]); !s.families[key] && !isEnvParent(path.Base(path.Dir(m[1]))) {
+		if key, _ := family(m[1]); !lay.families[key] && !isEnvParent(path.Base(path.Dir(m[1]))) {
 			return true
 		}
 	}
@@ -198,24 +191,24 @@ func (s *scanner) isSample(dir string) bool {
 }
 
 // isAccount recognises an environment that is called "example" or the like.
-func (s *scanner) isAccount(d *directory) bool {
-	return isEnvParent(path.Base(path.Dir(d.path))) && !s.isSample(path.Dir(d.path)) && d.State.Exact() && !d.State.InCheckout()
+func (lay *layout) isAccount(d *directory) bool {
+	return isEnvParent(path.Base(path.Dir(d.path))) && !lay.isSample(path.Dir(d.path)) && d.State.Exact() && !d.State.InCheckout()
 }
 
 // deployable reports whether a directory is a root even if it is among modules.
-func (s *scanner) deployable(d *directory) bool {
-	return d.Backend != "" && (d.State.Resolved() || d.Configures) || d.Configures && s.envOfPath(d.path) != ""
+func (lay *layout) deployable(d *directory) bool {
+	return d.Backend != "" && (d.State.Resolved() || d.Configures) || d.Configures && lay.envOfPath(d.path) != ""
 }
 
 // notRoot says why a directory is not a root, or returns "".
-func (s *scanner) notRoot(d *directory) string {
-	forced := matchesDir(s.Include, d.path) || s.existing.byDir[d.path] != nil
-	switch why := s.excluded(d.path); {
+func (lay *layout) notRoot(d *directory) string {
+	forced := matchesDir(lay.include, d.path) || lay.existing.byDir[d.path] != nil
+	switch why := lay.excluded(d.path); {
 	case why != "":
 		return why
-	case slices.Contains(s.Include, d.path), s.existing.byDir[d.path] != nil:
+	case slices.Contains(lay.include, d.path), lay.existing.byDir[d.path] != nil:
 		return ""
-	case !forced && s.isSample(d.path) && !s.isAccount(d):
+	case !forced && lay.isSample(d.path) && !lay.isAccount(d):
 		return sampleReason
 	case d.copied, d.Unit != nil && d.Unit.Template:
 		return stackTemplate
@@ -224,15 +217,15 @@ func (s *scanner) notRoot(d *directory) string {
 			return "shared Terragrunt configuration"
 		}
 		return ""
-	case d.sourced, d.called && d.Backend == "", modulesDir.MatchString(d.path) && !s.deployable(d):
+	case d.sourced, d.called && d.Backend == "", modulesDir.MatchString(d.path) && !lay.deployable(d):
 		return "module"
-	case s.onlyShares(d):
+	case lay.onlyShares(d):
 		return "module: other directories link to its files"
 	case d.Problem != "":
 		return ""
 	case !d.Declares:
 		return "declares no resource, module or output"
-	case d.Backend == "" && !d.Configures && len(d.Unset) > 0 && len(s.loose[d.path]) == 0:
+	case d.Backend == "" && !d.Configures && len(d.Unset) > 0 && len(lay.loose[d.path]) == 0:
 		return "module: it needs variables, and has no backend or provider block"
 	}
 	return ""

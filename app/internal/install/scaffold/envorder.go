@@ -36,8 +36,8 @@ func predecessors(env string, others []string, order project.EnvOrder) []string 
 }
 
 // envOrder returns the "after" of new environments, which are sorted by stage. Declared ones that have no order get no follower.
-func (s *scanner) envOrder(added []string) project.EnvOrder {
-	declared := s.existing.envs()
+func (rd *renderer) envOrder(added []string) project.EnvOrder {
+	declared := rd.existing.envs()
 	if len(declared) > 1 && !slices.ContainsFunc(declared, func(e project.Env) bool { return len(e.After) > 0 }) {
 		return nil
 	}
@@ -45,11 +45,11 @@ func (s *scanner) envOrder(added []string) project.EnvOrder {
 	others := slices.Clone(added)
 	for _, e := range declared {
 		order[e.Name] = e.After
-		if e.ApplyOnMerge && e.Branch == s.result.Branch {
+		if e.ApplyOnMerge && e.Branch == rd.result.Branch {
 			others = append(others, e.Name)
 		}
 	}
-	needed := s.neededEarlier()
+	needed := rd.result.neededEarlier()
 	for _, env := range added {
 		if !needed[env] {
 			order[env] = predecessors(env, others, order)
@@ -59,13 +59,13 @@ func (s *scanner) envOrder(added []string) project.EnvOrder {
 }
 
 // neededEarlier returns the environments whose outputs an earlier stage reads. If one waited for its reader, neither could apply.
-func (s *scanner) neededEarlier() map[string]bool {
+func (res *findings) neededEarlier() map[string]bool {
 	envOf := map[string]string{}
-	for _, r := range s.result.Roots {
+	for _, r := range res.Roots {
 		envOf[r.Name] = r.Env
 	}
 	needed := map[string]bool{}
-	for _, r := range s.result.Roots {
+	for _, r := range res.Roots {
 		for _, name := range r.Follows {
 			if stage := stageOf(r.Env); stage >= 0 && stage < stageOf(envOf[name]) {
 				needed[envOf[name]] = true

@@ -29,22 +29,22 @@ type envEntry struct {
 }
 
 // newDefaults only plans while another tool applies. That tool may need every status to pass, so none stays pending.
-func (s *scanner) newDefaults() envSettings {
-	alone := len(s.result.Appliers) == 0
+func (res *findings) newDefaults() envSettings {
+	alone := len(res.Appliers) == 0
 	defaults := envSettings{ApplyOnMerge: alone, BlockMerge: alone, ApproveOnReview: true, ApplyBy: "root"}
-	if s.result.GreenOnMerge { // otherwise ci.green names it
-		defaults.Branch = s.result.Branch
+	if res.GreenOnMerge { // otherwise ci.green names it
+		defaults.Branch = res.Branch
 	}
 	return defaults
 }
 
 // ownSettings are for a new environment that inherits nothing. It is no easier to approve than the declared ones.
-func (s *scanner) ownSettings() *envSettings {
-	some := func(is func(project.Env) bool) bool { return slices.ContainsFunc(s.existing.envs(), is) }
-	takenOver := len(s.result.Appliers) == 0 || some(func(e project.Env) bool { return e.ApplyOnMerge })
+func (rd *renderer) ownSettings() *envSettings {
+	some := func(is func(project.Env) bool) bool { return slices.ContainsFunc(rd.existing.envs(), is) }
+	takenOver := len(rd.result.Appliers) == 0 || some(func(e project.Env) bool { return e.ApplyOnMerge })
 	return &envSettings{
-		Branch:          s.result.Branch,
-		ApplyOnMerge:    takenOver && s.existing.workspace.Declaration.Green != nil,
+		Branch:          rd.result.Branch,
+		ApplyOnMerge:    takenOver && rd.existing.workspace.Declaration.Green != nil,
 		BlockMerge:      some(func(e project.Env) bool { return e.BlockMerge }),
 		ApproveOnReview: !some(func(e project.Env) bool { return !e.ApproveOnReview }),
 		RequireReview:   some(func(e project.Env) bool { return e.RequireReview }),
@@ -53,41 +53,41 @@ func (s *scanner) ownSettings() *envSettings {
 }
 
 // undeclaredEnvs returns the environments to add, each with its components that name no environment themselves.
-func (s *scanner) undeclaredEnvs() map[string][]string {
+func (rd *renderer) undeclaredEnvs() map[string][]string {
 	envs := map[string][]string{}
-	roots := s.existing.project.Roots
+	roots := rd.existing.project.Roots
 	for name, root := range roots {
-		if s.existing.claims[name] != "" && (root.Origin.Rule == "" || !s.matchesExclude(root.Origin.Path)) {
+		if rd.existing.claims[name] != "" && (root.Origin.Rule == "" || !rd.layout.matchesExclude(root.Origin.Path)) {
 			envs[root.Env] = nil
 		}
 	}
-	for _, r := range s.added() {
+	for _, r := range rd.result.added() {
 		envs[r.Env] = nil
 	}
-	for _, m := range s.result.Manifests {
+	for _, m := range rd.result.Manifests {
 		envs[m.Env] = nil
 	}
-	for _, r := range s.result.Roots {
-		if name := s.component(r); r.Declared && name != "" && roots[r.Name].Env == "" {
+	for _, r := range rd.result.Roots {
+		if name := rd.existing.component(r); r.Declared && name != "" && roots[r.Name].Env == "" {
 			envs[r.Env] = append(envs[r.Env], name)
 		}
 	}
-	maps.DeleteFunc(envs, func(name string, _ []string) bool { return name == "" || s.existing.hasEnv(name) })
+	maps.DeleteFunc(envs, func(name string, _ []string) bool { return name == "" || rd.existing.hasEnv(name) })
 	return envs
 }
 
-func (s *scanner) newEnvs() (envs []envEntry) {
-	components := s.undeclaredEnvs()
+func (rd *renderer) newEnvs() (envs []envEntry) {
+	components := rd.undeclaredEnvs()
 	names := slices.SortedFunc(maps.Keys(components), byStage)
-	alone := len(names)+len(s.existing.envs()) == 1
-	after := s.envOrder(names)
+	alone := len(names)+len(rd.existing.envs()) == 1
+	after := rd.envOrder(names)
 	for _, name := range names {
-		env := envEntry{Name: name, After: after[name], Components: s.componentGlobs(name, components[name])}
-		if !s.existing.inherits() {
-			env.envSettings = s.ownSettings()
+		env := envEntry{Name: name, After: after[name], Components: rd.componentGlobs(name, components[name])}
+		if !rd.existing.inherits() {
+			env.envSettings = rd.ownSettings()
 			env.Gate = project.DefaultGate + "-" + name
 		} else if alone || slices.Equal(env.Components, []string{name + "-*"}) {
-			env.Components = s.manifestsOf(name)
+			env.Components = rd.result.manifestsOf(name)
 		}
 		if alone { // scripts that approve after init rely on this name
 			env.Gate = project.DefaultGate
@@ -98,27 +98,27 @@ func (s *scanner) newEnvs() (envs []envEntry) {
 }
 
 // componentGlobs adds a glob for later components, unless that would take one of another environment.
-func (s *scanner) componentGlobs(env string, components []string) []string {
+func (rd *renderer) componentGlobs(env string, components []string) []string {
 	prefixed := func(name string) bool { return strings.HasPrefix(name, env+"-") }
 	takes := func(r *Root) bool {
-		return r.Env != env && r.Declared && prefixed(s.component(r)) && s.existing.project.Roots[r.Name].Env == ""
+		return r.Env != env && r.Declared && prefixed(rd.existing.component(r)) && rd.existing.project.Roots[r.Name].Env == ""
 	}
-	if !slices.ContainsFunc(s.result.Roots, takes) {
+	if !slices.ContainsFunc(rd.result.Roots, takes) {
 		return append([]string{env + "-*"}, sortedSet(slices.DeleteFunc(components, prefixed))...)
 	}
-	for _, r := range s.result.Roots {
-		if r.Env == env && s.component(r) != "" {
-			components = append(components, s.component(r))
+	for _, r := range rd.result.Roots {
+		if r.Env == env && rd.existing.component(r) != "" {
+			components = append(components, rd.existing.component(r))
 		}
 	}
 	return sortedSet(components)
 }
 
 // addEnvs extends an existing file.
-func (s *scanner) addEnvs(doc *document) {
-	envs := s.newEnvs()
-	if len(envs) > 0 && s.existing.hasOnlyEnv() {
-		s.keepComponents(doc)
+func (rd *renderer) addEnvs(doc *document) {
+	envs := rd.newEnvs()
+	if len(envs) > 0 && rd.existing.hasOnlyEnv() {
+		rd.keepComponents(doc)
 	}
 	for _, env := range envs {
 		doc.addAt([]string{"x-bot", "envs"}, "[]", encode(env))
@@ -126,36 +126,36 @@ func (s *scanner) addEnvs(doc *document) {
 }
 
 // keepComponents lists the components that an environment has only because there is no other.
-func (s *scanner) keepComponents(doc *document) {
+func (rd *renderer) keepComponents(doc *document) {
 	var names []string
-	for _, c := range s.existing.project.Components {
+	for _, c := range rd.existing.project.Components {
 		if c.Env == "" {
 			names = append(names, c.Name)
 		}
 	}
-	if globs := s.componentGlobs(s.existing.envs()[0].Name, names); len(globs) > 1 {
+	if globs := rd.componentGlobs(rd.existing.envs()[0].Name, names); len(globs) > 1 {
 		doc.add(func(top *project.Node) *project.Node { return top.Get("x-bot").Get("envs").Items[0] }, member("components", encode(globs)))
 	}
 }
 
 // describeRules reports what the resulting declaration says about approving and applying.
-func (s *scanner) describeRules(d *project.Declaration) {
-	s.result.ReviewRules = d.ReviewRules
+func (rd *renderer) describeRules(d *project.Declaration) {
+	rd.result.ReviewRules = d.ReviewRules
 	if !d.HasEnvs() {
 		return
 	}
 	if d.Green == nil {
-		s.result.green = settings.Green(s.result.Branch)
+		rd.result.green = settings.Green(rd.result.Branch)
 	}
 	var open []string
 	for _, e := range d.Bot.Envs {
-		s.result.Envs = append(s.result.Envs, Env{Name: e.Name, After: e.After, Approvers: e.Approvers, ApplyOnMerge: e.ApplyOnMerge})
-		if s.existing.workspace != nil && !s.existing.hasEnv(e.Name) && e.Approvers == nil {
+		rd.result.Envs = append(rd.result.Envs, Env{Name: e.Name, After: e.After, Approvers: e.Approvers, ApplyOnMerge: e.ApplyOnMerge})
+		if rd.existing.workspace != nil && !rd.existing.hasEnv(e.Name) && e.Approvers == nil {
 			open = append(open, e.Name)
 		}
 	}
 	if len(open) > 0 {
-		s.warn("new-environment", "Anyone with write access may approve in these new environments. To narrow that, "+s.result.ApproversBlock(open...).Add(), open...)
+		rd.result.warn("new-environment", "Anyone with write access may approve in these new environments. To narrow that, "+rd.result.ApproversBlock(open...).Add(), open...)
 	}
-	s.adviseOwners(d)
+	rd.adviseOwners(d)
 }

@@ -37,11 +37,10 @@ func configNames() []string {
 }
 
 func (s *scanner) readExisting() error {
-	e := &existing{present: map[string][]byte{}, byDir: map[string][]project.Root{}}
-	s.existing = e
+	e := s.existing
 	find := func(names ...string) string {
 		for _, name := range names {
-			if data, err := fs.ReadFile(s.fsys, name); err == nil {
+			if data, err := fs.ReadFile(s.checkout.fsys, name); err == nil {
 				e.present[name] = data
 				return name
 			}
@@ -50,11 +49,11 @@ func (s *scanner) readExisting() error {
 	}
 	e.workspaceFile, e.configFile = find("chant.workspace.json", "chant.workspace.jsonc"), find(configNames()...)
 	for _, name := range []string{"chant.workspace.yaml", "chant.workspace.yml"} {
-		if s.has(name) {
+		if s.checkout.has(name) {
 			return fmt.Errorf("%s would be ignored, because the workspace file must be JSON; move its settings to chant.workspace.jsonc, and delete it", name)
 		}
 	}
-	if s.Force {
+	if s.force {
 		return nil
 	}
 	w, err := s.loadExisting()
@@ -84,9 +83,9 @@ func (s *scanner) loadExisting() (*project.Workspace, error) {
 	e := s.existing
 	doc := &document{name: e.workspaceFile, text: string(e.present[e.workspaceFile])}
 	load := func() (*project.Workspace, error) {
-		return tfscan.Load(s.Dir, declare.Options{Pending: map[string][]byte{doc.name: []byte(doc.text)}})
+		return tfscan.Load(s.checkout.dir, declare.Options{Pending: map[string][]byte{doc.name: []byte(doc.text)}})
 	}
-	w, err := tfscan.Load(s.Dir, declare.Options{})
+	w, err := tfscan.Load(s.checkout.dir, declare.Options{})
 	isNew := errors.Is(err, project.ErrNoDeclaration)
 	if isNew {
 		doc.text = `{"name": "new", "schema": 1}`
@@ -96,7 +95,7 @@ func (s *scanner) loadExisting() (*project.Workspace, error) {
 		problems, _ := errors.AsType[project.Problems](err)
 		missing := problems.UndeclaredEnvs()
 		for _, name := range missing {
-			own := &envSettings{Branch: s.branchOfFile(), ApplyBy: "root"}
+			own := &envSettings{Branch: s.existing.branchOfFile(), ApplyBy: "root"}
 			doc.addAt([]string{"x-bot", "envs"}, "[]", encode(envEntry{Name: name, envSettings: own, Gate: project.DefaultGate + "-" + name}))
 		}
 		if len(missing) == 0 || doc.err != nil {
@@ -115,22 +114,22 @@ func (s *scanner) loadExisting() (*project.Workspace, error) {
 }
 
 // branchOfFile returns the branch whose commits the workspace file makes green, or "".
-func (s *scanner) branchOfFile() string {
-	n, _ := declare.Parse(s.existing.present[s.existing.workspaceFile], s.existing.workspaceFile)
+func (e *existing) branchOfFile() string {
+	n, _ := declare.Parse(e.present[e.workspaceFile], e.workspaceFile)
 	if d, err := project.ParseDeclaration(n); err == nil && d.Green != nil {
 		return d.Green.Branch
 	}
 	return ""
 }
 
-func (s *scanner) ofAnotherProject(dir string) bool {
-	if w := s.existing.workspace; w != nil {
+func (lay *layout) ofAnotherProject(dir string) bool {
+	if w := lay.existing.workspace; w != nil {
 		if _, member := w.Declaration.MemberOf(dir); member {
 			return true
 		}
 	}
 	for ; dir != "."; dir = path.Dir(dir) {
-		if slices.ContainsFunc(configNames(), func(name string) bool { return s.has(path.Join(dir, name)) }) {
+		if slices.ContainsFunc(configNames(), func(name string) bool { return lay.checkout.has(path.Join(dir, name)) }) {
 			return true
 		}
 	}
@@ -194,7 +193,7 @@ func (s *scanner) matchDeclared() {
 	for dir, declared := range s.existing.byDir {
 		unmatched[dir] = slices.DeleteFunc(slices.Clone(declared), func(d project.Root) bool { return matched[d.Name] })
 	}
-	for _, r := range s.added() {
+	for _, r := range s.result.added() {
 		declared := unmatched[r.Dir]
 		if i := slices.IndexFunc(declared, r.is); i >= 0 {
 			r.Name = declared[i].Name
@@ -204,7 +203,7 @@ func (s *scanner) matchDeclared() {
 		}
 	}
 	s.result.Roots = slices.DeleteFunc(s.result.Roots, func(r *Root) bool {
-		return s.drops(r, !r.Declared && len(unmatched[r.Dir]) > 0, "its directory has a declared root that matches no project; correct that root, or declare this one by hand")
+		return s.result.drops(r, !r.Declared && len(unmatched[r.Dir]) > 0, "its directory has a declared root that matches no project; correct that root, or declare this one by hand")
 	})
 }
 
@@ -253,7 +252,7 @@ func (s *scanner) placeInEnvs() {
 			s.guessEnv(r, marked || s.namesEnvs || r.tenant)
 		}
 		if !r.Declared && inferred != "" && r.Env != "" && r.Env != cmp.Or(renamed[inferred], inferred) {
-			s.warn("environment", fmt.Sprintf(`These roots look like environment %s, but %s already matches them. Narrow its "components" to separate them.`, inferred, r.Env), r.Name)
+			s.result.warn("environment", fmt.Sprintf(`These roots look like environment %s, but %s already matches them. Narrow its "components" to separate them.`, inferred, r.Env), r.Name)
 		}
 	}
 }
@@ -264,22 +263,22 @@ func (s *scanner) guessEnv(r *Root, mark bool) {
 		r.Guess = sortedSet(append(r.Guess, "env"))
 	}
 	if mark || len(s.result.Roots) > 1 {
-		s.warnAboutEntry("assumed-environment", fmt.Sprintf(`Nothing shows the environment of these directories for certain, so their roots are in %s. The environment decides who approves and which credentials run. In FILE, set "env" where it is wrong.`, r.Env), r.Dir)
+		s.result.warnAboutEntry("assumed-environment", fmt.Sprintf(`Nothing shows the environment of these directories for certain, so their roots are in %s. The environment decides who approves and which credentials run. In FILE, set "env" where it is wrong.`, r.Env), r.Dir)
 	}
 }
 
 // envField is the "env" of a new root. With defaults, it keeps the root in place when environments are added.
-func (s *scanner) envField(r *Root) string {
-	if s.existing.inherits() || s.existing.envOf(r.Name) != r.Env {
+func (e *existing) envField(r *Root) string {
+	if e.inherits() || e.envOf(r.Name) != r.Env {
 		return r.Env
 	}
 	return ""
 }
 
 // component returns the name of the component that deploys a root, or "" if none does.
-func (s *scanner) component(r *Root) string {
+func (e *existing) component(r *Root) string {
 	if r.Declared {
-		return s.existing.claims[r.Name]
+		return e.claims[r.Name]
 	}
 	return r.Name
 }

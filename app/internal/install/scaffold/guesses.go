@@ -4,26 +4,19 @@ func (r *Root) guess(setting string) { r.Guess = sortedSet(append(r.Guess, setti
 
 // guessStates marks the new roots whose state may be chosen outside their own files.
 func (s *scanner) guessStates() {
-	for _, r := range s.added() {
-		w := s.wrappingOf(r.Dir)
+	for _, r := range s.result.added() {
+		w := s.layout.wrappingOf(r.Dir)
 		if w.workspace == "" && r.project == nil && len(s.result.Appliers) > 0 { // a tool can have settings outside the repository
 			w.workspace = s.result.Appliers[0].Why
 		}
-		s.guessBecause(r, "workspace", w.workspace)
-		s.guessBecause(r, "backendConfig", w.backend)
+		s.result.guessBecause(r, "workspace", w.workspace)
+		s.result.guessBecause(r, "backendConfig", w.backend)
 		if len(r.outline.Needs.Variables) > 0 {
 			r.guess("envVars")
 		}
 		// The code names a state by itself, so the files may not be in use.
-		if own := s.dirs[r.Dir].State; r.project == nil && len(r.BackendFiles) > 0 && own.Exact() && !own.InCheckout() {
+		if own := s.layout.dirs[r.Dir].State; r.project == nil && len(r.BackendFiles) > 0 && own.Exact() && !own.InCheckout() {
 			r.guess("backendFiles")
 		}
-	}
-}
-
-func (s *scanner) guessBecause(r *Root, setting, file string) {
-	if file != "" {
-		r.guess(setting)
-		s.warn("assumed-state", "These files show a tool or script that may choose another workspace or backend, so those settings are guesses. Compare the roots with their backends: run chant roots --check.", file)
 	}
 }

@@ -20,7 +20,7 @@ func (s *scanner) link() {
 			if r.Follows = append(r.Follows, other.Name); other.Env == r.Env {
 				after[r] = append(after[r], other)
 			} else if !r.Declared {
-				s.warn("across-environments", "These roots read the state of another environment, and environments apply independently. Merge a change to such outputs first.", r.Name)
+				s.result.warn("across-environments", "These roots read the state of another environment, and environments apply independently. Merge a change to such outputs first.", r.Name)
 			}
 		}
 		if r.Terragrunt {
@@ -45,7 +45,7 @@ func (s *scanner) statesRead(r *Root, byState map[string][]*Root) (owners []*Roo
 	for _, state := range r.outline.RemoteStates {
 		for _, location := range state.Locations {
 			if !location.Resolved() && !r.Declared {
-				s.warnAboutEntry("remote-state", `chant cannot tell which state these blocks read. If a root here owns it, add that root to the reader's "dependsOn" in FILE.`, r.Name+": "+state.Address)
+				s.result.warnAboutEntry("remote-state", `chant cannot tell which state these blocks read. If a root here owns it, add that root to the reader's "dependsOn" in FILE.`, r.Name+": "+state.Address)
 				break
 			}
 			matches := slices.DeleteFunc(slices.Clone(byState[location.Key()]), func(other *Root) bool { return other == r || !location.MayBe(other.outline.State) })
@@ -69,9 +69,9 @@ func (s *scanner) setDependsOn(after map[*Root][]*Root) {
 		seen[r], open[r] = true, true
 		for _, other := range after[r] {
 			if open[other] {
-				s.warn("cycle", "These dependencies would form a cycle and are left out.", r.Name+" on "+other.Name)
-			} else if visit(other); s.component(other) != "" {
-				r.DependsOn = append(r.DependsOn, s.component(other))
+				s.result.warn("cycle", "These dependencies would form a cycle and are left out.", r.Name+" on "+other.Name)
+			} else if visit(other); s.existing.component(other) != "" {
+				r.DependsOn = append(r.DependsOn, s.existing.component(other))
 			}
 		}
 		r.DependsOn, open[r] = sortedSet(r.DependsOn), false

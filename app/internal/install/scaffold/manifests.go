@@ -13,6 +13,16 @@ import (
 	"github.com/chant-bot/chant/app/internal/util/looseyaml"
 )
 
+// manifestFinder finds the directories of Kubernetes objects to deploy.
+type manifestFinder struct {
+	checkout *checkout
+	existing *existing
+	layout   *layout
+	result   *findings
+
+	kubernetes func() map[string]string // caches manifestDirs, which reads every YAML file
+}
+
 // Manifest is a directory of Kubernetes objects, or a kustomization, that a new component deploys.
 type Manifest struct {
 	Name string `json:"name"`
@@ -32,10 +42,10 @@ var (
 )
 
 // manifestDirs returns, for each directory with Kubernetes files, why it gets no component, or "".
-func (s *scanner) manifestDirs() map[string]string {
+func (mf *manifestFinder) manifestDirs() map[string]string {
 	files := map[string][]string{}
 	var kustomizations []string
-	for _, file := range s.Survey.Files {
+	for _, file := range mf.checkout.survey.Files {
 		switch {
 		case cacheDir.MatchString(file), hiddenDir.MatchString(file):
 		case kustomizationFile.MatchString(file):
@@ -51,29 +61,29 @@ func (s *scanner) manifestDirs() map[string]string {
 		dirs[path.Dir(file)] = ""
 	}
 	for dir, names := range files {
-		if why, found := s.plainManifests(dir, names, kustomized); found {
+		if why, found := mf.plainManifests(dir, names, kustomized); found {
 			dirs[dir] = why
 		}
 	}
 	for _, file := range kustomizations {
-		s.markIncluded(file, dirs)
+		mf.markIncluded(file, dirs)
 	}
 	return dirs
 }
 
 // plainManifests judges a directory without a kustomization. The step would apply all of its YAML and JSON files.
-func (s *scanner) plainManifests(dir string, files []string, kustomized map[string]bool) (why string, found bool) {
-	if s.has(path.Join(dir, "Chart.yaml")) {
+func (mf *manifestFinder) plainManifests(dir string, files []string, kustomized map[string]bool) (why string, found bool) {
+	if mf.checkout.has(path.Join(dir, "Chart.yaml")) {
 		return "Helm chart: chant does not manage releases; commit its rendered manifests", true
 	}
 	objects := 0
 	for _, file := range files {
-		if s.isObject(file) {
+		if mf.isObject(file) {
 			objects++
 		}
 	}
 	for above := dir; ; above = path.Dir(above) {
-		if kustomized[above] || s.has(path.Join(above, "Chart.yaml")) {
+		if kustomized[above] || mf.checkout.has(path.Join(above, "Chart.yaml")) {
 			return "", false
 		}
 		if above == "." {
@@ -87,16 +97,16 @@ func (s *scanner) plainManifests(dir string, files []string, kustomized map[stri
 }
 
 // isObject also notes the controllers that deploy from git.
-func (s *scanner) isObject(file string) bool {
-	data, err := fs.ReadFile(s.fsys, file)
+func (mf *manifestFinder) isObject(file string) bool {
+	data, err := fs.ReadFile(mf.checkout.fsys, file)
 	if err != nil {
 		return false
 	}
 	switch text := string(data); {
 	case strings.Contains(text, ".toolkit.fluxcd.io/"):
-		s.addApplier("Flux", file)
+		mf.result.addApplier("Flux", file)
 	case strings.Contains(text, "argoproj.io/") && argoObject.MatchString(text):
-		s.addApplier("Argo CD", file)
+		mf.result.addApplier("Argo CD", file)
 	}
 	n, err := looseyaml.Parse(data, file)
 	if err != nil || n.Get("apiVersion") == nil || n.Get("kind") == nil {
@@ -106,12 +116,12 @@ func (s *scanner) isObject(file string) bool {
 }
 
 // markIncluded leaves out what a kustomization deploys as a part of itself.
-func (s *scanner) markIncluded(file string, dirs map[string]string) {
+func (mf *manifestFinder) markIncluded(file string, dirs map[string]string) {
 	const part = "part of a kustomization"
 	dir := path.Dir(file)
-	data, _ := fs.ReadFile(s.fsys, file) // the plan reports a file that cannot be read
+	data, _ := fs.ReadFile(mf.checkout.fsys, file) // the plan reports a file that cannot be read
 	n, err := looseyaml.Parse(data, file)
-	if err != nil || s.isSample(dir) {
+	if err != nil || mf.layout.isSample(dir) {
 		return
 	}
 	if looseyaml.Text(n.Get("kind")) == "Component" {
@@ -120,7 +130,7 @@ func (s *scanner) markIncluded(file string, dirs map[string]string) {
 	for _, field := range []string{"resources", "bases", "components", "patches", "patchesStrategicMerge", "transformers", "generators"} {
 		for _, ref := range looseyaml.Texts(n.Get(field)) {
 			target := path.Join(dir, ref)
-			if s.has(target) {
+			if mf.checkout.has(target) {
 				target = path.Dir(target)
 			}
 			if _, known := dirs[target]; known && target != dir {
@@ -132,49 +142,49 @@ func (s *scanner) markIncluded(file string, dirs map[string]string) {
 
 // includesManifests reports whether an --include could take effect on manifests.
 func (s *scanner) includesManifests(matches func(dir string) bool) bool {
-	return len(s.dirs) == 0 && s.existing.workspace == nil && slices.ContainsFunc(slices.Collect(maps.Keys(s.kubernetes())), matches)
+	return len(s.layout.dirs) == 0 && s.existing.workspace == nil && slices.ContainsFunc(slices.Collect(maps.Keys(s.manifests.kubernetes())), matches)
 }
 
 // findManifests declares a repository that has no Terraform. Beside roots, manifests usually belong to another tool.
-func (s *scanner) findManifests() {
-	dirs := s.kubernetes()
-	s.indexFamilies(maps.Keys(dirs))
+func (mf *manifestFinder) findManifests() {
+	dirs := mf.kubernetes()
+	mf.layout.indexFamilies(maps.Keys(dirs))
 	for _, dir := range slices.Sorted(maps.Keys(dirs)) {
-		why := cmp.Or(s.excluded(dir), dirs[dir])
-		if why == "" && s.isSample(dir) && !matchesDir(s.Include, dir) {
+		why := cmp.Or(mf.layout.excluded(dir), dirs[dir])
+		if why == "" && mf.layout.isSample(dir) && !matchesDir(mf.layout.include, dir) {
 			why = sampleReason
 		}
 		if why != "" {
-			s.skip(dir, why)
+			mf.result.skip(dir, why)
 			continue
 		}
-		s.result.Manifests = append(s.result.Manifests, &Manifest{Dir: dir, Env: s.envOfPath(dir)})
+		mf.result.Manifests = append(mf.result.Manifests, &Manifest{Dir: dir, Env: mf.layout.envOfPath(dir)})
 	}
-	if len(s.result.Manifests) == 0 {
+	if len(mf.result.Manifests) == 0 {
 		return
 	}
-	s.nameManifests()
-	s.findClusterAppliers()
-	s.warn("kubernetes", "These components need kubectl on the server, and KUBECONFIG in their environment's credentials. "+
-		`If a tool elsewhere deploys them, such as Argo CD or Flux, turn that off first, and name it in the step's "takeOver".`, s.manifestNames()...)
+	mf.nameManifests()
+	mf.findClusterAppliers()
+	mf.result.warn("kubernetes", "These components need kubectl on the server, and KUBECONFIG in their environment's credentials. "+
+		`If a tool elsewhere deploys them, such as Argo CD or Flux, turn that off first, and name it in the step's "takeOver".`, mf.result.manifestNames()...)
 }
 
-func (s *scanner) manifestNames() (names []string) {
-	for _, m := range s.result.Manifests {
+func (res *findings) manifestNames() (names []string) {
+	for _, m := range res.Manifests {
 		names = append(names, m.Name)
 	}
 	return names
 }
 
 // nameManifests starts each name with its environment, which selects its components by that prefix.
-func (s *scanner) nameManifests() {
-	all := s.result.Manifests
+func (mf *manifestFinder) nameManifests() {
+	all := mf.result.Manifests
 	unnamed := onlyEnv
 	if slices.ContainsFunc(all, func(m *Manifest) bool { return m.Env != "" }) {
 		unnamed = sharedEnv
 	}
-	_, repository := s.remote()
-	taken := s.existing.names()
+	_, repository := mf.checkout.remote()
+	taken := mf.existing.names()
 	for _, m := range all {
 		m.guessed = m.Env == "" && len(all) > 1
 		m.Env = cmp.Or(m.Env, unnamed)
@@ -190,30 +200,30 @@ func (s *scanner) nameManifests() {
 		}
 		taken[m.Name] = true
 		if m.guessed {
-			s.warn("assumed-environment", "Nothing shows the environment of these directories, so they are in "+m.Env+
+			mf.result.warn("assumed-environment", "Nothing shows the environment of these directories, so they are in "+m.Env+
 				`. The environment decides who approves and which credentials run. Where it is wrong, rename the component to start with the right one.`, m.Dir)
 		}
 	}
 }
 
-func (s *scanner) findClusterAppliers() {
-	for _, file := range s.Survey.Files {
-		if _, runs := runnerOf(file); !runs || s.isSample(path.Dir(file)) {
+func (mf *manifestFinder) findClusterAppliers() {
+	for _, file := range mf.checkout.survey.Files {
+		if _, runs := runnerOf(file); !runs || mf.layout.isSample(path.Dir(file)) {
 			continue
 		}
-		if data, err := fs.ReadFile(s.fsys, file); err == nil && clusterChange.Match(data) {
-			s.addApplier("a script or CI job", file)
+		if data, err := fs.ReadFile(mf.checkout.fsys, file); err == nil && clusterChange.Match(data) {
+			mf.result.addApplier("a script or CI job", file)
 		}
 	}
-	slices.SortFunc(s.result.Appliers, func(a, b Finding) int { return cmp.Or(cmp.Compare(a.Why, b.Why), cmp.Compare(a.What, b.What)) })
+	slices.SortFunc(mf.result.Appliers, func(a, b Finding) int { return cmp.Or(cmp.Compare(a.Why, b.Why), cmp.Compare(a.What, b.What)) })
 }
 
 // manifestsOf lists an environment's components if a prefix would also take those of another.
-func (s *scanner) manifestsOf(env string) (names []string) {
-	if !slices.ContainsFunc(s.result.Manifests, func(m *Manifest) bool { return m.Env != env && strings.HasPrefix(m.Name, env+"-") }) {
+func (res *findings) manifestsOf(env string) (names []string) {
+	if !slices.ContainsFunc(res.Manifests, func(m *Manifest) bool { return m.Env != env && strings.HasPrefix(m.Name, env+"-") }) {
 		return nil
 	}
-	for _, m := range s.result.Manifests {
+	for _, m := range res.Manifests {
 		if m.Env == env {
 			names = append(names, m.Name)
 		}
@@ -221,13 +231,13 @@ func (s *scanner) manifestsOf(env string) (names []string) {
 	return names
 }
 
-func (s *scanner) renderManifests() {
-	for _, m := range s.result.Manifests {
+func (rd *renderer) renderManifests() {
+	for _, m := range rd.result.Manifests {
 		file := m.Name + ".component.json"
-		if old, err := fs.ReadFile(s.fsys, file); err == nil {
-			s.existing.present[file] = old
+		if old, err := fs.ReadFile(rd.checkout.fsys, file); err == nil {
+			rd.existing.present[file] = old
 		}
 		step := `{"kind": "kubectl-apply", "manifest": ` + encode(m.Dir) + "}"
-		s.put(file, block("{}", "", member("name", encode(m.Name)), member("dependsOn", "[]"), member("deploy", `[{"phase": "Apply", "steps": [`+step+"]}]"))+"\n")
+		rd.put(file, block("{}", "", member("name", encode(m.Name)), member("dependsOn", "[]"), member("deploy", `[{"phase": "Apply", "steps": [`+step+"]}]"))+"\n")
 	}
 }

@@ -73,36 +73,36 @@ func family(dir string) (key, env string) {
 
 // indexFamilies finds the directories that differ only in an environment's name, such as
 // app-dev and app-prod.
-func (s *scanner) indexFamilies(dirs iter.Seq[string]) {
+func (lay *layout) indexFamilies(dirs iter.Seq[string]) {
 	first := map[string]string{}
 	named := map[string]bool{}
-	s.families = map[string]bool{}
+	lay.families = map[string]bool{}
 	for dir := range dirs {
 		for ; dir != "."; dir = path.Dir(dir) {
 			if key, env := family(dir); env != "" {
 				first[key] = cmp.Or(first[key], env)
-				s.families[key] = s.families[key] || first[key] != env
+				lay.families[key] = lay.families[key] || first[key] != env
 				named[dir] = true
 			}
 		}
 	}
-	s.extendFamilies(named)
+	lay.extendFamilies(named)
 }
 
 // extendFamilies adds a directory that is alone in its family, if a family nearby names the same environment in the same way.
-func (s *scanner) extendFamilies(named map[string]bool) {
+func (lay *layout) extendFamilies(named map[string]bool) {
 	shown := map[string]bool{}
 	for dir := range named {
-		if key, _ := family(dir); s.families[key] {
+		if key, _ := family(dir); lay.families[key] {
 			for _, layout := range layoutsOf(dir) {
 				shown[layout] = true
 			}
 		}
 	}
 	for dir := range named {
-		inRoot := s.dirs[path.Dir(dir)] != nil // such as a root's tests
+		inRoot := lay.dirs[path.Dir(dir)] != nil // such as a root's tests
 		if key, _ := family(dir); !inRoot && slices.ContainsFunc(layoutsOf(dir), func(layout string) bool { return shown[layout] }) {
-			s.families[key] = true
+			lay.families[key] = true
 		}
 	}
 }
@@ -123,10 +123,10 @@ func layoutsOf(dir string) []string {
 
 // envOfPath returns the environment that the innermost such directory names. Names like "demo"
 // and "dev-tools" count only beside another environment.
-func (s *scanner) envOfPath(dir string) string {
+func (lay *layout) envOfPath(dir string) string {
 	for ; dir != "."; dir = path.Dir(dir) {
 		switch key, env := family(dir); {
-		case s.families[key], certainEnv.MatchString(path.Base(dir)):
+		case lay.families[key], certainEnv.MatchString(path.Base(dir)):
 			return env
 		case isEnvParent(path.Base(path.Dir(dir))):
 			return cmp.Or(env, slug(path.Base(dir), 40))
@@ -146,7 +146,7 @@ func (s *scanner) assignEnvs() {
 	delete(named, "")
 	envs := map[string]bool{}
 	for _, r := range s.result.Roots {
-		r.Env = cmp.Or(envOfLabel(r.label), s.envOfPath(r.Dir))
+		r.Env = cmp.Or(envOfLabel(r.label), s.layout.envOfPath(r.Dir))
 		if r.Env == "" && r.project != nil && len(named) > 1 {
 			r.Env = envOfLabel(r.project.name)
 		}
@@ -202,7 +202,7 @@ func (r *Root) shortName() string {
 
 // assignNames names the new roots. Roots that would share a name get their whole paths.
 func (s *scanner) assignNames() {
-	added, uses := s.added(), map[string]int{}
+	added, uses := s.result.added(), map[string]int{}
 	for _, r := range added {
 		if r.project != nil {
 			r.Name = slug(r.project.name, 150)

@@ -35,39 +35,39 @@ func (r *Root) needsNothing() bool {
 }
 
 // warnAboutCredentials covers the environments of the new roots and manifests.
-func (s *scanner) warnAboutCredentials() {
+func (res *findings) warnAboutCredentials() {
 	providers := map[string][]string{}
-	for _, r := range s.added() {
+	for _, r := range res.added() {
 		providers[r.Env] = append(providers[r.Env], r.needsCredentials()...)
 	}
-	for _, m := range s.result.Manifests {
+	for _, m := range res.Manifests {
 		providers[m.Env] = []string{"Kubernetes"}
 	}
-	s.result.Credentials = map[string][]string{}
+	res.Credentials = map[string][]string{}
 	for _, env := range slices.Sorted(maps.Keys(providers)) {
 		if names := sortedSet(providers[env]); len(names) > 0 {
-			s.result.Credentials[env] = names
-			s.warn(CredentialsWarning, "These environments need plan and apply credentials on the server.", strings.TrimSpace(env+" ("+strings.Join(names, ", ")+")"))
+			res.Credentials[env] = names
+			res.warn(CredentialsWarning, "These environments need plan and apply credentials on the server.", strings.TrimSpace(env+" ("+strings.Join(names, ", ")+")"))
 		}
 	}
 }
 
 // describeNeeds covers every environment of the resulting declaration.
-func (s *scanner) describeNeeds(w *project.Workspace) {
+func (res *findings) describeNeeds(w *project.Workspace) {
 	if !w.Declaration.HasEnvs() {
 		return
 	}
 	offline := map[string]bool{}
-	for _, r := range s.result.Roots {
+	for _, r := range res.Roots {
 		offline[r.Name] = r.needsNothing()
 	}
-	s.result.Needs = map[string]Need{}
+	res.Needs = map[string]Need{}
 	for _, env := range w.Declaration.Bot.Envs {
-		need := s.needOf(env.Name)
+		need := res.needOf(env.Name)
 		need.None = !slices.ContainsFunc(w.Projects, func(p project.Project) bool {
 			return slices.ContainsFunc(p.Components, func(c *project.Component) bool { return env.Deploys(c) && (p.Dir != "." || !onlyApplies(c, offline)) })
 		})
-		s.result.Needs[env.Name] = need
+		res.Needs[env.Name] = need
 	}
 }
 
@@ -80,17 +80,17 @@ func onlyApplies(c *project.Component, roots map[string]bool) bool {
 	return true
 }
 
-func (s *scanner) needOf(env string) Need {
+func (res *findings) needOf(env string) Need {
 	var services, dirs []string
 	certain := false
-	for _, r := range s.result.Roots {
+	for _, r := range res.Roots {
 		if r.Env == env {
 			services = append(services, r.needsCredentials()...)
 			dirs = append(dirs, r.Dir)
 			certain = certain || r.Declared || !slices.Contains(r.Guess, "env")
 		}
 	}
-	for _, m := range s.result.Manifests {
+	for _, m := range res.Manifests {
 		if m.Env == env {
 			services = append(services, "Kubernetes, through the variable KUBECONFIG")
 			dirs = append(dirs, m.Dir)

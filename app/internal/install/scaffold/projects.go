@@ -18,7 +18,12 @@ import (
 
 // importer turns the projects of atlantis.yaml or digger.yml into roots.
 type importer struct {
-	*scanner
+	checkout *checkout
+	layout   *layout
+	variants *variantFinder
+	policies *policyImporter
+	result   *findings
+	imported map[string]bool // the directories of projects, shared by all importers
 
 	top    *project.Node
 	digger bool
@@ -31,11 +36,14 @@ type importer struct {
 func (s *scanner) importProjects() (all []*importer, err error) {
 	s.imported = map[string]bool{}
 	for _, names := range [][]string{{"atlantis.yaml", "atlantis.yml"}, {"digger.yml", "digger.yaml"}} {
-		i := slices.IndexFunc(names, s.has)
+		i := slices.IndexFunc(names, s.checkout.has)
 		if i < 0 {
 			continue
 		}
-		a := &importer{scanner: s, digger: names[0] == "digger.yml"}
+		a := &importer{
+			checkout: s.checkout, layout: s.layout, variants: s.variants, policies: s.policies, result: s.result,
+			imported: s.imported, digger: names[0] == "digger.yml",
+		}
 		if err := a.read(names[i]); err != nil { // a scan alone would declare other roots and other states
 			return nil, fmt.Errorf("%w\ncorrect the file, or move it away to scan without it", err)
 		}
@@ -52,7 +60,7 @@ func (s *scanner) importProjects() (all []*importer, err error) {
 }
 
 func (a *importer) read(file string) error {
-	data, err := fs.ReadFile(a.fsys, file)
+	data, err := fs.ReadFile(a.checkout.fsys, file)
 	if err != nil {
 		return err
 	}
@@ -70,7 +78,7 @@ func (a *importer) read(file string) error {
 
 // importListed imports the projects, and reports the fields of the file that are not among those read.
 func (a *importer) importListed(read ...string) error {
-	a.loseOthers("", a.top, read...)
+	a.result.loseOthers("", a.top, read...)
 	for _, n := range looseyaml.List(a.top.Get("projects")) {
 		for _, dir := range a.dirsOf(n) {
 			if err := a.importProject(n, dir); err != nil {
@@ -84,13 +92,13 @@ func (a *importer) importListed(read ...string) error {
 func (a *importer) dirsOf(n *project.Node) []string {
 	dir := path.Join(".", looseyaml.Text(n.Get("dir")))
 	if looseyaml.Text(n.Get("dir")) == "" {
-		a.leaveOut(fmt.Sprintf("the project on line %d", n.Line), "it has no dir")
+		a.result.leaveOut(fmt.Sprintf("the project on line %d", n.Line), "it has no dir")
 		return nil
 	}
 	if !strings.ContainsAny(dir, "*?") {
 		return []string{dir}
 	}
-	matches := slices.DeleteFunc(slices.Sorted(maps.Keys(a.dirs)), func(other string) bool { return !project.MatchGlob(dir, other) })
+	matches := slices.DeleteFunc(slices.Sorted(maps.Keys(a.layout.dirs)), func(other string) bool { return !project.MatchGlob(dir, other) })
 	if len(matches) == 0 {
 		return []string{dir}
 	}
@@ -109,27 +117,27 @@ func (a *importer) leavesOut(dir string) bool {
 }
 
 // lose records a setting that is not carried over.
-func (s *scanner) lose(what, why string) {
-	if f := (Finding{what, why}); !slices.Contains(s.result.NotCarried, f) {
-		s.result.NotCarried = append(s.result.NotCarried, f)
+func (res *findings) lose(what, why string) {
+	if f := (Finding{what, why}); !slices.Contains(res.NotCarried, f) {
+		res.NotCarried = append(res.NotCarried, f)
 	}
 }
 
 // loseOthers reports the fields of a mapping that are not among those read.
-func (s *scanner) loseOthers(owner string, n *project.Node, read ...string) {
+func (res *findings) loseOthers(owner string, n *project.Node, read ...string) {
 	for _, f := range looseyaml.Fields(n) {
 		if !slices.Contains(read, f.Name) {
-			s.loseField(owner, f)
+			res.loseField(owner, f)
 		}
 	}
 }
 
 // loseField explains a field that chant has no setting for, unless it is switched off.
-func (s *scanner) loseField(owner string, f project.Field) {
+func (res *findings) loseField(owner string, f project.Field) {
 	if value := looseyaml.Text(f.Value); f.Value.Kind != project.Object && len(looseyaml.List(f.Value)) == 0 || value == "false" {
 		return
 	}
-	s.lose(owner+f.Name, cmp.Or(map[string]string{
+	res.lose(owner+f.Name, cmp.Or(map[string]string{
 		"automerge":                     "chant applies after the merge; use the forge's auto-merge",
 		"delete_source_branch_on_merge": "use the forge's setting",
 		"parallel_plan":                 "chant runs independent roots in parallel, up to the server's limit",
@@ -141,14 +149,14 @@ func (s *scanner) loseField(owner string, f project.Field) {
 		"import_requirements":           "there is no import command; use import blocks",
 		"auto_merge":                    "chant applies after the merge; use the forge's auto-merge",
 		"pr_locks":                      "pull requests lock nothing; a plan that changed needs a new approval",
-		"allow_draft_prs":               settings.In(s.existing.workspaceFile, settings.On("x-bot.plan.drafts")).Add(),
+		"allow_draft_prs":               settings.In(res.existing.workspaceFile, settings.On("x-bot.plan.drafts")).Add(),
 		"aws_role_to_assume":            "put the roles in the environment's credentials",
 		"aws_cognito_oidc":              "put the roles in the environment's credentials",
 		"drift_detection":               "schedule drift checks on the server",
 		"exclude_patterns":              "a root's inputs cannot be excluded",
 		"filter_regex":                  "mark such values as sensitive in Terraform, or notes will show them",
 		"workflow_configuration":        "chant plans each push, and applies after the merge",
-		"custom_policy_check":           s.asCommandPolicy(),
+		"custom_policy_check":           res.asCommandPolicy(),
 	}[f.Name], "chant has no such setting"))
 }
 
@@ -162,20 +170,20 @@ func (a *importer) importProject(n *project.Node, dir string) error {
 	if p.name == "" && r.Workspace != "" {
 		p.shown += " (workspace " + r.Workspace + ")"
 	}
-	d, known := a.dirs[dir], a.imported[dir]
+	d, known := a.layout.dirs[dir], a.imported[dir]
 	a.imported[dir] = true
-	if why := a.excluded(dir); why != "" {
+	if why := a.layout.excluded(dir); why != "" {
 		if !known {
-			a.skip(dir, why)
+			a.result.skip(dir, why)
 		}
-		a.lose(p.shown, why)
+		a.result.lose(p.shown, why)
 		return nil
 	}
 	if why := a.unusable(r, d, text("branch")); why != "" {
-		a.leaveOut(p.shown, why)
+		a.result.leaveOut(p.shown, why)
 		return nil
 	}
-	if !a.parses(d.path, d.Problem) {
+	if !a.result.parses(d.path, d.Problem) {
 		return nil
 	}
 	for _, f := range n.Fields {
@@ -184,10 +192,10 @@ func (a *importer) importProject(n *project.Node, dir string) error {
 		}
 	}
 	if why := a.importWorkflow(r, d, text("workflow")); why != "" {
-		a.leaveOut(p.shown, why)
+		a.result.leaveOut(p.shown, why)
 		return nil
 	}
-	if err := a.scanRoot(r); err != nil {
+	if err := a.layout.scanRoot(r); err != nil {
 		return err
 	}
 	if r.Terragrunt && len(r.outline.Unit.Dependencies) > 0 { // its group was generated from them
@@ -196,7 +204,7 @@ func (a *importer) importProject(n *project.Node, dir string) error {
 	if known && slices.ContainsFunc(a.result.Roots, func(o *Root) bool {
 		return o.Dir == dir && o.state() == r.state() && slices.Equal(o.VarFiles, r.VarFiles)
 	}) {
-		a.leaveOut(p.shown, "as imported, it has the directory, state and var files of an earlier project; if they differ, declare its root by hand")
+		a.result.leaveOut(p.shown, "as imported, it has the directory, state and var files of an earlier project; if they differ, declare its root by hand")
 		return nil
 	}
 	a.result.Roots = append(a.result.Roots, r)
@@ -226,12 +234,12 @@ func (a *importer) importPattern(r *Root, field, dir, pattern string) {
 	glob, what := partialGlobstar.ReplaceAllString(path.Join(dir, pattern), "**/*$1"), r.project.shown+": "+field+" "+pattern
 	switch {
 	case strings.HasPrefix(pattern, "!"):
-		a.lose(what, "a root's inputs cannot be excluded")
+		a.result.lose(what, "a root's inputs cannot be excluded")
 	case !fs.ValidPath(glob):
-		a.lose(what, "it is outside the repository")
+		a.result.lose(what, "it is outside the repository")
 	case below(glob, r.Dir):
 	case strings.ContainsAny(glob, `[]{}!\`) || strings.Count(glob, "**") != strings.Count("/"+strings.ReplaceAll(glob, "/", "//")+"/", "/**/"):
-		a.lose(what, `"watch" allows only *, ? and ** as a whole segment`)
+		a.result.lose(what, `"watch" allows only *, ? and ** as a whole segment`)
 	case !slices.Contains(r.Watch, glob):
 		r.Watch = append(r.Watch, glob)
 	}
@@ -240,7 +248,7 @@ func (a *importer) importPattern(r *Root, field, dir, pattern string) {
 func (a *importer) importOrder(r *Root, f project.Field) {
 	order, err := strconv.Atoi(cmp.Or(looseyaml.Text(f.Value), "0"))
 	if err != nil {
-		a.lose(r.project.shown+": "+f.Name, `it is not a whole number; set the root's "order"`)
+		a.result.lose(r.project.shown+": "+f.Name, `it is not a whole number; set the root's "order"`)
 		return
 	}
 	r.Order = order
@@ -258,18 +266,18 @@ func (s *scanner) importedOrder() map[*Root][]*Root {
 		orders[r.Order] = true
 	}
 	if len(orders) > 1 && len(envs) > 1 {
-		s.lose("the order between environments", useAfter)
+		s.result.lose("the order between environments", useAfter)
 	}
 	for _, r := range roots {
 		for _, name := range r.project.dependsOn {
 			if byName[name] == nil {
-				s.lose(r.project.shown+": depends_on "+name, "no such project was imported")
+				s.result.lose(r.project.shown+": depends_on "+name, "no such project was imported")
 			}
 			for _, other := range byName[name] {
 				if other.Env == r.Env {
 					after[r] = append(after[r], other)
 				} else {
-					s.lose(r.project.shown+": depends_on "+name, useAfter)
+					s.result.lose(r.project.shown+": depends_on "+name, useAfter)
 				}
 			}
 		}

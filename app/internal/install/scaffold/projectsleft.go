@@ -11,15 +11,15 @@ import (
 )
 
 // leaveOut reports a project that gets no root. The warning keeps it from being overlooked among settings.
-func (s *scanner) leaveOut(shown, why string) {
-	s.lose(shown, why)
-	s.warn("project-left-out", "These projects get no root, so chant does not deploy them. The list of what is not carried over says why.", shown)
+func (res *findings) leaveOut(shown, why string) {
+	res.lose(shown, why)
+	res.warn("project-left-out", "These projects get no root, so chant does not deploy them. The list of what is not carried over says why.", shown)
 }
 
 // drops returns drop, and reports a dropped root that came from a project.
-func (s *scanner) drops(r *Root, drop bool, why string) bool {
+func (res *findings) drops(r *Root, drop bool, why string) bool {
 	if drop && r.project != nil {
-		s.leaveOut(r.project.shown, why)
+		res.leaveOut(r.project.shown, why)
 	}
 	return drop
 }
@@ -30,7 +30,7 @@ func (a *importer) checkAllRead(data []byte, file string, read int) {
 		Projects []map[string]yaml.Node `yaml:"projects"`
 	}
 	if yaml.Unmarshal(declare.UTF8(data), &strict) != nil || len(strict.Projects) != read {
-		a.warn("project-left-out", "Projects may be missing. Check this file for a repeated key, a project without its dash or a second document, and run again.", file)
+		a.result.warn("project-left-out", "Projects may be missing. Check this file for a repeated key, a project without its dash or a second document, and run again.", file)
 	}
 }
 
@@ -46,14 +46,14 @@ func (r *Root) sameSettings(d project.Root) bool {
 func (s *scanner) matchProjects(matched map[string]bool) {
 	sameName := func(r *Root, d project.Root) bool { return slug(r.project.name, 150) == d.Name }
 	for _, same := range []func(*Root, project.Root) bool{sameName, (*Root).sameSettings, (*Root).is} {
-		for _, r := range slices.DeleteFunc(s.added(), func(r *Root) bool { return r.project == nil }) {
+		for _, r := range slices.DeleteFunc(s.result.added(), func(r *Root) bool { return r.project == nil }) {
 			for _, d := range s.existing.byDir[r.Dir] {
 				if r.Declared || matched[d.Name] || !same(r, d) {
 					continue
 				}
 				r.Name, r.Declared, matched[d.Name] = d.Name, true, true
 				if !r.sameSettings(d) || r.Hooks.Any() && !d.Hooks.Any() {
-					s.warn("project-differs", "These declared roots stay as they are, but their projects have another workspace, var files, hooks or backend settings. Compare with `chant init --force --dry-run`.", d.Name+" ("+r.project.shown+")")
+					s.result.warn("project-differs", "These declared roots stay as they are, but their projects have another workspace, var files, hooks or backend settings. Compare with `chant init --force --dry-run`.", d.Name+" ("+r.project.shown+")")
 				}
 			}
 		}

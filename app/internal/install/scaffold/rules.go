@@ -13,6 +13,18 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
+// ruleProposer replaces the roots that follow one pattern by a root rule.
+type ruleProposer struct {
+	checkout *checkout
+	existing *existing
+	layout   *layout
+	result   *findings
+
+	// rules and exclude are the new entries of the config file.
+	rules   []ruleEntry
+	exclude []string
+}
+
 // ruleEntry is an item of terraform.rules.
 type ruleEntry struct {
 	Match        string   `json:"match"`
@@ -29,15 +41,15 @@ type ruleEntry struct {
 
 // proposeRules replaces roots of one shape by a rule. It expands each rule as a load would, so that a rule
 // declares nothing but what was inferred. Later runs leave the rules to the user.
-func (s *scanner) proposeRules() {
-	if s.existing.project.Config != nil {
+func (rp *ruleProposer) proposeRules() {
+	if rp.existing.project.Config != nil {
 		return
 	}
-	s.excludeNonRoots()
+	rp.excludeNonRoots()
 	groups := map[string][]shape{}
-	for _, r := range s.added() {
+	for _, r := range rp.result.added() {
 		if r.project == nil && !r.numbered {
-			sh := s.shapeOf(r)
+			sh := rp.shapeOf(r)
 			groups[encode(sh.rule)] = append(groups[encode(sh.rule)], sh)
 		}
 	}
@@ -47,17 +59,17 @@ func (s *scanner) proposeRules() {
 	}
 	// The first rule that matches a path declares it.
 	slices.SortStableFunc(candidates, func(a, b candidate) int { return cmp.Compare(b.literals(), a.literals()) })
-	tree := s.ruleTree()
+	tree := rp.ruleTree()
 	for _, c := range candidates {
 		for _, name := range c.names {
-			if c.rule.Name = name; s.tryRule(c.rule, tree) {
+			if c.rule.Name = name; rp.tryRule(c.rule, tree) {
 				break
 			}
 		}
 	}
-	for i, rule := range s.rules { // an explicit root replaces a rule's by itself
-		s.rules[i].Exclude = slices.DeleteFunc(rule.Exclude, func(excluded string) bool {
-			return slices.ContainsFunc(s.result.Roots, func(r *Root) bool {
+	for i, rule := range rp.rules { // an explicit root replaces a rule's by itself
+		rp.rules[i].Exclude = slices.DeleteFunc(rule.Exclude, func(excluded string) bool {
+			return slices.ContainsFunc(rp.result.Roots, func(r *Root) bool {
 				return r.Rule == "" && r.anchor() == excluded && !strings.HasPrefix(r.labelFile, "../")
 			})
 		})
@@ -66,15 +78,15 @@ func (s *scanner) proposeRules() {
 
 // excludeNonRoots lists the examples and modules that have a backend or a unit, which a plan would otherwise report.
 // It also lists a folder such as _modules, whose later modules a rule would take for roots.
-func (s *scanner) excludeNonRoots() {
-	for _, f := range s.result.Skipped {
-		d := s.dirs[f.What]
+func (rp *ruleProposer) excludeNonRoots() {
+	for _, f := range rp.result.Skipped {
+		d := rp.layout.dirs[f.What]
 		isSample := f.Why == sampleReason || strings.HasPrefix(f.Why, "module")
-		if d == nil || !isSample || matchesDir(s.exclude, d.path) {
+		if d == nil || !isSample || matchesDir(rp.exclude, d.path) {
 			continue
 		}
 		top := ""
-		for dir := d.path; dir != "." && !slices.ContainsFunc(s.result.Roots, func(r *Root) bool { return below(r.Dir, dir) }); dir = path.Dir(dir) {
+		for dir := d.path; dir != "." && !slices.ContainsFunc(rp.result.Roots, func(r *Root) bool { return below(r.Dir, dir) }); dir = path.Dir(dir) {
 			if base := path.Base(dir); top == "" || sampleDir.MatchString(base) || testDir.MatchString(base) || modulesDir.MatchString(base) {
 				top = dir
 			}
@@ -82,7 +94,7 @@ func (s *scanner) excludeNonRoots() {
 		reported := !d.called && d.Deployable()
 		reachable := path.Base(top) != "modules" && modulesDir.MatchString(path.Base(top))
 		if top != "" && isGlob(top) && (reported || reachable) {
-			s.exclude = append(s.exclude, top)
+			rp.exclude = append(rp.exclude, top)
 		}
 	}
 }
@@ -90,30 +102,30 @@ func (s *scanner) excludeNonRoots() {
 // isGlob reports whether a path can be written as a glob of itself.
 func isGlob(name string) bool { return !strings.ContainsAny(name, `*?[]{}!\`) }
 
-func (s *scanner) ruleTree() project.Tree {
+func (rp *ruleProposer) ruleTree() project.Tree {
 	tree := project.Tree{Files: map[string]bool{}, Dirs: map[string]bool{}}
-	for _, file := range s.Survey.Files {
+	for _, file := range rp.checkout.survey.Files {
 		if tree.Files[file] = true; path.Base(file) == unitFile || tfscan.IsConfig(file) {
 			tree.Dirs[path.Dir(file)] = true
 		}
 	}
-	for dir := range s.dirs {
+	for dir := range rp.layout.dirs {
 		tree.Dirs[dir] = true
 	}
 	return tree
 }
 
 // expand returns the roots that a rule adds to the accepted ones. There are none if a load would refuse it.
-func (s *scanner) expand(rule ruleEntry, tree project.Tree) (roots []project.Root) {
-	n, err := declare.Parse([]byte(s.configText(append(slices.Clip(s.rules), rule), nil)), "chant.config.json")
+func (rp *ruleProposer) expand(rule ruleEntry, tree project.Tree) (roots []project.Root) {
+	n, err := declare.Parse([]byte(rp.configText(append(slices.Clip(rp.rules), rule), nil)), "chant.config.json")
 	var config *project.Config
 	if err == nil {
 		config, err = project.ParseConfig(n)
 	}
-	if err != nil || config.Expand(".", tree, nil) != nil || slices.ContainsFunc(s.unlistedStacks, config.Terraform.Reaches) {
+	if err != nil || config.Expand(".", tree, nil) != nil || slices.ContainsFunc(rp.layout.unlistedStacks, config.Terraform.Reaches) {
 		return nil
 	}
-	for _, r := range s.result.Roots {
+	for _, r := range rp.result.Roots {
 		if r.Rule != "" {
 			delete(config.Terraform.Roots, r.Name)
 		}
@@ -125,11 +137,11 @@ func (s *scanner) expand(rule ruleEntry, tree project.Tree) (roots []project.Roo
 }
 
 // tryRule accepts a rule that declares enough roots, and needs no more exclusions than that.
-func (s *scanner) tryRule(rule ruleEntry, tree project.Tree) bool {
-	roots := s.expand(rule, tree)
-	open := s.withoutRule()
+func (rp *ruleProposer) tryRule(rule ruleEntry, tree project.Tree) bool {
+	roots := rp.expand(rule, tree)
+	open := rp.withoutRule()
 	for _, root := range roots {
-		if slices.ContainsFunc(s.result.Unparsed, func(f Finding) bool { return f.What == root.Dir }) {
+		if slices.ContainsFunc(rp.result.Unparsed, func(f Finding) bool { return f.What == root.Dir }) {
 			return false // an exclusion would outlast the syntax error
 		}
 		if open[settingsKey(root)] == nil {
@@ -137,7 +149,7 @@ func (s *scanner) tryRule(rule ruleEntry, tree project.Tree) bool {
 		}
 	}
 	if len(rule.Exclude) > 0 {
-		roots = s.expand(rule, tree)
+		roots = rp.expand(rule, tree)
 	}
 	covered := map[*Root]string{}
 	names := map[string]bool{}
@@ -146,28 +158,28 @@ func (s *scanner) tryRule(rule ruleEntry, tree project.Tree) bool {
 		names[root.Name] = true
 	}
 	nameTaken := func(r *Root) bool { return covered[r] == "" && names[r.Name] }
-	if len(roots) < fewestRoots(rule) || len(roots) < len(rule.Exclude) || len(covered) < len(roots) || covered[nil] != "" || slices.ContainsFunc(s.result.Roots, nameTaken) {
+	if len(roots) < fewestRoots(rule) || len(roots) < len(rule.Exclude) || len(covered) < len(roots) || covered[nil] != "" || slices.ContainsFunc(rp.result.Roots, nameTaken) {
 		return false
 	}
 	unnamed := rule
 	unnamed.Name = ""
-	if slices.EqualFunc(roots, s.expand(unnamed, tree), func(a, b project.Root) bool { return a.Name == b.Name && a.Origin.Path == b.Origin.Path }) {
+	if slices.EqualFunc(roots, rp.expand(unnamed, tree), func(a, b project.Root) bool { return a.Name == b.Name && a.Origin.Path == b.Origin.Path }) {
 		rule = unnamed
 	}
 	for r, name := range covered {
 		r.Name, r.Rule, rule.Guess = name, rule.Match, lists.Union(rule.Guess, r.Guess)
 	}
 	slices.Sort(rule.Guess)
-	s.rules = append(s.rules, rule)
+	rp.rules = append(rp.rules, rule)
 	return true
 }
 
 // withoutRule returns the roots that a rule may still declare, by settingsKey.
-func (s *scanner) withoutRule() map[string]*Root {
+func (rp *ruleProposer) withoutRule() map[string]*Root {
 	roots := map[string]*Root{}
-	for _, r := range slices.Backward(s.result.Roots) {
+	for _, r := range slices.Backward(rp.result.Roots) {
 		if r.Rule == "" && r.project == nil {
-			roots[settingsKey(project.Root{Dir: r.Dir, Env: s.envField(r), Workspace: r.Workspace, Binary: r.Binary, VarFiles: r.VarFiles, BackendFiles: r.BackendFiles})] = r
+			roots[settingsKey(project.Root{Dir: r.Dir, Env: rp.existing.envField(r), Workspace: r.Workspace, Binary: r.Binary, VarFiles: r.VarFiles, BackendFiles: r.BackendFiles})] = r
 		}
 	}
 	return roots
@@ -178,10 +190,10 @@ func settingsKey(r project.Root) string {
 }
 
 // configText is a new chant.config.json.
-func (s *scanner) configText(rules []ruleEntry, roots []string) string {
+func (rp *ruleProposer) configText(rules []ruleEntry, roots []string) string {
 	fields := []string{member("plainRoots", "true")}
-	if len(s.exclude) > 0 {
-		fields = append(fields, member("exclude", encode(s.exclude)))
+	if len(rp.exclude) > 0 {
+		fields = append(fields, member("exclude", encode(rp.exclude)))
 	}
 	if len(rules) > 0 {
 		items := make([]string, len(rules))

@@ -148,35 +148,49 @@ type File struct {
 // ErrNoRoots is returned with a Result that says what was skipped.
 var ErrNoRoots = errors.New("found no Terraform root, Terragrunt unit or Kubernetes manifest to declare")
 
-// scanner is the state of one call of Infer.
+// scanner runs the steps of Infer. It finds the roots itself, and gives them names and environments.
 type scanner struct {
-	Options
+	branch string // overrides the default branch
+	force  bool   // ignores an existing declaration
 
-	result   *Result
-	fsys     fs.FS
-	tree     *tfscan.Tree
-	dirs     map[string]*directory
-	loose    map[string][]string // var and backend files, by the directory that may use them
-	settings map[string][]string // see assigned
-	peers    map[string]peers    // by directory and extension
-	existing *existing
-	policies atlantisPolicies
-	imported map[string]bool     // the directories of projects
-	warned   map[[2]string]bool  // by message and subject
-	wrappers map[string]wrapping // by the directory that they serve
+	checkout  *checkout
+	existing  *existing
+	layout    *layout
+	variants  *variantFinder
+	manifests *manifestFinder
+	ci        *ciReader
+	policies  *policyImporter
+	rootRules *ruleProposer
+	renderer  *renderer
+	result    *findings
 
-	// rules and exclude are new entries of the config. unlistedStacks have units that cannot be told.
-	rules          []ruleEntry
-	exclude        []string
-	unlistedStacks []string
-
-	families  map[string]bool // see family
+	imported  map[string]bool // the directories of other tools' projects
 	namesEnvs bool            // some root's path or files name an environment
+}
 
-	kubernetes     func() map[string]string   // manifestDirs, which reads every YAML file
-	lenders        func() map[string][]lender // indexLenders
-	alternatives   func() map[string]bool     // indexAlternatives
-	ownersProblems []string                   // why CODEOWNERS is not used
+func newScanner(o Options, files fs.FS) *scanner {
+	co := &checkout{
+		dir: o.Dir, survey: o.Survey, fsys: declare.SmallFiles(files),
+		tree:     tfscan.NewTree(files), // it has its own limits
+		settings: map[string][]string{}, peers: map[string]peers{},
+	}
+	declared := &existing{present: map[string][]byte{}, byDir: map[string][]project.Root{}}
+	result := &findings{existing: declared, warned: map[[2]string]bool{}, Result: &Result{
+		Roots: []*Root{}, Required: []string{}, OtherChecks: []OtherCheck{}, Appliers: []Finding{}, Envs: []Env{},
+		Skipped: []Finding{}, Unparsed: []Finding{}, NotCarried: []Finding{}, Warnings: []Warning{}, Files: []File{},
+	}}
+	s := &scanner{branch: o.Branch, force: o.Force, checkout: co, existing: declared, result: result}
+	s.layout = &layout{checkout: co, existing: declared, result: result, include: o.Include, exclude: o.Exclude}
+	s.variants = &variantFinder{checkout: co, layout: s.layout, result: result}
+	s.variants.lenders = sync.OnceValue(s.variants.indexLenders)
+	s.variants.alternatives = sync.OnceValue(s.variants.indexAlternatives)
+	s.manifests = &manifestFinder{checkout: co, existing: declared, layout: s.layout, result: result}
+	s.manifests.kubernetes = sync.OnceValue(s.manifests.manifestDirs)
+	s.ci = &ciReader{checkout: co, existing: declared, result: result, givenForge: o.Forge}
+	s.policies = &policyImporter{checkout: co, existing: declared, result: result, serverFile: o.AtlantisRepos}
+	s.rootRules = &ruleProposer{checkout: co, existing: declared, layout: s.layout, result: result}
+	s.renderer = &renderer{checkout: co, existing: declared, layout: s.layout, policies: s.policies, rootRules: s.rootRules, result: result, force: o.Force}
+	return s
 }
 
 // Infer scans a checkout and writes nothing. The files of the result are known to load.
@@ -187,51 +201,44 @@ func Infer(o Options) (*Result, error) {
 		return nil, err
 	}
 	defer root.Close()
-	s := &scanner{Options: o, fsys: declare.SmallFiles(root.FS()), settings: map[string][]string{}, warned: map[[2]string]bool{}, result: &Result{
-		Roots: []*Root{}, Required: []string{}, OtherChecks: []OtherCheck{}, Appliers: []Finding{}, Envs: []Env{},
-		Skipped: []Finding{}, Unparsed: []Finding{}, NotCarried: []Finding{}, Warnings: []Warning{}, Files: []File{},
-	}}
-	s.tree = tfscan.NewTree(root.FS()) // it has its own limits
-	s.kubernetes = sync.OnceValue(s.manifestDirs)
-	s.lenders = sync.OnceValue(s.indexLenders)
-	s.alternatives = sync.OnceValue(s.indexAlternatives)
-	for _, step := range []func() error{s.readExisting, s.chooseBranch, s.scanDirs, s.checkGlobs} {
+	s := newScanner(o, root.FS())
+	for _, step := range []func() error{s.readExisting, s.chooseBranch, s.layout.scanDirs, s.checkGlobs} {
 		if err := step(); err != nil {
 			return nil, err
 		}
 	}
 	s.result.WorkspaceFile = s.existing.workspaceFile
 	s.result.ConfigFile = s.existing.configFile
-	s.result.Repository = s.repository()
-	s.result.host = s.webHost()
-	s.findTools()
+	s.result.Repository = s.checkout.repository()
+	s.result.host = s.checkout.webHost()
+	s.layout.findTools()
 	if err := s.findRoots(); err != nil {
 		return nil, err
 	}
 	if s.isEmpty() && len(s.result.Unparsed)+len(s.existing.components) == 0 {
-		s.findManifests()
+		s.manifests.findManifests()
 	}
 	if s.isEmpty() {
-		return s.result, ErrNoRoots
+		return s.result.Result, ErrNoRoots
 	}
 	s.assignEnvs()
 	s.matchDeclared()
 	s.keepExcludedAsDeclared()
 	s.assignNames()
-	s.exclude = lists.Without(s.Exclude, s.existing.exclude)
-	s.readChecks()
+	s.rootRules.exclude = lists.Without(s.layout.exclude, s.existing.exclude)
+	s.ci.readChecks()
 	s.guessStates()
-	s.proposeRules()
+	s.rootRules.proposeRules()
 	s.link()
 	s.warnAboutRoots()
-	s.warnAboutCredentials()
+	s.result.warnAboutCredentials()
 	s.warnAboutPins()
 	s.warnAboutBinaries()
 	s.warnAboutUnused()
-	if err := s.render(); err != nil {
+	if err := s.renderer.render(); err != nil {
 		return nil, err
 	}
-	return s.result, nil
+	return s.result.Result, nil
 }
 
 func (s *scanner) isEmpty() bool {
@@ -241,22 +248,22 @@ func (s *scanner) isEmpty() bool {
 func (s *scanner) chooseBranch() error {
 	declared := ""
 	if s.existing.workspace != nil {
-		declared = s.branchOfFile()
+		declared = s.existing.branchOfFile()
 	}
-	if s.Branch != "" && declared != "" && s.Branch != declared {
+	if s.branch != "" && declared != "" && s.branch != declared {
 		return fmt.Errorf("%s deploys branch %s; edit it there, or start again with --force", s.existing.workspaceFile, declared)
 	}
-	if s.result.Branch = cmp.Or(s.Branch, declared, s.Survey.Branch); s.result.Branch == "" {
+	if s.result.Branch = cmp.Or(s.branch, declared, s.checkout.survey.Branch); s.result.Branch == "" {
 		return errors.New("git does not tell the default branch; name it with --branch")
 	}
-	if known := s.Survey.Branches; s.Branch != "" && s.Branch != declared && s.Branch != s.Survey.Branch && !slices.Contains(known, s.Branch) {
+	if known := s.checkout.survey.Branches; s.branch != "" && s.branch != declared && s.branch != s.checkout.survey.Branch && !slices.Contains(known, s.branch) {
 		if len(known) > 0 {
-			return fmt.Errorf("--branch %q: this checkout has no such branch; correct the name, or fetch or create the branch", s.Branch)
+			return fmt.Errorf("--branch %q: this checkout has no such branch; correct the name, or fetch or create the branch", s.branch)
 		}
-		s.warn("branch", "This checkout has no branches, so --branch could not be checked.", s.Branch)
+		s.result.warn("branch", "This checkout has no branches, so --branch could not be checked.", s.branch)
 	}
-	if s.Branch+declared == "" && s.Survey.BranchGuessed {
-		s.warn("branch", "The checked-out branch is taken as the default branch. If it is not, run again with --force --branch NAME.", s.result.Branch)
+	if s.branch+declared == "" && s.checkout.survey.BranchGuessed {
+		s.result.warn("branch", "The checked-out branch is taken as the default branch. If it is not, run again with --force --branch NAME.", s.result.Branch)
 	}
 	return nil
 }
@@ -267,58 +274,26 @@ func (s *scanner) findRoots() error {
 	if err != nil {
 		return err
 	}
-	for _, d := range s.sortedDirs() {
-		why := s.notRoot(d)
+	for _, d := range s.layout.sortedDirs() {
+		why := s.layout.notRoot(d)
 		open := len(importers) == 0 || slices.ContainsFunc(importers, func(a *importer) bool { return !a.leavesOut(d.path) })
 		switch {
 		case s.imported[d.path]:
 		case why != "":
-			s.skip(d.path, why)
-			if s.excluded(d.path) == "" && d.Unit == nil && !d.called && d.State.Exact() && d.State.Backend() != "local" {
-				s.warn("skipped-state", "These directories name a state, but look like examples or have no resources, so they are left out. Declare a real one with --include.", d.path)
+			s.result.skip(d.path, why)
+			if s.layout.excluded(d.path) == "" && d.Unit == nil && !d.called && d.State.Exact() && d.State.Backend() != "local" {
+				s.result.warn("skipped-state", "These directories name a state, but look like examples or have no resources, so they are left out. Declare a real one with --include.", d.path)
 			}
-		case !matchesDir(s.Include, d.path) && !open:
-			s.skip(d.path, "not a project of "+importers[0].top.File)
-		case s.parses(d.path, d.Problem):
-			roots, err := s.variants(d)
+		case !matchesDir(s.layout.include, d.path) && !open:
+			s.result.skip(d.path, "not a project of "+importers[0].top.File)
+		case s.result.parses(d.path, d.Problem):
+			roots, err := s.variants.variants(d)
 			if err != nil {
 				return err
 			}
 			s.result.Roots = append(s.result.Roots, roots...)
 		}
 	}
-	s.result.Roots = slices.DeleteFunc(s.result.Roots, func(r *Root) bool { return !s.parses(r.Dir, r.outline.VarProblem) })
-	return s.followWorkspaces()
-}
-
-// parses reports a directory's problem, if it has one.
-func (s *scanner) parses(dir, problem string) bool {
-	if problem != "" && !slices.Contains(s.result.Unparsed, Finding{dir, problem}) {
-		s.result.Unparsed = append(s.result.Unparsed, Finding{dir, problem})
-	}
-	return problem == ""
-}
-
-func (s *scanner) skip(dir, why string) {
-	s.result.Skipped = append(s.result.Skipped, Finding{dir, why})
-}
-
-// warn adds to an earlier warning with the same message.
-func (s *scanner) warn(code, message string, about ...string) {
-	i := slices.IndexFunc(s.result.Warnings, func(w Warning) bool { return w.Message == message })
-	if i < 0 {
-		i = len(s.result.Warnings)
-		s.result.Warnings = append(s.result.Warnings, Warning{Code: code, Message: message})
-	}
-	for _, name := range about {
-		if key := [2]string{message, name}; !s.warned[key] {
-			s.warned[key] = true
-			s.result.Warnings[i].About = append(s.result.Warnings[i].About, name)
-		}
-	}
-}
-
-// added returns the roots that the declaration does not have yet.
-func (s *scanner) added() []*Root {
-	return slices.DeleteFunc(slices.Clone(s.result.Roots), func(r *Root) bool { return r.Declared })
+	s.result.Roots = slices.DeleteFunc(s.result.Roots, func(r *Root) bool { return !s.result.parses(r.Dir, r.outline.VarProblem) })
+	return s.variants.followWorkspaces()
 }

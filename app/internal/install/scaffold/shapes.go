@@ -49,7 +49,7 @@ func (r *Root) anchor() string {
 	return r.Dir
 }
 
-func (s *scanner) shapeOf(r *Root) shape {
+func (rp *ruleProposer) shapeOf(r *Root) shape {
 	sh := shape{values: map[string]string{envPart: r.namedEnv, labelPart: withoutWord(r.label, r.namedEnv)}}
 	dirs, inStack := splitAtStack(r)
 	var parts []string
@@ -80,7 +80,7 @@ func (s *scanner) shapeOf(r *Root) shape {
 		return "/" + path.Join(path.Join(parts[:len(parts)-up]...), rest)
 	}
 	dir := path.Join(parts...)
-	sh.rule = ruleEntry{Match: dir, Env: replaceWord(s.envField(r), r.namedEnv, envPart), Workspace: words(r.Workspace), Binary: r.Binary}
+	sh.rule = ruleEntry{Match: dir, Env: replaceWord(rp.existing.envField(r), r.namedEnv, envPart), Workspace: words(r.Workspace), Binary: r.Binary}
 	for _, name := range r.VarFiles {
 		sh.rule.VarFiles = append(sh.rule.VarFiles, file(name))
 	}

@@ -26,26 +26,26 @@ type lender struct {
 }
 
 // indexLenders lists the lenders by the directory that they are in.
-func (s *scanner) indexLenders() map[string][]lender {
+func (v *variantFinder) indexLenders() map[string][]lender {
 	lenders := map[string][]lender{}
-	for _, d := range s.sortedDirs() {
-		if d.path == "." || d.Unit != nil || s.notRoot(d) != "" {
+	for _, d := range v.layout.sortedDirs() {
+		if d.path == "." || d.Unit != nil || v.layout.notRoot(d) != "" {
 			continue
 		}
-		if l, lends := s.lenderOf(d); lends {
+		if l, lends := v.lenderOf(d); lends {
 			lenders[path.Dir(d.path)] = append(lenders[path.Dir(d.path)], l)
 		}
 	}
 	return lenders
 }
 
-func (s *scanner) lenderOf(d *directory) (_ lender, lends bool) {
+func (v *variantFinder) lenderOf(d *directory) (_ lender, lends bool) {
 	l := lender{directory: d, stores: map[string]map[string]string{}}
-	for _, file := range s.loose[d.path] {
-		if !s.isBackendFile(d, file) {
+	for _, file := range v.layout.loose[d.path] {
+		if !v.checkout.isBackendFile(d, file) {
 			continue
 		}
-		data, _ := fs.ReadFile(s.fsys, file) // addFile reports a fault
+		data, _ := fs.ReadFile(v.checkout.fsys, file) // addFile reports a fault
 		settings, err := declare.ParseBackendFile(data, file)
 		if err != nil || len(lists.Among(slices.Collect(maps.Keys(settings)), stateNames)) > 0 {
 			return lender{}, false
@@ -61,13 +61,13 @@ func (s *scanner) lenderOf(d *directory) (_ lender, lends bool) {
 }
 
 // lenderFor returns the nearest lender that completes a directory's backend. There is none if the nearest ones disagree.
-func (s *scanner) lenderFor(d *directory) (_ lender, found bool) {
+func (v *variantFinder) lenderFor(d *directory) (_ lender, found bool) {
 	if len(d.BackendLacks) == 0 || !d.State.Resolved() {
 		return lender{}, false
 	}
 	for dir := d.path; dir != "."; {
 		dir = path.Dir(dir)
-		fitting := slices.DeleteFunc(slices.Clone(s.lenders()[dir]), func(l lender) bool { return !s.fits(l, d) })
+		fitting := slices.DeleteFunc(slices.Clone(v.lenders()[dir]), func(l lender) bool { return !v.fits(l, d) })
 		if len(fitting) == 0 {
 			continue
 		}
@@ -78,23 +78,23 @@ func (s *scanner) lenderFor(d *directory) (_ lender, found bool) {
 }
 
 // fits is false for the same key, which is how one root is copied for several accounts.
-func (s *scanner) fits(l lender, d *directory) bool {
-	env := s.envOfPath(l.path)
-	return l.Backend == d.Backend && l.State.Key() != d.State.Key() && (env == "" || env == s.envOfPath(d.path))
+func (v *variantFinder) fits(l lender, d *directory) bool {
+	env := v.layout.envOfPath(l.path)
+	return l.Backend == d.Backend && l.State.Key() != d.State.Key() && (env == "" || env == v.layout.envOfPath(d.path))
 }
 
 // borrowBackends adds a neighbour's backend files. A directory with var files gets only those of its own variants.
-func (s *scanner) borrowBackends(sets fileSets, d *directory) {
-	l, found := s.lenderFor(d)
+func (v *variantFinder) borrowBackends(sets fileSets, d *directory) {
+	l, found := v.lenderFor(d)
 	if !found {
 		return
 	}
 	var own []string
-	for _, label := range sets.labels(s, d) {
+	for _, label := range sets.labels(v.checkout, d) {
 		own = append(own, label, envOfLabel(label))
 	}
 	for _, file := range l.files {
-		s.addFile(sets, d, file, relative(l.path, file), true)
+		v.addFile(sets, d, file, relative(l.path, file), true)
 	}
 	if len(own) > 0 {
 		maps.DeleteFunc(sets.backends, func(label string, _ []string) bool { return label != "" && !slices.Contains(own, label) })
@@ -105,11 +105,11 @@ func (s *scanner) borrowBackends(sets fileSets, d *directory) {
 func siblingPath(dir, rel string) string { return path.Dir(dir) + "/*/" + rel }
 
 // indexAlternatives has the siblingPath of each file with an alternative.
-func (s *scanner) indexAlternatives() map[string]bool {
+func (v *variantFinder) indexAlternatives() map[string]bool {
 	found := map[string]bool{}
-	for dir := range s.dirs {
-		for _, file := range s.loose[dir] {
-			if s.hasAlternative(file) {
+	for dir := range v.layout.dirs {
+		for _, file := range v.layout.loose[dir] {
+			if v.checkout.hasAlternative(file) {
 				found[siblingPath(dir, relative(dir, file))] = true
 			}
 		}
@@ -119,8 +119,8 @@ func (s *scanner) indexAlternatives() map[string]bool {
 
 // followWorkspaces gives a directory's only var file the workspace that the same file has in all the directories beside it.
 // By itself, one file does not show that workspaces separate the states.
-func (s *scanner) followWorkspaces() error {
-	inferred := slices.DeleteFunc(slices.Clone(s.result.Roots), func(r *Root) bool { return r.project != nil || r.labelFile == "" })
+func (v *variantFinder) followWorkspaces() error {
+	inferred := slices.DeleteFunc(slices.Clone(v.result.Roots), func(r *Root) bool { return r.project != nil || r.labelFile == "" })
 	variants := map[string]int{}
 	for _, r := range inferred {
 		variants[r.Dir]++
@@ -133,13 +133,13 @@ func (s *scanner) followWorkspaces() error {
 	}
 	for _, r := range inferred {
 		shown := workspaces[siblingPath(r.Dir, r.labelFile)]
-		if variants[r.Dir] > 1 || len(shown) != 1 || shown[0] == "" || s.separatesItself(r) {
+		if variants[r.Dir] > 1 || len(shown) != 1 || shown[0] == "" || v.separatesItself(r) {
 			continue
 		}
 		r.Workspace = shown[0]
 		r.workspaceInferred = true
 		r.guess("workspace")
-		if err := s.scanRoot(r); err != nil {
+		if err := v.layout.scanRoot(r); err != nil {
 			return err
 		}
 	}
@@ -147,7 +147,7 @@ func (s *scanner) followWorkspaces() error {
 }
 
 // separatesItself reports whether a root's directory, backend files or state already name its variant.
-func (s *scanner) separatesItself(r *Root) bool {
+func (v *variantFinder) separatesItself(r *Root) bool {
 	namesLabel := func(text string) bool { return replaceWord(text, r.label, "") != text }
-	return s.envOfPath(r.Dir) != "" || slices.ContainsFunc(r.BackendFiles, namesLabel) || slices.ContainsFunc(strings.Fields(r.outline.State.Shown()), namesLabel)
+	return v.layout.envOfPath(r.Dir) != "" || slices.ContainsFunc(r.BackendFiles, namesLabel) || slices.ContainsFunc(strings.Fields(r.outline.State.Shown()), namesLabel)
 }

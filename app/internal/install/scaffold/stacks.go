@@ -12,37 +12,37 @@ import (
 const stackTemplate = "template of a Terragrunt stack"
 
 // addStackUnits adds the directories that stack files generate, and marks those that they copy.
-func (s *scanner) addStackUnits() error {
+func (lay *layout) addStackUnits() error {
 	var stacks []*tfscan.Stack
 	var sources []string
-	for _, file := range s.Survey.Files {
+	for _, file := range lay.checkout.survey.Files {
 		if path.Base(file) != tfscan.StackFile || cacheDir.MatchString(file) {
 			continue
 		}
-		stack, err := s.tree.Stack(path.Dir(file))
+		stack, err := lay.checkout.tree.Stack(path.Dir(file))
 		if err != nil {
 			return err
 		}
 		stacks, sources = append(stacks, stack), append(sources, stack.Sources...)
 	}
-	for dir, d := range s.dirs {
+	for dir, d := range lay.dirs {
 		d.copied = slices.Contains(sources, dir)
 	}
 	for _, stack := range stacks {
 		if stack.Problem != "" && !stack.Template {
-			s.unlistedStacks = append(s.unlistedStacks, stack.Dir)
+			lay.unlistedStacks = append(lay.unlistedStacks, stack.Dir)
 		}
 		switch {
 		case stack.Template || slices.Contains(sources, stack.Dir):
-			s.skip(stack.Dir, stackTemplate)
+			lay.result.skip(stack.Dir, stackTemplate)
 			continue
 		case stack.Problem != "":
-			s.warn("terragrunt", "Some units of these stacks are not declared: "+stack.Problem+".", stack.Dir)
+			lay.result.warn("terragrunt", "Some units of these stacks are not declared: "+stack.Problem+".", stack.Dir)
 		case len(stack.Units) == 0:
-			s.skip(stack.Dir, "a stack without units")
+			lay.result.skip(stack.Dir, "a stack without units")
 		}
 		for _, dir := range stack.Units {
-			s.dirs[dir] = &directory{path: dir}
+			lay.dirs[dir] = &directory{path: dir}
 		}
 	}
 	return nil

@@ -5,7 +5,6 @@ import (
 	"io/fs"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/install/cifiles"
@@ -48,28 +47,28 @@ type wrapping struct {
 }
 
 // findTools reads the files that show how Terraform is run today.
-func (s *scanner) findTools() {
-	s.wrappers = map[string]wrapping{}
+func (lay *layout) findTools() {
+	lay.wrappers = map[string]wrapping{}
 	served := map[string]bool{".": true}
-	for dir := range s.dirs {
+	for dir := range lay.dirs {
 		for ; !served[dir]; dir = path.Dir(dir) {
 			served[dir] = true
 		}
 	}
-	for _, file := range s.Survey.Files {
+	for _, file := range lay.checkout.survey.Files {
 		ext := strings.ToLower(path.Ext(file))
 		if tool := toolFiles[strings.TrimSuffix(file, ext)]; tool != "" && (ext == ".yml" || ext == ".yaml") {
-			s.addApplier(tool, file)
+			lay.result.addApplier(tool, file)
 		}
 		runner, runs := runnerOf(file)
 		dir := path.Dir(file)
-		if !runs || cacheDir.MatchString(file) || s.isSample(dir) || s.matchesExclude(dir) {
+		if !runs || cacheDir.MatchString(file) || lay.isSample(dir) || lay.matchesExclude(dir) {
 			continue
 		}
 		for !served[dir] {
 			dir = path.Dir(dir)
 		}
-		s.readWrapper(dir, file, runner)
+		lay.readWrapper(dir, file, runner)
 	}
 }
 
@@ -84,17 +83,17 @@ func runnerOf(file string) (runner string, runs bool) {
 	return runner, runner != "" || wraps
 }
 
-func (s *scanner) readWrapper(dir, file, runner string) {
-	data, err := fs.ReadFile(s.fsys, file)
+func (lay *layout) readWrapper(dir, file, runner string) {
+	data, err := fs.ReadFile(lay.checkout.fsys, file)
 	if err != nil || cifiles.IsGenerated(data) { // a large file is a program
 		return
 	}
 	text := commentLine.ReplaceAllString(string(data), "")
 	listedByJob := runner == "" && forgeWorkflow.MatchString(file)
-	if !listedByJob && cifiles.MayRunApply(s.fsys, path.Dir(file), text) { // a CI system outside the repository may run a script
-		s.addApplier(cmp.Or(runner, "a script"), file)
+	if !listedByJob && cifiles.MayRunApply(lay.checkout.fsys, path.Dir(file), text) { // a CI system outside the repository may run a script
+		lay.result.addApplier(cmp.Or(runner, "a script"), file)
 	}
-	w := s.wrappers[dir]
+	w := lay.wrappers[dir]
 	for _, m := range engineUse.FindAllStringSubmatch(text, -1) {
 		w.tofu = w.tofu || m[1]+m[2] == "tofu"
 		w.terraform = w.terraform || m[1]+m[2] == "terraform"
@@ -105,22 +104,16 @@ func (s *scanner) readWrapper(dir, file, runner string) {
 	if backendChoice.MatchString(text) {
 		w.backend = file
 	}
-	s.wrappers[dir] = w
-}
-
-func (s *scanner) addApplier(what, file string) {
-	if f := (Finding{what, file}); !slices.Contains(s.result.Appliers, f) {
-		s.result.Appliers = append(s.result.Appliers, f)
-	}
+	lay.wrappers[dir] = w
 }
 
 // wrappingOf combines the wrappers at and above a directory. The nearest that runs a program decides which.
-func (s *scanner) wrappingOf(dir string) wrapping {
-	w := s.wrappers[dir]
+func (lay *layout) wrappingOf(dir string) wrapping {
+	w := lay.wrappers[dir]
 	if dir == path.Dir(dir) {
 		return w
 	}
-	above := s.wrappingOf(path.Dir(dir))
+	above := lay.wrappingOf(path.Dir(dir))
 	if !w.tofu && !w.terraform {
 		w.tofu = above.tofu
 		w.terraform = above.terraform

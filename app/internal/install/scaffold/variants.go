@@ -15,6 +15,16 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
+// variantFinder turns a directory into one root for each set of var files, backend files or workspace.
+type variantFinder struct {
+	checkout *checkout
+	layout   *layout
+	result   *findings
+
+	lenders      func() map[string][]lender // caches indexLenders
+	alternatives func() map[string]bool     // caches indexAlternatives
+}
+
 var (
 	looseFile  = regexp.MustCompile(`\.(tfvars(\.json)?|tfbackend|backend|hcl|conf|config|cfg)$`)
 	varFile    = regexp.MustCompile(`\.tfvars(\.json)?$`)
@@ -30,22 +40,21 @@ var (
 // indexLooseFiles gives each var or backend file to the nearest configuration directory above
 // it. If there is none, it goes to the directory above its environment's folders, under a key
 // that ends in a slash. It never leaves a directory with roots; see borrowBackends for a sibling's files.
-func (s *scanner) indexLooseFiles() {
-	s.loose = map[string][]string{}
-	s.peers = map[string]peers{}
+func (lay *layout) indexLooseFiles() {
+	lay.loose = map[string][]string{}
 	owns, aboveRoots := map[string]bool{}, map[string]bool{".": true}
-	for dir, d := range s.dirs {
+	for dir, d := range lay.dirs {
 		owns[dir] = d.Declares || d.Unit != nil || d.Problem != ""
 		for owns[d.path] && dir != "." {
 			dir = path.Dir(dir)
 			aboveRoots[dir] = true
 		}
 	}
-	for _, file := range s.Survey.Files {
+	for _, file := range lay.checkout.survey.Files {
 		dir, name := path.Dir(file), path.Base(file)
-		settings := looseFile.MatchString(name) || tfscan.IsConfig(file) && s.dirs[dir] == nil
+		settings := looseFile.MatchString(name) || tfscan.IsConfig(file) && lay.dirs[dir] == nil
 		if !settings || sampleFile.MatchString(name) || cacheDir.MatchString(file) || name == unitFile ||
-			s.dirs[dir] != nil && autoFile.MatchString(name) || strings.ContainsAny(file, `:\`) {
+			lay.dirs[dir] != nil && autoFile.MatchString(name) || strings.ContainsAny(file, `:\`) {
 			continue
 		}
 		owner := dir
@@ -54,14 +63,14 @@ func (s *scanner) indexLooseFiles() {
 		}
 		if owns[owner] {
 			if rel := relative(owner, file); !sampleDir.MatchString(rel) && !strings.Contains("/"+rel, "/tests/") {
-				s.loose[owner] = append(s.loose[owner], file)
+				lay.loose[owner] = append(lay.loose[owner], file)
 			}
 			continue
 		}
 		for owner = dir; !aboveRoots[owner] && (labelOf(path.Base(owner)) == "" || isEnvName(path.Base(owner)) || isEnvParent(path.Base(path.Dir(owner)))); {
 			owner = path.Dir(owner)
 		}
-		s.loose[owner+"/"] = append(s.loose[owner+"/"], file)
+		lay.loose[owner+"/"] = append(lay.loose[owner+"/"], file)
 	}
 }
 
@@ -89,28 +98,28 @@ type fileSets struct {
 	folders map[string]string
 }
 
-func (s *scanner) fileSetsOf(d *directory) fileSets {
+func (v *variantFinder) fileSetsOf(d *directory) fileSets {
 	sets := fileSets{map[string][]string{}, map[string][]string{}, map[string]bool{}, map[string]string{}}
-	for _, file := range s.loose[d.path] {
-		s.addFile(sets, d, file, relative(d.path, file), true)
+	for _, file := range v.layout.loose[d.path] {
+		v.addFile(sets, d, file, relative(d.path, file), true)
 	}
 	// Files outside the directory count only where it has none of its own.
 	ownVars, ownBackends := len(sets.vars) > 0, len(sets.backends) > 0 || d.State.Exact()
 	for dir := d.path; dir != "."; {
 		dir = path.Dir(dir)
-		for _, file := range s.loose[dir+"/"] {
-			if backend := s.isBackendFile(d, file); backend && !ownBackends || !backend && !ownVars {
-				s.addFile(sets, d, file, relative(dir, file), false)
+		for _, file := range v.layout.loose[dir+"/"] {
+			if backend := v.checkout.isBackendFile(d, file); backend && !ownBackends || !backend && !ownVars {
+				v.addFile(sets, d, file, relative(dir, file), false)
 			}
 		}
 	}
 	if len(sets.backends) == 0 {
-		s.borrowBackends(sets, d)
+		v.borrowBackends(sets, d)
 	}
 	for _, files := range sets.vars { // a file such as common.tfvars comes first, so that the others override it
 		slices.SortStableFunc(files, func(a, b string) int { return min(1, len(labelOf(path.Base(a)))) - min(1, len(labelOf(path.Base(b)))) })
 	}
-	if env := s.envOfPath(d.path); env != "" { // the directory is one environment's
+	if env := v.layout.envOfPath(d.path); env != "" { // the directory is one environment's
 		other := func(label string, _ []string) bool { return envOfLabel(label) != "" && envOfLabel(label) != env }
 		maps.DeleteFunc(sets.vars, other)
 		maps.DeleteFunc(sets.backends, other)
@@ -118,28 +127,14 @@ func (s *scanner) fileSetsOf(d *directory) fileSets {
 	return sets
 }
 
-func (s *scanner) isBackendFile(d *directory, file string) bool {
-	if d.Backend == "" {
-		return false
-	}
-	if varFile.MatchString(file) && !strings.Contains(relative(d.path, file), "backend") {
-		return false
-	}
-	if strings.Contains(path.Base(file), "backend") && s.tree.SyntaxError(file) != "" {
-		return true // addFile reports the error
-	}
-	keys := strings.Fields("bucket key prefix path container_name storage_account_name address conn_str schema_name secret_suffix organization")
-	return slices.ContainsFunc(s.assigned(file), func(name string) bool { return slices.Contains(keys, name) })
-}
-
 // addFile files one file under its label. rel is its path from the directory that it was found under.
-func (s *scanner) addFile(sets fileSets, d *directory, file, rel string, own bool) {
+func (v *variantFinder) addFile(sets fileSets, d *directory, file, rel string, own bool) {
 	label, stem, folder := labelOf(rel), labelOf(path.Base(rel)), labelOf(path.Dir(rel))
 	if envOfLabel(stem) == "" && !regionName.MatchString(stem) {
-		switch ofRoot := !own && s.dirs[path.Join(path.Dir(d.path), stem)] != nil && stem != ""; {
+		switch ofRoot := !own && v.layout.dirs[path.Join(path.Dir(d.path), stem)] != nil && stem != ""; {
 		case ofRoot && folder != "" && stem != path.Base(d.path):
 			return
-		case !ofRoot && stem != "" && (s.hasAlternative(file) || own && s.alternatives()[siblingPath(d.path, rel)]):
+		case !ofRoot && stem != "" && (v.checkout.hasAlternative(file) || own && v.alternatives()[siblingPath(d.path, rel)]):
 			if envOfLabel(folder) == "" && !regionName.MatchString(folder) {
 				label = stem
 			}
@@ -148,14 +143,14 @@ func (s *scanner) addFile(sets fileSets, d *directory, file, rel string, own boo
 			label = folder // several files of one variant
 		}
 	}
-	switch names := s.assigned(file); {
-	case s.isBackendFile(d, file):
-		data, err := fs.ReadFile(s.fsys, file)
+	switch names := v.checkout.assigned(file); {
+	case v.checkout.isBackendFile(d, file):
+		data, err := fs.ReadFile(v.checkout.fsys, file)
 		if err == nil {
 			_, err = declare.ParseBackendFile(data, file)
 		}
 		if err != nil {
-			s.warn("backend-file", "A backend file is left out: "+err.Error(), d.path)
+			v.result.warn("backend-file", "A backend file is left out: "+err.Error(), d.path)
 			return
 		}
 		sets.backends[label] = append(sets.backends[label], relative(d.path, file))
@@ -171,17 +166,9 @@ func (s *scanner) addFile(sets fileSets, d *directory, file, rel string, own boo
 		slices.ContainsFunc(strings.Split(path.Dir(rel), "/"), isEnvParent) || sets.vars[label] != nil && sets.backends[label] != nil && !alternative
 }
 
-// assigned lists the names that a file sets.
-func (s *scanner) assigned(file string) []string {
-	if _, known := s.settings[file]; !known {
-		s.settings[file] = s.tree.Assigned(file)
-	}
-	return s.settings[file]
-}
-
 // labels returns the variants. A file whose name suggests no environment makes one only if the
 // root cannot do without such a file.
-func (sets fileSets) labels(s *scanner, d *directory) []string {
+func (sets fileSets) labels(co *checkout, d *directory) []string {
 	all := slices.Concat(slices.Collect(maps.Keys(sets.vars)), slices.Collect(maps.Keys(sets.backends)))
 	slices.Sort(all)
 	shared := map[string]bool{"": true}
@@ -202,7 +189,7 @@ func (sets fileSets) labels(s *scanner, d *directory) []string {
 		}
 		var set []string
 		for _, file := range slices.Concat(sets.vars[""], sets.vars[label]) {
-			set = append(set, s.assigned(path.Join(d.path, file))...)
+			set = append(set, co.assigned(path.Join(d.path, file))...)
 		}
 		suffices := len(d.Unset) > 0 && !slices.ContainsFunc(d.Unset, func(name string) bool { return !slices.Contains(set, name) })
 		_, alternative := sets.folders[label]
@@ -231,14 +218,14 @@ func (sets fileSets) root(dir, label string) *Root {
 }
 
 // variants returns the roots of a directory: one for each environment's files or workspace.
-func (s *scanner) variants(d *directory) ([]*Root, error) {
+func (v *variantFinder) variants(d *directory) ([]*Root, error) {
 	var sets fileSets
 	if d.Unit == nil { // a unit names its own files
-		sets = s.fileSetsOf(d)
+		sets = v.fileSetsOf(d)
 	}
-	labels := sets.labels(s, d)
+	labels := sets.labels(v.checkout, d)
 	if len(labels) == 0 && d.Unit == nil {
-		labels = s.workspacesOf(d)
+		labels = v.checkout.workspacesOf(d)
 	}
 	if len(labels) == 0 {
 		labels = []string{""}
@@ -246,7 +233,7 @@ func (s *scanner) variants(d *directory) ([]*Root, error) {
 	roots, states := make([]*Root, len(labels)), map[stateID]bool{}
 	for i, label := range labels {
 		roots[i] = sets.root(d.path, label)
-		if err := s.scanRoot(roots[i]); err != nil {
+		if err := v.layout.scanRoot(roots[i]); err != nil {
 			return nil, err
 		}
 		states[roots[i].state()] = true
@@ -266,35 +253,24 @@ func (s *scanner) variants(d *directory) ([]*Root, error) {
 		if r.Workspace = r.label; !workspaceName.MatchString(r.label) {
 			r.Workspace = asciiSlug(r.label, 63)
 		}
-		if err := s.scanRoot(r); err != nil {
+		if err := v.layout.scanRoot(r); err != nil {
 			return nil, err
 		}
 	}
 	return roots, nil
 }
 
-// workspacesOf returns the workspaces that a root's code or its local states name.
-func (s *scanner) workspacesOf(d *directory) []string {
-	names := slices.Clone(d.Workspaces)
-	entries, _ := fs.ReadDir(s.fsys, path.Join(d.path, "terraform.tfstate.d"))
-	for _, e := range entries {
-		names = append(names, e.Name())
-	}
-	slices.Sort(names)
-	return slices.DeleteFunc(slices.Compact(names), func(name string) bool { return name == "default" || !workspaceName.MatchString(name) })
-}
-
 // scanRoot scans a root with its settings, and chooses its binary.
-func (s *scanner) scanRoot(r *Root) (err error) {
-	d, backend := s.dirs[r.Dir], map[string]string{}
+func (lay *layout) scanRoot(r *Root) (err error) {
+	d, backend := lay.dirs[r.Dir], map[string]string{}
 	for _, file := range r.BackendFiles {
-		data, _ := fs.ReadFile(s.fsys, path.Join(r.Dir, file)) // loading the declaration reports a fault
+		data, _ := fs.ReadFile(lay.checkout.fsys, path.Join(r.Dir, file)) // loading the declaration reports a fault
 		settings, _ := declare.ParseBackendFile(data, file)
 		maps.Copy(backend, settings)
 	}
 	maps.Copy(backend, r.BackendConfig)
 	if r.outline = d.Outline; r.Workspace != "" || len(r.VarFiles)+len(backend)+len(r.vars) > 0 || r.Hooks.Any() {
-		r.outline, err = s.tree.Outline(tfscan.Request{Vars: r.stepVars(), Root: project.Root{Dir: r.Dir, Workspace: r.Workspace, VarFiles: r.VarFiles, BackendConfig: backend, Hooks: r.Hooks}})
+		r.outline, err = lay.checkout.tree.Outline(tfscan.Request{Vars: r.stepVars(), Root: project.Root{Dir: r.Dir, Workspace: r.Workspace, VarFiles: r.VarFiles, BackendConfig: backend, Hooks: r.Hooks}})
 	}
 	r.Terragrunt = d.Unit != nil
 	if r.Binary == "" && (d.Unit == nil || d.Unit.Binary == "") && d.usesTofu() {
@@ -303,15 +279,15 @@ func (s *scanner) scanRoot(r *Root) (err error) {
 	return err
 }
 
-func (s *scanner) usesTofu(dir string) bool {
-	if w := s.wrappingOf(dir); w.tofu && !w.terraform {
+func (lay *layout) usesTofu(dir string) bool {
+	if w := lay.wrappingOf(dir); w.tofu && !w.terraform {
 		return true
 	}
-	return slices.ContainsFunc(s.filesIn(dir), func(file string) bool {
+	return slices.ContainsFunc(lay.checkout.filesIn(dir), func(file string) bool {
 		if path.Dir(file) != dir || !tfscan.IsConfig(file) && path.Base(file) != ".terraform.lock.hcl" {
 			return false
 		}
-		text, _ := fs.ReadFile(s.fsys, file)
+		text, _ := fs.ReadFile(lay.checkout.fsys, file)
 		return path.Ext(file) == ".tofu" || strings.Contains(string(text), `"registry.opentofu.org/`)
 	})
 }

@@ -20,33 +20,33 @@ func (s *scanner) warnAboutRoots() {
 		o := r.outline
 		switch {
 		case o.State.InCheckout():
-			s.warn("local-state", "These roots store their state in the checkout, which chant discards after each run. Give them a remote backend.", r.Name)
+			s.result.warn("local-state", "These roots store their state in the checkout, which chant discards after each run. Give them a remote backend.", r.Name)
 		case o.State.Backend() == "remote":
 		case first != nil:
-			s.warn("same-state", "These roots have the same state. Give each its own backend key or workspace, or remove one.", first.Name+" and "+r.Name)
+			s.result.warn("same-state", "These roots have the same state. Give each its own backend key or workspace, or remove one.", first.Name+" and "+r.Name)
 		case r.Terragrunt, r.Hooks.Any() && o.BackendFile == "":
 		case len(o.BackendLacks) > 0:
-			s.warnAboutEntry("partial-backend", partialBackend, r.Name+" (no "+strings.Join(o.BackendLacks, ", ")+")")
+			s.result.warnAboutEntry("partial-backend", partialBackend, r.Name+" (no "+strings.Join(o.BackendLacks, ", ")+")")
 		case !o.State.Resolved():
-			s.warnAboutEntry("partial-backend", partialBackend, r.Name)
+			s.result.warnAboutEntry("partial-backend", partialBackend, r.Name)
 		}
 		if r.workspaceInferred && r.Workspace != "" {
-			s.warn("assumed-workspace", `The workspaces of these roots are guesses. Compare them with the backends: run chant roots --check. If their states are separated in another way, correct "workspace" and "backendConfig".`, r.Name)
+			s.result.warn("assumed-workspace", `The workspaces of these roots are guesses. Compare them with the backends: run chant roots --check. If their states are separated in another way, correct "workspace" and "backendConfig".`, r.Name)
 		} else if r.workspaceInferred {
-			s.warn("workspace", `These roots read terraform.workspace or have var files that may belong to workspaces, and init cannot tell which workspaces exist. They use "default"; chant roots --check lists the others.`, r.Name)
+			s.result.warn("workspace", `These roots read terraform.workspace or have var files that may belong to workspaces, and init cannot tell which workspaces exist. They use "default"; chant roots --check lists the others.`, r.Name)
 		}
 		if r.project == nil && (slices.Contains(r.Guess, "backendFiles") || slices.Contains(r.Guess, "varFiles")) {
-			s.warn("assumed-files", "These roots get files from outside their directories, or files that override their backends. Check that they are the files that you pass today.", r.Name)
+			s.result.warn("assumed-files", "These roots get files from outside their directories, or files that override their backends. Check that they are the files that you pass today.", r.Name)
 		}
-		s.warnAboutObstacles(r)
+		s.result.warnAboutObstacles(r)
 		if len(o.Unset) > 0 && !r.Terragrunt && !r.Hooks.Any() {
-			s.warnAboutEntry("unset-variables", `These variables have no value. Add "varFiles" to their roots in FILE, or set TF_VAR_NAME in the environment's credentials.`, r.Name+" ("+strings.Join(o.Unset, ", ")+")")
+			s.result.warnAboutEntry("unset-variables", `These variables have no value. Add "varFiles" to their roots in FILE, or set TF_VAR_NAME in the environment's credentials.`, r.Name+" ("+strings.Join(o.Unset, ", ")+")")
 		}
 		if r.Terragrunt && o.Unit.Problem != "" {
-			s.warn("terragrunt", "chant will refuse to plan these units: "+o.Unit.Problem+".", r.Name)
+			s.result.warn("terragrunt", "chant will refuse to plan these units: "+o.Unit.Problem+".", r.Name)
 		}
 		if r.Terragrunt && o.Unit.OnlyAlone {
-			s.warn("terragrunt", "chant will refuse to plan these units, because their exclude block affects only run --all. Set no_run = true in the block to skip them.", r.Name)
+			s.result.warn("terragrunt", "chant will refuse to plan these units, because their exclude block affects only run --all. Set no_run = true in the block to skip them.", r.Name)
 		}
 		s.warnAboutVersion(r)
 	}
@@ -68,7 +68,7 @@ func (s *scanner) warnAboutUnused() {
 		}
 	}
 	for _, owner := range slices.Sorted(maps.Keys(owners)) {
-		for _, file := range s.loose[owner] {
+		for _, file := range s.layout.loose[owner] {
 			if varFile.MatchString(file) && !used[file] {
 				s.warnUnused(file)
 			}
@@ -77,11 +77,11 @@ func (s *scanner) warnAboutUnused() {
 }
 
 func (s *scanner) warnUnused(file string) {
-	if problem := s.tree.SyntaxError(file); slices.ContainsFunc(s.result.Unparsed, func(f Finding) bool { return f.Why == problem }) {
+	if problem := s.checkout.tree.SyntaxError(file); slices.ContainsFunc(s.result.Unparsed, func(f Finding) bool { return f.Why == problem }) {
 		return
 	} else if problem != "" {
-		s.warn("unused-var-file", "No root uses these var files, which do not parse. Correct them and run again.", problem)
+		s.result.warn("unused-var-file", "No root uses these var files, which do not parse. Correct them and run again.", problem)
 		return
 	}
-	s.warnAboutEntry("unused-var-file", `No root uses these var files. Add them to a root's "varFiles" in FILE if they are needed.`, file)
+	s.result.warnAboutEntry("unused-var-file", `No root uses these var files. Add them to a root's "varFiles" in FILE if they are needed.`, file)
 }

@@ -81,7 +81,7 @@ func (s *workflowStage) markGuesses(workspaceAssumed bool) {
 		case strings.HasPrefix(value, "-backend-config"), strings.HasPrefix(value, "-state"):
 			s.root.guess("backendConfig")
 		case strings.HasPrefix(value, "-"):
-		case s.dirs[s.root.Dir].Unit != nil, !strings.HasPrefix(value, "TF_VAR_"):
+		case s.layout.dirs[s.root.Dir].Unit != nil, !strings.HasPrefix(value, "TF_VAR_"):
 			s.root.guess("envVars")
 		}
 	}
@@ -92,14 +92,14 @@ func (s *workflowStage) report(named, workspace string, onServer bool) {
 	name := cmp.Or(s.root.project.name, s.root.Dir)
 	switch about := name + " (" + workspace + ")"; {
 	case onServer && named != "default":
-		s.warn("assumed-workspace", `The workflow of these projects is defined elsewhere, such as on the Atlantis server, so their workspaces are assumed. Check that it selects them, or correct "workspace": a wrong one plans against an empty state.`, about)
+		s.result.warn("assumed-workspace", `The workflow of these projects is defined elsewhere, such as on the Atlantis server, so their workspaces are assumed. Check that it selects them, or correct "workspace": a wrong one plans against an empty state.`, about)
 	case s.unsure:
-		s.warn("assumed-workspace", `The workflows of these projects have commands or values that init cannot follow, so their workspaces are assumed. Check "workspace", "varFiles" and the backend settings: a wrong state plans to create everything.`, about)
+		s.result.warn("assumed-workspace", `The workflows of these projects have commands or values that init cannot follow, so their workspaces are assumed. Check "workspace", "varFiles" and the backend settings: a wrong state plans to create everything.`, about)
 	case workspace != named:
-		s.warn("workspace", `The workflows of these projects do not select their "workspace", so the one shown is used. Check that the server or a Terragrunt hook selects no other.`, about)
+		s.result.warn("workspace", `The workflows of these projects do not select their "workspace", so the one shown is used. Check that the server or a Terragrunt hook selects no other.`, about)
 	}
 	if len(s.missing) > 0 {
-		s.warn("workflow-values", "These projects ran with values that are not imported, so their plans may differ. Put them in a var file, the backend settings or the environment's credentials.", name+" ("+strings.Join(sortedSet(s.missing), ", ")+")")
+		s.result.warn("workflow-values", "These projects ran with values that are not imported, so their plans may differ. Put them in a var file, the backend settings or the environment's credentials.", name+" ("+strings.Join(sortedSet(s.missing), ", ")+")")
 	}
 }
 
@@ -119,12 +119,12 @@ func (r *Root) useWorkspace(workspace string) {
 // assumeWorkflow passes the usual files, as a workflow that is defined elsewhere may.
 func (a *importer) assumeWorkflow(r *Root, d *directory, name string) {
 	if name != "" && name != "default" {
-		a.lose("workflow "+name, "it is not defined in "+a.top.File+"; compare its workspace, variables, var files and backend settings with the roots")
+		a.result.lose("workflow "+name, "it is not defined in "+a.top.File+"; compare its workspace, variables, var files and backend settings with the roots")
 	}
 	if d.Unit != nil || len(r.VarFiles) > 0 {
 		return
 	}
-	sets := a.fileSetsOf(d)
+	sets := a.variants.fileSetsOf(d)
 	label := cmp.Or(r.label, envOfLabel(r.project.name), envOfLabel(name))
 	if label != "" && (sets.vars[label] != nil || sets.backends[label] != nil) {
 		usual := sets.root(r.Dir, label)
@@ -135,6 +135,6 @@ func (a *importer) assumeWorkflow(r *Root, d *directory, name string) {
 		if len(r.BackendFiles) > 0 {
 			r.guess("backendFiles")
 		}
-		a.warn("assumed-files", a.top.File+" names no var or backend files for these projects, so those named after their environments are used.", cmp.Or(r.project.name, r.Dir))
+		a.result.warn("assumed-files", a.top.File+" names no var or backend files for these projects, so those named after their environments are used.", cmp.Or(r.project.name, r.Dir))
 	}
 }

@@ -40,13 +40,13 @@ func (s *workflowStage) importFlags(source string, args []string) {
 			value = ownDir.ReplaceAllString(value, "")
 			if why := s.importValue(flag, value); why != "" {
 				name := value[:strings.IndexAny(value+"=", "=(`")] // the rest may hold a secret
-				s.lose(s.what+": -"+flag+" "+name, why)
+				s.result.lose(s.what+": -"+flag+" "+name, why)
 				s.missing = append(s.missing, "-"+flag+" "+name)
 			}
 		case flag == "parallelism":
-			s.lose(s.what+": "+cmp.Or(source, "run")+" -"+flag, `set the root's "parallelism"`)
+			s.result.lose(s.what+": "+cmp.Or(source, "run")+" -"+flag, `set the root's "parallelism"`)
 		case matters, source != "":
-			s.lose(s.what+": "+cmp.Or(source, "run")+" -"+flag, "chant passes only var files and backend settings")
+			s.result.lose(s.what+": "+cmp.Or(source, "run")+" -"+flag, "chant passes only var files and backend settings")
 			if matters {
 				s.missing = append(s.missing, "-"+flag)
 			}
@@ -71,14 +71,14 @@ func (s *workflowStage) importValue(flag, value string) (why string) {
 			r.BackendConfig = map[string]string{}
 		}
 		r.BackendConfig[key] = setting
-	case flag == "backend-config" && !s.has(path.Join(r.Dir, file)) && s.hookWrites(file):
+	case flag == "backend-config" && !s.checkout.has(path.Join(r.Dir, file)) && s.hookWrites(file):
 		return `a hook cannot write backend settings; put them in "backendConfig", and their secrets in the credentials`
-	case path.IsAbs(file) || !s.has(path.Join(r.Dir, file)) && !s.hookWrites(file):
+	case path.IsAbs(file) || !s.checkout.has(path.Join(r.Dir, file)) && !s.hookWrites(file):
 		return "the repository has no such file"
 	case flag == "var-file":
 		r.VarFiles = last(r.VarFiles)
 	default:
-		data, _ := fs.ReadFile(s.fsys, path.Join(r.Dir, file))
+		data, _ := fs.ReadFile(s.checkout.fsys, path.Join(r.Dir, file))
 		settings, err := declare.ParseBackendFile(data, path.Join(r.Dir, file))
 		if err != nil {
 			return err.Error()

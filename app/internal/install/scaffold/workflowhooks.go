@@ -49,7 +49,7 @@ func (s *workflowStage) runStep(n *project.Node) {
 		step.why = `chant runs init, plan and apply itself; put other work before init in the root's "hooks"`
 		s.initialised = s.initialised || engineCall.MatchString(step.code)
 	case s.name == "policy_check":
-		step.why = s.asCommandPolicy()
+		step.why = s.result.asCommandPolicy()
 	case s.planned != "" || s.name != "plan":
 		step.why = "hooks run only before init; move other work to CI"
 	case idleScript.MatchString(step.script):
@@ -74,8 +74,8 @@ func (s *workflowStage) withScripts(step runStep) string {
 		if word == "make" {
 			word = "Makefile"
 		}
-		if file := path.Join(s.root.Dir, ownDir.ReplaceAllString(step.vars.expand(word), "")); scriptName.MatchString(file) && s.has(file) {
-			text, _ := fs.ReadFile(s.fsys, file) // the hook reports a script that cannot be read
+		if file := path.Join(s.root.Dir, ownDir.ReplaceAllString(step.vars.expand(word), "")); scriptName.MatchString(file) && s.checkout.has(file) {
+			text, _ := fs.ReadFile(s.checkout.fsys, file) // the hook reports a script that cannot be read
 			texts = append(texts, string(text))
 		}
 	}
@@ -123,7 +123,7 @@ func (s *workflowStage) importHooks(workspace string) {
 		if step.why != "" || s.planned == "" {
 			// Only the program is shown, because arguments may hold secrets.
 			program, _, _ := strings.Cut(step.programs[0], " ")
-			s.lose(s.what+": run "+program, cmp.Or(step.why, `it may be the step that plans; if it only prepares files, add it to the root's "hooks"`))
+			s.result.lose(s.what+": run "+program, cmp.Or(step.why, `it may be the step that plans; if it only prepares files, add it to the root's "hooks"`))
 			continue
 		}
 		var exports strings.Builder
@@ -135,6 +135,6 @@ func (s *workflowStage) importHooks(workspace string) {
 		s.root.Hooks.BeforeInit = append(s.root.Hooks.BeforeInit, exports.String()+step.script)
 	}
 	if s.root.Hooks.Any() {
-		s.warn("hooks", "Run steps of these projects became hooks. They run in the sandbox, so install their programs and put their keys in the credentials. See docs/guides/hooks.md.", cmp.Or(s.root.project.name, s.root.Dir))
+		s.result.warn("hooks", "Run steps of these projects became hooks. They run in the sandbox, so install their programs and put their keys in the credentials. See docs/guides/hooks.md.", cmp.Or(s.root.project.name, s.root.Dir))
 	}
 }

@@ -62,9 +62,9 @@ func (s *workflowStage) step(name string, n *project.Node) {
 		s.set(s.env, text("name"), value)
 	case "multienv":
 		s.unsure = s.unsure || s.planned == ""
-		s.lose(s.what+": multienv", "set variables in the environment's credentials")
+		s.result.lose(s.what+": multienv", "set variables in the environment's credentials")
 	case "policy_check":
-		s.policyStep(s.what, n)
+		s.policies.policyStep(s.what, n)
 	default:
 		s.builtIn(name, strings.Join(looseyaml.Texts(n.Get("extra_args")), " "))
 	}
@@ -75,10 +75,10 @@ func (s *workflowStage) builtIn(name, extra string) {
 	if s.digger {
 		s.selected = cmp.Or(s.root.Workspace, "default")
 		// Its manual does not say whether Terragrunt gets the workspace.
-		s.unsure = s.unsure || s.selected != "default" && s.dirs[s.root.Dir].Unit != nil
+		s.unsure = s.unsure || s.selected != "default" && s.layout.dirs[s.root.Dir].Unit != nil
 	} else if name == "plan" { // only this step selects the workspace and passes its var file
 		s.selected = cmp.Or(s.root.Workspace, "default")
-		if file := "env/" + s.selected + ".tfvars"; s.has(path.Join(s.root.Dir, file)) {
+		if file := "env/" + s.selected + ".tfvars"; s.checkout.has(path.Join(s.root.Dir, file)) {
 			args = append(args, "-var-file="+file)
 		}
 	}
@@ -94,8 +94,8 @@ func (s *workflowStage) set(vars shellVars, name, value string) {
 	case enginePath.MatchString(name) && engineProgram.MatchString(path.Base(value)):
 		s.useBinary(path.Base(value))
 	default:
-		s.lose(s.what+": env "+name, "Terraform does not get it; if it needs it, set it in the environment's credentials")
-		if providerVar.MatchString(name) || s.dirs[s.root.Dir].Unit != nil { // a unit can read any variable
+		s.result.lose(s.what+": env "+name, "Terraform does not get it; if it needs it, set it in the environment's credentials")
+		if providerVar.MatchString(name) || s.layout.dirs[s.root.Dir].Unit != nil { // a unit can read any variable
 			s.missing = append(s.missing, name)
 		}
 	}

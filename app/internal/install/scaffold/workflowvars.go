@@ -16,7 +16,7 @@ var notPlain = regexp.MustCompile(`^\s*[\[{@]`)
 
 // isStepVar reports whether an environment variable means the same in the vars of a step.
 func (s *workflowStage) isStepVar(name, value string) bool {
-	d := s.dirs[s.root.Dir]
+	d := s.layout.dirs[s.root.Dir]
 	variable, ok := strings.CutPrefix(name, "TF_VAR_")
 	return ok && d.Unit == nil && slices.Contains(d.Variables, variable) &&
 		!isUnknown(value) && !notPlain.MatchString(value) && !secretName.MatchString(name) && !urlSecret.MatchString(value)
@@ -31,9 +31,9 @@ func (s *workflowStage) importVars(env shellVars) {
 			r.vars[strings.TrimPrefix(name, "TF_VAR_")] = value
 		}
 	}
-	names, _ := tffiles.Names(s.fsys, r.Dir) // the scan has read it
+	names, _ := tffiles.Names(s.checkout.fsys, r.Dir) // the scan has read it
 	for _, file := range append(tffiles.VarFiles(names), r.VarFiles...) {
-		text, _ := fs.ReadFile(s.fsys, path.Join(r.Dir, file))
+		text, _ := fs.ReadFile(s.checkout.fsys, path.Join(r.Dir, file))
 		if body, diags := tffiles.Parse(file, text); !diags.HasErrors() {
 			set, _ := body.JustAttributes()
 			for name := range set {
