@@ -82,13 +82,13 @@ func (a account) crash(planned engine.Planned, name string, age time.Duration) {
 	check(a.t, err)
 	c, err := connect(planned.Target, p, nil)
 	check(a.t, err)
-	live, err := c.settled(a.t.Context())
+	live, err := c.stacks.settled(a.t.Context())
 	check(a.t, err)
 	if name == "" {
 		name = p.ChangeSet
 	}
 	a.With(func(s *cfntest.State) { s.Age = age })
-	check(a.t, c.create(a.t.Context(), &changeSet{name: name}, live, c.source))
+	check(a.t, c.sets.create(a.t.Context(), &changeSet{name: name}, live, c.source))
 	a.With(func(s *cfntest.State) { s.Age = 0 })
 }
 

@@ -13,6 +13,18 @@ import (
 	"github.com/aws/smithy-go"
 )
 
+// changeSetWriter creates change sets and reads them. It also deletes them, with the empty stacks that they leave.
+type changeSetWriter struct {
+	*plan
+
+	api     *cf.Client
+	bundle  *bundle
+	source  *template
+	report  *reporter
+	stacks  *stackReader
+	uploads *uploader
+}
+
 const (
 	planPrefix  = "chant-plan-"
 	applyPrefix = "chant-apply-"
@@ -43,46 +55,46 @@ func detached(ctx context.Context) (context.Context, context.CancelFunc) {
 }
 
 // create makes the change set and reads it.
-func (c *client) create(ctx context.Context, set *changeSet, live stack, t *template) error {
+func (cw *changeSetWriter) create(ctx context.Context, set *changeSet, live stack, t *template) error {
 	in := &cf.CreateChangeSetInput{
-		ChangeSetName: &set.name, StackName: aws.String(c.Stack), ChangeSetType: types.ChangeSetTypeUpdate,
+		ChangeSetName: &set.name, StackName: aws.String(cw.Stack), ChangeSetType: types.ChangeSetTypeUpdate,
 		Capabilities: []types.Capability{types.CapabilityCapabilityNamedIam, types.CapabilityCapabilityAutoExpand},
 	}
-	if len(c.bundle.byHandle) > 0 {
+	if len(cw.bundle.byHandle) > 0 {
 		in.IncludeNestedStacks = aws.Bool(true)
 	}
 	if !set.temporary() { // so that the plan credentials need no iam:PassRole
-		in.RoleARN = c.role()
+		in.RoleARN = cw.role()
 	}
 	body := t.body
 	if !live.deployed() {
 		in.ChangeSetType, set.ownsStack = types.ChangeSetTypeCreate, live.StackId == nil
 		if set.temporary() {
 			// A temporary name means that a plan never deletes a stack that an apply or another plan uses.
-			in.StackName, set.ownsStack, body = &set.name, true, t.named(c.Stack)
+			in.StackName, set.ownsStack, body = &set.name, true, t.named(cw.Stack)
 		}
 	}
-	values := c.parameterValues(t)
+	values := cw.parameterValues(t)
 	for _, name := range keysOf(values, nil) {
-		if !c.Inputs[name].IsNull() {
+		if !cw.Inputs[name].IsNull() {
 			in.Parameters = append(in.Parameters, types.Parameter{ParameterKey: &name, ParameterValue: aws.String(values[name])})
 		}
 	}
-	for _, name := range c.previousSecrets(live) {
+	for _, name := range cw.previousSecrets(live) {
 		in.Parameters = append(in.Parameters, types.Parameter{ParameterKey: &name, UsePreviousValue: aws.Bool(true)})
 	}
-	if err := c.attach(ctx, set, in, body); err != nil {
+	if err := cw.uploads.attach(ctx, set, in, body); err != nil {
 		return err
 	}
 	set.stack, set.stackID = *in.StackName, aws.ToString(live.StackId)
-	err := c.submit(ctx, set, in)
-	if says(err, "cannot be assumed") && set.id == "" && in.RoleARN == nil && c.Role != "" { // the stack's old role is gone
-		in.RoleARN = c.role()
-		err = c.submit(ctx, set, in)
+	err := cw.submit(ctx, set, in)
+	if says(err, "cannot be assumed") && set.id == "" && in.RoleARN == nil && cw.Role != "" { // the stack's old role is gone
+		in.RoleARN = cw.role()
+		err = cw.submit(ctx, set, in)
 	}
 	if needsSiblings(err) {
-		c.log(err.Error())
-		err = c.resubmitAlone(ctx, set, in)
+		cw.report.log(err.Error())
+		err = cw.resubmitAlone(ctx, set, in)
 	}
 	set.empty = live.deployed() && isEmpty(err)
 	if set.empty {
@@ -92,41 +104,41 @@ func (c *client) create(ctx context.Context, set *changeSet, live stack, t *temp
 	return err
 }
 
-func (c *client) submit(ctx context.Context, set *changeSet, in *cf.CreateChangeSetInput) error {
+func (cw *changeSetWriter) submit(ctx context.Context, set *changeSet, in *cf.CreateChangeSetInput) error {
 	whole, cancel := detached(ctx) // or the change set could appear after its removal
 	defer cancel()
 	in.ClientToken = aws.String(rand.Text())
-	out, err := c.api.CreateChangeSet(whole, in)
+	out, err := cw.api.CreateChangeSet(whole, in)
 	if err != nil {
 		return err
 	}
 	set.id = aws.ToString(out.Id)
 	set.stackID = aws.ToString(out.StackId)
-	return c.read(ctx, set)
+	return cw.read(ctx, set)
 }
 
 // read waits for the change set and lists its changes. It asks twice, because the answer with
 // property values leaves out resources that the service cannot validate.
-func (c *client) read(ctx context.Context, set *changeSet) error {
+func (cw *changeSetWriter) read(ctx context.Context, set *changeSet) error {
 	err := poll(ctx, func() (bool, error) {
-		out, err := c.api.DescribeChangeSet(ctx, &cf.DescribeChangeSetInput{ChangeSetName: &set.id})
+		out, err := cw.api.DescribeChangeSet(ctx, &cf.DescribeChangeSetInput{ChangeSetName: &set.id})
 		if err != nil || out.Status == types.ChangeSetStatusCreatePending || out.Status == types.ChangeSetStatusCreateInProgress {
 			return false, err
 		}
 		set.stackID = cmp.Or(set.stackID, aws.ToString(out.StackId))
 		set.parameters = out.Parameters
 		if out.Status != types.ChangeSetStatusCreateComplete {
-			return false, &smithy.GenericAPIError{Code: "ValidationError", Message: c.withCauses(ctx, set, cmp.Or(aws.ToString(out.StatusReason), string(out.Status)))}
+			return false, &smithy.GenericAPIError{Code: "ValidationError", Message: cw.withCauses(ctx, set, cmp.Or(aws.ToString(out.StatusReason), string(out.Status)))}
 		}
 		return true, nil
 	})
 	if err != nil {
 		return err
 	}
-	if set.changes, err = c.changes(ctx, set, false); err != nil {
+	if set.changes, err = cw.stacks.changes(ctx, set, false); err != nil {
 		return err
 	}
-	valued, err := c.changes(ctx, set, true)
+	valued, err := cw.stacks.changes(ctx, set, true)
 	for id, change := range valued {
 		if plain, ok := set.changes[id]; ok {
 			plain.BeforeContext, plain.AfterContext = change.BeforeContext, change.AfterContext
@@ -137,32 +149,14 @@ func (c *client) read(ctx context.Context, set *changeSet) error {
 	return err
 }
 
-func (c *client) changes(ctx context.Context, set *changeSet, values bool) (map[string]types.ResourceChange, error) {
-	all := map[string]types.ResourceChange{}
-	for in := (&cf.DescribeChangeSetInput{ChangeSetName: &set.id, IncludePropertyValues: &values}); ; {
-		page, err := c.api.DescribeChangeSet(ctx, in)
-		if err != nil {
-			return nil, err
-		}
-		for _, change := range page.Changes {
-			if r := change.ResourceChange; r != nil {
-				all[aws.ToString(r.LogicalResourceId)] = *r
-			}
-		}
-		if in.NextToken = page.NextToken; aws.ToString(in.NextToken) == "" {
-			return all, nil
-		}
-	}
-}
-
 // processed returns the template as its transforms expanded it.
-func (c *client) processed(ctx context.Context, d *diff) (*template, error) {
+func (cw *changeSetWriter) processed(ctx context.Context, d *diff) (*template, error) {
 	t := d.next
 	set := d.set
 	if len(t.transforms()) == 0 {
 		return t, nil
 	}
-	out, err := c.api.GetTemplate(ctx, &cf.GetTemplateInput{ChangeSetName: &set.id, StackName: &set.stackID, TemplateStage: types.TemplateStageProcessed})
+	out, err := cw.api.GetTemplate(ctx, &cf.GetTemplateInput{ChangeSetName: &set.id, StackName: &set.stackID, TemplateStage: types.TemplateStageProcessed})
 	if err != nil {
 		return nil, err
 	}
@@ -174,18 +168,18 @@ func (c *client) processed(ctx context.Context, d *diff) (*template, error) {
 		return nil, err
 	}
 	t.restoreHandles(func(url string) string { return set.handles[url] })
-	if t, err = parseTemplate(t.file, []byte(c.stableNames(d).Replace(t.body))); err != nil {
+	if t, err = parseTemplate(t.file, []byte(cw.stableNames(d).Replace(t.body))); err != nil {
 		return nil, err
 	}
-	c.bundle.adopt(t)
+	cw.bundle.adopt(t)
 	return t, t.check()
 }
 
 // stableNames replaces the names and IDs of new stacks, which differ between the plan and the apply.
-func (c *client) stableNames(d *diff) *strings.Replacer {
+func (cw *changeSetWriter) stableNames(d *diff) *strings.Replacer {
 	var pairs []string
 	for ; d != nil && !d.live.deployed(); d = d.parent {
-		name := c.Stack
+		name := cw.Stack
 		if d.parent != nil {
 			name = "${AWS::StackName}"
 		}

@@ -12,20 +12,20 @@ import (
 )
 
 // release removes what creating a change set added to the account.
-func (c *client) release(ctx context.Context, set *changeSet) {
+func (cw *changeSetWriter) release(ctx context.Context, set *changeSet) {
 	ctx, cancel := detached(ctx)
 	defer cancel()
-	if err := errors.Join(c.deleteChangeSet(ctx, set), c.deleteUploads(ctx, set)); err != nil {
-		c.warn("Could not remove " + set.name + ": " + c.explain(ctx, err).Error())
+	if err := errors.Join(cw.deleteChangeSet(ctx, set), cw.uploads.deleteUploads(ctx, set)); err != nil {
+		cw.report.warn("Could not remove " + set.name + ": " + cw.report.explain(ctx, err).Error())
 	}
 }
 
-func (c *client) deleteChangeSet(ctx context.Context, set *changeSet) error {
+func (cw *changeSetWriter) deleteChangeSet(ctx context.Context, set *changeSet) error {
 	if set.stack == "" || set.executed {
 		return nil
 	}
 	err := poll(ctx, func() (bool, error) {
-		_, err := c.api.DeleteChangeSet(ctx, &cf.DeleteChangeSetInput{ChangeSetName: &set.name, StackName: &set.stack})
+		_, err := cw.api.DeleteChangeSet(ctx, &cf.DeleteChangeSetInput{ChangeSetName: &set.name, StackName: &set.stack})
 		switch {
 		case says(err, "InvalidChangeSetStatus"): // it is still being created
 			return false, nil
@@ -37,35 +37,21 @@ func (c *client) deleteChangeSet(ctx context.Context, set *changeSet) error {
 	if err != nil || !set.ownsStack {
 		return err
 	}
-	return c.deleteIfEmpty(ctx, set.stack)
+	return cw.deleteIfEmpty(ctx, set.stack)
 }
 
 // deleteIfEmpty deletes a stack that was never deployed and that nobody else is using.
-func (c *client) deleteIfEmpty(ctx context.Context, name string) error {
-	if name == c.Stack {
-		if others, err := c.changeSets(ctx); err != nil || len(others) > 0 {
+func (cw *changeSetWriter) deleteIfEmpty(ctx context.Context, name string) error {
+	if name == cw.Stack {
+		if others, err := cw.stacks.changeSets(ctx); err != nil || len(others) > 0 {
 			return err
 		}
 	}
-	s, err := c.describe(ctx, name)
+	s, err := cw.stacks.describe(ctx, name)
 	if err == nil && s.StackStatus == types.StackStatusReviewInProgress {
-		_, err = c.api.DeleteStack(ctx, &cf.DeleteStackInput{StackName: s.StackId})
+		_, err = cw.api.DeleteStack(ctx, &cf.DeleteStackInput{StackName: s.StackId})
 	}
 	return err
-}
-
-func (c *client) changeSets(ctx context.Context) (all []types.ChangeSetSummary, err error) {
-	for pages := cf.NewListChangeSetsPaginator(c.api, &cf.ListChangeSetsInput{StackName: &c.Stack}); pages.HasMorePages(); {
-		page, err := pages.NextPage(ctx)
-		if says(err, "does not exist") {
-			break
-		}
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, page.Summaries...)
-	}
-	return all, nil
 }
 
 var generatedName = regexp.MustCompile(`^(` + planPrefix + `|` + applyPrefix + `)[a-z2-7]{12}$`)
@@ -76,19 +62,19 @@ func abandoned(name *string, created *time.Time) bool {
 }
 
 // sweep removes what crashed plans left: change sets of this stack, and any temporary stack.
-func (c *client) sweep(ctx context.Context) error {
-	sets, err := c.changeSets(ctx)
+func (cw *changeSetWriter) sweep(ctx context.Context) error {
+	sets, err := cw.stacks.changeSets(ctx)
 	if err != nil {
 		return err
 	}
 	for _, s := range sets {
 		if abandoned(s.ChangeSetName, s.CreationTime) && !wasExecuted(s) {
-			c.release(ctx, &changeSet{name: *s.ChangeSetName, stack: c.Stack})
+			cw.release(ctx, &changeSet{name: *s.ChangeSetName, stack: cw.Stack})
 		}
 	}
 	in := &cf.ListStacksInput{StackStatusFilter: []types.StackStatus{types.StackStatusReviewInProgress}}
 	var stacks []types.StackSummary
-	for pages := cf.NewListStacksPaginator(c.api, in); pages.HasMorePages(); {
+	for pages := cf.NewListStacksPaginator(cw.api, in); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
 			return err
@@ -97,7 +83,7 @@ func (c *client) sweep(ctx context.Context) error {
 	}
 	for _, s := range stacks {
 		if abandoned(s.StackName, s.CreationTime) {
-			c.release(ctx, &changeSet{name: *s.StackName, stack: *s.StackName, ownsStack: true})
+			cw.release(ctx, &changeSet{name: *s.StackName, stack: *s.StackName, ownsStack: true})
 		}
 	}
 	return nil

@@ -25,22 +25,22 @@ type tree struct {
 func emptyTree(s stack) *tree { return &tree{stack: s, original: &template{}, processed: &template{}} }
 
 // readTemplates returns a tree without resources or children.
-func (c *client) readTemplates(ctx context.Context, s stack) (*tree, error) {
+func (sr *stackReader) readTemplates(ctx context.Context, s stack) (*tree, error) {
 	t := emptyTree(s)
 	if !s.deployed() {
 		return t, nil
 	}
-	original, err := c.deployedTemplate(ctx, s, types.TemplateStageOriginal)
+	original, err := sr.deployedTemplate(ctx, s, types.TemplateStageOriginal)
 	if err != nil {
 		return nil, err
 	}
 	t.original = original
-	t.processed, err = c.deployedTemplate(ctx, s, types.TemplateStageProcessed)
+	t.processed, err = sr.deployedTemplate(ctx, s, types.TemplateStageProcessed)
 	return t, err
 }
 
-func (c *client) deployedTemplate(ctx context.Context, s stack, stage types.TemplateStage) (*template, error) {
-	out, err := c.api.GetTemplate(ctx, &cf.GetTemplateInput{StackName: s.StackId, TemplateStage: stage})
+func (sr *stackReader) deployedTemplate(ctx context.Context, s stack, stage types.TemplateStage) (*template, error) {
+	out, err := sr.api.GetTemplate(ctx, &cf.GetTemplateInput{StackName: s.StackId, TemplateStage: stage})
 	if err != nil {
 		return nil, err
 	}
@@ -51,17 +51,17 @@ func (c *client) deployedTemplate(ctx context.Context, s stack, stage types.Temp
 	return t, err
 }
 
-func (c *client) readTree(ctx context.Context, s stack) (*tree, error) {
-	t, err := c.readTemplates(ctx, s)
+func (sr *stackReader) readTree(ctx context.Context, s stack) (*tree, error) {
+	t, err := sr.readTemplates(ctx, s)
 	if err != nil || !s.deployed() {
 		return t, err
 	}
-	return t, c.readChildren(ctx, t)
+	return t, sr.readChildren(ctx, t)
 }
 
 // readChildren needs a permission that updating a stack without children does not.
-func (c *client) readChildren(ctx context.Context, t *tree) (err error) {
-	t.resources, err = c.resources(ctx, t.stack)
+func (sr *stackReader) readChildren(ctx context.Context, t *tree) (err error) {
+	t.resources, err = sr.resources(ctx, t.stack)
 	if err != nil {
 		return err
 	}
@@ -71,11 +71,11 @@ func (c *client) readChildren(ctx context.Context, t *tree) (err error) {
 		if aws.ToString(r.ResourceType) != stackType || aws.ToString(r.PhysicalResourceId) == "" {
 			continue
 		}
-		s, err := c.describe(ctx, *r.PhysicalResourceId)
+		s, err := sr.describe(ctx, *r.PhysicalResourceId)
 		if err != nil {
 			return err
 		}
-		child, err := c.readTree(ctx, s)
+		child, err := sr.readTree(ctx, s)
 		if err != nil {
 			return err
 		}
@@ -85,9 +85,9 @@ func (c *client) readChildren(ctx context.Context, t *tree) (err error) {
 	return nil
 }
 
-func (c *client) resources(ctx context.Context, s stack) (map[string]types.StackResourceSummary, error) {
+func (sr *stackReader) resources(ctx context.Context, s stack) (map[string]types.StackResourceSummary, error) {
 	all := map[string]types.StackResourceSummary{}
-	for pages := cf.NewListStackResourcesPaginator(c.api, &cf.ListStackResourcesInput{StackName: s.StackId}); pages.HasMorePages(); {
+	for pages := cf.NewListStackResourcesPaginator(sr.api, &cf.ListStackResourcesInput{StackName: s.StackId}); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
 			return nil, err

@@ -4,13 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	cf "github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
-
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/kinds/awsenv"
 	"github.com/chant-bot/chant/app/internal/kinds/planfile"
@@ -35,8 +33,8 @@ func claimOn(region, stack string) string { return "cloudformation " + region + 
 func stackAddress(name string) string { return "stack/" + name }
 
 func (c *client) planDestroy(ctx context.Context, t engine.Target) (engine.Planned, error) {
-	c.log("Planning the deletion of stack " + c.Stack)
-	live, err := c.settled(ctx)
+	c.report.log("Planning the deletion of stack " + c.Stack)
+	live, err := c.stacks.settled(ctx)
 	if err != nil {
 		return engine.Planned{}, err
 	}
@@ -61,12 +59,12 @@ func (c *client) listDeletions(ctx context.Context, d *diff, claims map[string]s
 	if err := c.checkDeletable(d.live.stack); err != nil {
 		return err
 	}
-	live, err := c.readTree(ctx, d.live.stack)
+	live, err := c.stacks.readTree(ctx, d.live.stack)
 	if err != nil {
 		return err
 	}
 	if !strings.Contains(aws.ToString(live.ChangeSetId), "/"+applyPrefix) && live.StackStatus != types.StackStatusDeleteFailed {
-		c.warn("The last update of stack " + c.Stack + " was not chant's. Check that nothing else manages it.")
+		c.report.warn("The last update of stack " + c.Stack + " was not chant's. Check that nothing else manages it.")
 	}
 	c.Deletes = *live.StackId
 	c.Versions = live.versions()
@@ -77,12 +75,12 @@ func (c *client) listDeletions(ctx context.Context, d *diff, claims map[string]s
 	})
 	d.moves = keysOf(live.outputs(secrecyOf(live.original)), nil)
 	c.compareRole(d)
-	uses, err := c.outsideImports(ctx, r)
+	uses, err := c.stacks.outsideImports(ctx, r)
 	for _, use := range uses {
 		if member := claims[claimOn(d.where.Region, use.stack)]; member != "" {
 			return userError("stack %s cannot be deleted, because %s; remove that import in a separate change first, or remove step %s too", c.Stack, use, member)
 		}
-		c.warn(fmt.Sprintf("Stack %s cannot be deleted while %s. The apply fails unless that stack is deleted first.", c.Stack, use))
+		c.report.warn(fmt.Sprintf("Stack %s cannot be deleted while %s. The apply fails unless that stack is deleted first.", c.Stack, use))
 	}
 	return err
 }
@@ -103,22 +101,6 @@ type importUse struct{ stack, export string }
 
 func (u importUse) String() string { return "stack " + u.stack + " imports " + u.export }
 
-// outsideImports lists the imports that stop a removal.
-func (c *client) outsideImports(ctx context.Context, r removal) (uses []importUse, _ error) {
-	for _, e := range r.exports {
-		stacks, err := c.importers(ctx, e.name)
-		if err != nil {
-			return nil, err
-		}
-		for _, name := range stacks {
-			if !slices.Contains(r.stacks, name) {
-				uses = append(uses, importUse{name, e.name})
-			}
-		}
-	}
-	return uses, nil
-}
-
 func (c *client) applyDestroy(ctx context.Context, planned engine.Planned) (engine.Outcome, error) {
 	if c.Deletes == "" {
 		return planfile.Apply(planned, func() engine.Outcome { return engine.Outcome{} })
@@ -126,23 +108,23 @@ func (c *client) applyDestroy(ctx context.Context, planned engine.Planned) (engi
 	if err := c.recheckDestroy(ctx); err != nil {
 		return c.notApplied(ctx, err)
 	}
-	return planfile.Apply(planned, func() engine.Outcome { return c.deleteStack(ctx) })
+	return planfile.Apply(planned, func() engine.Outcome { return c.executor.deleteStack(ctx) })
 }
 
 func (c *client) recheckDestroy(ctx context.Context) error {
-	c.log("Checking the plan against stack " + c.Stack)
-	s, err := c.settled(ctx)
+	c.report.log("Checking the plan against stack " + c.Stack)
+	s, err := c.stacks.settled(ctx)
 	if err != nil {
 		return err
 	}
-	live, err := c.readTree(ctx, s)
+	live, err := c.stacks.readTree(ctx, s)
 	if err != nil {
 		return err
 	}
 	if live.versions() != c.Versions {
 		return errMoved
 	}
-	uses, err := c.outsideImports(ctx, removalOf(live, secrecyOf(live.original), "", false))
+	uses, err := c.stacks.outsideImports(ctx, removalOf(live, secrecyOf(live.original), "", false))
 	if err != nil {
 		return err
 	}
@@ -153,55 +135,55 @@ func (c *client) recheckDestroy(ctx context.Context) error {
 }
 
 // deleteToken marks the events of this plan's deletion.
-func (c *client) deleteToken() string { return c.ChangeSet + "-delete" }
+func (ex *executor) deleteToken() string { return ex.ChangeSet + "-delete" }
 
 // deleteStack deletes c.Deletes. The request has no condition, so the version is read just before it.
-func (c *client) deleteStack(ctx context.Context) engine.Outcome {
-	c.log("Deleting stack " + c.Stack)
-	s, err := c.describe(ctx, c.Deletes)
-	if err == nil && s.version() != c.Version {
+func (ex *executor) deleteStack(ctx context.Context) engine.Outcome {
+	ex.report.log("Deleting stack " + ex.Stack)
+	s, err := ex.stacks.describe(ctx, ex.Deletes)
+	if err == nil && s.version() != ex.Version {
 		err = errMoved
 	}
 	if err != nil {
-		return c.notStarted(ctx, err)
+		return ex.notStarted(ctx, err)
 	}
 	whole, cancel := detached(ctx)
 	defer cancel()
-	_, err = c.api.DeleteStack(whole, &cf.DeleteStackInput{StackName: &c.Deletes, ClientRequestToken: aws.String(c.deleteToken()), RoleARN: c.role()})
+	_, err = ex.api.DeleteStack(whole, &cf.DeleteStackInput{StackName: &ex.Deletes, ClientRequestToken: aws.String(ex.deleteToken()), RoleARN: ex.role()})
 	switch {
 	case says(err, "AccessDenied", "ValidationError"):
-		return c.notStarted(whole, err)
+		return ex.notStarted(whole, err)
 	case err != nil && !says(err, "TokenAlreadyExists"):
-		return c.unobserved(whole, err)
+		return ex.unobserved(whole, err)
 	}
-	return c.followDeletion(ctx)
+	return ex.followDeletion(ctx)
 }
 
-func (c *client) notStarted(ctx context.Context, err error) engine.Outcome {
-	return engine.Outcome{Moved: errors.Is(err, errMoved), Error: c.explain(ctx, err).Error(), Progress: run.Progress{Rest: record.OutcomeNotStarted}}
+func (ex *executor) notStarted(ctx context.Context, err error) engine.Outcome {
+	return engine.Outcome{Moved: errors.Is(err, errMoved), Error: ex.report.explain(ctx, err).Error(), Progress: run.Progress{Rest: record.OutcomeNotStarted}}
 }
 
 // followDeletion waits for the deletion. One that fails can leave the stack with the status that it had,
 // which the first answers may also show. Events tell the two apart, and patience does if they are unreadable.
-func (c *client) followDeletion(ctx context.Context) engine.Outcome {
+func (ex *executor) followDeletion(ctx context.Context) engine.Outcome {
 	var s stack
-	op := &operation{stackID: c.Deletes, token: c.deleteToken()}
+	op := &operation{stackID: ex.Deletes, token: ex.deleteToken()}
 	patience := 16
 	err := poll(ctx, func() (done bool, err error) {
-		c.readEvents(ctx, op)
-		s, err = c.describe(ctx, c.Deletes)
+		ex.readEvents(ctx, op)
+		s, err = ex.stacks.describe(ctx, ex.Deletes)
 		patience--
-		return !s.busy() && (s.version() != c.Version || op.ended() || patience <= 0), err
+		return !s.busy() && (s.version() != ex.Version || op.ended() || patience <= 0), err
 	})
 	if err != nil {
-		return c.unobserved(ctx, err)
+		return ex.unobserved(ctx, err)
 	}
-	c.readEvents(ctx, op)
+	ex.readEvents(ctx, op)
 	if !s.deployed() {
 		return engine.Outcome{}
 	}
-	c.readChildEvents(ctx, op)
-	return engine.Outcome{Error: c.failure(s, op) + "\nRemove the cause, and apply again to delete the rest.", Progress: progressOfDeletion(c.Stack, op.events)}
+	ex.readChildEvents(ctx, op)
+	return engine.Outcome{Error: ex.failure(s, op) + "\nRemove the cause, and apply again to delete the rest.", Progress: progressOfDeletion(ex.Stack, op.events)}
 }
 
 // recoverDestroy returns the outcome of an interrupted deletion, or unknown if it may not have been requested.
@@ -209,10 +191,10 @@ func (c *client) recoverDestroy(ctx context.Context, unknown engine.Outcome) eng
 	if c.Deletes == "" {
 		return engine.Outcome{}
 	}
-	s, err := c.describe(ctx, c.Deletes)
+	s, err := c.stacks.describe(ctx, c.Deletes)
 	if strings.HasPrefix(string(s.StackStatus), "DELETE_") && s.version() != c.Version {
-		return c.followDeletion(ctx)
+		return c.executor.followDeletion(ctx)
 	}
-	unknown.Fault = c.explain(ctx, err)
+	unknown.Fault = c.report.explain(ctx, err)
 	return unknown
 }

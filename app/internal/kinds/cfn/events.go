@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	cf "github.com/aws/aws-sdk-go-v2/service/cloudformation"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 )
 
@@ -18,35 +17,17 @@ type operation struct {
 	events         []types.StackEvent // oldest first, with addresses as logical IDs
 }
 
-// eventsWhile returns a stack's latest events, oldest first.
-func (c *client) eventsWhile(ctx context.Context, id string, wanted func(types.StackEvent) bool) ([]types.StackEvent, error) {
-	var events []types.StackEvent
-	for pages := cf.NewDescribeStackEventsPaginator(c.api, &cf.DescribeStackEventsInput{StackName: &id}); pages.HasMorePages(); {
-		page, err := pages.NextPage(ctx)
-		if err != nil {
-			return nil, err
-		}
-		if end := slices.IndexFunc(page.StackEvents, func(e types.StackEvent) bool { return !wanted(e) }); end >= 0 {
-			events = append(events, page.StackEvents[:end]...)
-			break
-		}
-		events = append(events, page.StackEvents...)
-	}
-	slices.Reverse(events)
-	return events, nil
-}
-
 // readEvents adds the root's new events.
-func (c *client) readEvents(ctx context.Context, op *operation) {
-	events, err := c.eventsWhile(ctx, op.stackID, func(e types.StackEvent) bool {
+func (ex *executor) readEvents(ctx context.Context, op *operation) {
+	events, err := ex.stacks.eventsWhile(ctx, op.stackID, func(e types.StackEvent) bool {
 		seen := len(op.events) > 0 && aws.ToString(e.EventId) == aws.ToString(op.events[len(op.events)-1].EventId)
 		return !seen && (op.token == "" || aws.ToString(e.ClientRequestToken) == op.token)
 	})
-	c.record(ctx, op, events, err)
+	ex.record(ctx, op, events, err)
 }
 
 // readChildEvents adds the events of nested stacks, once the operation has ended. They have their own tokens.
-func (c *client) readChildEvents(ctx context.Context, op *operation) {
+func (ex *executor) readChildEvents(ctx context.Context, op *operation) {
 	seen := map[string]bool{"": true, op.stackID: true}
 	for pending := slices.Clone(op.events); len(pending) > 0; pending = pending[1:] {
 		id := aws.ToString(pending[0].PhysicalResourceId)
@@ -54,7 +35,7 @@ func (c *client) readChildEvents(ctx context.Context, op *operation) {
 			continue
 		}
 		seen[id] = true
-		events, err := c.eventsWhile(ctx, id, func(e types.StackEvent) bool { return byTime(e, op.events[0]) >= 0 })
+		events, err := ex.stacks.eventsWhile(ctx, id, func(e types.StackEvent) bool { return byTime(e, op.events[0]) >= 0 })
 		for i, e := range events {
 			address := aws.ToString(pending[0].LogicalResourceId)
 			if aws.ToString(e.PhysicalResourceId) != id {
@@ -62,7 +43,7 @@ func (c *client) readChildEvents(ctx context.Context, op *operation) {
 			}
 			events[i].LogicalResourceId = &address
 		}
-		c.record(ctx, op, events, err)
+		ex.record(ctx, op, events, err)
 		pending = append(pending, events...)
 	}
 	slices.SortStableFunc(op.events, byTime)
@@ -73,15 +54,15 @@ func byTime(a, b types.StackEvent) int {
 }
 
 // record only logs an error, because the stack's status gives the outcome.
-func (c *client) record(ctx context.Context, op *operation, events []types.StackEvent, err error) {
+func (ex *executor) record(ctx context.Context, op *operation, events []types.StackEvent, err error) {
 	if err != nil {
-		c.log("Cannot read events: " + c.explain(ctx, err).Error())
+		ex.report.log("Cannot read events: " + ex.report.explain(ctx, err).Error())
 	}
 	for _, e := range events {
 		if op.withoutReasons {
 			e.ResourceStatusReason = nil
 		}
-		c.log(eventLine(e))
+		ex.report.log(eventLine(e))
 		op.events = append(op.events, e)
 	}
 }
@@ -117,7 +98,7 @@ func (op *operation) ended() bool {
 }
 
 // failure words the end of an operation that did not succeed.
-func (c *client) failure(s stack, op *operation) string {
-	head := strings.TrimSpace(fmt.Sprintf("stack %s ended in %s. %s", c.Stack, s.StackStatus, aws.ToString(s.StackStatusReason)))
-	return c.mask(strings.Join(append([]string{head}, op.failures()...), "\n"))
+func (ex *executor) failure(s stack, op *operation) string {
+	head := strings.TrimSpace(fmt.Sprintf("stack %s ended in %s. %s", ex.Stack, s.StackStatus, aws.ToString(s.StackStatusReason)))
+	return ex.report.mask(strings.Join(append([]string{head}, op.failures()...), "\n"))
 }

@@ -61,7 +61,7 @@ func (c *client) guard(ctx context.Context, root *diff) error {
 // Removed children are deleted last, so they may import only from each other.
 func (c *client) guardExports(ctx context.Context, d *diff, deleted []string) error {
 	for _, e := range d.exports {
-		stacks, err := c.importers(ctx, e.name)
+		stacks, err := c.stacks.importers(ctx, e.name)
 		if err != nil {
 			return err
 		}
@@ -74,7 +74,7 @@ func (c *client) guardExports(ctx context.Context, d *diff, deleted []string) er
 		case e.likelihood == certainly:
 			return userError("%s: this changes or removes %s; keep the export until a separate change has removed those imports", d.source.at(outputsKey, e.output), what)
 		default:
-			c.warn("This may change " + what + ". If it does, the apply fails.")
+			c.report.warn("This may change " + what + ". If it does, the apply fails.")
 		}
 	}
 	return nil

@@ -23,7 +23,7 @@ func (c *client) compareTree(ctx context.Context, d *diff) error {
 		change := d.reconcile(id, old, next)
 		d.compareResource(id, change, old, next)
 		if change.Replacement == types.ReplacementConditional && d.conditionChanges(old, next) {
-			c.warn("The condition of " + d.prefix + id + " depends on a value that changes during the apply. If it becomes false, the resource is removed.")
+			c.report.warn("The condition of " + d.prefix + id + " depends on a value that changes during the apply. If it becomes false, the resource is removed.")
 		}
 		var err error
 		switch {
@@ -64,7 +64,7 @@ func (d *diff) inOrder() (ids []string) {
 }
 
 func (c *client) compareChild(ctx context.Context, parent *diff, id string) error {
-	set, err := c.childSet(ctx, parent.set, id)
+	set, err := c.sets.childSet(ctx, parent.set, id)
 	if err != nil {
 		return err
 	}
@@ -86,7 +86,7 @@ func (c *client) compareChild(ctx context.Context, parent *diff, id string) erro
 		return err
 	}
 	if set.id == "" && len(d.entries) > 0 {
-		c.warn("CloudFormation made no change set for the nested stack " + parent.prefix + id + ". Its entries come from " + d.source.file + " without transforms, and any update may be a replacement.")
+		c.report.warn("CloudFormation made no change set for the nested stack " + parent.prefix + id + ". Its entries come from " + d.source.file + " without transforms, and any update may be a replacement.")
 	}
 	parent.addChild(id, d)
 	return nil
@@ -102,7 +102,7 @@ func (c *client) expandChild(ctx context.Context, d *diff) (err error) {
 		c.bundle.adopt(d.next)
 		err = d.next.check()
 	case d.set.id != "":
-		d.next, err = c.processed(ctx, d)
+		d.next, err = c.sets.processed(ctx, d)
 	case d.source.inlinesParameters() || d.live.original.inlinesParameters():
 		err = userError("%s: CloudFormation made no change set for this nested stack, so its resources are not known; commit the expanded template, or deploy it as a step of its own", d.source.at("Transform"))
 	default:

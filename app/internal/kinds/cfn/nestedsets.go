@@ -26,15 +26,15 @@ func isEmpty(err error) bool {
 }
 
 // resubmitAlone replaces a change set by one that leaves the children to the apply.
-func (c *client) resubmitAlone(ctx context.Context, set *changeSet, in *cf.CreateChangeSetInput) error {
+func (cw *changeSetWriter) resubmitAlone(ctx context.Context, set *changeSet, in *cf.CreateChangeSetInput) error {
 	whole, cancel := detached(ctx)
 	defer cancel()
-	if err := c.deleteChangeSet(whole, &changeSet{name: set.name, stack: set.stack}); err != nil {
+	if err := cw.deleteChangeSet(whole, &changeSet{name: set.name, stack: set.stack}); err != nil {
 		return err
 	}
 	in.IncludeNestedStacks = nil
 	return poll(whole, func() (bool, error) {
-		err := c.submit(ctx, set, in)
+		err := cw.submit(ctx, set, in)
 		if _, deleting := errors.AsType[*types.AlreadyExistsException](err); deleting {
 			return false, nil
 		}
@@ -43,17 +43,17 @@ func (c *client) resubmitAlone(ctx context.Context, set *changeSet, in *cf.Creat
 }
 
 // withChildCause replaces a reason that only names a child's change set.
-func (c *client) withChildCause(ctx context.Context, reason string) string {
+func (cw *changeSetWriter) withChildCause(ctx context.Context, reason string) string {
 	found := failedChild.FindStringSubmatch(reason)
 	if found == nil {
 		return reason
 	}
-	out, err := c.api.DescribeChangeSet(ctx, &cf.DescribeChangeSetInput{ChangeSetName: &found[1]})
+	out, err := cw.api.DescribeChangeSet(ctx, &cf.DescribeChangeSetInput{ChangeSetName: &found[1]})
 	if err != nil {
-		return reason + " " + c.explain(ctx, err).Error()
+		return reason + " " + cw.report.explain(ctx, err).Error()
 	}
 	child := &changeSet{id: found[1], stackID: aws.ToString(out.StackId)}
-	cause := c.withCauses(ctx, child, aws.ToString(out.StatusReason))
+	cause := cw.withCauses(ctx, child, aws.ToString(out.StatusReason))
 	if strings.HasPrefix(cause, nestedFailure) {
 		return cause
 	}
@@ -61,12 +61,12 @@ func (c *client) withChildCause(ctx context.Context, reason string) string {
 }
 
 // childSet reads the change set of a nested stack. Its id is empty if the service made none.
-func (c *client) childSet(ctx context.Context, parent *changeSet, id string) (*changeSet, error) {
+func (cw *changeSetWriter) childSet(ctx context.Context, parent *changeSet, id string) (*changeSet, error) {
 	set := &changeSet{id: aws.ToString(parent.changes[id].ChangeSetId), handles: parent.handles, changes: map[string]types.ResourceChange{}}
 	if set.id == "" {
 		return set, nil
 	}
-	err := c.read(ctx, set)
+	err := cw.read(ctx, set)
 	set.stack = nameIn(set.stackID)
 	set.empty = isEmpty(err)
 	if set.empty {

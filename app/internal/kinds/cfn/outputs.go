@@ -26,20 +26,20 @@ func (s step) outputs(ctx context.Context, t engine.Target) (map[string]engine.O
 	if err != nil {
 		return nil, err
 	}
-	live, err := c.settled(ctx)
+	live, err := c.stacks.settled(ctx)
 	if err != nil {
-		return nil, c.explain(ctx, err)
+		return nil, c.report.explain(ctx, err)
 	}
-	outputs, err := c.readOutputs(ctx, live)
-	return outputs, c.explain(ctx, err)
+	outputs, err := c.executor.readOutputs(ctx, live)
+	return outputs, c.report.explain(ctx, err)
 }
 
 // readOutputs leaves out the children of another tool's stack, which the credentials may not be able to read.
-func (c *client) readOutputs(ctx context.Context, s stack) (map[string]engine.Output, error) {
-	live, err := c.readTemplates(ctx, s)
+func (ex *executor) readOutputs(ctx context.Context, s stack) (map[string]engine.Output, error) {
+	live, err := ex.stacks.readTemplates(ctx, s)
 	ours := func(resource value) bool { return strings.HasPrefix(text(locationOf(resource)), handlePrefix) }
 	if err == nil && slices.ContainsFunc(items(live.processed.Get(resourcesKey)), ours) {
-		err = c.readChildren(ctx, live)
+		err = ex.stacks.readChildren(ctx, live)
 	}
 	if err != nil {
 		return nil, err

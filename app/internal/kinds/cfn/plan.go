@@ -68,10 +68,10 @@ func (driver) Preview(ctx context.Context, t engine.Target, unknown []project.Re
 	}
 	if p.Destroy {
 		planned, err := c.planDestroy(ctx, t)
-		return planned, c.explain(ctx, err)
+		return planned, c.report.explain(ctx, err)
 	}
 	planned, err := c.makePlan(ctx, t, unknown)
-	return planned, c.explain(ctx, err)
+	return planned, c.report.explain(ctx, err)
 }
 
 func newPlan(t engine.Target) (*plan, error) {
@@ -133,10 +133,10 @@ func (c *client) makePlan(ctx context.Context, t engine.Target, unknown []projec
 			c.Inputs[read.Path[1]] = digest.StringOf(standInText)
 		}
 	}
-	c.log("Planning stack " + c.Stack + " from " + c.File)
-	live, err := c.settled(ctx)
+	c.report.log("Planning stack " + c.Stack + " from " + c.File)
+	live, err := c.stacks.settled(ctx)
 	if err == nil {
-		err = c.sweep(ctx)
+		err = c.sets.sweep(ctx)
 	}
 	if err == nil {
 		err = c.planRecreation(ctx, live)
@@ -147,10 +147,10 @@ func (c *client) makePlan(ctx context.Context, t engine.Target, unknown []projec
 	c.Version = live.version()
 	set := &changeSet{name: newName(planPrefix)}
 	d, err := c.compare(ctx, set, live, unknown)
-	c.release(ctx, set)
+	c.sets.release(ctx, set)
 	// These can be due to a stand-in, or to something that the upstream has yet to create.
 	if len(unknown) > 0 && says(err, standInText, nestedFailure, "EarlyValidation", "Fn::Select", "Fn::Cidr", "Unable to fetch parameters") {
-		err = noPreview("CloudFormation needs the real values: " + c.mask(err.Error()))
+		err = noPreview("CloudFormation needs the real values: " + c.report.mask(err.Error()))
 	}
 	if err != nil {
 		return engine.Planned{}, err
@@ -177,12 +177,12 @@ func (c *client) compare(ctx context.Context, set *changeSet, live stack, unknow
 	if c.Deletes != "" && aws.ToString(live.StackId) == c.Deletes { // a failed creation
 		live = stack{}
 	}
-	if err := cmp.Or(c.checkStatus(live), c.checkSecretInputs(), c.source.checkInputs(c.Inputs, c.previousSecrets(live))); err != nil {
+	if err := cmp.Or(c.checkStatus(live), c.checkSecretInputs(), c.source.checkInputs(c.Inputs, c.sets.previousSecrets(live))); err != nil {
 		return nil, err
 	}
-	deployed, err := c.readTemplates(ctx, live)
+	deployed, err := c.stacks.readTemplates(ctx, live)
 	if err == nil && deployed.processed.nests() {
-		err = c.readChildren(ctx, deployed)
+		err = c.stacks.readChildren(ctx, deployed)
 	}
 	if err != nil {
 		return nil, err
@@ -191,13 +191,13 @@ func (c *client) compare(ctx context.Context, set *changeSet, live stack, unknow
 	if err := c.standIns(d, unknown); err != nil {
 		return nil, err
 	}
-	if err := c.create(ctx, set, live, d.next); err != nil {
+	if err := c.sets.create(ctx, set, live, d.next); err != nil {
 		return nil, err
 	}
 	if d.where, err = arn.Parse(set.stackID); err != nil {
 		return nil, err
 	}
-	if now, err := c.describe(ctx, c.Stack); err != nil || now.version() != version {
+	if now, err := c.stacks.describe(ctx, c.Stack); err != nil || now.version() != version {
 		return nil, cmp.Or(err, errMoved)
 	}
 	if !set.empty {
@@ -206,7 +206,7 @@ func (c *client) compare(ctx context.Context, set *changeSet, live stack, unknow
 		}
 	}
 	if len(d.entries) == 0 && len(c.source.transforms()) == 0 && !same(d.previous.value, d.next.value) {
-		c.warn(c.File + " differs from the deployed template, but CloudFormation finds nothing to update. The difference is deployed with the next change.")
+		c.report.warn(c.File + " differs from the deployed template, but CloudFormation finds nothing to update. The difference is deployed with the next change.")
 	}
 	c.compareRole(d)
 	d.entries = append(d.entries, c.Remains...)
@@ -231,14 +231,14 @@ func (c *client) listChanges(ctx context.Context, d *diff) error {
 
 // evaluate prepares the evaluators of the root's templates.
 func (c *client) evaluate(ctx context.Context, d *diff) (err error) {
-	d.next, err = c.processed(ctx, d)
+	d.next, err = c.sets.processed(ctx, d)
 	if err != nil {
 		return err
 	}
 	for _, t := range []*template{d.live.original, c.source} {
 		d.inlinedSecrets = d.inlinedSecrets || t.inlinesParameters() && len(t.noEcho()) > 0
 	}
-	values, reported := c.parameterValues(d.next), resolved(d.set.parameters)
+	values, reported := c.sets.parameterValues(d.next), resolved(d.set.parameters)
 	for _, name := range d.next.noEcho() {
 		delete(reported, name)
 	}
@@ -260,7 +260,7 @@ func (c *client) readShared(ctx context.Context, d *diff) (err error) {
 	if !calls(d.next.value, fnImport) && !calls(d.previous.value, fnImport) {
 		return nil
 	}
-	exports, err := c.exports(ctx)
+	exports, err := c.stacks.exports(ctx)
 	d.before.exports, d.after.exports, d.exact.exports = exports, exports, exports
 	return err
 }
@@ -289,7 +289,7 @@ func (c *client) ssmHash(d *diff) string {
 func (c *client) digestOf(d *diff) (digest.Digest, error) {
 	var secrets []string
 	for _, name := range keysOf(c.SecretInputs, nil) {
-		secrets = append(secrets, c.secretValues()[name])
+		secrets = append(secrets, c.report.secretValues()[name])
 	}
 	return c.digestWith(d, d.entries, secrets...)
 }
@@ -308,7 +308,7 @@ func (c *client) save(t engine.Target, d *diff) (p engine.Planned, err error) {
 		return p, err
 	}
 	p = engine.Planned{
-		Target: t, NoChanges: len(d.entries) == 0, Moves: d.moves, Warnings: c.warnings, State: c.destination(d),
+		Target: t, NoChanges: len(d.entries) == 0, Moves: d.moves, Warnings: c.report.warnings, State: c.destination(d),
 		Engine: c.destination(d) + " " + c.File + c.ssmHash(d) + c.roleHash(),
 	}
 	if !p.NoChanges {
@@ -325,10 +325,10 @@ func (c *client) save(t engine.Target, d *diff) (p engine.Planned, err error) {
 		e.Member, e.Planner, e.Lexicon, e.Region = t.Member, planner, lexicon, d.where.Region
 		p.Part.Entries = append(p.Part.Entries, e)
 		planfile.BindHidden(&p, e, values)
-		c.log(fmt.Sprintf("%s %s (%s)", e.Action, e.Address, e.Type))
+		c.report.log(fmt.Sprintf("%s %s (%s)", e.Action, e.Address, e.Type))
 		for _, a := range e.Attributes {
 			for _, line := range changes.Attribute(a) {
-				c.log("  " + line.String())
+				c.report.log("  " + line.String())
 			}
 		}
 	}

@@ -16,35 +16,23 @@ import (
 // remainsPrefix starts the address of a resource that a failed creation could not roll back.
 const remainsPrefix = "failed-creation/"
 
-// creationFailed reports whether a stack was never deployed, and can only be deleted. An update's
-// rollback has other statuses. DELETE_FAILED can follow either, so the stack's history decides.
-func (c *client) creationFailed(ctx context.Context, s stack) (bool, error) {
-	if s.StackStatus != types.StackStatusDeleteFailed {
-		return s.StackStatus == types.StackStatusRollbackComplete || s.StackStatus == types.StackStatusRollbackFailed, nil
-	}
-	events, err := c.eventsWhile(ctx, *s.StackId, func(types.StackEvent) bool { return true })
-	return slices.ContainsFunc(events, func(e types.StackEvent) bool {
-		return aws.ToString(e.PhysicalResourceId) == *s.StackId && strings.HasPrefix(string(e.ResourceStatus), "ROLLBACK_")
-	}), err
-}
-
 // planRecreation makes the apply delete a stack whose creation failed.
 func (c *client) planRecreation(ctx context.Context, s stack) error {
-	failed, err := c.creationFailed(ctx, s)
+	failed, err := c.stacks.creationFailed(ctx, s)
 	if err != nil || !failed {
 		return err
 	}
 	c.Deletes = *s.StackId
 	// A reason may quote a secret that has changed since, which cannot be masked.
 	op := &operation{stackID: c.Deletes, withoutReasons: len(c.Secrets) > 0 || len(c.source.noEcho()) > 0 || slices.ContainsFunc(s.Parameters, isMasked)}
-	c.readEvents(ctx, op)
-	c.readChildEvents(ctx, op)
-	c.warn(strings.TrimSpace("The creation of stack " + c.Stack + " failed. The apply deletes that stack and creates it again. " + strings.Join(op.failures(), "; ")))
+	c.executor.readEvents(ctx, op)
+	c.executor.readChildEvents(ctx, op)
+	c.report.warn(strings.TrimSpace("The creation of stack " + c.Stack + " failed. The apply deletes that stack and creates it again. " + strings.Join(op.failures(), "; ")))
 	if kept := op.leftIn(types.ResourceStatusDeleteSkipped); len(kept) > 0 {
-		c.warn("The failed creation retained these, so they are left behind: " + strings.Join(kept, ", "))
+		c.report.warn("The failed creation retained these, so they are left behind: " + strings.Join(kept, ", "))
 	}
 	if s.StackStatus != types.StackStatusRollbackComplete {
-		live, err := c.readTree(ctx, s)
+		live, err := c.stacks.readTree(ctx, s)
 		if err != nil {
 			return err
 		}
@@ -59,7 +47,7 @@ func isMasked(p types.Parameter) bool {
 
 // recreate deletes the failed stack, which frees its name for the apply's change set.
 func (c *client) recreate(ctx context.Context) engine.Outcome {
-	if out := c.deleteStack(ctx); out.Error != "" {
+	if out := c.executor.deleteStack(ctx); out.Error != "" {
 		deletion := out.Progress
 		out.Progress.Resources = nil
 		out.Progress.Rest = record.OutcomeNotStarted
@@ -70,12 +58,12 @@ func (c *client) recreate(ctx context.Context) engine.Outcome {
 	}
 	c.Version = ""
 	set := &changeSet{name: c.ChangeSet}
-	defer c.release(ctx, set)
+	defer c.sets.release(ctx, set)
 	var out engine.Outcome
 	if _, err := c.recheck(ctx, set); err != nil {
-		out = c.notStarted(ctx, err)
+		out = c.executor.notStarted(ctx, err)
 	} else {
-		out = c.execute(ctx, set)
+		out = c.executor.execute(ctx, set)
 	}
 	if out.Error != "" {
 		for _, e := range c.Remains {

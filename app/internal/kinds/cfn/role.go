@@ -37,9 +37,9 @@ func (c *client) compareRole(d *diff) {
 	switch {
 	case c.Role == deployed:
 	case c.Role == "":
-		c.warn("Stack " + c.Stack + " keeps the service role " + deployed + `, because CloudFormation cannot remove one. Set "roleArn" to that role or another.`)
+		c.report.warn("Stack " + c.Stack + " keeps the service role " + deployed + `, because CloudFormation cannot remove one. Set "roleArn" to that role or another.`)
 	case len(d.entries) == 0:
-		c.warn("Stack " + c.Stack + " gets the service role " + c.Role + " with its next change, because a change set cannot change only the role.")
+		c.report.warn("Stack " + c.Stack + " gets the service role " + c.Role + " with its next change, because a change set cannot change only the role.")
 	default:
 		a := changeset.Attribute{Path: "RoleARN", After: digest.StringOf(c.Role)}
 		if deployed != "" {

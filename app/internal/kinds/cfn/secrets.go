@@ -23,25 +23,16 @@ func (s *step) parseSecretInputs(v value) error {
 	return nil
 }
 
-// secretValues returns the parameters that come from the credentials.
-func (c *client) secretValues() map[string]string {
-	values := map[string]string{}
-	for name, variable := range c.SecretInputs {
-		values[name] = c.vars[text(variable)]
-	}
-	return values
-}
-
-func (c *client) parameterValues(t *template) map[string]string {
-	values := t.parameterValues(c.Inputs)
-	maps.Copy(values, c.secretValues())
+func (cw *changeSetWriter) parameterValues(t *template) map[string]string {
+	values := t.parameterValues(cw.Inputs)
+	maps.Copy(values, cw.report.secretValues())
 	return values
 }
 
 // previousSecrets lists the NoEcho parameters that have a value only in the deployed stack.
-func (c *client) previousSecrets(live stack) []string {
-	values, deployed := c.parameterValues(c.source), resolved(live.Parameters)
-	return slices.DeleteFunc(c.source.noEcho(), func(name string) bool {
+func (cw *changeSetWriter) previousSecrets(live stack) []string {
+	values, deployed := cw.parameterValues(cw.source), resolved(live.Parameters)
+	return slices.DeleteFunc(cw.source.noEcho(), func(name string) bool {
 		_, given := values[name]
 		_, stored := deployed[name]
 		return given || !stored || !live.deployed()
@@ -50,7 +41,7 @@ func (c *client) previousSecrets(live stack) []string {
 
 // checkSecretInputs does not quote a variable's name, which may be the secret by mistake.
 func (c *client) checkSecretInputs() error {
-	values := c.secretValues()
+	values := c.report.secretValues()
 	for _, name := range keysOf(values, nil) {
 		switch declared := c.source.parameters().Get(name); {
 		case !isTrue(declared.Get("NoEcho")) || isList(declared) || isSSM(declared):
@@ -65,7 +56,7 @@ func (c *client) checkSecretInputs() error {
 // publicDigest covers only what the plan shows if a secret is not in the repository. Otherwise a
 // reader of the ledger could test guesses against it.
 func (c *client) publicDigest(d *diff, shown []changeset.Entry) (digest.Digest, error) {
-	if len(c.SecretInputs) == 0 && len(c.previousSecrets(d.live.stack)) == 0 && !d.readsSecrets {
+	if len(c.SecretInputs) == 0 && len(c.sets.previousSecrets(d.live.stack)) == 0 && !d.readsSecrets {
 		return c.Digest, nil
 	}
 	c.Salt = rand.Text()

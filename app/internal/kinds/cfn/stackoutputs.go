@@ -29,11 +29,11 @@ func (c *client) readStackOutputs(ctx context.Context, d *diff) (fields, error) 
 		seen[arg.String()] = true
 		name, output, region := literal(arg.Get("StackName")), literal(arg.Get("OutputName")), cmp.Or(text(arg.Get("Region")), d.where.Region)
 		if outputLink(arg) == "" {
-			c.warn("The output " + output + " of " + name + " is read during the apply. The approval covers the reference, not its value.")
+			c.report.warn("The output " + output + " of " + name + " is read during the apply. The approval covers the reference, not its value.")
 			continue
 		}
 		if region != d.where.Region {
-			c.warn("Stack " + name + " is in another region. If this project deploys it, pass " + output + ` through "inputs", so that this stack follows its changes.`)
+			c.report.warn("Stack " + name + " is in another region. If this project deploys it, pass " + output + ` through "inputs", so that this stack follows its changes.`)
 		}
 		outputs, err := step{Stack: name, Region: region}.outputs(ctx, engine.Target{Credentials: c.credentials})
 		if err != nil {

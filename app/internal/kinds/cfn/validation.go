@@ -12,15 +12,15 @@ import (
 )
 
 // withCauses replaces the reason of a change set that failed validation, which only refers to its events.
-func (c *client) withCauses(ctx context.Context, set *changeSet, reason string) string {
+func (cw *changeSetWriter) withCauses(ctx context.Context, set *changeSet, reason string) string {
 	if !strings.Contains(reason, "EarlyValidation") && !strings.Contains(reason, "DescribeEvents") {
-		return c.withChildCause(ctx, reason)
+		return cw.withChildCause(ctx, reason)
 	}
 	var causes []string
-	for pages := cf.NewDescribeEventsPaginator(c.api, &cf.DescribeEventsInput{ChangeSetName: &set.id, StackName: &set.stackID}); pages.HasMorePages(); {
+	for pages := cf.NewDescribeEventsPaginator(cw.api, &cf.DescribeEventsInput{ChangeSetName: &set.id, StackName: &set.stackID}); pages.HasMorePages(); {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
-			return reason + " " + c.explain(ctx, err).Error()
+			return reason + " " + cw.report.explain(ctx, err).Error()
 		}
 		for _, e := range page.OperationEvents {
 			cause := aws.ToString(cmp.Or(e.ValidationStatusReason, e.HookStatusReason))
