@@ -45,7 +45,7 @@ func newDrivers(c *config.Config, wall exec.Wall, pools slots) *drivers {
 const noTerraform = "none"
 
 // For returns a Terraform driver, unless the server has no Terraform.
-func (d *drivers) For(repo engine.Repo, env, binary string, kind stage.CredentialKind) (stage.Driver, error) {
+func (d *drivers) For(repo engine.Repo, env, binary string, kind stage.CredentialKind) (engine.Driver, error) {
 	if d.config.Terraform == noTerraform {
 		return nil, engine.Tell(fmt.Errorf(`the server has the setting terraform: none; change it, or set "execution": "ci" for %s`, env))
 	}

@@ -21,7 +21,7 @@ func grantRow(repo engine.Repo, env string, e stage.Entry, id string) string {
 // adoptedID names the row with the roots that existed before an entry.
 const adoptedID = "adopted"
 
-// Adopt implements stage.RootCredentials.
+// Adopt implements stage.Credentials.
 func (c rootCredentials) Adopt(ctx context.Context, repo engine.Repo, env string, e stage.Entry, existing func() ([]string, error)) error {
 	row := grantRow(repo, env, e, adoptedID)
 	if _, err := store.NewSettings(c.server.db).Get(ctx, row); !errors.Is(err, store.ErrNotFound) {
@@ -34,7 +34,7 @@ func (c rootCredentials) Adopt(ctx context.Context, repo engine.Repo, env string
 	return store.NewSettings(c.server.db).Add(ctx, row, []byte(strings.Join(ids, " ")), time.Now())
 }
 
-// Expire implements stage.RootCredentials.
+// Expire implements stage.Credentials.
 func (c rootCredentials) Expire(ctx context.Context, repo engine.Repo, env, member, applied string, existing func() ([]string, error)) error {
 	settings, row := store.NewSettings(c.server.db), fmt.Sprintf("applied roots %s %s %s", repo.Key(), env, member)
 	stored, err := settings.Get(ctx, row)
@@ -56,12 +56,12 @@ func (c rootCredentials) Expire(ctx context.Context, repo engine.Repo, env, memb
 	return settings.Put(ctx, c.server.db.Write, row, []byte(applied+" "+strings.Join(ids, " ")), time.Now())
 }
 
-// Grant implements stage.RootCredentials. An empty by revokes the grant.
+// Grant implements stage.Credentials. An empty by revokes the grant.
 func (c rootCredentials) Grant(ctx context.Context, repo engine.Repo, env string, e stage.Entry, id, by string) error {
 	return store.NewSettings(c.server.db).Put(ctx, c.server.db.Write, grantRow(repo, env, e, id), []byte(by), time.Now())
 }
 
-// Granted implements stage.RootCredentials.
+// Granted implements stage.Credentials.
 func (c rootCredentials) Granted(ctx context.Context, repo engine.Repo, env string, e stage.Entry, id string) (bool, error) {
 	if by, err := store.NewSettings(c.server.db).Get(ctx, grantRow(repo, env, e, id)); !errors.Is(err, store.ErrNotFound) {
 		return len(by) > 0, err

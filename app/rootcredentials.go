@@ -21,12 +21,7 @@ type rootCredentials struct {
 	modules *modules.Tokens
 }
 
-var (
-	_ stage.RootCredentials = rootCredentials{}
-	_ stage.Identifier      = rootCredentials{}
-)
-
-// Entries implements stage.RootCredentials.
+// Entries implements stage.Credentials.
 func (c rootCredentials) Entries(repo engine.Repo, env string) (entries []stage.Entry) {
 	listed, _ := c.listedAs(repo)
 	for _, e := range c.config.EntriesOf(listed, env) {
@@ -37,7 +32,7 @@ func (c rootCredentials) Entries(repo engine.Repo, env string) (entries []stage.
 	return entries
 }
 
-// Open implements stage.RootCredentials.
+// Open implements stage.Credentials.
 func (c rootCredentials) Open(ctx context.Context, a stage.Access) ([]string, func(), error) {
 	if err := c.config.CheckPool(poolName(c.listedAs, a.Repo), a.Env); err != nil {
 		return nil, func() {}, failure.Refusef("%v", err)
@@ -62,25 +57,25 @@ func (c rootCredentials) Open(ctx context.Context, a stage.Access) ([]string, fu
 	return c.issuer.Login(ctx, set, a, pairs)
 }
 
-// Identity implements stage.Identifier.
-func (c rootCredentials) Identity(_ context.Context, a stage.Access) (string, error) {
+// Identity implements stage.Credentials.
+func (c rootCredentials) Identity(_ context.Context, a stage.Access) (string, bool) {
 	a.Repo, _ = c.listedAs(a.Repo)
 	set := c.setOf(a)
 	pairs, err := storedPairs(set)
 	roles := []string{set.AWSRole, set.GoogleProvider, set.GoogleServiceAccount, set.AzureTenant, set.AzureClient, set.VaultRole}
 	// A command and a role may give each root other rights.
-	return fmt.Sprintf("%q %q %q %q %q", a.Entry, a.Roots, set.Command, roles, pairs), err
+	return fmt.Sprintf("%q %q %q %q %q", a.Entry, a.Roots, set.Command, roles, pairs), err == nil
 }
 
-// StoredForApply implements stage.RootCredentials.
-func (c rootCredentials) StoredForApply(ctx context.Context, a stage.Access) []string {
+// StoredForApply implements stage.Credentials.
+func (c rootCredentials) StoredForApply(ctx context.Context, a stage.Access) ([]string, bool) {
 	a.Repo, _ = c.listedAs(a.Repo)
 	if a.Kind = stage.ForApply; len(c.setOf(a).Command) > 0 {
-		return nil
+		return nil, true
 	}
 	pairs, err := c.withoutTokens(ctx, a)
 	if err == nil && c.config.Lists(a.Repo) { // the apply reports a failure
 		pairs, _ = c.modules.Add(ctx, pairs) // as the plan's set has them
 	}
-	return pairs
+	return pairs, true
 }

@@ -21,7 +21,7 @@ type StateCheck struct {
 	Target func() (Target, error)
 }
 
-// StateChecker is implemented by planners whose plans can read other states by themselves.
+// StateChecker finds the remote state values that have changed since a plan read them.
 type StateChecker interface {
 	// StaleOutputs reads again every state that the saved plan read.
 	StaleOutputs(ctx context.Context, c StateCheck) ([]StaleOutput, error)

@@ -1,28 +1,6 @@
 package cli
 
-import (
-	"context"
-	"strings"
-
-	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/engine"
-)
-
-// pollerCredentials keeps the process's own variables from all code that no gate has let through.
-type pollerCredentials struct{ plan, apply jobCredentials }
-
-// For implements stage.Credentials.
-func (c pollerCredentials) For(_ context.Context, _ engine.Repo, _ string, kind stage.CredentialKind) ([]string, error) {
-	if kind == stage.ForApply {
-		return c.apply, nil
-	}
-	return c.plan, nil
-}
-
-// StoredForApply implements stage.ApplySet. An empty set is known, so it is not nil.
-func (c pollerCredentials) StoredForApply(context.Context, stage.Access) []string {
-	return append([]string{}, c.apply...)
-}
+import "strings"
 
 // plainSettings give no access, and many shells have them.
 func plainSettings() []string {

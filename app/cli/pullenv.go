@@ -87,7 +87,7 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 	if err != nil {
 		return err
 	}
-	st, _, err := h.stageWith(ctx, c, o.Run, pullenv.Name(o.PR), credentials)
+	st, _, err := h.stageWith(ctx, c, o.Run, pullenv.Name(o.PR), stage.OneSet(credentials))
 	if err != nil {
 		return err
 	}

@@ -97,13 +97,13 @@ func (h *Host) stage(ctx context.Context, c *checkout, o RunOptions, defaultEnv 
 	}
 	own := h.credentials(o.PassEnv)
 	if o.planCredentials == "" {
-		return h.stageWith(ctx, c, o, defaultEnv, own)
+		return h.stageWith(ctx, c, o, defaultEnv, stage.OneSet(own))
 	}
 	plan, err := h.ownCredentials("--plan-credentials", o.planCredentials)
 	if err != nil {
 		return nil, nil, err
 	}
-	return h.stageWith(ctx, c, o, defaultEnv, pollerCredentials{plan: plan, apply: own})
+	return h.stageWith(ctx, c, o, defaultEnv, stage.TwoSets(plan, own))
 }
 
 func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, defaultEnv string, credentials stage.Credentials) (*stage.Stage, *drivers, error) {
@@ -157,7 +157,7 @@ func (h *Host) compareKey() ([]byte, error) {
 
 // newStage returns a stage that can read and write the ledger, but has no drivers.
 func (h *Host) newStage() *stage.Stage {
-	return &stage.Stage{Kinds: append(builtin.Kinds(), h.kinds...), Version: h.Version, Now: h.Now, NewID: uuid.NewString}
+	return &stage.Stage{Kinds: append(builtin.Kinds(), h.kinds...), Credentials: stage.OneSet(nil), Version: h.Version, Now: h.Now, NewID: uuid.NewString}
 }
 
 // sandbox never chooses a weaker one for a CI job, which holds the forge token like any other run.
@@ -225,11 +225,6 @@ func providerVariables() []string {
 // jobCredentials hands out what of this process's environment terraform may
 // see. A job has one set: give plan jobs and apply jobs different ones.
 type jobCredentials []string
-
-// For implements stage.Credentials.
-func (c jobCredentials) For(context.Context, engine.Repo, string, stage.CredentialKind) ([]string, error) {
-	return c, nil
-}
 
 func handedOn(name string) bool {
 	if config.Reserved(name) || name == "CI_JOB_TOKEN" {

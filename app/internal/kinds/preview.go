@@ -8,7 +8,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Previewer is a Driver that can plan a step while some of its inputs have no value.
+// Previewer is a Driver that can plan a step while some of its inputs have no value. It is optional: only
+// CloudFormation can.
 type Previewer interface {
 	// Preview plans with stand-ins, and marks every attribute that one reaches as Unknown. The
 	// result is never applied, and must cover the plan made with any real values.

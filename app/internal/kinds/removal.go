@@ -10,6 +10,7 @@ import (
 )
 
 // Lister is a Driver that can tell which resources a step declares. Every kind that deploys resources is one.
+// It is optional, because artifacts and commands deploy none, and Terraform has a state.
 //
 // If a step prunes, its Plan deletes the resources that Target.Earlier declares for the same destination, and
 // that neither the step nor Claims has now. With Target.Destroy, that includes all of the step's own. Package

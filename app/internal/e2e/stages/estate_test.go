@@ -62,7 +62,7 @@ const (
 
 // valuePlanner makes a resource with a provisioner of each line "# name = value".
 type valuePlanner struct {
-	stage.Driver
+	stagetest.Stub
 
 	version string
 	state   map[string]string
@@ -93,7 +93,7 @@ func newEstate(t *testing.T, letters ...string) *estate {
 	t.Helper()
 	e := &estate{t: t, remote: gittest.Bare(t), forge: &memoryForge{pulls: map[int]*engine.Change{}}}
 	e.planner = &valuePlanner{version: "1.0", state: map[string]string{"x": "1", "y": "1", "z": "1"}, next: map[string]map[string]string{}}
-	e.Stage = &stage.Stage{Kinds: builtin.Kinds(), Drivers: e.planner, Credentials: stagetest.NoCredentials{}, Dir: t.TempDir(), Now: time.Now, NewID: uuid.NewString}
+	e.Stage = &stage.Stage{Kinds: builtin.Kinds(), Drivers: e.planner, Credentials: stage.OneSet(nil), Dir: t.TempDir(), Now: time.Now, NewID: uuid.NewString}
 	e.cloneAgain()
 	files := stagetest.Readers(t, "off", append(letters, "app")...)
 	for _, name := range letters {
@@ -220,7 +220,7 @@ func (e *estate) apply(want string) *applying.Apply {
 	return a
 }
 
-func (p *valuePlanner) For(engine.Repo, string, string, stage.CredentialKind) (stage.Driver, error) {
+func (p *valuePlanner) For(engine.Repo, string, string, stage.CredentialKind) (engine.Driver, error) {
 	return p, nil
 }
 func (*valuePlanner) Parallel() int                                      { return 1 }

@@ -27,7 +27,7 @@ type queuedPlanner struct {
 	meanwhile func()
 }
 
-func (p queuedPlanner) For(engine.Repo, string, string, stage.CredentialKind) (stage.Driver, error) {
+func (p queuedPlanner) For(engine.Repo, string, string, stage.CredentialKind) (engine.Driver, error) {
 	return p, nil
 }
 

@@ -1,7 +1,6 @@
 package stages_test
 
 import (
-	"context"
 	"errors"
 	"maps"
 	"slices"
@@ -15,7 +14,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/deploying"
 	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/fanout"
@@ -344,16 +342,9 @@ func (c *cell) op() attempt {
 	}
 }
 
-// ownCredentials are those that a pull request's environment needs.
-type ownCredentials struct{}
-
-func (ownCredentials) For(context.Context, engine.Repo, string, stage.CredentialKind) ([]string, error) {
-	return []string{"ACCOUNT=preview"}, nil
-}
-
 func (c *cell) pullEnv() attempt {
 	c.openChange("")
-	c.Credentials = ownCredentials{}
+	c.Credentials = stage.OneSet([]string{"ACCOUNT=preview"})
 	return func() (bool, *gating.GateAnswer) {
 		site, head := c.site(), c.forge.pulls[1].Head
 		c.check(site.FetchBranch(c.t.Context(), "main"))

@@ -23,7 +23,7 @@ type refreshingPlanner struct {
 	refreshes *int64
 }
 
-func (p refreshingPlanner) For(engine.Repo, string, string, stage.CredentialKind) (stage.Driver, error) {
+func (p refreshingPlanner) For(engine.Repo, string, string, stage.CredentialKind) (engine.Driver, error) {
 	return p, nil
 }
 

@@ -16,7 +16,7 @@ import (
 // halfPlanner applies x, fails at y, and does not reach z.
 type halfPlanner struct{ *valuePlanner }
 
-func (p halfPlanner) For(engine.Repo, string, string, stage.CredentialKind) (stage.Driver, error) {
+func (p halfPlanner) For(engine.Repo, string, string, stage.CredentialKind) (engine.Driver, error) {
 	return p, nil
 }
 

@@ -331,7 +331,7 @@ type purposePlanner struct {
 	reads   map[stage.CredentialKind]int
 }
 
-func (p purposePlanner) For(_ engine.Repo, _, _ string, purpose stage.CredentialKind) (stage.Driver, error) {
+func (p purposePlanner) For(_ engine.Repo, _, _ string, purpose stage.CredentialKind) (engine.Driver, error) {
 	p.purpose = purpose
 	return p, nil
 }

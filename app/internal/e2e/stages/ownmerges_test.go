@@ -41,7 +41,7 @@ func (e *estate) opensWith(values string, logins ...string) {
 // sensitivePlanner adds a sensitive value to every change.
 type sensitivePlanner struct{ queuedPlanner }
 
-func (p sensitivePlanner) For(engine.Repo, string, string, stage.CredentialKind) (stage.Driver, error) {
+func (p sensitivePlanner) For(engine.Repo, string, string, stage.CredentialKind) (engine.Driver, error) {
 	return p, nil
 }
 

@@ -19,7 +19,7 @@ type tokenPlanner struct {
 	written func(value string) string
 }
 
-func (p tokenPlanner) For(engine.Repo, string, string, stage.CredentialKind) (stage.Driver, error) {
+func (p tokenPlanner) For(engine.Repo, string, string, stage.CredentialKind) (engine.Driver, error) {
 	return p, nil
 }
 

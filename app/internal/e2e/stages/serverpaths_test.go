@@ -78,7 +78,7 @@ type replanner struct {
 	c *cell
 }
 
-func (p replanner) For(engine.Repo, string, string, stage.CredentialKind) (stage.Driver, error) {
+func (p replanner) For(engine.Repo, string, string, stage.CredentialKind) (engine.Driver, error) {
 	return p, nil
 }
 
@@ -180,7 +180,7 @@ type unlocker struct {
 	c *cell
 }
 
-func (p unlocker) For(engine.Repo, string, string, stage.CredentialKind) (stage.Driver, error) {
+func (p unlocker) For(engine.Repo, string, string, stage.CredentialKind) (engine.Driver, error) {
 	return p, nil
 }
 

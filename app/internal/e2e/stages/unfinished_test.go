@@ -19,7 +19,7 @@ import (
 // refusedPlanner sends its change, and gets an error.
 type refusedPlanner struct{ *valuePlanner }
 
-func (p refusedPlanner) For(engine.Repo, string, string, stage.CredentialKind) (stage.Driver, error) {
+func (p refusedPlanner) For(engine.Repo, string, string, stage.CredentialKind) (engine.Driver, error) {
 	return p, nil
 }
 

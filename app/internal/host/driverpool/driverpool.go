@@ -23,11 +23,11 @@ type Pool struct {
 	Hint string
 
 	mu   sync.Mutex
-	made map[[4]string]stage.Driver
+	made map[[4]string]engine.Driver
 }
 
 // For returns the Terraform driver of one repository, environment and purpose.
-func (p *Pool) For(repo engine.Repo, env, binary string, purpose stage.CredentialKind) (stage.Driver, error) {
+func (p *Pool) For(repo engine.Repo, env, binary string, purpose stage.CredentialKind) (engine.Driver, error) {
 	settings := p.Settings(repo, env, binary, purpose)
 	id := [4]string{settings.Scope, settings.Binary, settings.ProjectBinary, string(purpose)}
 	p.mu.Lock()
@@ -51,7 +51,7 @@ func (p *Pool) For(repo engine.Repo, env, binary string, purpose stage.Credentia
 		return nil, err
 	}
 	if p.made == nil {
-		p.made = map[[4]string]stage.Driver{}
+		p.made = map[[4]string]engine.Driver{}
 	}
 	p.made[id] = composer
 	return composer, nil

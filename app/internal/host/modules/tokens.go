@@ -68,6 +68,7 @@ func (t *Tokens) current(ctx context.Context) (map[string]string, error) {
 	return tokens, nil
 }
 
+// reader is optional: only a GitHub App can issue tokens for single repositories.
 type reader interface {
 	ReadToken(ctx context.Context, names []string) (string, error)
 }

@@ -7,11 +7,3 @@ type Machine struct {
 	// Host is its name for people.
 	Host string
 }
-
-// Machine returns this machine. It is zero if Drivers does not identify one.
-func (st *Stage) Machine() (Machine, error) {
-	if host, ok := st.Drivers.(interface{ Machine() (Machine, error) }); ok {
-		return host.Machine()
-	}
-	return Machine{}, nil
-}

@@ -22,24 +22,15 @@ const (
 	ForApply CredentialKind = "apply"
 )
 
-// Credentials provides KEY=VALUE pairs for a child process. The list is empty if none are
-// configured.
-type Credentials interface {
-	For(ctx context.Context, repo engine.Repo, env string, kind CredentialKind) ([]string, error)
-}
-
-// Driver plans, applies and reads one kind of step.
-type Driver interface {
-	engine.Planner
-	engine.Applier
-	engine.OutputReader
-}
-
 // Drivers provides a driver per repository and environment, each with its own writable paths and
 // locks.
 type Drivers interface {
 	// binary is the project's setting, or "". Drivers of different kinds share no writable files.
-	For(repo engine.Repo, env, binary string, kind CredentialKind) (Driver, error)
+	For(repo engine.Repo, env, binary string, kind CredentialKind) (engine.Driver, error)
+	// Runtime returns the sandbox and the workers for the other kinds of steps.
+	Runtime(purpose CredentialKind) kinds.Runtime
+	// Machine identifies where the drivers run.
+	Machine() (Machine, error)
 }
 
 // Stage is what the planning and applying stages share.
@@ -65,7 +56,7 @@ type Stage struct {
 
 // TerraformDriver returns the Terraform driver of a project. It is nil if Terraform is not installed
 // and the project has no roots.
-func (st *Stage) TerraformDriver(ctx context.Context, repo engine.Repo, env string, p project.Project, kind CredentialKind) (Driver, error) {
+func (st *Stage) TerraformDriver(ctx context.Context, repo engine.Repo, env string, p project.Project, kind CredentialKind) (engine.Driver, error) {
 	binary := ""
 	if p.Config != nil && p.Config.Terraform != nil {
 		binary = p.Config.Terraform.Binary
@@ -78,14 +69,4 @@ func (st *Stage) TerraformDriver(ctx context.Context, repo engine.Repo, env stri
 		return nil, &failure.Refusal{Message: st.Words(ctx, err)}
 	}
 	return driver, nil
-}
-
-// Runtime returns what drivers run in. It is empty if Drivers provides only Terraform.
-func (st *Stage) Runtime(purpose CredentialKind) kinds.Runtime {
-	if host, ok := st.Drivers.(interface {
-		Runtime(purpose CredentialKind) kinds.Runtime
-	}); ok {
-		return host.Runtime(purpose)
-	}
-	return kinds.Runtime{}
 }

@@ -2,26 +2,20 @@
 package stagetest
 
 import (
-	"context"
 	"encoding/json"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 )
-
-// NoCredentials gives every environment an empty set.
-type NoCredentials struct{}
 
 // Kinds are the step kinds that need no cloud SDK.
 func Kinds() kinds.Registry { return kinds.Registry{kinds.Terraform(), kinds.Command()} }
@@ -89,9 +83,4 @@ func Readers(t *testing.T, compose string, written ...string) map[string][]byte 
 	}
 	files["chant.config.json"] = config
 	return files
-}
-
-// For implements stage.Credentials.
-func (NoCredentials) For(context.Context, engine.Repo, string, stage.CredentialKind) ([]string, error) {
-	return nil, nil
 }

@@ -13,11 +13,7 @@ import (
 
 // grant lets a root use a restricted credentials entry, for one of the entry's owners.
 func (q *request) grant(ctx context.Context) (answer, error) {
-	var entries []stage.Entry
-	host, byRoot := q.Credentials.(stage.RootCredentials)
-	if byRoot {
-		entries = host.Entries(q.client.Repo, q.cmd.Env)
-	}
+	entries := q.Credentials.Entries(q.client.Repo, q.cmd.Env)
 	i := slices.IndexFunc(entries, func(e stage.Entry) bool { return e.Name == q.cmd.Entry })
 	if i < 0 {
 		return refusal(note.NotDone, note.Refused{Detail: "that environment has no such credentials entry on a server; copy the whole line from the note"}), nil
@@ -32,7 +28,7 @@ func (q *request) grant(ctx context.Context) (answer, error) {
 		}
 		return refusal(note.NotDone, note.Refused{Detail: "only " + strings.Join(owners, ", ") + " can grant the credentials " + q.cmd.Entry}), nil
 	}
-	if err := host.Grant(ctx, q.client.Repo, q.cmd.Env, entries[i], q.cmd.Mark, q.principal()); err != nil {
+	if err := q.Credentials.Grant(ctx, q.client.Repo, q.cmd.Env, entries[i], q.cmd.Mark, q.principal()); err != nil {
 		return answer{}, err
 	}
 	planned, err := q.plan(ctx)

@@ -133,7 +133,7 @@ func (rn *runner) checkOut(ctx context.Context, dir string) (err error) {
 	}
 	a.components = rn.session.Components()
 	a.identities = rn.session.Scope.Identities()
-	a.machine, err = rn.Machine()
+	a.machine, err = rn.Drivers.Machine()
 	return err
 }
 

@@ -34,7 +34,7 @@ type grouping struct {
 	outcome engine.GroupOutcome
 }
 
-func (g *grouping) For(engine.Repo, string, string, stage.CredentialKind) (stage.Driver, error) {
+func (g *grouping) For(engine.Repo, string, string, stage.CredentialKind) (engine.Driver, error) {
 	return g, nil
 }
 
@@ -66,7 +66,7 @@ func rolledOut(t *testing.T, instance *planning.Instance) (*rollout, *grouping) 
 	stagetest.Must(t, in.Site.FetchBranch(t.Context(), "main"))
 	checkout, err := in.Site.Checkout(t.Context(), commit, filepath.Join(in.Dir, "tree"))
 	stagetest.Must(t, err)
-	st := &stage.Stage{Kinds: stagetest.Kinds(), Drivers: driver, Credentials: stagetest.NoCredentials{}, Now: time.Now, NewID: uuid.NewString}
+	st := &stage.Stage{Kinds: stagetest.Kinds(), Drivers: driver, Credentials: stage.OneSet(nil), Now: time.Now, NewID: uuid.NewString}
 	d, err := deploymentOf(t.Context(), st, in, gating.Policy{Env: project.Env{Name: "prod"}}, checkout, instance)
 	stagetest.Must(t, err)
 	held, err := lease.Open(in.Site.Clone, "test:1:00000000", lease.SystemClock()).Acquire(t.Context(), "prod", "test", time.Minute)

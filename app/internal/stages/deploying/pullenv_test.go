@@ -29,7 +29,7 @@ type unended struct {
 	ended engine.PlannedGroup
 }
 
-func (u *unended) For(engine.Repo, string, string, stage.CredentialKind) (stage.Driver, error) {
+func (u *unended) For(engine.Repo, string, string, stage.CredentialKind) (engine.Driver, error) {
 	return u, nil
 }
 
@@ -51,12 +51,6 @@ func (*unended) ApplyGroup(context.Context, engine.PlannedGroup, engine.Sink) (e
 }
 
 func (*unended) Forget(engine.UnendedGroup) error { panic("not asked for") }
-
-type ownKeys struct{}
-
-func (ownKeys) For(context.Context, engine.Repo, string, stage.CredentialKind) ([]string, error) {
-	return []string{"KEY=own"}, nil
-}
 
 // Recovery uses the merge that was applied, even after later pushes.
 func TestPullEnvGroupIsRecoveredInItsWorkspace(t *testing.T) {
@@ -84,7 +78,7 @@ func TestPullEnvGroupIsRecoveredInItsWorkspace(t *testing.T) {
 	}}); err != nil {
 		t.Fatal(err)
 	}
-	st := &stage.Stage{Kinds: stagetest.Kinds(), Drivers: driver, Credentials: ownKeys{}, NewID: uuid.NewString, Now: time.Now}
+	st := &stage.Stage{Kinds: stagetest.Kinds(), Drivers: driver, Credentials: stage.OneSet([]string{"KEY=own"}), NewID: uuid.NewString, Now: time.Now}
 	d, err := openPullEnv(t.Context(), st, PullEnvInput{Site: site, Number: 12, Head: base, BaseTip: base, Dir: t.TempDir()})
 	if err != nil {
 		t.Fatal(err)

@@ -44,7 +44,7 @@ func (s *Session) RunCommand(ctx context.Context, o *Outputs, ref stepref.Ref, s
 	if err := o.addVariables(ctx, &call, ref, step, sink); err != nil {
 		return err
 	}
-	err = command.Run(ctx, s.Runtime(s.purpose), call, sink)
+	err = command.Run(ctx, s.Drivers.Runtime(s.purpose), call, sink)
 	if told, ok := errors.AsType[*engine.Told](err); ok {
 		return failure.Refusef("%s:%d: %v", step.File, step.Line, told)
 	}

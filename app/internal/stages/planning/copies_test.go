@@ -117,7 +117,7 @@ type crowd struct {
 	plans, most int
 }
 
-func (c *crowd) For(engine.Repo, string, string, stage.CredentialKind) (stage.Driver, error) {
+func (c *crowd) For(engine.Repo, string, string, stage.CredentialKind) (engine.Driver, error) {
 	return c, nil
 }
 

@@ -42,33 +42,22 @@ type logins struct {
 	commit   string
 	runDir   string
 	purpose  stage.CredentialKind
-	shared   []string // for all steps, unless the host has credentials for single roots
 	approval approval
 }
 
 func (s *Session) logins() logins {
 	return logins{
 		stage: s.Stage, site: s.in.Site, env: s.in.Env.Name, project: s.in.Project, commit: s.in.Checkout.Commit,
-		runDir: s.in.RunDir, purpose: s.purpose, shared: s.credentials, approval: s.approval,
+		runDir: s.in.RunDir, purpose: s.purpose, approval: s.approval,
 	}
-}
-
-// openCredentials loads the one set of a host that has none for single roots.
-func (s *Session) openCredentials(ctx context.Context) (err error) {
-	if host, byRoot := s.Credentials.(stage.RootCredentials); byRoot {
-		return s.logins().updateGrants(ctx, host)
-	}
-	s.credentials, err = s.Credentials.For(ctx, s.in.Site.Repo, s.in.Env.Name, s.purpose)
-	return err
 }
 
 // entryOf returns the restricted entry of a member, or the zero Entry.
 func (l logins) entryOf(member string) stage.Entry {
-	if host, byRoot := l.stage.Credentials.(stage.RootCredentials); byRoot {
-		for _, e := range host.Entries(l.site.Repo, l.env) {
-			if slices.ContainsFunc(e.Roots, func(glob string) bool { return project.MatchName(glob, l.qualified(member)) }) {
-				return e
-			}
+	selects := func(glob string) bool { return project.MatchName(glob, l.qualified(member)) }
+	for _, e := range l.stage.Credentials.Entries(l.site.Repo, l.env) {
+		if slices.ContainsFunc(e.Roots, selects) {
+			return e
 		}
 	}
 	return stage.Entry{}
@@ -81,10 +70,6 @@ func (l logins) qualified(member string) string {
 // login gives one step, or the members of one group, their credentials until done is called. done is never nil.
 func (l logins) login(ctx context.Context, step string, targets []engine.Target) (done func(), err error) {
 	done = func() {}
-	host, byRoot := l.stage.Credentials.(stage.RootCredentials)
-	if !byRoot {
-		return done, l.handOut(ctx, stage.Access{}, l.shared, targets)
-	}
 	entry := l.entryOf(targets[0].Member)
 	a := stage.Access{
 		Repo: l.site.Repo, Env: l.env, Kind: l.purpose, Entry: entry.Name,
@@ -99,7 +84,7 @@ func (l logins) login(ctx context.Context, step string, targets []engine.Target)
 		}
 		a.Roots = append(a.Roots, l.qualified(t.Member))
 	}
-	pairs, release, err := host.Open(ctx, a)
+	pairs, release, err := l.stage.Credentials.Open(ctx, a)
 	switch {
 	case err != nil && l.purpose == stage.ForApply: // not the step's failure: it starts when the run is tried again
 		return done, fmt.Errorf("%w of %s: %w", ErrApplyCredentials, step, err)
@@ -115,8 +100,7 @@ func (l logins) handOut(ctx context.Context, a stage.Access, pairs []string, tar
 	var differing, same []string
 	var other bool
 	if l.purpose == stage.ForPlan {
-		if host, known := l.stage.Credentials.(stage.ApplySet); known {
-			apply := host.StoredForApply(ctx, a)
+		if apply, separate := l.stage.Credentials.StoredForApply(ctx, a); separate {
 			differing, other = differingVars(pairs, apply)
 			same = sameIdentityIn(pairs, apply)
 		}
@@ -155,10 +139,7 @@ func differingVars(plan, apply []string) (names []string, other bool) {
 
 // identityOf identifies the credentials that a member plans with.
 func (l logins) identityOf(ctx context.Context, member string) (identity string, known bool) {
-	host, can := l.stage.Credentials.(stage.Identifier)
-	if !can {
-		return "", false
-	}
-	identity, err := host.Identity(ctx, stage.Access{Repo: l.site.Repo, Env: l.env, Kind: l.purpose, Entry: l.entryOf(member).Name, Roots: []string{l.qualified(member)}})
-	return identity, err == nil
+	return l.stage.Credentials.Identity(ctx, stage.Access{
+		Repo: l.site.Repo, Env: l.env, Kind: l.purpose, Entry: l.entryOf(member).Name, Roots: []string{l.qualified(member)},
+	})
 }

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
@@ -26,13 +25,12 @@ func grantID(p project.Project, member, dir string) string {
 // checkGrant refuses a restricted entry to a root that its owners have not accepted, since a pull request can name any root.
 func (l logins) checkGrant(ctx context.Context, member string) error {
 	e := l.entryOf(member)
-	host, byRoot := l.stage.Credentials.(stage.RootCredentials)
-	if !byRoot || e.Name == "" {
+	if e.Name == "" {
 		return nil
 	}
 	dir := project.Locations(l.project)[member].Dir
 	id := grantID(l.project, member, dir)
-	if granted, err := host.Granted(ctx, l.site.Repo, l.env, e, id); granted || err != nil {
+	if granted, err := l.stage.Credentials.Granted(ctx, l.site.Repo, l.env, e, id); granted || err != nil {
 		return err
 	}
 	return engine.Tell(failure.Refusef("%q in the directory %q is new, renamed or moved, so it does not get the credentials %s yet. One of %s can allow that with this comment:\n\nchant grant %s %s %s",
@@ -40,7 +38,8 @@ func (l logins) checkGrant(ctx context.Context, member string) error {
 }
 
 // updateGrants follows the last applied commit or, before any apply, the default branch.
-func (l logins) updateGrants(ctx context.Context, host stage.RootCredentials) error {
+func (l logins) updateGrants(ctx context.Context) error {
+	host := l.stage.Credentials
 	site, env, member := l.site, l.env, l.project.Member
 	entries := host.Entries(site.Repo, env)
 	if len(entries) == 0 {

@@ -83,10 +83,6 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 
 // callPlanGroup plans a group in its own worktree.
 func (p *planner) callPlanGroup(ctx context.Context, plan *GroupPlan, targets []engine.Target) (engine.PlannedGroup, error) {
-	grouper, can := p.driver.(engine.Grouper)
-	if !can {
-		return engine.PlannedGroup{}, fmt.Errorf("planning %s: the driver has no groups", plan)
-	}
 	tree := plan.Name()
 	done, err := p.logins().login(ctx, tree, targets)
 	defer done()
@@ -97,7 +93,7 @@ func (p *planner) callPlanGroup(ctx context.Context, plan *GroupPlan, targets []
 	var planned engine.PlannedGroup
 	if err == nil {
 		stepCtx, step := runctl.Begin(ctx, runctl.Plan, plan.Name())
-		err = runctl.Retry(stepCtx, func() (err error) { planned, err = grouper.PlanGroup(stepCtx, target, step.Line); return err })
+		err = runctl.Retry(stepCtx, func() (err error) { planned, err = p.driver.PlanGroup(stepCtx, target, step.Line); return err })
 		if interrupted := step.End(); interrupted != nil && (err != nil || len(planned.Fallbacks) > 0) {
 			err = interrupted
 		}

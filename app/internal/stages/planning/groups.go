@@ -101,10 +101,9 @@ func (p *planner) planDue(ctx context.Context, in compose.Input, planned map[str
 
 // ComposeInput returns the input for grouping a selection, without the unknown outputs.
 func (s *Session) ComposeInput(selection graph.Selection) compose.Input {
-	_, can := s.driver.(engine.Grouper)
 	in := compose.Input{
 		Components: s.in.Project.Components, Selection: selection, WaveGates: s.in.WaveByWave,
-		Kinds: map[string]compose.Ability{project.TerraformApply: {Groups: can, Off: s.in.composeOff()}},
+		Kinds: map[string]compose.Ability{project.TerraformApply: {Groups: s.driver != nil, Off: s.in.composeOff()}},
 		Live:  s.in.live(), Refused: map[string]compose.Refusal{}, Credentials: map[string]string{},
 	}
 	for root, component := range s.in.Project.Claims() {

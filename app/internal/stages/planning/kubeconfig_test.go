@@ -11,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/kinds/kubectl"
+	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
 )
 
@@ -22,7 +23,7 @@ func TestOnlyKubernetesStepsPlanWithTheKubeconfig(t *testing.T) {
 		t.Fatal(err)
 	}
 	login := func(purpose stage.CredentialKind, kind string, pairs ...string) ([]string, error) {
-		l := logins{stage: &stage.Stage{Kinds: kinds.Registry{kubectl.Kind()}}, purpose: purpose, shared: pairs}
+		l := logins{stage: &stage.Stage{Kinds: kinds.Registry{kubectl.Kind()}, Credentials: stage.OneSet(pairs)}, site: &repository.Site{}, purpose: purpose}
 		targets := []engine.Target{{Kind: kind}}
 		done, err := l.login(t.Context(), "step", targets)
 		done()

@@ -9,7 +9,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/compose"
 	"github.com/chant-bot/chant/engine/cover"
@@ -167,8 +166,7 @@ func (p *planner) valid(ctx context.Context, m *member) bool {
 	if p.outputs.cannotEvaluate(ctx, m.name) {
 		return true
 	}
-	validator, can := p.driver.(engine.Validator)
-	if !can {
+	if p.driver == nil {
 		return false
 	}
 	p.in.trees.remove(m.name) // the failed plan may have changed its files
@@ -176,7 +174,7 @@ func (p *planner) valid(ctx context.Context, m *member) bool {
 	_, target, done, err := p.bind(ctx, m.Ref, nil)
 	defer done()
 	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
-	return err == nil && runctl.Read(ctx, func(ctx context.Context) error { return validator.Validate(ctx, target) }) == nil
+	return err == nil && runctl.Read(ctx, func(ctx context.Context) error { return p.driver.Validate(ctx, target) }) == nil
 }
 
 // phaseMoves reports whether an earlier step of m's component changes the output that it reads.

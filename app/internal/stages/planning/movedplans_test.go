@@ -2,7 +2,6 @@ package planning
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -32,7 +31,7 @@ type moving struct {
 
 var _ engine.Grouper = (*moving)(nil)
 
-func (d *moving) For(engine.Repo, string, string, stage.CredentialKind) (stage.Driver, error) {
+func (d *moving) For(engine.Repo, string, string, stage.CredentialKind) (engine.Driver, error) {
 	return d, nil
 }
 
@@ -65,18 +64,6 @@ func (d *moving) PlanGroup(_ context.Context, t engine.GroupTarget, _ engine.Sin
 	d.called(names...)
 	return p, nil
 }
-
-func (*moving) ApplyGroup(context.Context, engine.PlannedGroup, engine.Sink) (engine.GroupOutcome, error) {
-	return engine.GroupOutcome{}, errors.New("not asked for")
-}
-
-func (*moving) RecoverGroup(context.Context, engine.PlannedGroup) (engine.GroupOutcome, bool, error) {
-	return engine.GroupOutcome{}, false, errors.New("not asked for")
-}
-
-func (*moving) Unended() ([]engine.UnendedGroup, error) { return nil, nil }
-
-func (*moving) Forget(engine.UnendedGroup) error { return errors.New("not asked for") }
 
 func TestReaderOfChangingOutputIsAHole(t *testing.T) {
 	t.Parallel()

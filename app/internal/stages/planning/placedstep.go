@@ -71,7 +71,7 @@ func listerOf(st *stage.Stage, step project.Step) kinds.Lister {
 	if err != nil || kind.Open == nil {
 		return nil
 	}
-	driver, _ := kind.Open(st.Runtime(stage.ForPlan)) // a plan reports the error
+	driver, _ := kind.Open(st.Drivers.Runtime(stage.ForPlan)) // a plan reports the error
 	lister, _ := driver.(kinds.Lister)
 	return lister
 }

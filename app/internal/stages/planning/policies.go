@@ -124,7 +124,7 @@ func (s *Session) checkPart(ctx context.Context, m *member, planned *engine.Plan
 	if len(checks) == 0 || m.Step().RootOf() != "" {
 		return nil
 	}
-	run := s.Runtime(stage.ForPlan).RunChecks
+	run := s.Drivers.Runtime(stage.ForPlan).RunChecks
 	if run == nil {
 		return failure.Refusef("policy %s needs a sandbox to check %s, and this program configured none; use the chant command or server", checks[0].Name, m.name)
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -40,10 +39,7 @@ func checkReplaced(part changeset.Part, addresses []string) error {
 
 // ReleaseLock releases the state lock of a root. The session must be open for applying.
 func (s *Session) ReleaseLock(ctx context.Context, root stepref.Ref, id string) error {
-	driver, can := s.driver.(interface {
-		ReleaseLock(ctx context.Context, t engine.Target, id string) error
-	})
-	if !can {
+	if s.driver == nil {
 		return failure.Refusef("the driver of root %s cannot release state locks", root.Member())
 	}
 	_, target, done, err := s.bind(ctx, root, nil)
@@ -52,7 +48,7 @@ func (s *Session) ReleaseLock(ctx context.Context, root stepref.Ref, id string) 
 		return err
 	}
 	ctx, step := runctl.Begin(ctx, runctl.Plan, root.Member())
-	err = driver.ReleaseLock(ctx, target, id)
+	err = s.driver.ReleaseLock(ctx, target, id)
 	if interrupted := step.End(); err != nil {
 		return cmp.Or(interrupted, err)
 	}

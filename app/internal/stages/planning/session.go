@@ -32,11 +32,10 @@ type Session struct {
 	in         PlanInput
 	components map[string]*project.Component
 
-	purpose     stage.CredentialKind
-	driver      stage.Driver // for Terraform; may be nil in a project without roots
-	credentials []string     // unless they depend on the root
-	approval    approval
-	removed     map[string]*Session // by removed root
+	purpose  stage.CredentialKind
+	driver   engine.Driver // for Terraform; may be nil in a project without roots
+	approval approval
+	removed  map[string]*Session // by removed root
 }
 
 // Instance makes a session deploy a pull request's own copy of each step.
@@ -153,7 +152,7 @@ func inWorkspace(roots map[string]project.Root, name string) map[string]project.
 func (s *Session) Open(ctx context.Context, purpose stage.CredentialKind) (*Session, error) {
 	o := *s
 	o.purpose = purpose
-	err := o.openCredentials(ctx)
+	err := o.logins().updateGrants(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("%s credentials of env %s: %w", purpose, s.in.Env.Name, err)
 	}
@@ -245,7 +244,7 @@ func (s *Session) withFiles(ref stepref.Ref, values map[string]digest.Value) (ki
 	if err != nil {
 		return nil, target, err
 	}
-	runtime := s.Runtime(s.purpose)
+	runtime := s.Drivers.Runtime(s.purpose)
 	runtime.Terraform = s.driver
 	driver, err := kind.Open(runtime)
 	return driver, target, err
@@ -264,8 +263,7 @@ func (s *Session) SavedPlan(ctx context.Context, ref stepref.Ref, set *PlanSet) 
 // SavedGroup is SavedPlan for a group.
 func (s *Session) SavedGroup(ctx context.Context, g *GroupPlan) (_ engine.Grouper, _ engine.PlannedGroup, done func(), _ error) {
 	plan, done := g.Planned, func() {}
-	grouper, can := s.driver.(engine.Grouper)
-	if !can {
+	if s.driver == nil {
 		return nil, plan, done, fmt.Errorf("applying %s: the driver does not support groups", g)
 	}
 	var targets []engine.Target
@@ -286,7 +284,7 @@ func (s *Session) SavedGroup(ctx context.Context, g *GroupPlan) (_ engine.Groupe
 	if err == nil {
 		plan.Target, err = s.in.groupTarget(g, targets)
 	}
-	return grouper, plan, done, err
+	return s.driver, plan, done, err
 }
 
 // Upstream returns, for each member of a set, the members that it depends on or reads, directly or not.

@@ -23,8 +23,7 @@ func (s *Session) StaleStates(ctx context.Context, ref stepref.Ref, set *PlanSet
 		return nil, nil
 	}
 	driver, err := s.TerraformDriver(ctx, in.Site.Repo, in.Env.Name, in.Project, stage.ForPlan)
-	checker, can := driver.(engine.StateChecker)
-	if err != nil || !can {
+	if err != nil || driver == nil {
 		return nil, err
 	}
 	group, cleanup := set.GroupOf(name), func() {}
@@ -42,7 +41,7 @@ func (s *Session) StaleStates(ctx context.Context, ref stepref.Ref, set *PlanSet
 	}
 	var stale []engine.StaleOutput
 	err = runctl.Read(ctx, func(ctx context.Context) (err error) {
-		stale, err = checker.StaleOutputs(ctx, check)
+		stale, err = driver.StaleOutputs(ctx, check)
 		return err
 	})
 	cleanup()

@@ -23,9 +23,8 @@ func (p *planner) inspect(ctx context.Context, root string) engine.Planned {
 }
 
 func (p *planner) readStored(ctx context.Context, root string, listWorkspaces bool) (found engine.Planned, err error) {
-	inspector, can := p.driver.(engine.Inspector)
 	ref, err := p.Root(root)
-	if err := cmp.Or(err, p.in.Open.Of(root)); err != nil || !can {
+	if err := cmp.Or(err, p.in.Open.Of(root)); err != nil || p.driver == nil {
 		return found, err
 	}
 	p.in.trees.remove(root) // a failed plan may have changed its files
@@ -37,7 +36,7 @@ func (p *planner) readStored(ctx context.Context, root string, listWorkspaces bo
 	}
 	target.Upstream, target.ListWorkspaces = p.outputs.ofUnitsAbove(ctx, root), listWorkspaces
 	err = runctl.Read(ctx, func(ctx context.Context) (err error) {
-		found, err = inspector.Inspect(ctx, target)
+		found, err = p.driver.Inspect(ctx, target)
 		return err
 	})
 	return found, err

@@ -67,18 +67,18 @@ func planned(t *testing.T, drivers stage.Drivers, files map[string][]byte) (*sta
 	if err := site.FetchBranch(t.Context(), "main"); err != nil {
 		t.Fatal(err)
 	}
-	stage := &stage.Stage{Kinds: stagetest.Kinds(), Drivers: drivers, Credentials: stagetest.NoCredentials{}, NewID: uuid.NewString}
+	st := &stage.Stage{Kinds: stagetest.Kinds(), Drivers: drivers, Credentials: stage.OneSet(nil), NewID: uuid.NewString}
 	dir := t.TempDir()
 	checkout, err := site.Checkout(t.Context(), head, filepath.Join(dir, "tree"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	set, err := PlanMembers(t.Context(), stage, PlanInput{
+	set, err := PlanMembers(t.Context(), st, PlanInput{
 		Site: site, Checkout: checkout, Project: checkout.Workspace.Projects[0], Env: project.Env{Name: "prod"},
 		Base: base, Head: head, RunDir: dir,
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	return stage, checkout, dir, set
+	return st, checkout, dir, set
 }

@@ -36,7 +36,7 @@ type recoverer struct {
 	*stage.Stage
 	in      planning.PlanInput
 	applier engine.Applier
-	grouper engine.Grouper // nil for a driver that applies no groups
+	grouper engine.Grouper // nil in a project without roots, if Terraform is not installed
 	locks   record.Groups
 	locked  statelock.Locked
 }
@@ -67,7 +67,7 @@ func (r Recovery) start(ctx context.Context) (*recoverer, error) {
 		return nil, err
 	}
 	e.applier = driver
-	e.grouper, _ = driver.(engine.Grouper)
+	e.grouper = driver
 	e.locks, err = e.at().Read(ctx)
 	return e, err
 }

@@ -26,27 +26,26 @@ type Entry struct {
 	Roots, Owners []string
 }
 
-// Identifier is implemented by Credentials that can say whether two steps act as the same identity.
-type Identifier interface {
-	// Identity is equal for equal settings, whatever tokens they lead to. It may contain secrets.
-	Identity(ctx context.Context, a Access) (string, error)
+// Credentials provides KEY=VALUE pairs for the processes of steps.
+type Credentials interface {
+	Grants
+
+	// For returns an environment's default set, without the tokens that Open issues. It is empty if none is configured.
+	For(ctx context.Context, repo engine.Repo, env string, kind CredentialKind) ([]string, error)
+	// Open returns the set of one step, which is valid until done is called.
+	Open(ctx context.Context, a Access) (pairs []string, done func(), err error)
+	// StoredForApply returns the set that the apply of a plan will get. separate is false if the host has only one set.
+	// pairs is nil if the set comes from a command or cannot be read.
+	StoredForApply(ctx context.Context, a Access) (pairs []string, separate bool)
+	// Identity is equal for two steps that log in with equal settings, whatever tokens those lead to. It may contain
+	// secrets. If it is not known, plans share nothing that they read.
+	Identity(ctx context.Context, a Access) (identity string, known bool)
 }
 
-// ApplySet is implemented by Credentials whose applies may get another set than their plans.
-type ApplySet interface {
-	// StoredForApply returns an entry's apply set. It is nil if that comes from a command or cannot be read.
-	StoredForApply(ctx context.Context, a Access) []string
-}
-
-// RootCredentials are Credentials that depend on the root.
-type RootCredentials interface {
-	ApplySet
-
+// Grants records which roots may use the entries that are restricted to some roots.
+type Grants interface {
 	// Entries returns an environment's restricted entries. A root gets the first that selects it.
 	Entries(repo engine.Repo, env string) []Entry
-	// Open returns KEY=VALUE pairs that are valid until done is called.
-	Open(ctx context.Context, a Access) (pairs []string, done func(), err error)
-
 	// Adopt grants an entry to the roots that existed before it. It calls existing only for a new entry.
 	Adopt(ctx context.Context, repo engine.Repo, env string, e Entry, existing func() (ids []string, err error)) error
 	// Expire ends the grants of the roots that a workspace member no longer has, as of the apply with a
