@@ -13,9 +13,11 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// adopted reads the states of the roots that a pull request declares for code that its base has already.
+// adopted reads the states of the roots that a pull request declares for the first time, although their code is already
+// on its base branch. Reviewers can then see whether chant has found the existing state.
 func (p *planner) adopted(ctx context.Context, members []*member) ([]report.RootState, error) {
-	in, config := p.in, p.in.Project.Config
+	in := p.in
+	config := p.in.Project.Config
 	if in.Onto == "" || config == nil {
 		return nil, nil
 	}
@@ -30,7 +32,10 @@ func (p *planner) adopted(ctx context.Context, members []*member) ([]report.Root
 	var names []string
 	for _, m := range members {
 		scan := in.scope.Roots[m.name]
-		if scan == nil || before != nil && before.HasRoot(m.name, in.scope.StateOf(m.name)) {
+		if scan == nil {
+			continue
+		}
+		if before != nil && before.HasRoot(m.name, in.scope.StateOf(m.name)) {
 			continue
 		}
 		code := scanning.AnchorOf(in.Project, in.Project.Roots[m.name])
@@ -56,14 +61,15 @@ func (p *planner) readStates(ctx context.Context, roots []string) ([]report.Root
 	if len(roots) == 0 {
 		return nil, nil
 	}
-	rows, listed := make([]report.RootState, len(roots)), map[string]bool{}
+	rows := make([]report.RootState, len(roots))
+	listed := map[string]bool{}
 	var jobs []func()
 	for i, name := range roots {
 		root := p.in.Project.Roots[name]
 		backend := fmt.Sprintf("%q %q %q", root.Dir, root.BackendConfig, root.EnvVars)
 		first := !listed[backend] // the roots of one backend have the same list of workspaces
 		listed[backend] = true
-		p.outputs.ofUnitsAbove(ctx, name) // before other reads use those worktrees
+		p.outputs.ofUnitDependencies(ctx, name) // read these first, because the reads below use the same worktrees
 		jobs = append(jobs, func() { rows[i] = p.readState(ctx, name, first) })
 	}
 	var started atomic.Int64
@@ -75,7 +81,8 @@ func (p *planner) readStates(ctx context.Context, roots []string) ([]report.Root
 }
 
 func (p *planner) readState(ctx context.Context, name string, listWorkspaces bool) report.RootState {
-	root, location := p.in.Project.Roots[name], p.Scope.Roots[name].State
+	root := p.in.Project.Roots[name]
+	location := p.Scope.Roots[name].State
 	row := report.RootState{Root: name, State: p.StateOf(name), Guess: root.StateGuesses()}
 	if location.Backend() == "remote" {
 		row.Problem = "not read, because init can create a workspace in this backend; run terraform state list in the root's directory instead"

@@ -23,15 +23,16 @@ func Estate(ctx context.Context, s *Session) (rootstate.Estate, error) {
 	orders := graph.Orders(s.in.Project.Components)
 	for _, name := range selection.Order() {
 		for _, ref := range stepref.Members(s.components[name]) {
-			at.Selected, at.Upstream[ref.Member()] = append(at.Selected, ref.Member()), s.Scope.UpstreamOfStep(name, ref.Index)
+			at.Selected = append(at.Selected, ref.Member())
+			at.Upstream[ref.Member()] = s.Scope.UpstreamOfStep(name, ref.Index)
 			at.Orders[ref.Member()] = orders[name]
 		}
 	}
 	return at, err
 }
 
-// LeaveOut keeps the members that wait for another apply from being planned or read. Each gets a hole,
-// which no approval covers. Call it after setting Open and Applied.
+// LeaveOut skips the members that wait for another apply. Each gets a placeholder instead of a plan, which no approval
+// covers. Call it after setting Open and Applied.
 func LeaveOut(in *PlanInput, busy map[string]record.Stop) {
 	open := statelock.Locked{}
 	maps.Copy(open, in.Open)
@@ -43,11 +44,12 @@ func LeaveOut(in *PlanInput, busy map[string]record.Stop) {
 			in.Applied = lists.Union(in.Applied, []string{c.Name})
 		}
 	}
-	in.busy, in.Open = busy, open
+	in.busy = busy
+	in.Open = open
 }
 
 func (p *planner) leaveOut(m *member, stop record.Stop) error {
-	err := p.planComposition(m, "")
+	err := p.planWithoutDriver(m, "")
 	m.part.Member.Holes = []changeset.Hole{{Address: cmp.Or(stop.By, m.name), Type: changeset.InputHole, Reason: "not planned while it " + stop.String()}}
 	return err
 }

@@ -21,7 +21,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// addChangedInputs finds the changed inputs of each member that a CODEOWNERS file applies to.
+// addChangedInputs lists the changed files of each member that a CODEOWNERS file applies to, so that their owners can
+// be asked to approve.
 func (s *Session) addChangedInputs(ctx context.Context, members []*member) error {
 	r := s.in.rules
 	r.scanning.Lock()
@@ -89,8 +90,8 @@ func (s *Session) changedSettings(ctx context.Context, member, from, to string, 
 	return lists.Among(owned, files), err
 }
 
-// unreviewedInputs returns the files that merges changed with an empty plan and without their owners. That
-// code takes effect with the member's next changes.
+// unreviewedInputs returns the files that earlier merges changed without the approval of their owners, which was
+// possible because the plan was empty. That code takes effect with the member's next changes.
 func (s *Session) unreviewedInputs(ctx context.Context, member string, merges []record.IdleMerge, inputs *tfscan.Inputs) (changed []string, _ error) {
 	clone := s.in.Site.Clone
 	for _, m := range merges {
@@ -98,7 +99,7 @@ func (s *Session) unreviewedInputs(ctx context.Context, member string, merges []
 			continue
 		}
 		base := cmp.Or(m.Base, m.Commit+"^")
-		if _, err := clone.TreeOf(ctx, base); err != nil { // a shallow clone may lack it
+		if _, err := clone.TreeOf(ctx, base); err != nil { // a shallow clone may lack that commit
 			return inputs.Files(), context.Cause(ctx)
 		}
 		edited, err := clone.ChangedFiles(ctx, base, m.Commit)
@@ -121,8 +122,8 @@ func (s *Session) unreviewedInputs(ctx context.Context, member string, merges []
 	return changed, nil
 }
 
-// comparedWith returns the commits since which a member's changes need their owners: the base of a pull request,
-// or what the member has deployed. There are none if that is not known.
+// comparedWith returns the commits to compare a member's files with, to find the owners who must approve: the base of a
+// pull request, or what the member has deployed. There are none if that is not known.
 func (in PlanInput) comparedWith(ctx context.Context, member string) ([]string, error) {
 	switch {
 	case in.Onto != "":
@@ -132,21 +133,22 @@ func (in PlanInput) comparedWith(ctx context.Context, member string) ([]string, 
 	case in.Head != "":
 		return lists.Union([]string{in.Base}, in.Tried), nil
 	}
-	// The base of a run by hand is its caller's choice.
+	// The user who starts a run can choose any Base, so only the ledger is trusted here.
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
 	env, err := repository.ReadDeployed(snap, project.LedgerPrefix(in.Project.Member), in.Env.Name)
 	if deployed := env.Commits().At(member); err == nil && deployed != "" {
-		if _, err := in.Site.Clone.TreeOf(ctx, deployed); err == nil { // a shallow clone may lack it
+		if _, err := in.Site.Clone.TreeOf(ctx, deployed); err == nil { // a shallow clone may lack that commit
 			return []string{deployed}, nil
 		}
 	}
 	return nil, err
 }
 
-// changedSince returns those of the edited files that change a member's code, and the inputs that the edits drop.
+// changedSince returns the edited files that change a member's code, and the files that it no longer uses because of
+// the edits.
 func (in PlanInput) changedSince(ctx context.Context, base, member string, inputs *tfscan.Inputs, edited []string) ([]string, error) {
 	changed := history.CodeAmong(ctx, in.Site.Clone, inputs, edited, base, in.Checkout.Commit)
 	deleted := slices.DeleteFunc(lists.Without(edited, inputs.Among(edited)), func(file string) bool {
@@ -166,13 +168,15 @@ func (in PlanInput) changedSince(ctx context.Context, base, member string, input
 	return append(changed, lists.Without(in.droppedInputs(before, name, member, inputs), deleted)...), nil
 }
 
-// droppedInputs returns the owned files that a member used under an earlier name, and no longer does. That has the
-// effect of deleting them. A file in a root's directory stays an input, so the root's settings and modules count too.
+// droppedInputs returns the files with owners that a member used at an earlier commit, and no longer uses. That has the
+// effect of deleting them. It includes var files, backend files and modules that still exist but are no longer passed.
+// name is what the member was called at that commit.
 func (in PlanInput) droppedInputs(before *scanning.Scan, name, member string, inputs *tfscan.Inputs) []string {
 	files := before.InputsNamed(name).Files()
 	dropped := lists.Without(files, inputs.Among(files))
 	if then, now := before.Roots[name], in.scope.Roots[member]; then != nil && now != nil {
-		old, root := before.Root(name), in.scope.Root(member)
+		old := before.Root(name)
+		root := in.scope.Root(member)
 		dropped = slices.Concat(dropped,
 			gates.Displaced(before.PathsIn(old, old.VarFiles), in.scope.PathsIn(root, root.VarFiles)),
 			gates.Displaced(before.PathsIn(old, old.BackendFiles), in.scope.PathsIn(root, root.BackendFiles)))
@@ -206,7 +210,8 @@ func (in PlanInput) memberAt(ctx context.Context, commit, member string) (*scann
 	return before, member, nil
 }
 
-// ReadInputs completes a book with the inputs of its members, if a later set may take their owners away.
+// ReadInputs adds the input files of each member to every version of the owner rules in book. It does nothing unless
+// the proposed version, later, may take an owner away.
 func ReadInputs(ctx context.Context, st *stage.Stage, site *repository.Site, env project.Env, member string, book project.Rulebook, later project.RuleSet) error {
 	if !book.NeedsInputs(later) {
 		return nil
@@ -216,7 +221,7 @@ func ReadInputs(ctx context.Context, st *stage.Stage, site *repository.Site, env
 	for i := range book {
 		book[i].Inputs = map[string][]string{}
 		commit := book[i].Commit
-		if _, err := site.Clone.Resolve(ctx, commit); err != nil { // a force push removed it
+		if _, err := site.Clone.Resolve(ctx, commit); err != nil { // a force push has removed that commit
 			commit = book[0].Commit
 		}
 		if err := scanner.WithCommit(ctx, commit, func(s *scanning.Scan) error {

@@ -10,17 +10,18 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// describeCheckout gives a root what it asks about its clone. Other roots keep their paths, which
-// their states may contain.
+// describeCheckout gives a root the git metadata and the checkout's directory name, if its code reads them. Other roots
+// keep their usual paths, because their states may contain those.
 func (in PlanInput) describeCheckout(target *engine.Target) {
-	root, remote := in.scope.Roots[target.Member], in.scope.Remote
+	root := in.scope.Roots[target.Member]
+	remote := in.scope.Remote
 	if root == nil {
 		return
 	}
 	if root.UsesGit {
 		target.Git = &engine.Git{Remote: remote, Branch: cmp.Or(in.Env.Branch, "main"), Commit: in.Checkout.Commit}
 	}
-	if root.UsesName && !in.unnamed {
+	if root.UsesName && !in.oldCheckoutName {
 		target.CheckoutName = cloneName(remote)
 	}
 }
@@ -34,13 +35,14 @@ func cloneName(address string) string {
 	return ""
 }
 
-// checkUnnamedState refuses an empty state if the root has another under the checkout's old name.
-func (p *planner) checkUnnamedState(ctx context.Context, target engine.Target, planned engine.Planned) error {
+// checkOldCheckoutName refuses an empty state if its location depends on the checkout's directory name, and the root has
+// resources under the name that chant used to give that directory.
+func (p *planner) checkOldCheckoutName(ctx context.Context, target engine.Target, planned engine.Planned) error {
 	if target.CheckoutName == "" || planned.Stored == nil || !planned.Stored.Empty {
 		return nil
 	}
 	session := *p.Session
-	session.in.unnamed = true
+	session.in.oldCheckoutName = true
 	if old := (&planner{Session: &session, outputs: p.outputs}).inspect(ctx, target.Member).Stored; old != nil && old.Resources > 0 {
 		return failure.Refusef("the state of root %s depends on the name of the checkout, which is now %q; an earlier release stored %s under the sandbox's name. Migrate that state, or write its location out in the configuration",
 			target.Member, target.CheckoutName, statecheck.Resources(old.Resources))

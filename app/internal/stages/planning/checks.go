@@ -25,7 +25,7 @@ func uniqueNames(members []*member) error {
 		}
 		for _, one := range []*member{m, other} {
 			if !one.IsGate() && one.Step().RootOf() == "" {
-				return scanning.NameTaken(one.Ref)
+				return scanning.NameTakenError(one.Ref)
 			}
 		}
 		return failure.Refusef("%s:%d: two steps plan member %q; give each step a root of its own", m.Step().File, m.Step().Line, m.name)
@@ -72,8 +72,8 @@ func (s *Session) CheckRunnable(names []string) error {
 	return nil
 }
 
-// refuseUndeclared refuses a read of an undeclared output. A value left in the state would vanish
-// at the next apply.
+// refuseUndeclared refuses a read of an output that the upstream's code does not declare. Its state may still have a
+// value, but would lose it at the next apply.
 func (p *planner) refuseUndeclared(m *member) error {
 	for _, read := range m.OutputReads() {
 		from := p.components[read.Component]
@@ -88,7 +88,7 @@ func (p *planner) refuseUndeclared(m *member) error {
 	return nil
 }
 
-// declares reports whether a component declares an output, as far as its steps can be parsed.
+// declares reports whether a component declares an output. understood is false if one of its steps cannot be parsed.
 func (p *planner) declares(c *project.Component, output string) (declared, understood bool) {
 	understood = true
 	for _, step := range c.Steps() {
@@ -100,7 +100,8 @@ func (p *planner) declares(c *project.Component, output string) (declared, under
 		default:
 			names, err := p.in.declaredOutputs(p.driver, root)
 			_, has := names[output]
-			understood, declared = understood && err == nil, declared || has
+			understood = understood && err == nil
+			declared = declared || has
 		}
 	}
 	return declared, understood
@@ -117,8 +118,8 @@ func (p *planner) locateState(ctx context.Context, m *member) error {
 	if err != nil {
 		return err
 	}
-	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
-	defer p.in.trees.remove(m.name) // nothing is applied from it
+	target.Upstream = p.outputs.ofUnitDependencies(ctx, m.name)
+	defer p.in.trees.remove(m.name) // no plan is saved in this worktree
 	return runctl.Read(ctx, func(ctx context.Context) (err error) {
 		m.planned.Planned.State, err = p.driver.Place(ctx, target)
 		return err
@@ -131,10 +132,10 @@ func (p *planner) refuseSharedStates(ctx context.Context, members []*member) {
 	var taken statecheck.Owners
 	named := map[string]*member{}
 	for _, m := range members {
-		if m.planned.RemovedAt != "" { // see checkRemoval
+		if m.planned.RemovedAt != "" { // package statecheck compares the state of a removed root
 			continue
 		}
-		m.claimed = cmp.Or(m.planned.Planned.State, m.claimed)
+		m.knownState = cmp.Or(m.planned.Planned.State, m.knownState)
 		other := taken.Claim(m.name, m.planned.Planned.State)
 		if other == "" {
 			named[m.name] = m
@@ -142,7 +143,7 @@ func (p *planner) refuseSharedStates(ctx context.Context, members []*member) {
 		}
 		for _, both := range []*member{named[other], m} {
 			both.planned.Planned = engine.Planned{}
-			p.fail(ctx, both, statecheck.SharedState(other, m.name))
+			p.fail(ctx, both, statecheck.SharedStateError(other, m.name))
 		}
 	}
 }

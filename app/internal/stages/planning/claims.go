@@ -18,8 +18,9 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// claimsBeside returns Target.Claimed for a step that last applied the commit since, which may be "".
-func (p *planner) claimsBeside(lister kinds.Lister, own engine.Target, since string) func(context.Context) (map[string]string, error) {
+// claimedByOthers returns a function that lists the resources which other steps declare, so that this step does not delete
+// them. since is the commit that this step last applied, or "".
+func (p *planner) claimedByOthers(lister kinds.Lister, own engine.Target, since string) func(context.Context) (map[string]string, error) {
 	var mu sync.Mutex
 	var claims map[string]string
 	return func(ctx context.Context) (_ map[string]string, err error) {
@@ -32,7 +33,8 @@ func (p *planner) claimsBeside(lister kinds.Lister, own engine.Target, since str
 	}
 }
 
-// claimReader asks what the other steps that can deploy one kind's resources declare, in every project and environment.
+// claimReader finds the resources that other steps declare, in every project and environment. It asks the steps of the
+// same kind as the planned one, and those of kinds that can deploy the same resources.
 type claimReader struct {
 	*planner
 
@@ -52,7 +54,7 @@ func (r claimReader) read(ctx context.Context) (map[string]string, error) {
 		answers = append(answers, &answer{at: at})
 	}
 	const atOnce = 4
-	parallel.Each(atOnce, answers, func(a *answer) { a.other, a.err = r.ask(ctx, a.at) })
+	parallel.Each(atOnce, answers, func(a *answer) { a.other, a.err = r.resourcesOf(ctx, a.at) })
 	var others []leftovers.Other
 	for _, a := range answers {
 		if err := cmp.Or(ctx.Err(), a.err); err != nil {
@@ -64,7 +66,7 @@ func (r claimReader) read(ctx context.Context) (map[string]string, error) {
 }
 
 func (r claimReader) otherSteps() (steps []scanning.PlacedStep) {
-	kind, _ := r.in.kinds.Of(project.Step{Kind: r.own.Kind}) // it has a lister
+	kind, _ := r.in.kinds.Of(project.Step{Kind: r.own.Kind}) // the kind is known, because it has listed resources
 	related := append([]string{kind.Name}, kind.AlsoDeployedBy...)
 	for _, p := range r.in.Checkout.Workspace.Projects {
 		for _, c := range p.Components {
@@ -84,7 +86,7 @@ func (r claimReader) otherSteps() (steps []scanning.PlacedStep) {
 	return steps
 }
 
-// envsOf returns this environment for a component that has none yet.
+// envsOf returns the environments that deploy a component, or the current one if none does.
 func (r claimReader) envsOf(c *project.Component) (envs []project.Env) {
 	for _, env := range r.in.Checkout.Workspace.Declaration.Envs(r.in.Env.Name) {
 		if env.Name != r.in.Env.Name && env.Deploys(c) {
@@ -101,8 +103,9 @@ func (r claimReader) isHere(at scanning.PlacedStep) bool {
 	return at.Env.Name == r.in.Env.Name && at.Env.Deploys(at.Component)
 }
 
-// ask fails only for a step that this project deploys here. The credentials need not reach any other.
-func (r claimReader) ask(ctx context.Context, at scanning.PlacedStep) (leftovers.Other, error) {
+// resourcesOf lists the resources of one step. An error counts only for a step of this project and environment, because the
+// credentials may have no access to the others.
+func (r claimReader) resourcesOf(ctx context.Context, at scanning.PlacedStep) (leftovers.Other, error) {
 	other := leftovers.Other{Member: at.Member(), SameEnv: r.isHere(at)}
 	if at.Env.Name != r.in.Env.Name {
 		other.Member += " of environment " + at.Env.Name
@@ -120,14 +123,15 @@ func (r claimReader) ask(ctx context.Context, at scanning.PlacedStep) (leftovers
 		other.Before = other.Now
 		return other, nil
 	}
-	checkout, _ := r.Scope.History.CheckoutAt(ctx, r.since) // if the past is unreadable, everything counts as new
+	checkout, _ := r.Scope.History.CheckoutAt(ctx, r.since) // without that commit, all of the step's resources count as new
 	if before, found := scanning.StepsAt(checkout, at.Project.Member, at.Env)[at.Member()]; found && !r.isHere(before) {
 		other.Before, _ = r.declared(ctx, before)
 	}
 	return other, nil
 }
 
-// declared gives a field without a value that of the planned step, because the two may have one destination.
+// declared lists the resources that a step declares. A field that has no value yet gets that of the planned step,
+// because the two may deploy to the same place.
 func (r claimReader) declared(ctx context.Context, at scanning.PlacedStep) ([]kinds.Resource, error) {
 	target, missing, err := r.targetOf(ctx, at, r.own)
 	if err != nil {
@@ -145,7 +149,7 @@ func (r claimReader) declared(ctx context.Context, at scanning.PlacedStep) ([]ki
 	if ownEntry {
 		identity[0].Member = at.Member()
 	}
-	if ownEntry || !sameKind { // another kind may need variables that this one does not get
+	if ownEntry || !sameKind { // another kind may need variables that the planned step's credentials lack
 		done, err := r.logins().login(ctx, at.Member()+"-"+r.NewID(), identity)
 		defer done()
 		if err != nil {
@@ -163,7 +167,7 @@ func (r claimReader) declared(ctx context.Context, at scanning.PlacedStep) ([]ki
 	return resources, err
 }
 
-// aliases returns what a step of another kind declares of this one's resources.
+// aliases returns the resources of a step of another kind, under the IDs that the planned step's kind has for them.
 func (r claimReader) aliases(ctx context.Context, step project.Step, target engine.Target) (aliases []kinds.Resource, _ error) {
 	lister := listerOf(r.Stage, step)
 	if lister == nil {
@@ -178,9 +182,9 @@ func (r claimReader) aliases(ctx context.Context, step project.Step, target engi
 	return aliases, err
 }
 
-// namesFiles reports whether a field of the planned step chooses its inputs, as a manifest does.
+// namesFiles reports whether a field of the planned step, such as "manifest", determines its input files.
 func (r claimReader) namesFiles(step project.Step, field string) bool {
-	kind, _ := r.in.kinds.Of(step) // it has a lister
+	kind, _ := r.in.kinds.Of(step) // the kind is known, because it has listed resources
 	others := maps.Clone(r.own.Input)
 	delete(others, field)
 	repo := os.DirFS(r.own.Worktree)

@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// checkCommands refuses a step if it, or what follows its failure, is a command that cannot start.
+// checkCommands refuses a step if it is a command that cannot start, or if one of its onFailure commands cannot.
 func (s *Session) checkCommands(ref stepref.Ref) error {
 	for _, step := range append(ref.Component.OnFailure(ref.Step()), ref.Step()) {
 		if !step.IsCommand() {

@@ -11,25 +11,25 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// planCommand plans a command as an action, and runs nothing. The plan is not empty whatever the
-// other steps change. So it needs an approval, and its commit is not applied until it has passed.
+// planCommand describes a command without running it. Its plan is never empty, so it always needs an approval, and the
+// commit counts as applied only after the command has succeeded.
 func (p *planner) planCommand(ctx context.Context, m *member) error {
 	if err := p.logins().checkGrant(ctx, credentialsFrom(m.Ref)); err != nil {
 		return err
 	}
-	c, _ := m.Step().Command() // see checkCommands
-	if err := p.planComposition(m, c.Run); err != nil {
+	c, _ := m.Step().Command() // checkCommands has reported any error
+	if err := p.planWithoutDriver(m, c.Run); err != nil {
 		return err
 	}
 	m.part.SideEffects = []changeset.SideEffect{{Address: scoping.CommandLine(m.Step()), Type: project.CommandKind}}
 	m.planned.Planned.Part = m.part
-	err := p.checkPart(ctx, m, &m.planned.Planned, nil)
+	err := p.runPolicies(ctx, m, &m.planned.Planned, nil)
 	redactFindings(&m.planned.Planned)
 	return err
 }
 
-// skipPassed empties the plan of each command that has passed with this code, unless a step before it
-// has to apply again. A later pass sees too few steps to tell.
+// skipPassed empties the plan of each command that has already succeeded with this code, unless an earlier step of its
+// component has to apply again. It does nothing if only some members are planned, because it must see all steps.
 func (p *planner) skipPassed(members []*member) error {
 	due := map[string]bool{} // by component
 	for _, m := range members {
@@ -39,7 +39,7 @@ func (p *planner) skipPassed(members []*member) error {
 			due[name] = true
 		case m.Step().IsCommand():
 			m.planned.Planned = engine.Planned{NoChanges: true}
-			if err := p.planComposition(m, ""); err != nil {
+			if err := p.planWithoutDriver(m, ""); err != nil {
 				return err
 			}
 		default:
@@ -50,8 +50,11 @@ func (p *planner) skipPassed(members []*member) error {
 	return nil
 }
 
-// hasPassed reports whether an earlier run finished a member, and nothing has reached its component since.
+// hasPassed reports whether an earlier run finished a member, and no change has affected its component since.
 func (in PlanInput) hasPassed(m *member) bool {
+	if slices.Contains(in.Passed, m.name) {
+		return true
+	}
 	commit, ahead := in.Ahead[m.name]
-	return slices.Contains(in.Passed, m.name) || ahead && !in.findings.ReachedSince(commit, m.Component.Name) && !slices.Contains(in.Unfinished, m.name)
+	return ahead && !in.findings.ReachedSince(commit, m.Component.Name) && !slices.Contains(in.Unfinished, m.name)
 }

@@ -16,15 +16,16 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// OnFailure returns the commands that follow a step's failure. A teardown has none.
+// OnFailure returns the commands to run after a step has failed. There are none while a pull request environment is
+// destroyed.
 func (s *Session) OnFailure(ref stepref.Ref) []project.Step {
-	if s.in.instance != nil && s.in.instance.Destroy {
+	if s.in.destroysInstance() {
 		return nil
 	}
 	return slices.DeleteFunc(ref.Component.OnFailure(ref.Step()), func(step project.Step) bool { return !step.IsCommand() })
 }
 
-// RunCommand runs step, which is ref's own or one of its OnFailure, with the current outputs.
+// RunCommand runs a command with the current outputs. step is either ref's own step, or one of its onFailure commands.
 func (s *Session) RunCommand(ctx context.Context, o *Outputs, ref stepref.Ref, step project.Step, ready func() error, sink engine.Sink) error {
 	declared, invalid := step.Command()
 	files, err := s.Scope.CommandFiles(step)
@@ -51,7 +52,7 @@ func (s *Session) RunCommand(ctx context.Context, o *Outputs, ref stepref.Ref, s
 	return err
 }
 
-// addVariables resolves a command's "env". After a failure, outputs are expected to be missing.
+// addVariables adds a command's "env" to its call. A missing output is an error, except in an onFailure command.
 func (o *Outputs) addVariables(ctx context.Context, call *command.Call, ref stepref.Ref, step project.Step, sink engine.Sink) error {
 	_, reads, _ := stepref.ResolveEnv(step, o.session.in.Env)
 	var sources []string
@@ -76,15 +77,15 @@ func (o *Outputs) addVariables(ctx context.Context, call *command.Call, ref step
 			}
 		}
 	}
-	call.Secrets = slices.DeleteFunc(call.Secrets, func(text string) bool { return len(text) < upstream.LeastSecret })
+	call.Secrets = slices.DeleteFunc(call.Secrets, func(text string) bool { return len(text) < upstream.MinSecretLength })
 	return err
 }
 
-// plainText is a string itself, and JSON for any other value.
+// plainText returns a string without quotes, and any other value as JSON.
 func plainText(v digest.Value) string {
 	if text, ok := v.Text(); ok {
 		return text
 	}
-	text, _ := v.MarshalJSON() // it was read from JSON
+	text, _ := v.MarshalJSON() // cannot fail, because the value was decoded from JSON
 	return string(text)
 }

@@ -15,11 +15,11 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// checkoutFiles tell git what a checkout contains.
+// checkoutFiles are the files that affect what git puts in a checkout.
 var checkoutFiles = []string{".gitattributes", ".gitmodules", ".lfsconfig"}
 
-// checkConflicts refuses a merge if its conflicts could change a plan, in any environment or project. It also asks
-// both sides, because a conflict can hide a root that only one of them has.
+// checkConflicts refuses a merge if its conflicts could change a plan, in any environment or project. It checks the
+// base and the head too, because a conflict can hide a root that only one of them has.
 func (in PullInput) checkConflicts(ctx context.Context, st *stage.Stage, merged string, conflicts []string) error {
 	if len(conflicts) == 0 {
 		return nil
@@ -35,14 +35,14 @@ func (in PullInput) checkConflicts(ctx context.Context, st *stage.Stage, merged 
 		switch invalid := failure.ForUser(err) != nil; {
 		case read, invalid && commit == merged:
 			return refusal
-		case err != nil && !invalid: // the other side may add or repair the declaration
+		case err != nil && !invalid: // an invalid side is no error, because the other may correct it
 			return err
 		}
 	}
 	return nil
 }
 
-// readsAny reports whether a commit has one of some files as an input or a declaration.
+// readsAny reports whether any of the files is an input of a step, or a declaration, at a commit.
 func (in PullInput) readsAny(ctx context.Context, st *stage.Stage, commit string, files []string) (bool, error) {
 	checkout, release, err := repository.Borrow(ctx, in.Site, commit, filepath.Join(in.Dir, "conflicts"))
 	if err != nil {
@@ -50,7 +50,7 @@ func (in PullInput) readsAny(ctx context.Context, st *stage.Stage, commit string
 	}
 	defer release()
 	envs := checkout.Workspace.Declaration.EnvsOf(in.BaseBranch, st.DefaultEnv)
-	if len(envs) == 0 { // the base branch may still have some
+	if len(envs) == 0 { // scan anyway, because the base branch may declare environments
 		envs = []project.Env{{Name: st.DefaultEnv}}
 	}
 	for _, at := range (PullInput{}).wanted(envs, checkout.Workspace.Projects) {
@@ -66,7 +66,8 @@ func (in PullInput) readsAny(ctx context.Context, st *stage.Stage, commit string
 	return false, nil
 }
 
-// conflictWarnings names the base's commit, so that the warning stays true when the branch moves.
+// conflictWarnings describes conflicts that affect no plan. It names the base's commit, so that it stays true when the
+// branch moves.
 func (in PullInput) conflictWarnings(conflicts []string) []string {
 	if len(conflicts) == 0 {
 		return nil

@@ -20,7 +20,7 @@ import (
 // ErrApplyCredentials marks an error that the operator has to fix before an apply can continue.
 var ErrApplyCredentials = errors.New("cannot load the apply credentials")
 
-// approval is what the tokens of an apply say about its plan.
+// approval is the approved plan and its approvers. Both become claims of the OIDC tokens that an apply gets.
 type approval struct {
 	digest string
 	by     []string
@@ -52,7 +52,8 @@ func (s *Session) logins() logins {
 	}
 }
 
-// entryOf returns the restricted entry of a member, or the zero Entry.
+// entryOf returns the credentials entry that the server's settings give a member. It is zero for the environment's
+// default.
 func (l logins) entryOf(member string) stage.Entry {
 	selects := func(glob string) bool { return project.MatchName(glob, l.qualified(member)) }
 	for _, e := range l.stage.Credentials.Entries(l.site.Repo, l.env) {
@@ -86,17 +87,18 @@ func (l logins) login(ctx context.Context, step string, targets []engine.Target)
 	}
 	pairs, release, err := l.stage.Credentials.Open(ctx, a)
 	switch {
-	case err != nil && l.purpose == stage.ForApply: // not the step's failure: it starts when the run is tried again
+	case err != nil && l.purpose == stage.ForApply: // the step has not failed, and starts when the run is retried
 		return done, fmt.Errorf("%w of %s: %w", ErrApplyCredentials, step, err)
 	case err != nil:
 		return done, engine.Tell(fmt.Errorf("the server could not load the plan credentials of %s; its operator finds the cause with chant doctor or in the log (%s), and `chant plan` then tries again",
 			step, strings.TrimPrefix(l.stage.Words(ctx, err), "internal error, ")))
 	}
-	return release, l.handOut(ctx, a, pairs, targets)
+	return release, l.assign(ctx, a, pairs, targets)
 }
 
-// handOut gives a set to targets of one kind. A plan gets only what that kind may have.
-func (l logins) handOut(ctx context.Context, a stage.Access, pairs []string, targets []engine.Target) (err error) {
+// assign puts credentials into targets of one kind. For a plan, it removes the variables that the kind may not have,
+// and notes how the apply credentials will differ.
+func (l logins) assign(ctx context.Context, a stage.Access, pairs []string, targets []engine.Target) (err error) {
 	var differing, same []string
 	var other bool
 	if l.purpose == stage.ForPlan {
@@ -109,13 +111,16 @@ func (l logins) handOut(ctx context.Context, a stage.Access, pairs []string, tar
 		}
 	}
 	for i := range targets {
-		targets[i].Credentials, targets[i].DifferingVars, targets[i].OtherIdentity = pairs, differing, other
+		targets[i].Credentials = pairs
+		targets[i].DifferingVars = differing
+		targets[i].OtherIdentity = other
 		targets[i].SameIdentityIn = same
 	}
 	return nil
 }
 
-// credentialsFrom returns the member whose credentials a step gets. A command has those of its component's first other step.
+// credentialsFrom returns the member whose credentials a step gets. A command gets those of the first step of its
+// component that is neither a command nor a gate.
 func credentialsFrom(ref stepref.Ref) string {
 	for _, other := range stepref.All(ref.Component) {
 		if ref.Step().IsCommand() && !other.IsGate() && !other.Step().IsCommand() {
@@ -125,8 +130,8 @@ func credentialsFrom(ref stepref.Ref) string {
 	return ref.Member()
 }
 
-// differingVars names the variables that the apply credentials set to another value than
-// the plan credentials. other says that the two may differ at all.
+// differingVars returns the Terraform variables that have different values in the plan and apply credentials. other
+// reports whether the two sets may differ in any way.
 func differingVars(plan, apply []string) (names []string, other bool) {
 	for _, pair := range apply {
 		key, _, _ := strings.Cut(pair, "=")

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 )
 
-// Declared tells package history what the project of a session declares.
+// Declared gives package history the members, inputs and settings of a session's project, at any commit.
 type Declared struct{ Session *Session }
 
 // Inputs implements history.Code.
@@ -65,7 +65,8 @@ func (d Declared) Lost(ctx context.Context, env, member, from, to string) (lost,
 	return !has && err == nil, ref.Step().IsCommand(), err
 }
 
-// laterName follows a member without a state merge by merge, because one may move its files and another edit them.
+// laterName returns what a step without a Terraform state is called after a series of merges. It follows them one by
+// one, because renames are found by file content, and one merge may move the files while another edits them.
 func (d Declared) laterName(ctx context.Context, member string, before, after *scanning.Scan) (string, error) {
 	in := d.Session.in
 	landings, err := in.scope.History.LandingsSince(ctx, before.Checkout.Commit)
@@ -93,10 +94,10 @@ func (d Declared) laterName(ctx context.Context, member string, before, after *s
 			before = at
 		}
 	}
-	return d.nameAfter(ctx, member, before.Checkout.Commit, after) // it may have been missing for a while
+	return d.nameAfter(ctx, member, before.Checkout.Commit, after) // the member may have been absent from the commits in between
 }
 
-// nameAfter returns the name that after has for a member of an earlier commit.
+// nameAfter returns the name that a member of an earlier commit has in the scan after.
 func (d Declared) nameAfter(ctx context.Context, member, commit string, after *scanning.Scan) (string, error) {
 	before, err := d.scan(ctx, commit)
 	if before == nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// openRemovals opens a session for each removed root, so that they can run at the same time.
+// openRemovals opens a session for each removed root, so that they can be destroyed concurrently.
 func (s *Session) openRemovals(ctx context.Context) (err error) {
 	s.removed = map[string]*Session{}
 	for name, r := range s.Scope.Removals {
@@ -26,7 +26,8 @@ func (s *Session) openRemovals(ctx context.Context) (err error) {
 	return err
 }
 
-// owner returns the session that has a step's code, and the step as that session declares it.
+// owner returns the session that has a step's code, and the step as that session declares it. For a removed root, that
+// is a session at an earlier commit.
 func (s *Session) owner(ref stepref.Ref) (*Session, stepref.Ref) {
 	root := ref.Member()
 	r := s.Scope.RemovalOf(ref)
@@ -38,19 +39,23 @@ func (s *Session) owner(ref stepref.Ref) (*Session, stepref.Ref) {
 		opened = s.earlier(r.Old)
 	}
 	old := *opened
-	old.in.RunDir, old.in.Open, old.in.destroy, old.in.unapplied = s.in.RunDir, s.in.Open, root, r.Unapplied
+	old.in.RunDir = s.in.RunDir
+	old.in.Open = s.in.Open
+	old.in.destroy = root
+	old.in.unapplied = r.Unapplied
 	return &old, r.Step
 }
 
-// planRemoval plans the destroy of a removed root. Its inputs are not compared again, because it runs
-// before the roots that it read.
+// planRemoval plans the destroy of a removed root. The apply need not check its inputs again, because it is destroyed
+// before the roots that it reads are applied.
 func (p *planner) planRemoval(ctx context.Context, m *member, r *scoping.Removal) error {
 	m.planned.RemovedAt = r.Old.Checkout.Commit
 	if r.Err != nil {
 		return p.cannotDestroy(ctx, m.name, r.Err)
 	}
 	session, ref := p.owner(m.Ref)
-	old, step := &planner{Session: session, outputs: session.Outputs(), present: p}, newMember(ref)
+	old := &planner{Session: session, outputs: session.Outputs(), current: p}
+	step := newMember(ref)
 	err := old.planStep(ctx, step)
 	switch unit := old.Scope.UnitOf(m.name); {
 	case err != nil:
@@ -61,11 +66,12 @@ func (p *planner) planRemoval(ctx context.Context, m *member, r *scoping.Removal
 	case r.Undecided && !step.planned.Planned.NoChanges:
 		return p.cannotDestroy(ctx, m.name, failure.Refusef("it %s, so restore it with that field to delete %s", leftovers.NoDelete, leftovers.Some(addressesOf(step.part))))
 	default:
-		m.planned.Planned, m.part = step.planned.Planned, step.part
+		m.planned.Planned = step.planned.Planned
+		m.part = step.part
 		m.notices = step.notices
 		return nil
 	}
-	// Code that cannot be planned does not matter once the state is empty.
+	// The old code failed to plan. That does not matter if its state is already empty.
 	if !r.Destroyed {
 		if stored := old.inspect(ctx, m.name).Stored; stored == nil || stored.Resources > 0 {
 			return p.cannotDestroy(ctx, m.name, err)
@@ -83,7 +89,7 @@ func addressesOf(part changeset.Part) (addresses []string) {
 
 func (p *planner) destroyNothing(m *member) error {
 	m.planned.Planned = engine.Planned{NoChanges: true, Stored: &terraform.Stored{Empty: true}}
-	return p.planComposition(m, "")
+	return p.planWithoutDriver(m, "")
 }
 
 func (p *planner) cannotDestroy(ctx context.Context, root string, cause error) error {

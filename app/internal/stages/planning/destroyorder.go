@@ -12,7 +12,7 @@ import (
 type destroyer struct {
 	name, component, group string
 	step                   int
-	upstream               []string // components, directly or not
+	upstream               []string // the components that it depends on, directly or not
 	destroys               []changeset.Entry
 	unplanned              bool
 }
@@ -28,7 +28,8 @@ func (p *planner) destroyWarnings(members []*member) []string {
 				d.destroys = append(d.destroys, e)
 			}
 		}
-		if (d.unplanned || len(d.destroys) > 0) && m.planned.RemovedAt == "" { // removed roots go in reverse order
+		mayDestroy := d.unplanned || len(d.destroys) > 0
+		if mayDestroy && m.planned.RemovedAt == "" { // removed roots are already destroyed in reverse order
 			d.upstream = p.Scope.WithDependencies([]string{d.component})[1:]
 			all = append(all, d)
 		}
@@ -42,7 +43,7 @@ func destroysOutOfOrder(all []destroyer) []string {
 		if len(first.destroys) == 0 {
 			continue
 		}
-		// A replacement often changes an output that readers only take over, so it does not warn about unplanned ones.
+		// After a replacement, dependents usually just take the new ID. So only a delete warns about unplanned ones.
 		deletes := slices.ContainsFunc(first.destroys, func(e changeset.Entry) bool { return e.Action == changeset.Delete })
 		var later []string
 		for _, d := range all {
@@ -62,12 +63,13 @@ func destroysOutOfOrder(all []destroyer) []string {
 	return warnings
 }
 
-// follows reports whether d applies after first has ended. A group orders its own destroys.
+// follows reports whether d applies after first has ended. Within a group, Terraform orders the destroys itself.
 func (d destroyer) follows(first destroyer) bool {
 	if d.group != "" && d.group == first.group {
 		return false
 	}
-	return slices.Contains(d.upstream, first.component) || d.component == first.component && d.step > first.step
+	laterStep := d.component == first.component && d.step > first.step
+	return laterStep || slices.Contains(d.upstream, first.component)
 }
 
 func (d destroyer) addresses() string {

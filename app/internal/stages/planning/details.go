@@ -7,7 +7,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Details returns, by member, what a reviewer sees besides the document.
+// Details returns, by member, what reviewers see in addition to the change set, such as warnings and policy findings.
 func (p *PlanSet) Details() map[string]report.Details {
 	var out map[string]report.Details
 	for name, m := range p.Members {
@@ -30,7 +30,7 @@ func (p *PlanSet) Problems() []string {
 	return slices.Concat(p.Warnings, report.Problems(p.Details()))
 }
 
-// PrintWarnings is for commands that write no report.
+// PrintWarnings prints the warnings, for commands that write no report. progress may be nil.
 func (p *PlanSet) PrintWarnings(progress func(string)) {
 	if progress == nil {
 		return

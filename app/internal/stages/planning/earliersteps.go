@@ -19,9 +19,10 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// withEarlier gives a step without a state what it has deployed, and what other steps declare.
+// withEarlier adds to the target of a step without a Terraform state what the step has deployed before, and what other
+// steps declare. Its driver needs both to decide which resources to delete.
 func (p *planner) withEarlier(ctx context.Context, m *member, target engine.Target) (leftovers.Step, error) {
-	now := cmp.Or(p.present, p)
+	now := cmp.Or(p.current, p)
 	step := leftovers.Step{Target: target}
 	if !stepref.IsStateless(m.Ref) || p.in.instance != nil || p.Scope.Steps[m.ID()] == nil {
 		return step, nil
@@ -35,7 +36,7 @@ func (p *planner) withEarlier(ctx context.Context, m *member, target engine.Targ
 	if err != nil {
 		return step, err
 	}
-	step.Target.Claimed = now.claimsBeside(step.Lister, target, runs.Applied)
+	step.Target.Claimed = now.claimedByOthers(step.Lister, target, runs.Applied)
 	commits := lists.Without(append([]string{runs.Applied}, runs.Started...), []string{""})
 	for _, commit := range commits {
 		version, err := p.versionAt(ctx, m, target, commit)
@@ -54,10 +55,10 @@ func (p *planner) withEarlier(ctx context.Context, m *member, target engine.Targ
 	return step, err
 }
 
-// unappliedVersions returns a step as some merges had it that it never started. Another step may have
-// given it a resource there.
+// unappliedVersions returns the versions of a step that were merged but never applied. One of them may have taken over
+// a resource from another step.
 func (p *planner) unappliedVersions(ctx context.Context, m *member, target engine.Target, applied string, started []string) (versions []engine.Target, _ error) {
-	in := cmp.Or(p.present, p).in
+	in := cmp.Or(p.current, p).in
 	commits := []string{in.Onto}
 	if in.Onto == "" {
 		passed, err := in.scope.History.PassedSince(ctx, applied)
@@ -72,7 +73,7 @@ func (p *planner) unappliedVersions(ctx context.Context, m *member, target engin
 		}
 	}
 	for _, commit := range lists.Without(commits, started) {
-		// An error is ignored, because this commit may be the correction of that one.
+		// Ignore an error in the old version, because the planned commit may be its fix.
 		if version, err := p.versionAt(ctx, m, target, commit); err == nil && version.found && !version.Same {
 			versions = append(versions, version.Target)
 		}
@@ -80,7 +81,7 @@ func (p *planner) unappliedVersions(ctx context.Context, m *member, target engin
 	return versions, ctx.Err()
 }
 
-// version is a step at another commit, or the reason why that cannot be used.
+// version is a step as another commit declares it, or the reason why that cannot be used.
 type version struct {
 	engine.EarlierStep
 
@@ -88,9 +89,9 @@ type version struct {
 	problem string
 }
 
-// versionAt checks a commit out only if the step may differ there.
+// versionAt returns a step as another commit declares it. It checks the commit out only if the step may differ there.
 func (p *planner) versionAt(ctx context.Context, m *member, target engine.Target, commit string) (version, error) {
-	now := cmp.Or(p.present, p)
+	now := cmp.Or(p.current, p)
 	files, err := now.Scope.History.ChangedBetween(ctx, commit, p.in.Checkout.Commit)
 	if errors.Is(err, git.ErrUnknownRevision) {
 		return version{problem: "this clone does not have that commit"}, nil

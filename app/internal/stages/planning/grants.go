@@ -22,7 +22,8 @@ func grantID(p project.Project, member, dir string) string {
 	return fmt.Sprintf("%.16x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", p.Member, member, dir)))
 }
 
-// checkGrant refuses a restricted entry to a root that its owners have not accepted, since a pull request can name any root.
+// checkGrant refuses restricted credentials to a root until one of their owners has granted them. Otherwise a pull
+// request could get them by giving a root a matching name.
 func (l logins) checkGrant(ctx context.Context, member string) error {
 	e := l.entryOf(member)
 	if e.Name == "" {
@@ -37,10 +38,13 @@ func (l logins) checkGrant(ctx context.Context, member string) error {
 		member, dir, e.Name, strings.Join(e.Owners, ", "), l.env, e.Name, id))
 }
 
-// updateGrants follows the last applied commit or, before any apply, the default branch.
+// updateGrants grants new credentials entries to the roots that already exist, and ends the grants of removed roots. It
+// uses the last applied commit or, before any apply, the default branch.
 func (l logins) updateGrants(ctx context.Context) error {
 	host := l.stage.Credentials
-	site, env, member := l.site, l.env, l.project.Member
+	site := l.site
+	env := l.env
+	member := l.project.Member
 	entries := host.Entries(site.Repo, env)
 	if len(entries) == 0 {
 		return nil
@@ -62,7 +66,8 @@ func (l logins) updateGrants(ctx context.Context) error {
 	return host.Expire(ctx, site.Repo, env, member, applied.Timestamp, func() ([]string, error) { return l.rootsAt(ctx, applied.Commit, false) })
 }
 
-// rootsAt returns the IDs of the roots of this project, or of all. "" is the default branch.
+// rootsAt returns the grant IDs of the roots at a commit: of every project if all is set, else of this one. An empty
+// commit means the default branch.
 func (l logins) rootsAt(ctx context.Context, commit string, all bool) (ids []string, err error) {
 	site := l.site
 	if commit == "" {

@@ -34,14 +34,15 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 		m := newMember(stepref.Ref{Component: p.components[name], Index: 0})
 		m.planned.Group = g.ID
 		if slices.Contains(one.plan.Members, m.name) {
-			return dissolved(g, fmt.Sprintf("two of %s apply root %s", strings.Join(g.Members, ", "), m.name))
+			return planSeparately(g, fmt.Sprintf("two of %s apply root %s", strings.Join(g.Members, ", "), m.name))
 		}
-		one.members, one.plan.Members = append(one.members, m), append(one.plan.Members, m.name)
+		one.members = append(one.members, m)
+		one.plan.Members = append(one.plan.Members, m.name)
 		if p.in.Open.Of(m.name) != nil {
 			one.refused[name] = compose.Refusal{Kind: report.FallbackPlan, Reason: "an earlier apply left it without its state"}
 			continue
 		}
-		if slices.ContainsFunc(p.in.checksOf(m.name), isEnforced) {
+		if slices.ContainsFunc(p.in.policiesOf(m.name), isEnforced) {
 			one.refused[name] = compose.Refusal{Kind: report.FallbackConfig, Reason: "a policy checks its own plan"}
 			continue
 		}
@@ -65,7 +66,7 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 		return &plannedGroup{interrupted: err}
 	}
 	if err != nil {
-		return dissolved(g, p.Words(ctx, err))
+		return planSeparately(g, p.Words(ctx, err))
 	}
 	for _, f := range planned.Fallbacks {
 		component := g.Members[slices.Index(one.plan.Members, f.Member)]
@@ -77,7 +78,7 @@ func (p *planner) planGroup(ctx context.Context, g compose.Group) *plannedGroup 
 	if p.ShowGroup != nil {
 		p.ShowGroup(p.in.Project.Dir, g.ID, planned.Root)
 	}
-	one.take(planned, outside, g)
+	one.distribute(planned, outside, g)
 	return one
 }
 
@@ -94,7 +95,8 @@ func (p *planner) callPlanGroup(ctx context.Context, plan *GroupPlan, targets []
 	if err == nil {
 		stepCtx, step := runctl.Begin(ctx, runctl.Plan, plan.Name())
 		err = runctl.Retry(stepCtx, func() (err error) { planned, err = p.driver.PlanGroup(stepCtx, target, step.Line); return err })
-		if interrupted := step.End(); interrupted != nil && (err != nil || len(planned.Fallbacks) > 0) {
+		failed := err != nil || len(planned.Fallbacks) > 0
+		if interrupted := step.End(); interrupted != nil && failed {
 			err = interrupted
 		}
 	}
@@ -104,8 +106,8 @@ func (p *planner) callPlanGroup(ctx context.Context, plan *GroupPlan, targets []
 	return planned, err
 }
 
-// take gives each member of a group its part of the plan.
-func (one *plannedGroup) take(planned engine.PlannedGroup, outside upstream.Values, g compose.Group) {
+// distribute gives each member of a group its part of the plan.
+func (one *plannedGroup) distribute(planned engine.PlannedGroup, outside upstream.Values, g compose.Group) {
 	planned.Target = engine.GroupTarget{} // credentials and values are not stored with the plan
 	one.plan.Planned = planned
 	for i, m := range one.members {
@@ -154,7 +156,7 @@ func (p *planner) resolveInGroup(m *member, g compose.Group, plan *GroupPlan, ou
 	return values, nil
 }
 
-// groupTarget is what the driver plans or applies, all members in one worktree.
+// groupTarget returns what the driver needs to plan or apply a group. All its members share one worktree.
 func (in PlanInput) groupTarget(g *GroupPlan, targets []engine.Target) (engine.GroupTarget, error) {
 	t := engine.GroupTarget{Group: g.ID, RunDir: g.RunDir}
 	if err := repository.MakeDir(filepath.Dir(g.RunDir)); err != nil {

@@ -24,16 +24,16 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// GroupPlan is one plan of several members of a PlanSet.
+// GroupPlan is a single Terraform plan of several roots.
 type GroupPlan struct {
 	ID         string `json:"id"`
 	Wave       int    `json:"wave"`
 	Capability string `json:"capability"`
-	// Members are change-set members, each after those it reads.
+	// Members are the roots, each after those that it reads.
 	Members []string `json:"members"`
 	// Planned has no target, so that values and credentials are not stored.
 	Planned engine.PlannedGroup `json:"planned"`
-	// Reads and After are those within the group, by member.
+	// Reads has, by member, the outputs that it reads from other members. After has the members that it only follows.
 	Reads map[string][]engine.GroupRead `json:"reads"`
 	After map[string][]string           `json:"after"`
 	// RunDir is where the plan was saved and is applied from.
@@ -48,14 +48,14 @@ type groupPlans struct {
 
 	plans   []*GroupPlan
 	members map[string]*member // by change-set member
-	// refused and unknown are those of the compose.Input.
+	// refused has the components that cannot be grouped, and unknown the outputs that have no value.
 	refused map[string]compose.Refusal
 	unknown map[report.UnknownInput]bool
 }
 
 // planGroups chooses the groups and plans the new ones.
 func (p *planner) planGroups(ctx context.Context, in compose.Input, planned map[string]*plannedGroup) (*groupPlans, error) {
-	c, plans, err := p.planDue(ctx, in, planned, func(c compose.Composition) []compose.Group { return c.Groups })
+	c, plans, err := p.planPickedGroups(ctx, in, planned, func(c compose.Composition) []compose.Group { return c.Groups })
 	if err != nil {
 		return nil, err
 	}
@@ -69,9 +69,9 @@ func (p *planner) planGroups(ctx context.Context, in compose.Input, planned map[
 	return all, nil
 }
 
-// planDue plans the groups that due selects. It adds members that cannot be grouped to in.Refused,
-// and regroups the rest.
-func (p *planner) planDue(ctx context.Context, in compose.Input, planned map[string]*plannedGroup, due func(compose.Composition) []compose.Group) (compose.Composition, []*plannedGroup, error) {
+// planPickedGroups plans the groups that due picks. If a component cannot be planned in its group, it adds that to in.Refused,
+// and forms the groups again without it.
+func (p *planner) planPickedGroups(ctx context.Context, in compose.Input, planned map[string]*plannedGroup, due func(compose.Composition) []compose.Group) (compose.Composition, []*plannedGroup, error) {
 	for {
 		c, err := compose.Of(in)
 		if err != nil {
@@ -121,7 +121,7 @@ func (s *Session) ComposeInput(selection graph.Selection) compose.Input {
 	return in
 }
 
-// runsAlone says why a root joins no group, or returns "".
+// runsAlone returns why a root cannot be planned in a group, or "".
 func (in PlanInput) runsAlone(name string) string {
 	switch root, scan := in.Project.Roots[name], in.scope.Roots[name]; {
 	case in.scope.UnitOf(name) != nil:
@@ -146,9 +146,11 @@ func (in PlanInput) composeOff() string {
 	return ""
 }
 
-// live returns the components that may have no state. With choudoufu, any root may be live.
+// live returns the components that may have no state, because they run choudoufu, a replacement for Terraform that can
+// work without one.
 func (in PlanInput) live() map[string]bool {
-	live, binary := map[string]bool{}, ""
+	live := map[string]bool{}
+	binary := ""
 	if c := in.Project.Config; c != nil && c.Terraform != nil {
 		binary = c.Terraform.Binary
 	}
@@ -160,7 +162,7 @@ func (in PlanInput) live() map[string]bool {
 	return live
 }
 
-// unknown are the outputs that the selection reads and that have no value.
+// unknown returns the outputs that some components read and that have no value yet.
 func (p *planner) unknown(ctx context.Context, order []string) map[report.UnknownInput]bool {
 	u := p.outputs.of(ctx, readBy(p.components, order...)...)
 	out := map[report.UnknownInput]bool{}
@@ -171,7 +173,7 @@ func (p *planner) unknown(ctx context.Context, order []string) map[report.Unknow
 			}
 		}
 		for _, root := range p.components[name].Roots() {
-			absent, _ := p.outputs.absentDependencies(ctx, root) // an error fails its plan
+			absent, _ := p.outputs.absentDependencies(ctx, root) // the root's own plan reports an error
 			for _, read := range absent.reads {
 				out[report.UnknownInput{From: read.Component, Output: read.Output}] = true
 			}
@@ -180,7 +182,7 @@ func (p *planner) unknown(ctx context.Context, order []string) map[report.Unknow
 	return out
 }
 
-// plannedGroup is a group's plan or its fallback reasons.
+// plannedGroup is a group's plan, or the reasons why some of its components must be planned separately.
 type plannedGroup struct {
 	plan        *GroupPlan
 	members     []*member
@@ -212,7 +214,7 @@ func (p *planner) planNew(ctx context.Context, groups []compose.Group, planned m
 	return ctx.Err()
 }
 
-// dropOthers deletes the plans and files of dissolved groups, since a smaller group may reuse the
+// dropOthers deletes the plans and worktrees of the groups that no longer exist, because a smaller group may reuse the
 // name.
 func (p *planner) dropOthers(groups []compose.Group, planned map[string]*plannedGroup) {
 	for key, one := range planned {
@@ -223,8 +225,8 @@ func (p *planner) dropOthers(groups []compose.Group, planned map[string]*planned
 	}
 }
 
-// dissolved returns a group whose members all fall back.
-func dissolved(g compose.Group, why string) *plannedGroup {
+// planSeparately returns the result of a group whose components must all be planned separately.
+func planSeparately(g compose.Group, why string) *plannedGroup {
 	out := &plannedGroup{refused: map[string]compose.Refusal{}}
 	for _, name := range g.Members {
 		out.refused[name] = compose.Refusal{Kind: report.FallbackPlan, Reason: why}

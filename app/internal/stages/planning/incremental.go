@@ -16,20 +16,20 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// Incremental plans steps when a deployment reaches them. Their upstreams have run by then,
-// so a missing input is an error and never a hole.
+// Incremental plans each step when a deployment reaches it. Its upstreams have applied by then, so a missing input is
+// an error.
 type Incremental struct {
 	session *Session
 	outputs *Outputs
 	states  statecheck.Owners
 }
 
-// Incremental needs a session that is open for planning.
+// Incremental returns a planner of single steps. The session must be open for planning.
 func (s *Session) Incremental(outputs *Outputs) *Incremental {
 	return &Incremental{session: s, outputs: outputs}
 }
 
-// planner saves plans in a new directory, since a deployment may apply one root twice.
+// planner returns a planner that saves plans in a new directory, because a deployment may apply one root twice.
 func (inc *Incremental) planner() *planner {
 	s := *inc.session
 	s.in.RunDir = filepath.Join(s.in.RunDir, "steps", s.NewID())
@@ -38,7 +38,8 @@ func (inc *Incremental) planner() *planner {
 
 // Step plans one step.
 func (inc *Incremental) Step(ctx context.Context, ref stepref.Ref) (*PlanSet, error) {
-	p, m := inc.planner(), newMember(ref)
+	p := inc.planner()
+	m := newMember(ref)
 	if err := inc.plan(ctx, p, m); err != nil {
 		return nil, err
 	}
@@ -60,14 +61,14 @@ func (inc *Incremental) plan(ctx context.Context, p *planner, m *member) error {
 	return cmp.Or(inc.accept(m), p.addChangedInputs(ctx, []*member{m}))
 }
 
-// accept prints a plan's warnings, and refuses a state that another member has. A rollback may
-// share the state that it reverts, and a destroy removes whatever is there.
+// accept prints a plan's warnings, and refuses it if another member has the same state. Rollbacks and destroys are
+// exempt, because they use an existing state on purpose.
 func (inc *Incremental) accept(m *member) error {
 	for _, w := range m.planned.details().Problems() {
 		inc.session.Progress("warning: " + m.name + ": " + w)
 	}
 	in := inc.session.in
-	if m.IsRollback() || in.instance != nil && in.instance.Destroy {
+	if m.IsRollback() || in.destroysInstance() {
 		return nil
 	}
 	switch other := inc.states.Claim(m.name, m.planned.Planned.State); {
@@ -76,7 +77,7 @@ func (inc *Incremental) accept(m *member) error {
 	case in.instance != nil:
 		return failure.Refusef("roots %s and %s share one state in workspace %s; give each a state of its own (workspace_dir of a local backend, key of s3)", other, m.name, in.Env.Name)
 	default:
-		return statecheck.SharedState(other, m.name)
+		return statecheck.SharedStateError(other, m.name)
 	}
 }
 
@@ -93,10 +94,11 @@ func (inc *Incremental) members(components []string) []*member {
 // CheckStates refuses two roots with one state before any of the components runs. A location
 // that is not known yet is checked when its root is planned.
 func (inc *Incremental) CheckStates(ctx context.Context, components []string) error {
-	seen, scope := map[string]bool{"": true}, inc.session.Scope
+	seen := map[string]bool{"": true}
+	scope := inc.session.Scope
 	for _, m := range inc.members(components) {
 		for _, twin := range scope.SameStateAs(m.name) {
-			if inc.session.in.instance == nil { // a copy has one workspace for all roots, and deploys only some
+			if inc.session.in.instance == nil { // a pull request environment deploys only some roots, all in one workspace
 				components = lists.Union(components, []string{scope.Claims[twin]})
 			}
 		}
@@ -109,8 +111,8 @@ func (inc *Incremental) CheckStates(ctx context.Context, components []string) er
 		return nil
 	}
 	p := inc.planner()
-	// A unit reads its dependencies in their worktrees, which locating their states removes.
-	parallel.Each(p.Parallel(), roots, func(m *member) { inc.outputs.ofUnitsAbove(ctx, m.name) })
+	// Read the dependencies of Terragrunt units first, because locateState removes their worktrees.
+	parallel.Each(p.Parallel(), roots, func(m *member) { inc.outputs.ofUnitDependencies(ctx, m.name) })
 	parallel.Each(p.Parallel(), roots, func(m *member) { _ = p.locateState(ctx, m) })
 	err := ctx.Err()
 	for _, m := range roots {
@@ -122,14 +124,15 @@ func (inc *Incremental) CheckStates(ctx context.Context, components []string) er
 // Wave plans every step of the components, for one approval. A component with a step that
 // fails is left out of the set. sources is the result of ComponentSources.
 func (inc *Incremental) Wave(ctx context.Context, components []string, sources map[string]digest.Digest) (set *PlanSet, failed map[string]error, err error) {
-	p, all := inc.planner(), inc.members(components)
+	p := inc.planner()
+	all := inc.members(components)
 	if err := uniqueNames(all); err != nil {
 		return nil, nil, err
 	}
-	parallel.Each(p.Parallel(), all, func(m *member) { inc.outputs.forStep(ctx, m.Ref) }) // before plans use the worktrees
+	parallel.Each(p.Parallel(), all, func(m *member) { inc.outputs.forStep(ctx, m.Ref) }) // read outputs first, because plans use the same worktrees
 	parallel.Each(p.Parallel(), all, func(m *member) {
 		if m.IsGate() {
-			m.planned.Cause = p.planComposition(m, sources[m.Component.Name].String())
+			m.planned.Cause = p.planWithoutDriver(m, sources[m.Component.Name].String())
 		} else {
 			m.planned.Cause = inc.plan(ctx, p, m)
 		}
@@ -145,11 +148,11 @@ func (inc *Incremental) Wave(ctx context.Context, components []string, sources m
 	return set, failed, cmp.Or(ctx.Err(), err)
 }
 
-// Groups composes in, and plans the groups that due picks, one set each. Components that
-// cannot be planned in their group are added to in.Refused.
+// Groups forms groups of components, and returns one set for each group that due picks. Components that cannot be
+// planned in their group are added to in.Refused.
 func (inc *Incremental) Groups(ctx context.Context, in compose.Input, due func(compose.Composition) []compose.Group) (compose.Composition, []*PlanSet, error) {
 	p := &planner{Session: inc.session, outputs: inc.outputs}
-	c, groups, err := p.planDue(ctx, in, map[string]*plannedGroup{}, due)
+	c, groups, err := p.planPickedGroups(ctx, in, map[string]*plannedGroup{}, due)
 	var sets []*PlanSet
 	for _, g := range groups {
 		set, err := p.compose(g.members)
@@ -166,9 +169,10 @@ func (inc *Incremental) Groups(ctx context.Context, in compose.Input, due func(c
 	return c, sets, err
 }
 
-// GatedStep is Step with the plan's sources, which a gate on the plan compares.
+// GatedStep is like Step, but also computes the hash of the step's source, which a gate needs to match its approvals.
 func (inc *Incremental) GatedStep(ctx context.Context, ref stepref.Ref) (*PlanSet, error) {
-	p, m := inc.planner(), newMember(ref)
+	p := inc.planner()
+	m := newMember(ref)
 	if err := inc.plan(ctx, p, m); err != nil {
 		return nil, err
 	}

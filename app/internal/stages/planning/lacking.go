@@ -10,17 +10,17 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// upstreamResources stands in for the name of an output, in the hole of a step that needs an upstream's resources.
+// upstreamResources is shown in place of an output's name, when a step waits for the resources of an upstream step.
 const upstreamResources = "(resources)"
 
-// awaitUpstreams makes a hole of each member that lacks something, such as a namespace, while an upstream has yet to apply.
-// members is in the order of dependencies.
+// awaitUpstreams defers the plan of each member that failed for lack of something, such as a namespace, that an
+// unapplied upstream may create. members is in dependency order.
 func (p *planner) awaitUpstreams(ctx context.Context, members []*member) {
 	for _, m := range members {
-		if !m.lacking || m.planned.Error == "" {
+		if !m.needsUpstream || m.planned.Error == "" {
 			continue
 		}
-		unknown, err := p.unappliedAbove(ctx, m, members)
+		unknown, err := p.unappliedUpstreams(ctx, m, members)
 		if err == nil && len(unknown) > 0 {
 			warning := "It is planned again after its upstreams have applied. Now: " + strings.TrimSpace(m.planned.Error)
 			m.planned = &PlannedMember{Component: m.Component.Name, Step: m.Index, Unknown: unknown, Planned: engine.Planned{Warnings: []string{warning}}}
@@ -33,15 +33,18 @@ func (p *planner) awaitUpstreams(ctx context.Context, members []*member) {
 	}
 }
 
-// unappliedAbove returns a read of each upstream component, or earlier phase, that has something to apply.
-func (p *planner) unappliedAbove(ctx context.Context, m *member, members []*member) (reads []project.Read, _ error) {
+// unappliedUpstreams returns one placeholder read for each upstream component, or earlier phase, that has changes to apply.
+func (p *planner) unappliedUpstreams(ctx context.Context, m *member, members []*member) (reads []project.Read, _ error) {
 	for _, name := range p.Scope.WithDependencies([]string{m.Component.Name}) {
 		for _, ref := range stepref.All(p.components[name]) {
 			own := name == m.Component.Name
-			if ref.IsGate() || ref.Component.Disabled || own && (ref.Index >= m.Index || ref.Position().Concurrent(m.Position())) {
+			if ref.IsGate() || ref.Component.Disabled {
 				continue
 			}
-			due, err := p.isDue(ctx, ref, members)
+			if own && !ref.RunsBefore(m.Ref) {
+				continue
+			}
+			due, err := p.hasChangesToApply(ctx, ref, members)
 			if err != nil {
 				return nil, err
 			} else if !due {
@@ -58,8 +61,9 @@ func (p *planner) unappliedAbove(ctx context.Context, m *member, members []*memb
 	return reads, nil
 }
 
-// isDue reports whether a step has changes in this plan, or in a merge below the pull request that it has not applied.
-func (p *planner) isDue(ctx context.Context, ref stepref.Ref, members []*member) (bool, error) {
+// hasChangesToApply reports whether a step has changes to apply: in this plan, or from an unapplied merge on the pull request's
+// base branch.
+func (p *planner) hasChangesToApply(ctx context.Context, ref stepref.Ref, members []*member) (bool, error) {
 	if i := slices.IndexFunc(members, func(m *member) bool { return m.ID() == ref.ID() }); i >= 0 {
 		return !members[i].planned.Planned.NoChanges, nil
 	}

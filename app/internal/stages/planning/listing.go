@@ -6,7 +6,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 )
 
-// Survey is NewSession for looking at a project. It reads neither the ledger nor another branch.
+// Survey is like NewSession, for commands that only list a project. It reads neither the ledger nor another branch.
 func Survey(ctx context.Context, st *stage.Stage, in PlanInput) (*Session, error) {
 	in.survey = true
 	return NewSession(ctx, st, in, nil)
@@ -15,11 +15,11 @@ func Survey(ctx context.Context, st *stage.Stage, in PlanInput) (*Session, error
 // StateOf describes where a root's state is, as far as its files tell.
 func (s *Session) StateOf(root string) string { return s.Scope.Roots[root].ShownState() }
 
-// SyntaxErrorOf returns the first one in a root's own Terraform files, or "".
+// SyntaxErrorOf returns the first syntax error in a root's own Terraform files, or "".
 func (s *Session) SyntaxErrorOf(root string) string { return s.Scope.Roots[root].Unparsed }
 
-// Undeclared returns every directory of the project that has a backend or a unit and is neither a root nor
-// excluded, and warnings about the files that no root passes.
+// Undeclared returns the directories that have a backend or a Terragrunt unit, but are neither declared as roots nor
+// excluded. It also warns about var files that no root uses.
 func (s *Session) Undeclared() (dirs, warnings []string, err error) {
 	all, err := s.Scope.Tree.Paths(s.in.Project.Dir)
 	if err != nil {

@@ -17,9 +17,9 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// planSelection plans the selection against current outputs. Readers of a changing output outside
-// their group leave their own groups, which are replanned until no more outputs change. Then each
-// such reader is planned with the new value, or becomes a hole.
+// planSelection plans the selected components with the current outputs. If a plan changes an output that a component
+// outside its group reads, that reader is taken out of its own group, and the groups are planned again. Finally each
+// such reader is planned with the new value if that is known, and is otherwise left until the apply.
 func (p *planner) planSelection(ctx context.Context, selection graph.Selection) (*groupPlans, []*member, error) {
 	p.readOutputs(ctx, selection.Order())
 	in := p.ComposeInput(selection)
@@ -37,7 +37,7 @@ func (p *planner) planSelection(ctx context.Context, selection graph.Selection) 
 		if err := ctx.Err(); err != nil {
 			return nil, nil, err
 		}
-		moves, err := p.moves(members)
+		moves, err := p.changedOutputs(members)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -60,8 +60,8 @@ func (p *planner) planSelection(ctx context.Context, selection graph.Selection) 
 	}
 }
 
-// followOutputs replaces the plans that used a value which will change. It goes wave by wave, because
-// a reader's new plan decides which of its own outputs change.
+// followOutputs replaces the plans that used an output which is about to change. It goes wave by wave, because a
+// reader's new plan decides which of its own outputs change.
 func (p *planner) followOutputs(ctx context.Context, groups compose.Composition, in compose.Input, members []*member) error {
 	in.Overlaid = map[string][]int{}
 	byComponent := map[string][]*member{}
@@ -75,7 +75,7 @@ func (p *planner) followOutputs(ctx context.Context, groups compose.Composition,
 			readers = append(readers, byComponent[name]...)
 		}
 		if c == nil {
-			moves, err := p.moves(members)
+			moves, err := p.changedOutputs(members)
 			if err != nil {
 				return err
 			}
@@ -95,9 +95,9 @@ func (p *planner) followOutputs(ctx context.Context, groups compose.Composition,
 	return nil
 }
 
-// moves returns the outputs that each component's plan changes. An already applied component
-// without resource changes has none.
-func (p *planner) moves(members []*member) (map[string][]string, error) {
+// changedOutputs returns, by component, the outputs that its plan changes. It ignores a component that has already applied this
+// commit and changes no resource.
+func (p *planner) changedOutputs(members []*member) (map[string][]string, error) {
 	moves := map[string][]string{}
 	for _, m := range members {
 		name := m.Component.Name
@@ -118,11 +118,11 @@ func (p *planner) moves(members []*member) (map[string][]string, error) {
 	return moves, nil
 }
 
-// makeHoles drops plans made with a value that will change. A valid root that failed may work with
-// the new value, so its error becomes a warning.
+// makeHoles discards the plans that used an output which is about to change, so that the apply plans those members
+// later. If such a root failed to plan but is valid, its error becomes a warning, because the new value may fix it.
 func (p *planner) makeHoles(ctx context.Context, members []*member, moved map[report.UnknownInput]bool) {
 	for _, m := range members {
-		if m.planned.Group != "" || m.planned.Error != "" && !m.rejected {
+		if !m.canPlanAgain() {
 			continue
 		}
 		unknown := slices.Clone(m.planned.Unknown)
@@ -131,19 +131,26 @@ func (p *planner) makeHoles(ctx context.Context, members []*member, moved map[re
 			same := func(r project.Read) bool {
 				return r.Component == read.Component && r.Output == read.Output && slices.Equal(r.Path, read.Path)
 			}
-			if (moved[input] && !IsOverlaid(m.planned) || !slices.Contains(p.in.Applied, m.Component.Name) && phaseMoves(members, m, read)) && !slices.ContainsFunc(unknown, same) {
+			byUpstream := moved[input] && !IsOverlaid(m.planned)
+			byOwnPhase := !slices.Contains(p.in.Applied, m.Component.Name) && phaseChangesOutput(members, m, read)
+			willChange := byUpstream || byOwnPhase
+			if willChange && !slices.ContainsFunc(unknown, same) {
 				unknown = append(unknown, read)
 			}
 		}
-		if len(unknown) == len(m.planned.Unknown) || m.rejected && !p.valid(ctx, m) {
-			m.planned.Planned.Details.WaitReason = m.waits
+		mustWait := len(unknown) > len(m.planned.Unknown)
+		if mustWait && m.rejected {
+			mustWait = p.isValid(ctx, m) // invalid code keeps its error
+		}
+		if !mustWait {
+			m.planned.Planned.Details.WaitReason = m.waitReason
 			continue
 		}
 		p.Progress(m.name + " waits for its inputs")
 		p.in.trees.remove(m.name)
 		failure := m.planned.Error
 		m.planned = &PlannedMember{Component: m.Component.Name, Step: m.Index, Unknown: unknown}
-		m.planned.Planned.Details.WaitReason = m.waits
+		m.planned.Planned.Details.WaitReason = m.waitReason
 		switch {
 		case m.overlayErr != "":
 			m.planned.Planned.Warnings = []string{"It does not plan with the new outputs of its upstreams, and is planned again after they have applied: " + strings.TrimSpace(m.overlayErr)}
@@ -156,9 +163,9 @@ func (p *planner) makeHoles(ctx context.Context, members []*member, moved map[re
 	}
 }
 
-// valid reports whether a member's failure to plan can be due to its inputs.
-func (p *planner) valid(ctx context.Context, m *member) bool {
-	if m.Step().RootOf() == "" { // the preview reports an invalid step
+// isValid reports whether a member's code is valid, so that its failure to plan may be due to its input values.
+func (p *planner) isValid(ctx context.Context, m *member) bool {
+	if m.Step().RootOf() == "" { // if the step is invalid, its preview will fail
 		driver, _, _ := p.withFiles(m.Ref, nil)
 		_, can := driver.(kinds.Previewer)
 		return can
@@ -173,12 +180,12 @@ func (p *planner) valid(ctx context.Context, m *member) bool {
 	defer p.in.trees.remove(m.name)
 	_, target, done, err := p.bind(ctx, m.Ref, nil)
 	defer done()
-	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
+	target.Upstream = p.outputs.ofUnitDependencies(ctx, m.name)
 	return err == nil && runctl.Read(ctx, func(ctx context.Context) error { return p.driver.Validate(ctx, target) }) == nil
 }
 
-// phaseMoves reports whether an earlier step of m's component changes the output that it reads.
-func phaseMoves(members []*member, m *member, read project.Read) bool {
+// phaseChangesOutput reports whether an earlier step of m's component changes the output that it reads.
+func phaseChangesOutput(members []*member, m *member, read project.Read) bool {
 	phase, ok := strings.CutPrefix(read.Component, stepref.PhasePrefix)
 	return ok && slices.ContainsFunc(members, func(from *member) bool {
 		return slices.Contains(m.StepsOfPhase(phase), from.Ref) && slices.ContainsFunc(from.planned.Planned.Moves, func(move string) bool {

@@ -152,7 +152,7 @@ func TestAppliedComponentChangesNoOutputs(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			p := &planner{Session: &Session{Stage: &stage.Stage{}, in: PlanInput{Applied: tt.applied}}}
-			moves, err := p.moves([]*member{{
+			moves, err := p.changedOutputs([]*member{{
 				name: "net", Ref: stepref.Ref{Component: &project.Component{Name: "net"}}, part: tt.part,
 				planned: &PlannedMember{Planned: engine.Planned{Moves: []string{"stamp"}}},
 			}})

@@ -19,14 +19,15 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// Outputs reads the current outputs of steps, once each. They never come from a stored record.
+// Outputs reads the current outputs of steps, and caches them. It always asks the step's driver, and never a record of
+// an earlier apply.
 type Outputs struct {
 	session *Session
 	paths   *upstream.SecretPaths
 
 	mu    sync.Mutex
 	steps map[stepref.ID]func() (upstream.Outputs, error)
-	// load reads the outputs of a step that steps lacks.
+	// load reads the outputs of a step that is not cached yet.
 	load func(context.Context, stepref.Ref) (upstream.Outputs, error)
 }
 
@@ -38,7 +39,7 @@ func (s *Session) Outputs() *Outputs {
 	return o
 }
 
-// with returns the outputs as they will be once some steps have changed theirs.
+// with returns a view of the outputs in which some steps have already applied their changes.
 func (o *Outputs) with(changes map[stepref.ID]upstream.Outputs) *Outputs {
 	load := func(ctx context.Context, ref stepref.Ref) (upstream.Outputs, error) {
 		values, err := o.merged(ctx, []stepref.Ref{ref})
@@ -52,7 +53,8 @@ func (o *Outputs) with(changes map[stepref.ID]upstream.Outputs) *Outputs {
 	return &Outputs{session: o.session, paths: o.paths, steps: map[stepref.ID]func() (upstream.Outputs, error){}, load: load}
 }
 
-// Applied replaces the outputs of a step. With nil, they are read again when needed.
+// Applied replaces the cached outputs of a step that has just applied. If values is nil, they are read again when
+// needed.
 func (o *Outputs) Applied(ref stepref.Ref, values map[string]engine.Output) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -93,7 +95,7 @@ func (o *Outputs) read(ctx context.Context, ref stepref.Ref) (upstream.Outputs, 
 		return nil, err
 	}
 	var u upstream.Values
-	if ref.Step().RootOf() == "" && !ref.IsRollback() { // an upstream output may name its target
+	if ref.Step().RootOf() == "" && !ref.IsRollback() { // an upstream output may say where the step deploys
 		u = o.forStep(ctx, ref)
 	}
 	for _, read := range ref.OutputReads() {
@@ -102,8 +104,9 @@ func (o *Outputs) read(ctx context.Context, ref stepref.Ref) (upstream.Outputs, 
 		}
 	}
 	values, missing, err := u.Resolve(ref.Step(), s.in.Env)
-	// Without one of its fields, the driver could read another target.
-	if err != nil || ref.Step().RootOf() == "" && slices.ContainsFunc(missing, func(r project.Read) bool { return len(r.Path) == 1 }) {
+	// If a whole field such as the region has no value, the driver might read the outputs of the wrong stack.
+	lacksField := ref.Step().RootOf() == "" && slices.ContainsFunc(missing, func(r project.Read) bool { return len(r.Path) == 1 })
+	if err != nil || lacksField {
 		return nil, err
 	}
 	driver, target, done, err := s.bind(ctx, ref, nil)
@@ -111,14 +114,15 @@ func (o *Outputs) read(ctx context.Context, ref stepref.Ref) (upstream.Outputs, 
 	if err != nil {
 		return nil, err
 	}
-	target.Input, target.Upstream = values, o.ofUnitsAbove(ctx, ref.Step().RootOf())
+	target.Input = values
+	target.Upstream = o.ofUnitDependencies(ctx, ref.Step().RootOf())
 	var read upstream.Outputs
 	err = runctl.Read(ctx, func(ctx context.Context) (err error) {
 		read, err = driver.Outputs(ctx, target)
 		return err
 	})
 	if err != nil {
-		// Terragrunt cannot evaluate a unit before its dependencies have outputs. Its readers wait with it.
+		// Terragrunt cannot evaluate a unit before its dependencies have outputs. Report none, so that its readers wait too.
 		if absent, _ := o.absentDependencies(ctx, ref.Step().RootOf()); absent.lacking && ctx.Err() == nil {
 			return upstream.Outputs{}, nil
 		}
@@ -127,7 +131,8 @@ func (o *Outputs) read(ctx context.Context, ref stepref.Ref) (upstream.Outputs, 
 	return read, nil
 }
 
-// of reads components, and those above them whose secrets they may pass on.
+// of reads the outputs of components. It also reads the upstreams whose secrets those outputs may contain, in order to
+// mark them.
 func (o *Outputs) of(ctx context.Context, names ...string) upstream.Values {
 	u := upstream.Values{Outputs: map[string]upstream.Outputs{}, Errs: map[string]error{}}
 	var mu sync.Mutex
@@ -135,13 +140,14 @@ func (o *Outputs) of(ctx context.Context, names ...string) upstream.Values {
 		values, err := o.merged(ctx, stepref.All(o.session.components[name]))
 		mu.Lock()
 		defer mu.Unlock()
-		u.Outputs[name], u.Errs[name] = values, err
+		u.Outputs[name] = values
+		u.Errs[name] = err
 	})
 	u.Outputs = o.paths.Mark(names, u.Outputs, u.Errs)
 	return u
 }
 
-// forReads reads the components and phases that some of a step's reads come from.
+// forReads reads the outputs of sources, which are components or phases of the step's own component.
 func (o *Outputs) forReads(ctx context.Context, ref stepref.Ref, sources []string) upstream.Values {
 	phases := slices.DeleteFunc(slices.Clone(sources), func(name string) bool { return !strings.HasPrefix(name, stepref.PhasePrefix) })
 	names := lists.Without(sources, phases)
@@ -165,8 +171,8 @@ func (o *Outputs) forStep(ctx context.Context, ref stepref.Ref) upstream.Values 
 	return o.forReads(ctx, ref, sources)
 }
 
-// Compare returns the reads of a saved plan whose values have changed, which includes all
-// those of a hole, and the secrets among the current values.
+// Compare returns the inputs of a saved plan whose values have changed since, and the secrets among the current values.
+// An input that had no value counts as changed.
 func (o *Outputs) Compare(ctx context.Context, ref stepref.Ref, m *PlannedMember) (moved []run.InputRead, secrets []digest.Value, err error) {
 	var reads []run.InputRead
 	for _, read := range m.Unknown {

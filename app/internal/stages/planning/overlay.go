@@ -82,8 +82,8 @@ func (c outputChanges) changing(from *member, read project.Read) (names []string
 	return names
 }
 
-// whyUnknown says why the new value of a read cannot be supplied, or returns "". matched reports whether
-// the read is known to be of a root's state.
+// whyUnknown returns why the new value of an output cannot be passed to its reader, or "". matched reports whether the
+// read is known to refer to a root's state.
 func (c outputChanges) whyUnknown(read project.Read, matched func(root string) bool) string {
 	changes := false
 	for _, from := range c.members[read.Component] {
@@ -106,7 +106,7 @@ func (c outputChanges) whyUnknown(read project.Read, matched func(root string) b
 	return ""
 }
 
-// whyHidden completes a sentence about a changed output whose new value cannot be supplied, or returns "".
+// whyHidden returns the end of a sentence that says why the new value of an output cannot be used, or "" if it can.
 func whyHidden(from *member, output string) string {
 	plan := from.planned.Planned
 	if _, known := plan.Outputs[output]; known {
@@ -124,28 +124,28 @@ func whyHidden(from *member, output string) string {
 	return " contains a secret, or has no known type"
 }
 
-// overlayAll plans the readers of remote states with the new outputs, where those are known. It returns the
-// members that now have such a plan.
+// overlayAll plans the readers of remote states again, with the outputs that their upstreams will have, where those are
+// known. It returns the members that got such a plan.
 func (p *planner) overlayAll(ctx context.Context, members []*member, c outputChanges) []*member {
 	readers := slices.DeleteFunc(slices.Clone(members), func(m *member) bool { return !p.readsChangedState(m, c) })
 	if len(readers) == 0 {
 		return nil
 	}
 	planned := c.planned()
-	future := &planner{Session: p.Session, outputs: p.outputs.with(planned), present: p.present}
+	future := &planner{Session: p.Session, outputs: p.outputs.with(planned), current: p.current}
 	parallel.Each(p.Parallel(), readers, func(m *member) {
-		m.waits = cmp.Or(p.whyWaits(m, c), future.whyUnbound(ctx, m, c.readsOf(m)))
-		if m.waits == "" {
+		m.waitReason = cmp.Or(p.whyWaits(m, c), future.whyNotApprovable(ctx, m, c.readsOf(m)))
+		if m.waitReason == "" {
 			future.planOverlaid(ctx, m, c.readsOf(m), p.overlaysOf(ctx, m.name, planned))
 		}
 	})
 	return slices.DeleteFunc(readers, func(m *member) bool { return !IsOverlaid(m.planned) })
 }
 
-// readsChangedState reports whether all inputs of a root that change come from remote states or Terragrunt
-// dependencies. Groups pass on the others.
+// readsChangedState reports whether a root has changing inputs, and gets all of them from remote states or Terragrunt
+// dependencies. Outputs that are passed as variables are handled by groups.
 func (p *planner) readsChangedState(m *member, c outputChanges) bool {
-	if len(c.moved) == 0 || m.planned.Group != "" || m.planned.Error != "" && !m.rejected {
+	if len(c.moved) == 0 || !m.canPlanAgain() {
 		return false
 	}
 	if _, busy := p.in.busy[m.name]; busy || p.in.Uncovered[m.name] != nil || p.Scope.RemovalOf(m.Ref) != nil {
@@ -159,15 +159,17 @@ func (p *planner) whyWaits(m *member, c outputChanges) (why string) {
 	s := p.Scope
 	for _, read := range c.readsOf(m) {
 		why = cmp.Or(why, c.whyUnknown(read, func(root string) bool {
-			return slices.ContainsFunc(s.StateMatches[m.name], func(match scoping.StateMatch) bool { return match.Address == read.State && match.Root == root }) ||
-				slices.ContainsFunc(s.UnitLinks[m.name], func(link scoping.UnitLink) bool { return link.Address == read.State && link.Root == root })
+			byRemoteState := slices.ContainsFunc(s.StateMatches[m.name], func(match scoping.StateMatch) bool { return match.Address == read.State && match.Root == root })
+			byDependency := slices.ContainsFunc(s.UnitLinks[m.name], func(link scoping.UnitLink) bool { return link.Address == read.State && link.Root == root })
+			return byRemoteState || byDependency
 		}))
 	}
 	return why
 }
 
-// whyUnbound names a read that cannot be bound to an approval, because the ledger may store no hash of a secret.
-func (p *planner) whyUnbound(ctx context.Context, m *member, reads []project.Read) string {
+// whyNotApprovable returns why an approval could not be tied to the new value of a read, or "". The approval stores a hash of
+// the value, and the ledger must not have the hash of a secret.
+func (p *planner) whyNotApprovable(ctx context.Context, m *member, reads []project.Read) string {
 	u := p.outputs.forStep(ctx, m.Ref)
 	for _, read := range reads {
 		if u.Errs[read.Component] != nil {
@@ -180,7 +182,7 @@ func (p *planner) whyUnbound(ctx context.Context, m *member, reads []project.Rea
 	return ""
 }
 
-// overlaysOf returns an overlay for each state that a root's blocks read and whose outputs change.
+// overlaysOf returns the new outputs of each state that a root reads with terraform_remote_state.
 func (p *planner) overlaysOf(ctx context.Context, root string, planned map[stepref.ID]upstream.Outputs) (overlays []engine.Overlay) {
 	s := p.Scope
 	blocks := map[string]map[string]bool{} // by upstream root
@@ -206,8 +208,8 @@ func (p *planner) overlaysOf(ctx context.Context, root string, planned map[stepr
 	return overlays
 }
 
-// planOverlaid replaces a member's plan by one with the planner's outputs. If Terraform refuses that, the member
-// is left to become a hole, because it may need a resource that its upstream creates.
+// planOverlaid plans a member again with the future outputs of its upstreams. If Terraform rejects that plan, the
+// member is later left until the apply, because it may need a resource that an upstream has yet to create.
 func (p *planner) planOverlaid(ctx context.Context, m *member, reads []project.Read, overlays []engine.Overlay) {
 	var names []string
 	for _, read := range reads {
@@ -222,7 +224,7 @@ func (p *planner) planOverlaid(ctx context.Context, m *member, reads []project.R
 	session.in.planOnly = true
 	again := newMember(m.Ref)
 	again.overlays = overlays
-	err := (&planner{Session: &session, outputs: p.outputs, present: p.present}).planStep(ctx, again)
+	err := (&planner{Session: &session, outputs: p.outputs, current: p.current}).planStep(ctx, again)
 	switch {
 	case again.rejected:
 		m.overlayErr = p.Words(ctx, err)
@@ -230,7 +232,7 @@ func (p *planner) planOverlaid(ctx context.Context, m *member, reads []project.R
 		m.rejected = false
 		m.planned = again.planned
 		p.fail(ctx, m, err)
-	case again.planned.Planned.Evidence != nil: // else it lacks another input, or is excluded
+	case again.planned.Planned.Evidence != nil: // otherwise it still lacks another input, or an exclude block skips it
 		bindOverlay(again.planned, names)
 		m.rejected = false
 		m.planned = again.planned
@@ -238,7 +240,8 @@ func (p *planner) planOverlaid(ctx context.Context, m *member, reads []project.R
 	}
 }
 
-// bindOverlay adds the values of some inputs to what an approval binds, and drops the saved plan.
+// bindOverlay records the hashes of the future inputs, so that an approval holds only for those values. It discards the
+// saved plan, which must never be applied.
 func bindOverlay(m *PlannedMember, names []string) {
 	hashes := hashesOf(m.Reads)
 	maps.DeleteFunc(hashes, func(name, _ string) bool { return !slices.Contains(names, name) })

@@ -15,10 +15,11 @@ import (
 	"github.com/chant-bot/chant/engine/graph"
 )
 
-// ErrOtherBasis means that this machine would not make the plan that a part belongs to.
+// ErrOtherBasis means that this worker's version, policies or selection differ from those of the worker that divided
+// the plan.
 var ErrOtherBasis = errors.New("the version, the rules or the selection differ from those of the whole plan")
 
-// PartPlanner plans parts of one environment and project, one at a time.
+// PartPlanner plans parts of a pull request's plan for another worker, one at a time.
 type PartPlanner struct {
 	session   *Session
 	outputs   *Outputs
@@ -26,14 +27,18 @@ type PartPlanner struct {
 	release   func()
 }
 
-// OpenParts checks out a pull request for the parts that have the basis of one. Call Close before removing in.Dir.
+// OpenParts checks out a pull request, to plan the part like and others with the same Basis. Call Close before removing
+// in.Dir.
 func OpenParts(ctx context.Context, st *stage.Stage, in PullInput, like Part) (*PartPlanner, error) {
-	in.BaseTip, in.Env, in.Member, in.RootOnly = like.BaseTip, like.Env, like.Member, true
+	in.BaseTip = like.BaseTip
+	in.Env = like.Env
+	in.Member = like.Member
+	in.RootOnly = true
 	mergeBase, err := in.Site.Clone.MergeBase(ctx, in.BaseTip, in.Head)
 	if err != nil {
 		return nil, err
 	}
-	commit, _, _, err := in.Site.Clone.DraftMerge(ctx, in.BaseTip, in.Head) // the whole plan has checked its conflicts
+	commit, _, _, err := in.Site.Clone.DraftMerge(ctx, in.BaseTip, in.Head) // the worker that divided the plan has checked for conflicts
 	if err != nil {
 		return nil, err
 	}
@@ -86,7 +91,9 @@ func (pp *PartPlanner) planner() *planner {
 
 // Plan returns a part's result for Workers. After an error, plan no further part.
 func (pp *PartPlanner) Plan(ctx context.Context, part Part) ([]byte, error) {
-	p, selection, started := pp.planner(), pp.selection, pp.session.Now()
+	p := pp.planner()
+	selection := pp.selection
+	started := pp.session.Now()
 	selection.Waves = selecting.FilterWaves(selection.Waves, func(name string) bool { return slices.Contains(part.Components, name) })
 	groups, members, err := p.planSelection(runctl.WithReuse(ctx, part.Reuse), selection)
 	if err != nil {
@@ -95,5 +102,5 @@ func (pp *PartPlanner) Plan(ctx context.Context, part Part) ([]byte, error) {
 	return p.encodePart(plannedPart{groups, members}, started)
 }
 
-// Close returns the checkout.
+// Close releases the checkout.
 func (pp *PartPlanner) Close() { pp.release() }

@@ -20,8 +20,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// partResult passes through the database. Its values are masked like those of a stored plan, and it has
-// no plan file, no output that a member has read and no identity of an object.
+// partResult is what one worker sends to another through the database. Its values are masked as in a stored plan. It
+// has no plan file, input values or resource IDs, because those may be secret.
 type partResult struct {
 	Started  time.Time                  `json:"started"`
 	Document json.RawMessage            `json:"document"`
@@ -55,7 +55,7 @@ type partGroup struct {
 }
 
 func (p *planner) encodePart(part plannedPart, started time.Time) ([]byte, error) {
-	set, err := p.compose(part.members) // it masks them
+	set, err := p.compose(part.members) // compose masks the secrets in their plans
 	if err != nil {
 		return nil, err
 	}
@@ -132,7 +132,7 @@ func (sent partMember) member(ref stepref.Ref) *member {
 	return m
 }
 
-// partOf returns what a document has of one member.
+// partOf returns one member's part of a change set.
 func partOf(doc *changeset.Document, m changeset.Member) changeset.Part {
 	return changeset.Part{Member: m, Entries: doc.EntriesOf(m.Member), SideEffects: doc.SideEffectsOf(m.Member), Inexact: doc.InexactOf(m.Member)}
 }

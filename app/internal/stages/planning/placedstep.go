@@ -18,7 +18,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// placedTarget returns the step with the credentials of another target, and the whole fields that have no value.
+// placedTarget returns the target of a step, with the credentials and run directory of like. missing lists the step's
+// fields that have no value.
 func placedTarget(at scanning.PlacedStep, u upstream.Values, like engine.Target) (_ engine.Target, missing []string, _ error) {
 	values, unresolved, err := u.Resolve(at.Step(), at.Env)
 	for _, read := range unresolved {
@@ -33,7 +34,8 @@ func placedTarget(at scanning.PlacedStep, u upstream.Values, like engine.Target)
 	}, missing, err
 }
 
-// targetOf resolves a step of any commit with today's outputs. Those of another project or environment have none.
+// targetOf returns the target of a step of any commit, using the current outputs. A step of another project or
+// environment gets no outputs.
 func (p *planner) targetOf(ctx context.Context, at scanning.PlacedStep, like engine.Target) (_ engine.Target, missing []string, _ error) {
 	var u upstream.Values
 	if at.Project.Member == p.in.Project.Member && at.Env.Name == p.in.Env.Name {
@@ -49,13 +51,14 @@ func (p *planner) targetOf(ctx context.Context, at scanning.PlacedStep, like eng
 	return target, missing, err
 }
 
-// outputsFor reads those of a step's sources that still exist.
+// outputsFor reads the outputs that a step of another commit refers to, as far as their components still exist.
 func (p *planner) outputsFor(ctx context.Context, at scanning.PlacedStep) upstream.Values {
 	steps := stepref.All(p.components[at.Component.Name])
 	now := slices.IndexFunc(steps, func(ref stepref.Ref) bool { return !ref.IsGate() && ref.Member() == at.Member() })
 	var sources []string
 	for _, read := range at.OutputReads() {
-		if p.components[read.Component] != nil || now >= 0 && strings.HasPrefix(read.Component, stepref.PhasePrefix) {
+		ownPhase := now >= 0 && strings.HasPrefix(read.Component, stepref.PhasePrefix)
+		if ownPhase || p.components[read.Component] != nil {
 			sources = lists.Union(sources, []string{read.Component})
 		}
 	}
@@ -71,7 +74,7 @@ func listerOf(st *stage.Stage, step project.Step) kinds.Lister {
 	if err != nil || kind.Open == nil {
 		return nil
 	}
-	driver, _ := kind.Open(st.Drivers.Runtime(stage.ForPlan)) // a plan reports the error
+	driver, _ := kind.Open(st.Drivers.Runtime(stage.ForPlan)) // the step's plan reports an error
 	lister, _ := driver.(kinds.Lister)
 	return lister
 }

@@ -35,7 +35,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// PlanInput is one project of one checkout, to be planned into one env.
+// PlanInput is one project of one checkout, and the environment to plan it for.
 type PlanInput struct {
 	Site     *repository.Site
 	Checkout *repository.Checkout
@@ -43,25 +43,23 @@ type PlanInput struct {
 	Env      project.Env
 	// Envs are all declared environments. Nil means that Env is the only one.
 	Envs []project.Env
-	// Base and Head bound the change: what differs between them selects the
-	// components.
+	// The files that differ between Base and Head select the components.
 	Base, Head string
 	// Onto is the commit that a pull request merges into, and States is what an apply found on the
 	// ledger. With either, a removed root is destroyed; otherwise it is refused.
 	Onto   string
 	States *record.States
-	// Tried lists commits in the range with an unfinished apply. Differences from them are selected
-	// too.
+	// Tried lists the commits whose apply started and did not finish. Differences from them select components too.
 	Tried []string
-	// Ahead has the members that are compared with a newer commit than Base. Unfinished members are
-	// selected whether or not they differ, because their apply has started or a merge has changed them.
+	// Ahead has, by member, the commit that it has applied, where that is newer than Base. Unfinished members are
+	// selected even if they are unchanged, because their apply has started or an unapplied merge has changed them.
 	Ahead      map[string]string
 	Unfinished []string
 	// Components are selected whether or not they changed.
 	Components []string
-	// Roots are selected in the same way, each with the addresses to replace in it. They need WaveByWave.
+	// Roots are selected whether or not they changed, each with the resource addresses to replace. Set WaveByWave too.
 	Roots map[string][]string
-	// Only are the members to plan, of those the change selects; nil is all.
+	// Only limits the plan to some of the selected members. Nil means all.
 	Only []string
 	// Uncovered has plans to use in place of new ones, by member.
 	Uncovered map[string]*Uncovered
@@ -75,7 +73,7 @@ type PlanInput struct {
 	Paths    []string
 	RunDir   string
 	Progress func(line string) // nil for none
-	// Ending is called when the last plan only remains to be read. It may be nil and must not block.
+	// Ending is called when Terraform has finished the last plan, before chant parses it. It may be nil and must not block.
 	Ending func()
 
 	// Open lists locked members, which are neither planned nor read.
@@ -96,16 +94,16 @@ type PlanInput struct {
 	// KeepTrees preserves the worktrees in RunDir for the apply.
 	KeepTrees bool
 
-	busy      map[string]record.Stop // see LeaveOut
-	planOnly  bool                   // no apply follows
-	destroy   string                 // a root
-	unapplied string                 // see removal
-	survey    bool                   // see Survey
-	unnamed   bool                   // no checkout has the repository's name
+	busy            map[string]record.Stop // see LeaveOut
+	planOnly        bool                   // no apply follows
+	destroy         string                 // the removed root that this session destroys
+	unapplied       string                 // see scoping.Removal.Unapplied
+	survey          bool                   // see Survey
+	oldCheckoutName bool                   // do not name worktrees after the repository; see checkOldCheckoutName
 }
 
-// PlanMembers plans the selected components against current outputs. A member's failure is recorded
-// in the document, and is not an error.
+// PlanMembers plans the selected components with the current outputs. A member's failure is recorded in the change set,
+// and is not returned as an error.
 func PlanMembers(ctx context.Context, st *stage.Stage, in PlanInput) (*PlanSet, error) {
 	s, err := NewSession(ctx, st, in, nil)
 	if err != nil {
@@ -163,20 +161,25 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 	if err := errors.Join(p.addSources(ctx, set, members), p.addChangedInputs(ctx, members)); err != nil {
 		return nil, err
 	}
-	set.Selection, set.FanOut, set.Groups, set.Fallbacks = selection, fanOut, groups.plans, groups.Fallbacks
-	set.StateChanges, set.Warnings, set.Upstream = notices, slices.Concat(notices, p.destroyWarnings(members), warnings), p.upstreamMembers(selection.Order())
+	set.Selection = selection
+	set.FanOut = fanOut
+	set.Groups = groups.plans
+	set.Fallbacks = groups.Fallbacks
+	set.StateChanges = notices
+	set.Warnings = slices.Concat(notices, p.destroyWarnings(members), warnings)
+	set.Upstream = p.upstreamMembers(selection.Order())
 	if set.adopted, err = p.adopted(ctx, members); err != nil {
 		return nil, err
 	}
 	return set, errors.Join(p.addUnreviewed(ctx, set, members), p.addRuleChanges(set, members))
 }
 
-// planner makes the plans of one set.
+// planner makes the plans of one PlanSet.
 type planner struct {
 	*Session
 	outputs *Outputs
-	// present is set while an earlier commit plans the destroy of what this planner's commit has removed.
-	present *planner
+	// current is the planner of the new commit, while this one plans a destroy with the code of an earlier commit.
+	current *planner
 
 	alone  map[stepref.ID]*member // planned outside a group
 	ending sync.Once
@@ -191,13 +194,15 @@ func (p *planner) newMembers(components []string) (members []*member) {
 	return members
 }
 
-// readOutputs reads what some components need, before any plan uses the worktrees.
+// readOutputs reads the outputs that some components need. It runs before any plan, because reading and planning use
+// the same worktrees.
 func (p *planner) readOutputs(ctx context.Context, components []string) {
 	p.outputs.of(ctx, readBy(p.components, components...)...)
 	parallel.Each(p.Parallel(), p.newMembers(components), func(m *member) { p.outputs.forStep(ctx, m.Ref) })
 }
 
-// planAll plans the remaining ungrouped steps concurrently. Only running steps have worktrees.
+// planAll concurrently plans the steps that are in no group and have no plan yet. A worktree exists only while its step
+// is planned, unless an apply follows.
 func (p *planner) planAll(ctx context.Context, order []string, grouped map[string]*member) []*member {
 	var all, due, together []*member
 	for _, name := range order {
@@ -219,11 +224,11 @@ func (p *planner) planAll(ctx context.Context, order []string, grouped map[strin
 	}
 	p.countDown(due)
 	parallel.Each(p.Parallel(), due, func(m *member) {
-		defer m.made()
+		defer m.onPlanned()
 		p.Progress("planning " + m.name)
 		err := p.planStep(ctx, m)
 		if err == nil && len(m.planned.Unknown) > 0 {
-			if err = p.hole(m); err == nil && p.in.Only == nil { // else the first pass located it
+			if err = p.hole(m); err == nil && p.in.Only == nil { // with Only, the apply's first plan has located the state
 				err = p.locateState(ctx, m)
 			}
 		}
@@ -239,12 +244,12 @@ func (p *planner) planAll(ctx context.Context, order []string, grouped map[strin
 	return append(all, together...)
 }
 
-// countDown calls Ending once, after the last member's first plan.
+// countDown arranges for in.Ending to be called once, when every member has been planned for the first time.
 func (p *planner) countDown(members []*member) {
 	var left atomic.Int64
 	left.Store(int64(len(members)))
 	for _, m := range members {
-		m.made = sync.OnceFunc(func() {
+		m.onPlanned = sync.OnceFunc(func() {
 			if left.Add(-1) == 0 && p.in.Ending != nil {
 				p.ending.Do(p.in.Ending)
 			}
@@ -254,12 +259,13 @@ func (p *planner) countDown(members []*member) {
 
 // fail records why a member failed to plan.
 func (p *planner) fail(ctx context.Context, m *member, err error) {
-	m.planned.Error, m.planned.Cause = p.Words(ctx, err), err
+	m.planned.Error = p.Words(ctx, err)
+	m.planned.Cause = err
 	m.part = failedPart(m.name, m.planned.Error)
 	p.Progress("planning " + m.name + " failed")
 }
 
-// compose makes a set of planned members, without their sources.
+// compose combines planned members into a set. It leaves the source hashes to addSources.
 func (p *planner) compose(members []*member) (*PlanSet, error) {
 	set := &PlanSet{Members: map[string]*PlannedMember{}, DependsOn: map[string][]string{}, Positions: map[string]project.Position{}, dir: p.in.RunDir}
 	set.renamed = p.Left.Renamed
@@ -270,15 +276,18 @@ func (p *planner) compose(members []*member) (*PlanSet, error) {
 		unit.Order = orders[m.Component.Name]
 		unit.Group = m.planned.Group
 		m.planned.Planned.Details.Unchecked = p.unchecked(m)
-		if !m.elsewhere && !m.planned.Planned.Reused { // masking twice would hash the hashes
+		if !m.elsewhere && !m.planned.Planned.Reused { // those plans are masked already, and masking twice changes the hashes
 			m.planned.Planned.Evidence = m.planned.Planned.Evidence.Masked(gating.LooksSecret, redact.Replace)
 		}
 		p.noteUncomparable(&m.planned.Planned)
-		if m.elsewhere && (set.started.IsZero() || m.started.Before(set.started)) {
+		earliest := set.started.IsZero() || m.started.Before(set.started)
+		if m.elsewhere && earliest {
 			set.started = m.started
 		}
-		set.Members[m.name], set.Positions[m.name] = m.planned, m.Position()
-		set.Units, parts = append(set.Units, unit), append(parts, m.part)
+		set.Members[m.name] = m.planned
+		set.Positions[m.name] = m.Position()
+		set.Units = append(set.Units, unit)
+		parts = append(parts, m.part)
 		set.DependsOn[m.Component.Name] = m.Component.Dependencies()
 	}
 	var err error
@@ -296,7 +305,7 @@ func (p *planner) planned(component string) bool {
 	return slices.ContainsFunc(stepref.Members(p.components[component]), func(ref stepref.Ref) bool { return p.in.plans(ref.Member()) })
 }
 
-// upstreamMembers returns the members of the components that some depend on, directly or not.
+// upstreamMembers returns the members of the other components that the given ones depend on, directly or not.
 func (p *planner) upstreamMembers(components []string) (members []string) {
 	for _, name := range p.Scope.WithDependencies(components)[len(components):] {
 		if c := p.components[name]; c != nil {
@@ -306,4 +315,13 @@ func (p *planner) upstreamMembers(components []string) (members []string) {
 		}
 	}
 	return members
+}
+
+// destroysInstance reports whether the session destroys a pull request environment.
+func (in PlanInput) destroysInstance() bool { return in.instance != nil && in.instance.Destroy }
+
+// needsApproval reports whether the plans are for a pull request or an apply, in a declared environment.
+func (in PlanInput) needsApproval() bool {
+	pullOrApply := in.Onto != "" || in.KeepTrees
+	return in.Env.DeclaredAt != "" && pullOrApply
 }

@@ -24,11 +24,11 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// PlanSet is a planned selection: its document and the saved plans to apply.
+// PlanSet is the result of planning a selection: its change set, and the saved plans to apply.
 type PlanSet struct {
 	// Selection has the waves to run. Each group is in one wave.
 	Selection graph.Selection `json:"selection"`
-	// FanOut is the selection's component-fan-out digest, which ignores groups.
+	// FanOut identifies the selected components and their waves, ignoring groups. The gate of a fan-out approves it.
 	FanOut   digest.Digest       `json:"fanOut"`
 	Document *changeset.Document `json:"document"`
 	// Sources is the hash of what each member was planned from.
@@ -48,16 +48,16 @@ type PlanSet struct {
 	Fallbacks []report.Fallback `json:"fallbacks,omitempty"`
 	// Warnings are about the change as a whole; those of one plan are in its member.
 	Warnings []string `json:"warnings,omitempty"`
-	// StateChanges are those of Warnings about states that are destroyed, left behind or unexpectedly empty.
+	// StateChanges repeats the Warnings about states that are destroyed, left behind or unexpectedly empty.
 	StateChanges []string `json:"stateChanges,omitempty"`
 
-	started time.Time // of the first part that another worker has planned
+	started time.Time // when another worker began the earliest part of this plan
 	origin  *gating.Origin
 	adopted []report.RootState
 	uses    map[string][]string // see gating.Origin
 	renamed map[string]string   // see gating.Origin
 	rules   string              // see gating.Origin
-	dir     string              // has the saved plans; in a stored set, that is the run directory
+	dir     string              // where the plans are saved; empty in a stored set, which uses the run directory
 }
 
 // PlannedMember is one member of a PlanSet, JSON-serialisable so that an apply
@@ -67,22 +67,22 @@ type PlannedMember struct {
 	Step      int    `json:"step"` // index of the step in the component
 	// Group names the group that it is planned and applied with, if any.
 	Group string `json:"group,omitempty"`
-	// Planned is the zero value when the member failed to plan or is a hole.
+	// Planned is the zero value if the member failed to plan or waits for an input.
 	Planned engine.Planned `json:"planned"`
 	// Reads has hashes of the upstream outputs that the plan used. Within lists the reads inside its
 	// group.
 	Reads   []run.InputRead `json:"reads"`
 	Within  []run.InputRead `json:"within,omitempty"`
-	Unknown []project.Read  `json:"unknown"` // reads without a value: the member is a hole or a preview
-	// Previewed says that the document shows a plan made with stand-ins for Unknown.
+	Unknown []project.Read  `json:"unknown"` // the outputs that it reads and that have no value yet
+	// Previewed says that the change set shows a plan made with stand-in values for Unknown.
 	Previewed bool `json:"previewed,omitempty"`
 	// RemovedAt is set for a removed root, to the commit whose code destroys it.
 	RemovedAt string `json:"removedAt,omitempty"`
-	// Inherited says that the plan moves its state from an environment that is gone. No pull request's plan has that move.
+	// Inherited says that the member's state comes from a deleted environment. Only an apply detects such a move.
 	Inherited bool `json:"inherited,omitempty"`
-	// AheadBefore is the commit that it applied there, if that is newer than the environment's last complete apply.
+	// AheadBefore is the commit that it applied in the deleted environment, if that is newer than the last complete apply there.
 	AheadBefore string `json:"aheadBefore,omitempty"`
-	// Replanned says that the document shows a plan made with the apply credentials.
+	// Replanned says that the change set shows a plan made with the apply credentials.
 	Replanned bool `json:"replanned,omitempty"`
 	// Done marks a member already applied at this commit with the same reads. It is not applied again.
 	Done  bool   `json:"done,omitempty"`
@@ -92,7 +92,7 @@ type PlannedMember struct {
 	Cause error `json:"-"`
 }
 
-// Side converts the set for the coverage check.
+// Side converts the set to the form in which package cover compares an approved plan with a new one.
 func (p *PlanSet) Side() cover.Side {
 	side := cover.Side{Doc: p.Document, Sources: p.Sources, SourcesV1: p.SourcesV1, Code: map[string]terraform.RunsCode{}}
 	side.Evidence = map[string]*terraform.Evidence{}
@@ -122,8 +122,8 @@ func (p *PlanSet) Nothing() map[string]bool {
 	return out
 }
 
-// NotRun is Nothing without the members whose group has changes. A group's apply runs the code of
-// all its members, so that code needs an approval.
+// NotRun reports which members an apply would not run at all. Unlike Nothing, it leaves out every member of a group
+// that has changes, because the group's apply runs the code of all of them.
 func (p *PlanSet) NotRun() map[string]bool {
 	nothing := p.Nothing()
 	for _, g := range p.Groups {
@@ -136,14 +136,14 @@ func (p *PlanSet) NotRun() map[string]bool {
 	return nothing
 }
 
-// Shown is what a reviewer of this plan is shown beside the document.
+// Shown returns what an approval of this plan stores in addition to the change set.
 func (p *PlanSet) Shown() gating.Shown {
 	shown := gating.ShownOf(p.Side())
 	shown.Origin = p.origin
 	return shown
 }
 
-// NothingDue reports that every member is planned and has nothing to apply.
+// NothingDue reports whether every member is planned and has nothing to apply.
 func (p *PlanSet) NothingDue() bool {
 	for _, nothing := range p.Nothing() {
 		if !nothing {
@@ -189,14 +189,14 @@ func (p *PlanSet) Holes() []string {
 	return out
 }
 
-// DigestOf returns the set digest of members, which a round or wave gate binds.
+// DigestOf returns the digest of some members' plans. An approval at the gate of a round or a wave is for that digest.
 func (p *PlanSet) DigestOf(members []string) (digest.Digest, error) {
 	return changeset.WaveDigest(slices.DeleteFunc(slices.Clone(p.Document.Members), func(m changeset.Member) bool {
 		return !slices.Contains(members, m.Member)
 	}))
 }
 
-// Only returns a subset with its own document.
+// Only returns the set of some members, with a change set of its own.
 func (p *PlanSet) Only(names []string) (*PlanSet, error) {
 	if len(names) == len(p.Members) {
 		return p, nil
@@ -210,9 +210,11 @@ func (p *PlanSet) Only(names []string) (*PlanSet, error) {
 	for _, u := range p.Units {
 		if slices.Contains(names, u.Member) {
 			set.Units = append(set.Units, u)
-			set.Sources[u.Member], set.Members[u.Member] = p.Sources[u.Member], p.Members[u.Member]
+			set.Sources[u.Member] = p.Sources[u.Member]
+			set.Members[u.Member] = p.Members[u.Member]
 			set.SourcesV1[u.Member] = p.SourcesV1[u.Member]
-			set.DependsOn[u.Component], components[u.Component] = p.DependsOn[u.Component], true
+			set.DependsOn[u.Component] = p.DependsOn[u.Component]
+			components[u.Component] = true
 		}
 	}
 	set.Selection.Waves = selecting.FilterWaves(p.Selection.Waves, func(name string) bool { return components[name] })
@@ -228,13 +230,13 @@ func (p *PlanSet) Has(component string) bool {
 func (p *PlanSet) PlanMissing(member string) bool {
 	planned := p.Members[member].Planned
 	if planned.File == "" {
-		return false // a hole: nothing was saved
+		return false // no plan was saved
 	}
 	_, err := os.Stat(planned.File)
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// HolesOf returns a document's holes and its number of members.
+// HolesOf returns the members of a change set that wait for an input, and the number of all its members.
 func HolesOf(doc *changeset.Document) (holes []string, members int) {
 	if doc == nil {
 		return nil, 0

@@ -19,11 +19,11 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// rules are the policies and owners of a session's plans.
+// rules are the policies and owner rules that apply to a session's plans.
 type rules struct {
 	all    []project.Rule
 	checks []engine.Check
-	// changes are those that a pull request asks to approve.
+	// changes are the edits of policies and owner rules that a pull request asks to have approved.
 	changes  []project.RuleChange
 	key      string
 	warnings []string
@@ -31,16 +31,18 @@ type rules struct {
 	scanning sync.Mutex
 }
 
-// readRules does nothing for a session whose plans are neither approved nor applied.
+// readRules loads the policies and owner rules. It does nothing if the session's plans will be neither approved nor
+// applied.
 func (s *Session) readRules(ctx context.Context) (err error) {
-	in, r := s.in, s.in.rules
-	if in.Env.DeclaredAt == "" || !in.KeepTrees && in.Onto == "" {
+	in := s.in
+	r := s.in.rules
+	if !in.needsApproval() {
 		return nil
 	}
 	snap := in.scope.History.Fetched()
 	if snap == nil {
 		if snap, err = in.Site.Snapshot(ctx); err != nil {
-			return in.unlessWithoutRules(ctx, err)
+			return in.unlessLedgerIsOptional(ctx, err)
 		}
 	}
 	book, err := repository.ReadRules(ctx, in.Site, snap, in.Env, in.Project.Member)
@@ -57,7 +59,9 @@ func (s *Session) readRules(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	r.all, r.key, r.warnings = book.For(planned), book.Key(), declare.RuleWarnings(in.Checkout.Dir, in.Checkout.Workspace)
+	r.all = book.For(planned)
+	r.key = book.Key()
+	r.warnings = declare.RuleWarnings(in.Checkout.Dir, in.Checkout.Workspace)
 	if err := in.findRuleChanges(ctx, book.Rulebook, planned); err != nil {
 		return err
 	}
@@ -73,16 +77,18 @@ func (s *Session) readRules(ctx context.Context) (err error) {
 	return nil
 }
 
-// unlessWithoutRules lets a pull request be planned without the ledger if its base declares no rules.
-// The apply checks any earlier ones that still hold.
-func (in PlanInput) unlessWithoutRules(ctx context.Context, ledgerErr error) error {
+// unlessLedgerIsOptional returns ledgerErr, unless this is a pull request whose base has no policies, owner rules or
+// central rules. Such a plan does not need the ledger, and the apply checks any earlier versions that are still in
+// force.
+func (in PlanInput) unlessLedgerIsOptional(ctx context.Context, ledgerErr error) error {
 	if d, err := in.Site.Declaration(ctx, in.Env.DeclaredAt); err == nil && !in.KeepTrees && len(d.RulesOf(in.Env.Name))+len(repository.Central(in.Site).In(in.Env.Name)) == 0 {
 		return nil
 	}
 	return ledgerErr
 }
 
-// findRuleChanges leaves earlier unapproved changes to a pull request that edits the rules or the declaration.
+// findRuleChanges finds the changes to policies and owner rules that need an approval. Only a pull request that edits
+// them or the workspace file asks for it. Any other plan just warns about earlier changes that were never approved.
 func (in PlanInput) findRuleChanges(ctx context.Context, book project.Rulebook, planned project.RuleSet) error {
 	r := in.rules
 	changes, _ := book.Changes(planned)
@@ -107,20 +113,21 @@ func (in PlanInput) findRuleChanges(ctx context.Context, book project.Rulebook, 
 	return nil
 }
 
-// checksOf returns the policies of a root. A pull request's environment can always be removed.
-func (in PlanInput) checksOf(root string) []engine.Check {
-	if in.instance != nil && in.instance.Destroy {
+// policiesOf returns the policies of a root. None applies to the destroy of a pull request environment, which must always
+// be possible.
+func (in PlanInput) policiesOf(root string) []engine.Check {
+	if in.destroysInstance() {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(in.rules.checks), func(c engine.Check) bool { return !c.Selects(root) })
 }
 
-// isEnforced is false for a policy on trial, which must not change how roots are planned.
+// isEnforced is false for a policy that only warns. Such a policy must not keep a root out of a group.
 func isEnforced(c engine.Check) bool { return !c.Check.WarnOnly }
 
-// checkPart runs the policies of a member that is not a root. Terraform's driver runs those of a root.
-func (s *Session) checkPart(ctx context.Context, m *member, planned *engine.Planned, sink engine.Sink) error {
-	checks := slices.DeleteFunc(s.in.checksOf(m.name), func(c engine.Check) bool { return !c.Check.ChangeSet })
+// runPolicies runs the policies of a member that is not a root. The Terraform driver runs those of a root.
+func (s *Session) runPolicies(ctx context.Context, m *member, planned *engine.Planned, sink engine.Sink) error {
+	checks := slices.DeleteFunc(s.in.policiesOf(m.name), func(c engine.Check) bool { return !c.Check.ChangeSet })
 	if len(checks) == 0 || m.Step().RootOf() != "" {
 		return nil
 	}
@@ -135,7 +142,7 @@ func (s *Session) checkPart(ctx context.Context, m *member, planned *engine.Plan
 func (s *Session) unchecked(m *member) bool {
 	plan := m.planned.Planned
 	planned := m.planned.Error == "" && !m.planned.IsHole() && !m.part.Member.ReadsUnknown()
-	selected := slices.ContainsFunc(s.in.checksOf(m.name), func(c engine.Check) bool { return c.Check.ChangeSet || m.Step().RootOf() != "" })
+	selected := slices.ContainsFunc(s.in.policiesOf(m.name), func(c engine.Check) bool { return c.Check.ChangeSet || m.Step().RootOf() != "" })
 	return len(s.in.rules.checks) > 0 && planned && !plan.NoChanges && !selected
 }
 
@@ -143,7 +150,8 @@ func (s *Session) unchecked(m *member) bool {
 func redactFindings(p *engine.Planned) {
 	for i := range p.Details.Findings {
 		f := &p.Details.Findings[i]
-		f.Message, f.Output = findingText(f.Message), findingText(f.Output)
+		f.Message = findingText(f.Message)
+		f.Output = findingText(f.Output)
 	}
 	for i := 0; p.Evidence != nil && i < len(p.Evidence.Objections); i++ {
 		o := &p.Evidence.Objections[i]
@@ -154,7 +162,8 @@ func redactFindings(p *engine.Planned) {
 // maxFindingText bounds what is stored of a policy's output, in bytes.
 const maxFindingText = 4000
 
-// findingText masks before it cuts, because half a secret is not recognised.
+// findingText masks secrets and then shortens the text. In the other order, a secret that is cut in half would not be
+// recognised.
 func findingText(text string) string {
 	if text = redact.Text(text); len(text) > maxFindingText {
 		return strings.ToValidUTF8(text[:maxFindingText], "") + "..."
@@ -164,18 +173,25 @@ func findingText(text string) string {
 
 // HasOwners reports whether a plan of a root may need an owner.
 func (s *Session) HasOwners(root string) bool {
-	rules, scan := s.in.rules.all, s.Scope.Roots[root]
-	return slices.ContainsFunc(rules, func(r project.Rule) bool { return !r.IsPolicy() && r.Selects(root) }) ||
-		scan != nil && project.OwnsFiles(rules, root) && len(project.FileOwners(rules, root, scan.Inputs.Files())) > 0
+	rules := s.in.rules.all
+	scan := s.Scope.Roots[root]
+	if slices.ContainsFunc(rules, func(r project.Rule) bool { return !r.IsPolicy() && r.Selects(root) }) {
+		return true
+	}
+	return scan != nil && project.OwnsFiles(rules, root) && len(project.FileOwners(rules, root, scan.Inputs.Files())) > 0
 }
 
-// ForOwners returns a step's part of a set, with its sources, if applying it needs an owner or a waiver. Otherwise it is nil.
+// ForOwners returns the subset for one step, with its source hash, if applying it needs an owner's approval or a
+// waiver. Otherwise it returns nil.
 func (s *Session) ForOwners(ctx context.Context, ref stepref.Ref, set *PlanSet) (*PlanSet, error) {
 	m := newMember(ref)
 	m.planned = set.Members[m.name]
-	if len(s.in.rules.all)+len(set.Side().Objections(m.name)) == 0 || !slices.ContainsFunc(gate.Plan{Side: set.Side(), Nothing: set.Nothing()}.Needs(s.in.rules.all), func(n gate.Need) bool {
-		return n.Member == m.name && !n.Idle
-	}) {
+	side := set.Side()
+	if len(s.in.rules.all) == 0 && len(side.Objections(m.name)) == 0 {
+		return nil, nil
+	}
+	needs := gate.Plan{Side: side, Nothing: set.Nothing()}.Needs(s.in.rules.all)
+	if !slices.ContainsFunc(needs, func(n gate.Need) bool { return n.Member == m.name && !n.Idle }) {
 		return nil, nil
 	}
 	own, err := set.Only([]string{m.name})

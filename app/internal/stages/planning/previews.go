@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// previewHoles replaces holes with previews, where their kinds can make one. Later passes
-// need none, since only an approval is given for a preview.
+// previewHoles gives each member that waits for an input a plan with stand-in values, if its kind can make one. Such a
+// preview is only for reviewers, so it is skipped when an apply plans some members again.
 func (p *planner) previewHoles(ctx context.Context, members []*member) {
 	parallel.Each(p.Parallel(), members, func(m *member) {
 		if p.in.Only != nil || len(m.planned.Unknown) == 0 || m.planned.Error != "" {
@@ -41,7 +41,7 @@ func (p *planner) preview(ctx context.Context, m *member) error {
 		return err
 	}
 	for _, read := range m.planned.Unknown {
-		if len(read.Path) == 1 { // such as the template or the region
+		if len(read.Path) == 1 { // a whole field, such as the template or the region, cannot be previewed
 			return nil
 		}
 	}
@@ -62,19 +62,20 @@ func (p *planner) preview(ctx context.Context, m *member) error {
 	if err != nil {
 		return err
 	}
-	for i := 0; planned.Evidence != nil && i < len(planned.Evidence.Inputs); i++ { // their hashes are of stand-ins
+	for i := 0; planned.Evidence != nil && i < len(planned.Evidence.Inputs); i++ { // the hashes are of stand-in values, so they must not be compared
 		planned.Evidence.Inputs[i].Hash = ""
 		planned.Evidence.Inputs[i].Unknown = true
 	}
 	p.Progress("previewed " + m.name)
-	m.part, m.planned.Previewed = shape.Part, true
+	m.part = shape.Part
+	m.planned.Previewed = true
 	m.planned.Planned = engine.Planned{Engine: planned.Engine, State: planned.State, Code: planned.Code, Details: planned.Details, Evidence: planned.Evidence, Warnings: planned.Warnings}
 	m.planned.Reads = slices.DeleteFunc(u.Reads(m.Ref), m.planned.AllowsAny)
 	return nil
 }
 
-// AllowsAny reports whether the member was previewed with a stand-in for a read. The approval
-// of a preview is for any value of it.
+// AllowsAny reports whether the member was previewed with a stand-in for an input. An approval of that preview holds
+// for any value of the input.
 func (m *PlannedMember) AllowsAny(r run.InputRead) bool {
 	return m.Previewed && slices.ContainsFunc(m.Unknown, func(u project.Read) bool { return u.Component == r.From && u.Output == r.Output })
 }
@@ -82,7 +83,8 @@ func (m *PlannedMember) AllowsAny(r run.InputRead) bool {
 // IsHole reports whether the member waits for an input and has no preview.
 func (m *PlannedMember) IsHole() bool { return len(m.Unknown) > 0 && !m.Previewed }
 
-// noteUncomparable marks a plan that only its own gate can approve, or warns of that in an earlier plan.
+// noteUncomparable handles a plan with an input that cannot be compared with that of another plan. In an apply, it
+// makes the plan need its own approval. In a pull request, it warns that an approval will not be enough.
 func (p *planner) noteUncomparable(plan *engine.Planned) {
 	inputs := plan.Evidence.Uncomparable()
 	if len(inputs) == 0 {

@@ -26,22 +26,22 @@ type PullInput struct {
 	// Head is planned merged into BaseTip.
 	Head, BaseTip, BaseBranch string
 	Number                    int
-	// Env selects one environment; "" means all of the branch.
+	// Env selects one environment, and Member one workspace project. "" selects all.
 	Env, Member string
 	// ServerOnly skips the environments that run in CI.
 	ServerOnly bool
-	// RootOnly selects only the root project if Member is "".
+	// RootOnly makes an empty Member select only the project at the top of the repository.
 	RootOnly bool
 	Gate     string // overrides the environment's gate if set
 	Dir      string // run directory; the caller removes it
 	Progress func(line string)
-	// Ending is called when the last plan only remains to be read. It may be nil and must not block.
+	// Ending is called when Terraform has finished the last plan, before chant parses it. It may be nil and must not block.
 	Ending func()
 
 	workers Workers // see Shared
 }
 
-// PullPlan is the plan of one env and project.
+// PullPlan is the plan of a pull request for one environment and project.
 type PullPlan struct {
 	Policy gating.Policy
 	Member string
@@ -50,11 +50,11 @@ type PullPlan struct {
 	Report report.Report
 }
 
-// Trust has the approval rules, which a pull request cannot change before it merges.
+// Trust is the declaration that decides who may approve. It comes from the base branch, so a pull request cannot change
+// it for itself.
 type Trust struct {
 	Declaration *project.Declaration
-	// Changed: the head changes identity, security or x-bot; it counts after the
-	// merge.
+	// Changed says that the pull request edits identity, security or x-bot. That takes effect after the merge.
 	Changed bool
 
 	commit string // the source of Declaration
@@ -100,7 +100,7 @@ func PlanPull(ctx context.Context, st *stage.Stage, in PullInput) ([]PullPlan, T
 		}
 		plan.Tree = tree
 		plan.addStateChanges(removedProjects(trust.Declaration, checkout.Workspace.Projects))
-		if plan.Report.Status != report.Nothing { // a warning would give an untouched environment a note
+		if plan.Report.Status != report.Nothing { // a warning would cause a comment for an environment that has no changes
 			plan.Report.Warnings = append(in.conflictWarnings(conflicts), plan.Report.Warnings...)
 		}
 		plans = append(plans, plan)
@@ -118,7 +118,7 @@ func (in PullInput) Fail(ctx context.Context, st *stage.Stage, problem error) ([
 	if err != nil && failure.ForUser(err) == nil {
 		return nil, Trust{}, err
 	}
-	// Without a valid one, the environment that was asked for comes from the head.
+	// If the base has no valid declaration, the requested environment is one that only the head declares.
 	defaultEnv := st.DefaultEnv
 	if base == nil {
 		defaultEnv = cmp.Or(in.Env, defaultEnv)
@@ -126,14 +126,22 @@ func (in PullInput) Fail(ctx context.Context, st *stage.Stage, problem error) ([
 	return in.failedPlans(ctx, Trust{Declaration: base, commit: in.BaseTip}, defaultEnv, mergeBase, problem)
 }
 
-// envProject is one env and project to plan.
+// envProject is one environment and project to plan.
 type envProject struct {
 	env     project.Env
 	project project.Project
 }
 
 func (in PullInput) skips(env project.Env) bool {
-	return in.Env != "" && env.Name != in.Env || in.ServerOnly && env.InCI()
+	otherEnv := in.Env != "" && env.Name != in.Env
+	leftToCI := in.ServerOnly && env.InCI()
+	return otherEnv || leftToCI
+}
+
+// wantsProject reports whether a workspace project is to be planned.
+func (in PullInput) wantsProject(name string) bool {
+	all := in.Member == "" && !in.RootOnly
+	return all || name == in.Member
 }
 
 // wanted returns the requested environments and projects.
@@ -147,7 +155,7 @@ func (in PullInput) wanted(envs []project.Env, projects []project.Project) []env
 			env.Gate = in.Gate
 		}
 		for _, proj := range projects {
-			if in.Member == "" && !in.RootOnly || proj.Member == in.Member {
+			if in.wantsProject(proj.Member) {
 				all = append(all, envProject{env: env, project: proj})
 			}
 		}
@@ -155,13 +163,13 @@ func (in PullInput) wanted(envs []project.Env, projects []project.Project) []env
 	return all
 }
 
-// trust reads the base branch's declaration. If that is missing or invalid, planning uses the
-// head's, so that a fix gets a plan.
+// trust reads the base branch's declaration. If that is missing or invalid, it uses the head's, so that a fix can be
+// planned.
 func (in PullInput) trust(ctx context.Context, mergeResult string) (Trust, error) {
 	base, baseErr := in.Site.Declaration(ctx, in.BaseTip)
 	head, headErr := in.Site.Declaration(ctx, mergeResult)
 	if baseErr == nil && errors.Is(headErr, project.ErrNoDeclaration) {
-		// A success would let one reviewer remove every approval rule.
+		// If this passed, a single reviewer could remove every requirement for approvals.
 		headErr = failure.Refusef("this removes %s, and with it the approval rules; to stop using chant, have an administrator merge it despite this status", base.File)
 	}
 	if headErr != nil {
@@ -195,7 +203,7 @@ func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p gatin
 		plan.Report, err = in.FailedReport(p, proj.Member, mergeBase, problem)
 		return plan, err
 	}
-	if !set.started.IsZero() && set.started.Before(started) { // an earlier try of the job has had parts planned
+	if !set.started.IsZero() && set.started.Before(started) { // other workers may have planned parts for an earlier attempt of this job
 		started = set.started
 	}
 	set.SetOrigin(in.BaseTip, in.Head, started)
@@ -232,11 +240,16 @@ func (in PullInput) planInput(p gating.Policy, checkout *repository.Checkout, pr
 
 // address sets a report's pull request, environment and gate.
 func (in PullInput) address(r *report.Report, p gating.Policy, member, mergeBase string) {
-	r.Env, r.Member, r.Base, r.Head = p.Env.Name, member, mergeBase, in.Head
-	r.Op, r.Gate = "pr-unknown", p.Env.Gate
+	r.Env = p.Env.Name
+	r.Member = member
+	r.Base = mergeBase
+	r.Head = in.Head
+	r.Op = "pr-unknown"
+	r.Gate = p.Env.Gate
 	if in.Number > 0 {
 		number := in.Number
-		r.PR, r.Op = &number, project.OpPull(in.Number, member)
+		r.PR = &number
+		r.Op = project.OpPull(in.Number, member)
 	}
 }
 
@@ -262,7 +275,7 @@ func (in PullInput) failedPlans(ctx context.Context, trust Trust, defaultEnv, me
 	}
 	var plans []PullPlan
 	for _, at := range b.Places(in.BaseBranch, defaultEnv) {
-		if in.skips(at.Env) || (in.Member != "" || in.RootOnly) && at.Member != in.Member {
+		if in.skips(at.Env) || !in.wantsProject(at.Member) {
 			continue
 		}
 		p := gating.PolicyOf(b.Declaration, at.Env)
@@ -306,13 +319,19 @@ func (p *PlanSet) Report(stage report.Stage) (report.Report, error) {
 	if err != nil {
 		return report.Report{}, err
 	}
-	r.Selection, r.Status, r.RunsCode = p.Selection, PlanStatus(p), p.RunsCode()
-	r.Details, r.Warnings, r.StateChanges, r.Sources = p.Details(), p.Warnings, p.StateChanges, p.Side().Hash()
+	r.Selection = p.Selection
+	r.Status = PlanStatus(p)
+	r.RunsCode = p.RunsCode()
+	r.Details = p.Details()
+	r.Warnings = p.Warnings
+	r.StateChanges = p.StateChanges
+	r.Sources = p.Side().Hash()
 	r.Adopted = p.adopted
 	for i, row := range r.Members {
 		m := p.Members[row.Member]
 		planned, _ := p.Document.Member(row.Member)
-		r.Members[i].Previewed, r.Members[i].Provisional = m.Previewed, planned.Provisional
+		r.Members[i].Previewed = m.Previewed
+		r.Members[i].Provisional = planned.Provisional
 		r.Members[i].PlannedInputs = overlaidInputs(m)
 		r.Members[i].CloudReadAt = m.Planned.Details.CloudReadAt
 		r.Members[i].WaitReason = m.Planned.Details.WaitReason
@@ -343,7 +362,8 @@ func PlanStatus(p *PlanSet) report.Status {
 	return report.Planned
 }
 
-// refuseObstacles refuses a pull request after which an environment could not apply under the server's rules. base may be nil.
+// refuseObstacles refuses a pull request after which the central rules would keep an environment from applying. base
+// may be nil.
 func refuseObstacles(site *repository.Site, base, head *project.Declaration) error {
 	for _, env := range head.Envs("") {
 		rules := repository.Enforced(site, env.Name)
@@ -358,7 +378,7 @@ func refuseObstacles(site *repository.Site, base, head *project.Declaration) err
 	return nil
 }
 
-// removedProjects describes the projects that a change takes out of the workspace. No plan is made for them.
+// removedProjects describes the workspace projects that a change removes. No plan is made for them.
 func removedProjects(before *project.Declaration, now []project.Project) (notices []string) {
 	for _, m := range before.Members {
 		if m.Kind == "chant" && !slices.ContainsFunc(now, func(p project.Project) bool { return p.Member == m.Name || p.Dir == m.Dir }) {
@@ -369,5 +389,6 @@ func removedProjects(before *project.Declaration, now []project.Project) (notice
 }
 
 func (p *PullPlan) addStateChanges(notices []string) {
-	p.Report.StateChanges, p.Report.Warnings = slices.Concat(notices, p.Report.StateChanges), slices.Concat(notices, p.Report.Warnings)
+	p.Report.StateChanges = slices.Concat(notices, p.Report.StateChanges)
+	p.Report.Warnings = slices.Concat(notices, p.Report.Warnings)
 }

@@ -24,12 +24,13 @@ func (s *Session) Root(name string) (stepref.Ref, error) {
 	return stepref.Ref{}, failure.Refusef("%s has no Terraform root %s at its applied commit %s; apply the root first", s.in.Env.Name, name, project.Short(s.in.Head))
 }
 
-// checkReplaced refuses a plan that leaves out a requested address, which Terraform ignores. A
-// resource that a failed replacement has destroyed is created.
+// checkReplaced refuses a plan that does not replace a requested address, because Terraform ignores an unknown one. A
+// create counts too, since an earlier attempt may have destroyed the resource.
 func checkReplaced(part changeset.Part, addresses []string) error {
 	for _, address := range addresses {
 		if !slices.ContainsFunc(part.Entries, func(e changeset.Entry) bool {
-			return e.Address == address && (e.Action == changeset.Replace || e.Action == changeset.Create)
+			creates := e.Action == changeset.Replace || e.Action == changeset.Create
+			return creates && e.Address == address
 		}) {
 			return failure.Refusef("root %s has no resource instance %s; give the full address, with its module and its index or key", part.Member.Member, address)
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/cover"
 )
 
-// Uncovered is a plan, made with the apply credentials, that the authorised plan does not cover.
+// Uncovered is a plan, made with the apply credentials, that has changes which the approved plan does not.
 type Uncovered struct {
 	Reason string
 
@@ -19,16 +19,23 @@ type Uncovered struct {
 func (s *Session) CompareReplanned(ref stepref.Ref, set *PlanSet, again engine.Planned) (*Uncovered, error) {
 	redactFindings(&again)
 	m := newMember(ref)
-	// It shows the new plan, and has the old one's files: the driver plans once more when it applies.
-	*m.planned, m.part = *set.Members[m.name], again.Part
+	// The result shows the new plan, but keeps the old plan's files, because the driver plans once more when it applies.
+	*m.planned = *set.Members[m.name]
+	m.part = again.Part
 	shown := &m.planned.Planned
-	shown.Part, shown.Code, shown.Details, shown.Evidence, shown.Moves, shown.Stored = again.Part, again.Code, again.Details, again.Evidence, again.Moves, again.Stored
+	shown.Part = again.Part
+	shown.Code = again.Code
+	shown.Details = again.Details
+	shown.Evidence = again.Evidence
+	shown.Moves = again.Moves
+	shown.Stored = again.Stored
 	shown.Unhidden = again.Unhidden
 	fresh, err := (&planner{Session: s}).compose([]*member{m})
 	if err != nil {
 		return nil, err
 	}
-	fresh.Sources, fresh.SourcesV1 = set.Sources, set.SourcesV1
+	fresh.Sources = set.Sources
+	fresh.SourcesV1 = set.SourcesV1
 	covered, reason := cover.PlanCoveredBy(set.Side(), fresh.Side(), m.name)
 	if covered {
 		return nil, nil

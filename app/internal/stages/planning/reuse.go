@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 )
 
-// reuseFor returns what the plan of a root, or of the roots of a group, shares with other plans. It is nil if
-// the host stores nothing, or if an input cannot be read, which fails the plan later.
+// reuseFor lets the plan of a root or a group use the cache that it shares with other plans. It returns nil if the host
+// has no cache, or if an input cannot be read. The plan reports that error itself.
 func (p *planner) reuseFor(ctx context.Context, members ...*member) *engine.Reuse {
 	o := runctl.From(ctx)
 	if o.Cache == nil || p.in.instance != nil || members[0].Step().RootOf() == "" {
@@ -36,7 +36,7 @@ func (p *planner) reuseFor(ctx context.Context, members ...*member) *engine.Reus
 		}
 		maps.DeleteFunc(files, func(name, _ string) bool { return tffiles.IsConfig(name) })
 		reuse.Files += textMap(files).String()
-		// An apply's plan has no use for others, and a stored plan lacks the identities of objects.
+		// A whole plan is reused only outside applies and groups, and only if no check needs the resource IDs that the cache omits.
 		if reuse.Accepts != engine.NoReads && len(members) == 1 && !statecheck.ComparesObjects(p.Scope, m.Component.Name) {
 			reuse.Source = p.in.Project.Member + " " + source
 		}
@@ -44,7 +44,8 @@ func (p *planner) reuseFor(ctx context.Context, members ...*member) *engine.Reus
 	return reuse
 }
 
-// sourceBeforePlan is a root's source hash without its tool, and the hashes of its files.
+// sourceBeforePlan returns a root's source hash without the Terraform version, which only the plan finds out, and the
+// hashes of its files.
 func (s *Session) sourceBeforePlan(m *member) (source string, files map[string]string, _ error) {
 	root, inputs := s.Scope.InputsOf(m.Ref)
 	if inputs == nil {
@@ -62,7 +63,7 @@ func (s *Session) sourceBeforePlan(m *member) (source string, files map[string]s
 	return source, files, err
 }
 
-// maskedPlan masks a copy of a plan as a set does.
+// maskedPlan returns a copy of a plan with its secrets masked, for the cache.
 func maskedPlan(p engine.Planned) engine.Planned {
 	p.Details.Findings = slices.Clone(p.Details.Findings)
 	p.Evidence = p.Evidence.Masked(gating.LooksSecret, redact.Replace)

@@ -34,24 +34,26 @@ func (p *PlanSet) SetOrigin(base, head string, started time.Time) {
 	slices.Sort(p.origin.Changed)
 }
 
-// OriginOf is empty for a plan that an earlier release stored.
+// OriginOf returns the commits and the time of a plan. They are empty in a stored plan that lacks them.
 func OriginOf(s gating.Shown) gating.Origin { return *cmp.Or(s.Origin, &gating.Origin{}) }
 
-// Revision is the members of a plan as one commit has them.
+// Revision has the source hashes and inputs of a plan's members at one commit.
 type Revision struct {
 	Sources  map[string]string
-	settings map[string]string // the source without its files
+	settings map[string]string // by member, the hash of its settings alone
 	inputs   map[string]*tfscan.Inputs
 	declares func(file string) bool
 }
 
-// Reads reports whether one of some files is an input of a member, or a declaration.
+// Reads reports whether any of the files is an input of a member, or a declaration.
 func (r Revision) Reads(member string, files []string) bool {
-	return slices.ContainsFunc(files, r.declares) || r.inputs[member] != nil && r.inputs[member].Touched(files)
+	if slices.ContainsFunc(files, r.declares) {
+		return true
+	}
+	return r.inputs[member] != nil && r.inputs[member].Touched(files)
 }
 
-// Revisions computes the sources that a plan's members have at other commits, without
-// running a planner.
+// Revisions computes the source hashes that a plan's members have at other commits, without running Terraform.
 type Revisions struct {
 	scanner *scanning.Scanner
 	shown   gating.Shown
@@ -64,7 +66,7 @@ func NewRevisions(st *stage.Stage, site *repository.Site, env project.Env, membe
 	return &Revisions{scanner: scanner, shown: shown, byTree: map[string]Revision{}}
 }
 
-// At has no members if commit is "" or has no valid declaration.
+// At returns the revision at a commit. It has no members if commit is "" or has no valid declaration.
 func (r *Revisions) At(ctx context.Context, commit string) (Revision, error) {
 	rev := Revision{Sources: map[string]string{}, settings: map[string]string{}, inputs: map[string]*tfscan.Inputs{}, declares: project.IsDeclaration}
 	if commit == "" {
@@ -96,10 +98,11 @@ func (r *Revisions) At(ctx context.Context, commit string) (Revision, error) {
 
 func (r *Revisions) add(rev Revision, s *scanning.Scan, ref stepref.Ref) error {
 	root, inputs := s.InputsOf(ref)
-	m, name := newMember(ref), ref.Member()
+	m := newMember(ref)
+	name := ref.Member()
 	m.planned.Planned.Engine = OriginOf(r.shown).Engines[name]
 	settings, err := sourceSettings(root, m, r.scanner.Env)
-	if err == nil && inputs == nil { // a component of gates
+	if err == nil && inputs == nil { // a component that has only gates
 		inputs, err = s.Tree.Paths()
 	}
 	if err != nil {
@@ -116,7 +119,8 @@ func (r *Revisions) add(rev Revision, s *scanning.Scan, ref stepref.Ref) error {
 	return err
 }
 
-// Changed lists the files that differ between two commits and affect a member of now. Comments and spacing do not.
+// Changed lists the files that differ between two commits and affect a member of the revision now. It ignores changes
+// to comments and spacing.
 func (r *Revisions) Changed(ctx context.Context, now Revision, member, from, to string) ([]string, error) {
 	all, err := r.scanner.Site.Clone.ChangedFiles(ctx, from, to)
 	inputs := now.inputs[member]
@@ -139,7 +143,7 @@ func (r *Revisions) Changed(ctx context.Context, now Revision, member, from, to 
 	return files, err
 }
 
-// Unread returns those of some files that were no input of a member at a commit.
+// Unread returns those of the files that were not inputs of a member at a commit.
 func (r *Revisions) Unread(ctx context.Context, commit, member string, files []string) ([]string, error) {
 	then, err := r.At(ctx, commit)
 	if err != nil || then.inputs[member] == nil {
@@ -148,7 +152,8 @@ func (r *Revisions) Unread(ctx context.Context, commit, member string, files []s
 	return slices.DeleteFunc(lists.Without(files, then.inputs[member].Among(files)), then.declares), nil
 }
 
-// Uncancelled leaves out each merge that a later one reverts for a member of now, together with that one.
+// Uncancelled returns the merges without those that cancel out for a member: a merge and its later revert are both left
+// out.
 func (r *Revisions) Uncancelled(ctx context.Context, now Revision, member string, oldestFirst []record.Merge) ([]record.Merge, error) {
 	return history.Uncancelled(ctx, r.scanner.Site.Clone, revisionCode{r, now}, r.scanner.Env.Name, member, oldestFirst)
 }
@@ -163,7 +168,8 @@ func (c revisionCode) Inputs() map[string]*tfscan.Inputs { return c.now.inputs }
 
 func (c revisionCode) Declares(file string) bool { return c.now.declares(file) }
 
-// Settings are one value here, because an approval names them by their hash.
+// Settings implements history.Code. It reports all of a member's settings as one hash, because an approval stores no
+// more than that.
 func (c revisionCode) Settings(ctx context.Context, _, member, from, to string) (edit rootstate.SettingsEdit, _ error) {
 	before, beforeErr := c.all.At(ctx, from)
 	after, afterErr := c.all.At(ctx, to)

@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// addRuleChanges shows a pull request's changes to rules as a member of its plan, so that they are approved
-// like any other change. No apply has that member.
+// addRuleChanges adds a pull request's changes to policies and owner rules to its plan as an extra member, so that they
+// are approved like any other change. That member is never applied.
 func (p *planner) addRuleChanges(set *PlanSet, members []*member) error {
 	r := p.in.rules
 	if set.rules, set.Warnings = r.key, append(set.Warnings, r.warnings...); len(r.changes) == 0 {
@@ -23,14 +23,16 @@ func (p *planner) addRuleChanges(set *PlanSet, members []*member) error {
 	}
 	const name = project.RulesMember
 	part := changeset.Part{Member: changeset.Member{Member: name, Lexicon: "chant", Planner: "chant", Status: changeset.Planned}}
-	evidence, seen := &terraform.Evidence{}, map[string]int{}
+	evidence := &terraform.Evidence{}
+	seen := map[string]int{}
 	var keys []string
 	for _, c := range r.changes {
 		e, key := ruleEntry(c)
-		if seen[c.Old.Name]++; seen[c.Old.Name] > 1 { // an earlier version that still holds
+		if seen[c.Old.Name]++; seen[c.Old.Name] > 1 { // an earlier version with this name is still in force
 			e.Address += fmt.Sprintf("[%d]", seen[c.Old.Name])
 		}
-		part.Entries, keys = append(part.Entries, e), append(keys, key)
+		part.Entries = append(part.Entries, e)
+		keys = append(keys, key)
 		if !c.ByMerge {
 			evidence.Objections = append(evidence.Objections, terraform.Objection{Rule: c.Old.Name, Message: "the change to it", Owners: c.Old.Approvers, Count: c.Old.MinApprovals, Change: true})
 		}
@@ -44,7 +46,8 @@ func (p *planner) addRuleChanges(set *PlanSet, members []*member) error {
 	for _, m := range members {
 		parts = append(parts, m.part)
 	}
-	set.Members[name], set.Sources[name] = &PlannedMember{Component: name, Planned: engine.Planned{Evidence: evidence}}, d.String()
+	set.Members[name] = &PlannedMember{Component: name, Planned: engine.Planned{Evidence: evidence}}
+	set.Sources[name] = d.String()
 	set.Document, err = changeset.Compose(parts, p.Version)
 	return err
 }
@@ -55,11 +58,12 @@ func ruleEntry(c project.RuleChange) (e changeset.Entry, key string) {
 		e.Attributes = []changeset.Attribute{{Path: "value", Before: digest.StringOf(c.From), After: digest.StringOf(c.To)}}
 		return e, fmt.Sprintf("%s %q %q", c.Old.Key(), c.From, c.To)
 	}
-	if c.New == nil { // not a delete, which readers would count as a destroyed resource
+	if c.New == nil { // shown as an update, because a delete would be counted as a destroyed resource
 		e.Attributes = []changeset.Attribute{{Path: "state", Before: digest.StringOf("in force"), After: digest.StringOf("removed")}}
 		return e, c.Old.Key()
 	}
-	before, after := ruleFields(c.Old), ruleFields(*c.New)
+	before := ruleFields(c.Old)
+	after := ruleFields(*c.New)
 	after["moved or removed roots"] = strings.Join(c.Moved, ", ")
 	for _, field := range slices.Sorted(maps.Keys(after)) {
 		if before[field] != after[field] {

@@ -38,7 +38,7 @@ type Session struct {
 	removed  map[string]*Session // by removed root
 }
 
-// Instance makes a session deploy a pull request's own copy of each step.
+// Instance makes a session deploy a pull request environment, which is a separate copy of each step.
 type Instance struct {
 	// Protected are the declared roots, whose states the copy must not touch.
 	Protected []project.Root
@@ -101,7 +101,7 @@ func (in PlanInput) within(scope *scoping.Scope, left *removals.Left) PlanInput 
 	return in
 }
 
-// earlier returns a session for the code of an earlier commit. Today's policies check its plans.
+// earlier returns a session for the code of an earlier commit. The current policies check its plans.
 func (s *Session) earlier(old *scoping.Scope) *Session {
 	in := PlanInput{
 		Site: s.in.Site, Base: old.Checkout.Commit, Head: old.Checkout.Commit, RunDir: old.History.RunDir,
@@ -127,8 +127,8 @@ func (s *Session) Reasons(ctx context.Context) (map[string]selecting.Reason, err
 	return s.in.selector().Reasons(ctx)
 }
 
-// SessionAt is NewSession for a workspace member of a commit, which it checks out into the
-// subdirectory dir of in.RunDir.
+// SessionAt is NewSession for a workspace project at a commit, which it checks out into the subdirectory dir of
+// in.RunDir.
 func SessionAt(ctx context.Context, st *stage.Stage, commit, member, dir string, in PlanInput) (s *Session, err error) {
 	if in.Checkout, err = in.Site.Checkout(ctx, commit, filepath.Join(in.RunDir, dir)); err != nil {
 		return nil, err
@@ -209,8 +209,8 @@ func (s *Session) Progress(line string) {
 	}
 }
 
-// bind returns a step's driver and its target, with files, and with credentials until done is called.
-// done is never nil. values is nil unless the step is to be planned or read.
+// bind returns a step's driver and its target, which has a worktree and credentials. The credentials are valid until
+// done is called, and done is never nil. values are the step's resolved fields, or nil if it is not to be planned.
 func (s *Session) bind(ctx context.Context, ref stepref.Ref, values map[string]digest.Value) (_ kinds.Driver, _ engine.Target, done func(), _ error) {
 	if old, step := s.owner(ref); old != s {
 		old.approval = s.approval
@@ -250,7 +250,8 @@ func (s *Session) withFiles(ref stepref.Ref, values map[string]digest.Value) (ki
 	return driver, target, err
 }
 
-// SavedPlan returns a step's plan in set with this session's credentials and files. For done, see bind.
+// SavedPlan returns a step's plan from a set, with this session's credentials and worktree. Call done when the
+// credentials are no longer needed. It is never nil.
 func (s *Session) SavedPlan(ctx context.Context, ref stepref.Ref, set *PlanSet) (_ kinds.Driver, _ engine.Planned, done func(), _ error) {
 	at := *s
 	at.in.RunDir = cmp.Or(set.dir, s.in.RunDir)
@@ -262,7 +263,8 @@ func (s *Session) SavedPlan(ctx context.Context, ref stepref.Ref, set *PlanSet) 
 
 // SavedGroup is SavedPlan for a group.
 func (s *Session) SavedGroup(ctx context.Context, g *GroupPlan) (_ engine.Grouper, _ engine.PlannedGroup, done func(), _ error) {
-	plan, done := g.Planned, func() {}
+	plan := g.Planned
+	done = func() {}
 	if s.driver == nil {
 		return nil, plan, done, fmt.Errorf("applying %s: the driver does not support groups", g)
 	}
@@ -299,7 +301,7 @@ func (s *Session) Upstream(set *PlanSet) map[string][]string {
 	return all
 }
 
-// AllWaves returns the waves of the change, with the components that an apply by root has already finished.
+// AllWaves returns the waves of the whole change, including the components that have already applied it.
 func (s *Session) AllWaves(ctx context.Context) ([][]string, error) {
 	in := s.in
 	in.Ahead = nil
@@ -310,7 +312,9 @@ func (s *Session) AllWaves(ctx context.Context) ([][]string, error) {
 // Select returns what the change from base to head reaches, and warnings about it.
 func (s *Session) Select(ctx context.Context, base, head string, paths []string) (graph.Selection, []string, error) {
 	in := s.in
-	in.Base, in.Head, in.Paths = base, head, paths
+	in.Base = base
+	in.Head = head
+	in.Paths = paths
 	in.scope.History.HandBase = base
 	return in.selector().Select(ctx)
 }

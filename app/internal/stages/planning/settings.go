@@ -18,7 +18,7 @@ func (d Declared) Settings(ctx context.Context, env, member, from, to string) (r
 	return edit, err
 }
 
-// settings also returns the files that the edit can come from.
+// settings is Settings, and also returns the files that may have caused the edit.
 func (d Declared) settings(ctx context.Context, env, member, from, to string) (_ rootstate.SettingsEdit, files []string, _ error) {
 	before, beforeErr := d.scan(ctx, from)
 	after, afterErr := d.scan(ctx, to)

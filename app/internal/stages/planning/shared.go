@@ -19,13 +19,14 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Part is some components of a pull request's plan that neither read nor follow its other components.
+// Part is a piece of a pull request's plan that another worker can make. Its components depend on no other selected
+// component.
 type Part struct {
 	Env        string   `json:"env"`
 	Member     string   `json:"member,omitempty"`
 	BaseTip    string   `json:"baseTip"`
 	Components []string `json:"components"`
-	// Basis identifies the commit, rules and selection, on which all who plan a part must agree.
+	// Basis is a hash of the version, commit, policies and selection. Every worker must compute the same one.
 	Basis string       `json:"basis"`
 	Reuse runctl.Reuse `json:"reuse,omitzero"`
 }
@@ -42,7 +43,8 @@ func Shared(in PullInput, w Workers) PullInput {
 	return in
 }
 
-// planShared is planSelection with the help of workers. The checks across components follow it, as on one machine.
+// planShared is planSelection, but lets other workers plan parts of the selection. The checks that compare components
+// run afterwards on this machine.
 func (p *planner) planShared(ctx context.Context, selection graph.Selection) (*groupPlans, []*member, error) {
 	results, err := p.planParts(ctx, selection)
 	if err != nil {
@@ -120,12 +122,14 @@ func (p *planner) basis(selection graph.Selection) string {
 	return fmt.Sprintf("%.16x", sha256.Sum256(facts))
 }
 
-// join puts parts in the order and the waves of the whole selection. It returns no groups if the whole would have
-// others, which happens when an output that two parts read appears between their plans.
+// join puts the planned parts into the order and the waves of the whole selection. It returns no groups if planning the
+// whole would have formed different ones. That happens when an output that two parts read gets its first value between
+// their plans.
 func (p *planner) join(selection graph.Selection, parts []plannedPart) (*groupPlans, []*member, error) {
 	in := p.ComposeInput(selection)
 	in.Unknown = map[report.UnknownInput]bool{}
-	byID, plans := map[stepref.ID]*member{}, map[string]*GroupPlan{}
+	byID := map[stepref.ID]*member{}
+	plans := map[string]*GroupPlan{}
 	for _, part := range parts {
 		maps.Copy(in.Unknown, part.groups.unknown)
 		maps.Copy(in.Refused, part.groups.refused)
@@ -166,10 +170,10 @@ func (p *planner) join(selection graph.Selection, parts []plannedPart) (*groupPl
 	return groups, append(alone, grouped...), nil
 }
 
-// state returns where a member's state is, even if its plan has since become a hole.
+// state returns the location of a member's state, even if its plan has since been discarded.
 func (m *member) state() string {
 	if m.planned.Error != "" {
 		return m.planned.Planned.State
 	}
-	return cmp.Or(m.planned.Planned.State, m.claimed)
+	return cmp.Or(m.planned.Planned.State, m.knownState)
 }

@@ -15,12 +15,12 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// sourceHashes identify, by member, what plans were made from. Upstream outputs are no
-// part of that.
+// sourceHashes identify, by member, the files and settings that a plan was made from. They do not include upstream
+// outputs.
 type sourceHashes struct {
-	// current is version 2, over the content of the root's inputs.
+	// current is version 2 of the hash, which covers the content of every input file.
 	current map[string]string
-	// v1 is what earlier releases recorded. A member that uses a newer setting has none.
+	// v1 is version 1, which stored approvals may have. A member has none if it uses a setting that version 1 omits.
 	v1 map[string]string
 	// stable is v1 where that covers every input, and current elsewhere. Fan-out and
 	// component gate digests are built on it, so that an upgrade does not change them.
@@ -29,11 +29,12 @@ type sourceHashes struct {
 
 func (s *Session) addSources(ctx context.Context, set *PlanSet, members []*member) error {
 	hashes, err := s.sources(ctx, members)
-	set.Sources, set.SourcesV1 = hashes.current, hashes.v1
+	set.Sources = hashes.current
+	set.SourcesV1 = hashes.v1
 	return err
 }
 
-// ComponentSources identifies each component's declaration, input files and variables.
+// ComponentSources returns a digest of each component's declaration, input files and variables.
 func (s *Session) ComponentSources(ctx context.Context, names []string) (map[string]digest.Digest, error) {
 	out := map[string]digest.Digest{}
 	for _, name := range names {
@@ -85,11 +86,13 @@ func (s *Session) addSource(ctx context.Context, h sourceHashes, m *member) erro
 	}
 	move := s.Scope.Moves[m.Component.Name]
 	if m.name == s.in.destroy {
-		move = "removed" + s.in.unapplied // an approval from before that commit does not count
+		move = "removed" + s.in.unapplied // a later change to the root voids an approval of its destroy
 	}
 	v2, err := sourceV2(subject, root, files, move)
-	h.current[m.name], h.stable[m.name] = v2, v2
-	if err != nil || s.Scope.Steps[m.ID()] != nil || s.Scope.UnitOf(m.name) != nil || move+root.Binary+root.Version != "" || len(root.Watch)+len(root.Volatile)+len(root.EnvVars) > 0 || root.Hooks.Any() {
+	h.current[m.name] = v2
+	h.stable[m.name] = v2
+	plainTerraform := s.Scope.Steps[m.ID()] == nil && s.Scope.UnitOf(m.name) == nil
+	if err != nil || !plainTerraform || move != "" || needsV2(root) {
 		return err
 	}
 
@@ -108,11 +111,20 @@ func (s *Session) addSource(ctx context.Context, h sourceHashes, m *member) erro
 	return nil
 }
 
+// needsV2 reports whether a root has a setting that version 1 of the source hash omits.
+func needsV2(root project.Root) bool {
+	pinsTool := root.Binary != "" || root.Version != ""
+	return pinsTool || len(root.Watch)+len(root.Volatile)+len(root.EnvVars) > 0 || root.Hooks.Any()
+}
+
 func sourceV2(settings map[string]digest.Value, root project.Root, files map[string]string, move string) (string, error) {
 	v2 := maps.Clone(settings)
-	v2["files"], v2["move"] = textMap(files), digest.StringOf(move)
-	v2["binary"], v2["version"] = digest.StringOf(root.Binary), digest.StringOf(root.Version)
-	v2["watch"], v2["volatile"] = textList(root.Watch), textList(root.Volatile)
+	v2["files"] = textMap(files)
+	v2["move"] = digest.StringOf(move)
+	v2["binary"] = digest.StringOf(root.Binary)
+	v2["version"] = digest.StringOf(root.Version)
+	v2["watch"] = textList(root.Watch)
+	v2["volatile"] = textList(root.Volatile)
 	if root.Hooks.Any() { // stored approvals have hashes without the field
 		v2["beforeInit"] = textList(root.Hooks.BeforeInit)
 	}
@@ -123,8 +135,8 @@ func sourceV2(settings map[string]digest.Value, root project.Root, files map[str
 	return d.String(), err
 }
 
-// objectsV1 returns the git objects that version 1 hashed, by path. ok is false if its
-// scan fails on this checkout, in which case no approval can have that hash.
+// objectsV1 returns, by path, the git objects that version 1 of the source hash covers. ok is false if they cannot be
+// listed. No approval can have a version 1 hash of this checkout then.
 func (s *Session) objectsV1(ctx context.Context, m *member) (objects map[string]string, ok bool, err error) {
 	root, declared := s.in.Project.Roots[m.name]
 	if !declared {
@@ -149,7 +161,10 @@ func (s *Session) objectsV1(ctx context.Context, m *member) (objects map[string]
 func coversFiles(objects, files map[string]string) bool {
 	paths := slices.Collect(maps.Keys(objects))
 	for file := range files {
-		covers := func(p string) bool { return objects[p] != "" && (p == "." || strings.HasPrefix(file+"/", p+"/")) }
+		covers := func(p string) bool {
+			contains := p == "." || strings.HasPrefix(file+"/", p+"/")
+			return contains && objects[p] != ""
+		}
 		if !tfscan.IsSetting(file) && !slices.ContainsFunc(paths, covers) {
 			return false
 		}
@@ -167,7 +182,7 @@ func variablesText(m *member, env project.Env) (string, error) {
 	return string(text), err
 }
 
-// sourceSettings are the fields that both versions of the hash share.
+// sourceSettings returns the fields that both versions of the source hash include.
 func sourceSettings(root project.Root, m *member, env project.Env) (map[string]digest.Value, error) {
 	component, err := m.Component.Node.ToValue()
 	return map[string]digest.Value{

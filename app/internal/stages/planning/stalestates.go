@@ -14,11 +14,12 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// StaleStates returns the remote state values that a saved plan uses and that have changed
-// since. It catches what linkRemoteStates cannot order: cycles, unknown locations and states
-// that others write. It reads with the plan credentials, as the plan did.
+// StaleStates returns the remote state values that have changed since a saved plan read them. Ordering the roots cannot
+// prevent that if they form a cycle, if a state's location is unknown, or if something else writes it. It reads with
+// the plan credentials, as the plan did.
 func (s *Session) StaleStates(ctx context.Context, ref stepref.Ref, set *PlanSet) ([]run.InputRead, error) {
-	in, name := s.in, ref.Step().RootOf()
+	in := s.in
+	name := ref.Step().RootOf()
 	if name == "" || set.Members[name].Planned.File == "" || ref.IsRollback() || in.scope.Removals[name] != nil {
 		return nil, nil
 	}
@@ -26,7 +27,8 @@ func (s *Session) StaleStates(ctx context.Context, ref stepref.Ref, set *PlanSet
 	if err != nil || driver == nil {
 		return nil, err
 	}
-	group, cleanup := set.GroupOf(name), func() {}
+	group := set.GroupOf(name)
+	cleanup := func() {}
 	check := engine.StateCheck{Plan: set.Members[name].Planned, Target: func() (engine.Target, error) {
 		reader, err := s.Open(ctx, stage.ForPlan)
 		if err != nil {
@@ -46,8 +48,9 @@ func (s *Session) StaleStates(ctx context.Context, ref stepref.Ref, set *PlanSet
 	})
 	cleanup()
 	root := in.scope.Roots[name]
-	if errors.Is(err, fs.ErrNotExist) { // resumed on another machine: only a new plan can tell
-		stale, err = nil, nil
+	if errors.Is(err, fs.ErrNotExist) { // the run has resumed on another machine, without the saved plan; assume that all changed
+		stale = nil
+		err = nil
 		for _, state := range root.RemoteStates {
 			stale = append(stale, engine.StaleOutput{Address: state.Address, Output: anyOutput})
 		}
@@ -64,14 +67,15 @@ func (s *Session) StaleStates(ctx context.Context, ref stepref.Ref, set *PlanSet
 
 const anyOutput = "*"
 
-// usesOutput assumes so for the data sources of downloaded modules, which are not scanned.
-// A root that reads its own state means the previous values.
+// usesOutput reports whether a root's code uses a changed output. It assumes so for a data source in a downloaded
+// module, because those are not scanned. It ignores a root's own state, from which the root wants the previous values.
 func usesOutput(root *tfscan.Root, s engine.StaleOutput) bool {
 	for _, state := range root.RemoteStates {
 		if state.Address == s.Address {
 			names, all := state.Outputs()
 			own := root.State.Exact() && slices.Equal(state.Locations, []tfscan.Location{root.State})
-			return !own && (all || s.Output == anyOutput || slices.Contains(names, s.Output))
+			used := all || s.Output == anyOutput || slices.Contains(names, s.Output)
+			return used && !own
 		}
 	}
 	return true

@@ -13,7 +13,8 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// hasStateNotices is false for a later pass, and for a run by hand.
+// hasStateNotices reports whether the set gets notices about states. It does in the plan of a pull request, and in the
+// first plan of an apply.
 func (in PlanInput) hasStateNotices() bool { return in.scope.History.TracksStates() && in.Only == nil }
 
 // inspect reads the state of a root of this environment. Stored is nil if that is not possible.
@@ -34,7 +35,8 @@ func (p *planner) readStored(ctx context.Context, root string, listWorkspaces bo
 	if err != nil {
 		return found, err
 	}
-	target.Upstream, target.ListWorkspaces = p.outputs.ofUnitsAbove(ctx, root), listWorkspaces
+	target.Upstream = p.outputs.ofUnitDependencies(ctx, root)
+	target.ListWorkspaces = listWorkspaces
 	err = runctl.Read(ctx, func(ctx context.Context) (err error) {
 		found, err = p.driver.Inspect(ctx, target)
 		return err
@@ -42,10 +44,11 @@ func (p *planner) readStored(ctx context.Context, root string, listWorkspaces bo
 	return found, err
 }
 
-// checkGuess refuses to create resources in an empty state that is only a guess. A root that existed before its
-// declaration probably has them in another state.
+// checkGuess refuses to create resources in an empty state whose location chant init has only guessed. A root that
+// existed before its declaration probably has them in another state.
 func (p *planner) checkGuess(ctx context.Context, target engine.Target, planned engine.Planned) error {
-	if planned.Stored == nil || !planned.Stored.Empty || planned.NoChanges || target.Destroy || p.in.instance != nil {
+	fillsEmptyState := planned.Stored != nil && planned.Stored.Empty && !planned.NoChanges
+	if !fillsEmptyState || target.Destroy || p.in.instance != nil {
 		return nil
 	}
 	problem, err := statecheck.UnconfirmedGuess(ctx, p.Scope, target.Root)

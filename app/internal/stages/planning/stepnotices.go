@@ -11,10 +11,11 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// stepNotices returns what reviewers must know about the resources that steps without a state destroy or leave behind.
+// stepNotices tells reviewers which resources are destroyed or left behind by steps that have no Terraform state.
 func (p *planner) stepNotices(ctx context.Context, members []*member) (notices []string) {
 	for _, m := range members {
-		if r := p.Scope.RemovalOf(m.Ref); r != nil && r.Kind != "" && m.planned.Error == "" && m.planned.RemovedAt != "" && !m.planned.Planned.NoChanges {
+		destroys := m.planned.Error == "" && m.planned.RemovedAt != "" && !m.planned.Planned.NoChanges
+		if r := p.Scope.RemovalOf(m.Ref); r != nil && r.Kind != "" && destroys {
 			notices = append(notices, removals.Notices(r, p.in.Project, m.name)...)
 		}
 		notices = append(notices, m.notices...)
@@ -35,7 +36,7 @@ func (p *planner) describeLeft(ctx context.Context, left removals.LeftStep) (not
 		return nil, nil
 	}
 	commit := left.Checkout.Commit
-	left.Checkout, err = p.Scope.History.CheckoutAt(ctx, commit) // a scan has no files
+	left.Checkout, err = p.Scope.History.CheckoutAt(ctx, commit) // the scan's checkout is no longer on disk
 	if err != nil || left.Checkout == nil {
 		return nil, err
 	}
@@ -50,7 +51,7 @@ func (p *planner) describeLeft(ctx context.Context, left removals.LeftStep) (not
 		return nil, err
 	}
 	target = targets[0]
-	target.Claimed = p.claimsBeside(lister, target, commit)
+	target.Claimed = p.claimedByOthers(lister, target, commit)
 	err = runctl.Read(ctx, func(ctx context.Context) error {
 		resources, err := lister.Declared(ctx, target)
 		notices = leftovers.Describe(ctx, target, left.Why, resources)

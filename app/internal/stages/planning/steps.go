@@ -33,19 +33,20 @@ type member struct {
 	stepref.Ref
 	name string
 
-	planned  *PlannedMember
-	part     changeset.Part
-	made     func() // called after planning; idempotent
-	rejected bool   // the driver ran and failed
-	// lacking says that it failed for want of something that an upstream may create.
-	lacking  bool
-	notices  []string // see stepNotices
-	claimed  string   // the state that its first plan had
-	overlays []engine.Overlay
-	// waits says why it is a hole although it reads only remote states, and overlayErr how its plan with their new values failed.
-	waits      string
+	planned   *PlannedMember
+	part      changeset.Part
+	onPlanned func() // called when the driver has planned; it may be called twice
+	rejected  bool   // the driver ran and failed
+	// needsUpstream says that the plan failed for lack of something that an upstream may create.
+	needsUpstream bool
+	notices       []string // see stepNotices
+	knownState    string   // the location of its state, which is kept if its plan is discarded
+	overlays      []engine.Overlay
+	// waitReason says why it could not be planned with the future outputs of the remote states that it reads.
+	// overlayErr is the error of such a plan.
+	waitReason string
 	overlayErr string
-	// elsewhere says that another worker has planned it, at the time started. It then has only what partResult has.
+	// elsewhere says that another worker has planned it, beginning at started. It then has only the fields of partMember.
 	elsewhere bool
 	started   time.Time
 }
@@ -54,15 +55,15 @@ func newMember(ref stepref.Ref) *member {
 	return &member{Ref: ref, name: ref.Member(), planned: &PlannedMember{Component: ref.Component.Name, Step: ref.Index}}
 }
 
-// planStep plans one step against the current outputs. If it reads one that has no value, it
-// only sets Unknown.
+// planStep plans one step with the current outputs. If it reads an output that has no value, it only sets
+// m.planned.Unknown.
 func (p *planner) planStep(ctx context.Context, m *member) error {
 	if stop, busy := p.in.busy[m.name]; busy {
 		return p.leaveOut(m, stop)
 	}
 	if m.IsGate() {
 		m.planned.Planned.NoChanges = true
-		return p.planComposition(m, "")
+		return p.planWithoutDriver(m, "")
 	}
 	if err := cmp.Or(p.checkStep(m.Ref), p.in.Open.Of(m.name)); err != nil {
 		return err
@@ -71,7 +72,8 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 		return p.planCommand(ctx, m)
 	}
 	if u := p.in.Uncovered[m.name]; u != nil {
-		*m.planned, m.part = *u.member.planned, u.member.part
+		*m.planned = *u.member.planned
+		m.part = u.member.part
 		return nil
 	}
 	if r := p.Scope.RemovalOf(m.Ref); r != nil {
@@ -103,19 +105,21 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 	if err != nil {
 		return err
 	}
-	target.Made = m.made
+	target.Made = m.onPlanned
 	target.Overlays = m.overlays
 	planned, err := p.callDriver(ctx, m, u, target, driver.Plan)
 	if errors.Is(err, terraform.ErrExcluded) && !target.Destroy && len(target.Replace) == 0 {
-		m.rejected, m.planned.Reads = false, nil
+		m.rejected = false
+		m.planned.Reads = nil
 		m.planned.Planned = engine.Planned{NoChanges: true, Warnings: []string{"An exclude block skips this unit, so it is neither planned nor applied."}}
-		return p.planComposition(m, "")
+		return p.planWithoutDriver(m, "")
 	}
 	if err == nil {
-		err = cmp.Or(checkReplaced(planned.Part, target.Replace), p.checkUnnamedState(ctx, target, planned), p.checkGuess(ctx, target, planned))
+		err = cmp.Or(checkReplaced(planned.Part, target.Replace), p.checkOldCheckoutName(ctx, target, planned), p.checkGuess(ctx, target, planned))
 	}
 	if err == nil {
-		m.planned.Planned, m.part = planned, planned.Part
+		m.planned.Planned = planned
+		m.part = planned.Part
 	}
 	return err
 }
@@ -129,7 +133,7 @@ func (p *planner) callDriver(ctx context.Context, m *member, u upstream.Values, 
 	target.Secrets = upstream.Secrets(p.Scope, m.Ref, u)
 	target.Repeats = u.Repeats(m.Ref)
 	target.Inflow = upstream.Inflow(p.Scope, m.Ref, u)
-	target.Upstream = p.outputs.ofUnitsAbove(ctx, m.name)
+	target.Upstream = p.outputs.ofUnitDependencies(ctx, m.name)
 	target.Reuse = p.reuseFor(ctx, m)
 	known, err := p.withEarlier(ctx, m, target)
 	if err != nil {
@@ -143,14 +147,14 @@ func (p *planner) callDriver(ctx context.Context, m *member, u upstream.Values, 
 		return err
 	})
 	if err == nil {
-		err = p.checkPart(stepCtx, m, &planned, step.Line)
+		err = p.runPolicies(stepCtx, m, &planned, step.Line)
 	}
 	if interrupted := step.End(); err != nil {
 		userErr, forUser := errors.AsType[*engine.Told](err)
 		m.rejected = forUser && interrupted == nil && !errors.Is(err, kinds.ErrNoPreview)
-		m.lacking = m.rejected && errors.Is(err, kinds.ErrNeedsUpstream)
+		m.needsUpstream = m.rejected && errors.Is(err, kinds.ErrNeedsUpstream)
 		if m.rejected && m.Step().RootOf() == "" {
-			err = failure.Refusef("%s:%d: %v", m.Step().File, m.Step().Line, userErr) // Terraform names its own files
+			err = failure.Refusef("%s:%d: %v", m.Step().File, m.Step().Line, userErr) // Terraform's errors already have a file and a line
 		}
 		return engine.Planned{}, cmp.Or(interrupted, err)
 	}
@@ -158,7 +162,7 @@ func (p *planner) callDriver(ctx context.Context, m *member, u upstream.Values, 
 		return engine.Planned{}, failure.Refusef("the driver of root %s does not run policies", m.name)
 	}
 	m.notices = lists.Union(m.notices, notices)
-	if !cmp.Or(p.present, p).in.hasStateNotices() {
+	if !cmp.Or(p.current, p).in.hasStateNotices() {
 		planned.Warnings = slices.Concat(m.notices, planned.Warnings)
 	}
 	redactFindings(&planned)
@@ -176,14 +180,15 @@ func (s *Session) missingVar(step project.Step, read project.Read) error {
 	switch {
 	case s.in.instance != nil:
 		next = "a pull request environment has only $env.name"
-	case d.HasEnvs() && d.Bot.HasDefaults && len(env.Vars) > 0: // the block would replace inherited ones
+	case d.HasEnvs() && d.Bot.HasDefaults && len(env.Vars) > 0: // a "vars" block in the environment would replace the inherited variables
 		next = "put it beside the other vars of env " + env.Name + " in " + d.File
 	}
 	return failure.Refusef("%s:%d: %s has no value; %s", step.File, read.Line, read, next)
 }
 
-// planComposition gives a member with no plan the digest of its component's declaration.
-func (p *planner) planComposition(m *member, source string) error {
+// planWithoutDriver gives a member that no driver plans a digest of its component's declaration, so that an approval has
+// something to refer to.
+func (p *planner) planWithoutDriver(m *member, source string) error {
 	d, err := m.Component.DeployDigest(p.in.Env.Name, p.in.Env.Vars, source)
 	m.part = changeset.Part{Member: changeset.Member{
 		Member: m.name, Lexicon: "chant", Planner: "chant", Status: changeset.Planned, PlanDigest: &d,
@@ -191,13 +196,14 @@ func (p *planner) planComposition(m *member, source string) error {
 	return err
 }
 
-// hole describes a member whose inputs have no value yet. No approval covers it.
+// hole puts a placeholder into the change set for a member whose inputs have no value yet. No approval covers it.
 func (p *planner) hole(m *member) error {
 	kind, err := p.in.kindOf(m.Step())
-	if err := cmp.Or(err, p.planComposition(m, "")); err != nil {
+	if err := cmp.Or(err, p.planWithoutDriver(m, "")); err != nil {
 		return err
 	}
-	m.part.Member.Lexicon, m.part.Member.Planner = kind.Lexicon, kind.Planner
+	m.part.Member.Lexicon = kind.Lexicon
+	m.part.Member.Planner = kind.Planner
 	for _, read := range m.planned.Unknown {
 		m.part.Member.Holes = append(m.part.Member.Holes, changeset.Hole{
 			Address: read.Component + "." + read.Output, Type: changeset.InputHole,
@@ -207,9 +213,10 @@ func (p *planner) hole(m *member) error {
 	return nil
 }
 
-// bareTarget is a step's target without files.
+// bareTarget returns a step's target without a worktree or credentials.
 func (in PlanInput) bareTarget(ref stepref.Ref, values map[string]digest.Value) (engine.Target, error) {
-	step, name := ref.Step(), ref.Member()
+	step := ref.Step()
+	name := ref.Member()
 	target := engine.Target{
 		Member: name, Kind: step.Kind, Input: values, Vars: stepref.Vars(values), Destroy: name == in.destroy,
 		Env: in.Env.Name, Project: in.Project.Member,
@@ -217,10 +224,12 @@ func (in PlanInput) bareTarget(ref stepref.Ref, values map[string]digest.Value) 
 		RunDir: filepath.Join(in.RunDir, "members", SafeName(name)),
 	}
 	if in.instance != nil {
-		target.Instance, target.Apart, target.Destroy = in.Env.Name, in.instance.Protected, in.instance.Destroy
+		target.Instance = in.Env.Name
+		target.Apart = in.instance.Protected
+		target.Destroy = in.instance.Destroy
 	}
 	if step.RootOf() == "" {
-		if name == in.destroy && values != nil { // a merge that has not applied may have set it
+		if name == in.destroy && values != nil { // the old code may lack "delete", if a merge that was never applied added it
 			values["delete"] = digest.StringOf("owned-only")
 		}
 		return target, nil
@@ -234,12 +243,13 @@ func (in PlanInput) bareTarget(ref stepref.Ref, values map[string]digest.Value) 
 			step.File, step.Line, name, settings.In(deployable.ConfigFile(in.Project), settings.Root(name, "DIR")).Add())
 	}
 	in.describeCheckout(&target)
-	target.Checks = in.checksOf(name)
+	target.Checks = in.policiesOf(name)
 	if unit := in.scope.UnitOf(name); unit != nil {
 		if unit.Stack != nil {
 			target.Stack = unit.Stack.Dir
 		}
-		target.Root.Binary, target.PlainUnit = cmp.Or(target.Root.Binary, unit.Binary), unit.Plain
+		target.Root.Binary = cmp.Or(target.Root.Binary, unit.Binary)
+		target.PlainUnit = unit.Plain
 		target.SelectsWorkspace = !unit.Plain && in.scope.Roots[name].SelectsWorkspace
 		if unit.Source != "" {
 			target.RemoteUnit = &engine.RemoteUnit{Source: unit.Source, Generated: unit.Generated}
@@ -248,7 +258,7 @@ func (in PlanInput) bareTarget(ref stepref.Ref, values map[string]digest.Value) 
 	return target, refuseRoot(in.scope, name)
 }
 
-// fixedVars are the variables of a step that read no output. OpenTofu may need them to find the state.
+// fixedVars returns the variables of a step that read no output. OpenTofu may need them to find the state.
 func (in PlanInput) fixedVars(step project.Step) map[string]digest.Value {
 	values, unresolved, _ := stepref.ResolveEnv(step, in.Env) // planning reports an invalid step
 	vars := stepref.Vars(values)
@@ -270,7 +280,7 @@ func failedPart(name, message string) changeset.Part {
 	}}
 }
 
-// bindMove makes a move part of the member's plan, so that it needs an approval of its own
+// bindMove makes the move of a state to another environment part of the member's plan, so that it needs an approval
 // even if no resource changes.
 func bindMove(s *scoping.Scope, m *member) error {
 	move := s.Moves[m.Component.Name]
@@ -282,7 +292,8 @@ func bindMove(s *scoping.Scope, m *member) error {
 	return m.bindTo("environment-move", move)
 }
 
-// bindTo makes something that no resource shows a change of the member's plan.
+// bindTo mixes a text into the member's plan digest, and marks the plan as having changes. An approval then has to
+// cover that text too.
 func (m *member) bindTo(purpose, text string) error {
 	d, err := digest.Of(purpose, textList([]string{m.part.Member.PlanDigest.String(), text}))
 	m.part.Member.PlanDigest = &d
@@ -290,14 +301,16 @@ func (m *member) bindTo(purpose, text string) error {
 	return err
 }
 
-// blocksRead reports whether a failure to read an upstream's outputs fails their reader.
-// Terraform reads remote state by itself, even if the upstream root does not initialise.
+// blocksRead reports whether an error from reading an upstream's outputs fails the reader's plan. It does not for a
+// remote state, which Terraform reads by itself, unless an unfinished apply has locked that state.
 func blocksRead(read project.Read, err error) bool {
-	_, unfinished := errors.AsType[statelock.LockedError](err)
-	return unfinished || err != nil && read.State == ""
+	if _, locked := errors.AsType[statelock.LockedError](err); locked {
+		return true
+	}
+	return err != nil && read.State == ""
 }
 
-// refuseRoot refuses a root that uses files which are no part of the commit.
+// refuseRoot refuses a root that exceeds the limits of a scan, or that links to a file outside the repository.
 func refuseRoot(s *scoping.Scope, name string) error {
 	if s.Roots[name] == nil {
 		return nil
@@ -309,4 +322,25 @@ func refuseRoot(s *scoping.Scope, name string) error {
 		return failure.Refusef("root %s uses %s, a symbolic link that leads outside the repository; commit the file itself or link to a path inside", name, links[0])
 	}
 	return nil
+}
+
+// kindOf returns the kind of a step, or a refusal if this session cannot deploy it.
+func (in PlanInput) kindOf(step project.Step) (kinds.Kind, error) {
+	kind, err := in.kinds.Of(step)
+	switch {
+	case err != nil:
+		return kind, &failure.Refusal{Message: err.Error()}
+	case in.instance != nil && !kind.Instances:
+		return kind, failure.Refusef("%s:%d: a %s step cannot deploy a separate copy for a pull request; move it to a component that the change does not reach", step.File, step.Line, step.Kind)
+	}
+	return kind, nil
+}
+
+// canPlanAgain reports whether other inputs could give the member another plan. A group's members are planned with
+// the group, and an error that did not come from the driver does not depend on inputs.
+func (m *member) canPlanAgain() bool {
+	if m.planned.Group != "" {
+		return false
+	}
+	return m.planned.Error == "" || m.rejected
 }

@@ -13,10 +13,11 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// prepareUnit does what a Terragrunt unit needs once it has its credentials.
+// prepareUnit does the checks of a Terragrunt unit that need its environment variables, and provides the commit that
+// its source is pinned to.
 func (s *Session) prepareUnit(ctx context.Context, target *engine.Target) error {
 	unit := s.Scope.UnitOf(target.Member)
-	if unit == nil || !unit.Conditional && unit.Pinned == "" {
+	if unit == nil {
 		return nil
 	}
 	if unit.Conditional {
@@ -40,7 +41,8 @@ func (s *Session) prepareUnit(ctx context.Context, target *engine.Target) error 
 	return s.packPinned(ctx, target, unit.Pinned)
 }
 
-// packPinned accepts only a commit of the checkout's history, which every clone has and nobody can change.
+// packPinned packs the commit that a unit's source is pinned to, for use in the sandbox. It accepts only an ancestor of
+// the checkout, which every clone has and nobody can change.
 func (s *Session) packPinned(ctx context.Context, target *engine.Target, pinned string) error {
 	clone := s.in.Site.Clone
 	commit, err := clone.Resolve(ctx, pinned+"^{commit}")
@@ -61,8 +63,8 @@ func (s *Session) packPinned(ctx context.Context, target *engine.Target, pinned 
 	return clone.Pack(ctx, commit, target.Pinned.Pack)
 }
 
-// checkExclude refuses a unit that Terragrunt's own runs leave out, and that chant's would apply. The code of an
-// earlier commit can still destroy it, because nobody can correct that.
+// checkExclude refuses a unit whose exclude block affects only terragrunt run --all, because chant runs units one by
+// one and would apply it. A removed unit can still be destroyed, since its old code cannot be corrected.
 func (s *Session) checkExclude(root string) error {
 	unit := s.Scope.UnitOf(root)
 	if unit == nil || !unit.OnlyAlone || s.in.destroy == root {

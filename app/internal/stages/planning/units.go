@@ -17,7 +17,8 @@ func (in PlanInput) declaredOutputs(driver engine.OutputReader, root project.Roo
 	if in.scope == nil || in.scope.UnitOf(root.Name) == nil || in.scope.UnitOf(root.Name).Remote {
 		return driver.Declared(in.Checkout.Dir, in.Project.Dir, root)
 	}
-	scan, declared := in.scope.Roots[root.Name], map[string]bool{}
+	scan := in.scope.Roots[root.Name]
+	declared := map[string]bool{}
 	for _, name := range scan.Outputs {
 		declared[name] = slices.Contains(scan.Sensitive, name)
 	}
@@ -28,17 +29,19 @@ func (o *Outputs) ofRoot(ctx context.Context, root string) (upstream.Outputs, er
 	return o.merged(ctx, []stepref.Ref{stepref.OfRoot(o.session.components[o.session.Scope.Claims[root]], root)})
 }
 
-// ofUnitsAbove returns Target.Upstream: Terragrunt gets the values that the apply compares,
-// and does not read them again.
-func (o *Outputs) ofUnitsAbove(ctx context.Context, root string) map[string]upstream.Outputs {
+// ofUnitDependencies returns the outputs of a Terragrunt unit's dependencies, by directory. Terragrunt gets these instead of
+// reading them again, so that the plan uses the values that the apply later compares.
+func (o *Outputs) ofUnitDependencies(ctx context.Context, root string) map[string]upstream.Outputs {
 	var found map[string]upstream.Outputs
-	units, seen := o.session.Scope.UnitLinks, map[string]bool{}
+	units := o.session.Scope.UnitLinks
+	seen := map[string]bool{}
 	for queue := slices.Clone(units[root]); len(queue) > 0; queue = queue[1:] {
 		link := queue[0]
 		if seen[link.Root] {
 			continue
 		}
-		seen[link.Root], queue = true, append(queue, units[link.Root]...)
+		seen[link.Root] = true
+		queue = append(queue, units[link.Root]...)
 		if values, err := o.ofRoot(ctx, link.Root); err == nil {
 			if found == nil {
 				found = map[string]upstream.Outputs{}
@@ -49,18 +52,18 @@ func (o *Outputs) ofUnitsAbove(ctx context.Context, root string) map[string]upst
 	return found
 }
 
-// absence is what a unit's dependencies do not have yet.
+// absence describes the outputs that a Terragrunt unit needs and that its dependencies do not have yet.
 type absence struct {
-	// reads keep the unit from having a plan that can be applied.
+	// reads are the missing outputs without which the unit's plan must not be applied.
 	reads []project.Read
-	// lacking is also true for an output that the unit may do without, as in try.
+	// lacking says that some output is missing, even one that the unit reads inside try().
 	lacking bool
 	// mocked says that mock_outputs stand in for all of reads.
 	mocked bool
 }
 
-// absentDependencies compares what a unit uses with its dependencies' outputs. Terragrunt does
-// not report the mocks that it merges in, and Terraform would apply them.
+// absentDependencies finds the outputs that a unit uses and its dependencies lack. Terragrunt would silently use
+// mock_outputs for them, and Terraform would apply those.
 func (o *Outputs) absentDependencies(ctx context.Context, root string) (absence, error) {
 	a := absence{mocked: true}
 	for _, link := range o.session.Scope.UnitLinks[root] {
@@ -74,7 +77,8 @@ func (o *Outputs) absentDependencies(ctx context.Context, root string) (absence,
 				continue
 			}
 			if a.lacking = true; len(values) == 0 || slices.Contains(link.Merged, read.Output) {
-				a.reads, a.mocked = append(a.reads, read), a.mocked && link.PlansOnMocks
+				a.reads = append(a.reads, read)
+				a.mocked = a.mocked && link.PlansOnMocks
 			}
 		}
 	}
@@ -88,8 +92,8 @@ func (o *Outputs) cannotEvaluate(ctx context.Context, root string) bool {
 	return absent.lacking && !absent.mocked
 }
 
-// planOnMocks gives a hole a provisional plan, if it is a unit with mock_outputs for what it
-// lacks. It remains a hole, and no plan file is stored.
+// planOnMocks plans a Terragrunt unit with its mock_outputs, if those replace every missing input. The result is only
+// shown to reviewers, and cannot be approved or applied.
 func (p *planner) planOnMocks(ctx context.Context, m *member) {
 	absent, _ := p.outputs.absentDependencies(ctx, m.name)
 	if !absent.mocked {
@@ -119,7 +123,7 @@ func (p *planner) planOnMocks(ctx context.Context, m *member) {
 		planned.Part.Member.Holes = append(planned.Part.Member.Holes, m.part.Member.Holes...)
 		m.part = planned.Part
 		m.planned.Planned = engine.Planned{Engine: planned.Engine, State: planned.State, Code: planned.Code, Details: planned.Details, Warnings: append([]string{note}, planned.Warnings...)}
-	case m.rejected && p.valid(ctx, m):
+	case m.rejected && p.isValid(ctx, m):
 		m.planned.Planned.Warnings = []string{"It does not plan on its mock_outputs, and is planned again after its dependencies apply: " + strings.TrimSpace(p.Words(ctx, err))}
 	default:
 		p.fail(ctx, m, err)

@@ -13,11 +13,11 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// addUnreviewed warns, in an apply, about each unapproved merge whose code a set would run for the first time. A pull
-// request's note lists those whenever it is written, so its set only stores what the ledger cannot tell.
+// addUnreviewed warns about each unapproved merge whose code an apply would run for the first time. For a pull request,
+// the note lists those merges whenever it is rendered, so the set only stores the facts that the ledger lacks.
 func (p *planner) addUnreviewed(ctx context.Context, set *PlanSet, members []*member) error {
 	in := p.in
-	if len(members) == 0 || in.Env.DeclaredAt == "" || !in.KeepTrees && in.Onto == "" {
+	if len(members) == 0 || !in.needsApproval() {
 		return nil
 	}
 	idle, uses, err := p.notRun(ctx, members)
@@ -33,13 +33,13 @@ func (p *planner) addUnreviewed(ctx context.Context, set *PlanSet, members []*me
 	return nil
 }
 
-// notRun returns, by root, the merges that it has passed with an empty plan or adopts. uses is gating.Origin.Uses
-// for some members.
+// notRun returns, by root, the merges whose code has not run yet: those for which its plan was empty, and those whose
+// files it now starts to use. uses is the value for gating.Origin.Uses.
 func (s *Session) notRun(ctx context.Context, members []*member) (idle map[string]record.Idle, uses map[string][]string, _ error) {
 	in := s.in
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
-		return nil, nil, in.unlessWithoutRules(ctx, err)
+		return nil, nil, in.unlessLedgerIsOptional(ctx, err)
 	}
 	records := history.In(snap, project.LedgerPrefix(in.Project.Member), in.Env.Name)
 	var below rootstate.Span

@@ -18,7 +18,7 @@ import (
 //
 // Only baseTip is checked out, so the pull request's submodules and LFS files are not fetched
 // either. That is enough: a root can gain an input only by a change to one that it already has, and
-// a new root has a path that a rule matches, or a backend.
+// a new root has a path that a root rule matches, or a backend.
 func Untouched(ctx context.Context, st *stage.Stage, site *repository.Site, change engine.Change, baseTip string) (bool, error) {
 	if change.Fork {
 		return false, nil
@@ -34,7 +34,7 @@ func Untouched(ctx context.Context, st *stage.Stage, site *repository.Site, chan
 	defer func() { _ = git.RemoveWorktree(in.RunDir) }()
 	untouched, err := in.selectsNothing(ctx, st, change.BaseBranch)
 	if failure.ForUser(err) != nil {
-		return false, nil // a plan reports it
+		return false, nil // the full plan reports the problem
 	}
 	return untouched, err
 }
@@ -56,7 +56,10 @@ func (in PlanInput) selectsNothing(ctx context.Context, st *stage.Stage, branch 
 	places := PullInput{}.wanted(d.EnvsOf(branch, st.DefaultEnv), in.Checkout.Workspace.Projects)
 	for _, at := range places {
 		p := gating.PolicyOf(d, at.env)
-		in.Project, in.Env, in.Envs, in.Paths = at.project, p.Env, p.Envs, p.Paths
+		in.Project = at.project
+		in.Env = p.Env
+		in.Envs = p.Envs
+		in.Paths = p.Paths
 		s, err := NewSession(ctx, st, in, nil)
 		if err != nil {
 			return false, err

@@ -25,10 +25,10 @@ type worktrees struct {
 
 	mu   sync.Mutex          // one copy at a time: the first member starts while the next is copied
 	made map[string][]string // private directories, by member
-	uses int                 // of roots with hooks
+	uses int                 // counts the worktrees of roots with hooks, to name them
 }
 
-// newWorktrees creates a phase's directory. The name must be unique.
+// newWorktrees creates a directory for the worktrees of a planning or an applying phase.
 func newWorktrees(st *stage.Stage, c *repository.Checkout, planner engine.Planner, runDir, phase string) (*worktrees, error) {
 	t := &worktrees{planner: planner, from: c.Dir, dir: filepath.Join(runDir, phase+"-"+st.NewID()), made: map[string][]string{}}
 	if err := repository.MakeDir(t.dir); err != nil {
@@ -43,9 +43,10 @@ func (t *worktrees) prepare(target *engine.Target, projectDir string) error {
 	defer t.mu.Unlock()
 	dir := filepath.Join(t.dir, SafeName(target.Member), target.CheckoutName)
 	own, made := t.made[target.Member]
-	if target.Root.Hooks.Any() { // what they write is found by comparing with the commit's files
+	if target.Root.Hooks.Any() { // use a fresh copy, because the driver finds what hooks write by comparing with the commit
 		t.uses++
-		dir, made = filepath.Join(t.dir, SafeName(target.Member), strconv.Itoa(t.uses), target.CheckoutName), false
+		dir = filepath.Join(t.dir, SafeName(target.Member), strconv.Itoa(t.uses), target.CheckoutName)
+		made = false
 	}
 	if !made {
 		var err error
@@ -55,9 +56,11 @@ func (t *worktrees) prepare(target *engine.Target, projectDir string) error {
 		}
 		t.made[target.Member] = own
 	}
-	target.Worktree, target.ProjectDir = dir, filepath.Join(dir, filepath.FromSlash(projectDir))
+	target.Worktree = dir
+	target.ProjectDir = filepath.Join(dir, filepath.FromSlash(projectDir))
 	if !slices.Contains(own, ".") {
-		target.Base, target.Own = t.from, own
+		target.Base = t.from
+		target.Own = own
 	}
 	return nil
 }
@@ -75,12 +78,13 @@ func (t *worktrees) prepareGroup(name string, targets []engine.Target, projectDi
 		t.made[name] = []string{"."}
 	}
 	for i := range targets {
-		targets[i].Worktree, targets[i].ProjectDir = dir, filepath.Join(dir, filepath.FromSlash(projectDir))
+		targets[i].Worktree = dir
+		targets[i].ProjectDir = filepath.Join(dir, filepath.FromSlash(projectDir))
 	}
 	return nil
 }
 
-// copy makes the member's own directories.
+// copy copies the directories that a member may write to, and returns them.
 func (t *worktrees) copy(target *engine.Target, projectDir, dir string) ([]string, error) {
 	own, err := t.planner.Own(t.from, projectDir, target.Root)
 	if err := cmp.Or(err, repository.MakeDir(filepath.Dir(dir))); err != nil {

@@ -51,8 +51,8 @@ type History struct {
 // Fetched returns the ledger that Progress has fetched for a pull request, or nil.
 func (h *History) Fetched() *ledger.Snapshot { return h.fetched }
 
-// SinceApplied returns the commit that was applied, or failing that the base of the environment or
-// the change, and the files that differ from it.
+// SinceApplied returns the commit to compare the checkout with, and the files that differ. That is the applied commit
+// if there is one, else the commit at which the environment started, else Base.
 func (h *History) SinceApplied(ctx context.Context, snap *ledger.Snapshot, env, applied string) (commit string, files []string, err error) {
 	return h.since(ctx, snap, env, applied, h.Base)
 }
@@ -63,10 +63,11 @@ func (h *History) since(ctx context.Context, snap *ledger.Snapshot, env, applied
 		return "", nil, err
 	}
 	commit = cmp.Or(applied, records.Base(), base)
-	// An environment that is ahead of the checkout has accepted every move in it.
+	// If the environment has applied a newer commit than the checkout, compare with their common ancestor.
 	shared, err := h.Site.Clone.MergeBase(ctx, commit, h.Checkout.Commit)
 	if errors.Is(err, git.ErrUnknownRevision) {
-		shared, err = base, nil
+		shared = base
+		err = nil
 	}
 	if err != nil {
 		return "", nil, err
@@ -75,12 +76,14 @@ func (h *History) since(ctx context.Context, snap *ledger.Snapshot, env, applied
 	return shared, files, err
 }
 
-// TracksStates reports whether the plan follows roots that are removed or get another state.
+// TracksStates reports whether this is the plan of a pull request or of an apply. Only those detect removed roots and
+// moved states.
 func (h *History) TracksStates() bool { return h.Onto != "" || h.States != nil }
 
-// lineSince returns the mainline that the checkout follows, down to a commit, and the ledger that it was read with.
+// lineSince returns the commits of the environment's branch from the planned one back to commit, and the ledger that it
+// used to choose between the parents of merges.
 func (h *History) lineSince(ctx context.Context, commit string) ([]git.Commit, *ledger.Snapshot, error) {
-	snap, err := h.Site.Ledger.Offline(ctx) // it was fetched to find the commit
+	snap, err := h.Site.Ledger.Offline(ctx) // the caller has fetched the ledger already
 	if err != nil {
 		return nil, nil, err
 	}
@@ -113,7 +116,8 @@ func (h *History) CheckoutAt(ctx context.Context, commit string) (*repository.Ch
 	return checkout, nil
 }
 
-// ChangedBetween is ChangedFiles, once for all steps.
+// ChangedBetween returns the files that differ between two commits. It caches them, because many steps ask for the same
+// pair.
 func (h *History) ChangedBetween(ctx context.Context, from, to string) ([]string, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -132,13 +136,13 @@ func (h *History) ChangedBetween(ctx context.Context, from, to string) ([]string
 	return files, nil
 }
 
-// Landing is a merge or a pushed commit.
+// Landing is one update of a branch: a merge, or a directly pushed commit.
 type Landing struct {
 	Base, Commit string
 	Files        []string
 }
 
-// LandingsSince lists them oldest first.
+// LandingsSince returns the updates of the branch after a commit, oldest first.
 func (h *History) LandingsSince(ctx context.Context, commit string) (all []Landing, err error) {
 	line, snap, err := h.lineSince(ctx, commit)
 	if err != nil {

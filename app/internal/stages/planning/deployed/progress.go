@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// Progress has the commits whose code an environment has run.
+// Progress has the commits that an environment has applied, or has started to apply.
 type Progress struct {
 	record.Roots
 
@@ -21,7 +21,8 @@ type Progress struct {
 	steps  map[string]record.StepRuns
 }
 
-// Progress is given for an apply, so that it is the same after a restart.
+// Progress reads the ledger for a pull request. For an apply it uses the fields of h, so that the result is the same
+// after a restart.
 func (h *History) Progress(ctx context.Context) (Progress, error) {
 	if h.States != nil {
 		return Progress{record.Roots{Commit: h.Base, Ahead: h.Ahead}, h.Tried, h.States.Roots, h.States.Steps}, nil
@@ -43,7 +44,7 @@ func (h *History) Progress(ctx context.Context) (Progress, error) {
 	return p, err
 }
 
-// CommitsOf returns the commits of p that the checkout follows, newest first.
+// CommitsOf returns the commits of p that are on the environment's branch, newest first.
 func (h *History) CommitsOf(ctx context.Context, p Progress) ([]string, error) {
 	named := slices.Concat(p.tried, slices.Collect(maps.Values(p.Ahead)))
 	for _, s := range p.States {
@@ -69,10 +70,12 @@ func (p Progress) MayHaveRun(root string, commits []string, i int) bool {
 	if at < 0 {
 		at = len(commits) - 1
 	}
-	return i == at || i < at && (slices.Contains(p.tried, commits[i]) || p.States[root].Started == commits[i])
+	started := slices.Contains(p.tried, commits[i]) || p.States[root].Started == commits[i]
+	startedLater := i < at && started
+	return i == at || startedLater
 }
 
-// stepRuns returns those of commits whose files a step without a state may have deployed.
+// stepRuns returns which of the commits a step without a Terraform state has applied or started.
 func (p Progress) stepRuns(member string, commits []string) record.StepRuns {
 	runs := p.steps[member]
 	started := slices.Concat(runs.Started, p.tried, []string{p.States[member].Started})

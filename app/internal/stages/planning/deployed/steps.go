@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// StepRuns returns the commits of a step. Applied is "" if none is known.
+// StepRuns returns the commits that a step has applied or started. Applied is "" if none is known.
 func (h *History) StepRuns(ctx context.Context, member string) (record.StepRuns, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -37,7 +37,7 @@ func (h *History) readStepHistory(ctx context.Context) (past Progress, commits [
 	if h.TracksStates() {
 		past, err = h.Progress(ctx)
 	}
-	if err != nil && h.Onto != "" && h.fetched == nil { // a pull request's job may have no access; the apply checks again
+	if err != nil && h.Onto != "" && h.fetched == nil { // a pull request's CI job may have no access to the ledger; the apply checks again
 		return Progress{Roots: record.Roots{Commit: h.Onto}}, []string{h.Onto}, ctx.Err()
 	} else if err != nil {
 		return past, nil, err
@@ -50,7 +50,7 @@ func (h *History) readStepHistory(ctx context.Context) (past Progress, commits [
 	if err != nil || !h.TracksStates() {
 		return Progress{Roots: env.Commits(), steps: env.States.Steps}, nil, err
 	}
-	if env.Attempt != nil && !env.Attempt.Settled { // an apply's Tried leaves out its own commit
+	if env.Attempt != nil && !env.Attempt.Settled { // Tried lacks the commit of the running apply
 		past.tried = append(slices.Clone(past.tried), env.Attempt.Commit)
 	}
 	past.steps = env.StepRuns()
@@ -58,8 +58,8 @@ func (h *History) readStepHistory(ctx context.Context) (past Progress, commits [
 	return past, commits, err
 }
 
-// PassedSince returns the landings of an apply after a commit, if other members may have applied them already.
-// Call it after deployedBy.
+// PassedSince returns the updates of the branch after a commit, if other members may have applied them already. It
+// returns none outside an apply. Call it after StepRuns.
 func (h *History) PassedSince(ctx context.Context, commit string) ([]Landing, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -15,7 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// LeftOutByFiles is LeftOut for a merge whose approved plan is not stored. It names a new root by its directory.
+// LeftOutByFiles is like LeftOut, for a merge whose approved plan is not stored. It finds the roots from the changed
+// files, and names a new root by its directory.
 func LeftOutByFiles(ctx context.Context, s *scoping.Scope, m record.Merge, since string) ([]string, error) {
 	before, err := s.Scanner.AtIfChanged(ctx, since, s.IsDeclaration)
 	if before == nil {
@@ -29,7 +30,7 @@ func LeftOutByFiles(ctx context.Context, s *scoping.Scope, m record.Merge, since
 		return !before.Roots[name].Inputs.Touched(files) || !s.Env.Deploys(before.ComponentOf(name))
 	})
 	left, err := LeftOut(ctx, s, m, since, touched)
-	if err != nil || !before.Project.HasRootRules() || slices.ContainsFunc(files, project.IsDeclaration) { // it may exclude what it adds
+	if err != nil || !before.Project.HasRootRules() || slices.ContainsFunc(files, project.IsDeclaration) { // such a merge may exclude the directories that it adds
 		return left, err
 	}
 	known := before.AccountsFor()
@@ -38,7 +39,8 @@ func LeftOutByFiles(ctx context.Context, s *scoping.Scope, m record.Merge, since
 	return append(left, added...), err
 }
 
-// LeftOut returns those of some roots that a merge changes, and that the rules have left out since a commit of the branch.
+// LeftOut returns those of roots that a merge changes, and that an edit of the root rules has dropped after the commit
+// since. Their changes will never be applied.
 func LeftOut(ctx context.Context, s *scoping.Scope, m record.Merge, since string, roots []string) (left []string, _ error) {
 	roots = lists.Without(roots, slices.Collect(maps.Keys(s.Linked.Roots)))
 	if len(roots) == 0 {
@@ -52,8 +54,11 @@ func LeftOut(ctx context.Context, s *scoping.Scope, m record.Merge, since string
 	if err != nil {
 		return nil, err
 	}
-	isOwn := func(name string) bool { // a plan also has the changes of earlier merges
-		return slices.Contains(roots, name) && (slices.Contains(m.Changed, name) || before.Roots[name].Inputs.Touched(files) || slices.ContainsFunc(files, before.IsDeclaration))
+	isOwn := func(name string) bool { // the merge's plan may include roots that only earlier merges changed
+		if !slices.Contains(roots, name) {
+			return false
+		}
+		return slices.Contains(m.Changed, name) || before.Roots[name].Inputs.Touched(files) || slices.ContainsFunc(files, before.IsDeclaration)
 	}
 	f := &finder{scope: s}
 	dropped, err := f.droppedSince(ctx, since, isOwn)
@@ -66,7 +71,7 @@ func LeftOut(ctx context.Context, s *scoping.Scope, m record.Merge, since string
 	if err != nil || len(added) == 0 {
 		return left, err
 	}
-	// No commit of the branch has declared these, so only their files tell them from renamed ones.
+	// These roots were never declared on the branch. They were dropped, and not renamed, only if their files are still unused.
 	used := s.UsedDirs()
 	unused, err := s.DeployableDirs(files, func(dir string) bool { return used[dir] })
 	if len(unused) > 0 {
@@ -75,7 +80,8 @@ func LeftOut(ctx context.Context, s *scoping.Scope, m record.Merge, since string
 	return left, err
 }
 
-// RefuseLeftOut refuses to pass a merge whose roots the rules have lost, unless the project excludes them.
+// RefuseLeftOut refuses a merge that changes a root which the root rules no longer declare, unless the project excludes
+// that root.
 func (left *Left) RefuseLeftOut(ctx context.Context, s *scoping.Scope, m record.Merge) error {
 	files, err := s.Site.Clone.ChangedFiles(ctx, m.Base, m.Commit)
 	if err != nil {
@@ -88,7 +94,8 @@ func (left *Left) RefuseLeftOut(ctx context.Context, s *scoping.Scope, m record.
 	return failure.Refusef("an edit of the rules has left out a root that %s changes: %s", rootstate.MergeName(m), s.UndeclaredMessage(dirs))
 }
 
-// WithDirs adds files that stand for the roots which an edit of the rules leaves in place.
+// WithDirs adds a file name for the directory of each root that an edit of the root rules has dropped. A search for
+// undeclared roots among changed files then finds those too.
 func (left *Left) WithDirs(files []string) []string {
 	for _, dir := range left.dirs {
 		files = append(files, path.Join(dir, "main.tf"), path.Join(dir, tfscan.StackFile))

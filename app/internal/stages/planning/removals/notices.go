@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Notices describe the destroy.
+// Notices tell reviewers that a removed root or step is destroyed, and with the code of which commit.
 func Notices(r *scoping.Removal, p project.Project, name string) []string {
 	notices := []string{fmt.Sprintf("%s %s is removed, so this plan destroys its resources with its code of %s; %s", r.Noun(), name, project.Short(r.Old.Checkout.Commit), AbandonHint(p, name))}
 	if r.Unapplied != "" {
@@ -19,10 +19,12 @@ func Notices(r *scoping.Removal, p project.Project, name string) []string {
 	return notices
 }
 
+// AbandonHint tells how to keep the resources of a removed root.
 func AbandonHint(p project.Project, root string) string {
 	return "to leave them in place, " + settings.In(deployable.ConfigFile(p), settings.Set("terraform.abandon", settings.Texts(root))).Add()
 }
 
-func MayBeRenamed(removed, successor string) error {
+// MayBeRenamedError returns the error for a removed root whose state may now belong to another root.
+func MayBeRenamedError(removed, successor string) error {
 	return failure.Refusef("chant cannot tell whether root %s now has its state; if it does not, remove %s after %[1]s has applied", successor, removed)
 }

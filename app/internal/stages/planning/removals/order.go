@@ -14,8 +14,9 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// destroyLast puts removed roots after the selected components, in reverse order. A removal that one of those
-// has to follow takes that component's order instead. Where nothing has an order, it changes nothing.
+// destroyLast gives removed roots an "order" after all selected components, and reverses the order among them. A
+// removal that a selected component must wait for gets that component's order. It does nothing if no component has an
+// order.
 func destroyLast(s *scoping.Scope, selected []string) {
 	const afterAll = math.MaxInt32 / 2
 	removals := s.SortedRemovals()
@@ -39,8 +40,8 @@ func destroyLast(s *scoping.Scope, selected []string) {
 	}
 }
 
-// findReaders lists, for each removed root, the components whose deployed code reads it or depends on it.
-// commits are those of past.
+// findReaders lists, for each removed root, the components whose deployed code reads it or depends on it. commits is
+// the result of CommitsOf for past.
 func (f *finder) findReaders(ctx context.Context, past deployed.Progress, commits []string) error {
 	for i, commit := range commits {
 		before, err := f.scope.Scanner.At(ctx, commit)
@@ -62,9 +63,10 @@ func (f *finder) findReaders(ctx context.Context, past deployed.Progress, commit
 	return nil
 }
 
-// addReader adds a member of an earlier commit to the readers of the removed roots that it needed there.
+// addReader records a member of an earlier commit as a reader of each removed root that it depended on there.
 func (f *finder) addReader(old *scoping.Scope, member, component string) {
-	now, before := f.scope, old
+	now := f.scope
+	before := old
 	for name, r := range now.Removals {
 		var removed string
 		if r.Kind != "" {
@@ -91,8 +93,9 @@ func (f *finder) componentNow(before *scanning.Scan, member string) string {
 	return ""
 }
 
-// Order reverses the old dependencies of removed roots on and from the selected components.
-// An order that would form a cycle is left out, so deployed readers come first.
+// Order reverses the dependencies of removed roots, so that each is destroyed after the components that used it, and
+// before those that it used. It skips a dependency that would form a cycle. Readers in deployed code are added first,
+// so they take precedence.
 func Order(s *scoping.Scope, selected []string) {
 	after := func(later, earlier string) {
 		if !slices.Contains(s.Components[later].DependsOn, earlier) {
@@ -108,8 +111,7 @@ func Order(s *scoping.Scope, selected []string) {
 	for _, r := range removals {
 		selected = lists.Without(selected, []string{r.Component})
 		for _, other := range removals {
-			name, its := r.Step.Component.Name, other.Step.Component.Name
-			if name == its && other.Step.Index < r.Step.Index || name != its && r.Old.Needs(name, its) {
+			if deployedAfter(r, other) {
 				after(other.Component, r.Component)
 			}
 		}
@@ -127,4 +129,12 @@ func Order(s *scoping.Scope, selected []string) {
 	for i, c := range s.Linked.Components {
 		s.Linked.Components[i] = s.Components[c.Name]
 	}
+}
+
+// deployedAfter reports whether one removed step used to be applied after another.
+func deployedAfter(r, other *scoping.Removal) bool {
+	if r.Step.Component.Name == other.Step.Component.Name {
+		return other.Step.Index < r.Step.Index
+	}
+	return r.Old.Needs(r.Step.Component.Name, other.Step.Component.Name)
 }

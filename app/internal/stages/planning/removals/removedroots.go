@@ -16,10 +16,10 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// RefuseDropped refuses a removal in a command that cannot destroy.
+// RefuseDropped refuses a change that removes a root. It is for commands that cannot destroy one.
 func RefuseDropped(ctx context.Context, s *scoping.Scope, before *scanning.Scan) error {
 	for _, name := range s.AsDeclared.DroppedSince(before) {
-		left, err := leftByRules(ctx, s.Site.Clone, before, s.AsDeclared, name)
+		left, err := droppedWithFiles(ctx, s.Site.Clone, before, s.AsDeclared, name)
 		if err != nil {
 			return err
 		}
@@ -61,7 +61,8 @@ func (f *finder) find(ctx context.Context) (err error) {
 			return err
 		}
 		for _, t := range dropped {
-			if found.have(t.name, t.state) || now.HasRoot(t.name, t.state) || onto != nil && t.gone {
+			removedByEarlierMerge := onto != nil && t.gone
+			if found.have(t.name, t.state) || now.HasRoot(t.name, t.state) || removedByEarlierMerge {
 				continue
 			}
 			last := past.States[t.names[0]]
@@ -76,7 +77,7 @@ func (f *finder) find(ctx context.Context) (err error) {
 	if err := f.findRemovedSteps(ctx, past, commits, onto); err != nil {
 		return err
 	}
-	if onto == nil && len(now.Removals) > 0 { // only an apply has an order
+	if onto == nil && len(now.Removals) > 0 { // only an apply needs to order the destroys
 		return f.findReaders(ctx, past, commits)
 	}
 	if onto != nil {
@@ -95,7 +96,7 @@ func (all trails) have(name string, state scanning.StateID) bool {
 	return slices.ContainsFunc(all, func(t trail) bool { return slices.Contains(t.names, name) || t.state == state })
 }
 
-// droppedSince follows the roots of a commit that ran with its code and are now gone.
+// droppedSince returns the history of each root that was applied with the code of a commit, and is no longer declared.
 func (f *finder) droppedSince(ctx context.Context, commit string, ran func(root string) bool) (all trails, err error) {
 	before, err := f.scope.Scanner.AtIfChanged(ctx, commit, f.scope.IsDeclaration)
 	if before == nil {
@@ -113,15 +114,18 @@ func (f *finder) droppedSince(ctx context.Context, commit string, ran func(root 
 	return all, err
 }
 
-// removeRoot handles one removed root, and reports whether it was this environment's.
+// removeRoot adds the destroy of a removed root, or a notice that its resources stay. own is false if the root belongs
+// to another environment.
 func (f *finder) removeRoot(ctx context.Context, before *scanning.Scan, t trail, destroyed bool) (own bool, err error) {
 	name := t.names[0]
 	old, err := f.scope.At(ctx, before)
 	if err != nil {
 		return false, err
 	}
-	now, claim := f.scope, before.Project.Claims()[name]
-	c, r := old.Components[claim], &scoping.Removal{Component: claim, Old: old, Destroyed: destroyed}
+	now := f.scope
+	claim := before.Project.Claims()[name]
+	c := old.Components[claim]
+	r := &scoping.Removal{Component: claim, Old: old, Destroyed: destroyed}
 	owners := scoping.EnvsWith(old.Envs, before.ComponentOf(name))
 	if c != nil && c.Excluded != "" && slices.ContainsFunc(now.Envs, func(env project.Env) bool { return slices.Contains(owners, env.Name) }) {
 		return false, nil
@@ -144,14 +148,15 @@ func (f *finder) removeRoot(ctx context.Context, before *scanning.Scan, t trail,
 	}
 	_, hasEnv := now.Scan.DeclaredEnv(f.scope.Env.Name)
 	successor, certain, err := f.successorElsewhere(before, name)
+	wasInactive := c == nil || c.Disabled
 	switch {
-	case err != nil, certain, (c == nil || c.Disabled) && before.Roots[name].Empty:
+	case err != nil, certain, wasInactive && before.Roots[name].Empty:
 		return true, err
 	case successor != "":
-		r.Err = MayBeRenamed(name, successor)
+		r.Err = MayBeRenamedError(name, successor)
 	case !hasEnv, c != nil && c.Excluded != "" && len(owners) > 0:
 		r.Err = failure.Refusef("its environment is removed too; keep or restore the environment until the removal of its roots has applied")
-	case c == nil || c.Disabled:
+	case wasInactive:
 		r.Err = failure.Refusef("at %s it was disabled, had no component or was in no environment, so that code may never have applied; restore and apply it first", project.Short(before.Checkout.Commit))
 	default:
 		if r.Step, r.Err = stepref.OfRoot(c, name), old.Conflicts[claim]; r.Err == nil && !destroyed {
@@ -161,7 +166,8 @@ func (f *finder) removeRoot(ctx context.Context, before *scanning.Scan, t trail,
 	return true, f.scope.AddRemoval(r, before.Project.Roots[name], c)
 }
 
-// successorElsewhere finds a root of another project of the workspace that has, or may have, a removed root's state.
+// successorElsewhere looks in the other workspace projects for a root that has a removed root's state. If it cannot be
+// certain, it returns a new root that may have it.
 func (f *finder) successorElsewhere(before *scanning.Scan, name string) (root string, certain bool, err error) {
 	for _, p := range f.scope.Checkout.Workspace.Projects {
 		if p.Member == f.scope.Project.Member {
@@ -171,7 +177,7 @@ func (f *finder) successorElsewhere(before *scanning.Scan, name string) (root st
 		if err != nil || other.HasState(before.StateOf(name)) {
 			return "", true, err
 		}
-		then, _ := repository.FindProject(before.Checkout.Workspace, p.Member) // it may be new
+		then, _ := repository.FindProject(before.Checkout.Workspace, p.Member) // the project may not have existed then
 		for _, candidate := range lists.Without(slices.Sorted(maps.Keys(p.Roots)), slices.Collect(maps.Keys(then.Roots))) {
 			if other.Roots[candidate].State.MayBe(before.Roots[name].State) {
 				root = candidate

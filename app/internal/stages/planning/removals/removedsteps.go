@@ -16,21 +16,22 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// LeftStep is a removed step whose resources stay. why follows its name in a notice.
+// LeftStep is a removed step whose resources stay in place. Why is the text that follows its name in a notice.
 type LeftStep struct {
 	scanning.PlacedStep
 
 	Why string
 }
 
-// droppedSteps returns the steps without a state that the environment had in before, and no longer has.
+// droppedSteps returns the steps without a Terraform state that the environment had at an earlier commit, and no longer
+// has.
 func (f *finder) droppedSteps(before *scanning.Scan) (dropped []scanning.PlacedStep) {
 	then := scanning.StepsAt(before.Checkout, f.scope.Project.Member, f.scope.Env)
 	now := scanning.StepsAt(f.scope.Checkout, f.scope.Project.Member, f.scope.Env)
 	_, hasEnv := scanning.EnvAt(f.scope.Checkout, f.scope.Env)
 	for _, name := range slices.Sorted(maps.Keys(then)) {
 		_, stays := then[name].FindIn(now)
-		if !hasEnv { // it may be renamed
+		if !hasEnv { // the environment may only have been renamed
 			stays = scanning.HasComponentStep(f.scope.Checkout, f.scope.Project.Member, then[name].Ref)
 		}
 		if !stays {
@@ -40,7 +41,8 @@ func (f *finder) droppedSteps(before *scanning.Scan) (dropped []scanning.PlacedS
 	return dropped
 }
 
-// findRemovedSteps is findRemovals for the steps without a state. onto is nil unless a pull request is planned.
+// findRemovedSteps handles the removed steps that have no Terraform state. onto is the pull request's base, and nil in
+// an apply.
 func (f *finder) findRemovedSteps(ctx context.Context, past deployed.Progress, commits []string, onto *scanning.Scan) error {
 	found := map[string]bool{}
 	for i, commit := range commits {
@@ -69,7 +71,7 @@ func (f *finder) findRemovedSteps(ctx context.Context, past deployed.Progress, c
 	return nil
 }
 
-// followStep traces a step of before through the later landings. last is its newest declaration.
+// followStep traces a step of an earlier commit through the later merges. last is its newest declaration.
 func (f *finder) followStep(ctx context.Context, before *scanning.Scan, step scanning.PlacedStep) (t trail, last scanning.PlacedStep, _ error) {
 	t = trail{name: step.Member(), at: before}
 	last = step
@@ -108,7 +110,8 @@ func (f *finder) followStep(ctx context.Context, before *scanning.Scan, step sca
 // removeStep adds a component that destroys a removed step, or notes why its resources stay.
 func (f *finder) removeStep(ctx context.Context, before *scanning.Scan, at scanning.PlacedStep, destroyed bool) error {
 	t, last, err := f.followStep(ctx, before, at)
-	if err != nil || f.scope.Onto != "" && t.gone { // an earlier pull request has removed it
+	removedByEarlierMerge := f.scope.Onto != "" && t.gone
+	if err != nil || removedByEarlierMerge {
 		return err
 	}
 	if why := f.whyStepStays(t, last); why != "" {
@@ -135,7 +138,7 @@ func (f *finder) removeStep(ctx context.Context, before *scanning.Scan, at scann
 	return f.scope.AddRemoval(r, project.Root{Name: at.Member(), File: at.Step().File, Line: at.Step().Line, Order: c.Order}, c)
 }
 
-// whyStepStays returns "" for a removed step that is to be destroyed.
+// whyStepStays returns why the resources of a removed step stay in place, or "" if they are to be destroyed.
 func (f *finder) whyStepStays(t trail, last scanning.PlacedStep) string {
 	if scanning.HasComponentStep(f.scope.Checkout, f.scope.Project.Member, last.Ref) {
 		return "is no longer in environment " + f.scope.Env.Name

@@ -15,10 +15,10 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// trail is what the merges after a root's last apply did to it. A destroy does not run their code,
-// but must not defeat it.
+// trail is what happened to a removed root in the merges after its last apply. The destroy uses the applied code, so it
+// has to be refused if those merges moved the state or protected a resource.
 type trail struct {
-	// name and state are the last that it had, and at is the commit with that code.
+	// name and state are the root's latest, and at is the last commit that changed it.
 	name  string
 	state scanning.StateID
 	at    *scanning.Scan
@@ -27,12 +27,12 @@ type trail struct {
 	files     []string // its inputs that changed
 	gone      bool
 	abandoned bool
-	// last is the newest commit that declares it, and left says that only an edit of the rules ended that.
+	// last is the newest commit that declares the root. left says that its files remained after that.
 	last *scanning.Scan
 	left bool
 }
 
-// follow traces a root of before through the later landings, by its name or its state.
+// follow traces a root of an earlier commit through the later merges, by its name or its state.
 func (f *finder) follow(ctx context.Context, before *scanning.Scan, name string, landings []deployed.Landing) (trail, error) {
 	t := trail{name: name, state: before.StateOf(name), at: before, last: before, names: []string{name}}
 	for _, l := range landings {
@@ -51,14 +51,14 @@ func (f *finder) follow(ctx context.Context, before *scanning.Scan, name string,
 		if t.advance(at, files); !t.gone {
 			t.last = at
 		} else if !wasGone {
-			if t.left, err = leftByRules(ctx, f.scope.Site.Clone, t.last, at, t.name); err != nil {
+			if t.left, err = droppedWithFiles(ctx, f.scope.Site.Clone, t.last, at, t.name); err != nil {
 				return t, err
 			}
 		}
 	}
 	if !t.gone { // a pull request removes it
 		var err error
-		if t.left, err = leftByRules(ctx, f.scope.Site.Clone, t.last, f.scope.Scan, t.name); err != nil {
+		if t.left, err = droppedWithFiles(ctx, f.scope.Site.Clone, t.last, f.scope.Scan, t.name); err != nil {
 			return t, err
 		}
 	}
@@ -72,13 +72,14 @@ func (t *trail) advance(at *scanning.Scan, files []string) {
 		names := slices.Sorted(maps.Keys(at.Roots))
 		i := slices.IndexFunc(names, func(other string) bool { return at.StateOf(other) == t.state })
 		if i < 0 {
-			t.gone, t.abandoned = true, t.abandoned || slices.ContainsFunc(t.names, at.Project.Abandons)
+			t.gone = true
+			t.abandoned = t.abandoned || slices.ContainsFunc(t.names, at.Project.Abandons)
 			return
 		}
 		name = names[i]
 	}
 	state := at.StateOf(name)
-	if state.Location.InCheckout() { // it has lost its backend, and cannot apply
+	if state.Location.InCheckout() { // without a backend the root cannot apply, so its state has not moved
 		state = t.state
 	}
 	if t.gone || len(files) > 0 || name != t.name || state != t.state {
@@ -89,7 +90,8 @@ func (t *trail) advance(at *scanning.Scan, files []string) {
 // protection matches the settings that keep a resource from being destroyed.
 var protection = regexp.MustCompile(`(?m)(prevent_destroy|skip_destroy|(deletion|termination)_protection\w*)"?\s*[=:]\s*true|\bdestroy"?\s*[=:]\s*false|^removed\s*\{|DeletionPolicy"?\s*:\s*["']?(Retain|Snapshot)|DeletionProtection\w*"?\s*:\s*["']?true|deletion-policy"?\s*:\s*["']?abandon`)
 
-// checkTrail refuses a destroy that would use the wrong state, or ignore a newer protection.
+// checkTrail refuses a destroy if a merge that was never applied has moved the root's state or protected one of its
+// resources.
 func (f *finder) checkTrail(ctx context.Context, before *scanning.Scan, t trail) error {
 	if t.state != before.StateOf(t.names[0]) {
 		return failure.Refusef("a merge that has not applied moves its state; %s", removeLater)
@@ -103,7 +105,7 @@ func (f *finder) checkProtection(ctx context.Context, before *scanning.Scan, t t
 	for _, file := range t.files {
 		then, _, thenErr := f.scope.Site.Clone.ReadFile(ctx, before.Checkout.Commit, file)
 		last, _, err := f.scope.Site.Clone.ReadFile(ctx, t.at.Checkout.Commit, file)
-		if err := cmp.Or(thenErr, err); err != nil && !errors.As(err, new(*git.UnfitError)) { // a link or a submodule
+		if err := cmp.Or(thenErr, err); err != nil && !errors.As(err, new(*git.UnfitError)) { // a link or a submodule has no text to compare
 			return err
 		}
 		if len(protection.FindAll(last, -1)) > len(protection.FindAll(then, -1)) {

@@ -15,9 +15,9 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// leftByRules reports whether a root of before that after lacks still has its files, and was dropped by an edit of the
-// rules or by becoming a module.
-func leftByRules(ctx context.Context, clone *git.Clone, before, after *scanning.Scan, name string) (bool, error) {
+// droppedWithFiles reports whether a root that is no longer declared still has its files. An edit of the root rules has then
+// dropped it, or it has become a module. Neither means that its resources should be destroyed.
+func droppedWithFiles(ctx context.Context, clone *git.Clone, before, after *scanning.Scan, name string) (bool, error) {
 	parse := func(file string) (*project.Node, error) {
 		text, found, err := clone.ReadFile(ctx, after.Checkout.Commit, file)
 		if err != nil || !found {
@@ -40,7 +40,7 @@ func leftByRules(ctx context.Context, clone *git.Clone, before, after *scanning.
 	return len(then) < len(paths), err // git does not list what is in a submodule
 }
 
-// whyLeft says why a removed root of a rule is not destroyed, or returns "".
+// whyLeft returns why a root that a root rule no longer declares is not destroyed, or "" if it is.
 func (f *finder) whyLeft(ctx context.Context, t trail) (string, error) {
 	const stays = "so its resources and its state stay in place; to destroy them, declare it again, and delete its files once that has applied"
 	if user := f.scope.Project.ModuleUser(t.last.HomeOf(t.name)); t.left && user != "" {
@@ -57,9 +57,12 @@ func (f *finder) whyLeft(ctx context.Context, t trail) (string, error) {
 	return fmt.Sprintf("root %s has moved with its state to %s, where no root is declared, %s", t.name, dir, stays), err
 }
 
-// movedOutOfRules returns a new directory that has the state of a rule's former root, or "".
+// movedOutOfRules returns the new directory to which a root has moved with its state, if no root rule matches there.
+// Otherwise it returns "".
 func (f *finder) movedOutOfRules(ctx context.Context, before *scanning.Scan, name string) (string, error) {
-	state, req, now := before.Roots[name].State, *before.Requests[name], f.scope
+	state := before.Roots[name].State
+	req := *before.Requests[name]
+	now := f.scope
 	if req.Root.Origin.Rule == "" || !state.Resolved() || state.InCheckout() {
 		return "", nil
 	}
@@ -67,9 +70,11 @@ func (f *finder) movedOutOfRules(ctx context.Context, before *scanning.Scan, nam
 	if err != nil {
 		return "", err
 	}
-	changed, used := map[string]bool{}, now.UsedDirs()
+	changed := map[string]bool{}
+	used := now.UsedDirs()
 	for _, file := range files {
-		if dir := path.Dir(file); !used[dir] && (tfscan.IsConfig(file) || path.Base(file) == "terragrunt.hcl") {
+		isCode := tfscan.IsConfig(file) || path.Base(file) == "terragrunt.hcl"
+		if dir := path.Dir(file); isCode && !used[dir] {
 			changed[dir] = true
 		}
 	}
@@ -77,7 +82,8 @@ func (f *finder) movedOutOfRules(ctx context.Context, before *scanning.Scan, nam
 	old, err := f.scope.Site.Clone.ObjectIDs(ctx, before.Checkout.Commit, dirs...)
 	for i := 0; i < len(dirs) && err == nil; i++ {
 		var there *tfscan.Root
-		req.ProjectDir, req.Root.Dir = ".", dirs[i]
+		req.ProjectDir = "."
+		req.Root.Dir = dirs[i]
 		if there, err = now.Tree.Scan(req); err == nil && old[dirs[i]] == "" && there.State == state {
 			return dirs[i], nil
 		}

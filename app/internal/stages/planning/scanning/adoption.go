@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// UndeclaredWorkspaces returns those workspaces of a root's backend that no root of any environment has.
+// UndeclaredWorkspaces returns the Terraform workspaces of a root's backend that no root of any environment uses.
 func (s *Scan) UndeclaredWorkspaces(name string, workspaces []string) (undeclared []string, err error) {
 	for _, workspace := range workspaces {
 		if workspace == "default" { // every backend lists it

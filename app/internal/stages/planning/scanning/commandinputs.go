@@ -14,15 +14,15 @@ import (
 
 var (
 	shellWord = regexp.MustCompile(`[\pL\pN_.@+/-]+`)
-	// ownScript matches a command that starts with a file of the repository.
+	// OwnScript matches a command that starts with a file of the repository.
 	OwnScript = regexp.MustCompile(`^(\.\.?/[\w./-]+)(\s|$)`)
 )
 
-// watchedBy returns the globs of commands, and each of their words that could be a relative path.
-// Like any input, such a path need not exist.
+// watchedBy returns the "watch" globs of commands, and each word of their command lines that could be a relative path.
+// Such a path need not exist.
 func watchedBy(commands ...project.Step) (globs []string) {
 	for _, step := range commands {
-		c, _ := step.Command() // see checkCommands
+		c, _ := step.Command() // planning the step reports an invalid command
 		globs = slices.Concat(globs, c.Watch, slices.DeleteFunc(shellWord.FindAllString(c.Run, -1), func(word string) bool {
 			return path.IsAbs(word) || strings.Trim(word, "./") == ""
 		}))
@@ -30,8 +30,8 @@ func watchedBy(commands ...project.Step) (globs []string) {
 	return globs
 }
 
-// CommandFiles finds the files of commands, and those that these files mention. They are the
-// inputs of a root that has no directory and watches them.
+// CommandFiles returns the files that commands use, and the files that those mention in turn. It finds them by scanning
+// an empty root that watches them.
 func (s *Scan) CommandFiles(commands ...project.Step) (*tfscan.Inputs, error) {
 	root, err := s.Tree.Scan(tfscan.Request{ProjectDir: s.Project.Dir, Root: project.Root{Dir: ".chant-command", Watch: watchedBy(commands...)}})
 	if err != nil {
@@ -40,8 +40,8 @@ func (s *Scan) CommandFiles(commands ...project.Step) (*tfscan.Inputs, error) {
 	return root.Inputs, nil
 }
 
-// failureFiles returns the files of a component's FailureCommands. Those are not members, so the
-// source of each step that can set them off includes them.
+// failureFiles returns the files of a component's onFailure commands. Those commands have no plan of their own, so
+// their files count as inputs of the steps whose failure would run them.
 func (s *Scan) failureFiles(c *project.Component) ([]string, error) {
 	commands := c.FailureCommands()
 	if len(commands) == 0 {
@@ -58,7 +58,7 @@ func (s *Scan) failureFiles(c *project.Component) ([]string, error) {
 func (s *Scan) watchFailures() error {
 	s.watched = map[string][]string{}
 	for _, c := range s.Project.Components {
-		if c.Plain { // it has no commands
+		if c.Plain { // a component that was generated for a root has no commands
 			continue
 		}
 		files, err := s.failureFiles(c)

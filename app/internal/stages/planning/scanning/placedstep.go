@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// PlacedStep is a step without a state, in one environment of any checkout.
+// PlacedStep is a step without a Terraform state, with the checkout, project and environment that declare it.
 type PlacedStep struct {
 	stepref.Ref
 
@@ -18,7 +18,7 @@ type PlacedStep struct {
 	Env      project.Env
 }
 
-// EnvAt returns an environment as a checkout declares it. One that is not declared there has no components.
+// EnvAt returns an environment as a checkout declares it, or env itself if the checkout has none of that name.
 func EnvAt(checkout *repository.Checkout, env project.Env) (_ project.Env, declared bool) {
 	d := checkout.Workspace.Declaration
 	if !d.HasEnvs() {
@@ -32,19 +32,20 @@ func EnvAt(checkout *repository.Checkout, env project.Env) (_ project.Env, decla
 	return env, false
 }
 
-// StepsAt returns the steps without a state that a checkout gives an environment, by member. Disabled
-// ones are included. checkout may be nil.
+// StepsAt returns, by member, the steps without a Terraform state that an environment has in a checkout. It includes
+// disabled ones. checkout may be nil.
 func StepsAt(checkout *repository.Checkout, projectName string, env project.Env) map[string]PlacedStep {
 	steps := map[string]PlacedStep{}
 	if checkout == nil {
 		return steps
 	}
 	env, declared := EnvAt(checkout, env)
-	p, _ := repository.FindProject(checkout.Workspace, projectName) // it may be new
+	p, _ := repository.FindProject(checkout.Workspace, projectName) // the project may not exist at that commit
 	for _, c := range p.Components {
 		for _, ref := range stepref.All(c) {
 			_, taken := steps[ref.Member()]
-			if declared && env.Deploys(c) && stepref.IsStateless(ref) && (!taken || !c.Disabled) {
+			shadowed := taken && c.Disabled // an enabled step of the same name wins
+			if declared && env.Deploys(c) && stepref.IsStateless(ref) && !shadowed {
 				steps[ref.Member()] = PlacedStep{ref, checkout, p, env}
 			}
 		}
@@ -52,14 +53,14 @@ func StepsAt(checkout *repository.Checkout, projectName string, env project.Env)
 	return steps
 }
 
-// Prunes reads the step's "delete". Its own plan reports an invalid value.
+// Prunes reports whether the step's "delete" lets chant delete the resources that it no longer declares.
 func (at PlacedStep) Prunes() bool {
 	values, _, _ := stepref.ResolveEnv(at.Step(), at.Env)
 	prunes, _ := kinds.Prunes(values)
 	return prunes
 }
 
-// Undecided reports whether the step does not say what becomes of the resources that leave it.
+// Undecided reports whether the step has no field "delete".
 func (at PlacedStep) Undecided() bool { return at.Step().Input.Get("delete") == nil }
 
 // HasComponentStep reports whether a checkout has a step in any environment. checkout may be nil.
@@ -67,7 +68,7 @@ func HasComponentStep(checkout *repository.Checkout, projectName string, ref ste
 	if checkout == nil {
 		return false
 	}
-	p, _ := repository.FindProject(checkout.Workspace, projectName) // it may be new
+	p, _ := repository.FindProject(checkout.Workspace, projectName) // the project may not exist at that commit
 	return slices.ContainsFunc(p.Components, func(c *project.Component) bool {
 		return c.Name == ref.Component.Name && slices.ContainsFunc(stepref.Members(c), func(its stepref.Ref) bool {
 			return its.Member() == ref.Member() && its.Step().Kind == ref.Step().Kind

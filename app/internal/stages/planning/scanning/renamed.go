@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Renames returns the new names of the members of before. A root goes with its state, another step with
-// its files, and a command with the rest of its component.
+// Renames maps the old names of renamed members to their new ones. A root is recognised by its state, a command by the
+// rest of its component, and any other step by its files.
 func (sc *Scanner) Renames(ctx context.Context, before, after *Scan) (map[string]string, error) {
 	renamed := after.rootsRenamedSince(before)
 	for _, env := range after.Checkout.Workspace.Declaration.Envs("") {
@@ -24,7 +24,9 @@ func (sc *Scanner) Renames(ctx context.Context, before, after *Scan) (map[string
 }
 
 func (s *Scan) rootsRenamedSince(before *Scan) map[string]string {
-	renamed, claimsThen, claimsNow := map[string]string{}, before.Project.Claims(), s.Project.Claims()
+	renamed := map[string]string{}
+	claimsThen := before.Project.Claims()
+	claimsNow := s.Project.Claims()
 	for _, old := range slices.Sorted(maps.Keys(before.Roots)) {
 		name := old
 		if state := before.StateOf(old); s.Roots[old] == nil || s.StateOf(old) != state {
@@ -70,7 +72,7 @@ func (sc *Scanner) renameSteps(ctx context.Context, renamed map[string]string, b
 	return nil
 }
 
-// stepFiles is a step with the object IDs of its inputs, by path. That of a file in a submodule is "".
+// stepFiles is a step with the git object IDs of its inputs, by path. A file in a submodule has the ID "".
 type stepFiles struct {
 	PlacedStep
 
@@ -93,7 +95,8 @@ func (sc *Scanner) withFiles(ctx context.Context, at *Scan, steps map[string]Pla
 	return all, nil
 }
 
-// successorAmong prefers a step with the same paths to one whose files have moved.
+// successorAmong returns the one added step that continues a removed one. It prefers a step with the same paths to one
+// whose files have moved.
 func (old stepFiles) successorAmong(added []stepFiles) (_ PlacedStep, found bool) {
 	var inPlace, moved []PlacedStep
 	for _, step := range added {
@@ -115,8 +118,8 @@ func (old stepFiles) successorAmong(added []stepFiles) (_ PlacedStep, found bool
 	return successors[0], true
 }
 
-// hasMoved reports whether at least half of the files that left their paths are unchanged at new ones. A move
-// often edits some, such as a kustomization. Files that stay, such as a shared base, say nothing.
+// hasMoved reports whether at least half of the files that left their paths are unchanged at new ones. A move often
+// edits some files, such as a kustomization. Files that keep their paths are ignored, because steps may share them.
 func hasMoved(before, after map[string]string) bool {
 	arrived := map[string]bool{}
 	for file, id := range after {
@@ -124,7 +127,8 @@ func hasMoved(before, after map[string]string) bool {
 			arrived[id] = true
 		}
 	}
-	left, unchanged := 0, 0
+	left := 0
+	unchanged := 0
 	for file, id := range before {
 		if _, stayed := after[file]; stayed {
 			continue

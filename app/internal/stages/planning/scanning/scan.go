@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// PathsIn returns the paths in the workspace of files that a root names.
+// PathsIn turns paths that are relative to a root's directory into paths from the top of the repository.
 func (s *Scan) PathsIn(root project.Root, names []string) (paths []string) {
 	for _, name := range names {
 		paths = append(paths, path.Join(s.Project.Dir, root.Dir, name))
@@ -21,7 +21,7 @@ func (s *Scan) PathsIn(root project.Root, names []string) (paths []string) {
 	return paths
 }
 
-// InputsNamed returns those of a member, or nil.
+// InputsNamed returns the input files of a member, or nil if there is no such member.
 func (s *Scan) InputsNamed(member string) *tfscan.Inputs {
 	ref, found := s.Member(member)
 	if !found {
@@ -31,6 +31,7 @@ func (s *Scan) InputsNamed(member string) *tfscan.Inputs {
 	return inputs
 }
 
+// InputsByMember returns the input files of every member that has some.
 func (s *Scan) InputsByMember() map[string]*tfscan.Inputs {
 	all := map[string]*tfscan.Inputs{}
 	for _, c := range s.Project.Components {
@@ -43,13 +44,14 @@ func (s *Scan) InputsByMember() map[string]*tfscan.Inputs {
 	return all
 }
 
-// Root returns a root as declared, with what watchFailures added.
+// Root returns a root as declared, and with the files of its component's onFailure commands in Watch.
 func (s *Scan) Root(name string) project.Root {
 	root := s.Project.Roots[name]
 	root.Watch = append(slices.Clip(root.Watch), s.watched[name]...)
 	return root
 }
 
+// HasInputAmong reports whether any of the files is an input of a root or another step.
 func (s *Scan) HasInputAmong(files []string) bool {
 	for _, root := range s.Roots {
 		if root.Inputs.Touched(files) {
@@ -84,12 +86,12 @@ func (s *Scan) DeclaredEnv(name string) (project.Env, bool) {
 	return project.Env{}, false
 }
 
-// AnchorOf returns the path that a root was found by.
+// AnchorOf returns the path that identifies a root: the one that its root rule matched, or else its directory.
 func AnchorOf(p project.Project, root project.Root) string {
 	return path.Join(p.Dir, cmp.Or(root.Origin.Path, root.Dir))
 }
 
-// HomeOf returns a root's directory, or that of the stack that generates it.
+// HomeOf returns a root's directory, or that of the Terragrunt stack that generates it.
 func (s *Scan) HomeOf(name string) string {
 	if unit := s.UnitOf(name); unit != nil && unit.Stack != nil {
 		return unit.Stack.Dir
@@ -97,7 +99,7 @@ func (s *Scan) HomeOf(name string) string {
 	return path.Join(s.Project.Dir, s.Project.Roots[name].Dir)
 }
 
-// ComponentOf returns a component without a name for a root that has none.
+// ComponentOf returns the component that deploys a root, or an empty one.
 func (s *Scan) ComponentOf(root string) *project.Component {
 	for _, c := range s.Project.Components {
 		if slices.Contains(c.Roots(), root) {
@@ -113,29 +115,31 @@ type Scan struct {
 	Project  project.Project
 	Roots    map[string]*tfscan.Root
 	Requests map[string]*tfscan.Request
-	Steps    map[stepref.ID]*StepInputs // of the other kinds
+	Steps    map[stepref.ID]*StepInputs // the steps that are neither Terraform roots nor gates
 	Tree     *tfscan.Tree
 	watched  map[string][]string // by root; see watchFailures
 	ByName   func() map[string]stepref.Ref
 }
 
+// StepTouched reports whether any of the files is an input of one of a component's steps that is not a root.
 func (s *Scan) StepTouched(c *project.Component, files []string) bool {
 	return len(s.Steps) > 0 && slices.ContainsFunc(stepref.All(c), func(r stepref.Ref) bool { return s.Steps[r.ID()] != nil && s.Steps[r.ID()].Files.Touched(files) })
 }
 
+// IsDeclaration reports whether a change to a file can change what the project declares.
 func (s *Scan) IsDeclaration(file string) bool {
 	return project.IsDeclaration(file) || s.Project.IsBackendFile(file) || s.Project.RulesRead(file) ||
 		slices.ContainsFunc(project.Globs(s.Checkout.Workspace.Declaration), func(glob string) bool { return project.MatchGlob(glob, file) })
 }
 
-// TouchesAny reports whether a changed file is one that a pull request is planned for.
+// TouchesAny reports whether any of the files matches one of the globs. Without globs, it returns true.
 func TouchesAny(globs, files []string) bool {
 	return len(globs) == 0 || slices.ContainsFunc(files, func(file string) bool {
 		return slices.ContainsFunc(globs, func(glob string) bool { return project.MatchGlob(glob, file) })
 	})
 }
 
-// Member finds one by its name. s may be nil.
+// Member finds a member by its name. s may be nil.
 func (s *Scan) Member(name string) (_ stepref.Ref, found bool) {
 	if s == nil {
 		return stepref.Ref{}, false
@@ -154,7 +158,7 @@ func membersByName(p project.Project) map[string]stepref.Ref {
 	return all
 }
 
-// NameOf returns the name under which s has a member of another commit.
+// NameOf returns what s calls a member of another scan. A renamed root is recognised by its state.
 func (s *Scan) NameOf(member string, in *Scan) string {
 	if s.Roots[member] != nil || in.Roots[member] == nil {
 		return member
@@ -162,7 +166,8 @@ func (s *Scan) NameOf(member string, in *Scan) string {
 	return cmp.Or(s.RootWith(member, in.StateOf(member)), member)
 }
 
-// InputsOf returns a member's root, which is zero for other kinds, and its files, or nil.
+// InputsOf returns a member's root and its input files. The root is zero for a step of another kind, and the files are
+// nil for a gate.
 func (s *Scan) InputsOf(ref stepref.Ref) (project.Root, *tfscan.Inputs) {
 	if step := s.Steps[ref.ID()]; step != nil {
 		return project.Root{}, step.Files
@@ -186,7 +191,7 @@ func (s *Scan) StatelessSteps() []string {
 	return names
 }
 
-// UnitOf is nil unless a root is a Terragrunt unit.
+// UnitOf returns the Terragrunt unit of a root, or nil if it is plain Terraform.
 func (s *Scan) UnitOf(root string) *tfscan.Unit {
 	if scan := s.Roots[root]; scan != nil {
 		return scan.Unit
@@ -194,8 +199,8 @@ func (s *Scan) UnitOf(root string) *tfscan.Unit {
 	return nil
 }
 
-// HasDeclarationAmong reports whether files include a declaration, an Op or the signers, also
-// through a link or a submodule.
+// HasDeclarationAmong reports whether any of the files configures chant: a declaration, a policy, an Op or the list of
+// signers. It follows links and submodules.
 func (s *Scan) HasDeclarationAmong(files []string) (bool, error) {
 	d := s.Checkout.Workspace.Declaration
 	paths := []string{d.File, project.TrustFile, project.SignersFile}

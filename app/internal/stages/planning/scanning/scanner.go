@@ -57,7 +57,7 @@ func (sc *Scanner) AnchorsAt(ctx context.Context, commit string) (_ map[string]b
 
 func (sc *Scanner) readAnchors(ctx context.Context, commit string) (map[string]bool, error) {
 	found := map[string]bool{}
-	if _, err := sc.Site.Declaration(ctx, commit); failure.ForUser(err) != nil { // spares a checkout
+	if _, err := sc.Site.Declaration(ctx, commit); failure.ForUser(err) != nil { // this check is cheaper than a checkout
 		return found, nil //nolint:nilerr // it declares nothing
 	}
 	return found, sc.WithCommit(ctx, commit, func(s *Scan) error {
@@ -70,8 +70,7 @@ func (sc *Scanner) readAnchors(ctx context.Context, commit string) (map[string]b
 	})
 }
 
-// AtIfChanged returns the project at an earlier commit, without its files. It returns nil if that is invalid,
-// or if no file that matters has changed since.
+// AtIfChanged is like At, but returns nil if no file for which matters is true differs from the planned commit.
 func (sc *Scanner) AtIfChanged(ctx context.Context, commit string, matters func(file string) bool) (*Scan, error) {
 	files, err := sc.Site.Clone.ChangedFiles(ctx, commit, sc.Checkout.Commit)
 	if err != nil || !slices.ContainsFunc(files, matters) {
@@ -80,6 +79,8 @@ func (sc *Scanner) AtIfChanged(ctx context.Context, commit string, matters func(
 	return sc.At(ctx, commit)
 }
 
+// At returns the project at another commit, or nil if that has no valid declaration of it. The result is cached, and
+// its files are no longer on disk.
 func (sc *Scanner) At(ctx context.Context, commit string) (_ *Scan, err error) {
 	if sc.earlier == nil {
 		sc.earlier = map[string]*Scan{}
@@ -93,8 +94,10 @@ func (sc *Scanner) At(ctx context.Context, commit string) (_ *Scan, err error) {
 	return sc.earlier[commit], err
 }
 
+// Scan scans a project of a checkout.
 func (sc *Scanner) Scan(c *repository.Checkout, p project.Project) (*Scan, error) {
-	tree, env := repository.TreeOf(c), sc.Env
+	tree := repository.TreeOf(c)
+	env := sc.Env
 	steps := make(map[string]project.Step, len(p.Roots))
 	for _, component := range p.Components {
 		for _, step := range component.Steps() {
@@ -125,9 +128,11 @@ func (sc *Scanner) Scan(c *repository.Checkout, p project.Project) (*Scan, error
 	if err != nil {
 		return nil, err
 	}
-	s.Roots, s.Requests = make(map[string]*tfscan.Root, len(names)), make(map[string]*tfscan.Request, len(names))
+	s.Roots = make(map[string]*tfscan.Root, len(names))
+	s.Requests = make(map[string]*tfscan.Request, len(names))
 	for i, name := range names {
-		s.Roots[name], s.Requests[name] = roots[i], &requests[i]
+		s.Roots[name] = roots[i]
+		s.Requests[name] = &requests[i]
 	}
 	repository.SaveScans(c)
 	return s, sc.scanSteps(s)

@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// GivesState reports whether the checkout's declaration gives a state to an environment.
+// GivesState reports whether the named environment deploys a root with this state.
 func (s *Scan) GivesState(name string, state StateID) bool {
 	env, declared := s.DeclaredEnv(name)
 	return declared && s.StatesIn(env)[state] != nil
@@ -31,7 +31,7 @@ func (s *Scan) StatesIn(env project.Env) map[StateID]*project.Component {
 	return states
 }
 
-// Hash is stored on the ledger, so its form must not change.
+// Hash identifies the state on the ledger, so its format must not change.
 func (id StateID) Hash() string {
 	return rootstate.ShortHash(fmt.Sprintf("%s %q", id.Location.ID(), id.settings))
 }
@@ -48,7 +48,8 @@ func SharedStates(checkout *repository.Checkout) (shared []SharedState, err erro
 		branch string
 		state  StateID
 	}
-	w, owners := checkout.Workspace, map[place]project.Root{}
+	w := checkout.Workspace
+	owners := map[place]project.Root{}
 	for _, env := range w.Declaration.Envs("") {
 		for _, p := range w.Projects {
 			scanner := Scanner{Env: env}
@@ -57,11 +58,14 @@ func SharedStates(checkout *repository.Checkout) (shared []SharedState, err erro
 				return nil, err
 			}
 			for _, name := range slices.Sorted(maps.Keys(s.Roots)) {
-				root, at := p.Roots[name], place{env.Branch, s.StateOf(name)}
+				root := p.Roots[name]
+				at := place{env.Branch, s.StateOf(name)}
 				root.Dir = path.Join(p.Dir, root.Dir)
-				if first, taken := owners[at]; !taken {
+				first, taken := owners[at]
+				sameRoot := first.Name == name && first.Dir == root.Dir
+				if !taken {
 					owners[at] = root
-				} else if !at.state.Location.InCheckout() && (first.Name != name || first.Dir != root.Dir) {
+				} else if !at.state.Location.InCheckout() && !sameRoot {
 					shared = append(shared, SharedState{[2]project.Root{first, root}, at.state.Location.Exact()})
 				}
 			}
@@ -70,7 +74,7 @@ func SharedStates(checkout *repository.Checkout) (shared []SharedState, err erro
 	return shared, nil
 }
 
-// RootWith returns the root that has a state, or else the one with a name, or "".
+// RootWith returns the root that has a state. If none has it, it returns name if that is a root, and otherwise "".
 func (s *Scan) RootWith(name string, state StateID) string {
 	for _, root := range slices.Sorted(maps.Keys(s.Roots)) {
 		if s.StateOf(root) == state {
@@ -83,16 +87,18 @@ func (s *Scan) RootWith(name string, state StateID) string {
 	return name
 }
 
-// DroppedSince returns the roots of before whose name and state are both gone. One that still has either
+// DroppedSince returns the roots of an earlier scan whose name and state are both gone. A root that still has either
 // was only renamed or moved.
 func (s *Scan) DroppedSince(before *Scan) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(before.Roots)), func(name string) bool { return s.HasRoot(name, before.StateOf(name)) })
 }
 
+// HasRoot reports whether a root has the name or the state.
 func (s *Scan) HasRoot(name string, state StateID) bool {
 	return s.Roots[name] != nil || s.HasState(state)
 }
 
+// HasState reports whether a root has the state.
 func (s *Scan) HasState(state StateID) bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(s.Roots)), func(name string) bool { return s.StateOf(name) == state })
 }
@@ -100,15 +106,16 @@ func (s *Scan) HasState(state StateID) bool {
 // StateID is equal for roots that certainly have one state.
 type StateID struct {
 	Location tfscan.Location
-	// settings tells states apart whose location partly comes from the environment.
+	// settings distinguishes states whose location partly comes from environment variables.
 	settings string
 }
 
+// StateOf identifies a root's state, as far as its files tell.
 func (s *Scan) StateOf(name string) StateID {
 	id := StateID{Location: s.Roots[name].State}
 	if root := s.Project.Roots[name]; !id.Location.Exact() {
 		id.settings = fmt.Sprintf("%q %q %q", path.Join(s.Project.Dir, root.Dir), root.Workspace, root.BackendConfig)
-		if root.Hooks.Any() && id.Location.Backend() == "" { // they write the backend
+		if root.Hooks.Any() && id.Location.Backend() == "" { // the hooks may write the backend's configuration
 			id.settings += fmt.Sprintf(" %q", root.Hooks.BeforeInit)
 		}
 		if len(root.EnvVars) > 0 {

@@ -43,9 +43,10 @@ func (sc *Scanner) scanSteps(s *Scan) error {
 			}
 			name := ref.Member()
 			if other, taken := owners[name]; taken {
-				s.Steps[other.ID()].Err, s.Steps[ref.ID()].Err = NameTaken(other), NameTaken(ref)
+				s.Steps[other.ID()].Err = NameTakenError(other)
+				s.Steps[ref.ID()].Err = NameTakenError(ref)
 			} else if s.Roots[name] != nil {
-				s.Steps[ref.ID()].Err = NameTaken(ref)
+				s.Steps[ref.ID()].Err = NameTakenError(ref)
 			}
 			owners[name] = ref
 		}
@@ -53,7 +54,8 @@ func (sc *Scanner) scanSteps(s *Scan) error {
 	return nil
 }
 
-func NameTaken(ref stepref.Ref) error {
+// NameTakenError returns the error for a step that has the name of another step or root.
+func NameTakenError(ref stepref.Ref) error {
 	field := "stack"
 	if ref.Step().IsCommand() {
 		field = "name"
@@ -61,15 +63,15 @@ func NameTaken(ref stepref.Ref) error {
 	return failure.Refusef("%s:%d: another step or a root is also named %q; set this step's %q to a unique name", ref.Step().File, ref.Step().Line, ref.Member(), field)
 }
 
-// pathsOf returns the paths whose changes select a step. If its kind cannot list them, that is
-// the whole project, so that no change is missed.
+// pathsOf returns the paths whose changes select a step. If its kind cannot list them, it returns the whole project, so
+// that no change is missed.
 func (sc *Scanner) pathsOf(s *Scan, step project.Step) (paths []string, problem error) {
 	values, unresolved, err := project.Resolve(step, project.Inputs{Env: sc.Env.Name, Vars: sc.Env.Vars})
 	if err != nil || step.IsCommand() {
 		return nil, err
 	}
 	kind, err := sc.Kinds.Of(step)
-	if err != nil { // a change to a file that it names must fail, not pass unnoticed
+	if err != nil { // select a step of an unknown kind when a file that it names changes, so that its plan fails
 		for _, v := range values {
 			if text, _ := v.Text(); strings.ContainsAny(text, "./") {
 				paths = append(paths, path.Join(s.Project.Dir, text))
@@ -86,7 +88,7 @@ func (sc *Scanner) pathsOf(s *Scan, step project.Step) (paths []string, problem 
 	return []string{path.Clean(s.Project.Dir)}, err
 }
 
-// unsupported reports whether a kind refuses a step whatever its missing values are.
+// unsupported reports whether a kind would refuse a step even if all its values were known.
 func (s *Scan) unsupported(kind kinds.Kind, values map[string]digest.Value) bool {
 	if kind.Inputs == nil {
 		return false
@@ -110,9 +112,11 @@ func (s *Scan) listInputs(kind kinds.Kind, step project.Step, values map[string]
 	return paths, nil
 }
 
-// CheckInputs refuses a step whose resolved fields name files that its source hash leaves out.
+// CheckInputs refuses a step that reads files which were not found when it was scanned. That happens if an upstream
+// output names a file. Changes to such a file would neither select the step nor void its approval.
 func (s *Scan) CheckInputs(kind kinds.Kind, ref stepref.Ref, values map[string]digest.Value) error {
-	hashed, step := s.Steps[ref.ID()], ref.Step()
+	hashed := s.Steps[ref.ID()]
+	step := ref.Step()
 	if hashed == nil {
 		return nil
 	}
@@ -139,8 +143,9 @@ func (sc *Scanner) linksOf(s *Scan, ref stepref.Ref) kinds.Links {
 	if err != nil || kind.Links == nil {
 		return kinds.Links{}
 	}
-	for _, read := range unresolved { // absent would mean that a default applies
-		field, members := values[read.Path[0]], map[string]digest.Value{}
+	for _, read := range unresolved { // use null, because an absent field would get its default
+		field := values[read.Path[0]]
+		members := map[string]digest.Value{}
 		if values[read.Path[0]] = digest.NullValue(); field.Kind() == digest.Object {
 			for i, key := range field.Keys() {
 				members[key] = field.At(i)

@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 )
 
-// UsedDirs are those of roots, and those that they use.
+// UsedDirs returns the directories of roots, and of the local modules that they use.
 func (s *Scan) UsedDirs() map[string]bool {
 	used := make(map[string]bool, len(s.Roots))
 	for _, p := range s.Checkout.Workspace.Projects {
@@ -28,25 +28,33 @@ func (s *Scan) UsedDirs() map[string]bool {
 	return used
 }
 
-// AccountsFor reports whether a directory is used, is excluded, or is another project's.
+// AccountsFor returns a function that reports whether a directory is used by a root, is excluded, or belongs to another
+// project.
 func (s *Scan) AccountsFor() func(dir string) bool {
-	w, used := s.Checkout.Workspace, s.UsedDirs()
+	w := s.Checkout.Workspace
+	used := s.UsedDirs()
 	return func(dir string) bool {
-		member, _ := w.Declaration.MemberOf(dir)
+		owner, _ := w.Declaration.MemberOf(dir)
+		inOtherProject := owner.Dir != "" && owner.Dir != s.Project.Dir
 		inOther := slices.ContainsFunc(w.Others, func(other string) bool { return strings.HasPrefix(dir+"/", other+"/") })
-		return used[dir] || s.Project.Excludes(dir) || inOther || member.Dir != "" && member.Dir != s.Project.Dir
+		return used[dir] || s.Project.Excludes(dir) || inOther || inOtherProject
 	}
 }
 
-// UndeclaredDirs returns the directories of some files that have a backend or a unit, and that nothing accounts for.
+// UndeclaredDirs returns the directories of the files that have a backend or a Terragrunt unit, but that no project
+// uses or excludes.
 func (s *Scan) UndeclaredDirs(files []string) ([]string, error) {
 	return s.DeployableDirs(files, s.AccountsFor())
 }
 
+// DeployableDirs returns the directories of the files that have a backend or a Terragrunt unit, except those for which
+// accounted is true.
 func (s *Scan) DeployableDirs(files []string, accounted func(dir string) bool) ([]string, error) {
-	found, seen := map[string]bool{}, map[string]bool{}
+	found := map[string]bool{}
+	seen := map[string]bool{}
 	for _, file := range files {
-		if dir := path.Dir(file); path.Base(file) != tfscan.StackFile && (seen[dir] || accounted(dir)) {
+		known := seen[path.Dir(file)] || accounted(path.Dir(file))
+		if known && path.Base(file) != tfscan.StackFile { // a stack generates units in other directories
 			continue
 		}
 		dirs, err := s.Tree.Deployable(file)
@@ -61,6 +69,7 @@ func (s *Scan) DeployableDirs(files []string, accounted func(dir string) bool) (
 	return slices.Sorted(maps.Keys(found)), nil
 }
 
+// AllUndeclaredDirs is UndeclaredDirs for every file of the project.
 func (s *Scan) AllUndeclaredDirs() ([]string, error) {
 	all, err := s.Tree.Paths(s.Project.Dir)
 	if err != nil {
@@ -69,6 +78,7 @@ func (s *Scan) AllUndeclaredDirs() ([]string, error) {
 	return s.UndeclaredDirs(all.Files())
 }
 
+// UndeclaredMessage names directories that should be roots, and tells how to declare them.
 func (s *Scan) UndeclaredMessage(dirs []string) string {
 	const shown = 20
 	names := strings.Join(dirs[:min(len(dirs), shown)], ", ")
@@ -77,17 +87,19 @@ func (s *Scan) UndeclaredMessage(dirs []string) string {
 	}
 	block := deployable.NewRoots(s.Checkout.Workspace.Declaration, s.Project, dirs[:min(len(dirs), shown)])
 	advice := block.Add()
-	if note.Text(block.JSON()) != "`"+block.JSON()+"`" { // a note would shorten it, or hide a part
+	if note.Text(block.JSON()) != "`"+block.JSON()+"`" { // a pull request comment would shorten or mask the block
 		advice = "add the block that `chant workspace check` prints to " + block.File
 	}
 	return fmt.Sprintf("no root is declared for %s, where there is a backend or a Terragrunt unit, so nothing plans or applies it; "+
 		"declare it with a rule, list it in terraform.exclude, or %s", names, advice)
 }
 
-// UnusedVarFileWarnings warns about the var and backend files among some that a rule was probably meant to pass: it matches
-// them or a file beside them, and no root has them.
+// UnusedVarFileWarnings warns about the var and backend files that no root uses, although a root rule matches a file in
+// the same directory. Their names probably have a typo.
 func (s *Scan) UnusedVarFileWarnings(files []string) (warnings []string) {
-	p, passed, matchedIn := s.Project, map[string]bool{}, map[string]bool{}
+	p := s.Project
+	passed := map[string]bool{}
+	matchedIn := map[string]bool{}
 	files = slices.DeleteFunc(slices.Clone(files), func(file string) bool { return !tfscan.IsVariantFile(file) })
 	if len(files) == 0 {
 		return nil
@@ -96,7 +108,7 @@ func (s *Scan) UnusedVarFileWarnings(files []string) (warnings []string) {
 		for _, file := range slices.Concat(root.VarFiles, root.BackendFiles) {
 			passed[path.Join(p.Dir, root.Dir, file)] = true
 		}
-		if tfscan.IsVariantFile(root.Origin.Path) && s.UnitOf(name) == nil && !root.Hooks.Any() { // those can pass it themselves
+		if tfscan.IsVariantFile(root.Origin.Path) && s.UnitOf(name) == nil && !root.Hooks.Any() { // Terragrunt and hooks can pass a var file by themselves
 			matchedIn[path.Dir(AnchorOf(p, root))] = true
 		}
 	}

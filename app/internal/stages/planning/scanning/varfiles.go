@@ -28,7 +28,7 @@ func MissingVarFiles(c *repository.Checkout) (problems project.Problems) {
 		for _, name := range slices.Sorted(maps.Keys(deployed)) {
 			root := deployed[name]
 			missing := slices.DeleteFunc(slices.Clone(root.VarFiles), func(file string) bool { return exists(c, path.Join(p.Dir, root.Dir, file)) })
-			if len(missing) > 0 && !root.Hooks.Any() { // they may write it
+			if len(missing) > 0 && !root.Hooks.Any() { // a hook may write the file
 				problems = append(problems, project.Problem{
 					Code: "roots", File: root.File, Line: root.Line, Next: `commit it, or correct "varFiles"`,
 					Message: fmt.Sprintf("root %s has no var file %s in %s", name, strings.Join(missing, ", "), root.Dir),

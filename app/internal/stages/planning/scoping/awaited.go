@@ -10,8 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// AwaitedStates returns, by hash, each state that the declaration gives to the environment. The value is the
-// environment that has yet to apply its move, or "".
+// AwaitedStates returns the hash of each state that the declaration gives to the environment. The value is the former
+// owner, if that has yet to approve and apply the move, and otherwise "".
 func (s *Scope) AwaitedStates() map[string]string {
 	states := map[string]string{}
 	for state, c := range s.StatesIn(s.Env) {
@@ -20,8 +20,9 @@ func (s *Scope) AwaitedStates() map[string]string {
 	return states
 }
 
-// withoutAwaited leaves out the components whose state an environment has never received. It applies the commit of a
-// move without waiting for the former owner, so that commit alone does not make it the owner.
+// withoutAwaited leaves out the components whose state an environment is still waiting to receive. An environment can
+// apply the commit that moves a state to it before the former owner has approved the move, and that does not make it
+// the owner.
 func (s *Scope) withoutAwaited(ctx context.Context, snap *ledger.Snapshot, env string, before *scanning.Scan, components []*project.Component) ([]*project.Component, error) {
 	records, err := repository.ReadStates(snap, project.LedgerPrefix(s.Project.Member), env)
 	if err != nil {
@@ -47,7 +48,7 @@ func (s *Scope) withoutAwaited(ctx context.Context, snap *ledger.Snapshot, env s
 	return received, nil
 }
 
-// stillHas reports whether a state is an environment's at the commit that it last applied for a root.
+// stillHas reports whether an environment owned a state at the commit that it last applied for a root.
 func (s *Scope) stillHas(ctx context.Context, snap *ledger.Snapshot, env, root string, state scanning.StateID) (has bool, _ error) {
 	if !slices.ContainsFunc(s.Envs, func(e project.Env) bool { return e.Name == env }) {
 		return false, nil

@@ -8,9 +8,9 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// whyEscapes returns a refusal if an environment that gets a root's state lacks a server's rule of its owner.
-// No approval in the repository can end such a rule.
-func (s *Scope) whyEscapes(root, owner, to string) error {
+// checkCentralRules returns a refusal if a root's state would leave one of its owner's central rules by moving to another
+// environment. Only the server's operator can allow that.
+func (s *Scope) checkCentralRules(root, owner, to string) error {
 	rule, lost := s.central.In(owner).Lost(s.central.In(to))
 	if !lost {
 		return nil
@@ -19,28 +19,29 @@ func (s *Scope) whyEscapes(root, owner, to string) error {
 		root, rule.Name, owner, to, rule.Contact)
 }
 
-// refuseEscape keeps an environment from approving a move that would take a state out of the server's rules.
-func (s *Scope) refuseEscape(c *project.Component, root, owner string) {
+// refuseMoveOutOfRules keeps an environment from approving a move that would take a state out of a central rule.
+func (s *Scope) refuseMoveOutOfRules(c *project.Component, root, owner string) {
 	if owner != s.Env.Name {
 		return
 	}
 	declared := EnvsWith(s.Checkout.Workspace.Declaration.Envs(owner), c) // a pull request may add the environment
 	for _, to := range lists.Union(EnvsWith(s.Envs, c), declared) {
-		if escape := s.whyEscapes(root, owner, to); escape != nil {
+		if escape := s.checkCentralRules(root, owner, to); escape != nil {
 			s.ApplyBlocked = escape
 			s.Conflicts[c.Name] = escape
 		}
 	}
 }
 
-// refuseShared keeps this environment from applying a state that another one has under stricter rules of the server.
+// refuseShared keeps this environment from applying a state that it shares with one under stricter central rules.
 func (s *Scope) refuseShared(c *project.Component, root, other string) {
-	if escape := s.whyEscapes(root, other, s.Env.Name); escape != nil {
+	if escape := s.checkCentralRules(root, other, s.Env.Name); escape != nil {
 		s.Conflicts[c.Name] = escape
 	}
 }
 
-// CentralWarnings are for a pull request that deletes or renames this environment.
+// CentralWarnings tells a pull request that deletes or renames this environment that its states stay under their
+// central rules.
 func (s *Scope) CentralWarnings() (warnings []string) {
 	for _, rule := range s.central.In(s.Env.Name).Enforced() {
 		warnings = append(warnings, fmt.Sprintf("the states of %s stay under the server's rule %s, so an environment without that rule cannot apply them; ask %s", s.Env.Name, rule.Name, rule.Contact))

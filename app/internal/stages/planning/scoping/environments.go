@@ -18,8 +18,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// assignEnvironments excludes the components of other environments, and finds states that
-// are shared with one or are moving to or from one.
+// assignEnvironments excludes the components of other environments, and notes why a disabled or unassigned one is not
+// planned.
 func (s *Scope) assignEnvironments() {
 	s.central = repository.Central(s.Site)
 	for _, c := range s.Project.Components {
@@ -57,10 +57,12 @@ func (s *Scope) compareEnvironments(ctx context.Context) error {
 
 func (s *Scope) exclude(c *project.Component, why string) {
 	excluded := *c
-	excluded.Disabled, excluded.Excluded = true, why
+	excluded.Disabled = true
+	excluded.Excluded = why
 	s.Components[c.Name] = &excluded
 }
 
+// EnvsWith returns the names of the environments that deploy a component.
 func EnvsWith(envs []project.Env, c *project.Component) []string {
 	var names []string
 	for _, env := range envs {
@@ -71,6 +73,7 @@ func EnvsWith(envs []project.Env, c *project.Component) []string {
 	return names
 }
 
+// OnBranch reports whether an environment deploys from the same branch as this one, or names no branch.
 func (s *Scope) OnBranch(env project.Env) bool { return env.Branch == s.Env.Branch || env.Branch == "" }
 
 // compareWith finds the states that another environment applies too. On another branch,
@@ -112,8 +115,8 @@ func (s *Scope) findConflicts(other project.Env, theirs *scanning.Scan) {
 	}
 }
 
-// findMoves compares each state's environments with those at the commit that its owner
-// applied last. A move therefore ends only when the owner has approved and applied it.
+// findMoves finds the states that are moving between environments. It compares the declaration with the commit that
+// each owner applied last, so a move ends only when the owner has approved and applied it.
 func (s *Scope) findMoves(ctx context.Context) error {
 	if len(s.Envs) < 2 {
 		return nil
@@ -134,8 +137,9 @@ func (s *Scope) findMoves(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		s.movesOfLeft(owner.Name, states.States.Left)
-		roots, byCommit := env.Commits(), map[string][]*project.Component{}
+		s.findMovesOfUndeclared(owner.Name, states.States.Left)
+		roots := env.Commits()
+		byCommit := map[string][]*project.Component{}
 		for _, c := range s.Project.Components {
 			for _, ref := range stepref.Members(c)[:min(1, len(stepref.Members(c)))] {
 				byCommit[roots.At(ref.Member())] = append(byCommit[roots.At(ref.Member())], c)
@@ -153,7 +157,7 @@ func (s *Scope) findMoves(ctx context.Context) error {
 // movesSince finds the moves of the components that an environment last applied at one commit.
 func (s *Scope) movesSince(ctx context.Context, snap *ledger.Snapshot, owner project.Env, applied string, components []*project.Component) error {
 	commit, files, err := s.History.SinceApplied(ctx, snap, owner.Name, applied)
-	if err != nil || !slices.ContainsFunc(files, s.PlacesState) {
+	if err != nil || !slices.ContainsFunc(files, s.AffectsStateLocation) {
 		return err
 	}
 	return s.Scanner.WithCommit(ctx, commit, func(before *scanning.Scan) error {
@@ -167,9 +171,10 @@ func (s *Scope) movesSince(ctx context.Context, snap *ledger.Snapshot, owner pro
 }
 
 func (s *Scope) movesFrom(owner project.Env, before *scanning.Scan, components []*project.Component) {
-	then, was := slices.Clone(s.Envs), before.Checkout.Workspace.Declaration
+	then := slices.Clone(s.Envs)
+	was := before.Checkout.Workspace.Declaration
 	for i, env := range then {
-		// Giving their first lists to environments that all had every component is not a move.
+		// If several environments had no "components" and get them now, no state moves. So keep their new lists.
 		switch old, declared := before.DeclaredEnv(env.Name); {
 		case !declared:
 			then[i].Components = []string{}
@@ -189,10 +194,12 @@ func (s *Scope) movesFrom(owner project.Env, before *scanning.Scan, components [
 			}
 			now := EnvsWith(s.Envs, c)
 			gained := lists.Without(now, EnvsWith(then, old))
+			isOwner := owner.Name == s.Env.Name
+			leaves := len(gained) > 0 || !s.Env.Deploys(c)
 			switch {
-			case owner.Name == s.Env.Name && len(gained) > 0 && c.Disabled:
+			case isOwner && len(gained) > 0 && c.Disabled:
 				s.ApplyBlocked = failure.Refusef(`%s: component %s has "enabled": false, so its move from environment %s cannot be planned and approved; enable it until the move has applied, or undo the move`, c.File, c.Name, owner.Name)
-			case owner.Name == s.Env.Name && (len(gained) > 0 || !s.Env.Deploys(c)):
+			case isOwner && leaves:
 				s.move(c, root, owner.Name)
 			case slices.Contains(gained, s.Env.Name):
 				s.awaitMove(c, owner.Name)
@@ -201,25 +208,26 @@ func (s *Scope) movesFrom(owner project.Env, before *scanning.Scan, components [
 	}
 }
 
-// awaitMove excludes a component whose state this environment is to get from another.
+// awaitMove excludes a component until the environment that owns its state has approved the move to this one.
 func (s *Scope) awaitMove(c *project.Component, owner string) {
 	s.Skipped[c.Name] = fmt.Sprintf("component %s is not planned in environment %s: its state belongs to environment %s until that one approves and applies the move", c.Name, s.Env.Name, owner)
 	s.exclude(c, s.Skipped[c.Name])
 	s.awaited[c.Name] = owner
 }
 
-// move selects a component, so that this environment approves the move of its state.
+// move selects a component whose state changes environments, so that this environment has to approve the move.
 func (s *Scope) move(c *project.Component, root, from string) {
-	s.refuseEscape(c, root, from)
-	s.Components[c.Name], s.Moves[c.Name] = c, "["+strings.Join(EnvsWith(s.Envs, c), ", ")+"]"
+	s.refuseMoveOutOfRules(c, root, from)
+	s.Components[c.Name] = c
+	s.Moves[c.Name] = "[" + strings.Join(EnvsWith(s.Envs, c), ", ") + "]"
 	if !c.Disabled {
 		delete(s.Skipped, c.Name)
 	}
 	s.warn(c.Name, fmt.Sprintf("the state of root %s belongs to environment %s, and the declaration now gives component %s the environments %s; approving this plan approves the move", root, from, c.Name, s.Moves[c.Name]))
 }
 
-// sharesState reports whether the state's old component still has it. Then c is a copy,
-// which is a conflict and not a move.
+// sharesState reports whether the component that had a state before still has it. c is then a copy of it, which is a
+// conflict and not a move.
 func (s *Scope) sharesState(c *project.Component, old string, state scanning.StateID) bool {
 	other := s.Components[old]
 	return other != nil && old != c.Name && slices.ContainsFunc(other.Roots(), func(root string) bool { return s.StateOf(root) == state })

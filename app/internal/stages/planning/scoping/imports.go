@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// exportedName is a name that steps of one kind share.
+// exportedName is a name that one step exports and others of its kind can import, such as a CloudFormation export.
 type exportedName struct{ kind, name string }
 
 // linkImports turns each import of a name that another step exports into a read of its output.
@@ -38,12 +38,13 @@ func (s *Scope) linkImports() {
 	markStepSecrets(s.Scan, slices.Collect(maps.Values(s.Components)), s.SecretReaders)
 }
 
-// visibleTo returns the exporters in a reader's scope or, if there are none, those that may be in it.
+// visibleTo returns the exporters that deploy to the same place as a reader, such as its region. If there are none, it
+// returns those for which that is not known.
 func (s *Scope) visibleTo(reader stepref.Ref, exporters []stepref.Ref) []stepref.Ref {
 	var same, possible []stepref.Ref
 	for _, from := range exporters {
 		switch a, b := s.Steps[reader.ID()].Links.Scope, s.Steps[from.ID()].Links.Scope; {
-		case reader == from || !s.together(reader.Component.Name, from.Component.Name):
+		case reader == from || !s.inSameEnv(reader.Component.Name, from.Component.Name):
 		case a == b:
 			same = append(same, from)
 		case a == "" || b == "":
@@ -57,7 +58,9 @@ func (s *Scope) visibleTo(reader stepref.Ref, exporters []stepref.Ref) []stepref
 }
 
 func (s *Scope) linkImport(reader, from stepref.Ref, name string) {
-	step, inputs, exports := reader.Step(), s.Steps[reader.ID()], s.Steps[from.ID()].Links
+	step := reader.Step()
+	inputs := s.Steps[reader.ID()]
+	exports := s.Steps[from.ID()].Links
 	read := project.Read{
 		Source: project.FromOutput, Component: from.Component.Name, Output: exports.Exports[name],
 		Path: []string{kinds.ImportPath, name}, Step: reader.Index, Line: step.Line,

@@ -16,8 +16,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// findInherited finds the states that this environment gets from one that was deleted, renamed or
-// put on another branch. Only an apply checks, so that the pull request with the repair can be planned.
+// findInherited finds the states that this environment gets from one that was deleted, renamed or put on another
+// branch. Only an apply checks this, so that a pull request that corrects the declaration can still be planned.
 func (s *Scope) findInherited(ctx context.Context) error {
 	if !s.ForApply || len(s.Envs) == 0 {
 		return nil
@@ -44,7 +44,8 @@ func (s *Scope) declaresHere(envs []project.Env, name string) bool {
 	return slices.ContainsFunc(envs, func(e project.Env) bool { return e.Name == name && s.OnBranch(e) })
 }
 
-// inheritFrom handles one former owner. applied says that this environment has applied a commit.
+// inheritFrom finds the states that this environment gets from one former environment. applied is false if this
+// environment has never applied.
 func (s *Scope) inheritFrom(ctx context.Context, snap *ledger.Snapshot, former string, applied bool) error {
 	gained := s.StatesIn(s.Env)
 	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(s.Project.Member), former)
@@ -54,7 +55,7 @@ func (s *Scope) inheritFrom(ctx context.Context, snap *ledger.Snapshot, former s
 		}
 	}
 	if err == nil {
-		err = s.inheritLeft(ctx, snap, former, gained)
+		err = s.inheritUndeclared(ctx, snap, former, gained)
 	}
 	roots := records.Commits()
 	for _, commit := range lists.Union([]string{roots.Commit}, slices.Sorted(maps.Values(roots.Ahead))) {
@@ -68,7 +69,8 @@ func (s *Scope) inheritFrom(ctx context.Context, snap *ledger.Snapshot, former s
 	return s.followAhead(ctx, roots.Ahead)
 }
 
-// followAhead notes how far some roots had got in a former environment, under the names that their states have now.
+// followAhead records which roots had applied a newer commit than the rest of a former environment. It finds their
+// present names by their states.
 func (s *Scope) followAhead(ctx context.Context, ahead map[string]string) error {
 	if len(s.Former) == 0 {
 		return nil
@@ -78,7 +80,7 @@ func (s *Scope) followAhead(ctx context.Context, ahead map[string]string) error 
 		present[s.StateOf(name)] = name
 	}
 	for _, commit := range slices.Compact(slices.Sorted(maps.Values(ahead))) {
-		onBranch, _ := s.Site.Clone.IsAncestor(ctx, commit, s.Checkout.Commit) // a rewrite may have removed it
+		onBranch, _ := s.Site.Clone.IsAncestor(ctx, commit, s.Checkout.Commit) // a force push may have removed the commit
 		if !onBranch {
 			continue
 		}
@@ -100,7 +102,7 @@ func (s *Scope) followAhead(ctx context.Context, ahead map[string]string) error 
 	return nil
 }
 
-// inheritAt handles the gained states that a former owner had at a commit that it applied.
+// inheritAt inherits those of the gained states that a former environment owned at a commit that it applied.
 func (s *Scope) inheritAt(ctx context.Context, snap *ledger.Snapshot, former, applied string, gained map[scanning.StateID]*project.Component) error {
 	commit, _, err := s.History.SinceApplied(ctx, snap, former, applied)
 	if err != nil {
@@ -117,11 +119,11 @@ func (s *Scope) inheritAt(ctx context.Context, snap *ledger.Snapshot, former, ap
 		owned := before.StatesIn(old)
 		if own, declared := before.DeclaredEnv(s.Env.Name); declared && s.OnBranch(own) {
 			for state := range before.StatesIn(own) {
-				delete(owned, state) // shared
+				delete(owned, state) // both environments had it, so it does not move
 			}
 		}
 		now := repository.NewBound(s.Checkout.Workspace.Declaration, nil)
-		if s.Env.Branch != "" { // the rules in force are the tip's
+		if s.Env.Branch != "" { // the approval settings at the branch's tip apply, even to an older commit
 			if now, _, err = s.Site.BoundNow(ctx, s.Env.Branch); err != nil {
 				return err
 			}
@@ -138,8 +140,8 @@ func (s *Scope) inheritAt(ctx context.Context, snap *ledger.Snapshot, former, ap
 	})
 }
 
-// dropOwned deletes the states that this environment has applied since the former owner went. It
-// could not have done so without the approval of their move.
+// dropOwned deletes from states those that this environment has applied since the former environment was removed. Their
+// move must have been approved already.
 func (s *Scope) dropOwned(ctx context.Context, snap *ledger.Snapshot, former rootstate.Env, states map[scanning.StateID]*project.Component) error {
 	records, err := repository.ReadDeployed(snap, project.LedgerPrefix(s.Project.Member), s.Env.Name)
 	if err != nil {
@@ -150,11 +152,11 @@ func (s *Scope) dropOwned(ctx context.Context, snap *ledger.Snapshot, former roo
 		return err
 	}
 	for _, theirs := range append(slices.Collect(maps.Values(former.Commits().Ahead)), former.Base()) {
-		if newer, _ := s.Site.Clone.IsAncestor(ctx, commit, theirs); newer { // as after renaming an environment back
+		if newer, _ := s.Site.Clone.IsAncestor(ctx, commit, theirs); newer { // the former environment applied more recently, as when a rename is undone
 			return nil
 		}
 	}
-	if !slices.ContainsFunc(files, s.PlacesState) {
+	if !slices.ContainsFunc(files, s.AffectsStateLocation) {
 		clear(states)
 		return nil
 	}
@@ -171,9 +173,10 @@ func (s *Scope) dropOwned(ctx context.Context, snap *ledger.Snapshot, former roo
 	})
 }
 
-// inherit lets this environment approve a move, unless it lacks rules that the former owner had.
+// inherit lets this environment approve the move of a state to itself. It blocks the apply instead if the former owner
+// had stricter approval settings or central rules.
 func (s *Scope) inherit(c *project.Component, root, former string, lost []string) {
-	switch escape := s.whyEscapes(root, former, s.Env.Name); {
+	switch escape := s.checkCentralRules(root, former, s.Env.Name); {
 	case escape != nil:
 		s.ApplyBlocked = escape
 		s.exclude(c, escape.Error())
@@ -184,7 +187,7 @@ func (s *Scope) inherit(c *project.Component, root, former string, lost []string
 			s.Checkout.Workspace.Declaration.File, root, former, s.Env.Name, strings.Join(lost, "; "))
 		s.ApplyBlocked = &failure.Refusal{Message: why}
 		s.exclude(c, why)
-	case s.Components[c.Name].Excluded == "": // otherwise a declared owner has to approve first
+	case s.Components[c.Name].Excluded == "": // otherwise an environment that still exists has to approve the move first
 		s.move(c, root, former)
 		s.Former = lists.Union(s.Former, []string{former})
 	}

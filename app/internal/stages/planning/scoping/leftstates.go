@@ -12,8 +12,9 @@ import (
 	"github.com/chant-bot/chant/engine/record"
 )
 
-// movesOfLeft finds the components that give a left-out state of an environment to another one.
-func (s *Scope) movesOfLeft(owner string, states map[string]record.LeftState) {
+// findMovesOfUndeclared finds the components that take a state to another environment after its owner's root rules stopped
+// declaring it. The owner still has to approve that move.
+func (s *Scope) findMovesOfUndeclared(owner string, states map[string]record.LeftState) {
 	if len(states) == 0 {
 		return
 	}
@@ -32,8 +33,9 @@ func (s *Scope) movesOfLeft(owner string, states map[string]record.LeftState) {
 	}
 }
 
-// inheritLeft handles the gained states that an environment had left out before it was deleted.
-func (s *Scope) inheritLeft(ctx context.Context, snap *ledger.Snapshot, former string, gained map[scanning.StateID]*project.Component) error {
+// inheritUndeclared inherits the gained states that a former environment still owned, although its root rules had stopped
+// declaring them.
+func (s *Scope) inheritUndeclared(ctx context.Context, snap *ledger.Snapshot, former string, gained map[scanning.StateID]*project.Component) error {
 	records, err := repository.ReadStates(snap, project.LedgerPrefix(s.Project.Member), former)
 	for state, c := range gained {
 		left, found := records.States.Left[state.Hash()]

@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// Members returns the names of Identities.
+// Members returns the names of the environment's members, whether or not they are selected.
 func (s *Scope) Members() (names []string) {
 	for _, id := range s.Identities() {
 		names = append(names, id.Name)
@@ -19,13 +19,16 @@ func (s *Scope) Members() (names []string) {
 	return names
 }
 
+// UpstreamOfStep returns the members that a step depends on or reads, directly or not. For a command, they include the
+// rest of its component.
 func (s *Scope) UpstreamOfStep(component string, step int) (members []string) {
 	components := []string{component}
 	for i := 0; i < len(components); i++ {
 		c := cmp.Or(s.Components[components[i]], &project.Component{})
 		components = lists.Union(components, slices.Concat(c.Dependencies(), s.Unordered[c.Name]))
 		for _, ref := range stepref.Members(c) {
-			if i > 0 || ref.Index != step && (stepref.Ref{Component: c, Index: step}).Step().IsCommand() {
+			besideCommand := i == 0 && ref.Index != step && (stepref.Ref{Component: c, Index: step}).Step().IsCommand()
+			if i > 0 || besideCommand {
 				members = append(members, ref.Member())
 			}
 		}
@@ -33,7 +36,7 @@ func (s *Scope) UpstreamOfStep(component string, step int) (members []string) {
 	return members
 }
 
-// Identities returns those of the environment's members, whether or not they are selected.
+// Identities describes each of the environment's members, whether or not it is selected.
 func (s *Scope) Identities() (all []rootstate.Identity) {
 	for _, name := range slices.Sorted(maps.Keys(s.Components)) {
 		if c := s.Components[name]; !c.Disabled {
@@ -53,7 +56,8 @@ func (s *Scope) statelessKind(ref stepref.Ref) string {
 }
 
 func (s *Scope) stateHash(ref stepref.Ref) string {
-	scope, root := s, ref.Step().RootOf()
+	scope := s
+	root := ref.Step().RootOf()
 	if r := scope.Removals[root]; r != nil {
 		scope = r.Old
 	}
@@ -63,12 +67,12 @@ func (s *Scope) stateHash(ref stepref.Ref) string {
 	return scope.StateOf(root).Hash()
 }
 
-// Needs reports whether a component is another, or depends on it at any depth.
+// Needs reports whether a component is upstream, or depends on it directly or not.
 func (s *Scope) Needs(component, upstream string) bool {
 	return slices.Contains(s.WithDependencies([]string{component}), upstream)
 }
 
-// WithDependencies appends the components that some depend on, directly or not.
+// WithDependencies returns the components, followed by all that they depend on, directly or not.
 func (s *Scope) WithDependencies(components []string) []string {
 	all := slices.Clone(components)
 	for i := 0; i < len(all); i++ {

@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/engine/graph"
 )
 
-// warnAboutOrders names each component whose order a dependency overrides.
+// warnAboutOrders warns about each component that applies later than its "order" says, because of a dependency.
 func (s *Scope) warnAboutOrders() {
 	orders := graph.Orders(slices.Collect(maps.Values(s.Components)))
 	for name, order := range orders {

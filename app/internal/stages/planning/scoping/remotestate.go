@@ -23,7 +23,7 @@ type stateReader struct {
 // StateMatch says that a terraform_remote_state block reads the state of a root.
 type StateMatch struct {
 	Address, Root string
-	Only          bool // none of its instances reads another state
+	Only          bool // no instance of the block reads another state
 }
 
 // linkRemoteStates turns each terraform_remote_state block into a dependency on the root
@@ -34,7 +34,7 @@ func (s *Scope) linkRemoteStates() {
 	s.StateMatches = map[string][]StateMatch{}
 	for _, c := range s.Project.Components {
 		for _, read := range c.Reads() {
-			if s.Components[read.Component] != nil && !s.together(c.Name, read.Component) {
+			if s.Components[read.Component] != nil && !s.inSameEnv(c.Name, read.Component) {
 				s.warnAcross(c.Name, read.Component)
 			}
 		}
@@ -60,8 +60,8 @@ func (s *Scope) linkReader(r stateReader, dependsOn []string, roots stateIndex, 
 				possible = append(possible, root)
 			}
 		}
-		// Environments often use the same keys in buckets whose names are not known here.
-		if near := slices.DeleteFunc(slices.Clone(matches), func(root string) bool { return !s.together(r.component, claims[root]) }); len(near) > 0 {
+		// Prefer roots of the reader's environment. Environments often use the same keys, in buckets whose names are not known here.
+		if near := slices.DeleteFunc(slices.Clone(matches), func(root string) bool { return !s.inSameEnv(r.component, claims[root]) }); len(near) > 0 {
 			matches = near
 		}
 		for _, root := range matches {
@@ -70,7 +70,8 @@ func (s *Scope) linkReader(r stateReader, dependsOn []string, roots stateIndex, 
 		if len(matches) == 1 {
 			s.StateMatches[r.root] = append(s.StateMatches[r.root], StateMatch{Address: r.Address, Root: matches[0], Only: len(r.Locations) == 1})
 		}
-		if len(matches) > 0 || len(possible) == 0 && location.Resolved() {
+		outsideProject := len(possible) == 0 && location.Resolved()
+		if len(matches) > 0 || outsideProject {
 			continue
 		}
 		warning := fmt.Sprintf("chant cannot tell which state %s of root %s reads; name the component that owns it in dependsOn of %s", r.Address, r.root, r.component)
@@ -90,8 +91,8 @@ func (s *Scope) linkReader(r stateReader, dependsOn []string, roots stateIndex, 
 	}
 }
 
-// together reports whether two components are both in this environment or both outside it.
-func (s *Scope) together(a, b string) bool {
+// inSameEnv reports whether two components are both in this environment or both outside it.
+func (s *Scope) inSameEnv(a, b string) bool {
 	return (s.Components[a].Excluded == "") == (s.Components[b].Excluded == "")
 }
 
@@ -104,7 +105,7 @@ func (s *Scope) outputsRead(r stateReader, root string) []string {
 	if all {
 		return lists.Union(names, declared)
 	}
-	// Even a block that uses no output fails until the state exists. One output shows when.
+	// Even a block that uses no output fails until the state exists. Depending on one output makes the reader wait for that.
 	if plain := lists.Without(declared, s.Roots[root].Sensitive); len(names) == 0 && len(plain) > 0 {
 		return plain[:1]
 	}
@@ -112,7 +113,7 @@ func (s *Scope) outputsRead(r stateReader, root string) []string {
 }
 
 func (s *Scope) link(r stateReader, upstream, root string, outputs []string) {
-	if upstream == r.component { // its steps are in order already
+	if upstream == r.component { // the steps of one component already run in order
 		return
 	}
 	reads := make([]project.Read, len(outputs))
@@ -120,7 +121,7 @@ func (s *Scope) link(r stateReader, upstream, root string, outputs []string) {
 		reads[i] = project.Read{Source: project.FromOutput, Component: upstream, Output: output, Step: r.step, State: r.Address}
 	}
 	switch {
-	case !s.together(r.component, upstream):
+	case !s.inSameEnv(r.component, upstream):
 		s.warnAcross(r.component, upstream)
 	case !project.Infer(s.Components, r.component, upstream, reads):
 		s.warn(r.component, fmt.Sprintf("root %s reads the state of root %s, which forms a cycle; it is applied first and checked again at the end", r.root, root))
@@ -134,13 +135,14 @@ func (s *Scope) warnAcross(reader, upstream string) {
 	s.warn(upstream, fmt.Sprintf("%s reads outputs of %s from another environment, and environments apply independently; if those outputs change, apply %[1]s afterwards", reader, upstream))
 }
 
-// stateIndex spares comparing every remote state read with every root.
+// stateIndex finds roots by the location of their state, so that not every terraform_remote_state block is compared
+// with every root.
 type stateIndex struct {
 	all, unresolved []string
 	resolved        map[tfscan.Location][]string
 }
 
-// indexStates indexes some roots, which are sorted.
+// indexStates returns an index of roots, which must be sorted.
 func (s *Scope) indexStates(roots []string) stateIndex {
 	x := stateIndex{all: roots, resolved: map[tfscan.Location][]string{}}
 	for _, root := range roots {
@@ -154,7 +156,7 @@ func (s *Scope) indexStates(roots []string) stateIndex {
 	return x
 }
 
-// candidates includes every root whose state may be at a location. It is sorted.
+// candidates returns, sorted, a superset of the roots whose state may be at a location.
 func (x stateIndex) candidates(at tfscan.Location) []string {
 	if !at.Resolved() {
 		return x.all

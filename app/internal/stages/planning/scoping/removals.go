@@ -13,17 +13,17 @@ import (
 // Removal is a root or a step that is no longer declared. A component of its own destroys its resources,
 // with the code of an earlier commit.
 type Removal struct {
-	Order     int // as it was declared
+	Order     int // the root's "order", as it was declared
 	Component string
-	Kind      string // of a step without a state
+	Kind      string // empty for a Terraform root
 	Old       *Scope
-	Step      stepref.Ref // in old
+	Step      stepref.Ref // as Old declares it
 	Destroyed bool
-	// undecided says that the step had no field "delete", so its destroy must be empty.
+	// Undecided says that the step had no field "delete", so it may be removed only if that deletes nothing.
 	Undecided bool
-	Unapplied string // the last commit that changed the root after old's
+	Unapplied string // the last commit after Old that changed the root, or ""
 	Err       error  // why it cannot be planned
-	// readers are the components whose deployed code needs it.
+	// Readers are the components whose deployed code reads it or depends on it.
 	Readers []string
 }
 
@@ -35,6 +35,7 @@ func (s *Scope) RemovalOf(ref stepref.Ref) *Removal {
 	return nil
 }
 
+// Noun is what messages call the removed member.
 func (r *Removal) Noun() string {
 	if r.Kind != "" {
 		return "step"
@@ -42,6 +43,7 @@ func (r *Removal) Noun() string {
 	return "root"
 }
 
+// AddRemoval adds a component that destroys a removed root or step. old is the component that deployed it, or nil.
 func (s *Scope) AddRemoval(r *Removal, root project.Root, old *project.Component) error {
 	for n, claim := 1, r.Component; r.Component == "" || s.Components[r.Component] != nil; n++ {
 		r.Component = fmt.Sprintf("%s-removed-%d", cmp.Or(claim, "root"), n)
@@ -65,11 +67,12 @@ func (s *Scope) AddRemoval(r *Removal, root project.Root, old *project.Component
 	return nil
 }
 
+// SortedRemovals returns the removals by the name of their component.
 func (s *Scope) SortedRemovals() []*Removal {
 	return slices.SortedFunc(maps.Values(s.Removals), func(a, b *Removal) int { return cmp.Compare(a.Component, b.Component) })
 }
 
-// asStep turns the last step of a removal's component into one of another kind.
+// asStep changes the Terraform step of a removal's component into a step of another kind.
 func asStep(c *project.Component, kind, member string) {
 	steps := c.Deploy[0].Steps
 	step := &steps[len(steps)-1]

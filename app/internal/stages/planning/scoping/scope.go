@@ -156,6 +156,7 @@ func (s *Scope) warn(component, warning string) {
 	s.warnings[component] = lists.Union(s.warnings[component], []string{warning})
 }
 
+// Warnings returns what users should know when these components are selected.
 func (s *Scope) Warnings(selected []string) []string {
 	if len(selected) == 0 {
 		return nil
@@ -167,7 +168,7 @@ func (s *Scope) Warnings(selected []string) []string {
 	return warnings
 }
 
-// readRemote reads the repository's address if some root asks for it or for its name.
+// readRemote reads the repository's address, if the code of a root uses git metadata or the checkout's name.
 func (s *Scope) readRemote(ctx context.Context) (err error) {
 	for _, root := range s.Roots {
 		if root.UsesGit || root.UsesName {
@@ -178,7 +179,7 @@ func (s *Scope) readRemote(ctx context.Context) (err error) {
 	return err
 }
 
-// CommandLine is a command on one line.
+// CommandLine returns a command for display: on one line, shortened, and with secrets masked.
 func CommandLine(step project.Step) string {
 	c, _ := step.Command()
 	text := strings.Join(strings.Fields(strings.ReplaceAll(redact.Text(strings.TrimSpace(c.Run)), "\n", " ; ")), " ")
@@ -188,7 +189,7 @@ func CommandLine(step project.Step) string {
 	return text
 }
 
-// announceOnFailure tells the reviewer of the commands that no member shows.
+// announceOnFailure tells reviewers about a component's onFailure commands, because those appear in no plan.
 func (s *Scope) announceOnFailure(c *project.Component) {
 	for _, step := range c.OnFailure(c.Steps()...) {
 		if step.IsCommand() {

@@ -35,12 +35,16 @@ func MarkSecretReaders(s *scanning.Scan, readers map[string]SecretRoutes) {
 		}
 		for name, root := range s.Roots {
 			if root.Unit != nil && scan.Unit != nil && slices.ContainsFunc(root.Unit.Dependencies, func(d tfscan.Dependency) bool {
-				return d.Dir == scan.Unit.Dir && (d.All || slices.ContainsFunc(d.Outputs, sensitive))
+				readsSecret := d.All || slices.ContainsFunc(d.Outputs, sensitive)
+				return readsSecret && d.Dir == scan.Unit.Dir
 			}) {
 				readers[name] |= ThroughVariable
 			}
 			for _, state := range root.RemoteStates {
-				if names, all := state.Outputs(); slices.ContainsFunc(state.Locations, scan.State.MayBe) && (all || slices.ContainsFunc(names, sensitive)) {
+				if !slices.ContainsFunc(state.Locations, scan.State.MayBe) {
+					continue
+				}
+				if names, all := state.Outputs(); all || slices.ContainsFunc(names, sensitive) {
 					readers[name] |= throughState
 				}
 			}
@@ -55,6 +59,7 @@ func MarkSecretReaders(s *scanning.Scan, readers map[string]SecretRoutes) {
 	}
 }
 
+// RouteOf returns how a read passes its value to the reader.
 func RouteOf(read project.Read) SecretRoutes {
 	if strings.Contains(read.State, "data.terraform_remote_state.") {
 		return throughState
@@ -62,8 +67,8 @@ func RouteOf(read project.Read) SecretRoutes {
 	return ThroughVariable
 }
 
-// markStepSecrets adds the members that read an output which is declared sensitive, where the
-// reader or the source is not a root.
+// markStepSecrets adds the members that read a sensitive output, where the reader or the source is not a Terraform
+// root.
 func markStepSecrets(s *scanning.Scan, components []*project.Component, readers map[string]SecretRoutes) {
 	if len(s.Steps) == 0 {
 		return
@@ -74,9 +79,11 @@ func markStepSecrets(s *scanning.Scan, components []*project.Component, readers 
 	}
 	for _, ref := range slices.Concat(slices.Collect(maps.Values(steps))...) {
 		for _, read := range ref.OutputReads() {
-			sources, prefix := steps[read.Component], ""
+			sources := steps[read.Component]
+			prefix := ""
 			if phase, ok := strings.CutPrefix(read.Component, stepref.PhasePrefix); ok {
-				sources, prefix = ref.StepsOfPhase(phase), "outputs."
+				sources = ref.StepsOfPhase(phase)
+				prefix = "outputs."
 			}
 			for _, from := range sources {
 				var sensitive []string

@@ -20,8 +20,8 @@ func (s *Scope) SameStateAs(root string) (twins []string) {
 	return twins
 }
 
-// PlacesState reports whether a file can decide which state a component has.
-func (s *Scope) PlacesState(file string) bool {
+// AffectsStateLocation reports whether a change to a file can change which state a root uses.
+func (s *Scope) AffectsStateLocation(file string) bool {
 	for _, root := range s.Roots {
 		if root.PlacesState(file) {
 			return true

@@ -25,7 +25,8 @@ type UnitLink struct {
 
 // linkUnits turns Terragrunt's dependencies into dependencies of components, and reads.
 func (s *Scope) linkUnits() {
-	s.UnitLinks, s.UnitErrs = map[string][]UnitLink{}, map[string]error{}
+	s.UnitLinks = map[string][]UnitLink{}
+	s.UnitErrs = map[string]error{}
 	s.Claims = s.Project.Claims()
 	inDir := map[string][]string{}
 	roots := slices.DeleteFunc(slices.Collect(maps.Keys(s.Claims)), func(root string) bool { return s.UnitOf(root) == nil })
@@ -34,7 +35,8 @@ func (s *Scope) linkUnits() {
 		inDir[s.UnitOf(root).Dir] = append(inDir[s.UnitOf(root).Dir], root)
 	}
 	for _, root := range roots {
-		unit, declared := s.UnitOf(root), s.Project.Roots[root]
+		unit := s.UnitOf(root)
+		declared := s.Project.Roots[root]
 		s.warnOfUndeclared(root, unit.Stack, inDir)
 		problem := unit.Problem
 		if declared.Binary != "" && unit.Binary != "" && declared.Binary != unit.Binary {
@@ -49,7 +51,7 @@ func (s *Scope) linkUnits() {
 	}
 }
 
-// warnOfUndeclared names the units of a root's stack that nothing deploys. stack may be nil.
+// warnOfUndeclared warns about the units of a Terragrunt stack that no component deploys. stack may be nil.
 func (s *Scope) warnOfUndeclared(root string, stack *tfscan.Stack, inDir map[string][]string) {
 	if stack == nil {
 		return
@@ -67,19 +69,21 @@ func (s *Scope) warnOfUndeclared(root string, stack *tfscan.Stack, inDir map[str
 // linkUnit links a dependency to one of the roots in its directory, or returns why it cannot.
 func (s *Scope) linkUnit(root string, d tfscan.Dependency, candidates []string) (problem string) {
 	reader := s.Claims[root]
-	if near := slices.DeleteFunc(slices.Clone(candidates), func(other string) bool { return !s.together(reader, s.Claims[other]) }); len(near) > 0 {
+	if near := slices.DeleteFunc(slices.Clone(candidates), func(other string) bool { return !s.inSameEnv(reader, s.Claims[other]) }); len(near) > 0 {
 		candidates = near
 	}
+	usesOutputs := d.All || len(d.Outputs) > 0
 	switch {
 	case len(candidates) > 1:
 		return fmt.Sprintf("%s names %s, which is the directory of roots %s; give each root its own unit", d.Address, d.Dir, strings.Join(candidates, " and "))
-	case len(candidates) == 0 && d.HasMocks && (d.All || len(d.Outputs) > 0):
+	case len(candidates) == 0 && d.HasMocks && usesOutputs:
 		return fmt.Sprintf("%s names %s, which no component deploys, so chant cannot tell whether a plan uses mock_outputs; declare it as a root with a component, or remove the mocks", d.Address, d.Dir)
 	case len(candidates) == 0:
 		s.warn(reader, fmt.Sprintf("%s of root %s names %s, which no component deploys; a change there does not plan %[2]s", d.Address, root, d.Dir))
 		return ""
 	}
-	link, upstream := UnitLink{Dependency: d, Root: candidates[0]}, s.Claims[candidates[0]]
+	link := UnitLink{Dependency: d, Root: candidates[0]}
+	upstream := s.Claims[candidates[0]]
 	if upstream == reader {
 		return fmt.Sprintf("%s names root %s of the same component; move one of them to a component of its own", d.Address, link.Root)
 	}
@@ -91,7 +95,7 @@ func (s *Scope) linkUnit(root string, d tfscan.Dependency, candidates []string) 
 	if !project.Infer(s.Components, reader, upstream, link.Reads) {
 		return fmt.Sprintf("%s on %s forms a cycle; remove one of the dependencies", d.Address, upstream)
 	}
-	if !s.together(reader, upstream) {
+	if !s.inSameEnv(reader, upstream) {
 		s.warnAcross(reader, upstream)
 	}
 	if !d.OrderOnly {

@@ -21,7 +21,7 @@ func (sel Selector) unfinished() (names []string) {
 	return names
 }
 
-// due returns the components that changed since their own commits.
+// due returns the components that have changed since the commits that their members last applied.
 func (sel Selector) due(ctx context.Context) (names []string, err error) {
 	byBase := map[string][]string{}
 	for _, c := range sel.Scope.Linked.Components {
@@ -44,12 +44,13 @@ func (sel Selector) due(ctx context.Context) (names []string, err error) {
 	return names, nil
 }
 
-// onlyDue leaves the components that are up to date out of a selection. The waves keep their
-// numbers, which name gates and pipeline jobs.
+// onlyDue removes the components that are up to date from a selection. The waves keep their numbers, because gates and
+// pipeline jobs are named after them.
 func (sel Selector) onlyDue(selection graph.Selection, due []string) graph.Selection {
 	reached, _ := sel.reach(graph.Changes{Components: due})
 	current := func(name string) bool { return !reached[name] }
-	selection.Changed, selection.Dependents = slices.DeleteFunc(selection.Changed, current), slices.DeleteFunc(selection.Dependents, current)
+	selection.Changed = slices.DeleteFunc(selection.Changed, current)
+	selection.Dependents = slices.DeleteFunc(selection.Dependents, current)
 	selection.Waves = FilterWaves(selection.Waves, func(name string) bool { return reached[name] })
 	return selection
 }

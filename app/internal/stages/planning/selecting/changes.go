@@ -15,8 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/graph"
 )
 
-// mayDropStateRead reports whether a change to these roots can have removed a remote state
-// read. The old value is then still in the state, and so in the plan.
+// mayDropStateRead reports whether a change to these roots may have removed a read of another state. A secret that was
+// read that way is then still in the root's state, and must be hidden in its plan.
 func (sel Selector) mayDropStateRead(ctx context.Context, from string, roots, files []string) bool {
 	if slices.ContainsFunc(roots, func(name string) bool { return len(sel.Scope.Roots[name].RemoteStates) > 0 }) {
 		return true
@@ -27,14 +27,15 @@ func (sel Selector) mayDropStateRead(ctx context.Context, from string, roots, fi
 		secrets = secrets || len(root.Sensitive) > 0
 	}
 	return len(roots) > 0 && slices.ContainsFunc(files, func(file string) bool {
-		if secrets && strings.HasSuffix(file, ".hcl") { // it may have had a dependency
+		if secrets && strings.HasSuffix(file, ".hcl") { // a Terragrunt file may have had a dependency block
 			return true
 		}
 		if !strings.Contains(file, ".tf") && !strings.Contains(file, ".tofu") {
 			return false
 		}
 		old, _, err := sel.Scope.Site.Clone.ReadFile(ctx, from, file)
-		return err != nil || bytes.Contains(old, []byte("terraform_remote_state")) || secrets && bytes.Contains(old, []byte("module"))
+		mayReadInModule := secrets && bytes.Contains(old, []byte("module"))
+		return err != nil || bytes.Contains(old, []byte("terraform_remote_state")) || mayReadInModule
 	})
 }
 
@@ -45,7 +46,7 @@ func (sel Selector) changes(ctx context.Context) (graph.Changes, error) {
 	for _, r := range s.SortedRemovals() {
 		ch.Components = append(ch.Components, r.Component)
 	}
-	if sel.Scope.History.States != nil && sel.Scope.History.States.Rewrite != nil && sel.Scope.History.States.Rewrite.Base == sel.Base { // no commit says what is deployed
+	if states := s.History.States; states != nil && states.Rewrite != nil && states.Rewrite.Base == sel.Base { // after a force push, no commit tells what is deployed
 		for _, c := range sel.Scope.Linked.Components {
 			if !c.Disabled {
 				ch.Components = append(ch.Components, c.Name)
@@ -66,7 +67,9 @@ func (sel Selector) changes(ctx context.Context) (graph.Changes, error) {
 			}
 		}
 		for _, c := range sel.Scope.Linked.Components {
-			if _, changed := slices.BinarySearch(files, c.File); !c.Plain && changed || s.StepTouched(c, files) {
+			_, changed := slices.BinarySearch(files, c.File)
+			ownFileChanged := changed && !c.Plain // a generated component shares its file with the others
+			if ownFileChanged || s.StepTouched(c, files) {
 				ch.Components = append(ch.Components, c.Name)
 			}
 		}
@@ -74,7 +77,7 @@ func (sel Selector) changes(ctx context.Context) (graph.Changes, error) {
 		if !declares && !sel.mayDropStateRead(ctx, from, ch.Roots, files) {
 			continue
 		}
-		// A pull request's checkout also has what its base branch declared since the fork.
+		// Compare a pull request with its base branch's tip, because its checkout includes what was merged since it branched off.
 		if err := sel.Scope.Scanner.WithCommit(ctx, cmp.Or(sel.Scope.Onto, from), func(before *scanning.Scan) error {
 			if before != nil {
 				scoping.MarkSecretReaders(before, s.SecretReaders)
@@ -82,7 +85,8 @@ func (sel Selector) changes(ctx context.Context) (graph.Changes, error) {
 			if !declares {
 				return nil
 			}
-			if sel.compare(before, files, &ch); before == nil || sel.Scope.History.TracksStates() || sel.IgnoreRemoved {
+			sel.compare(before, files, &ch)
+			if before == nil || sel.Scope.History.TracksStates() || sel.IgnoreRemoved {
 				return nil
 			}
 			return removals.RefuseDropped(ctx, sel.Scope, before)
@@ -106,7 +110,8 @@ func (sel Selector) changedFiles(ctx context.Context, from string) ([]string, er
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(files, merged)))), err
 }
 
-// compare adds what edits of the declarations changed. before is nil if they were invalid.
+// compare adds to ch the roots and components that edits of the declarations change. before is nil if the earlier
+// declarations were invalid.
 func (sel Selector) compare(before *scanning.Scan, files []string, ch *graph.Changes) {
 	s := sel.Scope
 	if before == nil {
@@ -120,18 +125,21 @@ func (sel Selector) compare(before *scanning.Scan, files []string, ch *graph.Cha
 		sel.Findings.deletesEnv = !has && before.Checkout.Workspace.Declaration.HasEnvs() && len(s.Envs) > 0
 	}
 	for _, c := range s.Project.Components {
-		if had && c.ChangedByEnv(env, s.Env) || !had && has && s.Env.Deploys(c) {
+		envEdited := had && c.ChangedByEnv(env, s.Env)
+		envAdded := !had && has && s.Env.Deploys(c)
+		if envEdited || envAdded {
 			ch.Components = append(ch.Components, c.Name)
 		}
 	}
 	sel.Findings.removed = lists.Union(sel.Findings.removed, lists.Without(before.StatelessSteps(), s.StatelessSteps()))
 }
 
-// reach returns the components of all environments that changes affect. indirect lists
-// those of this environment that did not change themselves.
+// reach returns the components that changes affect, in all environments. indirect lists those of this environment that
+// are affected only through a dependency.
 func (sel Selector) reach(changes graph.Changes) (reached map[string]bool, indirect []string) {
 	s := sel.Scope
-	followers, disabled := map[string][]string{}, map[string]bool{}
+	followers := map[string][]string{}
+	disabled := map[string]bool{}
 	for _, c := range s.Project.Components {
 		if c.Disabled {
 			disabled[c.Name] = true
@@ -154,7 +162,8 @@ func (sel Selector) reach(changes graph.Changes) (reached map[string]bool, indir
 			if reached[name] {
 				continue
 			}
-			reached[name], queue = true, append(queue, name)
+			reached[name] = true
+			queue = append(queue, name)
 			if !s.Components[name].Disabled {
 				indirect = append(indirect, name)
 			}

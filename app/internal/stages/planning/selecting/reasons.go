@@ -7,7 +7,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/util/lists"
 )
 
-// Reason is why a change selects a root: it changes some of its inputs or its declaration, or selects what it depends on.
+// Reason says why a change selects a root: it edits the root's inputs or its declaration, or selects a component that
+// it depends on.
 type Reason struct {
 	Inputs      []string `json:"inputs,omitempty"`
 	Declaration bool     `json:"declaration,omitempty"`
@@ -32,7 +33,8 @@ func (sel Selector) Reasons(ctx context.Context) (map[string]Reason, error) {
 			continue
 		}
 		r := Reason{Inputs: scope.Roots[root].Inputs.Among(files)}
-		r.Declaration = len(r.Inputs) == 0 && (slices.Contains(changes.Roots, root) || slices.Contains(changes.Components, component))
+		direct := slices.Contains(changes.Roots, root) || slices.Contains(changes.Components, component)
+		r.Declaration = direct && len(r.Inputs) == 0
 		upstream := lists.Union(sel.Scope.Components[component].Dependencies(), scope.Unordered[component])
 		r.DependsOn = slices.DeleteFunc(upstream, func(name string) bool { return !reached[name] })
 		reasons[root] = r

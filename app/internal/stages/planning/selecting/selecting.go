@@ -30,7 +30,7 @@ type Selector struct {
 	Tried []string
 	// Ahead has, by member, the commit to compare with in place of Base, because the member has applied it.
 	Ahead map[string]string
-	// Unfinished lists members, Components components and Roots roots that are selected even if they are unchanged.
+	// These members, components and roots are selected even if they are unchanged.
 	Unfinished []string
 	Components []string
 	Roots      map[string][]string
@@ -68,8 +68,8 @@ func FilterWaves(waves [][]string, wanted func(component string) bool) [][]strin
 	return out
 }
 
-// Select returns what the change reaches in the environment, and warnings about
-// what it reaches and is not applied. The caller has resolved in.
+// Select returns the components that the change affects in the environment, in the order to apply them. The warnings
+// include those that it affects and that will not be applied.
 func (sel Selector) Select(ctx context.Context) (graph.Selection, []string, error) {
 	selection, warnings, err := sel.SelectChanged(ctx)
 	if err != nil || len(sel.Scope.Removals) == 0 {
@@ -79,6 +79,7 @@ func (sel Selector) Select(ctx context.Context) (graph.Selection, []string, erro
 	return sel.SelectChanged(ctx)
 }
 
+// SelectChanged is Select without ordering the removed roots.
 func (sel Selector) SelectChanged(ctx context.Context) (graph.Selection, []string, error) {
 	changes, err := sel.changes(ctx)
 	if err != nil {
@@ -108,7 +109,8 @@ func (sel Selector) SelectChanged(ctx context.Context) (graph.Selection, []strin
 	}
 	selection.Changed = lists.Without(selection.Changed, indirect)
 	selection.Dependents = append(selection.Dependents, indirect...)
-	if slices.Sort(selection.Dependents); len(sel.Ahead) > 0 {
+	slices.Sort(selection.Dependents)
+	if len(sel.Ahead) > 0 {
 		selection = sel.onlyDue(selection, due)
 	}
 	selection.Indeterminate = slices.DeleteFunc(selection.Indeterminate, func(name string) bool {
@@ -138,7 +140,7 @@ func (sel Selector) SelectChanged(ctx context.Context) (graph.Selection, []strin
 		warnings = append(warnings, s.CentralWarnings()...)
 	}
 	for _, name := range sel.Findings.removed {
-		if !sel.Scope.History.TracksStates() { // otherwise see findRemovedSteps
+		if !sel.Scope.History.TracksStates() { // otherwise package removals handles the step
 			warnings = append(warnings, fmt.Sprintf("no step deploys %s any more; what it deployed is not deleted", name))
 		}
 	}

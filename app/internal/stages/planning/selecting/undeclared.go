@@ -13,7 +13,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// CheckUndeclared finds the signed gates and the roots that lack a declaration.
+// CheckUndeclared finds the roots that a change touches and the gates that identity.gates names, where those are not
+// declared.
 func (sel Selector) CheckUndeclared(ctx context.Context) ([]string, error) {
 	ofGates, err := sel.checkSignedGates(ctx)
 	if err != nil {
@@ -23,8 +24,8 @@ func (sel Selector) CheckUndeclared(ctx context.Context) ([]string, error) {
 	return append(ofRoots, ofGates...), err
 }
 
-// checkUndeclaredRoots names the roots that a change has and the project lacks. With rules, that fails a pull request.
-// An apply warns, and leaves the rest to RefuseLeftOut.
+// checkUndeclaredRoots warns about changed directories that have a backend but are not declared as roots. If the
+// project has root rules, that fails a pull request instead. An apply refuses such a merge in RefuseLeftOut.
 func (sel Selector) checkUndeclaredRoots(ctx context.Context) (warnings []string, err error) {
 	if !sel.Scope.History.TracksStates() || sel.Partial {
 		return nil, nil
@@ -40,7 +41,7 @@ func (sel Selector) checkUndeclaredRoots(ctx context.Context) (warnings []string
 	if len(dirs) > 0 && s.Project.HasRootRules() && sel.Scope.Onto != "" {
 		return nil, failure.Refusef("%s", s.UndeclaredMessage(dirs))
 	}
-	if err == nil && sel.isFirstDeclaration(ctx) { // roots may have been merged since it was written
+	if err == nil && sel.isFirstDeclaration(ctx) { // roots may have been merged since the declaration was written
 		dirs, err = s.AllUndeclaredDirs()
 	}
 	if len(dirs) > 0 {
@@ -52,7 +53,7 @@ func (sel Selector) checkUndeclaredRoots(ctx context.Context) (warnings []string
 	return warnings, err
 }
 
-// isFirstDeclaration reports whether the plan is of a pull request into a branch that has none.
+// isFirstDeclaration reports whether the plan is of a pull request into a branch that has no declaration yet.
 func (sel Selector) isFirstDeclaration(ctx context.Context) bool {
 	if sel.Scope.Onto == "" {
 		return false
@@ -61,7 +62,8 @@ func (sel Selector) isFirstDeclaration(ctx context.Context) bool {
 	return err == nil && !declared
 }
 
-// MayAddRoot judges a change by the text of its files, for a caller that has only the earlier checkout.
+// MayAddRoot reports whether changed files may add a root. It reads them from git, for a caller that has checked out
+// only the earlier commit.
 func (sel Selector) MayAddRoot(ctx context.Context, files []string) bool {
 	accounted := sel.Scope.AccountsFor()
 	return slices.ContainsFunc(files, func(file string) bool {
@@ -72,13 +74,14 @@ func (sel Selector) MayAddRoot(ctx context.Context, files []string) bool {
 			return path.Base(file) == "terragrunt.hcl" || path.Base(file) == tfscan.StackFile
 		}
 		text, _, err := sel.Scope.Site.Clone.ReadFile(ctx, sel.Head, file)
-		return err != nil || tfscan.MayHaveBackend(text) // a link may lead to one
+		return err != nil || tfscan.MayHaveBackend(text) // an unreadable file may be a link to a backend
 	})
 }
 
-// checkSignedGates refuses an entry of identity.gates that guards nothing. A pull request is judged by its result,
-// and an apply by the branch's tip, so that a correction ends the refusal. An entry that resembles no gate may be
-// for a command's flag, so it stops only the pull requests that can have caused it.
+// checkSignedGates refuses an entry of identity.gates that names no gate, because it would protect nothing. A pull
+// request is judged by its merge result, and an apply by the branch's tip, so that a correction takes effect at once.
+// An entry that does not look like a typo may name a gate that a command's flag creates. It fails only the pull
+// requests that edit a declaration or an Op.
 func (sel Selector) checkSignedGates(ctx context.Context) (warnings []string, err error) {
 	if sel.Scope.Checkout == nil || sel.Scope.Checkout.Workspace == nil || !sel.Scope.Checkout.Workspace.Declaration.Identity.NeedsSigners() {
 		return nil, nil
@@ -100,8 +103,10 @@ func (sel Selector) checkSignedGates(ctx context.Context) (warnings []string, er
 		}
 	}
 	declares := slices.ContainsFunc(edited, project.IsDeclaration) || scanning.TouchesAny([]string{"**/*.op.*"}, edited)
+	strict := applies || sel.Scope.Onto != ""
 	for _, gate := range gates {
-		if declares || gate.Misspelt && (applies || sel.Scope.Onto != "") {
+		typo := gate.Misspelt && strict
+		if declares || typo {
 			return nil, failure.Refusef("%s", gate.Problem)
 		}
 		warnings = append(warnings, gate.String())

@@ -14,7 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// UnconfirmedGuess says why a root with an empty state must not apply, or returns "".
+// UnconfirmedGuess returns why a root with an empty state must not apply, or "". That is so if chant init has guessed
+// where its state is, and the root's code is older than its declaration.
 func UnconfirmedGuess(ctx context.Context, s *scoping.Scope, root project.Root) (string, error) {
 	guesses := root.StateGuesses()
 	if len(guesses) == 0 {
@@ -30,7 +31,8 @@ func UnconfirmedGuess(ctx context.Context, s *scoping.Scope, root project.Root) 
 		`Correct that setting. If the root was never applied, remove the setting from "guess"`, root.File, root.Line, root.Name, strings.Join(guesses, " and ")), nil
 }
 
-// hasApplied reports whether chant has applied a root to a state with resources, which confirms the guesses about it.
+// hasApplied reports whether chant has applied a root to a state with resources, which confirms any guess about where
+// that state is.
 func hasApplied(ctx context.Context, s *scoping.Scope, root string) (bool, error) {
 	if s.History.States != nil {
 		return s.History.States.Roots[root].Resources > 0, nil
@@ -43,14 +45,15 @@ func hasApplied(ctx context.Context, s *scoping.Scope, root string) (bool, error
 	return env.States.Roots[root].Resources > 0, err
 }
 
-// predatesDeclaration reports whether a path was no root in the commit that added it, or may have had another name before.
+// predatesDeclaration reports whether a root's path was added before it was declared as a root, or may have been moved
+// there from another path.
 func predatesDeclaration(ctx context.Context, s *scoping.Scope, anchor string) (bool, error) {
 	pathspec := anchor
 	if anchor == "." {
 		pathspec = ""
 	}
 	commits, err := s.Site.Clone.Changing(ctx, s.Checkout.Commit, pathspec)
-	if err != nil || len(commits) == 0 { // it is in a submodule, or generated
+	if err != nil || len(commits) == 0 { // the path is in a submodule, or is generated
 		return true, err
 	}
 	first := commits[len(commits)-1]

@@ -14,17 +14,19 @@ import (
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
-// denyLostState also stops a plan without changes, which would otherwise pass without a gate.
-func (c *checker) denyLostState(m *Root) error {
-	c.planner.Deny(m.Name, terraform.LostStateRule, lostState)
-	if !m.Plan.NoChanges {
+// denyLostState objects to a plan that would leave the root's resources in another state. It makes even an empty plan
+// need an approval, which would otherwise pass no gate.
+func (c *checker) denyLostState(checked *Root) error {
+	c.planner.Deny(checked.Name, terraform.LostStateRule, lostState)
+	if !checked.Plan.NoChanges {
 		return nil
 	}
-	return c.planner.RequireApproval(m.Name, terraform.LostStateRule)
+	return c.planner.RequireApproval(checked.Name, terraform.LostStateRule)
 }
 
-// refuseLeftReaders fails the move of a state whose old place other roots still read. They would miss each later change.
-func refuseLeftReaders(s *scoping.Scope, root string, old tfscan.Location) error {
+// refuseReadsOfOldLocation refuses to move a state while other roots still read its old location. They would miss every later
+// change.
+func refuseReadsOfOldLocation(s *scoping.Scope, root string, old tfscan.Location) error {
 	if !old.Resolved() || old == s.Roots[root].State {
 		return nil
 	}
@@ -33,7 +35,7 @@ func refuseLeftReaders(s *scoping.Scope, root string, old tfscan.Location) error
 	}
 	var readers []string
 	for _, name := range slices.Sorted(maps.Keys(s.Roots)) {
-		if s.Roots[name].State == old { // it has taken the old state over
+		if s.Roots[name].State == old { // another root now has the old state
 			return nil
 		}
 		if slices.ContainsFunc(s.Roots[name].RemoteStates, readsOnlyOld) {
@@ -46,19 +48,22 @@ func refuseLeftReaders(s *scoping.Scope, root string, old tfscan.Location) error
 	return failure.Refusef("the state of root %s changes location, but the old one is still read by %s; change those reads too", root, strings.Join(readers, ", "))
 }
 
-// lostState has no numbers, so that its waiver on a pull request also holds after the merge.
+// lostState is the message of denyLostState. It has no resource counts, because a waiver is tied to the text and must
+// still match after the merge.
 const lostState = "its resources are in another state than the one that it has now, so they would be left behind or created again; migrate the state, or restore its location"
 
-// mayHaveMoved catches a change of a setting that a scan does not know or cannot evaluate.
+// mayHaveMoved reports whether a root's state is empty and its files do not fully determine its location. A setting
+// that the scan cannot evaluate may then have moved it.
 func (c *checker) mayHaveMoved(root string) bool {
 	stored := c.found[root].Stored
 	return stored != nil && stored.Empty && !c.scope.Roots[root].State.Exact()
 }
 
-// checkMove reads the state that a root had before the change.
-func (c *checker) checkMove(ctx context.Context, m *Root, before *scanning.Scan) error {
-	root := m.Name
-	if err := refuseLeftReaders(c.scope, root, before.Roots[root].State); err != nil {
+// checkMove compares a root's state with the one that it had before the change, and reports any resources that are left
+// behind.
+func (c *checker) checkMove(ctx context.Context, checked *Root, before *scanning.Scan) error {
+	root := checked.Name
+	if err := refuseReadsOfOldLocation(c.scope, root, before.Roots[root].State); err != nil {
 		return err
 	}
 	old, err := c.scope.At(ctx, before)
@@ -86,8 +91,13 @@ func (c *checker) checkMove(ctx context.Context, m *Root, before *scanning.Scan)
 		c.notices = append(c.notices, fmt.Sprintf("the state of root %s changes location from %s to %s, and the old state with %s is left behind",
 			root, before.Roots[root].ShownState(), c.scope.Roots[root].ShownState(), Resources(then.Stored.Resources)))
 		if now.Stored != nil && now.Stored.Lacks(then.Stored) {
-			return c.denyLostState(m)
+			return c.denyLostState(checked)
 		}
 	}
 	return nil
+}
+
+// mayHaveNewState reports whether a root is new, or may use another state than at an earlier commit.
+func (c *checker) mayHaveNewState(root string, before *scanning.Scan) bool {
+	return before.Roots[root] == nil || before.StateOf(root) != c.scope.StateOf(root) || c.mayHaveMoved(root)
 }

@@ -20,13 +20,13 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// olderRootNotices names those of some roots with empty states whose code is older than their declaration. Another
+// olderRootNotices warns about the roots whose code is older than their declaration. Their states are empty, so another
 // tool has probably applied them to another state.
 func olderRootNotices(ctx context.Context, s *scoping.Scope, roots []string) (notices []string, err error) {
 	if s.Onto == "" {
 		return nil, nil
 	}
-	a := &ages{scope: s, roots: roots, edits: map[string][]git.Commit{}, checkedOut: map[string]map[string]bool{}}
+	a := &ageReader{scope: s, roots: roots, edits: map[string][]git.Commit{}, checkedOut: map[string]map[string]bool{}}
 	var older []string
 	for _, name := range slices.Sorted(slices.Values(roots)) {
 		if is, err := a.isOlder(ctx, name); err != nil {
@@ -35,7 +35,7 @@ func olderRootNotices(ctx context.Context, s *scoping.Scope, roots []string) (no
 			older = append(older, name)
 		}
 	}
-	const perNotice = 5 // the note shortens a long one
+	const perNotice = 5 // a pull request comment shortens long notices
 	for names := range slices.Chunk(older, perNotice) {
 		subject := fmt.Sprintf("root %s is older than its declaration, and its state is empty", names[0])
 		if len(names) > 1 {
@@ -46,8 +46,8 @@ func olderRootNotices(ctx context.Context, s *scoping.Scope, roots []string) (no
 	return notices, nil
 }
 
-// ages reads the history of some roots of a pull request.
-type ages struct {
+// ageReader finds out from git whether the code of a pull request's roots is older than their declaration.
+type ageReader struct {
 	scope *scoping.Scope
 
 	roots      []string
@@ -55,8 +55,8 @@ type ages struct {
 	checkedOut map[string]map[string]bool // by commit, the roots whose code it has
 }
 
-// isOlder reports whether an edit of the declaration made a root of code that was there before.
-func (a *ages) isOlder(ctx context.Context, name string) (bool, error) {
+// isOlder reports whether a root was declared for code that already existed.
+func (a *ageReader) isOlder(ctx context.Context, name string) (bool, error) {
 	if had, err := a.hasCode(ctx, a.scope.Onto, name); err != nil || !had {
 		return false, err
 	}
@@ -71,8 +71,9 @@ func (a *ages) isOlder(ctx context.Context, name string) (bool, error) {
 	return !isNew, err
 }
 
-// declaringEdit finds none for a root that an unchanged rule picked up.
-func (a *ages) declaringEdit(ctx context.Context, name string) (_ git.Commit, found bool, err error) {
+// declaringEdit returns the commit that added a root to the declaration. There is none if an existing root rule matched
+// the root by itself.
+func (a *ageReader) declaringEdit(ctx context.Context, name string) (_ git.Commit, found bool, err error) {
 	edits, err := a.editsOf(ctx, a.scope.Linked.Roots[name].File)
 	if err != nil {
 		return git.Commit{}, false, err
@@ -83,7 +84,7 @@ func (a *ages) declaringEdit(ctx context.Context, name string) (_ git.Commit, fo
 		return at != nil && at.HasRoot(name, a.scope.StateOf(name))
 	}
 	i := 0
-	if len(edits) > 0 && declares(edits[0].Parent) { // each question can cost a checkout
+	if len(edits) > 0 && declares(edits[0].Parent) { // a binary search, because each call can cost a checkout
 		i = sort.Search(len(edits), func(i int) bool { return !declares(edits[i].Parent) })
 	}
 	if i == len(edits) || !declares(edits[i].SHA) {
@@ -92,8 +93,8 @@ func (a *ages) declaringEdit(ctx context.Context, name string) (_ git.Commit, fo
 	return edits[i], true, err
 }
 
-// editsOf counts the pull request as one commit.
-func (a *ages) editsOf(ctx context.Context, file string) ([]git.Commit, error) {
+// editsOf returns the commits that edit a file, newest first. The whole pull request counts as one commit.
+func (a *ageReader) editsOf(ctx context.Context, file string) ([]git.Commit, error) {
 	if edits, known := a.edits[file]; known {
 		return edits, nil
 	}
@@ -111,7 +112,7 @@ func (a *ages) editsOf(ctx context.Context, file string) ([]git.Commit, error) {
 }
 
 // scanWith returns the project at a commit, or nil if that lacks the declaration or a root's code.
-func (a *ages) scanWith(ctx context.Context, commit, name string) (*scanning.Scan, error) {
+func (a *ageReader) scanWith(ctx context.Context, commit, name string) (*scanning.Scan, error) {
 	if commit == a.scope.Checkout.Commit {
 		return a.scope.Scan, nil
 	}
@@ -124,8 +125,9 @@ func (a *ages) scanWith(ctx context.Context, commit, name string) (*scanning.Sca
 	return a.scope.Scanner.At(ctx, commit)
 }
 
-// isNewVariant reports whether a commit deploys a root's directory already, and lacks a var or backend file of the root.
-func (a *ages) isNewVariant(ctx context.Context, commit, name string) (bool, error) {
+// isNewVariant reports whether a root is a new variant of a directory that a commit already deploys, because one of its
+// var or backend files is new.
+func (a *ageReader) isNewVariant(ctx context.Context, commit, name string) (bool, error) {
 	before, err := a.scanWith(ctx, commit, name)
 	if before == nil || !before.UsedDirs()[a.dirOf(name)] {
 		return false, err
@@ -139,12 +141,12 @@ func (a *ages) isNewVariant(ctx context.Context, commit, name string) (bool, err
 	return len(found) < len(files), err
 }
 
-func (a *ages) dirOf(name string) string {
+func (a *ageReader) dirOf(name string) string {
 	return path.Join(a.scope.Project.Dir, a.scope.Linked.Roots[name].Dir)
 }
 
 // hasCode reports whether a commit, which may be "", has Terraform files or a unit in a root's directory.
-func (a *ages) hasCode(ctx context.Context, commit, name string) (bool, error) {
+func (a *ageReader) hasCode(ctx context.Context, commit, name string) (bool, error) {
 	if commit == "" {
 		return false, nil
 	}
@@ -154,13 +156,13 @@ func (a *ages) hasCode(ctx context.Context, commit, name string) (bool, error) {
 		return false, err
 	case listed:
 		return a.listsCode(ctx, commit, name)
-	case a.checkedOut[commit] == nil: // it is in a stack or a submodule, or behind a link
+	case a.checkedOut[commit] == nil: // git cannot list code in a Terragrunt stack or a submodule, or behind a link
 		a.checkedOut[commit], err = a.codeInCheckout(ctx, commit)
 	}
 	return a.checkedOut[commit][name], err
 }
 
-func (a *ages) listsCode(ctx context.Context, commit, name string) (bool, error) {
+func (a *ageReader) listsCode(ctx context.Context, commit, name string) (bool, error) {
 	entries, err := a.scope.Site.Clone.ListTree(ctx, commit, a.dirOf(name))
 	if errors.Is(err, git.ErrUnknownRevision) || errors.As(err, new(*git.UnfitError)) {
 		return false, nil
@@ -168,7 +170,7 @@ func (a *ages) listsCode(ctx context.Context, commit, name string) (bool, error)
 	return slices.ContainsFunc(entries, func(e git.TreeEntry) bool { return tfscan.IsCode(e.Path) }), err
 }
 
-func (a *ages) codeInCheckout(ctx context.Context, commit string) (map[string]bool, error) {
+func (a *ageReader) codeInCheckout(ctx context.Context, commit string) (map[string]bool, error) {
 	if err := repository.MakeDir(a.scope.History.RunDir); err != nil {
 		return nil, err
 	}

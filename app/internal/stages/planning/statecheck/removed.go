@@ -18,49 +18,52 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// checkRemoval refuses to destroy what another root has taken over, and describes the removal.
-func (c *checker) checkRemoval(ctx context.Context, m *Root, r *scoping.Removal) error {
-	stored := m.Plan.Stored
+// checkRemoval refuses to destroy a removed root if another root has its state or its resources, or still reads it.
+// Otherwise it adds a notice about the destroy.
+func (c *checker) checkRemoval(ctx context.Context, checked *Root, r *scoping.Removal) error {
+	stored := checked.Plan.Stored
 	if stored != nil && stored.Resources == 0 {
 		return nil
 	}
-	now, before := c.scope, r.Old
-	location := before.Roots[m.Name].State
+	now := c.scope
+	before := r.Old
+	location := before.Roots[checked.Name].State
 	if stored != nil && len(stored.Objects) > 0 {
 		c.readObjects(ctx, slices.Sorted(maps.Keys(now.Roots)))
 	}
 	var readers []string
 	for _, name := range slices.Sorted(maps.Keys(now.Roots)) {
-		if place := m.Plan.State; place != "" && now.Roots[name].State.MayBe(location) && c.stateOf(ctx, name).State == place {
-			c.notices = append(c.notices, fmt.Sprintf("root %s is removed and root %s has its state, so nothing is destroyed", m.Name, name))
-			return c.planner.DestroyNothing(m.Name)
+		if place := checked.Plan.State; place != "" && now.Roots[name].State.MayBe(location) && c.stateOf(ctx, name).State == place {
+			c.notices = append(c.notices, fmt.Sprintf("root %s is removed and root %s has its state, so nothing is destroyed", checked.Name, name))
+			return c.planner.DestroyNothing(checked.Name)
 		}
 		isNew := !before.HasState(now.StateOf(name))
 		if isNew && c.stateOf(ctx, name).Stored == nil && now.Roots[name].State.MayBe(location) {
-			return c.planner.CannotDestroy(ctx, m.Name, removals.MayBeRenamed(m.Name, name))
+			return c.planner.CannotDestroy(ctx, checked.Name, removals.MayBeRenamedError(checked.Name, name))
 		}
-		if err := c.checkTakenOver(m, name, isNew); err != nil {
-			return c.planner.CannotDestroy(ctx, m.Name, err)
+		if err := c.checkTakenOver(checked, name, isNew); err != nil {
+			return c.planner.CannotDestroy(ctx, checked.Name, err)
 		}
-		if readsFrom(now.Roots[name], before.Roots[m.Name]) {
+		if readsFrom(now.Roots[name], before.Roots[checked.Name]) {
 			readers = append(readers, name)
 		}
 	}
 	if len(readers) > 0 {
-		return c.planner.CannotDestroy(ctx, m.Name, failure.Refusef("its outputs are still read by %s; remove those reads too", strings.Join(readers, ", ")))
+		return c.planner.CannotDestroy(ctx, checked.Name, failure.Refusef("its outputs are still read by %s; remove those reads too", strings.Join(readers, ", ")))
 	}
-	if err := c.refuseReadElsewhere(ctx, m.Name, r); err != nil {
-		return c.planner.CannotDestroy(ctx, m.Name, err)
+	if err := c.refuseReadElsewhere(ctx, checked.Name, r); err != nil {
+		return c.planner.CannotDestroy(ctx, checked.Name, err)
 	}
-	c.denyTwins(m, before)
-	c.notices = append(c.notices, removals.Notices(r, c.scope.Linked, m.Name)...)
+	c.denyRecreated(checked, before)
+	c.notices = append(c.notices, removals.Notices(r, c.scope.Linked, checked.Name)...)
 	return nil
 }
 
-// denyTwins denies a destroy if a new root creates the same object. It can be waived, because the two may be
-// in different accounts.
-func (c *checker) denyTwins(m *Root, before *scoping.Scope) {
-	now, plan := c.scope, m.Plan
+// denyRecreated objects to a destroy if a new root creates an object with the same arguments. Reviewers can waive that,
+// because the two may be in different accounts.
+func (c *checker) denyRecreated(checked *Root, before *scoping.Scope) {
+	now := c.scope
+	plan := checked.Plan
 	for _, name := range slices.Sorted(maps.Keys(now.Roots)) {
 		if plan.Stored == nil || c.found[name].Stored == nil || before.HasState(now.StateOf(name)) {
 			continue
@@ -69,17 +72,18 @@ func (c *checker) denyTwins(m *Root, before *scoping.Scope) {
 		if destroyed == "" {
 			continue
 		}
-		c.planner.Deny(m.Name, terraform.SameObjectRule, fmt.Sprintf("it destroys %s, which the new root %s creates as %s with the same arguments; move the state to %[2]s instead", destroyed, name, created))
+		c.planner.Deny(checked.Name, terraform.SameObjectRule, fmt.Sprintf("it destroys %s, which the new root %s creates as %s with the same arguments; move the state to %[2]s instead", destroyed, name, created))
 	}
 }
 
 func readsFrom(reader, root *tfscan.Root) bool {
-	return reader.Unit != nil && root.Unit != nil && slices.ContainsFunc(reader.Unit.Dependencies, func(d tfscan.Dependency) bool { return d.Dir == root.Unit.Dir }) ||
-		root.State.Resolved() && slices.ContainsFunc(reader.RemoteStates, func(s *tfscan.RemoteState) bool { return slices.Contains(s.Locations, root.State) })
+	byDependency := reader.Unit != nil && root.Unit != nil && slices.ContainsFunc(reader.Unit.Dependencies, func(d tfscan.Dependency) bool { return d.Dir == root.Unit.Dir })
+	byRemoteState := root.State.Resolved() && slices.ContainsFunc(reader.RemoteStates, func(s *tfscan.RemoteState) bool { return slices.Contains(s.Locations, root.State) })
+	return byDependency || byRemoteState
 }
 
-// refuseReadElsewhere refuses to destroy a root while code that another environment has deployed reads it.
-// No order can be arranged there, because that environment may itself wait for this one.
+// refuseReadElsewhere refuses to destroy a root while code that another environment has deployed reads it. The destroy
+// cannot wait for that environment, which may itself be waiting for this one.
 func (c *checker) refuseReadElsewhere(ctx context.Context, name string, r *scoping.Removal) error {
 	now := c.scope
 	for _, env := range now.Envs {
@@ -109,8 +113,8 @@ func (c *checker) refuseReadElsewhere(ctx context.Context, name string, r *scopi
 	return nil
 }
 
-// readersIn returns the roots of an environment at an earlier commit that read a root there, unless they are
-// now disabled or abandoned. before may be nil.
+// readersIn returns the roots of an environment that read a given root at an earlier commit, unless they are now
+// disabled or abandoned. before may be nil.
 func readersIn(s *scoping.Scope, before *scanning.Scan, env string, read *tfscan.Root) (readers []string) {
 	if before == nil {
 		return nil
@@ -119,7 +123,9 @@ func readersIn(s *scoping.Scope, before *scanning.Scan, env string, read *tfscan
 	for _, c := range before.Project.Components {
 		for _, root := range c.Roots() {
 			disabled := slices.ContainsFunc(s.Project.Components, func(now *project.Component) bool { return now.Disabled && slices.Contains(now.Roots(), root) })
-			if declared && then.Deploys(c) && !c.Disabled && !disabled && !s.Project.Abandons(root) && readsFrom(before.Roots[root], read) {
+			wasDeployed := declared && then.Deploys(c) && !c.Disabled
+			retired := disabled || s.Project.Abandons(root)
+			if wasDeployed && !retired && readsFrom(before.Roots[root], read) {
 				readers = append(readers, root)
 			}
 		}
@@ -127,8 +133,8 @@ func readersIn(s *scoping.Scope, before *scanning.Scan, env string, read *tfscan
 	return readers
 }
 
-// ComparesObjects reports whether checkRemoval compares a component's objects. Their identities may be
-// secret, so they do not leave the machine that has read them.
+// ComparesObjects reports whether Check needs the resource IDs in a component's states, because the change removes a
+// root. IDs may be secret, so such a plan cannot come from a cache or another worker.
 func ComparesObjects(now *scoping.Scope, component string) bool {
 	for _, r := range now.Removals {
 		if r.Component == component {

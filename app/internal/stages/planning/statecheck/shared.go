@@ -32,35 +32,48 @@ func (s *Owners) Claim(member, place string) (other string) {
 	return ""
 }
 
-func SharedState(one, other string) error {
+// SharedStateError returns the error for two members that have the same state.
+func SharedStateError(one, other string) error {
 	return failure.Refusef("%s and %s share one state, so each would destroy the other's resources; give each root its own state", one, other)
 }
 
-// checkShared refuses a root that gets the state of another, which need not be in the plan.
+// checkShared refuses a new or moved root that has the state of another root, even if that one is not planned.
 func (c *checker) checkShared(ctx context.Context, root string) error {
-	now, own := c.scope, c.found[root]
+	now := c.scope
+	own := c.found[root]
 	for _, other := range slices.Sorted(maps.Keys(now.Claims)) {
 		if other == root || now.Roots[other] == nil || now.Components[now.Claims[other]].Disabled || !now.Roots[other].State.MayBe(now.Roots[root].State) {
 			continue
 		}
-		// Only init knows a location that comes from the environment. It is asked if there is a sign of a match.
 		location := now.Roots[root].State
 		equal := location.Resolved() && location == now.Roots[other].State
-		if equal && location.Exact() && !location.InCheckout() || own.Stored != nil && own.State != "" && (equal || !own.Stored.Empty) && c.stateOf(ctx, other).State == own.State {
-			return SharedState(other, root)
+		if equal && location.Exact() && !location.InCheckout() {
+			return SharedStateError(other, root)
+		}
+		if own.Stored == nil || own.State == "" {
+			continue
+		}
+		// Only terraform init knows a location that comes from environment variables. It is slow, so run it only on a suspicion.
+		suspect := equal || !own.Stored.Empty
+		if suspect && c.stateOf(ctx, other).State == own.State {
+			return SharedStateError(other, root)
 		}
 	}
 	return nil
 }
 
-// checkTwins refuses a root that has shared its state since before the change. It asks init, which also knows
-// the settings that a scan leaves out, such as an endpoint.
-func (c *checker) checkTwins(ctx context.Context, root string) error {
+// checkAlreadyShared refuses a root that has shared its state with another since before the change. It compares the locations
+// that terraform init reports, which include settings that a scan ignores, such as the endpoint.
+func (c *checker) checkAlreadyShared(ctx context.Context, root string) error {
 	own := c.found[root].State
 	for _, other := range c.scope.SameStateAs(root) {
 		theirs := c.stateOf(ctx, other).State
-		if own != "" && own == theirs || (own == "" || theirs == "") && c.scope.Roots[root].State.Exact() {
-			return SharedState(other, root)
+		shared := own == theirs
+		if own == "" || theirs == "" { // init could not tell, so the files decide
+			shared = c.scope.Roots[root].State.Exact()
+		}
+		if shared {
+			return SharedStateError(other, root)
 		}
 	}
 	return nil

@@ -19,7 +19,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 )
 
-// readObjects reads the states of those of some roots whose objects are not known yet.
+// readObjects reads the states of the given roots, unless the IDs of their resources are known already.
 func (c *checker) readObjects(ctx context.Context, roots []string) {
 	type read struct {
 		root  string
@@ -41,21 +41,23 @@ func (c *checker) readObjects(ctx context.Context, roots []string) {
 	}
 }
 
-// checkTakenOver refuses to destroy a removed root's object that a new or importing root has. For any other root it is
-// only denied, because the same ID can name two objects in different clusters or accounts.
-func (c *checker) checkTakenOver(m *Root, other string, isNew bool) error {
-	shared := c.sharedWith(other, cmp.Or(m.Plan.Stored, &terraform.Stored{}).Objects)
+// checkTakenOver refuses to destroy a resource of a removed root if a new or importing root manages it too. For any
+// other root it adds an objection that can be waived, because the same ID can name two objects in different clusters or
+// accounts.
+func (c *checker) checkTakenOver(checked *Root, other string, isNew bool) error {
+	shared := c.sharedWith(other, cmp.Or(checked.Plan.Stored, &terraform.Stored{}).Objects)
 	switch {
 	case shared == "":
 		return nil
 	case isNew || len(c.codeOf(other).importing) > 0:
 		return failure.Refusef("root %s now manages its %s too", other, shared)
 	}
-	c.denySameID(m, shared, other)
+	c.denySameID(checked, shared, other)
 	return nil
 }
 
-// sharedWith returns the address of one of some objects that a root has or imports too, or "".
+// sharedWith returns the address of one of the objects that a root manages or imports too, or "". objects maps IDs to
+// addresses.
 func (c *checker) sharedWith(root string, objects map[string]string) string {
 	theirs := cmp.Or(c.found[root].Stored, &terraform.Stored{})
 	for _, id := range slices.Sorted(maps.Keys(objects)) {
@@ -66,16 +68,16 @@ func (c *checker) sharedWith(root string, objects map[string]string) string {
 	return ""
 }
 
-// denyShared denies the destroy of an object that another root has too. Only its state can tell, because someone
-// may have imported the object by hand.
-func (c *checker) denyShared(ctx context.Context, m *Root) {
-	own := m.Plan.Stored
+// denyShared objects to the destroy of a resource that another root manages too. It reads the states of other roots,
+// because someone may have imported the resource by hand.
+func (c *checker) denyShared(ctx context.Context, checked *Root) {
+	own := checked.Plan.Stored
 	if len(own.Destroys) == 0 {
 		return
 	}
 	suspects := map[string][]string{}
 	for root := range c.scope.Roots {
-		if types := c.codeOf(root).mayShare(own); root != m.Name && len(types) > 0 {
+		if types := c.codeOf(root).mayShare(own); root != checked.Name && len(types) > 0 {
 			suspects[root] = types
 		}
 	}
@@ -84,30 +86,31 @@ func (c *checker) denyShared(ctx context.Context, m *Root) {
 	for _, root := range others {
 		theirs := cmp.Or(c.found[root].Stored, &terraform.Stored{})
 		if shared := own.DestroysFrom(theirs, suspects[root]); shared != "" {
-			c.denySameID(m, shared, root)
+			c.denySameID(checked, shared, root)
 		}
 	}
 }
 
-func (c *checker) denySameID(m *Root, address, other string) {
-	c.planner.Deny(m.Name, terraform.SameObjectRule, fmt.Sprintf("it destroys %s, and root %s has an object with the same ID; if that is the same object, first forget it with a removed block that does not destroy", address, other))
+func (c *checker) denySameID(checked *Root, address, other string) {
+	c.planner.Deny(checked.Name, terraform.SameObjectRule, fmt.Sprintf("it destroys %s, and root %s has an object with the same ID; if that is the same object, first forget it with a removed block that does not destroy", address, other))
 }
 
 // rootCode is the files of a root and its local modules.
 type rootCode struct {
 	files tffiles.Module
-	// importing has those with an import block.
+	// importing has the files with an import block.
 	importing tffiles.Module
-	// partial says that more code is downloaded.
+	// partial says that the root also uses remote modules, which are not among the files.
 	partial bool
 }
 
-// mayShare returns the types that a plan destroys, and for which this root's state is worth reading. A replacement is
-// routine and gives no object away, so only an import block is reason enough to look for it.
+// mayShare returns the resource types that a plan destroys and that this root may manage too. If the plan only replaces
+// resources of a type, which is routine, that type counts only if this root has an import block for it.
 func (r rootCode) mayShare(plan *terraform.Stored) (types []string) {
 	for _, kind := range plan.DestroyedTypes() {
-		deleted := slices.Contains(plan.DeletedTypes, kind)
-		if mentions(r.importing, kind+".") || deleted && r.mayDeclare(kind) {
+		mayImport := mentions(r.importing, kind+".")
+		mayHaveDeleted := slices.Contains(plan.DeletedTypes, kind) && r.mayDeclare(kind)
+		if mayImport || mayHaveDeleted {
 			types = append(types, kind)
 		}
 	}
@@ -134,14 +137,14 @@ func (c *checker) codeOf(root string) rootCode {
 
 func readCode(s *scanning.Scan, root string) (code rootCode) {
 	tree, err := os.OpenRoot(s.Checkout.Dir)
-	if err != nil { // then it has no plan either
+	if err != nil { // the root's plan fails for the same reason
 		return code
 	}
 	defer tree.Close()
 	scan := s.Roots[root]
 	own := path.Join(s.Project.Dir, s.Project.Roots[root].Dir)
 	for _, dir := range append([]string{own}, scan.Uses...) {
-		files, _ := tffiles.Load(tree.FS(), dir, tffiles.AnyPlanner) // its own plan reports a fault
+		files, _ := tffiles.Load(tree.FS(), dir, tffiles.AnyPlanner) // the root's own plan reports an error
 		code.files = append(code.files, files...)
 	}
 	code.importing = slices.DeleteFunc(slices.Clone(code.files), lacksImport)

@@ -21,7 +21,7 @@ import (
 // Root is a Terraform root with its new plan.
 type Root struct {
 	Name string
-	// Plan reflects the calls of Planner.
+	// Plan points to the plan that the methods of Planner change.
 	Plan *engine.Planned
 	// Elsewhere says that another worker has made the plan.
 	Elsewhere bool
@@ -77,14 +77,14 @@ func Check(ctx context.Context, in Input) (notices []string, _ error) {
 		scope: in.Scope, planner: in.Planner, parallel: in.Parallel,
 		found: map[string]engine.Planned{}, withoutObjects: map[string]bool{}, code: map[string]rootCode{},
 	}
-	members := in.Roots
+	roots := in.Roots
 	if in.Partial {
-		members = slices.DeleteFunc(slices.Clone(members), func(m *Root) bool { return !c.mayDamage(m) })
+		roots = slices.DeleteFunc(slices.Clone(roots), func(checked *Root) bool { return !c.mayDamage(checked) })
 	}
-	for _, m := range members {
-		if m.Plan.Stored != nil {
-			c.found[m.Name] = *m.Plan
-			c.withoutObjects[m.Name] = m.Elsewhere || m.Plan.Reused
+	for _, checked := range roots {
+		if checked.Plan.Stored != nil {
+			c.found[checked.Name] = *checked.Plan
+			c.withoutObjects[checked.Name] = checked.Elsewhere || checked.Plan.Reused
 		}
 	}
 	recorded, err := c.recorded(ctx)
@@ -93,19 +93,20 @@ func Check(ctx context.Context, in Input) (notices []string, _ error) {
 	}
 	earlier := map[string]*scanning.Scan{}
 	var empty []string
-	for _, m := range members {
-		base := cmp.Or(c.scope.Onto, c.scope.History.Ahead[m.Name], c.scope.History.Base)
+	for _, checked := range roots {
+		base := cmp.Or(c.scope.Onto, c.scope.History.Ahead[checked.Name], c.scope.History.Base)
 		if _, known := earlier[base]; !known {
-			if earlier[base], err = c.earlier(ctx, base, members); err != nil {
+			if earlier[base], err = c.earlier(ctx, base, roots); err != nil {
 				return nil, err
 			}
 		}
-		said := len(c.notices)
-		if problem := c.check(ctx, m, earlier[base], recorded.Roots[m.Name]); problem != nil {
-			c.planner.Fail(ctx, m.Name, problem)
+		noticesBefore := len(c.notices)
+		if problem := c.check(ctx, checked, earlier[base], recorded.Roots[checked.Name]); problem != nil {
+			c.planner.Fail(ctx, checked.Name, problem)
 		}
-		if planned := m.Plan; planned.Stored != nil && planned.Stored.Empty && !planned.NoChanges && len(c.notices) == said && c.scope.Roots[m.Name] != nil {
-			empty = append(empty, m.Name)
+		fillsEmptyState := checked.Plan.Stored != nil && checked.Plan.Stored.Empty && !checked.Plan.NoChanges
+		if fillsEmptyState && len(c.notices) == noticesBefore && c.scope.Roots[checked.Name] != nil {
+			empty = append(empty, checked.Name)
 		}
 	}
 	if in.Partial {
@@ -115,27 +116,32 @@ func Check(ctx context.Context, in Input) (notices []string, _ error) {
 	return append(c.notices, older...), cmp.Or(err, ctx.Err())
 }
 
-// mayDamage selects the members that a later pass checks. They may have had no plan in the first one.
-func (c *checker) mayDamage(m *Root) bool {
-	stored := m.Plan.Stored
-	return stored != nil && c.scope.Removals[m.Name] == nil && (stored.Resources == 0 || len(stored.Destroys) > 0)
+// mayDamage reports whether a root's state is empty or its plan destroys something. A partial check covers only such
+// roots, which may have had no plan when the others were checked.
+func (c *checker) mayDamage(checked *Root) bool {
+	stored := checked.Plan.Stored
+	if stored == nil || c.scope.Removals[checked.Name] != nil {
+		return false
+	}
+	return stored.Resources == 0 || len(stored.Destroys) > 0
 }
 
-// earlier returns the project at base, or nil if no member's state can have moved since. The changed
-// files often show that, which spares a checkout when a resource is edited in the backend's file.
-func (c *checker) earlier(ctx context.Context, base string, members []*Root) (*scanning.Scan, error) {
-	now, clone := c.scope, c.scope.Site.Clone
+// earlier returns the project at base, or nil if the changed files show that no root's state can have moved since. That
+// saves a checkout when an edit changes only resources in the file that has the backend.
+func (c *checker) earlier(ctx context.Context, base string, roots []*Root) (*scanning.Scan, error) {
+	now := c.scope
+	clone := c.scope.Site.Clone
 	files, err := clone.ChangedFiles(ctx, base, c.scope.Checkout.Commit)
-	if err != nil || !slices.ContainsFunc(files, now.PlacesState) {
+	if err != nil || !slices.ContainsFunc(files, now.AffectsStateLocation) {
 		return nil, err
 	}
 	old := func(file string) ([]byte, error) {
 		text, _, err := clone.ReadFile(ctx, base, file)
 		return text, err
 	}
-	mayDeclare := func(file string) bool { return !tfscan.IsConfig(file) || now.IsDeclaration(file) } // also through a link
-	if slices.ContainsFunc(files, mayDeclare) || slices.ContainsFunc(members, func(m *Root) bool {
-		return now.Roots[m.Name] == nil || c.mayHaveMoved(m.Name) || !now.Roots[m.Name].HadState(files, old)
+	mayDeclare := func(file string) bool { return !tfscan.IsConfig(file) || now.IsDeclaration(file) } // a declaration may be a link to any other file
+	if slices.ContainsFunc(files, mayDeclare) || slices.ContainsFunc(roots, func(checked *Root) bool {
+		return now.Roots[checked.Name] == nil || c.mayHaveMoved(checked.Name) || !now.Roots[checked.Name].HadState(files, old)
 	}) {
 		return c.scope.Scanner.At(ctx, base)
 	}
@@ -143,38 +149,39 @@ func (c *checker) earlier(ctx context.Context, base string, members []*Root) (*s
 }
 
 // check checks one root. before is nil if no change can have moved a state.
-func (c *checker) check(ctx context.Context, m *Root, before *scanning.Scan, last record.State) (err error) {
-	now, said := c.scope, len(c.notices)
-	if r := now.Removals[m.Name]; r != nil {
-		err = c.checkRemoval(ctx, m, r)
-	} else if before != nil && (before.Roots[m.Name] == nil || before.StateOf(m.Name) != now.StateOf(m.Name) || c.mayHaveMoved(m.Name)) {
-		if err = c.checkShared(ctx, m.Name); err == nil && before.Roots[m.Name] != nil {
-			err = c.checkMove(ctx, m, before)
+func (c *checker) check(ctx context.Context, checked *Root, before *scanning.Scan, last record.State) (err error) {
+	now := c.scope
+	noticesBefore := len(c.notices)
+	if r := now.Removals[checked.Name]; r != nil {
+		err = c.checkRemoval(ctx, checked, r)
+	} else if before != nil && c.mayHaveNewState(checked.Name, before) {
+		if err = c.checkShared(ctx, checked.Name); err == nil && before.Roots[checked.Name] != nil {
+			err = c.checkMove(ctx, checked, before)
 		}
 	} else {
-		err = c.checkTwins(ctx, m.Name)
+		err = c.checkAlreadyShared(ctx, checked.Name)
 	}
-	stored := m.Plan.Stored
+	stored := checked.Plan.Stored
 	if err != nil || stored == nil {
 		return err
 	}
-	discarded := now.Roots[m.Name] != nil && now.Roots[m.Name].State.Backend() == "inmem" // it stores nothing
+	discarded := now.Roots[checked.Name] != nil && now.Roots[checked.Name].State.Backend() == "inmem" // this backend forgets the state after each run
 	left := !discarded && last.LeftFor(stored.Lineage, stored.Empty)
-	if left && len(c.notices) == said {
-		c.notices = append(c.notices, fmt.Sprintf("root %s does not have the state of its last apply, which had %s; check the backend settings and the credentials", m.Name, Resources(last.Resources)))
+	if left && len(c.notices) == noticesBefore {
+		c.notices = append(c.notices, fmt.Sprintf("root %s does not have the state of its last apply, which had %s; check the backend settings and the credentials", checked.Name, Resources(last.Resources)))
 	}
-	if now.Removals[m.Name] != nil {
+	if now.Removals[checked.Name] != nil {
 		return nil
 	}
-	c.denyShared(ctx, m)
+	c.denyShared(ctx, checked)
 	if left && stored.Resources+len(stored.Imports) == 0 {
-		return c.denyLostState(m)
+		return c.denyLostState(checked)
 	}
 	return nil
 }
 
-// recorded returns the states of the last applies. A fetch is worth its time only if a state is empty,
-// and a second one only if the stage's ledger has a record of that root, which may be outdated.
+// recorded returns what the ledger says about the states of the last applies. Fetching is slow, so it does that only if
+// a state is empty. It fetches a second time if the local copy has a record of such a root, which may be outdated.
 func (c *checker) recorded(ctx context.Context) (record.States, error) {
 	if c.scope.History.States != nil || len(c.found) == 0 {
 		return *cmp.Or(c.scope.History.States, &record.States{}), nil
@@ -211,6 +218,7 @@ func (c *checker) stateOf(ctx context.Context, root string) engine.Planned {
 	return c.found[root]
 }
 
+// Resources returns a count of resources in words.
 func Resources(n int) string {
 	if n == 1 {
 		return "1 resource"

@@ -5,7 +5,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// PhasePrefix tells a phase of the reader's own component from another component.
+// PhasePrefix is put before the name of a phase where a read otherwise has the name of a component.
 const PhasePrefix = "@"
 
 // Vars picks the vars object out of a resolved step.

@@ -15,7 +15,7 @@ type Ref struct {
 	Index     int
 }
 
-// ID is a StepRef that is equal across copies of the component.
+// ID identifies a step by names. Unlike a Ref, it is equal across copies of the component.
 type ID struct {
 	component string
 	index     int
@@ -33,8 +33,8 @@ func All(c *project.Component) []Ref {
 	return refs
 }
 
-// Members returns the steps of a component that are change-set members: all but its gates.
-// A component of gates alone is one member.
+// Members returns the steps of a component that appear in a change set, which are all but its gates. A component that
+// has only gates appears once, as its first gate.
 func Members(c *project.Component) []Ref {
 	if members := slices.DeleteFunc(All(c), Ref.IsGate); len(members) > 0 {
 		return members
@@ -42,12 +42,13 @@ func Members(c *project.Component) []Ref {
 	return All(c)[:min(1, len(c.Steps()))]
 }
 
+// ID returns the step's ID.
 func (r Ref) ID() ID { return ID{r.Component.Name, r.Index} }
 
 // Step returns the step as declared.
 func (r Ref) Step() project.Step { return r.Component.WithRollback().Steps()[r.Index] }
 
-// Member names the step in a change set.
+// Member returns the step's name in a change set.
 func (r Ref) Member() string { return r.Component.MemberOf(r.Step()) }
 
 // IsGate reports whether the step is a gate.
@@ -65,13 +66,13 @@ func (r Ref) IsTrailing() bool {
 // Position returns the phases that contain the step.
 func (r Ref) Position() project.Position { return r.Component.WithRollback().Positions()[r.Index] }
 
-// Unit describes the step to the state machine.
+// Unit describes the step to package run, which decides what an apply does next.
 func (r Ref) Unit() run.Unit {
 	return run.Unit{Member: r.Member(), Component: r.Component.Name, Phase: r.Component.WithRollback().PhaseOf(r.Index), Step: r.Step().Kind}
 }
 
-// OutputReads are the outputs that the step reads, of other components and of earlier phases.
-// A command has none: it is approved for any values, and gets them when it starts.
+// OutputReads returns the outputs that the step's plan reads, from other components and from earlier phases. A command
+// has none, because it is approved for any values and gets them when it starts.
 func (r Ref) OutputReads() []project.Read {
 	if r.Step().IsCommand() {
 		return nil
@@ -79,7 +80,8 @@ func (r Ref) OutputReads() []project.Read {
 	reads := slices.DeleteFunc(r.Component.Reads(), func(read project.Read) bool { return read.Step != r.Index })
 	_, all, _ := ResolveEnv(r.Step(), project.Env{})
 	for _, read := range all {
-		if read.Source == project.FromOutput && (r.IsRollback() || strings.HasPrefix(read.Component, PhasePrefix)) {
+		unlisted := r.IsRollback() || strings.HasPrefix(read.Component, PhasePrefix) // Component.Reads omits these
+		if read.Source == project.FromOutput && unlisted {
 			reads = append(reads, read)
 		}
 	}
@@ -90,7 +92,10 @@ func (r Ref) OutputReads() []project.Read {
 func (r Ref) StepsOfPhase(name string) []Ref {
 	var refs []Ref
 	for i, at := range r.Component.WithRollback().Positions() {
-		earlier := i < r.Index && !at.Concurrent(r.Position()) || r.IsRollback() && i != r.Index
+		earlier := i < r.Index && !at.Concurrent(r.Position())
+		if r.IsRollback() { // it may read any other step
+			earlier = i != r.Index
+		}
 		if earlier && slices.ContainsFunc(at, func(l project.Level) bool { return l.Phase == name }) {
 			refs = append(refs, Ref{r.Component, i})
 		}
@@ -98,7 +103,8 @@ func (r Ref) StepsOfPhase(name string) []Ref {
 	return refs
 }
 
-// IsStateless reports whether a step has a driver and no Terraform root.
+// IsStateless reports whether a step deploys resources without a Terraform state, as Kubernetes and CloudFormation
+// steps do.
 func IsStateless(ref Ref) bool {
 	return !ref.IsGate() && !ref.IsRollback() && !ref.Step().IsCommand() && ref.Step().RootOf() == ""
 }
@@ -106,4 +112,9 @@ func IsStateless(ref Ref) bool {
 // OfRoot returns the step that deploys a root of a component.
 func OfRoot(c *project.Component, root string) Ref {
 	return Ref{c, slices.IndexFunc(c.Steps(), func(step project.Step) bool { return step.RootOf() == root })}
+}
+
+// RunsBefore reports whether the step ends before another step of its component starts.
+func (r Ref) RunsBefore(other Ref) bool {
+	return r.Index < other.Index && !r.Position().Concurrent(other.Position())
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// Inflow returns Target.Inflow, which is nil for a step that is not a root.
+// Inflow describes the upstream outputs that a root receives, and whether each may be secret. It is nil for a step that
+// is not a root.
 func Inflow(s *scoping.Scope, ref stepref.Ref, u Values) *engine.Inflow {
 	scan := s.Roots[ref.Step().RootOf()]
 	if scan == nil {
@@ -50,7 +51,8 @@ func received(s *scoping.Scope, read project.Read, unit *tfscan.Unit, u Values) 
 	return all
 }
 
-// outputsOfState returns nothing unless each instance of a block is known to read the state of one root.
+// outputsOfState describes the outputs of a terraform_remote_state block. It returns none unless each instance of the
+// block is known to read the state of one root.
 func outputsOfState(s *scoping.Scope, reader string, state *tfscan.RemoteState, u Values) (all []engine.Received) {
 	secrecy := map[string]engine.Secrecy{}
 	for _, root := range rootsReadBy(s, reader, state) {
@@ -64,7 +66,8 @@ func outputsOfState(s *scoping.Scope, reader string, state *tfscan.RemoteState, 
 	return all
 }
 
-// rootsReadBy returns those whose states a block reads, or nil if it may read another state.
+// rootsReadBy returns the roots whose states a terraform_remote_state block reads, or nil if it may also read another
+// state.
 func rootsReadBy(s *scoping.Scope, reader string, state *tfscan.RemoteState) (roots []string) {
 	for _, match := range s.StateMatches[reader] {
 		if match.Address == state.Address {
@@ -96,13 +99,15 @@ func declaresSensitive(s *scoping.Scope, component, output string) bool {
 		} else if step := s.Steps[ref.ID()]; step != nil {
 			sensitive = step.Links.Sensitive
 		}
-		return slices.Contains(sensitive, name) || name == project.AllOutputs && len(sensitive) > 0
+		includesOne := name == project.AllOutputs && len(sensitive) > 0
+		return includesOne || slices.Contains(sensitive, name)
 	}
 	c := s.Components[component]
 	return c != nil && slices.ContainsFunc(stepref.All(c), declares)
 }
 
-// mayReadSecret reports whether a secret can reach a component, whose outputs then lack its mark.
+// mayReadSecret reports whether a secret can reach a component. Terraform would not mark the outputs that derive from
+// it as sensitive.
 func mayReadSecret(s *scoping.Scope, component string, seen map[string]bool) bool {
 	c := s.Components[component]
 	if c == nil || seen[component] {

@@ -12,10 +12,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// A root receives a sensitive output as a plain value, and may expose it in an output that it does
-// not mark. Such outputs are treated as sensitive too.
-
-// SecretPaths tracks how secrets can flow between components.
+// SecretPaths tracks how secrets can flow between components. A root receives a sensitive output as a plain value, and
+// may expose it in an output that is not marked. Such outputs are treated as sensitive too.
 type SecretPaths struct {
 	roots      map[string]project.Root
 	parse      func(project.Root) (map[string]bool, error)
@@ -25,13 +23,16 @@ type SecretPaths struct {
 	declared map[string]map[string]bool // outputs by root; nil if it cannot be parsed
 }
 
+// NewSecretPaths returns the paths between components. parse returns the outputs that a root declares, and whether each
+// is sensitive.
 func NewSecretPaths(roots map[string]project.Root, components map[string]*project.Component, parse func(project.Root) (map[string]bool, error)) *SecretPaths {
 	return &SecretPaths{roots: roots, parse: parse, components: components, declared: map[string]map[string]bool{}}
 }
 
-// above returns a component's transitive upstreams, and those whose sensitive outputs are read.
+// above returns a component's direct and indirect upstreams, and those of them from which a sensitive output is read.
 func (p *SecretPaths) above(name string) (all, secret map[string]bool) {
-	all, secret = map[string]bool{}, map[string]bool{}
+	all = map[string]bool{}
+	secret = map[string]bool{}
 	for next := []string{name}; len(next) > 0; next = next[1:] {
 		c := p.components[next[0]]
 		if c == nil {
@@ -40,7 +41,8 @@ func (p *SecretPaths) above(name string) (all, secret map[string]bool) {
 		for _, read := range c.Reads() {
 			from := read.Component
 			if !all[from] {
-				all[from], next = true, append(next, from)
+				all[from] = true
+				next = append(next, from)
 			}
 			if !secret[from] && p.declaresSecret(from, read.Output) {
 				secret[from] = true
@@ -83,7 +85,7 @@ func (p *SecretPaths) declaredBy(root project.Root) map[string]bool {
 	return declared
 }
 
-// Unread returns the further components to read to find the secrets that names may expose.
+// Unread returns the upstreams whose secrets the named components may expose, and whose outputs have yet to be read.
 func (p *SecretPaths) Unread(names []string, outputs map[string]Outputs) []string {
 	found := map[string]bool{}
 	for _, name := range names {
@@ -97,8 +99,8 @@ func (p *SecretPaths) Unread(names []string, outputs map[string]Outputs) []strin
 	return slices.Sorted(maps.Keys(found))
 }
 
-// Mark flags the outputs of names that contain a secret. If an upstream secret is unreadable, it
-// flags all.
+// Mark returns the outputs with those of the named components marked sensitive if they contain an upstream's secret. If
+// such a secret cannot be read, it marks all outputs of the component.
 func (p *SecretPaths) Mark(names []string, known map[string]Outputs, failed map[string]error) map[string]Outputs {
 	all := maps.Clone(known)
 	for _, name := range names {
@@ -106,7 +108,10 @@ func (p *SecretPaths) Mark(names []string, known map[string]Outputs, failed map[
 		var secrets []digest.Value
 		hidden := false
 		for from := range above {
-			hidden = hidden || secret[from] && (known[from] == nil || failed[from] != nil)
+			unread := known[from] == nil || failed[from] != nil
+			if secret[from] && unread {
+				hidden = true
+			}
 			for _, o := range known[from] {
 				if o.Sensitive {
 					secrets = append(secrets, o.Value)
@@ -125,8 +130,8 @@ func (p *SecretPaths) Mark(names []string, known map[string]Outputs, failed map[
 
 // To limit false matches, very short secrets are ignored and short ones must match a whole string.
 const (
-	LeastSecret = 4
-	leastWithin = 8
+	MinSecretLength    = 4
+	minSubstringLength = 8
 )
 
 // containsSecret reports whether a value contains a secret.
@@ -134,8 +139,11 @@ func containsSecret(v digest.Value, secrets []digest.Value) bool {
 	texts := TextsOf(v)
 	for _, secret := range secrets {
 		for _, s := range TextsOf(secret) {
-			if len(s) >= LeastSecret && slices.ContainsFunc(texts, func(text string) bool {
-				return text == s || len(s) >= leastWithin && strings.Contains(text, s)
+			if len(s) >= MinSecretLength && slices.ContainsFunc(texts, func(text string) bool {
+				if len(s) < minSubstringLength {
+					return text == s
+				}
+				return strings.Contains(text, s)
 			}) {
 				return true
 			}
@@ -156,7 +164,7 @@ func TextsOf(v digest.Value) []string {
 	return texts
 }
 
-// SecretsIn returns a secret and the secrets that it contains.
+// SecretsIn returns a sensitive value, and the other secrets that are part of it.
 func SecretsIn(value digest.Value, outputs map[string]Outputs) []digest.Value {
 	secrets := []digest.Value{value}
 	for _, outs := range outputs {
@@ -171,11 +179,11 @@ func SecretsIn(value digest.Value, outputs map[string]Outputs) []digest.Value {
 	return secrets
 }
 
-// Secrets returns the values for Target.Secrets. Any entry makes the step a reader of a secret, so
-// a secret whose value is not known here is represented by null.
+// Secrets returns the sensitive values that a step reads, for its driver to hide. If the step reads a secret whose
+// value is not known here, the result is a single null, because the driver treats any entry as a sign of secrets.
 func Secrets(s *scoping.Scope, ref stepref.Ref, u Values) []digest.Value {
 	lookup := u.LookupAsText
-	if ref.Step().RootOf() != "" { // its driver hides only the text that repeats a secret
+	if ref.Step().RootOf() != "" { // the Terraform driver hides such text itself, from Target.Repeats
 		lookup = u.Lookup
 	}
 	var secrets []digest.Value
@@ -190,7 +198,7 @@ func Secrets(s *scoping.Scope, ref stepref.Ref, u Values) []digest.Value {
 	return secrets
 }
 
-// Repeats returns the values for Target.Repeats.
+// Repeats returns the secrets that appear inside the unmarked outputs of a step's upstreams, for its driver to hide.
 func (u Values) Repeats(ref stepref.Ref) (repeats []digest.Value) {
 	for _, read := range ref.OutputReads() {
 		for _, output := range u.Outputs[read.Component] {

@@ -24,7 +24,8 @@ func (u Values) MissingImports(ref stepref.Ref) []project.Read {
 // Outputs are those of one step, phase or component, by name.
 type Outputs = map[string]engine.Output
 
-// Values holds outputs, and failures to read them, by component or by phasePrefix and phase.
+// Values holds outputs, and the errors from reading them. The keys are names of components, or of phases after
+// stepref.PhasePrefix.
 type Values struct {
 	Outputs map[string]Outputs
 	Errs    map[string]error
@@ -35,7 +36,10 @@ func (u Values) Lookup(from, path string) (value digest.Value, sensitive bool) {
 	outs := u.Outputs[from]
 	if strings.HasPrefix(from, stepref.PhasePrefix) {
 		for name, out := range outs {
-			sensitive = sensitive || out.Sensitive && (path == "outputs" || strings.HasPrefix(path+".", "outputs."+name+"."))
+			included := path == "outputs" || strings.HasPrefix(path+".", "outputs."+name+".")
+			if out.Sensitive && included {
+				sensitive = true
+			}
 		}
 		return project.ValueAt(phaseValue(outs), path), sensitive
 	}
@@ -49,11 +53,14 @@ func (u Values) Lookup(from, path string) (value digest.Value, sensitive bool) {
 	return project.ValueAt(digest.ObjectOf(PlainValues(outs)), path), outs[name].Sensitive
 }
 
-// LookupAsText is lookup for code that shows the value as it is. A value that repeats a secret is then sensitive too.
+// LookupAsText is Lookup for callers that display the value. It also reports a value as sensitive if that contains a
+// secret.
 func (u Values) LookupAsText(from, path string) (value digest.Value, sensitive bool) {
 	value, sensitive = u.Lookup(from, path)
 	for _, out := range u.Outputs[from] {
-		sensitive = sensitive || !out.Repeats.IsAbsent() && containsSecret(value, []digest.Value{out.Repeats})
+		if !out.Repeats.IsAbsent() && containsSecret(value, []digest.Value{out.Repeats}) {
+			sensitive = true
+		}
 	}
 	return value, sensitive
 }
@@ -75,6 +82,7 @@ func phaseValue(outs Outputs) digest.Value {
 	return digest.ObjectOf(map[string]digest.Value{"outputs": digest.ObjectOf(PlainValues(outs))})
 }
 
+// PlainValues returns the values of outputs, without their sensitivity.
 func PlainValues(outs Outputs) map[string]digest.Value {
 	values := make(map[string]digest.Value, len(outs))
 	for name, out := range outs {
@@ -98,4 +106,5 @@ func (u Values) Reads(ref stepref.Ref) []run.InputRead {
 	return out
 }
 
+// InputName is how messages and approvals refer to an output of a component.
 func InputName(component, output string) string { return component + "." + output }
