@@ -1,7 +1,6 @@
-// Package engine is the vocabulary every other package speaks: repositories,
-// pull requests, events, and the contracts of planners and appliers. Its
-// subpackages decide; nothing here or below (outside drivers) does I/O, reads a
-// clock or draws a random number.
+// Package engine has the types that all other packages share: repositories, pull requests, events, and the interfaces
+// of drivers. Its subpackages make decisions. Except for the drivers, none of them does I/O, reads a clock or draws a
+// random number.
 package engine
 
 import (
@@ -20,7 +19,7 @@ const (
 	Forgejo ForgeKind = "forgejo"
 )
 
-// Instance is one forge server. Two instances of one kind never share a key.
+// Instance is one forge server.
 type Instance struct {
 	Kind ForgeKind
 	Host string // lower-case host as people write it, "github.com"
@@ -28,8 +27,7 @@ type Instance struct {
 
 func (i Instance) String() string { return string(i.Kind) + ":" + i.Host }
 
-// HeadRef is where git finds the head of a pull request, whatever became of its
-// branch or its fork.
+// HeadRef returns the git ref of a pull request's head. It exists even after the branch or the fork is deleted.
 func (i Instance) HeadRef(number int) string {
 	if i.Kind == GitLab {
 		return fmt.Sprintf("refs/merge-requests/%d/head", number)
@@ -37,7 +35,7 @@ func (i Instance) HeadRef(number int) string {
 	return fmt.Sprintf("refs/pull/%d/head", number)
 }
 
-// PullPath is where people find a pull request, below the page of its repository.
+// PullPath returns the URL path of a pull request, relative to its repository's page.
 func (i Instance) PullPath(number int) string {
 	switch i.Kind {
 	case GitLab:
@@ -48,9 +46,8 @@ func (i Instance) PullPath(number int) string {
 	return fmt.Sprintf("/pull/%d", number)
 }
 
-// QueueRefs is where git finds the commits that the forge's merge queue, or the
-// merge trains of these open pull requests, try now; none where there are no
-// queues. A * stands for any rest.
+// QueueRefs returns the git refs of the commits that the merge queue is testing. GitLab has one for each of the open
+// pull requests, and Forgejo has no queue. A ref may end in the wildcard *.
 func (i Instance) QueueRefs(open []int) []string {
 	switch i.Kind {
 	case GitHub:
@@ -66,8 +63,8 @@ func (i Instance) QueueRefs(open []int) []string {
 	return nil
 }
 
-// Principal names a person of this instance the way ledger lines, signers and
-// approver lists do: the host is left out on github.com and gitlab.com.
+// Principal returns a user's name as the ledger and lists of approvers spell it, such as "github:alice". It includes
+// the host, except on github.com and gitlab.com.
 func (i Instance) Principal(login string) string {
 	if i.Host == "github.com" && i.Kind == GitHub || i.Host == "gitlab.com" && i.Kind == GitLab {
 		return strings.ToLower(string(i.Kind) + ":" + login)
@@ -87,7 +84,7 @@ type Repo struct {
 // "github:github.com/42".
 func (r Repo) Key() string { return fmt.Sprintf("%s/%d", r.Instance, r.ID) }
 
-// FullName is "owner/name", for people and API paths.
+// FullName returns "owner/name".
 func (r Repo) FullName() string { return r.Owner + "/" + r.Name }
 
 // Actor is an account of a forge. The ID is the identity; a login may be
@@ -98,7 +95,7 @@ type Actor struct {
 	Bot   bool
 }
 
-// ChangeState is where a pull request stands.
+// ChangeState says whether a pull request is open, closed or merged.
 type ChangeState string
 
 // The states of a pull request.
@@ -115,13 +112,13 @@ type Change struct {
 	Head        string // sha of the head commit
 	BaseBranch  string
 	Author      Actor
-	FirstTimer  bool // the author has no merged pull request here yet, where the forge says so unasked
+	FirstTimer  bool // the author has no merged pull request here; false if the forge does not report that
 	Fork        bool
 	Draft       bool
 	State       ChangeState
 	MergeCommit string // the merge, squash or last rebased commit; empty unless merged
 	MergedBy    Actor
-	Pipeline    int64     // GitLab's head pipeline, where Change read one
+	Pipeline    int64     // the ID of GitLab's head pipeline, or 0 if it was not read
 	Updated     time.Time // last activity, by the forge's clock; set only in lists
 	MergedAt    time.Time
 	// ForkPoint is a commit of the base branch that has none of a merged pull request's commits.

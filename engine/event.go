@@ -1,30 +1,27 @@
 package engine
 
-// Event says that something may have changed. It is a hint to look, never a
-// fact to decide from: whoever handles it reads the forge again. The set is
-// sealed; webhooks decode into it and nothing else implements it.
+// Event is a decoded webhook. It only says that something may have changed, so its handler reads the forge again before
+// it decides anything. Only this package implements it.
 type Event interface{ event() }
 
-// ChangeUpdated: a pull request was opened, pushed to, reopened, retargeted or
-// left its draft state.
+// ChangeUpdated means that a pull request was opened, pushed to, reopened, retargeted or marked as ready.
 type ChangeUpdated struct {
 	Repo   Repo
 	Number int
-	// Head is the commit it had then, for whoever wants to fetch it ahead; empty when
-	// the forge does not say, or it is a fork's.
+	// Head is the head commit, which can be fetched in advance. It is empty for a fork, or if the webhook lacks it.
 	Head string
 }
 
-// ChangeClosed: a pull request was closed, merged or not.
+// ChangeClosed means that a pull request was closed or merged.
 type ChangeClosed struct {
 	Repo   Repo
 	Number int
 }
 
-// CommentKind tells the four places a command can stand in apart.
+// CommentKind is the place where a comment was written.
 type CommentKind string
 
-// The places a command can stand in.
+// The places where a user can write a command.
 const (
 	IssueComment  CommentKind = "issue_comment"
 	Review        CommentKind = "review"
@@ -32,7 +29,7 @@ const (
 	CommitComment CommentKind = "commit_comment"
 )
 
-// CommentRef finds one comment again on its forge.
+// CommentRef identifies a comment on its forge.
 type CommentRef struct {
 	Kind   CommentKind
 	ID     int64
@@ -40,12 +37,12 @@ type CommentRef struct {
 	Commit string // commit of a commit comment, else ""
 }
 
-// CommandPosted: a comment or review body that may hold commands was created.
+// CommandPosted means that a user wrote a comment or a review that may contain commands.
 type CommandPosted struct {
 	Repo    Repo
 	Comment CommentRef
 	Author  Actor
-	// Text and Verdict are as the webhook has them. They only say what to wait for.
+	// Text and Verdict come from the webhook. They are not trusted, and only tell what the forge's API should soon show.
 	Text    string  `json:"-"`
 	Verdict Verdict `json:"-"`
 }
@@ -61,9 +58,8 @@ type Verdict struct {
 	WhileOpen bool
 }
 
-// ReviewChanged: a review was submitted without text, dismissed or edited. With
-// Unnamed it may have been submitted with words, on the change or its lines, and
-// the forge does not say which.
+// ReviewChanged means that a review was dismissed, edited or submitted without text. If Unnamed is set, the review may
+// have text, but the webhook does not say which review or comment has it.
 type ReviewChanged struct {
 	Repo    Repo
 	Number  int
@@ -73,11 +69,11 @@ type ReviewChanged struct {
 	Verdict Verdict `json:"-"`
 }
 
-// ChecksChanged: a check run, check suite, workflow run or commit status moved.
+// ChecksChanged means that a check run, check suite, workflow run or commit status has changed.
 type ChecksChanged struct {
 	Repo   Repo
 	Commit string
-	// Pipeline: a GitLab pipeline changed; it may be a pull request's new head pipeline.
+	// Pipeline says that a GitLab pipeline has changed. It may be a pull request's new head pipeline.
 	Pipeline bool `json:",omitempty"`
 	Number   int  `json:",omitempty"` // its pull request, 0 if the delivery names none
 	// Rerun is set if someone asked to run the check again, and it may be chant's.
@@ -85,7 +81,7 @@ type ChecksChanged struct {
 }
 
 // DetailsCheck is the name of chant's check run, and PlanAgainAction identifies its button. No status has
-// that name, so a missing check run cannot block a rule that requires a status.
+// that name, so branch protection that requires a status is not blocked by a missing check run.
 const (
 	DetailsCheck    = "chant/details"
 	PlanAgainAction = "plan"
@@ -98,14 +94,14 @@ type Rerun struct {
 	Number int // pull request, 0 if the webhook names none
 }
 
-// TagChanged: a tag was pushed or deleted; Name is without refs/tags/.
+// TagChanged means that a tag was pushed or deleted. Name has no refs/tags/ prefix.
 type TagChanged struct {
 	Repo Repo
 	Name string
 }
 
-// BranchPushed: a branch moved, appeared or vanished; Branch is without
-// refs/heads/. Before and After are empty when the forge does not say.
+// BranchPushed means that a branch was updated, created or deleted. Branch has no refs/heads/ prefix. Before and After
+// are empty if the webhook lacks them.
 type BranchPushed struct {
 	Repo   Repo
 	Branch string
@@ -113,23 +109,23 @@ type BranchPushed struct {
 	After  string
 }
 
-// QueueRequested: a merge queue wants the required statuses on Head.
+// QueueRequested means that a merge queue waits for the required statuses on Head.
 type QueueRequested struct {
 	Repo Repo
 	Head string
 }
 
-// InstallationChanged: the set of repositories an installation serves changed.
+// InstallationChanged means that repositories were added to or removed from an installation of the app.
 type InstallationChanged struct {
 	Instance     Instance
 	Installation int64
 	Action       string
 }
 
-// RepoChanged: a repository was renamed or transferred; its ID stayed.
+// RepoChanged means that a repository was renamed or transferred. Its ID stays the same.
 type RepoChanged struct{ Repo Repo }
 
-// Ignored: understood, and nothing to do; Reason is for the deliveries page.
+// Ignored is a valid webhook that needs no action. Reason is shown on the deliveries page.
 type Ignored struct{ Reason string }
 
 func (ChangeUpdated) event()       {}

@@ -10,64 +10,59 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// Grouper plans several members as one and applies them as one, so that a value
-// one of them makes reaches those that read it within the same apply.
+// Grouper plans and applies several roots in one Terraform run, so that a new output of one reaches its readers in the
+// same apply.
 type Grouper interface {
-	// PlanGroup makes one plan and saves it. Members that cannot be in the group
-	// are its Fallbacks, with nothing planned. The error is as Planner's.
+	// PlanGroup makes one plan and saves it. If some members cannot be in the group, it plans nothing and lists them
+	// in Fallbacks. A plan that fails returns a *Told.
 	PlanGroup(ctx context.Context, t GroupTarget, sink Sink) (PlannedGroup, error)
-	// ApplyGroup applies exactly the saved plan, or refuses. The error is
-	// reserved for "could not even try", as Applier's.
+	// ApplyGroup applies exactly the saved plan, or refuses to. An error means that the apply could not start.
 	ApplyGroup(ctx context.Context, p PlannedGroup, sink Sink) (GroupOutcome, error)
-	// RecoverGroup ends what an apply that this process did not see end left
-	// undone, and tells how it went: found is false when nothing was applied.
+	// RecoverGroup finishes an apply that an earlier process started, by writing each member's state. found is false
+	// if nothing was applied.
 	RecoverGroup(ctx context.Context, p PlannedGroup) (out GroupOutcome, found bool, err error)
-	// Unended are the applies of groups, of whatever a driver like this one applies
-	// to, that did not give every member its state: those that are under way, and
-	// those that nobody works on any more.
+	// Unended lists the group applies on this machine that have not written every member's state, whether they are
+	// running or were interrupted.
 	Unended() ([]UnendedGroup, error)
-	// Forget puts the journal of such an apply aside, of which somebody said that the
-	// members' states are right without it.
+	// Forget archives the journal of such an apply, after a user has confirmed that the members' states are correct.
 	Forget(u UnendedGroup) error
 }
 
-// UnendedGroup is an apply of a group that did not end.
+// UnendedGroup is a group's apply that is still running, or was interrupted.
 type UnendedGroup struct {
-	Journal string // where its states are kept, for people
+	Journal string // the path of the file with its states, for messages
 	Memo    []byte // as in its target
 	Err     error  // why it can't be read; then there is no Memo
 }
 
-// GroupTarget is what the members of one group are planned from and applied to.
+// GroupTarget is everything that a driver needs to plan or apply a group.
 type GroupTarget struct {
 	Group string `json:"group"` // its name, a word
-	// Members come after those they read. They share one worktree that holds
-	// every file, so without a Base, and one set of credentials.
+	// Members are in dependency order. They share one set of credentials, and one complete worktree without a Base.
 	Members []GroupMember `json:"members"`
 	// RunDir is a private directory of this run and group, outside the worktree.
 	RunDir string `json:"runDir"`
-	// Memo is kept while it is applied: what the caller needs to recover it.
+	// Memo is what the caller needs to recover the apply. It is stored in the journal.
 	Memo []byte `json:"-"`
-	// Ready is asked as Target.Ready is; those of the members are not.
+	// Ready is like Target.Ready. That of each member is ignored.
 	Ready func() error `json:"-"`
-	// Begun is asked when what ends the apply after any crash is written to journal, and
-	// before anything is applied: an error refuses the apply. Settled is called when every
-	// member has its state, or nothing was applied, and before the journal is gone: an error
-	// keeps that, and RecoverGroup calls it again. Either may be nil.
+	// Begun is called once the journal is written, before anything is applied. If it fails, nothing is applied.
+	// Settled is called once every member has its state, or nothing was applied. If it fails, the journal stays and
+	// RecoverGroup calls it again. Either may be nil.
 	Begun   func(journal string) error `json:"-"`
 	Settled func() error               `json:"-"`
 }
 
 // GroupMember is one member of a group.
 type GroupMember struct {
-	Target Target `json:"target"` // its Vars without what Reads put there
-	// Reads are the values that other members of the group give.
+	Target Target `json:"target"` // its Vars lack the values of Reads
+	// Reads are the values that it gets from other members of the group.
 	Reads []GroupRead `json:"reads"`
-	// After are members it has to follow without reading anything of them.
+	// After lists the members that it must apply after, although it reads nothing from them.
 	After []string `json:"after"`
 }
 
-// GroupRead is one output of another member of the group, read.
+// GroupRead is an output that one member of a group reads from another.
 type GroupRead struct {
 	Member string `json:"member"`
 	Output string `json:"output"` // dot path: the output, and keys in it
@@ -80,10 +75,10 @@ type GroupRead struct {
 type GroupFallback struct {
 	Member string              `json:"member"`
 	Kind   report.FallbackKind `json:"kind"`
-	Reason string              `json:"reason"` // a sentence for people
+	Reason string              `json:"reason"` // a sentence for users
 }
 
-// PlannedGroup is one plan for several members, saved.
+// PlannedGroup is the saved plan of a group.
 type PlannedGroup struct {
 	// Root is the text of the generated root, without secrets.
 	Root string `json:"-"`
@@ -91,7 +86,7 @@ type PlannedGroup struct {
 	Target GroupTarget `json:"target"`
 	// Fallbacks are sorted by member. When there is any, nothing else is set.
 	Fallbacks []GroupFallback `json:"fallbacks"`
-	// Digest binds the plan of all members; it is each one's PlanDigest too.
+	// Digest identifies the plan of the whole group. It is also each member's PlanDigest.
 	Digest    digest.Digest   `json:"digest"`
 	Members   []PlannedMember `json:"members"`   // as in Target
 	NoChanges bool            `json:"noChanges"` // as Planned's, for all of them
@@ -101,7 +96,7 @@ type PlannedGroup struct {
 	Engine string `json:"engine"`
 }
 
-// PlannedMember is one member's part of a group's plan, in its own addresses.
+// PlannedMember is one member's part of a group's plan. Its addresses are those of the member's own root.
 type PlannedMember struct {
 	Member    string             `json:"member"`
 	Part      changeset.Part     `json:"-"` // as Planned's
@@ -111,8 +106,7 @@ type PlannedMember struct {
 	Outputs   map[string]Output  `json:"-"` // as Planned's
 	// Changes are what the plan does to its resources, no-ops left out.
 	Changes []PlannedChange `json:"changes"`
-	// State is the digest of the state it was planned from: another one refuses
-	// the apply.
+	// State is the digest of the state that it was planned from. The apply is refused if that has changed.
 	State digest.Digest `json:"state"`
 	// Place names where that state is, as Planned.State does.
 	Place string `json:"-"`
@@ -135,7 +129,7 @@ type GroupOutcome struct {
 	// Unknown and Moved are as Outcome's, for the group's one apply.
 	Unknown bool            `json:"unknown"`
 	Moved   bool            `json:"moved"`
-	Error   string          `json:"error"`   // for people; empty when every member ended well
+	Error   string          `json:"error"`   // for users; empty if every member succeeded
 	Members []MemberOutcome `json:"members"` // as in the target
 	Fault   error           `json:"-"`       // as Outcome's
 }
@@ -144,8 +138,8 @@ type GroupOutcome struct {
 type MemberOutcome struct {
 	Member  string               `json:"member"`
 	Status  report.OutcomeStatus `json:"status"`
-	Error   string               `json:"error"` // for people; empty when it ended well
-	Outputs map[string]Output    `json:"-"`     // that stand after it; secrets may be among them
+	Error   string               `json:"error"` // for users; empty after a success
+	Outputs map[string]Output    `json:"-"`     // after the apply; they may include secrets
 	// Progress is as in Outcome.
 	Progress run.Progress `json:"progress,omitzero"`
 }

@@ -1,14 +1,15 @@
 package engine
 
-// Inflow says how the outputs of other roots enter a root.
+// Inflow describes the outputs of other roots that a root receives.
 type Inflow struct {
-	// Outputs lacks those of a remote state that no root of the project is known to have.
+	// Outputs omits those of a remote state that is not known to belong to a root of the project.
 	Outputs []Received `json:"outputs,omitempty"`
-	// SecretVariables says that a variable has had a secret. A state does not record where that went.
+	// SecretVariables says that a variable gets a secret, or once did. Any value in the state may then derive from it.
 	SecretVariables bool `json:"secretVariables,omitempty"`
 }
 
-// Received is one output that a root can use. With neither State nor Path, it may enter anywhere.
+// Received is one output that a root receives. If it has neither State nor Path, any of the root's values may derive
+// from it.
 type Received struct {
 	// State is the address of a terraform_remote_state block, without instance keys, and Output one of its outputs.
 	State  string `json:"state,omitempty"`

@@ -2,22 +2,21 @@ package engine
 
 import "context"
 
-// KeptState is a state that an apply of a member by itself left on one machine, since its
-// backend did not take it.
+// KeptState is a Terraform state that its backend rejected at the end of an apply. It is kept in a file on the machine
+// that applied.
 type KeptState struct {
-	ID     string // of this one alone: 12 hex digits
+	ID     string // unique; 12 hex digits
 	Member string
-	File   string // where it is on that machine, for people
+	File   string // its path on that machine, for messages
 }
 
-// Keeper has every machine know of kept states: from the present state, what exists would
-// be made again.
+// Keeper records a state that the backend rejected, so that no machine plans from the stale one. Such a plan would
+// create existing resources again.
 type Keeper interface {
-	// Keep is called when a state is kept, and again whenever one is found that still is.
+	// Keep records a rejected state. It is called again whenever the driver finds the file still there.
 	Keep(ctx context.Context, s KeptState) error
-	// Void tells that somebody answers for the present state: the file counts no more.
+	// Void reports whether an administrator has unlocked the root. The file must then be ignored.
 	Void(ctx context.Context, id string) (bool, error)
-	// Stored is called when the present state is seen to hold what was kept, before the
-	// file is gone. An error keeps the member from being planned.
+	// Stored is called once the backend has the state, before the file is deleted. If it fails, the root is not planned.
 	Stored(ctx context.Context, id string) error
 }

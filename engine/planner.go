@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// Target is what one member is planned from and applied to.
+// Target is everything that a driver needs to plan or apply one step.
 type Target struct {
 	Member string `json:"member"` // change-set member, the root's name for terraform-apply
 	// Kind is the step's kind, and Input its fields with references resolved.
@@ -27,16 +27,14 @@ type Target struct {
 	Root       project.Root `json:"root"`
 	ProjectDir string       `json:"projectDir"` // absolute directory of the project in the worktree
 	Worktree   string       `json:"worktree"`   // absolute checkout root, the widest directory code may read
-	// Base is the checkout that is seen at Worktree, read-only, in all but Own,
-	// directories of the worktree as Planner.Own lists them: the worktree itself
-	// then has only those. Without a Base it has every file.
+	// Base is a shared checkout that the sandbox mounts read-only at Worktree. The worktree then has only the writable
+	// directories in Own, which come from Planner.Own. Without a Base, the worktree has every file.
 	Base string   `json:"base"`
 	Own  []string `json:"own"`
 	// Vars are the step's variables with every reference resolved.
 	Vars map[string]digest.Value `json:"vars"`
-	// Secrets are the sensitive outputs of others among the values of Vars, to which
-	// the planner's own code sees them as plain values: the part of a plan made with any
-	// hides what may derive from them, and no line of it or of its apply shows one of them.
+	// Secrets are the sensitive outputs of other steps among the values of Vars. Terraform sees them as plain values,
+	// so the driver hides whatever may derive from them in the plan, and masks them in all logs.
 	Secrets []digest.Value `json:"-"`
 	// Inflow is for the plan of a root. Without it, any value may derive from Secrets.
 	Inflow *Inflow `json:"-"`
@@ -50,22 +48,19 @@ type Target struct {
 	// RunDir is a private directory of this run and member outside the
 	// worktree; saved plans and status files live there.
 	RunDir string `json:"runDir"`
-	// Apart are the declared roots whose states this one must not touch: with any,
-	// a state that is not proven to be that of Root.Workspace alone is refused
-	// before it is read or written.
+	// Apart lists the declared roots whose states a pull request environment must not touch. If it is set, the driver
+	// refuses any state that it cannot prove to belong only to Root.Workspace, before reading or writing it.
 	Apart []project.Root `json:"-"`
-	// Made is called once the plan is saved and has only to be read, for whoever gets
-	// ready for it meanwhile; it does not block. nil is nobody.
+	// Made is called once Terraform has saved the plan, before the driver parses it. It may be nil and must not block.
 	Made func() `json:"-"`
-	// Destroy plans the end of everything in the state.
+	// Destroy plans to destroy everything in the state.
 	Destroy bool `json:"-"`
 	// Replace has the addresses to replace even if they have not changed.
 	Replace []string `json:"-"`
-	// Ready is asked right before the process that applies starts, which may be
-	// long after Apply was called: an error keeps it from starting and is what
-	// Apply returns. nil is ready.
+	// Ready is called just before the apply's process starts, which may be long after Apply was called. If it fails,
+	// nothing starts and Apply returns its error. It may be nil.
 	Ready func() error `json:"-"`
-	// Keeper is told of a state that no backend took; nil is nobody.
+	// Keeper is told if the backend rejects the new state. It may be nil.
 	Keeper Keeper `json:"-"`
 	// PlanOnly says that the plan will not be applied, so its files need not be saved.
 	PlanOnly bool `json:"-"`
@@ -74,10 +69,10 @@ type Target struct {
 	DifferingVars []string `json:"-"`
 	// OtherIdentity says that the apply may have other credentials than the plan.
 	OtherIdentity bool `json:"-"`
-	// SameIdentityIn names the clouds, of aws, azure and google, in which both have one identity all the same.
+	// SameIdentityIn lists the clouds (aws, azure, google) in which the plan and the apply still log in as one identity.
 	SameIdentityIn []string `json:"-"`
-	// Accept is given the plan that Apply makes if the saved one has the plan's identity in it. An error
-	// keeps it from applying, and is what Apply returns. If Accept is nil, the digests must be equal.
+	// Accept checks the new plan that Apply makes if the saved one contains the plan credentials. If it fails, nothing
+	// is applied and Apply returns its error. If Accept is nil, the two plans must have the same digest.
 	Accept func(Planned) error `json:"-"`
 	// Upstream has the outputs of the Terragrunt units that this one depends on, by
 	// directory in the checkout. Terragrunt reads those of any other unit by itself.
@@ -99,9 +94,9 @@ type Target struct {
 	Git *Git `json:"-"`
 	// Pinned is set if a unit takes its module from an earlier commit of the repository.
 	Pinned *Pinned `json:"-"`
-	// ListWorkspaces asks Inspect for those of the root's backend.
+	// ListWorkspaces makes Inspect list the workspaces of the root's backend.
 	ListWorkspaces bool `json:"-"`
-	// Checks run on each plan with changes. Each adds at least one finding to its details.
+	// Checks are the policies to run on a plan with changes. Each adds at least one finding to its details.
 	Checks []Check `json:"-"`
 	// Earlier has what a step other than a root has deployed, oldest first: its last applied version,
 	// and then each one whose apply has started since. Only a plan gets it.
@@ -109,7 +104,7 @@ type Target struct {
 	// Claimed returns the resources that other steps declare, as members by resource ID. It is slow, so
 	// a plan calls it only before it deletes something. It may be nil.
 	Claimed func(context.Context) (map[string]string, error) `json:"-"`
-	// Followed says that another environment comes after this one.
+	// Followed says that another environment names this one in its "after".
 	Followed bool `json:"-"`
 	// Reuse is nil for a plan that shares nothing with others.
 	Reuse *Reuse `json:"-"`
@@ -137,7 +132,7 @@ type Check struct {
 	Replaced bool
 }
 
-// Git is what git answers in a root's checkout. Remote has no credentials.
+// Git is what git commands report in a root's checkout. Remote has no credentials.
 type Git struct{ Remote, Branch, Commit string }
 
 // Pinned is a commit, and a directory with a pack of its objects.
@@ -149,22 +144,20 @@ type RemoteUnit struct {
 	Generated []string // the files that it writes into the download
 }
 
-// Planned is one member's plan, saved.
+// Planned is the saved plan of one step.
 type Planned struct {
 	Target Target `json:"target"`
-	// Part is not kept with a plan that is stored: the document holds it, and a
-	// member without a plan has none that reads.
+	// Part is the step's part of the change set. It is not stored here, because the change set is stored as a whole.
 	Part changeset.Part `json:"-"`
-	// NoChanges is the planner's own word that there is nothing to apply
-	// (terraform's detailed exit code 0).
+	// NoChanges says that the tool itself found nothing to apply, as Terraform does with detailed exit code 0.
 	NoChanges bool `json:"noChanges"`
 	// File is the saved plan outside the worktree and Hash its SHA-256 in hex;
 	// an applier refuses a file whose hash differs.
 	File string             `json:"file"`
 	Hash string             `json:"hash"`
 	Code terraform.RunsCode `json:"code"`
-	// Moves are the outputs, or parts of them, that do not stand once it is applied: dot
-	// paths without a value, as terraform.Moves has them. Only planning asks.
+	// Moves has the dot paths of the outputs, or parts of outputs, that the apply will change. It is not stored,
+	// because only planning uses it.
 	Moves []string `json:"-"`
 	// Outputs has the new values of the changed outputs that are known and hold no secret. The value of a
 	// removed one is absent.
@@ -172,18 +165,18 @@ type Planned struct {
 	// Engine is the tool and its version, "terraform 1.11.4"; part of the
 	// member's source.
 	Engine string `json:"engine"`
-	// State names where the state is, the same for two plans where they share it. Of a
-	// target that has Apart it says so in full.
+	// State identifies the location of the state, and is equal for two plans that share one. For a target with Apart,
+	// it is the full location.
 	State string `json:"-"`
 	// Warnings are for the reviewer, with secrets masked. No digest includes them.
 	Warnings []string `json:"warnings,omitempty"`
 	// Details are what a reviewer approves besides resource changes.
 	Details terraform.Details `json:"details,omitzero"`
-	// Evidence is nil for a kind whose document shows everything.
+	// Evidence has what an approval must cover and the change set does not show. It is nil if there is nothing like that.
 	Evidence *terraform.Evidence `json:"evidence,omitempty"`
 	// Stored is nil for a step without a state.
 	Stored *terraform.Stored `json:"stored,omitempty"`
-	// ChangedInputs are the files whose code owners the plan needs. No planner sets them.
+	// ChangedInputs are the changed files whose code owners must approve. The planning stage sets them, not the driver.
 	ChangedInputs []string `json:"changedInputs,omitempty"`
 	// Unhidden has the Part and the Evidence from before copies of sensitive values were hidden, or is nil if there
 	// were none. It is for comparing with older approvals, and must never be stored or shown.
@@ -192,7 +185,7 @@ type Planned struct {
 	Reused bool `json:"-"`
 }
 
-// Deny adds the denial of a built-in rule, which count of the environment's approvers can waive.
+// Deny adds a denial by one of chant's built-in checks. It takes count approvers of the environment to waive it.
 func (p *Planned) Deny(rule string, count int, message string) {
 	finding := terraform.Finding{Policy: rule, Level: terraform.Denied, Message: message}
 	if slices.Contains(p.Details.Findings, finding) {
@@ -204,7 +197,7 @@ func (p *Planned) Deny(rule string, count int, message string) {
 	p.Details.Findings = append(slices.Clip(p.Details.Findings), finding)
 }
 
-// Output is one output value standing now.
+// Output is the current value of one output.
 type Output struct {
 	Value     digest.Value
 	Sensitive bool
@@ -217,70 +210,63 @@ type Output struct {
 // Sink receives progress lines while a step runs, scrubbed of secrets.
 type Sink func(line string)
 
-// Told is an error in words meant for people: a planner's own, or what is wrong
-// with what was declared. Any other error of a planner or applier is a fault of
-// the machine it runs on; its text may name paths there and belongs in a log.
+// Told is an error whose text may be shown to users, such as a Terraform error or a mistake in the declaration. Any
+// other error from a driver is internal. Its text may contain local paths, so it belongs only in the log.
 type Told struct{ Err error } //nolint:errname // reads as what it is
 
 func (e *Told) Error() string { return e.Err.Error() }
 func (e *Told) Unwrap() error { return e.Err }
 
-// Tell makes an error one that people may read.
+// Tell marks an error as safe to show to users.
 func Tell(err error) error { return &Told{Err: err} }
 
 // Planner makes a plan and saves it. It changes nothing outside RunDir and the
 // worktree. A plan that fails returns a *Told.
 type Planner interface {
-	// Own lists the directories of a checkout that code of a root may write to,
-	// which each member therefore needs for itself: relative to the checkout, sorted,
-	// none within another, each reached through no link. "." alone is all of it.
-	// projectDir is the project's directory, relative too.
+	// Own lists the directories that a root's code may write to, so that each root can get its own copy. They are
+	// sorted, not nested, and behind no link. They and projectDir are relative to the checkout, so "." is all of it.
 	Own(checkout, projectDir string, root project.Root) ([]string, error)
-	// Parallel is how many members are worth starting at one time: more of them only
-	// wait, each with files of its own. 0 is any number.
+	// Parallel is how many plans are worth starting at once. More would only wait, each with its own copy of the
+	// files. 0 means no limit.
 	Parallel() int
 	Plan(ctx context.Context, t Target, sink Sink) (Planned, error)
-	// Place names where the state of a target is, as Planned.State does, before it can be
-	// planned: its Vars are not looked at. It is "" where even that can't be told yet.
+	// Place returns Planned.State for a target whose inputs have no values yet. It is "" if that is not known either.
 	Place(ctx context.Context, t Target) (string, error)
 }
 
 // Outcome is how an apply ended.
 type Outcome struct {
-	// Unknown: the end of the step was not observed; it must not be repeated
-	// from the same plan.
+	// Unknown says that the result of the apply was not observed. The same plan must not be applied again.
 	Unknown bool
-	// Moved: the target changed since the plan and nothing was applied.
+	// Moved says that the target has changed since the plan, so nothing was applied.
 	Moved   bool
-	Error   string // for people; empty when applied
+	Error   string // for users; empty after a success
 	Outputs map[string]Output
 	// Created has, by address, the terraform.ObjectHash of the objects that the apply is known to have made.
 	Created map[string]string `json:",omitempty"`
 	// Progress says how far an apply with an Error got.
 	Progress run.Progress `json:",omitzero"`
-	// Fault is what stands behind Error and is not for people, nil for nothing.
+	// Fault is the internal cause of Error, for the log. It may be nil.
 	Fault error `json:"-"`
 }
 
-// Applier applies exactly one saved plan, or refuses. The returned error is
-// reserved for "could not even try"; a failed apply is an Outcome.
+// Applier applies exactly one saved plan, or refuses to. An error means that the apply could not start. A failed apply
+// is reported in the Outcome.
 type Applier interface {
 	Apply(ctx context.Context, p Planned, sink Sink) (Outcome, error)
-	// Recover tells how an apply that this process did not see end went:
-	// found is false when none was started for the run directory. If that
-	// directory is missing, the outcome is Unknown.
+	// Recover returns the outcome of an apply that an earlier process started. found is false if none was started in
+	// the run directory. If that directory is missing, the outcome is Unknown.
 	Recover(ctx context.Context, p Planned) (out Outcome, found bool, err error)
-	// Keeps tells that the kept state by that id is here: nothing of its member is planned
-	// then before it is where it belongs.
+	// Keeps reports whether this machine has the KeptState with an ID. If so, the driver does not plan its root until
+	// the backend has that state.
 	Keeps(id string) (bool, error)
 }
 
-// OutputReader reads the outputs that stand now. A target that was never
-// applied has none: an empty map, no error.
+// OutputReader reads a step's current outputs. For a target that was never applied, it returns an empty map and no
+// error.
 type OutputReader interface {
-	// Declared are the outputs that a root's code declares, whatever stands, and whether it
-	// declares them sensitive, by the files of a checkout; projectDir is relative to it. An
-	// error is code that is not understood.
+	// Declared returns the outputs that a root's code declares, and whether each is sensitive. It reads only files, and
+	// fails if it cannot parse them. projectDir is relative to the checkout.
 	Declared(checkout, projectDir string, root project.Root) (map[string]bool, error)
 	Outputs(ctx context.Context, t Target) (map[string]Output, error)
 }

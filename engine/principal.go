@@ -5,8 +5,7 @@ import (
 	"strings"
 )
 
-// Login is the account a principal names on this instance; ours is false for a
-// principal of another instance or of none.
+// Login returns the login in a principal such as "github:alice". ours is false if it is not a user of this instance.
 func (i Instance) Login(principal string) (login string, ours bool) {
 	p := strings.ToLower(strings.TrimSpace(principal))
 	at := strings.LastIndexByte(p, ':')
@@ -39,8 +38,8 @@ func (i Instance) ShortName(principal string) string {
 	return principal
 }
 
-// ShortenBy is ShortName for each principal that a sentence names as having acted, as in "cancelled by github:alice".
-// It leaves the others, which may be advice on how to write one.
+// ShortenBy applies ShortName to each principal that follows "by" in a text, as in "cancelled by github:alice". Other
+// principals stay, because they may be examples of how to write one.
 func (i Instance) ShortenBy(text string) string {
 	return strings.ReplaceAll(text, "by "+i.Principal(""), "by ")
 }
@@ -67,8 +66,8 @@ func (i Instance) LoginOfEmail(email string) (login string, ok bool) {
 	return match[1], true
 }
 
-// MachineEmail reports an address the forge itself commits with when somebody
-// merges or edits in its pages; the person behind it is the author.
+// MachineEmail reports whether an address is the forge's own. The forge commits with it when a user merges or edits in
+// the browser, and that user is the commit's author.
 func (i Instance) MachineEmail(email string) bool {
 	return strings.EqualFold(email, "noreply@"+i.Host)
 }

@@ -14,17 +14,18 @@ type Cache interface {
 	TryLock(ctx context.Context, key string) (unlock func(), busy bool)
 }
 
-// Reads are the reads of the cloud that a plan may use in place of its own.
+// Reads says which earlier refreshes a plan may use instead of refreshing its resources itself.
 type Reads int
 
-// With NoReads a plan always refreshes. OwnReads are those made since its job began.
+// With NoReads a plan always refreshes. OwnReads allows the refreshes since its job began, and RecentReads any
+// from the last few minutes.
 const (
 	NoReads Reads = iota
 	OwnReads
 	RecentReads
 )
 
-// Reuse lets a plan tell later plans what it read from the cloud, and use what earlier ones read.
+// Reuse lets plans share the result of a refresh, or a whole plan, through a cache.
 type Reuse struct {
 	Cache Cache
 	Now   func() time.Time

@@ -10,8 +10,8 @@ import (
 	"github.com/chant-bot/chant/app/config"
 )
 
-// Vendor is a cloud that fetches the issuer's keys from the internet. Vault is none: it accepts
-// any address that it can reach.
+// Vendor is a cloud that fetches the issuer's keys from the internet. Vault is not one, because it accepts any address
+// that it can reach.
 type Vendor struct {
 	Name string
 

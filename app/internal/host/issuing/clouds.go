@@ -74,7 +74,7 @@ func WithRoles(s config.CredentialsSet, kind stage.CredentialKind, own []string,
 	if s.VaultRole != "" && valueOf(own, "VAULT_ADDR") == "" {
 		return nil, fmt.Errorf("the %s credentials have vaultRole; add the variable VAULT_ADDR", kind)
 	}
-	// The role's token already belongs to one step. A child would need a further right, and is not renewed.
+	// Use the role's token directly, since it belongs to one step. A child token would need another right, and would not be renewed.
 	if name := "TERRAFORM_VAULT_SKIP_CHILD_TOKEN"; s.VaultRole != "" && valueOf(own, name) == "" {
 		pairs = append(pairs, name+"=true")
 	}

@@ -48,7 +48,8 @@ func loginToVault(ctx context.Context, pairs []string, role, token string) (_ *v
 	return v, err
 }
 
-// renew does nothing for nil. The token is never revoked, because a saved plan may hold its leases.
+// renew extends the token's lifetime, and does nothing on a nil receiver. The token is never revoked, because a saved
+// plan may hold its leases.
 func (v *vault) renew(ctx context.Context) (err error) {
 	if v != nil && v.auth.Renewable {
 		_, err = v.post(ctx, "token/renew-self", map[string]string{})

@@ -10,7 +10,7 @@ import (
 type clock struct {
 	mu     sync.Mutex
 	timer  *time.Timer
-	left   time.Duration // at since
+	left   time.Duration // the time that was left at since
 	since  time.Time
 	pauses int
 }

@@ -12,7 +12,7 @@ type Access struct {
 	Env   string
 	Kind  CredentialKind
 	Entry string   // "" for the environment's default
-	Roots []string // as MEMBER/ROOT in a workspace member
+	Roots []string // as PROJECT/ROOT in a workspace project
 	// Step identifies the step among all runs, also after a restart.
 	Step, Commit string
 	// Digest and Approvers are those of the plan that applies.
@@ -48,8 +48,8 @@ type Grants interface {
 	Entries(repo engine.Repo, env string) []Entry
 	// Adopt grants an entry to the roots that existed before it. It calls existing only for a new entry.
 	Adopt(ctx context.Context, repo engine.Repo, env string, e Entry, existing func() (ids []string, err error)) error
-	// Expire ends the grants of the roots that a workspace member no longer has, as of the apply with a
-	// timestamp. It calls existing only for a newer apply than before.
+	// Expire ends the grants of the roots that a workspace project no longer has. applied is the time of its last
+	// apply, and existing is called only if that is newer than in the previous call.
 	Expire(ctx context.Context, repo engine.Repo, env, member, applied string, existing func() (ids []string, err error)) error
 	// Grant lets the root with an ID use an entry, and Granted reports whether it may.
 	Grant(ctx context.Context, repo engine.Repo, env string, e Entry, id, by string) error

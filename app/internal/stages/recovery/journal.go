@@ -19,7 +19,7 @@ type Memo struct {
 	// Repo and Env are where a server applied it.
 	Repo   string `json:"repo,omitempty"`
 	Env    string `json:"env,omitempty"`
-	Member string `json:"member,omitempty"` // of the workspace
+	Member string `json:"member,omitempty"` // the workspace project
 	Commit string `json:"commit"`
 	// Head and Base are the merged commits of a pull request environment.
 	Head string              `json:"head,omitempty"`

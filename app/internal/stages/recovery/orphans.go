@@ -16,12 +16,12 @@ import (
 type LeftGroup struct {
 	Repo   string // its key
 	Env    string
-	Member string // of the workspace
+	Member string // the workspace project
 
 	commit string
 }
 
-// OrphanOf reads a journal's origin. If ok is false, only the environment's next apply can recover
+// OrphanOf returns where a journal's group was applied. If ok is false, only the environment's next apply can recover
 // it.
 func OrphanOf(u engine.UnendedGroup) (left LeftGroup, ok bool) {
 	memo, err := memoOf(u)

@@ -19,8 +19,8 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// Recovery finishes the interrupted group applies of an environment whose lease is held. What
-// they created is in no state yet, so a new plan would create it again.
+// Recovery finishes the interrupted group applies of an environment. The caller must hold its lease. The resources that
+// those applies created are in no root's state yet, so a new plan would create them again.
 type Recovery struct {
 	Session *planning.Session
 	DryRun  bool
@@ -174,7 +174,7 @@ func (e *recoverer) recoverLocal(ctx context.Context) (found bool, err error) {
 			continue
 		}
 		if memo.Member != e.in.Project.Member || e.ofOthers(memo.Plan.Members) {
-			continue // another lease's, or another run's
+			continue // it belongs to another project, or to a running apply
 		}
 		if e.DryRun {
 			return found, failure.Refusef("the apply of %s at commit %s was interrupted. Its states must be recovered before planning, which a dry run does not do; run this without --dry-run", memo.Plan, project.Short(memo.Commit))
@@ -256,8 +256,8 @@ func LockOn(o statelock.Locked, proj project.Project, name string, m *planning.P
 	return nil
 }
 
-// storedHere reports whether a lock's unpushed state is on this machine. The driver then blocks the
-// root itself.
+// storedHere reports whether the state that a lock waits for is kept on this machine. The driver then blocks the root
+// by itself.
 func (e *recoverer) storedHere(o record.OpenGroup) (bool, error) {
 	if !o.Kept || e.applier == nil {
 		return false, nil
