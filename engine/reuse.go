@@ -18,7 +18,7 @@ type Cache interface {
 type Reads int
 
 // With NoReads a plan always refreshes. OwnReads allows the refreshes since its job began, and RecentReads any
-// from the last few minutes.
+// recent one.
 const (
 	NoReads Reads = iota
 	OwnReads
