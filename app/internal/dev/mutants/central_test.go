@@ -27,7 +27,7 @@ var central = []mutant{
 		old: "found && err == nil", new: "found && err != nil", killers: centralCases, run: "TestCentralRules/an_edited_record",
 	},
 	{
-		name: "central: a rename leaves the rule", function: "whyEscapes",
+		name: "central: a rename leaves the rule", function: "checkCentralRules",
 		old: "if !lost {", new: "if !lost || owner != \"\" {", killers: centralCases, run: "TestCentralRules/a_renamed_environment",
 	},
 	{

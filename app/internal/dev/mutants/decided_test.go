@@ -30,7 +30,7 @@ var decided = []mutant{
 	},
 	{
 		name: "apply: what an unfinished one changed is forgotten", function: "changes",
-		old: "append([]string{in.Base}, in.Tried...)", new: "[]string{in.Base}", killers: "./app/internal/stages/planning", run: "TestRevertOfUnfinishedApplyIsPlanned",
+		old: "append([]string{sel.Base}, sel.Tried...)", new: "[]string{sel.Base}", killers: "./app/internal/stages/planning/selecting", run: "TestRevertOfUnfinishedApplyIsPlanned",
 	},
 	{
 		name: "apply: only the newest unfinished one is known", function: "Unfinished",
@@ -41,19 +41,19 @@ var decided = []mutant{
 		old: "generation != given.generation+1", new: "generation == 0", killers: "./app/internal/loop/reconciling", run: "TestPrefetchedReadsAreUsedUnlessAnEventCame",
 	},
 	{
-		name: "a secret that is handed on is shown", function: "mark",
-		old: "|| hidden || containsSecret(o.Value, secrets)", new: "|| hidden && secrets == nil", killers: "./app/internal/stages/planning", run: "TestOutputContainingASecretIsSensitive",
+		name: "a secret that is handed on is shown", function: "Mark",
+		old: "|| hidden || containsSecret(o.Value, secrets)", new: "|| hidden && secrets == nil", killers: "./app/internal/stages/planning/upstream", run: "TestOutputContainingASecretIsSensitive",
 	},
 	{
-		name: "a secret that could not be read hides nothing", function: "mark",
-		old: "|| hidden || containsSecret", new: "|| containsSecret", killers: "./app/internal/stages/planning", run: "TestOutputContainingASecretIsSensitive",
+		name: "a secret that could not be read hides nothing", function: "Mark",
+		old: "|| hidden || containsSecret", new: "|| containsSecret", killers: "./app/internal/stages/planning/upstream", run: "TestOutputContainingASecretIsSensitive",
 	},
 	{
 		name: "a secret further up is not read", function: "above",
-		old: "all[from], next = true, append(next, from)", new: "all[from] = true", killers: "./app/internal/stages/planning", run: "TestIndirectUpstreamSecretsAreRead",
+		old: "next = append(next, from)", new: "", killers: "./app/internal/stages/planning/upstream", run: "TestIndirectUpstreamSecretsAreRead",
 	},
 	{
 		name: "a plan takes the outputs for what their roots declare", function: "of",
-		old: "u.values = o.paths.mark(names, u.values, u.errs)", new: "", killers: "./app/internal/e2e/soundness", run: "TestASecretThatIsHandedOnIsShownNowhere",
+		old: "u.Outputs = o.paths.Mark(names, u.Outputs, u.Errs)", new: "", killers: "./app/internal/e2e/soundness", run: "TestASecretThatIsHandedOnIsShownNowhere",
 	},
 }

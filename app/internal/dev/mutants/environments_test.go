@@ -30,11 +30,11 @@ var environments = []mutant{
 	},
 	{
 		name: "environment: skipping a state makes it its owner", function: "dropOwned",
-		old: "Envs(s.env.Name), former.Name)", new: `Envs(s.env.Name), "")`, killers: "./app/internal/e2e/stages", run: "TestAStateKeepsItsRules",
+		old: "Envs(s.Env.Name), former.Name)", new: `Envs(s.Env.Name), "")`, killers: "./app/internal/e2e/stages", run: "TestAStateKeepsItsRules",
 	},
 	{
-		name: "environment: a held move does not stop the apply", function: "selectChanged",
-		old: "s.held != nil && in.KeepTrees", new: "s.held != nil && !in.KeepTrees", killers: "./app/internal/e2e/stages", run: "TestAStateKeepsItsRules",
+		name: "environment: a held move does not stop the apply", function: "SelectChanged",
+		old: "!= nil && sel.Scope.ForApply", new: "!= nil && !sel.Scope.ForApply", killers: "./app/internal/e2e/stages", run: "TestAStateKeepsItsRules",
 	},
 	{
 		name: "environment: a new one had its components all along", function: "movesFrom",
@@ -82,7 +82,7 @@ var environments = []mutant{
 	},
 	{
 		name: "environment: a change to a disabled component is not named", function: "reach",
-		old: "reached[name] = true", new: "reached[name] = !disabled[name]", killers: "./app/internal/e2e/stages", run: "TestADisabledComponentIsNamed",
+		old: "range queue { reached[name] = true", new: "range queue { reached[name] = !disabled[name]", killers: "./app/internal/e2e/stages", run: "TestADisabledComponentIsNamed",
 	},
 	{
 		name: "drift: an approval outlives a check without drift", function: "endCorrection",

@@ -18,10 +18,10 @@ var executed = []mutant{
 	},
 	{
 		name: "kinds: a changed input selects nothing", function: "changes",
-		old: "changed || s.stepTouched(c, files)", new: "changed", killers: "./app/cli", run: "TestAChangedInputSelects",
+		old: "ownFileChanged || s.StepTouched(c, files)", new: "ownFileChanged", killers: "./app/cli", run: "TestAChangedInputSelects",
 	},
 	{
-		name: "kinds: a step's files are not part of its source", function: "inputsOf",
-		old: "return project.Root{}, step.files", new: "return project.Root{}, nil", killers: "./app/cli", run: "TestAnApprovalIsForAStepsFiles",
+		name: "kinds: a step's files are not part of its source", function: "InputsOf",
+		old: "return project.Root{}, step.Files", new: "return project.Root{}, nil", killers: "./app/cli", run: "TestAnApprovalIsForAStepsFiles",
 	},
 }

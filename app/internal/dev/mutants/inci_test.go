@@ -26,6 +26,6 @@ var inCI = []mutant{
 	},
 	{
 		name: "execution ci: the server plans it too", function: "skips",
-		old: " || in.ServerOnly && env.InCI()", new: "", killers: "./app/internal/e2e/conformance", run: "TestAnEnvironmentMovesToCI", slow: true,
+		old: "in.ServerOnly && env.InCI()", new: "false", killers: "./app/internal/e2e/conformance", run: "TestAnEnvironmentMovesToCI", slow: true,
 	},
 }

@@ -18,6 +18,6 @@ var rewrites = []mutant{
 	},
 	{
 		name: "rewrite: only changed roots are planned", function: "changes",
-		old: "in.States.Rewrite.Base == in.Base", new: "false", killers: "./app/internal/e2e/scenarios", run: "TestRewrittenHistory", slow: true,
+		old: "states.Rewrite.Base == sel.Base", new: "false", killers: "./app/internal/e2e/scenarios", run: "TestRewrittenHistory", slow: true,
 	},
 }

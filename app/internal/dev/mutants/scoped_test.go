@@ -6,7 +6,7 @@ package mutants
 var scoped = []mutant{
 	{
 		name: "environment: it applies every component", function: "Has",
-		old: "e.Components == nil || e.Lists(component)", new: "true", killers: "./app/internal/stages/planning", run: "TestSelection",
+		old: "e.Components == nil || e.Lists(component)", new: "true", killers: "./app/internal/stages/planning/selecting", run: "TestSelection",
 	},
 	{
 		name: "environment: a move needs no approval", function: "bindTo",
@@ -14,7 +14,7 @@ var scoped = []mutant{
 	},
 	{
 		name: "remote state: it is not read again before the apply", function: "changedInputs",
-		old: "return ex.Session.StaleStates(ctx, t.StepRef, t.Set)", new: "return nil, nil", killers: "./cmd/chant", run: "TestScripts/remote_state_unmatched", slow: true,
+		old: "return ex.Session.StaleStates(ctx, t.Ref, t.Set)", new: "return nil, nil", killers: "./cmd/chant", run: "TestScripts/remote_state_unmatched", slow: true,
 	},
 	{
 		name: "remote state: it is not read again at the end", function: "holdStaleReaders",

@@ -32,7 +32,7 @@ var stacks = []mutant{
 	},
 	{
 		name: "stack: a plan leaves its change set", function: "makePlan",
-		old: "c.release(ctx, set)", new: "", killers: cfnTests,
+		old: "c.sets.release(ctx, set)", new: "", killers: cfnTests,
 	},
 	{
 		name: "stack: a stand-in decides a condition", function: "standIns",

@@ -15,6 +15,7 @@ import (
 // SecretRoutes are the ways by which a member gets sensitive outputs. It is zero for one that gets none.
 type SecretRoutes int
 
+// The routes: a terraform_remote_state block, or a variable or Terragrunt input.
 const (
 	throughState SecretRoutes = 1 << iota
 	ThroughVariable
