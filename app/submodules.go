@@ -6,7 +6,6 @@ import (
 
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
-	"github.com/chant-bot/chant/forges"
 )
 
 // gitAuth returns the forge's git credentials for one repository.
@@ -26,8 +25,8 @@ func (s *sites) gitAuth(repo engine.Repo) git.Auth {
 		return s.forges.tokenOf(repo).in(header), nil
 	}, Refused: func() bool { return s.forges.tokenOf(repo).reread() }, Account: func(ctx context.Context) (who git.Person, err error) {
 		forge, err := s.forges.For(ctx, repo)
-		if account, ok := forge.(forges.Committers); ok && err == nil {
-			who.Name, who.Email, err = account.Committer(ctx)
+		if err == nil {
+			who.Name, who.Email, err = forge.Committer(ctx)
 		}
 		return who, err
 	}}

@@ -23,7 +23,7 @@ type JobRun struct {
 	URL     string
 }
 
-// ApplyJobs is a Forge that can run a generated pipeline's apply in CI.
+// ApplyJobs runs a generated pipeline's apply in CI.
 type ApplyJobs interface {
 	StartApply(ctx context.Context, repo engine.Repo, job ApplyJob) error
 	// LastApply returns the newest run that was started on request, or the zero JobRun.

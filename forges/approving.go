@@ -18,13 +18,14 @@ type Review struct {
 	At   time.Time // by the forge's clock; zero when the forge does not say
 }
 
-// ApprovingReviews is an optional capability of a Forge.
+// ApprovingReviews reads the reviews that can count as approvals of a plan.
 type ApprovingReviews interface {
 	// ApprovingReviews lists the approving reviews that are still valid, oldest first.
 	ApprovingReviews(ctx context.Context, repo engine.Repo, number int) ([]Review, error)
 }
 
-// ChangeRequests is a capability of a Forge whose Reviews has only approvals.
+// ChangeRequests reads the requests for changes. It is optional: only GitLab has it, because its Reviews lists
+// only approvals.
 type ChangeRequests interface {
 	// ChangeRequests lists the current requests for changes.
 	ChangeRequests(ctx context.Context, repo engine.Repo, number int) ([]ReviewVerdict, error)

@@ -8,13 +8,13 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// CommitAuthors is implemented by forges that map the addresses in a commit to accounts.
+// CommitAuthors maps the addresses in a commit to accounts.
 type CommitAuthors interface {
 	// CommitAuthors returns the author, committer and co-authors of one commit.
 	CommitAuthors(ctx context.Context, repo engine.Repo, sha string) (Authors, error)
 }
 
-// CodingAgents is implemented by forges that say who asked a coding agent for a pull request.
+// CodingAgents reads who asked a coding agent for a pull request. It is optional: only GitHub has it.
 type CodingAgents interface {
 	// Requester returns that person's login. It returns "" if no agent opened the pull request, or the forge does not say.
 	Requester(ctx context.Context, repo engine.Repo, change engine.Change) (string, error)

@@ -32,7 +32,7 @@ type Annotation struct {
 	Title, Message string
 }
 
-// CheckWriter is a forge that has check runs.
+// CheckWriter creates check runs. It is optional: only GitHub has it.
 type CheckWriter interface {
 	// CanWriteChecks reports whether the connection has the permission. The answer is cached.
 	CanWriteChecks(ctx context.Context) (bool, error)

@@ -6,7 +6,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// FileLister is a forge that lists files without a clone.
+// FileLister lists files without a clone.
 type FileLister interface {
 	// TopFiles returns the names in a commit's top directory. An empty sha means the tip of the default branch.
 	// An empty repository has no names, or is ErrNotFound.

@@ -236,15 +236,27 @@ type GitAccess interface {
 	GitHeader(ctx context.Context, repo engine.Repo) (string, error)
 }
 
-// Forge is one connection: everything of one instance under one credential.
-type Forge interface { //nolint:interfacebloat // the sum of the small ones above
+// Forge is a connection to one instance under one credential. It has everything that all adapters implement.
+//
+// The other interfaces of this package are optional. Each names the forges that lack it, and callers ask for it
+// with a type assertion.
+type Forge interface { //nolint:interfacebloat // the sum of small interfaces
 	Changes
 	Repos
+	FileLister
 	Reviews
+	ApprovingReviews
+	CommitAuthors
+	Pushes
+	PullPushes
 	Checks
 	Statuses
+	ApplyJobs
 	Notes
 	Comments
 	Actors
+	Accounts
 	GitAccess
+	Committers
+	Installer
 }

@@ -7,6 +7,14 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
+// Installer is the part of a Forge that sets a repository up for chant, and checks that setup.
+type Installer interface {
+	Inspector
+	ReviewInspector
+	WebhookWriter
+	Proposer
+}
+
 // Inspector reads how a repository is set up for chant. It changes nothing.
 type Inspector interface {
 	// MissingAccess lists what chant's account or token lacks. With ErrNotSupported, the
@@ -62,7 +70,8 @@ type WebhookWriter interface {
 	EnsureWebhook(ctx context.Context, repo engine.Repo, url, secret string) (Webhook, error)
 }
 
-// TagRemover is a forge on which git cannot delete a protected tag.
+// TagRemover deletes a protected tag through the API. It is optional: only GitLab has it, because git cannot
+// delete such a tag there.
 type TagRemover interface {
 	RemoveTag(ctx context.Context, repo engine.Repo, name string) error
 }
@@ -77,8 +86,15 @@ type ReviewInspector interface {
 var ErrRuleExists = errors.New("an existing rule may cover it, and chant changes none")
 
 // Protector restricts refs to chant's account, or to its role on GitLab. It may return ErrRuleExists.
+// It is optional: GitHub lacks it.
 type Protector interface {
 	ReserveBranch(ctx context.Context, repo engine.Repo, branch string) error
 	// ReserveTags takes a prefix that ends with a slash.
 	ReserveTags(ctx context.Context, repo engine.Repo, prefix string) error
+}
+
+// RequiredStatuses reads which statuses a branch protection requires. It is optional: only Forgejo has it, because
+// only there does onboarding require the plan's status before the declaration is merged.
+type RequiredStatuses interface {
+	RequiresStatus(ctx context.Context, repo engine.Repo, branch, status string) (bool, error)
 }

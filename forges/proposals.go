@@ -12,7 +12,7 @@ type Proposal struct {
 	Title, Body  string
 }
 
-// Proposer is a forge on which chant can open pull requests.
+// Proposer opens chant's own pull requests.
 type Proposer interface {
 	// OpenChange opens a pull request from a branch that was just pushed.
 	// It returns *Rejected if the branch already has an open one.
@@ -35,7 +35,8 @@ type BranchFile struct {
 	Exists        bool
 }
 
-// BranchCreator is a forge that commits for chant's account. Unlike a pushed one, such a commit passes a rule that requires signatures.
+// BranchCreator has the forge commit for chant's account. Unlike a pushed commit, that passes a branch protection
+// which requires signatures. It is optional: Forgejo lacks it.
 type BranchCreator interface {
 	// CreateBranch fails if the branch exists.
 	CreateBranch(ctx context.Context, repo engine.Repo, b NewBranch) error

@@ -44,7 +44,7 @@ func newProposing(t *testing.T, at engine.Instance, start func(forgetest.Options
 		app := forgetest.Must(f.CreateApp(forgetest.AppOptions{Slug: "chant"}))
 		forgetest.Must(app.Install("acme"))
 		all := forgetest.Must(github.New(github.Config{Instance: at, APIURL: f.APIURL(), AppID: app.ID, PrivateKey: app.PrivateKeyPEM()}))
-		w.Proposer, _ = forgetest.Must(all.For(t.Context(), w.key)).(forges.Proposer)
+		w.Proposer = forgetest.Must(all.For(t.Context(), w.key))
 	case engine.GitLab:
 		w.Proposer = forgetest.Must(gitlab.New(gitlab.Config{Instance: at, APIURL: f.APIURL(), Token: f.Token(bot)}))
 	default:

@@ -6,7 +6,7 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// Stacks is a forge on which a pull request can merge together with those that it builds on.
+// Stacks reads the pull requests that merge together with one that builds on them. It is optional: only GitHub has it.
 type Stacks interface {
 	// Below lists the pull requests under one in its stack, in any state, lowest first.
 	Below(ctx context.Context, repo engine.Repo, number int) ([]engine.Change, error)

@@ -15,15 +15,15 @@ type Usage struct {
 	Low bool
 }
 
-// Metered is implemented by forges with a request budget. Their OpenChanges sets
-// Change.Updated, which moves with comments and reviews.
+// Metered is a forge with a request budget. Its OpenChanges sets Change.Updated, which moves with comments and
+// reviews. It is optional: Forgejo lacks it.
 type Metered interface {
 	// Usage sends no request.
 	Usage() Usage
 }
 
-// CommentLister is implemented by forges where Comment.Edited and Author.Bot cost extra
-// requests. Its methods are RecentComments and CommitComments without those two fields.
+// CommentLister is RecentComments and CommitComments without Comment.Edited and Author.Bot, which cost extra
+// requests. It is optional: Forgejo lacks it.
 type CommentLister interface {
 	ListComments(ctx context.Context, repo engine.Repo, number int) ([]Comment, error)
 	ListCommitComments(ctx context.Context, repo engine.Repo, sha string) ([]Comment, error)

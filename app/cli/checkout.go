@@ -17,7 +17,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/forges"
 )
 
 // checkout is the repository a command runs in.
@@ -93,11 +92,10 @@ func (h *Host) gitAccess(j job, top string, site *repository.Client) git.Access 
 	return git.Access{
 		Server: j.server, Token: token, PushToken: h.pushToken(j), Trusted: err == nil && filepath.IsLocal(inside),
 		Account: func(ctx context.Context) (git.Person, error) {
-			forge, ok := site.Forge.(forges.Committers)
-			if !ok {
+			if site.Forge == nil {
 				return git.Person{}, errors.ErrUnsupported
 			}
-			name, email, err := forge.Committer(ctx)
+			name, email, err := site.Forge.Committer(ctx)
 			return git.Person{Name: name, Email: email}, err
 		},
 	}

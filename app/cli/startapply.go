@@ -67,8 +67,8 @@ func (h *Host) postpone(ctx context.Context, c *checkout, where target, number i
 
 // applyActive reports whether a dispatched run is queued or running, or anything holds the lease.
 func (h *Host) applyActive(ctx context.Context, c *checkout, where target, file string) (bool, error) {
-	if jobs, ok := c.site.Forge.(forges.ApplyJobs); ok && file != "" {
-		last, err := jobs.LastApply(ctx, c.site.Repo, forges.ApplyJob{File: file, Branch: where.branch})
+	if c.site.Forge != nil && file != "" {
+		last, err := c.site.Forge.LastApply(ctx, c.site.Repo, forges.ApplyJob{File: file, Branch: where.branch})
 		if _, forbidden := errors.AsType[*forges.Forbidden](err); forbidden || errors.Is(err, forges.ErrNotFound) {
 			h.progress("only the lease shows whether an apply is active: " + err.Error())
 		} else if err != nil || last.Running {

@@ -42,7 +42,7 @@ func must(t *testing.T, err error) {
 
 // site is a server with sign-in, and a fake of its forge.
 type site struct {
-	forges.Forge // only Permission and TeamMember are called
+	forges.Forge // only Access, Permission and TeamMember are called
 
 	t        *testing.T
 	db       *store.DB
@@ -141,6 +141,11 @@ func (s *site) restart(token string) {
 func (s *site) Permission(_ context.Context, repo engine.Repo, login string) (p forges.Permission, err error) {
 	s.locked(func() { p, err = s.permissions[login+" "+repo.Name], s.forgeErr })
 	return p, err
+}
+
+func (s *site) Access(ctx context.Context, repo engine.Repo, who engine.Actor) (engine.Actor, forges.Permission, error) {
+	permission, err := s.Permission(ctx, repo, who.Login)
+	return who, permission, err
 }
 
 // serveForge is the OAuth flow as each forge documents it.

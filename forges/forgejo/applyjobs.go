@@ -17,8 +17,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var _ forges.ApplyJobs = (*Conn)(nil)
-
 // runPages bounds the search for a workflow's run among those of the repository.
 const runPages = 10
 

@@ -12,8 +12,6 @@ import (
 	"github.com/chant-bot/chant/forges/internal/people"
 )
 
-var _ forges.CommitAuthors = (*Conn)(nil)
-
 // CommitAuthors implements forges.CommitAuthors.
 func (c *Conn) CommitAuthors(ctx context.Context, repo engine.Repo, sha string) (authors forges.Authors, err error) {
 	if err := checkSHA(sha); err != nil {

@@ -12,8 +12,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var _ forges.FileLister = (*Conn)(nil)
-
 // TopFiles implements forges.FileLister. A tree has its length in the body, not in a header.
 func (c *Conn) TopFiles(ctx context.Context, repo engine.Repo, sha string) (names []string, _ error) {
 	r := request{"listing the files of " + repo.FullName(), needsRepository}

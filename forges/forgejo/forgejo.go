@@ -70,7 +70,13 @@ type Conn struct {
 	known map[authored]bool // authors with a merged pull request; that stays so
 }
 
-var _ forges.Forge = (*Conn)(nil)
+// Callers ask for the optional interfaces at run time, so only this list notices a missing method.
+var (
+	_ forges.Forge            = (*Conn)(nil)
+	_ forges.Protector        = (*Conn)(nil)
+	_ forges.RequiredStatuses = (*Conn)(nil)
+	_ forges.Reviewers        = (*Conn)(nil)
+)
 
 // New checks the configuration. It sends nothing.
 func New(c Config) (*Conn, error) {

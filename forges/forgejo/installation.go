@@ -12,11 +12,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var (
-	_ forges.Inspector     = (*Conn)(nil)
-	_ forges.WebhookWriter = (*Conn)(nil)
-)
-
 const needsAdmin = "administrator of the repository, with the scope write:repository"
 
 var (

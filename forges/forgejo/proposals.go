@@ -12,8 +12,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var _ forges.Proposer = (*Conn)(nil)
-
 // OpenChange opens a pull request.
 func (c *Conn) OpenChange(ctx context.Context, repo engine.Repo, p forges.Proposal) (engine.Change, error) {
 	r := request{fmt.Sprintf("opening a pull request from %s in %s", p.Branch, repo.FullName()), needsWriter}

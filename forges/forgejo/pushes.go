@@ -14,8 +14,6 @@ import (
 	"github.com/chant-bot/chant/forges/internal/people"
 )
 
-var _ forges.Pushes = (*Conn)(nil)
-
 // Pushes implements forges.Pushes. The feed leaves out the accounts that hide their activity.
 func (c *Conn) Pushes(ctx context.Context, repo engine.Repo, branch string) iter.Seq2[forges.Push, error] {
 	r := request{fmt.Sprintf("reading who pushed to %s of %s", branch, repo.FullName()), needsRepository}

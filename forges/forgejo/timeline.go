@@ -12,8 +12,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var _ forges.PullPushes = (*Conn)(nil)
-
 // timelinePages limits the search for the push of a head that the timeline does not have yet.
 const timelinePages = 20
 

@@ -6,10 +6,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/forges"
 )
-
-var _ forges.CodingAgents = (*Conn)(nil)
 
 type timelineEvent struct {
 	Event string `json:"event"`

@@ -11,8 +11,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var _ forges.ApplyJobs = (*Conn)(nil)
-
 // StartApply dispatches the workflow on the branch, which a cloud's OIDC policy can name.
 func (c *Conn) StartApply(ctx context.Context, repo engine.Repo, job forges.ApplyJob) error {
 	path, err := c.route(ctx, repo, "/actions/workflows/%s/dispatches", url.PathEscape(job.File))

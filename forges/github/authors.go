@@ -9,8 +9,6 @@ import (
 	"github.com/chant-bot/chant/forges/internal/people"
 )
 
-var _ forges.CommitAuthors = (*Conn)(nil)
-
 // Only GraphQL gives the accounts of co-authors.
 const authorsQuery = `query($owner: String!, $name: String!, $oid: GitObjectID!) {
   repository(owner: $owner, name: $name) { object(oid: $oid) { ... on Commit {

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -17,7 +16,7 @@ func TestCommitAuthorsIncludeCommitterAndCoAuthors(t *testing.T) {
 	message := "Change\n\nCo-authored-by: N <nobody@example.com>\n\nCo-authored-by: C <" + carol.Person().Email + ">"
 	w.RenameUser(carol, "caroline")
 	sha := must(w.repo.CommitAs("main", map[string]string{"x": "x"}, w.alice, author, w.bob.Person(), message))(t)
-	got := must(w.forge.(forges.CommitAuthors).CommitAuthors(t.Context(), w.key, sha))(t)
+	got := must(w.forge.CommitAuthors(t.Context(), w.key, sha))(t)
 	if !slices.Equal(got.Logins, []string{"alice", "bob", "caroline"}) || !slices.Equal(got.Unresolved, []string{"nobody@example.com"}) {
 		t.Fatalf("%+v", got)
 	}

@@ -11,8 +11,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var _ forges.BranchCreator = (*Conn)(nil)
-
 type newTree struct {
 	Base    string                `json:"base_tree"`
 	Entries []*gogithub.TreeEntry `json:"tree"`

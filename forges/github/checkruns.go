@@ -12,8 +12,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var _ forges.CheckWriter = (*Conn)(nil)
-
 const (
 	// grantAge bounds the effect of a lost webhook about new permissions.
 	grantAge = 24 * time.Hour

@@ -28,7 +28,7 @@ func TestWritingChecksIsOptional(t *testing.T) {
 		o.Permissions = forgetest.DefaultPermissions()
 		o.Permissions["checks"] = "read"
 	})
-	if missing := must(w.forge.(forges.Inspector).MissingAccess(t.Context(), w.key))(t); len(missing) != 1 || !missing[0].Optional {
+	if missing := must(w.forge.MissingAccess(t.Context(), w.key))(t); len(missing) != 1 || !missing[0].Optional {
 		t.Errorf("missing %+v", missing)
 	}
 	now := time.Now()

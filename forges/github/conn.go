@@ -36,7 +36,16 @@ type Conn struct {
 	names   map[int64]verifiedName // by repository ID
 }
 
-var _ forges.Forge = (*Conn)(nil)
+// Callers ask for the optional interfaces at run time, so only this list notices a missing method.
+var (
+	_ forges.Forge         = (*Conn)(nil)
+	_ forges.BranchCreator = (*Conn)(nil)
+	_ forges.CheckWriter   = (*Conn)(nil)
+	_ forges.CodingAgents  = (*Conn)(nil)
+	_ forges.CommentLister = (*Conn)(nil)
+	_ forges.Metered       = (*Conn)(nil)
+	_ forges.Stacks        = (*Conn)(nil)
+)
 
 // Instance is the GitHub this connection reaches.
 func (c *Conn) Instance() engine.Instance { return c.all.config.Instance }

@@ -12,8 +12,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var _ forges.FileLister = (*Conn)(nil)
-
 // TopFiles implements forges.FileLister.
 func (c *Conn) TopFiles(ctx context.Context, repo engine.Repo, sha string) (names []string, _ error) {
 	path, err := c.route(ctx, repo, "/git/trees/%s", url.PathEscape(cmp.Or(sha, "HEAD")))

@@ -13,11 +13,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var (
-	_ forges.Inspector     = (*Conn)(nil)
-	_ forges.WebhookWriter = (*Conn)(nil)
-)
-
 // granted is what an installation's owner has accepted, which can be less than the app asks for.
 type granted struct {
 	Permissions map[string]string `json:"permissions"`

@@ -13,8 +13,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var _ forges.Proposer = (*Conn)(nil)
-
 // OpenChange opens a pull request.
 func (c *Conn) OpenChange(ctx context.Context, repo engine.Repo, p forges.Proposal) (engine.Change, error) {
 	path, err := c.route(ctx, repo, "/pulls")

@@ -15,11 +15,6 @@ import (
 	"github.com/chant-bot/chant/forges/internal/people"
 )
 
-var (
-	_ forges.Pushes     = (*Conn)(nil)
-	_ forges.PullPushes = (*Conn)(nil)
-)
-
 type activity struct {
 	Before string         `json:"before"`
 	After  string         `json:"after"`

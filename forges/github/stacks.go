@@ -10,10 +10,7 @@ import (
 	gogithub "github.com/google/go-github/v62/github"
 
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/forges"
 )
-
-var _ forges.Stacks = (*Conn)(nil)
 
 // pullRequest adds the stack, which go-github lacks. It is zero for a pull request in none.
 type pullRequest struct {

@@ -13,8 +13,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var _ forges.ApplyJobs = (*Conn)(nil)
-
 const needsPipeline = "the role Developer and the right to create ci/* tags"
 
 // StartApply creates a pipeline for the green tag. Projects may forbid pipeline

@@ -13,8 +13,6 @@ import (
 	"github.com/chant-bot/chant/forges/internal/people"
 )
 
-var _ forges.CommitAuthors = (*Conn)(nil)
-
 // Older versions lack repository.commit, and all have tree.lastCommit.
 const commitQuery = `query($path: ID!, $ref: String!) { project(fullPath: $path) {
   repository { tree(ref: $ref) { lastCommit { sha author { username } } } } } }`

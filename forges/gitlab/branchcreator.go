@@ -10,8 +10,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var _ forges.BranchCreator = (*Conn)(nil)
-
 // CreateBranch implements forges.BranchCreator. The push rule against unsigned commits exempts those of the API.
 func (c *Conn) CreateBranch(ctx context.Context, repo engine.Repo, b forges.NewBranch) error {
 	pid, err := c.project(ctx, repo)

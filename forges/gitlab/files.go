@@ -6,10 +6,7 @@ import (
 	gogitlab "gitlab.com/gitlab-org/api/client-go/v3"
 
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/forges"
 )
-
-var _ forges.FileLister = (*Conn)(nil)
 
 // TopFiles implements forges.FileLister.
 func (c *Conn) TopFiles(ctx context.Context, repo engine.Repo, sha string) (names []string, _ error) {

@@ -65,7 +65,17 @@ type Conn struct {
 	seen map[string]seen // accounts by their names, as an answer gave them
 }
 
-var _ forges.Forge = (*Conn)(nil)
+// Callers ask for the optional interfaces at run time, so only this list notices a missing method.
+var (
+	_ forges.Forge          = (*Conn)(nil)
+	_ forges.BranchCreator  = (*Conn)(nil)
+	_ forges.ChangeRequests = (*Conn)(nil)
+	_ forges.CodeReaders    = (*Conn)(nil)
+	_ forges.CommentLister  = (*Conn)(nil)
+	_ forges.Metered        = (*Conn)(nil)
+	_ forges.Protector      = (*Conn)(nil)
+	_ forges.TagRemover     = (*Conn)(nil)
+)
 
 // New checks the configuration. It sends nothing.
 func New(c Config) (*Conn, error) {

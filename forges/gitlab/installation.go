@@ -11,12 +11,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var (
-	_ forges.Inspector     = (*Conn)(nil)
-	_ forges.WebhookWriter = (*Conn)(nil)
-	_ forges.TagRemover    = (*Conn)(nil)
-)
-
 const (
 	needsMaintainer = "the scope api and the role Maintainer"
 	expiryWarning   = 30 * 24 * time.Hour

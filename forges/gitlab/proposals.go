@@ -15,8 +15,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var _ forges.Proposer = (*Conn)(nil)
-
 // OpenChange opens a merge request. GitLab runs a line of the body that starts with a slash as a quick action.
 func (c *Conn) OpenChange(ctx context.Context, repo engine.Repo, p forges.Proposal) (engine.Change, error) {
 	pid, err := c.project(ctx, repo)

@@ -14,11 +14,6 @@ import (
 	"github.com/chant-bot/chant/forges/internal/people"
 )
 
-var (
-	_ forges.Pushes     = (*Conn)(nil)
-	_ forges.PullPushes = (*Conn)(nil)
-)
-
 // Pushes implements forges.Pushes. GitLab logs no commits for a push of more than three branches, so that has none.
 func (c *Conn) Pushes(ctx context.Context, repo engine.Repo, branch string) iter.Seq2[forges.Push, error] {
 	const perPage = 100

@@ -7,11 +7,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-var (
-	_ forges.Metered       = (*Conn)(nil)
-	_ forges.CommentLister = (*Conn)(nil)
-)
-
 // Usage implements forges.Metered.
 func (c *Conn) Usage() forges.Usage { return c.meter.Usage() }
 

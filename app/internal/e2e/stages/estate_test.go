@@ -80,7 +80,7 @@ type valuePlanner struct {
 
 // memoryForge has comments on pull request 1 only. Everyone but mallory may write, and root is an administrator.
 type memoryForge struct {
-	forges.Forge
+	stagetest.NoHistory
 
 	pulls    map[int]*engine.Change
 	comments []forges.Comment
@@ -324,6 +324,11 @@ func (*memoryForge) Repository(_ context.Context, repo engine.Repo) (engine.Repo
 
 func (*memoryForge) Permission(_ context.Context, _ engine.Repo, login string) (forges.Permission, error) {
 	return cmp.Or(map[string]forges.Permission{"mallory": forges.Read, "root": forges.Admin}[login], forges.Write), nil
+}
+
+func (f *memoryForge) Access(ctx context.Context, repo engine.Repo, who engine.Actor) (engine.Actor, forges.Permission, error) {
+	permission, err := f.Permission(ctx, repo, who.Login)
+	return who, permission, err
 }
 
 func (f *memoryForge) RecentComments(_ context.Context, _ engine.Repo, number int) ([]forges.Comment, error) {

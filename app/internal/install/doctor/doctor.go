@@ -84,7 +84,7 @@ type repository struct {
 	listed, repo engine.Repo // as configured, and as the forge names it now
 	info         forges.RepoInfo
 	forge        forges.Forge
-	inspector    forges.Inspector
+	found        bool // on the forge
 	clone        *git.Clone
 	branch       string
 	checkout     string // of branch
@@ -111,7 +111,7 @@ func (r *repository) run(ctx context.Context) {
 	if r.info.Archived {
 		return
 	}
-	if r.inspector != nil {
+	if r.found {
 		r.add("permissions", r.permissions(ctx)...)
 		r.add("teams", r.teams(ctx)...)
 	}
@@ -166,10 +166,7 @@ func (r *repository) open(ctx context.Context, dir string) finding {
 	if r.info.Archived {
 		return warning("it is archived, so chant runs nothing for it").fixBy("unarchive it to have it served again")
 	}
-	var ok bool
-	if r.inspector, ok = r.forge.(forges.Inspector); !ok {
-		return unchecked("this forge cannot be inspected")
-	}
+	r.found = true
 	clone, err := git.Open(ctx, filepath.Join(dir, "clone"), r.info.CloneURL, r.GitAuth(r.repo))
 	if err == nil {
 		r.clone = clone
@@ -198,7 +195,7 @@ func (r *repository) open(ctx context.Context, dir string) finding {
 }
 
 func (r *repository) permissions(ctx context.Context) (out []finding) {
-	missing, err := r.inspector.MissingAccess(ctx, r.repo)
+	missing, err := r.forge.MissingAccess(ctx, r.repo)
 	how := map[engine.ForgeKind]string{
 		engine.GitHub:  "grant it in the app's settings, then accept it in the installation's",
 		engine.GitLab:  "change the role under Manage, Members, or create a new token; `chant setup` replaces a stored one",

@@ -29,7 +29,7 @@ type rules struct {
 }
 
 func (r *repository) rules(ctx context.Context, ref string) rules {
-	p, err := r.inspector.Protection(ctx, r.repo, ref)
+	p, err := r.forge.Protection(ctx, r.repo, ref)
 	if errors.Is(err, forges.ErrNeedsPaidPlan) {
 		return rules{unavailable: true}
 	}

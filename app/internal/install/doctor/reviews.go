@@ -16,17 +16,13 @@ var requireReview = map[engine.ForgeKind]string{
 
 // reviews checks the deployed branches, which hold the rules for approvals.
 func (r *repository) reviews(ctx context.Context) (out []finding) {
-	inspector, ok := r.forge.(forges.ReviewInspector)
-	if !ok {
-		return []finding{unchecked("this forge cannot be inspected")}
-	}
 	fix, seen := requireReview[r.repo.Instance.Kind], map[string]bool{}
 	for _, env := range r.envs() {
 		if seen[env.Branch] {
 			continue
 		}
 		seen[env.Branch] = true
-		switch why, err := inspector.Unreviewed(ctx, r.repo, env.Branch); {
+		switch why, err := r.forge.Unreviewed(ctx, r.repo, env.Branch); {
 		case errors.Is(err, forges.ErrNeedsPaidPlan):
 			out = append(out, warning("code and rules can reach %s without a review: %v", env.Branch, forges.ErrNeedsPaidPlan).fixBy(upgradePlan))
 		case err != nil:

@@ -91,7 +91,7 @@ func (r *repository) webhookSettings(ctx context.Context, arrived bool) (out []f
 		}
 	}
 	want := r.Config.ExternalURL + paths[0]
-	hooks, err := r.inspector.Webhooks(ctx, r.repo)
+	hooks, err := r.forge.Webhooks(ctx, r.repo)
 	if err != nil {
 		return []finding{unchecked("%v", err)}, hook
 	}

@@ -41,7 +41,6 @@ type run struct {
 	name     string // as the operator wrote it
 	site     repository.Client
 	info     forges.RepoInfo
-	proposer forges.Proposer
 	login    string // chant's own
 	declared bool   // an earlier exercise has merged the declaration
 	pushed   []string

@@ -37,7 +37,7 @@ func (r *run) propose(ctx context.Context, files map[string][]byte, p forges.Pro
 		return result{}, err
 	}
 	p.Base = r.info.DefaultBranch
-	change, err := r.proposer.OpenChange(ctx, r.site.Repo, p)
+	change, err := r.site.Forge.OpenChange(ctx, r.site.Repo, p)
 	r.change = change
 	return passed("opened %s", r.pullURL()), err
 }

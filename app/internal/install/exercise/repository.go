@@ -12,7 +12,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
-	"github.com/chant-bot/chant/forges"
 )
 
 func (r *run) open(ctx context.Context) (result, error) {
@@ -23,10 +22,6 @@ func (r *run) open(ctx context.Context) (result, error) {
 	forge, err := r.Forge(ctx, listed)
 	if err != nil {
 		return result{}, err
-	}
-	proposer, ok := forge.(forges.Proposer)
-	if !ok {
-		return result{}, forges.ErrNotSupported
 	}
 	repo, info, err := forge.Repository(ctx, listed)
 	if err != nil {
@@ -45,7 +40,6 @@ func (r *run) open(ctx context.Context) (result, error) {
 	}
 	r.site = repository.Client{Repo: repo, Forge: forge, Clone: clone, Ledger: ledger.Open(clone, time.Now), DefaultBranch: info.DefaultBranch}
 	r.info = info
-	r.proposer = proposer
 	r.login = self.Login
 	return passed("chant reaches it as %s", self.Login), nil
 }

@@ -10,11 +10,7 @@ import (
 
 // CheckAccess fails if chant's account lacks something that it needs. The notes name what is optional.
 func (r *Repository) CheckAccess(ctx context.Context) (notes []string, _ error) {
-	inspector, ok := r.Forge.(forges.Inspector)
-	if !ok {
-		return nil, nil
-	}
-	missing, err := inspector.MissingAccess(ctx, r.Repo)
+	missing, err := r.Forge.MissingAccess(ctx, r.Repo)
 	if errors.Is(err, forges.ErrNotSupported) {
 		err = nil
 	}

@@ -44,11 +44,7 @@ func (r *Repository) createBranch(ctx context.Context, clone *git.Clone, b forge
 	if creator, ok := r.Forge.(forges.BranchCreator); ok {
 		return creator.CreateBranch(ctx, r.Repo, b)
 	}
-	account, ok := r.Forge.(forges.Committers)
-	if !ok {
-		return forges.ErrNotSupported
-	}
-	name, email, err := account.Committer(ctx) // nobody can approve the change of an unknown author
+	name, email, err := r.Forge.Committer(ctx) // nobody can approve the change of an unknown author
 	if err != nil {
 		return err
 	}

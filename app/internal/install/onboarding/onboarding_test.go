@@ -133,9 +133,6 @@ func TestARepositoryGetsOnePullRequest(t *testing.T) {
 // failingOpen is a forge that fails between the push and the pull request.
 type failingOpen struct {
 	forges.Forge
-	forges.Proposer
-	forges.Committers
-	forges.FileLister
 }
 
 func (failingOpen) OpenChange(context.Context, engine.Repo, forges.Proposal) (engine.Change, error) {
@@ -147,9 +144,6 @@ func TestOnlyAnUneditedBranchIsReused(t *testing.T) {
 	eachForge(t, func(f fixture) {
 		f.commit("main", map[string]string{"app/main.tf": root("app")})
 		failing := failingOpen{Forge: f.Forge}
-		failing.Proposer, _ = f.Forge.(forges.Proposer)
-		failing.Committers, _ = f.Forge.(forges.Committers)
-		failing.FileLister, _ = f.Forge.(forges.FileLister)
 		f.Forge = failing
 		f.refuses("status 502")
 		f.Forge = failing.Forge

@@ -27,11 +27,7 @@ func (r *Repository) propose(ctx context.Context) (pull engine.Change, _ error) 
 	if declared, err := r.declared(ctx); declared || err != nil {
 		return pull, cmp.Or(err, errDeclared)
 	}
-	proposer, ok := r.Forge.(forges.Proposer)
-	if !ok {
-		return pull, forges.ErrNotSupported
-	}
-	earlier, err := proposer.ChangesFrom(ctx, r.Repo, Branch)
+	earlier, err := r.Forge.ChangesFrom(ctx, r.Repo, Branch)
 	if err != nil {
 		return pull, err
 	}
@@ -43,7 +39,7 @@ func (r *Repository) propose(ctx context.Context) (pull engine.Change, _ error) 
 		if err == nil {
 			s.Repository = r.configuredName()
 			body := describe(s.Result, r.withCredentials(s.Envs), note.Limit(r.Repo.Instance.Kind))
-			pull, err = proposer.OpenChange(ctx, r.Repo, forges.Proposal{Branch: Branch, Base: r.Info.DefaultBranch, Title: Title, Body: body})
+			pull, err = r.Forge.OpenChange(ctx, r.Repo, forges.Proposal{Branch: Branch, Base: r.Info.DefaultBranch, Title: Title, Body: body})
 		}
 		return err
 	})

@@ -14,12 +14,11 @@ import (
 
 // EnsureWebhook leaves a repository, or the GitHub App, with one webhook for the server.
 func EnsureWebhook(ctx context.Context, forge forges.Forge, repo engine.Repo, c *config.Config) error {
-	writer, ok := forge.(forges.WebhookWriter)
 	at := slices.IndexFunc(c.Forges(), func(f config.Connection) bool { return f.Instance == repo.Instance })
-	if !ok || at < 0 {
+	if at < 0 {
 		return fmt.Errorf("creating the webhook: %w", forges.ErrNotSupported)
 	}
-	hook, err := writer.EnsureWebhook(ctx, repo, c.ExternalURL+"/webhooks/"+string(repo.Instance.Kind), string(c.Forges()[at].Secrets()[0]))
+	hook, err := forge.EnsureWebhook(ctx, repo, c.ExternalURL+"/webhooks/"+string(repo.Instance.Kind), string(c.Forges()[at].Secrets()[0]))
 	if _, rejected := errors.AsType[*forges.Rejected](err); rejected {
 		return fmt.Errorf("%w; check the external URL, and that the forge may send webhooks to private addresses", err)
 	}

@@ -37,7 +37,6 @@ type dispatcher struct {
 
 	client *repository.Client
 	at     place
-	jobs   forges.ApplyJobs
 	job    forges.ApplyJob
 	run    gather.Dispatched
 }
@@ -46,11 +45,7 @@ type dispatcher struct {
 func (r Runner) DispatchApplies(ctx context.Context, client *repository.Client, tip string, places []place) error {
 	var failed []error
 	for _, at := range places {
-		jobs, ok := client.Forge.(forges.ApplyJobs)
-		if !ok {
-			return fmt.Errorf("execution: ci: %w", forges.ErrNotSupported)
-		}
-		a := &dispatcher{Runner: r, client: client, at: at, jobs: jobs}
+		a := &dispatcher{Runner: r, client: client, at: at}
 		a.job = forges.ApplyJob{Name: gather.PipelineName(at), Branch: at.Env.Branch, Shared: len(places) > 1}
 		failed = append(failed, a.advance(ctx, tip))
 	}
@@ -99,7 +94,7 @@ func (a *dispatcher) startRepair(ctx context.Context) error {
 	}
 	last, err := a.last(ctx)
 	if err == nil && !last.Running {
-		err = a.jobs.StartApply(ctx, a.client.Repo, a.job)
+		err = a.client.Forge.StartApply(ctx, a.client.Repo, a.job)
 	}
 	if err != nil || last.Running {
 		return err
@@ -146,7 +141,7 @@ func (a *dispatcher) start(ctx context.Context, why gather.Cause) error {
 	if err := a.save(ctx, note.Pending, fmt.Sprintf("applying %s in CI, run %d", project.Short(why.Commit), a.run.Number)); err != nil {
 		return err
 	}
-	err = a.jobs.StartApply(ctx, a.client.Repo, a.job)
+	err = a.client.Forge.StartApply(ctx, a.client.Repo, a.job)
 	if _, limited := errors.AsType[*forges.RateLimited](err); limited {
 		return errors.Join(err, posting.Save(ctx, a.Poster.Posts, a.client.Repo, gather.DispatchTarget(a.at), before))
 	}
@@ -158,7 +153,7 @@ func (a *dispatcher) last(ctx context.Context) (forges.JobRun, error) {
 	if a.job.File == "" && a.client.Repo.Instance.Kind != engine.GitLab {
 		return forges.JobRun{}, gather.ErrNoWorkflow
 	}
-	return a.jobs.LastApply(ctx, a.client.Repo, a.job)
+	return a.client.Forge.LastApply(ctx, a.client.Repo, a.job)
 }
 
 // follow ends the stored run once its commit is applied or its job is over.

@@ -30,6 +30,11 @@ func (*pressed) Permission(_ context.Context, _ engine.Repo, login string) (forg
 	return map[string]forges.Permission{"writer": forges.Write, "chant": forges.Admin, "reader": forges.Read}[login], nil
 }
 
+func (p *pressed) Access(ctx context.Context, repo engine.Repo, who engine.Actor) (engine.Actor, forges.Permission, error) {
+	permission, err := p.Permission(ctx, repo, who.Login)
+	return who, permission, err
+}
+
 func (*pressed) Self(context.Context) (engine.Actor, error) { return engine.Actor{Login: "Chant"}, nil }
 
 func (p *pressed) NewestRun(context.Context, engine.Repo, string, string) (hosting.Run, bool, error) {

@@ -14,11 +14,6 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// statusRules is a forge on which onboarding makes the plan's status required before the declaration is merged.
-type statusRules interface {
-	RequiresStatus(ctx context.Context, repo engine.Repo, branch, status string) (bool, error)
-}
-
 // showOutside withdraws the plans and statuses that a pull request got while there was a declaration.
 // Otherwise it posts only a status without which the pull request could not be merged.
 func (r *Reconciler) showOutside(ctx context.Context, client *repository.Client, change engine.Change, plans []hosting.Plan) error {
@@ -44,12 +39,12 @@ func (r *Reconciler) showOutside(ctx context.Context, client *repository.Client,
 }
 
 func (r *Reconciler) passIfRequired(ctx context.Context, client *repository.Client, change engine.Change, description string) error {
-	rules, ok := client.Forge.(statusRules)
+	protection, ok := client.Forge.(forges.RequiredStatuses)
 	if !ok {
 		return nil
 	}
 	name := place{}.Context(project.StagePlan)
-	required, err := rules.RequiresStatus(ctx, client.Repo, change.BaseBranch, name)
+	required, err := protection.RequiresStatus(ctx, client.Repo, change.BaseBranch, name)
 	if _, forbidden := errors.AsType[*forges.Forbidden](err); forbidden {
 		return nil
 	}

@@ -10,8 +10,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
-	"github.com/chant-bot/chant/forges/forgejo"
-	"github.com/chant-bot/chant/forges/gitlab"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -39,21 +37,6 @@ type answer struct {
 	member     bool
 	at         time.Time
 }
-
-// codeReader is a forge on which read permission does not imply access to the code.
-type codeReader interface {
-	CanReadCode(ctx context.Context, repo engine.Repo, login string) (bool, error)
-}
-
-// reviewerLister is a forge on which some readers have no permission of their own.
-type reviewerLister interface {
-	CanReview(ctx context.Context, repo engine.Repo, login string) (bool, error)
-}
-
-var (
-	_ codeReader     = (*gitlab.Conn)(nil)
-	_ reviewerLister = (*forgejo.Conn)(nil)
-)
 
 // Of returns a user's permission, at most PermissionAge old. An account has none on another forge.
 func (p *Permissions) Of(ctx context.Context, user *User, repo engine.Repo) (forges.Permission, error) {
@@ -86,12 +69,12 @@ func (p *Permissions) ask(ctx context.Context, repo engine.Repo, who engine.Acto
 	}
 	now, permission, err := repository.AccessOf(ctx, forge, repo, who)
 	login := now.Login
-	if reader, ok := forge.(codeReader); ok && err == nil && permission == forges.Read {
+	if reader, ok := forge.(forges.CodeReaders); ok && err == nil && permission == forges.Read {
 		if can, err := reader.CanReadCode(ctx, repo, login); !can {
 			return forges.NoAccess, err
 		}
 	}
-	if lister, ok := forge.(reviewerLister); ok && err == nil && login != "" && permission == forges.NoAccess {
+	if lister, ok := forge.(forges.Reviewers); ok && err == nil && login != "" && permission == forges.NoAccess {
 		if can, err := lister.CanReview(ctx, repo, login); !can {
 			return forges.NoAccess, err
 		}

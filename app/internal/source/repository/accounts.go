@@ -14,12 +14,11 @@ import (
 
 // AccessOf returns an account as it is now, and its permission. A deleted account has neither a permission nor a login.
 func AccessOf(ctx context.Context, forge forges.Forge, repo engine.Repo, who engine.Actor) (engine.Actor, forges.Permission, error) {
-	accounts, follows := forge.(forges.Accounts)
-	if !follows || who.Login == "" {
+	if who.Login == "" {
 		permission, err := PermissionOf(ctx, forge, repo, who.Login)
 		return who, permission, err
 	}
-	now, permission, err := accounts.Access(ctx, repo, who)
+	now, permission, err := forge.Access(ctx, repo, who)
 	if errors.Is(err, forges.ErrNotFound) {
 		return engine.Actor{ID: who.ID}, forges.NoAccess, nil
 	}
@@ -59,7 +58,7 @@ func WithOtherNames(ctx context.Context, s *Client, names []string) ([]string, e
 
 // FindAccounts adds to some accounts those of the authors whom neither they nor the ledger have.
 func FindAccounts(ctx context.Context, s *Client, found record.Accounts, authors []string) (record.Accounts, error) {
-	if _, follows := s.Forge.(forges.Accounts); !follows {
+	if s.Forge == nil {
 		return found, nil
 	}
 	known, err := s.knownAccounts(ctx)

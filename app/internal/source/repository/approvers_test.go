@@ -18,6 +18,11 @@ func (people) Permission(context.Context, engine.Repo, string) (forges.Permissio
 	return forges.Write, nil
 }
 
+func (p people) Access(ctx context.Context, repo engine.Repo, who engine.Actor) (engine.Actor, forges.Permission, error) {
+	permission, err := p.Permission(ctx, repo, who.Login)
+	return who, permission, err
+}
+
 func (people) TeamMember(_ context.Context, org, team, login string) (bool, error) {
 	return org == "org" && team == "ops" && login == "alice", nil
 }
@@ -60,6 +65,11 @@ type countingForge struct {
 func (f *countingForge) Permission(context.Context, engine.Repo, string) (forges.Permission, error) {
 	f.calls++
 	return forges.Write, f.err
+}
+
+func (f *countingForge) Access(ctx context.Context, repo engine.Repo, who engine.Actor) (engine.Actor, forges.Permission, error) {
+	permission, err := f.Permission(ctx, repo, who.Login)
+	return who, permission, err
 }
 
 func (f *countingForge) TeamMember(ctx context.Context, org, team, login string) (bool, error) {

@@ -113,7 +113,7 @@ func (s *Site) pullAccounts(ctx context.Context, change engine.Change, base stri
 }
 
 // CommitAuthors lists the author, committer and co-authors of one commit in the form that
-// Authors uses. It returns forges.ErrNotSupported without a forge that can tell.
+// Authors uses. It returns forges.ErrNotSupported without a forge.
 func (s *Site) CommitAuthors(ctx context.Context, sha string) ([]string, error) {
 	found, err := s.commitAccounts(ctx, sha)
 	if err != nil {
@@ -157,11 +157,10 @@ func PushAuthors(ctx context.Context, s *Client, pushed git.Commit) (authors []s
 }
 
 func (s *Site) commitAccounts(ctx context.Context, sha string) (forges.Authors, error) {
-	forge, ok := s.Forge.(forges.CommitAuthors)
-	if !ok {
+	if s.Forge == nil {
 		return forges.Authors{}, fmt.Errorf("reading the authors of %s: %w", sha, forges.ErrNotSupported)
 	}
-	return forge.CommitAuthors(ctx, s.Repo, sha)
+	return s.Forge.CommitAuthors(ctx, s.Repo, sha)
 }
 
 // principals sorts authors and marks the addresses that name no account.

@@ -24,10 +24,6 @@ func Declared(ctx context.Context, clone *git.Clone, commit string) (bool, error
 
 // DeclaredOnForge is Declared for a commit that is not fetched. An empty sha means the default branch.
 func DeclaredOnForge(ctx context.Context, forge forges.Forge, repo engine.Repo, sha string) (bool, error) {
-	lister, ok := forge.(forges.FileLister)
-	if !ok {
-		return false, forges.ErrNotSupported
-	}
-	names, err := lister.TopFiles(ctx, repo, sha)
+	names, err := forge.TopFiles(ctx, repo, sha)
 	return slices.ContainsFunc(names, isDeclaration), err
 }

@@ -32,8 +32,7 @@ func NameFaults(ctx context.Context, forge forges.Forge, repo engine.Repo, lists
 // LookUp asks the forge for an entry of an approver list or of CODEOWNERS. It finds no fault in one of another forge.
 func LookUp(ctx context.Context, forge forges.Forge, repo engine.Repo, entry string) (impact.Lookup, error) {
 	name := strings.TrimPrefix(repo.Instance.ShortName(entry), "@")
-	accounts, can := forge.(forges.Accounts)
-	if name == entry || strings.HasPrefix(name, "@") || !can {
+	if name == entry || strings.HasPrefix(name, "@") || forge == nil {
 		return impact.Lookup{}, nil
 	}
 	org, team, isTeam := strings.Cut(name, "/")
@@ -44,7 +43,7 @@ func LookUp(ctx context.Context, forge forges.Forge, repo engine.Repo, entry str
 		}
 		return impact.Lookup{}, err
 	}
-	exists, err := accounts.HasTeam(ctx, org, team)
+	exists, err := forge.HasTeam(ctx, org, team)
 	if exists { // Forgejo lists a team to people who may not see its members
 		const anyone = "chant" // the forge refuses before it looks for the account
 		_, err = forge.TeamMember(ctx, org, team, anyone)

@@ -12,12 +12,11 @@ import (
 
 // withPushers adds the logins that pushed code to a pull request, because a commit can name anyone as its author.
 func (s *Site) withPushers(ctx context.Context, logins []string, change engine.Change, base string) ([]string, error) {
-	log, logs := s.Forge.(forges.PullPushes)
-	if !logs {
+	if s.Forge == nil {
 		return logins, nil
 	}
 	change.Repo = s.Repo
-	pushes, err := log.PullPushes(ctx, change)
+	pushes, err := s.Forge.PullPushes(ctx, change)
 	if _, refused := errors.AsType[*forges.Forbidden](err); refused || errors.Is(err, forges.ErrNotFound) {
 		return logins, nil // such as a private fork
 	}

@@ -18,12 +18,11 @@ const (
 // Pusher returns the person who pushed a commit to a branch, or the zero Actor if the forge does not say. Anyone who can
 // edit a pipeline can push as a bot, so that names no person either.
 func Pusher(ctx context.Context, s *Client, branch, commit string) (engine.Actor, error) {
-	log, logs := s.Forge.(forges.Pushes)
-	if !logs {
+	if s.Forge == nil {
 		return engine.Actor{}, nil
 	}
 	for try := 1; ; try++ {
-		push, found, err := s.pushOf(ctx, log, branch, commit)
+		push, found, err := s.pushOf(ctx, branch, commit)
 		_, refused := errors.AsType[*forges.Forbidden](err)
 		switch {
 		case refused, errors.Is(err, forges.ErrNotFound), push.By.Bot:
@@ -40,8 +39,8 @@ func Pusher(ctx context.Context, s *Client, branch, commit string) (engine.Actor
 }
 
 // pushOf finds the newest push that added a commit to a branch, or moved the branch back to it.
-func (s *Client) pushOf(ctx context.Context, log forges.Pushes, branch, commit string) (none forges.Push, found bool, _ error) {
-	for push, err := range log.Pushes(ctx, s.Repo, branch) {
+func (s *Client) pushOf(ctx context.Context, branch, commit string) (none forges.Push, found bool, _ error) {
+	for push, err := range s.Forge.Pushes(ctx, s.Repo, branch) {
 		if err != nil {
 			return none, false, err
 		}

@@ -13,14 +13,12 @@ import (
 // ReviewNote is the note of a ledger approval that a review gave under approveOnReview.
 func ReviewNote(review forges.Review) string { return gate.ReviewNote(review.ID) }
 
-// ApprovingReviews lists a pull request's valid approving reviews; none when the forge
-// cannot identify reviews.
+// ApprovingReviews lists a pull request's valid approving reviews. Without a forge there are none.
 func ApprovingReviews(ctx context.Context, forge forges.Forge, repo engine.Repo, number int) ([]forges.Review, error) {
-	lister, ok := forge.(forges.ApprovingReviews)
-	if !ok {
+	if forge == nil {
 		return nil, nil
 	}
-	reviews, err := lister.ApprovingReviews(ctx, repo, number)
+	reviews, err := forge.ApprovingReviews(ctx, repo, number)
 	if err != nil {
 		return nil, fmt.Errorf("reading the reviews of #%d: %w", number, err)
 	}

@@ -71,6 +71,11 @@ func (pulls) Permission(context.Context, engine.Repo, string) (forges.Permission
 	return forges.Write, nil
 }
 
+func (p pulls) Access(ctx context.Context, repo engine.Repo, who engine.Actor) (engine.Actor, forges.Permission, error) {
+	permission, err := p.Permission(ctx, repo, who.Login)
+	return who, permission, err
+}
+
 // An approval that could not count is refused at once.
 func TestIdentityRefusesAManualApprovalOfARoundOrWave(t *testing.T) {
 	t.Parallel()
