@@ -13,13 +13,10 @@ import (
 	"github.com/chant-bot/chant/app/internal/install/onboarding"
 	"github.com/chant-bot/chant/app/internal/server/matching"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/jobs"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/sql/store"
 )
-
-var _ jobs.Matches = (*sites)(nil)
 
 func (s *sites) newFinder() *matching.Finder {
 	return &matching.Finder{List: s.installedMatches, Declared: s.declared, Now: s.now}
@@ -60,7 +57,7 @@ func (s *sites) declared(ctx context.Context, repo engine.Repo, sha string) (fou
 	return found, err
 }
 
-// Ignores implements jobs.Matches. A match is stored once it has shown a declaration.
+// Ignores implements jobs.Sites. A match is stored once it has shown a declaration.
 func (s *sites) Ignores(ctx context.Context, repo engine.Repo, event engine.Event) (bool, error) {
 	if !s.onlyMatches(repo) {
 		return false, nil
@@ -72,7 +69,7 @@ func (s *sites) Ignores(ctx context.Context, repo engine.Repo, event engine.Even
 	return !declared, err
 }
 
-// Matched implements jobs.Matches. It reads the stored repositories, so they are swept even if the forge's list fails.
+// Matched implements jobs.Sites. It reads the stored repositories, so they are swept even if the forge's list fails.
 func (s *sites) Matched(ctx context.Context) ([]string, error) {
 	if len(s.config.Patterns()) == 0 {
 		return nil, nil

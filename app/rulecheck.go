@@ -222,7 +222,7 @@ func (t *rulesTrial) check(ctx context.Context, listed engine.Repo) (none rulech
 	})
 	st := &stage.Stage{Dir: filepath.Join(dir, "runs"), DefaultEnv: t.proposed.config.DefaultEnv, Now: time.Now, NewID: uuid.NewString, Kinds: builtin.Kinds()}
 	check := rulecheck.Check{
-		Reader: gather.Reader{Host: &hosting.Host{Stage: st, Store: facts.New(s.db, time.Now)}},
+		Reader: gather.Reader{Host: &hosting.Host{Stage: st, Store: facts.New(s.db, time.Now), Queue: hosting.NoQueue{}}},
 		Client: client, Proposed: servedRules(t.proposed, repo.Repo, listed), Branches: t.branches[repo.Key()], Unapplied: t.unapplied,
 	}
 	return check.Run(ctx), nil

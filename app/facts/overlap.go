@@ -9,14 +9,12 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-var _ hosting.RunLister = (*Facts)(nil)
-
 // RunningIDs lists the applies of an environment and project that have not ended, oldest first.
 func (f *Facts) RunningIDs(ctx context.Context, repoKey, env, member string) ([]int64, error) {
 	return f.Runs.IDsInStatus(ctx, store.RunTarget{RepoKey: repoKey, Env: env, Member: member}, string(hosting.RunRunning))
 }
 
-// Running implements hosting.RunLister.
+// Running implements hosting.Store.
 func (f *Facts) Running(ctx context.Context, repo engine.Repo, env, member string) ([]hosting.Run, error) {
 	ids, err := f.RunningIDs(ctx, repo.Key(), env, member)
 	if err != nil {
@@ -26,7 +24,7 @@ func (f *Facts) Running(ctx context.Context, repo engine.Repo, env, member strin
 	return slices.DeleteFunc(runs, func(run hosting.Run) bool { return run.Status != hosting.RunRunning }), err
 }
 
-// RunsAt implements hosting.RunLister.
+// RunsAt implements hosting.Store.
 func (f *Facts) RunsAt(ctx context.Context, repo engine.Repo, env, member, commit string) ([]hosting.Run, error) {
 	ids, err := f.Runs.IDsAt(ctx, store.RunTarget{RepoKey: repo.Key(), Env: env, Member: member}, commit)
 	if err != nil {

@@ -15,8 +15,6 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-var _ hosting.Canceller = (*Jobs)(nil)
-
 // Cancel is Jobs.Cancel for a process that runs no jobs.
 func Cancel(ctx context.Context, d *store.DB, repo engine.Repo, which hosting.CancelFilter, by string) ([]string, error) {
 	client, err := idleClient(d)
@@ -26,7 +24,7 @@ func Cancel(ctx context.Context, d *store.DB, repo engine.Repo, which hosting.Ca
 	return (&Jobs{DB: d, Runner: &Runner{client: client}}).Cancel(ctx, repo, which, by)
 }
 
-// Cancel implements hosting.Canceller.
+// Cancel implements hosting.Queue.
 func (j *Jobs) Cancel(ctx context.Context, repo engine.Repo, which hosting.CancelFilter, by string) ([]string, error) {
 	found, err := j.listJobs(ctx, river.NewJobListParams().Kinds(PlanArgs{}.Kind(), ApplyArgs{}.Kind()).States(while...))
 	if err != nil {
@@ -39,7 +37,7 @@ func (j *Jobs) Cancel(ctx context.Context, repo engine.Repo, which hosting.Cance
 	})
 }
 
-// CancelSuperseded implements hosting.Canceller. Queued plans check the pull request themselves,
+// CancelSuperseded implements hosting.Queue. Queued plans check the pull request themselves,
 // unless they have no worker.
 func (j *Jobs) CancelSuperseded(ctx context.Context, repo engine.Repo, change engine.Change) error {
 	request := store.CancelRequest{By: "an update of the pull request", Superseded: true}

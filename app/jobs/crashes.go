@@ -12,7 +12,6 @@ import (
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 
-	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/engine"
@@ -28,8 +27,6 @@ const (
 	firstAside      = time.Hour // doubles with each further crash
 	longestAside    = 24 * time.Hour
 )
-
-var _ commands.Retrier = (*Jobs)(nil)
 
 // crashGuard keeps a job that crashes the server from doing so at every start.
 type crashGuard struct {
@@ -138,7 +135,7 @@ func (g *crashGuard) showAside(ctx context.Context, a named, aside gather.Aside)
 	return g.Reconciler.PullSetAside(ctx, site, number, aside)
 }
 
-// RetrySetAside implements commands.Retrier.
+// RetrySetAside implements hosting.Queue.
 func (j *Jobs) RetrySetAside(ctx context.Context, repo engine.Repo) (retried int, _ error) {
 	waiting, err := j.listJobs(ctx, river.NewJobListParams().States(rivertype.JobStateScheduled))
 	if err != nil {

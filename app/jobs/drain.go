@@ -216,7 +216,7 @@ func (g *gathering) handle(ctx context.Context, d store.Delivery) (string, store
 	if d.Repo.ID == 0 {
 		return "belongs to no repository", store.DeliveryIgnored, nil
 	}
-	if ignored, err := g.jobs.ignores(ctx, d.Repo, event); ignored || err != nil {
+	if ignored, err := g.jobs.Sites.Ignores(ctx, d.Repo, event); ignored || err != nil {
 		return "the repository has no declaration", store.DeliveryIgnored, err
 	}
 	from := g.from(ctx, d.Repo)

@@ -43,7 +43,7 @@ type driftArgs struct {
 // driftRetry is how long a requested check waits for a running apply before it looks again.
 const driftRetry = 15 * time.Second
 
-// RequestDrift implements commands.DriftChecker.
+// RequestDrift implements hosting.Queue.
 func (j *Jobs) RequestDrift(ctx context.Context, repo engine.Repo, env, member string) error {
 	return j.insert(ctx, driftArgs{RepoKey: repo.Key(), Env: env, Member: member})
 }

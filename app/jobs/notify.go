@@ -172,7 +172,7 @@ func (j *Jobs) notifyRun(ctx context.Context, repo engine.Repo, a *applying.Appl
 	}, err
 }
 
-// AnnounceRecorded implements reconciling.Announcer.
+// AnnounceRecorded implements hosting.Announcer.
 func (j *Jobs) AnnounceRecorded(ctx context.Context, repo engine.Repo, member, token string, changes record.Changes) error {
 	events, target := []notify.Event{recordedEvent(token, changes)}, "announced:"+changes.Env+":"+member
 	last, _, err := j.Facts.Post(ctx, repo, target)

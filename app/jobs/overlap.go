@@ -20,12 +20,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-var (
-	_ hosting.Overlapper   = (*Jobs)(nil)
-	_ hosting.ApplyWatcher = (*Jobs)(nil)
-)
-
-// QueueBeside implements hosting.Overlapper.
+// QueueBeside implements hosting.Queue.
 func (j *Jobs) QueueBeside(ctx context.Context, repo engine.Repo, branch, env, member, commit string, newest int64) error {
 	return j.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member, Commit: commit, Beside: newest})
 }
@@ -222,7 +217,7 @@ func (j *crewJournal) reportPassed(ctx context.Context, a *applying.Apply) {
 	}
 }
 
-// IsApplying implements hosting.ApplyWatcher.
+// IsApplying implements hosting.Queue.
 func (j *Jobs) IsApplying(ctx context.Context, repo engine.Repo, env, member string) (bool, error) {
 	running, err := j.listJobs(ctx, river.NewJobListParams().Kinds(ApplyArgs{}.Kind()).States(rivertype.JobStateRunning))
 	return slices.ContainsFunc(running, func(job *rivertype.JobRow) bool {

@@ -26,8 +26,6 @@ type Pools struct {
 	Of func(ctx context.Context, repoKey, env string) (string, error)
 }
 
-var _ hosting.Pools = (*Jobs)(nil)
-
 // pooled are the kinds of job that run repository code. Each has the name of its queue.
 func pooled() []string { return []string{queuePlan, queuePart, queueRecord, queueApply, queueDrift} }
 
@@ -125,15 +123,15 @@ func (j *Jobs) reroute(ctx context.Context) error {
 	return err
 }
 
-// ByEnv implements hosting.Pools.
+// ByEnv implements hosting.Queue.
 func (j *Jobs) ByEnv() bool { return j.Pools.Mapped }
 
-// QueuePlanIn implements hosting.Pools.
+// QueuePlanIn implements hosting.Queue.
 func (j *Jobs) QueuePlanIn(ctx context.Context, repo engine.Repo, env string, r hosting.PlanRequest) error {
 	return j.insert(ctx, PlanArgs{RepoKey: repo.Key(), Number: r.Number, Head: r.Head, BaseBranch: r.BaseBranch, Again: r.Again, Replaces: r.Replaces, Env: env})
 }
 
-// QueueRecordIn implements hosting.Pools.
+// QueueRecordIn implements hosting.Queue.
 func (j *Jobs) QueueRecordIn(ctx context.Context, repo engine.Repo, env, branch, tip string) error {
 	return j.insert(ctx, RecordArgs{RepoKey: repo.Key(), Branch: branch, Tip: tip, Env: env})
 }

@@ -31,26 +31,32 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// Sites opens repositories by their key.
+// Sites opens the repositories that the server serves.
 type Sites interface {
 	Open(ctx context.Context, repoKey string) (*repository.Client, error)
-	// Forget drops what is kept of an installation whose grant changed.
-	Forget(installation int64)
-	// Moved drops what is kept of where a repository is served from: it is not
-	// found there any more.
-	Moved(repo engine.Repo)
-	// Maintain packs what the clones gathered.
-	Maintain(ctx context.Context) error
-	// Know makes a repository known that a delivery names.
+	// Know stores a repository that a webhook names, so that Open finds it.
 	Know(ctx context.Context, repo engine.Repo) error
-	// Listed names the repositories served, as the allow-list does.
+	// Ignores reports whether an event is from a repository that only matches a pattern, and does not use chant.
+	Ignores(ctx context.Context, repo engine.Repo, event engine.Event) (bool, error)
+	// Forget drops the cached connections of a GitHub App installation whose permissions or repositories changed.
+	Forget(installation int64)
+	// Moved drops the cached connection of a repository that is no longer found through it.
+	Moved(repo engine.Repo)
+	SweptSites
+}
+
+// SweptSites is the part of Sites that the sweep uses.
+type SweptSites interface {
+	// Listed returns the names of the repositories in the settings.
 	Listed() []string
-	// Discover reads what the forge says of one of them now, and remembers it;
-	// forges.ErrNotFound for one that is not installed.
+	// Matched returns the names of the repositories that match a pattern. With an error, it returns those that it knows.
+	Matched(ctx context.Context) ([]string, error)
+	// Discover asks the forge for a repository, and stores the answer. It returns forges.ErrNotFound if chant is not installed there.
 	Discover(ctx context.Context, name string) (store.Repo, error)
-	// Swept keeps what came of looking at all that is open in one of them, for
-	// people; the error may be nil.
+	// Swept stores the result of a repository's sweep for the overview page. err may be nil.
 	Swept(name string, err error)
+	// Maintain repacks the git clones.
+	Maintain(ctx context.Context) error
 }
 
 // Inbox is where deliveries come in.
@@ -203,7 +209,7 @@ func (j *Jobs) QueueApply(ctx context.Context, repo engine.Repo, branch, env, me
 	return j.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member, Commit: commit})
 }
 
-// RequestPlan implements hosting.Requests.
+// RequestPlan implements hosting.Queue.
 func (j *Jobs) RequestPlan(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) error {
 	return j.DB.InTx(ctx, func(tx *sql.Tx) error {
 		if err := j.Facts.NotePlanRequest(ctx, tx, repo, number, head); err != nil {
@@ -214,12 +220,12 @@ func (j *Jobs) RequestPlan(ctx context.Context, repo engine.Repo, number int, he
 	})
 }
 
-// RequestApply implements hosting.Requests.
+// RequestApply implements hosting.Queue.
 func (j *Jobs) RequestApply(ctx context.Context, repo engine.Repo, branch, env, member string) error {
 	return j.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member})
 }
 
-// RequestRoots implements commands.RootRequests.
+// RequestRoots implements hosting.Queue.
 func (j *Jobs) RequestRoots(ctx context.Context, repo engine.Repo, branch, env, member string, roots []string) error {
 	return j.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member, Only: true, Roots: strings.Join(roots, "\n")})
 }

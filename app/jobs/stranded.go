@@ -22,7 +22,7 @@ const queueCancelled = "cancelled"
 // strandedPoll is how soon a pull request shows that its pool has lost its last worker, or has one again.
 const strandedPoll = 2 * time.Second
 
-// Stranded implements hosting.Pools.
+// Stranded implements hosting.Queue.
 func (j *Jobs) Stranded(ctx context.Context, repo engine.Repo) (stranded []hosting.Stranded, _ error) {
 	jobs, err := j.strandedJobs(ctx)
 	for _, job := range jobs {
@@ -34,7 +34,7 @@ func (j *Jobs) Stranded(ctx context.Context, repo engine.Repo) (stranded []hosti
 	return stranded, err
 }
 
-// IdlePools implements hosting.Pools.
+// IdlePools implements hosting.Queue.
 func (j *Jobs) IdlePools(ctx context.Context, repo engine.Repo, envs []string) (map[string]string, error) {
 	idle := map[string]string{}
 	if !j.mayStrand() {

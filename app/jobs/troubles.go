@@ -137,9 +137,9 @@ func (j *Jobs) showFailure(ctx context.Context, site *repository.Client, job *ri
 	}
 }
 
-// AnnounceStall implements publish.StallAnnouncer.
-func (j *Jobs) AnnounceStall(ctx context.Context, repo engine.Repo, number int, commit string, u pullview.Unapplied) error {
-	events := []notify.Event{{Type: notify.Failed, Env: u.Env, Member: u.Member, Commit: commit, PullRequests: []int{number}, URL: j.Reconciler.Pages + "/"}}
+// AnnounceStall implements hosting.Announcer.
+func (j *Jobs) AnnounceStall(ctx context.Context, repo engine.Repo, number int, commit, env, member string) error {
+	events := []notify.Event{{Type: notify.Failed, Env: env, Member: member, Commit: commit, PullRequests: []int{number}, URL: j.Reconciler.Pages + "/"}}
 	if err := j.addPulls(ctx, repo, events); err != nil {
 		return err
 	}

@@ -106,5 +106,5 @@ func (m *sweepMemory) invalidate(repoKey string) {
 	m.invalid[repoKey] = true
 }
 
-// Revisit implements reconciling.Revisiter.
+// Revisit implements hosting.Queue.
 func (j *Jobs) Revisit(repo engine.Repo) { j.swept.invalidate(repo.Key()) }

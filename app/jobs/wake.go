@@ -48,7 +48,7 @@ func (j *Jobs) wakeAll(ctx context.Context, repoKey string) error {
 	return j.DB.InTx(ctx, func(tx *sql.Tx) error { return j.wakeTx(ctx, tx, repoKey, branches...) })
 }
 
-// RaisePulls implements reconciling.PullRaiser.
+// RaisePulls implements hosting.Queue.
 func (j *Jobs) RaisePulls(ctx context.Context, repo engine.Repo, wanted func(number int) (bool, error)) error {
 	subjects, err := j.Subjects.ToSettle(ctx)
 	if err != nil {

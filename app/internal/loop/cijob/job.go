@@ -20,7 +20,10 @@ import (
 // For returns the runner of a job.
 func For(st *stage.Stage, job hosting.Job) Runner {
 	warn := func(_ context.Context, what string, err error) { job.Logf("warning: %s: %v", what, err) }
-	return Runner{Host: &hosting.Host{Stage: st, Job: &job, Poster: &posting.Poster{Posts: posting.NoPosts{}, Warn: warn}}}
+	return Runner{Host: &hosting.Host{
+		Stage: st, Job: &job, Store: hosting.NoStore{}, Queue: hosting.NoQueue{},
+		Poster: &posting.Poster{Posts: posting.NoPosts{}, Warn: warn},
+	}}
 }
 
 // JobPull runs the new commands on a pull request, and updates the note of an open one. Once a

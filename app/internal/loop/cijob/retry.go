@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// AnnounceRetry implements applying.RetryAnnouncer. A job finds the failed apply in its notes.
+// AnnounceRetry implements applying.CommentReader. A job finds the failed apply in its notes.
 func (StageComments) AnnounceRetry(ctx context.Context, st *stage.Stage, in applying.ApplyInput, t applying.Target) (withdraw func()) {
 	r := silentJob(st, t.Policy.Env, in.Member, in.Progress)
 	client := in.Site

@@ -150,7 +150,7 @@ func (q *request) pressCommand(ctx context.Context, p Press) (answer, error) {
 func (q *request) pressOnRun(ctx context.Context, p Press) (answer, error) {
 	a := p.Run.Apply
 	newest, _, err := q.Store.NewestRun(ctx, q.client.Repo, a.Report.Env, a.Member)
-	running, runningErr := q.RunningIn(ctx, q.client.Repo, a.Report.Env, a.Member)
+	running, runningErr := q.Store.Running(ctx, q.client.Repo, a.Report.Env, a.Member)
 	branch := cmp.Or(a.Branch, q.client.DefaultBranch)
 	err = errors.Join(err, runningErr)
 	switch {
@@ -167,5 +167,5 @@ func (q *request) pressOnRun(ctx context.Context, p Press) (answer, error) {
 	case !newest.CanRetry():
 		return answer{rule: ruleOutdated, reply: "This run is still running, or it succeeded."}, nil
 	}
-	return answer{rule: ruleApply}, q.Requests.RequestApply(ctx, q.client.Repo, branch, a.Report.Env, a.Member)
+	return answer{rule: ruleApply}, q.Queue.RequestApply(ctx, q.client.Repo, branch, a.Report.Env, a.Member)
 }

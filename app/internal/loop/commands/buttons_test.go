@@ -19,8 +19,6 @@ type pressed struct {
 	forges.Forge
 	hosting.Store
 	hosting.Queue
-	hosting.Requests
-	hosting.Canceller
 
 	newest hosting.Run
 	did    []string
@@ -39,6 +37,13 @@ func (*pressed) Self(context.Context) (engine.Actor, error) { return engine.Acto
 
 func (p *pressed) NewestRun(context.Context, engine.Repo, string, string) (hosting.Run, bool, error) {
 	return p.newest, true, nil
+}
+
+func (p *pressed) Running(context.Context, engine.Repo, string, string) ([]hosting.Run, error) {
+	if p.newest.Status != hosting.RunRunning {
+		return nil, nil
+	}
+	return []hosting.Run{p.newest}, nil
 }
 
 func (p *pressed) RequestApply(_ context.Context, _ engine.Repo, branch, env, member string) error {
@@ -83,7 +88,7 @@ func TestPress(t *testing.T) {
 		{Press{Login: "writer", Run: applied}, applied, "succeeded", "github:writer button retry refused"},
 	} {
 		p := &pressed{newest: c.newest}
-		commander := Handler{Host: &hosting.Host{Store: p, Queue: p, Requests: p, Audit: p}}
+		commander := Handler{Host: &hosting.Host{Store: p, Queue: p, Audit: p}}
 		client := &repository.Client{Repo: engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}}, Forge: p}
 		refusal, err := commander.Press(t.Context(), client, c.press)
 		if did := strings.Join(p.did, ", "); err != nil || did != c.did || !strings.Contains(refusal, c.refusal) || c.refusal == "" && refusal != "" {

@@ -66,14 +66,15 @@ func (q *request) ownApplies(ctx context.Context, all hosting.CancelFilter) (fil
 }
 
 // requestCancel cancels some jobs, and describes them.
-func (q *request) requestCancel(ctx context.Context, filters ...hosting.CancelFilter) (names []string, err error) {
-	jobs, can := q.Queue.(hosting.Canceller)
-	for i := 0; can && err == nil && i < len(filters); i++ {
-		var more []string
-		more, err = jobs.Cancel(ctx, q.client.Repo, filters[i], q.comment.Author.Login)
+func (q *request) requestCancel(ctx context.Context, filters ...hosting.CancelFilter) (names []string, _ error) {
+	for _, filter := range filters {
+		more, err := q.Queue.Cancel(ctx, q.client.Repo, filter, q.comment.Author.Login)
 		names = append(names, more...)
+		if err != nil {
+			return names, err
+		}
 	}
-	return names, err
+	return names, nil
 }
 
 func (q *request) cancelJobs(ctx context.Context, filters ...hosting.CancelFilter) (answer, error) {

@@ -43,7 +43,7 @@ func (q *request) findUnfinished(ctx context.Context) (all []unfinished, _ error
 		}
 		changed, changedErr := q.changedRoots(ctx, at, merge)
 		t, targetErr := q.GreenTarget(ctx, q.client, at)
-		running, err := q.RunningIn(ctx, q.client.Repo, at.Env.Name, at.Member)
+		running, err := q.Store.Running(ctx, q.client.Repo, at.Env.Name, at.Member)
 		if err := errors.Join(changedErr, targetErr, err); err != nil {
 			return nil, err
 		}
@@ -111,7 +111,7 @@ func (q *request) cancelRoots(ctx context.Context, which hosting.CancelFilter, a
 // interrupt cancels the runs that have only a pull request's roots left, and its steps in the others. It returns
 // the roots that continue because they share a step with others.
 func (q *request) interrupt(ctx context.Context, which hosting.CancelFilter, u unfinished) (shared []string, _ error) {
-	running, err := q.RunningIn(ctx, q.client.Repo, u.at.Env.Name, u.at.Member)
+	running, err := q.Store.Running(ctx, q.client.Repo, u.at.Env.Name, u.at.Member)
 	for _, run := range running {
 		if !slices.Contains(run.Apply.Range, u.merge) || run.Apply.Set == nil {
 			continue

@@ -123,10 +123,12 @@ func (q *request) own() []place {
 
 // raiseAffected reconciles the comment's pull request and branch.
 func (q *request) raiseAffected(ctx context.Context) error {
-	if q.change.Number == 0 {
-		return q.Raise(ctx, q.client.Repo, hosting.BranchOf(q.branch))
+	if q.change.Number != 0 {
+		if err := q.Queue.Raise(ctx, q.client.Repo, hosting.PullOf(q.change.Number)); err != nil {
+			return err
+		}
 	}
-	return q.Raise(ctx, q.client.Repo, hosting.PullOf(q.change.Number), hosting.BranchOf(q.branch))
+	return q.Queue.Raise(ctx, q.client.Repo, hosting.BranchOf(q.branch))
 }
 
 // newestRuns returns the newest stored apply of each place. It fails if the declaration is invalid.
@@ -192,7 +194,7 @@ func (q *request) plan(ctx context.Context) (answer, error) {
 		if why != "" {
 			return a, nil
 		}
-		return a, q.Requests.RequestPlan(ctx, q.client.Repo, change.Number, change.Head, change.BaseBranch)
+		return a, q.Queue.RequestPlan(ctx, q.client.Repo, change.Number, change.Head, change.BaseBranch)
 	})
 }
 

@@ -6,29 +6,22 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
 	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/reconcile"
 )
 
 // DriftCheck names the environment and project to check for drift.
 type DriftCheck struct{ Env, Member string }
 
-// DriftChecker is a Queue that can check for drift on request.
-type DriftChecker interface {
-	RequestDrift(ctx context.Context, repo engine.Repo, env, member string) error
-}
-
 // checkDrift queues a check. The caller has checked the permission.
 func (q *request) checkDrift(ctx context.Context, at DriftCheck) (answer, error) {
 	q.cmd.Env = at.Env
 	return q.as(ctx, reconcile.Anyone, q.inEnv(func(ctx context.Context, env repairing.Env) (answer, error) {
-		jobs, can := q.Queue.(DriftChecker)
 		switch {
-		case !can || env.InCI():
+		case env.InCI():
 			return answer{}, failure.Refusef("the server does not plan %s; run chant drift where it applies", env.Name)
 		case !slices.Contains(env.Projects, at.Member):
 			return answer{}, failure.Refusef("the workspace has no member %q; reload the list of roots", at.Member)
 		}
-		return answer{rule: "drift check of " + env.Name}, jobs.RequestDrift(ctx, q.client.Repo, env.Name, at.Member)
+		return answer{rule: "drift check of " + env.Name}, q.Queue.RequestDrift(ctx, q.client.Repo, env.Name, at.Member)
 	}))
 }

@@ -70,7 +70,7 @@ func (q *request) freeze(ctx context.Context, env repairing.Env) (answer, error)
 		Members: q.cmd.Names(), Ends: ends, By: q.principal(), Reason: q.cmd.Reason, Comment: q.commentLine(), At: repository.CommentTime(q.comment),
 	}, note.Inline)
 	if err == nil {
-		err = errors.Join(q.storeFreezes(ctx, env.Branch), q.raiseAffected(ctx), q.Raise(ctx, q.client.Repo, hosting.BranchOf(env.Branch)))
+		err = errors.Join(q.storeFreezes(ctx, env.Branch), q.raiseAffected(ctx), q.Queue.Raise(ctx, q.client.Repo, hosting.BranchOf(env.Branch)))
 	}
 	if q.Job != nil && ends {
 		q.Job.Unfroze = true

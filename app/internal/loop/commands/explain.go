@@ -53,7 +53,7 @@ func (q *request) explainPull(ctx context.Context) (views []pullview.View, more 
 		}
 	}
 	before, err := pullview.PullStates(ctx, q.Poster.Posts, q.client.Repo, q.change.Number)
-	return pullview.WithFormer(views, before, q.change), more, errors.Join(err, q.Raise(ctx, q.client.Repo, hosting.PullOf(q.change.Number)))
+	return pullview.WithFormer(views, before, q.change), more, errors.Join(err, q.Queue.Raise(ctx, q.client.Repo, hosting.PullOf(q.change.Number)))
 }
 
 // currentViews derives the state of the pull request without queueing anything.

@@ -91,9 +91,6 @@ func (q *request) gates(ctx context.Context) ([]openGate, error) {
 
 // storedPlans returns the plans of the pull request's head.
 func (q *request) storedPlans(ctx context.Context) ([]hosting.Plan, error) {
-	if q.Job != nil {
-		return nil, nil
-	}
 	return q.Store.Planned(ctx, q.client.Repo, q.change.Number, q.change.Head, q.branch)
 }
 

@@ -34,7 +34,7 @@ type datedPlan struct {
 // because the author can no longer approve the head.
 func (q *request) approvablePlans(ctx context.Context) ([]datedPlan, error) {
 	current, err := q.storedPlans(ctx)
-	if err != nil || q.Job != nil {
+	if err != nil {
 		return nil, err
 	}
 	then := current

@@ -32,5 +32,5 @@ func (q *request) releaseLost(ctx context.Context, at place, t applying.Target, 
 			return rootstate.Resumption{}, err
 		}
 	}
-	return rootstate.Resumption{Scope: scope, Starts: true}, q.Raise(ctx, q.client.Repo, hosting.BranchOf(q.branch))
+	return rootstate.Resumption{Scope: scope, Starts: true}, q.Queue.Raise(ctx, q.client.Repo, hosting.BranchOf(q.branch))
 }

@@ -15,7 +15,6 @@ import (
 
 // withIdlePools adds to the reply of a command that needs an apply job which pools have no worker.
 func (q *request) withIdlePools(ctx context.Context, a answer) (answer, error) {
-	pools, can := q.Queue.(hosting.Pools)
 	needsJob := false
 	switch q.cmd.Verb {
 	case command.Apply, command.Correct, command.Replace:
@@ -26,14 +25,14 @@ func (q *request) withIdlePools(ctx context.Context, a answer) (answer, error) {
 		needsJob = q.cmd.LockID != ""
 	default:
 	}
-	if !can || !needsJob || a.refused != nil {
+	if !needsJob || a.refused != nil {
 		return a, nil
 	}
 	envs := hosting.EnvsOf(q.OfServer(q.places))
 	if only := cmp.Or(a.env, q.cmd.Env); only != "" {
 		envs = slices.DeleteFunc(envs, func(env string) bool { return env != only })
 	}
-	idle, err := pools.IdlePools(ctx, q.client.Repo, envs)
+	idle, err := q.Queue.IdlePools(ctx, q.client.Repo, envs)
 	for _, env := range envs {
 		if pool := idle[env]; pool != "" {
 			a.reply = strings.TrimPrefix(a.reply+"\n", "\n") + "Nothing happens in " + note.Inline(env) + " yet. " + waiting.ForWorker(pool).Details

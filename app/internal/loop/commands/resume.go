@@ -22,16 +22,10 @@ func (h Handler) requestDispatch(ctx context.Context, repo engine.Repo, at place
 	if err := posting.Save(ctx, h.Poster.Posts, repo, gather.RequestTarget(at), url); err != nil {
 		return err
 	}
-	return h.Raise(ctx, repo, hosting.BranchOf(at.Env.Branch))
+	return h.Queue.Raise(ctx, repo, hosting.BranchOf(at.Env.Branch))
 }
 
 const ruleApply = "apply on command"
-
-// RootRequests is a Requests that can resume some roots and leave the others stopped.
-type RootRequests interface {
-	// RequestRoots is RequestApply that ends only the holds of roots, which may be none.
-	RequestRoots(ctx context.Context, repo engine.Repo, branch, env, member string, roots []string) error
-}
 
 // apply resumes the named roots, or else those of a merged pull request, or on a commit those of the branch.
 func (q *request) apply(ctx context.Context) (a answer, err error) {
@@ -144,7 +138,7 @@ func (q *request) runningHere(ctx context.Context, at place) ([]hosting.Run, err
 	if q.ByJob(at) {
 		return nil, nil
 	}
-	return q.RunningIn(ctx, q.client.Repo, at.Env.Name, at.Member)
+	return q.Store.Running(ctx, q.client.Repo, at.Env.Name, at.Member)
 }
 
 // resume asks for the apply of a place. A job gets a function that does so, to call once it has replied.
@@ -169,25 +163,18 @@ func (q *request) resume(ctx context.Context, at place, t applying.Target, scope
 
 // queueResume queues a server's apply. The holds end when it runs, so that a cancel until then leaves them.
 func (q *request) queueResume(ctx context.Context, env, member string, scope rootstate.Scope) error {
-	if byRoot, can := q.Requests.(RootRequests); can && !scope.All {
-		return byRoot.RequestRoots(ctx, q.client.Repo, q.branch, env, member, scope.Roots)
+	if !scope.All {
+		return q.Queue.RequestRoots(ctx, q.client.Repo, q.branch, env, member, scope.Roots)
 	}
-	return q.Requests.RequestApply(ctx, q.client.Repo, q.branch, env, member)
-}
-
-// Retrier is a Requests that sets jobs aside.
-type Retrier interface {
-	// RetrySetAside starts those of a repository now, and returns their number.
-	RetrySetAside(ctx context.Context, repo engine.Repo) (int, error)
+	return q.Queue.RequestApply(ctx, q.client.Repo, q.branch, env, member)
 }
 
 // retryOrApply lets a plain `chant apply` start the jobs that are set aside.
 func (q *request) retryOrApply(ctx context.Context) (answer, error) {
-	retrier, can := q.Requests.(Retrier)
-	if !can || len(q.cmd.Names()) > 0 {
+	if len(q.cmd.Names()) > 0 {
 		return q.apply(ctx)
 	}
-	switch n, err := retrier.RetrySetAside(ctx, q.client.Repo); {
+	switch n, err := q.Queue.RetrySetAside(ctx, q.client.Repo); {
 	case err != nil:
 		return answer{}, err
 	case n == 0:

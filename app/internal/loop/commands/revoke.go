@@ -139,14 +139,11 @@ func (q *request) applyRevocations(ctx context.Context, snap *ledger.Snapshot) (
 
 // runRevocations are at the gates that the newest stored run, or one that is running, waits at or has passed.
 func (q *request) runRevocations(ctx context.Context, at place) (out []approving.Revocation, err error) {
-	if q.Job != nil {
-		return nil, nil
-	}
 	run, found, err := q.Store.NewestRun(ctx, q.client.Repo, at.Env.Name, at.Member)
 	if err != nil || !found || run.Apply.Branch != q.branch {
 		return nil, err
 	}
-	running, err := q.RunningIn(ctx, q.client.Repo, at.Env.Name, at.Member)
+	running, err := q.Store.Running(ctx, q.client.Repo, at.Env.Name, at.Member)
 	others := slices.DeleteFunc(running, func(other hosting.Run) bool { return other.ID == run.ID })
 	for _, a := range hosting.Applies(append([]hosting.Run{run}, others...)) {
 		for _, g := range slices.Backward(applying.ClosedGates(a)) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
-	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/publish"
 	"github.com/chant-bot/chant/app/internal/rules/alerts"
 	"github.com/chant-bot/chant/app/internal/rules/unread"
@@ -62,9 +61,8 @@ func (q *request) releaseAndApply(ctx context.Context) (answer, error) {
 }
 
 func (q *request) endUnreadHolds(ctx context.Context) (unread.List, error) {
-	editor, can := q.Queue.(hosting.UnreadEditor)
 	items, err := q.Unread(ctx, q.client.Repo)
-	if err != nil || !can || len(items) == 0 {
+	if err != nil || len(items) == 0 {
 		return nil, err
 	}
 	var asked []unread.Apply
@@ -85,7 +83,7 @@ func (q *request) endUnreadHolds(ctx context.Context) (unread.List, error) {
 	if len(ended) == 0 {
 		return nil, nil
 	}
-	return ended, editor.EditUnread(ctx, q.client.Repo, func(l unread.List) unread.List {
+	return ended, q.Queue.EditUnread(ctx, q.client.Repo, func(l unread.List) unread.List {
 		for _, item := range ended {
 			l = l.Released(item, func(unread.Stop) bool { return true })
 		}

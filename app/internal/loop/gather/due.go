@@ -32,7 +32,7 @@ func (r Reader) TargetDue(ctx context.Context, client *repository.Client, t appl
 	if !apply.Unapplied {
 		return false, nil
 	}
-	running, runningErr := r.RunningIn(ctx, client.Repo, t.Policy.Env.Name, member)
+	running, runningErr := r.Store.Running(ctx, client.Repo, t.Policy.Env.Name, member)
 	run, found, err := r.Store.NewestRun(ctx, client.Repo, t.Policy.Env.Name, member)
 	err = errors.Join(runningErr, err)
 	switch {

@@ -157,14 +157,13 @@ func (m *merge) findRun(ctx context.Context) error {
 // a final note must not depend on which of them is read.
 func (m *merge) awaitEmptyRun(ctx context.Context) error {
 	applied := m.facts.Applied
-	queue, can := m.Queue.(hosting.ApplyWatcher)
 	isStored := func() bool {
 		return m.run.Apply != nil && m.run.Apply.Report.Head == applied.Commit && hosting.HasSucceeded(m.run)
 	}
-	if !can || applied.Via != record.ViaNothing || isStored() {
+	if applied.Via != record.ViaNothing || isStored() {
 		return nil
 	}
-	running, err := queue.IsApplying(ctx, m.client.Repo, m.at.Env.Name, m.at.Member)
+	running, err := m.Queue.IsApplying(ctx, m.client.Repo, m.at.Env.Name, m.at.Member)
 	if err == nil {
 		err = m.findRun(ctx) // the job may have ended since
 	}
@@ -178,7 +177,7 @@ func (m *merge) readDue(ctx context.Context) error {
 	if err != nil || !due {
 		return err
 	}
-	running, err := m.RunningIn(ctx, m.client.Repo, m.at.Env.Name, m.at.Member)
+	running, err := m.Store.Running(ctx, m.client.Repo, m.at.Env.Name, m.at.Member)
 	m.facts.Progress.Starting = true
 	m.facts.Due = hosting.DueBehind(commit, m.at, running)
 	return err

@@ -30,7 +30,7 @@ import (
 // OpenViews derives the state of a planned head. pending are the views of the places that it lacks a plan in.
 // With an error, it returns the views that it could derive.
 func (r Reader) OpenViews(ctx context.Context, client *repository.Client, change engine.Change, tip string, plans []hosting.Plan, pending ...pullview.View) (views []pullview.View, err error) {
-	stranded, strandedErr := r.StrandedJobs(ctx, client.Repo)
+	stranded, strandedErr := r.Queue.Stranded(ctx, client.Repo)
 	b, err := client.BoundFor(ctx, tip, change)
 	if err := errors.Join(strandedErr, err); err != nil {
 		return nil, err

@@ -19,7 +19,7 @@ func (r Reader) PlansOf(ctx context.Context, client *repository.Client, change e
 	if err == nil && len(plans) > 0 {
 		plans, err = r.withoutRetired(ctx, client.Repo, change.Number, plans)
 	}
-	atOnce := r.ByEnv() == nil
+	atOnce := !r.Queue.ByEnv()
 	if err != nil || atOnce && len(plans) == 0 {
 		return nil, nil, err
 	}

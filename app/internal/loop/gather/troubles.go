@@ -36,7 +36,7 @@ func (m *merge) troubles(ctx context.Context) (all standing.Troubles, err error)
 		return t
 	}
 	recordEnv := ""
-	if m.ByEnv() != nil {
+	if m.Queue.ByEnv() {
 		recordEnv = m.at.Env.Name
 	}
 	all.Record = read(StageRecord, recordEnv, "")
@@ -59,7 +59,7 @@ func strandedPlan(jobs []hosting.Stranded, change engine.Change, at place) strin
 
 // idlePools reads which jobs of the merge's branch have no worker.
 func (m *merge) idlePools(ctx context.Context) (idle standing.Idle, _ error) {
-	jobs, err := m.StrandedJobs(ctx, m.client.Repo)
+	jobs, err := m.Queue.Stranded(ctx, m.client.Repo)
 	if err != nil || m.facts.Progress.ByJob {
 		return idle, err
 	}

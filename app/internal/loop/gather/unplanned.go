@@ -98,7 +98,7 @@ func (r Reader) UnplannedViews(ctx context.Context, client *repository.Client, c
 
 // PendingViews derives the state of the places that the server has yet to plan.
 func (r Reader) PendingViews(ctx context.Context, client *repository.Client, change engine.Change, places []place, tip, why string) (views []pullview.View, err error) {
-	stranded, strandedErr := r.StrandedJobs(ctx, client.Repo)
+	stranded, strandedErr := r.Queue.Stranded(ctx, client.Repo)
 	running, err := posting.Load[string](ctx, r.Poster.Posts, client.Repo, PlanningTarget(change.Number))
 	s := pullview.Status{Stage: project.StagePlan}
 	s.State, s.Description = note.PendingStatus(project.StagePlan, nil)

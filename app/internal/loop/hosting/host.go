@@ -8,17 +8,15 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// Host is what runs the loop. Hosts differ in
-// where plans are stored and how jobs start: a server has a Store and a Queue, and a CI job or
-// poller has a Job and reads plans from notes and the ledger.
+// Host is what runs the loop. A server has a Store and a Queue. A CI job or a poller has NoStore, NoQueue and a Job,
+// and reads plans from notes and the ledger.
 type Host struct {
 	*stage.Stage
 
-	Store    Store
-	Queue    Queue
-	Requests Requests
-	Job      *Job
-	Poster   *posting.Poster
+	Store  Store
+	Queue  Queue
+	Job    *Job
+	Poster *posting.Poster
 	// Audit records decisions. It may be nil.
 	Audit Audit
 	// Pages is the address of the server's pages, or "".

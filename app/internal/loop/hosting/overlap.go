@@ -10,18 +10,6 @@ import (
 	"github.com/chant-bot/chant/engine/run"
 )
 
-// RunLister is a Store in which several applies of an environment can be running. Both lists are oldest first.
-type RunLister interface {
-	Running(ctx context.Context, repo engine.Repo, env, member string) ([]Run, error)
-	RunsAt(ctx context.Context, repo engine.Repo, env, member, commit string) ([]Run, error)
-}
-
-// Overlapper is a Queue that can start an apply while others of the environment are running.
-type Overlapper interface {
-	// QueueBeside is QueueApply for an apply that follows the stored run newest, without waiting for any.
-	QueueBeside(ctx context.Context, repo engine.Repo, branch, env, member, commit string, newest int64) error
-}
-
 // Applies returns the applies of some runs.
 func Applies(runs []Run) []*applying.Apply {
 	applies := make([]*applying.Apply, len(runs))
@@ -31,26 +19,13 @@ func Applies(runs []Run) []*applying.Apply {
 	return applies
 }
 
-// RunningIn returns the applies of an environment that have not ended.
-func (h *Host) RunningIn(ctx context.Context, repo engine.Repo, env, member string) ([]Run, error) {
-	if runs, can := h.Store.(RunLister); can {
-		return runs.Running(ctx, repo, env, member)
-	}
-	newest, _, err := h.Store.NewestRun(ctx, repo, env, member)
-	if newest.Status != RunRunning {
-		return nil, err
-	}
-	return []Run{newest}, err
-}
-
 // Awaited returns the runs that an apply has left some roots to, and the others of their commits.
 func (h *Host) Awaited(ctx context.Context, repo engine.Repo, a *applying.Apply) (all []Run, _ error) {
-	store, can := h.Store.(RunLister)
-	if !can || a == nil {
+	if a == nil {
 		return nil, nil
 	}
 	for _, commit := range applying.Awaited(a) {
-		runs, err := store.RunsAt(ctx, repo, a.Report.Env, a.Member, commit)
+		runs, err := h.Store.RunsAt(ctx, repo, a.Report.Env, a.Member, commit)
 		if err != nil {
 			return nil, err
 		}
@@ -81,7 +56,7 @@ func DueBehind(commit string, at place, running []Run) standing.Due {
 
 // RunOf returns the running apply that shows a merge, if it is one of several in its place.
 func (h *Host) RunOf(ctx context.Context, repo engine.Repo, at place, merge string) (id int64, _ error) {
-	running, err := h.RunningIn(ctx, repo, at.Env.Name, at.Member)
+	running, err := h.Store.Running(ctx, repo, at.Env.Name, at.Member)
 	if err != nil || len(running) < 2 {
 		return 0, err
 	}

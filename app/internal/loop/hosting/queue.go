@@ -9,6 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // CancelFilter selects the plans of a pull request or, without a Number, applies.
@@ -18,14 +19,6 @@ type CancelFilter struct {
 	Before      time.Time // only jobs queued earlier; zero matches all
 	Member      *string   // the project of applies; nil matches all
 	Run         int64     // the stored run of one apply; zero matches all
-}
-
-// Canceller is a Queue that can cancel queued and running jobs.
-type Canceller interface {
-	// Cancel requests the cancellation and describes each job, such as "plan of #7".
-	Cancel(ctx context.Context, repo engine.Repo, which CancelFilter, by string) ([]string, error)
-	// CancelSuperseded cancels the plans that an open or closed pull request no longer needs.
-	CancelSuperseded(ctx context.Context, repo engine.Repo, change engine.Change) error
 }
 
 // PlanRequest is a head to plan, as long as it is the head of its pull request.
@@ -41,26 +34,68 @@ func IsSatisfied(p PlanRequest, stored []Plan) bool {
 	return len(stored) > 0 && !p.Again && !slices.ContainsFunc(stored, func(s Plan) bool { return p.Replaces != 0 && s.ID == p.Replaces })
 }
 
-// Queue starts a server's jobs. Queueing a job that is already queued does nothing.
+// Queue is everything that the loop asks of a server's jobs. A host without jobs has NoQueue.
 type Queue interface {
-	QueuePlan(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) error
-	QueueRecord(ctx context.Context, repo engine.Repo, branch, tip string) error
-	QueueTick(ctx context.Context, repo engine.Repo, branch string) error
-	QueueApply(ctx context.Context, repo engine.Repo, branch, env, member, commit string) error
-	// Raise queues the reconciliation of a subject.
-	Raise(ctx context.Context, repo engine.Repo, s Subject) error
+	Scheduler
+	Requests
+	Raiser
+	Canceller
+	Pools
+	UnreadEditor
+	Announcer
 }
 
-// ApplyWatcher is a Queue that knows its running jobs.
-type ApplyWatcher interface {
+// Scheduler queues the jobs that reconciliation finds due. Queueing a job that is already queued does nothing.
+type Scheduler interface {
+	QueuePlan(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) error
+	// QueueReplan plans a head again, after all other plans. It does nothing once the plan with the given ID is replaced.
+	QueueReplan(ctx context.Context, repo engine.Repo, change engine.Change, plan int64) error
+	QueueRecord(ctx context.Context, repo engine.Repo, branch, tip string) error
+	// QueueTick queues the job that reads the checks of a branch's commits, and tags the green ones.
+	QueueTick(ctx context.Context, repo engine.Repo, branch string) error
+	QueueApply(ctx context.Context, repo engine.Repo, branch, env, member, commit string) error
+	// QueueBeside is QueueApply for an apply that does not wait for the running ones. newest is the ID of the newest run.
+	QueueBeside(ctx context.Context, repo engine.Repo, branch, env, member, commit string, newest int64) error
 	// IsApplying reports whether an apply job of a place is running. Such a job wakes its branch when it ends.
 	IsApplying(ctx context.Context, repo engine.Repo, env, member string) (bool, error)
 }
 
-// Requests queues the plans and applies that a person asks for, even if they have run before.
+// Requests queues the jobs that a user asks for, even if they have run before.
 type Requests interface {
 	RequestPlan(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) error
+	// RequestApply resumes every stopped root of a place.
 	RequestApply(ctx context.Context, repo engine.Repo, branch, env, member string) error
+	// RequestRoots is RequestApply that resumes only some roots, which may be none.
+	RequestRoots(ctx context.Context, repo engine.Repo, branch, env, member string, roots []string) error
+	RequestDrift(ctx context.Context, repo engine.Repo, env, member string) error
+	// RetrySetAside starts the jobs that were postponed because the server crashed while they ran, and returns their number.
+	RetrySetAside(ctx context.Context, repo engine.Repo) (int, error)
+}
+
+// Raiser queues reconciliations. To raise a subject is to say that a fact about it may have changed.
+type Raiser interface {
+	// Raise has a subject reconciled, also if that is already in progress.
+	Raise(ctx context.Context, repo engine.Repo, s Subject) error
+	// RaisePulls raises the unfinished pull requests for which wanted is true.
+	RaisePulls(ctx context.Context, repo engine.Repo, wanted func(number int) (bool, error)) error
+	// Revisit makes the next sweep reconcile everything that is open in a repository, even if it has not changed.
+	Revisit(repo engine.Repo)
+}
+
+// Canceller cancels queued and running jobs.
+type Canceller interface {
+	// Cancel requests the cancellation and describes each job, such as "plan of #7".
+	Cancel(ctx context.Context, repo engine.Repo, which CancelFilter, by string) ([]string, error)
+	// CancelSuperseded cancels the plans that an open or closed pull request no longer needs.
+	CancelSuperseded(ctx context.Context, repo engine.Repo, change engine.Change) error
+}
+
+// Announcer sends notifications to the operator's channels.
+type Announcer interface {
+	// AnnounceRecorded announces the roots that the run with a token has applied, unless it has done so before.
+	AnnounceRecorded(ctx context.Context, repo engine.Repo, member, token string, changes record.Changes) error
+	// AnnounceStall announces a merged pull request that is not applied, for no known reason.
+	AnnounceStall(ctx context.Context, repo engine.Repo, number int, commit, env, member string) error
 }
 
 // SubjectKind is the kind of a Subject.
@@ -88,14 +123,6 @@ func BranchOf(branch string) Subject { return Subject{Kind: BranchSubject, Name:
 // QueueOf returns the subject of a merge queue's commit.
 func QueueOf(sha string) Subject { return Subject{Kind: QueueSubject, Name: sha} }
 
-// Raise does nothing in a job, which reconciles before it exits.
-func (h *Host) Raise(ctx context.Context, repo engine.Repo, subjects ...Subject) (err error) {
-	for i := 0; i < len(subjects) && h.Job == nil && err == nil; i++ {
-		err = h.Queue.Raise(ctx, repo, subjects[i])
-	}
-	return err
-}
-
 // NewsTarget is the post that changes whenever a fact about a branch is stored in the database.
 func NewsTarget(branch string) string { return "news:" + branch }
 
@@ -104,5 +131,5 @@ func (h *Host) Wake(ctx context.Context, repo engine.Repo, branch string) error 
 	if err := h.Poster.Posts.SavePost(ctx, repo, NewsTarget(branch), posting.Post{Hash: rand.Text()}); err != nil {
 		return err
 	}
-	return h.Raise(ctx, repo, BranchOf(branch))
+	return h.Queue.Raise(ctx, repo, BranchOf(branch))
 }

@@ -53,7 +53,7 @@ func ReviewersWith(ctx context.Context, client *repository.Client, number int, s
 // UnreadTarget is the post that stores a repository's unread.List.
 const UnreadTarget = "unread"
 
-// UnreadEditor is a Queue that can change the list of unread items.
+// UnreadEditor changes the list of comments and reviews that webhooks have announced and the server has not read.
 type UnreadEditor interface {
 	// EditUnread replaces the list atomically, and reconciles what its holds concern.
 	EditUnread(ctx context.Context, repo engine.Repo, edit func(unread.List) unread.List) error

@@ -60,23 +60,35 @@ func QuestionOf(p Plan, client *repository.Client, change engine.Change, policy 
 	return recording.PullQuestion{Site: client, Policy: policy, Member: p.Member, Number: change.Number, Plan: p.StoredPlan, Who: who}
 }
 
-// Store reads a server's plans and runs.
+// Store reads a server's database. A host without one has NoStore.
 type Store interface {
-	recording.PullPlans
-	// Planned lists the newest plan of each environment and project for a head.
+	PlanStore
+	RunStore
+	// Generation counts how often a subject was raised.
+	Generation(ctx context.Context, repo engine.Repo, s Subject) (int64, error)
+}
+
+// PlanStore reads the plans of pull requests.
+type PlanStore interface {
+	// Planned lists the newest plan of each place for a head.
 	Planned(ctx context.Context, repo engine.Repo, number int, head, baseBranch string) ([]Plan, error)
-	// PlannedBefore lists the plan that each environment and project had at a time, whatever its head.
+	// PlannedBefore lists the plan that each place had at a time, whatever its head.
 	PlannedBefore(ctx context.Context, repo engine.Repo, number int, baseBranch string, t time.Time) ([]Plan, error)
 	// Earlier lists the plans that the current one replaced, newest first.
 	Earlier(ctx context.Context, repo engine.Repo, number int, env, member string, current digest.Digest) ([]Plan, error)
-	// NewestRun returns the newest apply of an environment and project.
+	// PlanRequested reports whether a user has asked for a plan of a head.
+	PlanRequested(ctx context.Context, repo engine.Repo, number int, head string) (bool, error)
+}
+
+// RunStore reads the applies of a place.
+type RunStore interface {
 	NewestRun(ctx context.Context, repo engine.Repo, env, member string) (Run, bool, error)
 	// RunCarrying returns the newest apply that includes a merge commit.
 	RunCarrying(ctx context.Context, repo engine.Repo, env, member, merge string) (Run, bool, error)
-	// PlanRequested reports whether a person has asked for a plan of a head.
-	PlanRequested(ctx context.Context, repo engine.Repo, number int, head string) (bool, error)
-	// Generation counts how often a subject was raised.
-	Generation(ctx context.Context, repo engine.Repo, s Subject) (int64, error)
+	// Running lists the applies that have not ended, oldest first.
+	Running(ctx context.Context, repo engine.Repo, env, member string) ([]Run, error)
+	// RunsAt lists the applies of a commit, oldest first.
+	RunsAt(ctx context.Context, repo engine.Repo, env, member, commit string) ([]Run, error)
 }
 
 // AuditRow is one decision.

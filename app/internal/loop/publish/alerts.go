@@ -182,19 +182,13 @@ func (w Writer) PostNewest(ctx context.Context, client *repository.Client, numbe
 	return nil
 }
 
-// Revisiter is a Queue whose sweep skips what has not changed.
-type Revisiter interface {
-	// Revisit makes the next sweep reconcile everything that is open in a repository.
-	Revisit(repo engine.Repo)
-}
-
 // leaveToSweep logs the error of a write that nothing depends on, and reports whether the next sweep
 // should try again. Returning the error would fail the job, and in time the pull request's statuses.
 func (w Writer) leaveToSweep(ctx context.Context, repo engine.Repo, what string, err error) (again bool) {
 	posting.Warn(ctx, w.Poster, what, err)
 	again = err != nil && !posting.IsRejection(err)
-	if sweep, can := w.Queue.(Revisiter); can && again {
-		sweep.Revisit(repo)
+	if again {
+		w.Queue.Revisit(repo)
 	}
 	return again
 }

@@ -68,7 +68,7 @@ func TestAlertsAreResolvedOnceAndCanReturn(t *testing.T) {
 	t.Parallel()
 	forge := &alertForge{}
 	client := &repository.Client{Forge: forge}
-	r := Writer{Host: &hosting.Host{Poster: &posting.Poster{Posts: looptest.Posts{}}}}
+	r := Writer{Host: &hosting.Host{Queue: hosting.NoQueue{}, Poster: &posting.Poster{Posts: looptest.Posts{}}}}
 	change := engine.Change{Number: 7, State: engine.Merged}
 	prod := place{Env: project.Env{Name: "prod"}}
 	show := func(v pullview.View) bool {
@@ -108,7 +108,7 @@ func TestAlertsAreResolvedOnceAndCanReturn(t *testing.T) {
 func TestARepairsNewestCommentOutdatesItsOthers(t *testing.T) {
 	t.Parallel()
 	forge := &alertForge{}
-	r := Writer{Host: &hosting.Host{Job: &hosting.Job{}, Poster: &posting.Poster{Posts: posting.NoPosts{}}}}
+	r := Writer{Host: &hosting.Host{Job: &hosting.Job{}, Queue: hosting.NoQueue{}, Poster: &posting.Poster{Posts: posting.NoPosts{}}}}
 	for _, state := range []string{"repair-1 waits", "repair-12 waits", "repair-1 done", "repair-1 done"} {
 		if err := r.PostNewest(t.Context(), &repository.Client{Forge: forge}, 7, "<!-- chant-"+state+" -->", state); err != nil {
 			t.Fatal(err)

@@ -15,11 +15,6 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// StallAnnouncer is a Queue that notifies the operator of a merge that waits for no known reason.
-type StallAnnouncer interface {
-	AnnounceStall(ctx context.Context, repo engine.Repo, number int, commit string, u pullview.Unapplied) error
-}
-
 // SaveWaits stores why a merged pull request waits, and tells people of the reasons that need them. Unless the
 // views are complete, other places keep their waits.
 func (w Writer) SaveWaits(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, complete bool) error {
@@ -67,8 +62,5 @@ func (w Writer) tellOfWait(ctx context.Context, client *repository.Client, chang
 		return nil
 	}
 	w.Fault(ctx, fmt.Errorf("#%d is merged and green, no apply in %s includes it, and none is due", change.Number, u.Env))
-	if announcer, can := w.Queue.(StallAnnouncer); can {
-		return announcer.AnnounceStall(ctx, client.Repo, change.Number, change.MergeCommit, u)
-	}
-	return nil
+	return w.Queue.AnnounceStall(ctx, client.Repo, change.Number, change.MergeCommit, u.Env, u.Member)
 }

@@ -35,7 +35,7 @@ func (r *Reconciler) queueApplies(ctx context.Context, client *repository.Client
 
 func (r *Reconciler) queueApply(ctx context.Context, client *repository.Client, at place, unrecorded []git.Commit) error {
 	commit, due, dueErr := r.Reader().ApplyDue(ctx, client, at)
-	running, runningErr := r.RunningIn(ctx, client.Repo, at.Env.Name, at.Member)
+	running, runningErr := r.Store.Running(ctx, client.Repo, at.Env.Name, at.Member)
 	run, found, err := r.Store.NewestRun(ctx, client.Repo, at.Env.Name, at.Member)
 	queue := due
 	err = errors.Join(dueErr, runningErr, err)
@@ -125,8 +125,8 @@ func (r *Reconciler) endApplyTrouble(ctx context.Context, repo engine.Repo, a *a
 // queueWhileRunning queues a job that waits for the running applies, and resumes them after a crash. If an
 // apply is due that need not wait, it queues that too.
 func (r *Reconciler) queueWhileRunning(ctx context.Context, client *repository.Client, at place, commit string, due bool, newest hosting.Run, running []hosting.Run) error {
-	if queue, can := r.Queue.(hosting.Overlapper); can && due && hosting.MayJoin(at, running) {
-		if err := queue.QueueBeside(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, commit, newest.ID); err != nil {
+	if due && hosting.MayJoin(at, running) {
+		if err := r.Queue.QueueBeside(ctx, client.Repo, at.Env.Branch, at.Env.Name, at.Member, commit, newest.ID); err != nil {
 			return err
 		}
 	}

@@ -85,7 +85,7 @@ func TestAnApplyThatIsNoLongerDueRunsOnlyOnRequest(t *testing.T) {
 }
 
 type oneRun struct {
-	hosting.Store
+	hosting.NoStore
 	run hosting.Run
 }
 
@@ -94,7 +94,7 @@ func (e oneRun) NewestRun(context.Context, engine.Repo, string, string) (hosting
 }
 
 type queued struct {
-	hosting.Queue
+	hosting.NoQueue
 
 	jobs []string
 }
@@ -116,7 +116,7 @@ func TestNoTagBeforeTheFirstRecording(t *testing.T) {
 	for _, want := range []string{"record", "record tick"} {
 		tip := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": gittest.Text(want)}})
 		next := &queued{}
-		s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Store: noRuns{}, Queue: next, Poster: &posting.Poster{Posts: posting.NoPosts{}}}}
+		s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Store: hosting.NoStore{}, Queue: next, Poster: &posting.Poster{Posts: posting.NoPosts{}}}}
 		if _, err := s.Branch(t.Context(), looptest.Cloned(t, remote), "main"); err != nil {
 			t.Fatal(err)
 		}
@@ -125,14 +125,4 @@ func TestNoTagBeforeTheFirstRecording(t *testing.T) {
 		}
 		looptest.RecordMerge(t, remote, tip, first)
 	}
-}
-
-type noRuns struct{ hosting.Store }
-
-func (noRuns) NewestRun(context.Context, engine.Repo, string, string) (hosting.Run, bool, error) {
-	return hosting.Run{}, false, nil
-}
-
-func (noRuns) RunCarrying(context.Context, engine.Repo, string, string, string) (hosting.Run, bool, error) {
-	return hosting.Run{}, false, nil
 }

@@ -188,10 +188,7 @@ func (r *Reconciler) unplannedPlaces(ctx context.Context, client *repository.Cli
 		return nil, err
 	}
 	for _, at := range r.OfServer(b.Places(branch, r.DefaultEnv)) {
-		var inRun bool
-		if r.Store != nil { // a user of package settle may have none
-			_, inRun, err = r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Member, commit)
-		}
+		_, inRun, err := r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Member, commit)
 		if err != nil {
 			return nil, err
 		}
@@ -233,7 +230,7 @@ func (r *Reconciler) endTrouble(ctx context.Context, client *repository.Client, 
 func (r *Reconciler) queueDueRecords(ctx context.Context, client *repository.Client, b repository.Bound, branch, tip string, due []project.Env) error {
 	var first []string
 	var err error
-	if r.ByEnv() != nil {
+	if r.Queue.ByEnv() {
 		first, err = recording.FirstToRecord(ctx, recording.RecordInput{Site: client, Branch: branch, Tip: tip}, b, due)
 	}
 	if err != nil {

@@ -23,12 +23,6 @@ import (
 // caughtUpCommits bounds the commits whose statuses are read again, because each costs a request.
 const caughtUpCommits = 50
 
-// Announcer is a Queue that sends notifications.
-type Announcer interface {
-	// AnnounceRecorded announces the roots that the run with a token has applied, unless it has done so before.
-	AnnounceRecorded(ctx context.Context, repo engine.Repo, member, token string, changes record.Changes) error
-}
-
 // catchUp shows the ledger's last apply if the database does not have it, and reports whether it lacks it.
 // That follows the loss or restore of a database, or an apply by another host. newest may be zero.
 func (r *Reconciler) catchUp(ctx context.Context, client *repository.Client, at place, newest hosting.Run) (behind bool, _ error) {
@@ -101,7 +95,7 @@ func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client
 		m, readErr := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, commit)
 		err = errors.Join(err, readErr)
 		if err == nil && m != nil && m.PR != nil {
-			err = r.Raise(ctx, client.Repo, hosting.PullOf(*m.PR))
+			err = r.Queue.Raise(ctx, client.Repo, hosting.PullOf(*m.PR))
 		}
 	}
 	return err
@@ -109,16 +103,15 @@ func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client
 
 func (r *Reconciler) announceRecorded(ctx context.Context, repo engine.Repo, snap *ledger.Snapshot, at place, commit string, newest hosting.Run) error {
 	prefix := project.LedgerPrefix(at.Member)
-	announcer, announces := r.Queue.(Announcer)
 	env, err := repository.ReadEnv(snap, prefix, at.Env.Name)
-	if err != nil || !announces || env.Attempted() != commit || newest.Apply != nil && newest.Apply.Token == env.Attempt.Token {
+	if err != nil || env.Attempted() != commit || newest.Apply != nil && newest.Apply.Token == env.Attempt.Token {
 		return err
 	}
 	changes, err := repository.ReadRunChanges(snap, prefix, at.Env.Name, commit, env.Attempt.Token)
 	if err != nil {
 		return err
 	}
-	return announcer.AnnounceRecorded(ctx, repo, at.Member, env.Attempt.Token, changes)
+	return r.Queue.AnnounceRecorded(ctx, repo, at.Member, env.Attempt.Token, changes)
 }
 
 // recordedDescription names the roots that the runs of a commit have changed.

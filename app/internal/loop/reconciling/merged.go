@@ -58,5 +58,5 @@ func (r *Reconciler) mergedPull(ctx context.Context, client *repository.Client, 
 		return again, nil
 	}
 	// The branch shows the standing on the merge's commit, and notices if the facts have changed meanwhile.
-	return waits || again, r.Raise(ctx, client.Repo, hosting.BranchOf(change.BaseBranch))
+	return waits || again, r.Queue.Raise(ctx, client.Repo, hosting.BranchOf(change.BaseBranch))
 }

@@ -21,7 +21,7 @@ func RestoreNotes(ctx context.Context, r *Reconciler, client *repository.Client,
 		var deleted bool
 		deleted, err = posting.ForgetDeleted(ctx, r.Poster, client, number, r.NoteMarker(pullview.PlaceOf(state)), listed)
 		if deleted {
-			err = errors.Join(err, r.Raise(ctx, client.Repo, hosting.PullOf(number)))
+			err = errors.Join(err, r.Queue.Raise(ctx, client.Repo, hosting.PullOf(number)))
 		}
 	}
 	return err

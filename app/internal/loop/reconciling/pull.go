@@ -42,10 +42,8 @@ func (r *Reconciler) Pull(ctx context.Context, client *repository.Client, number
 	if change.State == engine.Merged { // its record can use a plan that is still running
 		return r.mergedPull(ctx, client, change)
 	}
-	if jobs, can := r.Queue.(hosting.Canceller); can {
-		if err := jobs.CancelSuperseded(ctx, client.Repo, change); err != nil {
-			return false, err
-		}
+	if err := r.Queue.CancelSuperseded(ctx, client.Repo, change); err != nil {
+		return false, err
 	}
 	if change.State == engine.Open {
 		return r.openPull(ctx, client, read)

@@ -26,7 +26,7 @@ func (r *Reconciler) MergeQueue(ctx context.Context, client *repository.Client, 
 	}
 	for _, c := range changes {
 		if c.State == engine.Open && c.Head == sha { // a payload must not make a waiting plan succeed
-			return r.Raise(ctx, client.Repo, hosting.PullOf(c.Number))
+			return r.Queue.Raise(ctx, client.Repo, hosting.PullOf(c.Number))
 		}
 	}
 	queued := pullview.Status{Stage: project.StagePlan, State: note.Success, Description: publish.InQueue}
@@ -84,5 +84,5 @@ func (r *Reconciler) passQueuedApplies(ctx context.Context, client *repository.C
 	}); err != nil || !first {
 		return err
 	}
-	return r.Raise(ctx, client.Repo, hosting.BranchOf(client.DefaultBranch)) // it may have landed meanwhile
+	return r.Queue.Raise(ctx, client.Repo, hosting.BranchOf(client.DefaultBranch)) // it may have landed meanwhile
 }

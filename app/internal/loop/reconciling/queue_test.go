@@ -34,7 +34,7 @@ func (f *queueForge) SetStatus(_ context.Context, _ engine.Repo, _ string, s for
 }
 
 type queueNext struct {
-	hosting.Queue
+	hosting.NoQueue
 
 	raised []hosting.Subject
 }

@@ -13,12 +13,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// Replanner is a Queue that can plan a head again after all other plans.
-type Replanner interface {
-	// QueueReplan does nothing once the plan with the given ID has been replaced.
-	QueueReplan(ctx context.Context, repo engine.Repo, change engine.Change, plan int64) error
-}
-
 // awaitApply lets the branch wake an open pull request for as long as its note waits for a running apply.
 func (r *Reconciler) awaitApply(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View) error {
 	now := pullview.Standings{Branch: change.BaseBranch}
@@ -31,19 +25,15 @@ func (r *Reconciler) awaitApply(ctx context.Context, client *repository.Client, 
 	if err := posting.Save(ctx, r.Poster.Posts, client.Repo, target, now); err != nil || !now.AwaitsApply {
 		return err
 	}
-	return r.Raise(ctx, client.Repo, hosting.PullOf(change.Number)) // the apply may have ended before this was stored
+	return r.Queue.Raise(ctx, client.Repo, hosting.PullOf(change.Number)) // the apply may have ended before this was stored
 }
 
 // replan queues a new plan for each job that made an outdated one. It waits until the base branch is
 // recorded, because the records say whether the approval still counts.
 func (r *Reconciler) replan(ctx context.Context, client *repository.Client, change engine.Change, plans []hosting.Plan, views []pullview.View) error {
-	queue, can := r.Queue.(Replanner)
-	if !can {
-		return nil
-	}
-	pools := r.ByEnv()
+	byEnv := r.Queue.ByEnv()
 	job := func(p hosting.Plan) string {
-		if pools == nil {
+		if !byEnv {
 			return ""
 		}
 		return p.Env
@@ -65,10 +55,10 @@ func (r *Reconciler) replan(ctx context.Context, client *repository.Client, chan
 		}
 		switch {
 		case err != nil || len(due) > 0:
-		case pools == nil:
-			err = queue.QueueReplan(ctx, client.Repo, change, v.Plan.ID)
+		case !byEnv:
+			err = r.Queue.QueueReplan(ctx, client.Repo, change, v.Plan.ID)
 		default:
-			err = pools.QueuePlanIn(ctx, client.Repo, v.Plan.Env, hosting.PlanRequest{Number: change.Number, Head: change.Head, BaseBranch: change.BaseBranch, Replaces: v.Plan.ID})
+			err = r.Queue.QueuePlanIn(ctx, client.Repo, v.Plan.Env, hosting.PlanRequest{Number: change.Number, Head: change.Head, BaseBranch: change.BaseBranch, Replaces: v.Plan.ID})
 		}
 		if err != nil {
 			return err

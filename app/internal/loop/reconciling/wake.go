@@ -25,12 +25,6 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// PullRaiser is a Queue that can reconcile the merged pull requests that wait for an apply.
-type PullRaiser interface {
-	// RaisePulls reconciles the unfinished pull requests for which wanted is true.
-	RaisePulls(ctx context.Context, repo engine.Repo, wanted func(number int) (bool, error)) error
-}
-
 // seen is what a branch had when it last looked for the pull requests to reconcile.
 type seen struct {
 	Facts  string `json:"facts"`
@@ -94,11 +88,7 @@ func (r *Reconciler) WakeMerges(ctx context.Context, repo engine.Repo, branch st
 }
 
 func (r *Reconciler) raiseWaiting(ctx context.Context, repo engine.Repo, outdated func(pullview.Standings) bool) error {
-	queue, can := r.Queue.(PullRaiser)
-	if !can {
-		return nil
-	}
-	return queue.RaisePulls(ctx, repo, func(number int) (bool, error) {
+	return r.Queue.RaisePulls(ctx, repo, func(number int) (bool, error) {
 		s, err := posting.Load[pullview.Standings](ctx, r.Poster.Posts, repo, pullview.StandingsTarget(number))
 		return s.Waits() && outdated(s), err
 	})
@@ -139,10 +129,10 @@ func (w *waker) wakeUnlessEnded(ctx context.Context, number int, at place) error
 		abandoned := e.Outcome == note.Failure // its environment may be declared again
 		return e.Place == hosting.PlaceOf(at) && (e.State.Final() || e.State == standing.Ended && !abandoned)
 	})
-	if _, raised := w.Queue.(PullRaiser); err != nil || ended || s.Facts == w.now.Facts || raised && s.Waits() {
+	if err != nil || ended || s.Facts == w.now.Facts || s.Waits() { // wakeWaiting has raised one that waits
 		return err
 	}
-	return w.Raise(ctx, w.client.Repo, hosting.PullOf(number))
+	return w.Queue.Raise(ctx, w.client.Repo, hosting.PullOf(number))
 }
 
 // wakeDecided wakes the pull requests that were approved or revoked on the command line, because no webhook names
@@ -163,7 +153,7 @@ func (w *waker) wakeDecided(ctx context.Context, snap *ledger.Snapshot) error {
 		err = errors.Join(err, linesErr, statesErr)
 		revoked = revoked || len(lines) > 0 && lines[len(lines)-1].RevokedBy != "" && len(states) > 0 && states[0].Closed
 		if slices.ContainsFunc(lines, func(l gate.Record) bool { return l.Origin != "forge" }) {
-			err = errors.Join(err, w.Raise(ctx, w.client.Repo, hosting.PullOf(number)))
+			err = errors.Join(err, w.Queue.Raise(ctx, w.client.Repo, hosting.PullOf(number)))
 		}
 	}
 	if err != nil || !revoked {
@@ -225,7 +215,7 @@ func (r *Reconciler) raisePullsInto(ctx context.Context, client *repository.Clie
 		var known int64
 		known, err = r.Store.Generation(ctx, client.Repo, hosting.PullOf(open[i].Number))
 		if known > 0 && open[i].BaseBranch == branch {
-			err = r.Raise(ctx, client.Repo, hosting.PullOf(open[i].Number))
+			err = r.Queue.Raise(ctx, client.Repo, hosting.PullOf(open[i].Number))
 		}
 	}
 	return err

@@ -21,18 +21,14 @@ type CommentReader interface {
 	recording.CommentReader
 	// ReadGreen reads the comments on a green commit and on the pull requests that it includes.
 	ReadGreen(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) error
-}
-
-// RetryAnnouncer is a CommentReader whose job writes notes.
-type RetryAnnouncer interface {
-	// AnnounceRetry shows that a failed apply runs again, and returns how to withdraw that.
+	// AnnounceRetry shows in the notes that a failed apply runs again, and returns how to withdraw that.
 	AnnounceRetry(ctx context.Context, st *stage.Stage, in ApplyInput, t Target) (withdraw func())
 }
 
 func (in ApplyInput) announceRetry(ctx context.Context, st *stage.Stage, t Target) (withdraw func()) {
 	again := t.records.StoppedAt(t.Commit) && t.correction == nil && in.Wave <= 1
-	if job, ok := in.Comments.(RetryAnnouncer); ok && again && in.Site.Forge != nil {
-		return job.AnnounceRetry(ctx, st, in, t)
+	if again && in.Comments != nil && in.Site.Forge != nil {
+		return in.Comments.AnnounceRetry(ctx, st, in, t)
 	}
 	return func() {}
 }
