@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
@@ -11,6 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/server/signin"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/forges"
@@ -60,8 +62,8 @@ func (v *viewer) writes(repoKey string) bool {
 	return v.permissions[repoKey] == forges.Write || v.permissions[repoKey] == forges.Admin
 }
 
-// A rule decides whether a viewer may use a route, and looks up the permissions that its handler needs.
-type rule func(*http.Request, *viewer) error
+// An accessCheck decides whether a viewer may use a route, and looks up the permissions that its handler needs.
+type accessCheck func(*http.Request, *viewer) error
 
 var (
 	errOperatorOnly = errors.New("for operators only")
@@ -72,25 +74,39 @@ var (
 	errNoLogYet     = errors.New("no log yet")
 )
 
+// access decides who a client is and what they may see, and signs users in and out.
+type access struct {
+	catalog     *catalog
+	out         *renderer
+	facts       *facts.Facts
+	inbox       store.Deliveries
+	log         *slog.Logger
+	loopback    bool
+	pagesToken  []byte
+	permissions *signin.Permissions
+	repos       store.Repos
+	signIn      *signin.Service
+}
+
 // allow is the only way into a protected page. The API has allowCall.
-func (s *Server) allow(check rule, next http.HandlerFunc) http.HandlerFunc {
+func (a *access) allow(check accessCheck, next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		v, err := s.authorize(r, check)
+		v, err := a.authorize(r, check)
 		r = r.WithContext(context.WithValue(r.Context(), viewerKey{}, v))
 		if err != nil {
-			s.refuse(w, r, err)
+			a.refuse(w, r, err)
 			return
 		}
-		v.pressed = s.takePress(w, r)
+		v.pressed = a.takePress(w, r)
 		next(w, r)
 	}
 }
 
-func (s *Server) authorize(r *http.Request, check rule) (*viewer, error) {
-	v := &viewer{operator: s.isOperator(r), permissions: map[string]forges.Permission{}}
+func (a *access) authorize(r *http.Request, check accessCheck) (*viewer, error) {
+	v := &viewer{operator: a.isOperator(r), permissions: map[string]forges.Permission{}}
 	err := errOperatorOnly
-	if s.SignIn != nil {
-		v.user, err = s.SignIn.User(r)
+	if a.signIn != nil {
+		v.user, err = a.signIn.User(r)
 	}
 	// Browsers resend pages.token on their own, so only a user with a CSRF token can post.
 	posts := r.Method == http.MethodPost
@@ -115,20 +131,20 @@ func operatorOnly(_ *http.Request, v *viewer) error {
 // listTimeout limits how long a list waits for the forge.
 const listTimeout = 15 * time.Second
 
-// filtered is the rule of a list. Its handler must leave out what viewer.reads denies.
-func (s *Server) filtered(r *http.Request, v *viewer) error {
+// filtered is the check of a list. Its handler must leave out what viewer.reads denies.
+func (a *access) filtered(r *http.Request, v *viewer) error {
 	if !v.hasAccount() {
 		return nil
 	}
-	repos, err := s.Repos.List(r.Context())
+	repos, err := a.repos.List(r.Context())
 	if err == nil {
-		s.askAbout(r, v, repos)
+		a.askAbout(r, v, repos)
 	}
 	return err
 }
 
 // askAbout looks up the viewer's permissions. If one is missing, it sets v.unchecked.
-func (s *Server) askAbout(r *http.Request, v *viewer, repos []store.Repo) {
+func (a *access) askAbout(r *http.Request, v *viewer, repos []store.Repo) {
 	permissions, errs := make([]forges.Permission, len(repos)), make([]error, len(repos))
 	ctx, cancel := context.WithTimeout(r.Context(), listTimeout)
 	defer cancel()
@@ -136,33 +152,33 @@ func (s *Server) askAbout(r *http.Request, v *viewer, repos []store.Repo) {
 	asking.SetLimit(8)
 	for i, repo := range repos {
 		asking.Go(func() error {
-			permissions[i], errs[i] = s.permission(ctx, v, repo)
+			permissions[i], errs[i] = a.permission(ctx, v, repo)
 			return errs[i]
 		})
 	}
 	v.unchecked = asking.Wait()
 	if v.unchecked != nil && v.user != nil {
-		s.Log.Warn("cannot check a user's permission", "user", v.user.Login, "error", v.unchecked)
+		a.log.Warn("cannot check a user's permission", "user", v.user.Login, "error", v.unchecked)
 	}
 	for i, repo := range repos {
 		v.permissions[repo.Key()] = permissions[i]
 	}
 }
 
-func (s *Server) permission(ctx context.Context, v *viewer, repo store.Repo) (forges.Permission, error) {
+func (a *access) permission(ctx context.Context, v *viewer, repo store.Repo) (forges.Permission, error) {
 	if v.token != nil {
 		return v.token.Permission(ctx, repo.Repo)
 	}
-	return s.Permissions.Of(ctx, v.user, repo.Repo)
+	return a.permissions.Of(ctx, v.user, repo.Repo)
 }
 
-// readerOf is the rule of a route about one repository. Data of no known repository is for operators.
-func (s *Server) readerOf(repoKey func(*http.Request) (string, error)) rule {
+// readerOf is the check of a route about one repository. Data of no known repository is for operators.
+func (a *access) readerOf(repoKey func(*http.Request) (string, error)) accessCheck {
 	return func(r *http.Request, v *viewer) error {
 		if !v.hasAccount() {
 			return nil
 		}
-		err := s.lookUp(r, v, repoKey)
+		err := a.lookUp(r, v, repoKey)
 		if v.operator { // needs the permission only for buttons
 			return nil
 		}
@@ -170,16 +186,16 @@ func (s *Server) readerOf(repoKey func(*http.Request) (string, error)) rule {
 	}
 }
 
-// logReader is the rule of a route that serves only a log.
-func (s *Server) logReader(r *http.Request, v *viewer) error {
+// logReader is the check of a route that serves only a log.
+func (a *access) logReader(r *http.Request, v *viewer) error {
 	if v.operator {
 		return nil
 	}
-	key, err := s.repoOfLog(r)
+	key, err := a.repoOfLog(r)
 	if err != nil {
 		return err
 	}
-	if err := s.lookUp(r, v, func(*http.Request) (string, error) { return key, nil }); err != nil {
+	if err := a.lookUp(r, v, func(*http.Request) (string, error) { return key, nil }); err != nil {
 		return err
 	}
 	if !v.readsLogs(key) {
@@ -188,19 +204,19 @@ func (s *Server) logReader(r *http.Request, v *viewer) error {
 	return nil
 }
 
-func (s *Server) lookUp(r *http.Request, v *viewer, repoKey func(*http.Request) (string, error)) error {
+func (a *access) lookUp(r *http.Request, v *viewer, repoKey func(*http.Request) (string, error)) error {
 	key, err := repoKey(r)
 	if err != nil {
 		return err
 	}
-	repo, err := s.Repos.Get(r.Context(), key)
+	repo, err := a.repos.Get(r.Context(), key)
 	if errors.Is(err, store.ErrNotFound) {
 		return errNoAccess
 	}
 	if err != nil {
 		return err
 	}
-	if v.permissions[key], err = s.permission(r.Context(), v, repo); err != nil {
+	if v.permissions[key], err = a.permission(r.Context(), v, repo); err != nil {
 		return fmt.Errorf("%w: %w", errUnchecked, err)
 	}
 	if !v.reads(key) {
@@ -209,25 +225,25 @@ func (s *Server) lookUp(r *http.Request, v *viewer, repoKey func(*http.Request) 
 	return nil
 }
 
-func (s *Server) repoOfRun(r *http.Request) (string, error) {
+func (a *access) repoOfRun(r *http.Request) (string, error) {
 	id, err := pathID(r)
 	if err != nil {
 		return "", err
 	}
-	return s.Facts.Runs.RepoKey(r.Context(), id)
+	return a.facts.Runs.RepoKey(r.Context(), id)
 }
 
-func (s *Server) repoOfPlan(r *http.Request) (string, error) {
+func (a *access) repoOfPlan(r *http.Request) (string, error) {
 	id, err := pathID(r)
 	if err != nil {
 		return "", err
 	}
-	row, _, err := s.Facts.Plan(r.Context(), id)
+	row, _, err := a.facts.Plan(r.Context(), id)
 	return row.RepoKey, err
 }
 
-func (s *Server) repoOfLog(r *http.Request) (string, error) {
-	logs, err := store.NewStepLogs(s.Facts.DB).List(r.Context(), logKey(r), 1)
+func (a *access) repoOfLog(r *http.Request) (string, error) {
+	logs, err := store.NewStepLogs(a.facts.DB).List(r.Context(), logKey(r), 1)
 	if err != nil {
 		return "", err
 	}
@@ -237,21 +253,21 @@ func (s *Server) repoOfLog(r *http.Request) (string, error) {
 	return logs[0].RepoKey, nil
 }
 
-func (s *Server) repoOfDelivery(r *http.Request) (string, error) {
+func (a *access) repoOfDelivery(r *http.Request) (string, error) {
 	id, err := pathID(r)
 	if err != nil {
 		return "", err
 	}
-	d, err := s.Deliveries.Get(r.Context(), id)
+	d, err := a.inbox.Get(r.Context(), id)
 	return d.Repo.Key(), err
 }
 
-func (s *Server) repoOfReport(r *http.Request) (string, error) {
-	row, _, err := s.report(r)
+func (a *access) repoOfReport(r *http.Request) (string, error) {
+	row, _, err := a.catalog.report(r)
 	if err != nil {
 		return "", err
 	}
-	repos, err := s.Repos.List(r.Context())
+	repos, err := a.repos.List(r.Context())
 	return repoNamed(repos, row.Repo), err
 }
 
@@ -296,33 +312,33 @@ func readable[T any](r *http.Request, limit int, list func(before int64, limit i
 }
 
 // refuse answers a request that authorize denied.
-func (s *Server) refuse(w http.ResponseWriter, r *http.Request, err error) {
+func (a *access) refuse(w http.ResponseWriter, r *http.Request, err error) {
 	switch {
 	case errors.Is(err, errOperatorOnly):
-		s.askForToken(w, r)
+		a.askForToken(w, r)
 	case errors.Is(err, signin.ErrAnonymous):
-		s.signInPage(w, r, http.StatusUnauthorized, "")
+		a.signInPage(w, r, http.StatusUnauthorized, "")
 	case errors.Is(err, signin.ErrExpired):
-		s.signInPage(w, r, http.StatusUnauthorized, "Your sign-in has expired. Sign in again.")
+		a.signInPage(w, r, http.StatusUnauthorized, "Your sign-in has expired. Sign in again.")
 	case errors.Is(err, errBadCSRF):
-		s.message(w, r, http.StatusForbidden, "Nothing was done", "The form is outdated or came from another site. Reload the page and try again.")
+		a.out.message(w, r, http.StatusForbidden, "Nothing was done", "The form is outdated or came from another site. Reload the page and try again.")
 	case errors.Is(err, errNoAccess):
 		user := viewerOf(r).user
-		s.message(w, r, http.StatusForbidden, "No access",
+		a.out.message(w, r, http.StatusForbidden, "No access",
 			fmt.Sprintf("Your account, %s on %s, does not have read access to the repository of this page.", user.Login, user.Instance.Host))
 	case errors.Is(err, errNoLogAccess):
 		user := viewerOf(r).user
-		s.message(w, r, http.StatusForbidden, "No access",
+		a.out.message(w, r, http.StatusForbidden, "No access",
 			fmt.Sprintf("Logs need write permission on the repository. Your account, %s on %s, can only read it. Ask an administrator of the repository for that permission.",
 				user.Login, user.Instance.Host))
 	case errors.Is(err, errUnchecked):
-		s.Log.Warn("cannot check a user's permission", "path", r.URL.Path, "error", err)
-		s.message(w, r, http.StatusServiceUnavailable, "Cannot check your access", "The forge did not answer. Try again in a minute.")
+		a.log.Warn("cannot check a user's permission", "path", r.URL.Path, "error", err)
+		a.out.message(w, r, http.StatusServiceUnavailable, "Cannot check your access", "The forge did not answer. Try again in a minute.")
 	case errors.Is(err, errNoLogYet): // a status links to the log before the job starts
-		page := web.Logs{Frame: s.frame(r, "Log", "runs")}
+		page := web.Logs{Frame: a.out.frame(r, "Log", "runs")}
 		page.Refresh, page.Every = followOutput, followOutput
-		s.render(w, r, http.StatusOK, page)
+		a.out.render(w, r, http.StatusOK, page)
 	default:
-		s.fail(w, r, err)
+		a.out.fail(w, r, err)
 	}
 }

@@ -87,7 +87,7 @@ func TestEveryRouteShowsOnlyWhatTheViewerMayRead(t *testing.T) {
 	withoutData := map[string]bool{
 		"/healthz": true, "/readyz": true, "/metrics": true, "/assets/*": true, "/auth/sign-in": true, "/auth/callback": true,
 	}
-	router, _ := s.handler.(chi.Routes)
+	router, _ := s.server.Handler().(chi.Routes)
 	walked := 0
 	must(t, chi.Walk(router, func(method, route string, _ http.Handler, _ ...func(http.Handler) http.Handler) error {
 		path := fill.Replace(route)

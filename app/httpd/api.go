@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math"
 	"net/http"
 	"slices"
@@ -11,16 +12,33 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
+	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/server/api"
+	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/server/signin"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/sql/store"
 )
 
-func (s *Server) apiRoutes(r chi.Router) {
+// apiHandlers serves the read-only JSON API.
+type apiHandlers struct {
+	access       *access
+	catalog      *catalog
+	reader       *rootReader
+	waits        *gateReader
+	facts        *facts.Facts
+	inventory    *inventory.Reader
+	log          *slog.Logger
+	options      *api.Options
+	pagesToken   []byte
+	reportsToken []byte
+	repos        store.Repos
+}
+
+func (h *apiHandlers) apiRoutes(r chi.Router) {
 	r.Use(pageHeaders)
 	r.NotFound(func(w http.ResponseWriter, _ *http.Request) {
-		sendJSON(w, http.StatusNotFound, api.Error{Code: "not-found", Message: "no such route; see " + s.API.URL(api.Prefix+"/openapi.yaml")})
+		sendJSON(w, http.StatusNotFound, api.Error{Code: "not-found", Message: "no such route; see " + h.options.URL(api.Prefix+"/openapi.yaml")})
 	})
 	r.MethodNotAllowed(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Allow", http.MethodGet)
@@ -29,43 +47,43 @@ func (s *Server) apiRoutes(r chi.Router) {
 	list := func(filters ...string) []string {
 		return slices.Concat([]string{"forge", "repository"}, filters, []string{"limit", "cursor"})
 	}
-	r.Get("/openapi.yaml", s.apiDocument)
-	r.Get("/repositories", call(s, list(), s.selected, s.apiRepositories))
-	r.Get("/roots", call(s, list("env"), s.selected, s.apiRoots))
-	r.Get("/runs", call(s, list("env", "status"), s.selected, s.apiRuns))
-	r.Get("/runs/{id}", call(s, []string{"forge"}, s.selectedRun, s.apiRun))
-	r.Get("/pulls/{id}", call(s, []string{"forge", "repository"}, s.selected, s.apiPull))
-	r.Get("/gates", call(s, list("env"), s.selected, s.apiGates))
-	r.Get("/drift", call(s, list("env"), s.selected, s.apiDrift))
-	r.Get("/rules", call(s, list("env"), s.selected, s.apiRules))
+	r.Get("/openapi.yaml", h.apiDocument)
+	r.Get("/repositories", call(h, list(), h.selected, h.apiRepositories))
+	r.Get("/roots", call(h, list("env"), h.selected, h.apiRoots))
+	r.Get("/runs", call(h, list("env", "status"), h.selected, h.apiRuns))
+	r.Get("/runs/{id}", call(h, []string{"forge"}, h.selectedRun, h.apiRun))
+	r.Get("/pulls/{id}", call(h, []string{"forge", "repository"}, h.selected, h.apiPull))
+	r.Get("/gates", call(h, list("env"), h.selected, h.apiGates))
+	r.Get("/drift", call(h, list("env"), h.selected, h.apiDrift))
+	r.Get("/rules", call(h, list("env"), h.selected, h.apiRules))
 }
 
-// call sends what view returns, if the parameters are valid and the rule allows it.
-func call[T any](s *Server, parameters []string, check func(*api.Query) rule, view func(*http.Request, *api.Query) (T, error)) http.HandlerFunc {
+// call sends what view returns, if the parameters are valid and the check allows it.
+func call[T any](h *apiHandlers, parameters []string, check func(*api.Query) accessCheck, view func(*http.Request, *api.Query) (T, error)) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		var body T
 		q, err := api.ParseQuery(r.URL, parameters)
 		if err == nil {
-			r, err = s.allowCall(r, &q, s.concealed(check(&q)))
+			r, err = h.allowCall(r, &q, h.concealed(check(&q)))
 		}
 		if err == nil {
 			body, err = view(r, &q)
 		}
 		if err != nil {
-			s.failCall(w, r, err)
+			h.failCall(w, r, err)
 			return
 		}
 		sendJSON(w, http.StatusOK, body)
 	}
 }
 
-func (s *Server) apiDocument(w http.ResponseWriter, r *http.Request) {
+func (h *apiHandlers) apiDocument(w http.ResponseWriter, r *http.Request) {
 	if _, err := api.ParseQuery(r.URL, nil); err != nil {
-		s.failCall(w, r, err)
+		h.failCall(w, r, err)
 		return
 	}
 	w.Header().Set("Content-Type", "application/yaml")
-	fmt.Fprint(w, s.API.Document())
+	fmt.Fprint(w, h.options.Document())
 }
 
 func sendJSON[T any](w http.ResponseWriter, status int, body T) {
@@ -80,7 +98,7 @@ func sendJSON[T any](w http.ResponseWriter, status int, body T) {
 }
 
 // failCall never sends the text of a fault, which may name a repository.
-func (s *Server) failCall(w http.ResponseWriter, r *http.Request, err error) {
+func (h *apiHandlers) failCall(w http.ResponseWriter, r *http.Request, err error) {
 	send := func(status int, code, message string) {
 		if status == http.StatusUnauthorized {
 			w.Header().Set("WWW-Authenticate", `Bearer realm="chant"`)
@@ -102,7 +120,7 @@ func (s *Server) failCall(w http.ResponseWriter, r *http.Request, err error) {
 		w.Header().Set("Retry-After", fmt.Sprint(int(max(1, math.Ceil(time.Until(limited.Until).Seconds())))))
 		send(http.StatusServiceUnavailable, "rate-limited", "the forge's rate limit is reached; try again after the seconds in Retry-After")
 	case errors.Is(err, errUnchecked):
-		s.Log.Warn("cannot check a token's access", "path", r.URL.Path, "error", err)
+		h.log.Warn("cannot check a token's access", "path", r.URL.Path, "error", err)
 		send(http.StatusServiceUnavailable, "unavailable", "the forge did not confirm the token's access; try again in a minute")
 	case errors.Is(err, errRootsUnread), errors.Is(err, errRulesUnread):
 		send(http.StatusServiceUnavailable, "unavailable", err.Error())
@@ -110,7 +128,7 @@ func (s *Server) failCall(w http.ResponseWriter, r *http.Request, err error) {
 		send(http.StatusNotFound, "not-found", "it does not exist, or the token cannot read its repository")
 	default:
 		if r.Context().Err() == nil {
-			s.Log.Error("answering a request to the API", "path", r.URL.Path, "error", err)
+			h.log.Error("answering a request to the API", "path", r.URL.Path, "error", err)
 		}
 		send(http.StatusInternalServerError, "internal", "something went wrong; see the server log")
 	}

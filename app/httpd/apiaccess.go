@@ -16,16 +16,16 @@ import (
 )
 
 // allowCall is allow for the API. It returns the request with its viewer.
-func (s *Server) allowCall(r *http.Request, q *api.Query, check rule) (*http.Request, error) {
+func (h *apiHandlers) allowCall(r *http.Request, q *api.Query, check accessCheck) (*http.Request, error) {
 	v := &viewer{permissions: map[string]forges.Permission{}}
-	if err := s.identify(r, q.Forge, v); err != nil {
+	if err := h.identify(r, q.Forge, v); err != nil {
 		return r, err
 	}
 	return r.WithContext(context.WithValue(r.Context(), viewerKey{}, v)), check(r, v)
 }
 
 // identify ignores sessions. A token counts even on loopback, where its sender could do without one.
-func (s *Server) identify(r *http.Request, host string, v *viewer) error {
+func (h *apiHandlers) identify(r *http.Request, host string, v *viewer) error {
 	header := r.Header.Get("Authorization")
 	scheme, secret, _ := strings.Cut(header, " ")
 	secret = strings.TrimSpace(secret)
@@ -35,15 +35,15 @@ func (s *Server) identify(r *http.Request, host string, v *viewer) error {
 	bearer := strings.EqualFold(scheme, "Bearer")
 	// chant's own tokens must not reach a forge.
 	switch {
-	case host != "" && !s.API.Tokens.Serves(host):
+	case host != "" && !h.options.Tokens.Serves(host):
 		return api.BadParameter("forge", "want the host of a forge of this server, such as github.com")
-	case bearer && is(s.PagesToken), s.isOperator(r) && (header == "" || len(s.PagesToken) > 0):
+	case bearer && is(h.pagesToken), h.access.isOperator(r) && (header == "" || len(h.pagesToken) > 0):
 		v.operator = true
 		return nil
-	case !bearer || secret == "" || is(s.ReportsToken):
+	case !bearer || secret == "" || is(h.reportsToken):
 		return signin.ErrAnonymous
 	}
-	token, err := s.API.Tokens.Check(r.Context(), host, secret)
+	token, err := h.options.Tokens.Check(r.Context(), host, secret)
 	if errors.Is(err, signin.ErrWhichForge) {
 		return api.BadParameter("forge", "this server has several forges; give the host of the one that issued the token")
 	}
@@ -55,8 +55,8 @@ func (s *Server) identify(r *http.Request, host string, v *viewer) error {
 }
 
 // narrow limits a viewer to the repositories that a query selects, and returns those.
-func (s *Server) narrow(r *http.Request, v *viewer, q *api.Query) ([]store.Repo, error) {
-	repos, err := s.Repos.List(r.Context())
+func (h *apiHandlers) narrow(r *http.Request, v *viewer, q *api.Query) ([]store.Repo, error) {
+	repos, err := h.repos.List(r.Context())
 	repos = slices.DeleteFunc(repos, func(repo store.Repo) bool { return !q.HasRepository(repo.Repo) })
 	v.only = map[string]bool{}
 	for _, repo := range repos {
@@ -65,15 +65,15 @@ func (s *Server) narrow(r *http.Request, v *viewer, q *api.Query) ([]store.Repo,
 	return repos, err
 }
 
-// selected is the rule of a list. Unlike filtered, it fails if the forge does not answer: a program would not notice a gap.
-func (s *Server) selected(q *api.Query) rule {
+// selected is the check of a list. Unlike filtered, it fails if the forge does not answer: a program would not notice a gap.
+func (h *apiHandlers) selected(q *api.Query) accessCheck {
 	return func(r *http.Request, v *viewer) error {
-		repos, err := s.narrow(r, v, q)
+		repos, err := h.narrow(r, v, q)
 		if err != nil {
 			return err
 		}
 		if v.hasAccount() {
-			s.askAbout(r, v, repos)
+			h.access.askAbout(r, v, repos)
 		}
 		if v.unchecked != nil {
 			return fmt.Errorf("%w: %w", errUnchecked, v.unchecked)
@@ -85,29 +85,29 @@ func (s *Server) selected(q *api.Query) rule {
 	}
 }
 
-func (s *Server) selectedRun(q *api.Query) rule {
+func (h *apiHandlers) selectedRun(q *api.Query) accessCheck {
 	return func(r *http.Request, v *viewer) error {
 		if _, err := pathID(r); err != nil {
 			return api.BadParameter("id", "want a positive number")
 		}
-		if _, err := s.narrow(r, v, q); err != nil {
+		if _, err := h.narrow(r, v, q); err != nil {
 			return err
 		}
-		return s.readerOf(s.repoOfRun)(r, v)
+		return h.access.readerOf(h.access.repoOfRun)(r, v)
 	}
 }
 
 // concealed makes a refusal the same for what is unknown and what is unreadable. Only the latter
-// makes a rule ask the forge, so an outage or a rate limit would tell them apart. Before either is
+// makes a check ask the forge, so an outage or a rate limit would tell them apart. Before either is
 // refused, the forge must therefore answer for every repository.
-func (s *Server) concealed(check rule) rule {
+func (h *apiHandlers) concealed(check accessCheck) accessCheck {
 	return func(r *http.Request, v *viewer) error {
 		err := check(r, v)
 		refused := errors.Is(err, store.ErrNotFound) || errors.Is(err, errNoAccess) || errors.Is(err, errUnchecked)
 		if !refused || !v.hasAccount() {
 			return err
 		}
-		if err := s.filtered(r, v); err != nil {
+		if err := h.access.filtered(r, v); err != nil {
 			return err
 		}
 		if v.unchecked != nil {

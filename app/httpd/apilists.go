@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-func (s *Server) apiRepositories(r *http.Request, q *api.Query) (api.Page[api.Repository], error) {
-	repos, err := s.readableRepos(r)
+func (h *apiHandlers) apiRepositories(r *http.Request, q *api.Query) (api.Page[api.Repository], error) {
+	repos, err := h.catalog.readableRepos(r)
 	items := make([]api.Repository, len(repos))
 	for i, repo := range repos {
 		items[i] = api.Repository{RepositoryRef: apiRef(repo), URL: repo.HTMLURL, DefaultBranch: note.Plain(repo.DefaultBranch)}
@@ -20,10 +20,10 @@ func (s *Server) apiRepositories(r *http.Request, q *api.Query) (api.Page[api.Re
 	return api.PageOf(q, items), err
 }
 
-func (s *Server) apiDrift(r *http.Request, q *api.Query) (api.Page[api.Drift], error) {
-	repos, reposErr := s.readableRepos(r)
-	newest, runsErr := s.allNewestRuns(r)
-	checks, err := s.Facts.AllDrift(r.Context(), newest)
+func (h *apiHandlers) apiDrift(r *http.Request, q *api.Query) (api.Page[api.Drift], error) {
+	repos, reposErr := h.catalog.readableRepos(r)
+	newest, runsErr := h.catalog.allNewestRuns(r)
+	checks, err := h.facts.AllDrift(r.Context(), newest)
 	var items []api.Drift
 	for _, repo := range repos {
 		for _, d := range checks[repo.Key()] {
@@ -38,11 +38,11 @@ func (s *Server) apiDrift(r *http.Request, q *api.Query) (api.Page[api.Drift], e
 	return api.PageOf(q, items), errors.Join(reposErr, runsErr, err)
 }
 
-func (s *Server) apiGates(r *http.Request, q *api.Query) (api.Page[api.Gate], error) {
-	repos, reposErr := s.readableRepos(r)
-	newest, runsErr := s.allNewestRuns(r)
-	_, ofPulls, pullsErr := s.openPulls(r, repos)
-	ofRuns, err := s.waiting(r, repos, newest)
+func (h *apiHandlers) apiGates(r *http.Request, q *api.Query) (api.Page[api.Gate], error) {
+	repos, reposErr := h.catalog.readableRepos(r)
+	newest, runsErr := h.catalog.allNewestRuns(r)
+	_, ofPulls, pullsErr := h.waits.openPulls(r, repos)
+	ofRuns, err := h.waits.waiting(r, repos, newest)
 	byRepo := map[string][]waitingGate{}
 	for _, g := range slices.Concat(ofPulls, ofRuns) {
 		if q.HasEnv(g.at.Env) {
@@ -52,16 +52,16 @@ func (s *Server) apiGates(r *http.Request, q *api.Query) (api.Page[api.Gate], er
 	var items []api.Gate
 	for _, repo := range repos {
 		for _, g := range byRepo[repo.Key()] {
-			items = append(items, s.apiGate(repo, g))
+			items = append(items, h.apiGate(repo, g))
 		}
 	}
 	return api.PageOf(q, items), errors.Join(reposErr, runsErr, pullsErr, err)
 }
 
-func (s *Server) apiGate(repo store.Repo, g waitingGate) api.Gate {
+func (h *apiHandlers) apiGate(repo store.Repo, g waitingGate) api.Gate {
 	out := api.Gate{
 		Place: apiPlace(repo, g.at.Env, g.at.Member), Kind: g.kind, Op: note.Plain(g.Op), Name: note.Plain(g.Name), Title: note.Plain(g.Title),
-		Digest: g.Digest, Shut: note.Plain(g.Shut), Pulls: apiPulls(g.Pulls), RunID: g.runID, Since: g.Since.UTC(), URL: s.API.URL(cmp.Or(g.RunURL, g.PlanURL)),
+		Digest: g.Digest, Shut: note.Plain(g.Shut), Pulls: apiPulls(g.Pulls), RunID: g.runID, Since: g.Since.UTC(), URL: h.options.URL(cmp.Or(g.RunURL, g.PlanURL)),
 	}
 	if g.Shut == "" {
 		out.Approve = note.Plain(g.Approve)

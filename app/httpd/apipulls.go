@@ -11,12 +11,12 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-func (s *Server) apiPull(r *http.Request, q *api.Query) (api.PullDetail, error) {
+func (h *apiHandlers) apiPull(r *http.Request, q *api.Query) (api.PullDetail, error) {
 	number, err := pathID(r)
 	if err != nil {
 		return api.PullDetail{}, api.BadParameter("id", "want a positive number")
 	}
-	repos, err := s.readableRepos(r)
+	repos, err := h.catalog.readableRepos(r)
 	switch {
 	case err != nil:
 		return api.PullDetail{}, err
@@ -27,20 +27,20 @@ func (s *Server) apiPull(r *http.Request, q *api.Query) (api.PullDetail, error) 
 	case len(repos) > 1:
 		return api.PullDetail{}, api.BadParameter("repository", "several forges have this name; give its id, or the parameter forge")
 	}
-	p, err := s.readPull(r.Context(), repos[0], int(number))
+	p, err := h.catalog.readPull(r.Context(), repos[0], int(number))
 	if err != nil {
 		return api.PullDetail{}, err
 	}
-	return s.apiPullOf(p), nil
+	return h.apiPullOf(p), nil
 }
 
-func (s *Server) apiPullOf(p storedPull) api.PullDetail {
+func (h *apiHandlers) apiPullOf(p storedPull) api.PullDetail {
 	first := p.states[0]
 	plain := func(markdown string) string { return note.Plain(note.PlainState(markdown)) }
 	out := api.PullDetail{
 		Pull:       api.Pull{Number: p.number, Title: note.Plain(first.Title), Author: note.Plain(first.Author), URL: pullURL(p.repo, p.number)},
 		Repository: apiRef(p.repo), State: string(p.status()), Head: first.Head, Branch: note.Plain(first.BaseBranch),
-		Summary: plain(p.page.Heading), Next: note.Plain(p.page.Step), PageURL: s.API.URL(hosting.PullPath(p.repo.Key(), p.number)), Timeline: []api.Event{},
+		Summary: plain(p.page.Heading), Next: note.Plain(p.page.Step), PageURL: h.options.URL(hosting.PullPath(p.repo.Key(), p.number)), Timeline: []api.Event{},
 	}
 	for _, state := range p.states {
 		row := pullview.RowOf(state)

@@ -17,10 +17,10 @@ import (
 var errRootsUnread = errors.New("cannot read the roots")
 
 // apiRoots fetches each repository that it reads, so it reads only as many as fill the page.
-func (s *Server) apiRoots(r *http.Request, q *api.Query) (api.Roots, error) {
+func (h *apiHandlers) apiRoots(r *http.Request, q *api.Query) (api.Roots, error) {
 	const atOnce = 4
-	repos, reposErr := s.readableRepos(r)
-	newest, err := s.allNewestRuns(r)
+	repos, reposErr := h.catalog.readableRepos(r)
+	newest, err := h.catalog.allNewestRuns(r)
 	if err := errors.Join(reposErr, err); err != nil {
 		return api.Roots{}, err
 	}
@@ -28,12 +28,12 @@ func (s *Server) apiRoots(r *http.Request, q *api.Query) (api.Roots, error) {
 	slices.SortFunc(repos, func(a, b store.Repo) int { return apiRef(a).Compare(apiRef(b)) })
 	page := api.Roots{Page: api.PageOf[api.Root](q, nil), Problems: []api.Problem{}}
 	for some := range slices.Chunk(repos, atOnce) {
-		read, err := s.readRootsOf(r.Context(), some, newest, func(at inventory.Place) bool { return q.HasEnv(at.Env) })
+		read, err := h.reader.readRootsOf(r.Context(), some, newest, func(at inventory.Place) bool { return q.HasEnv(at.Env) })
 		if err != nil {
 			return page, err
 		}
 		for _, repo := range read {
-			if err := s.addRoots(r, q, &page, repo); err != nil || page.NextCursor != "" {
+			if err := h.addRoots(r, q, &page, repo); err != nil || page.NextCursor != "" {
 				return page, err
 			}
 		}
@@ -42,7 +42,7 @@ func (s *Server) apiRoots(r *http.Request, q *api.Query) (api.Roots, error) {
 }
 
 // addRoots fails if nothing of a repository could be read. A deleted one is only a problem, or the list would fail for good.
-func (s *Server) addRoots(r *http.Request, q *api.Query, page *api.Roots, repo repoRoots) error {
+func (h *apiHandlers) addRoots(r *http.Request, q *api.Query, page *api.Roots, repo repoRoots) error {
 	ref := apiRef(repo.stored)
 	if repo.err != nil && !errors.Is(repo.err, forges.ErrNotFound) {
 		return fmt.Errorf("%w of %s; the server log has the reason", errRootsUnread, ref.Name)
@@ -55,22 +55,22 @@ func (s *Server) addRoots(r *http.Request, q *api.Query, page *api.Roots, repo r
 	for i, env := range repo.Envs {
 		groups[i] = repo.view(env, links)
 	}
-	if err := links.fill(r.Context(), s.Facts); err != nil {
+	if err := links.fill(r.Context(), h.facts); err != nil {
 		return err
 	}
 	for _, g := range groups {
 		for _, row := range g.Roots {
-			page.Items = append(page.Items, s.apiRoot(apiPlace(repo.stored, g.Env, g.Member), row))
+			page.Items = append(page.Items, h.apiRoot(apiPlace(repo.stored, g.Env, g.Member), row))
 		}
 	}
 	page.Page = api.PageOf(q, page.Items)
 	return nil
 }
 
-func (s *Server) apiRoot(at api.Place, row web.RootRow) api.Root {
+func (h *apiHandlers) apiRoot(at api.Place, row web.RootRow) api.Root {
 	root := api.Root{
 		Place: at, Name: note.Plain(row.Name), Dir: note.Plain(row.Dir), Needs: apiNames(row.Needs), Status: row.Status, Reason: note.Plain(row.Reason),
-		Applied: apiMerge(row.Applied), Pending: make([]api.Merge, len(row.Pending)), Drift: row.Drift, URL: s.API.URL(row.URL), RunURL: s.API.URL(row.RunURL),
+		Applied: apiMerge(row.Applied), Pending: make([]api.Merge, len(row.Pending)), Drift: row.Drift, URL: h.options.URL(row.URL), RunURL: h.options.URL(row.RunURL),
 	}
 	for i, m := range row.Pending {
 		root.Pending[i] = apiMerge(m)

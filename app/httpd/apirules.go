@@ -17,18 +17,18 @@ import (
 var errRulesUnread = errors.New("cannot read the rules")
 
 // apiRules fetches each repository that is under a rule, so it reads only as many as fill the page.
-func (s *Server) apiRules(r *http.Request, q *api.Query) (api.Rules, error) {
+func (h *apiHandlers) apiRules(r *http.Request, q *api.Query) (api.Rules, error) {
 	page := api.Rules{Page: api.PageOf[api.EnvRules](q, nil), Problems: []api.Problem{}}
-	repos, reposErr := s.readableRepos(r)
-	subjects, err := s.Facts.Subjects.ToSettle(r.Context())
-	if err := errors.Join(reposErr, err); err != nil || s.Roots == nil {
+	repos, reposErr := h.catalog.readableRepos(r)
+	subjects, err := h.facts.Subjects.ToSettle(r.Context())
+	if err := errors.Join(reposErr, err); err != nil || h.inventory == nil {
 		return page, err
 	}
 	branches := inventory.Branches(subjects)
 	repos = slices.DeleteFunc(repos, func(repo store.Repo) bool { return q.Passed(apiRef(repo)) })
 	slices.SortFunc(repos, func(a, b store.Repo) int { return apiRef(a).Compare(apiRef(b)) })
 	for _, repo := range repos {
-		read, err := s.rulesOf(r.Context(), repo, branches[repo.Key()])
+		read, err := h.reader.rulesOf(r.Context(), repo, branches[repo.Key()])
 		if err != nil {
 			return page, err
 		}
@@ -49,12 +49,12 @@ func (s *Server) apiRules(r *http.Request, q *api.Query) (api.Rules, error) {
 }
 
 // rulesOf reports a deleted repository only as a problem, or the list would fail for good.
-func (s *Server) rulesOf(ctx context.Context, repo store.Repo, branches []string) (inventory.Repo, error) {
-	read, err := s.Roots.ReadRules(ctx, repo.Key(), branches)
+func (rr *rootReader) rulesOf(ctx context.Context, repo store.Repo, branches []string) (inventory.Repo, error) {
+	read, err := rr.inventory.ReadRules(ctx, repo.Key(), branches)
 	if err == nil || errors.Is(err, store.ErrNotFound) || ctx.Err() != nil { // not found: no longer served
 		return read, ctx.Err()
 	}
-	s.Log.Error("reading rules", "repository", repo.FullName(), "error", err)
+	rr.log.Error("reading rules", "repository", repo.FullName(), "error", err)
 	if errors.Is(err, forges.ErrNotFound) {
 		return inventory.Repo{Problems: []string{repoUnread}}, nil
 	}

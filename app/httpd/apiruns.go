@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
@@ -15,49 +14,10 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// scanRuns calls more with each run before an ID, newest first, until it returns false.
-func (s *Server) scanRuns(ctx context.Context, before int64, more func(facts.ListedRun) bool) error {
-	const batch = 500
-	for {
-		runs, err := s.Facts.ListRuns(ctx, before, batch)
-		if err != nil {
-			return err
-		}
-		for _, run := range runs {
-			if !more(run) {
-				return nil
-			}
-			before = run.ID
-		}
-		if len(runs) < batch {
-			return nil
-		}
-	}
-}
-
-// allNewestRuns is newestRuns without its limit.
-func (s *Server) allNewestRuns(r *http.Request) ([]facts.ListedRun, error) {
-	runs, err := s.Facts.NewestRuns(r.Context(), mostTargets)
-	if len(runs) == mostTargets {
-		seen := map[store.RunTarget]bool{}
-		for _, run := range runs {
-			seen[run.RunTarget] = true
-		}
-		err = s.scanRuns(r.Context(), runs[len(runs)-1].ID, func(run facts.ListedRun) bool {
-			if !seen[run.RunTarget] {
-				seen[run.RunTarget] = true
-				runs = append(runs, run)
-			}
-			return true
-		})
-	}
-	return slices.DeleteFunc(runs, func(run facts.ListedRun) bool { return !viewerOf(r).reads(run.RepoKey) }), err
-}
-
 // apiRuns does not use readable, whose position can be the ID of a run that the viewer cannot read.
-func (s *Server) apiRuns(r *http.Request, q *api.Query) (api.Page[api.Run], error) {
-	repos, reposErr := s.reposByKey(r.Context())
-	latest, err := s.allNewestRuns(r)
+func (h *apiHandlers) apiRuns(r *http.Request, q *api.Query) (api.Page[api.Run], error) {
+	repos, reposErr := h.catalog.reposByKey(r.Context())
+	latest, err := h.catalog.allNewestRuns(r)
 	if err := errors.Join(reposErr, err); err != nil || len(latest) == 0 {
 		return api.PageOf[api.Run](q, nil), err
 	}
@@ -66,24 +26,24 @@ func (s *Server) apiRuns(r *http.Request, q *api.Query) (api.Page[api.Run], erro
 		newest[run.RunTarget] = run.ID
 	}
 	var runs []facts.ListedRun
-	err = s.scanRuns(r.Context(), q.BeforeRun(), func(run facts.ListedRun) bool {
+	err = h.catalog.scanRuns(r.Context(), q.BeforeRun(), func(run facts.ListedRun) bool {
 		if viewerOf(r).reads(run.RepoKey) && q.HasEnv(run.Env) && (q.Status == "" || q.Status == lineOf(run, newest[run.RunTarget], nil).Status) {
 			runs = append(runs, run)
 		}
 		return len(runs) <= q.Limit
 	})
-	items, itemsErr := s.apiRunsOf(r.Context(), runs, repos, newest)
+	items, itemsErr := h.apiRunsOf(r.Context(), runs, repos, newest)
 	return api.PageOf(q, items), errors.Join(err, itemsErr)
 }
 
-func (s *Server) apiRunsOf(ctx context.Context, runs []facts.ListedRun, repos map[string]store.Repo, newest map[store.RunTarget]int64) ([]api.Run, error) {
+func (h *apiHandlers) apiRunsOf(ctx context.Context, runs []facts.ListedRun, repos map[string]store.Repo, newest map[store.RunTarget]int64) ([]api.Run, error) {
 	links := pullLinks{}
 	lines := make([]web.RunLine, len(runs))
 	for i, run := range runs {
 		lines[i] = lineOf(run, newest[run.RunTarget], links.to(repos[run.RepoKey], run.Numbers()...))
 	}
-	changes, err := s.changesOf(ctx, runs)
-	err = errors.Join(err, links.fill(ctx, s.Facts))
+	changes, err := h.catalog.changesOf(ctx, runs)
+	err = errors.Join(err, links.fill(ctx, h.facts))
 	items := make([]api.Run, len(runs))
 	for i, run := range runs {
 		repo := repos[run.RepoKey]
@@ -91,7 +51,7 @@ func (s *Server) apiRunsOf(ctx context.Context, runs []facts.ListedRun, repos ma
 		items[i] = api.Run{
 			ID: run.ID, Place: apiPlace(repo, run.Env, run.Member), Branch: note.Plain(run.Branch), Commit: run.Commit, Status: lines[i].Status,
 			Verdict: note.Plain(withChanges(words.text(run.Verdict), run.RunSummary.Status, changes[run.ID], words)), Correction: run.Correction, Roots: apiNames(run.RootNames()),
-			Pulls: apiPulls(lines[i].Merge.Pulls), StartedAt: run.Created.UTC(), URL: s.API.URL(lines[i].URL), Changed: apiChanged(changes[run.ID], words),
+			Pulls: apiPulls(lines[i].Merge.Pulls), StartedAt: run.Created.UTC(), URL: h.options.URL(lines[i].URL), Changed: apiChanged(changes[run.ID], words),
 		}
 		if run.Run.Status != string(hosting.RunRunning) {
 			items[i].EndedAt = run.Updated.UTC()
@@ -100,20 +60,20 @@ func (s *Server) apiRunsOf(ctx context.Context, runs []facts.ListedRun, repos ma
 	return items, err
 }
 
-func (s *Server) apiRun(r *http.Request, _ *api.Query) (api.RunDetail, error) {
-	row, kept, repo, err := s.runToShow(r)
+func (h *apiHandlers) apiRun(r *http.Request, _ *api.Query) (api.RunDetail, error) {
+	row, kept, repo, err := h.catalog.runToShow(r)
 	if err != nil {
 		return api.RunDetail{}, err
 	}
 	if !viewerOf(r).reads(row.RepoKey) { // an operator named another forge
 		return api.RunDetail{}, errNoAccess
 	}
-	newest, err := s.Facts.Runs.Newest(r.Context(), row.RunTarget)
+	newest, err := h.facts.Runs.Newest(r.Context(), row.RunTarget)
 	if err != nil {
 		return api.RunDetail{}, err
 	}
 	listed := facts.ListedRun{ListedRun: store.ListedRun{Run: row}, RunSummary: facts.Summary(kept)}
-	runs, err := s.apiRunsOf(r.Context(), []facts.ListedRun{listed}, map[string]store.Repo{row.RepoKey: repo}, map[store.RunTarget]int64{row.RunTarget: newest.ID})
+	runs, err := h.apiRunsOf(r.Context(), []facts.ListedRun{listed}, map[string]store.Repo{row.RepoKey: repo}, map[store.RunTarget]int64{row.RunTarget: newest.ID})
 	rep := reportOf(kept)
 	markRunning(rep, kept.Apply.Passes())
 	page := web.Run{Members: web.MembersOf(rep, applying.ApproversByRoot(kept.Apply))}

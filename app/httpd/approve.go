@@ -34,11 +34,11 @@ func postedLine(r *http.Request) (_ report.Line, valid bool) {
 	return line, err == nil && !plan.IsZero() && line.Op != "" && line.Gate != ""
 }
 
-func (s *Server) pressOnPlan(w http.ResponseWriter, r *http.Request) {
-	row, _, repo, err := s.askedPlan(r)
+func (h *buttons) pressOnPlan(w http.ResponseWriter, r *http.Request) {
+	row, _, repo, err := h.catalog.askedPlan(r)
 	if err != nil {
-		s.fail(w, r, err)
+		h.out.fail(w, r, err)
 		return
 	}
-	s.press(w, r, repo, commands.Press{Number: row.Number, URL: planURL(row.ID)})
+	h.press(w, r, repo, commands.Press{Number: row.Number, URL: planURL(row.ID)})
 }

@@ -64,7 +64,7 @@ func (a audience) has(login string, inTeam func(org, team string) bool) bool {
 }
 
 // mayApprove reports whether a gate waits for the viewer. If the forge does not answer, the gate's own page decides.
-func (s *Server) mayApprove(r *http.Request, repo store.Repo, who audience) bool {
+func (a *access) mayApprove(r *http.Request, repo store.Repo, who audience) bool {
 	v := viewerOf(r)
 	if !v.writes(repo.Key()) {
 		return false
@@ -75,9 +75,9 @@ func (s *Server) mayApprove(r *http.Request, repo store.Repo, who audience) bool
 		}
 		ctx, cancel := context.WithTimeout(r.Context(), listTimeout)
 		defer cancel()
-		member, err := s.Permissions.InTeam(ctx, v.user, repo.Repo, org, team)
+		member, err := a.permissions.InTeam(ctx, v.user, repo.Repo, org, team)
 		if err != nil {
-			s.Log.Warn("cannot check a user's team", "user", v.user.Login, "error", err)
+			a.log.Warn("cannot check a user's team", "user", v.user.Login, "error", err)
 			v.teamsUnchecked = true
 		}
 		return member || err != nil
@@ -99,14 +99,14 @@ func (v *viewer) address(repo store.Repo, g *web.Gate) (canApprove bool) {
 }
 
 // shownGates leaves the link to a gate's button only for those who can press it.
-func (s *Server) shownGates(r *http.Request, waiting []waitingGate) (gates []web.Gate) {
+func (a *access) shownGates(r *http.Request, waiting []waitingGate) (gates []web.Gate) {
 	v := viewerOf(r)
 	for _, g := range waiting {
 		v.address(g.repo, &g.Gate)
 		switch {
 		case v.user == nil:
 			g.ReviewURL = ""
-		case g.ReviewURL != "" && !s.mayApprove(r, g.repo, g.audience):
+		case g.ReviewURL != "" && !a.mayApprove(r, g.repo, g.audience):
 			g.ReviewURL = ""
 			g.Instead = needsOther
 		}

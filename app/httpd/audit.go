@@ -17,8 +17,8 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-func (s *Server) audit(r *http.Request) (web.Page, error) {
-	repos, err := s.reposByKey(r.Context())
+func (h *historyPages) audit(r *http.Request) (web.Page, error) {
+	repos, err := h.catalog.reposByKey(r.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -33,7 +33,7 @@ func (s *Server) audit(r *http.Request) (web.Page, error) {
 	hidden := func(e store.AuditEntry) bool { return len(words) == 0 && changedNothing(e) }
 	rows, older, err := readable(r, pageSize,
 		func(before int64, n int) ([]store.AuditEntry, error) {
-			return s.Facts.Trail.List(r.Context(), "", before, n)
+			return h.facts.Trail.List(r.Context(), "", before, n)
 		},
 		func(e store.AuditEntry) (int64, string, bool) {
 			e = reworded(e, wording(repos[e.RepoKey].Instance))
@@ -42,10 +42,10 @@ func (s *Server) audit(r *http.Request) (web.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := s.addOlderChanges(r.Context(), rows); err != nil {
+	if err := h.addOlderChanges(r.Context(), rows); err != nil {
 		return nil, err
 	}
-	page := web.Audit{Frame: s.frame(r, "Audit", "audit")}
+	page := web.Audit{Frame: h.out.frame(r, "Audit", "audit")}
 	for _, row := range slices.DeleteFunc(rows, hidden) {
 		row = reworded(row, wording(repos[row.RepoKey].Instance))
 		page.Entries = append(page.Entries, web.AuditEntry{
@@ -79,7 +79,7 @@ func changedNothing(e store.AuditEntry) bool {
 var olderApply = regexp.MustCompile(`, run (\d+)$`)
 
 // addOlderChanges completes such rows from their runs, which expire sooner.
-func (s *Server) addOlderChanges(ctx context.Context, rows []store.AuditEntry) error {
+func (h *historyPages) addOlderChanges(ctx context.Context, rows []store.AuditEntry) error {
 	ids := map[int]int64{}
 	for i, row := range rows {
 		if match := olderApply.FindStringSubmatch(row.Detail); match != nil && row.Action == "apply" {
@@ -87,7 +87,7 @@ func (s *Server) addOlderChanges(ctx context.Context, rows []store.AuditEntry) e
 		}
 	}
 	stored := map[int64]string{}
-	err := s.Facts.EachRun(ctx, slices.Collect(maps.Values(ids)), func(run hosting.Run) { stored[run.ID] = applying.Changed(run.Apply).String() })
+	err := h.facts.EachRun(ctx, slices.Collect(maps.Values(ids)), func(run hosting.Run) { stored[run.ID] = applying.Changed(run.Apply).String() })
 	for i, id := range ids {
 		switch result := report.Status(rows[i].Result); {
 		case stored[id] != "":

@@ -2,6 +2,7 @@ package httpd
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/server/signin"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/command"
@@ -42,10 +44,22 @@ func button(r *http.Request, repoKey, path, action, label string) web.Button {
 	return web.Button{Label: label, URL: path + "/" + action, Repo: repoKey, CSRF: v.user.CSRF}
 }
 
-func (s *Server) pressOnRun(w http.ResponseWriter, r *http.Request) {
-	row, run, repo, err := s.askedRun(r)
+// buttons handles the presses of buttons.
+type buttons struct {
+	access     *access
+	catalog    *catalog
+	out        *renderer
+	waits      *gateReader
+	onboarding Onboarding
+	repos      store.Repos
+	runPress   func(ctx context.Context, repoKey string, p commands.Press) (refused string, err error)
+	signIn     *signin.Service
+}
+
+func (h *buttons) pressOnRun(w http.ResponseWriter, r *http.Request) {
+	row, run, repo, err := h.catalog.askedRun(r)
 	if err != nil {
-		s.fail(w, r, err)
+		h.out.fail(w, r, err)
 		return
 	}
 	p := commands.Press{Run: run, URL: runURL(row.ID)}
@@ -54,29 +68,29 @@ func (s *Server) pressOnRun(w http.ResponseWriter, r *http.Request) {
 	} else if gate := r.PostFormValue("gate"); gate != "" && action == actionWaive { // its approval is still to come
 		p.URL = note.GateURL(p.URL, gate)
 	}
-	s.press(w, r, repo, p)
+	h.press(w, r, repo, p)
 }
 
-func (s *Server) pressOnPull(w http.ResponseWriter, r *http.Request) {
+func (h *buttons) pressOnPull(w http.ResponseWriter, r *http.Request) {
 	number, err := pathID(r)
 	if err != nil {
-		s.fail(w, r, err)
+		h.out.fail(w, r, err)
 		return
 	}
 	key, _ := repoOfForm(r)
-	repo, err := s.Repos.Get(r.Context(), key)
+	repo, err := h.repos.Get(r.Context(), key)
 	if err != nil {
-		s.fail(w, r, err)
+		h.out.fail(w, r, err)
 		return
 	}
-	s.press(w, r, repo, commands.Press{Number: int(number), URL: "#" + strconv.FormatInt(number, 10)})
+	h.press(w, r, repo, commands.Press{Number: int(number), URL: "#" + strconv.FormatInt(number, 10)})
 }
 
 // press runs a button, then returns to its page.
-func (s *Server) press(w http.ResponseWriter, r *http.Request, repo store.Repo, p commands.Press) {
+func (h *buttons) press(w http.ResponseWriter, r *http.Request, repo store.Repo, p commands.Press) {
 	user, action := viewerOf(r).user, chi.URLParam(r, "action")
 	if user.Instance != repo.Instance { // an operator can read it, but the login is somebody else's there
-		s.refuse(w, r, errNoAccess)
+		h.access.refuse(w, r, errNoAccess)
 		return
 	}
 	back, _ := url.Parse(p.URL) // made by its handler
@@ -91,18 +105,18 @@ func (s *Server) press(w http.ResponseWriter, r *http.Request, repo store.Repo, 
 	status, refused := http.StatusBadRequest, readForm(r, action, &p)
 	if refused == "" {
 		var err error
-		if refused, err = s.Press(r.Context(), repo.Key(), p); err != nil {
-			s.fail(w, r, err)
+		if refused, err = h.runPress(r.Context(), repo.Key(), p); err != nil {
+			h.out.fail(w, r, err)
 			return
 		}
 		status = http.StatusForbidden
 	}
 	if refused != "" {
-		s.render(w, r, status, web.Message{Frame: s.frame(r, "Nothing was done", ""), Text: refused, Back: back.String()})
+		h.out.render(w, r, status, web.Message{Frame: h.out.frame(r, "Nothing was done", ""), Text: refused, Back: back.String()})
 		return
 	}
 	back.RawQuery = strings.TrimPrefix(back.RawQuery+"&requested="+action, "&")
-	s.SignIn.MarkPress(w, user, back.RequestURI())
+	h.signIn.MarkPress(w, user, back.RequestURI())
 	http.Redirect(w, r, back.String(), http.StatusSeeOther) //nolint:gosec,nolintlint // the route limits action; gosec does not always report this
 }
 

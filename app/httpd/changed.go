@@ -22,7 +22,7 @@ import (
 
 // changesOf returns what runs changed, by ID. It reads the state only of those that are running, or
 // that an earlier version stored.
-func (s *Server) changesOf(ctx context.Context, runs []facts.ListedRun) (map[int64]changed.Roots, error) {
+func (c *catalog) changesOf(ctx context.Context, runs []facts.ListedRun) (map[int64]changed.Roots, error) {
 	all := map[int64]changed.Roots{}
 	var missing []int64
 	for _, run := range runs {
@@ -35,7 +35,7 @@ func (s *Server) changesOf(ctx context.Context, runs []facts.ListedRun) (map[int
 			missing = append(missing, run.ID)
 		}
 	}
-	return all, s.Facts.EachRun(ctx, missing, func(run hosting.Run) { all[run.ID] = applying.Changed(run.Apply) })
+	return all, c.facts.EachRun(ctx, missing, func(run hosting.Run) { all[run.ID] = applying.Changed(run.Apply) })
 }
 
 // hidesChanges reports whether a run's status fails to say that it changed something.

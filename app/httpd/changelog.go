@@ -44,14 +44,14 @@ type loggedChange struct {
 }
 
 // readChangeLog reads the changes up to the end of the filter's page, or all of them.
-func (s *Server) readChangeLog(r *http.Request, all bool) (log changeLog, err error) {
+func (h *historyPages) readChangeLog(r *http.Request, all bool) (log changeLog, err error) {
 	log.filter, log.refusal = changeFilterOf(r)
 	f := log.filter
 	needed := f.needed()
 	if all {
 		needed = math.MaxInt
 	}
-	log.repos, err = s.readableRepos(r)
+	log.repos, err = h.catalog.readableRepos(r)
 	if err != nil || log.refusal != "" {
 		return log, err
 	}
@@ -62,7 +62,7 @@ func (s *Server) readChangeLog(r *http.Request, all bool) (log changeLog, err er
 		log.refusal = "That repository does not exist, or your account cannot read it. Choose one from the list."
 		return log, nil
 	}
-	s.addLedgers(r.Context(), &log, asked, needed)
+	h.addLedgers(r.Context(), &log, asked, needed)
 	links := log.keepNewest(needed)
 	if f.env != "" && len(log.unread) == 0 && !slices.Contains(log.envs, f.env) {
 		log.refusal = fmt.Sprintf("There is no environment %q.", f.env)
@@ -70,7 +70,7 @@ func (s *Server) readChangeLog(r *http.Request, all bool) (log changeLog, err er
 			log.refusal += " Choose one of: " + strings.Join(log.envs, ", ") + "."
 		}
 	}
-	err = errors.Join(r.Context().Err(), links.fill(r.Context(), s.Facts))
+	err = errors.Join(r.Context().Err(), links.fill(r.Context(), h.facts))
 	for i := range log.changes {
 		log.changes[i].match(f.words)
 	}
@@ -94,8 +94,8 @@ func (log *changeLog) keepNewest(n int) pullLinks {
 }
 
 // addLedgers adds at least the newest n changes of each repository on the filter's days.
-func (s *Server) addLedgers(ctx context.Context, log *changeLog, repos []store.Repo, n int) {
-	ledgers, errs := s.readLedgers(ctx, repos, log.filter, n)
+func (h *historyPages) addLedgers(ctx context.Context, log *changeLog, repos []store.Repo, n int) {
+	ledgers, errs := h.reader.readLedgers(ctx, repos, log.filter, n)
 	for i, repo := range repos {
 		switch gone := errors.Is(errs[i], store.ErrNotFound); {
 		case gone && log.filter.repo == "": // it would fail every download from now on
@@ -103,7 +103,7 @@ func (s *Server) addLedgers(ctx context.Context, log *changeLog, repos []store.R
 		case gone:
 			log.unread = append(log.unread, repo.FullName()+" is no longer served, so its changes are not listed.")
 		case errs[i] != nil && ctx.Err() == nil:
-			s.Log.Error("reading changes", "repository", repo.FullName(), "error", errs[i])
+			h.log.Error("reading changes", "repository", repo.FullName(), "error", errs[i])
 			log.unread = append(log.unread, "Cannot read "+repo.FullName()+", so its changes are missing. The server log has the reason.")
 		}
 		log.envs = lists.Union(log.envs, ledgers[i].envs)

@@ -3,33 +3,46 @@ package httpd
 import (
 	"cmp"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"slices"
 
+	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/rules/changed"
 	"github.com/chant-bot/chant/app/internal/rules/changelog"
 	"github.com/chant-bot/chant/app/internal/server/pageview"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/sql/store"
 )
 
 // maxAddresses is how many resources the page lists for one change.
 const maxAddresses = 50
 
-func (s *Server) changes(w http.ResponseWriter, r *http.Request) {
-	log, err := s.readChangeLog(r, false)
+// historyPages serves the lists of applied changes, audit rows and webhook deliveries.
+type historyPages struct {
+	catalog *catalog
+	out     *renderer
+	reader  *rootReader
+	facts   *facts.Facts
+	inbox   store.Deliveries
+	log     *slog.Logger
+}
+
+func (h *historyPages) changes(w http.ResponseWriter, r *http.Request) {
+	log, err := h.readChangeLog(r, false)
 	if err != nil {
-		s.fail(w, r, err)
+		h.out.fail(w, r, err)
 		return
 	}
-	page := web.Changes{Frame: s.frame(r, "Changes", "changes"), List: log.view()}
+	page := web.Changes{Frame: h.out.frame(r, "Changes", "changes"), List: log.view()}
 	page.Notice = "" // the list's problems say it
 	status := http.StatusOK
 	if page.List.Refusal != "" {
 		status = http.StatusBadRequest
 	}
-	s.render(w, r, status, page)
+	h.out.render(w, r, status, page)
 }
 
 func (log changeLog) view() pageview.Changes {

@@ -21,20 +21,20 @@ var changeColumns = []string{
 }
 
 // downloadChanges sends a row for each resource of every matching change, whatever the page.
-func (s *Server) downloadChanges(w http.ResponseWriter, r *http.Request) {
-	log, err := s.readChangeLog(r, true)
+func (h *historyPages) downloadChanges(w http.ResponseWriter, r *http.Request) {
+	log, err := h.readChangeLog(r, true)
 	switch {
 	case err != nil:
-		s.fail(w, r, err)
+		h.out.fail(w, r, err)
 		return
 	case log.refusal != "":
-		s.message(w, r, http.StatusBadRequest, "Nothing was downloaded", log.refusal)
+		h.out.message(w, r, http.StatusBadRequest, "Nothing was downloaded", log.refusal)
 		return
 	case r.URL.Query().Get("page") != "":
-		s.message(w, r, http.StatusBadRequest, "Nothing was downloaded", "The download has every page. Remove `page` from the address.")
+		h.out.message(w, r, http.StatusBadRequest, "Nothing was downloaded", "The download has every page. Remove `page` from the address.")
 		return
 	case len(log.unread) > 0:
-		s.message(w, r, http.StatusServiceUnavailable, "Nothing was downloaded", strings.Join(log.unread, "\n"))
+		h.out.message(w, r, http.StatusServiceUnavailable, "Nothing was downloaded", strings.Join(log.unread, "\n"))
 		return
 	}
 	w.Header().Set("Content-Type", "text/csv; charset=utf-8")

@@ -10,9 +10,9 @@ import (
 func requested(r *http.Request) string { return r.URL.Query().Get("requested") }
 
 // takePress returns the action of the button that has just led this browser to a page, or "". It does so once.
-func (s *Server) takePress(w http.ResponseWriter, r *http.Request) string {
+func (a *access) takePress(w http.ResponseWriter, r *http.Request) string {
 	user := viewerOf(r).user
-	if user == nil || requested(r) == "" || !s.SignIn.TakePress(w, r, user) {
+	if user == nil || requested(r) == "" || !a.signIn.TakePress(w, r, user) {
 		return ""
 	}
 	return requested(r)

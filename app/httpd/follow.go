@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"strconv"
 	"time"
@@ -36,21 +37,29 @@ const (
 // run is over: what it ended with is then among its events.
 type story func(r *http.Request, after int64) (news []store.RunEvent, over bool, err error)
 
+// eventStreams sends a run's progress to the browsers that show it.
+type eventStreams struct {
+	access  *access
+	closing <-chan struct{}
+	log     *slog.Logger
+	ticks   Ticks
+}
+
 // follow streams the events of a run as server-sent events: each update is an
 // event "progress" with the progress events, a JSON object a line,
 // numbered by the last of them, so that a browser that comes back goes on behind
 // Last-Event-ID. Once the run is over an event "end" follows; a browser that asks
 // again is told 204, which tells it to stop. The stream ends when check no longer passes.
-func (s *Server) follow(check rule, told story) http.HandlerFunc {
+func (h *eventStreams) follow(check accessCheck, told story) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
-		f := &follower{server: s, check: check, story: told, after: followedTo(r), out: w, control: http.NewResponseController(w)}
+		f := &follower{streams: h, check: check, story: told, after: followedTo(r), out: w, control: http.NewResponseController(w)}
 		news, over, err := f.look(r)
 		switch {
 		case errors.Is(err, store.ErrNotFound):
 			plain(w, http.StatusNotFound, "no such run")
 			return
 		case err != nil:
-			s.Log.Error("following a run", "path", r.URL.Path, "error", err)
+			h.log.Error("following a run", "path", r.URL.Path, "error", err)
 			plain(w, http.StatusInternalServerError, "the run cannot be read; see the server log")
 			return
 		case over && len(news) == 0 && r.Header.Get("Last-Event-ID") != "":
@@ -80,8 +89,8 @@ func followedTo(r *http.Request) int64 {
 
 // follower is one browser that follows one run.
 type follower struct {
-	server  *Server
-	check   rule
+	streams *eventStreams
+	check   accessCheck
 	story   story
 	after   int64 // number of the last event sent
 	out     http.ResponseWriter
@@ -89,7 +98,7 @@ type follower struct {
 }
 
 func (f *follower) run(r *http.Request, news []store.RunEvent, over bool) {
-	ticks, stop := f.server.Ticks()
+	ticks, stop := f.streams.ticks()
 	defer stop()
 	idle := 0
 	for {
@@ -110,17 +119,17 @@ func (f *follower) run(r *http.Request, news []store.RunEvent, over bool) {
 		select {
 		case <-r.Context().Done():
 			return
-		case <-f.server.Closing:
+		case <-f.streams.closing:
 			return
 		case <-ticks:
 		}
-		_, err := f.server.authorize(r, f.check)
+		_, err := f.streams.access.authorize(r, f.check)
 		if err != nil {
 			return
 		}
 		if news, over, err = f.look(r); err != nil {
 			if r.Context().Err() == nil {
-				f.server.Log.Error("following a run", "path", r.URL.Path, "error", err)
+				f.streams.log.Error("following a run", "path", r.URL.Path, "error", err)
 			}
 			return
 		}
@@ -138,16 +147,16 @@ func (f *follower) look(r *http.Request) (news []store.RunEvent, over bool, err 
 
 // ofRun is the story of a run of this server. The run is read first: what it ended
 // with is then among the events.
-func (s *Server) ofRun(r *http.Request, after int64) (news []store.RunEvent, over bool, err error) {
+func (c *catalog) ofRun(r *http.Request, after int64) (news []store.RunEvent, over bool, err error) {
 	id, err := pathID(r)
 	if err != nil {
 		return nil, false, err
 	}
-	status, _, err := s.Facts.Runs.Status(r.Context(), id)
+	status, _, err := c.facts.Runs.Status(r.Context(), id)
 	if err != nil {
 		return nil, false, err
 	}
-	news, err = s.Facts.Runs.Events(r.Context(), id, after, batch)
+	news, err = c.facts.Runs.Events(r.Context(), id, after, batch)
 	return news, status != string(hosting.RunRunning), err
 }
 

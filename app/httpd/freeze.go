@@ -41,11 +41,11 @@ func postedFreeze(r *http.Request, env, root string) commands.Freeze {
 
 // pressOnRoots freezes or unfreezes the root that the address names, or else its environment.
 // A drift check is always of the environment.
-func (s *Server) pressOnRoots(w http.ResponseWriter, r *http.Request) {
+func (h *buttons) pressOnRoots(w http.ResponseWriter, r *http.Request) {
 	q := r.URL.Query()
-	repo, err := s.Repos.Get(r.Context(), q.Get("repo"))
+	repo, err := h.repos.Get(r.Context(), q.Get("repo"))
 	if err != nil {
-		s.fail(w, r, err)
+		h.out.fail(w, r, err)
 		return
 	}
 	at, root := placeQuery(repo.Key(), q.Get("env"), q.Get("member")), q.Get("name")
@@ -59,5 +59,5 @@ func (s *Server) pressOnRoots(w http.ResponseWriter, r *http.Request) {
 	} else {
 		p.Freeze = postedFreeze(r, q.Get("env"), root)
 	}
-	s.press(w, r, repo, p)
+	h.press(w, r, repo, p)
 }

@@ -12,8 +12,8 @@ import (
 )
 
 // frozen lists the freezes of some repositories. It reads what reconciliation stored, not the ledger.
-func (s *Server) frozen(ctx context.Context, repos []store.Repo) (rows []web.Frozen, _ error) {
-	subjects, err := s.Facts.Subjects.ToSettle(ctx)
+func (h *overviewPages) frozen(ctx context.Context, repos []store.Repo) (rows []web.Frozen, _ error) {
+	subjects, err := h.facts.Subjects.ToSettle(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -26,7 +26,7 @@ func (s *Server) frozen(ctx context.Context, repos []store.Repo) (rows []web.Fro
 			keys = append(keys, store.PostKey{RepoKey: repo.Key(), Target: gather.FreezesTarget(branch)})
 		}
 	}
-	stored, err := s.Facts.Said.Hashes(ctx, keys)
+	stored, err := h.facts.Said.Hashes(ctx, keys)
 	if err != nil {
 		return nil, err
 	}

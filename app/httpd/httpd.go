@@ -1,14 +1,11 @@
 // Package httpd serves what the outside reaches: the webhook endpoint, health,
-// the pages and the JSON API. access.go decides who may see what.
+// the pages and the JSON API. routes.go lists the pages and their handlers, and access.go decides who may see what.
 package httpd
 
 import (
 	"context"
-	"errors"
 	"log/slog"
-	"maps"
 	"net/http"
-	"slices"
 	"strconv"
 	"time"
 
@@ -25,7 +22,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// Server is what the handlers need.
+// Server has the settings and the dependencies of the routes.
 type Server struct {
 	// Webhooks are the receivers by forge, mounted at /webhooks/<forge>.
 	Webhooks map[string]http.Handler
@@ -35,7 +32,7 @@ type Server struct {
 	Repos      store.Repos
 	Deliveries store.Deliveries
 	Pages      *web.Pages
-	// PagesToken gives operators access to every page; see isOperator.
+	// PagesToken gives operators access to every page; see access.isOperator.
 	PagesToken []byte
 	// Loopback is set if the server is meant for this machine only.
 	Loopback    bool
@@ -84,69 +81,25 @@ type Listed struct {
 	Conflict string
 }
 
-// Handler is the router.
+// Handler returns the router. Later changes to the Server do not affect it.
 func (s *Server) Handler() http.Handler {
+	h := newHandlers(s)
 	r := chi.NewRouter()
 	r.Get("/healthz", func(w http.ResponseWriter, _ *http.Request) { plain(w, http.StatusOK, "ok") })
-	r.Get("/readyz", s.ready)
+	r.Get("/readyz", readiness(s.Ready, h.access, s.Log))
 	for forge, handler := range s.Webhooks {
 		r.Method(http.MethodPost, "/webhooks/"+forge, handler)
 	}
 	if len(s.ReportsToken) > 0 {
-		r.Post("/api/v1/reports", s.takeReport)
+		r.Post("/api/v1/reports", h.reports.takeReport)
 	}
 	if s.API != nil {
-		r.Route(api.Prefix, s.apiRoutes)
+		r.Route(api.Prefix, h.api.apiRoutes)
 	}
 	if s.Pages != nil && (s.Loopback || len(s.PagesToken) > 0 || s.SignIn != nil) {
-		r.Group(s.pageRoutes)
+		r.Group(h.pageRoutes)
 	}
 	return r
-}
-
-func (s *Server) pageRoutes(r chi.Router) {
-	r.Use(pageHeaders)
-	r.Handle(web.AssetPrefix+"*", web.Assets())
-	get := func(pattern string, check rule, h http.HandlerFunc) { r.Get(pattern, s.allow(check, h)) }
-	run, report := s.readerOf(s.repoOfRun), s.readerOf(s.repoOfReport)
-	get("/", s.filtered, s.page(s.home))
-	get("/repository", s.readerOf(repoOfQuery), s.page(s.repository))
-	get("/pull", s.readerOf(repoOfQuery), s.page(s.pull))
-	get("/roots", s.filtered, s.page(s.roots))
-	get("/graph", s.filtered, s.page(s.roots))
-	get("/root", s.readerOf(repoOfQuery), s.page(s.root))
-	get("/repairs/{place}/{id}", s.readerOf(repoOfRepair), s.page(s.repair))
-	get("/repairs/{place}/{id}/plans/{pass}", s.readerOf(repoOfRepair), s.page(s.repairPlan))
-	get("/runs", s.filtered, s.page(s.runs))
-	get("/runs/{id}", run, s.page(s.run))
-	get("/runs/{id}/events", run, s.follow(run, s.ofRun))
-	get("/runs/{id}/plans/{pass}", run, s.page(s.passPlan))
-	get("/reports/{id}", report, s.page(s.reported))
-	get("/reports/{id}/events", report, s.follow(report, s.ofReport))
-	get("/plans/{id}", s.readerOf(s.repoOfPlan), s.page(s.plan))
-	get("/logs/{key:[0-9a-f]+}", s.logReader, s.page(s.logs))
-	get("/logs/{key:[0-9a-f]+}/{id}", s.logReader, s.stepLog)
-	get("/gates", s.filtered, s.page(s.gates))
-	get("/deliveries", s.filtered, s.page(s.deliveries))
-	get("/deliveries/{id}", s.readerOf(s.repoOfDelivery), s.page(s.delivery))
-	get("/changes", s.filtered, s.changes)
-	get("/changes.csv", s.filtered, s.downloadChanges)
-	get("/audit", s.filtered, s.page(s.audit))
-	get("/metrics", operatorOnly, func(w http.ResponseWriter, r *http.Request) { s.Metrics.ServeHTTP(w, r) })
-	if s.SignIn == nil {
-		return
-	}
-	r.Get("/auth/sign-in", s.beginSignIn)
-	r.Get(signin.CallbackPath, s.finishSignIn)
-	// Browsers reuse a password for the directory that asked for it, so this is at the top level.
-	r.Get("/operator", s.signInOperator)
-	r.Post("/auth/sign-out", s.allow(anyViewer, s.signOut))
-	r.Post("/onboard", s.allow(anyViewer, s.pressOnboard))
-	r.Post("/plans/{id}/{action:(?:approve|waive)}", s.allow(s.readerOf(s.repoOfPlan), s.pressOnPlan))
-	r.Post("/runs/{id}/{action:(?:cancel|retry|approve|waive|freeze|unfreeze)}", s.allow(run, s.pressOnRun))
-	r.Post("/roots/{action:(?:freeze|unfreeze|drift)}", s.allow(s.readerOf(repoOfQuery), s.pressOnRoots))
-	r.Post("/repairs/{place}/{id}/{action:(?:approve|waive)}", s.allow(s.readerOf(repoOfRepair), s.pressOnRepair))
-	r.Post("/pulls/{id}/{action:(?:cancel|retry|resume)}", s.allow(s.readerOf(repoOfForm), s.pressOnPull))
 }
 
 func plain(w http.ResponseWriter, status int, text string) {
@@ -155,19 +108,22 @@ func plain(w http.ResponseWriter, status int, text string) {
 	_, _ = w.Write([]byte(text + "\n")) //nolint:gosec,nolintlint // never rendered as HTML; gosec does not always report this
 }
 
-func (s *Server) ready(w http.ResponseWriter, r *http.Request) {
-	ctx, cancel := context.WithTimeout(r.Context(), 2*time.Second)
-	defer cancel()
-	if err := s.Ready(ctx); err != nil {
-		s.Log.Warn("not ready", "error", err)
-		text := "not ready; see the server log"
-		if s.isOperator(r) {
-			text = "not ready:\n" + note.Visible(err.Error())
+// readiness tells only operators why the server is not ready.
+func readiness(ready func(context.Context) error, a *access, log *slog.Logger) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		ctx, cancel := context.WithTimeout(r.Context(), 2*time.Second)
+		defer cancel()
+		if err := ready(ctx); err != nil {
+			log.Warn("not ready", "error", err)
+			text := "not ready; see the server log"
+			if a.isOperator(r) {
+				text = "not ready:\n" + note.Visible(err.Error())
+			}
+			plain(w, http.StatusServiceUnavailable, text)
+			return
 		}
-		plain(w, http.StatusServiceUnavailable, text)
-		return
+		plain(w, http.StatusOK, "ready")
 	}
-	plain(w, http.StatusOK, "ready")
 }
 
 func pageHeaders(next http.Handler) http.Handler {
@@ -185,54 +141,6 @@ func pageHeaders(next http.Handler) http.Handler {
 
 // maxForm limits the body of a request for a page, in bytes.
 const maxForm = 16 << 10
-
-// page renders what view returns.
-func (s *Server) page(view func(*http.Request) (web.Page, error)) http.HandlerFunc {
-	return func(w http.ResponseWriter, r *http.Request) {
-		page, err := view(r)
-		if err != nil {
-			s.fail(w, r, err)
-			return
-		}
-		s.render(w, r, http.StatusOK, page)
-	}
-}
-
-// fail logs an error and shows a page without its text.
-func (s *Server) fail(w http.ResponseWriter, r *http.Request, err error) {
-	if errors.Is(err, store.ErrNotFound) {
-		s.message(w, r, http.StatusNotFound, "Not found", "This page does not exist or has expired.")
-		return
-	}
-	s.Log.Error("rendering a page", "path", r.URL.Path, "error", err)
-	s.message(w, r, http.StatusInternalServerError, "Error", "Something went wrong; see the server log.")
-}
-
-func (s *Server) message(w http.ResponseWriter, r *http.Request, status int, title, text string) {
-	s.render(w, r, status, web.Message{Frame: s.frame(r, title, ""), Text: text})
-}
-
-func (s *Server) render(w http.ResponseWriter, r *http.Request, status int, page web.Page) {
-	w.Header().Set("Content-Type", "text/html; charset=utf-8")
-	w.WriteHeader(status)
-	if err := s.Pages.Render(w, page); err != nil {
-		s.Log.Error("rendering a page", "path", r.URL.Path, "error", err)
-	}
-}
-
-func (s *Server) frame(r *http.Request, title, section string) web.Frame {
-	v := viewerOf(r)
-	// Anyone with an account can sign in, so only readers of a repository learn that there is no sandbox.
-	trusted := v.operator || slices.ContainsFunc(slices.Collect(maps.Keys(v.permissions)), v.reads)
-	frame := web.Frame{Title: title, Section: section, Search: query(r), NotIsolated: s.NotIsolated && trusted, Confirmation: confirmation(v.pressed)}
-	if v.user != nil {
-		frame.User, frame.SignOut = v.user.Login, web.Button{Label: "Sign out", URL: "/auth/sign-out", CSRF: v.user.CSRF}
-	}
-	if v.unchecked != nil {
-		frame.Notice = "Some repositories may be missing, because the forge did not confirm your access. Try again in a minute."
-	}
-	return frame
-}
 
 func pathID(r *http.Request) (int64, error) {
 	id, err := strconv.ParseInt(chi.URLParam(r, "id"), 10, 64)

@@ -13,22 +13,22 @@ import (
 )
 
 // runToShow is askedRun without the approvals that have ended since the run stopped.
-func (s *Server) runToShow(r *http.Request) (store.Run, hosting.Run, store.Repo, error) {
-	row, run, repo, err := s.askedRun(r)
+func (c *catalog) runToShow(r *http.Request) (store.Run, hosting.Run, store.Repo, error) {
+	row, run, repo, err := c.askedRun(r)
 	if err != nil {
 		return row, run, repo, err
 	}
-	lapses, err := gather.LoadLapses(r.Context(), s.Facts, repo.Repo, row.Env, row.Member)
+	lapses, err := gather.LoadLapses(r.Context(), c.facts, repo.Repo, row.Env, row.Member)
 	return row, lapses.In(run), repo, err
 }
 
 // lapsesOf reads those of some runs in one query, by run.
-func (s *Server) lapsesOf(ctx context.Context, runs []facts.ListedRun) (map[int64]gather.Lapses, error) {
+func (gr *gateReader) lapsesOf(ctx context.Context, runs []facts.ListedRun) (map[int64]gather.Lapses, error) {
 	keys := make([]store.PostKey, len(runs))
 	for i, run := range runs {
 		keys[i] = store.PostKey{RepoKey: run.RepoKey, Target: gather.LapsesTarget(run.Env, run.Member)}
 	}
-	stored, err := s.Facts.Said.Hashes(ctx, keys)
+	stored, err := gr.facts.Said.Hashes(ctx, keys)
 	all := map[int64]gather.Lapses{}
 	for key, text := range stored {
 		var l gather.Lapses

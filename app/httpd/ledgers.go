@@ -27,15 +27,15 @@ type repoLog struct {
 
 // readLedgers returns at least the newest n changes of each repository, or its error. It reads the stored
 // indexes in two queries, however many there are.
-func (s *Server) readLedgers(ctx context.Context, repos []store.Repo, f changeFilter, n int) ([]repoLog, []error) {
+func (rr *rootReader) readLedgers(ctx context.Context, repos []store.Repo, f changeFilter, n int) ([]repoLog, []error) {
 	parts := make([]store.IndexParts, len(repos))
 	for i, repo := range repos {
-		parts[i] = store.IndexParts{Of: s.shelfOf(repo), Names: []string{auditing.CatalogName}}
+		parts[i] = store.IndexParts{Of: rr.shelfOf(repo), Names: []string{auditing.CatalogName}}
 	}
-	s.readAhead(ctx, parts)
+	rr.readAhead(ctx, parts)
 	logs := make([]repoLog, len(repos))
 	errs := make([]error, len(repos))
-	fillLogs(logs, errs, func(i int) (repoLog, error) { return s.openLog(ctx, repos[i], parts[i].Of) })
+	fillLogs(logs, errs, func(i int) (repoLog, error) { return rr.openLog(ctx, repos[i], parts[i].Of) })
 
 	days := changelog.Days{From: f.from, To: f.to}
 	for i, log := range logs {
@@ -44,7 +44,7 @@ func (s *Server) readLedgers(ctx context.Context, repos []store.Repo, f changeFi
 			parts[i].Names, _ = log.index.LogParts(f.env, days, n)
 		}
 	}
-	s.readAhead(ctx, parts)
+	rr.readAhead(ctx, parts)
 	fillLogs(logs, errs, func(i int) (repoLog, error) {
 		log, err := logs[i].index.Log(ctx, f.env, days, n)
 		return repoLog{Log: log, envs: logs[i].envs}, err
@@ -68,24 +68,24 @@ func fillLogs(logs []repoLog, errs []error, read func(i int) (repoLog, error)) {
 	_ = reading.Wait() // errs has them
 }
 
-func (s *Server) readAhead(ctx context.Context, parts []store.IndexParts) {
-	_ = store.ReadAhead(ctx, s.Facts.DB, parts) // each repository then reads its own, and reports the error
+func (rr *rootReader) readAhead(ctx context.Context, parts []store.IndexParts) {
+	_ = store.ReadAhead(ctx, rr.facts.DB, parts) // each repository then reads its own, and reports the error
 }
 
-func (s *Server) shelfOf(repo store.Repo) store.LedgerIndex {
-	return store.NewLedgerIndex(s.Facts.DB, repo.Key(), s.Facts.Now)
+func (rr *rootReader) shelfOf(repo store.Repo) store.LedgerIndex {
+	return store.NewLedgerIndex(rr.facts.DB, repo.Key(), rr.facts.Now)
 }
 
 // openLog returns a log without its changes.
-func (s *Server) openLog(ctx context.Context, repo store.Repo, shelf store.LedgerIndex) (repoLog, error) {
-	if s.Roots == nil {
+func (rr *rootReader) openLog(ctx context.Context, repo store.Repo, shelf store.LedgerIndex) (repoLog, error) {
+	if rr.inventory == nil {
 		return repoLog{}, errNoReader
 	}
-	ledger, err := s.Roots.Ledger(ctx, repo.Key())
+	ledger, err := rr.inventory.Ledger(ctx, repo.Key())
 	if err != nil {
 		return repoLog{}, err
 	}
-	index, err := s.openIndex(ctx, repo, shelf, ledger.Site, ledger.Declaration)
+	index, err := rr.openIndex(ctx, repo, shelf, ledger.Site, ledger.Declaration)
 	if err != nil {
 		return repoLog{}, err
 	}
@@ -96,8 +96,8 @@ func (s *Server) openLog(ctx context.Context, repo store.Repo, shelf store.Ledge
 
 // openIndex returns the index of a fetched ledger. Building one can take seconds, so requests take turns, and
 // closing the page does not stop it.
-func (s *Server) openIndex(ctx context.Context, repo store.Repo, shelf store.LedgerIndex, site *repository.Site, current *project.Declaration) (*auditing.Index, error) {
-	unlock, waited := s.Roots.Lock(repo.Key())
+func (rr *rootReader) openIndex(ctx context.Context, repo store.Repo, shelf store.LedgerIndex, site *repository.Site, current *project.Declaration) (*auditing.Index, error) {
+	unlock, waited := rr.inventory.Lock(repo.Key())
 	defer unlock()
 	if err := ctx.Err(); err != nil {
 		return nil, err
@@ -107,7 +107,7 @@ func (s *Server) openIndex(ctx context.Context, repo store.Repo, shelf store.Led
 	}
 	index, err := auditing.OpenIndex(context.WithoutCancel(ctx), site, current, shelf)
 	if err == nil && index.Unstored != nil {
-		s.Log.Warn("storing the index of a ledger", "repository", repo.FullName(), "error", index.Unstored)
+		rr.log.Warn("storing the index of a ledger", "repository", repo.FullName(), "error", index.Unstored)
 	}
 	return index, err
 }

@@ -3,6 +3,7 @@ package httpd
 import (
 	"errors"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/go-chi/chi/v5"
 
+	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/sql/store"
@@ -21,9 +23,16 @@ const (
 	followOutput  = 2       // seconds between updates of a page with new output
 )
 
+// logPages serves the output of plans and applies.
+type logPages struct {
+	out   *renderer
+	facts *facts.Facts
+	log   *slog.Logger
+}
+
 // output returns the steps of a subject that the viewer may read, and makes the page update while they are active.
-func (s *Server) output(r *http.Request, subject steplog.Subject, frame *web.Frame) ([]web.StepOutput, error) {
-	logs, err := store.NewStepLogs(s.Facts.DB).List(r.Context(), subject.Key, maxSteps)
+func (h *logPages) output(r *http.Request, subject steplog.Subject, frame *web.Frame) ([]web.StepOutput, error) {
+	logs, err := store.NewStepLogs(h.facts.DB).List(r.Context(), subject.Key, maxSteps)
 	logs = slices.DeleteFunc(logs, func(l store.StepLog) bool { return !viewerOf(r).readsLogs(l.RepoKey) })
 	steps, size := make([]web.StepOutput, len(logs)), 0
 	for i, l := range slices.Backward(logs) {
@@ -48,13 +57,13 @@ func (s *Server) output(r *http.Request, subject steplog.Subject, frame *web.Fra
 	if err != nil || query(r) == "" {
 		return steps, err
 	}
-	return s.searchOutput(r, logs, steps)
+	return h.searchOutput(r, logs, steps)
 }
 
 // searchOutput reduces the steps of logs to their lines with the text that the viewer searches for.
-func (s *Server) searchOutput(r *http.Request, logs []store.StepLog, steps []web.StepOutput) (found []web.StepOutput, err error) {
+func (h *logPages) searchOutput(r *http.Request, logs []store.StepLog, steps []web.StepOutput) (found []web.StepOutput, err error) {
 	text, size := strings.ToLower(query(r)), 0
-	err = store.NewStepLogs(s.Facts.DB).EachHead(r.Context(), logs, func(l store.StepLog, head string) {
+	err = store.NewStepLogs(h.facts.DB).EachHead(r.Context(), logs, func(l store.StepLog, head string) {
 		step := steps[0]
 		steps, step.Partial, step.Folded = steps[1:], false, false
 		if l.Omitted > 0 {
@@ -78,13 +87,13 @@ func (s *Server) searchOutput(r *http.Request, logs []store.StepLog, steps []web
 	return found, err
 }
 
-func (s *Server) logs(r *http.Request) (web.Page, error) {
-	return s.logPage(r, steplog.Subject{Key: logKey(r)}, s.frame(r, "", "runs"))
+func (h *logPages) logs(r *http.Request) (web.Page, error) {
+	return h.logPage(r, steplog.Subject{Key: logKey(r)}, h.out.frame(r, "", "runs"))
 }
 
-func (s *Server) logPage(r *http.Request, subject steplog.Subject, frame web.Frame) (web.Page, error) {
+func (h *logPages) logPage(r *http.Request, subject steplog.Subject, frame web.Frame) (web.Page, error) {
 	frame.Refresh, frame.Every = lookAgain, lookAgain
-	steps, err := s.output(r, subject, &frame)
+	steps, err := h.output(r, subject, &frame)
 	if frame.Title == "" { // the job is probably queued
 		frame.Title, frame.Refresh, frame.Every = "Log", followOutput, followOutput
 	}
@@ -94,14 +103,14 @@ func (s *Server) logPage(r *http.Request, subject steplog.Subject, frame web.Fra
 func logKey(r *http.Request) string { return chi.URLParam(r, "key") }
 
 // stepLog serves the whole log of one step as plain text.
-func (s *Server) stepLog(w http.ResponseWriter, r *http.Request) {
+func (h *logPages) stepLog(w http.ResponseWriter, r *http.Request) {
 	id, _ := pathID(r) // no log has the ID 0
-	log, head, err := store.NewStepLogs(s.Facts.DB).Get(r.Context(), logKey(r), id)
+	log, head, err := store.NewStepLogs(h.facts.DB).Get(r.Context(), logKey(r), id)
 	switch {
 	case errors.Is(err, store.ErrNotFound):
 		plain(w, http.StatusNotFound, "no such log; it may have expired")
 	case err != nil:
-		s.Log.Error("reading a step log", "path", r.URL.Path, "error", err)
+		h.log.Error("reading a step log", "path", r.URL.Path, "error", err)
 		plain(w, http.StatusInternalServerError, "cannot read the log; see the server log")
 	default:
 		if log.Omitted > 0 {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"log/slog"
 	"net/http"
 	"slices"
 	"strings"
@@ -27,18 +28,24 @@ type offered struct {
 	path string
 }
 
+// offerer asks the loop which buttons would work for the viewer.
+type offerer struct {
+	log        *slog.Logger
+	readOffers func(ctx context.Context, repoKey string, about commands.Press) (commands.Offers, error)
+}
+
 // offers asks which buttons would work. If that fails, the page has none and says so.
-func (s *Server) offers(r *http.Request, frame *web.Frame, repo store.Repo, path string, about commands.Press) offered {
+func (h *offerer) offers(r *http.Request, frame *web.Frame, repo store.Repo, path string, about commands.Press) offered {
 	o, v := offered{r: r, repo: repo, path: path}, viewerOf(r)
-	if s.Offers == nil || !v.writes(repo.Key()) {
+	if h.readOffers == nil || !v.writes(repo.Key()) {
 		return o
 	}
 	// Jobs share the clone, so closing a page must not kill git.
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(r.Context()), listTimeout)
 	defer cancel()
 	about.Login = v.user.Login
-	if offers, err := s.Offers(ctx, repo.Key(), about); err != nil {
-		s.Log.Warn("cannot check a user's buttons", "path", r.URL.Path, "error", err)
+	if offers, err := h.readOffers(ctx, repo.Key(), about); err != nil {
+		h.log.Warn("cannot check a user's buttons", "path", r.URL.Path, "error", err)
 		frame.Notice = "Some buttons may be missing, because chant could not check what you may do. Try again in a minute."
 	} else {
 		o.Offers = offers

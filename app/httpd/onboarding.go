@@ -28,22 +28,22 @@ type Onboarding interface {
 const mostUndeclared = 20
 
 // addUndeclared lists the repositories that the viewer could onboard. The overview works without them.
-func (s *Server) addUndeclared(r *http.Request, page *web.Home) {
-	if s.Onboarding == nil {
+func (h *overviewPages) addUndeclared(r *http.Request, page *web.Home) {
+	if h.onboarding == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), listTimeout)
 	defer cancel()
-	repos, err := s.Onboarding.Undeclared(ctx)
+	repos, err := h.onboarding.Undeclared(ctx)
 	if err != nil {
-		s.Log.Warn("cannot list the repositories without a declaration", "error", err)
+		h.log.Warn("cannot list the repositories without a declaration", "error", err)
 	}
 	page.FindUndeclared = len(repos) > mostUndeclared
 	wanted := r.URL.Query().Get("repository")
 	repos = withName(repos, wanted)
 	repos = repos[:min(len(repos), mostUndeclared)]
 	v := viewerOf(r)
-	administers := s.administers(ctx, v, repos)
+	administers := h.access.administers(ctx, v, repos)
 	for i, repo := range repos {
 		row := web.Undeclared{Name: repo.FullName(), Forge: string(repo.Instance.Kind)}
 		if administers[i] {
@@ -66,7 +66,7 @@ func withName(repos []engine.Repo, text string) []engine.Repo {
 	return repos
 }
 
-func (s *Server) administers(ctx context.Context, v *viewer, repos []engine.Repo) []bool {
+func (a *access) administers(ctx context.Context, v *viewer, repos []engine.Repo) []bool {
 	administers := make([]bool, len(repos))
 	if v.user == nil {
 		return administers
@@ -75,39 +75,39 @@ func (s *Server) administers(ctx context.Context, v *viewer, repos []engine.Repo
 	asking.SetLimit(8)
 	for i, repo := range repos {
 		asking.Go(func() error {
-			permission, err := s.Permissions.Of(ctx, v.user, repo)
+			permission, err := a.permissions.Of(ctx, v.user, repo)
 			administers[i] = permission == forges.Admin
 			return err
 		})
 	}
 	if err := asking.Wait(); err != nil {
-		s.Log.Warn("cannot check a user's permission", "user", v.user.Login, "error", err)
+		a.log.Warn("cannot check a user's permission", "user", v.user.Login, "error", err)
 	}
 	return administers
 }
 
-func (s *Server) pressOnboard(w http.ResponseWriter, r *http.Request) {
-	result, err := s.onboard(r)
+func (h *buttons) pressOnboard(w http.ResponseWriter, r *http.Request) {
+	result, err := h.onboard(r)
 	switch {
 	case errors.Is(err, onboarding.ErrNotAdministrator), errors.Is(err, forges.ErrNotFound):
 		const text = "Only an administrator of the repository can ask for this, and only while it has no declaration."
-		s.render(w, r, http.StatusForbidden, web.Message{Frame: s.frame(r, "Nothing was done", ""), Text: text, Back: "/"})
+		h.out.render(w, r, http.StatusForbidden, web.Message{Frame: h.out.frame(r, "Nothing was done", ""), Text: text, Back: "/"})
 	case err != nil:
-		s.fail(w, r, err)
+		h.out.fail(w, r, err)
 	case !result.InUse():
-		s.render(w, r, http.StatusConflict, web.Message{Frame: s.frame(r, "No pull request was opened", ""), Text: strings.Join(result.Notes, "\n"), Back: "/"})
+		h.out.render(w, r, http.StatusConflict, web.Message{Frame: h.out.frame(r, "No pull request was opened", ""), Text: strings.Join(result.Notes, "\n"), Back: "/"})
 	default:
-		s.render(w, r, http.StatusOK, web.Onboarded{Frame: s.frame(r, result.Name, "home"), PullURL: result.URL, Protected: result.Protected, Notes: result.Notes})
+		h.out.render(w, r, http.StatusOK, web.Onboarded{Frame: h.out.frame(r, result.Name, "home"), PullURL: result.URL, Protected: result.Protected, Notes: result.Notes})
 	}
 }
 
 // onboard gives the same refusal for an unknown repository, so that it reveals none.
-func (s *Server) onboard(r *http.Request) (onboarding.Result, error) {
-	if s.Onboarding == nil {
+func (h *buttons) onboard(r *http.Request) (onboarding.Result, error) {
+	if h.onboarding == nil {
 		return onboarding.Result{}, onboarding.ErrNotAdministrator
 	}
 	user := viewerOf(r).user
-	repos, err := s.Onboarding.Undeclared(r.Context())
+	repos, err := h.onboarding.Undeclared(r.Context())
 	at := slices.IndexFunc(repos, func(repo engine.Repo) bool {
 		return repo.Key() == r.PostFormValue("repo") && repo.Instance == user.Instance
 	})
@@ -116,5 +116,5 @@ func (s *Server) onboard(r *http.Request) (onboarding.Result, error) {
 	}
 	request := onboarding.Request{Pull: true, Refs: r.PostForm.Has("protect"), Review: r.PostForm.Has("review")}
 	// It finishes even if the browser leaves.
-	return s.Onboarding.Start(context.WithoutCancel(r.Context()), repos[at], user.Login, request)
+	return h.onboarding.Start(context.WithoutCancel(r.Context()), repos[at], user.Login, request)
 }

@@ -19,19 +19,19 @@ const whereTokenIs = "The operator has it in the settings, or else in the file "
 
 // isOperator reports whether a client may see everything. It must send pages.token, as a bearer
 // token or a password. A server with neither token nor sign-in trusts clients on its own machine.
-func (s *Server) isOperator(r *http.Request) bool {
-	if len(s.PagesToken) > 0 {
-		return s.authorised(r)
+func (a *access) isOperator(r *http.Request) bool {
+	if len(a.pagesToken) > 0 {
+		return a.authorised(r)
 	}
-	return s.SignIn == nil && s.Loopback && isLocal(r)
+	return a.signIn == nil && a.loopback && isLocal(r)
 }
 
-func (s *Server) authorised(r *http.Request) bool {
+func (a *access) authorised(r *http.Request) bool {
 	given, found := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if !found {
 		_, given, _ = r.BasicAuth()
 	}
-	return subtle.ConstantTimeCompare([]byte(given), s.PagesToken) == 1
+	return subtle.ConstantTimeCompare([]byte(given), a.pagesToken) == 1
 }
 
 // isLocal rules out DNS rebinding, and a proxy or a tunnel that externalUrl does not mention.
@@ -50,13 +50,13 @@ func loopbackHost(host string) bool {
 	return name == "localhost" || ip != nil && ip.IsLoopback()
 }
 
-func (s *Server) askForToken(w http.ResponseWriter, r *http.Request) {
+func (a *access) askForToken(w http.ResponseWriter, r *http.Request) {
 	switch {
-	case len(s.PagesToken) > 0:
+	case len(a.pagesToken) > 0:
 		w.Header().Set("WWW-Authenticate", `Basic realm="chant", charset="UTF-8"`)
 		plain(w, http.StatusUnauthorized, "Authentication required: send pages.token as a bearer token, or as the password with any user name.\n"+whereTokenIs)
-	case s.SignIn != nil:
-		s.message(w, r, http.StatusForbidden, "For operators only", "This page needs pages.token, which is not set. To set it, "+addPagesToken())
+	case a.signIn != nil:
+		a.out.message(w, r, http.StatusForbidden, "For operators only", "This page needs pages.token, which is not set. To set it, "+addPagesToken())
 	default:
 		plain(w, http.StatusForbidden, "the pages are open only on a loopback address, and not through a proxy; to open them with a token, "+addPagesToken())
 	}

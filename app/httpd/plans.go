@@ -19,27 +19,13 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-func (s *Server) askedPlan(r *http.Request) (row store.Plan, plan hosting.Plan, repo store.Repo, err error) {
-	id, err := pathID(r)
-	if err == nil {
-		row, plan, err = s.Facts.Plan(r.Context(), id)
-	}
-	if err == nil {
-		err = checkLink(r, row.Head)
-	}
-	if err == nil {
-		repo, err = s.Repos.Get(r.Context(), row.RepoKey)
-	}
-	return row, plan, repo, err
-}
-
-func (s *Server) plan(r *http.Request) (web.Page, error) {
-	row, kept, repo, err := s.askedPlan(r)
+func (h *pullPages) plan(r *http.Request) (web.Page, error) {
+	row, kept, repo, err := h.catalog.askedPlan(r)
 	if err != nil {
 		return nil, err
 	}
 	page := web.Plan{
-		Frame: s.frame(r, fmt.Sprintf("Plan of #%d", row.Number), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL, Env: row.Env,
+		Frame: h.out.frame(r, fmt.Sprintf("Plan of #%d", row.Number), "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL, Env: row.Env,
 		PR: row.Number, PRURL: pullURL(repo, row.Number), Head: row.Head, Base: row.BaseTip,
 		Digest: kept.Report.Digest.String(), Groups: web.GroupsOf(kept.Report), Fallbacks: web.FallbacksOf(kept.Report),
 	}
@@ -50,20 +36,20 @@ func (s *Server) plan(r *http.Request) (web.Page, error) {
 		if !readsLogs {
 			return web.Logs{Frame: page.Frame, OutputHidden: true}, nil
 		}
-		return s.logPage(r, subject, page.Frame)
+		return h.stepLogs.logPage(r, subject, page.Frame)
 	}
 	if readsLogs {
 		page.LogURL = subject.Path()
 	}
 	page.Query, page.Expanded, page.Warnings = query(r), r.URL.Query().Has("expand"), kept.Report.Warnings
 	page.Fill(kept.Document, kept.Report.Details)
-	err = errors.Join(s.addPullState(r.Context(), &page, repo.Repo, kept), s.addEarlier(r.Context(), &page, repo.Repo, kept))
+	err = errors.Join(h.addPullState(r.Context(), &page, repo.Repo, kept), h.addEarlier(r.Context(), &page, repo.Repo, kept))
 	// A filtered page does not display all that the button would approve.
 	if len(page.Asks) > 0 && viewerOf(r).address(repo, &page.Asks[0]) && page.Query == "" && page.Asks[0].Digest == page.Digest {
-		offers := s.offers(r, &page.Frame, repo, planURL(row.ID), commands.Press{Number: row.Number})
+		offers := h.offerer.offers(r, &page.Frame, repo, planURL(row.ID), commands.Press{Number: row.Number})
 		offers.gate(&page.Asks[0], page.PRURL)
 		if page.Asks[0].Review.URL != "" {
-			err = errors.Join(err, s.addSameReview(r.Context(), &page, row, offers))
+			err = errors.Join(err, h.addSameReview(r.Context(), &page, row, offers))
 		}
 	}
 	followPress(r, &page.Frame, len(page.Asks) > 0)
@@ -84,8 +70,8 @@ func askedPass(r *http.Request, a *applying.Apply) (int, *applying.Pass, error) 
 }
 
 // passPlan is the plan of one pass of a run: 0 the main one, the others in order.
-func (s *Server) passPlan(r *http.Request) (web.Page, error) {
-	row, kept, repo, err := s.runToShow(r)
+func (h *runPages) passPlan(r *http.Request) (web.Page, error) {
+	row, kept, repo, err := h.catalog.runToShow(r)
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +80,7 @@ func (s *Server) passPlan(r *http.Request) (web.Page, error) {
 		return nil, err
 	}
 	page := web.Plan{
-		Frame: s.frame(r, runTitle(facts.Summary(kept), row.Commit)+": plan", "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL, Env: row.Env,
+		Frame: h.out.frame(r, runTitle(facts.Summary(kept), row.Commit)+": plan", "runs"), Repo: repo.FullName(), RepoURL: repo.HTMLURL, Env: row.Env,
 		Head:   row.Commit,
 		Digest: p.State.Digest.String(), RunURL: fmt.Sprintf("/runs/%d", row.ID),
 	}
@@ -109,19 +95,19 @@ func (s *Server) passPlan(r *http.Request) (web.Page, error) {
 	}
 	page.Query, page.Expanded, page.Warnings = query(r), r.URL.Query().Has("expand"), p.Set.Warnings
 	page.Fill(p.Set.Document, p.Set.Details())
-	newest, err := s.Facts.Runs.Newest(r.Context(), row.RunTarget)
+	newest, err := h.facts.Runs.Newest(r.Context(), row.RunTarget)
 	if err != nil || newest.ID != row.ID || kept.Status == hosting.RunRunning || page.Query != "" {
 		return page, err
 	}
 	shown := shownRun{row: row, repo: repo, a: kept.Apply, rep: kept.Apply.Report}
-	if shown.pulls, err = s.runPulls(r, row, kept, repo); err != nil {
+	if shown.pulls, err = h.catalog.runPulls(r, row, kept, repo); err != nil {
 		return nil, err
 	}
 	page.Asks = slices.DeleteFunc(shown.waits(), func(g web.Gate) bool { return g.PlanURL != shown.plan(n) })
 	for i := range page.Asks {
 		g := &page.Asks[i]
 		page.Digest, g.PlanURL = g.Digest, ""
-		s.offers(r, &page.Frame, repo, runURL(row.ID), commands.Press{Run: kept}).gate(g, "")
+		h.offerer.offers(r, &page.Frame, repo, runURL(row.ID), commands.Press{Run: kept}).gate(g, "")
 	}
 	return page, nil
 }

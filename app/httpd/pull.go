@@ -28,9 +28,9 @@ type storedPull struct {
 	page   pullview.Page
 }
 
-func (s *Server) readPull(ctx context.Context, repo store.Repo, number int) (storedPull, error) {
-	states, statesErr := pullview.PullStates(ctx, s.Facts, repo.Repo, number)
-	page, err := posting.Load[pullview.Page](ctx, s.Facts, repo.Repo, pullview.PageTarget(number))
+func (c *catalog) readPull(ctx context.Context, repo store.Repo, number int) (storedPull, error) {
+	states, statesErr := pullview.PullStates(ctx, c.facts, repo.Repo, number)
+	page, err := posting.Load[pullview.Page](ctx, c.facts, repo.Repo, pullview.PageTarget(number))
 	if err := errors.Join(statesErr, err); err != nil {
 		return storedPull{}, err
 	}
@@ -42,16 +42,28 @@ func (s *Server) readPull(ctx context.Context, repo store.Repo, number int) (sto
 
 func (p storedPull) status() engine.ChangeState { return pullview.ChangeStateOf(p.states) }
 
-func (s *Server) pull(r *http.Request) (web.Page, error) {
+// pullPages serves the pages of a pull request, of its plans, and of a repository's pull requests.
+type pullPages struct {
+	access   *access
+	catalog  *catalog
+	offerer  *offerer
+	out      *renderer
+	reader   *rootReader
+	stepLogs *logPages
+	facts    *facts.Facts
+	repos    store.Repos
+}
+
+func (h *pullPages) pull(r *http.Request) (web.Page, error) {
 	number, err := strconv.Atoi(r.URL.Query().Get("number"))
 	if err != nil {
 		return nil, store.ErrNotFound
 	}
-	repo, err := s.Repos.Get(r.Context(), r.URL.Query().Get("repo"))
+	repo, err := h.repos.Get(r.Context(), r.URL.Query().Get("repo"))
 	if err != nil {
 		return nil, err
 	}
-	p, err := s.readPull(r.Context(), repo, number)
+	p, err := h.catalog.readPull(r.Context(), repo, number)
 	if err != nil {
 		return nil, err
 	}
@@ -59,13 +71,13 @@ func (s *Server) pull(r *http.Request) (web.Page, error) {
 		Progress: progressOf(repo, number, p.states), Repo: repo.FullName(), RepoURL: repositoryURL(repo), ForgeURL: pullURL(repo, number),
 		Branch: p.states[0].BaseBranch, Status: string(p.status()), Note: p.page.Note, Timeline: timelineOf(p.page.Events),
 	}
-	page := web.PullRequest{Frame: s.frame(r, strings.TrimSpace("#"+strconv.Itoa(number)+" "+view.Title), "home"), View: view}
+	page := web.PullRequest{Frame: h.out.frame(r, strings.TrimSpace("#"+strconv.Itoa(number)+" "+view.Title), "home"), View: view}
 	if slices.ContainsFunc(p.states, func(state pullview.PullState) bool { return isMoving(pullview.RowOf(state).Phase) }) || requested(r) != "" {
 		page.Refresh = lookAgain
 		page.Every = lookAgain
 	}
-	newest, err := s.newestRuns(r)
-	s.addPullActions(r, &page, p, newest)
+	newest, err := h.catalog.newestRuns(r)
+	h.addPullActions(r, &page, p, newest)
 	return page, err
 }
 
@@ -74,7 +86,7 @@ func isMoving(phase note.Phase) bool {
 }
 
 // addPullActions adds the buttons that would work. An approval is given on the page that has the whole plan.
-func (s *Server) addPullActions(r *http.Request, page *web.PullRequest, p storedPull, newest []facts.ListedRun) {
+func (h *pullPages) addPullActions(r *http.Request, page *web.PullRequest, p storedPull, newest []facts.ListedRun) {
 	key := p.repo.Key()
 	add := func(b web.Button) {
 		if b.URL != "" {
@@ -91,7 +103,7 @@ func (s *Server) addPullActions(r *http.Request, page *web.PullRequest, p stored
 		i := slices.IndexFunc(newest, func(run facts.ListedRun) bool { return run.ID == state.RunID })
 		switch {
 		case state.Gate.Approve != "" && state.Gate.SignFlags == "" && state.PlanID != 0 && !state.Closed:
-			if s.mayApprove(r, p.repo, audienceOfRow(row)) {
+			if h.access.mayApprove(r, p.repo, audienceOfRow(row)) {
 				page.View.Approve = append(page.View.Approve, pageview.Link{Text: name, URL: planURL(state.PlanID)})
 			}
 		case state.Done:

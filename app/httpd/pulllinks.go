@@ -46,21 +46,12 @@ func (l pullLinks) fill(ctx context.Context, f *facts.Facts) error {
 	return err
 }
 
-func (s *Server) reposByKey(ctx context.Context) (map[string]store.Repo, error) {
-	repos, err := s.Repos.List(ctx)
-	byKey := make(map[string]store.Repo, len(repos))
-	for _, repo := range repos {
-		byKey[repo.Key()] = repo
-	}
-	return byKey, err
-}
-
 // gatePulls returns the pull requests on which each run can be approved. For a drift correction,
 // that is the last one merged.
-func (s *Server) gatePulls(ctx context.Context, repos map[string]store.Repo, runs ...facts.ListedRun) (_ map[int64][]*web.PullLink, err error) {
+func (c *catalog) gatePulls(ctx context.Context, repos map[string]store.Repo, runs ...facts.ListedRun) (_ map[int64][]*web.PullLink, err error) {
 	var last map[store.RunTarget]int
 	if slices.ContainsFunc(runs, func(run facts.ListedRun) bool { return run.Correction }) {
-		if last, err = s.Facts.LastPulls(ctx); err != nil {
+		if last, err = c.facts.LastPulls(ctx); err != nil {
 			return nil, err
 		}
 	}
@@ -72,12 +63,12 @@ func (s *Server) gatePulls(ctx context.Context, repos map[string]store.Repo, run
 		}
 		byRun[run.ID] = links.to(repos[run.RepoKey], numbers...)
 	}
-	return byRun, links.fill(ctx, s.Facts)
+	return byRun, links.fill(ctx, c.facts)
 }
 
 // runPulls is gatePulls for one run.
-func (s *Server) runPulls(r *http.Request, row store.Run, run hosting.Run, repo store.Repo) ([]*web.PullLink, error) {
+func (c *catalog) runPulls(r *http.Request, row store.Run, run hosting.Run, repo store.Repo) ([]*web.PullLink, error) {
 	listed := facts.ListedRun{ListedRun: store.ListedRun{Run: row}, RunSummary: facts.Summary(run)}
-	pulls, err := s.gatePulls(r.Context(), map[string]store.Repo{row.RepoKey: repo}, listed)
+	pulls, err := c.gatePulls(r.Context(), map[string]store.Repo{row.RepoKey: repo}, listed)
 	return pulls[row.ID], err
 }

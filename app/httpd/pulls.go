@@ -18,8 +18,8 @@ import (
 
 // openPulls returns the open pull requests of the viewer's repositories, highest number first,
 // and the gates that they wait at. It reads what reconciliation stored, not the forge.
-func (s *Server) openPulls(r *http.Request, repos []store.Repo) (pulls []web.Pull, gates []waitingGate, err error) {
-	subjects, err := store.NewSubjects(s.Facts.DB).ToSettle(r.Context())
+func (gr *gateReader) openPulls(r *http.Request, repos []store.Repo) (pulls []web.Pull, gates []waitingGate, err error) {
+	subjects, err := store.NewSubjects(gr.facts.DB).ToSettle(r.Context())
 	if err != nil {
 		return nil, nil, err
 	}
@@ -31,7 +31,7 @@ func (s *Server) openPulls(r *http.Request, repos []store.Repo) (pulls []web.Pul
 			keys = append(keys, facts.PullKey{RepoKey: subject.RepoKey, Number: n})
 		}
 	}
-	stored, err := s.Facts.PullStates(r.Context(), keys)
+	stored, err := gr.facts.PullStates(r.Context(), keys)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -41,7 +41,7 @@ func (s *Server) openPulls(r *http.Request, repos []store.Repo) (pulls []web.Pul
 			states = slices.DeleteFunc(states, func(state pullview.PullState) bool { return state.Closed || state.Former })
 			if len(states) > 0 {
 				pull := pullOf(r, repo, number, states)
-				pulls, gates = append(pulls, pull), append(gates, s.pullGates(repo, pull, states)...)
+				pulls, gates = append(pulls, pull), append(gates, gr.pullGates(repo, pull, states)...)
 			}
 		}
 	}
@@ -75,14 +75,14 @@ func pullOf(r *http.Request, repo store.Repo, number int, states []pullview.Pull
 	return pull
 }
 
-func (s *Server) pullGates(repo store.Repo, pull web.Pull, states []pullview.PullState) []waitingGate {
+func (gr *gateReader) pullGates(repo store.Repo, pull web.Pull, states []pullview.PullState) []waitingGate {
 	var gates []waitingGate
 	for i, state := range states {
 		if state.Gate.Approve != "" {
 			g := wording(repo.Instance).pullGate(pull.Number, state.Gate)
 			g.Repo, g.RepoURL, g.Env, g.PlanURL = repo.FullName(), repo.HTMLURL, state.Env, pull.Plans[i].URL
 			g.Pulls = []*web.PullLink{{Number: pull.Number, URL: pull.URL, PageURL: pull.PageURL, Title: pull.Title, Author: pull.Author}}
-			if s.hasSignIn(repo) && state.PlanID != 0 && g.SignFlags == "" {
+			if gr.hasSignIn(repo) && state.PlanID != 0 && g.SignFlags == "" {
 				g.ReviewURL = g.PlanURL
 			}
 			at := store.RunTarget{RepoKey: repo.Key(), Env: state.Env, Member: state.Member}

@@ -17,8 +17,8 @@ import (
 func planURL(id int64) string { return fmt.Sprintf("/plans/%d", id) }
 
 // addPullState adds the state that the note and the status show.
-func (s *Server) addPullState(ctx context.Context, page *web.Plan, repo engine.Repo, plan hosting.Plan) error {
-	states, err := pullview.PullStates(ctx, s.Facts, repo, page.PR)
+func (h *pullPages) addPullState(ctx context.Context, page *web.Plan, repo engine.Repo, plan hosting.Plan) error {
+	states, err := pullview.PullStates(ctx, h.facts, repo, page.PR)
 	state, found := pullview.StateAt(states, plan.Env, plan.Member)
 	if err != nil || !found {
 		return err
@@ -26,7 +26,7 @@ func (s *Server) addPullState(ctx context.Context, page *web.Plan, repo engine.R
 	words := wording(repo.Instance)
 	page.State = web.PullState{Verdict: words.text(state.Verdict), Status: words.text(state.Status), Replaced: state.PlanID != plan.ID}
 	if page.PRTitle, page.PRAuthor = state.Title, state.Author; state.PlanID == plan.ID && state.Gate.Approve != "" && !state.Closed {
-		asked, err := gather.PullPlan(ctx, s.Facts, repo, page.PR, plan)
+		asked, err := gather.PullPlan(ctx, h.facts, repo, page.PR, plan)
 		if err != nil {
 			return err
 		}
@@ -45,9 +45,9 @@ func (s *Server) addPullState(ctx context.Context, page *web.Plan, repo engine.R
 }
 
 // addSameReview adds the other plans that a review of the pull request would approve.
-func (s *Server) addSameReview(ctx context.Context, page *web.Plan, shown store.Plan, offers offered) error {
+func (h *pullPages) addSameReview(ctx context.Context, page *web.Plan, shown store.Plan, offers offered) error {
 	repo := offers.repo.Repo
-	plans, err := s.Facts.Planned(ctx, repo, shown.Number, shown.Head, shown.BaseBranch)
+	plans, err := h.facts.Planned(ctx, repo, shown.Number, shown.Head, shown.BaseBranch)
 	if err != nil {
 		return err
 	}
@@ -55,7 +55,7 @@ func (s *Server) addSameReview(ctx context.Context, page *web.Plan, shown store.
 		if p.ID == shown.ID || p.Document == nil || len(p.Document.Members) == 0 || !offers.byReview(p.Report.Line()) {
 			continue
 		}
-		asked, err := gather.PullPlan(ctx, s.Facts, repo, shown.Number, p)
+		asked, err := gather.PullPlan(ctx, h.facts, repo, shown.Number, p)
 		if err != nil {
 			return err
 		}
@@ -69,8 +69,8 @@ func (s *Server) addSameReview(ctx context.Context, page *web.Plan, shown store.
 }
 
 // addEarlier adds what changed since each earlier plan of the pull request.
-func (s *Server) addEarlier(ctx context.Context, page *web.Plan, repo engine.Repo, plan hosting.Plan) error {
-	others, err := s.Facts.Earlier(ctx, repo, page.PR, plan.Env, plan.Member, plan.Report.Digest)
+func (h *pullPages) addEarlier(ctx context.Context, page *web.Plan, repo engine.Repo, plan hosting.Plan) error {
+	others, err := h.facts.Earlier(ctx, repo, page.PR, plan.Env, plan.Member, plan.Report.Digest)
 	for _, other := range others {
 		if other.ID < plan.ID {
 			page.Earlier = append(page.Earlier, web.EarlierPlan{

@@ -14,16 +14,16 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-func (s *Server) deliveries(r *http.Request) (web.Page, error) {
+func (h *historyPages) deliveries(r *http.Request) (web.Page, error) {
 	rows, older, err := readable(r, pageSize,
 		func(before int64, n int) ([]store.Delivery, error) {
-			return s.Deliveries.List(r.Context(), "", before, n)
+			return h.inbox.List(r.Context(), "", before, n)
 		},
 		func(d store.Delivery) (int64, string, bool) { return d.ID, d.Repo.Key(), true })
 	if err != nil {
 		return nil, err
 	}
-	page := web.Deliveries{Frame: s.frame(r, "Deliveries", "deliveries")}
+	page := web.Deliveries{Frame: h.out.frame(r, "Deliveries", "deliveries")}
 	for _, d := range rows {
 		page.Deliveries = append(page.Deliveries, deliveryOf(d))
 	}
@@ -63,16 +63,16 @@ const maxBody = 64 << 10
 
 // delivery shows one with the headers and the body that were kept. Its page hides
 // what looks like a secret, as every page does.
-func (s *Server) delivery(r *http.Request) (web.Page, error) {
+func (h *historyPages) delivery(r *http.Request) (web.Page, error) {
 	id, err := pathID(r)
 	if err != nil {
 		return nil, err
 	}
-	d, err := s.Deliveries.Get(r.Context(), id)
+	d, err := h.inbox.Get(r.Context(), id)
 	if err != nil {
 		return nil, err
 	}
-	page := web.DeliveryPage{Frame: s.frame(r, fmt.Sprintf("Delivery %d", id), "deliveries"), Delivery: deliveryOf(d)}
+	page := web.DeliveryPage{Frame: h.out.frame(r, fmt.Sprintf("Delivery %d", id), "deliveries"), Delivery: deliveryOf(d)}
 	// A body can hold what a reader may not see on the forge, such as a confidential comment.
 	if page.Restricted = !viewerOf(r).operator; page.Restricted {
 		return page, nil

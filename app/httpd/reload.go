@@ -14,11 +14,11 @@ type RefusedReload struct {
 }
 
 // refusedReload gives the reason only to operators, because it can name any repository, and the server's files.
-func (s *Server) refusedReload(r *http.Request) *web.RefusedReload {
-	if s.RefusedReload == nil {
+func (h *overviewPages) refusedReload(r *http.Request) *web.RefusedReload {
+	if h.lastRefusal == nil {
 		return nil
 	}
-	refused := s.RefusedReload()
+	refused := h.lastRefusal()
 	if refused == nil {
 		return nil
 	}

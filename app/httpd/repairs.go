@@ -25,10 +25,10 @@ type shownRepair struct {
 	request record.Repair
 }
 
-func (s *Server) showRepair(repo store.Repo, at store.RunTarget, stored reconciling.StoredRepair, links pullLinks) shownRepair {
+func (gr *gateReader) showRepair(repo store.Repo, at store.RunTarget, stored reconciling.StoredRepair, links pullLinks) shownRepair {
 	request := stored.Request
 	shown := shownRun{row: store.Run{RunTarget: at, Updated: request.At}, repo: repo, pulls: links.to(repo, request.PR)}
-	if request.Open() && request.Expired(s.Facts.Now()) {
+	if request.Open() && request.Expired(gr.facts.Now()) {
 		request.Status = record.RepairExpired
 	} else if stored.Apply != nil {
 		shown.a = stored.Apply
@@ -52,39 +52,39 @@ func placeOfRepair(r *http.Request) store.RunTarget {
 
 func repoOfRepair(r *http.Request) (string, error) { return placeOfRepair(r).RepoKey, nil }
 
-func (s *Server) askedRepair(r *http.Request) (shownRepair, error) {
+func (gr *gateReader) askedRepair(r *http.Request) (shownRepair, error) {
 	at := placeOfRepair(r)
-	repo, err := s.Repos.Get(r.Context(), at.RepoKey)
+	repo, err := gr.repos.Get(r.Context(), at.RepoKey)
 	if err != nil {
 		return shownRepair{}, err
 	}
-	all, err := s.Facts.Repairs(r.Context(), at)
+	all, err := gr.facts.Repairs(r.Context(), at)
 	if err != nil {
 		return shownRepair{}, err
 	}
 	for _, stored := range all[at] {
 		if strconv.Itoa(stored.Request.Number) == chi.URLParam(r, "id") {
 			links := pullLinks{}
-			shown := s.showRepair(repo, at, stored, links)
-			return shown, links.fill(r.Context(), s.Facts)
+			shown := gr.showRepair(repo, at, stored, links)
+			return shown, links.fill(r.Context(), gr.facts)
 		}
 	}
 	return shownRepair{}, store.ErrNotFound
 }
 
 // repair updates itself only after a press, because a new plan would replace the one that is being read.
-func (s *Server) repair(r *http.Request) (web.Page, error) {
-	shown, err := s.askedRepair(r)
+func (h *runPages) repair(r *http.Request) (web.Page, error) {
+	shown, err := h.waits.askedRepair(r)
 	if err != nil {
 		return nil, err
 	}
 	page := web.Repair{
-		Frame: s.frame(r, shown.title(), "gates"), Repo: shown.repo.FullName(), Status: string(shown.request.Status),
+		Frame: h.out.frame(r, shown.title(), "gates"), Repo: shown.repo.FullName(), Status: string(shown.request.Status),
 		By: wording(shown.repo.Instance).name(shown.request.By), Pulls: shown.pulls,
 	}
 	if shown.a != nil {
 		about := commands.Press{Run: hosting.Run{Apply: shown.a}, Approve: report.Line{Op: shown.rep.Op}}
-		offers := s.offers(r, &page.Frame, shown.repo, shown.pageURL(), about)
+		offers := h.offerer.offers(r, &page.Frame, shown.repo, shown.pageURL(), about)
 		run := web.Run{Asks: shown.waits()}
 		shown.addPlans(&run, offers)
 		page.Asks = run.Asks
@@ -94,8 +94,8 @@ func (s *Server) repair(r *http.Request) (web.Page, error) {
 }
 
 // repairPlan is the whole plan of one pass, with a filter.
-func (s *Server) repairPlan(r *http.Request) (web.Page, error) {
-	shown, err := s.askedRepair(r)
+func (h *runPages) repairPlan(r *http.Request) (web.Page, error) {
+	shown, err := h.waits.askedRepair(r)
 	if err != nil {
 		return nil, err
 	}
@@ -104,7 +104,7 @@ func (s *Server) repairPlan(r *http.Request) (web.Page, error) {
 		return nil, err
 	}
 	page := web.Plan{
-		Frame: s.frame(r, shown.title()+": plan", "gates"), Repo: shown.repo.FullName(), RepoURL: shown.repo.HTMLURL, Env: shown.request.Env,
+		Frame: h.out.frame(r, shown.title()+": plan", "gates"), Repo: shown.repo.FullName(), RepoURL: shown.repo.HTMLURL, Env: shown.request.Env,
 		Head: shown.rep.Head, Digest: p.Set.Document.Digest.String(), RunURL: shown.pageURL(),
 		Query: query(r), Expanded: r.URL.Query().Has("expand"), Warnings: p.Set.Warnings,
 	}
@@ -112,34 +112,34 @@ func (s *Server) repairPlan(r *http.Request) (web.Page, error) {
 	return page, nil
 }
 
-func (s *Server) pressOnRepair(w http.ResponseWriter, r *http.Request) {
-	shown, err := s.askedRepair(r)
+func (h *buttons) pressOnRepair(w http.ResponseWriter, r *http.Request) {
+	shown, err := h.waits.askedRepair(r)
 	if err != nil {
-		s.fail(w, r, err)
+		h.out.fail(w, r, err)
 		return
 	}
-	s.press(w, r, shown.repo, commands.Press{Run: hosting.Run{Apply: shown.a}, URL: shown.pageURL()})
+	h.press(w, r, shown.repo, commands.Press{Run: hosting.Run{Apply: shown.a}, URL: shown.pageURL()})
 }
 
 // waitingRepairs returns the gates of the repairs in the environments of some runs.
-func (s *Server) waitingRepairs(ctx context.Context, repos map[string]store.Repo, newest []facts.ListedRun) (gates []waitingGate, _ error) {
+func (gr *gateReader) waitingRepairs(ctx context.Context, repos map[string]store.Repo, newest []facts.ListedRun) (gates []waitingGate, _ error) {
 	targets := make([]store.RunTarget, len(newest))
 	for i, run := range newest {
 		targets[i] = run.RunTarget
 	}
-	all, err := s.Facts.Repairs(ctx, targets...)
+	all, err := gr.facts.Repairs(ctx, targets...)
 	if err != nil {
 		return nil, err
 	}
 	links := pullLinks{}
 	for _, at := range targets {
 		for _, stored := range all[at] {
-			if shown := s.showRepair(repos[at.RepoKey], at, stored, links); shown.a != nil {
+			if shown := gr.showRepair(repos[at.RepoKey], at, stored, links); shown.a != nil {
 				shown.url = shown.pageURL()
-				shown.hasButtons = s.hasSignIn(shown.repo)
+				shown.hasButtons = gr.hasSignIn(shown.repo)
 				gates = append(gates, shown.waitingAs(api.RepairGate)...)
 			}
 		}
 	}
-	return gates, links.fill(ctx, s.Facts)
+	return gates, links.fill(ctx, gr.facts)
 }

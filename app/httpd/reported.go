@@ -6,11 +6,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"log/slog"
 	"maps"
 	"net/http"
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/reports"
 	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/comments/note"
@@ -19,11 +21,19 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
+// reportReceiver stores the reports of runs on other machines.
+type reportReceiver struct {
+	facts        *facts.Facts
+	log          *slog.Logger
+	reports      store.Reports
+	reportsToken []byte
+}
+
 // takeReport is POST /api/v1/reports: it stores what a run that goes on elsewhere
 // tells of itself. Only pages read it.
-func (s *Server) takeReport(w http.ResponseWriter, r *http.Request) {
+func (h *reportReceiver) takeReport(w http.ResponseWriter, r *http.Request) {
 	given, _ := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
-	if subtle.ConstantTimeCompare([]byte(given), s.ReportsToken) != 1 {
+	if subtle.ConstantTimeCompare([]byte(given), h.reportsToken) != 1 {
 		plain(w, http.StatusUnauthorized, "authentication required: send reports.token as a bearer token")
 		return
 	}
@@ -38,14 +48,14 @@ func (s *Server) takeReport(w http.ResponseWriter, r *http.Request) {
 	}
 	text, err := json.Marshal(body)
 	if err == nil {
-		err = s.Facts.DB.InTx(r.Context(), func(tx *sql.Tx) error {
-			return s.Reports.Put(r.Context(), tx, store.Report{
+		err = h.facts.DB.InTx(r.Context(), func(tx *sql.Tx) error {
+			return h.reports.Put(r.Context(), tx, store.Report{
 				Repo: body.Run.Repo, RunID: body.Run.ID, Progress: body.Progress(), Body: text,
-			}, s.Facts.Now())
+			}, h.facts.Now())
 		})
 	}
 	if err != nil {
-		s.Log.Error("storing a report", "error", err)
+		h.log.Error("storing a report", "error", err)
 		plain(w, http.StatusInternalServerError, "the report could not be stored; see the server log")
 		return
 	}
@@ -53,7 +63,7 @@ func (s *Server) takeReport(w http.ResponseWriter, r *http.Request) {
 }
 
 // reportedLines are the newest runs that were reported.
-func (s *Server) reportedLines(r *http.Request) ([]web.RunLine, error) {
+func (c *catalog) reportedLines(r *http.Request) ([]web.RunLine, error) {
 	const shown = 20
 	v, limit := viewerOf(r), shown
 	if query(r) != "" {
@@ -61,11 +71,11 @@ func (s *Server) reportedLines(r *http.Request) ([]web.RunLine, error) {
 	} else if !v.operator || !showsIdleRuns(r) {
 		limit *= 10
 	}
-	rows, err := s.Reports.List(r.Context(), limit)
+	rows, err := c.reports.List(r.Context(), limit)
 	if err != nil {
 		return nil, err
 	}
-	repos, err := s.Repos.List(r.Context())
+	repos, err := c.repos.List(r.Context())
 	if err != nil {
 		return nil, err
 	}
@@ -94,14 +104,14 @@ func (s *Server) reportedLines(r *http.Request) ([]web.RunLine, error) {
 }
 
 // reported is the page of a run that went on elsewhere.
-func (s *Server) reported(r *http.Request) (web.Page, error) {
-	row, b, err := s.report(r)
+func (h *runPages) reported(r *http.Request) (web.Page, error) {
+	row, b, err := h.catalog.report(r)
 	if err != nil {
 		return nil, err
 	}
 	rep := b.SoFar()
 	page := web.Run{
-		Frame: s.frame(r, "Reported "+b.Run.Stage+" of "+b.Run.Repo, "runs"), Repo: b.Run.Repo, Env: b.Run.Env, Stage: b.Run.Stage,
+		Frame: h.out.frame(r, "Reported "+b.Run.Stage+" of "+b.Run.Repo, "runs"), Repo: b.Run.Repo, Env: b.Run.Env, Stage: b.Run.Stage,
 		Status: b.Status(), Verdict: reportedVerdict(b), Head: b.Run.Commit, Base: rep.Base, Digest: rep.Digest.String(), Message: rep.Message,
 		Started: row.Received, Weight: web.WeightOf(rep.ChangeSet), Waves: web.WavesOf(rep, nil), Members: web.MembersOf(rep, nil),
 		WaveRows: web.WaveRowsOf(rep), Groups: web.GroupsOf(rep), Fallbacks: web.FallbacksOf(rep), Rounds: reportedRounds(rep),
@@ -119,19 +129,19 @@ func (s *Server) reported(r *http.Request) (web.Page, error) {
 	}
 	page.LogLeftOut = max(0, len(b.Events)-batch)
 	markCancelled(&page, rep)
-	repos, err := s.reposByKey(r.Context())
+	repos, err := h.catalog.reposByKey(r.Context())
 	wording(repos[repoNamed(slices.Collect(maps.Values(repos)), row.Repo)].Instance).run(&page)
 	return page, err
 }
 
 // report is the reported run that a request names.
-func (s *Server) report(r *http.Request) (store.Report, reports.Body, error) {
+func (c *catalog) report(r *http.Request) (store.Report, reports.Body, error) {
 	var b reports.Body
 	id, err := pathID(r)
 	if err != nil {
 		return store.Report{}, b, err
 	}
-	row, err := s.Reports.Get(r.Context(), id)
+	row, err := c.reports.Get(r.Context(), id)
 	if err != nil {
 		return store.Report{}, b, err
 	}
@@ -142,8 +152,8 @@ func (s *Server) report(r *http.Request) (store.Report, reports.Body, error) {
 }
 
 // ofReport is the story of a run that goes on elsewhere, as far as it was reported.
-func (s *Server) ofReport(r *http.Request, after int64) (news []store.RunEvent, over bool, err error) {
-	row, b, err := s.report(r)
+func (c *catalog) ofReport(r *http.Request, after int64) (news []store.RunEvent, over bool, err error) {
+	row, b, err := c.report(r)
 	if err != nil {
 		return nil, false, err
 	}

@@ -33,18 +33,18 @@ const (
 
 func repositoryURL(repo store.Repo) string { return "/repository?repo=" + url.QueryEscape(repo.Key()) }
 
-func (s *Server) repository(r *http.Request) (web.Page, error) {
-	repo, err := s.Repos.Get(r.Context(), r.URL.Query().Get("repo"))
+func (h *pullPages) repository(r *http.Request) (web.Page, error) {
+	repo, err := h.repos.Get(r.Context(), r.URL.Query().Get("repo"))
 	if err != nil {
 		return nil, err
 	}
-	newest, err := s.newestRuns(r)
+	newest, err := h.catalog.newestRuns(r)
 	if err != nil {
 		return nil, err
 	}
 	newest = slices.DeleteFunc(newest, func(run facts.ListedRun) bool { return run.RepoKey != repo.Key() })
 	view := pageview.Repository{Name: repo.FullName(), ForgeURL: repo.HTMLURL, ChangesURL: "/changes?repo=" + url.QueryEscape(repo.Key()), SignedIn: viewerOf(r).user != nil}
-	read, rootsErr := s.readRootsOf(r.Context(), []store.Repo{repo}, newest, func(inventory.Place) bool { return true })
+	read, rootsErr := h.reader.readRootsOf(r.Context(), []store.Repo{repo}, newest, func(inventory.Place) bool { return true })
 	var applied []int
 	for _, run := range newest {
 		applied = append(applied, run.Numbers()...)
@@ -53,8 +53,8 @@ func (s *Server) repository(r *http.Request) (web.Page, error) {
 		addRoots(&view, roots)
 		applied = append(applied, lastApplied(roots))
 	}
-	err = errors.Join(rootsErr, s.addPulls(r, &view, repo, applied))
-	return web.Repository{Frame: s.frame(r, repo.FullName(), "home"), View: view}, err
+	err = errors.Join(rootsErr, h.addPulls(r, &view, repo, applied))
+	return web.Repository{Frame: h.out.frame(r, repo.FullName(), "home"), View: view}, err
 }
 
 // lastApplied returns the highest number among the pull requests that the roots have applied, or 0.
@@ -97,8 +97,8 @@ func addRoots(view *pageview.Repository, repo repoRoots) {
 }
 
 // addPulls adds the unfinished pull requests, and those with the highest numbers. So its cost does not grow with the repository's age.
-func (s *Server) addPulls(r *http.Request, view *pageview.Repository, repo store.Repo, applied []int) error {
-	subjects, err := s.Facts.Subjects.ToSettle(r.Context())
+func (h *pullPages) addPulls(r *http.Request, view *pageview.Repository, repo store.Repo, applied []int) error {
+	subjects, err := h.facts.Subjects.ToSettle(r.Context())
 	if err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func (s *Server) addPulls(r *http.Request, view *pageview.Repository, repo store
 			numbers = append(numbers, n)
 		}
 	}
-	stored, err := s.statesAround(r.Context(), repo, numbers)
+	stored, err := h.statesAround(r.Context(), repo, numbers)
 	for _, key := range slices.SortedFunc(maps.Keys(stored), func(a, b facts.PullKey) int { return b.Number - a.Number }) {
 		states := pullview.Listed(stored[key])
 		progress := progressOf(repo, key.Number, states)
@@ -118,7 +118,7 @@ func (s *Server) addPulls(r *http.Request, view *pageview.Repository, repo store
 			if len(view.Recent) < recentPulls {
 				view.Recent = append(view.Recent, progress)
 			}
-		case slices.ContainsFunc(states, func(state pullview.PullState) bool { return s.needs(r, repo, state) }):
+		case slices.ContainsFunc(states, func(state pullview.PullState) bool { return h.needs(r, repo, state) }):
 			view.Needed = append(view.Needed, progress)
 		default:
 			view.Moving = append(view.Moving, progress)
@@ -128,7 +128,7 @@ func (s *Server) addPulls(r *http.Request, view *pageview.Repository, repo store
 }
 
 // statesAround returns the states of some pull requests, of those just below the highest, and of all above it.
-func (s *Server) statesAround(ctx context.Context, repo store.Repo, numbers []int) (map[facts.PullKey][]pullview.PullState, error) {
+func (h *pullPages) statesAround(ctx context.Context, repo store.Repo, numbers []int) (map[facts.PullKey][]pullview.PullState, error) {
 	all := map[facts.PullKey][]pullview.PullState{}
 	highest := slices.Max(numbers)
 	for from := max(1, highest-recentNumbers); ; {
@@ -140,7 +140,7 @@ func (s *Server) statesAround(ctx context.Context, repo store.Repo, numbers []in
 		for _, n := range slices.Compact(slices.Sorted(slices.Values(numbers))) {
 			keys = append(keys, facts.PullKey{RepoKey: repo.Key(), Number: n})
 		}
-		found, err := s.Facts.PullStates(ctx, keys)
+		found, err := h.facts.PullStates(ctx, keys)
 		for key, states := range found {
 			if len(states) > 0 {
 				all[key] = states
@@ -155,7 +155,7 @@ func (s *Server) statesAround(ctx context.Context, repo store.Repo, numbers []in
 }
 
 // needs reports whether a pull request waits for the viewer in a place. For an operator, that is for anyone.
-func (s *Server) needs(r *http.Request, repo store.Repo, state pullview.PullState) bool {
+func (h *pullPages) needs(r *http.Request, repo store.Repo, state pullview.PullState) bool {
 	row := pullview.RowOf(state)
 	user := viewerOf(r).user
 	switch {
@@ -164,7 +164,7 @@ func (s *Server) needs(r *http.Request, repo store.Repo, state pullview.PullStat
 	case user == nil:
 		return true
 	case row.Phase == note.PhaseApproval:
-		return s.mayApprove(r, repo, audienceOfRow(row))
+		return h.access.mayApprove(r, repo, audienceOfRow(row))
 	}
 	return strings.EqualFold(state.Author, user.Login)
 }

@@ -55,8 +55,8 @@ func appliedBy(row store.Run, title string, started time.Time) (name string, ok 
 	return name, ok && !started.Before(row.Created) && (row.Status == string(hosting.RunRunning) || !started.After(row.Updated))
 }
 
-func (s *Server) readApplyLog(ctx context.Context, key string, row store.Run, passes run.Passes) (applyLog, error) {
-	stored := store.NewStepLogs(s.Facts.DB)
+func (h *runPages) readApplyLog(ctx context.Context, key string, row store.Run, passes run.Passes) (applyLog, error) {
+	stored := store.NewStepLogs(h.facts.DB)
 	steps, err := stored.List(ctx, key, maxSteps)
 	if err != nil {
 		return applyLog{}, err

@@ -17,8 +17,8 @@ import (
 )
 
 // hasSignIn reports whether a repository's users can press buttons.
-func (s *Server) hasSignIn(repo store.Repo) bool {
-	return s.SignIn != nil && slices.ContainsFunc(s.SignIn.Providers, func(p signin.Provider) bool { return p.Instance == repo.Instance })
+func (gr *gateReader) hasSignIn(repo store.Repo) bool {
+	return gr.signIn != nil && slices.ContainsFunc(gr.signIn.Providers, func(p signin.Provider) bool { return p.Instance == repo.Instance })
 }
 
 func rootsIn(plan *planning.PlanSet) (names []string) {
@@ -78,14 +78,14 @@ func focus(r *http.Request, page *web.Run, id int64) {
 }
 
 // addHotfixes links to the hotfixes that a run offers. A hotfix is an exception, so only the one that was asked for has a button.
-func (s *Server) addHotfixes(r *http.Request, page *web.Run, shown shownRun, run hosting.Run) {
-	for _, h := range cmp.Or(shown.rep.Green, &report.Green{}).Hotfixes {
-		if h.Gate != askedGate(r) {
-			page.Hotfixes = append(page.Hotfixes, web.Link{Text: h.Component, URL: note.GateURL(runURL(run.ID), h.Gate)})
-		} else if at, found := applying.HotfixGate(shown.a, h.Gate); found {
-			g := shown.hotfix(h, at)
-			about := commands.Press{Run: run, Approve: report.Line{Op: h.Op, Gate: h.Gate, Digest: h.Digest}}
-			s.offers(r, &page.Frame, shown.repo, runURL(run.ID), about).gate(&g, "")
+func (h *runPages) addHotfixes(r *http.Request, page *web.Run, shown shownRun, run hosting.Run) {
+	for _, hotfix := range cmp.Or(shown.rep.Green, &report.Green{}).Hotfixes {
+		if hotfix.Gate != askedGate(r) {
+			page.Hotfixes = append(page.Hotfixes, web.Link{Text: hotfix.Component, URL: note.GateURL(runURL(run.ID), hotfix.Gate)})
+		} else if at, found := applying.HotfixGate(shown.a, hotfix.Gate); found {
+			g := shown.hotfix(hotfix, at)
+			about := commands.Press{Run: run, Approve: report.Line{Op: hotfix.Op, Gate: hotfix.Gate, Digest: hotfix.Digest}}
+			h.offerer.offers(r, &page.Frame, shown.repo, runURL(run.ID), about).gate(&g, "")
 			page.Asks = append(page.Asks, g)
 		}
 	}

@@ -95,7 +95,7 @@ func TestARootsRunsHaveItsOwnResult(t *testing.T) {
 	s := newSite(t, engine.GitHub)
 	runs := []facts.ListedRun{{RunSummary: facts.RunSummary{Status: "failed", Roots: "app\ndb", Applied: "app"}}}
 	for root, want := range map[string]string{"app": "applied", "db": "failed"} {
-		if got, err := s.server.runsOfRoot(t.Context(), store.Repo{}, root, runs, 0, pullLinks{}); err != nil || len(got) != 1 || got[0].Status != want {
+		if got, err := newHandlers(s.server).catalog.runsOfRoot(t.Context(), store.Repo{}, root, runs, 0, pullLinks{}); err != nil || len(got) != 1 || got[0].Status != want {
 			t.Errorf("%s: %+v, %v", root, got, err)
 		}
 	}

@@ -16,64 +16,74 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-func (s *Server) root(r *http.Request) (web.Page, error) {
+// rootPages serves the list of roots, their graph, and the page of each.
+type rootPages struct {
+	catalog   *catalog
+	offerer   *offerer
+	out       *renderer
+	reader    *rootReader
+	facts     *facts.Facts
+	inventory *inventory.Reader
+}
+
+func (h *rootPages) root(r *http.Request) (web.Page, error) {
 	q := r.URL.Query()
 	if !q.Has("repo") || !q.Has("env") {
 		return nil, store.ErrNotFound
 	}
-	repos, err := s.readRoots(r)
+	repos, err := h.reader.readRoots(r)
 	if err != nil {
 		return nil, err
 	}
 	for _, repo := range repos {
 		for _, env := range repo.Envs {
 			if i := slices.IndexFunc(env.Roots, func(root inventory.Root) bool { return root.Name == q.Get("name") }); i >= 0 {
-				return s.rootPage(r, repo, env, i)
+				return h.rootPage(r, repo, env, i)
 			}
 		}
 		if len(repo.Problems) > 0 {
-			return web.Message{Frame: s.frame(r, "Cannot read this root", "roots"), Text: strings.Join(repo.Problems, "\n")}, nil
+			return web.Message{Frame: h.out.frame(r, "Cannot read this root", "roots"), Text: strings.Join(repo.Problems, "\n")}, nil
 		}
 	}
 	if len(repos) == 0 || repos[0].Site == nil || q.Get("name") == "" {
 		return nil, store.ErrNotFound
 	}
-	return s.removedRoot(r, repos[0], inventory.Place{Env: q.Get("env"), Member: q.Get("member")}, q.Get("name"))
+	return h.removedRoot(r, repos[0], inventory.Place{Env: q.Get("env"), Member: q.Get("member")}, q.Get("name"))
 }
 
 // removedRoot shows the history of a root that nothing declares. Without one, it is not found.
-func (s *Server) removedRoot(r *http.Request, repo repoRoots, at inventory.Place, name string) (web.Page, error) {
+func (h *rootPages) removedRoot(r *http.Request, repo repoRoots, at inventory.Place, name string) (web.Page, error) {
 	ctx, links := r.Context(), pullLinks{}
-	ledger, err := s.Roots.Ledger(ctx, repo.stored.Key())
+	ledger, err := h.inventory.Ledger(ctx, repo.stored.Key())
 	if err != nil {
 		return nil, err
 	}
 	repo.Site = ledger.Site
-	known, err := s.readRoot(r, repo, inventory.Env{Place: at, Declaration: ledger.Declaration}, inventory.Root{Name: name}, nil)
+	known, err := h.reader.readRoot(r, repo, inventory.Env{Place: at, Declaration: ledger.Declaration}, inventory.Root{Name: name}, nil)
 	if err != nil {
 		return nil, err
 	}
 	if known.Total == 0 {
 		return nil, store.ErrNotFound
 	}
-	page := web.Root{Frame: s.frame(r, name+" in "+at.Env, "roots"), Removed: true, Scope: scopeOf(r), Problems: known.Warnings}
+	page := web.Root{Frame: h.out.frame(r, name+" in "+at.Env, "roots"), Removed: true, Scope: scopeOf(r), Problems: known.Warnings}
 	page.Group = web.RootGroup{Repo: repo.stored.FullName(), Env: at.Env, Member: at.Member}
 	page.Row = web.RootRow{Name: name, URL: "/root?" + rootQuery(placeQuery(repo.stored.Key(), at.Env, at.Member), name)}
 	links.toChanges(repo.stored, known)
-	runs, runsErr := s.Facts.RecentRuns(ctx, store.RunTarget{RepoKey: repo.stored.Key(), Env: at.Env, Member: at.Member})
-	if err := errors.Join(runsErr, links.fill(ctx, s.Facts)); err != nil {
+	runs, runsErr := h.facts.RecentRuns(ctx, store.RunTarget{RepoKey: repo.stored.Key(), Env: at.Env, Member: at.Member})
+	if err := errors.Join(runsErr, links.fill(ctx, h.facts)); err != nil {
 		return nil, err
 	}
 	addHistory(r, &page, known, repo.stored, runs, links)
 	return page, nil
 }
 
-func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, index int) (web.Page, error) {
+func (h *rootPages) rootPage(r *http.Request, repo repoRoots, env inventory.Env, index int) (web.Page, error) {
 	ctx, links, name := r.Context(), pullLinks{}, env.Roots[index].Name
 	group, words := repo.view(env, links), wording(repo.stored.Instance)
-	page := web.Root{Frame: s.frame(r, name+" in "+env.Env, "roots"), Group: group, Row: group.Roots[index], Scope: scopeOf(r)}
+	page := web.Root{Frame: h.out.frame(r, name+" in "+env.Env, "roots"), Group: group, Row: group.Roots[index], Scope: scopeOf(r)}
 	at := "?" + rootQuery(placeQuery(repo.stored.Key(), env.Env, env.Member), name)
-	page.Freeze = s.offers(r, &page.Frame, repo.stored, "/roots", inEnv(env.Env)).freeze(name, page.Row.Status == string(rootstate.Frozen), at)
+	page.Freeze = h.offerer.offers(r, &page.Frame, repo.stored, "/roots", inEnv(env.Env)).freeze(name, page.Row.Status == string(rootstate.Frozen), at)
 	if check := button(r, repo.stored.Key(), "/roots", actionDrift, "Check for drift"); check.URL != "" && !group.InCI {
 		check.URL += at
 		page.CheckDrift = check
@@ -82,7 +92,7 @@ func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, in
 		page.Refresh = lookAgain
 		page.Every = lookAgain
 	}
-	runs, err := s.Facts.RecentRuns(ctx, store.RunTarget{RepoKey: repo.stored.Key(), Env: env.Env, Member: env.Member})
+	runs, err := h.facts.RecentRuns(ctx, store.RunTarget{RepoKey: repo.stored.Key(), Env: env.Env, Member: env.Member})
 	if err != nil {
 		return nil, err
 	}
@@ -96,12 +106,12 @@ func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, in
 	if len(listed) < len(runs) {
 		page.AllRunsURL = page.Row.URL + "&" + allRuns + "=1"
 	}
-	page.Runs, err = s.runsOfRoot(ctx, repo.stored, name, listed, newest, links)
+	page.Runs, err = h.catalog.runsOfRoot(ctx, repo.stored, name, listed, newest, links)
 	if err != nil {
 		return nil, err
 	}
 	if page.Row.RunURL != "" {
-		run, err := s.Facts.Run(ctx, repo.runs[env.Place].ID)
+		run, err := h.facts.Run(ctx, repo.runs[env.Place].ID)
 		if err != nil {
 			return nil, err
 		}
@@ -113,23 +123,23 @@ func (s *Server) rootPage(r *http.Request, repo repoRoots, env inventory.Env, in
 	}
 	page.Problems = slices.Clone(repo.Problems)
 	page.Contents = usesOf(env.Roots[index], env, group)
-	err = s.addChanges(r, &page, repo, env, env.Roots[index], runs, links)
+	err = h.addChanges(r, &page, repo, env, env.Roots[index], runs, links)
 	return page, err
 }
 
 // addChanges adds a root's resources and history, and fills links.
-func (s *Server) addChanges(r *http.Request, page *web.Root, repo repoRoots, env inventory.Env, root inventory.Root, runs []facts.ListedRun, links pullLinks) error {
+func (h *rootPages) addChanges(r *http.Request, page *web.Root, repo repoRoots, env inventory.Env, root inventory.Root, runs []facts.ListedRun, links pullLinks) error {
 	ctx := r.Context()
-	known, readErr := s.readRoot(r, repo, env, root, runs)
+	known, readErr := h.reader.readRoot(r, repo, env, root, runs)
 	if readErr != nil { // a plan alone would show resources that were destroyed since
-		page.Problems = append(page.Problems, "Cannot read the history: "+s.Roots.Stage.Words(ctx, readErr))
+		page.Problems = append(page.Problems, "Cannot read the history: "+h.inventory.Stage.Words(ctx, readErr))
 		page.Contents.Incomplete = true
-		return links.fill(ctx, s.Facts)
+		return links.fill(ctx, h.facts)
 	}
 	page.Problems = append(page.Problems, known.Warnings...)
 	links.toChanges(repo.stored, known)
-	plans, err := s.storedPlans(ctx, repo.stored, env.Place, root, known.Names, runs)
-	if err := errors.Join(err, links.fill(ctx, s.Facts)); err != nil {
+	plans, err := h.storedPlans(ctx, repo.stored, env.Place, root, known.Names, runs)
+	if err := errors.Join(err, links.fill(ctx, h.facts)); err != nil {
 		return err
 	}
 	known.Facts.Plans = append(known.Facts.Plans, plans...)
@@ -141,8 +151,8 @@ func (s *Server) addChanges(r *http.Request, page *web.Root, repo repoRoots, env
 }
 
 // readRoot returns what the ledger says about a root, for the request's filter.
-func (s *Server) readRoot(r *http.Request, repo repoRoots, env inventory.Env, root inventory.Root, runs []facts.ListedRun) (auditing.Root, error) {
-	index, err := s.openIndex(r.Context(), repo.stored, s.shelfOf(repo.stored), repo.Site, env.Declaration)
+func (rr *rootReader) readRoot(r *http.Request, repo repoRoots, env inventory.Env, root inventory.Root, runs []facts.ListedRun) (auditing.Root, error) {
+	index, err := rr.openIndex(r.Context(), repo.stored, rr.shelfOf(repo.stored), repo.Site, env.Declaration)
 	if err != nil {
 		return auditing.Root{}, err
 	}
@@ -185,11 +195,11 @@ func addHistory(r *http.Request, page *web.Root, known auditing.Root, repo store
 }
 
 // runsOfRoot lists the newest runs of an environment that had something to apply in a root.
-func (s *Server) runsOfRoot(ctx context.Context, repo store.Repo, root string, runs []facts.ListedRun, newest int64, links pullLinks) (lines []web.RunLine, _ error) {
+func (c *catalog) runsOfRoot(ctx context.Context, repo store.Repo, root string, runs []facts.ListedRun, newest int64, links pullLinks) (lines []web.RunLine, _ error) {
 	const most = 10
 	shown := slices.DeleteFunc(slices.Clone(runs), func(run facts.ListedRun) bool { return !slices.Contains(run.RootNames(), root) })
 	shown = shown[:min(most, len(shown))]
-	changes, err := s.changesOf(ctx, unfinished(shown))
+	changes, err := c.changesOf(ctx, unfinished(shown))
 	words := wording(repo.Instance)
 	for _, run := range shown {
 		run.Verdict = withChanges(words.text(run.Verdict), run.RunSummary.Status, changes[run.ID], words)

@@ -21,7 +21,7 @@ import (
 
 // storedPlans returns some plans of a root from the database. The ledger lacks those of runs that had nothing to
 // do or did not finish, which can be the only ones of an adopted root.
-func (s *Server) storedPlans(ctx context.Context, repo store.Repo, at inventory.Place, root inventory.Root, names lineage.Names, runs []facts.ListedRun) (plans []resources.Plan, _ error) {
+func (h *rootPages) storedPlans(ctx context.Context, repo store.Repo, at inventory.Place, root inventory.Root, names lineage.Names, runs []facts.ListedRun) (plans []resources.Plan, _ error) {
 	nameAt := func(commit, timestamp string) string {
 		return names.Had(record.Changes{Commit: commit, Timestamp: timestamp}, root.Name)
 	}
@@ -31,7 +31,7 @@ func (s *Server) storedPlans(ctx context.Context, repo store.Repo, at inventory.
 		listed[run.ID] = run
 		ids = append(ids, run.ID)
 	}
-	err := s.Facts.EachRun(ctx, ids, func(run hosting.Run) {
+	err := h.facts.EachRun(ctx, ids, func(run hosting.Run) {
 		started := cmp.Or(run.Apply.StartedAt, gate.Timestamp(listed[run.ID].Created))
 		if plan, found := planIn(run.Apply, nameAt(listed[run.ID].Commit, started), started); found {
 			plans = append(plans, plan)
@@ -40,7 +40,7 @@ func (s *Server) storedPlans(ctx context.Context, repo store.Repo, at inventory.
 	if err != nil || len(plans) > 0 || root.Applied.Pull == 0 {
 		return plans, err
 	}
-	ofPull, err := s.Facts.Earlier(ctx, repo.Repo, root.Applied.Pull, at.Env, at.Member, digest.Digest{})
+	ofPull, err := h.facts.Earlier(ctx, repo.Repo, root.Applied.Pull, at.Env, at.Member, digest.Digest{})
 	if len(ofPull) > 0 {
 		planned := gate.Timestamp(ofPull[0].PlannedAt)
 		if plan, found := resources.PlanOf(ofPull[0].Document, nameAt(root.Applied.Commit, planned), planned, false); found {

@@ -3,6 +3,7 @@ package httpd
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"net/http"
 	"net/url"
 	"slices"
@@ -44,26 +45,34 @@ func rootQuery(place, name string) string { return place + "&name=" + url.QueryE
 
 func repoOfQuery(r *http.Request) (string, error) { return r.URL.Query().Get("repo"), nil }
 
+// rootReader reads roots and their history from a repository's clone and ledger.
+type rootReader struct {
+	catalog   *catalog
+	facts     *facts.Facts
+	inventory *inventory.Reader
+	log       *slog.Logger
+}
+
 // readRoots reads the viewer's repositories, or the one repository and place that the address names.
-func (s *Server) readRoots(r *http.Request) ([]repoRoots, error) {
+func (rr *rootReader) readRoots(r *http.Request) ([]repoRoots, error) {
 	q := r.URL.Query()
-	repos, reposErr := s.readableRepos(r)
-	newest, err := s.newestRuns(r)
+	repos, reposErr := rr.catalog.readableRepos(r)
+	newest, err := rr.catalog.newestRuns(r)
 	if err := errors.Join(reposErr, err); err != nil {
 		return nil, err
 	}
 	repos = slices.DeleteFunc(repos, func(repo store.Repo) bool { return q.Has("repo") && q.Get("repo") != repo.Key() })
-	return s.readRootsOf(r.Context(), repos, newest, func(at inventory.Place) bool {
+	return rr.readRootsOf(r.Context(), repos, newest, func(at inventory.Place) bool {
 		return !q.Has("env") || at.Env == q.Get("env") && at.Member == q.Get("member")
 	})
 }
 
 // readRootsOf reads the wanted places of some repositories, and returns those in the same order.
-func (s *Server) readRootsOf(ctx context.Context, repos []store.Repo, newest []facts.ListedRun, wanted func(inventory.Place) bool) ([]repoRoots, error) {
-	drift, driftErr := s.Facts.AllDrift(ctx, newest)
-	subjects, subjectsErr := s.Facts.Subjects.ToSettle(ctx)
-	merges, err := s.storedStandings(ctx, subjects)
-	if err := errors.Join(driftErr, subjectsErr, err); err != nil || s.Roots == nil {
+func (rr *rootReader) readRootsOf(ctx context.Context, repos []store.Repo, newest []facts.ListedRun, wanted func(inventory.Place) bool) ([]repoRoots, error) {
+	drift, driftErr := rr.facts.AllDrift(ctx, newest)
+	subjects, subjectsErr := rr.facts.Subjects.ToSettle(ctx)
+	merges, err := rr.storedStandings(ctx, subjects)
+	if err := errors.Join(driftErr, subjectsErr, err); err != nil || rr.inventory == nil {
 		return nil, err
 	}
 	branches := inventory.Branches(subjects)
@@ -72,10 +81,10 @@ func (s *Server) readRootsOf(ctx context.Context, repos []store.Repo, newest []f
 	reading.SetLimit(4)
 	for i, repo := range repos {
 		reading.Go(func() error {
-			all[i] = s.rootsOf(ctx, repo, branches[repo.Key()], newest)
+			all[i] = rr.rootsOf(ctx, repo, branches[repo.Key()], newest)
 			all[i].drift = drift[repo.Key()]
 			all[i].Envs = slices.DeleteFunc(all[i].Envs, func(e inventory.Env) bool { return !wanted(e.Place) })
-			return errors.Join(ctx.Err(), s.deriveRoots(ctx, &all[i], merges[repo.Key()]))
+			return errors.Join(ctx.Err(), rr.deriveRoots(ctx, &all[i], merges[repo.Key()]))
 		})
 	}
 	return all, reading.Wait()
@@ -84,7 +93,7 @@ func (s *Server) readRootsOf(ctx context.Context, repos []store.Repo, newest []f
 const repoUnread = "Cannot read the repository. The server log has the reason."
 
 // rootsOf reports an error as a problem, so that the other repositories are still listed.
-func (s *Server) rootsOf(ctx context.Context, repo store.Repo, branches []string, newest []facts.ListedRun) repoRoots {
+func (rr *rootReader) rootsOf(ctx context.Context, repo store.Repo, branches []string, newest []facts.ListedRun) repoRoots {
 	key, runs := repo.Key(), map[inventory.Place]rootstate.Run{}
 	out := repoRoots{stored: repo, runs: map[inventory.Place]facts.ListedRun{}}
 	for _, run := range newest {
@@ -92,9 +101,9 @@ func (s *Server) rootsOf(ctx context.Context, repo store.Repo, branches []string
 			out.runs[at], runs[at] = run, rootstate.Run{Commit: run.Commit, Status: run.RunSummary.Status, Verdict: run.Verdict}
 		}
 	}
-	read, err := parallel.Catch(func() (inventory.Repo, error) { return s.Roots.Read(ctx, key, branches, runs) })
+	read, err := parallel.Catch(func() (inventory.Repo, error) { return rr.inventory.Read(ctx, key, branches, runs) })
 	if out.Repo = read; err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrNotFound) { // not found: no longer served
-		s.Log.Error("reading roots", "repository", repo.FullName(), "error", err)
+		rr.log.Error("reading roots", "repository", repo.FullName(), "error", err)
 		out.err = err
 		out.Problems = append(out.Problems, repoUnread)
 	}
@@ -145,12 +154,12 @@ func (repo repoRoots) view(env inventory.Env, links pullLinks) web.RootGroup {
 	return g
 }
 
-func (s *Server) roots(r *http.Request) (web.Page, error) {
-	repos, err := s.readRoots(r)
+func (h *rootPages) roots(r *http.Request) (web.Page, error) {
+	repos, err := h.reader.readRoots(r)
 	if err != nil {
 		return nil, err
 	}
-	page, links := web.Roots{Frame: s.frame(r, "Roots", "roots"), Scope: scopeOf(r)}, pullLinks{}
+	page, links := web.Roots{Frame: h.out.frame(r, "Roots", "roots"), Scope: scopeOf(r)}, pullLinks{}
 	if page.Graph = r.URL.Path == "/graph"; page.Graph {
 		page.Title, page.Section = "Dependencies", "graph"
 	}
@@ -165,9 +174,9 @@ func (s *Server) roots(r *http.Request) (web.Page, error) {
 	// Each offer asks the forge, so a list of several environments only links to them.
 	if len(repos) == 1 && len(page.Groups) == 1 {
 		repo, g := repos[0].stored, &page.Groups[0]
-		g.Freeze = s.offers(r, &page.Frame, repo, "/roots", inEnv(g.Env)).freezeEnv(g.Env, "?"+placeQuery(repo.Key(), g.Env, g.Member))
+		g.Freeze = h.offerer.offers(r, &page.Frame, repo, "/roots", inEnv(g.Env)).freezeEnv(g.Env, "?"+placeQuery(repo.Key(), g.Env, g.Member))
 	}
-	err = links.fill(r.Context(), s.Facts)
+	err = links.fill(r.Context(), h.facts)
 	words := filterOf(r)
 	for i, g := range page.Groups {
 		page.Groups[i].Roots = slices.DeleteFunc(g.Roots, func(row web.RootRow) bool {

@@ -13,9 +13,9 @@ import (
 )
 
 // runLines lists the applies that match the filter, newest first. older is where the next page starts.
-func (s *Server) runLines(r *http.Request, limit int) (lines []web.RunLine, older int64, err error) {
-	repos, reposErr := s.reposByKey(r.Context())
-	runs, err := s.newestRuns(r)
+func (c *catalog) runLines(r *http.Request, limit int) (lines []web.RunLine, older int64, err error) {
+	repos, reposErr := c.reposByKey(r.Context())
+	runs, err := c.newestRuns(r)
 	if err := errors.Join(reposErr, err); err != nil {
 		return nil, 0, err
 	}
@@ -33,13 +33,13 @@ func (s *Server) runLines(r *http.Request, limit int) (lines []web.RunLine, olde
 	words := filterOf(r)
 	showsIdle := showsIdleRuns(r)
 	rows, older, err := readable(r, limit, func(before int64, n int) ([]row, error) {
-		runs, err := s.Facts.ListRuns(r.Context(), before, n)
+		runs, err := c.facts.ListRuns(r.Context(), before, n)
 		rows, links := make([]row, len(runs)), pullLinks{}
 		for i, run := range runs {
 			run.Verdict = wording(repos[run.RepoKey].Instance).text(run.Verdict)
 			rows[i] = row{run, lineOf(run, newest[run.RunTarget], links.to(repos[run.RepoKey], run.Numbers()...))}
 		}
-		return rows, errors.Join(err, links.fill(r.Context(), s.Facts))
+		return rows, errors.Join(err, links.fill(r.Context(), c.facts))
 	}, func(row row) (int64, string, bool) {
 		hidden := !showsIdle && isIdle(row.run, newest[row.run.RunTarget])
 		return row.run.ID, row.run.RepoKey, !hidden && words.matchesRun(row.line)
@@ -48,7 +48,7 @@ func (s *Server) runLines(r *http.Request, limit int) (lines []web.RunLine, olde
 	for _, row := range rows {
 		shown = append(shown, row.run)
 	}
-	changes, changesErr := s.changesOf(r.Context(), unfinished(shown))
+	changes, changesErr := c.changesOf(r.Context(), unfinished(shown))
 	for _, row := range rows {
 		row.line.Verdict = withChanges(row.line.Verdict, row.run.RunSummary.Status, changes[row.run.ID], wording(repos[row.run.RepoKey].Instance))
 		lines = append(lines, row.line)

@@ -54,7 +54,6 @@ type site struct {
 
 	mu          sync.Mutex
 	server      *Server
-	handler     http.Handler
 	now         time.Time
 	login       string                       // who is signed in on the forge; empty denies the authorization
 	codes       map[string]url.Values        // unused codes, with their requests
@@ -81,7 +80,7 @@ func startSite(t *testing.T, kind engine.ForgeKind, serve func(http.Handler) *ht
 	}
 	front := serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		var h http.Handler
-		s.locked(func() { h = s.handler })
+		s.locked(func() { h = s.server.Handler() })
 		h.ServeHTTP(w, r)
 	}))
 	forge := httptest.NewServer(http.HandlerFunc(s.serveForge))
@@ -135,7 +134,7 @@ func (s *site) restart(token string) {
 			return o, err
 		},
 	}
-	s.locked(func() { s.server, s.handler = server, server.Handler() })
+	s.locked(func() { s.server = server })
 }
 
 func (s *site) Permission(_ context.Context, repo engine.Repo, login string) (p forges.Permission, err error) {

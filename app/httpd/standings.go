@@ -25,7 +25,7 @@ type rootStanding struct {
 }
 
 // storedStandings reads those of the unfinished pull requests and of the branches in one query, by repository.
-func (s *Server) storedStandings(ctx context.Context, subjects []store.SubjectState) (map[string][]standing.Entry, error) {
+func (rr *rootReader) storedStandings(ctx context.Context, subjects []store.SubjectState) (map[string][]standing.Entry, error) {
 	var keys []store.PostKey
 	for _, subject := range subjects {
 		number, _ := strconv.Atoi(subject.Name) // a pull request's name is its number
@@ -36,7 +36,7 @@ func (s *Server) storedStandings(ctx context.Context, subjects []store.SubjectSt
 			keys = append(keys, store.PostKey{RepoKey: subject.RepoKey, Target: pullview.PushesTarget(subject.Name)})
 		}
 	}
-	texts, err := s.Facts.Said.Hashes(ctx, keys)
+	texts, err := rr.facts.Said.Hashes(ctx, keys)
 	all := map[string][]standing.Entry{}
 	for _, key := range keys {
 		var stored pullview.Standings
@@ -51,12 +51,12 @@ func (s *Server) storedStandings(ctx context.Context, subjects []store.SubjectSt
 }
 
 // deriveRoots sets the standings of a repository's roots.
-func (s *Server) deriveRoots(ctx context.Context, repo *repoRoots, merges []standing.Entry) (err error) {
+func (rr *rootReader) deriveRoots(ctx context.Context, repo *repoRoots, merges []standing.Entry) (err error) {
 	repo.standings = map[inventory.Place][]rootStanding{}
 	for _, env := range repo.Envs {
 		var running []hosting.Run
 		if env.MayBeApplying() { // whole runs are costly to read
-			running, err = s.Facts.Running(ctx, repo.stored.Repo, env.Env, env.Member)
+			running, err = rr.facts.Running(ctx, repo.stored.Repo, env.Env, env.Member)
 		}
 		if err != nil {
 			return err

@@ -11,8 +11,8 @@ import (
 )
 
 // unapplied lists the merged pull requests that wait in some repositories, oldest first.
-func (s *Server) unapplied(ctx context.Context, repos []store.Repo) (rows []web.Unapplied, _ error) {
-	all, err := facts.Unapplied(ctx, s.Facts.DB)
+func (h *overviewPages) unapplied(ctx context.Context, repos []store.Repo) (rows []web.Unapplied, _ error) {
+	all, err := facts.Unapplied(ctx, h.facts.DB)
 	for _, u := range all {
 		i := slices.IndexFunc(repos, func(repo store.Repo) bool { return repo.Key() == u.RepoKey })
 		if i < 0 {

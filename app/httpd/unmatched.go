@@ -13,16 +13,16 @@ import (
 
 // unmatched lists the settings that select nothing. The overview works without them.
 // Besides operators, only an administrator of every repository that one is about sees it.
-func (s *Server) unmatched(r *http.Request) (shown []pageview.Unmatched) {
+func (h *overviewPages) unmatched(r *http.Request) (shown []pageview.Unmatched) {
 	v := viewerOf(r)
-	if s.Unmatched == nil || !v.operator && !slices.Contains(slices.Collect(maps.Values(v.permissions)), forges.Admin) {
+	if h.findUnmatched == nil || !v.operator && !slices.Contains(slices.Collect(maps.Values(v.permissions)), forges.Admin) {
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(r.Context(), listTimeout)
 	defer cancel()
-	findings, err := s.Unmatched(ctx)
+	findings, err := h.findUnmatched(ctx)
 	if err != nil {
-		s.Log.Warn("cannot compare every setting with the repositories", "error", err)
+		h.log.Warn("cannot compare every setting with the repositories", "error", err)
 	}
 	foreign := func(repo engine.Repo) bool { return v.permissions[repo.Key()] != forges.Admin }
 	for _, f := range findings {

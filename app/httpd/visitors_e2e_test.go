@@ -28,12 +28,12 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// access is who sees a repository's data on a page.
-type access int
+// readership is who sees a repository's data on a page.
+type readership int
 
 const (
 	// list is open to everyone, and has data only for readers.
-	list access = iota
+	list readership = iota
 	readers
 	writers
 )
@@ -41,7 +41,7 @@ const (
 // stop is a page of the tour, with the buttons that a writer has there. Nobody else has any.
 type stop struct {
 	path    string
-	access  access
+	access  readership
 	buttons []string
 }
 
@@ -99,7 +99,7 @@ func newTour(t *testing.T, kind engine.ForgeKind, serve func(http.Handler) *http
 
 // routes returns those of all pages, from the router.
 func (tr tour) routes() (routes []string) {
-	router, _ := tr.handler.(chi.Routes)
+	router, _ := tr.server.Handler().(chi.Routes)
 	must(tr.t, chi.Walk(router, func(method, route string, _ http.Handler, _ ...func(http.Handler) http.Handler) error {
 		if method == http.MethodGet && !slices.Contains(notPages, route) {
 			routes = append(routes, route)
