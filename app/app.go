@@ -254,21 +254,22 @@ func (s *service) wireJobs(where *sites, kept *facts.Facts, st *stage.Stage, not
 	}
 	to := s.config.Notifications
 	j.Notifier = notify.Sender{SlackURL: string(to.SlackURL.Value()), WebhookURL: string(to.WebhookURL.Value()), WebhookSecret: to.WebhookSecret.Value(), Types: to.Events}
-	j.Reconciler = &reconciling.Reconciler{Cache: &reconciling.Cache{}, Host: hosting.Host{
-		Stage: st, Store: kept, Queue: j, Poster: &posting.Poster{Posts: kept, Warn: s.notTaken}, Audit: loggedAudit{kept, s.log},
+	loop := &reconciling.Reconciler{Cache: &reconciling.Cache{}, Host: hosting.Host{
+		Stage: st, Store: kept, Poster: &posting.Poster{Posts: kept, Warn: s.notTaken}, Audit: loggedAudit{kept, s.log},
 		Pages: strings.TrimSuffix(s.config.ExternalURL, "/"), NotIsolated: notIsolated, Authors: &hosting.AuthorCache{}, Names: &hosting.NameCache{},
 	}}
 	for _, f := range s.config.Forges() {
 		if f.SignIn() {
-			j.Reconciler.SignIn = append(j.Reconciler.SignIn, f.Instance)
+			loop.SignIn = append(loop.SignIn, f.Instance)
 		}
 	}
-	kept.Started = j.Reconciler.ApplyStarted
+	kept.Started = loop.ApplyStarted
 	j.Config = jobs.Config{
 		Sweep: s.config.SweepInterval.Std(), PlanTimeout: s.config.Timeouts.Plan.Std(), ApplyTimeout: s.config.Timeouts.Apply.Std(),
 		LogBytes: s.config.Logs.MaxBytes, LogRetention: s.config.Logs.Retention.Std(), DriftInterval: s.config.Drift.Interval.Std(),
 		NoPlanReuse: s.config.NoPlanReuse, Parts: s.config.Workers,
 	}
+	j.Connect(loop)
 	return j
 }
 

@@ -57,7 +57,7 @@ func (s *Server) Swap(ctx context.Context, c *config.Config) error {
 }
 
 // SetReadLag must be called before Serve.
-func (s *Server) SetReadLag(d time.Duration) { s.current.Load().jobs.ReadLag = d }
+func (s *Server) SetReadLag(d time.Duration) { s.current.Load().jobs.Unread.ReadLag = d }
 
 // Onboard presses the overview's button, if it lists the repository.
 func (s *Server) Onboard(ctx context.Context, name, login string) (onboarding.Result, error) {

@@ -120,7 +120,7 @@ func (o *onboarder) reconcile(ctx context.Context, target *onboarding.Repository
 		subjects = append(subjects, hosting.PullOf(change.Number))
 	}
 	for _, subject := range subjects {
-		err = errors.Join(err, o.jobs.Raise(ctx, target.Repo, subject))
+		err = errors.Join(err, o.jobs.Queue.Raise(ctx, target.Repo, subject))
 	}
 	return err
 }

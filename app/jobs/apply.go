@@ -60,7 +60,7 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 		return w.keepIfInterrupted(ctx, a)
 	}
 	if err != nil {
-		return w.later(err)
+		return retryLater(err)
 	}
 	if free, err := w.unlessHeld(ctx, site, job); !free {
 		return err
@@ -89,11 +89,11 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 	case errors.As(err, &refusal):
 		w.Log.InfoContext(ctx, "nothing to apply", "why", refusal.Message)
 		// Whoever found one due while this one ran has queued none.
-		return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
-			return w.wakeTx(ctx, tx, a.RepoKey, a.Branch)
+		return finish(ctx, w.DB, job, func(tx *sql.Tx) error {
+			return w.Queue.wakeTx(ctx, tx, a.RepoKey, a.Branch)
 		})
 	case err != nil:
-		return w.brokenAt(ctx, site, job.JobRow, a.Commit, a.Branch, "apply", err)
+		return w.reportOnCommit(ctx, site, job.JobRow, a.Commit, a.Branch, "apply", err)
 	}
 	applying.MarkCancelled(done, runctl.Cancelled(steps))
 	return w.save(ctx, site, job, done, journal, time.Since(start))
@@ -115,11 +115,11 @@ func (w *applyWorker) save(ctx context.Context, site *repository.Client, job *ri
 	if err != nil {
 		return err
 	}
-	notifyApply, err := w.notifyApply(ctx, site, done, a.asked())
+	notifyApply, err := w.announcer.notifyApply(ctx, site, done, a.asked())
 	if err != nil {
 		return err
 	}
-	err = finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
+	err = finish(ctx, w.DB, job, func(tx *sql.Tx) error {
 		if err := journal.SaveTx(ctx, tx, done); err != nil {
 			return err
 		}
@@ -132,7 +132,7 @@ func (w *applyWorker) save(ctx context.Context, site *repository.Client, job *ri
 		if err := w.audit(ctx, tx, site, journal, done); err != nil {
 			return err
 		}
-		return w.wakeTx(ctx, tx, a.RepoKey, a.Branch)
+		return w.Queue.wakeTx(ctx, tx, a.RepoKey, a.Branch)
 	})
 	if err != nil || done.Report.Status == report.Planned { // it is carried on, and ends then
 		return err
@@ -265,7 +265,7 @@ func (w *applyWorker) resume(ctx context.Context, in applying.ApplyInput, s *sea
 	var held *lease.Held
 	var refusal *failure.Refusal
 	// A later try has a chance where nothing of this one was wrong.
-	_, early := waits(err)
+	_, early := retryAfter(err)
 	if err == nil || ctx.Err() != nil || early || errors.As(err, &held) {
 		return done, j, err
 	}

@@ -26,7 +26,7 @@ func TestOnlyAnInterruptedApplyOutlastsArchiving(t *testing.T) {
 		t.Fatal(err)
 	}
 	args := ApplyArgs{RepoKey: repo.Key(), Env: "prod"}
-	if err := errors.Join(w.later(matching.ErrArchived), w.keepIfInterrupted(t.Context(), args)); err != nil {
+	if err := errors.Join(retryLater(matching.ErrArchived), w.keepIfInterrupted(t.Context(), args)); err != nil {
 		t.Errorf("a job does not end: %v", err)
 	}
 	if err := w.Facts.NewJournal(repo, "prod", "").Save(t.Context(), &applying.Apply{Report: report.Report{Status: report.Planned}}); err != nil {

@@ -15,22 +15,22 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// Cancel is Jobs.Cancel for a process that runs no jobs.
+// Cancel is Queue.Cancel for a process that runs no jobs.
 func Cancel(ctx context.Context, d *store.DB, repo engine.Repo, which hosting.CancelFilter, by string) ([]string, error) {
 	client, err := idleClient(d)
 	if err != nil {
 		return nil, err
 	}
-	return (&Jobs{DB: d, Runner: &Runner{client: client}}).Cancel(ctx, repo, which, by)
+	return (&Queue{db: d, client: client}).Cancel(ctx, repo, which, by)
 }
 
 // Cancel implements hosting.Queue.
-func (j *Jobs) Cancel(ctx context.Context, repo engine.Repo, which hosting.CancelFilter, by string) ([]string, error) {
-	found, err := j.listJobs(ctx, river.NewJobListParams().Kinds(PlanArgs{}.Kind(), ApplyArgs{}.Kind()).States(while...))
+func (q *Queue) Cancel(ctx context.Context, repo engine.Repo, which hosting.CancelFilter, by string) ([]string, error) {
+	found, err := q.listJobs(ctx, river.NewJobListParams().Kinds(PlanArgs{}.Kind(), ApplyArgs{}.Kind()).States(while...))
 	if err != nil {
 		return nil, err
 	}
-	return j.cancelJobs(ctx, found, store.CancelRequest{By: by}, func(job *rivertype.JobRow, a named) bool {
+	return q.cancelJobs(ctx, found, store.CancelRequest{By: by}, func(job *rivertype.JobRow, a named) bool {
 		return a.repoKey() == repo.Key() && a.Number == which.Number &&
 			(which.Branch == "" || a.Branch == which.Branch) && (which.Env == "" || a.Env == which.Env) &&
 			(which.Run == 0 || runOf(job) == which.Run) && (which.Member == nil || a.Member == *which.Member) && (which.Before.IsZero() || job.CreatedAt.Before(which.Before))
@@ -39,17 +39,17 @@ func (j *Jobs) Cancel(ctx context.Context, repo engine.Repo, which hosting.Cance
 
 // CancelSuperseded implements hosting.Queue. Queued plans check the pull request themselves,
 // unless they have no worker.
-func (j *Jobs) CancelSuperseded(ctx context.Context, repo engine.Repo, change engine.Change) error {
+func (q *Queue) CancelSuperseded(ctx context.Context, repo engine.Repo, change engine.Change) error {
 	request := store.CancelRequest{By: "an update of the pull request", Superseded: true}
 	if change.State != engine.Open {
 		request.By = "closing the pull request"
 	}
-	running, runningErr := j.listJobs(ctx, river.NewJobListParams().Kinds(PlanArgs{}.Kind()).States(rivertype.JobStateRunning))
-	stranded, err := j.strandedJobs(ctx)
+	running, runningErr := q.listJobs(ctx, river.NewJobListParams().Kinds(PlanArgs{}.Kind()).States(rivertype.JobStateRunning))
+	stranded, err := q.strandedJobs(ctx)
 	if err := errors.Join(runningErr, err); err != nil {
 		return err
 	}
-	_, err = j.cancelJobs(ctx, append(running, stranded...), request, func(_ *rivertype.JobRow, a named) bool {
+	_, err = q.cancelJobs(ctx, append(running, stranded...), request, func(_ *rivertype.JobRow, a named) bool {
 		return a.repoKey() == repo.Key() && a.Number == change.Number &&
 			(change.State != engine.Open || a.Head != change.Head || a.BaseBranch != change.BaseBranch)
 	})
@@ -57,15 +57,15 @@ func (j *Jobs) CancelSuperseded(ctx context.Context, repo engine.Repo, change en
 }
 
 // cancelJobs stores the request for those of some jobs that match, and describes them.
-func (j *Jobs) cancelJobs(ctx context.Context, found []*rivertype.JobRow, request store.CancelRequest, match func(*rivertype.JobRow, named) bool) ([]string, error) {
+func (q *Queue) cancelJobs(ctx context.Context, found []*rivertype.JobRow, request store.CancelRequest, match func(*rivertype.JobRow, named) bool) ([]string, error) {
 	found = slices.DeleteFunc(found, func(job *rivertype.JobRow) bool { return !match(job, argsOf(job)) })
 	if len(found) == 0 {
 		return nil, nil
 	}
 	var names []string
-	err := j.DB.InTx(ctx, func(tx *sql.Tx) error {
+	err := q.db.InTx(ctx, func(tx *sql.Tx) error {
 		for _, job := range found {
-			if err := store.NewCancels(j.DB).Add(ctx, tx, job.ID, job.CreatedAt, request); err != nil {
+			if err := store.NewCancels(q.db).Add(ctx, tx, job.ID, job.CreatedAt, request); err != nil {
 				return err
 			}
 			names = append(names, argsOf(job).describe())
@@ -77,15 +77,15 @@ func (j *Jobs) cancelJobs(ctx context.Context, found []*rivertype.JobRow, reques
 }
 
 // listJobs reads all pages of a list without taking SQLite's one write connection.
-func (j *Jobs) listJobs(ctx context.Context, list *river.JobListParams) (all []*rivertype.JobRow, err error) {
+func (q *Queue) listJobs(ctx context.Context, list *river.JobListParams) (all []*rivertype.JobRow, err error) {
 	const pageSize = 1000
-	tx, err := j.DB.Read.BeginTx(ctx, &sql.TxOptions{ReadOnly: true})
+	tx, err := q.db.Read.BeginTx(ctx, &sql.TxOptions{ReadOnly: true})
 	if err != nil {
 		return nil, fmt.Errorf("listing jobs: %w", err)
 	}
 	defer func() { _ = tx.Rollback() }()
 	for {
-		page, err := j.client.JobListTx(ctx, tx, list.First(pageSize))
+		page, err := q.client.JobListTx(ctx, tx, list.First(pageSize))
 		if err != nil {
 			return nil, fmt.Errorf("listing jobs: %w", err)
 		}

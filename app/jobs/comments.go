@@ -10,8 +10,10 @@ import (
 
 	"github.com/riverqueue/river"
 
+	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/commands"
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/rules/unread"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
@@ -20,6 +22,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
+	"github.com/chant-bot/chant/sql/queue"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -37,14 +40,14 @@ func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) e
 	a := job.Args
 	site, err := w.Sites.Open(ctx, a.RepoKey)
 	if err != nil {
-		return w.later(err)
+		return retryLater(err)
 	}
 	if err := w.readEarlierStops(ctx, site, a); errors.Is(err, &river.JobSnoozeError{}) {
 		return err
 	} else if err != nil { // their own jobs report it
 		w.Log.WarnContext(ctx, "earlier comments are not read first", "error", err)
 	}
-	result, err := w.readComment(ctx, site, a.Ref, a.Delivery)
+	result, err := w.comments.readComment(ctx, site, a.Ref, a.Delivery)
 	if errors.Is(err, &river.JobSnoozeError{}) {
 		return err
 	}
@@ -52,22 +55,22 @@ func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) e
 		return errors.Join(err, w.Reconciler.Commands().CommentRejected(ctx, site, a.Ref, rejected))
 	}
 	if refusal, denied := errors.AsType[*forges.Forbidden](err); denied && refusal.Permission != "" {
-		return w.broken(job.JobRow, err, func(string) error {
+		return retryAndReport(job.JobRow, err, func(string) error {
 			return commands.CommentForbidden(ctx, w.Reconciler.Commands(), site, a.Ref, refusal)
 		})
 	}
 	if err != nil {
-		return w.broken(job.JobRow, err, func(reference string) error {
+		return retryAndReport(job.JobRow, err, func(reference string) error {
 			return w.Reconciler.Commands().CommentFailed(ctx, site, a.Ref, reference)
 		})
 	}
 	if result == commands.Gone {
-		return w.later(w.missing(ctx, site, a.Ref, a.Delivery))
+		return retryLater(w.Unread.missing(ctx, site, a.Ref, a.Delivery))
 	}
 	if len(job.Errors) > 0 {
 		commands.CommentRetried(ctx, w.Reconciler.Commands(), site, a.Ref)
 	}
-	return w.editUnread(ctx, site.Repo, withoutComment(a.Ref), func(tx *sql.Tx) error {
+	return w.Unread.editUnread(ctx, site.Repo, withoutComment(a.Ref), func(tx *sql.Tx) error {
 		_, err := river.JobCompleteTx[driver](ctx, tx, job)
 		return err
 	})
@@ -77,39 +80,50 @@ func withoutComment(ref engine.CommentRef) func(unread.List) unread.List {
 	return func(l unread.List) unread.List { return l.Without(unread.Item{Kind: unread.Comment, Ref: ref}) }
 }
 
+// commentReader finds the comments whose commands have not run, and runs each once.
+type commentReader struct {
+	facts       *facts.Facts
+	outcomes    store.Comments
+	replica     *queue.Replica
+	queue       *Queue
+	unreadItems *UnreadItems
+	loop        *reconciling.Reconciler
+	now         func() time.Time
+}
+
 // readComment runs the commands of a comment and stores its outcome, unless it has one. It snoozes while
 // another job reads the comment.
-func (j *Jobs) readComment(ctx context.Context, site *repository.Client, ref engine.CommentRef, delivery string) (commands.Outcome, error) {
+func (r *commentReader) readComment(ctx context.Context, site *repository.Client, ref engine.CommentRef, delivery string) (commands.Outcome, error) {
 	key := site.Repo.Key()
-	unlock, err := j.awaitLock(ctx, "comment", key, string(ref.Kind), strconv.FormatInt(ref.ID, 10))
+	unlock, err := awaitLock(ctx, r.replica, "comment", key, string(ref.Kind), strconv.FormatInt(ref.ID, 10))
 	if err != nil {
 		return "", err
 	}
 	defer unlock()
-	if decided, err := j.hasOutcome(ctx, key, ref); err != nil || decided {
+	if decided, err := r.hasOutcome(ctx, key, ref); err != nil || decided {
 		return commands.Done, err
 	}
-	horizon, err := j.Comments.Horizon(ctx)
+	horizon, err := r.outcomes.Horizon(ctx)
 	if err != nil {
 		return "", err
 	}
 	result, err := parallel.Catch(func() (commands.Outcome, error) {
-		return j.Reconciler.Commands().Handle(ctx, site, ref, delivery, horizon)
+		return r.loop.Commands().Handle(ctx, site, ref, delivery, horizon)
 	})
 	if err != nil || result == commands.Gone {
 		return result, err
 	}
-	return result, j.editUnread(ctx, site.Repo, withoutComment(ref), func(tx *sql.Tx) error {
-		if _, err := j.Comments.Receive(ctx, tx, key, ref, j.Stage.Now()); err != nil {
+	return result, r.unreadItems.editUnread(ctx, site.Repo, withoutComment(ref), func(tx *sql.Tx) error {
+		if _, err := r.outcomes.Receive(ctx, tx, key, ref, r.now()); err != nil {
 			return err
 		}
-		_, err := j.Comments.Decide(ctx, tx, key, ref, outcomeOf(result), string(result), j.Stage.Now())
+		_, err := r.outcomes.Decide(ctx, tx, key, ref, outcomeOf(result), string(result), r.now())
 		return err
 	})
 }
 
-func (j *Jobs) hasOutcome(ctx context.Context, repoKey string, ref engine.CommentRef) (bool, error) {
-	outcome, _, err := j.Comments.Outcome(ctx, repoKey, ref)
+func (r *commentReader) hasOutcome(ctx context.Context, repoKey string, ref engine.CommentRef) (bool, error) {
+	outcome, _, err := r.outcomes.Outcome(ctx, repoKey, ref)
 	if errors.Is(err, store.ErrNotFound) {
 		return false, nil
 	}
@@ -134,7 +148,7 @@ func (w *commandWorker) readEarlierStops(ctx context.Context, site *repository.C
 	if a.Delivery != "" && !announced {
 		return nil
 	}
-	comments, err := w.undecidedOn(ctx, site, a.Ref.Number)
+	comments, err := w.comments.undecidedOn(ctx, site, a.Ref.Number)
 	if err != nil {
 		return err
 	}
@@ -142,7 +156,7 @@ func (w *commandWorker) readEarlierStops(ctx context.Context, site *repository.C
 	for _, c := range comments[:max(own, 0)] {
 		stops, err := mayStop(ctx, site, c)
 		if err == nil && stops {
-			_, err = w.readComment(ctx, site, c.Ref, "")
+			_, err = w.comments.readComment(ctx, site, c.Ref, "")
 		}
 		if err != nil {
 			return err
@@ -156,7 +170,7 @@ func mayStop(ctx context.Context, site *repository.Client, c forges.Comment) (bo
 }
 
 // undecidedOn returns the commands on a pull request that have no outcome, oldest first.
-func (j *Jobs) undecidedOn(ctx context.Context, site *repository.Client, number int) ([]forges.Comment, error) {
+func (r *commentReader) undecidedOn(ctx context.Context, site *repository.Client, number int) ([]forges.Comment, error) {
 	comments, err := listComments(ctx, site, number)
 	if errors.Is(err, forges.ErrNotFound) {
 		return nil, nil
@@ -165,37 +179,37 @@ func (j *Jobs) undecidedOn(ctx context.Context, site *repository.Client, number 
 		return nil, err
 	}
 	slices.SortStableFunc(comments, func(a, b forges.Comment) int { return a.CreatedAt.Compare(b.CreatedAt) })
-	return j.undecided(ctx, site, comments)
+	return r.undecided(ctx, site, comments)
 }
 
 // mergeReader takes the comments and reviews that a merge has overtaken, before the merge is recorded. It asks the
 // forge, so a lost webhook changes nothing.
 type mergeReader struct {
-	jobs *Jobs
-	read []int // pull requests
+	comments *commentReader
+	read     []int // the pull requests whose comments it has read
 }
 
 // ReadPull implements recording.CommentReader.
 func (m *mergeReader) ReadPull(ctx context.Context, st *stage.Stage, in recording.RecordInput, env project.Env, member string, change engine.Change) error {
 	if !slices.Contains(m.read, change.Number) {
-		if err := m.jobs.readBeforeMerge(ctx, in.Site, change); err != nil {
+		if err := m.comments.readBeforeMerge(ctx, in.Site, change); err != nil {
 			return err
 		}
 		m.read = append(m.read, change.Number)
 	}
-	return commands.MergedReviews{Handler: m.jobs.Reconciler.Commands()}.ReadPull(ctx, st, in, env, member, change)
+	return commands.MergedReviews{Handler: m.comments.loop.Commands()}.ReadPull(ctx, st, in, env, member, change)
 }
 
 // readBeforeMerge also reads the later commands that could stop an apply.
-func (j *Jobs) readBeforeMerge(ctx context.Context, site *repository.Client, change engine.Change) error {
-	comments, err := j.undecidedOn(ctx, site, change.Number)
+func (r *commentReader) readBeforeMerge(ctx context.Context, site *repository.Client, change engine.Change) error {
+	comments, err := r.undecidedOn(ctx, site, change.Number)
 	if err != nil {
 		return err
 	}
 	for _, c := range comments {
 		stops, err := mayStop(ctx, site, c)
 		if err == nil && (stops || commands.PostedBeforeMerge(c, change)) {
-			err = j.readForRecord(ctx, site, c, stops)
+			err = r.readForRecord(ctx, site, c, stops)
 		}
 		if err != nil {
 			return err
@@ -205,8 +219,8 @@ func (j *Jobs) readBeforeMerge(ctx context.Context, site *repository.Client, cha
 }
 
 // readForRecord leaves a comment that fails to a job of its own. It holds the record only if it could stop an apply.
-func (j *Jobs) readForRecord(ctx context.Context, site *repository.Client, c forges.Comment, stops bool) error {
-	result, readErr := j.readComment(ctx, site, c.Ref, "")
+func (r *commentReader) readForRecord(ctx context.Context, site *repository.Client, c forges.Comment, stops bool) error {
+	result, readErr := r.readComment(ctx, site, c.Ref, "")
 	switch {
 	case errors.Is(readErr, &river.JobSnoozeError{}):
 		return readErr
@@ -215,7 +229,7 @@ func (j *Jobs) readForRecord(ctx context.Context, site *repository.Client, c for
 	case readErr == nil:
 		return nil
 	}
-	if err := j.QueueCommand(ctx, site.Repo, c.Ref, ""); err != nil || !stops {
+	if err := r.queue.QueueCommand(ctx, site.Repo, c.Ref, ""); err != nil || !stops {
 		return err
 	}
 	return readErr

@@ -47,7 +47,7 @@ func (g *crashGuard) Work(ctx context.Context, job *rivertype.JobRow, do func(co
 		return river.JobSnooze(left)
 	case c.Count >= limit && c.AsideAt != c.Count:
 		if applying, err := g.stepRuns(ctx, job); err != nil {
-			return g.later(err)
+			return retryLater(err)
 		} else if !applying {
 			return g.setAside(ctx, job, c, min(firstAside<<min(c.Count-limit, 5), longestAside), do)
 		}
@@ -57,7 +57,7 @@ func (g *crashGuard) Work(ctx context.Context, job *rivertype.JobRow, do func(co
 		if job.Kind == queuePart { // its plan may be a suspect too, and waits for it
 			key = append(key, job.Kind)
 		}
-		unlock, err := g.lock(ctx, key...)
+		unlock, err := tryLock(ctx, g.replica, key...)
 		if err != nil {
 			return err
 		}
@@ -111,7 +111,7 @@ func (g *crashGuard) setAside(ctx context.Context, job *rivertype.JobRow, before
 	} else if err = g.showAside(ctx, argsOf(job), aside); err == nil {
 		return river.JobSnooze(wait)
 	}
-	return errors.Join(g.later(err), g.replica.SaveCrashes(context.WithoutCancel(ctx), job.ID, before))
+	return errors.Join(retryLater(err), g.replica.SaveCrashes(context.WithoutCancel(ctx), job.ID, before))
 }
 
 func (g *crashGuard) showAside(ctx context.Context, a named, aside gather.Aside) error {
@@ -136,8 +136,8 @@ func (g *crashGuard) showAside(ctx context.Context, a named, aside gather.Aside)
 }
 
 // RetrySetAside implements hosting.Queue.
-func (j *Jobs) RetrySetAside(ctx context.Context, repo engine.Repo) (retried int, _ error) {
-	waiting, err := j.listJobs(ctx, river.NewJobListParams().States(rivertype.JobStateScheduled))
+func (q *Queue) RetrySetAside(ctx context.Context, repo engine.Repo) (retried int, _ error) {
+	waiting, err := q.listJobs(ctx, river.NewJobListParams().States(rivertype.JobStateScheduled))
 	if err != nil {
 		return 0, err
 	}
@@ -147,11 +147,11 @@ func (j *Jobs) RetrySetAside(ctx context.Context, repo engine.Repo) (retried int
 			continue
 		}
 		c.Until = 0
-		if err := j.replica.SaveCrashes(ctx, job.ID, c); err != nil {
+		if err := q.replica.SaveCrashes(ctx, job.ID, c); err != nil {
 			return retried, err
 		}
-		if err := j.DB.InTx(ctx, func(tx *sql.Tx) error {
-			_, err := j.client.JobRetryTx(ctx, tx, job.ID)
+		if err := q.db.InTx(ctx, func(tx *sql.Tx) error {
+			_, err := q.client.JobRetryTx(ctx, tx, job.ID)
 			return err
 		}); err != nil {
 			return retried, err

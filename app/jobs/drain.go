@@ -136,7 +136,7 @@ func (w *waitingWorker) Work(ctx context.Context, job *river.Job[WaitingArgs]) e
 			return err
 		}
 		if g.failed != nil {
-			return w.later(g.failed)
+			return retryLater(g.failed)
 		}
 	}
 }
@@ -300,7 +300,7 @@ func (g *gathering) Raise(_ context.Context, repo engine.Repo, s hosting.Subject
 
 // RaiseBranches implements reconciling.Raiser.
 func (g *gathering) RaiseBranches(ctx context.Context, repo engine.Repo, defaultBranch string) error {
-	branches, err := g.jobs.branches(ctx, repo, defaultBranch)
+	branches, err := g.jobs.Queue.branches(ctx, repo, defaultBranch)
 	for _, branch := range branches {
 		g.raised[subjectOf(repo.Key(), hosting.BranchOf(branch))] = true
 	}
@@ -310,7 +310,7 @@ func (g *gathering) RaiseBranches(ctx context.Context, repo engine.Repo, default
 // QueueCommand implements reconciling.CommandQueue.
 func (g *gathering) QueueCommand(_ context.Context, repo engine.Repo, ref engine.CommentRef) error {
 	guid := g.guid
-	g.writes = append(g.writes, func(ctx context.Context, tx *sql.Tx) error { return g.jobs.commandTx(ctx, tx, repo, ref, guid) })
+	g.writes = append(g.writes, func(ctx context.Context, tx *sql.Tx) error { return g.jobs.Queue.commandTx(ctx, tx, repo, ref, guid) })
 	return nil
 }
 
@@ -328,7 +328,7 @@ func (g *gathering) store(ctx context.Context) error {
 }
 
 func (g *gathering) storeTx(ctx context.Context, tx *sql.Tx) error {
-	if err := g.jobs.raiseTx(ctx, tx, slices.Collect(maps.Keys(g.raised))...); err != nil {
+	if err := g.jobs.Queue.raiseTx(ctx, tx, slices.Collect(maps.Keys(g.raised))...); err != nil {
 		return err
 	}
 	for _, write := range g.writes {

@@ -22,7 +22,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/drift"
 	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
-	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -42,11 +41,6 @@ type driftArgs struct {
 
 // driftRetry is how long a requested check waits for a running apply before it looks again.
 const driftRetry = 15 * time.Second
-
-// RequestDrift implements hosting.Queue.
-func (j *Jobs) RequestDrift(ctx context.Context, repo engine.Repo, env, member string) error {
-	return j.insert(ctx, driftArgs{RepoKey: repo.Key(), Env: env, Member: member})
-}
 
 // Kind implements river.JobArgs.
 func (driftArgs) Kind() string { return "drift" }
@@ -68,10 +62,10 @@ func (s *repoSweep) visitDrift(ctx context.Context) error {
 	case s.Config.DriftInterval == 0 && !slices.ContainsFunc(checks, func(d facts.Drift) bool { return d.Unscheduled }):
 		return s.deleteDrift(ctx, key, checks)
 	case slices.ContainsFunc(checks, s.driftIsOld):
-		return s.insert(ctx, driftArgs{RepoKey: key})
+		return s.Queue.insert(ctx, driftArgs{RepoKey: key})
 	}
 	return s.visit(item{name: "drift", fingerprint: s.refsFingerprint(), period: cmp.Or(s.Config.DriftInterval, 24*time.Hour)}, func() (bool, error) {
-		return false, s.insert(ctx, driftArgs{RepoKey: key})
+		return false, s.Queue.insert(ctx, driftArgs{RepoKey: key})
 	})
 }
 
@@ -98,13 +92,13 @@ func (*driftWorker) Timeout(*river.Job[driftArgs]) time.Duration { return applyT
 func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error {
 	site, err := w.Sites.Open(ctx, job.Args.RepoKey)
 	if err != nil {
-		return w.later(err)
+		return retryLater(err)
 	}
 	stored, err := w.Facts.Drift(ctx, job.Args.RepoKey)
 	if err != nil {
 		return err
 	}
-	branches, err := w.branches(ctx, site.Repo, site.DefaultBranch)
+	branches, err := w.Queue.branches(ctx, site.Repo, site.DefaultBranch)
 	if err != nil {
 		return err
 	}
@@ -116,7 +110,7 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 		case failure.ForUser(err) != nil:
 			return nil //nolint:nilerr // the branch's status reports an invalid declaration
 		case err != nil:
-			return w.later(err)
+			return retryLater(err)
 		}
 		for _, at := range bound.Places(branch, w.Stage.DefaultEnv) {
 			if at.Env.InCI() { // the server has no credentials for it
@@ -133,17 +127,17 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 			var err error
 			switch {
 			case !due && !requested:
-			case named || !w.ByEnv():
+			case named || !w.Queue.ByEnv():
 				err = w.check(ctx, site, branch, at, requested)
 			case job.Args.Env == "":
-				err = w.insert(ctx, driftArgs{RepoKey: job.Args.RepoKey, Env: at.Env.Name, Member: at.Member, IfDue: true})
+				err = w.Queue.insert(ctx, driftArgs{RepoKey: job.Args.RepoKey, Env: at.Env.Name, Member: at.Member, IfDue: true})
 			}
 			switch {
 			case errors.Is(err, drift.ErrOverlapped) && requested:
 				return river.JobSnooze(driftRetry)
 			case errors.Is(err, drift.ErrOverlapped): // a later sweep checks again
 			case err != nil:
-				return w.later(err)
+				return retryLater(err)
 			}
 		}
 	}
@@ -172,7 +166,7 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 	if errors.Is(err, drift.ErrNotApplied) && !requested {
 		return nil
 	}
-	if _, early := waits(err); early || ctx.Err() != nil {
+	if _, early := retryAfter(err); early || ctx.Err() != nil {
 		return errors.Join(err, ctx.Err())
 	}
 	d := facts.Drift{Env: at.Env.Name, Member: at.Member, CheckedAt: w.Stage.Now(), Unscheduled: w.Config.DriftInterval == 0}
@@ -188,7 +182,7 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 		correctable, changes = correctable && !result.Partial, driftChanges(*result)
 	}
 	w.Log.InfoContext(ctx, "drift check", "env", d.Env, "member", d.Member, "commit", d.Commit, "drifted", d.Roots, "problem", d.Error)
-	notifyDrift, err := w.notifyDrift(ctx, site.Repo, d, changes)
+	notifyDrift, err := w.announcer.notifyDrift(ctx, site.Repo, d, changes)
 	if err != nil {
 		return err
 	}

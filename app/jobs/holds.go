@@ -53,7 +53,7 @@ func (w *applyWorker) unlessHeld(ctx context.Context, site *repository.Client, j
 	held, wait, err := w.heldNow(ctx, a)
 	switch err = errors.Join(inboxErr, err); {
 	case err != nil:
-		return false, w.later(err)
+		return false, retryLater(err)
 	case inInbox || wait:
 		return false, river.JobSnooze(lockWait)
 	case !held:
@@ -62,14 +62,14 @@ func (w *applyWorker) unlessHeld(ctx context.Context, site *repository.Client, j
 	if running, err := w.runningIDs(ctx, a); err != nil || len(running) > 0 {
 		return err == nil, err
 	}
-	if err := finish(ctx, w.Jobs, job, func(*sql.Tx) error { return nil }); err != nil {
+	if err := finish(ctx, w.DB, job, func(*sql.Tx) error { return nil }); err != nil {
 		return false, err
 	}
 	// If the hold has ended meanwhile, this job prevented the next one from being queued.
 	if held, _, err := w.heldNow(ctx, a); err != nil || held {
 		return false, err
 	}
-	return false, w.Raise(ctx, site.Repo, hosting.BranchOf(a.Branch))
+	return false, w.Queue.Raise(ctx, site.Repo, hosting.BranchOf(a.Branch))
 }
 
 // heldNow opens the repository for itself, so that the apply does not inherit what it has read.
@@ -118,7 +118,7 @@ func (w *recordWorker) awaitUnread(ctx context.Context, site *repository.Client)
 	inInbox, inboxErr := w.stopInInbox(ctx, site)
 	items, err := w.Reconciler.Unread(ctx, site.Repo)
 	if err := errors.Join(inboxErr, err); err != nil {
-		return w.later(err)
+		return retryLater(err)
 	}
 	if inInbox || items.DelaysRecords(w.Stage.Now()) {
 		return river.JobSnooze(lockWait)
@@ -142,7 +142,7 @@ func (w *recordWorker) controls(site *repository.Client) runctl.Options {
 
 // finishHeld completes a record job that has stopped at a held merge. The end of the hold queues the next one.
 func (w *recordWorker) finishHeld(ctx context.Context, site *repository.Client, job *river.Job[RecordArgs], records []record.Merge, pull int) error {
-	err := finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
+	err := finish(ctx, w.DB, job, func(tx *sql.Tx) error {
 		if len(records) == 0 { // reconciling the branch would queue this job again at once
 			return nil
 		}
@@ -155,5 +155,5 @@ func (w *recordWorker) finishHeld(ctx context.Context, site *repository.Client, 
 	if items, err := w.Reconciler.Unread(ctx, site.Repo); err != nil || len(items.Objections(pull)) > 0 {
 		return err
 	}
-	return w.Raise(ctx, site.Repo, hosting.BranchOf(job.Args.Branch))
+	return w.Queue.Raise(ctx, site.Repo, hosting.BranchOf(job.Args.Branch))
 }

@@ -6,13 +6,16 @@ import (
 	"database/sql"
 	"encoding/json"
 	"errors"
+	"log/slog"
 	"slices"
 	"time"
 
 	"github.com/riverqueue/river"
 
+	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/rules/unread"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
@@ -23,11 +26,26 @@ import (
 // defaultReadLag is how long the forge is asked again for something that a webhook has announced.
 const defaultReadLag = 20 * time.Second
 
-func (j *Jobs) readLag() time.Duration { return cmp.Or(j.ReadLag, defaultReadLag) }
+// UnreadItems tracks the comments and reviews that a webhook has announced, but that the forge's API does not return yet.
+// One that could stop an apply, such as a revocation, holds applies back until it is read.
+type UnreadItems struct {
+	// ReadLag is how long the forge may take to show what a webhook has announced. Zero means 20 seconds.
+	ReadLag time.Duration
+
+	db    *store.DB
+	facts *facts.Facts
+	queue *Queue
+	sites Sites
+	loop  *reconciling.Reconciler
+	log   *slog.Logger
+	now   func() time.Time
+}
+
+func (u *UnreadItems) readLag() time.Duration { return cmp.Or(u.ReadLag, defaultReadLag) }
 
 // askAgain snoozes a job that waits for the forge, and not past the end of the retries.
-func (j *Jobs) askAgain(due time.Time) error {
-	return river.JobSnooze(max(0, min(2*time.Second, due.Sub(j.Stage.Now()))))
+func (u *UnreadItems) askAgain(due time.Time) error {
+	return river.JobSnooze(max(0, min(2*time.Second, due.Sub(u.now()))))
 }
 
 // announced stores what a delivery says that the forge has, with the jobs that read it.
@@ -35,9 +53,9 @@ func (g *gathering) announced(ctx context.Context, site *repository.Client, d st
 	items, err := g.jobs.Reconciler.Commands().Announced(ctx, site, event)
 	for _, item := range items {
 		item.Received = d.ReceivedAt
-		item.Due = g.jobs.Stage.Now().Add(g.jobs.readLag())
+		item.Due = g.jobs.Stage.Now().Add(g.jobs.Unread.readLag())
 		g.writes = append(g.writes, func(ctx context.Context, tx *sql.Tx) error {
-			_, err := g.jobs.editUnreadTx(ctx, tx, site.Repo, func(l unread.List) unread.List { return l.With(item) })
+			_, err := g.jobs.Unread.editUnreadTx(ctx, tx, site.Repo, func(l unread.List) unread.List { return l.With(item) })
 			return err
 		})
 		if !item.Named() {
@@ -48,8 +66,8 @@ func (g *gathering) announced(ctx context.Context, site *repository.Client, d st
 }
 
 // editUnreadTx returns the items with a hold that the edit has removed or changed.
-func (j *Jobs) editUnreadTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, edit func(unread.List) unread.List) (released unread.List, _ error) {
-	err := j.Facts.Said.Edit(ctx, tx, repo.Key(), hosting.UnreadTarget, j.Stage.Now(), func(stored string) (string, error) {
+func (u *UnreadItems) editUnreadTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, edit func(unread.List) unread.List) (released unread.List, _ error) {
+	err := u.facts.Said.Edit(ctx, tx, repo.Key(), hosting.UnreadTarget, u.now(), func(stored string) (string, error) {
 		var before unread.List
 		if err := json.Unmarshal([]byte(cmp.Or(stored, "null")), &before); err != nil {
 			return "", err
@@ -66,15 +84,15 @@ func (j *Jobs) editUnreadTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, e
 }
 
 // EditUnread implements hosting.UnreadEditor.
-func (j *Jobs) EditUnread(ctx context.Context, repo engine.Repo, edit func(unread.List) unread.List) error {
-	return j.editUnread(ctx, repo, edit, func(*sql.Tx) error { return nil })
+func (u *UnreadItems) EditUnread(ctx context.Context, repo engine.Repo, edit func(unread.List) unread.List) error {
+	return u.editUnread(ctx, repo, edit, func(*sql.Tx) error { return nil })
 }
 
 // editUnread runs also in the transaction of the edit.
-func (j *Jobs) editUnread(ctx context.Context, repo engine.Repo, edit func(unread.List) unread.List, also func(*sql.Tx) error) error {
+func (u *UnreadItems) editUnread(ctx context.Context, repo engine.Repo, edit func(unread.List) unread.List, also func(*sql.Tx) error) error {
 	var released unread.List
-	err := j.DB.InTx(ctx, func(tx *sql.Tx) (err error) {
-		if released, err = j.editUnreadTx(ctx, tx, repo, edit); err != nil {
+	err := u.db.InTx(ctx, func(tx *sql.Tx) (err error) {
+		if released, err = u.editUnreadTx(ctx, tx, repo, edit); err != nil {
 			return err
 		}
 		return also(tx)
@@ -82,58 +100,58 @@ func (j *Jobs) editUnread(ctx context.Context, repo engine.Repo, edit func(unrea
 	if err != nil || len(released) == 0 {
 		return err
 	}
-	err = j.wakeAll(ctx, repo.Key())
-	j.resolveHolds(ctx, repo, released.Where(func(i unread.Item) bool { return i.Overdue(j.Stage.Now()) }))
+	err = u.queue.wakeAll(ctx, repo.Key())
+	u.resolveHolds(ctx, repo, released.Where(func(i unread.Item) bool { return i.Overdue(u.now()) }))
 	return err
 }
 
 // resolveHolds resolves the comments about holds that have ended. Cancelled applies still wait.
-func (j *Jobs) resolveHolds(ctx context.Context, repo engine.Repo, ended unread.List) {
+func (u *UnreadItems) resolveHolds(ctx context.Context, repo engine.Repo, ended unread.List) {
 	for _, item := range ended.Where(func(i unread.Item) bool { return !i.Cancels() }) {
-		site, err := j.Sites.Open(ctx, repo.Key())
+		site, err := u.sites.Open(ctx, repo.Key())
 		if err != nil {
-			j.Log.WarnContext(ctx, "the comment about a hold is not resolved", "error", err)
+			u.log.WarnContext(ctx, "the comment about a hold is not resolved", "error", err)
 			return
 		}
-		commands.ResolveUnread(ctx, j.Reconciler.Commands(), site, item)
+		commands.ResolveUnread(ctx, u.loop.Commands(), site, item)
 	}
 }
 
 // missing handles a comment that the forge does not return. It gets no outcome, because it may only be late.
-func (j *Jobs) missing(ctx context.Context, site *repository.Client, ref engine.CommentRef, delivery string) error {
-	items, err := j.Reconciler.Unread(ctx, site.Repo)
+func (u *UnreadItems) missing(ctx context.Context, site *repository.Client, ref engine.CommentRef, delivery string) error {
+	items, err := u.loop.Unread(ctx, site.Repo)
 	if err != nil {
 		return err
 	}
-	now := j.Stage.Now()
-	item, known := items.Find(unread.Item{Kind: unread.Comment, Ref: ref, Received: now, Due: now.Add(j.readLag())})
+	now := u.now()
+	item, known := items.Find(unread.Item{Kind: unread.Comment, Ref: ref, Received: now, Due: now.Add(u.readLag())})
 	if !known {
-		err = j.EditUnread(ctx, site.Repo, func(l unread.List) unread.List {
+		err = u.EditUnread(ctx, site.Repo, func(l unread.List) unread.List {
 			stored, _ := l.Find(item) // its webhook may have come meanwhile
 			return l.With(stored)
 		})
 	}
 	if err != nil || item.Overdue(now) {
-		return errors.Join(err, j.unreadable(ctx, site, item, delivery))
+		return errors.Join(err, u.unreadable(ctx, site, item, delivery))
 	}
-	return j.askAgain(item.Due)
+	return u.askAgain(item.Due)
 }
 
 // unreadable reports an overdue item that holds applies. Doing so again changes nothing.
-func (j *Jobs) unreadable(ctx context.Context, site *repository.Client, item unread.Item, delivery string) error {
+func (u *UnreadItems) unreadable(ctx context.Context, site *repository.Client, item unread.Item, delivery string) error {
 	if len(item.Stops) == 0 {
 		return nil
 	}
-	if err := j.Reconciler.Commands().ReportUnread(ctx, site, item); err != nil {
+	if err := u.loop.Commands().ReportUnread(ctx, site, item); err != nil {
 		return err
 	}
-	err := j.EditUnread(ctx, site.Repo, func(l unread.List) unread.List {
+	err := u.EditUnread(ctx, site.Repo, func(l unread.List) unread.List {
 		return l.Released(item, func(s unread.Stop) bool { return s.Verb == unread.Cancel })
 	})
 	if err != nil || delivery == "" { // a sweep reconciles what waits anyway
 		return err
 	}
-	return j.wakeAll(ctx, site.Repo.Key())
+	return u.queue.wakeAll(ctx, site.Repo.Key())
 }
 
 // reviewsArgs waits until the forge lists what webhooks have said about a pull request's reviews.
@@ -159,7 +177,7 @@ func (*reviewsWorker) Timeout(*river.Job[reviewsArgs]) time.Duration { return se
 func (w *reviewsWorker) Work(ctx context.Context, job *river.Job[reviewsArgs]) error {
 	site, err := w.Sites.Open(ctx, job.Args.RepoKey)
 	if err != nil {
-		return w.later(err)
+		return retryLater(err)
 	}
 	items, err := w.Reconciler.Unread(ctx, site.Repo)
 	if err != nil {
@@ -173,12 +191,12 @@ func (w *reviewsWorker) Work(ctx context.Context, job *river.Job[reviewsArgs]) e
 		case found:
 			err = w.listed(ctx, site.Repo, item, ref, job.Args.Delivery)
 		case item.Overdue(w.Stage.Now()):
-			err = w.unreadable(ctx, site, item, job.Args.Delivery)
+			err = w.Unread.unreadable(ctx, site, item, job.Args.Delivery)
 		default:
-			again = w.askAgain(item.Due)
+			again = w.Unread.askAgain(item.Due)
 		}
 		if err != nil {
-			return w.later(err)
+			return retryLater(err)
 		}
 	}
 	return again
@@ -198,12 +216,12 @@ func (w *reviewsWorker) listed(ctx context.Context, repo engine.Repo, item unrea
 		return l.With(stored)
 	}
 	if item.Kind == unread.Comment {
-		return w.editUnread(ctx, repo, edit, func(tx *sql.Tx) error { return w.commandTx(ctx, tx, repo, ref, delivery) })
+		return w.Unread.editUnread(ctx, repo, edit, func(tx *sql.Tx) error { return w.Queue.commandTx(ctx, tx, repo, ref, delivery) })
 	}
-	if err := errors.Join(w.Reconciler.Reader().Reviewed(ctx, repo, item.Ref.Number), w.Raise(ctx, repo, hosting.PullOf(item.Ref.Number))); err != nil {
+	if err := errors.Join(w.Reconciler.Reader().Reviewed(ctx, repo, item.Ref.Number), w.Queue.Raise(ctx, repo, hosting.PullOf(item.Ref.Number))); err != nil {
 		return err
 	}
-	return w.EditUnread(ctx, repo, edit)
+	return w.Unread.EditUnread(ctx, repo, edit)
 }
 
 // visitUnread asks once more for each overdue item, and forgets the abandoned ones that hold nothing.
@@ -214,11 +232,11 @@ func (s *repoSweep) visitUnread(ctx context.Context) error {
 		switch {
 		case err != nil || !item.Overdue(now):
 		case !item.Abandoned(now) && item.Named():
-			err = s.QueueCommand(ctx, repo, item.Ref, "")
+			err = s.Queue.QueueCommand(ctx, repo, item.Ref, "")
 		case !item.Abandoned(now):
-			err = s.insert(ctx, reviewsArgs{RepoKey: repo.Key(), Number: item.Ref.Number})
+			err = s.Queue.insert(ctx, reviewsArgs{RepoKey: repo.Key(), Number: item.Ref.Number})
 		case len(item.Stops) == 0:
-			err = s.editUnread(ctx, repo, func(l unread.List) unread.List { return l.Without(item) }, func(tx *sql.Tx) (err error) {
+			err = s.Unread.editUnread(ctx, repo, func(l unread.List) unread.List { return l.Without(item) }, func(tx *sql.Tx) (err error) {
 				if item.Named() {
 					_, err = s.Comments.Decide(ctx, tx, repo.Key(), item.Ref, store.CommentDone, string(commands.Gone), now)
 				}
@@ -230,14 +248,14 @@ func (s *repoSweep) visitUnread(ctx context.Context) error {
 }
 
 // awaitPull snoozes the first reconciliation of a pull request that the forge does not return yet.
-func (j *Jobs) awaitPull(ctx context.Context, site *repository.Client, number int, since time.Time) error {
-	due := since.Add(j.readLag())
-	if !j.Stage.Now().Before(due) {
+func (u *UnreadItems) awaitPull(ctx context.Context, site *repository.Client, number int, since time.Time) error {
+	due := since.Add(u.readLag())
+	if !u.now().Before(due) {
 		return nil
 	}
 	change, err := site.Forge.Change(ctx, site.Repo, number)
 	if errors.Is(err, forges.ErrNotFound) || err == nil && change.State == engine.Open && change.BaseBranch == site.DefaultBranch { // or it has just appeared
-		return j.askAgain(due)
+		return u.askAgain(due)
 	}
 	return err
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/riverqueue/river"
+
+	"github.com/chant-bot/chant/sql/queue"
 )
 
 const (
@@ -16,8 +18,8 @@ const (
 )
 
 // lock takes a key for one job, or says that the job comes again soon.
-func (j *Jobs) lock(ctx context.Context, key ...string) (unlock func(), err error) {
-	unlock, ok, err := j.replica.TryLock(ctx, key...)
+func tryLock(ctx context.Context, replica *queue.Replica, key ...string) (unlock func(), err error) {
+	unlock, ok, err := replica.TryLock(ctx, key...)
 	if err == nil && !ok {
 		err = river.JobSnooze(lockWait)
 	}
@@ -26,8 +28,8 @@ func (j *Jobs) lock(ctx context.Context, key ...string) (unlock func(), err erro
 
 // awaitLock is lock for short jobs. A job queues its successor just before it unlocks, and a snooze
 // would delay that by a second or two.
-func (j *Jobs) awaitLock(ctx context.Context, key ...string) (unlock func(), err error) {
-	return patiently(func() (func(), error) { return j.lock(ctx, key...) })
+func awaitLock(ctx context.Context, replica *queue.Replica, key ...string) (unlock func(), err error) {
+	return patiently(func() (func(), error) { return tryLock(ctx, replica, key...) })
 }
 
 func patiently(lock func() (func(), error)) (unlock func(), err error) {

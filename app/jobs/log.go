@@ -64,7 +64,7 @@ func (j *Jobs) gaveUp(ctx context.Context, a named) {
 	// Once this job has ended, or its successor would count as a duplicate.
 	ctx = context.WithoutCancel(ctx)
 	time.AfterFunc(time.Minute, func() {
-		if err := j.wakeSubjectOf(ctx, a); err != nil {
+		if err := j.Queue.wakeSubjectOf(ctx, a); err != nil {
 			j.Log.WarnContext(ctx, "a plan that failed is not queued again", "error", err)
 		}
 	})

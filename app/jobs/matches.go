@@ -9,7 +9,7 @@ func (w *sweepWorker) matches(ctx context.Context, sweep SweepArgs) error {
 		w.Log.WarnContext(ctx, "cannot check every repository that matches a pattern", "error", err)
 	}
 	for _, name := range names {
-		if err := w.insert(ctx, SweepRepoArgs{Name: name, Reload: sweep.Reload}); err != nil {
+		if err := w.Queue.insert(ctx, SweepRepoArgs{Name: name, Reload: sweep.Reload}); err != nil {
 			return err
 		}
 	}

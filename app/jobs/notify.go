@@ -15,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/rules/standing"
 	"github.com/chant-bot/chant/app/internal/server/notify"
 	"github.com/chant-bot/chant/app/internal/source/repository"
@@ -67,11 +68,23 @@ func (w *notifyWorker) Work(ctx context.Context, job *river.Job[notifyArgs]) err
 	return w.Notifier.Send(ctx, a.To, a.Event, w.Stage.Now())
 }
 
+// announcer decides which notifications are due, and queues a job for each destination.
+type announcer struct {
+	db     *store.DB
+	client *river.Client[*sql.Tx]
+	facts  *facts.Facts
+	repos  store.Repos
+	sender notify.Sender
+	loop   *reconciling.Reconciler
+	now    func() time.Time
+	newID  func() string
+}
+
 // notifyTx queues an event in the transaction that stores what it is about.
-func (j *Jobs) notifyTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, e notify.Event) error {
-	e.ID, e.Time, e.Repository = cmp.Or(e.ID, j.Stage.NewID()), j.Stage.Now().UTC().Truncate(time.Second), repo.Instance.Host+"/"+repo.FullName()
-	for _, to := range j.Notifier.Channels(e.Type) {
-		if _, err := j.client.InsertTx(ctx, tx, notifyArgs{To: to, Event: e}, nil); err != nil {
+func (n *announcer) notifyTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, e notify.Event) error {
+	e.ID, e.Time, e.Repository = cmp.Or(e.ID, n.newID()), n.now().UTC().Truncate(time.Second), repo.Instance.Host+"/"+repo.FullName()
+	for _, to := range n.sender.Channels(e.Type) {
+		if _, err := n.client.InsertTx(ctx, tx, notifyArgs{To: to, Event: e}, nil); err != nil {
 			return err
 		}
 	}
@@ -79,8 +92,8 @@ func (j *Jobs) notifyTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, e not
 }
 
 // notifyDrift returns a write that queues an event if a check has found a root that the stored one lacks.
-func (j *Jobs) notifyDrift(ctx context.Context, repo engine.Repo, d facts.Drift, changes []notify.Change) (func(*sql.Tx) error, error) {
-	checks, err := j.Facts.Drift(ctx, repo.Key())
+func (n *announcer) notifyDrift(ctx context.Context, repo engine.Repo, d facts.Drift, changes []notify.Change) (func(*sql.Tx) error, error) {
+	checks, err := n.facts.Drift(ctx, repo.Key())
 	fresh := d.Roots
 	for _, last := range checks {
 		if last.Env == d.Env && last.Member == d.Member {
@@ -91,22 +104,22 @@ func (j *Jobs) notifyDrift(ctx context.Context, repo engine.Repo, d facts.Drift,
 		if len(fresh) == 0 {
 			return nil
 		}
-		return j.notifyTx(ctx, tx, repo, notify.Event{
-			Type: notify.Drift, Env: d.Env, Member: d.Member, Commit: d.Commit, Roots: d.Roots, Changes: changes, URL: j.Reconciler.Pages + "/",
+		return n.notifyTx(ctx, tx, repo, notify.Event{
+			Type: notify.Drift, Env: d.Env, Member: d.Member, Commit: d.Commit, Roots: d.Roots, Changes: changes, URL: n.loop.Pages + "/",
 		})
 	}, err
 }
 
 // notifyApply returns a write that queues the events of an apply. A root that is stuck for the same reason
 // as before has none, unless a person asked to retry it.
-func (j *Jobs) notifyApply(ctx context.Context, site *repository.Client, a *applying.Apply, asked bool) (func(tx *sql.Tx, runID int64) error, error) {
-	if a.Report.Status == report.Planned || j.Notifier.SlackURL+j.Notifier.WebhookURL == "" {
+func (n *announcer) notifyApply(ctx context.Context, site *repository.Client, a *applying.Apply, asked bool) (func(tx *sql.Tx, runID int64) error, error) {
+	if a.Report.Status == report.Planned || n.sender.SlackURL+n.sender.WebhookURL == "" {
 		return func(*sql.Tx, int64) error { return nil }, nil
 	}
-	if announced, err := j.Reconciler.WasAnnounced(ctx, site, a); err != nil || announced {
+	if announced, err := n.loop.WasAnnounced(ctx, site, a); err != nil || announced {
 		return func(*sql.Tx, int64) error { return nil }, err
 	}
-	told, err := posting.Load[standing.Calls](ctx, j.Facts, site.Repo, notifiedTarget(a))
+	told, err := posting.Load[standing.Calls](ctx, n.facts, site.Repo, notifiedTarget(a))
 	if err != nil {
 		return nil, err
 	}
@@ -122,16 +135,16 @@ func (j *Jobs) notifyApply(ctx context.Context, site *repository.Client, a *appl
 		maps.DeleteFunc(told, func(root string, _ standing.Call) bool { return reasons[root].Cause != "" })
 		maps.Copy(reasons, told)
 	}
-	return j.notifyRun(ctx, site.Repo, a, events, reasons)
+	return n.notifyRun(ctx, site.Repo, a, events, reasons)
 }
 
 // notifyFailures queues an event for the roots that have failed in an apply which continues with others.
-func (j *Jobs) notifyFailures(ctx context.Context, site *repository.Client, a *applying.Apply, runID int64) error {
-	if len(j.Notifier.Channels(notify.Failed)) == 0 {
+func (n *announcer) notifyFailures(ctx context.Context, site *repository.Client, a *applying.Apply, runID int64) error {
+	if len(n.sender.Channels(notify.Failed)) == 0 {
 		return nil
 	}
 	stops, stopsErr := applying.UnrecordedStops(ctx, site, a)
-	told, err := posting.Load[standing.Calls](ctx, j.Facts, site.Repo, notifiedTarget(a))
+	told, err := posting.Load[standing.Calls](ctx, n.facts, site.Repo, notifiedTarget(a))
 	reasons := standing.Calls{}
 	maps.Copy(reasons, told)
 	for root, stop := range stops {
@@ -145,76 +158,85 @@ func (j *Jobs) notifyFailures(ctx context.Context, site *repository.Client, a *a
 	}
 	events := slices.DeleteFunc(applyEvents(a, failed, nil, applying.RangeOf(a).Pulls), func(e notify.Event) bool { return e.Type != notify.Failed })
 	events[0].ID = eventID(a.Token, notify.Failed+" "+failed[0]) // the run may have more such events
-	write, err := j.notifyRun(ctx, site.Repo, a, events, reasons)
+	write, err := n.notifyRun(ctx, site.Repo, a, events, reasons)
 	if err != nil {
 		return err
 	}
-	return j.DB.InTx(ctx, func(tx *sql.Tx) error { return write(tx, runID) })
+	return n.db.InTx(ctx, func(tx *sql.Tx) error { return write(tx, runID) })
 }
 
 func notifiedTarget(a *applying.Apply) string { return "notified:" + a.Report.Env + ":" + a.Member }
 
 // notifyRun returns a write that queues some events of an apply, and stores the reasons that have been told.
-func (j *Jobs) notifyRun(ctx context.Context, repo engine.Repo, a *applying.Apply, events []notify.Event, told standing.Calls) (func(tx *sql.Tx, runID int64) error, error) {
+func (n *announcer) notifyRun(ctx context.Context, repo engine.Repo, a *applying.Apply, events []notify.Event, told standing.Calls) (func(tx *sql.Tx, runID int64) error, error) {
 	stored, err := json.Marshal(told)
-	err = errors.Join(err, j.addPulls(ctx, repo, events))
+	err = errors.Join(err, n.addPulls(ctx, repo, events))
 	return func(tx *sql.Tx, runID int64) error {
 		for _, e := range events {
-			e.Env, e.Member, e.Correction, e.URL = a.Report.Env, a.Member, a.Correction != nil, j.Reconciler.RunURL(runID, a.Report.Head)
-			if err := j.notifyTx(ctx, tx, repo, e); err != nil {
+			e.Env, e.Member, e.Correction, e.URL = a.Report.Env, a.Member, a.Correction != nil, n.loop.RunURL(runID, a.Report.Head)
+			if err := n.notifyTx(ctx, tx, repo, e); err != nil {
 				return err
 			}
 		}
 		if a.Fresh { // the next run says what is stuck
 			return nil
 		}
-		return j.Facts.Said.Put(ctx, tx, repo.Key(), notifiedTarget(a), store.Post{Hash: string(stored), PostedAt: j.Stage.Now()})
+		return n.facts.Said.Put(ctx, tx, repo.Key(), notifiedTarget(a), store.Post{Hash: string(stored), PostedAt: n.now()})
 	}, err
 }
 
 // AnnounceRecorded implements hosting.Announcer.
-func (j *Jobs) AnnounceRecorded(ctx context.Context, repo engine.Repo, member, token string, changes record.Changes) error {
+func (n *announcer) AnnounceRecorded(ctx context.Context, repo engine.Repo, member, token string, changes record.Changes) error {
 	events, target := []notify.Event{recordedEvent(token, changes)}, "announced:"+changes.Env+":"+member
-	last, _, err := j.Facts.Post(ctx, repo, target)
+	last, _, err := n.facts.Post(ctx, repo, target)
 	if err != nil || last.Hash == token || len(events[0].Roots) == 0 {
 		return err
 	}
-	if err := j.addPulls(ctx, repo, events); err != nil {
+	if err := n.addPulls(ctx, repo, events); err != nil {
 		return err
 	}
-	events[0].Member, events[0].URL = member, j.Reconciler.Pages+"/"
-	return j.DB.InTx(ctx, func(tx *sql.Tx) error {
-		if err := j.notifyTx(ctx, tx, repo, events[0]); err != nil {
+	events[0].Member, events[0].URL = member, n.loop.Pages+"/"
+	return n.db.InTx(ctx, func(tx *sql.Tx) error {
+		if err := n.notifyTx(ctx, tx, repo, events[0]); err != nil {
 			return err
 		}
-		return j.Facts.Said.Put(ctx, tx, repo.Key(), target, store.Post{Hash: token, PostedAt: j.Stage.Now()})
+		return n.facts.Said.Put(ctx, tx, repo.Key(), target, store.Post{Hash: token, PostedAt: n.now()})
 	})
 }
 
 // addPulls describes the pull requests of events. It reads what reconciliation stored, not the forge.
-func (j *Jobs) addPulls(ctx context.Context, repo engine.Repo, events []notify.Event) error {
+func (n *announcer) addPulls(ctx context.Context, repo engine.Repo, events []notify.Event) error {
 	var keys []facts.PullKey
 	for _, e := range events {
-		for _, n := range e.PullRequests {
-			keys = append(keys, facts.PullKey{RepoKey: repo.Key(), Number: n})
+		for _, number := range e.PullRequests {
+			keys = append(keys, facts.PullKey{RepoKey: repo.Key(), Number: number})
 		}
 	}
 	if len(keys) == 0 {
 		return nil
 	}
-	stored, repoErr := j.Repos.Get(ctx, repo.Key())
-	states, err := j.Facts.PullStates(ctx, keys)
+	stored, repoErr := n.repos.Get(ctx, repo.Key())
+	states, err := n.facts.PullStates(ctx, keys)
 	for i, e := range events {
-		for _, n := range e.PullRequests {
-			pull := notify.Pull{Number: n}
-			if known := states[facts.PullKey{RepoKey: repo.Key(), Number: n}]; len(known) > 0 {
+		for _, number := range e.PullRequests {
+			pull := notify.Pull{Number: number}
+			if known := states[facts.PullKey{RepoKey: repo.Key(), Number: number}]; len(known) > 0 {
 				pull.Title, pull.Author = note.Plain(known[0].Title), known[0].Author
 			}
 			if stored.HTMLURL != "" {
-				pull.URL = stored.HTMLURL + repo.Instance.PullPath(n)
+				pull.URL = stored.HTMLURL + repo.Instance.PullPath(number)
 			}
 			events[i].Pulls = append(events[i].Pulls, pull)
 		}
 	}
 	return errors.Join(repoErr, err)
+}
+
+// AnnounceStall implements hosting.Announcer.
+func (n *announcer) AnnounceStall(ctx context.Context, repo engine.Repo, number int, commit, env, member string) error {
+	events := []notify.Event{{Type: notify.Failed, Env: env, Member: member, Commit: commit, PullRequests: []int{number}, URL: n.loop.Pages + "/"}}
+	if err := n.addPulls(ctx, repo, events); err != nil {
+		return err
+	}
+	return n.db.InTx(ctx, func(tx *sql.Tx) error { return n.notifyTx(ctx, tx, repo, events[0]) })
 }

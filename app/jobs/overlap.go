@@ -16,14 +16,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 )
-
-// QueueBeside implements hosting.Queue.
-func (j *Jobs) QueueBeside(ctx context.Context, repo engine.Repo, branch, env, member, commit string, newest int64) error {
-	return j.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member, Commit: commit, Beside: newest})
-}
 
 // crews has the apply jobs of this process by environment. The zero value is ready to use.
 type crews struct {
@@ -63,7 +57,7 @@ func (w *applyWorker) takeSeat(ctx context.Context, job *river.Job[ApplyArgs]) (
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.crew = s.byEnv[s.key]; s.crew == nil {
-		unlock, err := w.lock(ctx, "apply", s.key[0], s.key[1])
+		unlock, err := tryLock(ctx, w.replica, "apply", s.key[0], s.key[1])
 		if err != nil {
 			return nil, err
 		}
@@ -211,17 +205,8 @@ func (j *crewJournal) reportPassed(ctx context.Context, a *applying.Apply) {
 		return
 	}
 	j.passed = append(j.passed, passed...)
-	err := errors.Join(j.worker.notifyFailures(ctx, j.site, a, j.ID()), j.worker.Reconciler.Wake(ctx, j.site.Repo, a.Branch))
+	err := errors.Join(j.worker.announcer.notifyFailures(ctx, j.site, a, j.ID()), j.worker.Reconciler.Wake(ctx, j.site.Repo, a.Branch))
 	if err != nil && ctx.Err() == nil {
 		j.worker.Reconciler.Fault(ctx, fmt.Errorf("reporting on #%d during an apply: %w", passed[0], err))
 	}
-}
-
-// IsApplying implements hosting.Queue.
-func (j *Jobs) IsApplying(ctx context.Context, repo engine.Repo, env, member string) (bool, error) {
-	running, err := j.listJobs(ctx, river.NewJobListParams().Kinds(ApplyArgs{}.Kind()).States(rivertype.JobStateRunning))
-	return slices.ContainsFunc(running, func(job *rivertype.JobRow) bool {
-		a := argsOf(job)
-		return a.repoKey() == repo.Key() && a.Env == env && a.Member == member
-	}), err
 }

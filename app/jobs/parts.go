@@ -111,7 +111,7 @@ func (p *partJobs) Plan(ctx context.Context, parts []planning.Part) ([][]byte, e
 // queued is not queued again, even if it has ended, so the loss of the plan's own worker costs no finished part.
 func (p *partJobs) insertParts(ctx context.Context, parts []planning.Part) (map[int64]int, error) {
 	a := p.plan.Args
-	name, err := p.queueIn(ctx, queuePart, a.RepoKey, parts[0].Env)
+	name, err := p.Queue.queueIn(ctx, queuePart, a.RepoKey, parts[0].Env)
 	if err != nil {
 		return nil, err
 	}

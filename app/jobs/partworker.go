@@ -57,13 +57,13 @@ func (w *partWorker) Work(ctx context.Context, job *river.Job[partArgs]) error {
 		w.Log.InfoContext(ctx, "a part is left to the job of its plan", "why", err, "bytes", len(output.Result))
 		output.Result = nil
 	} else if err != nil {
-		return w.later(err)
+		return retryLater(err)
 	}
 	w.Log.DebugContext(ctx, "part", "components", job.Args.Components)
 	if err := river.RecordOutput(ctx, output); err != nil {
 		return err
 	}
-	return finish(ctx, w.Jobs, job, func(*sql.Tx) error { return nil })
+	return finish(ctx, w.DB, job, func(*sql.Tx) error { return nil })
 }
 
 // plan returns no result for a plan that is cancelled.

@@ -62,7 +62,7 @@ func queuesOf(db *store.DB, layout pools.Layout, workers int) map[string]river.Q
 }
 
 // queueOf returns the queue in which a job belongs. It depends on the operator's mapping now, not on where the job was stored.
-func (j *Jobs) queueOf(ctx context.Context, job *rivertype.JobRow) (string, error) {
+func (q *Queue) queueOf(ctx context.Context, job *rivertype.JobRow) (string, error) {
 	if !slices.Contains(pooled(), job.Kind) || job.Queue == queueCancelled {
 		return job.Queue, nil
 	}
@@ -70,15 +70,15 @@ func (j *Jobs) queueOf(ctx context.Context, job *rivertype.JobRow) (string, erro
 	if a.Replaces != 0 {
 		work = queueReplan
 	}
-	return j.queueIn(ctx, work, a.repoKey(), a.Env)
+	return q.queueIn(ctx, work, a.repoKey(), a.Env)
 }
 
-func (j *Jobs) queueIn(ctx context.Context, work, repoKey, env string) (string, error) {
-	if !j.Pools.Mapped || env == "" {
+func (q *Queue) queueIn(ctx context.Context, work, repoKey, env string) (string, error) {
+	if !q.pools.Mapped || env == "" {
 		return work, nil
 	}
-	pool, err := j.Pools.Of(ctx, repoKey, env)
-	return j.Pools.Queue(work, pool), err
+	pool, err := q.pools.Of(ctx, repoKey, env)
+	return q.pools.Queue(work, pool), err
 }
 
 // disagreeWait slows down a job that two processes with different mappings pass back and forth.
@@ -93,7 +93,7 @@ type routed struct {
 
 // Work implements rivertype.WorkerMiddleware.
 func (m *routed) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
-	name, err := m.jobs.queueOf(ctx, job)
+	name, err := m.jobs.Queue.queueOf(ctx, job)
 	if err != nil {
 		return err
 	}
@@ -110,13 +110,13 @@ func (m *routed) Work(ctx context.Context, job *rivertype.JobRow, do func(contex
 }
 
 // reroute moves the waiting jobs whose pool has changed, because their old queue may have no worker.
-func (j *Jobs) reroute(ctx context.Context) error {
+func (q *Queue) reroute(ctx context.Context) error {
 	waiting := []rivertype.JobState{rivertype.JobStateAvailable, rivertype.JobStateRetryable, rivertype.JobStateScheduled}
-	jobs, err := j.listJobs(ctx, river.NewJobListParams().Kinds(pooled()...).States(waiting...))
+	jobs, err := q.listJobs(ctx, river.NewJobListParams().Kinds(pooled()...).States(waiting...))
 	for _, job := range jobs {
-		name, moveErr := j.queueOf(ctx, job)
+		name, moveErr := q.queueOf(ctx, job)
 		if moveErr == nil && name != job.Queue {
-			moveErr = queue.Requeue(ctx, j.DB, job.ID, name)
+			moveErr = queue.Requeue(ctx, q.db, job.ID, name)
 		}
 		err = errors.Join(err, moveErr)
 	}
@@ -124,16 +124,16 @@ func (j *Jobs) reroute(ctx context.Context) error {
 }
 
 // ByEnv implements hosting.Queue.
-func (j *Jobs) ByEnv() bool { return j.Pools.Mapped }
+func (q *Queue) ByEnv() bool { return q.pools.Mapped }
 
 // QueuePlanIn implements hosting.Queue.
-func (j *Jobs) QueuePlanIn(ctx context.Context, repo engine.Repo, env string, r hosting.PlanRequest) error {
-	return j.insert(ctx, PlanArgs{RepoKey: repo.Key(), Number: r.Number, Head: r.Head, BaseBranch: r.BaseBranch, Again: r.Again, Replaces: r.Replaces, Env: env})
+func (q *Queue) QueuePlanIn(ctx context.Context, repo engine.Repo, env string, r hosting.PlanRequest) error {
+	return q.insert(ctx, PlanArgs{RepoKey: repo.Key(), Number: r.Number, Head: r.Head, BaseBranch: r.BaseBranch, Again: r.Again, Replaces: r.Replaces, Env: env})
 }
 
 // QueueRecordIn implements hosting.Queue.
-func (j *Jobs) QueueRecordIn(ctx context.Context, repo engine.Repo, env, branch, tip string) error {
-	return j.insert(ctx, RecordArgs{RepoKey: repo.Key(), Branch: branch, Tip: tip, Env: env})
+func (q *Queue) QueueRecordIn(ctx context.Context, repo engine.Repo, env, branch, tip string) error {
+	return q.insert(ctx, RecordArgs{RepoKey: repo.Key(), Branch: branch, Tip: tip, Env: env})
 }
 
 // divide replaces a plan of all environments by one for each. Reconciling queues those that have none yet.
@@ -147,21 +147,21 @@ func (w *planWorker) divide(ctx context.Context, site *repository.Client, job *r
 	if err != nil {
 		return err
 	}
-	return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
+	return finish(ctx, w.DB, job, func(tx *sql.Tx) error {
 		for _, env := range again {
 			a.Env = env
 			if _, err := w.client.InsertTx(ctx, tx, a, nil); err != nil {
 				return err
 			}
 		}
-		return w.raiseTx(ctx, tx, subjectOf(a.RepoKey, hosting.PullOf(a.Number)))
+		return w.Queue.raiseTx(ctx, tx, subjectOf(a.RepoKey, hosting.PullOf(a.Number)))
 	})
 }
 
 // begunEnvs lists the environments in which a head has a plan, or a job that may be cancelled.
 // It reads the jobs first, because one that ends meanwhile leaves a plan.
 func (w *planWorker) begunEnvs(ctx context.Context, repo engine.Repo, head PlanArgs) (envs []string, _ error) {
-	jobs, jobsErr := w.listJobs(ctx, river.NewJobListParams().Kinds(head.Kind()).States(while...))
+	jobs, jobsErr := w.Queue.listJobs(ctx, river.NewJobListParams().Kinds(head.Kind()).States(while...))
 	plans, err := w.Facts.Planned(ctx, repo, head.Number, head.Head, head.BaseBranch)
 	for _, job := range jobs {
 		if a := argsOf(job); a.Env != "" && a.repoKey() == head.RepoKey && a.Number == head.Number && a.Head == head.Head {
@@ -176,5 +176,5 @@ func (w *planWorker) begunEnvs(ctx context.Context, repo engine.Repo, head PlanA
 
 // divide replaces a record of all environments. Reconciling queues one for each that needs it.
 func (w *recordWorker) divide(ctx context.Context, site *repository.Client, job *river.Job[RecordArgs]) error {
-	return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error { return w.wakeTx(ctx, tx, site.Repo.Key(), job.Args.Branch) })
+	return finish(ctx, w.DB, job, func(tx *sql.Tx) error { return w.Queue.wakeTx(ctx, tx, site.Repo.Key(), job.Args.Branch) })
 }

@@ -58,12 +58,12 @@ func (w *applyWorker) announceRepair(ctx context.Context, client *repository.Cli
 		row.Detail += ": it had started, and may have changed something; see chant audit"
 	}
 	events := repairEvents(r)
-	return errors.Join(w.Reconciler.PublishRepair(ctx, client, member, "", r), w.addPulls(ctx, client.Repo, events), w.DB.InTx(ctx, func(tx *sql.Tx) error {
+	return errors.Join(w.Reconciler.PublishRepair(ctx, client, member, "", r), w.announcer.addPulls(ctx, client.Repo, events), w.DB.InTx(ctx, func(tx *sql.Tx) error {
 		err := w.Facts.AuditTx(ctx, tx, client.Repo, row)
 		for _, e := range events {
 			if err == nil {
 				e.Env, e.Member, e.Replace, e.Correction, e.URL = r.Env, member, r.Replace, r.Drift, w.Reconciler.RepairURL(client.Repo, member, r.Repair)
-				err = w.notifyTx(ctx, tx, client.Repo, e)
+				err = w.announcer.notifyTx(ctx, tx, client.Repo, e)
 			}
 		}
 		return err

@@ -34,7 +34,7 @@ func (w *rerunWorker) Work(ctx context.Context, job *river.Job[rerunArgs]) error
 	a := job.Args
 	site, err := w.Sites.Open(ctx, a.RepoKey)
 	if err != nil {
-		return w.later(err)
+		return retryLater(err)
 	}
-	return w.later(commands.Rerun(ctx, w.Reconciler.Commands(), site, a.Commit, a.Rerun, a.Delivery))
+	return retryLater(commands.Rerun(ctx, w.Reconciler.Commands(), site, a.Commit, a.Rerun, a.Delivery))
 }

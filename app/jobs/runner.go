@@ -83,8 +83,8 @@ func (r *Runner) Start(ctx context.Context) error {
 	if err := j.dropLeftovers(ctx); err != nil {
 		return err
 	}
-	if j.mayStrand() && j.Pools.Serves() { // only River's leader sweeps when it starts, and that may be a worker
-		if err := j.insert(ctx, SweepArgs{}); err != nil {
+	if j.Queue.mayStrand() && j.Pools.Serves() { // only River's leader sweeps when it starts, and that may be a worker
+		if err := j.Queue.insert(ctx, SweepArgs{}); err != nil {
 			return err
 		}
 	}

@@ -23,11 +23,11 @@ const queueCancelled = "cancelled"
 const strandedPoll = 2 * time.Second
 
 // Stranded implements hosting.Queue.
-func (j *Jobs) Stranded(ctx context.Context, repo engine.Repo) (stranded []hosting.Stranded, _ error) {
-	jobs, err := j.strandedJobs(ctx)
+func (q *Queue) Stranded(ctx context.Context, repo engine.Repo) (stranded []hosting.Stranded, _ error) {
+	jobs, err := q.strandedJobs(ctx)
 	for _, job := range jobs {
 		if a := argsOf(job); a.repoKey() == repo.Key() {
-			_, pool := j.Pools.Split(job.Queue)
+			_, pool := q.pools.Split(job.Queue)
 			stranded = append(stranded, hosting.Stranded{Pool: pool, Kind: job.Kind, Branch: a.Branch, Env: a.Env, Member: a.Member, Number: a.Number, Head: a.Head})
 		}
 	}
@@ -35,21 +35,21 @@ func (j *Jobs) Stranded(ctx context.Context, repo engine.Repo) (stranded []hosti
 }
 
 // IdlePools implements hosting.Queue.
-func (j *Jobs) IdlePools(ctx context.Context, repo engine.Repo, envs []string) (map[string]string, error) {
+func (q *Queue) IdlePools(ctx context.Context, repo engine.Repo, envs []string) (map[string]string, error) {
 	idle := map[string]string{}
-	if !j.mayStrand() {
+	if !q.mayStrand() {
 		return idle, nil
 	}
-	workers, err := queue.Workers(ctx, j.DB)
+	workers, err := queue.Workers(ctx, q.db)
 	if err != nil {
 		return nil, err
 	}
 	for _, env := range envs {
-		name, err := j.queueIn(ctx, queueApply, repo.Key(), env)
+		name, err := q.queueIn(ctx, queueApply, repo.Key(), env)
 		if err != nil {
 			return nil, err
 		}
-		if _, pool := j.Pools.Split(name); workers[pool] == 0 {
+		if _, pool := q.pools.Split(name); workers[pool] == 0 {
 			idle[env] = pool
 		}
 	}
@@ -57,32 +57,32 @@ func (j *Jobs) IdlePools(ctx context.Context, repo engine.Repo, envs []string) (
 }
 
 // mayStrand is false for a process that would itself run every job.
-func (j *Jobs) mayStrand() bool { return j.Pools.Mapped || j.Pools.Works() == "" }
+func (q *Queue) mayStrand() bool { return q.pools.Mapped || q.pools.Works() == "" }
 
 // strandedJobs lists the jobs that a pull request can wait for, in the pools without a worker.
-func (j *Jobs) strandedJobs(ctx context.Context) ([]*rivertype.JobRow, error) {
-	if !j.mayStrand() {
+func (q *Queue) strandedJobs(ctx context.Context) ([]*rivertype.JobRow, error) {
+	if !q.mayStrand() {
 		return nil, nil
 	}
-	workers, err := queue.Workers(ctx, j.DB)
+	workers, err := queue.Workers(ctx, q.db)
 	var queues []string
-	for _, pool := range j.Pools.Names {
+	for _, pool := range q.pools.Names {
 		if workers[pool] > 0 {
 			continue
 		}
 		for _, work := range []string{queuePlan, queueReplan, queueRecord, queueApply} {
-			queues = append(queues, j.Pools.Queue(work, pool))
+			queues = append(queues, q.pools.Queue(work, pool))
 		}
 	}
 	if err != nil || len(queues) == 0 {
 		return nil, err
 	}
-	return j.listJobs(ctx, river.NewJobListParams().Queues(queues...).States(while...))
+	return q.listJobs(ctx, river.NewJobListParams().Queues(queues...).States(while...))
 }
 
 // watchPools reconciles the pull requests of each job that loses or gets a worker, until stop is called.
 func (r *Runner) watchPools(ctx context.Context) (stop func()) {
-	if j := r.current.Load(); !j.mayStrand() || !j.Pools.Serves() {
+	if j := r.current.Load(); !j.Queue.mayStrand() || !j.Pools.Serves() {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -96,7 +96,7 @@ func (r *Runner) watchPools(ctx context.Context) (stop func()) {
 				return
 			case <-tick.C:
 			}
-			if now, err := r.current.Load().showStranded(ctx, shown); err == nil {
+			if now, err := r.current.Load().Queue.showStranded(ctx, shown); err == nil {
 				shown = now
 			} else if ctx.Err() == nil {
 				r.log.WarnContext(ctx, "cannot check which pools have workers", "error", err)
@@ -106,14 +106,14 @@ func (r *Runner) watchPools(ctx context.Context) (stop func()) {
 	return func() { cancel(); running.Wait() }
 }
 
-func (j *Jobs) showStranded(ctx context.Context, before map[int64]named) (map[int64]named, error) {
-	jobs, err := j.strandedJobs(ctx)
+func (q *Queue) showStranded(ctx context.Context, before map[int64]named) (map[int64]named, error) {
+	jobs, err := q.strandedJobs(ctx)
 	if err != nil {
 		return nil, err
 	}
 	now, changed := map[int64]named{}, maps.Clone(before)
 	for _, job := range jobs {
-		if moved, err := j.endCancelled(ctx, job); err != nil {
+		if moved, err := q.endCancelled(ctx, job); err != nil {
 			return nil, err
 		} else if moved {
 			continue
@@ -124,25 +124,25 @@ func (j *Jobs) showStranded(ctx context.Context, before map[int64]named) (map[in
 			continue
 		}
 		changed[job.ID] = now[job.ID]
-		j.Log.WarnContext(ctx, "a job waits for a pool that has no worker", "queue", job.Queue, "job", job.ID)
+		q.log.WarnContext(ctx, "a job waits for a pool that has no worker", "queue", job.Queue, "job", job.ID)
 	}
 	for _, a := range changed {
-		err = errors.Join(err, j.wakeSubjectOf(ctx, a))
+		err = errors.Join(err, q.wakeSubjectOf(ctx, a))
 	}
 	return now, err
 }
 
 // endCancelled gives a cancelled plan to a server, which stores that result without running any code.
-func (j *Jobs) endCancelled(ctx context.Context, job *rivertype.JobRow) (moved bool, _ error) {
+func (q *Queue) endCancelled(ctx context.Context, job *rivertype.JobRow) (moved bool, _ error) {
 	if job.Kind != queuePlan || job.State == rivertype.JobStateRunning {
 		return false, nil
 	}
-	_, err := store.NewCancels(j.DB).Get(ctx, job.ID, job.CreatedAt)
+	_, err := store.NewCancels(q.db).Get(ctx, job.ID, job.CreatedAt)
 	if errors.Is(err, store.ErrNotFound) {
 		return false, nil
 	}
 	if err == nil {
-		err = queue.Requeue(ctx, j.DB, job.ID, queueCancelled)
+		err = queue.Requeue(ctx, q.db, job.ID, queueCancelled)
 	}
 	return err == nil, err
 }

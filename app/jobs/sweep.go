@@ -18,7 +18,7 @@ func (j *Jobs) SweepAfterReload(ctx context.Context) error {
 	if !j.Pools.Serves() {
 		return nil
 	}
-	return j.insert(ctx, SweepArgs{Reload: j.Stage.NewID()})
+	return j.Queue.insert(ctx, SweepArgs{Reload: j.Stage.NewID()})
 }
 
 // sweepWorker catches what a lost delivery would have said.
@@ -34,7 +34,7 @@ func (*sweepWorker) Timeout(*river.Job[SweepArgs]) time.Duration { return settle
 // repository served, each a job of its own: one that cannot be read holds up
 // none of the others.
 func (w *sweepWorker) Work(ctx context.Context, job *river.Job[SweepArgs]) error {
-	return errors.Join(w.repositories(ctx, job.Args), w.subjects(ctx), w.reroute(ctx), w.matches(ctx, job.Args), w.Sites.Maintain(ctx), w.forget(ctx))
+	return errors.Join(w.repositories(ctx, job.Args), w.subjects(ctx), w.Queue.reroute(ctx), w.matches(ctx, job.Args), w.Sites.Maintain(ctx), w.forget(ctx))
 }
 
 // How long is kept what nobody decides by any more. Plans and runs are pages that
@@ -134,7 +134,7 @@ func (w *sweepWorker) subjects(ctx context.Context) error {
 		if s.Settled >= s.Generation {
 			continue
 		}
-		if err := w.DB.InTx(ctx, func(tx *sql.Tx) error { return w.settleTx(ctx, tx, s.Subject, s.Generation) }); err != nil {
+		if err := w.DB.InTx(ctx, func(tx *sql.Tx) error { return w.Queue.settleTx(ctx, tx, s.Subject, s.Generation) }); err != nil {
 			return err
 		}
 	}

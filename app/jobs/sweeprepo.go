@@ -59,10 +59,10 @@ func (w *sweepRepoWorker) Work(ctx context.Context, job *river.Job[SweepRepoArgs
 		w.Log.InfoContext(ctx, "sweep paused", "name", s.name, "why", err)
 		return nil
 	}
-	if _, early := waits(err); err != nil && !early {
+	if _, early := retryAfter(err); err != nil && !early {
 		s.visits.repoKey = "" // it may have moved
 	}
-	return w.later(err)
+	return retryLater(err)
 }
 
 // repoSweep is one sweep of one repository.
@@ -209,7 +209,7 @@ func (s *repoSweep) visitQueue(ctx context.Context) error {
 		if !slices.ContainsFunc(patterns, func(p string) bool { return strings.HasPrefix(ref, strings.TrimSuffix(p, "*")) }) {
 			continue
 		}
-		if err := s.Raise(ctx, s.site.Repo, hosting.QueueOf(sha)); err != nil {
+		if err := s.Queue.Raise(ctx, s.site.Repo, hosting.QueueOf(sha)); err != nil {
 			return err
 		}
 	}
@@ -219,12 +219,12 @@ func (s *repoSweep) visitQueue(ctx context.Context) error {
 func (s *repoSweep) visitBranches(ctx context.Context) error {
 	return s.visit(item{"branches", s.refsFingerprint(), s.now.Add(quietAfter), recheckPeriod}, func() (again bool, err error) {
 		for _, branch := range s.branches {
-			if err := s.Raise(ctx, s.site.Repo, hosting.BranchOf(branch)); err != nil {
+			if err := s.Queue.Raise(ctx, s.site.Repo, hosting.BranchOf(branch)); err != nil {
 				return true, err
 			}
 			again = again || s.now.IsZero() || !s.finished(ctx, branch)
 		}
-		return again, s.unreadOnCommits(ctx, s.site)
+		return again, s.comments.unreadOnCommits(ctx, s.site)
 	})
 }
 
@@ -239,7 +239,7 @@ func (s *repoSweep) visitPulls(ctx context.Context) error {
 		if s.usage().Low {
 			return errReserve
 		}
-		if err := errors.Join(s.Raise(ctx, s.site.Repo, hosting.PullOf(number)), s.unreadOnPull(ctx, s.site, number, "")); err != nil {
+		if err := errors.Join(s.Queue.Raise(ctx, s.site.Repo, hosting.PullOf(number)), s.comments.unreadOnPull(ctx, s.site, number, "")); err != nil {
 			return err
 		}
 	}
@@ -252,12 +252,12 @@ func (s *repoSweep) visitOpen(ctx context.Context, c engine.Change) error {
 	inputs := fmt.Sprintln(updated, c.Head, c.Draft, c.BaseBranch,
 		s.refs[heads+c.BaseBranch], s.refs[heads+s.site.DefaultBranch], s.refs[heads+ledger.Branch])
 	err := s.visit(item{fmt.Sprint("pull ", c.Number), inputs, quiet, recheckPeriod}, func() (bool, error) {
-		return c.Updated.IsZero(), errors.Join(s.Reconciler.Reader().ForgetReviews(ctx, s.site.Repo, c.Number), s.Raise(ctx, s.site.Repo, hosting.PullOf(c.Number)))
+		return c.Updated.IsZero(), errors.Join(s.Reconciler.Reader().ForgetReviews(ctx, s.site.Repo, c.Number), s.Queue.Raise(ctx, s.site.Repo, hosting.PullOf(c.Number)))
 	})
 	if err != nil {
 		return err
 	}
 	return s.visit(item{fmt.Sprint("comments ", c.Number), updated, quiet, recheckPeriod}, func() (bool, error) {
-		return c.Updated.IsZero(), s.unreadOnPull(ctx, s.site, c.Number, "")
+		return c.Updated.IsZero(), s.comments.unreadOnPull(ctx, s.site, c.Number, "")
 	})
 }

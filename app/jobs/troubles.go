@@ -3,7 +3,6 @@ package jobs
 import (
 	"cmp"
 	"context"
-	"database/sql"
 	"errors"
 	"fmt"
 	"net"
@@ -17,7 +16,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/server/notify"
 	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -135,13 +133,4 @@ func (j *Jobs) showFailure(ctx context.Context, site *repository.Client, job *ri
 	if err != nil {
 		j.Log.WarnContext(ctx, "cannot show the failure on the pull request", "error", err)
 	}
-}
-
-// AnnounceStall implements hosting.Announcer.
-func (j *Jobs) AnnounceStall(ctx context.Context, repo engine.Repo, number int, commit, env, member string) error {
-	events := []notify.Event{{Type: notify.Failed, Env: env, Member: member, Commit: commit, PullRequests: []int{number}, URL: j.Reconciler.Pages + "/"}}
-	if err := j.addPulls(ctx, repo, events); err != nil {
-		return err
-	}
-	return j.DB.InTx(ctx, func(tx *sql.Tx) error { return j.notifyTx(ctx, tx, repo, events[0]) })
 }

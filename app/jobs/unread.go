@@ -27,9 +27,9 @@ func (*unreadWorker) Timeout(*river.Job[UnreadArgs]) time.Duration { return sett
 func (w *unreadWorker) Work(ctx context.Context, job *river.Job[UnreadArgs]) error {
 	site, err := w.Sites.Open(ctx, job.Args.RepoKey)
 	if err != nil {
-		return w.later(err)
+		return retryLater(err)
 	}
-	return w.later(w.unreadOnPull(ctx, site, job.Args.Number, job.Args.Delivery))
+	return retryLater(w.comments.unreadOnPull(ctx, site, job.Args.Number, job.Args.Delivery))
 }
 
 // QueueUnread implements reconciling.CommandQueue.
@@ -45,7 +45,7 @@ func listComments(ctx context.Context, site *repository.Client, number int) ([]f
 	return site.Forge.RecentComments(ctx, site.Repo, number)
 }
 
-func (j *Jobs) unreadOnPull(ctx context.Context, site *repository.Client, number int, delivery string) error {
+func (r *commentReader) unreadOnPull(ctx context.Context, site *repository.Client, number int, delivery string) error {
 	comments, err := listComments(ctx, site, number)
 	if errors.Is(err, forges.ErrNotFound) {
 		return nil
@@ -53,16 +53,16 @@ func (j *Jobs) unreadOnPull(ctx context.Context, site *repository.Client, number
 	if err != nil {
 		return err
 	}
-	return errors.Join(j.unread(ctx, site, comments, delivery), reconciling.RestoreNotes(ctx, j.Reconciler, site, number, comments))
+	return errors.Join(r.unread(ctx, site, comments, delivery), reconciling.RestoreNotes(ctx, r.loop, site, number, comments))
 }
 
 // unreadOnCommits reads the comments on the commits of the newest runs, where gates are approved too.
-func (j *Jobs) unreadOnCommits(ctx context.Context, site *repository.Client) error {
+func (r *commentReader) unreadOnCommits(ctx context.Context, site *repository.Client) error {
 	list := site.Forge.CommitComments
 	if cheap, ok := site.Forge.(forges.CommentLister); ok {
 		list = cheap.ListCommitComments
 	}
-	commits, err := j.Facts.NewestCommits(ctx, site.Repo)
+	commits, err := r.facts.NewestCommits(ctx, site.Repo)
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (j *Jobs) unreadOnCommits(ctx context.Context, site *repository.Client) err
 		if err != nil {
 			return err
 		}
-		if err := j.unread(ctx, site, comments, ""); err != nil {
+		if err := r.unread(ctx, site, comments, ""); err != nil {
 			return err
 		}
 	}
@@ -88,13 +88,13 @@ func mayBeCommand(c forges.Comment, self engine.Actor) bool {
 }
 
 // unread queues the commands without an outcome. delivery is what hinted at them, "" for a sweep.
-func (j *Jobs) unread(ctx context.Context, site *repository.Client, comments []forges.Comment, delivery string) error {
-	comments, err := j.undecided(ctx, site, comments)
+func (r *commentReader) unread(ctx context.Context, site *repository.Client, comments []forges.Comment, delivery string) error {
+	comments, err := r.undecided(ctx, site, comments)
 	if err != nil {
 		return err
 	}
 	for _, c := range comments {
-		if err := j.QueueCommand(ctx, site.Repo, c.Ref, delivery); err != nil {
+		if err := r.queue.QueueCommand(ctx, site.Repo, c.Ref, delivery); err != nil {
 			return err
 		}
 	}
@@ -102,9 +102,9 @@ func (j *Jobs) unread(ctx context.Context, site *repository.Client, comments []f
 }
 
 // undecided returns the commands without an outcome that were written since the repository is served.
-func (j *Jobs) undecided(ctx context.Context, site *repository.Client, comments []forges.Comment) (left []forges.Comment, _ error) {
-	since, sinceErr := j.Facts.ServedSince(ctx, site.Repo)
-	horizon, err := j.Comments.Horizon(ctx)
+func (r *commentReader) undecided(ctx context.Context, site *repository.Client, comments []forges.Comment) (left []forges.Comment, _ error) {
+	since, sinceErr := r.facts.ServedSince(ctx, site.Repo)
+	horizon, err := r.outcomes.Horizon(ctx)
 	if err := errors.Join(sinceErr, err); err != nil {
 		return nil, err
 	}
@@ -116,7 +116,7 @@ func (j *Jobs) undecided(ctx context.Context, site *repository.Client, comments 
 		if c.CreatedAt.Before(since) || c.CreatedAt.Before(horizon) || !mayBeCommand(c, self) {
 			continue
 		}
-		decided, err := j.hasOutcome(ctx, site.Repo.Key(), c.Ref)
+		decided, err := r.hasOutcome(ctx, site.Repo.Key(), c.Ref)
 		if err != nil {
 			return nil, err
 		}

@@ -6,8 +6,6 @@ import (
 	"maps"
 	"sync"
 	"time"
-
-	"github.com/chant-bot/chant/engine"
 )
 
 // quietAfter is how long after a change a fingerprint can be trusted. GitLab moves a merge
@@ -105,6 +103,3 @@ func (m *sweepMemory) invalidate(repoKey string) {
 	}
 	m.invalid[repoKey] = true
 }
-
-// Revisit implements hosting.Queue.
-func (j *Jobs) Revisit(repo engine.Repo) { j.swept.invalidate(repo.Key()) }

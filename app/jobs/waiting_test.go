@@ -13,6 +13,7 @@ import (
 	"github.com/riverqueue/river"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/loop/reconciling"
 	"github.com/chant-bot/chant/app/metrics"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/queue"
@@ -90,6 +91,7 @@ func workWaiting(t *testing.T, j *Jobs) <-chan *river.Event {
 	if j.client, err = queue.New(j.replica, config); err != nil {
 		t.Fatal(err)
 	}
+	j.Connect(&reconciling.Reconciler{})
 	ended, cancel := j.client.Subscribe(river.EventKindJobCompleted)
 	t.Cleanup(cancel)
 	if err := j.client.Start(t.Context()); err != nil {

@@ -12,30 +12,30 @@ import (
 )
 
 // wakeTx is Reconciler.Wake in the transaction that stores the fact.
-func (j *Jobs) wakeTx(ctx context.Context, tx *sql.Tx, repoKey string, branches ...string) error {
+func (q *Queue) wakeTx(ctx context.Context, tx *sql.Tx, repoKey string, branches ...string) error {
 	var subjects []store.Subject
 	for _, branch := range slices.Sorted(slices.Values(branches)) {
-		if err := j.Facts.Said.Put(ctx, tx, repoKey, hosting.NewsTarget(branch), store.Post{Hash: rand.Text(), PostedAt: j.Stage.Now()}); err != nil {
+		if err := q.facts.Said.Put(ctx, tx, repoKey, hosting.NewsTarget(branch), store.Post{Hash: rand.Text(), PostedAt: q.now()}); err != nil {
 			return err
 		}
 		subjects = append(subjects, subjectOf(repoKey, hosting.BranchOf(branch)))
 	}
-	return j.raiseTx(ctx, tx, subjects...)
+	return q.raiseTx(ctx, tx, subjects...)
 }
 
 // wakeSubjectOf wakes the pull request of a plan job, or the branch of another.
-func (j *Jobs) wakeSubjectOf(ctx context.Context, job named) error {
-	return j.DB.InTx(ctx, func(tx *sql.Tx) error {
+func (q *Queue) wakeSubjectOf(ctx context.Context, job named) error {
+	return q.db.InTx(ctx, func(tx *sql.Tx) error {
 		if job.Number == 0 {
-			return j.wakeTx(ctx, tx, job.repoKey(), job.Branch)
+			return q.wakeTx(ctx, tx, job.repoKey(), job.Branch)
 		}
-		return j.raiseTx(ctx, tx, subjectOf(job.repoKey(), hosting.PullOf(job.Number)))
+		return q.raiseTx(ctx, tx, subjectOf(job.repoKey(), hosting.PullOf(job.Number)))
 	})
 }
 
 // wakeAll wakes every branch of a repository, after a fact that is not about one of them.
-func (j *Jobs) wakeAll(ctx context.Context, repoKey string) error {
-	subjects, err := j.Subjects.ToSettle(ctx)
+func (q *Queue) wakeAll(ctx context.Context, repoKey string) error {
+	subjects, err := q.subjects.ToSettle(ctx)
 	if err != nil {
 		return err
 	}
@@ -45,12 +45,12 @@ func (j *Jobs) wakeAll(ctx context.Context, repoKey string) error {
 			branches = append(branches, s.Name)
 		}
 	}
-	return j.DB.InTx(ctx, func(tx *sql.Tx) error { return j.wakeTx(ctx, tx, repoKey, branches...) })
+	return q.db.InTx(ctx, func(tx *sql.Tx) error { return q.wakeTx(ctx, tx, repoKey, branches...) })
 }
 
 // RaisePulls implements hosting.Queue.
-func (j *Jobs) RaisePulls(ctx context.Context, repo engine.Repo, wanted func(number int) (bool, error)) error {
-	subjects, err := j.Subjects.ToSettle(ctx)
+func (q *Queue) RaisePulls(ctx context.Context, repo engine.Repo, wanted func(number int) (bool, error)) error {
+	subjects, err := q.subjects.ToSettle(ctx)
 	if err != nil {
 		return err
 	}
@@ -72,5 +72,5 @@ func (j *Jobs) RaisePulls(ctx context.Context, repo engine.Repo, wanted func(num
 	if len(pulls) == 0 {
 		return nil
 	}
-	return j.DB.InTx(ctx, func(tx *sql.Tx) error { return j.raiseTx(ctx, tx, pulls...) })
+	return q.db.InTx(ctx, func(tx *sql.Tx) error { return q.raiseTx(ctx, tx, pulls...) })
 }

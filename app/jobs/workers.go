@@ -5,7 +5,6 @@ import (
 	"context"
 	"database/sql"
 	"errors"
-	"fmt"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -14,7 +13,6 @@ import (
 
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/riverdriver/riversqlite"
-	"github.com/riverqueue/river/rivertype"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
@@ -27,7 +25,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/app/logs"
-	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -51,7 +48,7 @@ func (w *settleWorker) Work(ctx context.Context, job *river.Job[SettleArgs]) err
 	a := job.Args
 	w.Inbox.Yield(ctx, mostYield)
 	subject := store.Subject{RepoKey: a.RepoKey, Kind: store.SubjectKind(a.Subject), Name: a.Name}
-	unlock, err := w.awaitLock(ctx, "settle", a.RepoKey, a.Subject, a.Name)
+	unlock, err := awaitLock(ctx, w.replica, "settle", a.RepoKey, a.Subject, a.Name)
 	if err != nil {
 		return err
 	}
@@ -65,7 +62,7 @@ func (w *settleWorker) Work(ctx context.Context, job *river.Job[SettleArgs]) err
 	}
 	site, err := w.Sites.Open(ctx, a.RepoKey)
 	if err != nil {
-		return w.later(err)
+		return retryLater(err)
 	}
 	if age := time.Since(job.CreatedAt); age < lockWait && otherBranch(site, state) {
 		return river.JobSnooze(lockWait - age)
@@ -73,9 +70,9 @@ func (w *settleWorker) Work(ctx context.Context, job *river.Job[SettleArgs]) err
 	open, err := w.settle(ctx, site, state, job.CreatedAt)
 	if err != nil {
 		w.showFailure(ctx, site, job.JobRow, state, err)
-		return w.later(err)
+		return retryLater(err)
 	}
-	return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error {
+	return finish(ctx, w.DB, job, func(tx *sql.Tx) error {
 		if err := w.Subjects.SetOpen(ctx, tx, subject, open); err != nil {
 			return err
 		}
@@ -83,7 +80,7 @@ func (w *settleWorker) Work(ctx context.Context, job *river.Job[SettleArgs]) err
 		if err != nil || !again {
 			return err
 		}
-		return w.settleTx(ctx, tx, subject, state.Generation+1)
+		return w.Queue.settleTx(ctx, tx, subject, state.Generation+1)
 	})
 }
 
@@ -108,7 +105,7 @@ func (w *settleWorker) settle(ctx context.Context, site *repository.Client, s st
 	}
 	open, err = w.Reconciler.Pull(ctx, site, number, s.Generation)
 	if err == nil && !open && s.Settled == 0 {
-		err = w.awaitPull(ctx, site, number, since)
+		err = w.Unread.awaitPull(ctx, site, number, since)
 	}
 	return open, err
 }
@@ -129,9 +126,9 @@ func (w *planWorker) Timeout(*river.Job[PlanArgs]) time.Duration {
 func (w *planWorker) Work(ctx context.Context, job *river.Job[PlanArgs]) error {
 	site, err := w.Sites.Open(ctx, job.Args.RepoKey)
 	if err != nil {
-		return w.later(err)
+		return retryLater(err)
 	}
-	if w.ByEnv() && job.Args.Env == "" {
+	if w.Queue.ByEnv() && job.Args.Env == "" {
 		return w.divide(ctx, site, job)
 	}
 	parts := &partJobs{Jobs: w.Jobs, plan: job}
@@ -144,7 +141,7 @@ func (w *planWorker) Work(ctx context.Context, job *river.Job[PlanArgs]) error {
 
 func (w *planWorker) plan(ctx context.Context, site *repository.Client, job *river.Job[PlanArgs], workers planning.Workers) error {
 	a := job.Args
-	if !w.ByEnv() { // it may be from before the operator removed the pools
+	if !w.Queue.ByEnv() { // it may be from before the operator removed the pools
 		a.Env = ""
 	}
 	ctx, control, err := w.control(ctx, job.JobRow)
@@ -174,9 +171,11 @@ func (w *planWorker) plan(ctx context.Context, site *repository.Client, job *riv
 	case control.superseded.Load():
 		// Nothing is stored, so the head is planned if it becomes current again.
 		w.Log.InfoContext(ctx, "plan", "commit", a.Head, "status", "superseded")
-		return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error { return w.raiseTx(ctx, tx, subjectOf(a.RepoKey, hosting.PullOf(a.Number))) })
+		return finish(ctx, w.DB, job, func(tx *sql.Tx) error {
+			return w.Queue.raiseTx(ctx, tx, subjectOf(a.RepoKey, hosting.PullOf(a.Number)))
+		})
 	case err != nil:
-		return w.brokenAt(ctx, site, job.JobRow, a.Head, a.BaseBranch, "plan", err)
+		return w.reportOnCommit(ctx, site, job.JobRow, a.Head, a.BaseBranch, "plan", err)
 	case done == nil:
 		return nil
 	}
@@ -192,7 +191,7 @@ func (w *planWorker) save(ctx context.Context, site *repository.Client, job *riv
 	logs.Add(ctx, slog.Int("plans", len(done.Plans)))
 	stored := w.Reconciler.HandOver(site.Repo, a.Number, done)
 	err := w.Facts.SavePlans(ctx, site.Repo, a.Number, a.Head, a.BaseBranch, done.BaseTip, done.Plans, done.Trust, func(tx *sql.Tx) error {
-		if err := w.raiseTx(ctx, tx, subjectOf(a.RepoKey, hosting.PullOf(a.Number))); err != nil {
+		if err := w.Queue.raiseTx(ctx, tx, subjectOf(a.RepoKey, hosting.PullOf(a.Number))); err != nil {
 			return err
 		}
 		_, err := river.JobCompleteTx[driver](ctx, tx, job)
@@ -210,35 +209,6 @@ func (w *planWorker) save(ctx context.Context, site *repository.Client, job *riv
 	return nil
 }
 
-// patience is how often a job fails before people are told.
-const patience = 3
-
-// broken tries the job again, and after a few tries says so to people, with what finds
-// it in the log.
-func (j *Jobs) broken(job *rivertype.JobRow, err error, tell func(reference string) error) error {
-	if _, early := waits(err); early || job.Attempt < patience {
-		return j.later(err)
-	}
-	return errors.Join(err, tell(fmt.Sprintf("job-%d", job.ID)))
-}
-
-// brokenAt is broken of a stage, which says so on a commit, where one is known.
-func (j *Jobs) brokenAt(ctx context.Context, site *repository.Client, job *rivertype.JobRow, sha, branch, stage string, err error) error {
-	own := j.Reconciler.In(argsOf(job).Env)
-	if rejected, ok := git.Forbidden(err); ok {
-		return errors.Join(err, j.Reconciler.PushRejected(ctx, site, sha, branch, stage, rejected))
-	}
-	return j.broken(job, err, func(reference string) error {
-		if sha == "" {
-			return nil
-		}
-		if errors.Is(err, planning.ErrApplyCredentials) {
-			return own.CredentialsFailed(ctx, site, sha, branch, reference)
-		}
-		return own.StageFailed(ctx, site, sha, branch, stage, reference)
-	})
-}
-
 // recordWorker records merges.
 type recordWorker struct {
 	river.WorkerDefaults[RecordArgs]
@@ -254,23 +224,23 @@ func (w *recordWorker) Timeout(*river.Job[RecordArgs]) time.Duration {
 // pull requests that were merged.
 func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) error {
 	a := job.Args
-	unlock, err := w.awaitLock(ctx, strings.TrimSpace("record "+a.Env), a.RepoKey, a.Branch)
+	unlock, err := awaitLock(ctx, w.replica, strings.TrimSpace("record "+a.Env), a.RepoKey, a.Branch)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 	site, err := w.Sites.Open(ctx, a.RepoKey)
 	if err != nil {
-		return w.later(err)
+		return retryLater(err)
 	}
-	if w.ByEnv() && a.Env == "" {
+	if w.Queue.ByEnv() && a.Env == "" {
 		return w.divide(ctx, site, job)
 	}
 	if err := w.awaitUnread(ctx, site); err != nil {
 		return err
 	}
 	in := recording.RecordInput{
-		Comments: &mergeReader{jobs: w.Jobs},
+		Comments: &mergeReader{comments: w.comments},
 		Site:     site, Branch: a.Branch, Tip: a.Tip, Env: a.Env, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= doubtTime,
 	}
 	records, err := parallel.Catch(func() ([]record.Merge, error) {
@@ -290,9 +260,9 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 		return w.doubted(ctx, site, job, records, unplanned)
 	}
 	if err != nil {
-		return w.brokenAt(ctx, site, job.JobRow, a.Tip, a.Branch, gather.StageRecord, err)
+		return w.reportOnCommit(ctx, site, job.JobRow, a.Tip, a.Branch, gather.StageRecord, err)
 	}
-	return finish(ctx, w.Jobs, job, func(tx *sql.Tx) error { return w.recorded(ctx, tx, a, records) })
+	return finish(ctx, w.DB, job, func(tx *sql.Tx) error { return w.recorded(ctx, tx, a, records) })
 }
 
 // recorded reconciles the branch, and the pull requests that the records name. Their webhooks may have been lost.
@@ -303,7 +273,7 @@ func (w *recordWorker) recorded(ctx context.Context, tx *sql.Tx, a RecordArgs, r
 			subjects = append(subjects, subjectOf(a.RepoKey, hosting.PullOf(*m.PR)))
 		}
 	}
-	return w.raiseTx(ctx, tx, subjects...)
+	return w.Queue.raiseTx(ctx, tx, subjects...)
 }
 
 // showRecorded is recorded for a job that will run again.
@@ -337,7 +307,7 @@ func (w *recordWorker) doubted(ctx context.Context, site *repository.Client, job
 	}
 	if tried >= doubtQuiet {
 		if err := w.Reconciler.Unplanned(ctx, site, job.Args.Branch, u, job.CreatedAt.Add(doubtTime)); err != nil {
-			return w.later(err)
+			return retryLater(err)
 		}
 	}
 	return river.JobSnooze(doubtWait(tried))
@@ -355,14 +325,14 @@ func (*tickWorker) Timeout(*river.Job[TickArgs]) time.Duration { return settleTi
 // Work makes the tags due and settles the branch when there was one.
 func (w *tickWorker) Work(ctx context.Context, job *river.Job[TickArgs]) error {
 	a := job.Args
-	unlock, err := w.awaitLock(ctx, "tick", a.RepoKey, a.Branch)
+	unlock, err := awaitLock(ctx, w.replica, "tick", a.RepoKey, a.Branch)
 	if err != nil {
 		return err
 	}
 	defer unlock()
 	site, err := w.Sites.Open(ctx, a.RepoKey)
 	if err != nil {
-		return w.later(err)
+		return retryLater(err)
 	}
 	judged, err := greentag.JudgeBranch(ctx, w.Stage, site, a.Branch)
 	for _, j := range judged {
@@ -371,7 +341,7 @@ func (w *tickWorker) Work(ctx context.Context, job *river.Job[TickArgs]) error {
 		}
 	}
 	if err := errors.Join(err, w.Reconciler.Ticked(ctx, site, a.Branch, judged)); err != nil {
-		return w.later(err)
+		return retryLater(err)
 	}
 	if _, err := greentag.Prune(ctx, w.Stage, site, a.Branch); err != nil { // the next tick tries again
 		w.Log.WarnContext(ctx, "old green tags were not pruned", "error", err)
