@@ -121,7 +121,7 @@ func (q *request) press(ctx context.Context, p Press) (answer, error) {
 	case p.Number == 0:
 		return q.pressOnRun(ctx, p)
 	case p.Cancel:
-		return q.cancelJobs(ctx, hosting.CancelFilter{Number: p.Number})
+		return q.canceller().cancelJobs(ctx, hosting.CancelFilter{Number: p.Number})
 	}
 	// No head is given, so the plan of a fork still needs a comment that names it.
 	return q.as(ctx, reconcile.Anyone, q.plan)
@@ -159,7 +159,7 @@ func (q *request) pressOnRun(ctx context.Context, p Press) (answer, error) {
 		if len(running) > 1 {
 			which.Run = p.Run.ID
 		}
-		return q.cancelJobs(ctx, which)
+		return q.canceller().cancelJobs(ctx, which)
 	case err != nil || newest.ID != p.Run.ID:
 		return answer{rule: ruleOutdated, reply: "There is a later run of this environment."}, err
 	case p.Cancel:

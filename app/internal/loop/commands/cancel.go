@@ -29,33 +29,52 @@ func (q *request) cancel(ctx context.Context) (answer, error) {
 	}
 	which.Before = q.comment.CreatedAt.Add(clockSkew) // a comment that is read late must not cancel later work
 	return q.onlyStored(note.CancelInCI, func() (answer, error) {
-		own, err := q.findUnfinished(ctx)
+		own, err := q.canceller().findUnfinished(ctx)
 		if err != nil {
 			return answer{}, err
 		}
 		if slices.ContainsFunc(own, func(u unfinished) bool { return u.at.Env.ByRoot }) {
-			return q.cancelRoots(ctx, which, own)
+			return q.canceller().cancelRoots(ctx, which, own)
 		}
-		filters, err := q.ownApplies(ctx, which)
+		filters, err := q.canceller().ownApplies(ctx, which)
 		if err != nil {
 			return answer{}, err
 		}
-		return q.cancelJobs(ctx, filters...)
+		return q.canceller().cancelJobs(ctx, filters...)
 	})
 }
 
+// canceller stops the plans and applies of a pull request or a branch for one user.
+type canceller struct {
+	Handler
+
+	client *repository.Client
+	change engine.Change // zero on a commit
+	branch string
+	places []place
+	// login is the user's name in statuses, and principal their name on the ledger.
+	login, principal string
+}
+
+func (q *request) canceller() *canceller {
+	return &canceller{
+		Handler: q.Handler, client: q.client, change: q.change, branch: q.branch, places: q.places,
+		login: q.comment.Author.Login, principal: q.principal(),
+	}
+}
+
 // ownApplies narrows a filter so that, where several applies run at once, it spares those of other pull requests.
-func (q *request) ownApplies(ctx context.Context, all hosting.CancelFilter) (filters []hosting.CancelFilter, _ error) {
-	if q.change.State != engine.Merged {
+func (c *canceller) ownApplies(ctx context.Context, all hosting.CancelFilter) (filters []hosting.CancelFilter, _ error) {
+	if c.change.State != engine.Merged {
 		return []hosting.CancelFilter{all}, nil
 	}
-	merge, err := repository.MergeCommit(ctx, q.client, q.change)
-	for _, at := range q.OfServer(q.places) {
+	merge, err := repository.MergeCommit(ctx, c.client, c.change)
+	for _, at := range c.OfServer(c.places) {
 		one := all
 		one.Env = at.Env.Name
 		one.Member = &at.Member
 		if err == nil {
-			one.Run, err = q.RunOf(ctx, q.client.Repo, at, merge)
+			one.Run, err = c.RunOf(ctx, c.client.Repo, at, merge)
 		}
 		filters = append(filters, one)
 	}
@@ -66,9 +85,9 @@ func (q *request) ownApplies(ctx context.Context, all hosting.CancelFilter) (fil
 }
 
 // requestCancel cancels some jobs, and describes them.
-func (q *request) requestCancel(ctx context.Context, filters ...hosting.CancelFilter) (names []string, _ error) {
+func (c *canceller) requestCancel(ctx context.Context, filters ...hosting.CancelFilter) (names []string, _ error) {
 	for _, filter := range filters {
-		more, err := q.Queue.Cancel(ctx, q.client.Repo, filter, q.comment.Author.Login)
+		more, err := c.Queue.Cancel(ctx, c.client.Repo, filter, c.login)
 		names = append(names, more...)
 		if err != nil {
 			return names, err
@@ -77,8 +96,8 @@ func (q *request) requestCancel(ctx context.Context, filters ...hosting.CancelFi
 	return names, nil
 }
 
-func (q *request) cancelJobs(ctx context.Context, filters ...hosting.CancelFilter) (answer, error) {
-	names, err := q.requestCancel(ctx, filters...)
+func (c *canceller) cancelJobs(ctx context.Context, filters ...hosting.CancelFilter) (answer, error) {
+	names, err := c.requestCancel(ctx, filters...)
 	if err != nil || len(names) == 0 {
 		return answer{rule: ruleNothingToCancel, reply: "Nothing to cancel: no plan or apply was queued or running.\n"}, err
 	}

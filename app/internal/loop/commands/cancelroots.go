@@ -28,12 +28,12 @@ type unfinished struct {
 }
 
 // findUnfinished returns nothing unless the request is on a merged pull request.
-func (q *request) findUnfinished(ctx context.Context) (all []unfinished, _ error) {
-	places := q.OfServer(q.places)
-	if q.change.State != engine.Merged || !slices.ContainsFunc(places, func(at place) bool { return at.Env.ByRoot }) {
+func (c *canceller) findUnfinished(ctx context.Context) (all []unfinished, _ error) {
+	places := c.OfServer(c.places)
+	if c.change.State != engine.Merged || !slices.ContainsFunc(places, func(at place) bool { return at.Env.ByRoot }) {
 		return nil, nil
 	}
-	merge, err := repository.MergeCommit(ctx, q.client, q.change)
+	merge, err := repository.MergeCommit(ctx, c.client, c.change)
 	if err != nil {
 		return nil, err
 	}
@@ -41,9 +41,9 @@ func (q *request) findUnfinished(ctx context.Context) (all []unfinished, _ error
 		if !at.Env.ApplyOnMerge {
 			continue
 		}
-		changed, changedErr := q.changedRoots(ctx, at, merge)
-		t, targetErr := q.GreenTarget(ctx, q.client, at)
-		running, err := q.Store.Running(ctx, q.client.Repo, at.Env.Name, at.Member)
+		changed, changedErr := c.changedRoots(ctx, at, merge)
+		t, targetErr := c.GreenTarget(ctx, c.client, at)
+		running, err := c.Store.Running(ctx, c.client.Repo, at.Env.Name, at.Member)
 		if err := errors.Join(changedErr, targetErr, err); err != nil {
 			return nil, err
 		}
@@ -59,8 +59,8 @@ func (q *request) findUnfinished(ctx context.Context) (all []unfinished, _ error
 }
 
 // changedRoots uses the pull request's plan until its merge is recorded.
-func (q *request) changedRoots(ctx context.Context, at place, merge string) ([]string, error) {
-	snap, err := q.client.Snapshot(ctx)
+func (c *canceller) changedRoots(ctx context.Context, at place, merge string) ([]string, error) {
+	snap, err := c.client.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -71,29 +71,29 @@ func (q *request) changedRoots(ctx context.Context, at place, merge string) ([]s
 	if m != nil {
 		return m.Changed, nil
 	}
-	plans, err := q.storedPlans(ctx)
+	plans, err := c.Store.Planned(ctx, c.client.Repo, c.change.Number, c.change.Head, c.branch)
 	plan, _ := hosting.PlanAt(plans, at)
 	return planning.OriginOf(plan.Shown).Changed, err
 }
 
 // cancelRoots stops a pull request's roots and nothing else. Where an environment applies as a whole, it cancels the jobs.
-func (q *request) cancelRoots(ctx context.Context, which hosting.CancelFilter, all []unfinished) (answer, error) {
+func (c *canceller) cancelRoots(ctx context.Context, which hosting.CancelFilter, all []unfinished) (answer, error) {
 	var names, shared []string
 	for _, u := range all {
 		which.Env = u.at.Env.Name
 		which.Member = &u.at.Member
 		if !u.at.Env.ByRoot {
-			jobs, err := q.requestCancel(ctx, which)
+			jobs, err := c.requestCancel(ctx, which)
 			if err != nil {
 				return answer{}, err
 			}
 			names = append(names, jobs...)
 			continue
 		}
-		hold := func(env *rootstate.Env) { env.CancelMerge(u.merge, u.roots, q.principal(), gate.Timestamp(q.Now())) }
-		holdErr := repository.EditHolds(ctx, q.client, "Pull request cancelled", project.LedgerPrefix(u.at.Member), u.at.Env.Name, hold)
+		hold := func(env *rootstate.Env) { env.CancelMerge(u.merge, u.roots, c.principal, gate.Timestamp(c.Now())) }
+		holdErr := repository.EditHolds(ctx, c.client, "Pull request cancelled", project.LedgerPrefix(u.at.Member), u.at.Env.Name, hold)
 		// In this order, a step either is running by now or finds the hold.
-		continuing, err := q.interrupt(ctx, which, u)
+		continuing, err := c.interrupt(ctx, which, u)
 		if err := errors.Join(holdErr, err); err != nil {
 			return answer{}, err
 		}
@@ -110,8 +110,8 @@ func (q *request) cancelRoots(ctx context.Context, which hosting.CancelFilter, a
 
 // interrupt cancels the runs that have only a pull request's roots left, and its steps in the others. It returns
 // the roots that continue because they share a step with others.
-func (q *request) interrupt(ctx context.Context, which hosting.CancelFilter, u unfinished) (shared []string, _ error) {
-	running, err := q.Store.Running(ctx, q.client.Repo, u.at.Env.Name, u.at.Member)
+func (c *canceller) interrupt(ctx context.Context, which hosting.CancelFilter, u unfinished) (shared []string, _ error) {
+	running, err := c.Store.Running(ctx, c.client.Repo, u.at.Env.Name, u.at.Member)
 	for _, run := range running {
 		if !slices.Contains(run.Apply.Range, u.merge) || run.Apply.Set == nil {
 			continue
@@ -119,14 +119,14 @@ func (q *request) interrupt(ctx context.Context, which hosting.CancelFilter, u u
 		open := applying.Reserved(run.Apply)
 		if len(open) > 0 && len(lists.Without(open, u.roots)) == 0 {
 			which.Run = run.ID
-			_, cancelErr := q.requestCancel(ctx, which)
+			_, cancelErr := c.requestCancel(ctx, which)
 			err = errors.Join(err, cancelErr)
 			continue
 		}
 		steps, others := applying.RunningSteps(run.Apply, u.roots)
 		shared = append(shared, others...)
 		for _, step := range steps {
-			err = errors.Join(err, posting.Save(ctx, q.Poster.Posts, q.client.Repo, stepTarget(run.ID, step), q.comment.Author.Login))
+			err = errors.Join(err, posting.Save(ctx, c.Poster.Posts, c.client.Repo, stepTarget(run.ID, step), c.login))
 		}
 	}
 	return shared, err

@@ -131,27 +131,6 @@ func (q *request) raiseAffected(ctx context.Context) error {
 	return q.Queue.Raise(ctx, q.client.Repo, hosting.BranchOf(q.branch))
 }
 
-// newestRuns returns the newest stored apply of each place. It fails if the declaration is invalid.
-func (q *request) newestRuns(ctx context.Context) (runs []hosting.Run, err error) {
-	tip, err := q.client.TipOf(ctx, q.branch)
-	if err == nil && q.Job == nil {
-		_, err = q.client.Declaration(ctx, tip)
-	}
-	if err != nil {
-		return nil, hosting.UnlessGone(err)
-	}
-	for _, at := range q.OfServer(q.places) {
-		run, found, err := q.Store.NewestRun(ctx, q.client.Repo, at.Env.Name, at.Member)
-		if err != nil {
-			return nil, err
-		}
-		if found {
-			runs = append(runs, run)
-		}
-	}
-	return runs, nil
-}
-
 // onlyStored runs a command that cannot reach CI jobs, and says what to do about those.
 func (q *request) onlyStored(kind note.Kind, run func() (answer, error)) (answer, error) {
 	var names []string
@@ -250,10 +229,10 @@ func (q *request) unlockGroup(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	runs, err := q.newestRuns(ctx)
+	runs, err := q.newestRuns(ctx, q.client, q.branch, q.places)
 	for _, run := range runs {
 		if a := run.Apply; a.Report.Env == done.Env && a.Member == done.Member {
-			return q.queueResume(ctx, done.Env, done.Member, rootstate.Scope{All: !a.Policy.Env.ByRoot, Roots: done.Group.Members})
+			return q.resumer().queueResume(ctx, done.Env, done.Member, rootstate.Scope{All: !a.Policy.Env.ByRoot, Roots: done.Group.Members})
 		}
 	}
 	return err

@@ -33,7 +33,7 @@ func (q *request) explain(ctx context.Context) (answer, error) {
 
 func (q *request) explainCommit(ctx context.Context) (views []pullview.View, more string, err error) {
 	views = pullview.ProgressViews(q.OfJobs(q.places), project.StageApply, "", "a CI job applies this environment; see the commit's status")
-	runs, err := q.newestRuns(ctx)
+	runs, err := q.newestRuns(ctx, q.client, q.branch, q.places)
 	for _, run := range runs {
 		views = append(views, q.read().RunView(q.client.Repo, place{Env: run.Apply.Policy.Env, Member: run.Apply.Member}, run.Apply.Policy, run))
 	}

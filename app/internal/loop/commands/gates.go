@@ -13,14 +13,11 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	gaterules "github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
-	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/git"
-	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/reconcile"
@@ -66,13 +63,13 @@ func (q *request) pull() reconcile.Pull {
 // gates returns the gates of the comment's pull request, or else those of the branch's applies.
 func (q *request) gates(ctx context.Context) ([]openGate, error) {
 	if project.RepairOf(q.cmd.Op) > 0 {
-		return q.repairGates(ctx)
+		return q.applyGates().repairGates(ctx, q.cmd.Op)
 	}
 	if project.IsHotfixGate(q.cmd.Gate) {
-		return q.hotfixGates(ctx)
+		return q.applyGates().hotfixGates(ctx, report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate, Digest: q.cmd.Digest})
 	}
-	stored := q.runGates
-	ofJob := q.ledgerGates
+	stored := q.applyGates().runGates
+	ofJob := q.applyGates().ledgerGates
 	if q.aboutPull() {
 		stored = q.planGates
 		ofJob = q.noteGates
@@ -209,165 +206,10 @@ func (q *request) validShown(ctx context.Context, shown note.ShownPlan) (bool, e
 	return q.client.Clone.IsAncestor(ctx, shown.Base, tip)
 }
 
-// runGates returns the gates that stored applies wait at.
-func (q *request) runGates(ctx context.Context) (gates []openGate, err error) {
-	runs, err := q.newestRuns(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, run := range runs {
-		if len(applying.ClosedGates(run.Apply)) == 0 {
-			continue
-		}
-		a := *run.Apply
-		// A later merge may have changed who approves.
-		a.Policy, err = applying.PolicyNow(ctx, q.Stage, q.client, run.Apply)
-		if err != nil {
-			return nil, err
-		}
-		lines, err := gather.GreenLines(ctx, q.client, place{Env: a.Policy.Env, Member: a.Member}, a.Report.Head)
-		if err != nil {
-			return nil, err
-		}
-		scope := applying.StoredScope(&a)
-		for _, g := range applying.ClosedGates(&a) {
-			line := report.Line{Op: a.Report.Op, Gate: g.Name, Digest: g.Digest, Sources: g.Plan.Shown().Hash(), Member: a.Member}
-			gates = append(gates, openGate{
-				line: line, policy: a.Policy, since: waitingSince(lines, line), document: g.Plan.Document, shown: g.Plan.Shown(), pageURL: q.RunURL(run.ID, a.Report.Head),
-				scope: scope,
-				plan:  func(ctx context.Context) (note.Asked, error) { return q.askedIn(ctx, run, g) },
-				rule: func(ctx context.Context) (*gate.ReviewRule, error) {
-					return applying.RuleAt(ctx, q.client, &a, g.Name, g.Plan.Document)
-				},
-			})
-		}
-	}
-	return gates, nil
-}
-
-// ledgerGates returns the gates that apply jobs have reached, each with its newest plan.
-func (q *request) ledgerGates(ctx context.Context, at place) (gates []openGate, err error) {
-	t, found, err := q.UnappliedTarget(ctx, q.client, at)
-	if err != nil || !found {
-		return nil, err
-	}
-	snap, err := q.client.Snapshot(ctx)
-	if err != nil {
-		return nil, err
-	}
-	lines, err := gather.GreenLines(ctx, q.client, at, t.Commit)
-	if err != nil {
-		return nil, err
-	}
-	scope, err := applying.ScopeOf(snap, t)
-	if err != nil {
-		return nil, err
-	}
-	return pendingGates(snap, scope, t.Policy, lines, func(ctx context.Context, line report.Line) (*gate.ReviewRule, error) {
-		if q.Job != nil && q.Job.Silent {
-			return nil, nil // the apply's report says why an approval does not count
-		}
-		return applying.RuleOnLedger(ctx, q.client, snap, scope, line)
-	})
-}
-
-// hotfixGates returns the gate that the command names, if an apply has offered it.
-func (q *request) hotfixGates(ctx context.Context) (gates []openGate, _ error) {
-	snap, err := q.client.Snapshot(ctx)
-	if err != nil || q.cmd.Digest.IsZero() {
-		return nil, err
-	}
-	for _, at := range q.places {
-		t, found, err := q.UnappliedTarget(ctx, q.client, at)
-		var line report.Line
-		if found {
-			line, err = applying.HotfixLine(snap, t, report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate, Digest: q.cmd.Digest})
-		}
-		if err != nil {
-			return nil, err
-		}
-		if line.Op == "" {
-			continue
-		}
-		scope, err := applying.ScopeOf(snap, t)
-		if err != nil {
-			return nil, err
-		}
-		gates = append(gates, openGate{
-			line: line, policy: t.Policy, scope: scope,
-			plan: func(ctx context.Context) (note.Asked, error) { return q.hotfixPlan(ctx, at, line) },
-			rule: func(ctx context.Context) (*gate.ReviewRule, error) {
-				return applying.RuleOnLedger(ctx, q.client, snap, scope, line)
-			},
-		})
-	}
-	return gates, nil
-}
-
-// hotfixPlan prefers the stored run to the ledger, which does not say what merges a change is from.
-func (q *request) hotfixPlan(ctx context.Context, at place, line report.Line) (note.Asked, error) {
-	for _, at := range q.OfServer([]place{at}) {
-		run, found, err := q.Store.NewestRun(ctx, q.client.Repo, at.Env.Name, at.Member)
-		if err != nil {
-			return note.Asked{}, err
-		}
-		if !found {
-			break
-		}
-		if g, offered := applying.HotfixGate(run.Apply, line.Gate); offered && digest.Same(g.Digest, line.Digest) {
-			return q.askedIn(ctx, run, g)
-		}
-	}
-	return q.planOnLedger(ctx, at.Env.Name, line)
-}
-
-// pendingGates returns each gate in an op's records, with its newest plan.
-func pendingGates(snap *ledger.Snapshot, scope gaterules.Scope, policy gating.Policy, lines []gate.Record, rule func(context.Context, report.Line) (*gate.ReviewRule, error)) (gates []openGate, _ error) {
-	for _, l := range slices.Backward(lines) {
-		if l.IsResolution() || l.PlanDigest.IsZero() || slices.ContainsFunc(gates, func(g openGate) bool { return g.line.Gate == l.Gate }) {
-			continue
-		}
-		plan, err := gating.CurrentPlan(snap, project.LedgerPrefix(scope.Member), l)
-		if err != nil {
-			return nil, err
-		}
-		line := report.Line{Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest, Sources: plan.Sources, Member: scope.Member}
-		gates = append(gates, openGate{line: line, policy: policy, scope: scope, since: waitingSince(lines, line), rule: func(ctx context.Context) (*gate.ReviewRule, error) {
-			return rule(ctx, line)
-		}})
-	}
-	return gates, nil
-}
-
 // planAt returns the plan at a gate for a reply. It has no document if only a job's note shows it.
 func (q *request) planAt(ctx context.Context, g openGate) (note.Asked, error) {
 	if g.plan != nil {
 		return g.plan(ctx)
 	}
-	return q.planOnLedger(ctx, g.policy.Env.Name, g.line)
-}
-
-func (q *request) planOnLedger(ctx context.Context, env string, line report.Line) (note.Asked, error) {
-	snap, err := q.client.Snapshot(ctx)
-	if err != nil {
-		return note.Asked{}, err
-	}
-	if plan, stored := gating.AskedOnLedger(snap, project.LedgerPrefix(line.Member), env, line); stored {
-		return plan, nil
-	}
-	return note.Asked{}, nil
-}
-
-// waitingSince returns when a digest first waited at its gate.
-func waitingSince(lines []gate.Record, plan report.Line) (since time.Time) {
-	if i := slices.IndexFunc(lines, func(l gate.Record) bool { return l.Gate == plan.Gate && digest.Same(l.PlanDigest, plan.Digest) }); i >= 0 {
-		since, _ = lines[i].Time()
-	}
-	return since
-}
-
-// askedIn returns the plan at a gate of a stored run, for a reply.
-func (q *request) askedIn(ctx context.Context, run hosting.Run, g applying.GatedPlan) (note.Asked, error) {
-	l, err := gather.LoadLapses(ctx, q.Poster.Posts, q.client.Repo, run.Apply.Policy.Env.Name, run.Apply.Member)
-	return applying.AskedAt(l.In(run).Apply, g), err
+	return q.applyGates().planOnLedger(ctx, g.policy.Env.Name, g.line)
 }

@@ -2,6 +2,8 @@
 package commands
 
 import (
+	"context"
+
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/publish"
@@ -17,3 +19,24 @@ type place = repository.StatusPlace
 func (h Handler) read() gather.Reader { return gather.Reader{Host: h.Host} }
 
 func (h Handler) write() publish.Writer { return publish.Writer{Host: h.Host} }
+
+// newestRuns returns the newest stored apply of each place. It fails if the declaration is invalid.
+func (h Handler) newestRuns(ctx context.Context, client *repository.Client, branch string, places []place) (runs []hosting.Run, err error) {
+	tip, err := client.TipOf(ctx, branch)
+	if err == nil && h.Job == nil {
+		_, err = client.Declaration(ctx, tip)
+	}
+	if err != nil {
+		return nil, hosting.UnlessGone(err)
+	}
+	for _, at := range h.OfServer(places) {
+		run, found, err := h.Store.NewestRun(ctx, client.Repo, at.Env.Name, at.Member)
+		if err != nil {
+			return nil, err
+		}
+		if found {
+			runs = append(runs, run)
+		}
+	}
+	return runs, nil
+}

@@ -11,7 +11,7 @@ import (
 
 // releaseLost answers `chant apply` where the commit is applied, but a repair or a drift correction waits for
 // a step whose end nobody saw. A repair then continues by itself.
-func (q *request) releaseLost(ctx context.Context, at place, t applying.Target, named []string) (rootstate.Resumption, error) {
+func (rs *resumer) releaseLost(ctx context.Context, at place, t applying.Target, named []string) (rootstate.Resumption, error) {
 	roots := applying.LostRoots(t)
 	if len(named) > 0 {
 		roots = lists.Among(roots, named)
@@ -20,17 +20,17 @@ func (q *request) releaseLost(ctx context.Context, at place, t applying.Target, 
 		return rootstate.Resumption{}, nil
 	}
 	scope := rootstate.Scope{Roots: roots}
-	if err := applying.EndHolds(ctx, q.client, at.Member, at.Env.Name, scope); err != nil {
+	if err := applying.EndHolds(ctx, rs.client, at.Member, at.Env.Name, scope); err != nil {
 		return rootstate.Resumption{}, err
 	}
-	if !q.ByJob(at) {
-		run, found, err := q.Store.NewestRun(ctx, q.client.Repo, at.Env.Name, at.Member)
+	if !rs.ByJob(at) {
+		run, found, err := rs.Store.NewestRun(ctx, rs.client.Repo, at.Env.Name, at.Member)
 		if err == nil && found && applying.OpenCorrection(run.Apply) {
-			err = q.queueResume(ctx, at.Env.Name, at.Member, scope)
+			err = rs.queueResume(ctx, at.Env.Name, at.Member, scope)
 		}
 		if err != nil {
 			return rootstate.Resumption{}, err
 		}
 	}
-	return rootstate.Resumption{Scope: scope, Starts: true}, q.Queue.Raise(ctx, q.client.Repo, hosting.BranchOf(q.branch))
+	return rootstate.Resumption{Scope: scope, Starts: true}, rs.Queue.Raise(ctx, rs.client.Repo, hosting.BranchOf(rs.branch))
 }

@@ -55,10 +55,24 @@ func (q *request) apply(ctx context.Context) (a answer, err error) {
 			return a, err
 		}
 	}
-	return q.resumeIn(ctx, places, ask)
+	return q.resumer().resumeIn(ctx, places, ask)
 }
 
-func (q *request) resumeIn(ctx context.Context, places []place, ask rootstate.Request) (a answer, _ error) {
+// resumer restarts the stopped roots of a branch.
+type resumer struct {
+	Handler
+
+	client *repository.Client
+	branch string
+	// commentURL identifies the request, so that it starts only one CI job.
+	commentURL string
+}
+
+func (q *request) resumer() *resumer {
+	return &resumer{Handler: q.Handler, client: q.client, branch: q.branch, commentURL: q.comment.URL}
+}
+
+func (rs *resumer) resumeIn(ctx context.Context, places []place, ask rootstate.Request) (a answer, _ error) {
 	var shown []note.Resumed
 	var off []string
 	kind := note.NothingStopped
@@ -66,7 +80,7 @@ func (q *request) resumeIn(ctx context.Context, places []place, ask rootstate.Re
 		kind = note.NothingOfPull
 	}
 	for _, at := range places {
-		t, err := q.GreenTarget(ctx, q.client, at)
+		t, err := rs.GreenTarget(ctx, rs.client, at)
 		if err != nil {
 			return a, err
 		}
@@ -74,7 +88,7 @@ func (q *request) resumeIn(ctx context.Context, places []place, ask rootstate.Re
 			kind = note.NotGreenYet
 			continue
 		}
-		why, err := q.read().WhyNotOnMerge(ctx, q.client, at, t)
+		why, err := rs.read().WhyNotOnMerge(ctx, rs.client, at, t)
 		if err != nil {
 			return a, err
 		}
@@ -82,12 +96,12 @@ func (q *request) resumeIn(ctx context.Context, places []place, ask rootstate.Re
 			off = append(off, at.Env.Name+": "+why)
 			continue
 		}
-		r, err := q.resumption(ctx, at, t, ask)
+		r, err := rs.resumption(ctx, at, t, ask)
 		if err == nil && r.Starts {
 			a.rule = ruleApply
-			a.start, err = q.resume(ctx, at, t, r.Scope)
+			a.start, err = rs.resume(ctx, at, t, r.Scope)
 		} else if err == nil && t.Done {
-			r, err = q.releaseLost(ctx, at, t, ask.Roots)
+			r, err = rs.releaseLost(ctx, at, t, ask.Roots)
 			if r.Starts {
 				a.rule = ruleApply
 			}
@@ -110,17 +124,17 @@ func (q *request) resumeIn(ctx context.Context, places []place, ask rootstate.Re
 }
 
 // resumption decides a request in one place. A job may be started by its flags, so only a server asks for applyOnMerge.
-func (q *request) resumption(ctx context.Context, at place, t applying.Target, ask rootstate.Request) (rootstate.Resumption, error) {
+func (rs *resumer) resumption(ctx context.Context, at place, t applying.Target, ask rootstate.Request) (rootstate.Resumption, error) {
 	switch {
 	case t.Commit == "" || t.Refusal != "":
-	case !t.Done && (q.Job != nil || t.Policy.Env.ApplyOnMerge):
-		running, err := q.runningHere(ctx, at)
+	case !t.Done && (rs.Job != nil || t.Policy.Env.ApplyOnMerge):
+		running, err := rs.runningHere(ctx, at)
 		if err != nil {
 			return rootstate.Resumption{}, err
 		}
 		return applying.Resumption(t, ask, hosting.Applies(running))
-	case t.Done && !q.ByJob(at):
-		run, found, err := q.Store.NewestRun(ctx, q.client.Repo, at.Env.Name, at.Member)
+	case t.Done && !rs.ByJob(at):
+		run, found, err := rs.Store.NewestRun(ctx, rs.client.Repo, at.Env.Name, at.Member)
 		if err != nil || !found || !run.CanRetry() || !applying.OpenCorrection(run.Apply) {
 			return rootstate.Resumption{}, err
 		}
@@ -134,39 +148,39 @@ func (q *request) resumption(ctx context.Context, at place, t applying.Target, a
 }
 
 // runningHere returns nothing for a place whose applies are jobs, because those are not stored.
-func (q *request) runningHere(ctx context.Context, at place) ([]hosting.Run, error) {
-	if q.ByJob(at) {
+func (rs *resumer) runningHere(ctx context.Context, at place) ([]hosting.Run, error) {
+	if rs.ByJob(at) {
 		return nil, nil
 	}
-	return q.Store.Running(ctx, q.client.Repo, at.Env.Name, at.Member)
+	return rs.Store.Running(ctx, rs.client.Repo, at.Env.Name, at.Member)
 }
 
 // resume asks for the apply of a place. A job gets a function that does so, to call once it has replied.
-func (q *request) resume(ctx context.Context, at place, t applying.Target, scope rootstate.Scope) (start func() error, _ error) {
-	endHolds := func() error { return applying.EndHolds(ctx, q.client, at.Member, at.Env.Name, scope) }
+func (rs *resumer) resume(ctx context.Context, at place, t applying.Target, scope rootstate.Scope) (start func() error, _ error) {
+	endHolds := func() error { return applying.EndHolds(ctx, rs.client, at.Member, at.Env.Name, scope) }
 	switch {
-	case q.Job != nil:
+	case rs.Job != nil:
 		return func() error {
 			if err := endHolds(); err != nil {
 				return err
 			}
-			return applying.MarkRequested(ctx, q.client, t)
+			return applying.MarkRequested(ctx, rs.client, t)
 		}, nil
 	case at.Env.InCI():
 		if err := endHolds(); err != nil {
 			return nil, err
 		}
-		return nil, q.requestDispatch(ctx, q.client.Repo, at, q.comment.URL)
+		return nil, rs.requestDispatch(ctx, rs.client.Repo, at, rs.commentURL)
 	}
-	return nil, q.queueResume(ctx, at.Env.Name, at.Member, scope)
+	return nil, rs.queueResume(ctx, at.Env.Name, at.Member, scope)
 }
 
 // queueResume queues a server's apply. The holds end when it runs, so that a cancel until then leaves them.
-func (q *request) queueResume(ctx context.Context, env, member string, scope rootstate.Scope) error {
+func (rs *resumer) queueResume(ctx context.Context, env, member string, scope rootstate.Scope) error {
 	if !scope.All {
-		return q.Queue.RequestRoots(ctx, q.client.Repo, q.branch, env, member, scope.Roots)
+		return rs.Queue.RequestRoots(ctx, rs.client.Repo, rs.branch, env, member, scope.Roots)
 	}
-	return q.Queue.RequestApply(ctx, q.client.Repo, q.branch, env, member)
+	return rs.Queue.RequestApply(ctx, rs.client.Repo, rs.branch, env, member)
 }
 
 // retryOrApply lets a plain `chant apply` start the jobs that are set aside.

@@ -16,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -23,20 +24,22 @@ import (
 // revoke voids every approval at the gates that a command is about, whether or not a plan waits.
 // The gates are also looked up in the ledger, because the declaration may name others by now.
 func (q *request) revoke(ctx context.Context) (answer, error) {
+	find := &revocationFinder{Handler: q.Handler, client: q.client, change: q.change, branch: q.branch, places: q.places, act: q.act}
 	snap, err := q.client.Snapshot(ctx)
 	var ofApplies, ofPull, ofRepairs []approving.Revocation
 	if err == nil && !q.aboutPull() {
-		ofApplies, err = q.applyRevocations(ctx, snap)
+		ofApplies, err = find.applyRevocations(ctx, snap)
 	}
 	if err == nil && q.change.Number > 0 {
-		ofPull, err = q.pullRevocations(ctx, snap)
+		ofPull, err = find.pullRevocations(ctx, snap)
 	}
 	if err == nil {
-		ofRepairs, err = q.repairRevocations(ctx)
+		ofRepairs, err = find.repairRevocations(ctx, q.cmd.Op)
 	}
 	acts := q.selected(slices.Concat(ofApplies, ofPull, ofRepairs))
 	if err == nil && len(acts) == 0 && q.cmd.Op != "" && !q.aboutPull() {
-		acts, err = q.unappliedRevocations(ctx)
+		acts, err = find.unappliedRevocations(ctx)
+		acts = q.selected(acts)
 	}
 	switch {
 	case err != nil:
@@ -70,47 +73,59 @@ func (q *request) selected(all []approving.Revocation) (acts []approving.Revocat
 	return acts
 }
 
+// revocationFinder lists a revocation for each gate that a revoke command could be about.
+type revocationFinder struct {
+	Handler
+
+	client *repository.Client
+	change engine.Change // zero on a commit
+	branch string
+	places []place
+	// act says who revokes at a gate, and when.
+	act func(op, gateName, env string) gate.Act
+}
+
 // unappliedRevocations finds a named gate that no run waits at, such as that of a hotfix or of an earlier commit.
-func (q *request) unappliedRevocations(ctx context.Context) ([]approving.Revocation, error) {
+func (f *revocationFinder) unappliedRevocations(ctx context.Context) ([]approving.Revocation, error) {
 	var all []approving.Revocation
-	for _, at := range q.OfServer(q.places) {
-		t, _, err := q.UnappliedTarget(ctx, q.client, at)
+	for _, at := range f.OfServer(f.places) {
+		t, _, err := f.UnappliedTarget(ctx, f.client, at)
 		if err != nil {
 			return nil, err
 		}
-		here, err := q.greenRevocations(ctx, at, applying.Range(t))
+		here, err := f.greenRevocations(ctx, at, applying.Range(t))
 		if err != nil {
 			return nil, err
 		}
 		all = append(all, here...)
 	}
-	return q.selected(all), nil
+	return all, nil
 }
 
-func (q *request) revocation(member, op, gateName, env string) approving.Revocation {
-	return approving.Revocation{Prefix: project.LedgerPrefix(member), Act: q.act(op, gateName, env)}
+func (f *revocationFinder) revocation(member, op, gateName, env string) approving.Revocation {
+	return approving.Revocation{Prefix: project.LedgerPrefix(member), Act: f.act(op, gateName, env)}
 }
 
 // pullRevocations are at the pull request's gates: planned, declared, or approved on the ledger.
-func (q *request) pullRevocations(ctx context.Context, snap *ledger.Snapshot) (out []approving.Revocation, err error) {
-	plans, err := q.storedPlans(ctx)
+func (f *revocationFinder) pullRevocations(ctx context.Context, snap *ledger.Snapshot) (out []approving.Revocation, err error) {
+	plans, err := f.Store.Planned(ctx, f.client.Repo, f.change.Number, f.change.Head, f.branch)
 	for _, p := range plans {
 		if !p.Report.Digest.IsZero() {
-			out = append(out, q.revocation(p.Member, p.Report.Op, p.Report.Gate, p.Env))
+			out = append(out, f.revocation(p.Member, p.Report.Op, p.Report.Gate, p.Env))
 		}
 	}
-	for _, at := range q.places {
-		out = append(out, q.revocation(at.Member, project.OpPull(q.change.Number, at.Member), at.Env.Gate, at.Env.Name))
+	for _, at := range f.places {
+		out = append(out, f.revocation(at.Member, project.OpPull(f.change.Number, at.Member), at.Env.Gate, at.Env.Name))
 	}
 	members, listErr := ledgerDirs(snap, "_members")
 	for _, member := range append(members, "") {
-		lines, err := gather.GateLines(ctx, q.client, member, project.OpPull(q.change.Number, member))
+		lines, err := gather.GateLines(ctx, f.client, member, project.OpPull(f.change.Number, member))
 		if err != nil {
 			return nil, err
 		}
 		for _, l := range lines {
 			if l.IsResolution() {
-				out = append(out, q.revocation(member, l.Op, l.Gate, l.Environment))
+				out = append(out, f.revocation(member, l.Op, l.Gate, l.Environment))
 			}
 		}
 	}
@@ -118,8 +133,8 @@ func (q *request) pullRevocations(ctx context.Context, snap *ledger.Snapshot) (o
 }
 
 // applyRevocations are at the gates of the branch's newest applies, in each place that is declared or has records.
-func (q *request) applyRevocations(ctx context.Context, snap *ledger.Snapshot) (out []approving.Revocation, err error) {
-	places := slices.Clone(q.places)
+func (f *revocationFinder) applyRevocations(ctx context.Context, snap *ledger.Snapshot) (out []approving.Revocation, err error) {
+	places := slices.Clone(f.places)
 	members, err := ledgerDirs(snap, "_members")
 	for _, member := range append(members, "") {
 		envs, listErr := ledgerDirs(snap, project.LedgerPrefix(member)+"_merges")
@@ -129,8 +144,8 @@ func (q *request) applyRevocations(ctx context.Context, snap *ledger.Snapshot) (
 		err = errors.Join(err, listErr)
 	}
 	for i, at := range places {
-		ofJobs, jobsErr := q.jobRevocations(ctx, at, i < len(q.places))
-		ofRun, runErr := q.runRevocations(ctx, at)
+		ofJobs, jobsErr := f.jobRevocations(ctx, at, i < len(f.places))
+		ofRun, runErr := f.runRevocations(ctx, at)
 		out = slices.Concat(out, ofJobs, ofRun)
 		err = errors.Join(err, jobsErr, runErr)
 	}
@@ -138,25 +153,25 @@ func (q *request) applyRevocations(ctx context.Context, snap *ledger.Snapshot) (
 }
 
 // runRevocations are at the gates that the newest stored run, or one that is running, waits at or has passed.
-func (q *request) runRevocations(ctx context.Context, at place) (out []approving.Revocation, err error) {
-	run, found, err := q.Store.NewestRun(ctx, q.client.Repo, at.Env.Name, at.Member)
-	if err != nil || !found || run.Apply.Branch != q.branch {
+func (f *revocationFinder) runRevocations(ctx context.Context, at place) (out []approving.Revocation, err error) {
+	run, found, err := f.Store.NewestRun(ctx, f.client.Repo, at.Env.Name, at.Member)
+	if err != nil || !found || run.Apply.Branch != f.branch {
 		return nil, err
 	}
-	running, err := q.Store.Running(ctx, q.client.Repo, at.Env.Name, at.Member)
+	running, err := f.Store.Running(ctx, f.client.Repo, at.Env.Name, at.Member)
 	others := slices.DeleteFunc(running, func(other hosting.Run) bool { return other.ID == run.ID })
 	for _, a := range hosting.Applies(append([]hosting.Run{run}, others...)) {
 		for _, g := range slices.Backward(applying.ClosedGates(a)) {
-			out = append(out, q.revocation(at.Member, g.Op, g.Name, at.Env.Name))
+			out = append(out, f.revocation(at.Member, g.Op, g.Name, at.Env.Name))
 		}
 		for _, g := range applying.Gates(a) {
 			if g.State == gates.Open && g.Kind != gates.Root { // Earlier has the gates that roots rely on
-				out = append(out, q.revocation(at.Member, g.Op, g.Name, at.Env.Name))
+				out = append(out, f.revocation(at.Member, g.Op, g.Name, at.Env.Name))
 			}
 		}
 		for _, g := range a.Earlier {
 			if _, _, ofPull := project.PullOf(g.Op); !ofPull { // that would mark another pull request as revoked
-				out = append(out, q.revocation(at.Member, g.Op, g.Gate, at.Env.Name))
+				out = append(out, f.revocation(at.Member, g.Op, g.Gate, at.Env.Name))
 			}
 		}
 	}
@@ -164,30 +179,30 @@ func (q *request) runRevocations(ctx context.Context, at place) (out []approving
 }
 
 // jobRevocations are at the gates of the unapplied commits, and of the one that a job was last started for.
-func (q *request) jobRevocations(ctx context.Context, at place, declared bool) ([]approving.Revocation, error) {
-	run, err := posting.Load[gather.Dispatched](ctx, q.Poster.Posts, q.client.Repo, gather.DispatchTarget(at))
+func (f *revocationFinder) jobRevocations(ctx context.Context, at place, declared bool) ([]approving.Revocation, error) {
+	run, err := posting.Load[gather.Dispatched](ctx, f.Poster.Posts, f.client.Repo, gather.DispatchTarget(at))
 	var commits []string
-	if run.Branch == q.branch && run.Cause.Commit != "" {
+	if run.Branch == f.branch && run.Cause.Commit != "" {
 		commits = append(commits, run.Cause.Commit)
 	}
-	if err == nil && declared && q.ByJob(at) {
+	if err == nil && declared && f.ByJob(at) {
 		var t applying.Target
-		t, _, err = q.UnappliedTarget(ctx, q.client, at)
+		t, _, err = f.UnappliedTarget(ctx, f.client, at)
 		commits = append(commits, applying.Range(t)...)
 	}
-	out, linesErr := q.greenRevocations(ctx, at, commits)
+	out, linesErr := f.greenRevocations(ctx, at, commits)
 	return out, errors.Join(err, linesErr)
 }
 
 // greenRevocations are at the gates that the ledger has for some commits.
-func (q *request) greenRevocations(ctx context.Context, at place, commits []string) (out []approving.Revocation, _ error) {
+func (f *revocationFinder) greenRevocations(ctx context.Context, at place, commits []string) (out []approving.Revocation, _ error) {
 	for _, commit := range commits {
-		lines, err := gather.GreenLines(ctx, q.client, at, commit)
+		lines, err := gather.GreenLines(ctx, f.client, at, commit)
 		if err != nil {
 			return nil, err
 		}
 		for _, l := range lines {
-			out = append(out, q.revocation(at.Member, l.Op, l.Gate, at.Env.Name))
+			out = append(out, f.revocation(at.Member, l.Op, l.Gate, at.Env.Name))
 		}
 	}
 	return out, nil
@@ -201,4 +216,33 @@ func ledgerDirs(snap *ledger.Snapshot, dir string) (names []string, err error) {
 		}
 	}
 	return names, err
+}
+
+// repairRevocations are at the gates of the replacement that a command names, and of those on its pull request.
+func (f *revocationFinder) repairRevocations(ctx context.Context, namedOp string) (out []approving.Revocation, _ error) {
+	var ops []string
+	if project.RepairOf(namedOp) > 0 {
+		ops = append(ops, namedOp)
+	}
+	for _, at := range f.places {
+		open, err := openRepairs(ctx, f.client, at.Member, at.Env.Name)
+		if err != nil {
+			return nil, err
+		}
+		for _, r := range open {
+			if r.PR == f.change.Number {
+				ops = append(ops, project.OpRepair(r.Number, at.Member))
+			}
+		}
+	}
+	for _, op := range ops {
+		lines, err := gather.GateLines(ctx, f.client, project.MemberOfOp(op), op)
+		if err != nil {
+			return nil, err
+		}
+		for _, l := range lines {
+			out = append(out, f.revocation(project.MemberOfOp(op), op, l.Gate, l.Environment))
+		}
+	}
+	return out, nil
 }

@@ -1,0 +1,219 @@
+package commands
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	gaterules "github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// applyGateFinder finds the gates of a branch's applies, as opposed to those of a pull request's plan.
+type applyGateFinder struct {
+	Handler
+
+	client *repository.Client
+	branch string
+	base   repository.Bound
+	places []place
+}
+
+func (q *request) applyGates() *applyGateFinder {
+	return &applyGateFinder{Handler: q.Handler, client: q.client, branch: q.branch, base: q.base, places: q.places}
+}
+
+// runGates returns the gates that stored applies wait at.
+func (f *applyGateFinder) runGates(ctx context.Context) (gates []openGate, err error) {
+	runs, err := f.newestRuns(ctx, f.client, f.branch, f.places)
+	if err != nil {
+		return nil, err
+	}
+	for _, run := range runs {
+		if len(applying.ClosedGates(run.Apply)) == 0 {
+			continue
+		}
+		a := *run.Apply
+		// A later merge may have changed who approves.
+		a.Policy, err = applying.PolicyNow(ctx, f.Stage, f.client, run.Apply)
+		if err != nil {
+			return nil, err
+		}
+		lines, err := gather.GreenLines(ctx, f.client, place{Env: a.Policy.Env, Member: a.Member}, a.Report.Head)
+		if err != nil {
+			return nil, err
+		}
+		scope := applying.StoredScope(&a)
+		for _, g := range applying.ClosedGates(&a) {
+			line := report.Line{Op: a.Report.Op, Gate: g.Name, Digest: g.Digest, Sources: g.Plan.Shown().Hash(), Member: a.Member}
+			gates = append(gates, openGate{
+				line: line, policy: a.Policy, since: waitingSince(lines, line), document: g.Plan.Document, shown: g.Plan.Shown(), pageURL: f.RunURL(run.ID, a.Report.Head),
+				scope: scope,
+				plan:  func(ctx context.Context) (note.Asked, error) { return f.askedIn(ctx, run, g) },
+				rule: func(ctx context.Context) (*gate.ReviewRule, error) {
+					return applying.RuleAt(ctx, f.client, &a, g.Name, g.Plan.Document)
+				},
+			})
+		}
+	}
+	return gates, nil
+}
+
+// ledgerGates returns the gates that apply jobs have reached, each with its newest plan.
+func (f *applyGateFinder) ledgerGates(ctx context.Context, at place) (gates []openGate, err error) {
+	t, found, err := f.UnappliedTarget(ctx, f.client, at)
+	if err != nil || !found {
+		return nil, err
+	}
+	snap, err := f.client.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	lines, err := gather.GreenLines(ctx, f.client, at, t.Commit)
+	if err != nil {
+		return nil, err
+	}
+	scope, err := applying.ScopeOf(snap, t)
+	if err != nil {
+		return nil, err
+	}
+	return pendingGates(snap, scope, t.Policy, lines, func(ctx context.Context, line report.Line) (*gate.ReviewRule, error) {
+		if f.Job != nil && f.Job.Silent {
+			return nil, nil // the apply's report says why an approval does not count
+		}
+		return applying.RuleOnLedger(ctx, f.client, snap, scope, line)
+	})
+}
+
+// hotfixGates returns the gate that the command names, if an apply has offered it.
+func (f *applyGateFinder) hotfixGates(ctx context.Context, named report.Line) (gates []openGate, _ error) {
+	snap, err := f.client.Snapshot(ctx)
+	if err != nil || named.Digest.IsZero() {
+		return nil, err
+	}
+	for _, at := range f.places {
+		t, found, err := f.UnappliedTarget(ctx, f.client, at)
+		var line report.Line
+		if found {
+			line, err = applying.HotfixLine(snap, t, named)
+		}
+		if err != nil {
+			return nil, err
+		}
+		if line.Op == "" {
+			continue
+		}
+		scope, err := applying.ScopeOf(snap, t)
+		if err != nil {
+			return nil, err
+		}
+		gates = append(gates, openGate{
+			line: line, policy: t.Policy, scope: scope,
+			plan: func(ctx context.Context) (note.Asked, error) { return f.hotfixPlan(ctx, at, line) },
+			rule: func(ctx context.Context) (*gate.ReviewRule, error) {
+				return applying.RuleOnLedger(ctx, f.client, snap, scope, line)
+			},
+		})
+	}
+	return gates, nil
+}
+
+// hotfixPlan prefers the stored run to the ledger, which does not say what merges a change is from.
+func (f *applyGateFinder) hotfixPlan(ctx context.Context, at place, line report.Line) (note.Asked, error) {
+	for _, at := range f.OfServer([]place{at}) {
+		run, found, err := f.Store.NewestRun(ctx, f.client.Repo, at.Env.Name, at.Member)
+		if err != nil {
+			return note.Asked{}, err
+		}
+		if !found {
+			break
+		}
+		if g, offered := applying.HotfixGate(run.Apply, line.Gate); offered && digest.Same(g.Digest, line.Digest) {
+			return f.askedIn(ctx, run, g)
+		}
+	}
+	return f.planOnLedger(ctx, at.Env.Name, line)
+}
+
+func (f *applyGateFinder) planOnLedger(ctx context.Context, env string, line report.Line) (note.Asked, error) {
+	snap, err := f.client.Snapshot(ctx)
+	if err != nil {
+		return note.Asked{}, err
+	}
+	if plan, stored := gating.AskedOnLedger(snap, project.LedgerPrefix(line.Member), env, line); stored {
+		return plan, nil
+	}
+	return note.Asked{}, nil
+}
+
+// askedIn returns the plan at a gate of a stored run, for a reply.
+func (f *applyGateFinder) askedIn(ctx context.Context, run hosting.Run, g applying.GatedPlan) (note.Asked, error) {
+	l, err := gather.LoadLapses(ctx, f.Poster.Posts, f.client.Repo, run.Apply.Policy.Env.Name, run.Apply.Member)
+	return applying.AskedAt(l.In(run).Apply, g), err
+}
+
+// pendingGates returns each gate in an op's records, with its newest plan.
+func pendingGates(snap *ledger.Snapshot, scope gaterules.Scope, policy gating.Policy, lines []gate.Record, rule func(context.Context, report.Line) (*gate.ReviewRule, error)) (gates []openGate, _ error) {
+	for _, l := range slices.Backward(lines) {
+		if l.IsResolution() || l.PlanDigest.IsZero() || slices.ContainsFunc(gates, func(g openGate) bool { return g.line.Gate == l.Gate }) {
+			continue
+		}
+		plan, err := gating.CurrentPlan(snap, project.LedgerPrefix(scope.Member), l)
+		if err != nil {
+			return nil, err
+		}
+		line := report.Line{Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest, Sources: plan.Sources, Member: scope.Member}
+		gates = append(gates, openGate{line: line, policy: policy, scope: scope, since: waitingSince(lines, line), rule: func(ctx context.Context) (*gate.ReviewRule, error) {
+			return rule(ctx, line)
+		}})
+	}
+	return gates, nil
+}
+
+// waitingSince returns when a digest first waited at its gate.
+func waitingSince(lines []gate.Record, plan report.Line) (since time.Time) {
+	if i := slices.IndexFunc(lines, func(l gate.Record) bool { return l.Gate == plan.Gate && digest.Same(l.PlanDigest, plan.Digest) }); i >= 0 {
+		since, _ = lines[i].Time()
+	}
+	return since
+}
+
+// repairGates returns the gates of the replacement that a command names. Every host reads them from the ledger.
+func (f *applyGateFinder) repairGates(ctx context.Context, op string) ([]openGate, error) {
+	snap, err := f.client.Snapshot(ctx)
+	if err != nil {
+		return nil, err
+	}
+	repair, err := repository.OpenRepairOf(snap, op)
+	member := project.MemberOfOp(op)
+	i := slices.IndexFunc(f.places, func(at place) bool { return repair != nil && at.Env.Name == repair.Env && at.Member == member })
+	if i < 0 {
+		return nil, err
+	}
+	policy, err := gating.InForce(ctx, f.client, snap, gating.PolicyOf(f.base.Declaration, f.places[i].Env), member)
+	if err != nil {
+		return nil, err
+	}
+	policy.Env.ByRoot = false
+	lines, err := gather.GateLines(ctx, f.client, member, op)
+	if err != nil {
+		return nil, err
+	}
+	return pendingGates(snap, gaterules.Scope{Member: member}, policy, lines, func(ctx context.Context, _ report.Line) (*gate.ReviewRule, error) {
+		if !policy.ReviewRules {
+			return nil, nil
+		}
+		return recording.RepairRule(ctx, f.client, snap, member, *repair)
+	})
+}
