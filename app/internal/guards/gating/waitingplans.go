@@ -66,12 +66,8 @@ func waitingFiles(snap *ledger.Snapshot, prefix string, q gate.Query, v gate.Ver
 	if err != nil {
 		return nil, err
 	}
-	renewals, err := renewalFiles(snap, prefix, q, plan.Side)
-	if err != nil {
-		return nil, err
-	}
 	line, err := json.Marshal(WaitingPlan{Op: q.Op, Gate: q.Gate, Env: q.Env, Sources: hash, Document: plan.Doc.Digest, Unmet: unmet})
-	return slices.Concat(files, renewals, []ledger.File{{Path: waitingPath(prefix, q.Digest), Content: line, Append: true}}), err
+	return slices.Concat(files, []ledger.File{{Path: waitingPath(prefix, q.Digest), Content: line, Append: true}}), err
 }
 
 // document returns nil if the ledger has no document that the gate's digest binds.

@@ -31,35 +31,11 @@ func (q *request) approve(ctx context.Context) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	if err := q.renewLine(ctx, gates); err != nil {
-		return answer{}, err
-	}
 	a, err := q.approveAmong(ctx, gates, "")
 	if a.refused != nil {
 		a.refused.Overtaken = q.overtaken()
 	}
 	return a, err
-}
-
-// renewLine lets a line that an earlier release printed name the plan as it waits now.
-func (q *request) renewLine(ctx context.Context, gates []openGate) error {
-	isNamed := func(g openGate) bool {
-		return digest.Same(g.line.Digest, q.cmd.Digest) && cmp.Or(q.cmd.Sources, g.line.Sources) == g.line.Sources
-	}
-	// A renewal is read from the ledger, which the server's rules do not trust to say what a line approves.
-	underRules := func(g openGate) bool { return len(g.policy.Env.Central) > 0 }
-	if len(gates) == 0 || q.aboutPull() || slices.ContainsFunc(gates, isNamed) || slices.ContainsFunc(gates, underRules) {
-		return nil
-	}
-	snap, err := q.client.Snapshot(ctx)
-	if err != nil {
-		return err
-	}
-	named := report.Line{Op: q.cmd.Op, Gate: q.cmd.Gate, Digest: q.cmd.Digest, Sources: q.cmd.Sources}
-	line, err := gating.Renewed(snap, project.LedgerPrefix(project.MemberOfOp(q.cmd.Op)), named)
-	q.cmd.Digest = line.Digest
-	q.cmd.Sources = line.Sources
-	return err
 }
 
 // approveAmong writes ledgerNote with the approval.

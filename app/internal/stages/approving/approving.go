@@ -75,10 +75,6 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 	written, err := write(ctx, st, in.Site, in.Member, fetched, func(snap *ledger.Snapshot) (*entry, error) {
 		out = HandApproved{}
 		var err error
-		in.Approval, err = in.renewed(snap)
-		if err != nil {
-			return nil, err
-		}
 		if in.Approval, err = in.afterMerge(ctx, snap); err != nil {
 			return nil, err
 		}

@@ -23,7 +23,6 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -61,19 +60,6 @@ func (in HandApproval) plan(snap *ledger.Snapshot, a gate.Approval) (p manualPla
 		p.document, p.approval.Sources, err = gating.WaitingFor(snap, prefix, a)
 	}
 	return p, in.withCurrentLine(snap, a, err)
-}
-
-// renewed lets a line that an earlier release printed name the plan as it waits now. A signature is only for
-// the digest that its signer typed, because anyone who can push the ledger can write a renewal.
-func (in HandApproval) renewed(snap *ledger.Snapshot) (gate.Approval, error) {
-	a := in.Approval
-	if in.Sign != nil {
-		return a, nil
-	}
-	line, err := gating.Renewed(snap, project.LedgerPrefix(in.Member), report.Line{Op: a.Op, Gate: a.Gate, Digest: a.Digest, Sources: a.Sources})
-	a.Digest = line.Digest
-	a.Sources = line.Sources
-	return a, err
 }
 
 // withCurrentLine adds to a refusal the line that approves what waits at the approval's op.
