@@ -41,8 +41,7 @@ func (w *applyWorker) Timeout(*river.Job[ApplyArgs]) time.Duration {
 	return applyTimeout + w.Config.ApplyTimeout
 }
 
-// Work carries an interrupted apply on, or makes a new one, and settles what it
-// carried.
+// Work resumes an interrupted apply or starts a new one, and then has the branch reconciled.
 func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error {
 	a := job.Args
 	untilStop, leave, ok := w.applies.enter(ctx, job.ID)
@@ -50,11 +49,11 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 		return river.JobSnooze(handoverWait)
 	}
 	defer leave()
-	seat, err := w.takeSeat(ctx, job)
+	slot, err := w.takeSlot(ctx, job)
 	if err != nil {
 		return err
 	}
-	defer seat.leave()
+	defer slot.leave()
 	site, err := w.Sites.Open(ctx, a.RepoKey)
 	if errors.Is(err, matching.ErrArchived) {
 		return w.keepIfInterrupted(ctx, a)
@@ -62,7 +61,7 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 	if err != nil {
 		return retryLater(err)
 	}
-	if free, err := w.unlessHeld(ctx, site, job); !free {
+	if free, err := w.checkUnread(ctx, site, job); !free {
 		return err
 	}
 	steps, control, err := w.control(untilStop, job.JobRow)
@@ -71,15 +70,15 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 	}
 	defer control.stop()
 	steps = w.holdSteps(steps, site, job, control)
-	steps = w.cancelSteps(steps, site.Repo, seat)
+	steps = w.cancelSteps(steps, site.Repo, slot)
 	start := time.Now()
-	done, journal, err := w.apply(steps, site, a, seat, control)
+	done, journal, err := w.apply(steps, site, a, slot, control)
 	var held *lease.Held
 	var refusal *failure.Refusal
 	switch {
 	case err != nil && errors.Is(context.Cause(untilStop), errStopping):
 		return fmt.Errorf("%w: %w (%w)", errStopping, err, river.JobSnooze(handoverWait))
-	case errors.Is(err, errOthersRun):
+	case errors.Is(err, errOtherApply):
 		return river.JobSnooze(lockWait)
 	case errors.Is(err, applying.ErrAlone):
 		return river.JobSnooze(10 * time.Second)
@@ -88,7 +87,7 @@ func (w *applyWorker) Work(ctx context.Context, job *river.Job[ApplyArgs]) error
 		return fmt.Errorf("%w (%w)", held, river.JobSnooze(10*time.Second))
 	case errors.As(err, &refusal):
 		w.Log.InfoContext(ctx, "nothing to apply", "why", refusal.Message)
-		// Whoever found one due while this one ran has queued none.
+		// An apply that became due while this job ran was not queued, as a duplicate.
 		return finish(ctx, w.DB, job, func(tx *sql.Tx) error {
 			return w.Queue.wakeTx(ctx, tx, a.RepoKey, a.Branch)
 		})
@@ -134,7 +133,7 @@ func (w *applyWorker) save(ctx context.Context, site *repository.Client, job *ri
 		}
 		return w.Queue.wakeTx(ctx, tx, a.RepoKey, a.Branch)
 	})
-	if err != nil || done.Report.Status == report.Planned { // it is carried on, and ends then
+	if err != nil || done.Report.Status == report.Planned { // it has not ended yet
 		return err
 	}
 	w.Metrics.Applied(string(done.Report.Status), took)
@@ -144,18 +143,18 @@ func (w *applyWorker) save(ctx context.Context, site *repository.Client, job *ri
 	return nil
 }
 
-// server is who decides where no person does.
-const server = "server"
+// serverActor is the actor of the audit rows that no user caused.
+const serverActor = "server"
 
-// audit leaves the row of an apply that is over, or was not let happen. What it
-// rests on stands in the rule: the gate's approval, or those of the merges.
+// audit stores the audit row of an apply that has ended or was refused. The row names what approved the apply, or why it was
+// refused.
 func (w *applyWorker) audit(ctx context.Context, tx *sql.Tx, site *repository.Client, j *facts.Journal, a *applying.Apply) error {
 	rep := a.Report
 	if rep.Status == report.Planned {
 		return nil
 	}
 	row := hosting.AuditRow{
-		Actor: server, Action: "apply", Digest: rep.Digest, Rule: a.State.Via, Result: string(rep.Status),
+		Actor: serverActor, Action: "apply", Digest: rep.Digest, Rule: a.State.Via, Result: string(rep.Status),
 		Detail: fmt.Sprintf("%s to %s, run %d: %s", rep.Head, rep.Env, j.ID(), applying.Changed(a)),
 	}
 	if pulls := facts.Summary(hosting.Run{Apply: a}).Pulls; pulls != "" {
@@ -168,8 +167,8 @@ func (w *applyWorker) audit(ctx context.Context, tx *sql.Tx, site *repository.Cl
 }
 
 // apply resumes an interrupted apply of the environment, or else starts one.
-func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a ApplyArgs, s *seat, c *control) (*applying.Apply, *facts.Journal, error) {
-	in := applying.Beside(applying.ApplyInput{Site: site, Branch: a.Branch, Env: a.Env, Member: a.Member}, applying.Overlap{Lease: &s.crew.lease})
+func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a ApplyArgs, s *applySlot, c *control) (*applying.Apply, *facts.Journal, error) {
+	in := applying.Beside(applying.ApplyInput{Site: site, Branch: a.Branch, Env: a.Env, Member: a.Member}, applying.Overlap{Lease: &s.env.lease})
 	running, err := w.runningIDs(ctx, a)
 	if err != nil {
 		return nil, nil, err
@@ -178,9 +177,9 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 	if id == 0 {
 		return w.start(ctx, in, a, s, c)
 	}
-	kept, err := w.Facts.Run(ctx, id)
-	if err == nil && kept.Status != hosting.RunRunning { // its job has just ended
-		err = errOthersRun
+	stored, err := w.Facts.Run(ctx, id)
+	if err == nil && stored.Status != hosting.RunRunning { // its job has just ended
+		err = errOtherApply
 	}
 	if err == nil {
 		err = w.adopt(ctx, s, id)
@@ -188,16 +187,16 @@ func (w *applyWorker) apply(ctx context.Context, site *repository.Client, a Appl
 	if err != nil {
 		return nil, nil, err
 	}
-	c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, kept.Apply.Report.Head)
-	dir := kept.Apply.Dir
+	c.subject = steplog.OfApply(site.Repo, a.Env, a.Member, stored.Apply.Report.Head)
+	dir := stored.Apply.Dir
 	defer c.signal.OnCancel(func() { w.interruptApplies(ctx, dir) })()
-	return w.resume(ctx, in, s, kept)
+	return w.resume(ctx, in, s, stored)
 }
 
-func (w *applyWorker) start(ctx context.Context, in applying.ApplyInput, a ApplyArgs, s *seat, c *control) (*applying.Apply, *facts.Journal, error) {
+func (w *applyWorker) start(ctx context.Context, in applying.ApplyInput, a ApplyArgs, s *applySlot, c *control) (*applying.Apply, *facts.Journal, error) {
 	site := in.Site
 	overlap, overlapErr := w.overlap(ctx, site, a, s)
-	kept, found, err := w.Facts.NewestRun(ctx, site.Repo, a.Env, a.Member)
+	stored, found, err := w.Facts.NewestRun(ctx, site.Repo, a.Env, a.Member)
 	if err := errors.Join(overlapErr, err); err != nil {
 		return nil, nil, err
 	}
@@ -209,14 +208,14 @@ func (w *applyWorker) start(ctx context.Context, in applying.ApplyInput, a Apply
 		if err := w.repair(ctx, in, a); err != nil {
 			return nil, nil, err
 		}
-		if in.Correct, err = w.correction(ctx, in, a, kept); err != nil {
+		if in.Correct, err = w.correction(ctx, in, a, stored); err != nil {
 			return nil, nil, err
 		}
 	}
 	if err := w.Reconciler.Ready(ctx, in, a.asked() || len(in.Correct) > 0); err != nil {
 		return nil, nil, err
 	}
-	if in, err = w.join(ctx, in, overlap, kept); err != nil {
+	if in, err = w.join(ctx, in, overlap, stored); err != nil {
 		return nil, nil, err
 	}
 	if a.asked() {
@@ -234,42 +233,45 @@ func (w *applyWorker) start(ctx context.Context, in applying.ApplyInput, a Apply
 		if err := w.Reconciler.Recorded(ctx, in, commit); err != nil || !a.asked() {
 			return err
 		}
-		return w.Reconciler.ShowRetry(ctx, site.Repo, kept, true)
+		return w.Reconciler.ShowRetry(ctx, site.Repo, stored, true)
 	}
 	j := w.Facts.NewJournal(site.Repo, a.Env, a.Member)
 	logs.Add(ctx, slog.Any(logs.Run, j))
-	in.Journal, in.Dir = w.journal(j, s, site), filepath.Join(w.RunsDir, "apply-"+w.Stage.NewID())
+	in.Journal = w.journal(j, s, site)
+	in.Dir = filepath.Join(w.RunsDir, "apply-"+w.Stage.NewID())
 	if found {
-		in.Earlier = kept.Apply
+		in.Earlier = stored.Apply
 	}
 	done, err := parallel.Catch(func() (*applying.Apply, error) { return applying.Run(ctx, w.Stage, in) })
 	if err != nil && !j.Kept() {
-		dropRun(in.Dir) // else it is carried on, with the plans in there
+		dropRun(in.Dir) // a stored run needs its saved plans to resume
 		if a.asked() {
-			err = errors.Join(err, w.Reconciler.ShowRetry(ctx, site.Repo, kept, false))
+			err = errors.Join(err, w.Reconciler.ShowRetry(ctx, site.Repo, stored, false))
 		}
 	}
 	return done, j, err
 }
 
-// resumes is how often carrying an apply on may fail before it is given up and a
-// fresh one decides. Tries come a minute apart at most; a remote or a forge that
-// asks to wait does not count.
-const resumes = 20
+// maxResumes is how often resuming an apply may fail before it is abandoned for a new one. Waiting for a rate limit or an
+// unreachable remote does not count.
+const maxResumes = 20
 
-func (w *applyWorker) resume(ctx context.Context, in applying.ApplyInput, s *seat, kept hosting.Run) (*applying.Apply, *facts.Journal, error) {
-	a, j := kept.Apply, w.Facts.Reopen(in.Site.Repo, kept)
+func (w *applyWorker) resume(ctx context.Context, in applying.ApplyInput, s *applySlot, stored hosting.Run) (*applying.Apply, *facts.Journal, error) {
+	a := stored.Apply
+	j := w.Facts.Reopen(in.Site.Repo, stored)
 	logs.Add(ctx, slog.Any(logs.Run, j))
-	in.Journal, in.Dir = w.journal(j, s, in.Site), a.Dir
+	in.Journal = w.journal(j, s, in.Site)
+	in.Dir = a.Dir
 	done, err := parallel.Catch(func() (*applying.Apply, error) { return applying.Resume(ctx, w.Stage, in, a) })
 	var held *lease.Held
 	var refusal *failure.Refusal
-	// A later try has a chance where nothing of this one was wrong.
-	_, early := retryAfter(err)
-	if err == nil || ctx.Err() != nil || early || errors.As(err, &held) {
+	// A shutdown, an outage or a held lease does not count as a failed attempt.
+	_, temporary := retryAfter(err)
+	if err == nil || ctx.Err() != nil || temporary || errors.As(err, &held) {
 		return done, j, err
 	}
-	if a.Tries++; a.Tries < resumes && !errors.As(err, &refusal) {
+	a.Tries++
+	if a.Tries < maxResumes && !errors.As(err, &refusal) {
 		return nil, nil, errors.Join(err, j.Save(ctx, a))
 	}
 	w.Log.ErrorContext(ctx, "cannot resume the apply", "commit", a.Report.Head, "error", err)
@@ -277,9 +279,8 @@ func (w *applyWorker) resume(ctx context.Context, in applying.ApplyInput, s *sea
 	return a, j, nil
 }
 
-// dropRun removes the directory of a run, unless something that it started still
-// lives: an orphan needs its files, and its locks keep others away from them. Nor does
-// it where the state of a group is still to be given to its members.
+// dropRun removes the directory of a run. It keeps one whose Terraform process is still running, and one that has a group's
+// state which is not yet split back into the states of its roots.
 func dropRun(dir string) {
 	if dir == "" || anyRunning(supervisedIn(dir, "members")) || terraform.UnsettledIn(filepath.Join(dir, "groups")) {
 		return
@@ -288,8 +289,7 @@ func dropRun(dir string) {
 	_ = git.RemoveWorktree(dir)
 }
 
-// dropLeftovers removes what a killed server left of plans, records and applies
-// that nobody carries on.
+// dropLeftovers removes the directories that a killed server left behind, except those of applies that will be resumed.
 func (j *Jobs) dropLeftovers(ctx context.Context) error {
 	dirs, err := j.Facts.RunDirs(ctx)
 	if err != nil {
@@ -297,7 +297,7 @@ func (j *Jobs) dropLeftovers(ctx context.Context) error {
 	}
 	wanted := map[string]bool{}
 	for _, dir := range dirs {
-		wanted[filepath.Base(dir)] = true // however the state directory was spelled
+		wanted[filepath.Base(dir)] = true // the path of the state directory may have changed
 	}
 	entries, err := os.ReadDir(j.RunsDir)
 	if errors.Is(err, os.ErrNotExist) {

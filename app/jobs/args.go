@@ -1,6 +1,9 @@
-// Package jobs is the queue's side of the use cases: what a job is called with,
-// and one worker a kind that calls a use case and stores what it found. The
-// queue only wakes us; what is to be done stands in the stores.
+// Package jobs runs the server's background work on the River job queue. Each kind of job has a type for its
+// arguments and a worker, which calls the pull request loop or a stage and stores the result.
+//
+// A job only says where to look. What is due is read from the database, the forge and the ledger, so a repeated
+// job is harmless, and the periodic sweep makes up for a lost one. To "snooze" a job is River's way to run it again
+// later without counting a failure.
 package jobs
 
 import (
@@ -17,33 +20,34 @@ import (
 // Each kind of long work has its own queue, so that it cannot keep another kind or a note waiting.
 // The inbox is drained by one job at a time. Those of long work also exist once for each pool.
 const (
-	queueEvent  = "event"
-	queueSettle = river.QueueDefault
-	queuePlan   = "plan"
-	queueReplan = "replan"
-	queueRecord = "record"
-	queueApply  = "apply"
+	queueEvent   = "event"
+	queueDefault = river.QueueDefault
+	queuePlan    = "plan"
+	queueReplan  = "replan"
+	queueRecord  = "record"
+	queueApply   = "apply"
 )
 
-// while lists the states in which an equal job is not queued again. A finished
-// one never stands in the way of a new one.
-var while = []rivertype.JobState{
+// unfinishedStates are the states in which a job prevents an equal one from being queued.
+var unfinishedStates = []rivertype.JobState{
 	rivertype.JobStateAvailable, rivertype.JobStatePending, rivertype.JobStateRetryable,
 	rivertype.JobStateRunning, rivertype.JobStateScheduled,
 }
 
-func once(queue string) river.InsertOpts {
-	return river.InsertOpts{Queue: queue, UniqueOpts: river.UniqueOpts{ByArgs: true, ByState: while}}
+// uniqueIn returns the options of a job that is not queued while an equal one is unfinished.
+func uniqueIn(queue string) river.InsertOpts {
+	return river.InsertOpts{Queue: queue, UniqueOpts: river.UniqueOpts{ByArgs: true, ByState: unfinishedStates}}
 }
 
-// EventArgs drains the inbox.
+// EventArgs processes the stored webhook deliveries.
 type EventArgs struct{}
 
 // Kind implements river.JobArgs.
 func (EventArgs) Kind() string { return "event" }
 
-// SettleArgs settles one subject up to a generation.
-type SettleArgs struct {
+// ReconcileArgs reconciles a pull request, a branch or a merge queue's commit. Generation counts the changes that it must
+// cover.
+type ReconcileArgs struct {
 	RepoKey    string `json:"repo"`
 	Subject    string `json:"subject"` // kind
 	Name       string `json:"name"`
@@ -51,11 +55,11 @@ type SettleArgs struct {
 }
 
 // Kind implements river.JobArgs.
-func (SettleArgs) Kind() string { return "settle" }
+func (ReconcileArgs) Kind() string { return "settle" }
 
-// InsertOpts implements river.JobArgsWithInsertOpts. A newer generation is
-// another job, so a fact that comes while a settle runs is never dropped.
-func (SettleArgs) InsertOpts() river.InsertOpts { return once(queueSettle) }
+// InsertOpts implements river.JobArgsWithInsertOpts. A newer generation is a different job, so a change that arrives during
+// a reconciliation is not lost.
+func (ReconcileArgs) InsertOpts() river.InsertOpts { return uniqueIn(queueDefault) }
 
 // PlanArgs plans one head.
 type PlanArgs struct {
@@ -63,7 +67,7 @@ type PlanArgs struct {
 	Number     int    `json:"number"`
 	Head       string `json:"head"`
 	BaseBranch string `json:"baseBranch"`
-	// Again plans though a plan exists.
+	// Again plans even if the head has a plan.
 	Again bool `json:"again,omitempty"`
 	// Replaces is the ID of an outdated plan. Nobody is waiting for the new one.
 	Replaces int64 `json:"replaces,omitempty"`
@@ -77,9 +81,9 @@ func (PlanArgs) Kind() string { return "plan" }
 // InsertOpts implements river.JobArgsWithInsertOpts.
 func (a PlanArgs) InsertOpts() river.InsertOpts {
 	if a.Replaces != 0 {
-		return once(queueReplan)
+		return uniqueIn(queueReplan)
 	}
-	return once(queuePlan)
+	return uniqueIn(queuePlan)
 }
 
 // RecordArgs records the merges of a branch up to its tip.
@@ -95,10 +99,10 @@ type RecordArgs struct {
 func (RecordArgs) Kind() string { return "record" }
 
 // InsertOpts implements river.JobArgsWithInsertOpts.
-func (RecordArgs) InsertOpts() river.InsertOpts { return once(queueRecord) }
+func (RecordArgs) InsertOpts() river.InsertOpts { return uniqueIn(queueRecord) }
 
-// TickArgs judges the commits of a branch. It is not unique: a tick that runs
-// may have read a check before it moved.
+// TickArgs reads the checks of a branch's commits, and tags the green ones. It is not unique, because a running job may have
+// read a check before it changed.
 type TickArgs struct {
 	RepoKey string `json:"repo"`
 	Branch  string `json:"branch"`
@@ -113,14 +117,15 @@ type ApplyArgs struct {
 	Branch  string `json:"branch"`
 	Env     string `json:"env"`
 	Member  string `json:"member,omitempty"`
-	// Commit is the one that was found due, "" where somebody asked for an apply.
+	// Commit is the commit that was found due, or "" if a user asked for the apply.
 	Commit string `json:"commit"`
 	// Drift corrects what the latest drift check found.
 	Drift bool `json:"drift,omitempty"`
-	// Only limits a request to the holds of Roots. It has one a line, so that ApplyArgs stays comparable.
+	// Only limits a request to resuming Roots. That has one name a line, so that ApplyArgs stays comparable.
 	Only  bool   `json:"only,omitempty"`
 	Roots string `json:"roots,omitempty"`
-	// Beside is set for an apply that does not wait for the running ones. It is the newest run when it was found due.
+	// Beside is set for an apply that does not wait for the running ones. It is the ID of the newest run when the job was
+	// queued.
 	Beside int64 `json:"beside,omitempty"`
 }
 
@@ -128,16 +133,16 @@ func (a ApplyArgs) scope() rootstate.Scope {
 	return rootstate.Scope{All: !a.Only, Roots: strings.FieldsFunc(a.Roots, func(r rune) bool { return r == '\n' })}
 }
 
-// asked tells an apply that a person asked for from one that was found due.
+// asked reports whether a user asked for the apply.
 func (a ApplyArgs) asked() bool { return a.Commit == "" }
 
 // Kind implements river.JobArgs.
 func (ApplyArgs) Kind() string { return "apply" }
 
 // InsertOpts implements river.JobArgsWithInsertOpts.
-func (ApplyArgs) InsertOpts() river.InsertOpts { return once(queueApply) }
+func (ApplyArgs) InsertOpts() river.InsertOpts { return uniqueIn(queueApply) }
 
-// WaitingArgs hands on the deliveries that wait for a repository.
+// WaitingArgs retries the webhook deliveries of a repository that could not be read when they arrived.
 type WaitingArgs struct {
 	Instance engine.Instance `json:"instance"`
 	RepoID   int64           `json:"repo"`
@@ -147,13 +152,13 @@ type WaitingArgs struct {
 func (WaitingArgs) Kind() string { return "waiting" }
 
 // InsertOpts implements river.JobArgsWithInsertOpts.
-func (WaitingArgs) InsertOpts() river.InsertOpts { return once(queueSettle) }
+func (WaitingArgs) InsertOpts() river.InsertOpts { return uniqueIn(queueDefault) }
 
 // CommandArgs reads one comment and runs its commands.
 type CommandArgs struct {
 	RepoKey string            `json:"repo" river:"unique"`
 	Ref     engine.CommentRef `json:"ref" river:"unique"`
-	// Delivery is the forge's id of what brought the comment, "" for a sweep.
+	// Delivery is the forge's ID of the webhook that announced the comment, or "" if the sweep found it.
 	Delivery string `json:"delivery,omitempty"`
 }
 
@@ -161,22 +166,21 @@ type CommandArgs struct {
 func (CommandArgs) Kind() string { return "command" }
 
 // InsertOpts implements river.JobArgsWithInsertOpts.
-func (CommandArgs) InsertOpts() river.InsertOpts { return once(queueSettle) }
+func (CommandArgs) InsertOpts() river.InsertOpts { return uniqueIn(queueDefault) }
 
-// UnreadArgs reads what was written on a pull request and nobody has read: a
-// delivery hinted at it without naming it. It is not unique: one that runs may
-// have looked before the last of it came.
+// UnreadArgs looks for new commands on a pull request, after a webhook that does not name its comments. It is not unique,
+// because a running job may have listed them before the last one was posted.
 type UnreadArgs struct {
 	RepoKey string `json:"repo"`
 	Number  int    `json:"number"`
-	// Delivery is the forge's id of the one that hinted.
+	// Delivery is the forge's ID of that webhook.
 	Delivery string `json:"delivery"`
 }
 
 // Kind implements river.JobArgs.
 func (UnreadArgs) Kind() string { return "unread" }
 
-// SweepArgs looks at everything open again.
+// SweepArgs starts the sweep, which checks every repository for work that a lost webhook would have caused.
 type SweepArgs struct {
 	// Reload keeps the sweep after a reload from counting as a duplicate of one that has the old settings.
 	Reload string `json:"reload,omitempty"`
@@ -186,10 +190,9 @@ type SweepArgs struct {
 func (SweepArgs) Kind() string { return "sweep" }
 
 // InsertOpts implements river.JobArgsWithInsertOpts.
-func (SweepArgs) InsertOpts() river.InsertOpts { return unhurried() }
+func (SweepArgs) InsertOpts() river.InsertOpts { return lowPriority() }
 
-// SweepRepoArgs looks at everything open in one repository, named as the
-// allow-list names it.
+// SweepRepoArgs sweeps one repository. Name is as in the server's settings.
 type SweepRepoArgs struct {
 	Name   string `json:"name"`
 	Reload string `json:"reload,omitempty"` // of its sweep
@@ -199,18 +202,18 @@ type SweepRepoArgs struct {
 func (SweepRepoArgs) Kind() string { return "sweep-repo" }
 
 // InsertOpts implements river.JobArgsWithInsertOpts.
-func (SweepRepoArgs) InsertOpts() river.InsertOpts { return unhurried() }
+func (SweepRepoArgs) InsertOpts() river.InsertOpts { return lowPriority() }
 
-// unhurried lets what somebody waits for go first.
-func unhurried() river.InsertOpts {
-	opts := once(queueSettle)
+// lowPriority lets the jobs that users wait for go first.
+func lowPriority() river.InsertOpts {
+	opts := uniqueIn(queueDefault)
 	opts.Priority = river.PriorityDefault + 3
 	return opts
 }
 
 // Time limits of a job. The timeout of one step is added, so that it comes first.
 const (
-	settleTimeout = 5 * time.Minute
-	planTimeout   = 8 * time.Hour // includes the turns of other jobs
-	applyTimeout  = 24 * time.Hour
+	shortJobTimeout = 5 * time.Minute
+	planTimeout     = 8 * time.Hour // includes the turns of other jobs
+	applyTimeout    = 24 * time.Hour
 )

@@ -26,15 +26,22 @@ func Cancel(ctx context.Context, d *store.DB, repo engine.Repo, which hosting.Ca
 
 // Cancel implements hosting.Queue.
 func (q *Queue) Cancel(ctx context.Context, repo engine.Repo, which hosting.CancelFilter, by string) ([]string, error) {
-	found, err := q.listJobs(ctx, river.NewJobListParams().Kinds(PlanArgs{}.Kind(), ApplyArgs{}.Kind()).States(while...))
+	found, err := q.listJobs(ctx, river.NewJobListParams().Kinds(PlanArgs{}.Kind(), ApplyArgs{}.Kind()).States(unfinishedStates...))
 	if err != nil {
 		return nil, err
 	}
-	return q.cancelJobs(ctx, found, store.CancelRequest{By: by}, func(job *rivertype.JobRow, a named) bool {
-		return a.repoKey() == repo.Key() && a.Number == which.Number &&
-			(which.Branch == "" || a.Branch == which.Branch) && (which.Env == "" || a.Env == which.Env) &&
-			(which.Run == 0 || runOf(job) == which.Run) && (which.Member == nil || a.Member == *which.Member) && (which.Before.IsZero() || job.CreatedAt.Before(which.Before))
+	return q.cancelJobs(ctx, found, store.CancelRequest{By: by}, func(job *rivertype.JobRow, a commonArgs) bool {
+		return a.repoKey() == repo.Key() && matchesFilter(which, job, a)
 	})
+}
+
+func matchesFilter(which hosting.CancelFilter, job *rivertype.JobRow, a commonArgs) bool {
+	inBranch := which.Branch == "" || a.Branch == which.Branch
+	inEnv := which.Env == "" || a.Env == which.Env
+	inProject := which.Member == nil || a.Member == *which.Member
+	ofRun := which.Run == 0 || runOf(job) == which.Run
+	inTime := which.Before.IsZero() || job.CreatedAt.Before(which.Before)
+	return a.Number == which.Number && inBranch && inEnv && inProject && ofRun && inTime
 }
 
 // CancelSuperseded implements hosting.Queue. Queued plans check the pull request themselves,
@@ -49,15 +56,16 @@ func (q *Queue) CancelSuperseded(ctx context.Context, repo engine.Repo, change e
 	if err := errors.Join(runningErr, err); err != nil {
 		return err
 	}
-	_, err = q.cancelJobs(ctx, append(running, stranded...), request, func(_ *rivertype.JobRow, a named) bool {
-		return a.repoKey() == repo.Key() && a.Number == change.Number &&
-			(change.State != engine.Open || a.Head != change.Head || a.BaseBranch != change.BaseBranch)
+	_, err = q.cancelJobs(ctx, append(running, stranded...), request, func(_ *rivertype.JobRow, a commonArgs) bool {
+		ofPull := a.repoKey() == repo.Key() && a.Number == change.Number
+		current := change.State == engine.Open && a.Head == change.Head && a.BaseBranch == change.BaseBranch
+		return ofPull && !current
 	})
 	return err
 }
 
 // cancelJobs stores the request for those of some jobs that match, and describes them.
-func (q *Queue) cancelJobs(ctx context.Context, found []*rivertype.JobRow, request store.CancelRequest, match func(*rivertype.JobRow, named) bool) ([]string, error) {
+func (q *Queue) cancelJobs(ctx context.Context, found []*rivertype.JobRow, request store.CancelRequest, match func(*rivertype.JobRow, commonArgs) bool) ([]string, error) {
 	found = slices.DeleteFunc(found, func(job *rivertype.JobRow) bool { return !match(job, argsOf(job)) })
 	if len(found) == 0 {
 		return nil, nil
@@ -97,7 +105,7 @@ func (q *Queue) listJobs(ctx context.Context, list *river.JobListParams) (all []
 }
 
 // describe names a plan or apply job for users.
-func (a named) describe() string {
+func (a commonArgs) describe() string {
 	switch {
 	case a.Number != 0:
 		return fmt.Sprintf("plan of #%d", a.Number)

@@ -33,9 +33,9 @@ type commandWorker struct {
 }
 
 // Timeout implements river.Worker.
-func (*commandWorker) Timeout(*river.Job[CommandArgs]) time.Duration { return settleTimeout }
+func (*commandWorker) Timeout(*river.Job[CommandArgs]) time.Duration { return shortJobTimeout }
 
-// Work gives the comment its one outcome.
+// Work runs the comment's commands, unless they have run before.
 func (w *commandWorker) Work(ctx context.Context, job *river.Job[CommandArgs]) error {
 	a := job.Args
 	site, err := w.Sites.Open(ctx, a.RepoKey)
@@ -137,8 +137,8 @@ func outcomeOf(o commands.Outcome) store.CommentOutcome {
 	return store.CommentDone
 }
 
-// readEarlierStops keeps the order of a backlog. A revocation ends the approvals above it on the ledger, so it must
-// be written before one that was posted later.
+// readEarlierStops first runs the earlier comments of the pull request that revoke, freeze or cancel. A revocation ends
+// every approval before it on the ledger, so writing it late would also end those that were posted after it.
 func (w *commandWorker) readEarlierStops(ctx context.Context, site *repository.Client, a CommandArgs) error {
 	items, err := w.Reconciler.Unread(ctx, site.Repo)
 	if err != nil || a.Ref.Number == 0 {
@@ -182,8 +182,8 @@ func (r *commentReader) undecidedOn(ctx context.Context, site *repository.Client
 	return r.undecided(ctx, site, comments)
 }
 
-// mergeReader takes the comments and reviews that a merge has overtaken, before the merge is recorded. It asks the
-// forge, so a lost webhook changes nothing.
+// mergeReader runs the commands and reviews that were posted before a merge but not yet read, so that its record includes
+// them. It lists them on the forge, because their webhooks may be lost.
 type mergeReader struct {
 	comments *commentReader
 	read     []int // the pull requests whose comments it has read
@@ -218,13 +218,14 @@ func (r *commentReader) readBeforeMerge(ctx context.Context, site *repository.Cl
 	return nil
 }
 
-// readForRecord leaves a comment that fails to a job of its own. It holds the record only if it could stop an apply.
+// readForRecord runs a comment before a merge is recorded. If that fails, the comment gets its own job, and the record waits
+// only for a comment that could stop an apply.
 func (r *commentReader) readForRecord(ctx context.Context, site *repository.Client, c forges.Comment, stops bool) error {
 	result, readErr := r.readComment(ctx, site, c.Ref, "")
 	switch {
 	case errors.Is(readErr, &river.JobSnoozeError{}):
 		return readErr
-	case result == commands.Gone: // the read lags behind the list, or the next list lacks it too
+	case result == commands.Gone: // the forge is slow to return it, or it was just deleted
 		readErr = river.JobSnooze(lockWait)
 	case readErr == nil:
 		return nil

@@ -34,7 +34,8 @@ func (r *Runner) startLogs(ctx context.Context) (stop func()) {
 	})
 }
 
-// options are those of every job that plans. With them it reads the cloud in full, and tells other plans what it found.
+// options returns the settings of every job that plans. Such a job refreshes in full, and shares what it has read through
+// the plan cache.
 func (j *Jobs) options() runctl.Options {
 	return runctl.Options{
 		Cache: j.planCache(), Started: j.Stage.Now(),
@@ -91,7 +92,7 @@ func (c *control) poll(ctx context.Context, db *store.DB, job *rivertype.JobRow)
 }
 
 // cancelSteps returns a context in which each step of a job's run can be cancelled by itself.
-func (w *applyWorker) cancelSteps(steps context.Context, repo engine.Repo, s *seat) context.Context {
+func (w *applyWorker) cancelSteps(steps context.Context, repo engine.Repo, s *applySlot) context.Context {
 	o := runctl.From(steps)
 	o.AwaitCancel = func(ctx context.Context, step string) string {
 		s.mu.Lock()

@@ -19,8 +19,8 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// Suspects run one at a time, so the next crash has one of them to blame. An apply does not wait
-// for its turn, because it must renew its lease, and is therefore allowed more crashes.
+// A job that was running in several crashes of the server is a suspect. Suspects run one at a time, so that the next crash
+// has one cause. An apply cannot wait for its turn, because it must renew its lease, so it is allowed more crashes.
 const (
 	crashLimit      = queue.Suspect + 1
 	applyCrashLimit = queue.Suspect + 3
@@ -36,7 +36,9 @@ type crashGuard struct {
 
 // Work implements rivertype.WorkerMiddleware.
 func (g *crashGuard) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
-	c, limit, isApply := queue.CrashesOf(job), crashLimit, job.Kind == ApplyArgs{}.Kind()
+	c := queue.CrashesOf(job)
+	isApply := job.Kind == ApplyArgs{}.Kind()
+	limit := crashLimit
 	if isApply {
 		limit = applyCrashLimit
 	}
@@ -79,7 +81,8 @@ func (g *crashGuard) try(ctx context.Context, job *rivertype.JobRow, c queue.Cra
 	return result
 }
 
-// stepRuns reports whether an apply job has a step that outlived the crash. Somebody must hold its lease.
+// stepRuns reports whether the Terraform process of an apply job has outlived the crash. The job must then run, to renew the
+// lease.
 func (g *crashGuard) stepRuns(ctx context.Context, job *rivertype.JobRow) (bool, error) {
 	if job.Kind != (ApplyArgs{}).Kind() {
 		return false, nil
@@ -114,12 +117,12 @@ func (g *crashGuard) setAside(ctx context.Context, job *rivertype.JobRow, before
 	return errors.Join(retryLater(err), g.replica.SaveCrashes(context.WithoutCancel(ctx), job.ID, before))
 }
 
-func (g *crashGuard) showAside(ctx context.Context, a named, aside gather.Aside) error {
+func (g *crashGuard) showAside(ctx context.Context, a commonArgs, aside gather.Aside) error {
 	if a.Subject == store.SubjectBranch {
 		a.Branch = a.Name
 	}
 	if a.Branch == "" && a.Subject != store.SubjectPull {
-		return nil // nobody waits for it at a commit
+		return nil // it has no commit to show a status on
 	}
 	site, err := g.Sites.Open(ctx, a.repoKey())
 	if err != nil {

@@ -23,35 +23,33 @@ import (
 )
 
 const (
-	// drained is how many deliveries are worked off in one transaction. One that
-	// comes meanwhile is stored after it, so it must be short.
-	drained = 20
-	// mostYield is how long deliveries that rush in hold up what those stored
-	// before ask for.
-	mostYield = time.Second
-	// lookTime is how long one delivery may hold up those of other repositories;
-	// one that needs longer waits, and may take patientTime then.
-	lookTime    = 5 * time.Second
-	patientTime = time.Minute
-	// waitTime is how long a delivery waits for its repository. What was to be
-	// looked at is found by the sweep once the repository can be read again.
-	waitTime = 24 * time.Hour
-	// drainTime is how long one job drains: one that is still busy then ends well
-	// and goes on as a new one, before its timeout would make a failure of it.
-	drainTime = settleTimeout / 2
+	// batchSize is how many deliveries are processed in one transaction. It is small, because new webhooks cannot be stored
+	// meanwhile.
+	batchSize = 20
+	// maxYield is how long a job pauses so that a burst of webhooks can be stored first.
+	maxYield = time.Second
+	// deliveryTimeout is how long one delivery may delay those of other repositories. One that takes longer is retried by its
+	// repository's own job, within retriedDeliveryTimeout.
+	deliveryTimeout        = 5 * time.Second
+	retriedDeliveryTimeout = time.Minute
+	// deliveryExpiry is how long a delivery is retried. After that, the sweep finds its work once the repository can be read
+	// again.
+	deliveryExpiry = 24 * time.Hour
+	// drainTime is how long one job processes deliveries before it snoozes, so that a long backlog does not end in a timeout.
+	drainTime = shortJobTimeout / 2
 )
 
-// eventWorker drains the inbox.
+// eventWorker processes the stored webhook deliveries.
 type eventWorker struct {
 	river.WorkerDefaults[EventArgs]
 	*Jobs
 }
 
 // Timeout implements river.Worker.
-func (*eventWorker) Timeout(*river.Job[EventArgs]) time.Duration { return settleTimeout }
+func (*eventWorker) Timeout(*river.Job[EventArgs]) time.Duration { return shortJobTimeout }
 
-// Work takes every pending delivery, unless another replica does: that one looks
-// again after it has let others in, and so sees what this one was woken for.
+// Work processes all pending deliveries, unless another replica holds the lock. The holder checks again after it unlocks, so
+// none is missed.
 func (w *eventWorker) Work(ctx context.Context, _ *river.Job[EventArgs]) error {
 	for {
 		unlock, ok, err := w.replica.TryLock(ctx, queueEvent)
@@ -70,19 +68,19 @@ func (w *eventWorker) Work(ctx context.Context, _ *river.Job[EventArgs]) error {
 	}
 }
 
-// drain takes every pending delivery, oldest first. One that cannot be handled
-// now waits with what else its repository sent, so that it holds up no other.
+// drain processes the pending deliveries, oldest first. One that fails is left to its repository's own job, so that it
+// delays no other repository.
 func (w *eventWorker) drain(ctx context.Context) error {
 	for begin := w.Stage.Now(); ; {
 		if w.Stage.Now().Sub(begin) > drainTime {
 			return river.JobSnooze(0)
 		}
-		w.Inbox.Yield(ctx, mostYield)
-		pending, err := w.Deliveries.Pending(ctx, drained)
+		w.Inbox.Yield(ctx, maxYield)
+		pending, err := w.Deliveries.Pending(ctx, batchSize)
 		if err != nil || len(pending) == 0 {
 			return err
 		}
-		g := w.gather(lookTime)
+		g := w.newBatch(deliveryTimeout)
 		for _, d := range pending {
 			g.take(ctx, d)
 		}
@@ -92,25 +90,24 @@ func (w *eventWorker) drain(ctx context.Context) error {
 	}
 }
 
-// waitingWorker hands on what waits for one repository.
+// waitingWorker retries the deliveries of one repository.
 type waitingWorker struct {
 	river.WorkerDefaults[WaitingArgs]
 	*Jobs
 }
 
 // Timeout implements river.Worker.
-func (*waitingWorker) Timeout(*river.Job[WaitingArgs]) time.Duration { return settleTimeout }
+func (*waitingWorker) Timeout(*river.Job[WaitingArgs]) time.Duration { return shortJobTimeout }
 
-// Work handles everything that waits for the repository, and is tried again
-// while something does.
+// Work processes the repository's waiting deliveries, and is retried while any remain.
 func (w *waitingWorker) Work(ctx context.Context, job *river.Job[WaitingArgs]) error {
 	repo := engine.Repo{Instance: job.Args.Instance, ID: job.Args.RepoID}
 	for {
-		waiting, err := w.Deliveries.Waiting(ctx, repo, drained)
+		waiting, err := w.Deliveries.Waiting(ctx, repo, batchSize)
 		if err != nil {
 			return err
 		}
-		g := w.gather(patientTime)
+		g := w.newBatch(retriedDeliveryTimeout)
 		for _, d := range waiting {
 			g.take(ctx, d)
 		}
@@ -118,18 +115,18 @@ func (w *waitingWorker) Work(ctx context.Context, job *river.Job[WaitingArgs]) e
 			if err := g.storeTx(ctx, tx); err != nil {
 				return err
 			}
-			// One that began to wait meanwhile found this job in its way. It holds the
-			// job until it is there to be seen, so it is looked for after that.
+			// A delivery that failed meanwhile queued no job, as a duplicate of this one. Its transaction
+			// locks this job's row, so completing the job first makes the next query see that delivery.
 			if _, err := river.JobCompleteTx[driver](ctx, tx, job); err != nil {
 				return err
 			}
 			waited, err := w.Deliveries.WaitedFor(ctx, tx)
 			if slices.Contains(waited, repo) {
-				err = errWaits
+				err = errStillWaiting
 			}
 			return err
 		})
-		if !errors.Is(err, errWaits) {
+		if !errors.Is(err, errStillWaiting) {
 			return err
 		}
 		if err := g.store(ctx); err != nil {
@@ -141,51 +138,52 @@ func (w *waitingWorker) Work(ctx context.Context, job *river.Job[WaitingArgs]) e
 	}
 }
 
-var errWaits = errors.New("deliveries are still waiting for the repository")
+var errStillWaiting = errors.New("deliveries are still waiting for the repository")
 
-func (j *Jobs) gather(most time.Duration) *gathering {
-	return &gathering{jobs: j, most: most, raised: map[store.Subject]bool{}, seen: map[engine.Repo]*sender{}}
+func (j *Jobs) newBatch(timeout time.Duration) *deliveryBatch {
+	return &deliveryBatch{jobs: j, timeout: timeout, raised: map[store.Subject]bool{}, seen: map[engine.Repo]*sourceRepo{}}
 }
 
-// gathering is what some deliveries come to, stored together: a subject that
-// many of them are about is raised once. It implements what reconciling.Receiver
-// writes to.
-type gathering struct {
+// deliveryBatch collects the writes that some deliveries cause, for one transaction. A pull request or branch that many of
+// them concern is reconciled once.
+type deliveryBatch struct {
 	jobs     *Jobs
-	most     time.Duration // one delivery takes
+	timeout  time.Duration // for one delivery
 	outcomes []store.DeliveryOutcome
 	raised   map[store.Subject]bool
 	writes   []func(ctx context.Context, tx *sql.Tx) error
-	seen     map[engine.Repo]*sender
+	seen     map[engine.Repo]*sourceRepo
 	guid     string // of the delivery that is being handled
 	failed   error  // the last one; some deliveries wait
 }
 
-// sender is a repository that sent something. why not empty says what keeps its
-// deliveries from being looked at, err why they cannot be now.
-type sender struct {
-	site *repository.Client
-	self int64
-	why  string
-	err  error
+// sourceRepo is the repository that a delivery is from. ignored says why its deliveries are ignored, and err why they must
+// be retried.
+type sourceRepo struct {
+	site    *repository.Client
+	self    int64
+	ignored string
+	err     error
 }
 
 // take handles one delivery. Nothing is stored yet.
-func (g *gathering) take(ctx context.Context, d store.Delivery) {
+func (g *deliveryBatch) take(ctx context.Context, d store.Delivery) {
 	g.guid = d.GUID
 	ctx = logs.With(ctx, slog.String(logs.Delivery, d.GUID), slog.String("event", d.Event), slog.String("action", d.Action))
 	if d.Repo.ID != 0 {
 		logs.Add(ctx, slog.String(logs.Repository, d.Repo.FullName()))
 	}
-	ctx, cancel := context.WithTimeout(ctx, g.most)
+	ctx, cancel := context.WithTimeout(ctx, g.timeout)
 	defer cancel()
 	outcome, state, err := g.handle(ctx, d)
 	switch {
-	case err != nil && g.jobs.Stage.Now().Sub(d.ReceivedAt) > waitTime:
-		outcome, state = fmt.Sprintf("gave up after %s: %v", waitTime, err), store.DeliveryFailed
+	case err != nil && g.jobs.Stage.Now().Sub(d.ReceivedAt) > deliveryExpiry:
+		outcome = fmt.Sprintf("gave up after %s: %v", deliveryExpiry, err)
+		state = store.DeliveryFailed
 	case err != nil:
 		g.failed = fmt.Errorf("delivery %s: %w", d.GUID, err)
-		outcome, state = "retrying: "+err.Error(), store.DeliveryWaiting
+		outcome = "retrying: " + err.Error()
+		state = store.DeliveryWaiting
 		if d.State != store.DeliveryWaiting {
 			g.insert(WaitingArgs{Instance: d.Repo.Instance, RepoID: d.Repo.ID})
 		}
@@ -199,10 +197,10 @@ func (g *gathering) take(ctx context.Context, d store.Delivery) {
 	g.outcomes = append(g.outcomes, store.DeliveryOutcome{ID: d.ID, State: state, Outcome: outcome})
 }
 
-func (g *gathering) handle(ctx context.Context, d store.Delivery) (string, store.DeliveryState, error) {
+func (g *deliveryBatch) handle(ctx context.Context, d store.Delivery) (string, store.DeliveryState, error) {
 	event, err := g.jobs.Decode(d)
 	if err != nil {
-		return err.Error(), store.DeliveryFailed, nil //nolint:nilerr // what is said of the delivery
+		return err.Error(), store.DeliveryFailed, nil //nolint:nilerr // the error is stored with the delivery
 	}
 	logs.Add(ctx, changeAttr(changeOf(event)))
 	if ignored, ok := event.(engine.Ignored); ok {
@@ -219,13 +217,13 @@ func (g *gathering) handle(ctx context.Context, d store.Delivery) (string, store
 	if ignored, err := g.jobs.Sites.Ignores(ctx, d.Repo, event); ignored || err != nil {
 		return "the repository has no declaration", store.DeliveryIgnored, err
 	}
-	from := g.from(ctx, d.Repo)
+	from := g.sourceOf(ctx, d.Repo)
 	switch {
 	case from.err != nil:
 		return "", "", from.err
-	case from.why != "":
-		return from.why, store.DeliveryIgnored, nil
-	case d.Sender.ID == from.self && ownAct(from.site, d, event):
+	case from.ignored != "":
+		return from.ignored, store.DeliveryIgnored, nil
+	case d.Sender.ID == from.self && causedByChant(from.site, d, event):
 		return "caused by chant", store.DeliveryIgnored, nil
 	}
 	from.err = g.announced(ctx, from.site, d, event)
@@ -238,15 +236,13 @@ func (g *gathering) handle(ctx context.Context, d store.Delivery) (string, store
 		g.insert(rerunArgs{RepoKey: from.site.Repo.Key(), Commit: e.Commit, Rerun: e.Rerun, Delivery: d.GUID})
 		outcome = "plans again if the check is chant's, and " + outcome
 	}
-	from.err = err // the next one of this repository would find the same
+	from.err = err // the repository's next delivery would fail too
 	return outcome, store.DeliveryDone, err
 }
 
-// ownAct tells whether a delivery whose sender is our account speaks of what we
-// did. That is known here already, and a hint at it would only make every settle
-// cause another one. A person whose token we use does things too: then only
-// statuses are ours, and comments are told apart when they are read.
-func ownAct(site *repository.Client, d store.Delivery, event engine.Event) bool {
+// causedByChant reports whether a delivery from chant's account is about something that chant did. Acting on those would
+// make each reconciliation cause another. If a person shares the account, only statuses are certainly chant's.
+func causedByChant(site *repository.Client, d store.Delivery, event engine.Event) bool {
 	switch event.(type) {
 	case engine.ChangeUpdated, engine.ChangeClosed: // chant's own pull requests are planned like any other
 		return false
@@ -257,12 +253,12 @@ func ownAct(site *repository.Client, d store.Delivery, event engine.Event) bool 
 	return !site.SharedAccount || d.Event == "status"
 }
 
-// from opens the repository a delivery names, once for all of them.
-func (g *gathering) from(ctx context.Context, repo engine.Repo) *sender {
+// sourceOf opens a repository once for the whole batch.
+func (g *deliveryBatch) sourceOf(ctx context.Context, repo engine.Repo) *sourceRepo {
 	if s := g.seen[repo]; s != nil {
 		return s
 	}
-	s := &sender{}
+	s := &sourceRepo{}
 	g.seen[repo] = s
 	s.site, s.err = g.open(ctx, repo)
 	if errors.Is(s.err, forges.ErrNotFound) { // or it was transferred
@@ -270,14 +266,15 @@ func (g *gathering) from(ctx context.Context, repo engine.Repo) *sender {
 		s.site, s.err = g.open(ctx, repo)
 	}
 	if s.err == nil {
-		// From here on comments are read, whether or not their delivery comes.
+		// This stores the time from which the sweep looks for commands.
 		_, s.err = g.jobs.Facts.ServedSince(ctx, s.site.Repo)
 	}
 	switch {
 	case errors.Is(s.err, store.ErrNotFound) || errors.Is(s.err, forges.ErrNotFound):
-		s.why, s.err = "the repository is not installed or not visible", nil
+		s.ignored = "the repository is not installed or not visible"
+		s.err = nil
 	case errors.Is(s.err, matching.ErrArchived):
-		s.why = matching.ErrArchived.Error()
+		s.ignored = matching.ErrArchived.Error()
 		s.err = nil
 	case s.err == nil:
 		s.self, s.err = g.jobs.SelfID(ctx, s.site.Repo)
@@ -285,7 +282,7 @@ func (g *gathering) from(ctx context.Context, repo engine.Repo) *sender {
 	return s
 }
 
-func (g *gathering) open(ctx context.Context, repo engine.Repo) (*repository.Client, error) {
+func (g *deliveryBatch) open(ctx context.Context, repo engine.Repo) (*repository.Client, error) {
 	if err := g.jobs.Sites.Know(ctx, repo); err != nil {
 		return nil, err
 	}
@@ -293,13 +290,13 @@ func (g *gathering) open(ctx context.Context, repo engine.Repo) (*repository.Cli
 }
 
 // Raise implements reconciling.Raiser.
-func (g *gathering) Raise(_ context.Context, repo engine.Repo, s hosting.Subject) error {
+func (g *deliveryBatch) Raise(_ context.Context, repo engine.Repo, s hosting.Subject) error {
 	g.raised[subjectOf(repo.Key(), s)] = true
 	return nil
 }
 
 // RaiseBranches implements reconciling.Raiser.
-func (g *gathering) RaiseBranches(ctx context.Context, repo engine.Repo, defaultBranch string) error {
+func (g *deliveryBatch) RaiseBranches(ctx context.Context, repo engine.Repo, defaultBranch string) error {
 	branches, err := g.jobs.Queue.branches(ctx, repo, defaultBranch)
 	for _, branch := range branches {
 		g.raised[subjectOf(repo.Key(), hosting.BranchOf(branch))] = true
@@ -308,26 +305,25 @@ func (g *gathering) RaiseBranches(ctx context.Context, repo engine.Repo, default
 }
 
 // QueueCommand implements reconciling.CommandQueue.
-func (g *gathering) QueueCommand(_ context.Context, repo engine.Repo, ref engine.CommentRef) error {
+func (g *deliveryBatch) QueueCommand(_ context.Context, repo engine.Repo, ref engine.CommentRef) error {
 	guid := g.guid
 	g.writes = append(g.writes, func(ctx context.Context, tx *sql.Tx) error { return g.jobs.Queue.commandTx(ctx, tx, repo, ref, guid) })
 	return nil
 }
 
-func (g *gathering) insert(args river.JobArgs) {
+func (g *deliveryBatch) insert(args river.JobArgs) {
 	g.writes = append(g.writes, func(ctx context.Context, tx *sql.Tx) error {
 		_, err := g.jobs.client.InsertTx(ctx, tx, args, nil)
 		return err
 	})
 }
 
-// store commits everything at once. It need not wait for the disk: what it
-// loses with the power is worked off again from the deliveries.
-func (g *gathering) store(ctx context.Context) error {
+// store commits without waiting for the disk. After a power loss, the deliveries are pending again, so nothing is lost.
+func (g *deliveryBatch) store(ctx context.Context) error {
 	return g.jobs.DB.InLazyTx(ctx, func(tx *sql.Tx) error { return g.storeTx(ctx, tx) })
 }
 
-func (g *gathering) storeTx(ctx context.Context, tx *sql.Tx) error {
+func (g *deliveryBatch) storeTx(ctx context.Context, tx *sql.Tx) error {
 	if err := g.jobs.Queue.raiseTx(ctx, tx, slices.Collect(maps.Keys(g.raised))...); err != nil {
 		return err
 	}

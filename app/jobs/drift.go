@@ -35,7 +35,7 @@ type driftArgs struct {
 	// Env and Member name one that a person has asked to check now.
 	Env    string `json:"env,omitempty"`
 	Member string `json:"member,omitempty"`
-	// IfDue says that the check of Env is a scheduled one, which a server has passed on to its pool.
+	// IfDue marks a scheduled check of Env that the server has passed to the environment's pool of workers.
 	IfDue bool `json:"ifDue,omitempty"`
 }
 
@@ -46,10 +46,12 @@ const driftRetry = 15 * time.Second
 func (driftArgs) Kind() string { return "drift" }
 
 // InsertOpts implements river.JobArgsWithInsertOpts.
-func (driftArgs) InsertOpts() river.InsertOpts { return once(queueDrift) }
+func (driftArgs) InsertOpts() river.InsertOpts { return uniqueIn(queueDrift) }
 
 func (j *Jobs) driftIsOld(d facts.Drift) bool {
-	return d.Due || j.Config.DriftInterval > 0 && j.Stage.Now().Sub(d.CheckedAt) >= j.Config.DriftInterval
+	interval := j.Config.DriftInterval
+	expired := interval > 0 && j.Stage.Now().Sub(d.CheckedAt) >= interval
+	return d.Due || expired
 }
 
 // visitDrift queues a check if one is due, or if changed refs may have added an environment.
@@ -64,7 +66,7 @@ func (s *repoSweep) visitDrift(ctx context.Context) error {
 	case slices.ContainsFunc(checks, s.driftIsOld):
 		return s.Queue.insert(ctx, driftArgs{RepoKey: key})
 	}
-	return s.visit(item{name: "drift", fingerprint: s.refsFingerprint(), period: cmp.Or(s.Config.DriftInterval, 24*time.Hour)}, func() (bool, error) {
+	return s.visit(sweepItem{name: "drift", fingerprint: s.refsFingerprint(), period: cmp.Or(s.Config.DriftInterval, 24*time.Hour)}, func() (bool, error) {
 		return false, s.Queue.insert(ctx, driftArgs{RepoKey: key})
 	})
 }
@@ -122,12 +124,12 @@ func (w *driftWorker) Work(ctx context.Context, job *river.Job[driftArgs]) error
 				due = w.driftIsOld(stored[i])
 				stored = slices.Delete(stored, i, i+1)
 			}
-			named := job.Args.Env == at.Env.Name && job.Args.Member == at.Member
-			requested := named && !job.Args.IfDue
+			isNamed := job.Args.Env == at.Env.Name && job.Args.Member == at.Member
+			requested := isNamed && !job.Args.IfDue
 			var err error
 			switch {
 			case !due && !requested:
-			case named || !w.Queue.ByEnv():
+			case isNamed || !w.Queue.ByEnv():
 				err = w.check(ctx, site, branch, at, requested)
 			case job.Args.Env == "":
 				err = w.Queue.insert(ctx, driftArgs{RepoKey: job.Args.RepoKey, Env: at.Env.Name, Member: at.Member, IfDue: true})
@@ -166,7 +168,7 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 	if errors.Is(err, drift.ErrNotApplied) && !requested {
 		return nil
 	}
-	if _, early := retryAfter(err); early || ctx.Err() != nil {
+	if _, temporary := retryAfter(err); temporary || ctx.Err() != nil {
 		return errors.Join(err, ctx.Err())
 	}
 	d := facts.Drift{Env: at.Env.Name, Member: at.Member, CheckedAt: w.Stage.Now(), Unscheduled: w.Config.DriftInterval == 0}
@@ -179,7 +181,8 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 		d.Error = w.Stage.Words(ctx, err)
 	default:
 		summarize(&d, *result)
-		correctable, changes = correctable && !result.Partial, driftChanges(*result)
+		correctable = correctable && !result.Partial
+		changes = driftChanges(*result)
 	}
 	w.Log.InfoContext(ctx, "drift check", "env", d.Env, "member", d.Member, "commit", d.Commit, "drifted", d.Roots, "problem", d.Error)
 	notifyDrift, err := w.announcer.notifyDrift(ctx, site.Repo, d, changes)
@@ -199,7 +202,8 @@ func (w *driftWorker) check(ctx context.Context, site *repository.Client, branch
 }
 
 func summarize(d *facts.Drift, result drift.Result) {
-	d.Commit, d.Components = result.Commit, result.Components()
+	d.Commit = result.Commit
+	d.Components = result.Components()
 	for _, m := range result.With(drift.Drifted) {
 		d.Roots = append(d.Roots, m.Member)
 	}
@@ -224,7 +228,7 @@ func needsCorrection(d facts.Drift, last *applying.Apply) bool {
 	return last.Report.Status != report.Failed // a failed apply is never retried automatically
 }
 
-// correction returns the components that an apply job corrects, or none for an ordinary apply.
+// correction returns the components whose drift an apply job corrects, or none for an ordinary apply.
 func (w *applyWorker) correction(ctx context.Context, in applying.ApplyInput, a ApplyArgs, last hosting.Run) ([]string, error) {
 	if a.Drift {
 		d, _, err := w.driftOf(ctx, a)
@@ -265,12 +269,14 @@ func (w *applyWorker) driftOf(ctx context.Context, a ApplyArgs) (facts.Drift, bo
 func (w *applyWorker) clearDrift(ctx context.Context, a ApplyArgs, done *applying.Apply) (func(*sql.Tx) error, error) {
 	d, found, err := w.driftOf(ctx, a)
 	return func(tx *sql.Tx) error {
-		if s := done.Report.Status; !found || s != report.Applied && s != report.Nothing {
+		if !found || !hosting.HasSucceeded(hosting.Run{Apply: done}) {
 			return nil
 		}
 		for _, m := range done.Report.Members {
 			if i := slices.Index(d.Roots, m.Member); i >= 0 {
-				d.Roots, d.InSync, d.CorrectedAt = slices.Delete(d.Roots, i, i+1), append(d.InSync, m.Member), w.Stage.Now()
+				d.Roots = slices.Delete(d.Roots, i, i+1)
+				d.InSync = append(d.InSync, m.Member)
+				d.CorrectedAt = w.Stage.Now()
 			}
 		}
 		if d.Due = len(d.Roots) > 0 && (d.Due || done.Correction == nil); d.Due {

@@ -16,7 +16,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// applyEvents returns an event for each way in which some roots ended. The root "" is the apply as a whole.
+// applyEvents returns one notification each for the roots that applied, failed or wait. The root "" stands for the apply as
+// a whole.
 func applyEvents(a *applying.Apply, failed, waiting []string, pullsOf func(root string) []int) (events []notify.Event) {
 	total := a.Total().ChangeSet
 	offers := offersByRoot(a)
@@ -60,16 +61,19 @@ func recordedEvent(token string, run record.Changes) notify.Event {
 		var doc changeset.Document
 		var pulls []int
 		for _, r := range root.Resources {
-			doc.Entries, pulls = append(doc.Entries, changeset.Entry{Member: root.Root, Address: r.Address, Action: changeset.Action(r.Action)}), append(pulls, r.Pulls...)
+			doc.Entries = append(doc.Entries, changeset.Entry{Member: root.Root, Address: r.Address, Action: changeset.Action(r.Action)})
+			pulls = append(pulls, r.Pulls...)
 		}
 		pulls = slices.Compact(slices.Sorted(slices.Values(pulls)))
-		e.Roots, e.Changes = append(e.Roots, root.Root), append(e.Changes, rootChange(&doc, root.Root, pulls))
+		e.Roots = append(e.Roots, root.Root)
+		e.Changes = append(e.Changes, rootChange(&doc, root.Root, pulls))
 		e.PullRequests = slices.Compact(slices.Sorted(slices.Values(append(e.PullRequests, pulls...))))
 	}
 	return e
 }
 
-// offersByRoot returns the smallest offer that each root waits at. In a later round, its plan is not the root's first one.
+// offersByRoot returns, for each waiting root, the plan with the fewest roots that a user can approve for it. A root that
+// was planned again with new inputs has its latest plan.
 func offersByRoot(a *applying.Apply) map[string]note.Offer {
 	offers := map[string]note.Offer{}
 	for _, g := range applying.ClosedGates(a) {
@@ -83,7 +87,8 @@ func offersByRoot(a *applying.Apply) map[string]note.Offer {
 	return offers
 }
 
-// offeredChange counts a root's part of an offer. An event has no names, because they could hold a secret.
+// offeredChange counts a root's changes in a plan that waits for approval. A notification has no resource names, because
+// they could hold a secret.
 func offeredChange(offer note.Offer, root string, pulls []int) notify.Change {
 	change := rootChange(offer.Document(), root, pulls)
 	for _, h := range offer.Highlights() {

@@ -12,8 +12,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// finished reports whether a branch has nothing to do until a ref moves: its tip is recorded,
-// green and applied. A branch that cannot be read is unfinished, and its settle reports why.
+// finished reports whether a branch has nothing to do until a ref moves: its tip is recorded, green and applied. A branch
+// that cannot be read is unfinished, and its reconciliation reports why.
 func (s *repoSweep) finished(ctx context.Context, branch string) bool {
 	tip, err := s.site.TipOf(ctx, branch)
 	if err != nil {
@@ -31,7 +31,7 @@ func (s *repoSweep) finished(ctx context.Context, branch string) bool {
 		if judged && at.Env.ApplyOnMerge && !s.applied(ctx, at, tip) {
 			return false
 		}
-		if at.Env.InCI() { // a job records it, and a repair may wait for another job to end
+		if at.Env.InCI() { // a CI job records it, but the server starts the job for a repair
 			if due, err := repairing.Due(ctx, s.site, at.Member, at.Env.Name, s.Stage.Now()); err != nil || due != nil {
 				return false
 			}

@@ -22,8 +22,8 @@ import (
 // inboxPage is how many unprocessed deliveries an apply examines. With more, it waits for them.
 const inboxPage = 100
 
-// stopInInbox reports whether a delivery that is not processed yet may stop an apply. Read the
-// unread items after it, because one transaction turns such a delivery into an item.
+// stopInInbox reports whether an unprocessed webhook may announce a revocation, freeze or cancel. Read the unread items
+// after calling it, because processing moves such a webhook there.
 func (j *Jobs) stopInInbox(ctx context.Context, site *repository.Client) (bool, error) {
 	pending, pendingErr := j.Deliveries.Pending(ctx, inboxPage)
 	waiting, err := j.Deliveries.Waiting(ctx, site.Repo, inboxPage)
@@ -45,9 +45,10 @@ func (j *Jobs) stopInInbox(ctx context.Context, site *repository.Client) (bool, 
 	return false, nil
 }
 
-// unlessHeld snoozes an apply job while something unread could stop it, and completes it if that stays
-// unreadable. A job with an interrupted run continues, to take its results: the hold stops its next step.
-func (w *applyWorker) unlessHeld(ctx context.Context, site *repository.Client, job *river.Job[ApplyArgs]) (free bool, _ error) {
+// checkUnread reports whether an apply may start. While an announced comment that could stop it is unread, it snoozes the
+// job, and it completes the job if the comment stays unreadable. A job with an interrupted run continues, to store its
+// results; the comment then stops its next step.
+func (w *applyWorker) checkUnread(ctx context.Context, site *repository.Client, job *river.Job[ApplyArgs]) (free bool, _ error) {
 	a := job.Args
 	inInbox, inboxErr := w.stopInInbox(ctx, site)
 	held, wait, err := w.heldNow(ctx, a)
@@ -72,7 +73,8 @@ func (w *applyWorker) unlessHeld(ctx context.Context, site *repository.Client, j
 	return false, w.Queue.Raise(ctx, site.Repo, hosting.BranchOf(a.Branch))
 }
 
-// heldNow opens the repository for itself, so that the apply does not inherit what it has read.
+// heldNow reports whether an unread item holds the apply back. It uses a client of its own, so that the apply does not start
+// from what was cached here.
 func (w *applyWorker) heldNow(ctx context.Context, a ApplyArgs) (held, wait bool, _ error) {
 	site, err := w.Sites.Open(ctx, a.RepoKey)
 	if err != nil {
@@ -82,7 +84,7 @@ func (w *applyWorker) heldNow(ctx context.Context, a ApplyArgs) (held, wait bool
 	return len(items) > 0, wait, err
 }
 
-// holdSteps returns a context in which each step of a job first waits for what is unread and could stop it.
+// holdSteps returns a context in which each step first waits for the announced comments that could stop it.
 func (w *applyWorker) holdSteps(steps context.Context, site *repository.Client, job *river.Job[ApplyArgs], c *control) context.Context {
 	o := runctl.From(steps)
 	o.Held = func(ctx context.Context, pulls []int) (string, error) {
@@ -126,7 +128,8 @@ func (w *recordWorker) awaitUnread(ctx context.Context, site *repository.Client)
 	return nil
 }
 
-// controls are those of a record job, which asks about each merge whether an objection is still unread.
+// controls returns the settings of a record job. Before each merge, the job checks for an unread revocation or dismissal on
+// its pull request.
 func (w *recordWorker) controls(site *repository.Client) runctl.Options {
 	o := w.options()
 	o.Reuse.Accepts = engine.RecentReads
@@ -140,7 +143,7 @@ func (w *recordWorker) controls(site *repository.Client) runctl.Options {
 	return o
 }
 
-// finishHeld completes a record job that has stopped at a held merge. The end of the hold queues the next one.
+// finishHeld completes a record job that has stopped at a merge with an unread revocation. Reading that queues the next job.
 func (w *recordWorker) finishHeld(ctx context.Context, site *repository.Client, job *river.Job[RecordArgs], records []record.Merge, pull int) error {
 	err := finish(ctx, w.DB, job, func(tx *sql.Tx) error {
 		if len(records) == 0 { // reconciling the branch would queue this job again at once

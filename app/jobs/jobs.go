@@ -111,8 +111,8 @@ type SweptSites interface {
 	Maintain(ctx context.Context) error
 }
 
-// Inbox is where deliveries come in.
+// Inbox stores incoming webhooks.
 type Inbox interface {
-	// Yield waits, at most that long, while many wait to be stored.
+	// Yield waits while many webhooks are about to be stored, for at most the given time.
 	Yield(ctx context.Context, most time.Duration)
 }

@@ -43,13 +43,14 @@ type UnreadItems struct {
 
 func (u *UnreadItems) readLag() time.Duration { return cmp.Or(u.ReadLag, defaultReadLag) }
 
-// askAgain snoozes a job that waits for the forge, and not past the end of the retries.
+// askAgain snoozes a job for up to two seconds, but not past the time at which its item is overdue.
 func (u *UnreadItems) askAgain(due time.Time) error {
 	return river.JobSnooze(max(0, min(2*time.Second, due.Sub(u.now()))))
 }
 
-// announced stores what a delivery says that the forge has, with the jobs that read it.
-func (g *gathering) announced(ctx context.Context, site *repository.Client, d store.Delivery, event engine.Event) error {
+// announced stores the comments and reviews that a webhook announces as unread, and queues a job to look for those without
+// an ID.
+func (g *deliveryBatch) announced(ctx context.Context, site *repository.Client, d store.Delivery, event engine.Event) error {
 	items, err := g.jobs.Reconciler.Commands().Announced(ctx, site, event)
 	for _, item := range items {
 		item.Received = d.ReceivedAt
@@ -65,7 +66,7 @@ func (g *gathering) announced(ctx context.Context, site *repository.Client, d st
 	return err
 }
 
-// editUnreadTx returns the items with a hold that the edit has removed or changed.
+// editUnreadTx edits the list, and returns the items that hold back fewer applies than before.
 func (u *UnreadItems) editUnreadTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, edit func(unread.List) unread.List) (released unread.List, _ error) {
 	err := u.facts.Said.Edit(ctx, tx, repo.Key(), hosting.UnreadTarget, u.now(), func(stored string) (string, error) {
 		var before unread.List
@@ -88,7 +89,7 @@ func (u *UnreadItems) EditUnread(ctx context.Context, repo engine.Repo, edit fun
 	return u.editUnread(ctx, repo, edit, func(*sql.Tx) error { return nil })
 }
 
-// editUnread runs also in the transaction of the edit.
+// editUnread edits the list, and calls also in the same transaction. It reconciles every branch if an apply may now start.
 func (u *UnreadItems) editUnread(ctx context.Context, repo engine.Repo, edit func(unread.List) unread.List, also func(*sql.Tx) error) error {
 	var released unread.List
 	err := u.db.InTx(ctx, func(tx *sql.Tx) (err error) {
@@ -105,7 +106,8 @@ func (u *UnreadItems) editUnread(ctx context.Context, repo engine.Repo, edit fun
 	return err
 }
 
-// resolveHolds resolves the comments about holds that have ended. Cancelled applies still wait.
+// resolveHolds marks chant's comments about some unreadable items as resolved. That about a cancel stays, because the
+// cancelled applies still wait.
 func (u *UnreadItems) resolveHolds(ctx context.Context, repo engine.Repo, ended unread.List) {
 	for _, item := range ended.Where(func(i unread.Item) bool { return !i.Cancels() }) {
 		site, err := u.sites.Open(ctx, repo.Key())
@@ -117,7 +119,7 @@ func (u *UnreadItems) resolveHolds(ctx context.Context, repo engine.Repo, ended 
 	}
 }
 
-// missing handles a comment that the forge does not return. It gets no outcome, because it may only be late.
+// missing handles a comment that the forge does not return. It is not marked as handled, because the forge may only be slow.
 func (u *UnreadItems) missing(ctx context.Context, site *repository.Client, ref engine.CommentRef, delivery string) error {
 	items, err := u.loop.Unread(ctx, site.Repo)
 	if err != nil {
@@ -137,7 +139,7 @@ func (u *UnreadItems) missing(ctx context.Context, site *repository.Client, ref 
 	return u.askAgain(item.Due)
 }
 
-// unreadable reports an overdue item that holds applies. Doing so again changes nothing.
+// unreadable tells users of an overdue item that holds applies back. Calling it again changes nothing.
 func (u *UnreadItems) unreadable(ctx context.Context, site *repository.Client, item unread.Item, delivery string) error {
 	if len(item.Stops) == 0 {
 		return nil
@@ -171,7 +173,7 @@ type reviewsWorker struct {
 }
 
 // Timeout implements river.Worker.
-func (*reviewsWorker) Timeout(*river.Job[reviewsArgs]) time.Duration { return settleTimeout }
+func (*reviewsWorker) Timeout(*river.Job[reviewsArgs]) time.Duration { return shortJobTimeout }
 
 // Work looks for each item of the pull request that has no job of its own.
 func (w *reviewsWorker) Work(ctx context.Context, job *river.Job[reviewsArgs]) error {
@@ -202,7 +204,7 @@ func (w *reviewsWorker) Work(ctx context.Context, job *river.Job[reviewsArgs]) e
 	return again
 }
 
-// listed ends the wait for an item. A comment, which is at ref, keeps its hold until it has run.
+// listed removes an item that the forge now lists. A comment stays under its new ID, ref, until its commands have run.
 func (w *reviewsWorker) listed(ctx context.Context, repo engine.Repo, item unread.Item, ref engine.CommentRef, delivery string) error {
 	edit := func(l unread.List) unread.List {
 		stored, found := l.Find(item)
@@ -224,9 +226,10 @@ func (w *reviewsWorker) listed(ctx context.Context, repo engine.Repo, item unrea
 	return w.Unread.EditUnread(ctx, repo, edit)
 }
 
-// visitUnread asks once more for each overdue item, and forgets the abandoned ones that hold nothing.
+// visitUnread asks the forge again for each overdue item. It drops very old ones, unless they hold an apply back.
 func (s *repoSweep) visitUnread(ctx context.Context) error {
-	repo, now := s.site.Repo, s.Stage.Now()
+	repo := s.site.Repo
+	now := s.Stage.Now()
 	items, err := s.Reconciler.Unread(ctx, repo)
 	for _, item := range items {
 		switch {
@@ -254,7 +257,8 @@ func (u *UnreadItems) awaitPull(ctx context.Context, site *repository.Client, nu
 		return nil
 	}
 	change, err := site.Forge.Change(ctx, site.Repo, number)
-	if errors.Is(err, forges.ErrNotFound) || err == nil && change.State == engine.Open && change.BaseBranch == site.DefaultBranch { // or it has just appeared
+	justAppeared := err == nil && change.State == engine.Open && change.BaseBranch == site.DefaultBranch
+	if errors.Is(err, forges.ErrNotFound) || justAppeared {
 		return u.askAgain(due)
 	}
 	return err

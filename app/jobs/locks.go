@@ -11,13 +11,13 @@ import (
 )
 
 const (
-	// lockWait is how soon a job comes again whose key another one holds.
+	// lockWait is how long a job snoozes when another one holds its lock.
 	lockWait = time.Second
-	// lockPatience is the longest pause of awaitLock. Its pauses add up to twice that.
-	lockPatience = 64 * time.Millisecond
+	// maxLockPause is the longest pause of awaitLock. Its pauses add up to twice that.
+	maxLockPause = 64 * time.Millisecond
 )
 
-// lock takes a key for one job, or says that the job comes again soon.
+// tryLock takes a lock that all replicas share. If it is held, the error snoozes the job.
 func tryLock(ctx context.Context, replica *queue.Replica, key ...string) (unlock func(), err error) {
 	unlock, ok, err := replica.TryLock(ctx, key...)
 	if err == nil && !ok {
@@ -26,15 +26,15 @@ func tryLock(ctx context.Context, replica *queue.Replica, key ...string) (unlock
 	return unlock, err
 }
 
-// awaitLock is lock for short jobs. A job queues its successor just before it unlocks, and a snooze
+// awaitLock is tryLock that retries for a moment. A short job queues its successor just before it unlocks, and a snooze
 // would delay that by a second or two.
 func awaitLock(ctx context.Context, replica *queue.Replica, key ...string) (unlock func(), err error) {
-	return patiently(func() (func(), error) { return tryLock(ctx, replica, key...) })
+	return retryLock(func() (func(), error) { return tryLock(ctx, replica, key...) })
 }
 
-func patiently(lock func() (func(), error)) (unlock func(), err error) {
+func retryLock(lock func() (func(), error)) (unlock func(), err error) {
 	for pause := time.Millisecond; ; pause *= 2 {
-		if unlock, err = lock(); !errors.Is(err, &river.JobSnoozeError{}) || pause > lockPatience {
+		if unlock, err = lock(); !errors.Is(err, &river.JobSnoozeError{}) || pause > maxLockPause {
 			return unlock, err
 		}
 		time.Sleep(pause)

@@ -17,16 +17,15 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// logged says on every line what job it is of, counts the job, and writes how it
-// ended.
-type logged struct {
+// logMiddleware adds a job's identity to its log lines, and records its result and duration.
+type logMiddleware struct {
 	river.MiddlewareDefaults
 
 	jobs *Jobs
 }
 
 // Work implements rivertype.WorkerMiddleware.
-func (l *logged) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
+func (l *logMiddleware) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
 	start := time.Now()
 	ctx = logs.With(ctx, l.jobs.about(ctx, job)...)
 	err := do(ctx)
@@ -39,7 +38,7 @@ func (l *logged) Work(ctx context.Context, job *rivertype.JobRow, do func(contex
 		outcome = "waits"
 		level := slog.LevelInfo
 		if snooze.Duration <= lockWait {
-			level = slog.LevelDebug // behind another job of its subject: a line a second
+			level = slog.LevelDebug // it waits for a lock, and would log every second
 		}
 		l.jobs.Log.Log(ctx, level, "job waits", append(attrs, "for", snooze.Duration, "why", err)...)
 	case err != nil:
@@ -55,8 +54,9 @@ func (l *logged) Work(ctx context.Context, job *rivertype.JobRow, do func(contex
 	return err
 }
 
-// gaveUp has the next sweep look for a job's work again. A worker has no sweep, so it reconciles the pull request.
-func (j *Jobs) gaveUp(ctx context.Context, a named) {
+// gaveUp has the next sweep look for the work of a job that has failed for the last time. A process that is only a worker
+// has no sweep, so it has the pull request reconciled instead.
+func (j *Jobs) gaveUp(ctx context.Context, a commonArgs) {
 	j.swept.invalidate(a.repoKey())
 	if j.Pools.Serves() || a.Number == 0 {
 		return
@@ -70,9 +70,9 @@ func (j *Jobs) gaveUp(ctx context.Context, a named) {
 	})
 }
 
-// named are the arguments of the kinds of jobs that say what a job is about.
-type named struct {
-	Repo       json.RawMessage   `json:"repo"` // a key, or of deliveries that wait an id
+// commonArgs has the arguments that identify what a job is about, whatever its kind.
+type commonArgs struct {
+	Repo       json.RawMessage   `json:"repo"` // a key, or a numeric ID in WaitingArgs
 	Instance   engine.Instance   `json:"instance"`
 	Number     int               `json:"number"`
 	Head       string            `json:"head"`
@@ -89,8 +89,7 @@ type named struct {
 	Ref        engine.CommentRef `json:"ref"`
 }
 
-// about is what a job is and what it is about. What its arguments don't say is
-// empty, and left out of its lines.
+// about returns the log attributes of a job. Empty ones are left out of its lines.
 func (j *Jobs) about(ctx context.Context, job *rivertype.JobRow) []slog.Attr {
 	a := argsOf(job)
 	attrs := []slog.Attr{
@@ -108,15 +107,15 @@ func (j *Jobs) about(ctx context.Context, job *rivertype.JobRow) []slog.Attr {
 	return append(attrs, slog.String("env", a.Env), slog.String("member", a.Member))
 }
 
-func argsOf(job *rivertype.JobRow) named {
-	var a named
-	_ = json.Unmarshal(job.EncodedArgs, &a) //nolint:musttag // as the queue encodes them; what does not read is not said
+func argsOf(job *rivertype.JobRow) commonArgs {
+	var a commonArgs
+	_ = json.Unmarshal(job.EncodedArgs, &a) //nolint:musttag // the arguments are only used to describe and select jobs
 	return a
 }
 
 func changeAttr(number int) slog.Attr { return slog.Int(logs.Change, number) }
 
-func (a named) repoKey() string {
+func (a commonArgs) repoKey() string {
 	var key string
 	if json.Unmarshal(a.Repo, &key) == nil {
 		return key
@@ -127,9 +126,9 @@ func (a named) repoKey() string {
 	return ""
 }
 
-// repoName is what a repository is called, looked up when a line is written.
+// repoName logs the name of a repository. It is looked up only if a line is written.
 type repoName struct {
-	ctx   context.Context //nolint:containedctx // of the job whose lines it is on
+	ctx   context.Context //nolint:containedctx // the job's context, for the lookup
 	repos store.Repos
 	key   string
 }
@@ -147,7 +146,7 @@ func (n repoName) LogValue() slog.Value {
 	return slog.StringValue(repo.FullName())
 }
 
-// changeOf is the pull request that an event is about, 0 for none.
+// changeOf returns the pull request that an event is about, or 0.
 func changeOf(event engine.Event) int {
 	switch e := event.(type) {
 	case engine.ChangeUpdated:

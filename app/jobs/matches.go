@@ -2,7 +2,8 @@ package jobs
 
 import "context"
 
-// matches starts the sweep of each match. It only logs a forge's failure, because a retry would delay the next sweep.
+// matches queues a sweep of each repository that matches a pattern in the settings. It only logs a failure of the forge,
+// because a retry would delay the next sweep.
 func (w *sweepWorker) matches(ctx context.Context, sweep SweepArgs) error {
 	names, err := w.Sites.Matched(ctx)
 	if err != nil && ctx.Err() == nil {

@@ -82,7 +82,9 @@ type announcer struct {
 
 // notifyTx queues an event in the transaction that stores what it is about.
 func (n *announcer) notifyTx(ctx context.Context, tx *sql.Tx, repo engine.Repo, e notify.Event) error {
-	e.ID, e.Time, e.Repository = cmp.Or(e.ID, n.newID()), n.now().UTC().Truncate(time.Second), repo.Instance.Host+"/"+repo.FullName()
+	e.ID = cmp.Or(e.ID, n.newID())
+	e.Time = n.now().UTC().Truncate(time.Second)
+	e.Repository = repo.Instance.Host + "/" + repo.FullName()
 	for _, to := range n.sender.Channels(e.Type) {
 		if _, err := n.client.InsertTx(ctx, tx, notifyArgs{To: to, Event: e}, nil); err != nil {
 			return err
@@ -131,7 +133,7 @@ func (n *announcer) notifyApply(ctx context.Context, site *repository.Client, a 
 		failed = slices.DeleteFunc(again, func(root string) bool { return a.Stops[root].Cause == record.Failed && told[root] == reasons[root] })
 	}
 	events := applyEvents(a, failed, waiting, applying.RangeOf(a).Pulls)
-	if applying.HandedOver(a) { // a newer apply has told of the other roots
+	if applying.HandedOver(a) { // a newer apply has announced the other roots
 		maps.DeleteFunc(told, func(root string, _ standing.Call) bool { return reasons[root].Cause != "" })
 		maps.Copy(reasons, told)
 	}
@@ -167,13 +169,17 @@ func (n *announcer) notifyFailures(ctx context.Context, site *repository.Client,
 
 func notifiedTarget(a *applying.Apply) string { return "notified:" + a.Report.Env + ":" + a.Member }
 
-// notifyRun returns a write that queues some events of an apply, and stores the reasons that have been told.
+// notifyRun returns a write that queues some notifications of an apply. It stores why each root is stuck, so that this is
+// not announced twice.
 func (n *announcer) notifyRun(ctx context.Context, repo engine.Repo, a *applying.Apply, events []notify.Event, told standing.Calls) (func(tx *sql.Tx, runID int64) error, error) {
 	stored, err := json.Marshal(told)
 	err = errors.Join(err, n.addPulls(ctx, repo, events))
 	return func(tx *sql.Tx, runID int64) error {
 		for _, e := range events {
-			e.Env, e.Member, e.Correction, e.URL = a.Report.Env, a.Member, a.Correction != nil, n.loop.RunURL(runID, a.Report.Head)
+			e.Env = a.Report.Env
+			e.Member = a.Member
+			e.Correction = a.Correction != nil
+			e.URL = n.loop.RunURL(runID, a.Report.Head)
 			if err := n.notifyTx(ctx, tx, repo, e); err != nil {
 				return err
 			}
@@ -187,7 +193,8 @@ func (n *announcer) notifyRun(ctx context.Context, repo engine.Repo, a *applying
 
 // AnnounceRecorded implements hosting.Announcer.
 func (n *announcer) AnnounceRecorded(ctx context.Context, repo engine.Repo, member, token string, changes record.Changes) error {
-	events, target := []notify.Event{recordedEvent(token, changes)}, "announced:"+changes.Env+":"+member
+	events := []notify.Event{recordedEvent(token, changes)}
+	target := "announced:" + changes.Env + ":" + member
 	last, _, err := n.facts.Post(ctx, repo, target)
 	if err != nil || last.Hash == token || len(events[0].Roots) == 0 {
 		return err
@@ -195,7 +202,8 @@ func (n *announcer) AnnounceRecorded(ctx context.Context, repo engine.Repo, memb
 	if err := n.addPulls(ctx, repo, events); err != nil {
 		return err
 	}
-	events[0].Member, events[0].URL = member, n.loop.Pages+"/"
+	events[0].Member = member
+	events[0].URL = n.loop.Pages + "/"
 	return n.db.InTx(ctx, func(tx *sql.Tx) error {
 		if err := n.notifyTx(ctx, tx, repo, events[0]); err != nil {
 			return err
@@ -221,7 +229,8 @@ func (n *announcer) addPulls(ctx context.Context, repo engine.Repo, events []not
 		for _, number := range e.PullRequests {
 			pull := notify.Pull{Number: number}
 			if known := states[facts.PullKey{RepoKey: repo.Key(), Number: number}]; len(known) > 0 {
-				pull.Title, pull.Author = note.Plain(known[0].Title), known[0].Author
+				pull.Title = note.Plain(known[0].Title)
+				pull.Author = known[0].Author
 			}
 			if stored.HTMLURL != "" {
 				pull.URL = stored.HTMLURL + repo.Instance.PullPath(number)

@@ -11,10 +11,10 @@ import (
 func TestAnAppsOwnPullRequestIsReconciled(t *testing.T) {
 	t.Parallel()
 	client := &repository.Client{}
-	if ownAct(client, store.Delivery{Event: "pull_request"}, engine.ChangeUpdated{}) {
+	if causedByChant(client, store.Delivery{Event: "pull_request"}, engine.ChangeUpdated{}) {
 		t.Error("its pull request is ignored")
 	}
-	if !ownAct(client, store.Delivery{Event: "status"}, engine.ChecksChanged{}) {
+	if !causedByChant(client, store.Delivery{Event: "status"}, engine.ChecksChanged{}) {
 		t.Error("its status is not ignored")
 	}
 }

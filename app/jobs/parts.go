@@ -28,7 +28,7 @@ const (
 	partAttempts = crashLimit + 3
 )
 
-// partArgs plans one part of a pull request's plan.
+// partArgs plans some of the roots of a pull request, so that several workers can share a large plan.
 type partArgs struct {
 	planning.Part
 
@@ -44,7 +44,7 @@ type partArgs struct {
 // Kind implements river.JobArgs.
 func (partArgs) Kind() string { return queuePart }
 
-// partOutput is stored with a part's job. Without a result or a failure, the plan's own job plans the part.
+// partOutput is stored with a part's job. If it has neither a result nor a failure, the plan's own job plans those roots.
 type partOutput struct {
 	Result  []byte `json:"result,omitempty"`
 	Failure string `json:"failure,omitempty"`
@@ -66,7 +66,8 @@ func (p *partJobs) workers() planning.Workers {
 	return p
 }
 
-// worthSharing reports whether other workers would make a plan faster. A pool may grow once its queue does.
+// worthSharing reports whether other workers would make a plan faster. A worker always shares, because an autoscaler may add
+// workers when the queue grows.
 func (p *partJobs) worthSharing(ctx context.Context, parts int) (bool, error) {
 	if parts <= max(1, p.Config.Parts) {
 		return false, nil
@@ -117,8 +118,8 @@ func (p *partJobs) insertParts(ctx context.Context, parts []planning.Part) (map[
 	}
 	jobs := make([]river.InsertManyParams, len(parts))
 	for i, part := range parts {
-		opts := once(name)
-		opts.UniqueOpts.ByState = append(slices.Clone(while), rivertype.JobStateCompleted)
+		opts := uniqueIn(name)
+		opts.UniqueOpts.ByState = append(slices.Clone(unfinishedStates), rivertype.JobStateCompleted)
 		opts.MaxAttempts = partAttempts
 		opts.Priority = pools.Priority(i)
 		if a.Replaces != 0 { // nobody waits for it
@@ -165,7 +166,8 @@ func (p *partJobs) collect(ctx context.Context, open map[int64]int, results [][]
 
 // end stops the parts of a plan job that is complete, and deletes their results.
 func (p *partJobs) end(ctx context.Context) {
-	if p.DB.Postgres == nil || !p.used && p.plan.Attempt == 1 {
+	mayHaveParts := p.used || p.plan.Attempt != 1
+	if p.DB.Postgres == nil || !mayHaveParts {
 		return
 	}
 	err := p.DB.InTx(ctx, func(tx *sql.Tx) error {

@@ -114,11 +114,11 @@ func (w *partWorker) checkOut(ctx context.Context, site *repository.Client, a pa
 	return &checkout{key: a.checkoutKey(), dir: dir, planner: planner, inShare: exec.SameShare(ctx)}, nil
 }
 
-// checkout is a pull request that is checked out and scanned, which takes longer than many a part.
+// checkout is a pull request that is checked out and scanned. That often takes longer than planning a part, so it is reused.
 type checkout struct {
 	key, dir string
 	planner  *planning.PartPlanner
-	// inShare lets its next part start in the slot that the last one has kept.
+	// inShare returns a context in which the next part uses the Terraform process slot that the previous one held.
 	inShare func(context.Context) context.Context
 	expiry  *time.Timer
 }

@@ -18,7 +18,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// Pools is the operator's mapping. The zero value is one server that runs every job.
+// Pools maps environments to pools of workers. The zero value is one server that runs every job.
 type Pools struct {
 	pools.Layout
 
@@ -26,20 +26,21 @@ type Pools struct {
 	Of func(ctx context.Context, repoKey, env string) (string, error)
 }
 
-// pooled are the kinds of job that run repository code. Each has the name of its queue.
+// pooled returns the kinds of job that run a repository's code, and so run in a pool. Each kind is also the name of its
+// queue.
 func pooled() []string { return []string{queuePlan, queuePart, queueRecord, queueApply, queueDrift} }
 
 // PoolQueues lists the queues that each pool has, without the pool's name.
 func PoolQueues() []string { return append(pooled(), queueReplan) }
 
-// settlePlaces is how many subjects are reconciled at once.
-const settlePlaces = 8
+// reconcileSlots is how many reconciliations run at once.
+const reconcileSlots = 8
 
-// queuesOf returns those that a process takes jobs from.
+// queuesOf returns the queues that a process takes jobs from, with their sizes.
 func queuesOf(db *store.DB, layout pools.Layout, workers int) map[string]river.QueueConfig {
-	places := placesOf(workers)
+	slots := slotsOf(workers)
 	sizes := map[string]int{
-		queuePlan: places, queueReplan: places / jobsPerWorker, queueRecord: places, queueApply: places, queueDrift: 1,
+		queuePlan: slots, queueReplan: slots / jobsPerWorker, queueRecord: slots, queueApply: slots, queueDrift: 1,
 	}
 	if db.Postgres != nil {
 		sizes[queuePart] = max(1, workers)
@@ -52,7 +53,7 @@ func queuesOf(db *store.DB, layout pools.Layout, workers int) map[string]river.Q
 	}
 	if layout.Serves() {
 		all[queueEvent] = river.QueueConfig{MaxWorkers: 1}
-		all[queueSettle] = river.QueueConfig{MaxWorkers: settlePlaces}
+		all[queueDefault] = river.QueueConfig{MaxWorkers: reconcileSlots}
 		all[queueNotify] = river.QueueConfig{MaxWorkers: 4}
 		if db.Postgres != nil {
 			all[queueCancelled] = river.QueueConfig{MaxWorkers: 1}
@@ -66,7 +67,8 @@ func (q *Queue) queueOf(ctx context.Context, job *rivertype.JobRow) (string, err
 	if !slices.Contains(pooled(), job.Kind) || job.Queue == queueCancelled {
 		return job.Queue, nil
 	}
-	a, work := argsOf(job), job.Kind
+	a := argsOf(job)
+	work := job.Kind
 	if a.Replaces != 0 {
 		work = queueReplan
 	}
@@ -84,15 +86,15 @@ func (q *Queue) queueIn(ctx context.Context, work, repoKey, env string) (string,
 // disagreeWait slows down a job that two processes with different mappings pass back and forth.
 const disagreeWait = 2 * time.Second
 
-// routed lets a job run only from the queue of its pool, and moves any other there.
-type routed struct {
+// routingMiddleware lets a job run only from the queue of its pool, and moves any other job there.
+type routingMiddleware struct {
 	river.MiddlewareDefaults
 
 	jobs *Jobs
 }
 
 // Work implements rivertype.WorkerMiddleware.
-func (m *routed) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
+func (m *routingMiddleware) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
 	name, err := m.jobs.Queue.queueOf(ctx, job)
 	if err != nil {
 		return err
@@ -161,7 +163,7 @@ func (w *planWorker) divide(ctx context.Context, site *repository.Client, job *r
 // begunEnvs lists the environments in which a head has a plan, or a job that may be cancelled.
 // It reads the jobs first, because one that ends meanwhile leaves a plan.
 func (w *planWorker) begunEnvs(ctx context.Context, repo engine.Repo, head PlanArgs) (envs []string, _ error) {
-	jobs, jobsErr := w.Queue.listJobs(ctx, river.NewJobListParams().Kinds(head.Kind()).States(while...))
+	jobs, jobsErr := w.Queue.listJobs(ctx, river.NewJobListParams().Kinds(head.Kind()).States(unfinishedStates...))
 	plans, err := w.Facts.Planned(ctx, repo, head.Number, head.Head, head.BaseBranch)
 	for _, job := range jobs {
 		if a := argsOf(job); a.Env != "" && a.repoKey() == head.RepoKey && a.Number == head.Number && a.Head == head.Head {

@@ -48,13 +48,8 @@ func (q *Queue) Raise(ctx context.Context, repo engine.Repo, s hosting.Subject) 
 	return q.db.InTx(ctx, func(tx *sql.Tx) error { return q.raiseTx(ctx, tx, subjectOf(repo.Key(), s)) })
 }
 
-// raiseTx notes a fact about a subject. The first one since the subject was
-// settled queues the settle; a settle that ends under a newer generation queues
-// the next itself. So a subject has one settle at a time, however many facts
-// come.
-//
-// Several are raised in one order everywhere: transactions that run side by side
-// would wait for one another otherwise.
+// raiseTx marks some subjects as changed. The first change queues a reconciliation, which queues another if more arrive
+// while it runs, so a subject has one at a time. The subjects are sorted, so that concurrent transactions cannot deadlock.
 func (q *Queue) raiseTx(ctx context.Context, tx *sql.Tx, subjects ...store.Subject) error {
 	slices.SortFunc(subjects, func(a, b store.Subject) int {
 		return cmp.Or(cmp.Compare(a.RepoKey, b.RepoKey), cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name))
@@ -62,7 +57,7 @@ func (q *Queue) raiseTx(ctx context.Context, tx *sql.Tx, subjects ...store.Subje
 	for _, subject := range subjects {
 		generation, first, err := q.subjects.Raise(ctx, tx, subject, q.now())
 		if err == nil && first {
-			err = q.settleTx(ctx, tx, subject, generation)
+			err = q.queueReconcileTx(ctx, tx, subject, generation)
 		}
 		if err != nil {
 			return err
@@ -75,12 +70,12 @@ func subjectOf(repoKey string, s hosting.Subject) store.Subject {
 	return store.Subject{RepoKey: repoKey, Kind: store.SubjectKind(s.Kind), Name: s.Name}
 }
 
-func (q *Queue) settleTx(ctx context.Context, tx *sql.Tx, s store.Subject, generation int64) error {
-	_, err := q.client.InsertTx(ctx, tx, SettleArgs{RepoKey: s.RepoKey, Subject: string(s.Kind), Name: s.Name, Generation: generation}, nil)
+func (q *Queue) queueReconcileTx(ctx context.Context, tx *sql.Tx, s store.Subject, generation int64) error {
+	_, err := q.client.InsertTx(ctx, tx, ReconcileArgs{RepoKey: s.RepoKey, Subject: string(s.Kind), Name: s.Name, Generation: generation}, nil)
 	return err
 }
 
-// branches are the default branch and every branch tracked already.
+// branches returns the default branch, and every other branch that the server tracks.
 func (q *Queue) branches(ctx context.Context, repo engine.Repo, defaultBranch string) ([]string, error) {
 	known, err := q.subjects.ToSettle(ctx)
 	if err != nil {
@@ -148,8 +143,7 @@ func (q *Queue) RequestRoots(ctx context.Context, repo engine.Repo, branch, env,
 	return q.insert(ctx, ApplyArgs{RepoKey: repo.Key(), Branch: branch, Env: env, Member: member, Only: true, Roots: strings.Join(roots, "\n")})
 }
 
-// QueueCommand implements reconciling.CommandQueue: a comment is noted once, and
-// handled until it has an outcome.
+// QueueCommand stores a comment as received, and queues the job that runs its commands.
 func (q *Queue) QueueCommand(ctx context.Context, repo engine.Repo, ref engine.CommentRef, delivery string) error {
 	return q.db.InTx(ctx, func(tx *sql.Tx) error { return q.commandTx(ctx, tx, repo, ref, delivery) })
 }

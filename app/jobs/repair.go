@@ -25,7 +25,8 @@ func (w *applyWorker) repair(ctx context.Context, in applying.ApplyInput, a Appl
 	for runctl.Cancelled(ctx) == nil {
 		in.Dir = filepath.Join(w.RunsDir, "apply-"+w.Stage.NewID())
 		result, err := parallel.Catch(func() (*repairing.Result, error) { return repairing.Next(ctx, w.Stage, in) })
-		if dropRun(in.Dir); err != nil || result == nil {
+		dropRun(in.Dir)
+		if err != nil || result == nil {
 			return err
 		}
 		ended := context.WithoutCancel(ctx) // the server may be stopping
@@ -62,7 +63,11 @@ func (w *applyWorker) announceRepair(ctx context.Context, client *repository.Cli
 		err := w.Facts.AuditTx(ctx, tx, client.Repo, row)
 		for _, e := range events {
 			if err == nil {
-				e.Env, e.Member, e.Replace, e.Correction, e.URL = r.Env, member, r.Replace, r.Drift, w.Reconciler.RepairURL(client.Repo, member, r.Repair)
+				e.Env = r.Env
+				e.Member = member
+				e.Replace = r.Replace
+				e.Correction = r.Drift
+				e.URL = w.Reconciler.RepairURL(client.Repo, member, r.Repair)
 				err = w.announcer.notifyTx(ctx, tx, client.Repo, e)
 			}
 		}

@@ -12,10 +12,8 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// Replay makes a stored delivery pending again and wakes who works the inbox
-// off, in one transaction with what done does. It may run beside the server, and
-// before it starts. queued is false, and nothing is done, where the delivery is
-// pending already; store.ErrNotFound says that it is not kept.
+// Replay makes a stored delivery pending again, and calls done in the same transaction. It works whether or not a server is
+// running. queued is false if the delivery is already pending. The error is store.ErrNotFound if it has expired.
 func Replay(ctx context.Context, d *store.DB, id int64, done func(*sql.Tx, store.Delivery) error) (_ store.Delivery, queued bool, err error) {
 	deliveries := store.NewDeliveries(d)
 	delivery, err := deliveries.Get(ctx, id)

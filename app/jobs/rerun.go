@@ -27,7 +27,7 @@ type rerunWorker struct {
 }
 
 // Timeout implements river.Worker.
-func (*rerunWorker) Timeout(*river.Job[rerunArgs]) time.Duration { return settleTimeout }
+func (*rerunWorker) Timeout(*river.Job[rerunArgs]) time.Duration { return shortJobTimeout }
 
 // Work queues the plan, if the sender may ask for it.
 func (w *rerunWorker) Work(ctx context.Context, job *river.Job[rerunArgs]) error {

@@ -17,19 +17,17 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// soon tries a failed job again within a minute at most: what keeps one from
-// ending is mostly a forge or a remote that comes back.
-type soon struct{}
+// retryPolicy retries a failed job within a minute, because the usual cause is a short outage of the forge.
+type retryPolicy struct{}
 
 // NextRetry implements river.ClientRetryPolicy.
-func (soon) NextRetry(job *rivertype.JobRow) time.Time {
+func (retryPolicy) NextRetry(job *rivertype.JobRow) time.Time {
 	n := len(job.Errors) + 1
 	return time.Now().Add(min(time.Duration(n*n)*time.Second, time.Minute))
 }
 
-// later turns a forge's rate limit, a remote that does not answer, or a lease that
-// was not renewed in time, into a later try of the job, which keeps its reason for
-// the log. A job of an archived repository ends: the sweep finds its work once that is in use again.
+// retryLater turns a temporary error into a snooze, and keeps its text for the log. It ends the job of an archived
+// repository, whose work the sweep finds if it is unarchived.
 func retryLater(err error) error {
 	if errors.Is(err, matching.ErrArchived) {
 		return nil
@@ -40,8 +38,8 @@ func retryLater(err error) error {
 	return err
 }
 
-// waits tells whether a try failed only because it came too early, and for how
-// long to wait.
+// retryAfter reports whether an error is temporary, and how long to wait: a rate limit, an unreachable remote, or a lost
+// lease.
 func retryAfter(err error) (time.Duration, bool) {
 	if limited, ok := errors.AsType[*forges.RateLimited](err); ok {
 		return max(time.Second, time.Until(limited.Until)), true
@@ -49,19 +47,19 @@ func retryAfter(err error) (time.Duration, bool) {
 	return 15 * time.Second, errors.Is(err, git.ErrUnreachable) || errors.Is(err, lease.ErrLost)
 }
 
-// patience is how often a job fails before people are told.
-const patience = 3
+// reportAfterAttempts is how often a job fails before users are told.
+const reportAfterAttempts = 3
 
-// broken tries the job again, and after a few tries says so to people, with what finds
-// it in the log.
+// retryAndReport returns the error of a failed job. After a few attempts, it calls tell with a reference that finds the job
+// in the log.
 func retryAndReport(job *rivertype.JobRow, err error, tell func(reference string) error) error {
-	if _, early := retryAfter(err); early || job.Attempt < patience {
+	if _, temporary := retryAfter(err); temporary || job.Attempt < reportAfterAttempts {
 		return retryLater(err)
 	}
 	return errors.Join(err, tell(fmt.Sprintf("job-%d", job.ID)))
 }
 
-// brokenAt is broken of a stage, which says so on a commit, where one is known.
+// reportOnCommit is retryAndReport for a stage. It shows the failure in a commit's status, unless sha is "".
 func (j *Jobs) reportOnCommit(ctx context.Context, site *repository.Client, job *rivertype.JobRow, sha, branch, stage string, err error) error {
 	own := j.Reconciler.In(argsOf(job).Env)
 	if rejected, ok := git.Forbidden(err); ok {

@@ -29,18 +29,18 @@ type Runner struct {
 	current atomic.Pointer[Jobs] // nil before Use
 	paused  atomic.Bool
 
-	recorder  *steplog.Recorder
-	textPlans *steplog.TextPlans
-	running   atomic.Int64 // plan and apply jobs
-	applies   applyJobs
-	crews     crews
-	stopLogs  func()
-	stopWatch func()
+	recorder   *steplog.Recorder
+	textPlans  *steplog.TextPlans
+	running    atomic.Int64 // plan and apply jobs
+	applies    applyJobs
+	applyTable applyTable
+	stopLogs   func()
+	stopWatch  func()
 }
 
 // NewRunner registers the workers. Nothing runs before Use and Start.
 func NewRunner(db *store.DB, log *slog.Logger, layout pools.Layout, workers int) (*Runner, error) {
-	// Who may apply is told by a lease, and nothing may end an apply that runs.
+	// An apply is guarded by its lease, so it must keep running even if this replica loses the database.
 	replica, err := queue.NewReplica(db, log, ApplyArgs{}.Kind())
 	if err != nil {
 		return nil, err
@@ -48,9 +48,9 @@ func NewRunner(db *store.DB, log *slog.Logger, layout pools.Layout, workers int)
 	replica.WorkFor(layout.Works())
 	r := &Runner{db: db, log: log, replica: replica, recorder: steplog.NewRecorder(db, 0)}
 	config := queue.Config(log)
-	config.Middleware = []rivertype.Middleware{&assigned{runner: r}}
+	config.Middleware = []rivertype.Middleware{&settingsMiddleware{runner: r}}
 	config.Workers = r.workers()
-	config.RetryPolicy = soon{}
+	config.RetryPolicy = retryPolicy{}
 	config.Queues = queuesOf(db, layout, workers)
 	r.client, err = queue.New(replica, config)
 	return r, err
@@ -70,7 +70,7 @@ func (r *Runner) Use(j *Jobs) {
 // Pause lets no job start before the next Use.
 func (r *Runner) Pause() { r.paused.Store(true) }
 
-// Start takes up what killed processes left and begins to work.
+// Start requeues the jobs of killed processes, removes their files, and starts to work.
 func (r *Runner) Start(ctx context.Context) error {
 	resumed, err := r.replica.Start(ctx)
 	if err != nil {
@@ -83,7 +83,7 @@ func (r *Runner) Start(ctx context.Context) error {
 	if err := j.dropLeftovers(ctx); err != nil {
 		return err
 	}
-	if j.Queue.mayStrand() && j.Pools.Serves() { // only River's leader sweeps when it starts, and that may be a worker
+	if j.Queue.hasRemotePools() && j.Pools.Serves() { // only River's leader sweeps when it starts, and that may be a worker
 		if err := j.Queue.insert(ctx, SweepArgs{}); err != nil {
 			return err
 		}
@@ -104,20 +104,19 @@ func (r *Runner) Stop(ctx context.Context) error {
 	if err != nil {
 		err = r.client.StopAndCancel(hard)
 	}
-	// A job may have used up hard, and a replica that does not leave counts as crashed.
+	// This has its own timeout, because a replica that does not sign off counts as crashed.
 	leaving, cancel := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
 	return errors.Join(err, r.replica.Stop(leaving))
 }
 
-// Wake queues the job that drains the inbox, in the transaction that stores the
-// deliveries, unless one waits already.
+// Wake returns what queues the job that processes deliveries, in the transaction that stores them.
 func (r *Runner) Wake() store.Wake { return queue.Wake(r.db, r.client, queueEvent, EventArgs{}) }
 
 func (r *Runner) workers() *river.Workers {
 	all := river.NewWorkers()
 	register(r, all, func(j *Jobs) river.Worker[EventArgs] { return &eventWorker{Jobs: j} })
-	register(r, all, func(j *Jobs) river.Worker[SettleArgs] { return &settleWorker{Jobs: j} })
+	register(r, all, func(j *Jobs) river.Worker[ReconcileArgs] { return &reconcileWorker{Jobs: j} })
 	register(r, all, func(j *Jobs) river.Worker[PlanArgs] { return &planWorker{Jobs: j} })
 	register(r, all, func(j *Jobs) river.Worker[partArgs] { return &partWorker{Jobs: j} })
 	register(r, all, func(j *Jobs) river.Worker[RecordArgs] { return &recordWorker{Jobs: j} })
@@ -142,20 +141,21 @@ func register[A river.JobArgs](r *Runner, all *river.Workers, of func(*Jobs) riv
 // jobsKey holds the Jobs of a running job in its context.
 type jobsKey struct{}
 
-// assigned chooses the Jobs of a job once, so that its middleware and its worker have the same settings.
-type assigned struct {
+// settingsMiddleware chooses the Jobs of a job once, so that a reload cannot give its middleware and its worker different
+// settings.
+type settingsMiddleware struct {
 	river.MiddlewareDefaults
 
 	runner *Runner
 }
 
 // Work implements rivertype.WorkerMiddleware.
-func (m *assigned) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
+func (m *settingsMiddleware) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
 	if m.runner.paused.Load() {
 		return river.JobSnooze(handoverWait)
 	}
 	j := m.runner.current.Load()
-	chain := []rivertype.WorkerMiddleware{&routed{jobs: j}, &logged{jobs: j}, &troubles{jobs: j}, &crashGuard{Jobs: j}, &sharing{}}
+	chain := []rivertype.WorkerMiddleware{&routingMiddleware{jobs: j}, &logMiddleware{jobs: j}, &troubleMiddleware{jobs: j}, &crashGuard{Jobs: j}, &shareMiddleware{}}
 	for _, outer := range slices.Backward(chain) {
 		inner := do
 		do = func(ctx context.Context) error { return outer.Work(ctx, job, inner) }

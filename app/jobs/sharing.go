@@ -11,15 +11,15 @@ import (
 
 const jobsPerWorker = 4
 
-// placesOf returns how many jobs of one kind run at once. There are more places than workers, so that
-// a small job can start beside large ones, and take turns with them.
-func placesOf(workers int) int { return jobsPerWorker * max(2, workers) }
+// slotsOf returns how many jobs of one kind run at once. That is more than the limit on Terraform processes, so that a small
+// job can take turns with large ones.
+func slotsOf(workers int) int { return jobsPerWorker * max(2, workers) }
 
-// sharing gives each job its own share of the workers.
-type sharing struct{ river.MiddlewareDefaults }
+// shareMiddleware gives each job a fair share of the Terraform processes. Records and applies go first.
+type shareMiddleware struct{ river.MiddlewareDefaults }
 
 // Work implements rivertype.WorkerMiddleware.
-func (*sharing) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
+func (*shareMiddleware) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
 	if job.Kind == (RecordArgs{}).Kind() || job.Kind == (ApplyArgs{}).Kind() {
 		return do(exec.WithUrgentShare(ctx))
 	}

@@ -23,7 +23,7 @@ func TestMergesWaitForNoOtherJob(t *testing.T) {
 			running int
 		}{{PlanArgs{}, 1}, {PlanArgs{Replaces: 1}, 1}, {driftArgs{}, 1}, {ApplyArgs{}, 2}, {RecordArgs{}, 3}} {
 			go func() {
-				_ = new(sharing).Work(t.Context(), &rivertype.JobRow{Kind: next.args.Kind()}, func(ctx context.Context) error {
+				_ = new(shareMiddleware).Work(t.Context(), &rivertype.JobRow{Kind: next.args.Kind()}, func(ctx context.Context) error {
 					return pool.Do(ctx, func() error { <-ctx.Done(); return nil })
 				})
 			}()

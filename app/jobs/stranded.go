@@ -37,7 +37,7 @@ func (q *Queue) Stranded(ctx context.Context, repo engine.Repo) (stranded []host
 // IdlePools implements hosting.Queue.
 func (q *Queue) IdlePools(ctx context.Context, repo engine.Repo, envs []string) (map[string]string, error) {
 	idle := map[string]string{}
-	if !q.mayStrand() {
+	if !q.hasRemotePools() {
 		return idle, nil
 	}
 	workers, err := queue.Workers(ctx, q.db)
@@ -56,12 +56,12 @@ func (q *Queue) IdlePools(ctx context.Context, repo engine.Repo, envs []string) 
 	return idle, nil
 }
 
-// mayStrand is false for a process that would itself run every job.
-func (q *Queue) mayStrand() bool { return q.pools.Mapped || q.pools.Works() == "" }
+// hasRemotePools reports whether some jobs need another process, which may not be running.
+func (q *Queue) hasRemotePools() bool { return q.pools.Mapped || q.pools.Works() == "" }
 
 // strandedJobs lists the jobs that a pull request can wait for, in the pools without a worker.
 func (q *Queue) strandedJobs(ctx context.Context) ([]*rivertype.JobRow, error) {
-	if !q.mayStrand() {
+	if !q.hasRemotePools() {
 		return nil, nil
 	}
 	workers, err := queue.Workers(ctx, q.db)
@@ -77,12 +77,12 @@ func (q *Queue) strandedJobs(ctx context.Context) ([]*rivertype.JobRow, error) {
 	if err != nil || len(queues) == 0 {
 		return nil, err
 	}
-	return q.listJobs(ctx, river.NewJobListParams().Queues(queues...).States(while...))
+	return q.listJobs(ctx, river.NewJobListParams().Queues(queues...).States(unfinishedStates...))
 }
 
 // watchPools reconciles the pull requests of each job that loses or gets a worker, until stop is called.
 func (r *Runner) watchPools(ctx context.Context) (stop func()) {
-	if j := r.current.Load(); !j.Queue.mayStrand() || !j.Pools.Serves() {
+	if j := r.current.Load(); !j.Queue.hasRemotePools() || !j.Pools.Serves() {
 		return func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
@@ -90,7 +90,7 @@ func (r *Runner) watchPools(ctx context.Context) (stop func()) {
 	running.Go(func() {
 		tick := time.NewTicker(strandedPoll)
 		defer tick.Stop()
-		for shown := map[int64]named{}; ; {
+		for shown := map[int64]commonArgs{}; ; {
 			select {
 			case <-ctx.Done():
 				return
@@ -106,12 +106,13 @@ func (r *Runner) watchPools(ctx context.Context) (stop func()) {
 	return func() { cancel(); running.Wait() }
 }
 
-func (q *Queue) showStranded(ctx context.Context, before map[int64]named) (map[int64]named, error) {
+func (q *Queue) showStranded(ctx context.Context, before map[int64]commonArgs) (map[int64]commonArgs, error) {
 	jobs, err := q.strandedJobs(ctx)
 	if err != nil {
 		return nil, err
 	}
-	now, changed := map[int64]named{}, maps.Clone(before)
+	now := map[int64]commonArgs{}
+	changed := maps.Clone(before)
 	for _, job := range jobs {
 		if moved, err := q.endCancelled(ctx, job); err != nil {
 			return nil, err
@@ -132,7 +133,8 @@ func (q *Queue) showStranded(ctx context.Context, before map[int64]named) (map[i
 	return now, err
 }
 
-// endCancelled gives a cancelled plan to a server, which stores that result without running any code.
+// endCancelled moves a cancelled plan from a pool without workers to a server, which stores the cancellation without running
+// any code.
 func (q *Queue) endCancelled(ctx context.Context, job *rivertype.JobRow) (moved bool, _ error) {
 	if job.Kind != queuePlan || job.State == rivertype.JobStateRunning {
 		return false, nil

@@ -21,32 +21,30 @@ func (j *Jobs) SweepAfterReload(ctx context.Context) error {
 	return j.Queue.insert(ctx, SweepArgs{Reload: j.Stage.NewID()})
 }
 
-// sweepWorker catches what a lost delivery would have said.
+// sweepWorker makes up for lost webhooks.
 type sweepWorker struct {
 	river.WorkerDefaults[SweepArgs]
 	*Jobs
 }
 
 // Timeout implements river.Worker.
-func (*sweepWorker) Timeout(*river.Job[SweepArgs]) time.Duration { return settleTimeout }
+func (*sweepWorker) Timeout(*river.Job[SweepArgs]) time.Duration { return shortJobTimeout }
 
-// Work queues unfinished settles and starts the sweep of every
-// repository served, each a job of its own: one that cannot be read holds up
-// none of the others.
+// Work requeues unfinished reconciliations, deletes expired data, and queues a sweep of each repository. Those are separate
+// jobs, so that an unreadable repository delays no other.
 func (w *sweepWorker) Work(ctx context.Context, job *river.Job[SweepArgs]) error {
-	return errors.Join(w.repositories(ctx, job.Args), w.subjects(ctx), w.Queue.reroute(ctx), w.matches(ctx, job.Args), w.Sites.Maintain(ctx), w.forget(ctx))
+	return errors.Join(w.repositories(ctx, job.Args), w.subjects(ctx), w.Queue.reroute(ctx), w.matches(ctx, job.Args), w.Sites.Maintain(ctx), w.deleteExpired(ctx))
 }
 
-// How long is kept what nobody decides by any more. Plans and runs are pages that
-// notes and statuses link to; what was approved and applied stands on the ledger
-// for good. Refusals stand nowhere but in the audit trail, and its rows are small.
+// How long old data is kept. Plans and runs are only needed for their pages, because the ledger has every approval and
+// apply. Refusals are only in the audit, whose rows are small.
 const (
 	runRetention   = 90 * 24 * time.Hour
 	auditRetention = 2 * 365 * 24 * time.Hour
 )
 
-// forget lets go of what is old, each kind in a transaction of its own.
-func (w *sweepWorker) forget(ctx context.Context) error {
+// deleteExpired deletes each kind of old data in a transaction of its own.
+func (w *sweepWorker) deleteExpired(ctx context.Context) error {
 	now := w.Stage.Now()
 	errs := []error{
 		w.DB.InTx(ctx, func(tx *sql.Tx) error {
@@ -74,29 +72,29 @@ func (w *sweepWorker) forget(ctx context.Context) error {
 		errs = append(errs, store.NewStepLogs(w.DB).DeleteBefore(ctx, now.Add(-w.Config.LogRetention)))
 	}
 	if w.Retention > 0 {
-		errs = append(errs, w.forgetDeliveries(ctx, now.Add(-w.Retention)))
+		errs = append(errs, w.deleteDeliveries(ctx, now.Add(-w.Retention)))
 	}
 	return errors.Join(errs...)
 }
 
-// forgottenDeliveries go in one transaction: others wait to be stored meanwhile.
-const forgottenDeliveries = 200
+// deliveriesPerDelete keeps a transaction short, because new webhooks cannot be stored meanwhile.
+const deliveriesPerDelete = 200
 
-func (w *sweepWorker) forgetDeliveries(ctx context.Context, before time.Time) error {
+func (w *sweepWorker) deleteDeliveries(ctx context.Context, before time.Time) error {
 	for {
 		gone := 0
 		err := w.DB.InTx(ctx, func(tx *sql.Tx) (err error) {
-			gone, err = w.Deliveries.DeleteBefore(ctx, tx, before, forgottenDeliveries)
+			gone, err = w.Deliveries.DeleteBefore(ctx, tx, before, deliveriesPerDelete)
 			return err
 		})
-		if err != nil || gone < forgottenDeliveries {
+		if err != nil || gone < deliveriesPerDelete {
 			return err
 		}
 	}
 }
 
-// repositories starts the sweep of each, and what the queue gave up of the
-// deliveries that wait for one, or that nothing was done about.
+// repositories queues the sweep of each listed repository. It also requeues the jobs for unprocessed deliveries, in case
+// those have used up their attempts.
 func (w *sweepWorker) repositories(ctx context.Context, sweep SweepArgs) error {
 	return w.DB.InTx(ctx, func(tx *sql.Tx) error {
 		waited, err := w.Deliveries.WaitedFor(ctx, tx)
@@ -124,7 +122,7 @@ func (w *sweepWorker) repositories(ctx context.Context, sweep SweepArgs) error {
 	})
 }
 
-// subjects queues the settles that were raised and never ended, in case the queue gave one up.
+// subjects requeues the unfinished reconciliations, in case their jobs have used up their attempts.
 func (w *sweepWorker) subjects(ctx context.Context) error {
 	subjects, err := w.Subjects.ToSettle(ctx)
 	if err != nil {
@@ -134,7 +132,7 @@ func (w *sweepWorker) subjects(ctx context.Context) error {
 		if s.Settled >= s.Generation {
 			continue
 		}
-		if err := w.DB.InTx(ctx, func(tx *sql.Tx) error { return w.Queue.settleTx(ctx, tx, s.Subject, s.Generation) }); err != nil {
+		if err := w.DB.InTx(ctx, func(tx *sql.Tx) error { return w.Queue.queueReconcileTx(ctx, tx, s.Subject, s.Generation) }); err != nil {
 			return err
 		}
 	}

@@ -21,7 +21,8 @@ import (
 )
 
 const (
-	// recheckPeriod bounds how long a change without a trace, such as a lost permission, is not shown.
+	// recheckPeriod is how often the sweep visits something that looks unchanged. Some changes, such as a lost permission, leave
+	// no trace.
 	recheckPeriod = 24 * time.Hour
 	// discoverPeriod does the same for a repository's name and default branch.
 	discoverPeriod = time.Hour
@@ -30,7 +31,7 @@ const (
 	tags  = "refs/tags/"
 )
 
-var errReserve = errors.New("the API budget is low, so the search for lost webhooks is paused until it resets; webhooks and commands are still served")
+var errLowBudget = errors.New("the API budget is low, so the search for lost webhooks is paused until it resets; webhooks and commands are still served")
 
 // sweepRepoWorker sweeps one repository.
 type sweepRepoWorker struct {
@@ -39,7 +40,7 @@ type sweepRepoWorker struct {
 }
 
 // Timeout implements river.Worker.
-func (*sweepRepoWorker) Timeout(*river.Job[SweepRepoArgs]) time.Duration { return settleTimeout }
+func (*sweepRepoWorker) Timeout(*river.Job[SweepRepoArgs]) time.Duration { return shortJobTimeout }
 
 // Work lists the open pull requests and the refs, and visits what changed or has work outstanding.
 func (w *sweepRepoWorker) Work(ctx context.Context, job *river.Job[SweepRepoArgs]) error {
@@ -55,11 +56,11 @@ func (w *sweepRepoWorker) Work(ctx context.Context, job *river.Job[SweepRepoArgs
 		return nil // listed, and not installed yet
 	}
 	w.Sites.Swept(s.name, err)
-	if errors.Is(err, errReserve) {
+	if errors.Is(err, errLowBudget) {
 		w.Log.InfoContext(ctx, "sweep paused", "name", s.name, "why", err)
 		return nil
 	}
-	if _, early := retryAfter(err); err != nil && !early {
+	if _, temporary := retryAfter(err); err != nil && !temporary {
 		s.visits.repoKey = "" // it may have moved
 	}
 	return retryLater(err)
@@ -77,7 +78,7 @@ type repoSweep struct {
 	site     *repository.Client
 	now      time.Time
 	open     []engine.Change
-	waiting  []int // pull requests that are no longer open, but not done with
+	waiting  []int // merged or closed pull requests that still have work left
 	branches []string
 	refs     map[string]string
 }
@@ -107,7 +108,7 @@ func (s *repoSweep) discover(ctx context.Context) (err error) {
 		return err
 	}
 	s.visits.repoKey = s.discovered.Key()
-	// Comments are read from this moment on.
+	// This stores the time from which the sweep looks for commands.
 	_, err = s.Facts.ServedSince(ctx, s.discovered.Repo)
 	return err
 }
@@ -125,7 +126,7 @@ func (s *repoSweep) list(ctx context.Context) (err error) {
 		return err
 	}
 	if s.usage().Low {
-		return errReserve
+		return errLowBudget
 	}
 	if s.open, err = s.site.Forge.OpenChanges(ctx, s.site.Repo); err != nil {
 		return err
@@ -134,7 +135,8 @@ func (s *repoSweep) list(ctx context.Context) (err error) {
 	patterns := []string{heads + ledger.Branch, tags + "ci/*"}
 	var numbers []int
 	for _, c := range s.open {
-		numbers, patterns = append(numbers, c.Number), append(patterns, heads+c.BaseBranch)
+		numbers = append(numbers, c.Number)
+		patterns = append(patterns, heads+c.BaseBranch)
 	}
 	if err := s.listSubjects(ctx, numbers); err != nil {
 		return err
@@ -152,7 +154,8 @@ func (s *repoSweep) listSubjects(ctx context.Context, open []int) error {
 	if err != nil {
 		return err
 	}
-	s.branches, s.waiting = []string{s.site.DefaultBranch}, nil
+	s.branches = []string{s.site.DefaultBranch}
+	s.waiting = nil
 	for _, subject := range subjects {
 		switch {
 		case subject.RepoKey != s.visits.repoKey:
@@ -171,11 +174,11 @@ func (s *repoSweep) listSubjects(ctx context.Context, open []int) error {
 	return nil
 }
 
-func (s *repoSweep) visit(i item, do func() (again bool, err error)) error {
+func (s *repoSweep) visit(i sweepItem, do func() (again bool, err error)) error {
 	i.name = fmt.Sprint(s.site.Repo.ID, " ", i.name)
 	return s.visits.ifDue(i, s.now, func() (bool, error) {
 		if s.usage().Low {
-			return true, errReserve
+			return true, errLowBudget
 		}
 		return do()
 	})
@@ -189,7 +192,7 @@ func (s *repoSweep) refsFingerprint() string {
 // those of another repository that took the name.
 func (s *repoSweep) checkName(ctx context.Context) error {
 	renamed := len(s.open) > 0 && s.open[0].Repo != s.site.Repo
-	return s.visit(item{name: "name", fingerprint: fmt.Sprint(s.refsFingerprint(), renamed), period: discoverPeriod}, func() (bool, error) {
+	return s.visit(sweepItem{name: "name", fingerprint: fmt.Sprint(s.refsFingerprint(), renamed), period: discoverPeriod}, func() (bool, error) {
 		err := s.discover(ctx)
 		if err == nil && (s.discovered.Repo != s.site.Repo || s.discovered.DefaultBranch != s.site.DefaultBranch) {
 			err = s.list(ctx)
@@ -198,7 +201,7 @@ func (s *repoSweep) checkName(ctx context.Context) error {
 	})
 }
 
-// visitQueue settles the commits of a merge queue or train, which wait for a status.
+// visitQueue reconciles the commits of a merge queue or train, which wait for a status.
 func (s *repoSweep) visitQueue(ctx context.Context) error {
 	numbers := make([]int, len(s.open))
 	for i, c := range s.open {
@@ -217,7 +220,7 @@ func (s *repoSweep) visitQueue(ctx context.Context) error {
 }
 
 func (s *repoSweep) visitBranches(ctx context.Context) error {
-	return s.visit(item{"branches", s.refsFingerprint(), s.now.Add(quietAfter), recheckPeriod}, func() (again bool, err error) {
+	return s.visit(sweepItem{"branches", s.refsFingerprint(), s.now.Add(quietAfter), recheckPeriod}, func() (again bool, err error) {
 		for _, branch := range s.branches {
 			if err := s.Queue.Raise(ctx, s.site.Repo, hosting.BranchOf(branch)); err != nil {
 				return true, err
@@ -237,7 +240,7 @@ func (s *repoSweep) visitPulls(ctx context.Context) error {
 	// The gates of a merged pull request are approved in comments on it.
 	for _, number := range s.waiting {
 		if s.usage().Low {
-			return errReserve
+			return errLowBudget
 		}
 		if err := errors.Join(s.Queue.Raise(ctx, s.site.Repo, hosting.PullOf(number)), s.comments.unreadOnPull(ctx, s.site, number, "")); err != nil {
 			return err
@@ -248,16 +251,17 @@ func (s *repoSweep) visitPulls(ctx context.Context) error {
 
 // visitOpen tracks comments apart from the rest, because a moved ref brings no new comment.
 func (s *repoSweep) visitOpen(ctx context.Context, c engine.Change) error {
-	quiet, updated := c.Updated.Add(quietAfter), c.Updated.String()
+	quiet := c.Updated.Add(quietAfter)
+	updated := c.Updated.String()
 	inputs := fmt.Sprintln(updated, c.Head, c.Draft, c.BaseBranch,
 		s.refs[heads+c.BaseBranch], s.refs[heads+s.site.DefaultBranch], s.refs[heads+ledger.Branch])
-	err := s.visit(item{fmt.Sprint("pull ", c.Number), inputs, quiet, recheckPeriod}, func() (bool, error) {
+	err := s.visit(sweepItem{fmt.Sprint("pull ", c.Number), inputs, quiet, recheckPeriod}, func() (bool, error) {
 		return c.Updated.IsZero(), errors.Join(s.Reconciler.Reader().ForgetReviews(ctx, s.site.Repo, c.Number), s.Queue.Raise(ctx, s.site.Repo, hosting.PullOf(c.Number)))
 	})
 	if err != nil {
 		return err
 	}
-	return s.visit(item{fmt.Sprint("comments ", c.Number), updated, quiet, recheckPeriod}, func() (bool, error) {
+	return s.visit(sweepItem{fmt.Sprint("comments ", c.Number), updated, quiet, recheckPeriod}, func() (bool, error) {
 		return c.Updated.IsZero(), s.comments.unreadOnPull(ctx, s.site, c.Number, "")
 	})
 }

@@ -25,8 +25,8 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// outagePatience is how long a job waits for the forge or the remote before people are told.
-const outagePatience = time.Minute
+// outageQuietPeriod is how long a job waits for the forge or the remote before people are told.
+const outageQuietPeriod = time.Minute
 
 // troubleOf says why a job does not get done, or returns the zero Trouble while it is too early to tell.
 func troubleOf(job *rivertype.JobRow, err error, now time.Time) waiting.Trouble {
@@ -34,7 +34,9 @@ func troubleOf(job *rivertype.JobRow, err error, now time.Time) waiting.Trouble 
 	held, isHeld := errors.AsType[*lease.Held](err)
 	_, limited := errors.AsType[*forges.RateLimited](err)
 	_, snoozed := errors.AsType[*river.JobSnoozeError](err)
-	lasts := now.Sub(job.CreatedAt) >= outagePatience
+	lasts := now.Sub(job.CreatedAt) >= outageQuietPeriod
+	unreachable := errors.Is(err, git.ErrUnreachable)
+	failed := err != nil && !snoozed && !limited && !unreachable
 	ledger := pullview.LedgerTrouble(err)
 	switch {
 	case ledger != "":
@@ -43,9 +45,9 @@ func troubleOf(job *rivertype.JobRow, err error, now time.Time) waiting.Trouble 
 		t.Holder = held.Holder
 	case limited && lasts:
 		t.Cause = "the forge's rate limit is used up"
-	case errors.Is(err, git.ErrUnreachable) && lasts:
+	case unreachable && lasts:
 		t.Cause = "git cannot reach the repository"
-	case err != nil && !snoozed && !limited && !errors.Is(err, git.ErrUnreachable) && job.Attempt >= patience:
+	case failed && job.Attempt >= reportAfterAttempts:
 		t.Cause = "internal error"
 		if _, network := errors.AsType[*net.OpError](err); network {
 			t.Cause = "network error"
@@ -59,16 +61,18 @@ func troubleOf(job *rivertype.JobRow, err error, now time.Time) waiting.Trouble 
 	return t
 }
 
-// troubles stores why a branch's job does not get done, for the merges that wait for it.
-type troubles struct {
+// troubleMiddleware stores why a branch's job keeps failing or waiting, so that the merged pull requests which need it can
+// say so.
+type troubleMiddleware struct {
 	river.MiddlewareDefaults
 
 	jobs *Jobs
 }
 
 // Work implements rivertype.WorkerMiddleware.
-func (m *troubles) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
-	a, target := argsOf(job), ""
+func (m *troubleMiddleware) Work(ctx context.Context, job *rivertype.JobRow, do func(context.Context) error) error {
+	a := argsOf(job)
+	target := ""
 	switch job.Kind {
 	case gather.StageRecord, gather.JobTick, project.StageApply:
 		target = gather.TroubleTarget(job.Kind, a.Branch, a.Env, a.Member)
@@ -79,7 +83,8 @@ func (m *troubles) Work(ctx context.Context, job *rivertype.JobRow, do func(cont
 	}
 	err := do(ctx)
 	t := troubleOf(job, err, m.jobs.Stage.Now())
-	if target == "" || err != nil && t.Kind == "" || ctx.Err() != nil {
+	tooEarly := err != nil && t.Kind == "" // the stored reason stays until this one is worth showing
+	if target == "" || tooEarly || ctx.Err() != nil {
 		return err
 	}
 	if saveErr := m.jobs.saveTrouble(ctx, a.repoKey(), cmp.Or(a.Branch, a.Name), target, t); saveErr != nil {
@@ -88,7 +93,7 @@ func (m *troubles) Work(ctx context.Context, job *rivertype.JobRow, do func(cont
 	return err
 }
 
-// saveTrouble stores a job's trouble, or its end, and wakes its branch.
+// saveTrouble stores why a job fails or waits, and has its branch reconciled. The zero Trouble clears it.
 func (j *Jobs) saveTrouble(ctx context.Context, repoKey, branch, target string, t waiting.Trouble) error {
 	repo, err := j.Repos.Get(ctx, repoKey)
 	if errors.Is(err, store.ErrNotFound) {
@@ -97,7 +102,8 @@ func (j *Jobs) saveTrouble(ctx context.Context, repoKey, branch, target string, 
 		return err
 	}
 	before, err := posting.Load[waiting.Trouble](ctx, j.Facts, repo.Repo, target)
-	if err != nil || before.Kind == t.Kind && before.Holder == t.Holder && before.Cause == t.Cause && before.Ledger == t.Ledger {
+	unchanged := before.Kind == t.Kind && before.Holder == t.Holder && before.Cause == t.Cause && before.Ledger == t.Ledger
+	if err != nil || unchanged {
 		return err
 	}
 	if err := posting.Save(ctx, j.Facts, repo.Repo, target, t); err != nil {
@@ -109,7 +115,7 @@ func (j *Jobs) saveTrouble(ctx context.Context, repoKey, branch, target string, 
 	return j.Reconciler.Wake(ctx, repo.Repo, branch)
 }
 
-// endLeaseWait ends the trouble of an apply job that waited for its lease, and now has it.
+// endLeaseWait clears the stored reason of an apply job that has waited for its lease, and now has it.
 func (j *Jobs) endLeaseWait(ctx context.Context, repo engine.Repo, a ApplyArgs) error {
 	target := gather.TroubleTarget(project.StageApply, a.Branch, a.Env, a.Member)
 	t, err := posting.Load[waiting.Trouble](ctx, j.Facts, repo, target)

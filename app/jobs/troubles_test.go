@@ -26,17 +26,17 @@ func TestTroubleOf(t *testing.T) {
 		age     time.Duration
 		want    string
 	}{
-		{nil, patience, time.Hour, ""},
-		{broken, patience - 1, time.Hour, ""},
-		{broken, patience, 0, "internal error"},
-		{fmt.Errorf("reading #1: %w", &net.OpError{Op: "dial", Err: broken}), patience, 0, "network error"},
-		{&forges.Forbidden{Call: "reading a team", Permission: "members:read", Reason: broken.Error()}, patience, 0, "for reading a team, chant's account needs members:read"},
-		{river.JobSnooze(time.Second), patience, time.Hour, ""},
-		{snoozed(git.ErrUnreachable), patience, time.Second, ""},
-		{snoozed(git.ErrUnreachable), 1, outagePatience, "git cannot reach the repository"},
-		{snoozed(&forges.RateLimited{}), 1, outagePatience, "the forge's rate limit is used up"},
+		{nil, reportAfterAttempts, time.Hour, ""},
+		{broken, reportAfterAttempts - 1, time.Hour, ""},
+		{broken, reportAfterAttempts, 0, "internal error"},
+		{fmt.Errorf("reading #1: %w", &net.OpError{Op: "dial", Err: broken}), reportAfterAttempts, 0, "network error"},
+		{&forges.Forbidden{Call: "reading a team", Permission: "members:read", Reason: broken.Error()}, reportAfterAttempts, 0, "for reading a team, chant's account needs members:read"},
+		{river.JobSnooze(time.Second), reportAfterAttempts, time.Hour, ""},
+		{snoozed(git.ErrUnreachable), reportAfterAttempts, time.Second, ""},
+		{snoozed(git.ErrUnreachable), 1, outageQuietPeriod, "git cannot reach the repository"},
+		{snoozed(&forges.RateLimited{}), 1, outageQuietPeriod, "the forge's rate limit is used up"},
 		{snoozed(&lease.Held{Holder: "laptop"}), 1, 0, "laptop"},
-		{fmt.Errorf("reading the ledger: %w", ledger.ErrRewound), patience, 0, "was rewound"},
+		{fmt.Errorf("reading the ledger: %w", ledger.ErrRewound), reportAfterAttempts, 0, "was rewound"},
 		{ledger.ErrDiverged, 1, 0, "has diverged"},
 	} {
 		got := troubleOf(&rivertype.JobRow{Kind: "apply", Attempt: c.attempt, CreatedAt: now.Add(-c.age)}, c.err, now)

@@ -21,7 +21,7 @@ type unreadWorker struct {
 }
 
 // Timeout implements river.Worker.
-func (*unreadWorker) Timeout(*river.Job[UnreadArgs]) time.Duration { return settleTimeout }
+func (*unreadWorker) Timeout(*river.Job[UnreadArgs]) time.Duration { return shortJobTimeout }
 
 // Work queues every comment on the pull request that has no outcome.
 func (w *unreadWorker) Work(ctx context.Context, job *river.Job[UnreadArgs]) error {
@@ -33,7 +33,7 @@ func (w *unreadWorker) Work(ctx context.Context, job *river.Job[UnreadArgs]) err
 }
 
 // QueueUnread implements reconciling.CommandQueue.
-func (g *gathering) QueueUnread(_ context.Context, repo engine.Repo, number int) error {
+func (g *deliveryBatch) QueueUnread(_ context.Context, repo engine.Repo, number int) error {
 	g.insert(UnreadArgs{RepoKey: repo.Key(), Number: number, Delivery: g.guid})
 	return nil
 }
@@ -83,11 +83,13 @@ func mayBeCommand(c forges.Comment, self engine.Actor) bool {
 	if c.Author.ID == self.ID && strings.HasPrefix(c.Body, "<!-- chant-") {
 		return false
 	}
-	body, mention := strings.ToLower(c.Body), "@"+strings.ToLower(strings.TrimSuffix(self.Login, "[bot]"))
+	body := strings.ToLower(c.Body)
+	mention := "@" + strings.ToLower(strings.TrimSuffix(self.Login, "[bot]"))
 	return strings.Contains(body, "chant") || strings.Contains(body, mention)
 }
 
-// unread queues the commands without an outcome. delivery is what hinted at them, "" for a sweep.
+// unread queues the comments whose commands have not run. delivery is the ID of the webhook that caused the search, or ""
+// for a sweep.
 func (r *commentReader) unread(ctx context.Context, site *repository.Client, comments []forges.Comment, delivery string) error {
 	comments, err := r.undecided(ctx, site, comments)
 	if err != nil {
@@ -101,7 +103,8 @@ func (r *commentReader) unread(ctx context.Context, site *repository.Client, com
 	return nil
 }
 
-// undecided returns the commands without an outcome that were written since the repository is served.
+// undecided returns the comments that may be commands and have not run. It skips those from before the server began to serve
+// the repository.
 func (r *commentReader) undecided(ctx context.Context, site *repository.Client, comments []forges.Comment) (left []forges.Comment, _ error) {
 	since, sinceErr := r.facts.ServedSince(ctx, site.Repo)
 	horizon, err := r.outcomes.Horizon(ctx)

@@ -8,12 +8,12 @@ import (
 	"time"
 )
 
-// quietAfter is how long after a change a fingerprint can be trusted. GitLab moves a merge
-// request's update time at most once a minute, so a second comment may leave no trace.
+// quietAfter is how long after a change the sweep can rely on a pull request's update time. GitLab moves that at most once a
+// minute, so a second comment may leave no trace.
 const quietAfter = 2 * time.Minute
 
 // item is something that the sweep visits when it changes.
-type item struct {
+type sweepItem struct {
 	name        string
 	fingerprint string
 	// quiet is the time from which every further change alters the fingerprint.
@@ -22,8 +22,9 @@ type item struct {
 	period time.Duration
 }
 
-// slot numbers the periods. Their start depends on the name, which spreads the visits.
-func (i item) slot(t time.Time) int64 {
+// slot returns the number of the period that a time is in. Periods start at different times for different names, which
+// spreads the visits.
+func (i sweepItem) slot(t time.Time) int64 {
 	sum := sha256.Sum256([]byte(i.name))
 	return (t.Unix() + int64(binary.BigEndian.Uint32(sum[:]))) / int64(i.period.Seconds())
 }
@@ -41,9 +42,10 @@ type visits struct {
 
 // ifDue calls do unless the item is unchanged since its last visit. do returns true to be called
 // again by the next sweep. Without the forge's time, everything is due.
-func (v *visits) ifDue(i item, now time.Time, do func() (again bool, err error)) error {
+func (v *visits) ifDue(i sweepItem, now time.Time, do func() (again bool, err error)) error {
 	if last, found := v.last[i.name]; found && last.fingerprint == i.fingerprint {
-		if !now.IsZero() && !last.at.Before(last.quiet) && i.slot(last.at) == i.slot(now) {
+		reliable := !now.IsZero() && !last.at.Before(last.quiet)
+		if reliable && i.slot(last.at) == i.slot(now) {
 			return nil
 		}
 		i.quiet = last.quiet

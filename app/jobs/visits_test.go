@@ -17,7 +17,7 @@ func TestAnItemIsVisitedWhenItChangesAndOnceAPeriod(t *testing.T) {
 			v := memory.take("acme/infra")
 			v.repoKey = "key"
 			v.prune(now)
-			_ = v.ifDue(item{"pull", fingerprint, now.Add(quietAfter), recheckPeriod}, now, func() (bool, error) {
+			_ = v.ifDue(sweepItem{"pull", fingerprint, now.Add(quietAfter), recheckPeriod}, now, func() (bool, error) {
 				got++
 				return again, failure
 			})

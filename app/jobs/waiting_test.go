@@ -50,7 +50,7 @@ func TestADeliveryThatBeginsToWaitAsTheJobEndsIsHandedOn(t *testing.T) {
 	if err := inbox.Close(); err != nil {
 		t.Fatal(err)
 	}
-	// As gathering.take does where a delivery cannot be handled now.
+	// As deliveryBatch.take does where a delivery cannot be handled now.
 	wait := func(tx *sql.Tx, id int64) error {
 		_, queued := j.client.InsertTx(ctx, tx, WaitingArgs{Instance: repo.Instance, RepoID: repo.ID}, nil)
 		outcome := []store.DeliveryOutcome{{ID: id, State: store.DeliveryWaiting}}
@@ -87,7 +87,7 @@ func workWaiting(t *testing.T, j *Jobs) <-chan *river.Event {
 	config := queue.Config(j.Log)
 	config.Workers = river.NewWorkers()
 	river.AddWorker(config.Workers, &waitingWorker{Jobs: j})
-	config.Queues = map[string]river.QueueConfig{queueSettle: {MaxWorkers: 1}}
+	config.Queues = map[string]river.QueueConfig{queueDefault: {MaxWorkers: 1}}
 	if j.client, err = queue.New(j.replica, config); err != nil {
 		t.Fatal(err)
 	}

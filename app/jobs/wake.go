@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// wakeTx is Reconciler.Wake in the transaction that stores the fact.
+// wakeTx has some branches reconciled, in the transaction that stores a new fact about them.
 func (q *Queue) wakeTx(ctx context.Context, tx *sql.Tx, repoKey string, branches ...string) error {
 	var subjects []store.Subject
 	for _, branch := range slices.Sorted(slices.Values(branches)) {
@@ -24,7 +24,7 @@ func (q *Queue) wakeTx(ctx context.Context, tx *sql.Tx, repoKey string, branches
 }
 
 // wakeSubjectOf wakes the pull request of a plan job, or the branch of another.
-func (q *Queue) wakeSubjectOf(ctx context.Context, job named) error {
+func (q *Queue) wakeSubjectOf(ctx context.Context, job commonArgs) error {
 	return q.db.InTx(ctx, func(tx *sql.Tx) error {
 		if job.Number == 0 {
 			return q.wakeTx(ctx, tx, job.repoKey(), job.Branch)

@@ -29,24 +29,23 @@ import (
 	"github.com/chant-bot/chant/sql/store"
 )
 
-// driver only says what kind of transaction a job is completed in: the driver that
-// completes it is that of the client which works it.
+// driver satisfies the type parameter of river.JobCompleteTx. River uses the running client's own driver, so this also works
+// with PostgreSQL.
 type driver = *riversqlite.Driver
 
-// settleWorker settles subjects under their generation.
-type settleWorker struct {
-	river.WorkerDefaults[SettleArgs]
+// reconcileWorker reconciles pull requests, branches and merge queue commits.
+type reconcileWorker struct {
+	river.WorkerDefaults[ReconcileArgs]
 	*Jobs
 }
 
 // Timeout implements river.Worker.
-func (*settleWorker) Timeout(*river.Job[SettleArgs]) time.Duration { return settleTimeout }
+func (*reconcileWorker) Timeout(*river.Job[ReconcileArgs]) time.Duration { return shortJobTimeout }
 
-// Work settles the subject as it stands now, once for every fact that came
-// before it started, and again when facts came meanwhile.
-func (w *settleWorker) Work(ctx context.Context, job *river.Job[SettleArgs]) error {
+// Work reconciles the subject once for all changes so far. If more arrive meanwhile, it queues another job.
+func (w *reconcileWorker) Work(ctx context.Context, job *river.Job[ReconcileArgs]) error {
 	a := job.Args
-	w.Inbox.Yield(ctx, mostYield)
+	w.Inbox.Yield(ctx, maxYield)
 	subject := store.Subject{RepoKey: a.RepoKey, Kind: store.SubjectKind(a.Subject), Name: a.Name}
 	unlock, err := awaitLock(ctx, w.replica, "settle", a.RepoKey, a.Subject, a.Name)
 	if err != nil {
@@ -54,7 +53,8 @@ func (w *settleWorker) Work(ctx context.Context, job *river.Job[SettleArgs]) err
 	}
 	defer unlock()
 	state, err := w.Subjects.Get(ctx, subject)
-	if errors.Is(err, store.ErrNotFound) || err == nil && state.Settled >= a.Generation {
+	covered := err == nil && state.Settled >= a.Generation
+	if errors.Is(err, store.ErrNotFound) || covered {
 		return nil
 	}
 	if err != nil {
@@ -64,10 +64,10 @@ func (w *settleWorker) Work(ctx context.Context, job *river.Job[SettleArgs]) err
 	if err != nil {
 		return retryLater(err)
 	}
-	if age := time.Since(job.CreatedAt); age < lockWait && otherBranch(site, state) {
+	if age := time.Since(job.CreatedAt); age < lockWait && isUntrackedBranch(site, state) {
 		return river.JobSnooze(lockWait - age)
 	}
-	open, err := w.settle(ctx, site, state, job.CreatedAt)
+	open, err := w.reconcile(ctx, site, state, job.CreatedAt)
 	if err != nil {
 		w.showFailure(ctx, site, job.JobRow, state, err)
 		return retryLater(err)
@@ -80,18 +80,17 @@ func (w *settleWorker) Work(ctx context.Context, job *river.Job[SettleArgs]) err
 		if err != nil || !again {
 			return err
 		}
-		return w.Queue.settleTx(ctx, tx, subject, state.Generation+1)
+		return w.Queue.queueReconcileTx(ctx, tx, subject, state.Generation+1)
 	})
 }
 
-// otherBranch tells whether a subject is a branch that was not found to be one of
-// ours. It is mostly the head of a pull request, whose settle people wait for and
-// brings the same commits, so it is looked at a moment later.
-func otherBranch(site *repository.Client, state store.SubjectState) bool {
+// isUntrackedBranch reports whether a subject is a branch that no environment is known to deploy. That is usually the head
+// of a pull request, whose own reconciliation fetches the same commits and should go first.
+func isUntrackedBranch(site *repository.Client, state store.SubjectState) bool {
 	return state.Kind == store.SubjectBranch && state.Name != site.DefaultBranch && (state.Settled == 0 || !state.Open)
 }
 
-func (w *settleWorker) settle(ctx context.Context, site *repository.Client, s store.SubjectState, since time.Time) (open bool, err error) {
+func (w *reconcileWorker) reconcile(ctx context.Context, site *repository.Client, s store.SubjectState, since time.Time) (open bool, err error) {
 	switch s.Kind {
 	case store.SubjectBranch:
 		return w.Reconciler.Branch(ctx, site, s.Name)
@@ -121,8 +120,7 @@ func (w *planWorker) Timeout(*river.Job[PlanArgs]) time.Duration {
 	return planTimeout + w.Config.PlanTimeout
 }
 
-// Work plans the head if it still is the head, stores the plans and settles the
-// pull request.
+// Work plans a head, unless the pull request has a newer one. It stores the plans and has the pull request reconciled.
 func (w *planWorker) Work(ctx context.Context, job *river.Job[PlanArgs]) error {
 	site, err := w.Sites.Open(ctx, job.Args.RepoKey)
 	if err != nil {
@@ -153,15 +151,15 @@ func (w *planWorker) plan(ctx context.Context, site *repository.Client, job *riv
 	dir := filepath.Join(w.RunsDir, "plan-"+w.Stage.NewID())
 	defer os.RemoveAll(dir)
 	start := time.Now()
-	wish := hosting.PlanRequest{Number: a.Number, Head: a.Head, BaseBranch: a.BaseBranch, Again: a.Again, Replaces: a.Replaces}
+	request := hosting.PlanRequest{Number: a.Number, Head: a.Head, BaseBranch: a.BaseBranch, Again: a.Again, Replaces: a.Replaces}
 	done, err := parallel.Catch(func() (*reconciling.PlannedChange, error) {
 		if aside, is := ctx.Value(asideKey{}).(gather.Aside); is {
-			return w.Reconciler.In(a.Env).PlanSetAside(ctx, site, wish, aside)
+			return w.Reconciler.In(a.Env).PlanSetAside(ctx, site, request, aside)
 		}
 		if job.Queue == queueCancelled {
-			return w.Reconciler.In(a.Env).FailPlan(ctx, site, wish, cmp.Or(runctl.Cancelled(ctx), runctl.ErrCancelled))
+			return w.Reconciler.In(a.Env).FailPlan(ctx, site, request, cmp.Or(runctl.Cancelled(ctx), runctl.ErrCancelled))
 		}
-		return w.Reconciler.In(a.Env).PlanChange(ctx, site, wish, dir, workers)
+		return w.Reconciler.In(a.Env).PlanChange(ctx, site, request, dir, workers)
 	})
 	if done != nil {
 		defer done.Wait()
@@ -198,7 +196,7 @@ func (w *planWorker) save(ctx context.Context, site *repository.Client, job *riv
 		return err
 	})
 	stored(err)
-	if err != nil { // it is made again
+	if err != nil { // the retry plans again
 		return err
 	}
 	for _, p := range done.Plans {
@@ -220,8 +218,7 @@ func (w *recordWorker) Timeout(*river.Job[RecordArgs]) time.Duration {
 	return planTimeout + w.Config.PlanTimeout
 }
 
-// Work records what the branch's tip carries and settles the branch and the
-// pull requests that were merged.
+// Work records the merges up to a branch's tip, and has the branch and their pull requests reconciled.
 func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) error {
 	a := job.Args
 	unlock, err := awaitLock(ctx, w.replica, strings.TrimSpace("record "+a.Env), a.RepoKey, a.Branch)
@@ -241,7 +238,7 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 	}
 	in := recording.RecordInput{
 		Comments: &mergeReader{comments: w.comments},
-		Site:     site, Branch: a.Branch, Tip: a.Tip, Env: a.Env, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= doubtTime,
+		Site:     site, Branch: a.Branch, Tip: a.Tip, Env: a.Env, Plans: w.Facts, ServerOnly: true, LastTry: w.Stage.Now().Sub(job.CreatedAt) >= unplannedRetryPeriod,
 	}
 	records, err := parallel.Catch(func() ([]record.Merge, error) {
 		return recording.Record(runctl.With(ctx, w.controls(site)), w.Stage, in)
@@ -257,7 +254,7 @@ func (w *recordWorker) Work(ctx context.Context, job *river.Job[RecordArgs]) err
 		return cmp.Or(w.showRecorded(ctx, a, records), err)
 	}
 	if unplanned, ok := errors.AsType[*recording.Unplanned](err); ok {
-		return w.doubted(ctx, site, job, records, unplanned)
+		return w.retryUnplanned(ctx, site, job, records, unplanned)
 	}
 	if err != nil {
 		return w.reportOnCommit(ctx, site, job.JobRow, a.Tip, a.Branch, gather.StageRecord, err)
@@ -284,33 +281,31 @@ func (w *recordWorker) showRecorded(ctx context.Context, a RecordArgs, records [
 	return w.DB.InTx(ctx, func(tx *sql.Tx) error { return w.recorded(ctx, tx, a, records) })
 }
 
-// How long it is tried to plan a merge that the planner fails on, where nothing
-// tells whose fault it is: longer than most outages of what planners need. What
-// fails for a moment is not worth a word.
+// A merge that fails to plan is retried for unplannedRetryPeriod, because the cause may be an outage of a provider or a
+// registry. Users are told once it has failed for unplannedQuietPeriod.
 const (
-	doubtTime  = time.Hour
-	doubtQuiet = 10 * time.Second
+	unplannedRetryPeriod = time.Hour
+	unplannedQuietPeriod = 10 * time.Second
 )
 
-// doubtWait is how long after the first try the next one comes: as long again as
-// it was tried, and never rarer than would keep people waiting once it is over.
-func doubtWait(tried time.Duration) time.Duration {
+// unplannedRetryDelay doubles the time since the first attempt, up to five minutes between attempts.
+func unplannedRetryDelay(tried time.Duration) time.Duration {
 	return min(max(time.Second, tried), 5*time.Minute)
 }
 
-// doubted reconciles what was recorded, shows the failure, and tries again.
-func (w *recordWorker) doubted(ctx context.Context, site *repository.Client, job *river.Job[RecordArgs], records []record.Merge, u *recording.Unplanned) error {
+// retryUnplanned reconciles what was recorded, shows that a merge failed to plan, and snoozes the job.
+func (w *recordWorker) retryUnplanned(ctx context.Context, site *repository.Client, job *river.Job[RecordArgs], records []record.Merge, u *recording.Unplanned) error {
 	tried := w.Stage.Now().Sub(job.CreatedAt)
 	w.Log.WarnContext(ctx, "a merge failed to plan and is tried again", "commit", u.Commit, "why", u.Message, "tried", tried)
 	if err := w.showRecorded(ctx, job.Args, records); err != nil {
 		return err
 	}
-	if tried >= doubtQuiet {
-		if err := w.Reconciler.Unplanned(ctx, site, job.Args.Branch, u, job.CreatedAt.Add(doubtTime)); err != nil {
+	if tried >= unplannedQuietPeriod {
+		if err := w.Reconciler.Unplanned(ctx, site, job.Args.Branch, u, job.CreatedAt.Add(unplannedRetryPeriod)); err != nil {
 			return retryLater(err)
 		}
 	}
-	return river.JobSnooze(doubtWait(tried))
+	return river.JobSnooze(unplannedRetryDelay(tried))
 }
 
 // tickWorker tags green commits.
@@ -320,9 +315,9 @@ type tickWorker struct {
 }
 
 // Timeout implements river.Worker.
-func (*tickWorker) Timeout(*river.Job[TickArgs]) time.Duration { return settleTimeout }
+func (*tickWorker) Timeout(*river.Job[TickArgs]) time.Duration { return shortJobTimeout }
 
-// Work makes the tags due and settles the branch when there was one.
+// Work tags the commits whose checks have passed, and has the branch reconciled if anything changed.
 func (w *tickWorker) Work(ctx context.Context, job *river.Job[TickArgs]) error {
 	a := job.Args
 	unlock, err := awaitLock(ctx, w.replica, "tick", a.RepoKey, a.Branch)
