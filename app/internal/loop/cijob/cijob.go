@@ -10,10 +10,10 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 )
 
-// Runner does that for a host.
+// Runner runs the loop of a CI job or a poller. On a server, it starts and follows apply jobs.
 type Runner struct{ *hosting.Host }
 
-// place is an environment and project.
+// place is one workspace project in one environment. Each has its own plans, applies and statuses.
 type place = repository.StatusPlace
 
 func (r Runner) read() gather.Reader { return gather.Reader{Host: r.Host} }

@@ -76,8 +76,8 @@ func (a *dispatcher) advance(ctx context.Context, tip string) (err error) {
 	return a.startRepair(ctx)
 }
 
-// startRepair starts one job for each state of a repair. It is not followed, because it posts its own
-// result and changes no commit's status.
+// startRepair starts a CI job for a repair that is due, once for each change of the repair. The job is not followed, because
+// it posts its own result and sets no commit status.
 func (a *dispatcher) startRepair(ctx context.Context) error {
 	due, err := repairing.Due(ctx, a.client, a.at.Member, a.at.Env.Name, a.Now())
 	if due == nil {
@@ -121,7 +121,7 @@ func (a *dispatcher) startIfDue(ctx context.Context) error {
 	if err := errors.Join(markErr, linesErr, err); err != nil || !apply.Due() {
 		return err
 	}
-	if apply.Requested && !marked { // without the mark, the job would retry every root
+	if apply.Requested && !marked { // without this record on the ledger, the job would retry every root
 		if err := applying.MarkRequested(ctx, a.client, t); err != nil {
 			return err
 		}
@@ -135,7 +135,7 @@ func (a *dispatcher) start(ctx context.Context, why gather.Cause) error {
 	a.run = gather.Dispatched{Branch: a.job.Branch, Cause: why, Number: before.Number + 1, Started: a.Now()}
 	last, err := a.last(ctx)
 	if err != nil || last.Running {
-		return a.unlessRefused(ctx, err)
+		return a.endIfPermanent(ctx, err)
 	}
 	a.run.After = last.ID
 	if err := a.save(ctx, note.Pending, fmt.Sprintf("applying %s in CI, run %d", project.Short(why.Commit), a.run.Number)); err != nil {
@@ -145,7 +145,7 @@ func (a *dispatcher) start(ctx context.Context, why gather.Cause) error {
 	if _, limited := errors.AsType[*forges.RateLimited](err); limited {
 		return errors.Join(err, posting.Save(ctx, a.Poster.Posts, a.client.Repo, gather.DispatchTarget(a.at), before))
 	}
-	return a.unlessRefused(ctx, err)
+	return a.endIfPermanent(ctx, err)
 }
 
 func (a *dispatcher) last(ctx context.Context) (forges.JobRun, error) {
@@ -175,7 +175,7 @@ func (a *dispatcher) follow(ctx context.Context) error {
 	case applied != nil && applied.Commit == a.job.Commit:
 		return a.end(ctx, note.Success, "applied with "+project.Short(applied.Commit))
 	case lastErr != nil:
-		return a.unlessRefused(ctx, lastErr)
+		return a.endIfPermanent(ctx, lastErr)
 	case appeared && !last.Running:
 		return a.takeResult(ctx)
 	case !appeared && a.Now().Sub(a.run.Started) > startTimeout:
@@ -184,7 +184,8 @@ func (a *dispatcher) follow(ctx context.Context) error {
 	return nil
 }
 
-// takeResult stores the status of a job that failed or waits for an approval. It is only displayed.
+// takeResult copies the status of a CI job that has failed or waits for an approval. It is only displayed; no decision uses
+// it.
 func (a *dispatcher) takeResult(ctx context.Context) error {
 	left, err := a.client.Forge.Status(ctx, a.client.Repo, a.job.Commit, note.Context(a.at.Context(project.StageApply)))
 	if err != nil && !posting.IsRejection(err) {
@@ -196,7 +197,9 @@ func (a *dispatcher) takeResult(ctx context.Context) error {
 	}
 	// The job of a wave also leaves a pending status if the next wave's job dies.
 	waits := a.at.Env.WaveGate == "" || len(gate.Waiting(lines, a.Now())) > 0 || approvalsIn(lines) > a.run.Cause.Approvals
-	if left.State == forges.StatusFailure || left.State == forges.StatusPending && left.Description != a.run.Description && waits {
+	pendingByJob := left.State == forges.StatusPending && left.Description != a.run.Description
+	atGate := pendingByJob && waits
+	if left.State == forges.StatusFailure || atGate {
 		return a.end(ctx, string(left.State), note.Description(left.Description))
 	}
 	hint := "see its log"
@@ -206,8 +209,8 @@ func (a *dispatcher) takeResult(ctx context.Context) error {
 	return a.end(ctx, note.Failure, note.WithHint("the apply job ended without a result: "+hint, hosting.RetryHint))
 }
 
-// unlessRefused ends the run if a retry cannot fix the error, and returns any other.
-func (a *dispatcher) unlessRefused(ctx context.Context, err error) error {
+// endIfPermanent ends the run with a failed status if a retry cannot fix the error. It returns any other error.
+func (a *dispatcher) endIfPermanent(ctx context.Context, err error) error {
 	if !posting.IsRejection(err) {
 		return err
 	}

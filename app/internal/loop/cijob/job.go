@@ -26,8 +26,8 @@ func For(st *stage.Stage, job hosting.Job) Runner {
 	}}
 }
 
-// JobPull runs the new commands on a pull request, and updates the note of an open one. Once a
-// merged one is green, JobGreen reads its commands, except those about an environment.
+// JobPull runs the new commands on a pull request, and updates the note of an open one. Once a merged one is green, it runs
+// only revocations and the commands about an environment, and JobGreen runs the rest.
 func (r Runner) JobPull(ctx context.Context, client *repository.Client, change engine.Change) error {
 	if change.BaseBranch != r.Job.Branch {
 		return nil
@@ -57,8 +57,8 @@ func (r Runner) JobPull(ctx context.Context, client *repository.Client, change e
 	return r.restate(ctx, client, change, b, at)
 }
 
-// JobGreen returns what is known about the apply of the newest green commit. With read, it first runs
-// the new commands about that commit.
+// JobGreen returns what the ledger says about the apply of the newest green commit, and whether one is due. If read is set,
+// it first runs the new commands about that commit.
 func (r Runner) JobGreen(ctx context.Context, client *repository.Client, read bool) (mark record.Mark, apply reconcile.Apply, err error) {
 	t, err := r.jobTarget(ctx, client)
 	if err != nil || t.Commit == "" {

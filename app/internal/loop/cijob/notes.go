@@ -115,7 +115,7 @@ func (r Runner) publishMerged(ctx context.Context, client *repository.Client, nu
 	v.Note.RunURL = whole.Note.RunURL
 	v.Note.Warnings = whole.Note.Warnings
 	v.Note.Story.Final = m != nil && v.Standing.State.Final()
-	err = errors.Join(recordErr, r.write().PublishNote(ctx, client, number, v.Note), r.write().CallPeople(ctx, client, change, v))
+	err = errors.Join(recordErr, r.write().PublishNote(ctx, client, number, v.Note), r.write().MentionOnStop(ctx, client, change, v))
 	if change.Head != whole.Note.Report.Head { // that commit gets the status of the whole apply
 		err = errors.Join(err, r.write().ShowStatuses(ctx, client, change, v))
 	}

@@ -21,7 +21,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// WatchHolds returns a function that updates the open pull requests' notes if the job has since changed the holds.
+// WatchHolds returns a function to call when the job ends. If roots were frozen, stopped or released meanwhile, it updates
+// the notes of the open pull requests.
 func (r Runner) WatchHolds(ctx context.Context, client *repository.Client) (restate func() error) {
 	read := func() (string, error) {
 		snap, err := client.Snapshot(ctx)
@@ -39,8 +40,8 @@ func (r Runner) WatchHolds(ctx context.Context, client *repository.Client) (rest
 	}
 }
 
-// restateOpen updates the notes of all open pull requests after a CI job may have changed the holds, because no
-// event starts their jobs. A poller notices the change itself.
+// restateOpen updates the notes of all open pull requests after roots may have been frozen, stopped or released. No event
+// starts their CI jobs then. A poller notices the change itself.
 func (r Runner) restateOpen(ctx context.Context, client *repository.Client) error {
 	if r.Job.Polled {
 		return nil
@@ -64,8 +65,8 @@ func (r Runner) restateOpen(ctx context.Context, client *repository.Client) erro
 	return err
 }
 
-// readApproval adds the authors and the approval to the note of a plan whose document is not at hand.
-// known is false if only a comparison of plans can decide, which the plan job has made.
+// readApproval adds the authors and the approval to a note, without having its plan. known is false if only a comparison of
+// two plans can decide; the plan job's verdict then stays.
 func (r Runner) readApproval(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, in *note.Input) (known bool, err error) {
 	tip, err := client.TipOf(ctx, change.BaseBranch)
 	if err == nil && policy.ReviewRules {
@@ -86,7 +87,8 @@ func (r Runner) readApproval(ctx context.Context, client *repository.Client, cha
 	if policy.Env.MergeApproves {
 		plan.Approval = plan.Approval.OrByMerge()
 	}
-	if err != nil || v.Basis == nil || policy.Env.MergeApproves && !v.Open {
+	awaitsMerge := policy.Env.MergeApproves && !v.Open
+	if err != nil || v.Basis == nil || awaitsMerge {
 		return err == nil, err
 	}
 	hasQuorum := v.Open || v.Code == gate.CodeNoOwner || v.Code == gate.CodeDenied
@@ -96,7 +98,8 @@ func (r Runner) readApproval(ctx context.Context, client *repository.Client, cha
 	return hasQuorum && v.Basis.Head == change.Head, nil
 }
 
-// restate updates the approval in a job's note and status, and what blocks its roots.
+// restate edits the note and the status that a plan job has posted, so that they show the current approval and what blocks
+// the roots. It does not plan again.
 func (r Runner) restate(ctx context.Context, client *repository.Client, change engine.Change, b repository.Bound, at place) error {
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
@@ -104,7 +107,8 @@ func (r Runner) restate(ctx context.Context, client *repository.Client, change e
 	}
 	lines, linesErr := gather.GateLines(ctx, client, at.Member, project.OpPull(change.Number, at.Member))
 	held, err := gather.HeldAt(snap, at)
-	if err := errors.Join(linesErr, err); err != nil || len(lines) == 0 && !gather.EverHeld(held) {
+	nothingNew := len(lines) == 0 && !gather.EverHeld(held)
+	if err := errors.Join(linesErr, err); err != nil || nothingNew {
 		return err
 	}
 	comments, err := client.Forge.RecentComments(ctx, client.Repo, change.Number)
@@ -144,8 +148,8 @@ func (r Runner) restate(ctx context.Context, client *repository.Client, change e
 	return err
 }
 
-// restateApproval returns a note with the current approval. It sets the status first, because an
-// unchanged note is what makes the next read try again.
+// restateApproval sets the status for the current approval, and returns the edited note. The status goes first, because a
+// later job retries only while the note is outdated.
 func (r Runner) restateApproval(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, at place, in note.Input, posted string) (string, error) {
 	known, err := r.readApproval(ctx, client, change, policy, &in)
 	if known && err == nil {
@@ -175,7 +179,7 @@ func (r Runner) restateApproval(ctx context.Context, client *repository.Client, 
 	return body, errors.Join(publish.ReplaceStatus(ctx, client, change.Head, s), r.write().CombineAfter(ctx, client, change, at))
 }
 
-// UpdateJobNote is restate for a server.
+// UpdateJobNote lets a server update the approval in the note of a CI job.
 func (r Runner) UpdateJobNote(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View) error {
 	b, _, err := r.PlacesOf(ctx, client, change.BaseBranch)
 	if err == nil {

@@ -50,15 +50,15 @@ func isStop(cmd command.Command) bool {
 
 func textHash(text string) string { return posting.Hash(strings.Fields(text)...) }
 
-// MayStop reports whether an event announces something that could stop an apply, whoever wrote it.
+// MayStop reports whether a webhook announces a revocation, freeze, cancel or dismissed review, whoever wrote it.
 func MayStop(ctx context.Context, client *repository.Client, event engine.Event) (bool, error) {
 	a := announcementOf(event)
 	commands, err := a.commands(ctx, client)
 	return a.verdict.Withdraws || slices.ContainsFunc(commands, isStop), err
 }
 
-// Announced returns what the server must be able to read after an event, without the times. It leaves out
-// a comment that stops nothing and has an ID, because its own job notices if that is missing.
+// Announced returns the comments and reviews in a webhook that the server must wait for the forge to return. The caller sets
+// their times. It leaves out a comment that has an ID and stops no apply, because that comment's own job waits for it.
 func (h Handler) Announced(ctx context.Context, client *repository.Client, event engine.Event) (items unread.List, _ error) {
 	a := announcementOf(event)
 	commands, err := a.commands(ctx, client)
@@ -94,7 +94,8 @@ func (h Handler) Announced(ctx context.Context, client *repository.Client, event
 	return items, err
 }
 
-// whileOpenTarget stores the ID of a person's last approval of an open pull request, "0" if its webhook had none.
+// whileOpenTarget is the storage key of the ID of a user's last approving review from before the merge. The value is "0" if
+// its webhook had no ID.
 func whileOpenTarget(number int, reviewer engine.Actor) string {
 	return fmt.Sprintf("reviewed:%d:%d", number, reviewer.ID)
 }
@@ -131,7 +132,8 @@ func stopsOf(ctx context.Context, client *repository.Client, c forges.Comment, c
 	return stops, nil
 }
 
-// FindAnnounced looks on the forge for an item that is not a named comment. For a comment, it also returns where that is.
+// FindAnnounced looks on the forge for an announced review, or for a comment whose webhook had no ID. For a comment, it also
+// returns its reference.
 func FindAnnounced(ctx context.Context, client *repository.Client, item unread.Item) (ref engine.CommentRef, found bool, _ error) {
 	if item.Kind == unread.Comment {
 		comments, err := client.Forge.RecentComments(ctx, client.Repo, item.Ref.Number)

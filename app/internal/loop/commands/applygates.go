@@ -61,7 +61,7 @@ func (f *applyGateFinder) runGates(ctx context.Context) (gates []openGate, err e
 				line: line, policy: a.Policy, since: waitingSince(lines, line), document: g.Plan.Document, shown: g.Plan.Shown(), pageURL: f.RunURL(run.ID, a.Report.Head),
 				scope: scope,
 				plan:  func(ctx context.Context) (note.Asked, error) { return f.askedIn(ctx, run, g) },
-				rule: func(ctx context.Context) (*gate.ReviewRule, error) {
+				reviewRule: func(ctx context.Context) (*gate.ReviewRule, error) {
 					return applying.RuleAt(ctx, f.client, &a, g.Name, g.Plan.Document)
 				},
 			})
@@ -121,7 +121,7 @@ func (f *applyGateFinder) hotfixGates(ctx context.Context, named report.Line) (g
 		gates = append(gates, openGate{
 			line: line, policy: t.Policy, scope: scope,
 			plan: func(ctx context.Context) (note.Asked, error) { return f.hotfixPlan(ctx, at, line) },
-			rule: func(ctx context.Context) (*gate.ReviewRule, error) {
+			reviewRule: func(ctx context.Context) (*gate.ReviewRule, error) {
 				return applying.RuleOnLedger(ctx, f.client, snap, scope, line)
 			},
 		})
@@ -129,7 +129,8 @@ func (f *applyGateFinder) hotfixGates(ctx context.Context, named report.Line) (g
 	return gates, nil
 }
 
-// hotfixPlan prefers the stored run to the ledger, which does not say what merges a change is from.
+// hotfixPlan returns the plan of a hotfix. It prefers the stored run to the ledger, which does not say which merge a change
+// is from.
 func (f *applyGateFinder) hotfixPlan(ctx context.Context, at place, line report.Line) (note.Asked, error) {
 	for _, at := range f.OfServer([]place{at}) {
 		run, found, err := f.Store.NewestRun(ctx, f.client.Repo, at.Env.Name, at.Member)
@@ -163,7 +164,7 @@ func (f *applyGateFinder) askedIn(ctx context.Context, run hosting.Run, g applyi
 	return applying.AskedAt(l.In(run).Apply, g), err
 }
 
-// pendingGates returns each gate in an op's records, with its newest plan.
+// pendingGates returns each gate that some ledger records name, with the newest plan that has waited there.
 func pendingGates(snap *ledger.Snapshot, scope gaterules.Scope, policy gating.Policy, lines []gate.Record, rule func(context.Context, report.Line) (*gate.ReviewRule, error)) (gates []openGate, _ error) {
 	for _, l := range slices.Backward(lines) {
 		if l.IsResolution() || l.PlanDigest.IsZero() || slices.ContainsFunc(gates, func(g openGate) bool { return g.line.Gate == l.Gate }) {
@@ -174,7 +175,7 @@ func pendingGates(snap *ledger.Snapshot, scope gaterules.Scope, policy gating.Po
 			return nil, err
 		}
 		line := report.Line{Op: l.Op, Gate: l.Gate, Digest: l.PlanDigest, Sources: plan.Sources, Member: scope.Member}
-		gates = append(gates, openGate{line: line, policy: policy, scope: scope, since: waitingSince(lines, line), rule: func(ctx context.Context) (*gate.ReviewRule, error) {
+		gates = append(gates, openGate{line: line, policy: policy, scope: scope, since: waitingSince(lines, line), reviewRule: func(ctx context.Context) (*gate.ReviewRule, error) {
 			return rule(ctx, line)
 		}})
 	}

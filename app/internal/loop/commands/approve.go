@@ -33,12 +33,12 @@ func (q *request) approve(ctx context.Context) (answer, error) {
 	}
 	a, err := q.approveAmong(ctx, gates, "")
 	if a.refused != nil {
-		a.refused.Overtaken = q.overtaken()
+		a.refused.Overtaken = q.readAfterMerge()
 	}
 	return a, err
 }
 
-// approveAmong writes ledgerNote with the approval.
+// approveAmong approves the one of some gates that the command names. ledgerNote, if any, is stored with the approval.
 func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote string) (answer, error) {
 	facts := make([]reconcile.Gate, len(gates))
 	for i, g := range gates {
@@ -55,7 +55,8 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 		return refusal(note.Kind(why), note.Refused{}), nil
 	}
 	g := gates[i]
-	if (why == "" || why == reconcile.Unenforced || why == reconcile.NeedsSignature) && !q.Job.Owns(g.policy.Env.Name, g.line.Member) {
+	namesGate := why == "" || why == reconcile.Unenforced || why == reconcile.NeedsSignature
+	if namesGate && !q.Job.Owns(g.policy.Env.Name, g.line.Member) {
 		return answer{elsewhere: true}, nil
 	}
 	offer := note.Refused{
@@ -105,7 +106,8 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 	return a, q.raiseAffected(ctx)
 }
 
-// findings returns the needs of a gate's plan, which a waiver looks up if the note does not have them.
+// findings returns the policy findings and required owners of a gate's plan. For a waiver, it reads them from the ledger if
+// the note does not have them.
 func (q *request) findings(ctx context.Context, g openGate) ([]gate.Need, error) {
 	if q.cmd.Finding == "" || g.needs != nil {
 		return g.needs, nil
@@ -122,7 +124,7 @@ func (q *request) record(ctx context.Context, g openGate, ledgerNote string, off
 	if err := repository.NoteRename(ctx, q.client, q.comment.Author); err != nil {
 		return "", err
 	}
-	rule, err := g.rule(ctx)
+	rule, err := g.reviewRule(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -168,14 +170,15 @@ func (q *request) act(op, gateName, env string) gate.Act {
 	}
 }
 
-// acceptedReply is empty unless the comment cannot have a reaction, no note shows its gate, or the
-// approval covers less than it seems to.
+// acceptedReply returns the reply to an accepted approval. Usually a reaction is enough, and it is "". A reply is needed if
+// the comment cannot have a reaction, no note shows its gate, or the approval covers less than it seems to.
 func acceptedReply(kind engine.CommentKind, g openGate) string {
 	if what := gating.Withheld(g.document); what != "" {
 		return note.Withheld(g.line.Op, g.line.Gate, what)
 	}
 	holes, members := planning.HolesOf(g.document)
-	if kind != engine.Review && project.DriftOf(g.line.Gate) == 0 && (len(holes) == 0 || len(holes) < members) {
+	onlyHoles := len(holes) > 0 && len(holes) >= members
+	if kind != engine.Review && project.DriftOf(g.line.Gate) == 0 && !onlyHoles {
 		return ""
 	}
 	return note.Approved(g.line.Op, g.line.Gate, g.line.Digest, holes, members)
@@ -207,9 +210,9 @@ func (q *request) unknownOrEarlier(ctx context.Context, gates []openGate) (note.
 	return note.UnknownPlan, nil
 }
 
-// unlessRecorded accepts a refused approval that is already on the ledger. The host may have crashed
+// acceptIfRecorded accepts a refused approval that is already on the ledger. The host may have crashed
 // before it could answer, and the gate may have changed since.
-func (q *request) unlessRecorded(ctx context.Context, a answer, err error) (answer, error) {
+func (q *request) acceptIfRecorded(ctx context.Context, a answer, err error) (answer, error) {
 	if err != nil || a.refused == nil || q.cmd.Digest.IsZero() || a.refused.Kind == note.LedgerUnusable || q.Job != nil {
 		return a, err
 	}
@@ -228,7 +231,8 @@ func (q *request) unlessRecorded(ctx context.Context, a answer, err error) (answ
 	return answer{rule: "approval recorded before", digest: q.cmd.Digest}, nil
 }
 
-// recorded reports whether a comment's approval or revocation is on the ledger under one of some ops.
+// recorded reports whether the ledger already has a comment's approval or revocation. ops name the plans and applies to look
+// under.
 func (h Handler) recorded(ctx context.Context, client *repository.Client, c forges.Comment, cmd command.Command, ops []string) (bool, error) {
 	isLine := func(l gate.Record) bool {
 		if l.Origin != gate.OriginForge || l.URL != c.URL || cmd.Gate != "" && cmd.Gate != l.Gate {

@@ -24,9 +24,10 @@ type Press struct {
 	// Login is the one with which the Account signed in. Account is 0 if its ID is not known.
 	Login   string
 	Account int64
-	// Approve is the line that the page displayed. Without it, Freeze, Drift, Cancel and Resume, the button retries.
+	// Approve is the approve line that the page displayed. If it, Freeze, Drift, Cancel and Resume are all zero, the button
+	// retries.
 	Approve report.Line
-	// Finding makes Approve a waiver.
+	// Finding is the policy finding to waive. It makes Approve a waiver.
 	Finding string
 	// Reason says why a hotfix cannot wait.
 	Reason string
@@ -85,7 +86,8 @@ func (h Handler) Press(ctx context.Context, client *repository.Client, p Press) 
 	if err != nil {
 		return "", err
 	}
-	if a.rule == ruleOutdated || a.rule == ruleNothingToCancel || a.rule == string(note.NoPermission) && a.refused == nil {
+	denied := a.rule == string(note.NoPermission) && a.refused == nil
+	if a.rule == ruleOutdated || a.rule == ruleNothingToCancel || denied {
 		refused = a.reply
 		a.refused = &note.Refused{}
 	} else if a.refused != nil {
@@ -124,7 +126,7 @@ func (q *request) press(ctx context.Context, p Press) (answer, error) {
 		return q.canceller().cancelJobs(ctx, hosting.CancelFilter{Number: p.Number})
 	}
 	// No head is given, so the plan of a fork still needs a comment that names it.
-	return q.as(ctx, reconcile.Anyone, q.plan)
+	return q.withRole(ctx, reconcile.Anyone, q.plan)
 }
 
 // byChant reports whether the request is from chant's own account, whose comments are never commands.
@@ -146,7 +148,7 @@ func (q *request) pressCommand(ctx context.Context, p Press) (answer, error) {
 	return q.run(ctx, command.Parsed{})
 }
 
-// pressOnRun acts on one environment and project, and only while the run is its newest or is running.
+// pressOnRun cancels or retries a run. It refuses a run that a newer one has replaced, because the page is then outdated.
 func (q *request) pressOnRun(ctx context.Context, p Press) (answer, error) {
 	a := p.Run.Apply
 	newest, _, err := q.Store.NewestRun(ctx, q.client.Repo, a.Report.Env, a.Member)

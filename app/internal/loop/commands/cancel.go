@@ -20,15 +20,15 @@ const (
 // clockSkew is how far the forge's clock may be behind the server's.
 const clockSkew = time.Minute
 
-// cancel cancels the plan of an unmerged pull request, or by root the unfinished roots of a merged one,
-// or else the branch's applies.
+// cancel cancels the plan of an unmerged pull request. On a merged one it stops that pull request's unfinished roots where
+// roots apply separately, and otherwise the applies of its branch.
 func (q *request) cancel(ctx context.Context) (answer, error) {
 	which := hosting.CancelFilter{Branch: q.branch}
 	if q.change.Number != 0 && q.change.State != engine.Merged {
 		which = hosting.CancelFilter{Number: q.change.Number}
 	}
 	which.Before = q.comment.CreatedAt.Add(clockSkew) // a comment that is read late must not cancel later work
-	return q.onlyStored(note.CancelInCI, func() (answer, error) {
+	return q.onServer(note.CancelInCI, func() (answer, error) {
 		own, err := q.canceller().findUnfinished(ctx)
 		if err != nil {
 			return answer{}, err

@@ -58,7 +58,7 @@ func (c *canceller) findUnfinished(ctx context.Context) (all []unfinished, _ err
 	return all, nil
 }
 
-// changedRoots uses the pull request's plan until its merge is recorded.
+// changedRoots returns the roots that a merge changes. Until the merge is recorded, the pull request's plan says which.
 func (c *canceller) changedRoots(ctx context.Context, at place, merge string) ([]string, error) {
 	snap, err := c.client.Snapshot(ctx)
 	if err != nil {

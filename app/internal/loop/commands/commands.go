@@ -31,35 +31,35 @@ func (q *request) run(ctx context.Context, parsed command.Parsed) (answer, error
 	case command.Help:
 		return answer{reply: note.Help(appName(q.self)), rule: "help"}, nil
 	case command.Explain:
-		return q.as(ctx, reconcile.Anyone, q.explain)
+		return q.withRole(ctx, reconcile.Anyone, q.explain)
 	case command.Approve, command.Waive:
-		a, err := q.as(ctx, reconcile.Writer, q.approve)
-		return q.unlessRecorded(ctx, a, err)
+		a, err := q.withRole(ctx, reconcile.Writer, q.approve)
+		return q.acceptIfRecorded(ctx, a, err)
 	case command.Revoke:
-		return q.as(ctx, reconcile.Writer, q.revoke)
+		return q.withRole(ctx, reconcile.Writer, q.revoke)
 	case command.Plan:
-		return q.as(ctx, reconcile.Writer, q.plan)
+		return q.withRole(ctx, reconcile.Writer, q.plan)
 	case command.Apply:
-		return q.as(ctx, reconcile.Writer, q.releaseAndApply)
+		return q.withRole(ctx, reconcile.Writer, q.releaseAndApply)
 	case command.Cancel:
-		return q.as(ctx, reconcile.Writer, q.cancel)
+		return q.withRole(ctx, reconcile.Writer, q.cancel)
 	case command.Freeze, command.Unfreeze:
-		return q.as(ctx, reconcile.Writer, q.inEnv(q.freeze))
+		return q.withRole(ctx, reconcile.Writer, q.inEnv(q.freeze))
 	case command.Grant:
-		return q.as(ctx, reconcile.Writer, q.grant)
+		return q.withRole(ctx, reconcile.Writer, q.grant)
 	case command.Correct, command.Replace:
-		return q.as(ctx, reconcile.Writer, q.inEnv(q.repair))
+		return q.withRole(ctx, reconcile.Writer, q.inEnv(q.repair))
 	case command.Unlock:
 		if q.cmd.LockID != "" {
-			return q.as(ctx, reconcile.Administrator, q.inEnv(q.repair))
+			return q.withRole(ctx, reconcile.Administrator, q.inEnv(q.repair))
 		}
-		return q.as(ctx, reconcile.Administrator, q.unlock)
+		return q.withRole(ctx, reconcile.Administrator, q.unlock)
 	}
 	return refusal(note.NotRun, note.Refused{Lines: parsed.Near}), nil
 }
 
-// as runs a command if its author has a role. An error that only a person can fix becomes a refusal.
-func (q *request) as(ctx context.Context, needs reconcile.Role, run func(context.Context) (answer, error)) (answer, error) {
+// withRole runs a command if its author has a role. An error that only a user can fix becomes a refusal.
+func (q *request) withRole(ctx context.Context, needs reconcile.Role, run func(context.Context) (answer, error)) (answer, error) {
 	if login := q.comment.Author.Login; needs > reconcile.Anyone {
 		permission, err := repository.PermissionOf(ctx, q.client.Forge, q.client.Repo, login)
 		if err != nil {
@@ -131,8 +131,9 @@ func (q *request) raiseAffected(ctx context.Context) error {
 	return q.Queue.Raise(ctx, q.client.Repo, hosting.BranchOf(q.branch))
 }
 
-// onlyStored runs a command that cannot reach CI jobs, and says what to do about those.
-func (q *request) onlyStored(kind note.Kind, run func() (answer, error)) (answer, error) {
+// onServer runs a command for the places that the server runs. Its reply says what to do in those that CI jobs run, which
+// the command cannot reach.
+func (q *request) onServer(kind note.Kind, run func() (answer, error)) (answer, error) {
 	var names []string
 	for _, at := range q.OfJobs(q.own()) {
 		names = append(names, at.Env.Name)
@@ -169,7 +170,7 @@ func (q *request) plan(ctx context.Context) (answer, error) {
 		a.start = func() error { q.Job.Plan(change); return nil }
 		return a, nil
 	}
-	return q.onlyStored(note.PlannedInCI, func() (answer, error) {
+	return q.onServer(note.PlannedInCI, func() (answer, error) {
 		if why != "" {
 			return a, nil
 		}
@@ -177,7 +178,7 @@ func (q *request) plan(ctx context.Context) (answer, error) {
 	})
 }
 
-// unlock releases the leases of dead holders, or the lock of an interrupted group apply.
+// unlock releases the leases of applies that have died, or the lock that an interrupted apply of a group has left.
 func (q *request) unlock(ctx context.Context) (a answer, err error) {
 	if q.cmd.Mark != "" {
 		a.rule = "unlock of the group " + q.cmd.Mark
@@ -216,7 +217,8 @@ func (q *request) unlockLeases(ctx context.Context) (reply string, first error) 
 	return lines.String() + "\nNo Terraform state lock was released. For that, comment `chant unlock " + q.anyEnv() + " ROOT --lock-id ID`.\n", first
 }
 
-// anyEnv stands for the environment in a command that a reply offers. It is the name, if there is only one.
+// anyEnv returns the environment for a command that a reply suggests: its name if there is only one, and otherwise a
+// placeholder.
 func (q *request) anyEnv() string {
 	if len(q.places) == 0 || slices.ContainsFunc(q.places, func(at place) bool { return at.Env.Name != q.places[0].Env.Name }) {
 		return "ENV"

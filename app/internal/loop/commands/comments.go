@@ -59,11 +59,11 @@ type answer struct {
 	refused *note.Refused // nil if it was accepted
 	reply   string
 	env     string // of an approval
-	rule    string // for the audit
+	rule    string // what decided the command, for the audit
 	digest  digest.Digest
-	// elsewhere reports that the command is for another job.
+	// elsewhere reports that the command is for the CI job of another place, which replies instead.
 	elsewhere bool
-	// start is what a job does once its reply is posted.
+	// start is what a CI job does once its reply is posted. It may be nil.
 	start func() error
 }
 
@@ -82,7 +82,8 @@ func (a answer) response() (forges.Reaction, string) {
 
 // parse finds the commands in a comment. chant's own comments have none, whichever account wrote them.
 func parse(client *repository.Client, c forges.Comment, self engine.Actor) command.Parsed {
-	if strings.HasPrefix(c.Body, repository.CommentMarker) || c.Author.ID == self.ID && self.ID != 0 && !client.SharedAccount {
+	byOwnAccount := c.Author.ID == self.ID && self.ID != 0 && !client.SharedAccount
+	if strings.HasPrefix(c.Body, repository.CommentMarker) || byOwnAccount {
 		return command.Parsed{}
 	}
 	return command.Parse(c.Body, appName(self))
@@ -150,8 +151,9 @@ func (h Handler) Handle(ctx context.Context, client *repository.Client, ref engi
 	return outcome, nil
 }
 
-// unanswered leaves out the commands that have their reply. A restored database has forgotten them, and an
-// old `chant apply` must not release a later interruption. Stopping twice is safe, so stops always run.
+// unanswered leaves out the commands that chant has replied to. A restored database has forgotten them, and an old `chant
+// apply` must not resume roots that were stopped later. Revoke, freeze and cancel always run, because repeating them is
+// safe.
 func (q *request) unanswered(ctx context.Context, commands []command.Command) (left []command.Command, _ error) {
 	for _, cmd := range commands {
 		err := forges.ErrNotFound
@@ -168,14 +170,16 @@ func (q *request) unanswered(ctx context.Context, commands []command.Command) (l
 	return left, nil
 }
 
-// commandsOf returns a comment's commands. One without a verb comes first if some lines are not run.
+// commandsOf returns a comment's commands. If some lines only resemble commands, a zero Command comes first, whose reply
+// says so.
 func commandsOf(parsed command.Parsed) []command.Command {
 	return slices.Concat(make([]command.Command, min(len(parsed.Near), 1)), parsed.Commands)
 }
 
 func (q *request) principal() string { return q.client.Repo.Instance.Principal(q.comment.Author.Login) }
 
-// answerMarker starts the reply to a command, so that it is written once. Each job has its own.
+// answerMarker is the hidden first line of the reply to a command, which keeps it from being posted twice. Each CI job has
+// its own.
 func (h Handler) answerMarker(ref engine.CommentRef, cmd command.Command) string {
 	marker := fmt.Sprintf("%sanswer:%s-%d-%d", repository.CommentMarker, ref.Kind, ref.ID, cmd.Line)
 	if h.Job != nil {

@@ -9,13 +9,13 @@ import (
 	"github.com/chant-bot/chant/engine/reconcile"
 )
 
-// DriftCheck names the environment and project to check for drift.
+// DriftCheck names the environment and workspace project to check for drift.
 type DriftCheck struct{ Env, Member string }
 
 // checkDrift queues a check. The caller has checked the permission.
 func (q *request) checkDrift(ctx context.Context, at DriftCheck) (answer, error) {
 	q.cmd.Env = at.Env
-	return q.as(ctx, reconcile.Anyone, q.inEnv(func(ctx context.Context, env repairing.Env) (answer, error) {
+	return q.withRole(ctx, reconcile.Anyone, q.inEnv(func(ctx context.Context, env repairing.Env) (answer, error) {
 		switch {
 		case env.InCI():
 			return answer{}, failure.Refusef("the server does not plan %s; run chant drift where it applies", env.Name)

@@ -25,7 +25,7 @@ func aboutEnv(cmd command.Command) bool {
 	return cmd.Env != "" || project.RepairOf(cmd.Op) > 0
 }
 
-// inEnv runs a command in the environment that it names. Of the branch's jobs, only those of that environment do.
+// inEnv runs a command in the environment that it names. The CI jobs of other environments skip it.
 func (q *request) inEnv(run func(context.Context, repairing.Env) (answer, error)) func(context.Context) (answer, error) {
 	return func(ctx context.Context) (a answer, err error) {
 		if q.Job != nil && q.Job.Env != q.cmd.Env && slices.ContainsFunc(q.places, func(at place) bool { return at.Env.Name == q.cmd.Env }) {
@@ -47,8 +47,8 @@ func (q *request) commentLine() string {
 	return fmt.Sprintf("%s-%d-%d", q.comment.Ref.Kind, q.comment.Ref.ID, q.cmd.Line)
 }
 
-// unlessFreezer returns a refusal unless the comment's author is an approver or an administrator.
-func (q *request) unlessFreezer(ctx context.Context, env repairing.Env) (answer, error) {
+// checkMayFreeze returns a refusal unless the comment's author is an approver or an administrator.
+func (q *request) checkMayFreeze(ctx context.Context, env repairing.Env) (answer, error) {
 	permission, err := repository.PermissionOf(ctx, q.client.Forge, q.client.Repo, q.comment.Author.Login)
 	if err != nil || permission == forges.Admin {
 		return answer{}, err
@@ -62,7 +62,7 @@ func (q *request) unlessFreezer(ctx context.Context, env repairing.Env) (answer,
 
 // freeze freezes or unfreezes.
 func (q *request) freeze(ctx context.Context, env repairing.Env) (answer, error) {
-	if a, err := q.unlessFreezer(ctx, env); err != nil || a.refused != nil {
+	if a, err := q.checkMayFreeze(ctx, env); err != nil || a.refused != nil {
 		return a, err
 	}
 	ends := q.cmd.Verb == command.Unfreeze
@@ -90,7 +90,8 @@ func (q *request) storeFreezes(ctx context.Context, branch string) error {
 	return gather.StoreFreezes(ctx, q.Poster.Posts, q.client, branch, places)
 }
 
-// repair stores a request for the apply job, which alone has the credentials.
+// repair stores a request to replace resources, correct drift or release a state lock. The apply job runs it, because only
+// that has the credentials.
 func (q *request) repair(ctx context.Context, env repairing.Env) (answer, error) {
 	switch branch := cmp.Or(env.Branch, q.branch); {
 	case q.change.Number == 0 || branch != q.branch:

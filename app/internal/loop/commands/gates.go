@@ -30,24 +30,24 @@ type openGate struct {
 	policy gating.Policy
 	since  time.Time
 	// document is nil if a job made the plan. The ledger or a later job has it then.
-	document *changeset.Document
-	shown    gating.Shown
-	rule     func(context.Context) (*gate.ReviewRule, error)
-	pageURL  string
-	needs    []gate.Need     // from a job's note
-	scope    gaterules.Scope // of an apply's gate
-	// plan reads the plan for a reply that offers its line. It is nil if only the ledger may have that.
+	document   *changeset.Document
+	shown      gating.Shown
+	reviewRule func(context.Context) (*gate.ReviewRule, error)
+	pageURL    string
+	needs      []gate.Need     // from a job's note
+	scope      gaterules.Scope // of an apply's gate
+	// plan reads the plan, for a reply that suggests its approve line. If it is nil, the plan is read from the ledger.
 	plan func(context.Context) (note.Asked, error)
 }
 
-// aboutPull reports whether a comment is about its pull request's own gates. A job that reads one
-// from before the merge only afterwards counts it until the commit is green.
+// aboutPull reports whether a comment is about the plan of its pull request, and not about an apply. A comment from before
+// the merge still is, even if it is read afterwards; for a CI job, that ends once the commit is green.
 func (q *request) aboutPull() bool {
 	if q.Job == nil && strings.HasPrefix(q.cmd.Op, "green-") { // a direct push has no pull request of its own
 		return false
 	}
 	if q.Job == nil {
-		return q.change.State == engine.Open || q.overtaken()
+		return q.change.State == engine.Open || q.readAfterMerge()
 	}
 	early := q.change.State == engine.Merged && !repository.CommentTime(q.comment).After(q.change.MergedAt)
 	return q.change.State == engine.Open || early && q.Job.Applying == nil
@@ -131,7 +131,7 @@ func (q *request) pullGate(policy gating.Policy, plan hosting.Plan) openGate {
 	return openGate{
 		plan: asked,
 		line: line, policy: policy, document: plan.Document, shown: plan.Shown, pageURL: q.PlanURL(plan),
-		rule: func(ctx context.Context) (*gate.ReviewRule, error) {
+		reviewRule: func(ctx context.Context) (*gate.ReviewRule, error) {
 			if !policy.ReviewRules {
 				return nil, nil
 			}
@@ -164,7 +164,8 @@ func (q *request) noteGates(ctx context.Context, at place) (gates []openGate, er
 	all := note.ParseShown(notes[0].Body)
 	then, _ := note.ShownAt(all, repository.CommentTime(q.comment))
 	for i, shown := range slices.Backward(all) {
-		if err != nil || i < len(all)-1 && shown != then {
+		neverSeen := i < len(all)-1 && shown != then // neither the current plan nor the one that the author saw
+		if err != nil || neverSeen {
 			continue
 		}
 		var valid bool
@@ -190,8 +191,8 @@ func (q *request) noteGates(ctx context.Context, at place) (gates []openGate, er
 	return gates, err
 }
 
-// validShown checks a plan in a note, which is untrusted. Its base must be on the branch. A server
-// reads comments at once, so it also requires the current head. The record job plans that head again.
+// validShown checks a plan that a CI job's note names, because notes can be edited. Its base must be on the branch. A server
+// reads comments at once, so it also requires the current head.
 func (q *request) validShown(ctx context.Context, shown note.ShownPlan) (bool, error) {
 	if shown.After == note.Unordered || q.Job == nil && shown.Head != q.change.Head {
 		return false, nil

@@ -13,7 +13,7 @@ import (
 // Handler runs the commands of a host.
 type Handler struct{ *hosting.Host }
 
-// place is an environment and project.
+// place is one workspace project in one environment. Each has its own plans, applies and statuses.
 type place = repository.StatusPlace
 
 func (h Handler) read() gather.Reader { return gather.Reader{Host: h.Host} }

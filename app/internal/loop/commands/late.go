@@ -20,10 +20,13 @@ func PostedBeforeMerge(c forges.Comment, change engine.Change) bool {
 	return change.State == engine.Merged && c.Ref.ID != 0 && unread.BeforeMerge(c.CreatedAt, change.MergedAt, false)
 }
 
-// overtaken reports whether a server reads the comment after a merge that followed it.
-func (q *request) overtaken() bool { return q.Job == nil && PostedBeforeMerge(q.comment, q.change) }
+// readAfterMerge reports whether a server is reading a comment that was posted before its pull request was merged.
+func (q *request) readAfterMerge() bool {
+	return q.Job == nil && PostedBeforeMerge(q.comment, q.change)
+}
 
-// datedPlan is a plan that a comment may name. since is zero if the comment cannot be too early for it.
+// datedPlan is a plan that a comment may approve. since is when it was made, or zero if it was already shown when the
+// comment was posted.
 type datedPlan struct {
 	hosting.Plan
 
@@ -39,14 +42,16 @@ func (q *request) approvablePlans(ctx context.Context) ([]datedPlan, error) {
 	}
 	then := current
 	// A whole line on an open pull request names the changes and the code, so it need not depend on two clocks.
-	if q.overtaken() || q.comment.Ref.ID != 0 && q.cmd.Sources == "" {
+	shortLine := q.comment.Ref.ID != 0 && q.cmd.Sources == ""
+	if q.readAfterMerge() || shortLine {
 		nextSecond := repository.CommentTime(q.comment).Add(time.Second)
 		then, err = q.Store.PlannedBefore(ctx, q.client.Repo, q.change.Number, q.branch, nextSecond)
 	}
-	return datePlans(current, then, q.overtaken()), err
+	return datePlans(current, then, q.readAfterMerge()), err
 }
 
-// datePlans dates the current plans that were not shown then. If merged, those that they replaced come first.
+// datePlans sets the time of each current plan that was not among then, the plans shown when the comment was posted. If
+// merged is set, the plans that they replaced come first.
 func datePlans(current, then []hosting.Plan, merged bool) (plans []datedPlan) {
 	for _, p := range then {
 		if merged && !hasSameLine(current, p) {
@@ -70,20 +75,20 @@ func hasSameLine(plans []hosting.Plan, p hosting.Plan) bool {
 	})
 }
 
-// baseTip returns the commit whose declaration says who approves. After the merge, the branch's tip has the
-// pull request's own edits of it.
+// baseTip returns the commit whose declaration says who may approve. After the merge that is not the branch's tip, where the
+// pull request could have changed the approvers itself.
 func (q *request) baseTip(ctx context.Context, plans []datedPlan) (string, error) {
 	tip, err := q.client.TipOf(ctx, q.branch)
-	if q.overtaken() {
+	if q.readAfterMerge() {
 		return plans[len(plans)-1].BaseTip, err
 	}
 	return tip, err
 }
 
-// recordedByJob reports whether a CI job has recorded the merge that overtook the comment. No job would start for
-// an approval at the pull request's gate then.
+// recordedByJob reports whether a CI job has recorded the merge since the comment was posted. It is then too late to approve
+// the pull request's plan, because no job would start.
 func (q *request) recordedByJob(ctx context.Context, at place) (bool, error) {
-	if !q.overtaken() {
+	if !q.readAfterMerge() {
 		return false, nil
 	}
 	commit, err := repository.MergeCommit(ctx, q.client, q.change)

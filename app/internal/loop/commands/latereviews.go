@@ -18,7 +18,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// MergedReviews lets a server's record stage take the reviews that the merge has overtaken.
+// MergedReviews lets a server's record stage count the reviews that were given just before the merge, and not yet read.
 type MergedReviews struct{ Handler }
 
 // ReadPull implements recording.CommentReader.
@@ -29,8 +29,8 @@ func (m MergedReviews) ReadPull(ctx context.Context, _ *stage.Stage, in recordin
 	return m.takeMergedReviews(ctx, in.Site, change, place{Env: env, Member: member})
 }
 
-// TakeLateReviews takes the reviews that the forge lists only after the merge was recorded without an
-// approval. It has a record written again that such a review or a comment came too late for.
+// TakeLateReviews counts the reviews that the forge lists only after the merge was recorded without an approval. If an
+// approval came too late for the record, it has the merge recorded again.
 func (h Handler) TakeLateReviews(ctx context.Context, client *repository.Client, change engine.Change, tip string, views []pullview.View) (err error) {
 	for _, v := range views {
 		if !v.Done && !h.ByJob(v.At) {
@@ -62,8 +62,8 @@ func (h Handler) takeLateReviewsAt(ctx context.Context, client *repository.Clien
 	return h.QueueRecords(ctx, client.Repo, change.BaseBranch, tip, at.Env.Name)
 }
 
-// takeMergedReviews decides the unhandled reviews from before a merge as if the pull request were still
-// open. The history of its note ends with the merge, so they count only for the plan that was shown then.
+// takeMergedReviews decides the unread reviews from before a merge as if the pull request were still open. They count only
+// for the plan that its note showed at the merge.
 func (h Handler) takeMergedReviews(ctx context.Context, client *repository.Client, change engine.Change, at place) error {
 	shown, err := posting.Load[publish.History](ctx, h.Poster.Posts, client.Repo, publish.HistoryTarget(change.Number, pullview.ProgressView(at, project.StagePlan, "", "")))
 	if err != nil || shown.Showing == "" {

@@ -9,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/util/lists"
 )
 
-// releaseLost answers `chant apply` where the commit is applied, but a repair or a drift correction waits for
-// a step whose end nobody saw. A repair then continues by itself.
+// releaseLost handles `chant apply` where the commit is applied, but a repair or a drift correction is stopped because the
+// result of an interrupted step is unknown. It releases those roots.
 func (rs *resumer) releaseLost(ctx context.Context, at place, t applying.Target, named []string) (rootstate.Resumption, error) {
 	roots := applying.LostRoots(t)
 	if len(named) > 0 {

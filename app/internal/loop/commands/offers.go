@@ -37,20 +37,20 @@ type GateOffer struct {
 	Waivable []string
 }
 
-// Offers makes the checks of the buttons about p's pull request or run, and about the environment of p.Freeze. It writes nothing.
-// The gates of a repair or a hotfix are found only if p.Approve names them.
+// Offers says which buttons would work for a user on the pull request or run of p, and in the environment of p.Freeze. It
+// writes nothing. The gates of a repair or a hotfix are found only if p.Approve names them.
 func (h Handler) Offers(ctx context.Context, client *repository.Client, p Press) (o Offers, err error) {
 	q := h.requestOf(client, p)
 	if own, err := q.byChant(ctx); err != nil || own {
 		return o, err
 	}
-	_, err = q.as(ctx, reconcile.Writer, func(ctx context.Context) (_ answer, err error) {
+	_, err = q.withRole(ctx, reconcile.Writer, func(ctx context.Context) (_ answer, err error) {
 		o.Gates, err = q.offerGates(ctx, p)
 		if err != nil || q.cmd.Env == "" {
 			return answer{}, err
 		}
 		return q.inEnv(func(ctx context.Context, env repairing.Env) (answer, error) {
-			a, err := q.unlessFreezer(ctx, env)
+			a, err := q.checkMayFreeze(ctx, env)
 			o.MayFreeze = err == nil && a.refused == nil
 			if err == nil {
 				o.Frozen, err = wholeFreeze(ctx, client, env)
@@ -129,8 +129,8 @@ func (q *request) pullProgress(ctx context.Context) (map[report.Line]gateProgres
 	return all, hosting.UnlessGone(err)
 }
 
-// runProgress decides the gates again, because a waiver or an approval that leaves one closed starts no run.
-// The gates of single roots do not repeat the needs of the first.
+// runProgress returns how far each waiting gate of a run is from opening. It decides them again, because an approval that
+// does not open a gate starts no run.
 func (q *request) runProgress(ctx context.Context, a *applying.Apply) (map[report.Line]gateProgress, error) {
 	closed := applying.ClosedGates(a)
 	if hotfix, found := applying.HotfixGate(a, q.cmd.Gate); found {
@@ -167,17 +167,18 @@ func (q *request) runProgress(ctx context.Context, a *applying.Apply) (map[repor
 	return all, nil
 }
 
-// OwnNeeds returns what closed[i] lacked when its run ended, unless the first gate asks for it too.
+// OwnNeeds returns the owners and waivers that the gate closed[i] lacked when its run ended, without those that the first
+// gate lists too.
 func OwnNeeds(closed []applying.GatedPlan, i int) []gate.Need {
 	return slices.DeleteFunc(slices.Clone(closed[i].Missing), func(n gate.Need) bool { return i > 0 && closed[0].Plan.Members[n.Member] != nil })
 }
 
-// offerGate checks the person as record does.
+// offerGate makes the checks of an approval for the user, without recording one.
 func (q *request) offerGate(ctx context.Context, g openGate, progress gateProgress) (GateOffer, error) {
 	o := GateOffer{
 		Line: g.line, Given: slices.Contains(progress.given, q.principal()), ByReview: q.aboutPull() && g.policy.Env.ReviewApproves(), Missing: progress.missing,
 	}
-	rule, err := g.rule(ctx)
+	rule, err := g.reviewRule(ctx)
 	if err != nil {
 		return o, err
 	}

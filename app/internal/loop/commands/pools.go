@@ -13,7 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// withIdlePools adds to the reply of a command that needs an apply job which pools have no worker.
+// withIdlePools adds a warning to the reply if the command needs an apply job, and that job's pool has no worker.
 func (q *request) withIdlePools(ctx context.Context, a answer) (answer, error) {
 	needsJob := false
 	switch q.cmd.Verb {

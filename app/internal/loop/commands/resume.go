@@ -123,7 +123,8 @@ func (rs *resumer) resumeIn(ctx context.Context, places []place, ask rootstate.R
 	return a, nil
 }
 
-// resumption decides a request in one place. A job may be started by its flags, so only a server asks for applyOnMerge.
+// resumption decides which roots of a place a request resumes. On a server that needs applyOnMerge. A CI job can get that
+// setting from a flag.
 func (rs *resumer) resumption(ctx context.Context, at place, t applying.Target, ask rootstate.Request) (rootstate.Resumption, error) {
 	switch {
 	case t.Commit == "" || t.Refusal != "":
@@ -175,7 +176,7 @@ func (rs *resumer) resume(ctx context.Context, at place, t applying.Target, scop
 	return nil, rs.queueResume(ctx, at.Env.Name, at.Member, scope)
 }
 
-// queueResume queues a server's apply. The holds end when it runs, so that a cancel until then leaves them.
+// queueResume queues a server's apply. The roots stay stopped until it runs, so cancelling it before then changes nothing.
 func (rs *resumer) queueResume(ctx context.Context, env, member string, scope rootstate.Scope) error {
 	if !scope.All {
 		return rs.Queue.RequestRoots(ctx, rs.client.Repo, rs.branch, env, member, scope.Roots)
@@ -183,7 +184,8 @@ func (rs *resumer) queueResume(ctx context.Context, env, member string, scope ro
 	return rs.Queue.RequestApply(ctx, rs.client.Repo, rs.branch, env, member)
 }
 
-// retryOrApply lets a plain `chant apply` start the jobs that are set aside.
+// retryOrApply lets a plain `chant apply` restart the jobs that were postponed after crashes of the server. If there are
+// none, it resumes roots.
 func (q *request) retryOrApply(ctx context.Context) (answer, error) {
 	if len(q.cmd.Names()) > 0 {
 		return q.apply(ctx)

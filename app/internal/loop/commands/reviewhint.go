@@ -15,7 +15,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// HintAtReview tells a reviewer, once per pull request, that the plan still needs a comment.
+// HintAtReview tells a reviewer, once per pull request, that a review does not approve the plan here and a comment is
+// needed.
 func (h Handler) HintAtReview(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View) error {
 	reviewed, err := posting.Load[bool](ctx, h.Poster.Posts, client.Repo, gather.ReviewedTarget(change.Number))
 	if err != nil || !reviewed {

@@ -21,8 +21,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// TakeReviews gives each approving review its outcome in the environments with
-// approveOnReview. It reads the forge, so a lost or repeated webhook changes nothing.
+// TakeReviews records or refuses each approving review in the environments with approveOnReview. It lists them on the forge,
+// so a lost or repeated webhook changes nothing.
 func (h Handler) TakeReviews(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View) error {
 	views = slices.DeleteFunc(slices.Clone(views), func(v pullview.View) bool { return v.ReviewKey() == "" })
 	if len(views) == 0 {
@@ -35,7 +35,7 @@ func (h Handler) TakeReviews(ctx context.Context, client *repository.Client, cha
 	return err
 }
 
-// plainReviews are people's approving reviews, without those whose text is handled as a command.
+// plainReviews returns the approving reviews of users. It leaves out those whose text is a command, which is run instead.
 func plainReviews(ctx context.Context, client *repository.Client, number int) ([]forges.Review, error) {
 	reviews, err := repository.ApprovingReviews(ctx, client.Forge, client.Repo, number)
 	if err != nil || len(reviews) == 0 {
@@ -46,7 +46,8 @@ func plainReviews(ctx context.Context, client *repository.Client, number int) ([
 		return nil, err
 	}
 	return slices.DeleteFunc(reviews, func(r forges.Review) bool {
-		return r.Author.Bot || r.Author.ID == self.ID && !client.SharedAccount || aboutApproval(r.Body, self)
+		byChant := r.Author.ID == self.ID && !client.SharedAccount
+		return r.Author.Bot || byChant || aboutApproval(r.Body, self)
 	}), nil
 }
 
@@ -146,7 +147,7 @@ func isMistimed(kind note.Kind) bool {
 }
 
 func (q *request) approveByReview(ctx context.Context, v pullview.View, review forges.Review) (answer, error) {
-	if q.change.State == engine.Merged { // the review is older, and the note has moved on
+	if q.change.State == engine.Merged { // the review is from before the merge, and the note has changed since
 		q.change.State = engine.Open
 	} else if shown, err := q.write().NoteShows(ctx, q.client, q.change.Number, v); err != nil || !shown {
 		return refusalIn(v, note.ReviewNoHistory), err
@@ -158,7 +159,7 @@ func (q *request) approveByReview(ctx context.Context, v pullview.View, review f
 	return a, err
 }
 
-// refusalIn offers a view's approve line.
+// refusalIn returns a refusal that suggests the approve line of a view's plan.
 func refusalIn(v pullview.View, kind note.Kind) answer {
 	r := v.Plan.Report
 	return refusal(kind, note.Refused{Op: r.Op, Gate: r.Gate, Now: r.Digest, Sources: v.Plan.Shown.Hash(), Plan: new(note.PlanOf(v.Note)), RunURL: v.Note.RunURL})

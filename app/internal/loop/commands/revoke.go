@@ -106,7 +106,8 @@ func (f *revocationFinder) revocation(member, op, gateName, env string) approvin
 	return approving.Revocation{Prefix: project.LedgerPrefix(member), Act: f.act(op, gateName, env)}
 }
 
-// pullRevocations are at the pull request's gates: planned, declared, or approved on the ledger.
+// pullRevocations returns those for the pull request's own gates, whether they have a plan, are only declared, or have an
+// approval on the ledger.
 func (f *revocationFinder) pullRevocations(ctx context.Context, snap *ledger.Snapshot) (out []approving.Revocation, err error) {
 	plans, err := f.Store.Planned(ctx, f.client.Repo, f.change.Number, f.change.Head, f.branch)
 	for _, p := range plans {
@@ -132,7 +133,7 @@ func (f *revocationFinder) pullRevocations(ctx context.Context, snap *ledger.Sna
 	return out, errors.Join(err, listErr)
 }
 
-// applyRevocations are at the gates of the branch's newest applies, in each place that is declared or has records.
+// applyRevocations returns those for the branch's newest applies, in each place that is declared or has records.
 func (f *revocationFinder) applyRevocations(ctx context.Context, snap *ledger.Snapshot) (out []approving.Revocation, err error) {
 	places := slices.Clone(f.places)
 	members, err := ledgerDirs(snap, "_members")
@@ -152,7 +153,7 @@ func (f *revocationFinder) applyRevocations(ctx context.Context, snap *ledger.Sn
 	return out, err
 }
 
-// runRevocations are at the gates that the newest stored run, or one that is running, waits at or has passed.
+// runRevocations returns those for the gates that the newest run, or a running one, waits at or has passed.
 func (f *revocationFinder) runRevocations(ctx context.Context, at place) (out []approving.Revocation, err error) {
 	run, found, err := f.Store.NewestRun(ctx, f.client.Repo, at.Env.Name, at.Member)
 	if err != nil || !found || run.Apply.Branch != f.branch {
@@ -165,7 +166,7 @@ func (f *revocationFinder) runRevocations(ctx context.Context, at place) (out []
 			out = append(out, f.revocation(at.Member, g.Op, g.Name, at.Env.Name))
 		}
 		for _, g := range applying.Gates(a) {
-			if g.State == gates.Open && g.Kind != gates.Root { // Earlier has the gates that roots rely on
+			if g.State == gates.Open && g.Kind != gates.Root { // the gates of single roots are in a.Earlier
 				out = append(out, f.revocation(at.Member, g.Op, g.Name, at.Env.Name))
 			}
 		}
@@ -178,7 +179,7 @@ func (f *revocationFinder) runRevocations(ctx context.Context, at place) (out []
 	return out, err
 }
 
-// jobRevocations are at the gates of the unapplied commits, and of the one that a job was last started for.
+// jobRevocations returns those for the commits that CI jobs have yet to apply, and for the commit of the last job.
 func (f *revocationFinder) jobRevocations(ctx context.Context, at place, declared bool) ([]approving.Revocation, error) {
 	run, err := posting.Load[gather.Dispatched](ctx, f.Poster.Posts, f.client.Repo, gather.DispatchTarget(at))
 	var commits []string
@@ -194,7 +195,7 @@ func (f *revocationFinder) jobRevocations(ctx context.Context, at place, declare
 	return out, errors.Join(err, linesErr)
 }
 
-// greenRevocations are at the gates that the ledger has for some commits.
+// greenRevocations returns those for every gate that the ledger has for some commits.
 func (f *revocationFinder) greenRevocations(ctx context.Context, at place, commits []string) (out []approving.Revocation, _ error) {
 	for _, commit := range commits {
 		lines, err := gather.GreenLines(ctx, f.client, at, commit)
@@ -218,7 +219,8 @@ func ledgerDirs(snap *ledger.Snapshot, dir string) (names []string, err error) {
 	return names, err
 }
 
-// repairRevocations are at the gates of the replacement that a command names, and of those on its pull request.
+// repairRevocations returns those for the repair that a command names, and for the repairs that were requested on its pull
+// request.
 func (f *revocationFinder) repairRevocations(ctx context.Context, namedOp string) (out []approving.Revocation, _ error) {
 	var ops []string
 	if project.RepairOf(namedOp) > 0 {

@@ -32,12 +32,12 @@ type thread struct {
 	client   *repository.Client
 	change   engine.Change // zero for a commit
 	comments []forges.Comment
-	// greenOps are the ops of the unapplied commits, once the merge is green.
+	// greenOps name the applies of the unapplied commits on the ledger. They are set once the merge is green.
 	greenOps []string
-	// onlyEnv limits it to the commands about an environment, and to the revocations since a repair was requested.
+	// onlyEnv limits the thread to the commands about an environment, and to the revocations posted after repairSince.
 	onlyEnv     bool
 	repairSince time.Time
-	// revocable adds every revocation to those, because the pull request's code has not run.
+	// revocable also admits every other revocation, because the pull request's code has not run yet.
 	revocable bool
 }
 
@@ -53,7 +53,8 @@ func (h Handler) ReadFinished(ctx context.Context, client *repository.Client, ch
 	return thread{Handler: h, client: client, change: change, comments: comments, onlyEnv: true, revocable: revocable}.read(ctx, err)
 }
 
-// RevocablePulls returns the applied pull requests whose code has not run, because they had an empty plan.
+// RevocablePulls returns the merged pull requests whose plans were empty. They count as applied, but their code has not run,
+// so their approvals can still be revoked.
 func (h Handler) RevocablePulls(ctx context.Context, client *repository.Client) ([]int, error) {
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
@@ -63,7 +64,7 @@ func (h Handler) RevocablePulls(ctx context.Context, client *repository.Client) 
 	return env.RevocablePulls(), err
 }
 
-// ReadRevocable reads the pull requests that had an empty plan, because an apply may be the first to run their code.
+// ReadRevocable runs the new revocations on those pull requests, because the next apply may be the first to run their code.
 func (h Handler) ReadRevocable(ctx context.Context, client *repository.Client) error {
 	numbers, err := h.RevocablePulls(ctx, client)
 	for _, number := range numbers {
@@ -125,7 +126,7 @@ func (h Handler) ReadGreen(ctx context.Context, client *repository.Client, t app
 	return nil
 }
 
-// read takes the error of listing the comments.
+// read runs the new commands among the comments. listing is the error of listing them.
 func (t thread) read(ctx context.Context, listing error) error {
 	if _, forbidden := errors.AsType[*forges.Forbidden](listing); forbidden {
 		t.Job.Logf("warning: approve and revoke comments are ignored: %v", listing)
@@ -229,7 +230,11 @@ func (t thread) concerns(q *request, cmd command.Command) bool {
 	case !isGateCommand(cmd):
 		return t.answers(q.comment) || t.Job.Silent && cmd.Verb == ""
 	}
-	return cmd.Op == "" || project.MemberOfOp(cmd.Op) == t.Job.Member && (hasGate(q.places[0]) || !slices.ContainsFunc(q.places, hasGate))
+	if cmd.Op == "" {
+		return true
+	}
+	othersGate := !hasGate(q.places[0]) && slices.ContainsFunc(q.places, hasGate)
+	return project.MemberOfOp(cmd.Op) == t.Job.Member && !othersGate
 }
 
 // answer logs a result and responds. The reply is the only record of a command that is not on the
@@ -245,7 +250,7 @@ func (t thread) answer(ctx context.Context, q *request, a answer) error {
 		reply = cmp.Or(reply, "Done.\n")
 	}
 	if !t.answers(q.comment) || q.places[0].Env.InCI() {
-		if a.refused == nil { // it is on the ledger, so no comment job will come back to it
+		if a.refused == nil { // it is on the ledger, so no later job will react to it
 			_ = t.client.Forge.React(ctx, t.client.Repo, q.comment.Ref, reaction)
 		}
 		return nil

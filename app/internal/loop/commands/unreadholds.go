@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// ReportUnread says on its pull request that an item stays unreadable. It carries out a cancel, which could
-// not reach its jobs later, and which `chant apply` undoes as it would end a hold.
+// ReportUnread says on a pull request that an announced comment or review cannot be read. If it was a cancel, that is
+// carried out now, because later would be too late and `chant apply` can undo it.
 func (h Handler) ReportUnread(ctx context.Context, client *repository.Client, item unread.Item) error {
 	text := gather.UnreadDetails(item)
 	if item.Cancels() {
@@ -40,7 +40,8 @@ func ResolveUnread(ctx context.Context, r Handler, client *repository.Client, it
 	r.write().ResolveOwn(ctx, client, item.Ref.Number, publish.UnreadMarker(item), alerts.NotHeld)
 }
 
-// releaseAndApply is `chant apply`: it ends the holds of unreadable items, and then resumes as usual.
+// releaseAndApply runs `chant apply`. It stops waiting for the comments that cannot be read, and then resumes roots as
+// usual.
 func (q *request) releaseAndApply(ctx context.Context) (answer, error) {
 	ended, err := q.endUnreadHolds(ctx)
 	if err != nil {
@@ -65,9 +66,11 @@ func (q *request) endUnreadHolds(ctx context.Context) (unread.List, error) {
 	if err != nil || len(items) == 0 {
 		return nil, err
 	}
+	onBranch := q.change.Number == 0 || q.change.State == engine.Merged
+	inEveryEnv := q.cmd.Env == "" && onBranch
 	var asked []unread.Apply
 	for _, at := range q.places {
-		if at.Env.Name == q.cmd.Env || q.cmd.Env == "" && (q.change.Number == 0 || q.change.State == engine.Merged) {
+		if at.Env.Name == q.cmd.Env || inEveryEnv {
 			next, nextErr := q.read().NextApply(ctx, q.client, at)
 			unrecorded, err := q.read().RecordHolds(ctx, q.client, at)
 			if err := errors.Join(nextErr, err); err != nil {

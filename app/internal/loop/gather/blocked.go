@@ -19,8 +19,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// whyBlocked says why a merge is in no green commit, or which rejected push holds it up. It reads git and
-// what the last tick stored. It asks the forge only if late reports that a tip's checks should have started.
+// whyBlocked says why no green commit includes a merge, or which rejected push delays it. It uses the stored results of the
+// checks, and asks the forge only if late reports that they should have started by now.
 func (r Reader) whyBlocked(ctx context.Context, client *repository.Client, change engine.Change, late func(tip string) bool) (waiting.Wait, error) {
 	tip, err := client.TipOf(ctx, change.BaseBranch)
 	if err != nil {
@@ -43,7 +43,7 @@ func (r Reader) whyBlocked(ctx context.Context, client *repository.Client, chang
 		if err != nil || len(last.Failed) == 0 {
 			return waiting.Wait{}, err
 		}
-		return BlockedByPush(last.Rejected), nil // of the tag that would revoke it
+		return BlockedByPush(last.Rejected), nil // the tag that would revoke the green one may have been rejected
 	}
 	for _, c := range line {
 		last, err = r.ObstacleAt(ctx, client, TickTarget(c.SHA))
@@ -75,7 +75,7 @@ func (m *merge) checksAreLate(commit string) bool {
 	return m.Now().Sub(at) > waiting.ChecksPatience
 }
 
-// awaiting says why no apply includes a merge, as the code that starts applies sees it.
+// awaiting says why no apply includes a merge. It calls the code that starts applies, so the two cannot disagree.
 func (m *merge) awaiting(ctx context.Context) (waiting.Wait, error) {
 	if w, err := m.blocked(ctx); err != nil || w.Reason != "" {
 		return w, err
@@ -116,7 +116,7 @@ func (m *merge) awaitingTip(ctx context.Context, t applying.Target) (waiting.Wai
 	return w, err
 }
 
-// blocked is whyBlocked, unless the server cannot enforce its rules. It is read once.
+// blocked returns why the central rules cannot be enforced, or else whyBlocked. The result is cached.
 func (m *merge) blocked(ctx context.Context) (waiting.Wait, error) {
 	if m.block == nil {
 		w, err := repository.Unenforceable(ctx, m.client, m.snap, m.at.Env)

@@ -18,8 +18,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// CentralKey changes with the server's rules, and with what keeps it from enforcing them. It is "" without any.
-// snap is nil for a branch without a declaration.
+// CentralKey returns a value that changes with the central rules, and with each edit of the ledger that keeps the server
+// from enforcing them. It is "" without central rules. snap is nil for a branch without a declaration.
 func CentralKey(ctx context.Context, client *repository.Client, snap *ledger.Snapshot) (string, error) {
 	key := repository.Central(client).Key()
 	if snap == nil {
@@ -32,7 +32,7 @@ func CentralKey(ctx context.Context, client *repository.Client, snap *ledger.Sna
 	return key, err
 }
 
-// ApprovalUnder returns the approval of an open pull request's plan under the server's rules that a client has.
+// ApprovalUnder returns the approval of an open pull request's plan under the central rules that a client has.
 // policy is the declared one.
 func (r Reader) ApprovalUnder(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, plan hosting.Plan) (report.Approval, error) {
 	snap, err := client.Snapshot(ctx)
@@ -43,7 +43,7 @@ func (r Reader) ApprovalUnder(ctx context.Context, client *repository.Client, ch
 		return report.Approval{}, err
 	}
 	who := client.Approvers(policy.Env, nil)
-	if policy.ReviewRules { // the cached authors are mapped by the rules in force
+	if policy.ReviewRules { // the cached authors are mapped by the central rules that are enforced
 		authors, err := client.Authors(ctx, change, plan.Report.Base)
 		if err != nil {
 			return report.Approval{}, err
@@ -53,7 +53,8 @@ func (r Reader) ApprovalUnder(ctx context.Context, client *repository.Client, ch
 	return recording.ApprovalOfPull(ctx, r.Stage, snap, hosting.QuestionOf(plan, client, change, policy, who))
 }
 
-// addCentralWarnings warns of a ledger that stops applies, and of each rule on trial that a plan does not meet.
+// addCentralWarnings warns if an edit of the ledger stops applies, and of each warn-only central rule that the plan does not
+// meet.
 func (r Reader) addCentralWarnings(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, plan hosting.Plan, in *note.Input) error {
 	rules := repository.Central(client)
 	if len(rules.In(plan.Env)) == 0 || plan.Report.Status != report.Planned || plan.NothingDue {
@@ -87,7 +88,8 @@ func (r Reader) addCentralWarnings(ctx context.Context, client *repository.Clien
 	return nil
 }
 
-// refusedInCI returns the view of an environment that runs in CI under a rule of the server, unless the pull request ends that.
+// refusedInCI returns a failed view for an environment that runs in CI although a central rule covers it. A pull request
+// that moves the environment to the server is not refused.
 func refusedInCI(ctx context.Context, client *repository.Client, change engine.Change, at place) (_ pullview.View, refused bool) {
 	rules := repository.Enforced(client, at.Env.Name)
 	if len(rules) == 0 || movesToServer(ctx, client, change, at.Env.Name) {
@@ -96,7 +98,8 @@ func refusedInCI(ctx context.Context, client *repository.Client, change engine.C
 	return pullview.ProgressView(at, project.StagePlan, note.Failure, waiting.ForCI(at.Env.Name, rules[0]).Description).WithApply(pullview.BeforeMerge), true
 }
 
-// movesToServer is false in doubt.
+// movesToServer reports whether a pull request's head lets the server run an environment. It is false if the head cannot be
+// read.
 func movesToServer(ctx context.Context, client *repository.Client, change engine.Change, env string) bool {
 	if client.FetchHead(ctx, change.Number, change.Head) != nil {
 		return false
@@ -105,7 +108,7 @@ func movesToServer(ctx context.Context, client *repository.Client, change engine
 	return err == nil && slices.ContainsFunc(head.Envs(env), func(e project.Env) bool { return e.Name == env && !e.InCI() })
 }
 
-// readUnconfirmed warns if only the part of the ledger that the server does not trust says that a merge has applied.
+// readUnconfirmed adds a warning if the only evidence of a merge's apply is from after someone else edited the ledger.
 func (m *merge) readUnconfirmed(ctx context.Context) error {
 	rules := repository.Enforced(m.client, m.at.Env.Name)
 	if len(rules) == 0 || m.facts.Applied == nil {

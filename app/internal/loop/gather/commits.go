@@ -71,7 +71,7 @@ func withPushHint(summary string, a *applying.Apply) string {
 	return note.WithHint(summary, "comment `chant approve "+a.Report.Op+" "+closed[0].Name+"` on any pull request")
 }
 
-// storedOf returns the stored standings of the merges at some commits, among others.
+// storedOf returns the stored states of the merges at some commits. It may return others too.
 func (r Reader) storedOf(ctx context.Context, client *repository.Client, at place, commits []string) (entries []standing.Entry, _ error) {
 	snap, err := client.Snapshot(ctx)
 	if err != nil {

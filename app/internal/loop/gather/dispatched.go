@@ -18,17 +18,16 @@ type Dispatched struct {
 	URL         string `json:"url"`
 }
 
-// DispatchTarget is the post that stores a place's Dispatched.
+// DispatchTarget is the storage key of a place's Dispatched.
 func DispatchTarget(at place) string { return "ci-run:" + at.Env.Name + ":" + at.Member }
 
-// RequestTarget is the post that stores the last request for a place's apply job.
+// RequestTarget is the storage key of the last request for a place's apply job.
 func RequestTarget(at place) string { return "ci-request:" + at.Env.Name + ":" + at.Member }
 
-// Cause is what a job is started for. Unlike a job's mark on the ledger, it does not change
-// when the job records a merge.
+// Cause is what a CI job was started for. A new job starts only when it changes.
 type Cause struct {
 	Commit    string `json:"commit"`
 	Approvals int    `json:"approvals"`      // at the commit's own gates
 	Request   string `json:"request"`        // the last `chant apply` comment
-	News      string `json:"news,omitempty"` // as in a job's mark
+	News      string `json:"news,omitempty"` // see record.Mark
 }

@@ -66,18 +66,20 @@ func (r Reader) CorrectionDue(ctx context.Context, client *repository.Client, ru
 	return err == nil && apply.Due(), err
 }
 
-// ofRun returns what a stored run says about its unfinished apply. Unlike a job's mark, it
-// has the plans, so its gate is decided again.
+// ofRun says how a stored run ended, and whether anything that stopped it has changed since. It decides the run's gates
+// again.
 func (r Reader) ofRun(ctx context.Context, client *repository.Client, run hosting.Run) (reconcile.Apply, error) {
 	a := run.Apply
 	apply := reconcile.Apply{Unapplied: true, Last: reconcile.Stopped}
 	closed := applying.ClosedGates(a)
 	atGate := a.Report.Status == report.Refused || a.Report.Status == report.Waiting
-	if run.Status == hosting.RunRunning || a.Fresh || atGate && a.Report.Refusal == report.NotGreen {
+	wasNotGreen := atGate && a.Report.Refusal == report.NotGreen
+	if run.Status == hosting.RunRunning || a.Fresh || wasNotGreen {
 		apply.Last = reconcile.Interrupted
 	}
-	atGate = (atGate || len(a.RootGates) > 0) && len(closed) > 0 // by root, one member may fail while another waits
-	if apply.Last == reconcile.Interrupted || a.Report.Status != report.PlanFailed && !atGate && len(a.Open) == 0 {
+	atGate = (atGate || len(a.RootGates) > 0) && len(closed) > 0 // where roots apply separately, one may fail while another waits
+	mayUnblock := a.Report.Status == report.PlanFailed || atGate || len(a.Open) > 0
+	if apply.Last == reconcile.Interrupted || !mayUnblock {
 		return apply, nil
 	}
 	if (atGate || a.Report.Status == report.PlanFailed) && applying.CentralChanged(client, a) {

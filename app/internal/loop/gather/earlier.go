@@ -18,10 +18,10 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// readAwaited bounds the merges that are read of an earlier environment. The note names only one.
-const readAwaited = 3
+// maxAwaited bounds the merges that are read of an earlier environment. The note names only one.
+const maxAwaited = 3
 
-// readEarlier reads the environments that a merge waits for, and the merges that hold it there.
+// readEarlier reads the environments that must apply before this one, and the merges that are stuck there.
 func (b *branchFacts) readEarlier(ctx context.Context, m *merge) error {
 	awaited := m.facts.Awaited()
 	for _, env := range slices.Sorted(maps.Keys(awaited)) {
@@ -29,7 +29,7 @@ func (b *branchFacts) readEarlier(ctx context.Context, m *merge) error {
 		if i < 0 {
 			continue
 		}
-		earlier, err := b.readAhead(ctx, m, b.places[i], awaited[env])
+		earlier, err := b.readEarlierEnv(ctx, m, b.places[i], awaited[env])
 		if err != nil {
 			return err
 		}
@@ -38,7 +38,7 @@ func (b *branchFacts) readEarlier(ctx context.Context, m *merge) error {
 	return nil
 }
 
-func (b *branchFacts) readAhead(ctx context.Context, m *merge, at place, commits []string) (standing.Earlier, error) {
+func (b *branchFacts) readEarlierEnv(ctx context.Context, m *merge, at place, commits []string) (standing.Earlier, error) {
 	branch := m.change.BaseBranch
 	earlier := standing.Earlier{Env: at.Env.Name, Branch: branch, Status: b.StatusName(at, project.StageApply)}
 	env, err := repository.ReadEnv(b.snap, m.prefix(), at.Env.Name)
@@ -54,7 +54,7 @@ func (b *branchFacts) readAhead(ctx context.Context, m *merge, at place, commits
 		return earlier, err
 	}
 	merges, err := m.unappliedIn(ctx, at, commits)
-	merges = standing.MostTelling(merges, env.Holds.Stopped, readAwaited)
+	merges = standing.MostTelling(merges, env.Holds.Stopped, maxAwaited)
 	if r := rootstate.Unapproved(&env.States); r != nil {
 		earlier.Rewrite = r.Commit
 		merges = []record.Merge{{Commit: r.Commit}}
@@ -76,7 +76,7 @@ func (b *branchFacts) readAhead(ctx context.Context, m *merge, at place, commits
 	return earlier, err
 }
 
-// stoppedWhole returns [standing.Earlier.Whole].
+// stoppedWhole returns a place's newest run if that applies all roots together and has stopped, or nil.
 func (b *branchFacts) stoppedWhole(ctx context.Context, at place) (whole *standing.Run, _ error) {
 	if b.ByJob(at) {
 		return whole, nil

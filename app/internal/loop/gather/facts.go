@@ -44,13 +44,13 @@ type merge struct {
 	change engine.Change
 	policy gating.Policy
 	at     place
-	// brief leaves out what only the merge's own note needs.
+	// brief skips the facts that only the merge's own note needs. It is set for a merge that another one waits for.
 	brief bool
 
 	facts standing.Merge
 	run   hosting.Run
 	block *waiting.Wait // nil until it is read
-	// sources has what the note shows of each source of a standing.
+	// sources has the content of the note for each source that the merge's state can come from, such as a run or the ledger.
 	sources map[standing.Source]pullview.View
 }
 
@@ -69,7 +69,7 @@ func (b *branchFacts) add(ctx context.Context, change engine.Change, at place) e
 	return err
 }
 
-// board has an entry for each merge that was added.
+// board derives the state of each merge that was added.
 func (b *branchFacts) board() standing.Board {
 	var facts standing.Facts
 	for _, m := range slices.Concat(b.merges, b.awaited) {
@@ -153,8 +153,8 @@ func (m *merge) findRun(ctx context.Context) error {
 	return err
 }
 
-// awaitEmptyRun waits for the run of an apply that had nothing to do. That is on the ledger before it is stored, and
-// a final note must not depend on which of them is read.
+// awaitEmptyRun notices an apply without changes that is on the ledger, but whose run is not stored yet. The note then waits
+// for the run, because a final note is never updated.
 func (m *merge) awaitEmptyRun(ctx context.Context) error {
 	applied := m.facts.Applied
 	isStored := func() bool {
@@ -215,7 +215,7 @@ func (m *merge) readJob(ctx context.Context) error {
 		return commit == m.change.MergeCommit || commit != "" && repository.Older(line, m.change.MergeCommit, commit)
 	}
 	progress.Passed = env.Applied != nil && reaches(env.Applied.Commit)
-	if err := m.readApplied(ctx); err != nil || progress.Passed || progress.Applied { // by root, it may be applied without the rest
+	if err := m.readApplied(ctx); err != nil || progress.Passed || progress.Applied { // where roots apply separately, it may be applied before the rest
 		return err
 	}
 	job, err := m.lastJob(ctx)
@@ -243,7 +243,7 @@ func (m *merge) lastJob(ctx context.Context) (Dispatched, error) {
 	return job, err
 }
 
-// readSource reads the run, the result or the target that the merge's progress calls for.
+// readSource reads what best describes the merge now: its run, its result on the ledger, or why it waits.
 func (m *merge) readSource(ctx context.Context) (err error) {
 	if m.facts.IsDisplaced() {
 		return nil
@@ -274,7 +274,7 @@ func (m *merge) readSource(ctx context.Context) (err error) {
 }
 
 func (m *merge) readRun(ctx context.Context, policy gating.Policy, run hosting.Run) error {
-	account, v, err := m.runAccount(ctx, m.client, m.at, policy, run, m.facts.Record)
+	account, v, err := m.mergeInRun(ctx, m.client, m.at, policy, run, m.facts.Record)
 	m.facts.Run = &account
 	m.sources[standing.FromRun] = v
 	return err
@@ -306,8 +306,8 @@ func (m *merge) readStoredRun(ctx context.Context) error {
 	return m.readVerdict(ctx)
 }
 
-// readOpenRun also reads whether an apply is due beside a running one that has left the merge. Otherwise its note
-// would ask for an approval or an unfreeze that has been given.
+// readOpenRun reads a run that has not stopped. If it continues without this merge's roots, it also reads whether another
+// apply is due. Otherwise the note would ask for an approval or an unfreeze that was already given.
 func (m *merge) readOpenRun(ctx context.Context) error {
 	if err := m.readRun(ctx, m.policy, m.run); err != nil || m.run.Status != hosting.RunRunning || !m.facts.Run.Stopped() {
 		return err
@@ -315,7 +315,8 @@ func (m *merge) readOpenRun(ctx context.Context) error {
 	return m.readDue(ctx)
 }
 
-// readVerdict adds the approvals and waivers that have left the run's gate closed, because those start no run.
+// readVerdict adds the approvals and waivers given since the run stopped. Those that do not open its gate start no run, so
+// the run does not have them.
 func (m *merge) readVerdict(ctx context.Context) error {
 	v := m.sources[standing.FromRun]
 	closed := applying.ClosedGates(v.Ended)
@@ -336,7 +337,8 @@ func (m *merge) readVerdict(ctx context.Context) error {
 	return err
 }
 
-// withCount names the people who count now. If the run counted others, it drops the reasons that name them.
+// withCount sets who has approved so far. If that differs from what the run counted, it drops the run's reasons, which name
+// other approvers.
 func withCount(r report.Report, people []string) report.Report {
 	if slices.Equal(r.Approval.Partial, people) {
 		return r
@@ -357,7 +359,7 @@ func (m *merge) readResult(ctx context.Context, commit string) error {
 	if merged == nil || merged.Status == string(report.Nothing) {
 		return nil
 	}
-	account, v, err := m.ledgerAccount(ctx, m.client, m.at, commit, *merged)
+	account, v, err := m.mergeOnLedger(ctx, m.client, m.at, commit, *merged)
 	m.facts.Result = &account
 	m.sources[standing.FromLedger] = v
 	return err
@@ -370,7 +372,7 @@ func (m *merge) readMissed(ctx context.Context) (err error) {
 	return err
 }
 
-// missedRoots returns the roots of a merge that the rules no longer declare. m may be nil.
+// missedRoots returns the roots that a merge changed, but that the root rules no longer declare. m may be nil.
 func missedRoots(ctx context.Context, client *repository.Client, at place, m *record.Merge) ([]string, error) {
 	if m == nil {
 		return nil, nil
@@ -395,8 +397,8 @@ func (m *merge) readObstacles(ctx context.Context) error {
 	return errors.Join(blockedErr, heldErr, idleErr, err)
 }
 
-// Fingerprint changes with the facts that a branch's standings are derived from. Read it before those. It leaves out
-// a branch or a ledger that cannot be read, because the standings report that.
+// Fingerprint returns a value that changes with the facts about a branch's merges. Read it before those facts. It leaves out
+// a branch or a ledger that cannot be read, because the merges report that themselves.
 func (r Reader) Fingerprint(ctx context.Context, client *repository.Client, branch string) (string, error) {
 	news, _, err := r.Poster.Posts.Post(ctx, client.Repo, hosting.NewsTarget(branch))
 	tip, _ := client.TipOf(ctx, branch)

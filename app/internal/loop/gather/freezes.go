@@ -16,7 +16,7 @@ type Freeze struct {
 	Hold   record.Hold `json:"hold"`
 }
 
-// FreezesTarget is the post with the freezes of a branch's environments.
+// FreezesTarget is the storage key of the freezes in a branch's environments.
 func FreezesTarget(branch string) string { return "freezes:" + branch }
 
 // StoreFreezes copies the freezes of a branch's places from the ledger. If it cannot read them, it keeps

@@ -12,7 +12,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// PostedStatus returns the description of a status, which is all that a job knows of an earlier one. It is "" if there is none.
+// PostedStatus returns the description of a commit status, or "" if there is none. A CI job has no other record of an
+// earlier job.
 func PostedStatus(ctx context.Context, client *repository.Client, sha string, at place, stageName string) (string, error) {
 	s, err := client.Forge.Status(ctx, client.Repo, sha, note.Context(at.Context(stageName)))
 	if posting.IsRejection(err) {
@@ -27,7 +28,7 @@ func GreenLines(ctx context.Context, client *repository.Client, at place, commit
 	return slices.DeleteFunc(slices.Clone(lines), func(l gate.Record) bool { return l.Environment != "" && l.Environment != at.Env.Name }), err
 }
 
-// InForce returns a policy with the earlier rules that still hold.
+// InForce returns a policy with the earlier approval settings that still apply, because their change is not approved yet.
 func InForce(ctx context.Context, client *repository.Client, p gating.Policy, member string) (gating.Policy, error) {
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
@@ -36,7 +37,7 @@ func InForce(ctx context.Context, client *repository.Client, p gating.Policy, me
 	return gating.InForce(ctx, client, snap, p, member)
 }
 
-// GateLines returns the gate records of an op.
+// GateLines returns the ledger's approvals and other gate records of a pull request's plan or of an apply, which op names.
 func GateLines(ctx context.Context, client *repository.Client, member, op string) ([]gate.Record, error) {
 	snap, err := client.Snapshot(ctx)
 	if err != nil {

@@ -1,5 +1,7 @@
-// Package gather reads the forge, git, the ledger and the store. It turns them into the facts of package standing,
-// and into views. It writes nothing to the forge, and stores only results that are costly to find again.
+// Package gather reads the forge, git, the ledger and the database, and derives what a pull request should show.
+// Package standing decides the state of a merge from what this package has read.
+//
+// It writes nothing to the forge, and stores only results that are costly to find again.
 package gather
 
 import (
@@ -7,8 +9,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 )
 
-// Reader reads for a host.
+// Reader reads the facts about a host's pull requests and merges.
 type Reader struct{ *hosting.Host }
 
-// place is an environment and project.
+// place is one workspace project in one environment. Each has its own plans, applies and statuses.
 type place = repository.StatusPlace

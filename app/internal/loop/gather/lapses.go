@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// Lapses are the rows of a stopped run after an approval was revoked or dismissed. They are stored beside the
-// run, because pages do not ask the forge.
+// Lapses corrects the report of a stopped run after an approval that it relied on was revoked or dismissed. It is stored
+// beside the run, because pages do not ask the forge.
 type Lapses struct {
 	Run    int64          `json:"run"`
 	Saves  int64          `json:"saves"`
@@ -20,15 +20,15 @@ type Lapses struct {
 	Cover  []report.Cover `json:"cover"`
 }
 
-// LapsesTarget names the newest Lapses of an environment among the posts.
+// LapsesTarget is the storage key of a place's Lapses.
 func LapsesTarget(env, member string) string { return "lapses:" + env + ":" + member }
 
-// LoadLapses reads them.
+// LoadLapses reads a place's Lapses.
 func LoadLapses(ctx context.Context, posts posting.Posts, repo engine.Repo, env, member string) (Lapses, error) {
 	return posting.Load[Lapses](ctx, posts, repo, LapsesTarget(env, member))
 }
 
-// In returns a run for display, with the rows if they are about it. It must not be resumed.
+// In returns a run with the corrections, if they are for it. The result is only for display, and must not be resumed.
 func (l Lapses) In(run hosting.Run) hosting.Run {
 	if l.Run != run.ID || l.Saves != run.Saves || len(l.Merges) == 0 || run.Apply.Report.Green == nil {
 		return run

@@ -85,7 +85,7 @@ func InvalidDescription(problem error) string {
 	return note.Description("nothing is applied: " + problem.Error())
 }
 
-// view renders the merge's standing above the facts that it comes from.
+// view puts the merge's state at the top of the note that shows its run or plan.
 func (m *merge) view(ctx context.Context, s standing.Standing) (pullview.View, error) {
 	v := m.sources[s.Source]
 	if s.Source == standing.FromPlanning {
@@ -112,7 +112,7 @@ func (m *merge) addPlan(ctx context.Context, v pullview.View) (pullview.View, er
 	if merged := m.facts.Record; merged != nil && merged.Own != nil {
 		in.Story.Inherited = standing.InheritedParts(lineage.NotIn(*merged, plan.Document))
 	}
-	in.Report.Approval.Includes = nil                             // nothing here approves them
+	in.Report.Approval.Includes = nil                             // after the merge, this note cannot approve other merges
 	in.ApplyOnMerge = in.ApplyOnMerge || v.Standing.State.Final() // otherwise the note advises a promote
 	return v.WithPlan(plan, in), err
 }

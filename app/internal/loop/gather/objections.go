@@ -37,7 +37,8 @@ type Objections struct {
 	logins []string
 }
 
-// AddTo names the objectors in a note. It saves the request where nobody has reviewed and the note advises no merge.
+// AddTo names the users who request changes in a note. It does not ask the forge if nobody has reviewed and the plan is not
+// approved.
 func (o *Objections) AddTo(ctx context.Context, in *note.Input) error {
 	if in.Report.Status != report.Planned {
 		return nil
@@ -81,10 +82,10 @@ func (o *Objections) current(ctx context.Context, state string) ([]string, error
 	return logins, posting.Save(ctx, posts, repo, target, storedObjectors{version + state, logins})
 }
 
-// ReviewedTarget is the post that says whether a pull request has a review that was not read.
+// ReviewedTarget is the storage key of whether a pull request has a new review.
 func ReviewedTarget(number int) string { return fmt.Sprintf("reviewed:%d", number) }
 
-// Reviewed has the next reconciliation read the reviews. The hint is not worth a request in every one.
+// Reviewed notes that a pull request has a new review, so that only the next reconciliation spends a request on reading it.
 func (r Reader) Reviewed(ctx context.Context, repo engine.Repo, number int) error {
 	return errors.Join(posting.Save(ctx, r.Poster.Posts, repo, ReviewedTarget(number), true), r.ForgetReviews(ctx, repo, number))
 }

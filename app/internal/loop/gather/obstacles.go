@@ -17,7 +17,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 )
 
-// Obstacle is what a job found in the way of an apply. It is stored for whyBlocked.
+// Obstacle is a failed check or a rejected push that keeps a commit from being applied. Jobs store it, so that notes can
+// name it.
 type Obstacle struct {
 	Failed   []string   `json:"failed,omitempty"`
 	Revoked  bool       `json:"revoked,omitempty"`
@@ -27,7 +28,7 @@ type Obstacle struct {
 	Ledger string `json:"ledger,omitempty"`
 }
 
-// Rejection is the stored form of a rejected push, or of a job that is set aside.
+// Rejection is the stored form of a rejected push, or of a job that is postponed after crashes of the server.
 type Rejection struct {
 	Ref    string `json:"ref"`
 	Reason string `json:"reason"`
@@ -43,15 +44,16 @@ func RejectionOf(r *git.Rejected) *Rejection {
 	return &Rejection{Ref: r.Ref, Reason: r.Reason, Remote: r.Remote}
 }
 
-// Same ignores the remote's text. It may differ on each try, and reporting it causes another try.
+// Same compares two obstacles without the remote's message. That may differ on each attempt, and reporting a change causes
+// another attempt.
 func (o Obstacle) Same(p Obstacle) bool {
 	return slices.Equal(o.Failed, p.Failed) && o.Revoked == p.Revoked && o.Ledger == p.Ledger && (o.Rejected == nil) == (p.Rejected == nil)
 }
 
-// TickTarget is the post that stores the Obstacle of a commit's checks or tag.
+// TickTarget is the storage key of the Obstacle of a commit's checks or tag.
 func TickTarget(sha string) string { return "tick:" + sha }
 
-// RejectedTarget is the post that stores the Obstacle of a branch's jobs.
+// RejectedTarget is the storage key of the Obstacle of a branch's jobs.
 func RejectedTarget(branch string) string { return "rejected:" + branch }
 
 // ObstacleAt reads a stored obstacle.
@@ -113,7 +115,7 @@ func pushFix(rejection string) string {
 	return "Allow chant's account to push this ref: check its role, protected branches and tags, and push rules."
 }
 
-// Aside is a job that was running in repeated crashes of the server.
+// Aside is a job that is postponed because it was running in repeated crashes of the server.
 type Aside struct {
 	Kind    string    `json:"kind"`
 	Crashes int       `json:"crashes"`

@@ -81,7 +81,7 @@ func (r Reader) OpenViews(ctx context.Context, client *repository.Client, change
 			r.addAbsent(ctx, client, &in, added...)
 			v := pullview.PlanView(at, policy, plan, in).WithReplanHint(change)
 			v.Earlier = earlier
-			v.Below = below
+			v.Included = below
 			views = append(views, v)
 		}
 	}
@@ -95,10 +95,10 @@ func (r Reader) OpenViews(ctx context.Context, client *repository.Client, change
 	}
 	places := base.Places(change.BaseBranch, r.DefaultEnv)
 	ofJobs, err := r.jobViews(ctx, client, change, tip, places)
-	return slices.Concat(views, restViews(r.OfServer(places), plans, shown), ofJobs), errors.Join(append(errs, err)...)
+	return slices.Concat(views, unplannedPlaceViews(r.OfServer(places), plans, shown), ofJobs), errors.Join(append(errs, err)...)
 }
 
-// StoredPolicy returns false if the server no longer plans the environment.
+// StoredPolicy returns the approval policy of a stored plan's environment, or false if the server no longer plans that.
 func (r Reader) StoredPolicy(d *project.Declaration, branch, env string) (gating.Policy, bool) {
 	for _, e := range d.EnvsOf(branch, r.DefaultEnv) {
 		if e.Name == env && !e.InCI() {
@@ -136,7 +136,7 @@ func (r Reader) PlanNote(repo engine.Repo, change engine.Change, policy gating.P
 	return in
 }
 
-// HasNoChecks reports whether a policy's declaration makes every merge green. It is false in doubt.
+// HasNoChecks reports whether the declaration makes every merge green without checks. It is false if that cannot be read.
 func HasNoChecks(ctx context.Context, client *repository.Client, policy gating.Policy) bool {
 	if policy.Env.DeclaredAt == "" {
 		return false
@@ -145,7 +145,7 @@ func HasNoChecks(ctx context.Context, client *repository.Client, policy gating.P
 	return err == nil && d.Green != nil && d.Green.OnMerge
 }
 
-// changedRules names the rules that a plan changes. Other settings of the declaration are not in a plan.
+// changedRules names the approval settings that a plan changes, or else the declaration's file.
 func changedRules(doc *changeset.Document, env project.Env) (names []string) {
 	for _, e := range cmp.Or(doc, &changeset.Document{}).EntriesOf(project.RulesMember) {
 		names = append(names, strings.TrimPrefix(e.Address, "rule."))
@@ -156,7 +156,7 @@ func changedRules(doc *changeset.Document, env project.Env) (names []string) {
 	return names
 }
 
-// approvalNote is planNote with the state of the gate.
+// approvalNote is PlanNote with the state of the gate.
 func (r Reader) approvalNote(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, snap *ledger.Snapshot, plan hosting.Plan) (note.Input, error) {
 	in := r.PlanNote(client.Repo, change, policy, plan)
 	in.NoChecks = HasNoChecks(ctx, client, policy)
@@ -185,8 +185,8 @@ func (r Reader) AddAuthors(ctx context.Context, client *repository.Client, chang
 	return who, err
 }
 
-// restViews ends the pending statuses of the places that no plan of the head has.
-func restViews(places []place, plans []hosting.Plan, shown map[string]bool) (views []pullview.View) {
+// unplannedPlaceViews returns successful statuses for the places that the head has no plan in, so that none stays pending.
+func unplannedPlaceViews(places []place, plans []hosting.Plan, shown map[string]bool) (views []pullview.View) {
 	description := "nothing to plan: the change has no such project"
 	for _, p := range plans {
 		if p.Report.Status == report.Nothing && p.Report.Message != "" {

@@ -20,8 +20,8 @@ import (
 // maxCompared bounds the files that superseded reads.
 const maxCompared = 200
 
-// superseded reports whether a later commit has nothing of a merge in one place. It is false if their
-// files cannot be compared.
+// superseded reports whether later commits have undone all of a merge in one place. It is false if their files cannot be
+// compared.
 func (r Reader) superseded(ctx context.Context, client *repository.Client, at place, past story.Past, commit string) bool {
 	m := past.Merge
 	if m.Commit == commit || past.AppliedBefore(commit) {
@@ -41,7 +41,7 @@ func (r Reader) superseded(ctx context.Context, client *repository.Client, at pl
 	return err == nil && undone(ctx, client.Clone, m, commit, files, since)
 }
 
-// removed reports whether a later commit has none of the members that a merge edited. Their files may remain.
+// removed reports whether a later commit no longer declares any root that a merge changed. Their files may remain.
 func (r Reader) removed(ctx context.Context, client *repository.Client, at place, past story.Past, commit string) bool {
 	later, err := r.revisionsOf(client, at, past.PresentNames()).At(ctx, commit)
 	if err != nil || len(later.Sources) > 0 {
@@ -59,7 +59,7 @@ func (r Reader) revisionsOf(client *repository.Client, at place, members []strin
 	return planning.NewRevisions(r.Stage, client, at.Env, at.Member, shown)
 }
 
-// changedInputs returns the files of a merge that a place's members read.
+// changedInputs returns the files of a merge that a place's roots read.
 func (r Reader) changedInputs(ctx context.Context, client *repository.Client, at place, m record.Merge) (files []string, _ error) {
 	revisions := r.revisionsOf(client, at, m.Changed)
 	merged, err := revisions.At(ctx, m.Commit)

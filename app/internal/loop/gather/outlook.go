@@ -75,16 +75,17 @@ func jobDocument(ctx context.Context, client *repository.Client, snap *ledger.Sn
 	return side.Doc, err
 }
 
-// HeldAt reads the holds of a place.
+// HeldAt reads which roots of a place are frozen or stopped.
 func HeldAt(snap *ledger.Snapshot, at place) (note.Held, error) {
 	env, err := repository.ReadHolds(snap, project.LedgerPrefix(at.Member), at.Env.Name)
 	return note.Held{Holds: env.Holds, ByRoot: at.Env.ByRoot}, err
 }
 
-// EverHeld reports whether the ledger has a record of holds, so that a note may name one that has ended.
+// EverHeld reports whether a root of the place was ever frozen or stopped, so that a note may be outdated about it.
 func EverHeld(h note.Held) bool { return h.Holds.Version != 0 }
 
-// HoldsKey changes when an environment's holds change what notes say. It is "" if nothing is held.
+// HoldsKey returns a value that changes when a root of an environment is frozen, stopped or released. It is "" while none is
+// held.
 func HoldsKey(snap *ledger.Snapshot, member, env string) (string, error) {
 	records, err := repository.ReadHolds(snap, project.LedgerPrefix(member), env)
 	h := records.Holds

@@ -16,10 +16,10 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// readPushes bounds the commits without a pull request whose standings are derived in a place.
-const readPushes = 10
+// maxPushes bounds the directly pushed commits whose state is derived in a place.
+const maxPushes = 10
 
-// Pushes derives the standings of a branch's unapplied commits that have no pull request.
+// Pushes derives the state of each unapplied commit that was pushed to a branch without a pull request.
 func (r Reader) Pushes(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, b repository.Bound, branch, tip string) ([]standing.Entry, error) {
 	facts := branchFacts{Reader: r, client: client, snap: snap, declaration: b.Declaration, places: b.Places(branch, r.DefaultEnv)}
 	for _, at := range r.OfServer(facts.places) {
@@ -32,7 +32,7 @@ func (r Reader) Pushes(ctx context.Context, client *repository.Client, snap *led
 		}
 		merges, err := MergesBetween(ctx, client, snap, at, tip, env.Base())
 		merges = slices.DeleteFunc(merges, func(m record.Merge) bool { return !m.Direct() || m.Status == string(report.Nothing) })
-		for _, m := range merges[:min(len(merges), readPushes)] {
+		for _, m := range merges[:min(len(merges), maxPushes)] {
 			err = errors.Join(err, facts.add(ctx, engine.Change{BaseBranch: branch, MergeCommit: m.Commit}, at))
 		}
 		if err != nil {

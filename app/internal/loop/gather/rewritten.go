@@ -90,7 +90,8 @@ func (m *merge) isContained(ctx context.Context) bool {
 	return contained
 }
 
-// isNewer reports whether a commit is known not to precede the merge. If the clone lacks that, its base decides.
+// isNewer reports whether a commit is known not to be an ancestor of the merge. If the clone lacks the merge, it compares
+// with the merge's base.
 func (m *merge) isNewer(ctx context.Context, commit string) bool {
 	for _, known := range []string{m.change.MergeCommit, cmp.Or(m.facts.Record, &record.Merge{}).Base, m.change.ForkPoint} {
 		if !git.IsCommitID(known) {
@@ -103,7 +104,8 @@ func (m *merge) isNewer(ctx context.Context, commit string) bool {
 	return false
 }
 
-// mayBeDisplaced rules out the merges that are finished, applying, or about to be recorded.
+// mayBeDisplaced reports whether a force push could affect the merge. It cannot affect one that is finished, applying, or
+// about to be recorded.
 func (m *merge) mayBeDisplaced(ctx context.Context) bool {
 	switch m.facts.Progress.State() {
 	case reconcile.NothingToApply, reconcile.RecordedOnly, reconcile.Applied:
@@ -117,7 +119,7 @@ func (m *merge) mayBeDisplaced(ctx context.Context) bool {
 	}
 }
 
-// readNewest reads the apply that has whatever a rewrite has left of the merge, if that has stopped.
+// readNewest reads the stopped apply of a force-pushed branch, which has whatever remains of the merge.
 func (m *merge) readNewest(ctx context.Context, line []git.Commit) error {
 	if m.facts.Progress.ByJob {
 		return nil

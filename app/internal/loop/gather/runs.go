@@ -19,7 +19,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// RetryTarget is the post that stores the failed run that is being retried.
+// RetryTarget is the storage key of the failed run that is being retried.
 func RetryTarget(env, member string) string { return "retry:" + env + ":" + member }
 
 func (r Reader) retrying(ctx context.Context, repo engine.Repo, run hosting.Run) (bool, error) {
@@ -53,7 +53,7 @@ func (r Reader) wholeRun(repo engine.Repo, at place, policy gating.Policy, run h
 	return facts, v
 }
 
-// reportView is what a note shows of a run, without a standing.
+// reportView is the note of a run, without the line about the merge's state.
 func (r Reader) reportView(repo engine.Repo, at place, policy gating.Policy, run hosting.Run, shown report.Report, s note.Story) pullview.View {
 	a := run.Apply
 	retry := r.RetryAdvice(at)

@@ -64,5 +64,6 @@ func (r Reader) NeedsPlan(ctx context.Context, client *repository.Client, change
 		return !hosting.IsSatisfied(request, plans), err
 	}
 	plans = slices.DeleteFunc(plans, func(p hosting.Plan) bool { return p.Env != r.OnlyEnv })
-	return len(unplanned) > 0 || len(plans) > 0 && !hosting.IsSatisfied(request, plans), err
+	outdated := len(plans) > 0 && !hosting.IsSatisfied(request, plans)
+	return len(unplanned) > 0 || outdated, err
 }

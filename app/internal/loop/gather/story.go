@@ -31,7 +31,7 @@ import (
 
 // ViewInRun is the view of a merge for a host that has only the apply which has just ended. m may be nil.
 func (r Reader) ViewInRun(ctx context.Context, client *repository.Client, at place, a *applying.Apply, m *record.Merge) (pullview.View, error) {
-	account, v, runErr := r.runAccount(ctx, client, at, a.Policy, hosting.Run{Apply: a, Status: hosting.RunEnded}, m)
+	account, v, runErr := r.mergeInRun(ctx, client, at, a.Policy, hosting.Run{Apply: a, Status: hosting.RunEnded}, m)
 	missed, err := missedRoots(ctx, client, at, m)
 	s := standing.Merge{Record: m, Run: &account, Missed: missed}.InRun()
 	if s.Source == "" {
@@ -40,10 +40,12 @@ func (r Reader) ViewInRun(ctx context.Context, client *repository.Client, at pla
 	return v.WithStanding(at, s), errors.Join(runErr, err)
 }
 
-// runAccount returns what a run says about one merge, and how a note shows that. m may be nil.
-func (r Reader) runAccount(ctx context.Context, client *repository.Client, at place, policy gating.Policy, run hosting.Run, m *record.Merge) (standing.Account, pullview.View, error) {
+// mergeInRun returns what a run has done with one merge's changes, and the note that shows it. m may be nil.
+func (r Reader) mergeInRun(ctx context.Context, client *repository.Client, at place, policy gating.Policy, run hosting.Run, m *record.Merge) (standing.Account, pullview.View, error) {
 	a := run.Apply
-	if m == nil || m.Status == string(report.Nothing) || len(a.Report.Members) == 0 && !hosting.HasSucceeded(run) || a.Report.Refusal == report.NotGreen {
+	noChanges := m == nil || m.Status == string(report.Nothing)
+	neverPlanned := len(a.Report.Members) == 0 && !hosting.HasSucceeded(run)
+	if noChanges || neverPlanned || a.Report.Refusal == report.NotGreen {
 		facts, v := r.wholeRun(client.Repo, at, policy, run) // it concerns every merge alike
 		return standing.Account{Run: facts}, v, nil
 	}
@@ -54,7 +56,7 @@ func (r Reader) runAccount(ctx context.Context, client *repository.Client, at pl
 	}
 	s := story.Tell(past, told)
 	if s.Finished && r.superseded(ctx, client, at, past, a.Report.Head) {
-		account, v := undoneAccount(past, a.Report.Head)
+		account, v := undoneMerge(past, a.Report.Head)
 		return account, v, nil
 	}
 	run.Apply = applying.AsTold(a, s)
@@ -72,14 +74,14 @@ func (r Reader) runAccount(ctx context.Context, client *repository.Client, at pl
 	return standing.AccountOf(hosting.RunFacts(run, v.Note, r.RetryAdvice(at)), s), v, nil
 }
 
-// ledgerAccount is runAccount for a merge that the apply of a commit has finished, where that run is not at hand.
-func (r Reader) ledgerAccount(ctx context.Context, client *repository.Client, at place, commit string, m record.Merge) (standing.Account, pullview.View, error) {
+// mergeOnLedger is mergeInRun for an applied merge whose run is not stored. It reads the ledger instead.
+func (r Reader) mergeOnLedger(ctx context.Context, client *repository.Client, at place, commit string, m record.Merge) (standing.Account, pullview.View, error) {
 	past, err := readPast(ctx, client, at, m, commit)
 	if err != nil {
 		return standing.Account{}, pullview.View{}, err
 	}
 	if r.superseded(ctx, client, at, past, commit) {
-		account, v := undoneAccount(past, commit)
+		account, v := undoneMerge(past, commit)
 		return account, v, nil
 	}
 	s := past.Result(commit)
@@ -87,8 +89,9 @@ func (r Reader) ledgerAccount(ctx context.Context, client *repository.Client, at
 	return standing.AccountOf(standing.Run{Report: s.Report, Shown: in}, s), pullview.View{Note: in, AppliedAt: past.AppliedAt()}, nil
 }
 
-// undoneAccount lists what a failed run had done before the merge was undone, because a revert restores no data.
-func undoneAccount(past story.Past, commit string) (standing.Account, pullview.View) {
+// undoneMerge describes a merge that was reverted. It lists what a failed run had already applied, because a revert restores
+// no data.
+func undoneMerge(past story.Past, commit string) (standing.Account, pullview.View) {
 	var v pullview.View
 	v.Note.Story.Settled = standing.NoteStory(story.Story{Settled: past.DoneDespite(commit)}).Settled
 	return standing.Account{Run: standing.Run{Report: report.Report{Head: commit}}, Finished: true, Undone: true}, v
@@ -148,7 +151,7 @@ func approvedEntries(snap *ledger.Snapshot, prefix string, m record.Merge) map[r
 	return entries
 }
 
-// inheritedBy is what a stored plan has from other merges.
+// inheritedBy is the changes in a stored plan that come from earlier, unapplied merges.
 type inheritedBy struct {
 	Plan  int64           `json:"plan"`
 	Head  string          `json:"head"`
@@ -161,8 +164,8 @@ type inheritedPart struct {
 	Merges []report.Merge `json:"merges"`
 }
 
-// of returns the parts that still hold for a plan. For a later plan of the same head, those are only the
-// shared changes, without their merges.
+// of returns the inherited changes that still hold for a plan. For a later plan of the same head, those are only the changes
+// that the pull request also makes itself.
 func (known inheritedBy) of(plan hosting.Plan) map[note.Part][]report.Merge {
 	parts := map[note.Part][]report.Merge{}
 	for _, p := range known.Parts {
@@ -180,7 +183,8 @@ func inheritedTarget(number int, plan hosting.Plan) string {
 	return fmt.Sprintf("inherited:%d:%s:%s", number, plan.Env, plan.Member)
 }
 
-// PullPlan returns a stored plan of a pull request for an offer, with the merges that it inherits from.
+// PullPlan returns a pull request's plan for a reply that asks for its approval, with the earlier merges whose changes it
+// includes.
 func PullPlan(ctx context.Context, posts posting.Posts, repo engine.Repo, number int, plan hosting.Plan) (note.Asked, error) {
 	known, err := posting.Load[inheritedBy](ctx, posts, repo, inheritedTarget(number, plan))
 	r := plan.Report

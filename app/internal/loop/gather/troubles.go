@@ -16,19 +16,20 @@ import (
 // StageRecord is the recording of merges. Its failures are shown in the apply's status.
 const StageRecord = "record"
 
-// The kinds of job that a merge can wait for, besides those of the stages.
+// The kinds of job that a merge can wait for, besides those of the stages. JobSettle reconciles, and JobTick tags green
+// commits.
 const (
 	JobSettle = "settle"
 	JobTick   = "tick"
 )
 
-// TroubleTarget is the key that a branch's job stores its trouble under. Only an apply has a member,
-// and only the job of one environment has an env.
+// TroubleTarget is the storage key of why a branch's job fails or waits. member is set only for an apply, and env only for a
+// job of one environment.
 func TroubleTarget(kind, branch, env, member string) string {
 	return "job:" + kind + ":" + branch + ":" + env + ":" + member
 }
 
-// troubles reads those of the jobs that the merge can wait for.
+// troubles reads why the jobs that the merge needs are failing or waiting.
 func (m *merge) troubles(ctx context.Context) (all standing.Troubles, err error) {
 	read := func(kind, env, member string) waiting.Trouble {
 		t, loadErr := posting.Load[waiting.Trouble](ctx, m.Poster.Posts, m.client.Repo, TroubleTarget(kind, m.change.BaseBranch, env, member))
@@ -46,11 +47,13 @@ func (m *merge) troubles(ctx context.Context) (all standing.Troubles, err error)
 	return all, err
 }
 
-// strandedPlan returns the pool that a head's plan waits for in a place, or "". The place of a base
-// without a declaration stands for all environments.
+// strandedPlan returns the pool without workers that a head's plan waits for in a place, or "". If the base branch has no
+// declaration, its one place stands for all environments.
 func strandedPlan(jobs []hosting.Stranded, change engine.Change, at place) string {
 	for _, job := range jobs {
-		if job.Kind == project.StagePlan && job.Number == change.Number && job.Head == change.Head && (job.IsIn(at.Env.Name) || at.Env.DeclaredAt == "") {
+		plansHead := job.Kind == project.StagePlan && job.Number == change.Number && job.Head == change.Head
+		inPlace := job.IsIn(at.Env.Name) || at.Env.DeclaredAt == ""
+		if plansHead && inPlace {
 			return job.Pool
 		}
 	}

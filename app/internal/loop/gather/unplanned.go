@@ -34,12 +34,12 @@ func (r Reader) PlanHeld(ctx context.Context, client *repository.Client, change 
 	}
 	pull := PullOf(change)
 	newcomer := pull
-	member := pull
+	regular := pull
 	newcomer.FirstTimer = true
-	member.FirstTimer = false
+	regular.FirstTimer = false
 	// The forge is asked only if its answer matters.
 	if ifNew, _ := newcomer.Trigger(base.Declaration); ifNew != reconcile.PlanAlways {
-		if otherwise, _ := member.Trigger(base.Declaration); otherwise == reconcile.PlanAlways {
+		if otherwise, _ := regular.Trigger(base.Declaration); otherwise == reconcile.PlanAlways {
 			pull.FirstTimer, err = client.Forge.FirstTimer(ctx, change)
 			if err != nil {
 				return "", fmt.Errorf("reading whether the author of #%d is new here: %w", change.Number, err)
@@ -82,13 +82,13 @@ func (r Reader) HeldStatus(ctx context.Context, client *repository.Client, chang
 	return pullview.Status{Stage: project.StagePlan, State: note.Pending, Description: why}, err
 }
 
-// PlanningTarget is the post that stores the PlanningKey of a plan that is running.
+// PlanningTarget is the storage key of the PlanningKey of a plan that is running.
 func PlanningTarget(number int) string { return fmt.Sprintf("planning:%d", number) }
 
 // PlanningKey identifies what a plan is made of.
 func PlanningKey(change engine.Change) string { return change.Head + " " + change.BaseBranch }
 
-// UnplannedViews derives the state of a head without a stored plan. why is the result of planHeld.
+// UnplannedViews derives the state of a head without a stored plan. why is the result of PlanHeld.
 func (r Reader) UnplannedViews(ctx context.Context, client *repository.Client, change engine.Change, base repository.Bound, tip, why string) (views []pullview.View, err error) {
 	places := base.Places(change.BaseBranch, r.DefaultEnv)
 	views, err = r.PendingViews(ctx, client, change, r.OfServer(places), tip, why)

@@ -19,7 +19,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// UnreadHold is unread.List.Hold for the next apply of an environment and project.
+// UnreadHold returns the announced but unread comments and reviews that hold back the next apply of a place. wait reports
+// that one may still arrive.
 func (r Reader) UnreadHold(ctx context.Context, client *repository.Client, branch, env, member string) (held unread.List, wait bool, _ error) {
 	items, err := r.Unread(ctx, client.Repo)
 	if err != nil || !slices.ContainsFunc(items, func(i unread.Item) bool { return len(i.Stops) > 0 }) {
@@ -51,7 +52,8 @@ func (r Reader) NextApply(ctx context.Context, client *repository.Client, at pla
 	return next, err
 }
 
-// HeldUnread says which unreadable item holds the next apply of a place. One that may still be read is not worth showing.
+// HeldUnread says which unreadable comment or review holds back the next apply of a place. One that may still arrive is not
+// shown.
 func (r Reader) HeldUnread(ctx context.Context, client *repository.Client, at place) (waiting.Wait, error) {
 	if !at.Env.ApplyOnMerge {
 		return waiting.Wait{}, nil
@@ -68,7 +70,8 @@ func (r Reader) waitFor(held unread.List) waiting.Wait {
 	return waiting.Wait{Reason: waiting.Unread, Description: HeldBy(held[0]), Details: UnreadDetails(held[0])}
 }
 
-// RecordHolds returns the items that may hold the records of a place. NextApply knows only the recorded merges.
+// RecordHolds returns the unread revocations and dismissals on merges that a place has yet to record. NextApply knows only
+// recorded merges.
 func (r Reader) RecordHolds(ctx context.Context, client *repository.Client, at place) (held unread.List, _ error) {
 	items, err := r.Unread(ctx, client.Repo)
 	if err != nil {
@@ -114,7 +117,7 @@ func (m *merge) heldUnread(ctx context.Context) (waiting.Wait, error) {
 	return m.waitFor(held), err
 }
 
-// DescribeUnread names an item, such as "the revoke by ana on #3". quote makes a login inert.
+// DescribeUnread names an item, such as "the revoke by ana on #3". quote escapes a login, so that it mentions nobody.
 func DescribeUnread(item unread.Item, quote func(string) string) string {
 	where := fmt.Sprintf("#%d", item.Ref.Number)
 	if item.Ref.Number == 0 {

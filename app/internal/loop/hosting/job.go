@@ -12,10 +12,10 @@ import (
 	"github.com/chant-bot/chant/engine"
 )
 
-// Job is a host without a database that serves one environment and project: a CI job or a poller.
+// Job describes a host that serves one place and has no database: a CI job or a poller.
 type Job struct {
 	Branch, Env, Member string
-	// Gate and RequireReview are the job's flags.
+	// Gate and RequireReview are the flags --gate and --require-review, which add to the declaration.
 	Gate          string
 	RequireReview bool
 	// Plan starts the plan that a comment asks for. It is nil if the host cannot.
@@ -23,12 +23,13 @@ type Job struct {
 	// Polled is set for a stage that a poller runs. Requested is the head that a comment asked it to plan.
 	Polled    bool
 	Requested string
-	// Unfroze is set once the job has run an unfreeze, which can make an apply due from any pull request.
+	// Unfroze is set once the job has run `chant unfreeze`. An apply may then be due, whichever pull request had the comment.
 	Unfroze bool
 	// Progress receives log lines. It may be nil.
 	Progress func(line string)
 
-	// Silent is set inside a stage, which records approvals and revocations and writes nothing on the forge.
+	// Silent is set while the record or apply stage reads comments. It then stores approvals and revocations, and posts no
+	// replies.
 	Silent   bool
 	Applying *applying.Target // of the running apply
 }
@@ -43,7 +44,8 @@ func (j *Job) Logf(format string, args ...any) {
 	}
 }
 
-// adjust applies the job's flags, and puts its place first. A pull request may be adding the project.
+// adjust applies the job's flags to its own place, and puts that first. The workspace project need not be declared yet,
+// because a pull request may be adding it.
 func (j *Job) adjust(places []place) ([]place, error) {
 	i := slices.IndexFunc(places, func(at place) bool { return at.Env.Name == j.Env })
 	if i < 0 {

@@ -39,8 +39,8 @@ func (h *Host) PullURL(repo engine.Repo, number int) string {
 	return h.Pages + PullPath(repo.Key(), number)
 }
 
-// CommitParameter names the commit in a link to a plan or a run. A database that was restored or lost uses
-// their numbers again, so the page compares it.
+// CommitParameter is the query parameter that names the commit in a link to a plan or a run. A restored database reuses
+// their IDs, so the page checks the commit too.
 const CommitParameter = "commit"
 
 // RunURL returns the address of the page of a run of a commit, or "".

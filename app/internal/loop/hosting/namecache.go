@@ -15,8 +15,8 @@ const (
 	nameAge = time.Hour
 )
 
-// NameCache has the people and teams that exist. It keeps no fault, so that a warning ends as soon as its cause does.
-// The zero value is ready to use.
+// NameCache remembers the users and teams that exist on the forge. It never caches a missing one, so that its warning ends
+// as soon as it is created. The zero value is ready to use.
 type NameCache struct {
 	mu    sync.Mutex
 	found map[string]time.Time

@@ -19,7 +19,8 @@ func Applies(runs []Run) []*applying.Apply {
 	return applies
 }
 
-// Awaited returns the runs that an apply has left some roots to, and the others of their commits.
+// Awaited returns the runs that were busy with some roots of an apply, which therefore skipped them, and all other runs of
+// their commits.
 func (h *Host) Awaited(ctx context.Context, repo engine.Repo, a *applying.Apply) (all []Run, _ error) {
 	if a == nil {
 		return nil, nil
@@ -39,7 +40,7 @@ func MayJoin(at place, running []Run) bool {
 	return applying.CanOverlap(at.Env) && !slices.ContainsFunc(running, func(run Run) bool { return !applying.Admits(run.Apply) })
 }
 
-// DueBehind describes a due apply that has no run yet.
+// DueBehind describes an apply that is due but has not started, with the running apply that it waits for, if any.
 func DueBehind(commit string, at place, running []Run) standing.Due {
 	due := standing.Due{Commit: commit}
 	if len(running) == 0 || MayJoin(at, running) {
@@ -54,7 +55,7 @@ func DueBehind(commit string, at place, running []Run) standing.Due {
 	return due
 }
 
-// RunOf returns the running apply that shows a merge, if it is one of several in its place.
+// RunOf returns the ID of the running apply that includes a merge. It is 0 unless several applies are running in the place.
 func (h *Host) RunOf(ctx context.Context, repo engine.Repo, at place, merge string) (id int64, _ error) {
 	running, err := h.Store.Running(ctx, repo, at.Env.Name, at.Member)
 	if err != nil || len(running) < 2 {

@@ -9,5 +9,5 @@ type Overtaken struct {
 	Timestamp string `json:"timestamp"`
 }
 
-// OvertakenTarget names the newest Overtaken of an environment among the posts.
+// OvertakenTarget is the storage key of a place's Overtaken.
 func OvertakenTarget(env, member string) string { return "overtaken:" + env + ":" + member }

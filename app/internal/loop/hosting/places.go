@@ -29,8 +29,8 @@ func (h *Host) GreenTarget(ctx context.Context, client *repository.Client, at pl
 	return t, err
 }
 
-// UnappliedTarget returns the commit that an apply job would apply now, or the zero Target. A job
-// may be started by its flags, so only a server asks for applyOnMerge.
+// UnappliedTarget returns the green commit that an apply would apply now, if there is one. On a server that needs
+// applyOnMerge. A CI job can get that setting from a flag.
 func (h *Host) UnappliedTarget(ctx context.Context, client *repository.Client, at place) (t applying.Target, found bool, err error) {
 	if h.Job == nil && !at.Env.ApplyOnMerge {
 		return t, false, nil
@@ -42,20 +42,20 @@ func (h *Host) UnappliedTarget(ctx context.Context, client *repository.Client, a
 	return t, true, nil
 }
 
-// MainlineAt returns the mainline of a place. snap may be nil.
+// MainlineAt returns the line of commits that a place deploys, which may differ from git's first parents. snap may be nil.
 func MainlineAt(client *repository.Client, snap *ledger.Snapshot, at place) repository.Mainline {
 	return repository.MainlineOf(client, snap, at.Env.Name, at.Member)
 }
 
-// place is an environment and project.
+// place is one workspace project in one environment. Each has its own plans, applies and statuses.
 type place = repository.StatusPlace
 
-// OfServer returns the places whose plans and runs are in the Store.
+// OfServer returns the places that the server plans and applies itself.
 func (h *Host) OfServer(places []repository.StatusPlace) []repository.StatusPlace {
 	return slices.DeleteFunc(slices.Clone(places), func(at place) bool { return h.ByJob(at) || h.OnlyEnv != "" && at.Env.Name != h.OnlyEnv })
 }
 
-// OfJobs returns the other places, whose plans are in notes and on the ledger.
+// OfJobs returns the places that CI jobs plan and apply. Their plans are in notes and on the ledger.
 func (h *Host) OfJobs(places []repository.StatusPlace) []repository.StatusPlace {
 	return slices.DeleteFunc(slices.Clone(places), func(at place) bool { return !h.ByJob(at) })
 }
@@ -76,7 +76,7 @@ func (h *Host) PlacesOf(ctx context.Context, client *repository.Client, branch s
 	return b, places, err
 }
 
-// UnlessGone returns an error unless it says that a branch was deleted.
+// UnlessGone returns err, or nil if it only says that a branch was deleted.
 func UnlessGone(err error) error {
 	if errors.Is(err, repository.ErrGone) {
 		return nil

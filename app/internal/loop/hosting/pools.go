@@ -20,7 +20,7 @@ type Pools interface {
 	Stranded(ctx context.Context, repo engine.Repo) ([]Stranded, error)
 }
 
-// Stranded is a job whose pool has no worker. Without an Env, it is for all environments.
+// Stranded is a queued job whose pool has no worker. Without an Env, it is for all environments.
 type Stranded struct {
 	Pool, Kind          string
 	Branch, Env, Member string
@@ -42,7 +42,7 @@ func (h *Host) QueuePlans(ctx context.Context, repo engine.Repo, change engine.C
 	return err
 }
 
-// EnvsOf needs the places of each environment to be next to each other.
+// EnvsOf returns the names of some places' environments. The places must be grouped by environment.
 func EnvsOf(places []place) (envs []string) {
 	for _, at := range places {
 		envs = append(envs, at.Env.Name)

@@ -123,10 +123,12 @@ func BranchOf(branch string) Subject { return Subject{Kind: BranchSubject, Name:
 // QueueOf returns the subject of a merge queue's commit.
 func QueueOf(sha string) Subject { return Subject{Kind: QueueSubject, Name: sha} }
 
-// NewsTarget is the post that changes whenever a fact about a branch is stored in the database.
+// NewsTarget is the storage key of a random value that changes with each new fact about a branch. Merged pull requests
+// compare it to know that their state is outdated.
 func NewsTarget(branch string) string { return "news:" + branch }
 
-// Wake has a branch reconciled after a fact about it was stored. The branch finds the merges that it concerns.
+// Wake has a branch reconciled after a fact about it was stored. That in turn reconciles the merged pull requests which wait
+// on the branch.
 func (h *Host) Wake(ctx context.Context, repo engine.Repo, branch string) error {
 	if err := h.Poster.Posts.SavePost(ctx, repo, NewsTarget(branch), posting.Post{Hash: rand.Text()}); err != nil {
 		return err

@@ -13,12 +13,12 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// ListedReview returns what identifies a review among the unread items.
+// ListedReview returns what is needed to match a review with the webhook that announced it.
 func ListedReview(r forges.Review) unread.Review {
 	return unread.Review{ID: r.ID, Author: r.Author.ID, At: r.At}
 }
 
-// ReviewersWith returns the people with write permission whose last verdict on a pull request is a state.
+// ReviewersWith returns the users with write permission whose latest review of a pull request has a state.
 func ReviewersWith(ctx context.Context, client *repository.Client, number int, state forges.ReviewState) (logins []string, _ error) {
 	list := client.Forge.Reviews
 	if separate, can := client.Forge.(forges.ChangeRequests); can && state == forges.ChangesRequested {
@@ -50,7 +50,7 @@ func ReviewersWith(ctx context.Context, client *repository.Client, number int, s
 	return logins, nil
 }
 
-// UnreadTarget is the post that stores a repository's unread.List.
+// UnreadTarget is the storage key of a repository's unread.List.
 const UnreadTarget = "unread"
 
 // UnreadEditor changes the list of comments and reviews that webhooks have announced and the server has not read.

@@ -49,11 +49,11 @@ func HasFailed(run Run) bool {
 	return run.Status == RunEnded && !run.Apply.Fresh && (s == report.Failed || s == report.PlanFailed)
 }
 
-// Words about a failed run.
+// The text that notes and statuses add for a failed run.
 const (
 	RetryHint  = "comment `chant apply` to try again"
 	NotRetried = "It is not retried automatically: "
-	// approveHint replaces any other hint if the run waits for that.
+	// approveHint replaces the other hints if approving a new plan is what retries the run.
 	approveHint = "approve its new plan to try again"
 )
 
@@ -98,7 +98,7 @@ func RunCommitStatus(run Run, retry string) standing.Status {
 	return standing.Status{Outcome: outcome, Summary: summary}
 }
 
-// RunFacts returns what a standing is derived from. shown is the run's note.
+// RunFacts returns what package standing needs to derive the state of a run. shown is the run's note.
 func RunFacts(run Run, shown note.Input, retry string) standing.Run {
 	a := run.Apply
 	facts := standing.Run{
@@ -119,7 +119,7 @@ func RunFacts(run Run, shown note.Input, retry string) standing.Run {
 	return facts
 }
 
-// CallsOf returns why an apply that has ended needs a person.
+// CallsOf returns, for each root of an ended apply that needs a user, the reason: a failure or a missing approval.
 func CallsOf(a *applying.Apply) standing.Calls {
 	return RunFacts(Run{Apply: a, Status: RunEnded}, note.Input{}, "").Calls()
 }

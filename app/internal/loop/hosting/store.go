@@ -47,15 +47,15 @@ type Plan struct {
 	BaseTip   string
 	Report    report.Report
 	PlannedAt time.Time
-	// TrustChanged reports that the head changes settings that count only after the merge.
+	// TrustChanged reports that the head changes settings, such as the approvers, that take effect only after the merge.
 	TrustChanged bool
-	// NothingDue reports that every member is planned and has nothing to apply.
+	// NothingDue reports that every root was planned and has no changes.
 	NothingDue bool
-	// Upstream are the members outside the plan that it depends on.
+	// Upstream are the roots outside the plan that it depends on.
 	Upstream []string
 }
 
-// QuestionOf returns what to ask the gate about the plan.
+// QuestionOf returns the input for deciding whether a plan is approved.
 func QuestionOf(p Plan, client *repository.Client, change engine.Change, policy gating.Policy, who *repository.Approvers) recording.PullQuestion {
 	return recording.PullQuestion{Site: client, Policy: policy, Member: p.Member, Number: change.Number, Plan: p.StoredPlan, Who: who}
 }
@@ -103,7 +103,7 @@ type Audit interface {
 	Audit(ctx context.Context, repo engine.Repo, row AuditRow) error
 }
 
-// ClosedTarget is the post that stores the newest plan from before a pull request was closed.
+// ClosedTarget is the storage key of the ID of a pull request's last plan before it was closed.
 func ClosedTarget(number int) string { return fmt.Sprintf("closed:%d", number) }
 
 // IsEmptyPlan reports whether a plan was stored only because the server has no environment for its pull request.

@@ -44,7 +44,7 @@ type ApplyOptions struct {
 	RequireReview bool   `json:"requireReview,omitempty"`
 }
 
-// Poller serves one environment of one project.
+// Poller runs the stages of one workspace project in one environment.
 type Poller struct {
 	*stage.Stage
 	hosting.Job
@@ -58,10 +58,10 @@ type Poller struct {
 	NoPlan bool
 
 	state state
-	// logged is the state for which the poller last logged that an apply waits.
+	// logged identifies the waiting apply that was last logged, so that each is logged once.
 	logged string
-	// judged is true once this poll has read the checks.
-	judged bool
+	// checksRead is true once this poll has read the checks.
+	checksRead bool
 }
 
 // Open locks the state directory and reads the state.
@@ -89,7 +89,7 @@ func (p *Poller) Poll(ctx context.Context, rerun bool) []error {
 	s := p.Client // a client caches what it fetched
 	p.Client = &repository.Client{Repo: s.Repo, Clone: s.Clone, Ledger: s.Ledger, Leases: s.Leases, Forge: s.Forge}
 	p.Client.Look(ctx, p.Branch)
-	p.judged = false
+	p.checksRead = false
 	tip, err := p.Client.TipOf(ctx, p.Branch)
 	if err != nil {
 		return []error{err}
@@ -119,24 +119,25 @@ func (p *Poller) record(ctx context.Context, tip string, rerun bool) error {
 	})
 }
 
-func (p *Poller) ticks(d *project.Declaration) bool {
+func (p *Poller) tagsCommits(d *project.Declaration) bool {
 	return d.Green != nil && (d.Bot == nil || d.Bot.Tick) && (p.Client.Forge != nil || d.Green.OnMerge)
 }
 
-// tick reads checks only while the tip has no tag, so that an idle poll reads none.
+// tick tags the commits whose checks have passed. It reads checks only while the tip has no tag, so that an idle poll makes
+// no request.
 func (p *Poller) tick(ctx context.Context, tip string, d *project.Declaration) error {
-	if !p.ticks(d) {
+	if !p.tagsCommits(d) {
 		return nil
 	}
 	tags, err := repository.TagsOf(ctx, p.Client, tip)
 	if err != nil || slices.ContainsFunc(tags, func(t green.Tag) bool { return t.Commit == tip }) {
 		return err
 	}
-	return p.judge(ctx)
+	return p.tagGreen(ctx)
 }
 
-func (p *Poller) judge(ctx context.Context) error {
-	p.judged = true
+func (p *Poller) tagGreen(ctx context.Context) error {
+	p.checksRead = true
 	made, err := greentag.TickBranch(ctx, p.Stage, p.Client, p.Branch)
 	for _, tag := range made {
 		p.Progress("tagged " + tag.Name)
@@ -151,7 +152,8 @@ func (p *Poller) judge(ctx context.Context) error {
 }
 
 func (p *Poller) apply(ctx context.Context, d *project.Declaration, rerun bool) error {
-	options, j := p.OnMerge, &p.state.Apply
+	options := p.OnMerge
+	j := &p.state.Apply
 	if options == nil && rerun {
 		if options = p.state.Unfinished; options == nil {
 			p.Progress(p.Dir + " has no unfinished apply to resume")
@@ -161,7 +163,8 @@ func (p *Poller) apply(ctx context.Context, d *project.Declaration, rerun bool) 
 		return nil
 	}
 	job := p.Job
-	job.Gate, job.RequireReview = options.Gate, options.RequireReview
+	job.Gate = options.Gate
+	job.RequireReview = options.RequireReview
 	mark, apply, err := cijob.For(p.Stage, job).JobGreen(ctx, p.Client, true)
 	if err == nil && rerun {
 		err = applying.EndHolds(ctx, p.Client, p.Member, p.Env, rootstate.Scope{All: true})
@@ -173,16 +176,18 @@ func (p *Poller) apply(ctx context.Context, d *project.Declaration, rerun bool) 
 	if p.OnMerge == nil && !strings.HasPrefix(j.Key, mark.Commit) {
 		return failure.Refusef("the unfinished apply is not run, because %s is now the newest green commit; add --apply-on-merge to apply that one", project.Short(mark.Commit))
 	}
-	if apply.Requested, apply.Started = apply.Requested || rerun, !j.due(key, p.Now()); !apply.Due() {
+	apply.Requested = apply.Requested || rerun
+	apply.Started = !j.due(key, p.Now())
+	if !apply.Due() {
 		if p.logged != key {
 			p.Progress(project.Short(mark.Commit) + " is not applied: its apply failed or is waiting. Approve it, comment `chant apply`, or use --rerun-failed")
 		}
 		p.logged = key
 		return nil
 	}
-	if !p.judged && p.ticks(d) && !d.Green.OnMerge {
+	if !p.checksRead && p.tagsCommits(d) && !d.Green.OnMerge {
 		// A required check may have failed since the commit was tagged.
-		if err := p.judge(ctx); err != nil {
+		if err := p.tagGreen(ctx); err != nil {
 			return err
 		}
 		return p.apply(ctx, d, rerun)

@@ -15,7 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// pulls lists the open pull requests, which is the only API call of an idle poll.
+// pulls runs the new commands of the open pull requests, and plans their new heads. Listing them is the only API request of
+// an idle poll.
 func (p *Poller) pulls(ctx context.Context, tip string, rerun bool) (errs []error) {
 	if p.Client.Forge == nil || ctx.Err() != nil {
 		return nil
@@ -46,7 +47,9 @@ func (p *Poller) pulls(ctx context.Context, tip string, rerun bool) (errs []erro
 // Forges store it in seconds, and GitLab changes it at most once a minute.
 func (s *pullState) mayHaveMissed(updated, now time.Time) bool {
 	quiet := updated.Add(2 * time.Minute)
-	return s.ReadAt.Before(updated.Add(time.Second)) || s.ReadAt.Before(quiet) && !now.Before(quiet)
+	sameSecond := s.ReadAt.Before(updated.Add(time.Second))
+	lastReadDue := s.ReadAt.Before(quiet) && !now.Before(quiet)
+	return sameSecond || lastReadDue
 }
 
 func (p *Poller) readComments(ctx context.Context, change engine.Change, s *pullState) error {
@@ -56,7 +59,8 @@ func (p *Poller) readComments(ctx context.Context, change engine.Change, s *pull
 	}
 	lines, err := gating.GateLines(snap, project.LedgerPrefix(p.Member), project.OpPull(change.Number, p.Member))
 	held, heldErr := gather.HoldsKey(snap, p.Member, p.Env)
-	seen, now := fmt.Sprint(change.Updated.UnixNano(), len(lines))+held, p.Now()
+	seen := fmt.Sprint(change.Updated.UnixNano(), len(lines)) + held
+	now := p.Now()
 	if err := errors.Join(err, heldErr); err != nil || s.Seen == seen && !s.mayHaveMissed(change.Updated, now) {
 		return err
 	}
@@ -67,7 +71,8 @@ func (p *Poller) readComments(ctx context.Context, change engine.Change, s *pull
 	if err := cijob.For(p.Stage, job).JobPull(ctx, p.Client, change); err != nil {
 		return err
 	}
-	s.Seen, s.ReadAt = seen, now
+	s.Seen = seen
+	s.ReadAt = now
 	return nil
 }
 

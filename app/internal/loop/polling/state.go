@@ -47,7 +47,8 @@ type progress struct {
 }
 
 func (j *progress) due(key string, now time.Time) bool {
-	return j.Key != key || !j.Next.IsZero() && !now.Before(j.Next)
+	retryDue := !j.Next.IsZero() && !now.Before(j.Next)
+	return j.Key != key || retryDue
 }
 
 func (p *Poller) statePath() string { return filepath.Join(p.Dir, "state.json") }
@@ -67,7 +68,7 @@ func (p *Poller) load() error {
 	return nil
 }
 
-// Envs returns the member's environments that have a poller's state in a subdirectory of dir.
+// Envs returns the environments of a workspace project that have a poller's state in a subdirectory of dir.
 func Envs(dir, member string) []string {
 	entries, _ := os.ReadDir(dir) // Open reports a directory that cannot be used
 	var envs []string
@@ -81,7 +82,8 @@ func Envs(dir, member string) []string {
 }
 
 func (p *Poller) save() error {
-	p.state.Member, p.state.Env = p.Member, p.Env
+	p.state.Member = p.Member
+	p.state.Env = p.Env
 	data, err := json.MarshalIndent(p.state, "", "  ")
 	if err == nil {
 		err = os.WriteFile(p.statePath()+".new", append(data, '\n'), 0o600)
@@ -100,14 +102,19 @@ func (p *Poller) run(ctx context.Context, j *progress, key string, do func() err
 	if j.Key != key {
 		*j = progress{Key: key}
 	}
-	j.Tries, j.Failed, j.Next = j.Tries+1, true, p.Now() // as a crash leaves it
+	// This is stored first, so that a crash counts as a failure that is due again.
+	j.Tries++
+	j.Failed = true
+	j.Next = p.Now()
 	if err := p.save(); err != nil {
 		return err
 	}
 	err := do()
 	_, held := errors.AsType[*lease.Held](err)
-	switch j.Failed = err != nil; {
-	case held || j.Failed && ctx.Err() != nil:
+	j.Failed = err != nil
+	interrupted := j.Failed && ctx.Err() != nil
+	switch {
+	case held || interrupted:
 		j.Tries--
 	case !j.Failed || errors.Is(err, ErrReported) || j.Tries >= maxTries:
 		j.Next = time.Time{}

@@ -50,8 +50,8 @@ func (p *Poster) note(ctx context.Context, client *repository.Client, number int
 	return p.save(ctx, client.Repo, target, fmt.Sprintf("writing the note of #%d", number), last, Post{Hash(body), written}, err)
 }
 
-// Once writes the comment with a marker once in the repository. Several pull requests may try at
-// the same time, so one claims it, and finishes it after a crash.
+// Once posts the comment with a marker at most once in the repository. If several pull requests try at the same time, the
+// first one posts it, and only that one retries after a crash.
 func (p *Poster) Once(ctx context.Context, client *repository.Client, number int, marker, body string) error {
 	target := onceTarget(marker)
 	last, found, err := p.Posts.Post(ctx, client.Repo, target)
@@ -89,7 +89,7 @@ func write(ctx context.Context, client *repository.Client, number int, marker, b
 	return created.ID, err
 }
 
-// NoteAbsent reports whether neither the stored posts nor the forge have a note.
+// NoteAbsent reports whether a note is neither stored as written nor on the forge.
 func NoteAbsent(ctx context.Context, p *Poster, client *repository.Client, number int, marker string) (bool, error) {
 	if _, found, err := p.Posts.Post(ctx, client.Repo, noteTarget(number, marker)); err != nil || found {
 		return false, err
@@ -107,7 +107,7 @@ func NoteWritten(ctx context.Context, p *Poster, repo engine.Repo, number int, m
 	return found && (post.RemoteID != 0 || !post.rejected()), err
 }
 
-// RetireOwn marks the poster's note as outdated, unless a job with the same account has replaced it.
+// RetireOwn marks the note that this poster wrote as outdated, unless a CI job with the same account has rewritten it.
 func RetireOwn(ctx context.Context, p *Poster, client *repository.Client, number int, marker, why string) error {
 	post, _, err := p.Posts.Post(ctx, client.Repo, noteTarget(number, marker))
 	if err != nil || post.RemoteID == 0 {
@@ -147,7 +147,8 @@ func RetireOthers(ctx context.Context, client *repository.Client, number int, no
 			continue
 		}
 		if err = retire(ctx, client, number, c.Ref.ID, c.Body, why); IsRejection(err) {
-			left, err = append(left, c.URL), nil
+			left = append(left, c.URL)
+			err = nil
 		}
 	}
 	return left, err

@@ -18,7 +18,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// Post is what was last written to one target.
+// Post identifies what was last written to a note or a status. Save also keeps JSON values in its Hash.
 type Post struct {
 	Hash     string
 	RemoteID int64 // of a note; 0 for a status
@@ -34,7 +34,7 @@ func (p Post) unanswered() bool { return strings.HasPrefix(p.Hash, unanswered) }
 
 func (p Post) rejected() bool { return strings.HasPrefix(p.Hash, rejected) }
 
-// Posts stores a Post for each target.
+// Posts is a key-value store for each repository. Its keys are called targets.
 type Posts interface {
 	Post(ctx context.Context, repo engine.Repo, target string) (Post, bool, error)
 	SavePost(ctx context.Context, repo engine.Repo, target string, p Post) error
@@ -68,7 +68,7 @@ func Load[T any](ctx context.Context, posts Posts, repo engine.Repo, target stri
 	return value, nil
 }
 
-// Save stores a value as JSON among the posts.
+// Save stores a value as JSON under a target.
 func Save[T any](ctx context.Context, posts Posts, repo engine.Repo, target string, value T) error {
 	data, err := json.Marshal(value)
 	if err != nil {
@@ -109,7 +109,7 @@ func IsRejection(err error) bool {
 	return errors.Is(err, forges.ErrNotFound) || errors.As(err, &invalid) || errors.As(err, &forbidden)
 }
 
-// save stores the outcome of a write.
+// save stores the result of a write. A rejection by the forge becomes a warning, and any other error is returned.
 func (p *Poster) save(ctx context.Context, repo engine.Repo, target, what string, last, post Post, err error) error {
 	if err != nil {
 		if !IsRejection(err) {
@@ -128,7 +128,8 @@ func statusTarget(sha, name string) string { return "status:" + sha + ":" + note
 // Status sets a commit status, unless it is the one last set.
 func (p *Poster) Status(ctx context.Context, client *repository.Client, sha string, s forges.Status) error {
 	s.Description = client.Repo.Instance.ShortenBy(s.Description)
-	target, hash := statusTarget(sha, s.Context), Hash(string(s.State), s.Description, s.TargetURL)
+	target := statusTarget(sha, s.Context)
+	hash := Hash(string(s.State), s.Description, s.TargetURL)
 	if s.Context = note.Context(s.Context); client.Pipeline != 0 && s.State != forges.StatusSuccess {
 		// Only a status in the current head pipeline blocks the merge.
 		hash = fmt.Sprintf("%s@%d", hash, client.Pipeline)

@@ -8,7 +8,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// LastStatusIn reports whether the poster has written no status of a name, or last wrote or tried one of some.
+// LastStatusIn reports whether the last status that the poster wrote under a name is among some. It is also true if there
+// was none.
 func LastStatusIn(ctx context.Context, p *Poster, repo engine.Repo, sha, name string, some []forges.Status) (bool, error) {
 	last, found, err := p.Posts.Post(ctx, repo, statusTarget(sha, name))
 	for _, s := range some {

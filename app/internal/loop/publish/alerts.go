@@ -22,7 +22,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// knownAlerts is stored so that a server lists a pull request's comments only when it has one to post or resolve.
+// knownAlerts has the alerts of a pull request: comments that notify users of a problem, and are edited when it ends. It is
+// stored, so that a server lists the comments only when it has an alert to post or resolve.
 type knownAlerts struct {
 	Set alerts.Set `json:"set"`
 	// Complete reports that the comments were listed after the pull request finished. That finds the
@@ -55,7 +56,7 @@ func (known knownAlerts) add(ctx context.Context, client *repository.Client, com
 	return posted, err
 }
 
-// alert posts a comment that resolveAlerts later resolves.
+// alert posts a comment about a problem, once. ResolveAlerts edits it when the problem has ended.
 func (w Writer) alert(ctx context.Context, client *repository.Client, number int, marker, text string) error {
 	known, err := w.loadAlerts(ctx, client.Repo, number)
 	if err == nil && !known.Set[marker] {
@@ -93,7 +94,8 @@ func (w Writer) ResolveAlerts(ctx context.Context, client *repository.Client, nu
 	return errors.Join(err, posting.Save(ctx, w.Poster.Posts, client.Repo, alertsTarget(number), known))
 }
 
-// ResolveShown resolves the alerts that a server's complete views have ended, and reports whether to try again.
+// ResolveShown resolves the alerts whose problems are no longer in a pull request's views, and reports whether to try again.
+// The views must be complete.
 func (w Writer) ResolveShown(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View) (again bool) {
 	pull := alertFacts(client.Repo.Instance, change, views)
 	items, err := w.Unread(ctx, client.Repo)
@@ -111,7 +113,7 @@ func (w Writer) ResolveShown(ctx context.Context, client *repository.Client, cha
 func alertFacts(forge engine.Instance, change engine.Change, views []pullview.View) alerts.Pull {
 	merged := change.State == engine.Merged && len(views) > 0
 	pull := alerts.Pull{Planned: change.State == engine.Open, Closed: change.State != engine.Open, PastChecks: merged, Finished: merged}
-	for _, c := range approverCalls(forge, views) {
+	for _, c := range approverMentions(forge, views) {
 		pull.Current = append(pull.Current, c.marker)
 	}
 	for _, v := range views {
@@ -125,7 +127,7 @@ func alertFacts(forge engine.Instance, change engine.Change, views []pullview.Vi
 	return pull
 }
 
-// AlertPlace returns what ends the alerts about a merged pull request in a view's place.
+// AlertPlace returns the facts that decide which alerts of a merged pull request have ended in a view's place.
 func AlertPlace(v pullview.View, number int) alerts.Place {
 	at := alerts.Place{Stops: alerts.StopPrefix(number, v.At.Env.Name, v.At.Member), Lease: project.LeaseKey(v.At.Env.Name, v.At.Member)}
 	switch {

@@ -72,7 +72,7 @@ func TestAlertsAreResolvedOnceAndCanReturn(t *testing.T) {
 	change := engine.Change{Number: 7, State: engine.Merged}
 	prod := place{Env: project.Env{Name: "prod"}}
 	show := func(v pullview.View) bool {
-		if err := r.tellOfWait(t.Context(), client, change, v, pullview.Unapplied{Reason: v.Standing.Reason}); err != nil {
+		if err := r.announceWait(t.Context(), client, change, v, pullview.Unapplied{Reason: v.Standing.Reason}); err != nil {
 			t.Fatal(err)
 		}
 		return r.ResolveShown(t.Context(), client, change, []pullview.View{v})

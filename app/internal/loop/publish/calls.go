@@ -20,9 +20,9 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// CallPeople posts a comment if an apply needs a person for a new reason, because editing the note notifies
-// nobody. The markers of these comments say what was told, so that every host agrees without a database.
-func (w Writer) CallPeople(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View) error {
+// MentionOnStop posts a comment if an apply has stopped for a new reason, because editing the note notifies nobody. A hidden
+// marker in each comment names its reasons, so a host without a database does not repeat one.
+func (w Writer) MentionOnStop(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View) error {
 	if v.Ended == nil || v.Done {
 		return nil
 	}
@@ -63,7 +63,7 @@ func (w Writer) CallPeople(ctx context.Context, client *repository.Client, chang
 	return posting.Save(ctx, w.Poster.Posts, client.Repo, alertsTarget(change.Number), known)
 }
 
-// responsible is the author, or who merged the pull request of a bot.
+// responsible returns who to notify about a pull request: its author, or the user who merged it if the author is a bot.
 func responsible(change engine.Change) string {
 	if change.Author.Bot && change.MergedBy.Login != "" {
 		return change.MergedBy.Login
@@ -71,49 +71,58 @@ func responsible(change engine.Change) string {
 	return change.Author.Login
 }
 
-// callApprover mentions an environment's only approver once for each plan of a pull request, because editing the note notifies nobody.
-func (w Writer) callApprover(ctx context.Context, client *repository.Client, number int, in note.Input) error {
-	marker, text := approverCall(client.Repo.Instance, in)
+// mentionApprover mentions an environment's only approver once for each plan of a pull request, because editing the note notifies nobody.
+func (w Writer) mentionApprover(ctx context.Context, client *repository.Client, number int, in note.Input) error {
+	marker, text := approverMention(client.Repo.Instance, in)
 	if marker == "" || note.Undecided(in) {
 		return nil
 	}
 	return w.alert(ctx, client, number, marker, text)
 }
 
-// call is a comment that asks for an approval.
-type call struct {
+// mention is a comment that asks someone for an approval.
+type mention struct {
 	marker string
 	text   func(pageURL string) string
 	// early reports that it is not to be posted yet, because a plan is still to come.
 	early bool
 }
 
-// approverCalls returns those of a pull request. With a combined note, an only approver gets one for all environments.
-func approverCalls(forge engine.Instance, views []pullview.View) (calls []call) {
+// approverMentions returns the mentions that a pull request's plans call for. With a combined note, a sole approver gets one
+// for all environments.
+func approverMentions(forge engine.Instance, views []pullview.View) (mentions []mention) {
 	byApprover := map[string][]pullview.View{}
 	planning := false
 	for _, v := range views {
-		marker, text := approverCall(forge, v.Note)
+		marker, text := approverMention(forge, v.Note)
 		who, only := soleApprover(forge, v.Note.Ask)
-		planning = planning || v.Note.Progress != "" && v.Plan.ID == 0 && !v.Done && !v.Declined && len(v.Statuses) > 0 && v.Statuses[0].State == note.Pending
+		planning = planning || awaitsPlan(v)
 		switch {
 		case v.At.Env.Combined.Note && only && v.Note.Report.Stage == report.Plan && v.Note.Progress == "" && note.CallOwners(v.Note) == "":
 			byApprover[who] = append(byApprover[who], v)
 		case marker != "":
-			calls = append(calls, call{marker, func(string) string { return text }, note.Undecided(v.Note)})
+			mentions = append(mentions, mention{marker, func(string) string { return text }, note.Undecided(v.Note)})
 		}
 	}
 	for _, who := range slices.Sorted(maps.Keys(byApprover)) {
-		if c, asks := combinedCall(who, byApprover[who]); asks {
+		if c, asks := combinedMention(who, byApprover[who]); asks {
 			c.early = c.early || planning
-			calls = append(calls, c)
+			mentions = append(mentions, c)
 		}
 	}
-	return calls
+	return mentions
 }
 
-// combinedCall has the same marker until a plan changes, also after some of them are approved.
-func combinedCall(who string, views []pullview.View) (c call, asks bool) {
+// awaitsPlan reports whether the plan of a view's place is queued or running.
+func awaitsPlan(v pullview.View) bool {
+	unplanned := v.Note.Progress != "" && v.Plan.ID == 0
+	pending := len(v.Statuses) > 0 && v.Statuses[0].State == note.Pending
+	return unplanned && pending && !v.Done && !v.Declined
+}
+
+// combinedMention returns one mention for the plans of several environments. Approving some of them does not change its
+// marker, so it is not posted again.
+func combinedMention(who string, views []pullview.View) (c mention, asks bool) {
 	plans := []string{who}
 	var asking []note.Place
 	for _, v := range views {
@@ -130,8 +139,8 @@ func combinedCall(who string, views []pullview.View) (c call, asks bool) {
 	return c, len(asking) > 0
 }
 
-// approverCall returns the comment that mentions the missing owners or the only approver of a plan, or "".
-func approverCall(forge engine.Instance, in note.Input) (marker, text string) {
+// approverMention returns the comment that mentions the missing owners or the only approver of a plan, or "".
+func approverMention(forge engine.Instance, in note.Input) (marker, text string) {
 	if in.Report.Stage != report.Plan || in.Progress != "" {
 		return "", ""
 	}

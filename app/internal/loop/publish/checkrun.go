@@ -40,7 +40,7 @@ func (w Writer) ShowCheck(ctx context.Context, client *repository.Client, change
 	w.leaveToSweep(ctx, client.Repo, fmt.Sprintf("creating the check run of #%d", change.Number), err)
 }
 
-// ShowQueueCheck passes the check run on a merge queue's commit, in case a rule requires it.
+// ShowQueueCheck passes the check run on a merge queue's commit, in case a branch protection requires it.
 func (w Writer) ShowQueueCheck(ctx context.Context, client *repository.Client, sha string) {
 	err := w.createCheck(ctx, client, sha, "queue-check:"+sha, sha, func() (forges.Check, error) {
 		return forges.Check{Title: "In the merge queue", Summary: "This commit is " + InQueue + "."}, nil

@@ -28,15 +28,15 @@ type Claim struct {
 	Merged      bool   `json:"merged,omitempty"`
 	// Declined reports that chant does not plan the pull request.
 	Declined bool `json:"declined,omitempty"`
-	// Released marks a pending plan status that its pull request has left on the forge. Any new claim replaces it. It is
-	// stored so that it still ends if that pull request is reopened and merged before its next plan.
+	// Released marks a pending plan status whose pull request was closed or has a new head. Any new claim replaces it. It is
+	// kept so that the status still ends if that pull request is reopened and merged before its next plan.
 	Released bool `json:"released,omitempty"`
 }
 
-// claims are by the name of the status, and then by pull request.
+// claims has the claims on one commit, by the name of the status and then by pull request.
 type claims map[string]map[int]Claim
 
-// namesOf returns the statuses of a stage in which a pull request has a say.
+// namesOf returns the statuses of a stage that a pull request has a claim on.
 func (all claims) namesOf(number int, stage string) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(all)), func(name string) bool {
 		c, had := all[name][number]
@@ -49,7 +49,8 @@ func claimsTarget(sha string) string { return "claims:" + sha }
 // claiming orders the edits of claims within a process. Replicas agree at the next reconciliation.
 var claiming sync.Mutex
 
-// worstClaim returns the status of a commit. It names its pull request if several count.
+// worstClaim returns the claim that a commit's status shows: a failure, or else a pending one. If several compete, it names
+// its pull request.
 func worstClaim(all map[int]Claim) Claim {
 	numbers := slices.Sorted(maps.Keys(all))
 	if planned := slices.DeleteFunc(slices.Clone(numbers), func(n int) bool { return all[n].Declined }); len(planned) > 0 {
@@ -66,9 +67,9 @@ func worstClaim(all map[int]Claim) Claim {
 	return worst
 }
 
-// editClaims stores an edit that reports a change, and returns the result.
+// editClaims edits the claims on a commit and returns them. edit reports whether it changed any, which are then stored.
 func (w Writer) editClaims(ctx context.Context, repo engine.Repo, sha string, edit func(claims) bool) (claims, error) {
-	if w.Job != nil { // it does not see pull requests close
+	if w.Job != nil { // a CI job could never release a claim, because it does not see pull requests close
 		all := claims{}
 		edit(all)
 		return all, nil
@@ -87,7 +88,7 @@ func (w Writer) editClaims(ctx context.Context, repo engine.Repo, sha string, ed
 // ClaimStatuses sets some statuses of a pull request's head, by name, unless another pull request has a worse one.
 func (w Writer) ClaimStatuses(ctx context.Context, client *repository.Client, change engine.Change, names []string, own map[string]Claim) error {
 	all, err := w.editClaims(ctx, client.Repo, change.Head, func(all claims) (changed bool) {
-		for _, name := range slices.Sorted(maps.Keys(all)) { // nothing updates those from before a merge
+		for _, name := range slices.Sorted(maps.Keys(all)) { // a claim from before the merge would never be updated
 			if c, had := all[name][change.Number]; had && !c.Merged && change.State == engine.Merged {
 				delete(all[name], change.Number)
 				if c.State == note.Pending && len(all[name]) == 0 && pullview.StageOf(name) == project.StagePlan {
@@ -114,13 +115,13 @@ func (w Writer) ClaimStatuses(ctx context.Context, client *repository.Client, ch
 	return w.postClaims(ctx, client, change.Head, names, all)
 }
 
-// SetPullStatus is claimStatuses for one status.
+// SetPullStatus is ClaimStatuses for one status.
 func (w Writer) SetPullStatus(ctx context.Context, client *repository.Client, change engine.Change, at place, s pullview.Status) error {
 	name := w.StatusName(at, s.Stage)
 	return w.ClaimStatuses(ctx, client, change, []string{name}, map[string]Claim{name: {State: s.State, Description: s.Description}})
 }
 
-// releaseClaims ends the say of a pull request that was closed, or has another head, in a commit's statuses.
+// releaseClaims removes the claims of a pull request that was closed or has a new head, and updates the commit's statuses.
 func (w Writer) releaseClaims(ctx context.Context, client *repository.Client, sha string, number int) error {
 	var shared []string
 	all, err := w.editClaims(ctx, client.Repo, sha, func(all claims) (changed bool) {
@@ -163,7 +164,7 @@ func (w Writer) claimedByMerge(ctx context.Context, repo engine.Repo, sha, name 
 	return slices.ContainsFunc(slices.Collect(maps.Values(all[name])), func(c Claim) bool { return c.Merged }), err
 }
 
-// ReleaseDeleted ends the say of a pull request that the forge no longer has.
+// ReleaseDeleted removes the claims of a pull request that was deleted on the forge.
 func (w Writer) ReleaseDeleted(ctx context.Context, client *repository.Client, number int) error {
 	states, err := pullview.PullStates(ctx, w.Poster.Posts, client.Repo, number)
 	for _, head := range formerHeads(states, engine.Change{}) {
@@ -172,7 +173,7 @@ func (w Writer) ReleaseDeleted(ctx context.Context, client *repository.Client, n
 	return err
 }
 
-// formerHeads returns the commits whose statuses a pull request has set, and no longer has a say in.
+// formerHeads returns the commits whose statuses a pull request has set, but that are no longer its open head.
 func formerHeads(before []pullview.PullState, change engine.Change) (heads []string) {
 	for _, state := range before {
 		if (state.Head != change.Head || change.State == engine.Closed) && !slices.Contains(heads, state.Head) {

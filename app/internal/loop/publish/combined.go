@@ -15,7 +15,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// showCombined sets the combined plan status of each project. Views that are not complete cannot make it succeed.
+// showCombined sets the status that sums up the plans in all environments of each workspace project. It cannot succeed while
+// a view is missing.
 func (w Writer) showCombined(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, complete bool) (err error) {
 	byMember := map[string][]place{}
 	known := map[string]pullview.Status{}
@@ -59,8 +60,8 @@ func (w Writer) CombineAfter(ctx context.Context, client *repository.Client, cha
 	return w.combine(ctx, client, change, places, nil, false)
 }
 
-// combine posts the worst plan status of one project's places, and reads the unknown ones from the forge.
-// Other jobs write at the same time, so it then checks its own write.
+// combine posts the worst plan status among one workspace project's places, and reads those that it does not know from the
+// forge. Other jobs write at the same time, so it then checks its own write.
 func (w Writer) combine(ctx context.Context, client *repository.Client, change engine.Change, places []place, known map[string]pullview.Status, declined bool) (err error) {
 	sha := change.Head
 	shared := false
@@ -106,7 +107,7 @@ func worstStatus(places []place, of func(place) pullview.Status) pullview.Status
 			s.State = note.Pending
 			s.Description = "not planned yet"
 		}
-		asks := strings.Contains(s.Description, "approv") // of another job's status, only its words are known
+		asks := strings.Contains(s.Description, "approv") // another job's status has only this text
 		s.Description = note.Description("in " + at.Env.Name + ", " + s.Description)
 		switch {
 		case s.State == note.Success:

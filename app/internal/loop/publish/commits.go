@@ -17,7 +17,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// parts has the apply status of each place on a commit that shows them as one.
+// parts has the apply result of each place, for a commit that shows them in one status.
 type parts map[string]standing.Status
 
 func partsTarget(sha string) string { return "parts:" + sha }
@@ -39,12 +39,14 @@ func (w Writer) SetStatuses(ctx context.Context, client *repository.Client, sha 
 	return w.setStatuses(ctx, client, sha, places, s, "")
 }
 
-// setStatuses also updates the names that a commit has from before the setting was changed, because a status cannot be deleted.
+// setStatuses sets a commit's status in some places. A status cannot be deleted, so it also updates those from before
+// statuses were combined or separated.
 func (w Writer) setStatuses(ctx context.Context, client *repository.Client, sha string, places []place, s pullview.Status, url string) error {
 	status := standing.Status{Outcome: s.State, Summary: s.Description, URL: url}
 	combinedName := place{}.Context(s.Stage)
 	stored, err := posting.Load[parts](ctx, w.Poster.Posts, client.Repo, partsTarget(sha))
-	combined := len(places) > 0 && (w.HasCombinedStatus(places[0]) || s.Stage == project.StageApply && len(stored) > 0)
+	wasCombined := s.Stage == project.StageApply && len(stored) > 0
+	combined := len(places) > 0 && (w.HasCombinedStatus(places[0]) || wasCombined)
 	for _, at := range places {
 		name := at.Context(s.Stage)
 		own := !w.HasCombinedStatus(at)
@@ -76,8 +78,8 @@ func (w Writer) post(ctx context.Context, client *repository.Client, sha, name s
 	return w.Poster.Status(ctx, client, sha, forges.Status{Context: name, State: forges.StatusState(s.Outcome), Description: s.Summary, TargetURL: s.URL})
 }
 
-// combineParts stores the status of some places, and returns that of their whole branch. A place that has yet to show the
-// commit holds it pending, so that place is told to show it even if it skips to a later one.
+// combineParts stores the apply result of some places, and returns the combined status of the commit. A place without a
+// result keeps that pending, so it is tracked until a later apply includes the commit.
 func (w Writer) combineParts(ctx context.Context, client *repository.Client, sha string, changed []place, s standing.Status) (standing.Status, error) {
 	_, places, err := w.PlacesOf(ctx, client, changed[0].Env.Branch)
 	if err != nil {
@@ -121,7 +123,7 @@ func (w Writer) editParts(ctx context.Context, client *repository.Client, sha st
 	return all, posting.Save(ctx, w.Poster.Posts, client.Repo, partsTarget(sha), all)
 }
 
-// Track has a place show a commit again with each later run, until it has succeeded there.
+// Track has each later run of a place update a commit's status, until that has succeeded.
 func (w Writer) Track(ctx context.Context, client *repository.Client, at place, sha string) error {
 	tracked, err := posting.Load[[]string](ctx, w.Poster.Posts, client.Repo, pullview.PendingTarget(at))
 	if err != nil || slices.Contains(tracked, sha) {

@@ -29,7 +29,7 @@ func (w Writer) ShowFormerNames(ctx context.Context, client *repository.Client, 
 	present := map[string][]place{}
 	known := map[string]pullview.Status{}
 	for _, v := range views {
-		if v.Frozen || v.Former || len(v.Statuses) == 0 {
+		if v.Finalized || v.Former || len(v.Statuses) == 0 {
 			continue
 		}
 		present[v.At.Member] = append(present[v.At.Member], v.At)

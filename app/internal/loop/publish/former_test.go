@@ -22,7 +22,7 @@ func TestAFormerStatusNameDoesNotStayPending(t *testing.T) {
 	namedTest := pullview.PullState{Env: "test", WithEnv: true, Closed: true}
 	applied := pullview.View{}.WithStanding(pullview.PlaceOf(prod), standing.Standing{State: standing.Applied, Outcome: note.Success})
 	shownEarlier := applied
-	shownEarlier.Frozen = true
+	shownEarlier.Finalized = true
 	for name, c := range map[string]struct {
 		pending, stored pullview.PullState
 		now             pullview.View

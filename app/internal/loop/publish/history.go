@@ -20,18 +20,18 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// History is what one note has shown, stored under approveOnReview. A review came after the plan
-// if neither the forge's list nor a webhook had it yet once the plan was in the note.
+// History is the plans that one note has shown. With approveOnReview, it decides which plan a review approves. A review
+// counts only if neither the forge nor a webhook had reported it when the plan appeared in the note.
 type History struct {
-	// Digests has, by head, the only digest shown, severalDigests or unknownDigests.
+	// Digests has, for each head, the digest of the one plan that was shown, or severalDigests or unknownDigests.
 	Digests map[string]string `json:"digests"`
 	// Several has, by head, the digests behind severalDigests. Earlier releases did not store them.
 	Several map[string][]string `json:"several,omitempty"`
 	// Showing identifies the plan in the note, "" until Early has been read for it.
 	Showing string `json:"showing"`
-	// Named are the commits that the note lists as unapproved. Early is read again when it lists another.
+	// Named are the unapproved merges that the note lists. If it lists another, earlier reviews no longer count.
 	Named []string `json:"named,omitempty"`
-	// Early are the reviews that existed by then, Handled those with an outcome.
+	// Early are the reviews from before the plan was shown. Handled are those that were recorded or refused.
 	Early   []string `json:"early"`
 	Handled []string `json:"handled"`
 	// Unlisted are the early reviews that only a webhook had announced.
@@ -43,7 +43,7 @@ const (
 	unknownDigests = "unknown"
 )
 
-// HistoryTarget is the post that stores the History of a view's note.
+// HistoryTarget is the storage key of the History of a view's note.
 func HistoryTarget(number int, v pullview.View) string {
 	return fmt.Sprintf("history:%d:%s", number, v.Note.Marker)
 }
@@ -145,8 +145,8 @@ func (h *History) Refuses(v pullview.View, review forges.Review) note.Kind {
 	return ""
 }
 
-// beforeNote updates the history before the note is written, so that a crash hides no plan. It ends with the merge.
-// neverShown is asked only for a place without a history.
+// beforeNote adds a plan to the history before the note shows it, so that a crash cannot leave a shown plan out. The history
+// ends with the merge. neverShown is called only for a place without a history.
 func (w Writer) beforeNote(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, neverShown func() (bool, error)) (History, error) {
 	number := change.Number
 	h, err := posting.Load[History](ctx, w.Poster.Posts, client.Repo, HistoryTarget(number, v))

@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// PublishNote writes the note of a CI job, and retires those of other accounts.
+// PublishNote writes the note of a CI job, and marks those that other accounts wrote for the same place as outdated.
 func (w Writer) PublishNote(ctx context.Context, client *repository.Client, number int, in note.Input) error {
 	if pullview.Untouched(in) {
 		absent, absentErr := posting.NoteAbsent(ctx, w.Poster, client, number, in.Marker)
@@ -35,7 +35,7 @@ func ReplaceNote(ctx context.Context, client *repository.Client, number int, pos
 	return err
 }
 
-// retireOthers retires the notes of other accounts. No comment can approve while a place has two.
+// retireOthers marks the notes of other accounts as outdated, because no comment can approve while a place has two notes.
 func (w Writer) retireOthers(ctx context.Context, client *repository.Client, number int, marker, why string) error {
 	comments, err := client.Forge.RecentComments(ctx, client.Repo, number)
 	if err == nil {
@@ -65,7 +65,8 @@ func (w Writer) WarnOfJobNote(ctx context.Context, client *repository.Client, nu
 		"The CI job's note may not show the current approval: "+note.Inline(cause.Error())+". Give the job a `CHANT_FORGE_TOKEN` of the server's account.\n")
 }
 
-// Postponed says once that a job could not start an apply. Unlike a Writer, it returns the forge's rejection.
+// Postponed says once on a pull request that a CI job could not start its apply. Unlike a Writer, it returns an error if the
+// forge rejects the comment.
 func Postponed(ctx context.Context, client *repository.Client, number int, marker, text string) error {
 	_, err := client.Forge.FindNote(ctx, client.Repo, number, marker)
 	if errors.Is(err, forges.ErrNotFound) {

@@ -17,16 +17,16 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// StandIns has, by name, the last apply statuses that a merge queue's commit was given in place of a run's.
-// The first one succeeded only for the queue. Once the commit has landed, they follow its pull request
-// until something else sets that status.
-type StandIns map[string][]forges.Status
+// QueueStatuses has, by name, the apply statuses that chant has set on a merge queue's commit. The first succeeds only so
+// that the queue can merge. After the merge they mirror those of the pull request, until an apply sets its own.
+type QueueStatuses map[string][]forges.Status
 
-// StandInsTarget is the post that stores a commit's StandIns.
-func StandInsTarget(sha string) string { return "status:" + sha + ":queued" }
+// QueueStatusesTarget is the storage key of a commit's QueueStatuses.
+func QueueStatusesTarget(sha string) string { return "status:" + sha + ":queued" }
 
-// SetStandIns sets the statuses that nothing else has set. They are stored first, so a crash leaves none behind.
-func (w Writer) SetStandIns(ctx context.Context, client *repository.Client, sha string, known StandIns, want func(name string) pullview.Status) (err error) {
+// SetQueueStatuses sets those of the statuses that no apply has set. It stores each first, so that a crash cannot leave one
+// that is never updated.
+func (w Writer) SetQueueStatuses(ctx context.Context, client *repository.Client, sha string, known QueueStatuses, want func(name string) pullview.Status) (err error) {
 	for _, name := range slices.Sorted(maps.Keys(known)) {
 		s := want(name)
 		next := forges.Status{Context: name, State: forges.StatusState(s.State), Description: s.Description}
@@ -37,7 +37,7 @@ func (w Writer) SetStandIns(ctx context.Context, client *repository.Client, sha 
 		}
 		if !slices.Contains(known[name], next) {
 			known[name] = append(known[name], next)
-			if err := posting.Save(ctx, w.Poster.Posts, client.Repo, StandInsTarget(sha), known); err != nil {
+			if err := posting.Save(ctx, w.Poster.Posts, client.Repo, QueueStatusesTarget(sha), known); err != nil {
 				return err
 			}
 		}
@@ -46,12 +46,13 @@ func (w Writer) SetStandIns(ctx context.Context, client *repository.Client, sha 
 	return err
 }
 
-// ResetLanded ends the success that a merge queue's commits have, as soon as they are on the branch.
+// ResetLanded makes the apply statuses of a merge queue's commits pending once they are on the branch, because nothing is
+// applied yet.
 func (w Writer) ResetLanded(ctx context.Context, client *repository.Client, unrecorded map[string][]git.Commit) error {
 	for _, c := range slices.Concat(slices.Collect(maps.Values(unrecorded))...) {
-		known, err := posting.Load[StandIns](ctx, w.Poster.Posts, client.Repo, StandInsTarget(c.SHA))
+		known, err := posting.Load[QueueStatuses](ctx, w.Poster.Posts, client.Repo, QueueStatusesTarget(c.SHA))
 		if err == nil && !known.Landed() {
-			err = w.SetStandIns(ctx, client, c.SHA, known, func(string) pullview.Status {
+			err = w.SetQueueStatuses(ctx, client, c.SHA, known, func(string) pullview.Status {
 				return pullview.Status{Stage: project.StageApply, State: note.Pending, Description: standing.Recording}
 			})
 		}
@@ -62,15 +63,15 @@ func (w Writer) ResetLanded(ctx context.Context, client *repository.Client, unre
 	return nil
 }
 
-// Landed reports whether every status has been replaced once.
-func (s StandIns) Landed() bool {
+// Landed reports whether every status has been updated since the merge.
+func (s QueueStatuses) Landed() bool {
 	return !slices.ContainsFunc(slices.Collect(maps.Values(s)), func(given []forges.Status) bool { return len(given) < 2 })
 }
 
 // ShowLanded gives a merge queue's commit the apply statuses of its merged pull request. A name that
 // belongs to no place of the branch gets the worst of them.
 func (w Writer) ShowLanded(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, before []pullview.PullState) error {
-	known, err := posting.Load[StandIns](ctx, w.Poster.Posts, client.Repo, StandInsTarget(change.MergeCommit))
+	known, err := posting.Load[QueueStatuses](ctx, w.Poster.Posts, client.Repo, QueueStatusesTarget(change.MergeCommit))
 	if err != nil || len(known) == 0 || len(views) == 0 {
 		return err
 	}
@@ -83,7 +84,7 @@ func (w Writer) ShowLanded(ctx context.Context, client *repository.Client, chang
 		}
 	}
 	combined, ok := pullview.CombinedStatus(project.StageApply, views, before, note.Pull{})
-	return w.SetStandIns(ctx, client, change.MergeCommit, known, func(name string) pullview.Status {
+	return w.SetQueueStatuses(ctx, client, change.MergeCommit, known, func(name string) pullview.Status {
 		if ok && w.HasCombinedStatus(views[0].At) && name == (place{}).Context(project.StageApply) {
 			return combined
 		}
@@ -94,5 +95,5 @@ func (w Writer) ShowLanded(ctx context.Context, client *repository.Client, chang
 	})
 }
 
-// InQueue is true of whatever a merge queue merges.
+// InQueue is the description of the statuses on a merge queue's commit.
 const InQueue = "in the merge queue: planned again once merged and green, and applied only if approved"

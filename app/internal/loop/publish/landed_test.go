@@ -32,7 +32,7 @@ func TestAQueuesCommitFollowsItsPullRequestUntilARunReports(t *testing.T) {
 	}
 	landed := map[string][]git.Commit{"prod": {{SHA: sha}}}
 	expect("", merged("no queue has seen it"))
-	expect(InQueue, r.SetStandIns(ctx, client, sha, StandIns{"chant/apply": nil}, func(string) pullview.Status {
+	expect(InQueue, r.SetQueueStatuses(ctx, client, sha, QueueStatuses{"chant/apply": nil}, func(string) pullview.Status {
 		return pullview.Status{Stage: project.StageApply, State: note.Success, Description: InQueue}
 	}))
 	expect("merged; checking its plan and approvals", r.ResetLanded(ctx, client, landed))

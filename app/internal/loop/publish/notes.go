@@ -54,15 +54,16 @@ func (w Writer) Publish(ctx context.Context, client *repository.Client, change e
 	return errors.Join(append(errs, p.savePage(ctx, published), w.saveStates(ctx, client.Repo, change, published, before, form))...)
 }
 
-// isRepeated reports that an earlier view has the place. It can have a second name for its statuses, but it has one note and one state.
+// isRepeated reports whether an earlier view is of the same place. A place can have statuses under two names, but it has one
+// note and one stored state.
 func isRepeated(views []pullview.View, i int) bool {
 	return slices.ContainsFunc(views[:i], func(first pullview.View) bool { return first.IsAt(views[i].At.Env.Name, views[i].At.Member) })
 }
 
-// showOneNote returns the views whose states are to be stored.
+// showOneNote writes the combined note and the statuses, and returns the views whose states are to be stored.
 func (p *pull) showOneNote(ctx context.Context) (published []pullview.View, err error) {
 	for _, v := range p.views {
-		if !v.Frozen && p.ByJob(v.At) {
+		if !v.Finalized && p.ByJob(v.At) {
 			err = errors.Join(err, posting.RetireOwn(ctx, p.Poster, p.client, p.change.Number, v.Note.Marker, movedToCI))
 		}
 	}
@@ -71,7 +72,7 @@ func (p *pull) showOneNote(ctx context.Context) (published []pullview.View, err 
 	}
 	for i, v := range p.views {
 		// A result that the note lacks must not be stored as final, or it would never be shown.
-		if !v.Frozen && !isRepeated(p.views, i) && (p.isWhole() || !v.Done) {
+		if !v.Finalized && !isRepeated(p.views, i) && (p.isWhole() || !v.Done) {
 			published = append(published, v)
 		}
 	}
@@ -81,7 +82,7 @@ func (p *pull) showOneNote(ctx context.Context) (published []pullview.View, err 
 // showSeparateNotes is showOneNote for a note in each place.
 func (p *pull) showSeparateNotes(ctx context.Context) (published []pullview.View, err error) {
 	for i, v := range p.views {
-		if v.Frozen {
+		if v.Finalized {
 			continue
 		}
 		if isRepeated(p.views, i) {
@@ -149,12 +150,13 @@ func (w Writer) showView(ctx context.Context, client *repository.Client, change 
 		_, noteErr = w.showNote(ctx, client, change, v, &rejected)
 	}
 	if noteErr == nil {
-		noteErr = errors.Join(w.callApprover(ctx, client, change.Number, v.Note), w.CallPeople(ctx, client, change, v))
+		noteErr = errors.Join(w.mentionApprover(ctx, client, change.Number, v.Note), w.MentionOnStop(ctx, client, change, v))
 	}
 	return errors.Join(statusErr, noteErr)
 }
 
-// showNote writes the note with a warning about the statuses that the forge rejects, unless it already names those.
+// showNote writes the note with a warning about the statuses that the forge has rejected. named, if not nil, are those that
+// it already warns of.
 func (w Writer) showNote(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, named *[]string) (rejected []string, err error) {
 	rejected, err = w.rejectedStatuses(ctx, client, change, v.At)
 	if err != nil || named != nil && slices.Equal(*named, rejected) {

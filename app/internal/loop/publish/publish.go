@@ -7,8 +7,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/source/repository"
 )
 
-// Writer writes for a host.
+// Writer publishes a host's notes, statuses and comments.
 type Writer struct{ *hosting.Host }
 
-// place is an environment and project.
+// place is one workspace project in one environment. Each has its own plans, applies and statuses.
 type place = repository.StatusPlace

@@ -27,13 +27,17 @@ type pull struct {
 	complete bool
 }
 
-// isWhole reports whether the views, with the stored results, have each place. A note that lacked one could hide a destroy.
+// isWhole reports whether every place has a view or a stored result. A combined note that lacked one could hide a destroy.
 func (p *pull) isWhole() bool {
 	lacks := func(at place) bool {
 		return !slices.ContainsFunc(p.views, func(v pullview.View) bool { return v.IsAt(at.Env.Name, at.Member) })
 	}
 	offers := func(v pullview.View) bool { return v.Note.Progress == "" && p.change.State == engine.Open }
-	return p.complete || len(p.before) > 0 && !slices.ContainsFunc(pullview.UnfinishedPlaces(p.before), lacks) && !slices.ContainsFunc(p.views, offers)
+	if p.complete {
+		return true
+	}
+	hasKnownPlaces := len(p.before) > 0 && !slices.ContainsFunc(pullview.UnfinishedPlaces(p.before), lacks)
+	return hasKnownPlaces && !slices.ContainsFunc(p.views, offers)
 }
 
 func (p *pull) note() note.Pull {
@@ -43,7 +47,7 @@ func (p *pull) note() note.Pull {
 // inNote returns the indexes of the views that may change the combined note.
 func (p *pull) inNote() (own []int) {
 	for i, v := range p.views {
-		if !v.Frozen && !p.ByJob(v.At) && !isRepeated(p.views, i) {
+		if !v.Finalized && !p.ByJob(v.At) && !isRepeated(p.views, i) {
 			own = append(own, i)
 		}
 	}
@@ -67,7 +71,7 @@ func (p *pull) showCombinedNote(ctx context.Context) error {
 		_, noteErr = p.writeNote(ctx, &rejected)
 	}
 	if noteErr == nil {
-		noteErr = errors.Join(p.retireSeparate(ctx), p.callAll(ctx))
+		noteErr = errors.Join(p.retireSeparate(ctx), p.mentionAll(ctx))
 	}
 	return errors.Join(statusErr, noteErr)
 }
@@ -75,15 +79,20 @@ func (p *pull) showCombinedNote(ctx context.Context) error {
 // wantsNote reports whether a view has more to say than its status, or an earlier note has to be corrected.
 func (p *pull) wantsNote(ctx context.Context) (bool, error) {
 	markers := []string{note.PullMarker}
-	newPlan, changes := false, false
+	newPlan := false
+	changes := false
 	for _, v := range p.views {
-		shows := !v.Frozen && !p.ByJob(v.At) && (v.Plan.ID != 0 || v.RunID != 0 || v.MustNote)
+		shows := !v.Finalized && !p.ByJob(v.At) && (v.Plan.ID != 0 || v.RunID != 0 || v.MustNote)
 		if shows && !pullview.Untouched(v.Note) {
 			return p.isWhole(), nil
 		}
 		last, _ := pullview.StateAt(p.before, v.At.Env.Name, v.At.Member)
-		newPlan = newPlan || shows && last.PlanID != v.Plan.ID
-		changes = changes || !v.Frozen && !v.IsSettled(p.before)
+		if shows && last.PlanID != v.Plan.ID {
+			newPlan = true
+		}
+		if !v.Finalized && !v.IsSettled(p.before) {
+			changes = true
+		}
 		markers = append(markers, v.Note.Marker)
 	}
 	if !changes || !p.isWhole() {
@@ -158,7 +167,8 @@ func (p *pull) writeNote(ctx context.Context, named *[]string) (rejected []strin
 	return rejected, posting.PullNote(ctx, p.Poster, p.client, p.change.Number, shown)
 }
 
-// retireSeparate marks the notes that the places had of their own as outdated. One with a final result is still true.
+// retireSeparate marks the separate note of each place as outdated, now that there is a combined one. A note with a final
+// result is still true, and stays.
 func (p *pull) retireSeparate(ctx context.Context) (err error) {
 	const why = "This pull request now has one note for all environments."
 	for _, i := range p.inNote() {
@@ -183,24 +193,24 @@ func (p *pull) retireCombined(ctx context.Context) error {
 	return posting.RetireOwn(ctx, p.Poster, p.client, p.change.Number, note.PullMarker, "This pull request now has a note for each environment.")
 }
 
-// callAll mentions those who have to act.
-func (p *pull) callAll(ctx context.Context) (err error) {
-	for _, c := range approverCalls(p.client.Repo.Instance, p.views) {
+// mentionAll mentions those who have to act.
+func (p *pull) mentionAll(ctx context.Context) (err error) {
+	for _, c := range approverMentions(p.client.Repo.Instance, p.views) {
 		if !c.early {
 			err = errors.Join(err, p.alert(ctx, p.client, p.change.Number, c.marker, c.text(p.PullURL(p.client.Repo, p.change.Number))))
 		}
 	}
 	for _, i := range p.inNote() {
-		err = errors.Join(err, p.CallPeople(ctx, p.client, p.change, p.views[i]))
+		err = errors.Join(err, p.MentionOnStop(ctx, p.client, p.change, p.views[i]))
 	}
 	return err
 }
 
-// showStatuses sets those of the head: two, or those of each place.
+// showStatuses sets the statuses of the head: one for the plan and one for the apply, either combined or for each place.
 func (p *pull) showStatuses(ctx context.Context) (err error) {
 	if !p.hasCombinedStatus() {
 		for _, v := range p.views {
-			if !v.Frozen {
+			if !v.Finalized {
 				err = errors.Join(err, p.ShowStatuses(ctx, p.client, p.change, v))
 			}
 		}
@@ -232,7 +242,7 @@ func (p *pull) hasCombinedStatus() bool {
 	return len(p.views) > 0 && p.HasCombinedStatus(p.views[0].At)
 }
 
-// combinedClaim cannot succeed while a place is missing.
+// combinedClaim returns the combined status of a stage. It cannot succeed while a place has no view.
 func (p *pull) combinedClaim(stage string) (Claim, bool) {
 	shown := p.note()
 	s, ok := pullview.CombinedStatus(stage, p.views, p.before, shown)
@@ -240,7 +250,7 @@ func (p *pull) combinedClaim(stage string) (Claim, bool) {
 	return Claim{State: s.State, Description: s.Description, URL: shown.PageURL, Declined: declined}, ok && (p.complete || s.State != note.Success)
 }
 
-// claimNamed returns the claim of the place that has a name of its own, or else the combined one.
+// claimNamed returns the status of the place that uses a name, or the combined status if none does.
 func (p *pull) claimNamed(name, stage string, combined Claim) Claim {
 	if name == (place{}).Context(stage) {
 		return combined
@@ -248,7 +258,7 @@ func (p *pull) claimNamed(name, stage string, combined Claim) Claim {
 	for _, v := range p.views {
 		i := slices.IndexFunc(v.Statuses, func(s pullview.Status) bool { return s.Stage == stage && v.At.Context(stage) == name })
 		switch last, found := pullview.StateAt(p.before, v.At.Env.Name, v.At.Member); {
-		case i >= 0 && v.Frozen && found:
+		case i >= 0 && v.Finalized && found:
 			return Claim{State: note.Success, Description: last.Status, URL: combined.URL}
 		case i >= 0:
 			return claimOf(v, v.Statuses[i])

@@ -14,7 +14,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// SaveStandings stores those of a merged pull request, and reports whether it was waiting before.
+// SaveStandings stores the state of a merged pull request in each place, and reports whether it was waiting before.
 func (w Writer) SaveStandings(ctx context.Context, repo engine.Repo, change engine.Change, fingerprint string, views []pullview.View) (waited bool, _ error) {
 	before, err := posting.Load[pullview.Standings](ctx, w.Poster.Posts, repo, pullview.StandingsTarget(change.Number))
 	if err != nil {

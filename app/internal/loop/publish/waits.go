@@ -36,7 +36,7 @@ func (w Writer) SaveWaits(ctx context.Context, client *repository.Client, change
 		if !slices.ContainsFunc(before, func(old pullview.Unapplied) bool {
 			return old.Env == u.Env && old.Member == u.Member && old.Reason == u.Reason
 		}) {
-			err = errors.Join(err, w.tellOfWait(ctx, client, change, v, u))
+			err = errors.Join(err, w.announceWait(ctx, client, change, v, u))
 		}
 		now = append(now, u)
 	}
@@ -51,9 +51,9 @@ func (w Writer) SaveWaits(ctx context.Context, client *repository.Client, change
 	return posting.Save(ctx, w.Poster.Posts, client.Repo, pullview.UnappliedTarget(change.Number), now)
 }
 
-// tellOfWait mentions the author once about checks, because editing the note notifies nobody. An unknown
-// reason is the operator's to look at.
-func (w Writer) tellOfWait(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, u pullview.Unapplied) error {
+// announceWait mentions the author once if checks have failed or are missing, because editing the note notifies nobody. If
+// the reason for a wait is unknown, it notifies the operator.
+func (w Writer) announceWait(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, u pullview.Unapplied) error {
 	if u.Reason == waiting.ChecksFailed || u.Reason == waiting.ChecksMissing {
 		marker := fmt.Sprintf("%schecks:%d:%s -->", repository.CommentMarker, change.Number, u.Reason)
 		return w.alert(ctx, client, change.Number, marker, note.Mention(responsible(change))+": this change is not applied. "+v.Standing.Details)

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// NameOf is a place in the description of a combined status.
+// NameOf returns a place's name as statuses and pages show it.
 func NameOf(env, member string) string { return path.Join(env, member) }
 
 // CombinedStatus returns a pull request's one status of a stage. ok is false while a place lacks its own.
@@ -23,7 +23,7 @@ func CombinedStatus(stage string, views []View, before []PullState, pull note.Pu
 	for _, v := range Shown(views, before) {
 		i := slices.IndexFunc(v.Statuses, func(s Status) bool { return s.Stage == stage })
 		switch last, _ := StateAt(before, v.At.Env.Name, v.At.Member); {
-		case v.Frozen:
+		case v.Finalized:
 			stored = append(stored, last)
 		case i >= 0:
 			add(v.At.Env.Name, v.At.Member, v.Statuses[i])

@@ -11,7 +11,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// WithStanding shows a standing above what a view has of its source.
+// WithStanding sets a merge's state as the view's status and the first line of its note.
 func (v View) WithStanding(at place, s standing.Standing) View {
 	if s.State == standing.LeftOut { // the run's report would say that it applied
 		v = View{RunID: v.RunID}
@@ -44,7 +44,7 @@ func statusOf(s standing.Standing) Status { return Status{project.StageApply, s.
 // WaitStatus is the apply status for a wait.
 func WaitStatus(w waiting.Wait) Status { return statusOf(standing.Of(w)) }
 
-// WaitView is the view of a pull request that has one reason to wait.
+// WaitView is the view of a merged pull request that only says why it waits.
 func WaitView(at place, w waiting.Wait) View { return View{}.WithStanding(at, standing.Of(w)) }
 
 // WaitViews is WaitView for several places.
@@ -55,7 +55,7 @@ func WaitViews(places []place, w waiting.Wait) (views []View) {
 	return views
 }
 
-// LedgerTrouble says what happened to a ledger that an operator must look at, or returns "" for any other error.
+// LedgerTrouble describes an error about a rewritten ledger, which an operator must fix. It returns "" for any other error.
 func LedgerTrouble(cause error) string {
 	switch {
 	case errors.Is(cause, ledger.ErrRewound):
@@ -66,7 +66,7 @@ func LedgerTrouble(cause error) string {
 	return ""
 }
 
-// LedgerViews reports a ledger that an operator must look at. It returns none for any other error.
+// LedgerViews returns the views that report a rewritten ledger, or none for any other error.
 func LedgerViews(places []place, cause error) []View {
 	trouble := LedgerTrouble(cause)
 	if trouble == "" {

@@ -22,7 +22,7 @@ type Page struct {
 	Events  []Event            `json:"events,omitempty"`
 }
 
-// PageTarget is the post that stores the Page of a pull request.
+// PageTarget is the storage key of the Page of a pull request.
 func PageTarget(number int) string { return fmt.Sprintf("page:%d", number) }
 
 // Event is something that has happened to a pull request. Env is "" if it concerns the whole.
@@ -38,7 +38,7 @@ type Event struct {
 // maxEvents bounds a timeline. The oldest are dropped.
 const maxEvents = 300
 
-// Timeline returns the page's events, and those that some views show to have happened since its states were stored.
+// Timeline returns the stored events, and those that explain the difference between the stored states and the views.
 func (p Page) Timeline(change engine.Change, views []View, before []PullState, now time.Time) []Event {
 	events := slices.Clone(p.Events)
 	switch {
@@ -106,9 +106,10 @@ func approvalEvent(row note.Row) string {
 }
 
 func (v View) eventsSince(last PullState, toldApproval string, open bool, now time.Time) (events []Event) {
-	row, was := v.Row, last.Row
+	row := v.Row
+	was := last.Row
 	switch {
-	case v.Frozen || row.Phase == note.PhaseUnchanged:
+	case v.Finalized || row.Phase == note.PhaseUnchanged:
 		return nil
 	case open && v.Plan.ID != 0 && v.Plan.ID != last.PlanID && row.Phase == note.PhaseFailed:
 		return []Event{{At: v.Plan.PlannedAt.UTC(), Text: note.PlainState(row.State)}}

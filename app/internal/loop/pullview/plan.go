@@ -69,7 +69,7 @@ func (v View) IsCoveredBy(earlier hosting.Plan) bool {
 	}
 	now := story.Reviewed{Side: v.Plan.Shown.Side(v.Plan.Document), Nothing: planning.OriginOf(v.Plan.Shown).Nothing, Includes: v.Note.Report.Approval.Includes}
 	now.Inherited = v.Note.Story.Inherited
-	now.Below = v.Below
+	now.Below = v.Included
 	return now.IsCoveredBy(earlier.Shown.Side(earlier.Document))
 }
 

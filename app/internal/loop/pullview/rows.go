@@ -11,10 +11,11 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// isDeclared is false for a place that stands in while the declaration is missing or cannot be read.
+// isDeclared is false for the placeholder that is shown while the declaration is missing or cannot be read.
 func (v View) isDeclared() bool { return v.At.Env.DeclaredAt != "" && !v.Former }
 
-// FormOf returns what a pull request has once for all environments. Without a declaration, it keeps the form that it had.
+// FormOf returns whether a pull request's notes and statuses are combined for all environments. Without a declaration, it
+// keeps the stored form.
 func FormOf(views []View, before []PullState) project.Combined {
 	if i := slices.IndexFunc(views, View.isDeclared); i >= 0 {
 		return views[i].At.Env.Combined
@@ -28,10 +29,17 @@ func FormOf(views []View, before []PullState) project.Combined {
 // IsSettled reports that a view only repeats a result whose plan or run has been deleted since it was shown.
 func (v View) IsSettled(before []PullState) bool {
 	last, found := StateAt(before, v.At.Env.Name, v.At.Member)
-	return v.Plan.ID == 0 && v.RunID == 0 && !v.MustNote && v.Done && (!found || last.Done && (last.PlanID == 0 || !v.Standing.State.Final()))
+	hasContent := v.Plan.ID != 0 || v.RunID != 0 || v.MustNote
+	if hasContent || !v.Done {
+		return false
+	}
+	if !found {
+		return true
+	}
+	return last.Done && (last.PlanID == 0 || !v.Standing.State.Final())
 }
 
-// WithRow adds the view's row. A result that was shown before keeps its words.
+// WithRow adds the view's row in the table of a combined note. A final result keeps the text that it was shown with.
 func (v View) WithRow(before []PullState) View {
 	last, found := StateAt(before, v.At.Env.Name, v.At.Member)
 	v.Row = note.RowOf(v.rowNote(), v.phase())
@@ -41,7 +49,9 @@ func (v View) WithRow(before []PullState) View {
 	}
 	stored := RowOf(last)
 	samePhase := stored.Phase == v.Row.Phase
-	if found && (v.Frozen || v.IsSettled(before) && samePhase) && (last.Row.Phase != "" || !samePhase) {
+	repeats := v.IsSettled(before) && samePhase
+	storedSaysMore := last.Row.Phase != "" || !samePhase // a row that RowOf makes up has only its phase
+	if found && (v.Finalized || repeats) && storedSaysMore {
 		v.Row = stored
 	}
 	return v
@@ -68,7 +78,7 @@ func RowOf(s PullState) note.Row {
 	return row
 }
 
-// phase is "" where the plan of an open pull request decides.
+// phase returns the phase of the view's row, or "" if that follows from the plan of an open pull request.
 func (v View) phase() note.Phase {
 	switch s := v.Standing; {
 	case s.State == standing.Waiting:
@@ -92,7 +102,8 @@ func (v View) phase() note.Phase {
 }
 
 func (v View) waitingPhase() note.Phase {
-	s, r := v.Standing, v.Note.Report
+	s := v.Standing
+	r := v.Note.Report
 	others := v.Note.Story.OnlyBlocked && s.Reported
 	switch s.Reason {
 	case waiting.Failed:
@@ -122,7 +133,7 @@ func (v View) Resumable() bool {
 	return v.Standing.Reason == waiting.Failed && v.Standing.Next == waiting.Retry && !others
 }
 
-// rowNote is the view's note without what the other rows and the next step of a combined note say.
+// rowNote returns the view's note without the parts that a combined note shows elsewhere.
 func (v View) rowNote() note.Input {
 	in := v.Note
 	if v.Standing.State != "" {
@@ -162,7 +173,7 @@ func Shown(views []View, before []PullState) (shown []View) {
 		switch {
 		case v.Former && current && v.Standing.State == "":
 		case !v.Former && declared && !v.isDeclared():
-		case v.Frozen && (!found || last.Former):
+		case v.Finalized && (!found || last.Former):
 		case slices.ContainsFunc(shown, func(other View) bool { return other.IsAt(v.At.Env.Name, v.At.Member) }):
 		default:
 			shown = append(shown, v)
@@ -178,14 +189,14 @@ func Results(views []View, before []PullState) []PullState {
 	})
 }
 
-// Places returns those of the combined note. The views have their rows.
+// Places returns the sections of a combined note. The views must have their rows.
 func Places(views []View, before []PullState) (places []note.Place) {
 	for _, s := range Results(views, before) {
 		places = append(places, rowOnly(s.Env, s.Member, RowOf(s)))
 	}
 	for _, v := range Shown(views, before) {
 		at := note.Place{Input: v.rowNote(), Row: v.Row}
-		if v.At.Env.InCI() || v.Frozen && v.phase() != v.Row.Phase {
+		if v.At.Env.InCI() || v.Finalized && v.phase() != v.Row.Phase {
 			at = rowOnly(v.At.Env.Name, v.At.Member, v.Row)
 		}
 		at.Step = v.step()

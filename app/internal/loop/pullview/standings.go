@@ -9,24 +9,24 @@ import (
 	"github.com/chant-bot/chant/app/internal/rules/waiting"
 )
 
-// Standings is what was last derived for a merged pull request, or for a branch's commits without one. It is
-// stored for the pages, and for the statuses of the commits.
+// Standings is the last derived state of a merged pull request in each place, or of a branch's directly pushed commits.
+// Pages and commit statuses are made from it.
 type Standings struct {
 	Branch string `json:"branch"`
-	// Facts is the fingerprint that the branch had.
+	// Facts is the branch's fingerprint when the entries were derived. A different one means that they may be outdated.
 	Facts   string           `json:"facts,omitempty"`
 	Entries []standing.Entry `json:"entries"`
-	// AwaitsApply is all that an open pull request stores: its note changes when a running apply ends.
+	// AwaitsApply is the only field that an open pull request sets: its note changes when a running apply ends.
 	AwaitsApply bool `json:"awaitsApply,omitempty"`
 }
 
-// StandingsTarget is the post that stores the Standings of a pull request.
+// StandingsTarget is the storage key of the Standings of a pull request.
 func StandingsTarget(number int) string { return fmt.Sprintf("standings:%d", number) }
 
-// PushesTarget is the post that stores the Standings of a branch.
+// PushesTarget is the storage key of the Standings of a branch.
 func PushesTarget(branch string) string { return "pushes:" + branch }
 
-// PendingTarget is the post that stores the commits of a place whose statuses have not succeeded.
+// PendingTarget is the storage key of the commits of a place whose statuses have not succeeded.
 func PendingTarget(at place) string { return "pending:" + at.Env.Name + ":" + at.Member }
 
 // Waits reports whether the pull request waits in any place.

@@ -25,7 +25,7 @@ func UnfinishedPlaces(states []PullState) (places []repository.StatusPlace) {
 	return places
 }
 
-// UnsettledPlaces returns the places in which a pull request has not reached a result of its own.
+// UnsettledPlaces returns the places in which a pull request is unfinished, or that were removed before it had a result.
 func UnsettledPlaces(states []PullState) (places []repository.StatusPlace) {
 	for _, state := range states {
 		if state.Former || !state.finished() {
@@ -53,7 +53,7 @@ type PullState struct {
 	Execution  string `json:"execution,omitempty"`
 	// Result is the state of its merge. Earlier releases did not store it.
 	Result standing.State `json:"result,omitempty"`
-	// Unconfirmed keeps the result from being final.
+	// Unconfirmed reports that the result is from after someone else edited the ledger, so it is not final.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 	// Resumable reports that `chant apply` on the pull request would resume its roots.
 	Resumable bool `json:"resumable,omitempty"`
@@ -76,7 +76,7 @@ type PullGate struct {
 	Digest    string `json:"digest"`
 	Approve   string `json:"approve"`
 	SignFlags string `json:"signFlags,omitempty"` // follow Approve if approvals must be signed
-	// Notices has the summary of the offer on a second line, for the lists that do not load the plan.
+	// Notices has the note's warnings and, on a second line, a summary of the plan. Lists show it without loading the plan.
 	Notices string `json:"notices,omitempty"`
 }
 
@@ -131,7 +131,7 @@ func isFinal(s PullState) bool { return s.finished() && resultOf(s).Final() && !
 
 func resultOf(s PullState) standing.State { return cmp.Or(s.Result, resultOfRelease(s)) }
 
-// resultOfRelease reads the result of a state that an earlier release stored, which has it only in words.
+// resultOfRelease derives the result from the status text, for a state that was stored without one.
 func resultOfRelease(s PullState) standing.State {
 	switch {
 	case strings.HasPrefix(s.Status, "applied"), s.Status == NothingToApply && s.RunID != 0:
@@ -150,12 +150,12 @@ func IsSuperseded(s PullState) bool {
 	return s.Superseded || strings.HasPrefix(s.Status, "superseded: reverted or overwritten")
 }
 
-// UnlessEnded marks a view that is not shown again.
+// UnlessEnded marks a view as Finalized if its pull request has already been shown as finished in that place.
 func (v View) UnlessEnded(states []PullState) View {
 	if !hasEnded(v, states) {
 		return v
 	}
-	v.Frozen = true
+	v.Finalized = true
 	v.Done = true
 	if !v.Standing.Done() {
 		v.Standing = standing.Standing{State: standing.Ended}
@@ -168,7 +168,12 @@ func (v View) UnlessEnded(states []PullState) View {
 func hasEnded(v View, states []PullState) bool {
 	last, shown := StateAt(states, v.At.Env.Name, v.At.Member)
 	finished := len(states) > 0 && !slices.ContainsFunc(states, func(s PullState) bool { return !s.finished() })
-	return isFinal(last) || finished && (!shown && v.Predates || last.Former && slices.ContainsFunc(states, isFinal))
+	addedLater := !shown && v.Predates
+	renamedBack := last.Former && slices.ContainsFunc(states, isFinal)
+	if finished && (addedLater || renamedBack) {
+		return true
+	}
+	return isFinal(last)
 }
 
 // WithFormer adds a view for each place that the pull request no longer concerns, such as

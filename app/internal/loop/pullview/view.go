@@ -17,28 +17,28 @@ import (
 // View is the derived state of a pull request in one place. The note, the statuses, the plan page
 // and `chant explain` only render it.
 type View struct {
-	At       place
-	Note     note.Input
-	Statuses []Status // the first one describes the state
-	Policy   gating.Policy
-	Plan     hosting.Plan // zero without one
-	RunID    int64
-	Ended    *applying.Apply // the apply that it shows, once that has ended
-	Earlier  []hosting.Plan  // that the plan replaced
-	Below    []cover.Side    // the approved plans of the unapplied merges in it, if it replaced any
-	Done     bool            // nothing more will happen here
-	Former   bool            // the pull request no longer concerns this place
-	Unlinked bool            // its merge is recorded as a direct push
-	Predates bool            // its merge is older than the environment
-	KeepNote bool            // the merge record has yet to read which plan the note showed
-	MustNote bool            // it gets a note although it has no plan or run
-	Declined bool            // its head is not planned
-	Frozen   bool            // it was shown as final before, and is not shown again
+	At        place
+	Note      note.Input
+	Statuses  []Status // the first one describes the state
+	Policy    gating.Policy
+	Plan      hosting.Plan // zero without one
+	RunID     int64
+	Ended     *applying.Apply // the apply that it shows, once that has ended
+	Earlier   []hosting.Plan  // the plans that Plan replaced
+	Included  []cover.Side    // the approved plans of the unapplied merges that Plan includes; set only with Earlier
+	Done      bool            // nothing more will happen here
+	Former    bool            // the pull request no longer concerns this place
+	Unlinked  bool            // its merge is recorded as a direct push
+	Predates  bool            // its merge is older than the environment
+	KeepNote  bool            // the note must not change until the merge is recorded, which reads its plan
+	MustNote  bool            // it gets a note although it has no plan or run
+	Declined  bool            // its head is not planned
+	Finalized bool            // it was shown as final before, and is not shown again
 	// Standing is zero before the merge. Commit is the merge's, if it is known.
 	Standing standing.Standing
 	Commit   string
 
-	// The rest is for the combined note. Message is that of its run without Retry, which says how to run it again.
+	// The other fields are for the combined note. Message is the run's message, and Retry says how to run it again.
 	Message, Retry string
 	AppliedAt      time.Time
 	Row            note.Row
@@ -74,7 +74,7 @@ func (v View) WithPlan(plan hosting.Plan, in note.Input) View {
 	return v
 }
 
-// WithApply adds the apply's status before the merge.
+// WithApply adds the apply status of an open pull request, which succeeds so that it blocks no merge.
 func (v View) WithApply(description string) View {
 	v.Statuses = append(v.Statuses, Status{project.StageApply, note.Success, description})
 	return v

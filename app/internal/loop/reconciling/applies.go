@@ -112,7 +112,7 @@ func (*Reconciler) Recorded(ctx context.Context, in applying.ApplyInput, commit 
 	return err
 }
 
-// endApplyTrouble ends the trouble of the job whose apply has started.
+// endApplyTrouble clears the stored reason why an apply job was failing or waiting, once its apply has started.
 func (r *Reconciler) endApplyTrouble(ctx context.Context, repo engine.Repo, a *applying.Apply) error {
 	target := gather.TroubleTarget(project.StageApply, a.Branch, a.Report.Env, a.Member)
 	t, err := posting.Load[waiting.Trouble](ctx, r.Poster.Posts, repo, target)

@@ -118,7 +118,8 @@ func (r *Reconciler) queueRecord(ctx context.Context, client *repository.Client,
 // shownRecords is how many commits of a branch are checked for a record without a plan.
 const shownRecords = 10
 
-// showFailedRecords shows which of the newest commits failed to plan, unless an apply includes them.
+// showFailedRecords sets a failed status on each recent commit that was recorded without a plan, unless an apply includes
+// it.
 func (r *Reconciler) showFailedRecords(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, tip string, places []place) error {
 	for _, at := range places {
 		line, err := hosting.MainlineAt(client, snap, at).Walk(ctx, tip, git.Walk{Max: shownRecords})
@@ -127,7 +128,7 @@ func (r *Reconciler) showFailedRecords(ctx context.Context, client *repository.C
 		}
 		for _, c := range line {
 			m, err := repository.ReadMerge(snap, project.LedgerPrefix(at.Member), at.Env.Name, c.SHA)
-			// Unplanned shows a provisional tip, unless the next try succeeds.
+			// A tip that is still being retried is left to Unplanned.
 			if m != nil && m.Status == string(report.PlanFailed) && (c.SHA != tip || !recording.IsProvisional(snap, at, tip)) {
 				var inRun bool
 				_, inRun, err = r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Member, c.SHA)
@@ -205,12 +206,13 @@ func (r *Reconciler) setBranchStatuses(ctx context.Context, client *repository.C
 	return errors.Join(err, r.write().SetStatuses(ctx, client, sha, r.OfServer(places), s))
 }
 
-// saveTrouble stores the commit whose status says that recording has stopped. Nothing else may ever replace that status.
+// saveTrouble stores the commit whose status says that recording has stopped, so that endTrouble can replace that status
+// later.
 func (r *Reconciler) saveTrouble(ctx context.Context, client *repository.Client, branch, sha string) error {
 	return r.Poster.Posts.SavePost(ctx, client.Repo, "trouble:"+branch, posting.Post{Hash: sha})
 }
 
-// endTrouble replaces that status, unless recording is still stopped at the same commit.
+// endTrouble replaces the status that says recording has stopped, unless it is still stopped at the same commit.
 func (r *Reconciler) endTrouble(ctx context.Context, client *repository.Client, branch, stoppedAt string) error {
 	last, _, err := r.Poster.Posts.Post(ctx, client.Repo, "trouble:"+branch)
 	if err != nil || last.Hash == "" || last.Hash == stoppedAt {

@@ -18,11 +18,11 @@ import (
 // Cache saves a server's jobs from reading what an earlier one has just read. The zero value is ready to use.
 type Cache struct {
 	expected   handovers[string] // heads that webhooks name
-	toPlan     handovers[toPlan]
+	plannable  handovers[plannable]
 	prefetched handovers[*prefetched]
 }
 
-// handoverAge is how long a handover is valid.
+// handoverAge is how long a job may use what the previous one has read.
 const handoverAge = 2 * time.Second
 
 // handovers pass one value per pull request to the next job. Each is taken once.
@@ -73,37 +73,37 @@ func (r *Reconciler) fetchExpected(ctx context.Context, client *repository.Clien
 	return fetch.Wait
 }
 
-// reading is an open pull request that was read together with its branch and the ledger.
-type reading struct {
+// pullRead is a pull request that was read at the same time as its base branch and the ledger.
+type pullRead struct {
 	at         time.Time // zero if they were not
 	generation int64     // before it was read
 	change     engine.Change
 }
 
-// toPlan is a pull request that was just found safe to plan.
-type toPlan struct {
-	reading
+// plannable is a pull request whose code was just found safe to run, so its plan job need not check again.
+type plannable struct {
+	pullRead
 
 	head chan struct{} // closed when the fetch of the head has ended
 }
 
-// takePlan returns the reading that queued a plan. A plan that a person asks for has none.
-func (r *Reconciler) takePlan(ctx context.Context, client *repository.Client, request hosting.PlanRequest) (reading, bool) {
-	given, found := r.Cache.toPlan.take(client.Repo, request.Number, r.Now())
+// takePlan returns what the reconciliation that queued a plan has read. A plan that a user asks for reads again.
+func (r *Reconciler) takePlan(ctx context.Context, client *repository.Client, request hosting.PlanRequest) (pullRead, bool) {
+	given, found := r.Cache.plannable.take(client.Repo, request.Number, r.Now())
 	if !found || request.Again || given.change.Head != request.Head || given.change.BaseBranch != request.BaseBranch {
-		return reading{}, false
+		return pullRead{}, false
 	}
 	select {
 	case <-given.head:
 	case <-ctx.Done():
 	}
 	client.GoOn(request.BaseBranch, nil)
-	return given.reading, true
+	return given.pullRead, true
 }
 
-// prefetched is what a plan job reads, while it finishes, for the reconciliation that shows its plans.
+// prefetched is what a plan job reads while Terraform finishes, so that the reconciliation which shows its plans need not.
 type prefetched struct {
-	reading
+	pullRead
 
 	done   chan struct{} // closed when it is read; nil if it was not started
 	err    error
@@ -122,8 +122,8 @@ func (r *Reconciler) prefetch(ctx context.Context, client *repository.Client, ch
 	fresh := &repository.Client{Repo: client.Repo, Clone: client.Clone, Ledger: client.Ledger, Forge: client.Forge}
 	go func() {
 		defer close(into.done)
-		into.err = together(
-			func() error { return r.refresh(ctx, fresh, change, &into.reading) },
+		into.err = concurrently(
+			func() error { return r.refresh(ctx, fresh, change, &into.pullRead) },
 			func() (err error) {
 				for i := 0; i < len(places) && err == nil; i++ {
 					marker := r.NoteMarker(places[i])
@@ -138,8 +138,9 @@ func (r *Reconciler) prefetch(ctx context.Context, client *repository.Client, ch
 	}()
 }
 
-// refresh repeats a reading that is no longer recent. The generation comes first, so that a later event changes it.
-func (r *Reconciler) refresh(ctx context.Context, client *repository.Client, change engine.Change, into *reading) (err error) {
+// refresh reads a pull request again, unless that was just done. It reads the count of changes first, so that an event
+// during the read is noticed.
+func (r *Reconciler) refresh(ctx context.Context, client *repository.Client, change engine.Change, into *pullRead) (err error) {
 	if r.Now().Sub(into.at) < handoverAge/2 {
 		return nil
 	}
@@ -148,7 +149,7 @@ func (r *Reconciler) refresh(ctx context.Context, client *repository.Client, cha
 	if err != nil {
 		return err
 	}
-	return together(
+	return concurrently(
 		func() (err error) {
 			into.change, err = client.Forge.Change(ctx, client.Repo, change.Number)
 			return err
@@ -182,26 +183,29 @@ func (r *Reconciler) HandOver(repo engine.Repo, number int, done *PlannedChange)
 	}
 }
 
-// takePrefetched returns a plan job's reading if its plan is the only event since. Any other would be missed.
-func (r *Reconciler) takePrefetched(ctx context.Context, client *repository.Client, number int, generation int64) (reading, bool) {
+// takePrefetched returns what a plan job has read, if storing its plans is the only change since. Any other change would be
+// missed.
+func (r *Reconciler) takePrefetched(ctx context.Context, client *repository.Client, number int, generation int64) (pullRead, bool) {
 	given, found := r.Cache.prefetched.take(client.Repo, number, r.Now())
 	if !found {
-		return reading{}, false
+		return pullRead{}, false
 	}
 	for _, ended := range []chan struct{}{given.done, given.stored} {
 		select {
 		case <-ended:
 		case <-ctx.Done():
-			return reading{}, false
+			return pullRead{}, false
 		}
 	}
-	if r.Now().Sub(given.at) > handoverAge || given.err != nil || given.storeErr != nil || generation != given.generation+1 || given.change.State != engine.Open {
-		return reading{}, false
+	expired := r.Now().Sub(given.at) > handoverAge
+	failed := given.err != nil || given.storeErr != nil
+	if expired || failed || generation != given.generation+1 || given.change.State != engine.Open {
+		return pullRead{}, false
 	}
 	snap, err := client.Ledger.Fetched(ctx)
 	if err == nil {
 		client.Bare = given.absent
 		client.GoOn(given.branch, snap)
 	}
-	return given.reading, err == nil
+	return given.pullRead, err == nil
 }

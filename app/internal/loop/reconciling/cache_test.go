@@ -45,7 +45,7 @@ func TestAHandoverIsValidOnceForItsHead(t *testing.T) {
 			t.Parallel()
 			now := time.Now()
 			s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: func() time.Time { return now.Add(tt.age) }}}}
-			s.Cache.toPlan.give(repo, 3, toPlan{reading: reading{change: change}, head: fetched}, now)
+			s.Cache.plannable.give(repo, 3, plannable{pullRead: pullRead{change: change}, head: fetched}, now)
 			client := &repository.Client{Repo: tt.repo, Clone: known.Clone}
 			if _, got := s.takePlan(t.Context(), client, tt.wish); got != tt.want || (client.FetchBranch(t.Context(), "main") == nil) != tt.want {
 				t.Errorf("taken: %v, want %v", got, tt.want)

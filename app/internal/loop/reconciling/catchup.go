@@ -23,8 +23,8 @@ import (
 // caughtUpCommits bounds the commits whose statuses are read again, because each costs a request.
 const caughtUpCommits = 50
 
-// catchUp shows the ledger's last apply if the database does not have it, and reports whether it lacks it.
-// That follows the loss or restore of a database, or an apply by another host. newest may be zero.
+// catchUp shows the ledger's last apply if the database lacks it, and reports whether it does. That happens after a database
+// is lost or restored, and after an apply by another host. newest may be zero.
 func (r *Reconciler) catchUp(ctx context.Context, client *repository.Client, at place, newest hosting.Run) (behind bool, _ error) {
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
@@ -82,7 +82,7 @@ func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client
 	for i := 0; i < len(line) && err == nil; i++ {
 		commit := line[i].SHA
 		s := pullview.Status{Stage: project.StageApply, State: note.Success, Description: standing.IncludedIn(done.Commit).Summary}
-		stale := posted != note.Success || r.HasCombinedStatus(at) && at.WithEnv // the other places need its part
+		stale := posted != note.Success || r.HasCombinedStatus(at) && at.WithEnv // a combined status also needs the result of each place
 		if i == 0 {
 			s.Description, err = recordedDescription(snap, at, commit)
 		} else {
@@ -104,8 +104,11 @@ func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client
 func (r *Reconciler) announceRecorded(ctx context.Context, repo engine.Repo, snap *ledger.Snapshot, at place, commit string, newest hosting.Run) error {
 	prefix := project.LedgerPrefix(at.Member)
 	env, err := repository.ReadEnv(snap, prefix, at.Env.Name)
-	if err != nil || env.Attempted() != commit || newest.Apply != nil && newest.Apply.Token == env.Attempt.Token {
+	if err != nil || env.Attempted() != commit {
 		return err
+	}
+	if newest.Apply != nil && newest.Apply.Token == env.Attempt.Token { // the database has this run
+		return nil
 	}
 	changes, err := repository.ReadRunChanges(snap, prefix, at.Env.Name, commit, env.Attempt.Token)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// claim takes the records of a branch's environments for the server, and returns the ledger as it is then.
+// claim marks on the ledger that this server is responsible for a branch's environments, and returns the ledger after that.
 func claim(ctx context.Context, client *repository.Client, branch string, places []place) (*ledger.Snapshot, error) {
 	snap, err := client.Snapshot(ctx)
 	if err != nil || !repository.IsServer(client) {
@@ -54,7 +54,8 @@ func envsInForce(ctx context.Context, client *repository.Client, snap *ledger.Sn
 	return envs, nil
 }
 
-// releaseClaims ends those of a branch that has no environment now. Most branches never had one, so it fetches nothing.
+// releaseClaims ends the server's responsibility for a branch that no longer has an environment. Most branches never had
+// one, so it does not fetch.
 func releaseClaims(ctx context.Context, client *repository.Client, branch string) error {
 	if !repository.IsServer(client) {
 		return nil

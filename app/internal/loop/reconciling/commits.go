@@ -15,8 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// showResumed replaces the failure that an obstacle left on a commit. While the commit's changes
-// wait, the status is pending, and the apply that includes them ends it.
+// showResumed replaces the failed status of a commit once its cause has ended. The new status is pending until an apply
+// includes the commit.
 func (r *Reconciler) showResumed(ctx context.Context, client *repository.Client, sha string, places []place, description string) error {
 	for _, at := range places {
 		posted, postedErr := r.write().ApplyState(ctx, client, sha, at)
@@ -52,8 +52,8 @@ func awaitsApply(ctx context.Context, client *repository.Client, at place, sha s
 	return applied == nil, err
 }
 
-// showRuns shows the newest run on its commit, those that it overlaps on theirs, and the standing of each merge
-// that they have overtaken. due is the commit whose apply is due, or "".
+// showRuns sets the apply statuses of a branch's commits: those of the newest and the running applies, and those of earlier
+// merges that they include. due is the commit whose apply is due, or "".
 func (r *Reconciler) showRuns(ctx context.Context, client *repository.Client, at place, newest hosting.Run, due string, running []hosting.Run) error {
 	facts, err := r.Reader().ReadCommits(ctx, client, at, newest, due, running)
 	if err != nil {
@@ -70,7 +70,7 @@ func (r *Reconciler) showRuns(ctx context.Context, client *repository.Client, at
 	return posting.Save(ctx, r.Poster.Posts, client.Repo, pullview.PendingTarget(at), tracked)
 }
 
-// storePushes stores the standings of the commits that have no pull request, and so no job of their own.
+// storePushes stores the state of each directly pushed commit, because it has no pull request whose reconciliation would.
 func (r *Reconciler) storePushes(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, b repository.Bound, branch, tip string) error {
 	entries, err := r.Reader().Pushes(ctx, client, snap, b, branch, tip)
 	if err != nil {

@@ -10,9 +10,9 @@ var (
 	commitTarget = regexp.MustCompile(`^(?:status|tick|claims|parts|queue-check):`)
 )
 
-// Expires reports whether an old post may be deleted, and the pull request that it belongs to, if any.
-// A note is then found by its marker, and a status is set again. Other posts say what an environment
-// has already started or announced, or which of several pull requests has made a call.
+// Expires reports whether an old stored value may be deleted, and the pull request that it belongs to, if any. Those about
+// notes and statuses can be read from the forge again. The others must stay, because they prevent a repeated job,
+// notification or mention.
 func Expires(target string) (pull string, ok bool) {
 	if m := pullTarget.FindStringSubmatch(target); m != nil {
 		return m[1], true

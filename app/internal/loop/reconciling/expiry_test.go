@@ -22,7 +22,7 @@ func TestOnlyPostsThatCanBeDerivedAgainExpire(t *testing.T) {
 		repository.CommentMarker + "stopped:7:prod: ":                                             "7",
 		gather.TickTarget("1234"):                                                                 "", "status:1234:chant/apply": "",
 		gather.DispatchTarget(numbered): stays, gather.RequestTarget(numbered): stays, gather.RetryTarget("7", ""): stays,
-		gather.RejectedTarget("7"): stays, seenTarget("7"): stays, gather.FreezesTarget("7"): stays, hosting.NewsTarget("7"): stays, pullview.PushesTarget("7"): stays, "notified:7:": stays,
+		gather.RejectedTarget("7"): stays, branchMarkTarget("7"): stays, gather.FreezesTarget("7"): stays, hosting.NewsTarget("7"): stays, pullview.PushesTarget("7"): stays, "notified:7:": stays,
 		"once:" + repository.CommentMarker + "owners:" + project.OpGreen("1234", "") + ":prod -->": stays,
 	} {
 		got, ok := Expires(target)

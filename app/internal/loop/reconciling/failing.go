@@ -15,8 +15,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// StorePullTrouble tells operators that a waiting merge cannot be reconciled. It needs only the
-// database, because the forge may be the cause.
+// StorePullTrouble shows operators that a waiting merge cannot be reconciled. It uses only the database, because the forge
+// may be the cause.
 func StorePullTrouble(ctx context.Context, r *Reconciler, client *repository.Client, number int, t waiting.Trouble) error {
 	waits, waitsErr := posting.Load[[]pullview.Unapplied](ctx, r.Poster.Posts, client.Repo, pullview.UnappliedTarget(number))
 	states, err := pullview.PullStates(ctx, r.Poster.Posts, client.Repo, number)
@@ -41,7 +41,7 @@ func PullFailed(ctx context.Context, r *Reconciler, client *repository.Client, n
 		states = []pullview.PullState{{Env: r.DefaultEnv}}
 	}
 	if change.State == engine.Merged {
-		return r.showUnread(ctx, client, change, states, t.Wait())
+		return r.showWait(ctx, client, change, states, t.Wait())
 	}
 	s := pullview.WaitStatus(t.Wait())
 	s.Stage = project.StagePlan
@@ -53,8 +53,8 @@ func PullFailed(ctx context.Context, r *Reconciler, client *repository.Client, n
 	return err
 }
 
-// showUnread shows a wait in the unfinished places of a merged pull request whose state cannot be derived.
-func (r *Reconciler) showUnread(ctx context.Context, client *repository.Client, change engine.Change, states []pullview.PullState, w waiting.Wait) error {
+// showWait shows why a merged pull request waits, in its unfinished places, when its state cannot be derived.
+func (r *Reconciler) showWait(ctx context.Context, client *repository.Client, change engine.Change, states []pullview.PullState, w waiting.Wait) error {
 	plans, err := r.Store.Planned(ctx, client.Repo, change.Number, change.Head, change.BaseBranch)
 	if err != nil {
 		return err

@@ -25,7 +25,7 @@ func (r *Reconciler) saveObstacle(ctx context.Context, client *repository.Client
 	return was, posting.Save(ctx, r.Poster.Posts, client.Repo, target, o)
 }
 
-// Ticked stores what a tick found, and wakes the branch if that is new.
+// Ticked stores which commits have failed checks or a rejected green tag, and has the branch reconciled if that changed.
 func (r *Reconciler) Ticked(ctx context.Context, client *repository.Client, branch string, judged []greentag.Judged) error {
 	var errs []error
 	changed := false
@@ -64,10 +64,10 @@ func (r *Reconciler) showTagged(ctx context.Context, client *repository.Client, 
 // PushRejected reports that a stage could not push the ledger or a lease, on the commit
 // and on its pull request. An empty sha means the tip of the branch.
 func (r *Reconciler) PushRejected(ctx context.Context, client *repository.Client, sha, branch, stageName string, rejected *git.Rejected) error {
-	return r.stopped(ctx, client, sha, branch, stageName, gather.RejectionOf(rejected))
+	return r.showStopped(ctx, client, sha, branch, stageName, gather.RejectionOf(rejected))
 }
 
-func (r *Reconciler) stopped(ctx context.Context, client *repository.Client, sha, branch, stageName string, why *gather.Rejection) error {
+func (r *Reconciler) showStopped(ctx context.Context, client *repository.Client, sha, branch, stageName string, why *gather.Rejection) error {
 	tip, err := client.TipOf(ctx, branch)
 	if err != nil {
 		return hosting.UnlessGone(err)
@@ -93,7 +93,7 @@ func (r *Reconciler) stopped(ctx context.Context, client *repository.Client, sha
 	return r.showRejected(ctx, client, sha, branch, o.Rejected)
 }
 
-// showUnreadHold shows on a commit whose apply is due that it is held, and reports whether it is.
+// showUnreadHold reports whether a due apply waits for a comment that cannot be read, and says so in the commit's status.
 func (r *Reconciler) showUnreadHold(ctx context.Context, client *repository.Client, at place, commit string) (bool, error) {
 	b, err := r.Reader().HeldUnread(ctx, client, at)
 	if err != nil || b.Reason == "" {

@@ -22,7 +22,7 @@ import (
 )
 
 // awaitPlan queues the plan of a head that has none, if it may run. The plan starts before the statuses are set.
-func (r *Reconciler) awaitPlan(ctx context.Context, client *repository.Client, read reading, tip string, unplanned []place) error {
+func (r *Reconciler) awaitPlan(ctx context.Context, client *repository.Client, read pullRead, tip string, unplanned []place) error {
 	change := read.change
 	base, err := client.Bound(ctx, tip)
 	if err != nil {
@@ -30,7 +30,7 @@ func (r *Reconciler) awaitPlan(ctx context.Context, client *repository.Client, r
 	}
 	planned := len(r.OfServer(base.Places(change.BaseBranch, r.DefaultEnv))) > 0
 	fetched := make(chan struct{})
-	return together(
+	return concurrently(
 		func() error {
 			defer close(fetched)
 			if planned && !change.Fork { // a fork may never be planned
@@ -41,9 +41,9 @@ func (r *Reconciler) awaitPlan(ctx context.Context, client *repository.Client, r
 		func() error {
 			why, err := r.Reader().PlanHeld(ctx, client, change, base)
 			if why != "" {
-				<-fetched // heldStatus needs the head
+				<-fetched // HeldStatus needs the head
 			} else if err == nil && planned {
-				r.Cache.toPlan.give(client.Repo, change.Number, toPlan{reading: read, head: fetched}, r.Now())
+				r.Cache.plannable.give(client.Repo, change.Number, plannable{pullRead: read, head: fetched}, r.Now())
 				err = r.QueuePlans(ctx, client.Repo, change, unplanned)
 			}
 			if err != nil {
@@ -100,7 +100,7 @@ func (r *Reconciler) planChange(ctx context.Context, client *repository.Client, 
 		return nil, err
 	}
 	defer r.announcePlan(ctx, client.Repo, change)()
-	done := &PlannedChange{BaseTip: tip, prefetched: &prefetched{reading: read}}
+	done := &PlannedChange{BaseTip: tip, prefetched: &prefetched{pullRead: read}}
 	in := planning.PullInput{
 		Site: client, Head: change.Head, BaseTip: tip, BaseBranch: change.BaseBranch, Number: change.Number, Dir: dir, ServerOnly: true,
 		Env: r.OnlyEnv,
@@ -120,12 +120,12 @@ func (r *Reconciler) planChange(ctx context.Context, client *repository.Client, 
 }
 
 // mayPlan reads the pull request of a request, unless that was just done, and reports whether its code may run.
-func (r *Reconciler) mayPlan(ctx context.Context, client *repository.Client, request hosting.PlanRequest) (read reading, may bool, err error) {
+func (r *Reconciler) mayPlan(ctx context.Context, client *repository.Client, request hosting.PlanRequest) (read pullRead, may bool, err error) {
 	if read, given := r.takePlan(ctx, client, request); given {
 		return read, true, nil
 	}
 	change := &read.change
-	err = together(
+	err = concurrently(
 		func() (err error) { *change, err = client.Forge.Change(ctx, client.Repo, request.Number); return err },
 		// Both are fetched again if this fails.
 		func() error { _ = client.FetchBranch(ctx, request.BaseBranch); return nil },

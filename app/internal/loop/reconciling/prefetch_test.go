@@ -38,14 +38,14 @@ func TestPrefetchedReadsAreUsedUnlessAnEventCame(t *testing.T) {
 		stored     error
 		want       bool
 	}{
-		"nothing else came":         {saw: prefetched{reading: reading{generation: 4}}, generation: 5, want: true},
-		"another fact came":         {saw: prefetched{reading: reading{generation: 4}}, generation: 6},
-		"none came of the plan":     {saw: prefetched{reading: reading{generation: 4}}, generation: 4},
-		"the plan was not stored":   {saw: prefetched{reading: reading{generation: 4}}, generation: 5, stored: errors.New("disk full")},
-		"it could not be read":      {saw: prefetched{reading: reading{generation: 4}, err: errors.New("502")}, generation: 5},
-		"it was closed by then":     {saw: prefetched{reading: reading{generation: 4, change: engine.Change{State: engine.Closed}}}, generation: 5},
-		"it was merged by then":     {saw: prefetched{reading: reading{generation: 4, change: engine.Change{State: engine.Merged}}}, generation: 5},
-		"the settle came too late":  {saw: prefetched{reading: reading{generation: 4}}, generation: 5, age: handoverAge + time.Millisecond},
+		"nothing else came":         {saw: prefetched{pullRead: pullRead{generation: 4}}, generation: 5, want: true},
+		"another fact came":         {saw: prefetched{pullRead: pullRead{generation: 4}}, generation: 6},
+		"none came of the plan":     {saw: prefetched{pullRead: pullRead{generation: 4}}, generation: 4},
+		"the plan was not stored":   {saw: prefetched{pullRead: pullRead{generation: 4}}, generation: 5, stored: errors.New("disk full")},
+		"it could not be read":      {saw: prefetched{pullRead: pullRead{generation: 4}, err: errors.New("502")}, generation: 5},
+		"it was closed by then":     {saw: prefetched{pullRead: pullRead{generation: 4, change: engine.Change{State: engine.Closed}}}, generation: 5},
+		"it was merged by then":     {saw: prefetched{pullRead: pullRead{generation: 4, change: engine.Change{State: engine.Merged}}}, generation: 5},
+		"the settle came too late":  {saw: prefetched{pullRead: pullRead{generation: 4}}, generation: 5, age: handoverAge + time.Millisecond},
 		"nothing was read meantime": {},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -137,7 +137,7 @@ func TestTheGenerationIsReadFirst(t *testing.T) {
 	}
 
 	order = nil
-	just := &PlannedChange{prefetched: &prefetched{reading: reading{at: time.Now(), generation: 3, change: done.prefetched.change}}}
+	just := &PlannedChange{prefetched: &prefetched{pullRead: pullRead{at: time.Now(), generation: 3, change: done.prefetched.change}}}
 	s.prefetch(t.Context(), client, just.prefetched.change, places, just.prefetched)
 	just.Wait()
 	if just.prefetched.err != nil || just.prefetched.generation != 3 || len(order) > 0 || !cmp.Equal(bare, just.prefetched.absent) {

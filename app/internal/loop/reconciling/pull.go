@@ -21,9 +21,9 @@ func (r *Reconciler) Pull(ctx context.Context, client *repository.Client, number
 		return r.openPull(ctx, client, read)
 	}
 	defer r.fetchExpected(ctx, client, number)()
-	read := reading{}
+	read := pullRead{}
 	started := r.Now()
-	err = together(
+	err = concurrently(
 		func() (err error) { read.change, err = client.Forge.Change(ctx, client.Repo, number); return err },
 		func() error {
 			if client.Look(ctx, client.DefaultBranch) {
@@ -65,7 +65,7 @@ func (r *Reconciler) showOpen(ctx context.Context, client *repository.Client, ch
 }
 
 // openPull has the head planned, or shows its plans and their gates.
-func (r *Reconciler) openPull(ctx context.Context, client *repository.Client, read reading) (open bool, err error) {
+func (r *Reconciler) openPull(ctx context.Context, client *repository.Client, read pullRead) (open bool, err error) {
 	change := read.change
 	client.Pipeline = change.Pipeline
 	tip, err := client.TipOf(ctx, change.BaseBranch)
@@ -122,8 +122,8 @@ func (r *Reconciler) awaitOthers(ctx context.Context, client *repository.Client,
 	return r.Reader().PendingViews(ctx, client, change, unplanned, tip, why)
 }
 
-// together runs reads concurrently. Forges want writes one at a time.
-func together(reads ...func() error) error {
+// concurrently runs some reads at the same time. It is not for writes, which forges want one at a time.
+func concurrently(reads ...func() error) error {
 	errs := make([]error, len(reads))
 	var all sync.WaitGroup
 	for i, read := range reads {

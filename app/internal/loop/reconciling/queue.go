@@ -25,7 +25,7 @@ func (r *Reconciler) MergeQueue(ctx context.Context, client *repository.Client, 
 		return fmt.Errorf("reading the pull requests of the queued commit %s: %w", project.Short(sha), err)
 	}
 	for _, c := range changes {
-		if c.State == engine.Open && c.Head == sha { // a payload must not make a waiting plan succeed
+		if c.State == engine.Open && c.Head == sha { // a webhook must not make the status of a waiting plan succeed
 			return r.Queue.Raise(ctx, client.Repo, hosting.PullOf(c.Number))
 		}
 	}
@@ -59,15 +59,15 @@ func (r *Reconciler) MergeQueue(ctx context.Context, client *repository.Client, 
 	return err
 }
 
-// passQueuedApplies sets the apply statuses, which succeed on an open pull request too, so a team may require
-// them. A job sets none there. A commit that has landed must not get them.
+// passQueuedApplies sets successful apply statuses on a merge queue's commit, because a branch protection may require them.
+// A commit that is already on its branch must not get them.
 func (r *Reconciler) passQueuedApplies(ctx context.Context, client *repository.Client, sha string, places []place, landed bool) error {
-	known, err := posting.Load[publish.StandIns](ctx, r.Poster.Posts, client.Repo, publish.StandInsTarget(sha))
+	known, err := posting.Load[publish.QueueStatuses](ctx, r.Poster.Posts, client.Repo, publish.QueueStatusesTarget(sha))
 	if err != nil || landed || len(known) > 0 && known.Landed() {
 		return err
 	}
 	first := len(known) == 0
-	wanted := publish.StandIns{}
+	wanted := publish.QueueStatuses{}
 	for _, at := range places {
 		tip, err := client.TipOf(ctx, cmp.Or(at.Env.Branch, client.DefaultBranch))
 		if hosting.UnlessGone(err) != nil {
@@ -79,10 +79,10 @@ func (r *Reconciler) passQueuedApplies(ctx context.Context, client *repository.C
 		name := r.StatusName(at, project.StageApply)
 		wanted[name] = known[name]
 	}
-	if err := r.write().SetStandIns(ctx, client, sha, wanted, func(string) pullview.Status {
+	if err := r.write().SetQueueStatuses(ctx, client, sha, wanted, func(string) pullview.Status {
 		return pullview.Status{Stage: project.StageApply, State: note.Success, Description: publish.InQueue}
 	}); err != nil || !first {
 		return err
 	}
-	return r.Queue.Raise(ctx, client.Repo, hosting.BranchOf(client.DefaultBranch)) // it may have landed meanwhile
+	return r.Queue.Raise(ctx, client.Repo, hosting.BranchOf(client.DefaultBranch)) // it may have been merged meanwhile
 }

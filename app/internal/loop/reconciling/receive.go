@@ -34,8 +34,8 @@ type ReviewWatcher interface {
 	Reviewed(ctx context.Context, repo engine.Repo, number int) error
 }
 
-// Receiver turns webhooks into subjects to reconcile and comments to read. It decides nothing, so a
-// lost, repeated or late event changes when that happens, never the result.
+// Receiver turns webhooks into reconciliations and comments to read. It decides nothing, so a lost, repeated or late webhook
+// changes only when those happen.
 type Receiver struct {
 	Subjects Raiser
 	Commands CommandQueue

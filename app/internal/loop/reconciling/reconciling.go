@@ -1,8 +1,8 @@
-// Package reconciling is the server's loop. For a pull request or a branch it gathers the facts, publishes the
-// views, and queues the jobs that are due. Running it twice changes nothing the second time.
+// Package reconciling is the server's loop. For a pull request or a branch it reads the facts, publishes the notes and
+// statuses, and queues the jobs that are due. Running it twice changes nothing the second time.
 //
 // Plans are separate jobs, because a reconciliation has a time limit and holds the pull request's lock. To
-// save requests, a job hands what it has just read to the next one (cache.go). An apply never uses that.
+// save requests, a job passes what it has just read to the next one (cache.go). An apply never uses that.
 package reconciling
 
 import (
@@ -22,7 +22,7 @@ type Reconciler struct {
 	Cache *Cache
 }
 
-// place is an environment and project.
+// place is one workspace project in one environment. Each has its own plans, applies and statuses.
 type place = repository.StatusPlace
 
 // ForJob returns the reconciler of a CI job or a poller.
@@ -37,13 +37,13 @@ func (r *Reconciler) In(env string) *Reconciler {
 	return &job
 }
 
-// Reader returns what reads the facts about pull requests and merges.
+// Reader returns the reader of facts about pull requests and merges.
 func (r *Reconciler) Reader() gather.Reader { return gather.Reader{Host: &r.Host} }
 
 func (r *Reconciler) write() publish.Writer { return publish.Writer{Host: &r.Host} }
 
-// Commands returns what runs the host's comments and buttons.
+// Commands returns the handler of comments and buttons.
 func (r *Reconciler) Commands() commands.Handler { return commands.Handler{Host: &r.Host} }
 
-// CI returns what serves the environments whose stages are CI jobs.
+// CI returns the runner for the environments that CI jobs plan and apply.
 func (r *Reconciler) CI() cijob.Runner { return cijob.Runner{Host: &r.Host} }

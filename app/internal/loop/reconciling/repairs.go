@@ -20,14 +20,14 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// StoredRepair is a repair after its last run on a server. Only pages read it; a press asks the ledger.
+// StoredRepair is the state of a repair after its last run on a server. It is only for display; a button reads the ledger.
 type StoredRepair struct {
 	Request record.Repair `json:"request"`
 	// Apply is nil once the repair has ended.
 	Apply *applying.Apply `json:"apply,omitempty"`
 }
 
-// RepairsTarget is the post that stores the recent repairs of an environment and project.
+// RepairsTarget is the storage key of the recent repairs of an environment and project.
 func RepairsTarget(env, member string) string { return "repairs:" + env + ":" + member }
 
 // RepairPath returns the path of a repair's page. The place is encoded, because its parts may contain slashes.

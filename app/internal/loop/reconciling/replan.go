@@ -13,7 +13,8 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
-// awaitApply lets the branch wake an open pull request for as long as its note waits for a running apply.
+// awaitApply stores whether an open pull request's note waits for a running apply, so that the end of that apply has it
+// reconciled.
 func (r *Reconciler) awaitApply(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View) error {
 	now := pullview.Standings{Branch: change.BaseBranch}
 	now.AwaitsApply = slices.ContainsFunc(views, func(v pullview.View) bool { return len(v.Note.Applying) > 0 })
@@ -28,8 +29,8 @@ func (r *Reconciler) awaitApply(ctx context.Context, client *repository.Client, 
 	return r.Queue.Raise(ctx, client.Repo, hosting.PullOf(change.Number)) // the apply may have ended before this was stored
 }
 
-// replan queues a new plan for each job that made an outdated one. It waits until the base branch is
-// recorded, because the records say whether the approval still counts.
+// replan queues a new plan for each outdated one. It waits until the base branch is recorded, because the records say
+// whether the approval still counts.
 func (r *Reconciler) replan(ctx context.Context, client *repository.Client, change engine.Change, plans []hosting.Plan, views []pullview.View) error {
 	byEnv := r.Queue.ByEnv()
 	job := func(p hosting.Plan) string {

@@ -10,8 +10,8 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 )
 
-// reuseOf says which earlier reads of the cloud may serve a plan. A person who asks for a plan, or reopens
-// a pull request, gets a new read.
+// reuseOf says whether a plan may reuse a recent refresh. It may not if a user asked for the plan or reopened the pull
+// request.
 func (r *Reconciler) reuseOf(ctx context.Context, repo engine.Repo, change engine.Change, request hosting.PlanRequest, places []place) (runctl.Reuse, error) {
 	reuse := runctl.Reuse{Accepts: engine.RecentReads}
 	if change.Fork {

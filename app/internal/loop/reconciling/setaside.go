@@ -14,7 +14,8 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 )
 
-// PlanSetAside is PlanChange with a failed plan, for which it reads no root.
+// PlanSetAside stores a failed plan for a head whose plan job was running in repeated crashes of the server. It runs no
+// code.
 func (r *Reconciler) PlanSetAside(ctx context.Context, client *repository.Client, request hosting.PlanRequest, a gather.Aside) (*PlannedChange, error) {
 	problem := failure.Refusef("%s; comment `chant plan` or push to try again (%s in the server's log)", a.Why(), a.Ref)
 	return r.FailPlan(ctx, client, request, problem)
@@ -27,13 +28,14 @@ func (r *Reconciler) FailPlan(ctx context.Context, client *repository.Client, re
 	})
 }
 
-// BranchSetAside shows a branch's job on a commit and its pull request. An empty sha means the tip.
+// BranchSetAside shows on a commit and its pull request that a branch's job is postponed after repeated crashes. An empty
+// sha means the tip.
 func (r *Reconciler) BranchSetAside(ctx context.Context, client *repository.Client, sha, branch string, a gather.Aside) error {
 	stageName := gather.StageRecord // its status is replaced once the branch has nothing to record
 	if a.Kind == project.StageApply {
 		stageName = a.Kind
 	}
-	return r.stopped(ctx, client, sha, branch, stageName, &gather.Rejection{Aside: &a})
+	return r.showStopped(ctx, client, sha, branch, stageName, &gather.Rejection{Aside: &a})
 }
 
 // PullSetAside shows on its head that a pull request is not being reconciled.

@@ -14,8 +14,8 @@ import (
 	"github.com/chant-bot/chant/forges"
 )
 
-// showOutside withdraws the plans and statuses that a pull request got while there was a declaration.
-// Otherwise it posts only a status without which the pull request could not be merged.
+// showOutside handles a pull request into a branch without a declaration. It withdraws the plans and statuses from when
+// there was one, and otherwise sets only a status that the merge requires.
 func (r *Reconciler) showOutside(ctx context.Context, client *repository.Client, change engine.Change, plans []hosting.Plan) error {
 	states, err := pullview.PullStates(ctx, r.Poster.Posts, client.Repo, change.Number)
 	if err != nil {

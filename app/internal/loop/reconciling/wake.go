@@ -25,8 +25,8 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-// seen is what a branch had when it last looked for the pull requests to reconcile.
-type seen struct {
+// branchMark is the state of a branch when its pull requests were last checked for changes.
+type branchMark struct {
 	Facts  string `json:"facts"`
 	Tip    string `json:"tip"`
 	Ledger string `json:"ledger"`
@@ -34,7 +34,7 @@ type seen struct {
 	Bases map[string]string `json:"bases"`
 }
 
-func seenTarget(branch string) string { return "seen:" + branch }
+func branchMarkTarget(branch string) string { return "seen:" + branch }
 
 // waker reconciles the pull requests whose facts have changed since they were last derived.
 type waker struct {
@@ -42,16 +42,16 @@ type waker struct {
 
 	client    *repository.Client
 	branch    string
-	last, now seen
+	last, now branchMark
 }
 
 // wakePulls does nothing for a branch that has never deployed.
 func (r *Reconciler) wakePulls(ctx context.Context, client *repository.Client, branch, tip string, places []place) error {
-	last, err := posting.Load[seen](ctx, r.Poster.Posts, client.Repo, seenTarget(branch))
+	last, err := posting.Load[branchMark](ctx, r.Poster.Posts, client.Repo, branchMarkTarget(branch))
 	if err != nil || len(places) == 0 && last.Facts == "" {
 		return err
 	}
-	w := &waker{Reconciler: r, client: client, branch: branch, last: last, now: seen{Tip: tip, Ledger: last.Ledger, Bases: map[string]string{}}}
+	w := &waker{Reconciler: r, client: client, branch: branch, last: last, now: branchMark{Tip: tip, Ledger: last.Ledger, Bases: map[string]string{}}}
 	maps.Copy(w.now.Bases, last.Bases)
 	w.now.Facts, err = r.Reader().Fingerprint(ctx, client, branch)
 	if err == nil {
@@ -69,10 +69,11 @@ func (r *Reconciler) wakePulls(ctx context.Context, client *repository.Client, b
 	if err != nil {
 		return err
 	}
-	return posting.Save(ctx, r.Poster.Posts, client.Repo, seenTarget(branch), w.now)
+	return posting.Save(ctx, r.Poster.Posts, client.Repo, branchMarkTarget(branch), w.now)
 }
 
-// wakeWaiting also wakes the merges of other branches after a new tip, which may rename or declare theirs.
+// wakeWaiting reconciles the waiting merges whose state is outdated. After a new tip that includes those of other branches,
+// because the tip may rename or declare their branch.
 func (w *waker) wakeWaiting(ctx context.Context) error {
 	return w.raiseWaiting(ctx, w.client.Repo, func(s pullview.Standings) bool {
 		if s.Branch == w.branch {
@@ -94,8 +95,8 @@ func (r *Reconciler) raiseWaiting(ctx context.Context, repo engine.Repo, outdate
 	})
 }
 
-// wakeUnapplied wakes the merges that have applied since the last look, and those that are to apply. Their pull
-// requests may be unknown, or may have been finished while the environment did not apply on merge.
+// wakeUnapplied reconciles the merges that were applied since the last check, and those still to be applied. The server may
+// not know their pull requests, or may have finished with them while applyOnMerge was off.
 func (w *waker) wakeUnapplied(ctx context.Context, snap *ledger.Snapshot, at place) error {
 	env, err := repository.ReadEnv(snap, project.LedgerPrefix(at.Member), at.Env.Name)
 	if err != nil {
@@ -127,7 +128,8 @@ func (w *waker) wakeUnlessEnded(ctx context.Context, number int, at place) error
 	s, err := posting.Load[pullview.Standings](ctx, w.Poster.Posts, w.client.Repo, pullview.StandingsTarget(number))
 	ended := slices.ContainsFunc(s.Entries, func(e standing.Entry) bool {
 		abandoned := e.Outcome == note.Failure // its environment may be declared again
-		return e.Place == hosting.PlaceOf(at) && (e.State.Final() || e.State == standing.Ended && !abandoned)
+		endedForGood := e.State == standing.Ended && !abandoned
+		return e.Place == hosting.PlaceOf(at) && (e.State.Final() || endedForGood)
 	})
 	if err != nil || ended || s.Facts == w.now.Facts || s.Waits() { // wakeWaiting has raised one that waits
 		return err
@@ -135,8 +137,8 @@ func (w *waker) wakeUnlessEnded(ctx context.Context, number int, at place) error
 	return w.Queue.Raise(ctx, w.client.Repo, hosting.PullOf(number))
 }
 
-// wakeDecided wakes the pull requests that were approved or revoked on the command line, because no webhook names
-// them. After the revocation of a merge it wakes the open ones, whose approvals may rely on it.
+// wakeDecided reconciles the pull requests that were approved or revoked on the command line, because no webhook names them.
+// If a merged one was revoked, it also reconciles the open ones, whose plans may include its changes.
 func (w *waker) wakeDecided(ctx context.Context, snap *ledger.Snapshot) error {
 	files, err := w.changedOnLedger(ctx, snap.Tip())
 	w.now.Ledger = snap.Tip()
@@ -151,7 +153,11 @@ func (w *waker) wakeDecided(ctx context.Context, snap *ledger.Snapshot) error {
 		lines, linesErr := gating.GateLines(snap, prefix, op)
 		states, statesErr := pullview.PullStates(ctx, w.Poster.Posts, w.client.Repo, number)
 		err = errors.Join(err, linesErr, statesErr)
-		revoked = revoked || len(lines) > 0 && lines[len(lines)-1].RevokedBy != "" && len(states) > 0 && states[0].Closed
+		endsInRevocation := len(lines) > 0 && lines[len(lines)-1].RevokedBy != ""
+		closed := len(states) > 0 && states[0].Closed
+		if endsInRevocation && closed {
+			revoked = true
+		}
 		if slices.ContainsFunc(lines, func(l gate.Record) bool { return l.Origin != "forge" }) {
 			err = errors.Join(err, w.Queue.Raise(ctx, w.client.Repo, hosting.PullOf(number)))
 		}
@@ -175,7 +181,8 @@ func (w *waker) changedOnLedger(ctx context.Context, tip string) (files []string
 	return files, err
 }
 
-// raiseOpenPulls reconciles the pull requests into a branch once for each new tip, apply and change of the holds.
+// raiseOpenPulls reconciles the open pull requests into a branch after a new tip, an apply, or a change of the frozen and
+// stopped roots.
 func (r *Reconciler) raiseOpenPulls(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, branch, tip string, places []place) error {
 	target := "open-pulls:" + branch
 	var state strings.Builder
