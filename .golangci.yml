@@ -298,7 +298,7 @@ linters:
         linters: [forbidigo]
         text: (take the caller's context|only a program reads)
       # The body of a test over both databases is no helper.
-      - path: ^(sql|app/jobs)/.*_test\.go$
+      - path: ^(sql|app/internal/server/jobs)/.*_test\.go$
         linters: [thelper]
       # Clocks are fine outside engine's decisions, drivers included.
       - path-except: ^engine/
@@ -321,7 +321,7 @@ linters:
         linters: [gosec]
         text: G702
       # cipher.NewGCMWithRandomNonce draws the nonce itself, and requires the argument to be nil.
-      - path: ^(app/internal/source/tfscan/cache|engine/drivers/sealed/sealed)\.go$
+      - path: ^(engine/drivers/tfscan/cache|engine/drivers/sealed/sealed)\.go$
         linters: [gosec]
         text: G407
       # The analysis misses the check for an empty path at the top of withField.

@@ -22,9 +22,9 @@ archives:
       - {src: README.md, info: *plain}
       - {src: CHANGELOG.md, info: *plain}
       - {src: "{{ .Env.STAGE }}/{{ .Os }}/{{ .Arch }}/THIRD_PARTY_NOTICES", strip_parent: true, dst: ., info: *plain}
-      - {src: app/internal/install/completion/scripts/chant.bash, dst: completions/chant.bash, info: *plain}
-      - {src: app/internal/install/completion/scripts/chant.zsh, dst: completions/_chant, info: *plain}
-      - {src: app/internal/install/completion/scripts/chant.fish, dst: completions/chant.fish, info: *plain}
+      - {src: app/cli/scripts/chant.bash, dst: completions/chant.bash, info: *plain}
+      - {src: app/cli/scripts/chant.zsh, dst: completions/_chant, info: *plain}
+      - {src: app/cli/scripts/chant.fish, dst: completions/chant.fish, info: *plain}
 
 sboms:
   - artifacts: archive

@@ -156,7 +156,7 @@ func TestImportsGoOneWay(t *testing.T) {
 }
 
 // layers are the folders of app/internal. Each may import those before it.
-var layers = []string{"util", "rules", "kinds", "source", "host", "guards", "stages", "loop", "server", "install", "dev", "e2e"}
+var layers = []string{"mergestatus", "kinds", "repository", "host", "guards", "stages", "loop", "server", "install", "dev", "e2e"}
 
 // layerOf returns the index of a package's folder in layers, or -1 for an unknown folder.
 func layerOf(path string) (index int, internal bool) {
@@ -176,6 +176,9 @@ func TestInternalPackagesFormLayers(t *testing.T) {
 			t.Errorf("%s: move it to one of the folders %v", p.ImportPath, layers)
 			continue
 		}
+		if strings.HasPrefix(p.ImportPath, module+"/app/internal/server/httpd") {
+			from = slices.Index(layers, "install") // it serves the pages of onboarding
+		}
 		for _, path := range p.Imports {
 			if to, internal := layerOf(path); internal && to > from {
 				t.Errorf("%s imports %s: it may import only from %v", p.ImportPath, path, layers[:from+1])
@@ -194,39 +197,43 @@ var impure = []string{
 // fromOutside are functions of `time` that read or wait for the clock.
 var fromOutside = []string{"Now", "Since", "Until", "After", "AfterFunc", "Tick", "NewTimer", "NewTicker", "Sleep"}
 
-// pureInternal are held to the rules of engine.
-var pureInternal = []string{module + "/app/internal/rules/alerts", module + "/app/internal/rules/annotations", module + "/app/internal/rules/central", module + "/app/internal/rules/changed", module + "/app/internal/rules/changelog", module + "/app/internal/rules/resources", module + "/app/internal/rules/deployable", module + "/app/internal/rules/gates", module + "/app/internal/rules/lineage", module + "/app/internal/rules/pools", module + "/app/internal/rules/rootstate", module + "/app/internal/rules/story", module + "/app/internal/util/lists", module + "/app/internal/util/settings"}
+// pureLibraries are the modules of others that do no I/O, and that decisions may use.
+var pureLibraries = []string{"golang.org/x/text"}
 
-// worded are pure too, but may import the words of notes and the root of engine.
-var worded = []string{module + "/app/internal/rules/impact", module + "/app/internal/rules/selectors", module + "/app/internal/rules/standing", module + "/app/internal/rules/waiting"}
+// mergeStatus is as pure as engine. It is outside it because it uses the words of notes.
+const mergeStatus = module + "/app/internal/mergestatus"
 
-func isPure(path string) bool {
-	from, err := roomOf(path)
-	return err == nil && from == engineRoom || slices.Contains(pureInternal, path)
+func inEngine(path string) bool {
+	folder, err := roomOf(path)
+	return err == nil && folder == engineRoom
+}
+
+func isBelow(path, parent string) bool {
+	return path == parent || strings.HasPrefix(path, parent+"/")
+}
+
+// importsPurely reports whether a package of decisions may import path.
+func importsPurely(from, path string) bool {
+	if ours(path) {
+		usesWords := from == mergeStatus && path == module+"/comments/note"
+		return inEngine(path) || usesWords
+	}
+	host, _, _ := strings.Cut(path, "/")
+	if strings.Contains(host, ".") {
+		return slices.ContainsFunc(pureLibraries, func(library string) bool { return isBelow(path, library) })
+	}
+	return !slices.Contains(impure, path) && !isBelow(path, "os") && !isBelow(path, "net/http")
 }
 
 func TestEngineDecidesFromItsArgumentsAlone(t *testing.T) {
 	t.Parallel()
 	for _, p := range packages(t) {
-		hasWords := slices.Contains(worded, p.ImportPath)
-		if !isPure(p.ImportPath) && !hasWords {
+		if !inEngine(p.ImportPath) && p.ImportPath != mergeStatus {
 			continue
 		}
 		for _, path := range p.Imports {
-			if hasWords && (slices.Contains(worded, path) || path == module+"/comments/note" || path == module+"/engine") {
-				continue
-			}
-			standard := !strings.Contains(strings.Split(path, "/")[0], ".")
-			below := func(parent string) bool { return path == parent || strings.HasPrefix(path, parent+"/") }
-			switch {
-			case slices.Contains(impure, path), below("os"), below("net/http"):
-				t.Errorf("%s imports %s: engine does no I/O and draws no random numbers", p.ImportPath, path)
-			case !standard && !ours(path) && !below("golang.org/x/text"):
-				t.Errorf("%s imports %s: engine knows the standard library and golang.org/x/text only", p.ImportPath, path)
-			case ours(path) && !isPure(path):
-				t.Errorf("%s imports %s, which may do I/O", p.ImportPath, path)
-			case path == module+"/engine":
-				t.Errorf("%s imports the root of engine, which may import it", p.ImportPath)
+			if !importsPurely(p.ImportPath, path) {
+				t.Errorf("%s imports %s: decisions do no I/O and draw no random numbers", p.ImportPath, path)
 			}
 		}
 		for _, file := range p.GoFiles {
@@ -286,7 +293,7 @@ func TestFewPackagesOpenTheRecordsOfRoots(t *testing.T) {
 	t.Parallel()
 	opens := regexp.MustCompile(`record\.((GreenApply|Attempt|Base|Holds|States)Path|Parse(Apply|Attempt|Base|FirstRoots|Holds|States))\b`)
 	for _, p := range packages(t) {
-		if slices.Contains([]string{"source/repository", "stages/auditing", "dev/bench"}, strings.TrimPrefix(p.ImportPath, module+"/app/internal/")) {
+		if slices.Contains([]string{"repository", "stages/auditing", "dev/bench"}, strings.TrimPrefix(p.ImportPath, module+"/app/internal/")) {
 			continue
 		}
 		if p.ImportPath == module+"/engine/custody" {

@@ -15,7 +15,7 @@ import (
 var linePrinters = []string{
 	"comments/note/offer.go",
 	"comments/note/approve.go: ApproveLine",
-	"app/internal/rules/gates/explain.go",
+	"engine/applygates/explain.go",
 	"app/internal/stages/applying/reportgates.go",
 }
 

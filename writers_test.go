@@ -14,8 +14,8 @@ var forgeWrites = []struct {
 	call    *regexp.Regexp
 	allowed []string
 }{
-	{regexp.MustCompile(`\.(SetStatus|CreateNote|EditNote|CreateCheck)\(ctx, [\w.]*[rR]epo\b`), []string{"loop/publish", "loop/posting"}},
-	{regexp.MustCompile(`Poster\.(Status|Note)\(|posting\.(Resolve|Retire\w+|PullNote)\(`), []string{"loop/publish"}},
+	{regexp.MustCompile(`\.(SetStatus|CreateNote|EditNote|CreateCheck)\(ctx, [\w.]*[rR]epo\b`), []string{"loop/publish", "loop/hosting"}},
+	{regexp.MustCompile(`Poster\.(Status|Note)\(|hosting\.(ResolveAlert|Retire\w+|PullNote)\(`), []string{"loop/publish"}},
 	// Commands reply for themselves.
 	{regexp.MustCompile(`Poster\.Once\(|[fF]orge\.(Reply|React)\(`), []string{"loop/publish", "loop/commands"}},
 }
@@ -49,7 +49,7 @@ func TestOnePackageWritesToTheForge(t *testing.T) {
 }
 
 // loopOrder lists the packages of the loop. Each may import those before it.
-var loopOrder = []string{"posting", "hosting", "pullview", "publish", "gather", "commands", "cijob", "reconciling", "polling"}
+var loopOrder = []string{"hosting", "pullview", "publish", "gather", "commands", "cijob", "reconciling"}
 
 func TestTheLoopReadsAndWritesApart(t *testing.T) {
 	t.Parallel()

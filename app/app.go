@@ -20,18 +20,17 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/httpd"
 	"github.com/chant-bot/chant/app/internal/host/builtin"
-	"github.com/chant-bot/chant/app/internal/host/modules"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/reconciling"
+	"github.com/chant-bot/chant/app/internal/server/credentials"
+	"github.com/chant-bot/chant/app/internal/server/httpd"
+	"github.com/chant-bot/chant/app/internal/server/jobs"
+	"github.com/chant-bot/chant/app/internal/server/logs"
+	"github.com/chant-bot/chant/app/internal/server/metrics"
 	"github.com/chant-bot/chant/app/internal/server/notify"
-	"github.com/chant-bot/chant/app/jobs"
-	"github.com/chant-bot/chant/app/logs"
-	"github.com/chant-bot/chant/app/metrics"
+	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -120,7 +119,7 @@ func (s *service) wire(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	kept := facts.New(s.db, time.Now)
+	kept := storage.New(s.db, time.Now)
 	drivers := newDrivers(c, s.wall, s.slots)
 	issuer := newIssuer(c, s.db, s.log)
 	if needsIssuer(c) {
@@ -133,9 +132,9 @@ func (s *service) wire(ctx context.Context) error {
 			return err
 		}
 	}
-	readers := &modules.Tokens{Listed: c.Modules(), Forge: where.forges.For, Now: time.Now}
+	readers := &credentials.ModuleTokens{Listed: c.Modules(), Forge: where.forges.For, Now: time.Now}
 	st := &stage.Stage{
-		Drivers: drivers, Credentials: rootCredentials{credentials{c, s.inForce, where.listedAs, s.log}, issuer, s.Server, readers}, Dir: filepath.Join(c.StateDir, "runs"),
+		Drivers: drivers, Credentials: rootCredentials{configuredCredentials{c, s.inForce, where.listedAs, s.log}, issuer, s.Server, readers}, Dir: filepath.Join(c.StateDir, "runs"),
 		Version: s.version, DefaultEnv: c.DefaultEnv, Now: time.Now, NewID: uuid.NewString, Fault: s.fault, Kinds: builtin.Kinds(),
 		CompareKey: where.clones.compareKey,
 	}
@@ -245,7 +244,7 @@ func (s *Server) openClones(ctx context.Context, stateDir string) error {
 	return nil
 }
 
-func (s *service) wireJobs(where *sites, kept *facts.Facts, st *stage.Stage, notIsolated bool) *jobs.Jobs {
+func (s *service) wireJobs(where *sites, kept *storage.Facts, st *stage.Stage, notIsolated bool) *jobs.Jobs {
 	j := &jobs.Jobs{
 		Runner: s.runner, Inbox: s.inbox, DB: s.db, Facts: kept, Subjects: store.NewSubjects(s.db), Comments: store.NewComments(s.db),
 		Deliveries: store.NewDeliveries(s.db), Repos: where.repos, Sites: where,
@@ -255,7 +254,7 @@ func (s *service) wireJobs(where *sites, kept *facts.Facts, st *stage.Stage, not
 	to := s.config.Notifications
 	j.Notifier = notify.Sender{SlackURL: string(to.SlackURL.Value()), WebhookURL: string(to.WebhookURL.Value()), WebhookSecret: to.WebhookSecret.Value(), Types: to.Events}
 	loop := &reconciling.Reconciler{Cache: &reconciling.Cache{}, Host: hosting.Host{
-		Stage: st, Store: kept, Poster: &posting.Poster{Posts: kept, Warn: s.notTaken}, Audit: loggedAudit{kept, s.log},
+		Stage: st, Store: kept, Poster: &hosting.Poster{Posts: kept, Warn: s.notTaken}, Audit: loggedAudit{kept, s.log},
 		Pages: strings.TrimSuffix(s.config.ExternalURL, "/"), NotIsolated: notIsolated, Authors: &hosting.AuthorCache{}, Names: &hosting.NameCache{},
 	}}
 	for _, f := range s.config.Forges() {

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/jobs"
+	"github.com/chant-bot/chant/app/internal/server/jobs"
+	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -45,7 +45,7 @@ func Cancel(ctx context.Context, c *config.Config, repository string, which Canc
 	if names, err = jobs.Cancel(ctx, d, repo, which, by); err != nil || len(names) == 0 {
 		return nil, err
 	}
-	return names, facts.New(d, time.Now).Audit(ctx, repo, hosting.AuditRow{
+	return names, storage.New(d, time.Now).Audit(ctx, repo, hosting.AuditRow{
 		Actor: by, Action: "cancel", Rule: "cancel on command", Result: "counted", Detail: strings.Join(names, ", "),
 	})
 }

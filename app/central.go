@@ -13,11 +13,11 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/central"
-	"github.com/chant-bot/chant/app/internal/rules/pools"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/central"
 	"github.com/chant-bot/chant/engine/drivers/exec"
+	"github.com/chant-bot/chant/engine/pools"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/sql/store"
 )

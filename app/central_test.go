@@ -66,7 +66,7 @@ func TestNoProcessRunsWithoutItsRules(t *testing.T) {
 		open := func(rules string, kind stage.CredentialKind) error {
 			unlisted := func(repo engine.Repo) (engine.Repo, bool) { return repo, false }
 			own := unwired(withRules(t, rules), nil, server.db)
-			worker := rootCredentials{credentials: credentials{config: own.config, listedAs: unlisted}, server: own.Server}
+			worker := rootCredentials{configuredCredentials: configuredCredentials{config: own.config, listedAs: unlisted}, server: own.Server}
 			_, _, err := worker.Open(t.Context(), stage.Access{Env: "prod", Kind: kind})
 			return err
 		}

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/snippet"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/forges/forgejo"
 	"github.com/chant-bot/chant/forges/github"
@@ -171,7 +171,7 @@ func (f connections) self(ctx context.Context, repo engine.Repo) (int64, error) 
 }
 
 // tokenBlock completes the forge that the configuration mentions.
-func tokenBlock(c *config.Config) settings.Block {
+func tokenBlock(c *config.Config) snippet.Block {
 	key := "github"
 	forge := c.GitHub
 	switch {
@@ -182,13 +182,13 @@ func tokenBlock(c *config.Config) settings.Block {
 		key = "gitlab"
 		forge = c.GitLab
 	}
-	var file settings.Server
-	fields := []settings.Field{settings.Set(key+".token", file.Secret(key+".token"))}
+	var file snippet.Server
+	fields := []snippet.Field{snippet.Set(key+".token", file.Secret(key+".token"))}
 	if forge.WebURL == "" {
-		fields = append(fields, settings.Set(key+".webUrl", settings.Text("https://FORGE_HOST")))
+		fields = append(fields, snippet.Set(key+".webUrl", snippet.Text("https://FORGE_HOST")))
 	}
 	if len(forge.WebhookSecrets) == 0 {
-		fields = append(fields, settings.Set(key+".webhookSecrets", settings.List(file.Secret(key+".webhookSecret"))))
+		fields = append(fields, snippet.Set(key+".webhookSecrets", snippet.List(file.Secret(key+".webhookSecret"))))
 	}
 	return file.Block(fields...)
 }

@@ -11,16 +11,16 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/host/issuing"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/util/dotenv"
+	"github.com/chant-bot/chant/app/internal/server/credentials"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
-// credentials hands out the sets of the configuration, read anew each time so
+// configuredCredentials hands out the sets of the configuration, read anew each time so
 // that a rotated file or a minted token is the one used.
-type credentials struct {
+type configuredCredentials struct {
 	config *config.Config
 	// inForce returns the settings of the last reload. It is nil for a command.
 	inForce func() *config.Config
@@ -33,25 +33,25 @@ type credentials struct {
 const mintTimeout = time.Minute
 
 // For implements stage.Credentials, for the default entry. It issues no token.
-func (c credentials) For(ctx context.Context, repo engine.Repo, env string, kind stage.CredentialKind) ([]string, error) {
+func (c configuredCredentials) For(ctx context.Context, repo engine.Repo, env string, kind stage.CredentialKind) ([]string, error) {
 	listed, _ := c.listedAs(repo)
 	return c.withoutTokens(ctx, stage.Access{Repo: listed, Env: env, Kind: kind})
 }
 
-func (c credentials) withoutTokens(ctx context.Context, a stage.Access) ([]string, error) {
+func (c configuredCredentials) withoutTokens(ctx context.Context, a stage.Access) ([]string, error) {
 	set := c.setOf(a)
 	own, err := c.load(ctx, set, a)
 	if err != nil {
 		return nil, err
 	}
-	pairs, err := issuing.WithRoles(set, a.Kind, own, "")
+	pairs, err := credentials.WithRoles(set, a.Kind, own, "")
 	if set.VaultRole+set.GoogleProvider != "" { // no variable tells these roles apart
 		pairs = append(pairs, "CHANT_PHASE="+string(a.Kind))
 	}
 	return pairs, err
 }
 
-func (c credentials) setOf(a stage.Access) config.CredentialsSet {
+func (c configuredCredentials) setOf(a stage.Access) config.CredentialsSet {
 	e, found := entryOf(c.config, a)
 	if found && c.inForce != nil {
 		e = renewed(c.inForce(), e, a)
@@ -82,7 +82,7 @@ func renewed(newer *config.Config, own config.Credentials, a stage.Access) confi
 }
 
 // load returns a set's own variables.
-func (c credentials) load(ctx context.Context, set config.CredentialsSet, a stage.Access) ([]string, error) {
+func (c configuredCredentials) load(ctx context.Context, set config.CredentialsSet, a stage.Access) ([]string, error) {
 	if written := c.config.MiscasedEnv(a.Repo, a.Env); written != "" && c.log != nil {
 		c.log.WarnContext(ctx, "the environment gets no credentials because their entry differs in case; correct credentials[].env", "repo", a.Repo.FullName(), "env", a.Env, "entry", written)
 	}
@@ -132,7 +132,7 @@ func mint(ctx context.Context, command []string, about ...string) ([]string, err
 
 // pairs reads .env syntax. An error names the line, never a value.
 func pairs(data []byte, from string) ([]string, error) {
-	vars, err := dotenv.Parse(data)
+	vars, err := declare.ParseDotenv(data)
 	if err != nil {
 		return nil, fmt.Errorf("%s, %w", from, err)
 	}

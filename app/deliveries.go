@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/chant-bot/chant/app/metrics"
+	"github.com/chant-bot/chant/app/internal/server/metrics"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/store"
 	"github.com/chant-bot/chant/webhooks"

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/host/modules"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/install/doctor"
+	"github.com/chant-bot/chant/app/internal/server/credentials"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
@@ -42,9 +42,9 @@ func Doctor(ctx context.Context, c *config.Config, o DoctorOptions) (report Doct
 		return report, &config.Invalid{What: "connecting to the forge", Err: err}
 	}
 	where, planners := &sites{config: c, forges: connections, now: time.Now, served: map[string]string{}}, newDrivers(c, nil, newSlots(c.Workers))
-	readers := &modules.Tokens{Listed: c.Modules(), Forge: connections.For, Now: time.Now}
+	readers := &credentials.ModuleTokens{Listed: c.Modules(), Forge: connections.For, Now: time.Now}
 	load := func(ctx context.Context, a stage.Access) ([]string, error) {
-		pairs, err := credentials{config: c}.withoutTokens(ctx, a)
+		pairs, err := configuredCredentials{config: c}.withoutTokens(ctx, a)
 		if err == nil && c.Lists(a.Repo) {
 			_, err = readers.Add(ctx, pairs) // every step needs them, but they are not the set's own
 		}

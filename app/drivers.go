@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/host/driverpool"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
@@ -22,7 +21,7 @@ import (
 // apply may take hours and a pull request many plans, and neither is to wait for
 // the other.
 type drivers struct {
-	driverpool.Pool
+	stage.DriverPool
 	config *config.Config
 	wall   exec.Wall
 	pools  slots
@@ -49,7 +48,7 @@ func (d *drivers) For(repo engine.Repo, env, binary string, kind stage.Credentia
 	if d.config.Terraform == noTerraform {
 		return nil, engine.Tell(fmt.Errorf(`the server has the setting terraform: none; change it, or set "execution": "ci" for %s`, env))
 	}
-	return d.Pool.For(repo, env, binary, kind)
+	return d.DriverPool.For(repo, env, binary, kind)
 }
 
 // running is how many planners' processes run, by what they do.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/install/exercise"
-	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/snippet"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -37,7 +37,7 @@ func howToServe(c *config.Config, name string) string {
 	if slices.Contains(c.StoredKeys(), "repositories") {
 		return "add it through `chant setup`"
 	}
-	return settings.Server(c.File()).Block(settings.Set("repositories", settings.Texts(append(slices.Clone(c.Repositories), name)...))).Add()
+	return snippet.Server(c.File()).Block(snippet.Set("repositories", snippet.Texts(append(slices.Clone(c.Repositories), name)...))).Add()
 }
 
 // Exercise takes one change through a scratch repository. The server must be running.

@@ -9,7 +9,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/install/onboarding"
 	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/forges"
 )
 

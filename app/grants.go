@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/sql/store"
 )
 

@@ -14,7 +14,7 @@ func TestAGrantEndsWhenItsRootIsRemoved(t *testing.T) {
 	t.Parallel()
 	ctx, entry := t.Context(), stage.Entry{Name: "data"}
 	repo := engine.Repo{Instance: engine.Instance{Kind: engine.GitHub, Host: "github.com"}, Owner: "acme", Name: "infra"}
-	c := rootCredentials{server: &Server{db: sqltest.Open(t)}, credentials: credentials{
+	c := rootCredentials{server: &Server{db: sqltest.Open(t)}, configuredCredentials: configuredCredentials{
 		config: &config.Config{
 			GitHub:      config.Forge{WebURL: "https://github.com"},
 			Credentials: []config.Credentials{{Repository: "acme/infra", Env: "prod", Name: entry.Name}},

@@ -7,10 +7,10 @@ import (
 	"log/slog"
 	"path/filepath"
 
-	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/server/logs"
+	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/app/internal/stages/recovery"
-	"github.com/chant-bot/chant/app/logs"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 )
@@ -21,7 +21,7 @@ import (
 type groupEnder struct {
 	drivers *drivers
 	sites   *sites
-	facts   *facts.Facts
+	facts   *storage.Facts
 	stage   *stage.Stage
 	log     *slog.Logger
 }

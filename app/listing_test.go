@@ -45,7 +45,7 @@ func TestAListedNameStaysWithItsRenamedRepository(t *testing.T) {
 					t.Errorf("acme/infra stands for %+v, want %+v", got.Repo, holder)
 				}
 				for repo, want := range map[engine.Repo]int{holder: 1, other: 0} {
-					if got := forgetest.Must(credentials{config: s.config, listedAs: s.listedAs}.For(t.Context(), repo, "prod", stage.ForPlan)); len(got) != want {
+					if got := forgetest.Must(configuredCredentials{config: s.config, listedAs: s.listedAs}.For(t.Context(), repo, "prod", stage.ForPlan)); len(got) != want {
 						t.Errorf("%+v gets %d credentials, want %d", repo, len(got), want)
 					}
 				}

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/metrics"
+	"github.com/chant-bot/chant/app/internal/server/metrics"
+	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/sql/queue"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -60,7 +60,7 @@ func (s *service) driftMetrics(ctx context.Context, repos []store.Repo) (all []m
 
 // unappliedMetrics returns the oldest waiting merges of the served repositories.
 func (s *service) unappliedMetrics(ctx context.Context, repos []store.Repo) (all []metrics.Unapplied, _ error) {
-	merges, err := facts.Unapplied(ctx, s.db)
+	merges, err := storage.Unapplied(ctx, s.db)
 	names := map[string]string{}
 	for _, repo := range repos {
 		names[repo.Key()] = repo.Instance.Host + "/" + repo.FullName()
@@ -68,7 +68,7 @@ func (s *service) unappliedMetrics(ctx context.Context, repos []store.Repo) (all
 	for i, u := range merges { // a deleted repository keeps its rows, and another can take its name
 		merges[i].RepoKey = names[u.RepoKey]
 	}
-	for _, u := range facts.OldestByReason(merges) {
+	for _, u := range storage.OldestByReason(merges) {
 		if u.RepoKey != "" {
 			all = append(all, metrics.Unapplied{Repository: u.RepoKey, Env: u.Env, Member: u.Member, Reason: string(u.Reason), Age: time.Since(u.MergedAt)})
 		}

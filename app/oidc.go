@@ -9,14 +9,14 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/host/issuing"
 	"github.com/chant-bot/chant/app/internal/install/setup"
-	"github.com/chant-bot/chant/app/internal/util/settings"
+	"github.com/chant-bot/chant/app/internal/server/credentials"
+	"github.com/chant-bot/chant/engine/snippet"
 	"github.com/chant-bot/chant/sql/store"
 )
 
-func newIssuer(c *config.Config, db *store.DB, log *slog.Logger) *issuing.Issuer {
-	return &issuing.Issuer{URL: strings.TrimSuffix(c.ExternalURL, "/"), DB: db, Key: setup.Store{DB: db, Config: c}.Key, Log: log}
+func newIssuer(c *config.Config, db *store.DB, log *slog.Logger) *credentials.Issuer {
+	return &credentials.Issuer{URL: strings.TrimSuffix(c.ExternalURL, "/"), DB: db, Key: setup.Store{DB: db, Config: c}.Key, Log: log}
 }
 
 // RotateKeys changes the key that signs the tokens of runs. With revoke, no earlier key stays valid.
@@ -49,7 +49,7 @@ func AWSTrust(ctx context.Context, src config.ServerSource, repository, env, ent
 	if env = cmp.Or(env, c.DefaultEnv); strings.ContainsAny(env+entry, "*?: ") {
 		return "", errors.New("--env and --entry take one name each, without wildcards")
 	}
-	trust := issuing.AWSTrust(c.ExternalURL, repo, env, entry)
+	trust := credentials.AWSTrust(c.ExternalURL, repo, env, entry)
 	target := config.Credentials{Repository: repository, Env: env, Name: entry}
 	if entry != "" {
 		target.Roots = []string{"ROOT"}
@@ -60,10 +60,10 @@ func AWSTrust(ctx context.Context, src config.ServerSource, repository, env, ent
 			target = e
 		}
 	}
-	if issuing.FromSetup(c, target) {
+	if credentials.FromSetup(c, target) {
 		return trust, nil
 	}
-	return trust + issuing.AWSSettings(settings.Server(src.Path), issuing.EntryOf(target)), nil
+	return trust + credentials.AWSSettings(snippet.Server(src.Path), credentials.EntryOf(target)), nil
 }
 
 // AWSIssuerWarning says why AWS cannot trust the server's address, and how to correct it. It is empty if AWS can.
@@ -72,8 +72,8 @@ func AWSIssuerWarning(ctx context.Context, src config.ServerSource) (string, err
 	if err != nil {
 		return "", err
 	}
-	if refusal := issuing.AWS.Refusal(c.ExternalURL); refusal != "" {
-		return refusal + "; " + issuing.AddressFix, nil
+	if refusal := credentials.AWS.Refusal(c.ExternalURL); refusal != "" {
+		return refusal + "; " + credentials.AddressFix, nil
 	}
 	return "", nil
 }

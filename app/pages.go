@@ -6,20 +6,20 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/httpd"
 	"github.com/chant-bot/chant/app/internal/loop/commands"
 	"github.com/chant-bot/chant/app/internal/server/api"
+	"github.com/chant-bot/chant/app/internal/server/httpd"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/server/matching"
+	"github.com/chant-bot/chant/app/internal/server/pages"
 	"github.com/chant-bot/chant/app/internal/server/signin"
+	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/app/internal/server/subpath"
-	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/sql/store"
 )
 
-func (s *service) wireHTTP(ctx context.Context, where *sites, kept *facts.Facts, planners *drivers, notIsolated bool) (http.Handler, error) {
-	pages, err := web.New()
+func (s *service) wireHTTP(ctx context.Context, where *sites, kept *storage.Facts, planners *drivers, notIsolated bool) (http.Handler, error) {
+	renderer, err := pages.New()
 	if err != nil {
 		return nil, err
 	}
@@ -30,7 +30,7 @@ func (s *service) wireHTTP(ctx context.Context, where *sites, kept *facts.Facts,
 	check := &settingsCheck{sites: where, stage: s.jobs.Stage, envs: map[string]envsAt{}}
 	server := &httpd.Server{
 		Webhooks: s.receivers(where),
-		Listed:   where.reached, Facts: kept, Repos: where.repos, Deliveries: store.NewDeliveries(s.db), Pages: pages,
+		Listed:   where.reached, Facts: kept, Repos: where.repos, Deliveries: store.NewDeliveries(s.db), Pages: renderer,
 		PagesToken: token, Loopback: s.config.OnLoopback(), NotIsolated: notIsolated,
 		Ready: s.ready, Log: s.log, Metrics: s.measured(where, planners), Ticks: httpd.EverySecond,
 		ReportsToken: s.config.Reports.Token.Value(), Reports: store.NewReports(s.db), Closing: s.closing,

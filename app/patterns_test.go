@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/host/modules"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/server/credentials"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/forges/forgetest"
@@ -36,7 +36,7 @@ func TestARepositoryReadsOnlyItselfAndWhatIsListed(t *testing.T) {
 		repos[name] = forgetest.Must(s.Discover(t.Context(), "acme/"+name)).Repo
 	}
 	errMinted := errors.New("asked for a module token")
-	tokens := &modules.Tokens{
+	tokens := &credentials.ModuleTokens{
 		Listed: []config.ModuleRepository{{Repo: repos["modules"], WebURL: f.URL()}}, Now: time.Now,
 		Forge: func(context.Context, engine.Repo) (forges.Forge, error) { return nil, errMinted },
 	}
@@ -49,7 +49,7 @@ func TestARepositoryReadsOnlyItselfAndWhatIsListed(t *testing.T) {
 				got = append(got, name)
 			}
 		}
-		sets := rootCredentials{credentials: credentials{config: c, listedAs: s.listedAs}, modules: tokens}
+		sets := rootCredentials{configuredCredentials: configuredCredentials{config: c, listedAs: s.listedAs}, modules: tokens}
 		pairs, _, err := sets.Open(t.Context(), stage.Access{Repo: repo, Env: "prod", Kind: stage.ForPlan})
 		if err != nil && strings.Contains(err.Error(), errMinted.Error()) {
 			pairs = []string{"MODULES"}

@@ -8,10 +8,10 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/rules/pools"
-	"github.com/chant-bot/chant/app/jobs"
-	"github.com/chant-bot/chant/app/metrics"
+	"github.com/chant-bot/chant/app/internal/server/jobs"
+	"github.com/chant-bot/chant/app/internal/server/metrics"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/pools"
 	"github.com/chant-bot/chant/sql/queue"
 )
 

@@ -8,13 +8,13 @@ import (
 	osexec "os/exec"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/host/issuing"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/pools"
-	"github.com/chant-bot/chant/app/internal/rules/selectors"
+	"github.com/chant-bot/chant/app/internal/server/credentials"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
+	"github.com/chant-bot/chant/engine/pools"
+	"github.com/chant-bot/chant/engine/selectors"
 )
 
 // preflight finds what the server cannot work without: programs, a wall, the
@@ -83,7 +83,7 @@ func available(set config.CredentialsSet, kind stage.CredentialKind) error {
 	}
 	own, err := storedPairs(set)
 	if err == nil {
-		_, err = issuing.WithRoles(set, kind, own, "")
+		_, err = credentials.WithRoles(set, kind, own, "")
 	}
 	return err
 }

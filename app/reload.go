@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/chant-bot/chant/app/httpd"
 	"github.com/chant-bot/chant/app/internal/install/setup"
+	"github.com/chant-bot/chant/app/internal/server/httpd"
 )
 
 // settingsPoll is how soon a replica notices that another one has stored new settings.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/jobs"
+	"github.com/chant-bot/chant/app/internal/server/jobs"
+	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/sql/store"
 )
 
@@ -25,7 +25,7 @@ func Replay(ctx context.Context, c *config.Config, id int64, by string) (what st
 		return "", false, err
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
-	kept := facts.New(d, time.Now)
+	kept := storage.New(d, time.Now)
 	delivery, queued, err := jobs.Replay(ctx, d, id, func(tx *sql.Tx, delivery store.Delivery) error {
 		return kept.AuditTx(ctx, tx, delivery.Repo, hosting.AuditRow{
 			Actor: by, Delivery: delivery.GUID, Action: "replay", Rule: "replay on command", Result: "queued",

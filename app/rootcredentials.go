@@ -4,21 +4,20 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/chant-bot/chant/app/internal/host/issuing"
-	"github.com/chant-bot/chant/app/internal/host/modules"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/server/credentials"
 	"github.com/chant-bot/chant/engine"
 )
 
 // rootCredentials gives each root its entry and its tokens. Grants are in the database, because
 // they extend the operator's settings and no push may change them.
 type rootCredentials struct {
-	credentials
+	configuredCredentials
 
-	issuer  *issuing.Issuer
+	issuer  *credentials.Issuer
 	server  *Server
-	modules *modules.Tokens
+	modules *credentials.ModuleTokens
 }
 
 // Entries implements stage.Credentials.
@@ -35,7 +34,7 @@ func (c rootCredentials) Entries(repo engine.Repo, env string) (entries []stage.
 // Open implements stage.Credentials.
 func (c rootCredentials) Open(ctx context.Context, a stage.Access) ([]string, func(), error) {
 	if err := c.config.CheckPool(poolName(c.listedAs, a.Repo), a.Env); err != nil {
-		return nil, func() {}, failure.Refusef("%v", err)
+		return nil, func() {}, repository.Refusef("%v", err)
 	}
 	if !c.config.Runs(poolName(c.listedAs, a.Repo), a.Env) { // every step asks, even one without credentials
 		return nil, func() {}, fmt.Errorf("the environment %s is not in the pool of this process", a.Env)

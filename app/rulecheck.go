@@ -13,18 +13,18 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/facts"
 	"github.com/chant-bot/chant/app/internal/host/builtin"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/install/setup"
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/rules/central"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
 	"github.com/chant-bot/chant/app/internal/server/rulecheck"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/central"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/sql/store"
@@ -82,14 +82,14 @@ type rulesTrial struct {
 
 	seals     seals
 	branches  map[string][]string
-	unapplied []facts.UnappliedMerge
+	unapplied []storage.UnappliedMerge
 }
 
 func (t *rulesTrial) readDatabase(ctx context.Context) error {
 	db := t.now.db
 	keys, sealErr := readSeals(ctx, t.now.settings)
 	subjects, subjectsErr := store.NewSubjects(db).ToSettle(ctx)
-	unapplied, err := facts.Unapplied(ctx, db)
+	unapplied, err := storage.Unapplied(ctx, db)
 	t.seals = keys
 	t.branches = inventory.Branches(subjects)
 	t.unapplied = unapplied
@@ -222,7 +222,7 @@ func (t *rulesTrial) check(ctx context.Context, listed engine.Repo) (none rulech
 	})
 	st := &stage.Stage{Dir: filepath.Join(dir, "runs"), DefaultEnv: t.proposed.config.DefaultEnv, Now: time.Now, NewID: uuid.NewString, Kinds: builtin.Kinds()}
 	check := rulecheck.Check{
-		Reader: gather.Reader{Host: &hosting.Host{Stage: st, Store: facts.New(s.db, time.Now), Queue: hosting.NoQueue{}}},
+		Reader: gather.Reader{Host: &hosting.Host{Stage: st, Store: storage.New(s.db, time.Now), Queue: hosting.NoQueue{}}},
 		Client: client, Proposed: servedRules(t.proposed, repo.Repo, listed), Branches: t.branches[repo.Key()], Unapplied: t.unapplied,
 	}
 	return check.Run(ctx), nil

@@ -11,7 +11,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/chant-bot/chant/app/httpd"
+	"github.com/chant-bot/chant/app/internal/server/httpd"
 	"github.com/chant-bot/chant/sql/store"
 )
 

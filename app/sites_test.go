@@ -119,7 +119,7 @@ func TestARenamedRepositoryKeepsItsCredentials(t *testing.T) {
 	other := repo
 	other.ID++
 	for r, want := range map[engine.Repo]int{repo: 1, other: 0} {
-		got, err := credentials{config: c, listedAs: s.listedAs}.For(t.Context(), r, "prod", stage.ForPlan)
+		got, err := configuredCredentials{config: c, listedAs: s.listedAs}.For(t.Context(), r, "prod", stage.ForPlan)
 		if err != nil || len(got) != want {
 			t.Errorf("%s gets %d credentials, %v; want %d", r.Key(), len(got), err, want)
 		}

@@ -5,13 +5,13 @@ import (
 	"sync"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/host/issuing"
+	"github.com/chant-bot/chant/app/internal/server/credentials"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 )
 
 // removeLeftovers removes the copies of credentials and plans that a killed process left on this machine.
 func (s *Server) removeLeftovers(ctx context.Context) {
-	issuing.RemoveExpired()
+	credentials.RemoveExpired()
 	if err := exec.RemoveAbandoned(""); err != nil {
 		s.log.WarnContext(ctx, "copies of credentials may be left in the temporary directory", "error", err)
 	}

@@ -11,11 +11,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/guards/signing"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -175,7 +173,7 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 		return Misuse("--sources %q is not a full hash; copy it from the line that the plan printed", o.Sources)
 	}
 	if o.Sign.Set {
-		in.Sign = signing.Keygen{Key: o.Sign.Key, Dir: h.Dir, Environ: h.Environ, Prompts: h.Stderr}.Sign
+		in.Sign = guards.SSHKeygen{Key: o.Sign.Key, Dir: h.Dir, Environ: h.Environ, Prompts: h.Stderr}.Sign
 	}
 	if o.Plan != "" {
 		if in.Approval.Digest, err = digest.Parse(o.Plan); err != nil {
@@ -205,7 +203,7 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 		h.warnf("cannot store the plan with the approval: %v", err)
 	}
 	done, err := approving.Approve(ctx, h.newStage(), in)
-	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
+	if refusal, ok := errors.AsType[*repository.Refusal](err); ok {
 		return &ExitError{Code: Failed, Err: refusal} // a refused approve is 1
 	}
 	if err != nil {
@@ -217,7 +215,7 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 	}
 	h.sayf("%s %s at %s %s in %s by %s", verb, done.Line.PlanDigest, done.Line.Op, done.Line.Gate, done.Line.Environment, done.Line.ResolvedBy)
 	if o.Sign.Set {
-		h.sayf("signed with %s", signing.Verify(done.Line, in.Member))
+		h.sayf("signed with %s", guards.VerifySignature(done.Line, in.Member))
 	}
 	h.sayCount(ctx, in, done)
 	if nothing := note.CoversNothing(done.Holes, done.Members); nothing != "" {
@@ -281,8 +279,8 @@ func (h *Host) pushed(w ledger.Written, c *checkout) {
 
 // shown reads what a report directory shows of a plan; nothing when there is no
 // such directory.
-func (h *Host) shown(dir string) (*changeset.Document, gating.Shown, error) {
-	var shown gating.Shown
+func (h *Host) shown(dir string) (*changeset.Document, guards.Shown, error) {
+	var shown guards.Shown
 	text, err := os.ReadFile(filepath.Join(h.path(dir), changeSet))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, shown, nil

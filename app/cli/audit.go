@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/changed"
 	"github.com/chant-bot/chant/app/internal/stages/auditing"
+	"github.com/chant-bot/chant/engine/changelog"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -183,7 +183,7 @@ func (h *Host) printUnfinished(u auditing.Unfinished) {
 }
 
 // printChanged counts the changes, and names those that removed a resource or belong to a root that did not finish.
-func (h *Host) printChanged(roots changed.Roots) {
+func (h *Host) printChanged(roots changelog.Roots) {
 	if len(roots) == 0 {
 		return
 	}

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/install/pipeline"
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
 	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
 	"github.com/chant-bot/chant/engine/project"
 )
 

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/loop/polling"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/loop/cijob"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/forges"
 )
@@ -90,7 +90,7 @@ func CIServe(ctx context.Context, h *Host, o CIServeOptions) error {
 	}
 }
 
-func (h *Host) poller(ctx context.Context, o CIServeOptions) (*polling.Poller, error) {
+func (h *Host) poller(ctx context.Context, o CIServeOptions) (*cijob.Poller, error) {
 	c, err := h.openWith(ctx, o.Forge)
 	if err != nil {
 		return nil, err
@@ -106,13 +106,13 @@ func (h *Host) poller(ctx context.Context, o CIServeOptions) (*polling.Poller, e
 	dir := filepath.Join(h.path(o.StateDir), url.PathEscape(strings.TrimPrefix(where.member+"."+where.env, ".")))
 	st := h.newStage()
 	st.DefaultEnv, st.Dir = where.env, filepath.Join(c.state, "runs")
-	p := &polling.Poller{
+	p := &cijob.Poller{
 		Stage:  st,
 		Job:    h.reconcilerJob(where, o.Gate, o.RequireReview),
 		Client: c.site, Stages: servedStages{h, o, dir}, Dir: dir, NoPlan: o.NoPlan,
 	}
 	if o.ApplyOnMerge {
-		p.OnMerge = &polling.ApplyOptions{Gate: o.Gate, WaveGate: o.WaveGate, RequireReview: o.RequireReview}
+		p.OnMerge = &cijob.ApplyOptions{Gate: o.Gate, WaveGate: o.WaveGate, RequireReview: o.RequireReview}
 	}
 	if !o.Once {
 		h.progress(fmt.Sprintf("polling %s of %s for env %s every %s", where.branch, c.name(), where.env, o.Interval))
@@ -126,7 +126,7 @@ func (h *Host) servedTarget(ctx context.Context, c *checkout, o CIServeOptions) 
 	if err != nil || !o.RerunFailed || o.Env != "" || where.env != defaultEnv {
 		return where, err
 	}
-	switch envs := polling.Envs(h.path(o.StateDir), where.member); len(envs) {
+	switch envs := cijob.PolledEnvs(h.path(o.StateDir), where.member); len(envs) {
 	case 0:
 		return where, nil
 	case 1:

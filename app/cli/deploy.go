@@ -10,12 +10,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/deploying"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/reports"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
@@ -136,7 +136,7 @@ type deployResult struct {
 
 // waitingAt is a gate that is shut, with the line that opens it.
 type waitingAt struct {
-	gating.GateAnswer
+	guards.GateAnswer
 
 	Approve string `json:"approve"` // "" where no approval opens it
 }
@@ -222,7 +222,7 @@ func approvable(waiting []waitingAt) []string {
 // refusedIsFailed keeps exit code 3 to a gate that waits: what can't be run at all has
 // failed.
 func refusedIsFailed(err error) error {
-	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
+	if refusal, ok := errors.AsType[*repository.Refusal](err); ok {
 		return &ExitError{Code: Failed, Err: refusal}
 	}
 	return err
@@ -242,7 +242,7 @@ func (h *Host) compact(v any) error {
 // then the components' own.
 func gatesOf(e ended) []waitingAt {
 	waiting := slices.Clone(e.waits)
-	at := func(g *gating.GateAnswer, from string) {
+	at := func(g *guards.GateAnswer, from string) {
 		if g != nil {
 			waiting = append(waiting, waitingAt{GateAnswer: *g, Approve: approveLine(*g, from)})
 		}
@@ -263,11 +263,11 @@ func gatesOf(e ended) []waitingAt {
 // approveLine opens a gate of a deployment, whole but for who approves: on a command line
 // nobody else says so. from is the directory that holds what is approved, "" where the
 // digest binds all of it.
-func approveLine(g gating.GateAnswer, from string) string {
+func approveLine(g guards.GateAnswer, from string) string {
 	if g.Shut {
 		return ""
 	}
-	return gating.Offer(g, from).Command()
+	return guards.Offer(g, from).Command()
 }
 
 // changeLine opens a gate of a green commit, with the plans that a directory holds.
@@ -278,7 +278,7 @@ func changeLine(line report.Line, from, signFlags string) report.Line {
 
 // keepWaiting leaves the plans of a wave or round that waits where whoever approves
 // finds them, for a look and for --from.
-func (h *Host) keepWaiting(dir string, doc *changeset.Document, what gating.Shown) error {
+func (h *Host) keepWaiting(dir string, doc *changeset.Document, what guards.Shown) error {
 	shown, err := json.MarshalIndent(what, "", "  ")
 	if err != nil {
 		return fmt.Errorf("writing what waits: %w", err)
@@ -298,5 +298,5 @@ func (h *Host) keepWaiting(dir string, doc *changeset.Document, what gating.Show
 // documented tells that the gates of an op bind plans that a report directory holds.
 // Any other gate's digest binds all there is.
 func documented(op, gate string) bool {
-	return project.OfChange(op) || op == deploying.FanOutOp && gates.KindOf(gate, "") == gates.Wave
+	return project.OfChange(op) || op == deploying.FanOutOp && applygates.KindOf(gate, "") == applygates.Wave
 }

@@ -7,7 +7,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/deploying"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/reports"
@@ -208,7 +208,7 @@ func (h *Host) sayWaiting(out executor.Rollout, w waitingAt) {
 	h.progress(what)
 	var offer []string
 	if w.Approve != "" {
-		for _, line := range gating.Offer(w.GateAnswer, "").Text() {
+		for _, line := range guards.Offer(w.GateAnswer, "").Text() {
 			offer = append(offer, "! "+line)
 		}
 		offer = append(offer, w.Approve)

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
@@ -33,7 +33,7 @@ const (
 type outcome struct {
 	report   report.Report
 	document []byte
-	shown    gating.Shown
+	shown    guards.Shown
 	note     note.Input
 	forge    engine.ForgeKind // whose notes hold how much
 	env      string           // of the approve line, where the gate does not imply the environment

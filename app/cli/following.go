@@ -14,7 +14,6 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/live"
 	"github.com/chant-bot/chant/app/reports"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
@@ -33,8 +32,8 @@ type following struct {
 	asJSON bool
 	posts  *posts // nil for none
 	body   reports.Body
-	passes int         // events of the applies before this one, when it plans again
-	table  *live.Table // nil where standard error is no terminal
+	passes int        // events of the applies before this one, when it plans again
+	table  *liveTable // nil where standard error is no terminal
 }
 
 // Save implements applying.Journal: it tells what happened since.
@@ -138,7 +137,7 @@ func (h *Host) followApply(ctx context.Context, c *checkout, in *applying.ApplyI
 	}
 	f := h.follow(ctx, o, reports.Run{Repo: c.name(), Env: in.Env, Stage: string(report.Apply)})
 	if !o.ProgressJSON {
-		f.table = live.On(h.Stderr, h.env("TERM"), h.Now)
+		f.table = liveTableOn(h.Stderr, h.env("TERM"), h.Now)
 	}
 	if f.table != nil {
 		h.Stderr = f.table // what is said meanwhile stands above it

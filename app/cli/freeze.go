@@ -7,9 +7,8 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/custody"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -44,7 +43,7 @@ func (h *Host) freeze(ctx context.Context, o FreezeOptions, ends bool) error {
 		act := record.FreezeAct{Members: o.Roots, Ends: ends, By: by, Reason: o.Reason, At: h.Now()}
 		lines, err = env.Freeze(ctx, act, func(text string) string { return text })
 	}
-	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
+	if refusal, ok := errors.AsType[*repository.Refusal](err); ok {
 		return Misuse("%s", refusal.Message)
 	}
 	for _, line := range lines {

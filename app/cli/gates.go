@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -83,7 +83,7 @@ func Gates(ctx context.Context, h *Host, o GatesOptions) error {
 			h.sayf("  ! %s", line)
 		}
 		if g.NotStored {
-			h.sayf("  %s", gating.NotOnLedger)
+			h.sayf("  %s", guards.NotOnLedger)
 		}
 		h.sayf("  %s", g.Approve)
 	}
@@ -120,7 +120,7 @@ func (h *Host) waitingUnder(snap *ledger.Snapshot, prefix, member string, all *w
 		}
 		lines, malformed := gate.ParseFile(data)
 		all.Malformed += malformed
-		gates, err := gating.WaitingGates(snap, prefix, lines, h.Now())
+		gates, err := guards.WaitingGates(snap, prefix, lines, h.Now())
 		if err != nil {
 			return err
 		}
@@ -129,7 +129,7 @@ func (h *Host) waitingUnder(snap *ledger.Snapshot, prefix, member string, all *w
 			if overtaken(snap, prefix, member, r) {
 				continue
 			}
-			plan, stored := gating.AskedOnLedger(snap, prefix, r.Environment, g.Line)
+			plan, stored := guards.AskedOnLedger(snap, prefix, r.Environment, g.Line)
 			offer := note.NewOffer(h.approveLineOf(g.Line), plan)
 			all.Gates = append(all.Gates, waitingGate{
 				Op: r.Op, Gate: r.Gate, Env: r.Environment, Member: member, Digest: r.PlanDigest,

@@ -9,13 +9,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/stages/greentag"
-	"github.com/chant-bot/chant/app/internal/util/settings"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/green"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // TickOptions are those of `chant ci tick`.
@@ -58,7 +58,7 @@ func Tick(ctx context.Context, h *Host, o TickOptions) error {
 		}
 	}
 	st := h.newStage()
-	made, err := greentag.Tick(ctx, st, greentag.TickInput{Site: c.site, Green: g, DryRun: o.DryRun, SkipCI: !d.TagPipelines(false)})
+	made, err := recording.TagGreen(ctx, st, recording.TagInput{Site: c.site, Green: g, DryRun: o.DryRun, SkipCI: !d.TagPipelines(false)})
 	result := tickResult{Branch: g.Branch, DryRun: o.DryRun, Tags: []tickTag{}}
 	for _, t := range made {
 		result.Tags = append(result.Tags, tickTag{Name: t.Name, Commit: t.Commit})
@@ -68,7 +68,7 @@ func Tick(ctx context.Context, h *Host, o TickOptions) error {
 	}
 	if err == nil && !o.DryRun {
 		var pruned int
-		if pruned, err = greentag.Prune(ctx, st, c.site, g.Branch); pruned > 0 {
+		if pruned, err = recording.PruneGreenTags(ctx, st, c.site, g.Branch); pruned > 0 {
 			h.progress(fmt.Sprintf("old green tags pruned: %d", pruned))
 		}
 		return err
@@ -143,7 +143,7 @@ type coded struct{ code, message string }
 func (e *coded) Error() string { return e.message }
 
 func undeclared(file, branch string) error {
-	return &coded{code: "ci-green-undeclared", message: file + " declares no ci.green; " + settings.NeedsGreen(file, branch)}
+	return &coded{code: "ci-green-undeclared", message: file + " declares no ci.green; " + snippet.NeedsGreen(file, branch)}
 }
 
 func branchUnknown(branch string) error {

@@ -18,7 +18,7 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 )
@@ -75,7 +75,7 @@ func NotBuilt(what, instead string) error {
 // CodeOf is the exit code of what a command returned.
 func CodeOf(err error) int {
 	var exit *ExitError
-	var refusal *failure.Refusal
+	var refusal *repository.Refusal
 	var held *lease.Held
 	switch {
 	case err == nil:

@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
 	"github.com/chant-bot/chant/engine/drivers/lease"
@@ -37,10 +37,10 @@ func TestEachEndHasItsExitCode(t *testing.T) {
 		{"a fault", errors.New("broken"), Failed},
 		{"a wrong command line", Misuse("--x"), Misused},
 		{"what is not built", NotBuilt("--x", ""), Misused},
-		{"a stage that refuses", fmt.Errorf("applying: %w", &failure.Refusal{Message: "older"}), Refused},
+		{"a stage that refuses", fmt.Errorf("applying: %w", &repository.Refusal{Message: "older"}), Refused},
 		{"another apply that runs", fmt.Errorf("applying: %w", &lease.Held{Key: "k"}), Refused},
 		{"a report that waits", &ExitError{Code: Refused}, Refused},
-		{"a refused approval", &ExitError{Code: Failed, Err: &failure.Refusal{Message: "no plan"}}, Failed},
+		{"a refused approval", &ExitError{Code: Failed, Err: &repository.Refusal{Message: "no plan"}}, Failed},
 	} {
 		if got := CodeOf(c.err); got != c.want {
 			t.Errorf("%s: %d, want %d", c.name, got, c.want)

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/plans/lifecycle"
@@ -80,7 +80,7 @@ func changeLines(doc *changeset.Document, env string) (lines []string) {
 // planStacks plans the target's steps other than roots. If one fails, it returns the set and an
 // error, since a partial plan would read as complete.
 func planStacks(ctx context.Context, st *stage.Stage, c *checkout, commit string, t target, progress func(string)) (*planning.PlanSet, error) {
-	policy, err := gating.ManualPolicy(t.declaration, t.env)
+	policy, err := guards.ManualPolicy(t.declaration, t.env)
 	if err != nil {
 		return nil, err
 	}
@@ -106,7 +106,7 @@ func planStacks(ctx context.Context, st *stage.Stage, c *checkout, commit string
 		}
 	}
 	if len(failed) > 0 {
-		return set, failure.Refusef("%s", strings.Join(failed, "\n"))
+		return set, repository.Refusef("%s", strings.Join(failed, "\n"))
 	}
 	return set, nil
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/dev/offertest"
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/gate"
@@ -21,8 +21,8 @@ func TestTheTerminalShowsAllThatItOffers(t *testing.T) {
 		w.CheckOrigins(t, "an apply", out.String())
 
 		out.Reset()
-		q := gating.Question{Query: gate.Query{Op: w.Op, Gate: w.Gate.Name, Digest: w.Gate.Digest}}.About(w.Set.Side(), nil)
-		answer := gating.AnswerOf(q, gating.Outcome{})
+		q := guards.Question{Query: gate.Query{Op: w.Op, Gate: w.Gate.Name, Digest: w.Gate.Digest}}.About(w.Set.Side(), nil)
+		answer := guards.AnswerOf(q, guards.Outcome{})
 		h.sayWaiting(executor.Rollout{}, waitingAt{GateAnswer: answer, Approve: approveLine(answer, "")})
 		w.Check(t, "a deployment", out.String())
 	}

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/report"
@@ -167,7 +167,7 @@ func (h *Host) finishPromote(o PromoteOptions, a *applying.Apply, stopped error)
 		return errors.Join(stopped, err)
 	}
 	if halted := a.Passes().Halted(); stopped == nil && (halted != "" || a.Report.Refusal == report.NotGreen) {
-		stopped = &failure.Refusal{Message: a.Report.Message}
+		stopped = &repository.Refusal{Message: a.Report.Message}
 	}
 	e := ended{options: DeployOptions{JSON: o.JSON}, plans: map[string]string{}, release: release, failure: stopped, what: "promote"}
 	var err error

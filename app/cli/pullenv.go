@@ -10,11 +10,11 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/deploying"
-	"github.com/chant-bot/chant/app/internal/util/dotenv"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/app/reports"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/pullenv"
 )
 
@@ -120,11 +120,11 @@ func mayHaveEnv(ctx context.Context, c *checkout, number int, head string) error
 	case err != nil:
 		return fmt.Errorf("reading pull request #%d: %w", number, err)
 	case change.Fork:
-		return &failure.Refusal{Message: fmt.Sprintf("pull request #%d comes from a fork, and code of a fork is never applied", number)}
+		return &repository.Refusal{Message: fmt.Sprintf("pull request #%d comes from a fork, and code of a fork is never applied", number)}
 	case change.State != engine.Open:
-		return &failure.Refusal{Message: fmt.Sprintf("pull request #%d is not open; remove its environment with --destroy", number)}
+		return &repository.Refusal{Message: fmt.Sprintf("pull request #%d is not open; remove its environment with --destroy", number)}
 	case change.Head != head:
-		return &failure.Refusal{Message: fmt.Sprintf("%s is not the head of pull request #%d, which is %s; check that out", head, number, change.Head)}
+		return &repository.Refusal{Message: fmt.Sprintf("%s is not the head of pull request #%d, which is %s; check that out", head, number, change.Head)}
 	}
 	return nil
 }
@@ -153,8 +153,8 @@ func (h *Host) ownCredentials(flag, file string) (jobCredentials, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", flag, err)
 	}
-	vars, err := dotenv.Parse(text)
-	if bad, ok := errors.AsType[*dotenv.Error](err); ok {
+	vars, err := declare.ParseDotenv(text)
+	if bad, ok := errors.AsType[*declare.DotenvError](err); ok {
 		return nil, fmt.Errorf("%s: %s:%d: %s", flag, file, bad.Line, bad.Reason)
 	}
 	var pairs jobCredentials

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/chant-bot/chant/app/internal/loop/cijob"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/record"

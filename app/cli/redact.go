@@ -6,7 +6,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/signing"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/redacting"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 )
@@ -46,7 +46,7 @@ func RedactLedger(ctx context.Context, h *Host, o RedactOptions) error {
 		return err
 	}
 	if o.Sign.Set {
-		in.Sign = signing.Keygen{Key: o.Sign.Key, Dir: h.Dir, Environ: h.Environ, Prompts: h.Stderr}.Sign
+		in.Sign = guards.SSHKeygen{Key: o.Sign.Key, Dir: h.Dir, Environ: h.Environ, Prompts: h.Stderr}.Sign
 	}
 	result, err := redacting.Run(ctx, in)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine"
-	"github.com/chant-bot/chant/engine/release"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // ReleaseOptions are those of `chant components release`.
@@ -89,8 +89,8 @@ func (c *checkout) declares(ctx context.Context, member, component string) error
 }
 
 // releaseOf fills in what the person left out.
-func (h *Host) releaseOf(ctx context.Context, c *checkout, o ReleaseOptions) (release.Record, error) {
-	r := release.Record{Component: o.Component, Env: o.Env, Digest: o.Digest, RunID: o.RunID, Actor: o.Actor, Origin: h.runOrigin(c.job)}
+func (h *Host) releaseOf(ctx context.Context, c *checkout, o ReleaseOptions) (record.Release, error) {
+	r := record.Release{Component: o.Component, Env: o.Env, Digest: o.Digest, RunID: o.RunID, Actor: o.Actor, Origin: h.runOrigin(c.job)}
 	var err error
 	rev := o.GitSHA
 	if rev == "" {
@@ -114,14 +114,14 @@ func (h *Host) releaseOf(ctx context.Context, c *checkout, o ReleaseOptions) (re
 
 // runOrigin is where this run is made; of a forge that readers of the ledger have no
 // word for it is left out.
-func (h *Host) runOrigin(j job) release.Origin {
+func (h *Host) runOrigin(j job) record.ReleaseOrigin {
 	switch {
 	case j.repo.Name == "":
-		return release.Origin{Forge: "local"}
+		return record.ReleaseOrigin{Forge: "local"}
 	case j.repo.Instance.Kind == engine.Forgejo:
-		return release.Origin{}
+		return record.ReleaseOrigin{}
 	}
-	return release.Origin{Forge: string(j.repo.Instance.Kind), Repo: j.repo.FullName(), URL: j.url}
+	return record.ReleaseOrigin{Forge: string(j.repo.Instance.Kind), Repo: j.repo.FullName(), URL: j.url}
 }
 
 // ReleaseStatusOptions are those of `chant components status`.
@@ -144,15 +144,15 @@ func ReleaseStatus(ctx context.Context, h *Host, o ReleaseStatusOptions) error {
 	if skipped > 0 {
 		h.warnf("skipped %d unreadable release records of %s", skipped, o.Env)
 	}
-	latest := release.Latest(records)
-	list := make([]release.Record, 0, len(latest))
+	latest := record.LatestReleases(records)
+	list := make([]record.Release, 0, len(latest))
 	for _, name := range slices.Sorted(maps.Keys(latest)) {
 		list = append(list, latest[name])
 	}
 	if o.JSON {
 		return h.compact(struct {
 			Env        string           `json:"env"`
-			Components []release.Record `json:"components"`
+			Components []record.Release `json:"components"`
 		}{o.Env, list})
 	}
 	for _, r := range list {

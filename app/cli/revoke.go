@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -59,7 +59,7 @@ func (c *checkout) memberToRevoke(ctx context.Context, op, flag string) (*projec
 	case err == nil:
 		member, err := memberOf(d, op, flag)
 		return d, member, err
-	case failure.ForUser(err) == nil:
+	case repository.ForUser(err) == nil:
 		return nil, "", err
 	}
 	return &project.Declaration{}, cmp.Or(flag, project.MemberOfOp(op)), nil

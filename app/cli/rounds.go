@@ -6,9 +6,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -23,11 +23,11 @@ func (h *Host) keepPass(output string, a *applying.Apply) error {
 	for _, g := range applying.ClosedGates(a) {
 		var dir string
 		switch g.Kind {
-		case gates.Main:
+		case applygates.Main:
 			continue
-		case gates.Round:
+		case applygates.Round:
 			dir = roundDir(output, g.Number)
-		case gates.Wave:
+		case applygates.Wave:
 			dir = waveDir(output, g.Number)
 		default:
 			dir = gateDir(output, g.Name)
@@ -35,7 +35,7 @@ func (h *Host) keepPass(output string, a *applying.Apply) error {
 		if err := h.keepWaiting(dir, g.Plan.Document, g.Plan.Shown()); err != nil {
 			return err
 		}
-		if g.Kind != gates.Wave {
+		if g.Kind != applygates.Wave {
 			continue
 		}
 		name := filepath.Join(h.path(output), fmt.Sprintf("change-set-wave-%d.json", g.Number))

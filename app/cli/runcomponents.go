@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/reports"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/graph"
@@ -80,7 +80,7 @@ func (d *deployment) selectRun(name string) (graph.Selection, error) {
 		case !c.Disabled:
 			enabled = append(enabled, c.Name)
 		case c.Name == name && c.Excluded == "":
-			return graph.Selection{}, &failure.Refusal{Message: "component " + name + " is disabled; remove \"enabled\": false from " + c.File + " to run it"}
+			return graph.Selection{}, &repository.Refusal{Message: "component " + name + " is disabled; remove \"enabled\": false from " + c.File + " to run it"}
 		}
 	}
 	if name != allComponents {

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/chant-bot/chant/app/internal/loop/polling"
+	"github.com/chant-bot/chant/app/internal/loop/cijob"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/sealed"
@@ -25,12 +25,12 @@ func (s servedStages) run(ctx context.Context, stage func(context.Context, *Host
 	h := *s.host // a stage may replace its streams
 	err := h.Control(ctx, s.options.Run, s.options.FollowOptions, func(ctx context.Context) error { return stage(ctx, &h) })
 	if exit, ok := errors.AsType[*ExitError](err); ok && exit.Err == nil {
-		return errors.Join(err, polling.ErrReported)
+		return errors.Join(err, cijob.ErrReported)
 	}
 	return err
 }
 
-// Plan implements polling.Stages.
+// Plan implements cijob.PolledStages.
 func (s servedStages) Plan(ctx context.Context, change engine.Change, baseTip string) error {
 	o := PlanOptions{
 		CommonOptions: s.options.CommonOptions, Base: baseTip, Head: change.Head, PR: change.Number,
@@ -42,7 +42,7 @@ func (s servedStages) Plan(ctx context.Context, change engine.Change, baseTip st
 	return s.run(ctx, func(ctx context.Context, h *Host) error { return PlanPull(ctx, h, o) })
 }
 
-// Record implements polling.Stages.
+// Record implements cijob.PolledStages.
 func (s servedStages) Record(ctx context.Context, since string, lastTry bool) error {
 	return s.run(ctx, func(controlled context.Context, h *Host) error {
 		// An interrupted plan must not be recorded as a failed one.
@@ -55,8 +55,8 @@ func (s servedStages) Record(ctx context.Context, since string, lastTry bool) er
 	})
 }
 
-// Apply implements polling.Stages.
-func (s servedStages) Apply(ctx context.Context, commit string, flags polling.ApplyOptions, ifDue bool) error {
+// Apply implements cijob.PolledStages.
+func (s servedStages) Apply(ctx context.Context, commit string, flags cijob.ApplyOptions, ifDue bool) error {
 	o := ApplyOptions{
 		CommonOptions: s.options.CommonOptions, FollowOptions: s.options.FollowOptions, Head: commit,
 		WaveGate: flags.WaveGate, RequireReview: flags.RequireReview || s.options.RequireReview, IfDue: ifDue, OnlyProject: true, served: true,
@@ -74,7 +74,7 @@ func (s servedStages) Apply(ctx context.Context, commit string, flags polling.Ap
 	o.onStop = func(stop func()) func() bool { return context.AfterFunc(ctx, stop) }
 	if err := s.run(context.WithoutCancel(ctx), func(ctx context.Context, h *Host) error { return h.apply(ctx, o, true, nil) }); err != nil {
 		if errors.Is(err, applying.ErrNotDue) { // another process was first
-			return errors.Join(&ExitError{Code: Done}, polling.ErrReported)
+			return errors.Join(&ExitError{Code: Done}, cijob.ErrReported)
 		}
 		return err
 	}

@@ -17,7 +17,6 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/host/builtin"
-	"github.com/chant-bot/chant/app/internal/host/driverpool"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/exec"
@@ -171,7 +170,7 @@ func sandbox(ctx context.Context, want string) (exec.Wall, error) {
 
 // drivers makes one terraform driver an env and binary, all within one pool.
 type drivers struct {
-	driverpool.Pool
+	stage.DriverPool
 	options  RunOptions
 	state    string
 	wall     exec.Wall

@@ -11,7 +11,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/install/pipeline"
 	"github.com/chant-bot/chant/app/internal/loop/publish"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -38,7 +38,7 @@ func TestNoLineToApproveIsPrintedWhereNobodyCanApprove(t *testing.T) {
 		}
 	}
 	for _, shut := range []bool{false, true} {
-		if line := approveLine(gating.GateAnswer{Op: "fan-out", Gate: "go", Env: "prod", Digest: d, Shut: shut}, ""); (line == "") != shut {
+		if line := approveLine(guards.GateAnswer{Op: "fan-out", Gate: "go", Env: "prod", Digest: d, Shut: shut}, ""); (line == "") != shut {
 			t.Errorf("of a gate that is shut for good (%v) the line is %q", shut, line)
 		}
 	}
@@ -52,8 +52,8 @@ func TestARunThatFailedNamesTheApprovalsThatAreMissingToo(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	go1 := gating.GateAnswer{Op: "net", Gate: "go", Env: "prod", Digest: d}
-	shut := gating.GateAnswer{Op: "web", Gate: "go", Env: "prod", Digest: d, Shut: true}
+	go1 := guards.GateAnswer{Op: "net", Gate: "go", Env: "prod", Digest: d}
+	shut := guards.GateAnswer{Op: "web", Gate: "go", Env: "prod", Digest: d, Shut: true}
 	for want, results := range map[string][]executor.ComponentResult{
 		"to resume, fix the failure and run the same command again\n":                                           {{Component: "bad", Status: fanout.Fail}, {Component: "web", Status: fanout.Gated, Gate: &shut}},
 		"to resume, fix the failure, get net go approved with the line shown, and run the same command again\n": {{Component: "bad", Status: fanout.Fail}, {Component: "net", Status: fanout.Gated, Gate: &go1}},

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/statelock"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 )
 
 // UnlockOptions are those of `chant unlock`.
@@ -27,13 +27,13 @@ func Unlock(ctx context.Context, h *Host, o UnlockOptions) error {
 	if err != nil {
 		return err
 	}
-	var done statelock.UnlockedGroup
+	var done guards.UnlockedGroup
 	st := h.newStage()
 	err = h.whenFree(ctx, func() (err error) {
-		done, err = statelock.Unlock(ctx, st, c.site, o.Mark, by, o.URL)
+		done, err = guards.UnlockGroup(ctx, st, c.site, o.Mark, by, o.URL)
 		return err
 	})
-	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
+	if refusal, ok := errors.AsType[*repository.Refusal](err); ok {
 		return &ExitError{Code: Failed, Err: refusal}
 	}
 	if err != nil {

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/stages/auditing"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 )
 

@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/install/pipeline"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/project"
 )

@@ -5,13 +5,13 @@ import (
 	"context"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/install/obstacles"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/install/workspacecheck"
+	"github.com/chant-bot/chant/app/internal/repository"
 )
 
 // obstacles reports what can never deploy. None is an error unless the declaration's "checks" say so.
 func (w *generatedFiles) obstacles(ctx context.Context, checkout *repository.Checkout) (findings []finding) {
-	search := obstacles.Search{
+	search := workspacecheck.Search{
 		Checkout: checkout, Envs: w.Declaration.Envs(defaultEnv), Kinds: w.host.newStage().Kinds, Pipelines: w.pipelines(), Environ: w.host.Environ,
 	}
 	all, err := search.Find(ctx)

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/selectors"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/selectors"
 )
 
 // scpAddress is git's short form of an ssh address, as in git@github.com:acme/infra.git.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/rules/selectors"
+	"github.com/chant-bot/chant/engine/selectors"
 )
 
 // selectsNothing has the settings that look like selectors, with the reason why they need no tag.

@@ -14,8 +14,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // Source is where a configuration comes from. Later sources win: file,
@@ -100,7 +100,7 @@ func Load(src ServerSource) (*Config, error) {
 	}
 	if len(errs) > 0 {
 		invalid := &Invalid{What: what, Err: errors.Join(errs...)}
-		if block := c.missing(settings.Server(src.Path), errs); !block.Empty() && !awaitsSetup {
+		if block := c.missing(snippet.Server(src.Path), errs); !block.Empty() && !awaitsSetup {
 			invalid.advice = "\nAdd to " + block.File + ":\n\n" + block.YAML()
 		}
 		return nil, invalid

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/selectors"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/selectors"
 )
 
 // ownerPattern has a wildcard only in its last element, so that it never matches another owner's repositories.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/pools"
-	"github.com/chant-bot/chant/app/internal/rules/selectors"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/pools"
+	"github.com/chant-bot/chant/engine/selectors"
 )
 
 // Pool sends the jobs of some environments to one pool of workers.

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/rules/central"
+	"github.com/chant-bot/chant/engine/central"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/project"
 )

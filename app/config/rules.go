@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/central"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/central"
 	"github.com/chant-bot/chant/engine/project"
 )
 

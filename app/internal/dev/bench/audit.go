@@ -13,7 +13,7 @@ import (
 	"github.com/hiddeco/sshsig"
 	"golang.org/x/crypto/ssh"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -116,8 +116,8 @@ func appliedPull(signer ssh.Signer, number int, base, commit string) ([]ledger.F
 	if err != nil {
 		return nil, err
 	}
-	shown := gating.Shown{Sources: map[string]string{"net": commit}}
-	files, sources, err := gating.ApprovalFiles("", doc, shown)
+	shown := guards.Shown{Sources: map[string]string{"net": commit}}
+	files, sources, err := guards.ApprovalFiles("", doc, shown)
 	if err != nil {
 		return nil, err
 	}

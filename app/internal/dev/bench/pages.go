@@ -13,13 +13,13 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/httpd"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/server/httpd"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/server/pages"
+	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/web"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -77,7 +77,7 @@ func rootList(ctx context.Context, b *bench) error {
 func serverWithRoots(ctx context.Context, b *bench, roots, merges int) (_ *httpd.Server, closeAll func(), _ error) {
 	remote, remoteErr := b.tempDir("roots")
 	dir, dirErr := b.tempDir("pages")
-	pages, err := web.New()
+	renderer, err := pages.New()
 	if err := errors.Join(remoteErr, dirErr, err); err != nil {
 		return nil, nil, err
 	}
@@ -91,7 +91,7 @@ func serverWithRoots(ctx context.Context, b *bench, roots, merges int) (_ *httpd
 		return nil, nil, err
 	}
 	records := ledger.Open(clone, time.Now)
-	server := &httpd.Server{Loopback: true, Pages: pages, Repos: store.NewRepos(db), Facts: facts.New(db, time.Now), Log: slog.Default(), Roots: &inventory.Reader{
+	server := &httpd.Server{Loopback: true, Pages: renderer, Repos: store.NewRepos(db), Facts: storage.New(db, time.Now), Log: slog.Default(), Roots: &inventory.Reader{
 		Stage: &stage.Stage{Dir: dir, DefaultEnv: "prod", NewID: rand.Text},
 		Open: func(context.Context, string) (*repository.Site, error) {
 			return &repository.Site{Clone: clone, Ledger: records, DefaultBranch: "main"}, nil

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -40,22 +40,22 @@ func RecordMerge(t *testing.T, remote, sha, base string) {
 }
 
 // Posts stores the posts of one repository in memory.
-type Posts map[string]posting.Post
+type Posts map[string]hosting.Post
 
-// Post implements posting.Posts.
-func (all Posts) Post(_ context.Context, _ engine.Repo, target string) (posting.Post, bool, error) {
+// Post implements hosting.Posts.
+func (all Posts) Post(_ context.Context, _ engine.Repo, target string) (hosting.Post, bool, error) {
 	p, found := all[target]
 	return p, found, nil
 }
 
-// SavePost implements posting.Posts.
-func (all Posts) SavePost(_ context.Context, _ engine.Repo, target string, p posting.Post) error {
+// SavePost implements hosting.Posts.
+func (all Posts) SavePost(_ context.Context, _ engine.Repo, target string, p hosting.Post) error {
 	all[target] = p
 	return nil
 }
 
-// ClaimPost implements posting.Posts.
-func (all Posts) ClaimPost(_ context.Context, _ engine.Repo, target string, p posting.Post) (bool, error) {
+// ClaimPost implements hosting.Posts.
+func (all Posts) ClaimPost(_ context.Context, _ engine.Repo, target string, p hosting.Post) (bool, error) {
 	if _, found := all[target]; found {
 		return false, nil
 	}

@@ -56,7 +56,7 @@ var deployed = []mutant{
 	},
 	{
 		name: "promote: a closed gate is ignored", function: "opens",
-		old: "answers[0].State == gates.Open", new: "len(answers) > 0", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
+		old: "answers[0].State == applygates.Open", new: "len(answers) > 0", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
 	},
 	{
 		name: "promote: an earlier approval covers anything", function: "coveredByEarlier",

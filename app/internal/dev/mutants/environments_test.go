@@ -46,7 +46,7 @@ var environments = []mutant{
 	},
 	{
 		name: "environment: the default one drops the rules of its name", function: "hold",
-		old: "gating.Beside(t.Policy, held...)", new: "gating.Beside(t.Policy)", killers: "./app/internal/e2e/stages", run: "TestAStateKeepsItsRules",
+		old: "guards.Beside(t.Policy, held...)", new: "guards.Beside(t.Policy)", killers: "./app/internal/e2e/stages", run: "TestAStateKeepsItsRules",
 	},
 	{
 		name: "environment: applyOnMerge needs no approval", function: "whenApplies",

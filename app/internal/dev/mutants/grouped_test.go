@@ -10,7 +10,7 @@ var grouped = []mutant{
 	},
 	{
 		name: "group: it starts though one of it is held, as it is played", function: "broken",
-		old: "if mate.Status == Held || mate.Status == Blocked {", new: "if false {", killers: "./app/internal/rules/simulation", run: "TestRandomHistories",
+		old: "if mate.Status == Held || mate.Status == Blocked {", new: "if false {", killers: "./app/internal/mergestatus/simulation", run: "TestRandomHistories",
 	},
 	{
 		name: "group: it starts though one of it is blocked", function: "broken",

@@ -10,7 +10,7 @@ var limits = []mutant{
 	{name: "a long file with errors is parsed whole", function: "checkRuns", old: "len(cuts) == 0", new: "true", killers: tffilesPackage},
 	{name: "a template in JSON is not measured", function: "checkString", old: "len(quoted) <= maxDepth", new: "true", killers: tffilesPackage},
 	{name: "a file over a limit is planned", function: "refuseRoot", old: `problem != ""`, new: "false", killers: "./app", run: "TestADeepFileFailsOnlyItsPlan"},
-	{name: "suspects of a crash run side by side", function: "Work", old: "if !isApply {", new: "if false {", killers: "./app/jobs", run: "TestWhatRunsBesideASuspect"},
-	{name: "a job that is set aside runs", function: "Work", old: "case left > 0:", new: "case left > longestAside:", killers: "./app/jobs", run: "TestWhatRunsBesideASuspect"},
+	{name: "suspects of a crash run side by side", function: "Work", old: "if !isApply {", new: "if false {", killers: "./app/internal/server/jobs", run: "TestWhatRunsBesideASuspect"},
+	{name: "a job that is set aside runs", function: "Work", old: "case left > 0:", new: "case left > longestAside:", killers: "./app/internal/server/jobs", run: "TestWhatRunsBesideASuspect"},
 	{name: "a merge waits in a full pool", function: "next", old: "urgent < size || a.running == 0", new: "urgent < size", killers: "./engine/drivers/exec", run: "TestUrgentShares"},
 }

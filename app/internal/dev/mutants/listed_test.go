@@ -290,7 +290,7 @@ var fences = []mutant{
 	},
 	{
 		name: "the policy is read at the tip only", function: "hold",
-		old: "gating.Beside(t.Policy, held...)", new: "gating.Beside(t.Policy)", killers: "./app/internal/stages/applying", run: "TestAHeldRuleBindsAnApply",
+		old: "guards.Beside(t.Policy, held...)", new: "guards.Beside(t.Policy)", killers: "./app/internal/stages/applying", run: "TestAHeldRuleBindsAnApply",
 	},
 	{
 		name: "the stricter of two policies does not ask for more approvals", function: "StricterEnv",
@@ -310,39 +310,39 @@ var fences = []mutant{
 var played = []mutant{
 	{
 		name: "played: the env of an approval is dropped", function: "concerns",
-		old: `return r.Environment == q.Env || r.Environment == "" && q.OnlyEnv`, new: "return true", killers: "./app/internal/rules/simulation", run: "TestRandomHistories",
+		old: `return r.Environment == q.Env || r.Environment == "" && q.OnlyEnv`, new: "return true", killers: "./app/internal/mergestatus/simulation", run: "TestRandomHistories",
 	},
 	{
 		name: "played: the source is dropped", function: "approvesSource",
-		old: "return sameSource(then, now) ||", new: "return true || sameSource(then, now) ||", killers: "./app/internal/rules/simulation", run: "TestRandomHistories",
+		old: "return sameSource(then, now) ||", new: "return true || sameSource(then, now) ||", killers: "./app/internal/mergestatus/simulation", run: "TestRandomHistories",
 	},
 	{
 		name: "played: the value before the change is dropped", function: "uncoveredAttribute",
-		old: "case compareBefore && !sameBefore(then, now):", new: "case false:", killers: "./app/internal/rules/simulation", run: "TestRandomHistories",
+		old: "case compareBefore && !sameBefore(then, now):", new: "case false:", killers: "./app/internal/mergestatus/simulation", run: "TestRandomHistories",
 	},
 	{
 		name: "played: a newer commit that was applied is dropped", function: "notNewer",
-		old: "case there < here:", new: "case false:", killers: "./app/internal/rules/simulation", run: "TestRandomHistories",
+		old: "case there < here:", new: "case false:", killers: "./app/internal/mergestatus/simulation", run: "TestRandomHistories",
 	},
 	{
 		name: "played: another run's attempt is dropped", function: "Fence",
-		old: "case attempt.Token != token || attempt.Commit != commit:", new: "case false:", killers: "./app/internal/rules/simulation", run: "TestRandomHistories",
+		old: "case attempt.Token != token || attempt.Commit != commit:", new: "case false:", killers: "./app/internal/mergestatus/simulation", run: "TestRandomHistories",
 	},
 	{
 		name: "played: the order in the file is dropped", function: "approvals",
-		old: "i < standing ||", new: "i < standing && false ||", killers: "./app/internal/rules/simulation", run: "TestRandomHistories",
+		old: "i < standing ||", new: "i < standing && false ||", killers: "./app/internal/mergestatus/simulation", run: "TestRandomHistories",
 	},
 	{
 		name: "played: another value", function: "uncoveredAfter",
-		old: "case coversAfter(then, now):", new: "case true:", killers: "./app/internal/rules/simulation", run: "TestRandomHistories",
+		old: "case coversAfter(then, now):", new: "case true:", killers: "./app/internal/mergestatus/simulation", run: "TestRandomHistories",
 	},
 	{
 		name: "played: a step whose end nobody saw starts again", function: "Recover",
-		old: "m.Status, m.Ended = Unknown, s.tick()", new: "m.Status, m.Ended = Pending, s.tick()", killers: "./app/internal/rules/simulation", run: "TestRandomHistories",
+		old: "m.Status, m.Ended = Unknown, s.tick()", new: "m.Status, m.Ended = Pending, s.tick()", killers: "./app/internal/mergestatus/simulation", run: "TestRandomHistories",
 	},
 	{
 		name: "played: a merge that was revoked hides nothing", function: "objection",
-		old: "case m.Revoked:", new: "case false:", killers: "./app/internal/rules/simulation", run: "TestRandomHistories",
+		old: "case m.Revoked:", new: "case false:", killers: "./app/internal/mergestatus/simulation", run: "TestRandomHistories",
 	},
 }
 

@@ -30,7 +30,7 @@ var overlapping = []mutant{
 	{name: "a late push rides on the approval", function: "pushedLate", old: "lists.Among(files, differing)", new: "lists.Without(differing, differing)", killers: "./app/internal/e2e/stages", run: overlaps},
 	{name: "a plan vouches for files that it did not read", function: "vouches", old: "if len(files) > 0 {", new: "if false {", killers: "./app/internal/e2e/stages", run: overlaps},
 	{name: "a head alone vouches for unpinned modules", function: "onlyPinned", old: "terraform.OnlyPinned(all)", new: "all", killers: "./app/internal/e2e/stages", run: overlaps},
-	{name: "the apply ignores included merges", function: "read", old: "append(unapproved, gates.Unapproved(named, valid)...)", new: "append(unapproved, gates.Unapproved(named, valid)[:0]...)", killers: "./app/internal/e2e/stages", run: overlaps},
+	{name: "the apply ignores included merges", function: "read", old: "append(unapproved, applygates.Unapproved(named, valid)...)", new: "append(unapproved, applygates.Unapproved(named, valid)[:0]...)", killers: "./app/internal/e2e/stages", run: overlaps},
 	{name: "the record ignores included merges", function: "included", old: "len(in) > 0 && q.Policy.ReviewRules", new: "false", killers: "./app/internal/e2e/stages", run: overlaps},
 	{name: "a revocation misses an overtaken gate", function: "revokedAfter", old: "if scope.Revokes(", new: "if false && scope.Revokes(", killers: "./app/internal/e2e/stages", run: overlaps},
 	{name: "a line that is read late outlives its revocation", function: "checkRevocations", old: "if in.Scope.RevokesUnread(", new: "if false && in.Scope.RevokesUnread(", killers: "./app/internal/e2e/scenarios", run: "TestALostLine", slow: true},

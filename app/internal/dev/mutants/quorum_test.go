@@ -2,7 +2,7 @@
 
 package mutants
 
-const rootRules = "./app/internal/rules/rootstate"
+const rootRules = "./engine/rootstate"
 
 // quorums break the limits of approvals that add up, of approvals at gates, and of reverts.
 var quorums = []mutant{

@@ -36,7 +36,7 @@ var readers = []mutant{
 	},
 	{
 		name: "overlay: an author approves the readers", function: "Unapproved",
-		old: "lists.Union(in.Members, m.Feeds)", new: "lists.Union(in.Members, nil)", killers: "./app/internal/rules/gates", run: "TestAMergeIsUnapprovedFor",
+		old: "lists.Union(in.Members, m.Feeds)", new: "lists.Union(in.Members, nil)", killers: "./engine/applygates", run: "TestAMergeIsUnapprovedFor",
 	},
 	{
 		name: "overlay: a merge does not record its readers", function: "Feeds",

@@ -10,7 +10,7 @@ var rewrites = []mutant{
 	},
 	{
 		name: "rewrite: an older commit applies", function: "fenceRewrite",
-		old: "older(line, r.Commit, commit)", new: "true", killers: "./app/internal/rules/rootstate", run: "TestRestart",
+		old: "older(line, r.Commit, commit)", new: "true", killers: "./engine/rootstate", run: "TestRestart",
 	},
 	{
 		name: "rewrite: the earlier rules end", function: "rulesBefore",

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/graph"
@@ -22,7 +22,7 @@ import (
 )
 
 // Kinds are the gates that a green commit's apply can offer. The others are only those of deployments.
-var Kinds = []gates.Kind{gates.Main, gates.Root, gates.Hotfix, gates.Round, gates.Wave, gates.Component}
+var Kinds = []applygates.Kind{applygates.Main, applygates.Root, applygates.Hotfix, applygates.Round, applygates.Wave, applygates.Component}
 
 // Names are what the plan destroys, replaces, forgets and runs. #2 has caused none of it.
 var Names = []string{"db.orders", "cache.sessions", "disk.old", "job.migrate", "data.external.version", "action.notify.team"}
@@ -67,13 +67,13 @@ func (w Waiting) CheckOrigins(t *testing.T, surface, text string) {
 }
 
 // At returns the apply as it waits at one of Kinds.
-func At(t *testing.T, kind gates.Kind) Waiting {
+func At(t *testing.T, kind applygates.Kind) Waiting {
 	t.Helper()
 	a := planned(t)
-	g := applying.GatedPlan{Gate: gates.Gate{Kind: kind, Op: a.Op, Name: mainGate, Digest: a.Set.Document.Digest}, Plan: a.Set}
-	g.Name = map[gates.Kind]string{
-		gates.Main: mainGate, gates.Root: mainGate, gates.Hotfix: project.HotfixGate(mainGate, root),
-		gates.Round: mainGate + "-round-2", gates.Wave: "release-wave-2", gates.Component: root + ".go-live",
+	g := applying.GatedPlan{Gate: applygates.Gate{Kind: kind, Op: a.Op, Name: mainGate, Digest: a.Set.Document.Digest}, Plan: a.Set}
+	g.Name = map[applygates.Kind]string{
+		applygates.Main: mainGate, applygates.Root: mainGate, applygates.Hotfix: project.HotfixGate(mainGate, root),
+		applygates.Round: mainGate + "-round-2", applygates.Wave: "release-wave-2", applygates.Component: root + ".go-live",
 	}[kind]
 	line := applying.LineAt(a, g)
 	approve := applying.OfferAt(a, g).Comment()
@@ -81,31 +81,31 @@ func At(t *testing.T, kind gates.Kind) Waiting {
 	row := report.Round{Op: a.Op, Gate: g.Name, Digest: g.Digest, Sources: line.Sources, Approve: approve, Status: report.WaveWaiting, Members: []report.RoundMember{{Member: root}}}
 	r := &a.Report
 	switch kind {
-	case gates.Main:
+	case applygates.Main:
 		a.Policy.Env.ByRoot = false
 		r.Status = report.Refused
 		r.Refusal = report.NotApproved
 		r.Message = "It is not covered." + line.Advice()
 		r.Green.Approve = approve
-	case gates.Root:
+	case applygates.Root:
 		row.Roots = true
 		a.RootGates = []*applying.Pass{pass}
 		a.Stops = map[string]record.Stop{root: {Cause: record.NotApproved}}
 		r.Rounds = []report.Round{row}
-	case gates.Hotfix:
+	case applygates.Hotfix:
 		a.Stops = map[string]record.Stop{root: {Cause: record.After, By: "dev"}}
 		r.Members[0].Cause = record.After
 		r.Green.Hotfixes = []report.Hotfix{{Component: root, Op: a.Op, Gate: g.Name, Digest: g.Digest, Sources: line.Sources}}
-	case gates.Round:
+	case applygates.Round:
 		pass.Round = 2
 		row.Round = 2
 		a.Later = []*applying.Pass{pass}
 		r.Rounds = []report.Round{row}
-	case gates.Wave:
+	case applygates.Wave:
 		pass.Wave = 2
 		a.Later = []*applying.Pass{pass}
 		r.Waves = []report.Wave{{Wave: 2, Components: []string{root}, Op: a.Op, Gate: g.Name, Digest: g.Digest, Sources: line.Sources, Approve: approve, Status: report.WaveWaiting}}
-	case gates.Component:
+	case applygates.Component:
 		pass.Component = root
 		row.Component = root
 		a.ComponentGates = []*applying.Pass{pass}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/engine/applygates"
 )
 
 func TestEveryKindOfGateHasACase(t *testing.T) {
@@ -15,12 +15,12 @@ func TestEveryKindOfGateHasACase(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var declared []gates.Kind
+	var declared []applygates.Kind
 	for _, m := range regexp.MustCompile(`Kind = "(\w+)"`).FindAllStringSubmatch(string(source), -1) {
-		declared = append(declared, gates.Kind(m[1]))
+		declared = append(declared, applygates.Kind(m[1]))
 	}
 	// The terminal's test has the gates of deployments.
-	if want := slices.Concat(Kinds, []gates.Kind{gates.Owners, gates.Other}); !slices.Equal(declared, want) {
+	if want := slices.Concat(Kinds, []applygates.Kind{applygates.Owners, applygates.Other}); !slices.Equal(declared, want) {
 		t.Errorf("the kinds of gates are %v, and offers are tested at %v", declared, want)
 	}
 }

@@ -1,4 +1,4 @@
-// Package pasted follows the advice of a message as a person would, for tests of the blocks in package settings.
+// Package pasted follows the advice of a message as a person would, for tests of the blocks in package snippet.
 package pasted
 
 import (

@@ -12,10 +12,10 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/host/issuing"
-	"github.com/chant-bot/chant/app/internal/util/settings"
+	"github.com/chant-bot/chant/app/internal/server/credentials"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 const (
@@ -76,14 +76,14 @@ func TestTheBlockOfAProblemFixesIt(t *testing.T) {
 // These are the blocks of messages that need a plan or a forge.
 func TestBlocksLoadAndSurviveANote(t *testing.T) {
 	t.Parallel()
-	env := func(path, value string) settings.Block {
-		return settings.In(workspace, settings.EachEnv([]string{"prod"}, settings.Set(path, settings.Text(value))))
+	env := func(path, value string) snippet.Block {
+		return snippet.In(workspace, snippet.EachEnv([]string{"prod"}, snippet.Set(path, snippet.Text(value))))
 	}
-	for _, block := range []settings.Block{
-		env("execution", "ci"), env("waveGate", "release-prod"), env("vars.size", "VALUE"), settings.PlainRoots(roots),
-		settings.In(roots, settings.Set("terraform.abandon", settings.Texts("secrets"))),
-		settings.In(workspace, settings.Set("x-bot.gitlabTagPipelines", settings.Bool(false))),
-		settings.In(workspace, settings.Green("main")),
+	for _, block := range []snippet.Block{
+		env("execution", "ci"), env("waveGate", "release-prod"), env("vars.size", "VALUE"), snippet.PlainRoots(roots),
+		snippet.In(roots, snippet.Set("terraform.abandon", snippet.Texts("secrets"))),
+		snippet.In(workspace, snippet.Set("x-bot.gitlabTagPipelines", snippet.Bool(false))),
+		snippet.In(workspace, snippet.Green("main")),
 	} {
 		dir := team(t, "", nil)
 		if Follow(t, dir, block.Add()) != 1 || !strings.HasSuffix(note.Text(block.Add()), " `"+block.JSON()+"`") {
@@ -123,8 +123,8 @@ func TestOneBlockHasAllThatAServerLacks(t *testing.T) {
 func TestYAMLKeepsEveryText(t *testing.T) {
 	t.Parallel()
 	for _, text := range []string{"no", "Null", "1e3", "*", "a: b", "a #b", "a:", "`\n- x", "${x}", "é"} {
-		entry := settings.Entry{Repository: "acme/infra", Env: "prod"}.With(settings.Set("plan.command", settings.Texts(text)))
-		block := settings.Server("").Credentials(entry)
+		entry := snippet.Entry{Repository: "acme/infra", Env: "prod"}.With(snippet.Set("plan.command", snippet.Texts(text)))
+		block := snippet.Server("").Credentials(entry)
 		for _, written := range []string{block.YAML(), `"credentials": ` + strings.TrimSuffix(strings.TrimPrefix(block.JSON(), `{"credentials":`), "}")} {
 			if got := Server(t, Minimal, written).Credentials[0].Plan.Command[0]; got != text {
 				t.Errorf("%q became %q", text, got)
@@ -135,8 +135,8 @@ func TestYAMLKeepsEveryText(t *testing.T) {
 
 func TestTheTrustOutputsItsEntry(t *testing.T) {
 	t.Parallel()
-	entry := settings.Entry{Repository: "acme/infra", Env: "prod", Name: "data", Roots: []string{"db-*", "$x"}, Owners: []string{"github:@acme/dba"}}
-	text := issuing.AWSSettings("/srv/bot.yml", entry)
+	entry := snippet.Entry{Repository: "acme/infra", Env: "prod", Name: "data", Roots: []string{"db-*", "$x"}, Owners: []string{"github:@acme/dba"}}
+	text := credentials.AWSSettings("/srv/bot.yml", entry)
 	file, problems := hclsyntax.ParseConfig([]byte(text), "trust.tf", hcl.InitialPos)
 	if problems.HasErrors() || strings.Contains(text, "/srv") {
 		t.Fatalf("%v in\n%s", problems, text)

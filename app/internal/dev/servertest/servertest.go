@@ -12,7 +12,7 @@ import (
 
 	_ "github.com/jackc/pgx/v5/stdlib" // the driver "pgx"
 
-	"github.com/chant-bot/chant/app/jobs"
+	"github.com/chant-bot/chant/app/internal/server/jobs"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/sql/queue"
 	"github.com/chant-bot/chant/sql/store"

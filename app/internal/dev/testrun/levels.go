@@ -88,7 +88,7 @@ var declared = levels{
 			"TestStacksThatImportAreOrderedPreviewedAndGuarded",
 			"TestHooksRunBeforeTerragrunt",
 		},
-		"app/httpd": {
+		"app/internal/server/httpd": {
 			"TestABrowserFollowsARunToItsEnd",
 		},
 		conformance: {

@@ -9,7 +9,7 @@ type subject struct{ e2e, moved []string }
 const everything = "..."
 
 var approving = []string{
-	"engine/cover", "engine/gate", "app/internal/rules/gates", "app/internal/rules/lineage", "app/internal/rules/rootstate", "app/internal/guards",
+	"engine/cover", "engine/gate", "engine/applygates", "engine/lineage", "engine/rootstate", "app/internal/guards",
 	"app/internal/stages/applying", "app/internal/stages/approving", "app/internal/stages/executor", "app/internal/stages/recording",
 }
 
@@ -38,11 +38,11 @@ var subjects = map[string]subject{
 	"app/cli":                         {e2e: []string{"cmd/chant", scenarios}},
 	"app/config":                      {e2e: []string{"app", "cmd/chant"}},
 	"app/demo":                        {moved: []string{"app/demo"}},
-	"app/httpd":                       {e2e: []string{"app", gitea}},
-	"app/web":                         {e2e: []string{"app", "app/httpd", gitea}},
+	"app/internal/server/httpd":       {e2e: []string{"app", gitea}},
+	"app/internal/server/pages":       {e2e: []string{"app", "app/internal/server/httpd", gitea}},
 	"app/internal":                    {e2e: []string{stages, "app/cli", scenarios, soundness}},
 	"app/internal/dev":                {},
-	"app/internal/dev/browsertest":    {e2e: []string{"app/httpd", "app/internal/install/setup", gitea}},
+	"app/internal/dev/browsertest":    {e2e: []string{"app/internal/server/httpd", "app/internal/install/setup", gitea}},
 	"app/internal/dev/dist":           {e2e: []string{"app/internal/dev/dist"}},
 	"app/internal/dev/servertest":     {e2e: []string{"app", conformance, scenarios, soundness}},
 	"app/internal/install":            {e2e: []string{"cmd/chant"}},
@@ -54,7 +54,7 @@ var subjects = map[string]subject{
 	"app/internal/kinds":              {e2e: []string{"app/cli", "app/internal/kinds/*"}},
 	"app/internal/kinds/kubectl":      {e2e: []string{"app/cli"}, moved: []string{"app/cli", "app/internal/kinds/kubectl"}},
 	"app/internal/loop":               {e2e: []string{"app", "app/cli", conformance, scenarios, histories}},
-	"app/internal/rules/standing":     {e2e: []string{"app", "app/cli", conformance, scenarios, histories}},
+	"app/internal/mergestatus":        {e2e: []string{"app", "app/cli", conformance, scenarios, histories}},
 	"app/internal/server":             {e2e: []string{"app", scenarios, gitea}},
 	"app/internal/stages":             {e2e: []string{stages, "app/cli", "cmd/chant", scenarios, soundness, histories}},
 	"app/internal/stages/deploying":   {e2e: []string{stages, "app/cli", "cmd/chant"}, moved: []string{"cmd/chant"}},

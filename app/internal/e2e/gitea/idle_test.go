@@ -8,7 +8,7 @@ import (
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/riverdriver/riversqlite"
 
-	"github.com/chant-bot/chant/app/jobs"
+	"github.com/chant-bot/chant/app/internal/server/jobs"
 	"github.com/chant-bot/chant/forges/forgejo/giteatest"
 )
 

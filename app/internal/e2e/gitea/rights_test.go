@@ -15,7 +15,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/host/issuing"
+	"github.com/chant-bot/chant/app/internal/server/credentials"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
@@ -129,7 +129,7 @@ func (c *cloud) printedPolicies(mirror string) map[string]policy {
 	t := c.t
 	t.Helper()
 	dir, printed := t.TempDir(), t.TempDir()
-	writeFile(t, printed, "chant.tf", issuing.AWSTrust("https://chant.example.com", engine.Repo{Owner: "acme", Name: "infra"}, "dev", ""))
+	writeFile(t, printed, "chant.tf", credentials.AWSTrust("https://chant.example.com", engine.Repo{Owner: "acme", Name: "infra"}, "dev", ""))
 	for name, variables := range choices {
 		writeFile(t, dir, name+".tf", fmt.Sprintf("module %q {\nsource = %q\n%s\n}\n", name, printed, variables))
 	}

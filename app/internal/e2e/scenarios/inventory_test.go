@@ -9,9 +9,9 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/server/inventory"
-	"github.com/chant-bot/chant/app/internal/source/repository"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
@@ -26,7 +26,7 @@ func (w *world) listsRoots(want string) {
 	}
 	var rows []string
 	env := forgetest.Must(reader.Read(w.t.Context(), "", nil, nil)).Envs[0]
-	board := standing.Derive(standing.Facts{Roots: env.Facts()})
+	board := mergestatus.Derive(mergestatus.Facts{Roots: env.Facts()})
 	for i, r := range env.Roots {
 		rows = append(rows, fmt.Sprintf("%s #%d %s", r.Name, r.Applied.Pull, board.Roots[i].State))
 	}

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -23,13 +23,13 @@ func (w *world) sweep() {
 }
 
 // waitsFor checks what operators are shown of a pull request. The reason "" means nothing.
-func (w *world) waitsFor(p *forgetest.Pull, reason waiting.Reason) {
+func (w *world) waitsFor(p *forgetest.Pull, reason mergestatus.Reason) {
 	w.t.Helper()
 	db := forgetest.Must(store.Open(w.t.Context(), w.watch.Database))
 	defer func() { w.check(db.Close()) }()
 	w.await("the reason "+string(reason), func() bool {
-		var got waiting.Reason
-		for _, u := range forgetest.Must(facts.Unapplied(w.t.Context(), db)) {
+		var got mergestatus.Reason
+		for _, u := range forgetest.Must(storage.Unapplied(w.t.Context(), db)) {
 			if u.Number == p.Number {
 				got = u.Reason
 			}
@@ -61,9 +61,9 @@ var progress = []struct {
 		w.ship("prod", "a", "second")
 		earlier := w.propose("a", "third")
 		w.merge(earlier)
-		w.waitsFor(earlier, waiting.Approval)
+		w.waitsFor(earlier, mergestatus.ReasonApproval)
 		w.check(w.repo.RenameBranch("main", "trunk", w.forge.User("alice")))
-		w.waitsFor(earlier, waiting.Declaration)
+		w.waitsFor(earlier, mergestatus.ReasonDeclaration)
 		open := func(branch string, files map[string]string) *forgetest.Pull {
 			forgetest.Must(w.repo.Commit(branch, files, w.forge.User("bob")))
 			return forgetest.Must(w.repo.OpenPullRequest(w.forge.User("bob"), branch, "trunk", "Change"))
@@ -119,9 +119,9 @@ var progress = []struct {
 		p := w.propose("a", "second")
 		w.line(p, "prod", "pr-") // an approval would be newer than the aged record, which is then written again
 		w.merge(p)
-		w.waitsFor(p, waiting.Checks)
+		w.waitsFor(p, mergestatus.ReasonChecks)
 		old := w.mergeRecord("main")
-		old.Timestamp = gate.Timestamp(time.Now().Add(-waiting.ChecksPatience))
+		old.Timestamp = gate.Timestamp(time.Now().Add(-mergestatus.ChecksPatience))
 		file := record.MergePath("", "prod", old.Commit)
 		recorded := forgetest.Must(w.repo.ReadFile(ledger.Branch, file))
 		store := func(text string) {
@@ -132,14 +132,14 @@ var progress = []struct {
 		store(string(old.JSON()))
 		w.sweep()
 		w.status(p, "chant/apply", "failure", "unit did not start")
-		w.waitsFor(p, waiting.ChecksMissing)
+		w.waitsFor(p, mergestatus.ReasonChecksMissing)
 
 		store(recorded)
 		for _, result := range []string{"failure", "", "failure"} {
 			forgetest.Must(w.repo.SetCheck(old.Commit, "unit", map[bool]string{true: "in_progress", false: "completed"}[result == ""], result))
 			w.sweep()
 		}
-		w.waitsFor(p, waiting.ChecksFailed)
+		w.waitsFor(p, mergestatus.ReasonChecksFailed)
 		w.await("one mention of each", func() bool { return w.mentions(p, "did not start") == 1 && w.mentions(p, "failed") == 1 })
 		forgetest.Must(w.repo.SetCheck(old.Commit, "unit", "completed", "success"))
 		w.approve(p, "prod", "green-")
@@ -151,9 +151,9 @@ var progress = []struct {
 		p := w.propose("a", "second")
 		w.line(p, "prod", "pr-")
 		w.merge(p)
-		w.waitsFor(p, waiting.Checks)
+		w.waitsFor(p, mergestatus.ReasonChecks)
 		forgetest.Must(w.repo.SetCheck(w.rewrite("bob", start, nil), "unit", "completed", "failure"))
-		w.waitsFor(p, waiting.Rewritten)
+		w.waitsFor(p, mergestatus.ReasonRewritten)
 		w.sweep()
 		w.noted(p, "prod", "`unit` failed")
 	}},
@@ -165,7 +165,7 @@ var progress = []struct {
 		w.forge.Faults.Fail(forgetest.Match{Path: "/pulls/1/commits"}, http.StatusBadRequest, 0)
 		w.merge(p)
 		w.status(p, "chant/apply", "failure", "record job keeps failing")
-		w.waitsFor(p, waiting.JobFailing)
+		w.waitsFor(p, mergestatus.ReasonJobFailing)
 		w.forge.Faults.Clear()
 		w.watch.Busy = false
 		onMerge := func(state, text string) {

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/forges/forgetest"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -47,10 +47,10 @@ func (w *world) restoreAfterLoss(loseStateAgain bool) (applied, approved *forget
 }
 
 // newestRun returns the only environment's newest run, as lists show it.
-func (w *world) newestRun() facts.ListedRun {
+func (w *world) newestRun() storage.ListedRun {
 	w.t.Helper()
 	w.check(w.watch.Idle(w.t.Context()))
 	db := forgetest.Must(store.Open(w.t.Context(), w.watch.Database))
 	defer db.Close()
-	return forgetest.Must(facts.New(db, time.Now).NewestRuns(w.t.Context(), 1))[0]
+	return forgetest.Must(storage.New(db, time.Now).NewestRuns(w.t.Context(), 1))[0]
 }

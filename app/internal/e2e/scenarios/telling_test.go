@@ -11,8 +11,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/rules/alerts"
 	"github.com/chant-bot/chant/app/internal/server/notify"
+	"github.com/chant-bot/chant/engine/alerts"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 

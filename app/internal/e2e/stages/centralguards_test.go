@@ -6,11 +6,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
-	"github.com/chant-bot/chant/app/internal/rules/central"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
+	"github.com/chant-bot/chant/engine/central"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -23,13 +23,13 @@ type centralGuard struct {
 	// earlier is the rule under which an interrupted apply started, if any.
 	earlier *central.Rule
 	// declared meets the declaration's rules at a gate. The default is a comment by alice.
-	declared func(c *cell, at gating.GateAnswer)
+	declared func(c *cell, at guards.GateAnswer)
 	// starts approves an apply that is then interrupted, if declared cannot.
-	starts func(c *cell, at gating.GateAnswer)
+	starts func(c *cell, at guards.GateAnswer)
 	// arm runs once the path is prepared.
 	arm func(c *cell)
 	// meet satisfies the server at a gate. everyGate says that each gate of a path needs that.
-	meet      func(c *cell, at gating.GateAnswer)
+	meet      func(c *cell, at guards.GateAnswer)
 	everyGate bool
 }
 
@@ -39,8 +39,8 @@ func ruleOf(r project.CentralRule) central.Rule {
 	return central.Rule{CentralRule: r, Envs: []string{"prod"}}
 }
 
-func commentBy(login string) func(*cell, gating.GateAnswer) {
-	return func(c *cell, at gating.GateAnswer) { c.comment(login, at, approving.ForgeApproval{}) }
+func commentBy(login string) func(*cell, guards.GateAnswer) {
+	return func(c *cell, at guards.GateAnswer) { c.comment(login, at, approving.ForgeApproval{}) }
 }
 
 var oneApproval = ruleOf(project.CentralRule{MinApprovals: 1})
@@ -56,11 +56,11 @@ var centralGuards = map[string]centralGuard{
 	"central policy": {
 		rule: withPolicy(ruleOf(project.CentralRule{WaivedBy: []string{"github:dave"}})),
 		arm:  func(c *cell) { c.planner.denied = "c" },
-		declared: func(c *cell, at gating.GateAnswer) {
+		declared: func(c *cell, at guards.GateAnswer) {
 			commentBy("alice")(c, at)
 			c.waive("alice", at)
 		},
-		meet: func(c *cell, at gating.GateAnswer) { c.waive("dave", at) },
+		meet: func(c *cell, at guards.GateAnswer) { c.waive("dave", at) },
 	},
 	"unconfirmed name": {rule: oneApproval, declared: (*cell).writeName, starts: commentBy("alice"), meet: commentBy("alice"), everyGate: true},
 	"edited record":    {rule: oneApproval, earlier: &oneApproval, arm: (*cell).editRecord, meet: (*cell).acceptLedger},
@@ -95,16 +95,16 @@ func (c *cell) elsewhere() *repository.Site {
 }
 
 // comment records an approval as the server does when it reads one from the forge.
-func (c *cell) comment(login string, at gating.GateAnswer, in approving.ForgeApproval) {
+func (c *cell) comment(login string, at guards.GateAnswer, in approving.ForgeApproval) {
 	c.t.Helper()
 	c.check(approving.FromForge(c.t.Context(), c.Stage, c.site(), c.forgeApproval(login, at, in)))
 }
 
 // waive waives every denial of the plan that waits at a gate.
-func (c *cell) waive(login string, at gating.GateAnswer) {
+func (c *cell) waive(login string, at guards.GateAnswer) {
 	snap, err := c.site().Snapshot(c.t.Context())
 	c.check(err)
-	for _, need := range gating.Objections(snap, "", at.Sources, gating.Shown{}) {
+	for _, need := range guards.Objections(snap, "", at.Sources, guards.Shown{}) {
 		in := c.forgeApproval(login, at, approving.ForgeApproval{})
 		in.Waives = need.Finding
 		c.check(approving.FromForge(c.t.Context(), c.Stage, c.site(), in))
@@ -112,11 +112,11 @@ func (c *cell) waive(login string, at gating.GateAnswer) {
 }
 
 // writeName puts the line of a comment by alice on the ledger, although the server has read none.
-func (c *cell) writeName(at gating.GateAnswer) {
+func (c *cell) writeName(at guards.GateAnswer) {
 	c.check(approving.FromForge(c.t.Context(), c.Stage, c.elsewhere(), c.forgeApproval("alice", at, approving.ForgeApproval{})))
 }
 
-func (c *cell) forgeApproval(login string, at gating.GateAnswer, in approving.ForgeApproval) approving.ForgeApproval {
+func (c *cell) forgeApproval(login string, at guards.GateAnswer, in approving.ForgeApproval) approving.ForgeApproval {
 	if at.Gate == "" {
 		c.t.Fatalf("no gate waits: %s", c.reason)
 	}
@@ -142,7 +142,7 @@ func (c *cell) editRecord() {
 const foreignEdit = "someone else edited the ledger"
 
 // acceptLedger is chant ledger accept, after the path has named the edit as its reason.
-func (c *cell) acceptLedger(gating.GateAnswer) {
+func (c *cell) acceptLedger(guards.GateAnswer) {
 	c.t.Helper()
 	c.contains(c.reason, foreignEdit)
 	c.check(c.scans.Start(c.t.Context(), c.git("rev-parse", "chant/lifecycle")))
@@ -160,11 +160,11 @@ func (c *cell) tryCentral(path applyingPath, g centralGuard) (stopped bool) {
 	if g.arm != nil {
 		g.arm(c)
 	}
-	var declared, met []gating.GateAnswer
+	var declared, met []guards.GateAnswer
 	for {
 		_, waits := c.run()
-		at := *cmp.Or(waits, &gating.GateAnswer{})
-		same := func(other gating.GateAnswer) bool {
+		at := *cmp.Or(waits, &guards.GateAnswer{})
+		same := func(other guards.GateAnswer) bool {
 			return other.Op == at.Op && other.Gate == at.Gate && other.Digest == at.Digest
 		}
 		switch {
@@ -184,7 +184,7 @@ func (c *cell) tryCentral(path applyingPath, g centralGuard) (stopped bool) {
 	}
 }
 
-func (c *cell) meetDeclared(at gating.GateAnswer) {
+func (c *cell) meetDeclared(at guards.GateAnswer) {
 	if c.guard.declared == nil {
 		commentBy("alice")(c, at)
 		return

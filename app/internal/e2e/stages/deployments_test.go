@@ -9,12 +9,12 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
 	"github.com/chant-bot/chant/app/internal/stages/auditing"
 	"github.com/chant-bot/chant/app/internal/stages/deploying"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -46,7 +46,7 @@ func (c *cell) alicesMerge() {
 }
 
 // opensWith checks that a command needs the approvals of all logins, and then sets c to a value.
-func (c *cell) opensWith(command func(*cell) *gating.GateAnswer, value string, logins ...string) {
+func (c *cell) opensWith(command func(*cell) *guards.GateAnswer, value string, logins ...string) {
 	c.t.Helper()
 	for _, login := range logins {
 		c.check(c.approveFrom(c.withoutForge(), login, command(c)))
@@ -106,7 +106,7 @@ func TestAuthorsOfADeployment(t *testing.T) {
 		"without a forge": {gated, func(c *cell) {
 			c.check(c.approveFrom(c.site(), "alice", runC(c)))
 			c.base.Forge = nil
-			for _, at := range []*gating.GateAnswer{runC(c), ship(c)} {
+			for _, at := range []*guards.GateAnswer{runC(c), ship(c)} {
 				c.contains(at.Reason, "no forge to name them")
 				if !at.Shut {
 					c.t.Errorf("%s asks for an approval", at.Gate)
@@ -136,13 +136,13 @@ func TestAuthorsOfADeployment(t *testing.T) {
 
 func TestAMergeIsRevokedDuringADeployment(t *testing.T) {
 	t.Parallel()
-	fanOutOfBoth := func(c *cell) *gating.GateAnswer {
+	fanOutOfBoth := func(c *cell) *guards.GateAnswer {
 		d := c.openDeployment("")
 		selection, err := d.SelectChanged(c.t.Context(), c.git("rev-parse", c.tip+"~2"))
 		c.check(err)
 		return waitsAt(c.rollOutOf(d, selection, deploying.RolloutInput{Gate: "ship"}))
 	}
-	for name, command := range map[string]func(*cell) *gating.GateAnswer{"release": releaseAt("ship", ""), "fan-out": fanOutOfBoth} {
+	for name, command := range map[string]func(*cell) *guards.GateAnswer{"release": releaseAt("ship", ""), "fan-out": fanOutOfBoth} {
 		c := gateRow{approved: true, component: cAfterB}.prepare(t)
 		c.edit(2, rootB, "= 2", "= 3")
 		c.alicesMerge()
@@ -264,7 +264,7 @@ func TestAHotfixNeedsNoStoredPlan(t *testing.T) {
 	t.Parallel()
 	c := gateRow{env: prodAfterDev, bot: devWithB}.prepare(t)
 	c.planner.state["c"] = "postgres://app:dummy-Pw-81736450@db.example.invalid/app"
-	hotfix := applyTo(gates.Hotfix)
+	hotfix := applyTo(applygates.Hotfix)
 	c.check(c.approveFrom(c.site(), "alice", hotfix(c)))
 	c.edit(2, rootC, "= 2", "= 2\n# other code with the same plan")
 	c.merge(2)

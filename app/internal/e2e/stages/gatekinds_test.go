@@ -11,13 +11,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/install/scaffold"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
 	"github.com/chant-bot/chant/app/internal/stages/deploying"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
@@ -49,35 +49,35 @@ func (e *estate) initialise(env, bot string, files map[string][]byte) {
 
 // gateRow reaches one kind of gate with pull request 1, in which bob changes b and c.
 type gateRow struct {
-	kind gates.Kind
+	kind applygates.Kind
 	name string
 	// env is added to the environment, and bot replaces the start of the list of environments.
 	env, bot  string
 	component string // of c
 	approved  bool   // the pull request
-	run       func(c *cell) *gating.GateAnswer
+	run       func(c *cell) *guards.GateAnswer
 }
 
-func waitsAt(_ bool, at *gating.GateAnswer) *gating.GateAnswer { return at }
+func waitsAt(_ bool, at *guards.GateAnswer) *guards.GateAnswer { return at }
 
 // applyTo returns the gate of a kind that a green apply asks or offers for c.
-func applyTo(kind gates.Kind) func(*cell) *gating.GateAnswer {
-	return func(c *cell) *gating.GateAnswer {
+func applyTo(kind applygates.Kind) func(*cell) *guards.GateAnswer {
+	return func(c *cell) *guards.GateAnswer {
 		a := c.applyAt(c.tip)
-		if offers := a.Report.Green.Hotfixes; kind == gates.Hotfix && len(offers) > 0 {
-			return &gating.GateAnswer{Op: a.Op, Gate: offers[0].Gate, Digest: offers[0].Digest, Sources: offers[0].Sources}
+		if offers := a.Report.Green.Hotfixes; kind == applygates.Hotfix && len(offers) > 0 {
+			return &guards.GateAnswer{Op: a.Op, Gate: offers[0].Gate, Digest: offers[0].Digest, Sources: offers[0].Sources}
 		}
 		for _, g := range applying.ClosedGates(a) {
-			if gates.KindOf(g.Name, a.Policy.Env.Gate) == kind && g.Plan.Members["c"] != nil {
-				return &gating.GateAnswer{Op: g.Op, Gate: g.Name, Digest: g.Digest, Sources: g.Plan.Side().Hash()}
+			if applygates.KindOf(g.Name, a.Policy.Env.Gate) == kind && g.Plan.Members["c"] != nil {
+				return &guards.GateAnswer{Op: g.Op, Gate: g.Name, Digest: g.Digest, Sources: g.Plan.Side().Hash()}
 			}
 		}
 		return nil
 	}
 }
 
-func releaseAt(gateName, waveGate string) func(*cell) *gating.GateAnswer {
-	return func(c *cell) *gating.GateAnswer {
+func releaseAt(gateName, waveGate string) func(*cell) *guards.GateAnswer {
+	return func(c *cell) *guards.GateAnswer {
 		c.git("update-ref", "refs/tags/ci/green/"+c.tip, c.tip)
 		in := applying.ApplyInput{Site: c.site(), Branch: "main", Env: "prod", Gate: gateName, WaveGate: waveGate, Dir: c.t.TempDir(), Journal: noJournal{}}
 		in.Progress = func(line string) { c.said = append(c.said, line) }
@@ -85,8 +85,8 @@ func releaseAt(gateName, waveGate string) func(*cell) *gating.GateAnswer {
 	}
 }
 
-func fanOut(in deploying.RolloutInput) func(*cell) *gating.GateAnswer {
-	return func(c *cell) *gating.GateAnswer {
+func fanOut(in deploying.RolloutInput) func(*cell) *guards.GateAnswer {
+	return func(c *cell) *guards.GateAnswer {
 		d := c.openDeployment("")
 		selection, err := d.SelectChanged(c.t.Context(), c.git("rev-parse", c.tip+"^"))
 		c.check(err)
@@ -94,11 +94,11 @@ func fanOut(in deploying.RolloutInput) func(*cell) *gating.GateAnswer {
 	}
 }
 
-func runC(c *cell) *gating.GateAnswer {
+func runC(c *cell) *guards.GateAnswer {
 	return waitsAt(c.rollOutOf(c.openDeployment(""), graph.Selection{Changed: []string{"c"}, Waves: [][]string{{"c"}}}, deploying.RolloutInput{}))
 }
 
-func runReleaseOp(c *cell) *gating.GateAnswer {
+func runReleaseOp(c *cell) *guards.GateAnswer {
 	result, err := deploying.RunOp(c.t.Context(), c.openDeployment("release"), deploying.OpHost{Show: func(*changeset.Document) {}})
 	c.check(err)
 	return result.Gate
@@ -122,27 +122,27 @@ func (e *estate) changeCWithB() {
 }
 
 var gateRows = []gateRow{
-	{kind: gates.Main, name: "apply", run: applyTo(gates.Main)},
-	{kind: gates.Main, name: "release", approved: true, run: releaseAt("ship", "")},
-	{kind: gates.Root, name: "apply", run: applyTo(gates.Root)},
-	{kind: gates.Hotfix, name: "apply", env: prodAfterDev, bot: devWithB, run: applyTo(gates.Hotfix)},
-	{kind: gates.Round, name: "apply", approved: true, run: func(c *cell) *gating.GateAnswer {
+	{kind: applygates.Main, name: "apply", run: applyTo(applygates.Main)},
+	{kind: applygates.Main, name: "release", approved: true, run: releaseAt("ship", "")},
+	{kind: applygates.Root, name: "apply", run: applyTo(applygates.Root)},
+	{kind: applygates.Hotfix, name: "apply", env: prodAfterDev, bot: devWithB, run: applyTo(applygates.Hotfix)},
+	{kind: applygates.Round, name: "apply", approved: true, run: func(c *cell) *guards.GateAnswer {
 		c.writes(func(value string) string { return value + "w" })
-		return applyTo(gates.Round)(c)
+		return applyTo(applygates.Round)(c)
 	}},
-	{kind: gates.Wave, name: "apply", env: `"waveGate": "ship", `, component: cAfterB, approved: true, run: func(c *cell) *gating.GateAnswer {
+	{kind: applygates.Wave, name: "apply", env: `"waveGate": "ship", `, component: cAfterB, approved: true, run: func(c *cell) *guards.GateAnswer {
 		c.changeCWithB()
-		return applyTo(gates.Wave)(c)
+		return applyTo(applygates.Wave)(c)
 	}},
-	{kind: gates.Wave, name: "release", run: releaseAt("", "ship")},
-	{kind: gates.Wave, name: "fan-out", run: fanOut(deploying.RolloutInput{WaveGate: "ship"})},
-	{kind: gates.Component, name: "apply", component: gatedComponent, approved: true, run: applyTo(gates.Component)},
-	{kind: gates.Component, name: "release", component: gatedComponent, run: releaseAt("", "")},
-	{kind: gates.Component, name: "run", component: gatedComponent, run: runC},
-	{kind: gates.Owners, name: "release", bot: ownersOfC, run: releaseAt("", "")},
-	{kind: gates.Owners, name: "run", bot: ownersOfC, run: runC},
-	{kind: gates.Other, name: "fan-out", run: fanOut(deploying.RolloutInput{Gate: "ship"})},
-	{kind: gates.Other, name: "op", run: runReleaseOp},
+	{kind: applygates.Wave, name: "release", run: releaseAt("", "ship")},
+	{kind: applygates.Wave, name: "fan-out", run: fanOut(deploying.RolloutInput{WaveGate: "ship"})},
+	{kind: applygates.Component, name: "apply", component: gatedComponent, approved: true, run: applyTo(applygates.Component)},
+	{kind: applygates.Component, name: "release", component: gatedComponent, run: releaseAt("", "")},
+	{kind: applygates.Component, name: "run", component: gatedComponent, run: runC},
+	{kind: applygates.Owners, name: "release", bot: ownersOfC, run: releaseAt("", "")},
+	{kind: applygates.Owners, name: "run", bot: ownersOfC, run: runC},
+	{kind: applygates.Other, name: "fan-out", run: fanOut(deploying.RolloutInput{Gate: "ship"})},
+	{kind: applygates.Other, name: "op", run: runReleaseOp},
 }
 
 func (row gateRow) prepare(t *testing.T) *cell {
@@ -163,7 +163,7 @@ func (row gateRow) prepare(t *testing.T) *cell {
 }
 
 // approveFrom runs the line of a gate. A site without a forge records the approval of an author too.
-func (e *estate) approveFrom(site *repository.Site, login string, at *gating.GateAnswer) (err error) {
+func (e *estate) approveFrom(site *repository.Site, login string, at *guards.GateAnswer) (err error) {
 	e.t.Helper()
 	if at == nil {
 		e.t.Fatal("no gate waits")
@@ -190,7 +190,7 @@ func TestEveryKindOfGateHasARow(t *testing.T) {
 		t.Fatalf("found no kinds: %v", err)
 	}
 	for _, kind := range kinds {
-		if !slices.ContainsFunc(gateRows, func(row gateRow) bool { return row.kind == gates.Kind(kind[1]) }) {
+		if !slices.ContainsFunc(gateRows, func(row gateRow) bool { return row.kind == applygates.Kind(kind[1]) }) {
 			t.Errorf("gateRows has no gate of the kind %s", kind[1])
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
@@ -45,15 +45,15 @@ func (p queuedPlanner) Apply(ctx context.Context, plan engine.Planned, sink engi
 }
 
 // attempt runs a command once. It reports whether that succeeded, or else the gate at which it waits.
-type attempt func() (succeeded bool, waits *gating.GateAnswer)
+type attempt func() (succeeded bool, waits *guards.GateAnswer)
 
-func (e *estate) outcome(a *applying.Apply, err error) (bool, *gating.GateAnswer) {
+func (e *estate) outcome(a *applying.Apply, err error) (bool, *guards.GateAnswer) {
 	e.check(err)
 	if a.Release != nil && len(a.ShutGates()) > 0 {
 		return false, &a.ShutGates()[0].GateAnswer
 	}
 	if closed := applying.ClosedGates(a); len(closed) > 0 {
-		return false, &gating.GateAnswer{Op: a.Op, Gate: closed[0].Name, Digest: closed[0].Digest, Sources: closed[0].Plan.Side().Hash()}
+		return false, &guards.GateAnswer{Op: a.Op, Gate: closed[0].Name, Digest: closed[0].Digest, Sources: closed[0].Plan.Side().Hash()}
 	}
 	return a.Report.Status == report.Applied, nil
 }
@@ -64,7 +64,7 @@ func (e *estate) changeBAndC() {
 	e.git("update-ref", "refs/tags/ci/green/"+e.tip, e.tip)
 }
 
-func (e *estate) greenApply() (bool, *gating.GateAnswer) {
+func (e *estate) greenApply() (bool, *guards.GateAnswer) {
 	return e.outcome(e.tryApply(applying.ApplyInput{Env: "prod"}))
 }
 
@@ -72,7 +72,7 @@ func (e *estate) greenApply() (bool, *gating.GateAnswer) {
 func (e *estate) rollOut(in deploying.RolloutInput) attempt {
 	base := e.tip
 	e.changeBAndC()
-	return func() (bool, *gating.GateAnswer) {
+	return func() (bool, *guards.GateAnswer) {
 		ctx, site := e.t.Context(), e.site()
 		e.check(site.FetchBranch(ctx, "main"))
 		binds, err := site.Declaration(ctx, e.tip)
@@ -85,7 +85,7 @@ func (e *estate) rollOut(in deploying.RolloutInput) attempt {
 	}
 }
 
-func (e *estate) rollOutOf(d *deploying.Deployment, selection graph.Selection, in deploying.RolloutInput) (_ bool, waits *gating.GateAnswer) {
+func (e *estate) rollOutOf(d *deploying.Deployment, selection graph.Selection, in deploying.RolloutInput) (_ bool, waits *guards.GateAnswer) {
 	sources, err := d.Sources(e.t.Context(), selection.Order())
 	e.check(err)
 	plan, err := fanout.Derive(d.Components(), selection, sources)
@@ -114,7 +114,7 @@ var guardedPaths = map[string]func(e *estate) attempt{
 	},
 	"promote": func(e *estate) attempt {
 		e.changeBAndC()
-		return func() (bool, *gating.GateAnswer) {
+		return func() (bool, *guards.GateAnswer) {
 			in := applying.ApplyInput{Site: e.site(), Branch: "main", Env: "prod", Gate: "ship", Dir: e.t.TempDir(), Journal: noJournal{}}
 			return e.outcome(applying.Promote(e.t.Context(), e.Stage, applying.PromoteInput{ApplyInput: in, Head: e.tip}))
 		}
@@ -124,7 +124,7 @@ var guardedPaths = map[string]func(e *estate) attempt{
 		e.planner.state["b"], e.planner.state["c"] = "2", "2"
 		e.applyIn("prod", report.Nothing)
 		e.planner.state["b"], e.planner.state["c"] = "1", "1"
-		return func() (bool, *gating.GateAnswer) {
+		return func() (bool, *guards.GateAnswer) {
 			return e.outcome(e.tryApply(applying.ApplyInput{Env: "prod", Correct: []string{"b", "c"}}))
 		}
 	},
@@ -141,7 +141,7 @@ type guardedRun struct {
 }
 
 // interrupt approves and runs until c waits for a worker, and then calls meanwhile.
-func (r *guardedRun) interrupt(meanwhile func()) (succeeded bool, waits *gating.GateAnswer) {
+func (r *guardedRun) interrupt(meanwhile func()) (succeeded bool, waits *guards.GateAnswer) {
 	r.t.Helper()
 	reached := false
 	r.Drivers = queuedPlanner{r.planner, func() { reached = true; meanwhile() }}
@@ -162,7 +162,7 @@ func (r *guardedRun) interrupt(meanwhile func()) (succeeded bool, waits *gating.
 }
 
 // stops checks that a guard keeps c from applying, and returns the gate at which the run then waits.
-func (r *guardedRun) stops(guard string, meanwhile func()) *gating.GateAnswer {
+func (r *guardedRun) stops(guard string, meanwhile func()) *guards.GateAnswer {
 	r.t.Helper()
 	succeeded, waits := r.interrupt(meanwhile)
 	if succeeded || r.planner.state["c"] != "1" {
@@ -204,7 +204,7 @@ func TestARunResumesWhenItsGuardsOpen(t *testing.T) {
 	}
 }
 
-func (e *estate) approveAnswer(at gating.GateAnswer) gate.Act {
+func (e *estate) approveAnswer(at guards.GateAnswer) gate.Act {
 	act := gate.Act{Op: at.Op, Gate: at.Gate, Env: "prod", By: "github:alice"}
 	in := approving.HandApproval{Site: e.site(), Approval: gate.Approval{Act: act, Digest: at.Digest, Sources: at.Sources}}
 	var err error

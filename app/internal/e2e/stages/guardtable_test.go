@@ -8,12 +8,12 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/deploying"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/fanout"
@@ -41,8 +41,8 @@ type cell struct {
 	reason   string
 }
 
-// guards close themselves in a cell. The control and the met rule change close none.
-var guards = map[string]func(c *cell){
+// guardTable close themselves in a cell. The control and the met rule change close none.
+var guardTable = map[string]func(c *cell){
 	"control":         func(*cell) {},
 	"freeze":          func(c *cell) { c.meanwhile = func() { c.freeze("c") } },
 	"owners":          func(c *cell) { c.bot = `"owners": [{"name": "o", "roots": ["c"], "approvers": ["github:carol"]}], ` },
@@ -119,7 +119,7 @@ var applyingPaths = map[string]applyingPath{
 	"drift correction": {stops: ofCorrection, exempt: ofDeployed, prepare: func(c *cell) attempt {
 		c.deployChange()
 		c.planner.state["c"] = "1"
-		return func() (bool, *gating.GateAnswer) {
+		return func() (bool, *guards.GateAnswer) {
 			return c.outcome(c.tryApply(applying.ApplyInput{Env: "prod", Correct: []string{"c"}}))
 		}
 	}},
@@ -150,7 +150,7 @@ var applyingPaths = map[string]applyingPath{
 func TestEveryGuardOnEveryPath(t *testing.T) {
 	t.Parallel()
 	for name, path := range applyingPaths {
-		for guard, closeGuard := range guards {
+		for guard, closeGuard := range guardTable {
 			stops := path.isStoppedBy(t, name, guard)
 			t.Run(name+"/"+guard, func(t *testing.T) {
 				t.Parallel()
@@ -206,8 +206,8 @@ func (p applyingPath) isStoppedBy(t *testing.T, name, guard string) bool {
 }
 
 // outcome also accepts a refusal under a central guard, and stores the reason.
-func (c *cell) outcome(a *applying.Apply, err error) (bool, *gating.GateAnswer) {
-	if refusal, refused := errors.AsType[*failure.Refusal](err); refused && c.guard.meet != nil {
+func (c *cell) outcome(a *applying.Apply, err error) (bool, *guards.GateAnswer) {
+	if refusal, refused := errors.AsType[*repository.Refusal](err); refused && c.guard.meet != nil {
 		c.reason = refusal.Message
 		return false, nil
 	}
@@ -216,7 +216,7 @@ func (c *cell) outcome(a *applying.Apply, err error) (bool, *gating.GateAnswer) 
 	return done, waits
 }
 
-func (c *cell) greenApply() (bool, *gating.GateAnswer) {
+func (c *cell) greenApply() (bool, *guards.GateAnswer) {
 	return c.outcome(c.tryApply(applying.ApplyInput{Env: "prod"}))
 }
 
@@ -277,7 +277,7 @@ func (c *cell) deployChange() {
 	c.applyIn("prod", report.Nothing)
 }
 
-func (c *cell) promote() (bool, *gating.GateAnswer) {
+func (c *cell) promote() (bool, *guards.GateAnswer) {
 	in := applying.ApplyInput{Site: c.site(), Branch: "main", Env: "prod", Gate: "ship", Dir: c.t.TempDir(), Journal: noJournal{}}
 	return c.outcome(applying.Promote(c.t.Context(), c.Stage, applying.PromoteInput{ApplyInput: in, Head: c.tip}))
 }
@@ -286,7 +286,7 @@ func (c *cell) repair(request record.Repair) attempt {
 	request.Root, request.By = "c", "github:bob"
 	c.askFor(request)
 	ended := false
-	return func() (bool, *gating.GateAnswer) {
+	return func() (bool, *guards.GateAnswer) {
 		if ended { // a repair that has failed does not resume
 			c.askFor(request)
 		}
@@ -325,7 +325,7 @@ func (c *cell) openDeployment(op string) *deploying.Deployment {
 
 func (c *cell) deployment(in deploying.RolloutInput) attempt {
 	c.mergeChange("")
-	return func() (bool, *gating.GateAnswer) {
+	return func() (bool, *guards.GateAnswer) {
 		d := c.openDeployment("")
 		selection, err := d.SelectChanged(c.t.Context(), c.git("rev-parse", c.tip+"^"))
 		c.check(err)
@@ -335,7 +335,7 @@ func (c *cell) deployment(in deploying.RolloutInput) attempt {
 
 func (c *cell) op() attempt {
 	c.mergeChange("")
-	return func() (bool, *gating.GateAnswer) {
+	return func() (bool, *guards.GateAnswer) {
 		result, err := deploying.RunOp(c.t.Context(), c.openDeployment("release"), deploying.OpHost{Show: func(*changeset.Document) {}})
 		c.check(err)
 		return result.Status == fanout.OK, result.Gate
@@ -345,7 +345,7 @@ func (c *cell) op() attempt {
 func (c *cell) pullEnv() attempt {
 	c.openChange("")
 	c.Credentials = stage.OneSet([]string{"ACCOUNT=preview"})
-	return func() (bool, *gating.GateAnswer) {
+	return func() (bool, *guards.GateAnswer) {
 		site, head := c.site(), c.forge.pulls[1].Head
 		c.check(site.FetchBranch(c.t.Context(), "main"))
 		c.check(site.FetchHead(c.t.Context(), 1, head))

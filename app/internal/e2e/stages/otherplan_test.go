@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
@@ -29,7 +29,7 @@ func TestAWrongDigestGetsTheCurrentLine(t *testing.T) {
 		return fmt.Sprint(err)
 	}
 	for _, name := range []string{"pr-apply", project.RoundGate("pr-apply", 2), project.WaveGate("release", 2)} {
-		_, err := gating.ManualGates{Stage: e.Stage, Site: e.site(), Policy: a.Policy, Binds: d}.Question(a.Op, name, a.Report.Digest, "").Answer(t.Context())
+		_, err := guards.ManualGates{Stage: e.Stage, Site: e.site(), Policy: a.Policy, Binds: d}.Question(a.Op, name, a.Report.Digest, "").Answer(t.Context())
 		e.check(err)
 		want := report.Line{Op: a.Op, Gate: name, Digest: a.Report.Digest, Env: "prod"}
 		if name == a.Report.Gate { // the others were asked without a plan

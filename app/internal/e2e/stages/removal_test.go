@@ -7,9 +7,9 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 const (

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/gate"
@@ -87,7 +87,7 @@ func TestApproveWithoutReport(t *testing.T) {
 			_, err := e.tryApprove("pr-1", e.apply("111").Report.Digest, approving.HandApproval{})
 			e.check(err)
 			_, err = approving.OpsToRevoke(e.t.Context(), e.site(), &project.Declaration{}, "", gate.Act{Op: "pr-1", Gate: "pr-aply"})
-			e.contains(fmt.Sprint(failure.ForUser(err)), "nothing was revoked")
+			e.contains(fmt.Sprint(repository.ForUser(err)), "nothing was revoked")
 			e.revoke("pr-1")
 			e.apply("111")
 		},
@@ -96,7 +96,7 @@ func TestApproveWithoutReport(t *testing.T) {
 			old := e.plan(1).Report.Digest
 			refused := func(op, env, want string) {
 				_, err := e.tryApprove(op, old, approving.HandApproval{Approval: gate.Approval{Act: gate.Act{Env: env}}})
-				e.contains(fmt.Sprint(failure.ForUser(err)), want)
+				e.contains(fmt.Sprint(repository.ForUser(err)), want)
 			}
 			refused("pr-1", "", "--head")
 			refused("pr-1", "prdo", "declares no environment prdo")

@@ -6,13 +6,13 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -49,7 +49,7 @@ func (c *cell) mergeBAndC(envs string, reviewers ...string) {
 	c.edit(1, rootC, "1", "2")
 	p := c.plan(1)
 	for _, login := range reviewers {
-		c.comment(login, gating.GateAnswer{Op: p.Report.Op, Gate: "pr-apply", Digest: p.Report.Digest}, approving.ForgeApproval{Document: p.Set.Document, Shown: p.Set.Shown()})
+		c.comment(login, guards.GateAnswer{Op: p.Report.Op, Gate: "pr-apply", Digest: p.Report.Digest}, approving.ForgeApproval{Document: p.Set.Document, Shown: p.Set.Shown()})
 	}
 	c.merge(1)
 	c.git("update-ref", "refs/tags/ci/green/"+c.tip, c.tip)
@@ -59,11 +59,11 @@ func (c *cell) mergeBAndC(envs string, reviewers ...string) {
 var everyone = []string{"alice", "carol", "dave"}
 
 // onlyAt fails if an apply changes c without having waited at a kind of gate.
-func (c *cell) onlyAt(kind gates.Kind) attempt {
+func (c *cell) onlyAt(kind applygates.Kind) attempt {
 	waited := false
-	return func() (bool, *gating.GateAnswer) {
+	return func() (bool, *guards.GateAnswer) {
 		done, waits := c.greenApply()
-		waited = waited || waits != nil && gates.KindOf(waits.Gate, "pr-apply") == kind
+		waited = waited || waits != nil && applygates.KindOf(waits.Gate, "pr-apply") == kind
 		if c.changed && !waited {
 			c.t.Fatalf("c changed without a gate of the kind %s", kind)
 		}
@@ -98,7 +98,7 @@ func (p replanner) Apply(ctx context.Context, plan engine.Planned, sink engine.S
 func (c *cell) round() attempt {
 	c.mergeBAndC(`{"name": "prod", "applyOnMerge": true}`, everyone...)
 	c.Drivers = replanner{tokenPlanner{c.planner, func(value string) string { return value + "w" }}, c}
-	return c.onlyAt(gates.Round)
+	return c.onlyAt(applygates.Round)
 }
 
 func (c *cell) wave() attempt {
@@ -108,21 +108,21 @@ func (c *cell) wave() attempt {
 	c.changeCWithB()
 	change := c.planner.before
 	c.planner.before = func(root string) error { return errors.Join(watch(root), change(root)) }
-	return c.onlyAt(gates.Wave)
+	return c.onlyAt(applygates.Wave)
 }
 
 // hotfix prefers the gate of a hotfix. b never applies in dev, so nothing else lets c go ahead.
 func (c *cell) hotfix(settings string, reviewers ...string) attempt {
 	const dev = `{"name": "dev", "gate": "dev", "applyOnMerge": true, "components": ["b"]}`
 	c.mergeBAndC(`{"name": "prod", `+prodAfterDev+`"applyOnMerge": true`+settings+`}, `+dev, reviewers...)
-	return func() (bool, *gating.GateAnswer) {
+	return func() (bool, *guards.GateAnswer) {
 		a, err := c.tryApply(applying.ApplyInput{Env: "prod"})
 		done, waits := c.outcome(a, err)
 		if err != nil || len(a.Report.Green.Hotfixes) == 0 {
 			return done, waits
 		}
 		offer := a.Report.Green.Hotfixes[0]
-		return done, &gating.GateAnswer{Op: a.Op, Gate: offer.Gate, Digest: offer.Digest, Sources: offer.Sources}
+		return done, &guards.GateAnswer{Op: a.Op, Gate: offer.Gate, Digest: offer.Digest, Sources: offer.Sources}
 	}
 }
 
@@ -146,7 +146,7 @@ func (c *cell) resumedApply(settings string) attempt {
 	if c.guard.starts != nil {
 		approve = c.guard.starts
 	}
-	approve(c, gating.GateAnswer{Op: a.Op, Gate: a.Report.Gate, Digest: a.Report.Digest, Sources: a.Set.Shown().Hash()})
+	approve(c, guards.GateAnswer{Op: a.Op, Gate: a.Report.Gate, Digest: a.Report.Digest, Sources: a.Set.Shown().Hash()})
 
 	stop := errors.New("the server stops")
 	ctx := runctl.With(c.t.Context(), runctl.Options{Held: func(context.Context, []int) (string, error) { return "", stop }})
@@ -157,7 +157,7 @@ func (c *cell) resumedApply(settings string) attempt {
 	}
 	c.serve(c.guard.rule)
 	resumed := false
-	return func() (bool, *gating.GateAnswer) {
+	return func() (bool, *guards.GateAnswer) {
 		if resumed {
 			return c.greenApply()
 		}

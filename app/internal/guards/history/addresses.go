@@ -3,12 +3,12 @@ package history
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 )
 
 // withAccounts returns a scope with the authors' other names, and their unknown addresses looked up again.
-func withAccounts(ctx context.Context, site *repository.Site, scope gates.Scope) (_ gates.Scope, err error) {
+func withAccounts(ctx context.Context, site *repository.Site, scope applygates.Scope) (_ applygates.Scope, err error) {
 	if !scope.ReviewRules {
 		return scope, nil
 	}

@@ -5,17 +5,17 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lineage"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -25,16 +25,16 @@ import (
 type Approvals struct {
 	Stage  *stage.Stage
 	Site   *repository.Site
-	Policy gating.Policy
-	Scope  gates.Scope
+	Policy guards.Policy
+	Scope  applygates.Scope
 	// Release has the rules of a release's gates. It is nil for an apply.
-	Release *gating.ManualGates
+	Release *guards.ManualGates
 	// Unstored returns the plan with a digest if the caller has it, because the ledger stores no plan that
 	// shows a secret. It may be nil.
 	Unstored func(digest.Digest) *gate.Plan
 
 	// newest is the scope of the commit that has overtaken Scope's, or nil.
-	newest *gates.Scope
+	newest *applygates.Scope
 	// ownOnly leaves out what other gates have approved, so that reading votes does not read votes.
 	ownOnly bool
 }
@@ -80,14 +80,14 @@ func (a Approvals) records(snap *ledger.Snapshot) Records {
 }
 
 // AtGates returns the approvals at the gates of the commit at a position that count as approved plans.
-func (r Records) AtGates(scope gates.Scope, position int) ([]gate.Record, error) {
+func (r Records) AtGates(scope applygates.Scope, position int) ([]gate.Record, error) {
 	lines, err := r.lines(scope.OpAt(position))
 	return slices.DeleteFunc(lines, func(l gate.Record) bool { return !scope.ApprovesPlan(position, l) }), err
 }
 
 // CountAtGates counts AtGates for all commits, to notice a new approval. As a whole, it adds those at the newest
 // commit's gate if they may complete a quorum with others.
-func (r Records) CountAtGates(scope gates.Scope) (n int, _ error) {
+func (r Records) CountAtGates(scope applygates.Scope) (n int, _ error) {
 	for position := range scope.Merges {
 		lines, err := r.AtGates(scope, position)
 		if err != nil {
@@ -134,7 +134,7 @@ func (r planReader) read(ctx context.Context) (plans []cover.Merge, _ error) {
 				plans = append(plans, plan)
 			}
 			if r.Policy.ReviewRules {
-				unapproved = append(unapproved, gates.Unapproved(named, valid)...)
+				unapproved = append(unapproved, applygates.Unapproved(named, valid)...)
 			}
 		}
 		atGates, err := r.ofGates(ctx, i)
@@ -238,7 +238,7 @@ func (r planReader) ofGates(ctx context.Context, position int) (plans []cover.Me
 
 // checkGate decides an earlier commit's gate as the apply of that commit would.
 func (r planReader) checkGate(ctx context.Context, position int, approval gate.Record) (gate.Verdict, error) {
-	doc := gating.ApprovedDocument(r.snap, r.prefix, approval)
+	doc := guards.ApprovedDocument(r.snap, r.prefix, approval)
 	var known []gate.Plan
 	if doc == nil && r.Unstored != nil {
 		if plan := r.Unstored(approval.PlanDigest); plan != nil {
@@ -262,10 +262,10 @@ func (r planReader) decideGate(ctx context.Context, position int, approval gate.
 	then := r.Approvals
 	then.newest = &r.Scope
 	then.Scope = r.Scope.At(position)
-	q, err := then.Question(ctx, gates.Gate{Op: approval.Op, Name: approval.Gate, Digest: approval.PlanDigest}, doc)
+	q, err := then.Question(ctx, applygates.Gate{Op: approval.Op, Name: approval.Gate, Digest: approval.PlanDigest}, doc)
 	if err != nil {
 		return gate.Verdict{}, err
 	}
 	q.Query.Related = r.Scope.Related(position)
-	return gating.Decide(ctx, r.snap, r.prefix, q.Query, q.Approvers, gate.Facts{Sources: sources, Owners: gate.Owners{ByMember: true}}, known...)
+	return guards.DecideGate(ctx, r.snap, r.prefix, q.Query, q.Approvers, gate.Facts{Sources: sources, Owners: gate.Owners{ByMember: true}}, known...)
 }

@@ -5,13 +5,13 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // requireFileOwners keeps the approvals of other merges from standing in for an owner's.
@@ -19,7 +19,7 @@ func (r planReader) requireFileOwners(ctx context.Context, plans []cover.Merge, 
 	if fresh.Doc == nil || len(plans) == 0 {
 		return nil
 	}
-	roots := slices.DeleteFunc(gates.MembersOf(fresh.Doc), func(root string) bool { return len(fresh.ChangedInputs(root)) == 0 })
+	roots := slices.DeleteFunc(applygates.MembersOf(fresh.Doc), func(root string) bool { return len(fresh.ChangedInputs(root)) == 0 })
 	if len(roots) == 0 && len(plans) == 1 {
 		return nil
 	}
@@ -39,11 +39,11 @@ func (r planReader) requireFileOwners(ctx context.Context, plans []cover.Merge, 
 		if err != nil {
 			return err
 		}
-		for i, files := range gates.InputsByMerge(merges, edited, root, fresh.ChangedInputs(root)) {
+		for i, files := range applygates.InputsByMerge(merges, edited, root, fresh.ChangedInputs(root)) {
 			r.Scope.RequireFileOwners(plans, rootstate.FileChange{Merge: merges[i], Root: root, Needs: needsOf(root, files)}, needsOf)
 		}
 	}
-	gates.RequireOwnersOfUnseen(plans, fresh, rules)
+	applygates.RequireOwnersOfUnseen(plans, fresh, rules)
 	return nil
 }
 

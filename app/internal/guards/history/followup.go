@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -19,7 +19,7 @@ const followUpDepth = 50
 
 // AppliedUnder returns cover.Merge.Applied for a plan that was made on base, and merged into onto. What
 // cannot be read is left out, which covers less. So is everything under signatures, which these records lack.
-func AppliedUnder(snap *ledger.Snapshot, prefix string, p gating.Policy, approval gate.Record, base, onto string) func(string) []cover.Applied {
+func AppliedUnder(snap *ledger.Snapshot, prefix string, p guards.Policy, approval gate.Record, base, onto string) func(string) []cover.Applied {
 	if p.Rule(approval.Op, approval.Gate).Signed() {
 		return nil
 	}
@@ -70,7 +70,7 @@ func (w *appliedWalk) add(plan digest.Digest, sources string) {
 	if plan.IsZero() {
 		return
 	}
-	if side, err := gating.ApprovedSide(w.snap, w.prefix, plan, sources); err == nil && cover.Shows(side.Doc, w.member) {
+	if side, err := guards.ApprovedSide(w.snap, w.prefix, plan, sources); err == nil && cover.Shows(side.Doc, w.member) {
 		w.plans = append(w.plans, cover.Applied{Side: side, Created: w.created})
 	}
 }

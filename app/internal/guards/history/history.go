@@ -5,15 +5,15 @@ package history
 import (
 	"errors"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // Records reads the history of one environment from a snapshot of the ledger.
@@ -37,7 +37,7 @@ func (r Records) merge(commit string) (*record.Merge, error) {
 }
 
 func (r Records) lines(op string) ([]gate.Record, error) {
-	return gating.GateLines(r.snap, r.prefix, op)
+	return guards.GateLines(r.snap, r.prefix, op)
 }
 
 // Unreadable is a file of the ledger that could not be read.

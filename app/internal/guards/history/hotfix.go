@@ -1,7 +1,7 @@
 package history
 
 import (
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -10,7 +10,7 @@ import (
 // sideOf returns the plan of an approval at a gate. If the ledger lacks that of a hotfix, a fresh plan with the
 // same digest and sources is used.
 func (r planReader) sideOf(approval gate.Record) (cover.Side, error) {
-	stored, err := gating.SideUnder(r.Policy.Rule(approval.Op, approval.Gate), r.snap, r.prefix, approval)
+	stored, err := guards.SideUnder(r.Policy.Rule(approval.Op, approval.Gate), r.snap, r.prefix, approval)
 	complete := stored.Doc != nil && stored.Sources != nil
 	if err != nil || complete || r.Unstored == nil || !project.IsHotfixGate(approval.Gate) {
 		return stored, err

@@ -5,13 +5,13 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // Idle returns, by root, the merges that it has passed with an empty plan. former are the environments whose
@@ -76,12 +76,12 @@ func (r Records) everRevoked(idle map[string]record.Idle) ([]record.Merge, error
 
 // Unreviewed returns the merges that some roots, or all if roots is nil, have deployed without an approval.
 func (r Records) Unreviewed(ctx context.Context, site *repository.Site, roots []string) ([]cover.Included, error) {
-	idle, err := r.NotRunBelow(ctx, site, rootstate.Span{}, gating.Origin{})
+	idle, err := r.NotRunBelow(ctx, site, rootstate.Span{}, guards.Origin{})
 	return rootstate.Range{}.Unreviewed(idle, roots), err
 }
 
 // NotRunBelow is NotRun for the plan of a pull request, given the result of Below.
-func (r Records) NotRunBelow(ctx context.Context, site *repository.Site, below rootstate.Span, plan gating.Origin) (_ map[string]record.Idle, err error) {
+func (r Records) NotRunBelow(ctx context.Context, site *repository.Site, below rootstate.Span, plan guards.Origin) (_ map[string]record.Idle, err error) {
 	below.Idle, err = r.Idle(nil, nil)
 	if err != nil {
 		return nil, err

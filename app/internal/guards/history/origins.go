@@ -3,11 +3,11 @@ package history
 import (
 	"cmp"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -18,7 +18,7 @@ func (r Records) Origins(merges []record.Merge) (all lineage.Origins, _ error) {
 		var plan cover.Side
 		var err error
 		if d := *cmp.Or(m.Approved, &m.Digest); len(merges) > 1 && !d.IsZero() {
-			plan, err = gating.ApprovedSide(r.snap, r.prefix, d, "")
+			plan, err = guards.ApprovedSide(r.snap, r.prefix, d, "")
 		}
 		if err != nil {
 			return nil, err
@@ -43,7 +43,7 @@ func (r Records) Waiting(commits []string) (map[string][]changeset.Entry, error)
 				continue
 			}
 			seen[l.PlanDigest] = true
-			if doc := gating.ApprovedDocument(r.snap, r.prefix, l); doc != nil {
+			if doc := guards.ApprovedDocument(r.snap, r.prefix, l); doc != nil {
 				entries[commit] = append(entries[commit], doc.Entries...)
 			}
 		}

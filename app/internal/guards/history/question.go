@@ -5,24 +5,24 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // Question returns the query and the approvers of a gate. doc is the plan at the gate, or nil if it is not known.
-func (a Approvals) Question(ctx context.Context, g gates.Gate, doc *changeset.Document) (gating.Question, error) {
+func (a Approvals) Question(ctx context.Context, g applygates.Gate, doc *changeset.Document) (guards.Question, error) {
 	if a.Release != nil {
 		release, err := AfterRevocations(ctx, *a.Release)
 		return release.Question(g.Op, g.Name, g.Digest, ""), err
 	}
-	q := gating.Query(a.Stage, a.Policy, g.Op, g.Digest)
+	q := guards.GateQuery(a.Stage, a.Policy, g.Op, g.Digest)
 	q.Gate = g.Name
 	q.OnlyEnv = q.OnlyEnv && g.Name == a.Policy.Env.Gate
 	q.Rule = a.Policy.Rule(g.Op, g.Name)
@@ -31,7 +31,7 @@ func (a Approvals) Question(ctx context.Context, g gates.Gate, doc *changeset.Do
 	if a.Scope.KindOf(g.Name).OutlivesCommit() {
 		snap, err := a.Site.Snapshot(ctx)
 		if err != nil {
-			return gating.Question{}, err
+			return guards.Question{}, err
 		}
 		q.Exclude = func(approval gate.Record) string {
 			reason, err := a.records(snap).revokedAfter(a.Scope, 0, approval, doc)
@@ -43,14 +43,14 @@ func (a Approvals) Question(ctx context.Context, g gates.Gate, doc *changeset.Do
 	}
 	rule, err := a.reviewRule(ctx, g, doc)
 	who := a.Site.Approvers(a.Policy.Env, rule)
-	if g.Kind == gates.Component {
+	if g.Kind == applygates.Component {
 		repository.WithoutOwners(who)
 	}
-	return gating.Question{Site: a.Site, Member: a.Scope.Member, Query: q, Approvers: who}, err
+	return guards.Question{Site: a.Site, Member: a.Scope.Member, Query: q, Approvers: who}, err
 }
 
 // reviewRule is ReviewRule, where a merge keeps its valid approval: its own, or one at an older gate.
-func (a Approvals) reviewRule(ctx context.Context, g gates.Gate, doc *changeset.Document) (_ *gate.ReviewRule, failed error) {
+func (a Approvals) reviewRule(ctx context.Context, g applygates.Gate, doc *changeset.Document) (_ *gate.ReviewRule, failed error) {
 	a.Scope.AtGates, failed = a.atOlderGates(ctx, g)
 	a.Scope.Approved = func(m record.Merge) bool {
 		valid, err := a.keepsApproval(ctx, g, m)
@@ -61,8 +61,8 @@ func (a Approvals) reviewRule(ctx context.Context, g gates.Gate, doc *changeset.
 	return rule, cmp.Or(err, failed)
 }
 
-// atOlderGates returns [gates.Scope.AtGates]. It reads them only if they matter: when an author has acted at the gate's op.
-func (a Approvals) atOlderGates(ctx context.Context, g gates.Gate) (none rootstate.Quorum, _ error) {
+// atOlderGates returns [applygates.Scope.AtGates]. It reads them only if they matter: when an author has acted at the gate's op.
+func (a Approvals) atOlderGates(ctx context.Context, g applygates.Gate) (none rootstate.Quorum, _ error) {
 	if a.ownOnly || !a.Scope.ReviewRules || len(a.Scope.Merges) < 2 {
 		return none, nil
 	}
@@ -78,7 +78,7 @@ func (a Approvals) atOlderGates(ctx context.Context, g gates.Gate) (none rootsta
 	for _, m := range a.Scope.UnreviewedIn(nil) {
 		authors = append(authors, m.Authors...)
 	}
-	rule := gates.AuthorsRule(authors)
+	rule := applygates.AuthorsRule(authors)
 	if err != nil || !slices.ContainsFunc(lines, func(l gate.Record) bool { return rule.Wrote(l.ResolvedBy) }) {
 		return none, err
 	}
@@ -89,14 +89,14 @@ func (a Approvals) atOlderGates(ctx context.Context, g gates.Gate) (none rootsta
 }
 
 // keepsApproval asks the forge only if the answer matters: when an author of the merge has acted at the gate's op.
-func (a Approvals) keepsApproval(ctx context.Context, g gates.Gate, m record.Merge) (bool, error) {
+func (a Approvals) keepsApproval(ctx context.Context, g applygates.Gate, m record.Merge) (bool, error) {
 	snap, err := a.Site.Ledger.Offline(ctx)
 	if err != nil {
 		return false, err
 	}
 	records := a.records(snap)
 	lines, err := records.lines(g.Op)
-	authors := gates.AuthorsRule(m.Authors)
+	authors := applygates.AuthorsRule(m.Authors)
 	if err != nil || !slices.ContainsFunc(lines, func(l gate.Record) bool { return authors.Wrote(l.ResolvedBy) }) {
 		return false, err
 	}
@@ -104,9 +104,9 @@ func (a Approvals) keepsApproval(ctx context.Context, g gates.Gate, m record.Mer
 	return v.Open && len(v.Lacks) == 0, err
 }
 
-// ReviewRule completes [gates.Scope.Review] with the reviews on the forge. Without a reviewed pull request
+// ReviewRule completes [applygates.Scope.Review] with the reviews on the forge. Without a reviewed pull request
 // nobody could have one, so none is required.
-func ReviewRule(ctx context.Context, site *repository.Site, scope gates.Scope, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
+func ReviewRule(ctx context.Context, site *repository.Site, scope applygates.Scope, gateName string, doc *changeset.Document) (*gate.ReviewRule, error) {
 	scope, err := withAccounts(ctx, site, scope)
 	if err != nil {
 		return nil, err

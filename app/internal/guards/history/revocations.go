@@ -4,14 +4,14 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // Revocations returns, by commit, those of some merges and idle merges whose pull request was last revoked, not approved.
@@ -37,7 +37,7 @@ func (r Records) Revocations(merges []record.Merge, idle map[string]record.Idle)
 }
 
 // revokedAfter says who has since ended an approval of doc at the commit at a position, or returns "".
-func (r Records) revokedAfter(scope gates.Scope, position int, approval gate.Record, doc *changeset.Document) (reason string, _ error) {
+func (r Records) revokedAfter(scope applygates.Scope, position int, approval gate.Record, doc *changeset.Document) (reason string, _ error) {
 	for _, op := range scope.RevokingOps(position, approval, doc) {
 		lines, err := r.lines(op)
 		if err != nil {
@@ -54,7 +54,7 @@ func (r Records) revokedAfter(scope gates.Scope, position int, approval gate.Rec
 
 // AfterRevocations returns the gates of a deployment without the approvals of merges that have since been revoked,
 // as far as the last fetch of the ledger shows, or dismissed. Their authors then no longer count.
-func AfterRevocations(ctx context.Context, g gating.ManualGates) (gating.ManualGates, error) {
+func AfterRevocations(ctx context.Context, g guards.ManualGates) (guards.ManualGates, error) {
 	if len(g.Authors.Approved) == 0 {
 		return g, nil
 	}

@@ -5,14 +5,14 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // Unapplied returns the merges among the commits since an environment's base, which are newest first.
@@ -70,13 +70,13 @@ func (r Records) decidesFor(l gate.Record, members []string) bool {
 	if !l.IsResolution() {
 		return l.RevokedBy != ""
 	}
-	doc := gating.ApprovedDocument(r.snap, r.prefix, l)
+	doc := guards.ApprovedDocument(r.snap, r.prefix, l)
 	return doc != nil && slices.ContainsFunc(doc.Members, func(m changeset.Member) bool { return slices.Contains(members, m.Member) })
 }
 
 // Below returns the recorded merges between the environment's base and the base of a pull request's plan of some
 // roots. It returns none where only releases deploy.
-func (r Records) Below(ctx context.Context, site *repository.Site, plan gating.Origin, roots []string, applyOnMerge bool) (span rootstate.Span, _ error) {
+func (r Records) Below(ctx context.Context, site *repository.Site, plan guards.Origin, roots []string, applyOnMerge bool) (span rootstate.Span, _ error) {
 	env, err := repository.ReadDeployed(r.snap, r.prefix, r.env)
 	byMerges := applyOnMerge || env.Applied != nil && env.Applied.Via != record.ViaRelease
 	if err != nil || !byMerges || plan.Base == "" || env.Base() == plan.Base {

@@ -6,10 +6,10 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // Pull is a pull request that is being planned.
@@ -24,7 +24,7 @@ type Pull struct {
 	Renamed map[string]string
 }
 
-// Uses returns [gating.Origin.Uses].
+// Uses returns [guards.Origin.Uses].
 func (r Records) Uses(ctx context.Context, clone *git.Clone, p Project, pull Pull) (map[string][]string, error) {
 	uses := map[string][]string{}
 	var commits []string

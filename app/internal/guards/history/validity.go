@@ -5,10 +5,10 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -19,7 +19,7 @@ import (
 )
 
 // RelianceValid reports whether the approval of another commit's code is still valid.
-func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, prefix string, p gating.Policy, r record.Reliance) (bool, error) {
+func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, prefix string, p guards.Policy, r record.Reliance) (bool, error) {
 	m, err := repository.ReadMerge(snap, prefix, p.Env.Name, r.Commit)
 	if err != nil || m == nil {
 		return false, err
@@ -34,11 +34,11 @@ func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, 
 		if err != nil {
 			return false, err
 		}
-		rule = gates.AuthorsRule(authors)
+		rule = applygates.AuthorsRule(authors)
 	}
-	q := gating.Query(st, p, r.Op, r.Digest)
+	q := guards.GateQuery(st, p, r.Op, r.Digest)
 	q.Gate, q.Rule = r.Gate, p.Rule(r.Op, r.Gate)
-	v, err := gating.Decide(ctx, snap, prefix, q, site.Approvers(p.Env, rule), gate.Facts{})
+	v, err := guards.DecideGate(ctx, snap, prefix, q, site.Approvers(p.Env, rule), gate.Facts{})
 	if r.Approver != "" {
 		return len(v.ByDigest.Unenforced) == 0 && slices.Contains(gate.Names(slices.Concat(v.Counted, v.Partial)), r.Approver), err
 	}
@@ -46,13 +46,13 @@ func RelianceValid(ctx context.Context, st *stage.Stage, site *repository.Site, 
 }
 
 // CheckMerge decides whether the approval in a merge record is still valid, except for the members in Lacks.
-func CheckMerge(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, prefix string, p gating.Policy, m record.Merge) (gate.Verdict, error) {
-	rule, err := gating.CurrentRule(ctx, site, p, m)
+func CheckMerge(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, prefix string, p guards.Policy, m record.Merge) (gate.Verdict, error) {
+	rule, err := guards.CurrentRule(ctx, site, p, m)
 	if err != nil {
 		return gate.Verdict{}, err
 	}
 	q, facts := MergeQuery(p, m)
-	v, err := gating.Decide(ctx, snap, prefix, q, site.Approvers(p.Env, rule), facts)
+	v, err := guards.DecideGate(ctx, snap, prefix, q, site.Approvers(p.Env, rule), facts)
 	if err != nil || !v.Open || !q.Rule.Signed() {
 		return v, err
 	}
@@ -67,20 +67,20 @@ func CheckMerge(ctx context.Context, site *repository.Site, snap *ledger.Snapsho
 }
 
 // MergeQuery returns what to ask the gate of an approved merge.
-func MergeQuery(p gating.Policy, m record.Merge) (gate.Query, gate.Facts) {
+func MergeQuery(p guards.Policy, m record.Merge) (gate.Query, gate.Facts) {
 	q := gate.Query{Op: m.Op, Gate: m.Gate, Env: p.Env.Name, Digest: *m.Approved, OnlyEnv: p.OnlyEnv, Refuse: p.Refuse, Rule: mergeRule(p, m)}
 	return q, gate.Facts{Owners: gate.Owners{ByMember: true}, MergedAt: m.Timestamp, Sources: cmp.Or(m.Evidence, cover.SourcesHash(m.Sources))}
 }
 
 // mergeRule does not use the record's op, which could name a gate without a rule.
-func mergeRule(p gating.Policy, m record.Merge) project.ApprovalRule {
+func mergeRule(p guards.Policy, m record.Merge) project.ApprovalRule {
 	return p.Rule(project.OpPull(*m.PR, ""), m.Gate)
 }
 
 // MergeSide loads the plan that an approved merge covers. Of the record, a signature vouches only
 // for the hash.
-func MergeSide(snap *ledger.Snapshot, prefix string, p gating.Policy, m record.Merge) (cover.Side, error) {
-	side, err := gating.ApprovedSide(snap, prefix, *m.Approved, m.Evidence)
+func MergeSide(snap *ledger.Snapshot, prefix string, p guards.Policy, m record.Merge) (cover.Side, error) {
+	side, err := guards.ApprovedSide(snap, prefix, *m.Approved, m.Evidence)
 	if err != nil || side.Doc == nil || m.Evidence != "" && side.Evidence == nil {
 		return cover.Side{}, err
 	}

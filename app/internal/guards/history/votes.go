@@ -7,17 +7,16 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/guards/signing"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lineage"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // voteMark precedes the person in the key of a vote.
@@ -48,7 +47,7 @@ func (b ballot) key() string {
 }
 
 // ballots returns the approvals of plans at the gates of a scope's commits and on their pull requests, newest first.
-func (r Records) ballots(scope gates.Scope) (all []ballot, _ error) {
+func (r Records) ballots(scope applygates.Scope) (all []ballot, _ error) {
 	if scope.Path != rootstate.GreenApply {
 		return nil, nil
 	}
@@ -57,7 +56,7 @@ func (r Records) ballots(scope gates.Scope) (all []ballot, _ error) {
 		for _, line := range slices.Backward(lines) {
 			b.Record = line
 			ofPlan := b.merge == nil && scope.KindOf(b.Gate).OutlivesCommit() || b.merge != nil && b.Gate == b.merge.Gate
-			if ofPlan && gates.MayVote(b.Record, r.env) {
+			if ofPlan && applygates.MayVote(b.Record, r.env) {
 				all = append(all, b)
 			}
 		}
@@ -85,7 +84,7 @@ func (a Approvals) Quorum(ctx context.Context, snap *ledger.Snapshot, approved [
 		return q, err
 	}
 	all = slices.DeleteFunc(all, func(b ballot) bool { // its plan counts whole
-		return b.merge != nil && gates.WhollyApproved(*b.merge) && (q.Needed == 1 ||
+		return b.merge != nil && applygates.WhollyApproved(*b.merge) && (q.Needed == 1 ||
 			slices.ContainsFunc(approved, func(p cover.Merge) bool { return !p.AtGate && p.Commit == b.merge.Commit && !p.Revoked }))
 	})
 	if len(all) == 0 {
@@ -128,7 +127,7 @@ func (a Approvals) quorumRules(ctx context.Context, snap *ledger.Snapshot, q roo
 	valid := map[string]bool{}
 	a.Scope.AtGates = olderThan(q, a.Scope)
 	a.Scope.Approved = func(m record.Merge) bool {
-		if _, known := valid[m.Commit]; !known && slices.ContainsFunc(q.Votes.Names(), gates.AuthorsRule(m.Authors).Wrote) {
+		if _, known := valid[m.Commit]; !known && slices.ContainsFunc(q.Votes.Names(), applygates.AuthorsRule(m.Authors).Wrote) {
 			v, err := CheckMerge(ctx, a.Site, snap, a.records(snap).prefix, a.Policy, m)
 			valid[m.Commit] = v.Open && len(v.Lacks) == 0
 			failed = cmp.Or(failed, err)
@@ -145,7 +144,7 @@ func (a Approvals) quorumRules(ctx context.Context, snap *ledger.Snapshot, q roo
 }
 
 // olderThan keeps the votes from before the gates of a scope's commit.
-func olderThan(q rootstate.Quorum, scope gates.Scope) rootstate.Quorum {
+func olderThan(q rootstate.Quorum, scope applygates.Scope) rootstate.Quorum {
 	q.Votes = q.Votes.Where(func(v rootstate.Vote) bool { return scope.Position(v.Commit) > 0 })
 	return q
 }
@@ -178,7 +177,7 @@ func (a Approvals) votes(ctx context.Context, snap *ledger.Snapshot, ballots []b
 func (r planReader) votesFor(ctx context.Context, b ballot, fresh cover.Side) (votes rootstate.Votes, err error) {
 	rule := r.Policy.Rule(b.Op, b.Gate)
 	plan := cover.Merge{Partial: true, AtGate: b.merge == nil, Commit: r.Scope.Merges[b.position].Commit, Op: b.Op, Gate: b.Gate, Digest: b.PlanDigest}
-	plan.Side, err = gating.SideUnder(rule, r.snap, r.prefix, b.Record)
+	plan.Side, err = guards.SideUnder(rule, r.snap, r.prefix, b.Record)
 	if err != nil || plan.Doc == nil || plan.Sources == nil {
 		return nil, err
 	}
@@ -209,7 +208,7 @@ func (r planReader) votesFor(ctx context.Context, b ballot, fresh cover.Side) (v
 		vote.OnTopOf = lineage.OnTopOf(r.Scope.Commits, vote.Base)
 		vote.Applied = AppliedUnder(r.snap, r.prefix, r.Policy, approval, vote.Base, plan.Commit)
 		if rule.Signed() {
-			vote.Key = signing.Verify(approval, r.Scope.Member)
+			vote.Key = guards.VerifySignature(approval, r.Scope.Member)
 		}
 		votes = append(votes, vote)
 	}
@@ -243,7 +242,7 @@ func (r planReader) decideOnPull(ctx context.Context, b ballot, plan *cover.Merg
 			return none, err
 		}
 	}
-	rule, err := gating.CurrentRule(ctx, r.Site, r.Policy, m)
+	rule, err := guards.CurrentRule(ctx, r.Site, r.Policy, m)
 	if errors.Is(err, repository.ErrNoReviews) {
 		return none, nil
 	}
@@ -262,7 +261,7 @@ func (r planReader) decideOnPull(ctx context.Context, b ballot, plan *cover.Merg
 	for _, n := range (gate.Plan{Side: fresh}).Needs(rules) {
 		plan.Lacks[n.Member] = cmp.Or(plan.Lacks[n.Member], n.String())
 	}
-	return gating.Decide(ctx, r.snap, r.prefix, q, who, facts)
+	return guards.DecideGate(ctx, r.snap, r.prefix, q, who, facts)
 }
 
 // ownersOf returns, by member, who approved as its owners.

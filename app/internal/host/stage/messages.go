@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
@@ -18,7 +18,7 @@ func (st *Stage) Words(ctx context.Context, err error) string {
 	if rejected, ok := git.Forbidden(err); ok {
 		return rejected.Error()
 	}
-	if meant := failure.ForUser(err); meant != nil {
+	if meant := repository.ForUser(err); meant != nil {
 		return meant.Error()
 	}
 	if st.Fault == nil {

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -20,7 +20,7 @@ func TestInternalErrorsAreHiddenFromUsers(t *testing.T) {
 		want string
 	}{
 		"a planner's own words":            {fmt.Errorf("reading %w", engine.Tell(errors.New("root app: Error: no such variable"))), "root app: Error: no such variable"},
-		"a refusal":                        {fmt.Errorf("planning: %w", &failure.Refusal{Message: "declare it"}), "declare it"},
+		"a refusal":                        {fmt.Errorf("planning: %w", &repository.Refusal{Message: "declare it"}), "declare it"},
 		"no declaration":                   {project.ErrNoDeclaration, project.ErrNoDeclaration.Error()},
 		"a fault":                          {fault, "internal error, ref f-1"},
 		"a fault beside a planner's words": {fmt.Errorf("%w: %w", fault, engine.Tell(errors.New("root app failed"))), "root app failed"},

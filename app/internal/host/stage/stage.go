@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -66,7 +66,7 @@ func (st *Stage) TerraformDriver(ctx context.Context, repo engine.Repo, env stri
 		return nil, nil
 	}
 	if err != nil {
-		return nil, &failure.Refusal{Message: st.Words(ctx, err)}
+		return nil, &repository.Refusal{Message: st.Words(ctx, err)}
 	}
 	return driver, nil
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"sync"
 
-	"github.com/chant-bot/chant/app/internal/rules/central"
+	"github.com/chant-bot/chant/engine/central"
 )
 
 // Scans stores the scan of a ledger in memory, in place of the server's database.

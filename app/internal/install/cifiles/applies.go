@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/util/looseyaml"
+	"github.com/chant-bot/chant/engine/drivers/declare/looseyaml"
 	"github.com/chant-bot/chant/engine/project"
 )
 

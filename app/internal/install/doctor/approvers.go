@@ -4,15 +4,15 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/impact"
-	source "github.com/chant-bot/chant/app/internal/source/repository"
+	source "github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/central"
 )
 
 // approvers reports the listed people and teams under whose names nobody can approve. It is silent if none is listed.
 func (r *repository) approvers(ctx context.Context) (out []finding) {
-	lists := impact.DeclaredLists(r.workspace.Declaration, r.Config.DefaultEnv)
+	lists := central.DeclaredLists(r.workspace.Declaration, r.Config.DefaultEnv)
 	for _, env := range r.envs() {
-		lists = append(lists, impact.CentralLists(env.Central)...)
+		lists = append(lists, central.RuleLists(env.Central)...)
 	}
 	faults, err := source.NameFaults(ctx, r.forge, r.repo, lists)
 	for _, fault := range faults {
@@ -25,7 +25,7 @@ func (r *repository) approvers(ctx context.Context) (out []finding) {
 	if err != nil {
 		out = append(out, unchecked("%v", err))
 	}
-	if len(out) == 0 && slices.ContainsFunc(lists, func(list impact.NameList) bool { return len(list.Names) > 0 }) {
+	if len(out) == 0 && slices.ContainsFunc(lists, func(list central.NameList) bool { return len(list.Names) > 0 }) {
 		return []finding{passed("the listed people and teams of this forge exist")}
 	}
 	return out

@@ -3,7 +3,7 @@ package doctor
 import (
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/impact"
+	"github.com/chant-bot/chant/engine/central"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -19,7 +19,7 @@ func (r *repository) centralRules() (out []finding) {
 		if len(env.Central) > 0 {
 			ruled = append(ruled, env.Name)
 		}
-		for _, o := range impact.Obstacles(env, r.workspace.Declaration.Identity, env.Central) {
+		for _, o := range central.Obstacles(env, r.workspace.Declaration.Identity, env.Central) {
 			out = append(out, failed("%s, so nothing applies in %s", o.Message, env.Name).fixBy("%s", o.Fix))
 		}
 	}

@@ -7,10 +7,10 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/install/cifiles"
-	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/green"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // workflows reads the CI files of the checkout.
@@ -35,7 +35,7 @@ func (r *repository) ciOnTags(context.Context) (out []finding) {
 	fix := "add a filter under on.push, such as branches: [" + r.info.DefaultBranch + "]"
 	if gitlab {
 		fix = "add the rule {if: $CI_COMMIT_TAG =~ /^ci\\//, when: never} to its workflow rules, or " +
-			settings.In(r.workspace.Declaration.File, settings.Set("x-bot.gitlabTagPipelines", settings.Bool(false))).Add()
+			snippet.In(r.workspace.Declaration.File, snippet.Set("x-bot.gitlabTagPipelines", snippet.Bool(false))).Add()
 	}
 	for _, w := range workflows {
 		switch {
@@ -85,7 +85,7 @@ func (r *repository) checkNames(ctx context.Context) []finding {
 		}
 	}
 	fix := "run CI on pushes to " + g.Branch + ", or remove ci.green.phases and ci.green.require, and " +
-		settings.In(r.workspace.Declaration.File, settings.On("x-bot.greenOnMerge")).Add()
+		snippet.In(r.workspace.Declaration.File, snippet.On("x-bot.greenOnMerge")).Add()
 	if slices.Sort(waits.Others); len(waits.Others) > 0 {
 		fix = "correct ci.green.phases; the other reported checks are: " + strings.Join(slices.Compact(waits.Others), ", ")
 	}

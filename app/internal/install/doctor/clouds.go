@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/host/issuing"
+	"github.com/chant-bot/chant/app/internal/server/credentials"
 	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -21,14 +21,14 @@ func (r *repository) issuer() (out []finding) {
 	for _, env := range r.serverEnvs() {
 		entries = append(entries, r.Config.EntriesOf(r.listed, env.Name)...)
 	}
-	for _, vendor := range issuing.VendorsOf(entries) {
+	for _, vendor := range credentials.VendorsOf(entries) {
 		switch refusal := vendor.Refusal(r.Config.ExternalURL); {
 		case refusal == "":
 			out = append(out, passed("%s has the form that %s needs", r.Config.ExternalURL, vendor.Name))
-		case vendor.Name == issuing.AWS.Name && issuing.UsesEmulator(r.loaded):
+		case vendor.Name == credentials.AWS.Name && credentials.UsesEmulator(r.loaded):
 			out = append(out, passed("the roles log in at a private STS, and not at AWS; %s", refusal))
 		default:
-			out = append(out, warning("%s", refusal).fixBy("%s", issuing.AddressFix))
+			out = append(out, warning("%s", refusal).fixBy("%s", credentials.AddressFix))
 		}
 	}
 	return out

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/host/issuing"
-	"github.com/chant-bot/chant/app/internal/util/settings"
+	"github.com/chant-bot/chant/app/internal/server/credentials"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 func isUnset(s config.CredentialsSet) bool {
@@ -29,7 +29,7 @@ func (r *repository) lacking(f finding, env project.Env, name string) finding {
 		phases = append(phases, "apply")
 	}
 	switch {
-	case issuing.FromSetup(r.Config, entry):
+	case credentials.FromSetup(r.Config, entry):
 		return f.fixBy("enter them through `chant setup`")
 	case len(phases) == 0:
 		return f.fixBy("put variables in the file or command that its entry in %s names; see docs/guides/credentials.md", r.file.Name())
@@ -38,13 +38,13 @@ func (r *repository) lacking(f finding, env project.Env, name string) finding {
 	default:
 		f = f.fixBy("enter them through `chant setup`, or add the credentials block below to %s; see docs/guides/credentials.md", r.file.Name())
 	}
-	f.entry = new(r.file.FromFiles(issuing.EntryOf(entry), phases...))
+	f.entry = new(r.file.FromFiles(credentials.EntryOf(entry), phases...))
 	return f
 }
 
 // addCredentials ends the last fix that asks for an entry with the block for all of them.
-func (r *Report) addCredentials(file settings.Server) {
-	var entries []settings.Value
+func (r *Report) addCredentials(file snippet.Server) {
+	var entries []snippet.Value
 	var last *Result
 	for i, c := range r.Checks {
 		if c.entry != nil {

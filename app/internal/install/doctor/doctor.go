@@ -13,14 +13,14 @@ import (
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/central"
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
-	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/central"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/snippet"
 	"github.com/chant-bot/chant/forges"
 	"github.com/chant-bot/chant/sql/store"
 )
@@ -51,7 +51,7 @@ type Doctor struct {
 // Run checks the server and the named repositories.
 func (d *Doctor) Run(ctx context.Context, repositories []string) Report {
 	var report Report
-	file := settings.Server(d.Config.File())
+	file := snippet.Server(d.Config.File())
 	report.add("", "prerequisites", d.prerequisites(ctx))
 	report.add("", "database", d.database())
 	report.add("", "sandbox", d.sandbox(ctx))
@@ -78,7 +78,7 @@ type repository struct {
 	*Doctor
 
 	name   string
-	file   settings.Server
+	file   snippet.Server
 	report *Report
 
 	listed, repo engine.Repo // as configured, and as the forge names it now

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/facts"
+	"github.com/chant-bot/chant/app/internal/server/storage"
 )
 
 // stallAge is how long a merge may wait before it is worth a warning.
@@ -17,16 +17,16 @@ func (r *repository) merges(ctx context.Context) []finding {
 	if r.DB == nil {
 		return []finding{unchecked("it needs the server's database")}
 	}
-	all, err := facts.Unapplied(ctx, r.DB)
+	all, err := storage.Unapplied(ctx, r.DB)
 	if err != nil {
 		return []finding{unchecked("%v", err)}
 	}
-	return judgeMerges(slices.DeleteFunc(all, func(u facts.UnappliedMerge) bool { return u.RepoKey != r.repo.Key() }), time.Now())
+	return judgeMerges(slices.DeleteFunc(all, func(u storage.UnappliedMerge) bool { return u.RepoKey != r.repo.Key() }), time.Now())
 }
 
 // judgeMerges reports the oldest merge of each environment and reason. unapplied is oldest first.
-func judgeMerges(unapplied []facts.UnappliedMerge, now time.Time) (out []finding) {
-	for _, u := range facts.OldestByReason(unapplied) {
+func judgeMerges(unapplied []storage.UnappliedMerge, now time.Time) (out []finding) {
+	for _, u := range storage.OldestByReason(unapplied) {
 		age, where := now.Sub(u.MergedAt).Round(time.Minute), u.Env
 		if u.Member != "" {
 			where += " of " + u.Member

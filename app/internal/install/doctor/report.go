@@ -4,8 +4,8 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // Status is the outcome of a check.
@@ -27,12 +27,12 @@ type Result struct {
 	Message    string `json:"message"`
 	Fix        string `json:"fix,omitempty"`
 
-	entry *settings.Value // of credentials, which the fix asks for
-	block string          // the end of Fix
+	entry *snippet.Value // of credentials, which the fix asks for
+	block string         // the end of Fix
 }
 
 // addBlock does not hide secrets: a block has none, and all below the key credentials would be taken for one.
-func (r *Result) addBlock(b settings.Block) {
+func (r *Result) addBlock(b snippet.Block) {
 	r.block = "\n\n" + note.Visible(b.YAML()) + "\n"
 	r.Fix += r.block
 }
@@ -82,7 +82,7 @@ func (r Report) Text() string {
 type finding struct {
 	status       Status
 	message, fix string
-	entry        *settings.Value
+	entry        *snippet.Value
 }
 
 func passed(format string, args ...any) finding {

@@ -11,9 +11,9 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // serverEnvs are the environments that the server plans and applies itself.
@@ -21,12 +21,12 @@ func (r *repository) serverEnvs() []project.Env {
 	return slices.DeleteFunc(slices.Clone(r.envs()), project.Env.InCI)
 }
 
-func (r *repository) allInCI() settings.Block {
+func (r *repository) allInCI() snippet.Block {
 	var names []string
 	for _, env := range r.serverEnvs() {
 		names = append(names, env.Name)
 	}
-	return settings.In(r.workspace.Declaration.File, settings.EachEnv(names, settings.Set("execution", settings.Text("ci"))))
+	return snippet.In(r.workspace.Declaration.File, snippet.EachEnv(names, snippet.Set("execution", snippet.Text("ci"))))
 }
 
 func (r *repository) planners(ctx context.Context) (out []finding) {

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/selectors"
 	"github.com/chant-bot/chant/app/internal/server/matching"
+	"github.com/chant-bot/chant/engine/selectors"
 )
 
 // settings reports the entries that select nothing.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/install/doctor"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/install/scaffold"
-	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // description is the Markdown of the pull request. Text from the repository never starts a line, and is inert.
@@ -82,7 +82,7 @@ func (d *description) appliers() {
 	d.linef("\n### Another tool seems to apply today\n")
 	d.lines(items)
 	d.linef("\nSo chant only plans for now. To switch, turn that tool off, and set this in %s:", note.Inline(d.scan.WorkspaceFile))
-	d.block("json", settings.In(d.scan.WorkspaceFile, settings.On("x-bot.defaults.applyOnMerge"), settings.On("x-bot.defaults.blockMerge")).JSON())
+	d.block("json", snippet.In(d.scan.WorkspaceFile, snippet.On("x-bot.defaults.applyOnMerge"), snippet.On("x-bot.defaults.blockMerge")).JSON())
 	d.linef("If a branch rule requires `chant/plan`, a plan that fails blocks its merge even before the switch. An administrator can remove that status from the rule.")
 }
 
@@ -99,7 +99,7 @@ func (d *description) credentials(given []string) {
 	}
 	d.linef("\n### Missing credentials\n\nThe server has no credentials for %s, so these plans will probably fail.", d.names(missing))
 	d.linef("Ask its operator to add them, and then comment `chant plan` here. They can use `chant setup`, or add this to the server's configuration file:")
-	d.block("yaml", settings.Server("").NewCredentials(d.scan.Repository, envs[:min(len(envs), max(d.most, 1))]).YAML())
+	d.block("yaml", snippet.Server("").NewCredentials(d.scan.Repository, envs[:min(len(envs), max(d.most, 1))]).YAML())
 }
 
 func (d *description) manifests() {

@@ -10,10 +10,10 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/install/scaffold"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/parallel"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/parallel"
 	"github.com/chant-bot/chant/forges"
 )
 

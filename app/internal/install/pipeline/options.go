@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	blocks "github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // Options are the flags of `chant build`.
@@ -168,7 +168,7 @@ func (p *pipeline) checkApply(declared project.Env) error {
 		p.warn("%s sets applyOnMerge for %s, but this pipeline only records; to apply, add --apply-on-merge", d.File, e.Name)
 	case !e.ApplyOnMerge:
 	case d.Green == nil:
-		return fmt.Errorf("%s declares no ci.green, which --apply-on-merge needs; %s", d.File, blocks.NeedsGreen(d.File, e.Branch))
+		return fmt.Errorf("%s declares no ci.green, which --apply-on-merge needs; %s", d.File, snippet.NeedsGreen(d.File, e.Branch))
 	case d.Green.Branch != e.Branch:
 		return usage("--apply-on-merge would apply nothing: environment %s is on branch %s, but ci.green.branch is %s", e.Name, e.Branch, d.Green.Branch)
 	case o.Generate == gitlab && !p.Server() && !d.TagPipelines(false):

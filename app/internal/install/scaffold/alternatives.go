@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/lists"
 )
 
 // peers lists the files of one directory and extension under each name that they set.

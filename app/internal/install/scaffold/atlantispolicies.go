@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/install/cifiles"
-	"github.com/chant-bot/chant/app/internal/util/looseyaml"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/drivers/declare/looseyaml"
 	"github.com/chant-bot/chant/engine/project"
 )
 

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
 	"github.com/chant-bot/chant/engine/project"
 )
 

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/install/cifiles"
-	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // ownersRule is an item of x-bot.owners.
@@ -107,8 +107,8 @@ func (rd *renderer) adviseOwners(d *project.Declaration) {
 		return
 	}
 	rule := rules[0]
-	fields := settings.Object(settings.Set("name", settings.Text(rule.Name)), settings.Set("codeowners", settings.Text(rule.CodeOwners)), settings.Set("syntax", settings.Text(rule.Syntax)))
-	block := settings.In(d.File, settings.Set("x-bot.owners", settings.List(fields)))
+	fields := snippet.Object(snippet.Set("name", snippet.Text(rule.Name)), snippet.Set("codeowners", snippet.Text(rule.CodeOwners)), snippet.Set("syntax", snippet.Text(rule.Syntax)))
+	block := snippet.In(d.File, snippet.Set("x-bot.owners", snippet.List(fields)))
 	rd.result.warn("codeowners", "chant does not use this file yet. To have owners approve the plans of their roots, "+block.Add(), rule.CodeOwners)
 	rd.result.warnAboutLines("Correct this first: ", rd.ownersProblems)
 }

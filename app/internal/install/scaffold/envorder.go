@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 )
 

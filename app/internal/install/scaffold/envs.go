@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // envSettings is x-bot.defaults. In a file without that, each environment has them.
@@ -145,7 +145,7 @@ func (rd *renderer) describeRules(d *project.Declaration) {
 		return
 	}
 	if d.Green == nil {
-		rd.result.green = settings.Green(rd.result.Branch)
+		rd.result.green = snippet.Green(rd.result.Branch)
 	}
 	var open []string
 	for _, e := range d.Bot.Envs {

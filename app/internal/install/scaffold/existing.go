@@ -9,9 +9,9 @@ import (
 	"path"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
-	"github.com/chant-bot/chant/app/internal/util/looseyaml"
 	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/drivers/declare/looseyaml"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
 	"github.com/chant-bot/chant/engine/project"
 )
 

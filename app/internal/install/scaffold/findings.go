@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/util/settings"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // findings collects the Result, without repeating a warning.
@@ -16,8 +16,8 @@ type findings struct {
 }
 
 func (res *findings) asCommandPolicy() string {
-	policy := settings.Object(settings.Set("name", settings.Text("custom")), settings.Set("command", settings.Text("PROGRAM")))
-	return "to run it as a policy, which gets $SHOWFILE, " + settings.In(res.existing.workspaceFile, settings.Set("x-bot.policies", settings.List(policy))).Add()
+	policy := snippet.Object(snippet.Set("name", snippet.Text("custom")), snippet.Set("command", snippet.Text("PROGRAM")))
+	return "to run it as a policy, which gets $SHOWFILE, " + snippet.In(res.existing.workspaceFile, snippet.Set("x-bot.policies", snippet.List(policy))).Add()
 }
 
 // warnAboutEntry is for a fix in the entry or rule of a root, whose value only a person knows. Its message has FILE for their file.

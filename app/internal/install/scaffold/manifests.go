@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/util/looseyaml"
+	"github.com/chant-bot/chant/engine/drivers/declare/looseyaml"
 )
 
 // manifestFinder finds the directories of Kubernetes objects to deploy.

@@ -8,8 +8,8 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
 )
 
 func TestANewDeclarationUsesCodeOwnersIfSomeoneCanApprove(t *testing.T) {

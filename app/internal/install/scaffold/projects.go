@@ -11,9 +11,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/util/looseyaml"
-	"github.com/chant-bot/chant/app/internal/util/settings"
+	"github.com/chant-bot/chant/engine/drivers/declare/looseyaml"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // importer turns the projects of atlantis.yaml or digger.yml into roots.
@@ -149,7 +149,7 @@ func (res *findings) loseField(owner string, f project.Field) {
 		"import_requirements":           "there is no import command; use import blocks",
 		"auto_merge":                    "chant applies after the merge; use the forge's auto-merge",
 		"pr_locks":                      "pull requests lock nothing; a plan that changed needs a new approval",
-		"allow_draft_prs":               settings.In(res.existing.workspaceFile, settings.On("x-bot.plan.drafts")).Add(),
+		"allow_draft_prs":               snippet.In(res.existing.workspaceFile, snippet.On("x-bot.plan.drafts")).Add(),
 		"aws_role_to_assume":            "put the roles in the environment's credentials",
 		"aws_cognito_oidc":              "put the roles in the environment's credentials",
 		"drift_detection":               "schedule drift checks on the server",

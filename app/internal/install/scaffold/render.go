@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/util/settings"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // renderer writes the inferred declaration as the text of files.
@@ -59,7 +59,7 @@ func (rd *renderer) render() error {
 	}
 	for _, r := range rd.result.added() {
 		if claims[r.Name] == "" {
-			return fmt.Errorf("nothing was written, because root %s would not be deployed; %s", r.Name, settings.PlainRoots(rd.existing.configFile).Add())
+			return fmt.Errorf("nothing was written, because root %s would not be deployed; %s", r.Name, snippet.PlainRoots(rd.existing.configFile).Add())
 		}
 	}
 	return nil

@@ -11,12 +11,12 @@ import (
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/install/cifiles"
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
-	"github.com/chant-bot/chant/app/internal/util/lists"
-	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // Options say what to scan.
@@ -62,8 +62,8 @@ type Result struct {
 	// WorkspaceFile and ConfigFile hold the declaration, and Repository is owner/name as far as the remote tells.
 	WorkspaceFile, ConfigFile, Repository string `json:"-"`
 
-	host  string         // of the remote
-	green settings.Field // what the declaration lacks to apply
+	host  string        // of the remote
+	green snippet.Field // what the declaration lacks to apply
 }
 
 // Env is an environment with its inherited settings. Without Approvers, any writer may approve.

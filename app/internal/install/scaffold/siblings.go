@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/lists"
 )
 
 // stateNames are the backend settings that tell one root's state from another's in the same store.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
 	"github.com/chant-bot/chant/engine/project"
 )
 

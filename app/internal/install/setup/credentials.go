@@ -11,7 +11,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/install/scaffold"
-	"github.com/chant-bot/chant/app/internal/util/dotenv"
+	"github.com/chant-bot/chant/engine/drivers/declare"
 )
 
 // entry is the stored form of a config.Credentials, whose secrets cannot be encoded.
@@ -149,7 +149,7 @@ func (s *set) read(r *http.Request, id, what string) error {
 		*f.Value = field(r, id+f.Name)
 	}
 	// Browsers send CRLF, also inside a quoted value.
-	vars, err := dotenv.Parse([]byte(strings.ReplaceAll(r.PostFormValue(id+"vars"), "\r\n", "\n")))
+	vars, err := declare.ParseDotenv([]byte(strings.ReplaceAll(r.PostFormValue(id+"vars"), "\r\n", "\n")))
 	if err != nil {
 		return fmt.Errorf("%s, %w; paste that field again", what, err)
 	}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/web"
+	"github.com/chant-bot/chant/app/internal/server/pages"
 	"github.com/chant-bot/chant/comments/note"
 )
 
@@ -82,7 +82,7 @@ func (p *Pages) Handler(next http.Handler) (http.Handler, error) {
 	}
 	// The last page loads its styles after the other pages have begun to require sign-in.
 	for _, name := range []string{"chant.css", "once.js"} {
-		mux.Handle("GET /setup"+web.AssetPrefix+name, http.StripPrefix("/setup", web.Assets()))
+		mux.Handle("GET /setup"+pages.AssetPrefix+name, http.StripPrefix("/setup", pages.Assets()))
 	}
 	mux.HandleFunc("GET /setup/setup.css", func(w http.ResponseWriter, r *http.Request) { http.ServeFileFS(w, r, files, "templates/setup.css") })
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -145,7 +145,7 @@ func (p *Pages) run(w http.ResponseWriter, r *http.Request, s step) (view, error
 }
 
 func (p *Pages) render(w http.ResponseWriter, r *http.Request, page view) {
-	policy := web.ContentSecurityPolicy
+	policy := pages.ContentSecurityPolicy
 	if page.template == "manifest" {
 		// Browsers apply form-action to redirects too, and GitHub may redirect to an identity provider.
 		policy = strings.Replace(policy, "form-action 'self'", "form-action *", 1)

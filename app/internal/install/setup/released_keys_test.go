@@ -14,9 +14,9 @@ import (
 
 	"github.com/chant-bot/chant/app"
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/host/issuing"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/install/setup"
+	"github.com/chant-bot/chant/app/internal/server/credentials"
 	"github.com/chant-bot/chant/sql/sqltest"
 )
 
@@ -66,7 +66,7 @@ func (s *server) publicKeys() (keys publicKeys) {
 	t.Helper()
 	c := s.config()
 	db := sqltest.OpenAt(t, c.DataSource())
-	issuer := &issuing.Issuer{URL: c.ExternalURL, DB: db, Key: setup.Store{DB: db, Config: c}.Key}
+	issuer := &credentials.Issuer{URL: c.ExternalURL, DB: db, Key: setup.Store{DB: db, Config: c}.Key}
 	check(t, issuer.Prepare(t.Context()))
 	response := httptest.NewRecorder()
 	issuer.Serve(http.NotFoundHandler()).ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/.well-known/jwks.json", nil))

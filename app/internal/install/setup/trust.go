@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/host/issuing"
+	"github.com/chant-bot/chant/app/internal/server/credentials"
 	"github.com/chant-bot/chant/engine"
 )
 
@@ -35,7 +35,7 @@ func (s *Settings) nameRoles() error {
 		case e.Plan.AWSRole+e.Apply.AWSRole != "":
 			return fmt.Errorf("%s in %s: enter either an AWS account ID or the ARNs of existing roles", e.Repository, e.Env)
 		}
-		arn := "arn:aws:iam::" + account + ":role/" + issuing.AWSRoleName(s.repoOf(e), e.Env, "")
+		arn := "arn:aws:iam::" + account + ":role/" + credentials.AWSRoleName(s.repoOf(e), e.Env, "")
 		e.AWSAccount, e.Plan.AWSRole, e.Apply.AWSRole = "", arn+"-plan", arn+"-apply"
 		s.Credentials[i] = e
 	}
@@ -52,10 +52,10 @@ func (t trustView) Download() template.URL {
 func (d *doneView) addTrusts(s Settings) {
 	for _, e := range s.Credentials {
 		if e.Plan.AWSRole+e.Apply.AWSRole != "" {
-			d.Trusts = append(d.Trusts, trustView{e.Repository, e.Env, issuing.AWSTrust(s.ExternalURL, s.repoOf(e), e.Env, "")})
+			d.Trusts = append(d.Trusts, trustView{e.Repository, e.Env, credentials.AWSTrust(s.ExternalURL, s.repoOf(e), e.Env, "")})
 		}
 	}
-	if len(d.Trusts) > 0 && issuing.AWS.Refusal(s.ExternalURL) != "" {
+	if len(d.Trusts) > 0 && credentials.AWS.Refusal(s.ExternalURL) != "" {
 		d.Notes = append(d.Notes, "AWS trusts only a public https external URL without a port; run chant setup to change it")
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/kinds/rest"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/lists"
 )
 
 // Azure leaves out empty values, and respells locations and resource IDs. An empty tag or

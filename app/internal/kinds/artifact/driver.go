@@ -18,8 +18,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/kinds/awsenv"
-	"github.com/chant-bot/chant/app/internal/kinds/planfile"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -104,14 +104,14 @@ func (driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (engi
 		Member:  changeset.Member{Member: t.Member, Planner: planner, Lexicon: lexicon, Status: changeset.Planned, PlanDigest: &sum},
 		Entries: []changeset.Entry{entry},
 	}}
-	planfile.BindHidden(&planned, entry, []changeset.Attribute{{Path: "uri", After: digest.StringOf(o.uri())}})
+	kinds.BindHidden(&planned, entry, []changeset.Attribute{{Path: "uri", After: digest.StringOf(o.uri())}})
 	if p.Before == "" && !t.Destroy { // S3 answers alike for a missing object and a missing bucket
 		_, err := client.HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &o.Bucket})
 		if _, missing := errors.AsType[*types.NotFound](err); missing {
 			planned.Warnings = []string{`The bucket in "to" does not exist. The upload fails unless an earlier step creates it.`}
 		}
 	}
-	err = planfile.Save(&planned, p)
+	err = kinds.SavePlan(&planned, p)
 	return planned, err
 }
 
@@ -138,7 +138,7 @@ func (p plan) entry(t engine.Target) changeset.Entry {
 
 // Apply implements kinds.Driver.
 func (driver) Apply(ctx context.Context, planned engine.Planned, sink engine.Sink) (engine.Outcome, error) {
-	p, err := planfile.Load[plan](planned)
+	p, err := kinds.LoadPlan[plan](planned)
 	if err != nil {
 		return engine.Outcome{}, err
 	}
@@ -149,7 +149,7 @@ func (driver) Apply(ctx context.Context, planned engine.Planned, sink engine.Sin
 	if now != p.Before && now != p.After { // another environment may publish the same object
 		return engine.Outcome{Moved: true, Error: "other content was stored as " + p.Object.Name + " after the plan"}, nil
 	}
-	return planfile.Apply(planned, func() engine.Outcome {
+	return kinds.ApplyPlan(planned, func() engine.Outcome {
 		if sink != nil {
 			sink("writing " + p.Object.Name)
 		}
@@ -184,7 +184,7 @@ func (p plan) write(ctx context.Context, client *s3.Client, file string) error {
 
 // Recover implements kinds.Driver.
 func (driver) Recover(_ context.Context, p engine.Planned) (engine.Outcome, bool, error) {
-	return planfile.Recover(p)
+	return kinds.RecoverApply(p)
 }
 
 // Outputs returns the place of this commit's artifact, published or not. Its readers are

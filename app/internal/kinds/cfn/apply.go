@@ -8,14 +8,14 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
-	"github.com/chant-bot/chant/app/internal/kinds/planfile"
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 )
 
 // Apply implements kinds.Driver. It executes a new change set, if that matches the plan.
 func (driver) Apply(ctx context.Context, planned engine.Planned, sink engine.Sink) (engine.Outcome, error) {
-	p, err := planfile.Load[*plan](planned)
+	p, err := kinds.LoadPlan[*plan](planned)
 	if err != nil {
 		return engine.Outcome{}, err
 	}
@@ -35,7 +35,7 @@ func (driver) Apply(ctx context.Context, planned engine.Planned, sink engine.Sin
 	if err != nil {
 		return c.notApplied(ctx, err)
 	}
-	return planfile.Apply(planned, func() engine.Outcome {
+	return kinds.ApplyPlan(planned, func() engine.Outcome {
 		switch {
 		case p.Deletes != "":
 			return c.recreate(ctx)
@@ -93,12 +93,12 @@ func wasExecuted(s types.ChangeSetSummary) bool {
 
 // Recover implements kinds.Driver. CloudFormation continues after a crash, so it waits for the result.
 func (driver) Recover(ctx context.Context, planned engine.Planned) (engine.Outcome, bool, error) {
-	out, found, err := planfile.Recover(planned)
+	out, found, err := kinds.RecoverApply(planned)
 	if err != nil || found && !out.Unknown {
 		return out, found, err
 	}
 	var c *client
-	p, err := planfile.Read[*plan](planned)
+	p, err := kinds.ReadPlan[*plan](planned)
 	if err == nil {
 		c, err = connect(planned.Target, p, nil)
 	}

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/kinds/cfn/cfntest"
-	"github.com/chant-bot/chant/app/internal/kinds/planfile"
 	"github.com/chant-bot/chant/engine"
 )
 
@@ -78,7 +78,7 @@ func TestCancelAndRecover(t *testing.T) {
 // crash creates a change set for a plan, by default that of its apply, and does not remove it.
 func (a account) crash(planned engine.Planned, name string, age time.Duration) {
 	a.t.Helper()
-	p, err := planfile.Read[*plan](planned)
+	p, err := kinds.ReadPlan[*plan](planned)
 	check(a.t, err)
 	c, err := connect(planned.Target, p, nil)
 	check(a.t, err)

@@ -11,7 +11,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/kinds/awsenv"
-	"github.com/chant-bot/chant/app/internal/kinds/planfile"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/record"
@@ -103,12 +102,12 @@ func (u importUse) String() string { return "stack " + u.stack + " imports " + u
 
 func (c *client) applyDestroy(ctx context.Context, planned engine.Planned) (engine.Outcome, error) {
 	if c.Deletes == "" {
-		return planfile.Apply(planned, func() engine.Outcome { return engine.Outcome{} })
+		return kinds.ApplyPlan(planned, func() engine.Outcome { return engine.Outcome{} })
 	}
 	if err := c.recheckDestroy(ctx); err != nil {
 		return c.notApplied(ctx, err)
 	}
-	return planfile.Apply(planned, func() engine.Outcome { return c.executor.deleteStack(ctx) })
+	return kinds.ApplyPlan(planned, func() engine.Outcome { return c.executor.deleteStack(ctx) })
 }
 
 func (c *client) recheckDestroy(ctx context.Context) error {

@@ -12,7 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws/arn"
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 
-	"github.com/chant-bot/chant/app/internal/kinds/identity"
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -100,7 +100,7 @@ func (d *diff) compareResource(id string, change types.ResourceChange, old, next
 		d.uncertain = append(d.uncertain, id)
 	}
 	d.entries = append(d.entries, e)
-	d.identities[id] = identity.Beside(e.Attributes, leavesOf(next))
+	d.identities[id] = kinds.IdentityBeside(e.Attributes, leavesOf(next))
 }
 
 func leavesOf(resource value) []changeset.Attribute {
@@ -108,7 +108,7 @@ func leavesOf(resource value) []changeset.Attribute {
 	for name, v := range settings(resource) {
 		flatten(leaves, name, v)
 	}
-	return identity.Leaves(leaves)
+	return kinds.Leaves(leaves)
 }
 
 func actionOf(c types.ResourceChange) (action changeset.Action, disruption string) {

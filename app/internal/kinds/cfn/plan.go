@@ -18,8 +18,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/cloudformation/types"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/internal/kinds/identity"
-	"github.com/chant-bot/chant/app/internal/kinds/planfile"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -321,10 +319,10 @@ func (c *client) save(t engine.Target, d *diff) (p engine.Planned, err error) {
 		values := slices.Clone(e.Attributes)
 		e = redacted(e, hideAll, d.secrets)
 		unchanged := redacted(changeset.Entry{Attributes: d.identities[e.Address]}, hideAll, d.secrets)
-		identity.Add(&p.Details, e, unchanged.Attributes)
+		kinds.AddIdentity(&p.Details, e, unchanged.Attributes)
 		e.Member, e.Planner, e.Lexicon, e.Region = t.Member, planner, lexicon, d.where.Region
 		p.Part.Entries = append(p.Part.Entries, e)
-		planfile.BindHidden(&p, e, values)
+		kinds.BindHidden(&p, e, values)
 		c.report.log(fmt.Sprintf("%s %s (%s)", e.Action, e.Address, e.Type))
 		for _, a := range e.Attributes {
 			for _, line := range changes.Attribute(a) {
@@ -337,6 +335,6 @@ func (c *client) save(t engine.Target, d *diff) (p engine.Planned, err error) {
 		return p, err
 	}
 	p.Part.Member = changeset.Member{Member: t.Member, Planner: planner, Lexicon: lexicon, Status: changeset.Planned, PlanDigest: &public}
-	err = planfile.Save(&p, c.plan)
+	err = kinds.SavePlan(&p, c.plan)
 	return p, err
 }

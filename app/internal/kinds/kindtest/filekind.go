@@ -12,7 +12,6 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/internal/kinds/planfile"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -116,11 +115,11 @@ func (d fileDriver) Plan(ctx context.Context, t engine.Target, sink engine.Sink)
 		Member:  changeset.Member{Member: t.Member, Planner: e.Planner, Lexicon: e.Lexicon, Status: changeset.Planned, PlanDigest: &sum},
 		Entries: []changeset.Entry{e},
 	}
-	planfile.BindHidden(&p, e, []changeset.Attribute{change})
+	kinds.BindHidden(&p, e, []changeset.Attribute{change})
 	if sink != nil {
 		sink(string(e.Action) + " " + e.Address)
 	}
-	err = planfile.Save(&p, change)
+	err = kinds.SavePlan(&p, change)
 	return p, err
 }
 
@@ -131,7 +130,7 @@ func (d fileDriver) Declared(_ context.Context, t engine.Target) ([]kinds.Resour
 
 // Apply implements kinds.Driver.
 func (d fileDriver) Apply(ctx context.Context, p engine.Planned, sink engine.Sink) (engine.Outcome, error) {
-	change, err := planfile.Load[changeset.Attribute](p)
+	change, err := kinds.LoadPlan[changeset.Attribute](p)
 	if err != nil {
 		return engine.Outcome{}, err
 	}
@@ -143,7 +142,7 @@ func (d fileDriver) Apply(ctx context.Context, p engine.Planned, sink engine.Sin
 	if !now.Equal(change.Before) {
 		return engine.Outcome{Moved: true, Error: "the file of " + t.Member + " changed after the plan"}, nil
 	}
-	return planfile.Apply(p, func() engine.Outcome {
+	return kinds.ApplyPlan(p, func() engine.Outcome {
 		if sink != nil {
 			sink("writing file/" + t.Member)
 		}
@@ -170,7 +169,7 @@ func (d fileDriver) write(ctx context.Context, t engine.Target, content digest.V
 
 // Recover implements kinds.Driver.
 func (fileDriver) Recover(_ context.Context, p engine.Planned) (engine.Outcome, bool, error) {
-	return planfile.Recover(p)
+	return kinds.RecoverApply(p)
 }
 
 // Outputs implements kinds.Driver.

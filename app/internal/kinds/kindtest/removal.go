@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -61,7 +60,7 @@ func (s *suite) review(target engine.Target) (_ engine.Planned, notices string) 
 	s.Helper()
 	driver := s.driver()
 	lister, _ := driver.(kinds.Lister)
-	p, all, err := leftovers.Step{Lister: lister, Target: target}.Plan(s.Context(), driver.Plan, s.sink)
+	p, all, err := kinds.StepToPlan{Lister: lister, Target: target}.Plan(s.Context(), driver.Plan, s.sink)
 	s.check(err)
 	for _, version := range target.Earlier {
 		s.check(os.RemoveAll(version.ProjectDir))
@@ -108,7 +107,7 @@ func (s *suite) removeField() {
 func (s *suite) leaveResource() {
 	driver := s.driver()
 	lister, _ := driver.(kinds.Lister)
-	_, _, err := leftovers.Step{Lister: lister, Target: s.after(s.Resource)}.Plan(s.Context(), driver.Plan, s.sink)
+	_, _, err := kinds.StepToPlan{Lister: lister, Target: s.after(s.Resource)}.Plan(s.Context(), driver.Plan, s.sink)
 	if err == nil || !strings.Contains(err.Error(), s.Resource.Name) {
 		s.Errorf("a step without the field delete may drop %s: %v", s.Resource.Name, err)
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/chant-bot/chant/app/internal/kinds/planfile"
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/exec"
@@ -13,7 +13,7 @@ import (
 
 // Apply implements kinds.Driver.
 func (d driver) Apply(ctx context.Context, planned engine.Planned, sink engine.Sink) (out engine.Outcome, err error) {
-	p, err := planfile.Load[*plan](planned)
+	p, err := kinds.LoadPlan[*plan](planned)
 	if err != nil {
 		return out, err
 	}
@@ -31,7 +31,7 @@ func (d driver) Apply(ctx context.Context, planned engine.Planned, sink engine.S
 		if moved || err != nil {
 			return err
 		}
-		out, err = planfile.Apply(planned, func() engine.Outcome {
+		out, err = kinds.ApplyPlan(planned, func() engine.Outcome {
 			c.progress.Rest = record.OutcomeNotStarted
 			ended := outcome(ctx, p.masked(c.execute(ctx, p, all, release)))
 			if ctx.Err() != nil {
@@ -92,11 +92,11 @@ func outcome(ctx context.Context, err error) engine.Outcome {
 
 // Recover implements kinds.Driver. An interrupted apply succeeded if nothing is left to change or to wait for.
 func (d driver) Recover(ctx context.Context, planned engine.Planned) (engine.Outcome, bool, error) {
-	out, found, err := planfile.Recover(planned)
+	out, found, err := kinds.RecoverApply(planned)
 	if err != nil || !out.Unknown {
 		return out, found, err
 	}
-	p, err := planfile.Read[*plan](planned)
+	p, err := kinds.ReadPlan[*plan](planned)
 	if err == nil {
 		err = p.masked(d.connect(planned.Target, p, nil, func(c *client) error {
 			all, err := c.compareInSlot(ctx, p)

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/kinds/identity"
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -61,7 +61,7 @@ func newChange(desired, live, dryRun object) change {
 	if ch.action == changeset.Update && len(ch.attributes) == 0 {
 		ch.action = changeset.NoOp
 	}
-	ch.identity = identity.Beside(ch.attributes, identity.Leaves(after))
+	ch.identity = kinds.IdentityBeside(ch.attributes, kinds.Leaves(after))
 	return ch
 }
 

@@ -9,8 +9,6 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/internal/kinds/identity"
-	"github.com/chant-bot/chant/app/internal/kinds/planfile"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -171,8 +169,8 @@ func (c *client) save(t engine.Target, p *plan, src *source, all []change) (engi
 	for _, ch := range all {
 		e := ch.entry(t.Member, len(t.Secrets) > 0)
 		planned.Part.Entries = append(planned.Part.Entries, e)
-		planfile.BindHidden(&planned, e, ch.attributes)
-		identity.Add(&planned.Details, e, ch.redacted(ch.identity, len(t.Secrets) > 0))
+		kinds.BindHidden(&planned, e, ch.attributes)
+		kinds.AddIdentity(&planned.Details, e, ch.redacted(ch.identity, len(t.Secrets) > 0))
 		c.log(string(e.Action) + " " + e.Address)
 		for _, a := range e.Attributes {
 			for _, line := range changes.Attribute(a) {
@@ -180,6 +178,6 @@ func (c *client) save(t engine.Target, p *plan, src *source, all []change) (engi
 			}
 		}
 	}
-	err = planfile.Save(&planned, p)
+	err = kinds.SavePlan(&planned, p)
 	return planned, err
 }

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/kinds/identity"
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/run"
@@ -73,7 +73,7 @@ func (c *client) planReplacement(ctx context.Context, s step, o, live object, re
 	ch := newChange(o, live, results[renamed.address()])
 	ch.action = changeset.Replace
 	ch.attributes = slices.DeleteFunc(ch.attributes, func(a changeset.Attribute) bool { return generatedLabel.MatchString(a.Path) })
-	ch.identity = identity.Beside(ch.attributes, identity.Leaves(leaves(o)))
+	ch.identity = kinds.IdentityBeside(ch.attributes, kinds.Leaves(leaves(o)))
 	for i, a := range ch.attributes {
 		ch.attributes[i].ForcesReplacement = slices.ContainsFunc(immutable, func(field string) bool { return strings.HasPrefix(a.Path+".", field+".") })
 	}

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/lists"
 )
 
 // Dialect is how an API returns the values that it was given.

@@ -11,8 +11,6 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/internal/kinds/identity"
-	"github.com/chant-bot/chant/app/internal/kinds/planfile"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -140,8 +138,8 @@ func (d driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (en
 	for _, c := range p.listed() {
 		e := changeset.Entry{Member: t.Member, Planner: "chant", Lexicon: d.Lexicon, Address: s.mask(c.Address), Type: c.Type, Action: c.Action(), Attributes: s.shown(c)}
 		out.Part.Entries, out.NoChanges = append(out.Part.Entries, e), out.NoChanges && e.Action == changeset.NoOp
-		planfile.BindHidden(&out, e, c.Attributes)
-		identity.Add(&out.Details, e, s.shown(Change{Attributes: identity.Beside(c.Attributes, c.Declared)}))
+		kinds.BindHidden(&out, e, c.Attributes)
+		kinds.AddIdentity(&out.Details, e, s.shown(Change{Attributes: kinds.IdentityBeside(c.Attributes, c.Declared)}))
 		s.log(string(e.Action) + " " + c.Address)
 		if len(c.Unmanaged) > 0 {
 			s.log("  keeps " + strings.Join(c.Unmanaged, ", "))
@@ -156,7 +154,7 @@ func (d driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (en
 		}
 		out.Part.Member.PlanDigest, saved.Salt = &public, rand.Text()
 	}
-	err = planfile.Save(&out, saved)
+	err = kinds.SavePlan(&out, saved)
 	return out, err
 }
 
@@ -233,7 +231,7 @@ func hideTexts(key string, v digest.Value) digest.Value {
 
 // Apply implements kinds.Driver.
 func (d driver) Apply(ctx context.Context, planned engine.Planned, sink engine.Sink) (engine.Outcome, error) {
-	saved, err := planfile.Load[savedPlan](planned)
+	saved, err := kinds.LoadPlan[savedPlan](planned)
 	if err != nil {
 		return engine.Outcome{}, err
 	}
@@ -247,12 +245,12 @@ func (d driver) Apply(ctx context.Context, planned engine.Planned, sink engine.S
 	if !digest.Same(sum, saved.Digest) {
 		return engine.Outcome{Moved: true, Error: "the resources changed after the plan, or the apply credentials name another target; nothing was applied"}, nil
 	}
-	return planfile.Apply(planned, func() engine.Outcome {
+	return kinds.ApplyPlan(planned, func() engine.Outcome {
 		for _, c := range p.Changes {
 			if c.Action() == changeset.NoOp {
 				continue
 			}
-			if err := planfile.BeginWrite(planned, s.mask(c.Address)); err != nil {
+			if err := kinds.BeginWrite(planned, s.mask(c.Address)); err != nil {
 				return engine.Outcome{Error: "the apply stopped, because its progress cannot be stored", Fault: err, Progress: progress}
 			}
 			s.log(string(c.Action()) + " " + c.Address)
@@ -278,7 +276,7 @@ func (d driver) Apply(ctx context.Context, planned engine.Planned, sink engine.S
 
 // Recover implements kinds.Driver. After an unknown outcome, a new plan reads what happened.
 func (driver) Recover(_ context.Context, p engine.Planned) (engine.Outcome, bool, error) {
-	return planfile.Recover(p)
+	return kinds.RecoverApply(p)
 }
 
 // Outputs implements kinds.Driver.

@@ -8,9 +8,9 @@ import (
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/lists"
 )
 
 // History is what a plan learns from other commits and steps. It is saved, because the apply plans again.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/internal/util/parallel"
+	"github.com/chant-bot/chant/engine/drivers/parallel"
 )
 
 // Removal is how a live resource is deleted.

@@ -7,7 +7,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/publish"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 )
 
 // Runner runs the loop of a CI job or a poller. On a server, it starts and follows apply jobs.

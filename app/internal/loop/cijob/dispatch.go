@@ -10,9 +10,8 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
@@ -53,7 +52,7 @@ func (r Runner) DispatchApplies(ctx context.Context, client *repository.Client, 
 }
 
 func (a *dispatcher) advance(ctx context.Context, tip string) (err error) {
-	a.run, err = posting.Load[gather.Dispatched](ctx, a.Poster.Posts, a.client.Repo, gather.DispatchTarget(a.at))
+	a.run, err = hosting.LoadFact[gather.Dispatched](ctx, a.Poster.Posts, a.client.Repo, gather.DispatchTarget(a.at))
 	if err != nil {
 		return err
 	}
@@ -84,7 +83,7 @@ func (a *dispatcher) startRepair(ctx context.Context) error {
 		return err
 	}
 	target := "repair-" + gather.DispatchTarget(a.at)
-	if seen, err := posting.Load[string](ctx, a.Poster.Posts, a.client.Repo, target); err != nil || seen == due.Seen {
+	if seen, err := hosting.LoadFact[string](ctx, a.Poster.Posts, a.client.Repo, target); err != nil || seen == due.Seen {
 		return err
 	}
 	t, err := a.GreenTarget(ctx, a.client, a.at)
@@ -99,7 +98,7 @@ func (a *dispatcher) startRepair(ctx context.Context) error {
 	if err != nil || last.Running {
 		return err
 	}
-	return posting.Save(ctx, a.Poster.Posts, a.client.Repo, target, due.Seen)
+	return hosting.SaveFact(ctx, a.Poster.Posts, a.client.Repo, target, due.Seen)
 }
 
 func (a *dispatcher) startIfDue(ctx context.Context) error {
@@ -113,7 +112,7 @@ func (a *dispatcher) startIfDue(ctx context.Context) error {
 	}
 	mark, apply, markErr := applying.OnLedger(snap, t, a.Now())
 	lines, linesErr := gather.GreenLines(ctx, a.client, a.at, t.Commit)
-	request, err := posting.Load[string](ctx, a.Poster.Posts, a.client.Repo, gather.RequestTarget(a.at))
+	request, err := hosting.LoadFact[string](ctx, a.Poster.Posts, a.client.Repo, gather.RequestTarget(a.at))
 	now := gather.Cause{Commit: t.Commit, Approvals: approvalsIn(lines), Request: request, News: mark.News}
 	marked := apply.Requested
 	apply.Started = now == a.run.Cause
@@ -143,7 +142,7 @@ func (a *dispatcher) start(ctx context.Context, why gather.Cause) error {
 	}
 	err = a.client.Forge.StartApply(ctx, a.client.Repo, a.job)
 	if _, limited := errors.AsType[*forges.RateLimited](err); limited {
-		return errors.Join(err, posting.Save(ctx, a.Poster.Posts, a.client.Repo, gather.DispatchTarget(a.at), before))
+		return errors.Join(err, hosting.SaveFact(ctx, a.Poster.Posts, a.client.Repo, gather.DispatchTarget(a.at), before))
 	}
 	return a.endIfPermanent(ctx, err)
 }
@@ -188,7 +187,7 @@ func (a *dispatcher) follow(ctx context.Context) error {
 // it.
 func (a *dispatcher) takeResult(ctx context.Context) error {
 	left, err := a.client.Forge.Status(ctx, a.client.Repo, a.job.Commit, note.Context(a.at.Context(project.StageApply)))
-	if err != nil && !posting.IsRejection(err) {
+	if err != nil && !hosting.IsRejection(err) {
 		return err
 	}
 	lines, err := gather.GreenLines(ctx, a.client, a.at, a.job.Commit)
@@ -211,7 +210,7 @@ func (a *dispatcher) takeResult(ctx context.Context) error {
 
 // endIfPermanent ends the run with a failed status if a retry cannot fix the error. It returns any other error.
 func (a *dispatcher) endIfPermanent(ctx context.Context, err error) error {
-	if !posting.IsRejection(err) {
+	if !hosting.IsRejection(err) {
 		return err
 	}
 	if a.Poster.Warn != nil {
@@ -243,7 +242,7 @@ func (a *dispatcher) save(ctx context.Context, state, description string) error 
 	if err := a.write().SetStatus(ctx, a.client, a.job.Commit, a.at, pullview.Status{Stage: project.StageApply, State: state, Description: description}, a.run.URL); err != nil {
 		return err
 	}
-	if err := posting.Save(ctx, a.Poster.Posts, a.client.Repo, gather.DispatchTarget(a.at), a.run); err != nil {
+	if err := hosting.SaveFact(ctx, a.Poster.Posts, a.client.Repo, gather.DispatchTarget(a.at), a.run); err != nil {
 		return err
 	}
 	return a.Wake(ctx, a.client.Repo, a.job.Branch)

@@ -7,8 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine"
@@ -22,7 +21,7 @@ func For(st *stage.Stage, job hosting.Job) Runner {
 	warn := func(_ context.Context, what string, err error) { job.Logf("warning: %s: %v", what, err) }
 	return Runner{Host: &hosting.Host{
 		Stage: st, Job: &job, Store: hosting.NoStore{}, Queue: hosting.NoQueue{},
-		Poster: &posting.Poster{Posts: posting.NoPosts{}, Warn: warn},
+		Poster: &hosting.Poster{Posts: hosting.NoPosts{}, Warn: warn},
 	}}
 }
 

@@ -6,16 +6,16 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/publish"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/alerts"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/alerts"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -30,7 +30,7 @@ type JobResult struct {
 }
 
 // PlanResult returns the result of a plan job. Without a forge, the note names no authors.
-func (r Runner) PlanResult(ctx context.Context, client *repository.Client, number int, at repository.StatusPlace, policy gating.Policy, plan hosting.Plan) JobResult {
+func (r Runner) PlanResult(ctx context.Context, client *repository.Client, number int, at repository.StatusPlace, policy guards.Policy, plan hosting.Plan) JobResult {
 	change := engine.Change{Number: number, Head: plan.Head, BaseBranch: r.Job.Branch}
 	in := r.read().PlanNote(client.Repo, change, policy, plan)
 	in.NoChecks = gather.HasNoChecks(ctx, client, policy)
@@ -53,7 +53,7 @@ func (r Runner) PlanResult(ctx context.Context, client *repository.Client, numbe
 	return JobResult{Note: in, view: pullview.PlanView(at, policy, plan, in)}
 }
 
-func (r Runner) addJobFacts(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, plan hosting.Plan, in *note.Input) error {
+func (r Runner) addJobFacts(ctx context.Context, client *repository.Client, change engine.Change, policy guards.Policy, plan hosting.Plan, in *note.Input) error {
 	if plan.Report.Status != report.Planned {
 		return nil
 	}

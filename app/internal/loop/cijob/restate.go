@@ -5,13 +5,12 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/publish"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -67,7 +66,7 @@ func (r Runner) restateOpen(ctx context.Context, client *repository.Client) erro
 
 // readApproval adds the authors and the approval to a note, without having its plan. known is false if only a comparison of
 // two plans can decide; the plan job's verdict then stays.
-func (r Runner) readApproval(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, in *note.Input) (known bool, err error) {
+func (r Runner) readApproval(ctx context.Context, client *repository.Client, change engine.Change, policy guards.Policy, in *note.Input) (known bool, err error) {
 	tip, err := client.TipOf(ctx, change.BaseBranch)
 	if err == nil && policy.ReviewRules {
 		err = client.FetchHead(ctx, change.Number, change.Head)
@@ -82,7 +81,7 @@ func (r Runner) readApproval(ctx context.Context, client *repository.Client, cha
 	}
 	plan := &in.Report
 	facts := gate.Facts{Owners: gate.Owners{Needs: plan.Approval.Needs, Asked: gate.Record{Sources: plan.Sources, Head: plan.Head, Base: in.BaseTip}}}
-	v, err := gating.Decide(ctx, snap, project.LedgerPrefix(plan.Member), gating.Query(r.Stage, policy, plan.Op, plan.Digest), who, facts)
+	v, err := guards.DecideGate(ctx, snap, project.LedgerPrefix(plan.Member), guards.GateQuery(r.Stage, policy, plan.Op, plan.Digest), who, facts)
 	plan.Approval = report.ApprovalOf(v)
 	if policy.Env.MergeApproves {
 		plan.Approval = plan.Approval.OrByMerge()
@@ -121,7 +120,7 @@ func (r Runner) restate(ctx context.Context, client *repository.Client, change e
 		return err // a plan job is about to replace the note
 	}
 	shown := all[len(all)-1]
-	policy, err := gather.InForce(ctx, client, gating.PolicyOf(b.Declaration, at.Env), at.Member)
+	policy, err := gather.InForce(ctx, client, guards.PolicyOf(b.Declaration, at.Env), at.Member)
 	if err != nil {
 		return err
 	}
@@ -150,7 +149,7 @@ func (r Runner) restate(ctx context.Context, client *repository.Client, change e
 
 // restateApproval sets the status for the current approval, and returns the edited note. The status goes first, because a
 // later job retries only while the note is outdated.
-func (r Runner) restateApproval(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, at place, in note.Input, posted string) (string, error) {
+func (r Runner) restateApproval(ctx context.Context, client *repository.Client, change engine.Change, policy guards.Policy, at place, in note.Input, posted string) (string, error) {
 	known, err := r.readApproval(ctx, client, change, policy, &in)
 	if known && err == nil {
 		err = (&gather.Objections{Reader: r.read(), Client: client, Number: change.Number}).AddTo(ctx, &in)
@@ -185,7 +184,7 @@ func (r Runner) UpdateJobNote(ctx context.Context, client *repository.Client, ch
 	if err == nil {
 		err = r.restate(ctx, client, change, b, v.At)
 	}
-	if !posting.IsRejection(err) {
+	if !hosting.IsRejection(err) {
 		return err
 	}
 	return r.write().WarnOfJobNote(ctx, client, change.Number, err)

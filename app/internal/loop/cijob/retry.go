@@ -8,7 +8,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -42,7 +42,7 @@ func (StageComments) AnnounceRetry(ctx context.Context, st *stage.Stage, in appl
 			r.Job.Logf("warning: %v", err)
 		}
 	}
-	show(ctx, note.Pending, standing.RetrySummary(t.Commit))
+	show(ctx, note.Pending, mergestatus.RetrySummary(t.Commit))
 	return func() { show(context.WithoutCancel(ctx), note.Failure, retryFailed) }
 }
 

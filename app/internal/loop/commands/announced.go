@@ -10,13 +10,12 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/rules/unread"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/unread"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -48,7 +47,7 @@ func isStop(cmd command.Command) bool {
 	return cmd.Verb == command.Revoke || cmd.Verb == command.Freeze || cmd.Verb == command.Cancel
 }
 
-func textHash(text string) string { return posting.Hash(strings.Fields(text)...) }
+func textHash(text string) string { return hosting.PostHash(strings.Fields(text)...) }
 
 // MayStop reports whether a webhook announces a revocation, freeze, cancel or dismissed review, whoever wrote it.
 func MayStop(ctx context.Context, client *repository.Client, event engine.Event) (bool, error) {
@@ -88,7 +87,7 @@ func (h Handler) Announced(ctx context.Context, client *repository.Client, event
 	case v.Approves:
 		items = append(items, review)
 		if v.WhileOpen {
-			err = posting.Save(ctx, h.Poster.Posts, client.Repo, whileOpenTarget(number, v.Reviewer), strconv.FormatInt(v.ID, 10))
+			err = hosting.SaveFact(ctx, h.Poster.Posts, client.Repo, whileOpenTarget(number, v.Reviewer), strconv.FormatInt(v.ID, 10))
 		}
 	}
 	return items, err

@@ -6,9 +6,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/chant-bot/chant/app/internal/rules/unread"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/unread"
 	"github.com/chant-bot/chant/forges"
 )
 

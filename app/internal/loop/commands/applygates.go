@@ -5,14 +5,14 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	gaterules "github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -152,7 +152,7 @@ func (f *applyGateFinder) planOnLedger(ctx context.Context, env string, line rep
 	if err != nil {
 		return note.Asked{}, err
 	}
-	if plan, stored := gating.AskedOnLedger(snap, project.LedgerPrefix(line.Member), env, line); stored {
+	if plan, stored := guards.AskedOnLedger(snap, project.LedgerPrefix(line.Member), env, line); stored {
 		return plan, nil
 	}
 	return note.Asked{}, nil
@@ -165,12 +165,12 @@ func (f *applyGateFinder) askedIn(ctx context.Context, run hosting.Run, g applyi
 }
 
 // pendingGates returns each gate that some ledger records name, with the newest plan that has waited there.
-func pendingGates(snap *ledger.Snapshot, scope gaterules.Scope, policy gating.Policy, lines []gate.Record, rule func(context.Context, report.Line) (*gate.ReviewRule, error)) (gates []openGate, _ error) {
+func pendingGates(snap *ledger.Snapshot, scope applygates.Scope, policy guards.Policy, lines []gate.Record, rule func(context.Context, report.Line) (*gate.ReviewRule, error)) (gates []openGate, _ error) {
 	for _, l := range slices.Backward(lines) {
 		if l.IsResolution() || l.PlanDigest.IsZero() || slices.ContainsFunc(gates, func(g openGate) bool { return g.line.Gate == l.Gate }) {
 			continue
 		}
-		plan, err := gating.CurrentPlan(snap, project.LedgerPrefix(scope.Member), l)
+		plan, err := guards.CurrentPlan(snap, project.LedgerPrefix(scope.Member), l)
 		if err != nil {
 			return nil, err
 		}
@@ -202,7 +202,7 @@ func (f *applyGateFinder) repairGates(ctx context.Context, op string) ([]openGat
 	if i < 0 {
 		return nil, err
 	}
-	policy, err := gating.InForce(ctx, f.client, snap, gating.PolicyOf(f.base.Declaration, f.places[i].Env), member)
+	policy, err := guards.InForce(ctx, f.client, snap, guards.PolicyOf(f.base.Declaration, f.places[i].Env), member)
 	if err != nil {
 		return nil, err
 	}
@@ -211,7 +211,7 @@ func (f *applyGateFinder) repairGates(ctx context.Context, op string) ([]openGat
 	if err != nil {
 		return nil, err
 	}
-	return pendingGates(snap, gaterules.Scope{Member: member}, policy, lines, func(ctx context.Context, _ report.Line) (*gate.ReviewRule, error) {
+	return pendingGates(snap, applygates.Scope{Member: member}, policy, lines, func(ctx context.Context, _ report.Line) (*gate.ReviewRule, error) {
 		if !policy.ReviewRules {
 			return nil, nil
 		}

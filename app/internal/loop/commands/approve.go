@@ -6,13 +6,12 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/comments/redact"
@@ -92,7 +91,7 @@ func (q *request) approveAmong(ctx context.Context, gates []openGate, ledgerNote
 		if err != nil {
 			return answer{}, err
 		}
-		if gating.Refused(snap, project.LedgerPrefix(g.line.Member), g.document, g.line.Sources) {
+		if guards.Refused(snap, project.LedgerPrefix(g.line.Member), g.document, g.line.Sources) {
 			a.reply = note.PushRefused(g.line.Op, g.line.Gate)
 		}
 	}
@@ -116,7 +115,7 @@ func (q *request) findings(ctx context.Context, g openGate) ([]gate.Need, error)
 	if err != nil {
 		return nil, err
 	}
-	return gating.Objections(snap, project.LedgerPrefix(g.line.Member), g.line.Sources, g.shown), nil
+	return guards.Objections(snap, project.LedgerPrefix(g.line.Member), g.line.Sources, g.shown), nil
 }
 
 // record checks the approver and writes the approval. It adds the details of a refusal to offer.
@@ -145,7 +144,7 @@ func (q *request) record(ctx context.Context, g openGate, ledgerNote string, off
 		Approval: act, Member: g.line.Member, Document: g.document, Shown: g.shown, ShownSources: g.line.Sources, Scope: g.scope,
 	})
 	revoked, isRevoked := errors.AsType[*approving.RevokedError](err)
-	_, several := errors.AsType[*failure.Refusal](err)
+	_, several := errors.AsType[*repository.Refusal](err)
 	switch {
 	case errors.Is(err, approving.ErrNoReason):
 		offer.Detail = approving.ErrNoReason.Error()
@@ -173,7 +172,7 @@ func (q *request) act(op, gateName, env string) gate.Act {
 // acceptedReply returns the reply to an accepted approval. Usually a reaction is enough, and it is "". A reply is needed if
 // the comment cannot have a reaction, no note shows its gate, or the approval covers less than it seems to.
 func acceptedReply(kind engine.CommentKind, g openGate) string {
-	if what := gating.Withheld(g.document); what != "" {
+	if what := guards.Withheld(g.document); what != "" {
 		return note.Withheld(g.line.Op, g.line.Gate, what)
 	}
 	holes, members := planning.HolesOf(g.document)

@@ -8,16 +8,15 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // unfinished is what a merged pull request has yet to apply in one place.
@@ -126,7 +125,7 @@ func (c *canceller) interrupt(ctx context.Context, which hosting.CancelFilter, u
 		steps, others := applying.RunningSteps(run.Apply, u.roots)
 		shared = append(shared, others...)
 		for _, step := range steps {
-			err = errors.Join(err, posting.Save(ctx, c.Poster.Posts, c.client.Repo, stepTarget(run.ID, step), c.login))
+			err = errors.Join(err, hosting.SaveFact(ctx, c.Poster.Posts, c.client.Repo, stepTarget(run.ID, step), c.login))
 		}
 	}
 	return shared, err
@@ -136,5 +135,5 @@ func stepTarget(run int64, step string) string { return fmt.Sprintf("cancelled:%
 
 // StepCancelledBy returns who has cancelled one step of a run, or "".
 func StepCancelledBy(ctx context.Context, r Handler, repo engine.Repo, run int64, step string) (string, error) {
-	return posting.Load[string](ctx, r.Poster.Posts, repo, stepTarget(run, step))
+	return hosting.LoadFact[string](ctx, r.Poster.Posts, repo, stepTarget(run, step))
 }

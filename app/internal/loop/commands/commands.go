@@ -9,19 +9,18 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/reconcile"
+	"github.com/chant-bot/chant/engine/rootstate"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -192,10 +191,10 @@ func (q *request) unlock(ctx context.Context) (a answer, err error) {
 		since, _ := time.Parse(time.RFC3339Nano, held.Since) // the reply omits a zero time
 		return refusal(note.HolderAlive, note.Refused{Holder: held.Holder, Since: since}), nil
 	}
-	if broken, ok := errors.AsType[statelock.GroupsUnreadableError](err); ok {
+	if broken, ok := errors.AsType[guards.GroupsUnreadableError](err); ok {
 		return refusal(note.GroupsUnreadable, note.Refused{Detail: broken.Error()}), nil
 	}
-	if _, refused := errors.AsType[*failure.Refusal](err); refused {
+	if _, refused := errors.AsType[*repository.Refusal](err); refused {
 		return refusal(note.NoSuchGroup, note.Refused{Names: []string{q.cmd.Mark}, Env: q.anyEnv()}), nil
 	}
 	return a, err
@@ -227,7 +226,7 @@ func (q *request) anyEnv() string {
 }
 
 func (q *request) unlockGroup(ctx context.Context) error {
-	done, err := statelock.Unlock(ctx, q.Stage, q.client, q.cmd.Mark, q.principal(), q.comment.URL)
+	done, err := guards.UnlockGroup(ctx, q.Stage, q.client, q.cmd.Mark, q.principal(), q.comment.URL)
 	if err != nil {
 		return err
 	}

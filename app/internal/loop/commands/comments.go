@@ -10,11 +10,11 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
-	"github.com/chant-bot/chant/app/internal/rules/alerts"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/alerts"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/forges"

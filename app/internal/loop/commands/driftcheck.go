@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/reconcile"
 )
 
@@ -18,9 +18,9 @@ func (q *request) checkDrift(ctx context.Context, at DriftCheck) (answer, error)
 	return q.withRole(ctx, reconcile.Anyone, q.inEnv(func(ctx context.Context, env repairing.Env) (answer, error) {
 		switch {
 		case env.InCI():
-			return answer{}, failure.Refusef("the server does not plan %s; run chant drift where it applies", env.Name)
+			return answer{}, repository.Refusef("the server does not plan %s; run chant drift where it applies", env.Name)
 		case !slices.Contains(env.Projects, at.Member):
-			return answer{}, failure.Refusef("the workspace has no member %q; reload the list of roots", at.Member)
+			return answer{}, repository.Refusef("the workspace has no member %q; reload the list of roots", at.Member)
 		}
 		return answer{rule: "drift check of " + env.Name}, q.Queue.RequestDrift(ctx, q.client.Repo, env.Name, at.Member)
 	}))

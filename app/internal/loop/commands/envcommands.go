@@ -10,9 +10,8 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/project"
@@ -35,7 +34,7 @@ func (q *request) inEnv(run func(context.Context, repairing.Env) (answer, error)
 		if err == nil {
 			a, err = run(ctx, env)
 		}
-		if refused, ok := errors.AsType[*failure.Refusal](err); ok {
+		if refused, ok := errors.AsType[*repository.Refusal](err); ok {
 			return refusal(note.NotDone, note.Refused{Detail: refused.Message}), nil
 		}
 		return a, err
@@ -95,9 +94,9 @@ func (q *request) storeFreezes(ctx context.Context, branch string) error {
 func (q *request) repair(ctx context.Context, env repairing.Env) (answer, error) {
 	switch branch := cmp.Or(env.Branch, q.branch); {
 	case q.change.Number == 0 || branch != q.branch:
-		return answer{}, failure.Refusef("write this command on a pull request into %s, where chant can post the result", branch)
+		return answer{}, repository.Refusef("write this command on a pull request into %s, where chant can post the result", branch)
 	case q.Job == nil && !env.ApplyOnMerge:
-		return answer{}, failure.Refusef("the server runs no applies in %s; repair it where it is applied, or %s", env.Name, env.HowToApply())
+		return answer{}, repository.Refusef("the server runs no applies in %s; repair it where it is applied, or %s", env.Name, env.HowToApply())
 	}
 	member, err := env.ProjectOf(ctx, q.cmd.Root, q.cmd.Member)
 	if err != nil || !q.Job.Owns(env.Name, member) {

@@ -8,14 +8,14 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	gaterules "github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/gate"
@@ -27,15 +27,15 @@ import (
 // openGate is a plan that a comment can approve, with what an approval of it stores.
 type openGate struct {
 	line   report.Line // with Member
-	policy gating.Policy
+	policy guards.Policy
 	since  time.Time
 	// document is nil if a job made the plan. The ledger or a later job has it then.
 	document   *changeset.Document
-	shown      gating.Shown
+	shown      guards.Shown
 	reviewRule func(context.Context) (*gate.ReviewRule, error)
 	pageURL    string
-	needs      []gate.Need     // from a job's note
-	scope      gaterules.Scope // of an apply's gate
+	needs      []gate.Need      // from a job's note
+	scope      applygates.Scope // of an apply's gate
 	// plan reads the plan, for a reply that suggests its approve line. If it is nil, the plan is read from the ledger.
 	plan func(context.Context) (note.Asked, error)
 }
@@ -118,7 +118,7 @@ func (q *request) planGates(ctx context.Context) (gates []openGate, err error) {
 	return gates, nil
 }
 
-func (q *request) pullGate(policy gating.Policy, plan hosting.Plan) openGate {
+func (q *request) pullGate(policy guards.Policy, plan hosting.Plan) openGate {
 	line := plan.Report.Line()
 	line.Member = plan.Member
 	line.Sources = cmp.Or(plan.Shown.Hash(), plan.Report.Sources)
@@ -173,13 +173,13 @@ func (q *request) noteGates(ctx context.Context, at place) (gates []openGate, er
 		if !valid {
 			continue
 		}
-		var policy gating.Policy
-		policy, err = gather.InForce(ctx, q.client, gating.PolicyOf(q.base.Declaration, at.Env), at.Member)
+		var policy guards.Policy
+		policy, err = gather.InForce(ctx, q.client, guards.PolicyOf(q.base.Declaration, at.Env), at.Member)
 		if err != nil {
 			continue
 		}
 		g := q.pullGate(policy, hosting.Plan{
-			StoredPlan: recording.StoredPlan{Shown: gating.Shown{Origin: &gating.Origin{Head: shown.Head, Base: shown.Base}}}, Member: at.Member,
+			StoredPlan: recording.StoredPlan{Shown: guards.Shown{Origin: &guards.Origin{Head: shown.Head, Base: shown.Base}}}, Member: at.Member,
 			Report: report.Report{Op: project.OpPull(q.change.Number, at.Member), Gate: at.Env.Gate, Digest: shown.Digest, Sources: shown.Sources, Base: shown.Base},
 		})
 		g.since = time.Unix(shown.After+1, 0)

@@ -6,11 +6,11 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/rules/unread"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/unread"
 	"github.com/chant-bot/chant/forges"
 )
 

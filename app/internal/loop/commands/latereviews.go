@@ -7,14 +7,13 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/publish"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/unread"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/unread"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -65,7 +64,7 @@ func (h Handler) takeLateReviewsAt(ctx context.Context, client *repository.Clien
 // takeMergedReviews decides the unread reviews from before a merge as if the pull request were still open. They count only
 // for the plan that its note showed at the merge.
 func (h Handler) takeMergedReviews(ctx context.Context, client *repository.Client, change engine.Change, at place) error {
-	shown, err := posting.Load[publish.History](ctx, h.Poster.Posts, client.Repo, publish.HistoryTarget(change.Number, pullview.ProgressView(at, project.StagePlan, "", "")))
+	shown, err := hosting.LoadFact[publish.History](ctx, h.Poster.Posts, client.Repo, publish.HistoryTarget(change.Number, pullview.ProgressView(at, project.StagePlan, "", "")))
 	if err != nil || shown.Showing == "" {
 		return err
 	}
@@ -95,7 +94,7 @@ func (h Handler) reviewsBeforeMerge(ctx context.Context, client *repository.Clie
 		return nil, err
 	}
 	for _, review := range reviews {
-		id, err := posting.Load[string](ctx, h.Poster.Posts, client.Repo, whileOpenTarget(change.Number, review.Author))
+		id, err := hosting.LoadFact[string](ctx, h.Poster.Posts, client.Repo, whileOpenTarget(change.Number, review.Author))
 		if err != nil {
 			return nil, err
 		}

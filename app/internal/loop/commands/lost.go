@@ -4,9 +4,9 @@ import (
 	"context"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/lists"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // releaseLost handles `chant apply` where the commit is applied, but a repair or a drift correction is stopped because the

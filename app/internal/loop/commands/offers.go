@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
 	"github.com/chant-bot/chant/engine/gate"
@@ -143,7 +143,7 @@ func (q *request) runProgress(ctx context.Context, a *applying.Apply) (map[repor
 	if err != nil {
 		return nil, err
 	}
-	lines, err := gating.GateLines(snap, a.Prefix, a.Report.Op)
+	lines, err := guards.GateLines(snap, a.Prefix, a.Report.Op)
 	if err != nil {
 		return nil, err
 	}

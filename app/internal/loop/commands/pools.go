@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/project"
@@ -35,7 +35,7 @@ func (q *request) withIdlePools(ctx context.Context, a answer) (answer, error) {
 	idle, err := q.Queue.IdlePools(ctx, q.client.Repo, envs)
 	for _, env := range envs {
 		if pool := idle[env]; pool != "" {
-			a.reply = strings.TrimPrefix(a.reply+"\n", "\n") + "Nothing happens in " + note.Inline(env) + " yet. " + waiting.ForWorker(pool).Details
+			a.reply = strings.TrimPrefix(a.reply+"\n", "\n") + "Nothing happens in " + note.Inline(env) + " yet. " + mergestatus.WaitForWorker(pool).Details
 		}
 	}
 	return a, err

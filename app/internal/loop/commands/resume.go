@@ -8,18 +8,17 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/lists"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // requestDispatch asks for one more apply job. url is that of the comment.
 func (h Handler) requestDispatch(ctx context.Context, repo engine.Repo, at place, url string) error {
-	if err := posting.Save(ctx, h.Poster.Posts, repo, gather.RequestTarget(at), url); err != nil {
+	if err := hosting.SaveFact(ctx, h.Poster.Posts, repo, gather.RequestTarget(at), url); err != nil {
 		return err
 	}
 	return h.Queue.Raise(ctx, repo, hosting.BranchOf(at.Env.Branch))
@@ -201,5 +200,5 @@ func (q *request) retryOrApply(ctx context.Context) (answer, error) {
 	if err != nil || o.Rejected == nil || o.Rejected.Aside == nil {
 		return a, err
 	}
-	return a, errors.Join(posting.Save(ctx, q.Poster.Posts, q.client.Repo, gather.RejectedTarget(q.branch), gather.Obstacle{}), q.Wake(ctx, q.client.Repo, q.branch))
+	return a, errors.Join(hosting.SaveFact(ctx, q.Poster.Posts, q.client.Repo, gather.RejectedTarget(q.branch), gather.Obstacle{}), q.Wake(ctx, q.client.Repo, q.branch))
 }

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/publish"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/command"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -63,7 +63,7 @@ func (h Handler) takeReview(ctx context.Context, client *repository.Client, chan
 	handled := map[string]publish.History{}
 	for _, v := range views {
 		target := publish.HistoryTarget(change.Number, v)
-		shown, err := posting.Load[publish.History](ctx, h.Poster.Posts, client.Repo, target)
+		shown, err := hosting.LoadFact[publish.History](ctx, h.Poster.Posts, client.Repo, target)
 		if err != nil {
 			return err
 		}
@@ -89,7 +89,7 @@ func (h Handler) takeReview(ctx context.Context, client *repository.Client, chan
 		}
 	}
 	for target, shown := range handled {
-		if err := posting.Save(ctx, h.Poster.Posts, client.Repo, target, shown); err != nil {
+		if err := hosting.SaveFact(ctx, h.Poster.Posts, client.Repo, target, shown); err != nil {
 			return err
 		}
 	}

@@ -8,13 +8,12 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -166,7 +165,7 @@ func (f *revocationFinder) runRevocations(ctx context.Context, at place) (out []
 			out = append(out, f.revocation(at.Member, g.Op, g.Name, at.Env.Name))
 		}
 		for _, g := range applying.Gates(a) {
-			if g.State == gates.Open && g.Kind != gates.Root { // the gates of single roots are in a.Earlier
+			if g.State == applygates.Open && g.Kind != applygates.Root { // the gates of single roots are in a.Earlier
 				out = append(out, f.revocation(at.Member, g.Op, g.Name, at.Env.Name))
 			}
 		}
@@ -181,7 +180,7 @@ func (f *revocationFinder) runRevocations(ctx context.Context, at place) (out []
 
 // jobRevocations returns those for the commits that CI jobs have yet to apply, and for the commit of the last job.
 func (f *revocationFinder) jobRevocations(ctx context.Context, at place, declared bool) ([]approving.Revocation, error) {
-	run, err := posting.Load[gather.Dispatched](ctx, f.Poster.Posts, f.client.Repo, gather.DispatchTarget(at))
+	run, err := hosting.LoadFact[gather.Dispatched](ctx, f.Poster.Posts, f.client.Repo, gather.DispatchTarget(at))
 	var commits []string
 	if run.Branch == f.branch && run.Cause.Commit != "" {
 		commits = append(commits, run.Cause.Commit)

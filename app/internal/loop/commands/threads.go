@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/command"
@@ -137,7 +137,7 @@ func (t thread) read(ctx context.Context, listing error) error {
 		return nil
 	}
 	self, err := t.client.Forge.Self(ctx)
-	if err != nil && !posting.IsRejection(err) { // the account's name is only one way to address chant
+	if err != nil && !hosting.IsRejection(err) { // the account's name is only one way to address chant
 		return err
 	}
 	self.ID = 0 // a job may use the token of a person who also comments

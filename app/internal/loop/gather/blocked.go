@@ -8,10 +8,9 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -21,27 +20,27 @@ import (
 
 // whyBlocked says why no green commit includes a merge, or which rejected push delays it. It uses the stored results of the
 // checks, and asks the forge only if late reports that they should have started by now.
-func (r Reader) whyBlocked(ctx context.Context, client *repository.Client, change engine.Change, late func(tip string) bool) (waiting.Wait, error) {
+func (r Reader) whyBlocked(ctx context.Context, client *repository.Client, change engine.Change, late func(tip string) bool) (mergestatus.Wait, error) {
 	tip, err := client.TipOf(ctx, change.BaseBranch)
 	if err != nil {
-		return waiting.Wait{}, hosting.UnlessGone(err)
+		return mergestatus.Wait{}, hosting.UnlessGone(err)
 	}
 	if rejected, err := r.rejectedWrite(ctx, client, change.BaseBranch); err != nil || rejected != nil {
 		return BlockedByPush(rejected), err
 	}
 	d, err := client.Declaration(ctx, tip)
 	if err != nil || d.Green == nil || d.Green.Branch != change.BaseBranch {
-		return waiting.Wait{}, err
+		return mergestatus.Wait{}, err
 	}
 	line, tags, err := client.Carriers(ctx, change.BaseBranch, change.MergeCommit)
 	if err != nil {
-		return waiting.Wait{}, err
+		return mergestatus.Wait{}, err
 	}
 	var last Obstacle
 	if i := slices.IndexFunc(line, func(c git.Commit) bool { return tags.Green[c.SHA] }); i >= 0 {
 		last, err = r.ObstacleAt(ctx, client, TickTarget(line[i].SHA))
 		if err != nil || len(last.Failed) == 0 {
-			return waiting.Wait{}, err
+			return mergestatus.Wait{}, err
 		}
 		return BlockedByPush(last.Rejected), nil // the tag that would revoke the green one may have been rejected
 	}
@@ -51,14 +50,14 @@ func (r Reader) whyBlocked(ctx context.Context, client *repository.Client, chang
 			return BlockedByPush(last.Rejected), err
 		}
 	}
-	facts := waiting.NotGreen{
+	facts := mergestatus.NotGreen{
 		Green: *d.Green, Commit: change.MergeCommit, Revoked: tags.Revoked[change.MergeCommit], Failed: last.Failed,
 		Tip: tip, Tagged: d.Bot == nil || d.Bot.Tick,
 	}
 	if !facts.Wait().Failure && late(tip) {
 		runs, err := client.CheckRuns(ctx, *d.Green, tip)
 		if err != nil {
-			return waiting.Wait{}, err
+			return mergestatus.Wait{}, err
 		}
 		facts.Late = new(green.WaitsFor(*d.Green, runs))
 	}
@@ -72,24 +71,24 @@ func (m *merge) checksAreLate(commit string) bool {
 		return false
 	}
 	at, _ := time.Parse(time.RFC3339Nano, recorded.Timestamp) // checked when it was parsed
-	return m.Now().Sub(at) > waiting.ChecksPatience
+	return m.Now().Sub(at) > mergestatus.ChecksPatience
 }
 
 // awaiting says why no apply includes a merge. It calls the code that starts applies, so the two cannot disagree.
-func (m *merge) awaiting(ctx context.Context) (waiting.Wait, error) {
+func (m *merge) awaiting(ctx context.Context) (mergestatus.Wait, error) {
 	if w, err := m.blocked(ctx); err != nil || w.Reason != "" {
 		return w, err
 	}
-	facts := waiting.Target{Merge: m.change.MergeCommit, ByJob: m.facts.Progress.ByJob}
+	facts := mergestatus.Target{Merge: m.change.MergeCommit, ByJob: m.facts.Progress.ByJob}
 	t, err := applying.GreenTarget(ctx, m.Stage, applying.ApplyInput{Site: m.client, Branch: m.change.BaseBranch, Env: m.at.Env.Name, Member: m.at.Member})
-	if refusal, ok := errors.AsType[*failure.Refusal](err); ok {
+	if refusal, ok := errors.AsType[*repository.Refusal](err); ok {
 		if w, err := m.awaitingTip(ctx, t); err != nil || w.Reason != "" {
 			return w, err
 		}
 		facts.Refused = refusal.Message
 		return facts.Wait(), nil
 	} else if err != nil {
-		return waiting.Wait{}, err
+		return mergestatus.Wait{}, err
 	}
 	facts.Commit = t.Commit
 	facts.NotGreen = t.Refusal
@@ -99,13 +98,13 @@ func (m *merge) awaiting(ctx context.Context) (waiting.Wait, error) {
 }
 
 // awaitingTip says why the branch's tip is not green, if the green commit is older than the merge's environment.
-func (m *merge) awaitingTip(ctx context.Context, t applying.Target) (waiting.Wait, error) {
+func (m *merge) awaitingTip(ctx context.Context, t applying.Target) (mergestatus.Wait, error) {
 	if !applying.Predates(t) {
-		return waiting.Wait{}, nil
+		return mergestatus.Wait{}, nil
 	}
 	tip, err := m.client.TipOf(ctx, m.change.BaseBranch)
 	if err != nil {
-		return waiting.Wait{}, hosting.UnlessGone(err)
+		return mergestatus.Wait{}, hosting.UnlessGone(err)
 	}
 	newest := m.change
 	newest.MergeCommit = tip
@@ -117,7 +116,7 @@ func (m *merge) awaitingTip(ctx context.Context, t applying.Target) (waiting.Wai
 }
 
 // blocked returns why the central rules cannot be enforced, or else whyBlocked. The result is cached.
-func (m *merge) blocked(ctx context.Context) (waiting.Wait, error) {
+func (m *merge) blocked(ctx context.Context) (mergestatus.Wait, error) {
 	if m.block == nil {
 		w, err := repository.Unenforceable(ctx, m.client, m.snap, m.at.Env)
 		if err == nil && w.Reason == "" {

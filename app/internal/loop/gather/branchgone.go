@@ -5,9 +5,8 @@ import (
 	"errors"
 
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -38,9 +37,9 @@ func defaultBranch(ctx context.Context, client *repository.Client) (string, erro
 	return info.DefaultBranch, err
 }
 
-func branchGoneWait(gone, branch, file string) waiting.Wait {
-	return waiting.Wait{
-		Reason: waiting.Declaration, Failure: true,
+func branchGoneWait(gone, branch, file string) mergestatus.Wait {
+	return mergestatus.Wait{
+		Reason: mergestatus.ReasonDeclaration, Failure: true,
 		Description: file + " deploys the branch " + gone + ", which no longer exists; change it to " + branch,
 		Details: "Nothing is planned or applied, because " + note.Inline(file) + " deploys the branch " + note.Inline(gone) + ", which no longer exists. " +
 			"If it was renamed, merge a pull request that changes the name to " + note.Inline(branch) + " there. This change is planned after that.\n",
@@ -82,7 +81,7 @@ func (r Reader) deploysBase(ctx context.Context, client *repository.Client, chan
 		return false, err
 	}
 	d, err := client.Declaration(ctx, change.Head)
-	if failure.ForUser(err) != nil {
+	if repository.ForUser(err) != nil {
 		return false, nil //nolint:nilerr // an invalid declaration corrects nothing
 	}
 	return err == nil && len(d.EnvsOf(change.BaseBranch, r.DefaultEnv)) > 0 && (d.Green == nil || d.Green.Branch == change.BaseBranch), err

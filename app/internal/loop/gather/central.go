@@ -4,15 +4,15 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/impact"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/central"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
@@ -34,10 +34,10 @@ func CentralKey(ctx context.Context, client *repository.Client, snap *ledger.Sna
 
 // ApprovalUnder returns the approval of an open pull request's plan under the central rules that a client has.
 // policy is the declared one.
-func (r Reader) ApprovalUnder(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, plan hosting.Plan) (report.Approval, error) {
+func (r Reader) ApprovalUnder(ctx context.Context, client *repository.Client, change engine.Change, policy guards.Policy, plan hosting.Plan) (report.Approval, error) {
 	snap, err := client.Snapshot(ctx)
 	if err == nil {
-		policy, err = gating.InForce(ctx, client, snap, policy, plan.Member)
+		policy, err = guards.InForce(ctx, client, snap, policy, plan.Member)
 	}
 	if err != nil {
 		return report.Approval{}, err
@@ -55,7 +55,7 @@ func (r Reader) ApprovalUnder(ctx context.Context, client *repository.Client, ch
 
 // addCentralWarnings warns if an edit of the ledger stops applies, and of each warn-only central rule that the plan does not
 // meet.
-func (r Reader) addCentralWarnings(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, plan hosting.Plan, in *note.Input) error {
+func (r Reader) addCentralWarnings(ctx context.Context, client *repository.Client, change engine.Change, policy guards.Policy, plan hosting.Plan, in *note.Input) error {
 	rules := repository.Central(client)
 	if len(rules.In(plan.Env)) == 0 || plan.Report.Status != report.Planned || plan.NothingDue {
 		return nil
@@ -73,7 +73,7 @@ func (r Reader) addCentralWarnings(ctx context.Context, client *repository.Clien
 	}
 	for _, rule := range rules.In(plan.Env).OnTrial() {
 		rule.Policy = "" // its findings are in the plan
-		required := impact.Requires(client.Repo.Instance, rule.CentralRule)
+		required := central.Requires(client.Repo.Instance, rule.CentralRule)
 		if required == "" {
 			continue
 		}
@@ -95,7 +95,7 @@ func refusedInCI(ctx context.Context, client *repository.Client, change engine.C
 	if len(rules) == 0 || movesToServer(ctx, client, change, at.Env.Name) {
 		return pullview.View{}, false
 	}
-	return pullview.ProgressView(at, project.StagePlan, note.Failure, waiting.ForCI(at.Env.Name, rules[0]).Description).WithApply(pullview.BeforeMerge), true
+	return pullview.ProgressView(at, project.StagePlan, note.Failure, mergestatus.WaitForCI(at.Env.Name, rules[0]).Description).WithApply(pullview.BeforeMerge), true
 }
 
 // movesToServer reports whether a pull request's head lets the server run an environment. It is false if the head cannot be
@@ -125,7 +125,7 @@ func (m *merge) readUnconfirmed(ctx context.Context) error {
 	}
 	applied, err := m.client.AppliedWith(ctx, trusted, m.change.BaseBranch, m.at.Member, m.at.Env.Name, m.change.MergeCommit)
 	if applied == nil {
-		m.facts.Unconfirmed = waiting.ForUnconfirmedApply(edit, rules[0])
+		m.facts.Unconfirmed = mergestatus.WaitForUnconfirmedApply(edit, rules[0])
 	}
 	return err
 }

@@ -9,25 +9,24 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
 
 // ReadCommits reads what the statuses of a place's commits are derived from. due is the commit whose apply is due, or "".
-func (r Reader) ReadCommits(ctx context.Context, client *repository.Client, at place, newest hosting.Run, due string, running []hosting.Run) (standing.Commits, error) {
+func (r Reader) ReadCommits(ctx context.Context, client *repository.Client, at place, newest hosting.Run, due string, running []hosting.Run) (mergestatus.Commits, error) {
 	head := newest.Apply.Report.Head
-	facts := standing.Commits{Place: hosting.PlaceOf(at), Head: head, Runs: map[string]standing.Status{}}
+	facts := mergestatus.Commits{Place: hosting.PlaceOf(at), Head: head, Runs: map[string]mergestatus.Status{}}
 	awaited, awaitedErr := r.Awaited(ctx, client.Repo, newest.Apply)
 	retrying, retryErr := r.retrying(ctx, client.Repo, newest)
-	tracked, err := posting.Load[[]string](ctx, r.Poster.Posts, client.Repo, pullview.PendingTarget(at))
+	tracked, err := hosting.LoadFact[[]string](ctx, r.Poster.Posts, client.Repo, pullview.PendingTarget(at))
 	if err := errors.Join(awaitedErr, retryErr, err); err != nil {
 		return facts, err
 	}
@@ -40,9 +39,9 @@ func (r Reader) ReadCommits(ctx context.Context, client *repository.Client, at p
 	}
 	switch {
 	case retrying:
-		facts.Runs[head] = standing.Status{Outcome: note.Pending, Summary: standing.RetrySummary(head), URL: r.RunURL(newest.ID, head)}
+		facts.Runs[head] = mergestatus.Status{Outcome: note.Pending, Summary: mergestatus.RetrySummary(head), URL: r.RunURL(newest.ID, head)}
 	case due == head && hosting.HasStopped(newest), due != "" && due != head && len(running) > 0:
-		facts.Runs[due] = standing.Status{Outcome: note.Pending, Summary: hosting.DueBehind(due, at, running).Summary(), URL: cmp.Or(facts.Runs[due].URL, r.RunURL(newest.ID, head))}
+		facts.Runs[due] = mergestatus.Status{Outcome: note.Pending, Summary: hosting.DueBehind(due, at, running).Summary(), URL: cmp.Or(facts.Runs[due].URL, r.RunURL(newest.ID, head))}
 	}
 	facts.Tracked = tracked
 	if hosting.HasStopped(newest) {
@@ -72,7 +71,7 @@ func withPushHint(summary string, a *applying.Apply) string {
 }
 
 // storedOf returns the stored states of the merges at some commits. It may return others too.
-func (r Reader) storedOf(ctx context.Context, client *repository.Client, at place, commits []string) (entries []standing.Entry, _ error) {
+func (r Reader) storedOf(ctx context.Context, client *repository.Client, at place, commits []string) (entries []mergestatus.Entry, _ error) {
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
 		return nil, err
@@ -86,7 +85,7 @@ func (r Reader) storedOf(ctx context.Context, client *repository.Client, at plac
 		}
 	}
 	for _, target := range targets {
-		stored, loadErr := posting.Load[pullview.Standings](ctx, r.Poster.Posts, client.Repo, target)
+		stored, loadErr := hosting.LoadFact[pullview.Standings](ctx, r.Poster.Posts, client.Repo, target)
 		err = errors.Join(err, loadErr)
 		entries = append(entries, stored.Entries...)
 	}

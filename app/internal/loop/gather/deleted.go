@@ -5,9 +5,8 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
@@ -32,7 +31,7 @@ func (r Reader) deletedViews(ctx context.Context, client *repository.Client, sna
 			return nil, err
 		}
 		if left {
-			v := pullview.View{}.WithStanding(at, standing.Abandoned(waiting.EnvDeleted(at.Env.Name)))
+			v := pullview.View{}.WithStanding(at, mergestatus.Abandoned(mergestatus.EnvDeleted(at.Env.Name)))
 			v.Former = true
 			views = append(views, v)
 		}

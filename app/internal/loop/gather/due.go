@@ -5,9 +5,9 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -95,9 +95,9 @@ func (r Reader) ofRun(ctx context.Context, client *repository.Client, run hostin
 	}
 	if err == nil && !apply.Changed && len(a.Open) > 0 { // locks prevented the plan
 		var groups record.Groups
-		groups, err = statelock.ReadGroups(snap, a.Prefix, a.Report.Env)
+		groups, err = guards.ReadGroupLocks(snap, a.Prefix, a.Report.Env)
 		apply.Changed = !slices.ContainsFunc(a.Open, func(mark string) bool { return mark == "" || groups.IsOpen(mark) })
-		if _, unreadable := errors.AsType[statelock.GroupsUnreadableError](err); unreadable {
+		if _, unreadable := errors.AsType[guards.GroupsUnreadableError](err); unreadable {
 			apply.Changed = true
 			err = nil // the apply reports it, once
 		}

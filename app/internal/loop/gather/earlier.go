@@ -7,15 +7,15 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // maxAwaited bounds the merges that are read of an earlier environment. The note names only one.
@@ -38,9 +38,9 @@ func (b *branchFacts) readEarlier(ctx context.Context, m *merge) error {
 	return nil
 }
 
-func (b *branchFacts) readEarlierEnv(ctx context.Context, m *merge, at place, commits []string) (standing.Earlier, error) {
+func (b *branchFacts) readEarlierEnv(ctx context.Context, m *merge, at place, commits []string) (mergestatus.Earlier, error) {
 	branch := m.change.BaseBranch
-	earlier := standing.Earlier{Env: at.Env.Name, Branch: branch, Status: b.StatusName(at, project.StageApply)}
+	earlier := mergestatus.Earlier{Env: at.Env.Name, Branch: branch, Status: b.StatusName(at, project.StageApply)}
 	env, err := repository.ReadEnv(b.snap, m.prefix(), at.Env.Name)
 	if err != nil {
 		return earlier, nil //nolint:nilerr // an apply reports an invalid record
@@ -54,7 +54,7 @@ func (b *branchFacts) readEarlierEnv(ctx context.Context, m *merge, at place, co
 		return earlier, err
 	}
 	merges, err := m.unappliedIn(ctx, at, commits)
-	merges = standing.MostTelling(merges, env.Holds.Stopped, maxAwaited)
+	merges = mergestatus.MostTelling(merges, env.Holds.Stopped, maxAwaited)
 	if r := rootstate.Unapproved(&env.States); r != nil {
 		earlier.Rewrite = r.Commit
 		merges = []record.Merge{{Commit: r.Commit}}
@@ -77,13 +77,13 @@ func (b *branchFacts) readEarlierEnv(ctx context.Context, m *merge, at place, co
 }
 
 // stoppedWhole returns a place's newest run if that applies all roots together and has stopped, or nil.
-func (b *branchFacts) stoppedWhole(ctx context.Context, at place) (whole *standing.Run, _ error) {
+func (b *branchFacts) stoppedWhole(ctx context.Context, at place) (whole *mergestatus.Run, _ error) {
 	if b.ByJob(at) {
 		return whole, nil
 	}
 	run, found, err := b.Store.NewestRun(ctx, b.client.Repo, at.Env.Name, at.Member)
 	if err == nil && found && hosting.HasStopped(run) && !run.Apply.Policy.Env.ByRoot {
-		facts, _ := b.wholeRun(b.client.Repo, at, gating.PolicyOf(b.declaration, at.Env), run)
+		facts, _ := b.wholeRun(b.client.Repo, at, guards.PolicyOf(b.declaration, at.Env), run)
 		whole = &facts
 	}
 	return whole, err

@@ -6,13 +6,11 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -42,22 +40,22 @@ type merge struct {
 	client *repository.Client
 	snap   *ledger.Snapshot
 	change engine.Change
-	policy gating.Policy
+	policy guards.Policy
 	at     place
 	// brief skips the facts that only the merge's own note needs. It is set for a merge that another one waits for.
 	brief bool
 
-	facts standing.Merge
+	facts mergestatus.Merge
 	run   hosting.Run
-	block *waiting.Wait // nil until it is read
+	block *mergestatus.Wait // nil until it is read
 	// sources has the content of the note for each source that the merge's state can come from, such as a run or the ledger.
-	sources map[standing.Source]pullview.View
+	sources map[mergestatus.Source]pullview.View
 }
 
 // add reads a merge, and those that it waits for. change has no number for a commit without a pull request.
 func (b *branchFacts) add(ctx context.Context, change engine.Change, at place) error {
 	m, err := b.read(ctx, change, at, false)
-	if err == nil && m.facts.Target.Reason == waiting.Unknown { // an apply may have started between two reads
+	if err == nil && m.facts.Target.Reason == mergestatus.ReasonUnknown { // an apply may have started between two reads
 		m, err = b.read(ctx, change, at, false)
 	}
 	if err == nil {
@@ -70,23 +68,23 @@ func (b *branchFacts) add(ctx context.Context, change engine.Change, at place) e
 }
 
 // board derives the state of each merge that was added.
-func (b *branchFacts) board() standing.Board {
-	var facts standing.Facts
+func (b *branchFacts) board() mergestatus.Board {
+	var facts mergestatus.Facts
 	for _, m := range slices.Concat(b.merges, b.awaited) {
 		facts.Merges = append(facts.Merges, m.facts)
 	}
-	board := standing.Derive(facts)
+	board := mergestatus.Derive(facts)
 	board.Merges = board.Merges[:len(b.merges)]
 	return board
 }
 
 func (b *branchFacts) read(ctx context.Context, change engine.Change, at place, brief bool) (*merge, error) {
-	policy := gating.Under(gating.PolicyOf(b.declaration, at.Env), repository.Enforced(b.client, at.Env.Name))
+	policy := guards.Under(guards.PolicyOf(b.declaration, at.Env), repository.Enforced(b.client, at.Env.Name))
 	m := &merge{
 		Reader: b.Reader, client: b.client, snap: b.snap, change: change, policy: policy, at: at, brief: brief,
-		sources: map[standing.Source]pullview.View{},
+		sources: map[mergestatus.Source]pullview.View{},
 	}
-	m.facts = standing.Merge{
+	m.facts = mergestatus.Merge{
 		Place: hosting.PlaceOf(at), Commit: change.MergeCommit, Pull: change.Number, Stacked: change.Layer != 0, Forge: b.client.Repo.Instance,
 		Progress: reconcile.Merge{ApplyOnMerge: at.Env.ApplyOnMerge || b.Job != nil, ByJob: b.ByJob(at)},
 	}
@@ -220,7 +218,7 @@ func (m *merge) readJob(ctx context.Context) error {
 	}
 	job, err := m.lastJob(ctx)
 	progress.Run = reaches(job.Cause.Commit)
-	m.facts.Job = standing.Job{Commit: job.Cause.Commit, State: job.State, Description: job.Description, URL: job.URL}
+	m.facts.Job = mergestatus.Job{Commit: job.Cause.Commit, State: job.State, Description: job.Description, URL: job.URL}
 	if job.Ended && env.StoppedAt(job.Cause.Commit) {
 		m.facts.Job.Stops = env.Holds.Stopped
 	}
@@ -229,7 +227,7 @@ func (m *merge) readJob(ctx context.Context) error {
 
 // lastJob returns the apply job that the server has started. A host without a database reads the green commit's status.
 func (m *merge) lastJob(ctx context.Context) (Dispatched, error) {
-	job, err := posting.Load[Dispatched](ctx, m.Poster.Posts, m.client.Repo, DispatchTarget(m.at))
+	job, err := hosting.LoadFact[Dispatched](ctx, m.Poster.Posts, m.client.Repo, DispatchTarget(m.at))
 	if err != nil || m.Job == nil {
 		return job, err
 	}
@@ -273,10 +271,10 @@ func (m *merge) readSource(ctx context.Context) (err error) {
 	return err
 }
 
-func (m *merge) readRun(ctx context.Context, policy gating.Policy, run hosting.Run) error {
+func (m *merge) readRun(ctx context.Context, policy guards.Policy, run hosting.Run) error {
 	account, v, err := m.mergeInRun(ctx, m.client, m.at, policy, run, m.facts.Record)
 	m.facts.Run = &account
-	m.sources[standing.FromRun] = v
+	m.sources[mergestatus.FromRun] = v
 	return err
 }
 
@@ -286,7 +284,7 @@ func (m *merge) readStoredRun(ctx context.Context) error {
 		return m.readOpenRun(ctx)
 	}
 	run := m.run
-	policy, err := gating.InForce(ctx, m.client, m.snap, m.policy, m.at.Member)
+	policy, err := guards.InForce(ctx, m.client, m.snap, m.policy, m.at.Member)
 	if err == nil && m.facts.Record != nil && !m.brief {
 		run, err = m.withoutLapsed(ctx)
 	}
@@ -318,7 +316,7 @@ func (m *merge) readOpenRun(ctx context.Context) error {
 // readVerdict adds the approvals and waivers given since the run stopped. Those that do not open its gate start no run, so
 // the run does not have them.
 func (m *merge) readVerdict(ctx context.Context) error {
-	v := m.sources[standing.FromRun]
+	v := m.sources[mergestatus.FromRun]
 	closed := applying.ClosedGates(v.Ended)
 	if len(closed) == 0 {
 		return nil
@@ -332,7 +330,7 @@ func (m *merge) readVerdict(ctx context.Context) error {
 	if len(now.Rejected) > 0 {
 		v.Note.Report.Approval.Rejected = now.Rejected
 	}
-	m.sources[standing.FromRun] = v
+	m.sources[mergestatus.FromRun] = v
 	m.facts.Run.Shown = v.Note
 	return err
 }
@@ -361,7 +359,7 @@ func (m *merge) readResult(ctx context.Context, commit string) error {
 	}
 	account, v, err := m.mergeOnLedger(ctx, m.client, m.at, commit, *merged)
 	m.facts.Result = &account
-	m.sources[standing.FromLedger] = v
+	m.sources[mergestatus.FromLedger] = v
 	return err
 }
 
@@ -393,7 +391,7 @@ func (m *merge) readObstacles(ctx context.Context) error {
 	held, heldErr := m.heldUnread(ctx)
 	idle, idleErr := m.idlePools(ctx)
 	troubles, err := m.troubles(ctx)
-	m.facts.Obstacles = standing.Obstacles{Blocked: blocked, Unread: held, Idle: idle, Troubles: troubles}
+	m.facts.Obstacles = mergestatus.Obstacles{Blocked: blocked, Unread: held, Idle: idle, Troubles: troubles}
 	return errors.Join(blockedErr, heldErr, idleErr, err)
 }
 
@@ -408,5 +406,5 @@ func (r Reader) Fingerprint(ctx context.Context, client *repository.Client, bran
 		ledgerTip = snap.Tip() + rules
 		err = errors.Join(err, rulesErr)
 	}
-	return posting.Hash(news.Hash, tip, ledgerTip), err
+	return hosting.PostHash(news.Hash, tip, ledgerTip), err
 }

@@ -3,8 +3,8 @@ package gather
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -21,16 +21,16 @@ func FreezesTarget(branch string) string { return "freezes:" + branch }
 
 // StoreFreezes copies the freezes of a branch's places from the ledger. If it cannot read them, it keeps
 // the earlier copy. The statuses report that problem.
-func StoreFreezes(ctx context.Context, posts posting.Posts, client *repository.Client, branch string, places []place) error {
+func StoreFreezes(ctx context.Context, posts hosting.Posts, client *repository.Client, branch string, places []place) error {
 	freezes, readable := freezesIn(ctx, client, places)
 	if !readable {
 		return nil
 	}
-	stored, err := posting.Load[[]Freeze](ctx, posts, client.Repo, FreezesTarget(branch))
+	stored, err := hosting.LoadFact[[]Freeze](ctx, posts, client.Repo, FreezesTarget(branch))
 	if err != nil || len(stored)+len(freezes) == 0 {
 		return err
 	}
-	return posting.SaveChanged(ctx, posts, client.Repo, FreezesTarget(branch), freezes)
+	return hosting.SaveChangedFact(ctx, posts, client.Repo, FreezesTarget(branch), freezes)
 }
 
 func freezesIn(ctx context.Context, client *repository.Client, places []place) (freezes []Freeze, readable bool) {

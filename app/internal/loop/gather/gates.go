@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -16,7 +16,7 @@ import (
 // earlier job.
 func PostedStatus(ctx context.Context, client *repository.Client, sha string, at place, stageName string) (string, error) {
 	s, err := client.Forge.Status(ctx, client.Repo, sha, note.Context(at.Context(stageName)))
-	if posting.IsRejection(err) {
+	if hosting.IsRejection(err) {
 		return "", nil
 	}
 	return s.Description, err
@@ -29,12 +29,12 @@ func GreenLines(ctx context.Context, client *repository.Client, at place, commit
 }
 
 // InForce returns a policy with the earlier approval settings that still apply, because their change is not approved yet.
-func InForce(ctx context.Context, client *repository.Client, p gating.Policy, member string) (gating.Policy, error) {
+func InForce(ctx context.Context, client *repository.Client, p guards.Policy, member string) (guards.Policy, error) {
 	snap, err := client.Snapshot(ctx)
 	if err != nil {
 		return p, err
 	}
-	return gating.InForce(ctx, client, snap, p, member)
+	return guards.InForce(ctx, client, snap, p, member)
 }
 
 // GateLines returns the ledger's approvals and other gate records of a pull request's plan or of an apply, which op names.
@@ -43,5 +43,5 @@ func GateLines(ctx context.Context, client *repository.Client, member, op string
 	if err != nil {
 		return nil, err
 	}
-	return gating.GateLines(snap, project.LedgerPrefix(member), op)
+	return guards.GateLines(snap, project.LedgerPrefix(member), op)
 }

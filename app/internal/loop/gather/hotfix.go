@@ -4,20 +4,20 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine/gate"
 )
 
 // readHotfixes says what a hotfix still needs once someone has approved it.
 func (m *merge) readHotfixes(ctx context.Context) error {
-	v := m.sources[standing.FromRun]
+	v := m.sources[mergestatus.FromRun]
 	if v.Note.Report.Green == nil {
 		return nil
 	}
 	for _, h := range v.Note.Report.Green.Hotfixes {
-		lines, err := gating.GateLines(m.snap, v.Ended.Prefix, h.Op)
+		lines, err := guards.GateLines(m.snap, v.Ended.Prefix, h.Op)
 		if err != nil {
 			return err
 		}
@@ -36,7 +36,7 @@ func (m *merge) readHotfixes(ctx context.Context) error {
 			v.Note.Warnings = append(slices.Clone(v.Note.Warnings), "the hotfix of "+h.Component+" is not approved yet: "+now.Message+".")
 		}
 	}
-	m.sources[standing.FromRun] = v
+	m.sources[mergestatus.FromRun] = v
 	m.facts.Run.Shown = v.Note
 	return nil
 }

@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
@@ -24,8 +23,8 @@ type Lapses struct {
 func LapsesTarget(env, member string) string { return "lapses:" + env + ":" + member }
 
 // LoadLapses reads a place's Lapses.
-func LoadLapses(ctx context.Context, posts posting.Posts, repo engine.Repo, env, member string) (Lapses, error) {
-	return posting.Load[Lapses](ctx, posts, repo, LapsesTarget(env, member))
+func LoadLapses(ctx context.Context, posts hosting.Posts, repo engine.Repo, env, member string) (Lapses, error) {
+	return hosting.LoadFact[Lapses](ctx, posts, repo, LapsesTarget(env, member))
 }
 
 // In returns a run with the corrections, if they are for it. The result is only for display, and must not be resumed.
@@ -50,5 +49,5 @@ func (m *merge) withoutLapsed(ctx context.Context) (hosting.Run, error) {
 	}
 	run.Apply = shown
 	l := Lapses{Run: run.ID, Saves: run.Saves, Merges: shown.Report.Green.Merges, Cover: shown.Report.Green.Cover}
-	return run, posting.Save(ctx, m.Poster.Posts, m.client.Repo, LapsesTarget(m.at.Env.Name, m.at.Member), l)
+	return run, hosting.SaveFact(ctx, m.Poster.Posts, m.client.Repo, LapsesTarget(m.at.Env.Name, m.at.Member), l)
 }

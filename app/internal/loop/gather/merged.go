@@ -4,25 +4,23 @@ import (
 	"context"
 	"errors"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/project"
 )
 
 // MergedViews derives the state of a merged pull request. With an error, it returns the views that it could derive.
 func (r Reader) MergedViews(ctx context.Context, client *repository.Client, change engine.Change, tip string) (views []pullview.View, err error) {
 	b, err := client.BoundAt(ctx, tip)
-	if problem := failure.ForUser(err); problem != nil {
+	if problem := repository.ForUser(err); problem != nil {
 		return r.invalidViews(ctx, client.Repo, change.Number, problem)
 	} else if err != nil {
 		return nil, err
@@ -52,7 +50,7 @@ func (r Reader) MergedViews(ctx context.Context, client *repository.Client, chan
 			continue
 		}
 		r.addAbsent(ctx, client, &v.Note)
-		v.Predates = declared != nil && !gating.Declares(declared, m.policy)
+		v.Predates = declared != nil && !guards.Declares(declared, m.policy)
 		views = append(views, v)
 	}
 	if err != nil {
@@ -77,7 +75,7 @@ func (r Reader) invalidViews(ctx context.Context, repo engine.Repo, number int, 
 	if len(places) == 0 {
 		places = repository.Undeclared().Places("", r.DefaultEnv)
 	}
-	return pullview.WaitViews(places, waiting.Wait{Reason: waiting.Declaration, Failure: true, Description: InvalidDescription(problem)}), err
+	return pullview.WaitViews(places, mergestatus.Wait{Reason: mergestatus.ReasonDeclaration, Failure: true, Description: InvalidDescription(problem)}), err
 }
 
 // InvalidDescription is the status of a branch whose declaration is invalid.
@@ -86,9 +84,9 @@ func InvalidDescription(problem error) string {
 }
 
 // view puts the merge's state at the top of the note that shows its run or plan.
-func (m *merge) view(ctx context.Context, s standing.Standing) (pullview.View, error) {
+func (m *merge) view(ctx context.Context, s mergestatus.Standing) (pullview.View, error) {
 	v := m.sources[s.Source]
-	if s.Source == standing.FromPlanning {
+	if s.Source == mergestatus.FromPlanning {
 		v.Note.LogURL = m.LogURL(steplog.OfApply(m.client.Repo, m.at.Env.Name, m.at.Member, s.Commit))
 	}
 	v = v.WithStanding(m.at, s)
@@ -110,7 +108,7 @@ func (m *merge) addPlan(ctx context.Context, v pullview.View) (pullview.View, er
 	}
 	in, err := m.approvalNote(ctx, m.client, m.change, m.policy, m.snap, plan)
 	if merged := m.facts.Record; merged != nil && merged.Own != nil {
-		in.Story.Inherited = standing.InheritedParts(lineage.NotIn(*merged, plan.Document))
+		in.Story.Inherited = mergestatus.InheritedParts(lineage.NotIn(*merged, plan.Document))
 	}
 	in.Report.Approval.Includes = nil                             // after the merge, this note cannot approve other merges
 	in.ApplyOnMerge = in.ApplyOnMerge || v.Standing.State.Final() // otherwise the note advises a promote

@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/impact"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/central"
+	"github.com/chant-bot/chant/engine/lists"
 )
 
 // maxLookups bounds the requests for one note.
@@ -49,7 +49,7 @@ func (r Reader) namesAt(ctx context.Context, client *repository.Client, commit s
 	if err != nil { // the plan reports it
 		return nil
 	}
-	for _, list := range impact.DeclaredLists(d, r.DefaultEnv) {
+	for _, list := range central.DeclaredLists(d, r.DefaultEnv) {
 		names = append(names, list.Names...)
 	}
 	slices.Sort(names)

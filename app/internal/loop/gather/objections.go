@@ -7,8 +7,7 @@ import (
 	"fmt"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
@@ -24,7 +23,7 @@ func reviewsTarget(number int) string { return fmt.Sprintf("reviews:%d", number)
 
 // ForgetReviews has the next reconciliation of a pull request read who requests changes.
 func (r Reader) ForgetReviews(ctx context.Context, repo engine.Repo, number int) error {
-	return posting.Save(ctx, r.Poster.Posts, repo, reviewsTarget(number), rand.Text())
+	return hosting.SaveFact(ctx, r.Poster.Posts, repo, reviewsTarget(number), rand.Text())
 }
 
 // Objections reads who requests changes on an open pull request, at most once.
@@ -69,8 +68,8 @@ func (o *Objections) current(ctx context.Context, state string) ([]string, error
 	posts := o.Poster.Posts
 	repo := o.Client.Repo
 	target := fmt.Sprintf("objectors:%d", o.Number)
-	version, versionErr := posting.Load[string](ctx, posts, repo, reviewsTarget(o.Number))
-	stored, err := posting.Load[storedObjectors](ctx, posts, repo, target)
+	version, versionErr := hosting.LoadFact[string](ctx, posts, repo, reviewsTarget(o.Number))
+	stored, err := hosting.LoadFact[storedObjectors](ctx, posts, repo, target)
 	err = errors.Join(versionErr, err)
 	if err != nil || o.Job == nil && stored.Key == version+state {
 		return stored.Logins, err
@@ -79,7 +78,7 @@ func (o *Objections) current(ctx context.Context, state string) ([]string, error
 	if err != nil {
 		return nil, err
 	}
-	return logins, posting.Save(ctx, posts, repo, target, storedObjectors{version + state, logins})
+	return logins, hosting.SaveFact(ctx, posts, repo, target, storedObjectors{version + state, logins})
 }
 
 // ReviewedTarget is the storage key of whether a pull request has a new review.
@@ -87,5 +86,5 @@ func ReviewedTarget(number int) string { return fmt.Sprintf("reviewed:%d", numbe
 
 // Reviewed notes that a pull request has a new review, so that only the next reconciliation spends a request on reading it.
 func (r Reader) Reviewed(ctx context.Context, repo engine.Repo, number int) error {
-	return errors.Join(posting.Save(ctx, r.Poster.Posts, repo, ReviewedTarget(number), true), r.ForgetReviews(ctx, repo, number))
+	return errors.Join(hosting.SaveFact(ctx, r.Poster.Posts, repo, ReviewedTarget(number), true), r.ForgetReviews(ctx, repo, number))
 }

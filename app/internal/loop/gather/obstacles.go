@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -58,7 +58,7 @@ func RejectedTarget(branch string) string { return "rejected:" + branch }
 
 // ObstacleAt reads a stored obstacle.
 func (r Reader) ObstacleAt(ctx context.Context, client *repository.Client, target string) (Obstacle, error) {
-	return posting.Load[Obstacle](ctx, r.Poster.Posts, client.Repo, target)
+	return hosting.LoadFact[Obstacle](ctx, r.Poster.Posts, client.Repo, target)
 }
 
 // rejectedWrite returns the rejected ledger or lease push that holds up a branch, or nil.
@@ -75,9 +75,9 @@ func (r Reader) rejectedWrite(ctx context.Context, client *repository.Client, br
 }
 
 // BlockedByPush describes a rejected push. It returns the zero value for nil.
-func BlockedByPush(r *Rejection) waiting.Wait {
+func BlockedByPush(r *Rejection) mergestatus.Wait {
 	if r == nil {
-		return waiting.Wait{}
+		return mergestatus.Wait{}
 	}
 	if r.Aside != nil {
 		return r.Aside.blocked()
@@ -90,8 +90,8 @@ func BlockedByPush(r *Rejection) waiting.Wait {
 		kind = "ledger"
 	}
 	text := strings.TrimSpace(r.Remote + "\n" + r.Reason)
-	return waiting.Wait{
-		Reason: waiting.PushRejected, Failure: true,
+	return mergestatus.Wait{
+		Reason: mergestatus.ReasonPushRejected, Failure: true,
 		Description: note.Description(kind + " push rejected: " + strings.ReplaceAll(cmp.Or(r.Remote, r.Reason), "\n", " ")),
 		Details:     "The forge rejected the push of " + note.Inline(r.Ref) + ":\n\n" + note.Fence("", text) + "\n" + pushFix(text) + " The push is retried automatically.\n",
 	}
@@ -128,9 +128,9 @@ func (a Aside) Why() string {
 	return fmt.Sprintf("%s job set aside: the server crashed %d times while it ran", a.Kind, a.Crashes)
 }
 
-func (a Aside) blocked() waiting.Wait {
-	return waiting.Wait{
-		Reason: waiting.JobFailing, Failure: true,
+func (a Aside) blocked() mergestatus.Wait {
+	return mergestatus.Wait{
+		Reason: mergestatus.ReasonJobFailing, Failure: true,
 		Description: note.Description(a.Why() + "; comment chant apply to try again"),
 		Details: fmt.Sprintf("The server crashed %d times while this branch's %s job ran, so the job is set aside until %s UTC. "+
 			"The operator finds it in the log as %s. Comment `chant apply` to try it now.\n", a.Crashes, a.Kind, a.Until.UTC().Format("2006-01-02 15:04"), a.Ref),

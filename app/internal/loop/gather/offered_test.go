@@ -6,11 +6,11 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/dev/offertest"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/rules/story"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/story"
 )
 
 func TestNotesAndRepliesShowAllThatTheyOffer(t *testing.T) {
@@ -23,7 +23,7 @@ func TestNotesAndRepliesShowAllThatTheyOffer(t *testing.T) {
 
 		s := story.Tell(story.Past{Merge: w.Own}, applying.StoryRun(w.Apply, false))
 		run.Apply = applying.AsTold(w.Apply, s)
-		v := r.reportView(engine.Repo{}, at, w.Policy, run, s.Report, standing.NoteStory(s))
+		v := r.reportView(engine.Repo{}, at, w.Policy, run, s.Report, mergestatus.NoteStory(s))
 		w.CheckOrigins(t, "the note of #2", note.Render(v.Note, note.Limit(engine.GitHub)))
 
 		refused := note.Refused{Kind: note.UnknownPlan, Op: w.Op, Gate: w.Gate.Name, Now: w.Gate.Digest, Plan: new(applying.AskedAt(w.Apply, w.Gate))}

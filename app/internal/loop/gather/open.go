@@ -8,20 +8,19 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
@@ -53,7 +52,7 @@ func (r Reader) OpenViews(ctx context.Context, client *repository.Client, change
 		shown[at.Context(project.StagePlan)] = true
 		var in note.Input
 		var earlier []hosting.Plan
-		policy, err := gating.InForce(ctx, client, snap, policy, plan.Member)
+		policy, err := guards.InForce(ctx, client, snap, policy, plan.Member)
 		if err == nil {
 			in, err = r.approvalNote(ctx, client, change, policy, snap, plan)
 		}
@@ -74,7 +73,7 @@ func (r Reader) OpenViews(ctx context.Context, client *repository.Client, change
 			below, err = recording.ApprovedPlans(snap, hosting.QuestionOf(plan, client, change, policy, nil), in.Report.Approval.Includes)
 		}
 		if pool := strandedPlan(stranded, change, at); pool != "" {
-			in.Warnings = append(in.Warnings, "A new plan waits. "+strings.TrimSpace(waiting.ForWorker(pool).Details))
+			in.Warnings = append(in.Warnings, "A new plan waits. "+strings.TrimSpace(mergestatus.WaitForWorker(pool).Details))
 		}
 		errs = append(errs, err)
 		if err == nil {
@@ -99,17 +98,17 @@ func (r Reader) OpenViews(ctx context.Context, client *repository.Client, change
 }
 
 // StoredPolicy returns the approval policy of a stored plan's environment, or false if the server no longer plans that.
-func (r Reader) StoredPolicy(d *project.Declaration, branch, env string) (gating.Policy, bool) {
+func (r Reader) StoredPolicy(d *project.Declaration, branch, env string) (guards.Policy, bool) {
 	for _, e := range d.EnvsOf(branch, r.DefaultEnv) {
 		if e.Name == env && !e.InCI() {
-			return gating.PolicyOf(d, e), true
+			return guards.PolicyOf(d, e), true
 		}
 	}
-	return gating.Policy{}, false
+	return guards.Policy{}, false
 }
 
 // PlanNote is the note of a plan before its gate is read.
-func (r Reader) PlanNote(repo engine.Repo, change engine.Change, policy gating.Policy, plan hosting.Plan) note.Input {
+func (r Reader) PlanNote(repo engine.Repo, change engine.Change, policy guards.Policy, plan hosting.Plan) note.Input {
 	env := policy.Env
 	approvers := gate.Approvers{Env: policy.Env}
 	in := note.Input{
@@ -117,7 +116,7 @@ func (r Reader) PlanNote(repo engine.Repo, change engine.Change, policy gating.P
 		RunURL: r.PlanURL(plan), LogURL: r.LogURL(steplog.OfPlan(repo, change.Number, plan.Head)),
 		BaseBranch: change.BaseBranch, BaseTip: plan.BaseTip, NothingDue: plan.NothingDue, NotIsolated: r.NotIsolated,
 		ApplyOnMerge: env.ApplyOnMerge || env.Name == "", // without a policy, the note must not say that it is off
-		Ask:          note.Ask{MinApprovals: env.MinApprovals, Approvers: approvers.Common(), Deadlock: approvers.Deadlock() != "", Review: policy.ReviewRules, Unenforced: policy.Refuse, SignFlags: gating.PullSignFlags(policy)},
+		Ask:          note.Ask{MinApprovals: env.MinApprovals, Approvers: approvers.Common(), Deadlock: approvers.Deadlock() != "", Review: policy.ReviewRules, Unenforced: policy.Refuse, SignFlags: guards.PullSignFlags(policy)},
 	}
 	in.Ask.DeclaredIn = env.DeclaredIn
 	in.Ask.Central = env.Central
@@ -137,7 +136,7 @@ func (r Reader) PlanNote(repo engine.Repo, change engine.Change, policy gating.P
 }
 
 // HasNoChecks reports whether the declaration makes every merge green without checks. It is false if that cannot be read.
-func HasNoChecks(ctx context.Context, client *repository.Client, policy gating.Policy) bool {
+func HasNoChecks(ctx context.Context, client *repository.Client, policy guards.Policy) bool {
 	if policy.Env.DeclaredAt == "" {
 		return false
 	}
@@ -157,7 +156,7 @@ func changedRules(doc *changeset.Document, env project.Env) (names []string) {
 }
 
 // approvalNote is PlanNote with the state of the gate.
-func (r Reader) approvalNote(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, snap *ledger.Snapshot, plan hosting.Plan) (note.Input, error) {
+func (r Reader) approvalNote(ctx context.Context, client *repository.Client, change engine.Change, policy guards.Policy, snap *ledger.Snapshot, plan hosting.Plan) (note.Input, error) {
 	in := r.PlanNote(client.Repo, change, policy, plan)
 	in.NoChecks = HasNoChecks(ctx, client, policy)
 	who, err := r.AddAuthors(ctx, client, change, policy, plan.Report.Base, &in.Ask)
@@ -174,7 +173,7 @@ func (r Reader) approvalNote(ctx context.Context, client *repository.Client, cha
 
 // AddAuthors names the authors in a note under the review rule, and returns who may approve. The
 // authors are cached, because only the note and the statuses depend on them.
-func (r Reader) AddAuthors(ctx context.Context, client *repository.Client, change engine.Change, policy gating.Policy, base string, ask *note.Ask) (*repository.Approvers, error) {
+func (r Reader) AddAuthors(ctx context.Context, client *repository.Client, change engine.Change, policy guards.Policy, base string, ask *note.Ask) (*repository.Approvers, error) {
 	if !policy.ReviewRules {
 		return client.Approvers(policy.Env, nil), nil
 	}
@@ -240,7 +239,7 @@ func (r Reader) ClosedViews(ctx context.Context, client *repository.Client, chan
 	for _, state := range states {
 		v := pullview.ProgressView(pullview.PlaceOf(state), project.StagePlan, "", "closed without a merge")
 		if plan, found := hosting.PlanAt(plans, v.At); found {
-			in := r.PlanNote(client.Repo, change, gating.Policy{}, plan)
+			in := r.PlanNote(client.Repo, change, guards.Policy{}, plan)
 			in.Report.Approval = report.Approval{Status: report.Pending}
 			in.Shown = nil
 			in.Again = ""
@@ -257,7 +256,7 @@ func (r Reader) ClosedViews(ctx context.Context, client *repository.Client, chan
 
 // withoutRetired leaves out the environments whose plans are all from before the pull request was closed.
 func (r Reader) withoutRetired(ctx context.Context, repo engine.Repo, number int, plans []hosting.Plan) ([]hosting.Plan, error) {
-	retired, err := posting.Load[int64](ctx, r.Poster.Posts, repo, hosting.ClosedTarget(number))
+	retired, err := hosting.LoadFact[int64](ctx, r.Poster.Posts, repo, hosting.ClosedTarget(number))
 	return slices.DeleteFunc(slices.Clone(plans), func(old hosting.Plan) bool {
 		return !slices.ContainsFunc(plans, func(p hosting.Plan) bool { return p.Env == old.Env && p.ID > retired })
 	}), err
@@ -305,5 +304,5 @@ func (r Reader) outdated(ctx context.Context, snap *ledger.Snapshot, q recording
 	if moved, err := recording.SourcesMoved(ctx, r.Stage, q, plan.Head, tip); err != nil || moved {
 		return moved, err
 	}
-	return false, r.Poster.Posts.SavePost(ctx, q.Site.Repo, target, posting.Post{Hash: checked})
+	return false, r.Poster.Posts.SavePost(ctx, q.Site.Repo, target, hosting.Post{Hash: checked})
 }

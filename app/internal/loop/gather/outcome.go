@@ -7,14 +7,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/story"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/reconcile"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/story"
 )
 
 // maxCompared bounds the files that superseded reads.
@@ -52,7 +52,7 @@ func (r Reader) removed(ctx context.Context, client *repository.Client, at place
 }
 
 func (r Reader) revisionsOf(client *repository.Client, at place, members []string) *planning.Revisions {
-	shown := gating.Shown{Sources: map[string]string{}}
+	shown := guards.Shown{Sources: map[string]string{}}
 	for _, name := range members {
 		shown.Sources[name] = "unknown"
 	}

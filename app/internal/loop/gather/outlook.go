@@ -3,15 +3,14 @@ package gather
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -71,7 +70,7 @@ func jobDocument(ctx context.Context, client *repository.Client, snap *ledger.Sn
 	if shown == plan.Report.Digest {
 		return plan.Report.ChangeSet, nil
 	}
-	side, err := gating.ApprovedSide(snap, project.LedgerPrefix(plan.Member), shown, "")
+	side, err := guards.ApprovedSide(snap, project.LedgerPrefix(plan.Member), shown, "")
 	return side.Doc, err
 }
 
@@ -92,5 +91,5 @@ func HoldsKey(snap *ledger.Snapshot, member, env string) (string, error) {
 	if err != nil || len(h.Holds)+len(h.Stopped) == 0 {
 		return "", err
 	}
-	return posting.Hash(string(record.Holds{Holds: h.Holds, Stopped: h.Stopped}.JSON())), nil
+	return hosting.PostHash(string(record.Holds{Holds: h.Holds, Stopped: h.Stopped}.JSON())), nil
 }

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -20,7 +20,7 @@ import (
 const maxPushes = 10
 
 // Pushes derives the state of each unapplied commit that was pushed to a branch without a pull request.
-func (r Reader) Pushes(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, b repository.Bound, branch, tip string) ([]standing.Entry, error) {
+func (r Reader) Pushes(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, b repository.Bound, branch, tip string) ([]mergestatus.Entry, error) {
 	facts := branchFacts{Reader: r, client: client, snap: snap, declaration: b.Declaration, places: b.Places(branch, r.DefaultEnv)}
 	for _, at := range r.OfServer(facts.places) {
 		if !at.Env.ApplyOnMerge {

@@ -6,10 +6,8 @@ import (
 	"errors"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -17,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/reconcile"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // rewriteNotice says that a place's branch was rewritten and what follows from that, or returns "".
@@ -30,12 +29,12 @@ func rewriteNotice(ctx context.Context, client *repository.Client, snap *ledger.
 		return "", err
 	}
 	if r := rootstate.Unapproved(&env.States); r != nil {
-		return waiting.RewriteNotice(branch, at.Env.Name, cmp.Or(missing, r.Replaced)), nil
+		return mergestatus.RewriteNotice(branch, at.Env.Name, cmp.Or(missing, r.Replaced)), nil
 	}
 	if missing == "" {
 		return "", nil
 	}
-	return waiting.RewriteNotice(branch, at.Env.Name, missing) + " But if the next merge brings that commit back, the earlier approvals count again.", nil
+	return mergestatus.RewriteNotice(branch, at.Env.Name, missing) + " But if the next merge brings that commit back, the earlier approvals count again.", nil
 }
 
 // missingOn returns a deployed commit that a branch lacks, or "".
@@ -73,7 +72,7 @@ func (m *merge) readLine(ctx context.Context) error {
 	if err := errors.Join(envErr, err); err != nil || m.client.Clone.Shallow() {
 		return err
 	}
-	m.facts.Line = &standing.Line{Place: waiting.Place{
+	m.facts.Line = &mergestatus.Line{HistoryPlace: mergestatus.HistoryPlace{
 		Branch: branch, Merge: commit, Line: repository.SHAs(line), Env: env, Recorded: m.facts.Record != nil, Contained: m.isContained(ctx),
 		AppliedSince: repository.IndexOf(line, commit) < 0 && env.Applied != nil && m.isNewer(ctx, env.Applied.Commit),
 	}}
@@ -131,6 +130,6 @@ func (m *merge) readNewest(ctx context.Context, line []git.Commit) error {
 	facts, v := m.wholeRun(m.client.Repo, m.at, m.policy, run)
 	v.Note.Warnings = append(v.Note.Warnings, note.Inline(m.change.BaseBranch)+" was rewritten since this merge. This is the apply of what the branch has now.")
 	m.facts.Line.Newest = &facts
-	m.sources[standing.FromRewrite] = v
+	m.sources[mergestatus.FromRewrite] = v
 	return nil
 }

@@ -6,12 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -28,7 +27,7 @@ func (r Reader) retrying(ctx context.Context, repo engine.Repo, run hosting.Run)
 	}
 	env := run.Apply.Report.Env
 	member := run.Apply.Member
-	if id, err := posting.Load[int64](ctx, r.Poster.Posts, repo, RetryTarget(env, member)); err != nil || id != run.ID {
+	if id, err := hosting.LoadFact[int64](ctx, r.Poster.Posts, repo, RetryTarget(env, member)); err != nil || id != run.ID {
 		return false, err
 	}
 	newest, _, err := r.Store.NewestRun(ctx, repo, env, member)
@@ -36,12 +35,12 @@ func (r Reader) retrying(ctx context.Context, repo engine.Repo, run hosting.Run)
 }
 
 // RunView is the note and status of a whole apply, on every host.
-func (r Reader) RunView(repo engine.Repo, at place, policy gating.Policy, run hosting.Run) pullview.View {
+func (r Reader) RunView(repo engine.Repo, at place, policy guards.Policy, run hosting.Run) pullview.View {
 	facts, v := r.wholeRun(repo, at, policy, run)
 	return v.WithStanding(at, facts.Standing())
 }
 
-func (r Reader) wholeRun(repo engine.Repo, at place, policy gating.Policy, run hosting.Run) (standing.Run, pullview.View) {
+func (r Reader) wholeRun(repo engine.Repo, at place, policy guards.Policy, run hosting.Run) (mergestatus.Run, pullview.View) {
 	v := r.reportView(repo, at, policy, run, run.Apply.Total(), note.Story{})
 	facts := hosting.RunFacts(run, v.Note, r.RetryAdvice(at))
 	v.Note.Report.Green = withoutUntouched(v.Note.Report.Green, run.Apply)
@@ -54,7 +53,7 @@ func (r Reader) wholeRun(repo engine.Repo, at place, policy gating.Policy, run h
 }
 
 // reportView is the note of a run, without the line about the merge's state.
-func (r Reader) reportView(repo engine.Repo, at place, policy gating.Policy, run hosting.Run, shown report.Report, s note.Story) pullview.View {
+func (r Reader) reportView(repo engine.Repo, at place, policy guards.Policy, run hosting.Run, shown report.Report, s note.Story) pullview.View {
 	a := run.Apply
 	retry := r.RetryAdvice(at)
 	v := pullview.View{At: at, RunID: run.ID, Note: note.Input{

@@ -5,9 +5,8 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -24,7 +23,7 @@ func (r Reader) PlansOf(ctx context.Context, client *repository.Client, change e
 		return nil, nil, err
 	}
 	b, err := client.BoundAt(ctx, tip)
-	if failure.ForUser(err) != nil {
+	if repository.ForUser(err) != nil {
 		if atOnce {
 			return plans, nil, nil // the note reports it
 		}

@@ -7,33 +7,32 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/rules/story"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/story"
 )
 
 // ViewInRun is the view of a merge for a host that has only the apply which has just ended. m may be nil.
 func (r Reader) ViewInRun(ctx context.Context, client *repository.Client, at place, a *applying.Apply, m *record.Merge) (pullview.View, error) {
 	account, v, runErr := r.mergeInRun(ctx, client, at, a.Policy, hosting.Run{Apply: a, Status: hosting.RunEnded}, m)
 	missed, err := missedRoots(ctx, client, at, m)
-	s := standing.Merge{Record: m, Run: &account, Missed: missed}.InRun()
+	s := mergestatus.Merge{Record: m, Run: &account, Missed: missed}.InRun()
 	if s.Source == "" {
 		v = pullview.View{}
 	}
@@ -41,18 +40,18 @@ func (r Reader) ViewInRun(ctx context.Context, client *repository.Client, at pla
 }
 
 // mergeInRun returns what a run has done with one merge's changes, and the note that shows it. m may be nil.
-func (r Reader) mergeInRun(ctx context.Context, client *repository.Client, at place, policy gating.Policy, run hosting.Run, m *record.Merge) (standing.Account, pullview.View, error) {
+func (r Reader) mergeInRun(ctx context.Context, client *repository.Client, at place, policy guards.Policy, run hosting.Run, m *record.Merge) (mergestatus.Account, pullview.View, error) {
 	a := run.Apply
 	noChanges := m == nil || m.Status == string(report.Nothing)
 	neverPlanned := len(a.Report.Members) == 0 && !hosting.HasSucceeded(run)
 	if noChanges || neverPlanned || a.Report.Refusal == report.NotGreen {
 		facts, v := r.wholeRun(client.Repo, at, policy, run) // it concerns every merge alike
-		return standing.Account{Run: facts}, v, nil
+		return mergestatus.Account{Run: facts}, v, nil
 	}
 	past, pastErr := readPast(ctx, client, at, *m, a.Report.Head)
 	told, err := readStoryRun(ctx, client, run)
 	if err := errors.Join(pastErr, err); err != nil {
-		return standing.Account{}, pullview.View{}, err
+		return mergestatus.Account{}, pullview.View{}, err
 	}
 	s := story.Tell(past, told)
 	if s.Finished && r.superseded(ctx, client, at, past, a.Report.Head) {
@@ -63,38 +62,38 @@ func (r Reader) mergeInRun(ctx context.Context, client *repository.Client, at pl
 	if !s.Applying {
 		run.Status = hosting.RunEnded
 	}
-	v := r.reportView(client.Repo, at, policy, run, s.Report, standing.NoteStory(s))
+	v := r.reportView(client.Repo, at, policy, run, s.Report, mergestatus.NoteStory(s))
 	v.AppliedAt = past.AppliedAt()
 	maps.Copy(v.Note.ApprovedBy, past.ApproversByRoot())
 	for _, g := range applying.ClosedGates(run.Apply) { // without the gate of all roots, several are offered
-		if g.Kind == gates.Root && len(g.Missing) > 0 && !slices.ContainsFunc(v.Note.Ask.Missing, func(n gate.Need) bool { return n.Member == g.Missing[0].Member }) {
+		if g.Kind == applygates.Root && len(g.Missing) > 0 && !slices.ContainsFunc(v.Note.Ask.Missing, func(n gate.Need) bool { return n.Member == g.Missing[0].Member }) {
 			v.Note.Ask.Missing = slices.Concat(v.Note.Ask.Missing, g.Missing)
 		}
 	}
-	return standing.AccountOf(hosting.RunFacts(run, v.Note, r.RetryAdvice(at)), s), v, nil
+	return mergestatus.AccountOf(hosting.RunFacts(run, v.Note, r.RetryAdvice(at)), s), v, nil
 }
 
 // mergeOnLedger is mergeInRun for an applied merge whose run is not stored. It reads the ledger instead.
-func (r Reader) mergeOnLedger(ctx context.Context, client *repository.Client, at place, commit string, m record.Merge) (standing.Account, pullview.View, error) {
+func (r Reader) mergeOnLedger(ctx context.Context, client *repository.Client, at place, commit string, m record.Merge) (mergestatus.Account, pullview.View, error) {
 	past, err := readPast(ctx, client, at, m, commit)
 	if err != nil {
-		return standing.Account{}, pullview.View{}, err
+		return mergestatus.Account{}, pullview.View{}, err
 	}
 	if r.superseded(ctx, client, at, past, commit) {
 		account, v := undoneMerge(past, commit)
 		return account, v, nil
 	}
 	s := past.Result(commit)
-	in := note.Input{Report: s.Report, Story: standing.NoteStory(s), Forge: client.Repo.Instance, ApprovedBy: past.ApproversByRoot()}
-	return standing.AccountOf(standing.Run{Report: s.Report, Shown: in}, s), pullview.View{Note: in, AppliedAt: past.AppliedAt()}, nil
+	in := note.Input{Report: s.Report, Story: mergestatus.NoteStory(s), Forge: client.Repo.Instance, ApprovedBy: past.ApproversByRoot()}
+	return mergestatus.AccountOf(mergestatus.Run{Report: s.Report, Shown: in}, s), pullview.View{Note: in, AppliedAt: past.AppliedAt()}, nil
 }
 
 // undoneMerge describes a merge that was reverted. It lists what a failed run had already applied, because a revert restores
 // no data.
-func undoneMerge(past story.Past, commit string) (standing.Account, pullview.View) {
+func undoneMerge(past story.Past, commit string) (mergestatus.Account, pullview.View) {
 	var v pullview.View
-	v.Note.Story.Settled = standing.NoteStory(story.Story{Settled: past.DoneDespite(commit)}).Settled
-	return standing.Account{Run: standing.Run{Report: report.Report{Head: commit}}, Finished: true, Undone: true}, v
+	v.Note.Story.Settled = mergestatus.NoteStory(story.Story{Settled: past.DoneDespite(commit)}).Settled
+	return mergestatus.Account{Run: mergestatus.Run{Report: report.Report{Head: commit}}, Finished: true, Undone: true}, v
 }
 
 func readStoryRun(ctx context.Context, client *repository.Client, run hosting.Run) (story.Run, error) {
@@ -140,7 +139,7 @@ func approvedEntries(snap *ledger.Snapshot, prefix string, m record.Merge) map[r
 	if m.Approved == nil {
 		return nil
 	}
-	side, err := gating.ApprovedSide(snap, prefix, *m.Approved, m.Evidence)
+	side, err := guards.ApprovedSide(snap, prefix, *m.Approved, m.Evidence)
 	if err != nil || side.Doc == nil {
 		return nil
 	}
@@ -185,8 +184,8 @@ func inheritedTarget(number int, plan hosting.Plan) string {
 
 // PullPlan returns a pull request's plan for a reply that asks for its approval, with the earlier merges whose changes it
 // includes.
-func PullPlan(ctx context.Context, posts posting.Posts, repo engine.Repo, number int, plan hosting.Plan) (note.Asked, error) {
-	known, err := posting.Load[inheritedBy](ctx, posts, repo, inheritedTarget(number, plan))
+func PullPlan(ctx context.Context, posts hosting.Posts, repo engine.Repo, number int, plan hosting.Plan) (note.Asked, error) {
+	known, err := hosting.LoadFact[inheritedBy](ctx, posts, repo, inheritedTarget(number, plan))
 	r := plan.Report
 	return note.Asked{Gate: r.Gate, Document: plan.Document, RunsCode: r.RunsCode, Details: r.Details, Origins: note.Origins{Parts: known.of(plan)}}, err
 }
@@ -195,14 +194,14 @@ func PullPlan(ctx context.Context, posts posting.Posts, repo engine.Repo, number
 // stored, because the plan still has them after those merges have applied, until it is replaced.
 func (r Reader) AddInherited(ctx context.Context, snap *ledger.Snapshot, q recording.PullQuestion, plan hosting.Plan, in *note.Input) error {
 	target := inheritedTarget(q.Number, plan)
-	known, err := posting.Load[inheritedBy](ctx, r.Poster.Posts, q.Site.Repo, target)
+	known, err := hosting.LoadFact[inheritedBy](ctx, r.Poster.Posts, q.Site.Repo, target)
 	var others lineage.Others
 	if err == nil && len(in.Report.Approval.Includes) > 0 {
 		_, others, err = recording.Split(ctx, snap, q)
 	}
 	parts := known.of(plan)
 	grown := false
-	for part, merges := range standing.InheritedParts(others) {
+	for part, merges := range mergestatus.InheritedParts(others) {
 		if parts[part] == nil {
 			parts[part] = merges
 			grown = true
@@ -216,5 +215,5 @@ func (r Reader) AddInherited(ctx context.Context, snap *ledger.Snapshot, q recor
 	for part, merges := range parts {
 		known.Parts = append(known.Parts, inheritedPart{part, merges})
 	}
-	return posting.Save(ctx, r.Poster.Posts, q.Site.Repo, target, known)
+	return hosting.SaveFact(ctx, r.Poster.Posts, q.Site.Repo, target, known)
 }

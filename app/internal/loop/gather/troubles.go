@@ -5,9 +5,7 @@ import (
 	"errors"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -30,9 +28,9 @@ func TroubleTarget(kind, branch, env, member string) string {
 }
 
 // troubles reads why the jobs that the merge needs are failing or waiting.
-func (m *merge) troubles(ctx context.Context) (all standing.Troubles, err error) {
-	read := func(kind, env, member string) waiting.Trouble {
-		t, loadErr := posting.Load[waiting.Trouble](ctx, m.Poster.Posts, m.client.Repo, TroubleTarget(kind, m.change.BaseBranch, env, member))
+func (m *merge) troubles(ctx context.Context) (all mergestatus.Troubles, err error) {
+	read := func(kind, env, member string) mergestatus.Trouble {
+		t, loadErr := hosting.LoadFact[mergestatus.Trouble](ctx, m.Poster.Posts, m.client.Repo, TroubleTarget(kind, m.change.BaseBranch, env, member))
 		err = errors.Join(err, loadErr)
 		return t
 	}
@@ -61,7 +59,7 @@ func strandedPlan(jobs []hosting.Stranded, change engine.Change, at place) strin
 }
 
 // idlePools reads which jobs of the merge's branch have no worker.
-func (m *merge) idlePools(ctx context.Context) (idle standing.Idle, _ error) {
+func (m *merge) idlePools(ctx context.Context) (idle mergestatus.Idle, _ error) {
 	jobs, err := m.Queue.Stranded(ctx, m.client.Repo)
 	if err != nil || m.facts.Progress.ByJob {
 		return idle, err

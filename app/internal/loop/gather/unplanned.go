@@ -7,10 +7,9 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/steplog"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -69,11 +68,11 @@ func (r Reader) HeldStatus(ctx context.Context, client *repository.Client, chang
 	// It needs a checkout, so its result is stored.
 	target := fmt.Sprintf("untouched:%d", change.Number)
 	commits := PlanningKey(change) + " " + tip
-	last, err := posting.Load[check](ctx, r.Poster.Posts, client.Repo, target)
+	last, err := hosting.LoadFact[check](ctx, r.Poster.Posts, client.Repo, target)
 	if err == nil && last.Of != commits {
 		last.Untouched, err = planning.Untouched(ctx, r.Stage, client, change, tip)
 		if err == nil {
-			err = posting.Save(ctx, r.Poster.Posts, client.Repo, target, check{commits, last.Untouched})
+			err = hosting.SaveFact(ctx, r.Poster.Posts, client.Repo, target, check{commits, last.Untouched})
 		}
 	}
 	if state, description := note.Status(report.Report{Stage: report.Plan, Status: report.Nothing}); err == nil && last.Untouched {
@@ -99,7 +98,7 @@ func (r Reader) UnplannedViews(ctx context.Context, client *repository.Client, c
 // PendingViews derives the state of the places that the server has yet to plan.
 func (r Reader) PendingViews(ctx context.Context, client *repository.Client, change engine.Change, places []place, tip, why string) (views []pullview.View, err error) {
 	stranded, strandedErr := r.Queue.Stranded(ctx, client.Repo)
-	running, err := posting.Load[string](ctx, r.Poster.Posts, client.Repo, PlanningTarget(change.Number))
+	running, err := hosting.LoadFact[string](ctx, r.Poster.Posts, client.Repo, PlanningTarget(change.Number))
 	s := pullview.Status{Stage: project.StagePlan}
 	s.State, s.Description = note.PendingStatus(project.StagePlan, nil)
 	if err == nil && why != "" && len(places) > 0 {
@@ -109,7 +108,7 @@ func (r Reader) PendingViews(ctx context.Context, client *repository.Client, cha
 	}
 	for _, v := range pullview.ProgressViews(places, s.Stage, s.State, s.Description) {
 		if pool := strandedPlan(stranded, change, v.At); pool != "" && why == "" {
-			v = pullview.ProgressView(v.At, s.Stage, s.State, waiting.ForWorker(pool).Description)
+			v = pullview.ProgressView(v.At, s.Stage, s.State, mergestatus.WaitForWorker(pool).Description)
 		}
 		v.Declined = why != ""
 		if s.State == note.Success {

@@ -7,15 +7,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/unread"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/unread"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -54,20 +54,20 @@ func (r Reader) NextApply(ctx context.Context, client *repository.Client, at pla
 
 // HeldUnread says which unreadable comment or review holds back the next apply of a place. One that may still arrive is not
 // shown.
-func (r Reader) HeldUnread(ctx context.Context, client *repository.Client, at place) (waiting.Wait, error) {
+func (r Reader) HeldUnread(ctx context.Context, client *repository.Client, at place) (mergestatus.Wait, error) {
 	if !at.Env.ApplyOnMerge {
-		return waiting.Wait{}, nil
+		return mergestatus.Wait{}, nil
 	}
 	held, _, err := r.UnreadHold(ctx, client, at.Env.Branch, at.Env.Name, at.Member)
 	return r.waitFor(held), err
 }
 
-func (r Reader) waitFor(held unread.List) waiting.Wait {
+func (r Reader) waitFor(held unread.List) mergestatus.Wait {
 	held = held.Where(func(i unread.Item) bool { return i.Overdue(r.Now()) })
 	if len(held) == 0 {
-		return waiting.Wait{}
+		return mergestatus.Wait{}
 	}
-	return waiting.Wait{Reason: waiting.Unread, Description: HeldBy(held[0]), Details: UnreadDetails(held[0])}
+	return mergestatus.Wait{Reason: mergestatus.ReasonUnread, Description: HeldBy(held[0]), Details: UnreadDetails(held[0])}
 }
 
 // RecordHolds returns the unread revocations and dismissals on merges that a place has yet to record. NextApply knows only
@@ -108,7 +108,7 @@ func approvalUnrecorded(ctx context.Context, client *repository.Client, at place
 }
 
 // heldUnread is HeldUnread, or the hold of the records if the merge waits for its own.
-func (m *merge) heldUnread(ctx context.Context) (waiting.Wait, error) {
+func (m *merge) heldUnread(ctx context.Context) (mergestatus.Wait, error) {
 	wait, err := m.HeldUnread(ctx, m.client, m.at)
 	if err != nil || wait.Reason != "" || !m.facts.Progress.RecordDue {
 		return wait, err

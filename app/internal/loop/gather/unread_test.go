@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/rules/unread"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/unread"
 )
 
 func TestAHoldsStatusKeepsItsNextStep(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -73,7 +73,7 @@ func whyNoPlanJob(ctx context.Context, client *repository.Client, change engine.
 		problem = NoWorkflow(at)
 	}
 	left, err := client.Forge.Status(ctx, client.Repo, change.Head, note.Context(at.Context(project.StagePlan)))
-	if posting.IsRejection(err) || left.Description == problem {
+	if hosting.IsRejection(err) || left.Description == problem {
 		return problem, nil
 	}
 	return "", err

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/applygates"
 )
 
 // maxHeads bounds the pull requests whose authors are cached.
@@ -37,7 +37,7 @@ func (c *AuthorCache) Of(ctx context.Context, client *repository.Client, change 
 		return known.authors, nil
 	}
 	authors, err := client.Authors(ctx, change, base)
-	if err != nil || gates.HasUnknown(authors) { // no event tells that an address was linked
+	if err != nil || applygates.HasUnknown(authors) { // no event tells that an address was linked
 		return authors, err
 	}
 	c.mu.Lock()

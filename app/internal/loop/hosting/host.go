@@ -15,7 +15,6 @@ package hosting
 
 import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/engine"
 )
 
@@ -28,7 +27,7 @@ type Host struct {
 	Queue Queue
 	// Job is nil on a server.
 	Job    *Job
-	Poster *posting.Poster
+	Poster *Poster
 	// Audit records decisions. It may be nil.
 	Audit Audit
 	// Pages is the base URL of the server's web pages, or "".

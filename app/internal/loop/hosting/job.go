@@ -6,9 +6,8 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 )
 
@@ -49,7 +48,7 @@ func (j *Job) Logf(format string, args ...any) {
 func (j *Job) adjust(places []place) ([]place, error) {
 	i := slices.IndexFunc(places, func(at place) bool { return at.Env.Name == j.Env })
 	if i < 0 {
-		return nil, failure.Refusef("env %q is not declared for branch %s", j.Env, j.Branch)
+		return nil, repository.Refusef("env %q is not declared for branch %s", j.Env, j.Branch)
 	}
 	own := places[i]
 	own.Member = j.Member

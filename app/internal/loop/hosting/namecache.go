@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/rules/impact"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/central"
 )
 
 const (
@@ -23,7 +23,7 @@ type NameCache struct {
 }
 
 // LookUp is [repository.LookUp]. A nil cache always asks the forge.
-func (c *NameCache) LookUp(ctx context.Context, client *repository.Client, entry string, now time.Time) (impact.Lookup, error) {
+func (c *NameCache) LookUp(ctx context.Context, client *repository.Client, entry string, now time.Time) (central.NameLookup, error) {
 	if c == nil {
 		return repository.LookUp(ctx, client.Forge, client.Repo, entry)
 	}
@@ -32,7 +32,7 @@ func (c *NameCache) LookUp(ctx context.Context, client *repository.Client, entry
 	at := c.found[key]
 	c.mu.Unlock()
 	if now.Sub(at) < nameAge {
-		return impact.Lookup{}, nil
+		return central.NameLookup{}, nil
 	}
 	lookup, err := repository.LookUp(ctx, client.Forge, client.Repo, entry)
 	if err != nil || lookup.Fault() != "" {

@@ -5,10 +5,10 @@ import (
 	"errors"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/rules/unread"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/unread"
 )
 
 // errNoQueue is a bug: the loop starts jobs only for places that a server applies.

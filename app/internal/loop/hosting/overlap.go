@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/run"
@@ -41,8 +41,8 @@ func MayJoin(at place, running []Run) bool {
 }
 
 // DueBehind describes an apply that is due but has not started, with the running apply that it waits for, if any.
-func DueBehind(commit string, at place, running []Run) standing.Due {
-	due := standing.Due{Commit: commit}
+func DueBehind(commit string, at place, running []Run) mergestatus.Due {
+	due := mergestatus.Due{Commit: commit}
 	if len(running) == 0 || MayJoin(at, running) {
 		return due
 	}

@@ -5,10 +5,9 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 )
 
@@ -23,7 +22,7 @@ func (h *Host) GreenTarget(ctx context.Context, client *repository.Client, at pl
 		in.RequireReview = j.RequireReview
 	}
 	t, err := applying.GreenTarget(ctx, h.Stage, in)
-	if _, refused := errors.AsType[*failure.Refusal](err); refused {
+	if _, refused := errors.AsType[*repository.Refusal](err); refused {
 		return applying.Target{}, nil
 	}
 	return t, err
@@ -85,4 +84,6 @@ func UnlessGone(err error) error {
 }
 
 // PlaceOf returns the name of a place.
-func PlaceOf(at place) standing.Place { return standing.Place{Env: at.Env.Name, Member: at.Member} }
+func PlaceOf(at place) mergestatus.Place {
+	return mergestatus.Place{Env: at.Env.Name, Member: at.Member}
+}

@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -130,7 +129,7 @@ func NewsTarget(branch string) string { return "news:" + branch }
 // Wake has a branch reconciled after a fact about it was stored. That in turn reconciles the merged pull requests which wait
 // on the branch.
 func (h *Host) Wake(ctx context.Context, repo engine.Repo, branch string) error {
-	if err := h.Poster.Posts.SavePost(ctx, repo, NewsTarget(branch), posting.Post{Hash: rand.Text()}); err != nil {
+	if err := h.Poster.Posts.SavePost(ctx, repo, NewsTarget(branch), Post{Hash: rand.Text()}); err != nil {
 		return err
 	}
 	return h.Queue.Raise(ctx, repo, BranchOf(branch))

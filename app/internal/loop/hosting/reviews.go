@@ -6,10 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/rules/unread"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/unread"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -25,7 +24,7 @@ func ReviewersWith(ctx context.Context, client *repository.Client, number int, s
 		list = separate.ChangeRequests
 	}
 	reviews, err := list(ctx, client.Repo, number)
-	if errors.Is(err, forges.ErrNotSupported) || posting.IsRejection(err) {
+	if errors.Is(err, forges.ErrNotSupported) || IsRejection(err) {
 		return nil, nil
 	} else if err != nil {
 		return nil, fmt.Errorf("reading the reviews of #%d: %w", number, err)
@@ -61,5 +60,5 @@ type UnreadEditor interface {
 
 // Unread returns what webhooks have announced and the server has not read. A job has no webhooks.
 func (h *Host) Unread(ctx context.Context, repo engine.Repo) (unread.List, error) {
-	return posting.Load[unread.List](ctx, h.Poster.Posts, repo, UnreadTarget)
+	return LoadFact[unread.List](ctx, h.Poster.Posts, repo, UnreadTarget)
 }

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -93,21 +93,21 @@ func (run Run) partlyUnplanned() bool {
 func (run Run) Verdict() string { return RunCommitStatus(run, "").Summary }
 
 // RunCommitStatus is the status of a run's commit. That of a failed one ends with retry, if that is not empty.
-func RunCommitStatus(run Run, retry string) standing.Status {
+func RunCommitStatus(run Run, retry string) mergestatus.Status {
 	outcome, summary := RunFacts(run, note.Input{Report: run.Apply.Total()}, retry).Status()
-	return standing.Status{Outcome: outcome, Summary: summary}
+	return mergestatus.Status{Outcome: outcome, Summary: summary}
 }
 
-// RunFacts returns what package standing needs to derive the state of a run. shown is the run's note.
-func RunFacts(run Run, shown note.Input, retry string) standing.Run {
+// RunFacts returns what package mergestatus needs to derive the state of a run. shown is the run's note.
+func RunFacts(run Run, shown note.Input, retry string) mergestatus.Run {
 	a := run.Apply
-	facts := standing.Run{
+	facts := mergestatus.Run{
 		Report: a.Report, Shown: shown, Stops: a.Stops, Cancelled: a.Cancelled, Retry: retry, Running: run.Status == RunRunning,
 		Idle: len(a.Stops) > 0 && len(a.Covering) == 0, Restarts: a.Fresh, Locked: len(a.Open) > 0, Unenforced: len(a.Policy.Refuse) > 0, Correction: a.Correction != nil,
 	}
 	for _, g := range applying.ClosedGates(a) {
-		closed := standing.Gate{Name: g.Name, Roots: slices.Sorted(maps.Keys(g.Plan.Members))}
-		if g.Kind == gates.Root {
+		closed := mergestatus.Gate{Name: g.Name, Roots: slices.Sorted(maps.Keys(g.Plan.Members))}
+		if g.Kind == applygates.Root {
 			closed.Name = a.Policy.Env.Gate
 		}
 		closed.Main = closed.Name == a.Policy.Env.Gate
@@ -120,7 +120,7 @@ func RunFacts(run Run, shown note.Input, retry string) standing.Run {
 }
 
 // CallsOf returns, for each root of an ended apply that needs a user, the reason: a failure or a missing approval.
-func CallsOf(a *applying.Apply) standing.Calls {
+func CallsOf(a *applying.Apply) mergestatus.Calls {
 	return RunFacts(Run{Apply: a, Status: RunEnded}, note.Input{}, "").Calls()
 }
 

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/record"
@@ -19,8 +19,8 @@ func TestTheStatusOfAGateThatNothingOpensSaysSo(t *testing.T) {
 		Round: 2, Gate: "pr-apply-round-2-" + strings.Repeat("x", 150), Status: report.WaveWaiting, Members: []report.RoundMember{{Member: "app"}},
 	}}}
 	for _, refuse := range [][]string{nil, {"minApprovals: 2"}} {
-		description := RunCommitStatus(Run{Status: RunEnded, Apply: &applying.Apply{Report: waits, Policy: gating.Policy{Refuse: refuse}}}, RetryHint).Summary
-		if strings.HasSuffix(description, "; "+standing.UnenforcedHint) != (len(refuse) > 0) || utf8.RuneCountInString(description) > note.MaxDescription {
+		description := RunCommitStatus(Run{Status: RunEnded, Apply: &applying.Apply{Report: waits, Policy: guards.Policy{Refuse: refuse}}}, RetryHint).Summary
+		if strings.HasSuffix(description, "; "+mergestatus.UnenforcedHint) != (len(refuse) > 0) || utf8.RuneCountInString(description) > note.MaxDescription {
 			t.Errorf("with %v not enforced the status is %q", refuse, description)
 		}
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -56,7 +56,7 @@ type Plan struct {
 }
 
 // QuestionOf returns the input for deciding whether a plan is approved.
-func QuestionOf(p Plan, client *repository.Client, change engine.Change, policy gating.Policy, who *repository.Approvers) recording.PullQuestion {
+func QuestionOf(p Plan, client *repository.Client, change engine.Change, policy guards.Policy, who *repository.Approvers) recording.PullQuestion {
 	return recording.PullQuestion{Site: client, Policy: policy, Member: p.Member, Number: change.Number, Plan: p.StoredPlan, Who: who}
 }
 

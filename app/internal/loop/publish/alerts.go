@@ -9,16 +9,15 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/alerts"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/rules/unread"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/alerts"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/unread"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -34,7 +33,7 @@ type knownAlerts struct {
 func alertsTarget(number int) string { return fmt.Sprintf("alerts:%d", number) }
 
 func (w Writer) loadAlerts(ctx context.Context, repo engine.Repo, number int) (knownAlerts, error) {
-	known, err := posting.Load[knownAlerts](ctx, w.Poster.Posts, repo, alertsTarget(number))
+	known, err := hosting.LoadFact[knownAlerts](ctx, w.Poster.Posts, repo, alertsTarget(number))
 	if known.Set == nil {
 		known.Set = alerts.Set{}
 	}
@@ -61,7 +60,7 @@ func (w Writer) alert(ctx context.Context, client *repository.Client, number int
 	known, err := w.loadAlerts(ctx, client.Repo, number)
 	if err == nil && !known.Set[marker] {
 		known.Set[marker] = true
-		err = posting.Save(ctx, w.Poster.Posts, client.Repo, alertsTarget(number), known)
+		err = hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, alertsTarget(number), known)
 	}
 	if err != nil {
 		return err
@@ -86,12 +85,12 @@ func (w Writer) ResolveAlerts(ctx context.Context, client *repository.Client, nu
 	}
 	ended := known.Set.Ended(pull)
 	for _, marker := range slices.Sorted(maps.Keys(ended)) {
-		editErr := posting.Resolve(ctx, w.Poster, client, number, marker, posted[marker], ended[marker])
+		editErr := hosting.ResolveAlert(ctx, w.Poster, client, number, marker, posted[marker], ended[marker])
 		known.Set[marker] = editErr != nil
 		err = errors.Join(err, editErr)
 	}
 	known.Complete = pull.Finished
-	return errors.Join(err, posting.Save(ctx, w.Poster.Posts, client.Repo, alertsTarget(number), known))
+	return errors.Join(err, hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, alertsTarget(number), known))
 }
 
 // ResolveShown resolves the alerts whose problems are no longer in a pull request's views, and reports whether to try again.
@@ -131,7 +130,7 @@ func alertFacts(forge engine.Instance, change engine.Change, views []pullview.Vi
 func AlertPlace(v pullview.View, number int) alerts.Place {
 	at := alerts.Place{Stops: alerts.StopPrefix(number, v.At.Env.Name, v.At.Member), Lease: project.LeaseKey(v.At.Env.Name, v.At.Member)}
 	switch {
-	case v.Standing.State == standing.Superseded:
+	case v.Standing.State == mergestatus.Superseded:
 		at.Outcome = alerts.Superseded
 	case v.Standing.UpToDate():
 		at.Outcome = alerts.Applied
@@ -155,13 +154,13 @@ func (w Writer) ResolveOwn(ctx context.Context, client *repository.Client, numbe
 	if number == 0 { // comments on commits are not edited
 		return
 	}
-	err := posting.Resolve(ctx, w.Poster, client, number, marker, forges.Note{}, why)
-	posting.Warn(ctx, w.Poster, fmt.Sprintf("resolving a comment on #%d", number), err)
+	err := hosting.ResolveAlert(ctx, w.Poster, client, number, marker, forges.Note{}, why)
+	hosting.Warn(ctx, w.Poster, fmt.Sprintf("resolving a comment on #%d", number), err)
 }
 
 // ResolveRetried resolves the comment that Once posted about a failed attempt. Without one, it makes no request.
 func (w Writer) ResolveRetried(ctx context.Context, client *repository.Client, number int, marker string) error {
-	posted, err := posting.Posted(ctx, w.Poster, client.Repo, marker)
+	posted, err := hosting.Posted(ctx, w.Poster, client.Repo, marker)
 	if posted {
 		w.ResolveOwn(ctx, client, number, marker, alerts.Handled)
 	}
@@ -175,7 +174,7 @@ func (w Writer) PostNewest(ctx context.Context, client *repository.Client, numbe
 	}
 	series := marker[:strings.LastIndex(strings.TrimSuffix(marker, " -->"), " ")+1]
 	comments, err := client.Forge.RecentComments(ctx, client.Repo, number)
-	posting.Warn(ctx, w.Poster, fmt.Sprintf("resolving comments on #%d", number), err)
+	hosting.Warn(ctx, w.Poster, fmt.Sprintf("resolving comments on #%d", number), err)
 	for _, c := range comments {
 		if earlier, open := alerts.Parse(c.Body); open && earlier != marker && strings.HasPrefix(earlier, series) {
 			w.ResolveOwn(ctx, client, number, earlier, alerts.Replaced)
@@ -187,8 +186,8 @@ func (w Writer) PostNewest(ctx context.Context, client *repository.Client, numbe
 // leaveToSweep logs the error of a write that nothing depends on, and reports whether the next sweep
 // should try again. Returning the error would fail the job, and in time the pull request's statuses.
 func (w Writer) leaveToSweep(ctx context.Context, repo engine.Repo, what string, err error) (again bool) {
-	posting.Warn(ctx, w.Poster, what, err)
-	again = err != nil && !posting.IsRejection(err)
+	hosting.Warn(ctx, w.Poster, what, err)
+	again = err != nil && !hosting.IsRejection(err)
 	if again {
 		w.Queue.Revisit(repo)
 	}

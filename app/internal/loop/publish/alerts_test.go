@@ -9,11 +9,9 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
@@ -68,7 +66,7 @@ func TestAlertsAreResolvedOnceAndCanReturn(t *testing.T) {
 	t.Parallel()
 	forge := &alertForge{}
 	client := &repository.Client{Forge: forge}
-	r := Writer{Host: &hosting.Host{Queue: hosting.NoQueue{}, Poster: &posting.Poster{Posts: looptest.Posts{}}}}
+	r := Writer{Host: &hosting.Host{Queue: hosting.NoQueue{}, Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
 	change := engine.Change{Number: 7, State: engine.Merged}
 	prod := place{Env: project.Env{Name: "prod"}}
 	show := func(v pullview.View) bool {
@@ -77,16 +75,16 @@ func TestAlertsAreResolvedOnceAndCanReturn(t *testing.T) {
 		}
 		return r.ResolveShown(t.Context(), client, change, []pullview.View{v})
 	}
-	for _, reason := range []waiting.Reason{waiting.ChecksFailed, waiting.Checks, waiting.ChecksFailed} {
-		show(pullview.WaitView(prod, waiting.Wait{Reason: reason}))
+	for _, reason := range []mergestatus.Reason{mergestatus.ReasonChecksFailed, mergestatus.ReasonChecks, mergestatus.ReasonChecksFailed} {
+		show(pullview.WaitView(prod, mergestatus.Wait{Reason: reason}))
 		forge.expect(t, 0)
 	}
-	show(pullview.WaitView(prod, waiting.Wait{Reason: waiting.InJob}))
-	show(pullview.WaitView(prod, waiting.Wait{Reason: waiting.ChecksFailed}))
+	show(pullview.WaitView(prod, mergestatus.Wait{Reason: mergestatus.ReasonInJob}))
+	show(pullview.WaitView(prod, mergestatus.Wait{Reason: mergestatus.ReasonChecksFailed}))
 	forge.expect(t, 1, 0)
 
 	forge.bodies = append(forge.bodies, "<!-- chant-stopped:7:prod: 1 ca978112=ca97 -->\nfrom an earlier release")
-	applied := pullview.View{}.WithStanding(prod, standing.Standing{State: standing.Applied})
+	applied := pullview.View{}.WithStanding(prod, mergestatus.Standing{State: mergestatus.Applied})
 	forge.editErr = errors.New("502")
 	if !show(applied) {
 		t.Error("a failed edit is not tried again")
@@ -108,7 +106,7 @@ func TestAlertsAreResolvedOnceAndCanReturn(t *testing.T) {
 func TestARepairsNewestCommentOutdatesItsOthers(t *testing.T) {
 	t.Parallel()
 	forge := &alertForge{}
-	r := Writer{Host: &hosting.Host{Job: &hosting.Job{}, Queue: hosting.NoQueue{}, Poster: &posting.Poster{Posts: posting.NoPosts{}}}}
+	r := Writer{Host: &hosting.Host{Job: &hosting.Job{}, Queue: hosting.NoQueue{}, Poster: &hosting.Poster{Posts: hosting.NoPosts{}}}}
 	for _, state := range []string{"repair-1 waits", "repair-12 waits", "repair-1 done", "repair-1 done"} {
 		if err := r.PostNewest(t.Context(), &repository.Client{Forge: forge}, 7, "<!-- chant-"+state+" -->", state); err != nil {
 			t.Fatal(err)

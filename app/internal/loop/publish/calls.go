@@ -7,15 +7,14 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/alerts"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/alerts"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/forges"
 )
@@ -47,7 +46,7 @@ func (w Writer) MentionOnStop(ctx context.Context, client *repository.Client, ch
 		return err
 	}
 	if marker, fresh := known.Set.NextStop(prefix, own); len(fresh) > 0 {
-		maps.DeleteFunc(reasons, func(root string, _ standing.Call) bool { return !slices.Contains(fresh, root) })
+		maps.DeleteFunc(reasons, func(root string, _ mergestatus.Call) bool { return !slices.Contains(fresh, root) })
 		posted, err := recording.OnlyWith(ctx, client, comments, w.NoteMarker(v.At))
 		if _, waiting := reasons.Split(); err == nil && len(waiting) > 0 && len(v.Note.Ask.Approvers) == 0 {
 			v.Note.Ask.Reviewers, err = hosting.ReviewersWith(ctx, client, change.Number, forges.Approved)
@@ -60,7 +59,7 @@ func (w Writer) MentionOnStop(ctx context.Context, client *repository.Client, ch
 		}
 		known.Set[marker] = true
 	}
-	return posting.Save(ctx, w.Poster.Posts, client.Repo, alertsTarget(change.Number), known)
+	return hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, alertsTarget(change.Number), known)
 }
 
 // responsible returns who to notify about a pull request: its author, or the user who merged it if the author is a bot.
@@ -132,7 +131,7 @@ func combinedMention(who string, views []pullview.View) (c mention, asks bool) {
 			c.early = c.early || note.Undecided(v.Note)
 		}
 	}
-	c.marker = fmt.Sprintf("%scall:%s:%.16s -->", repository.CommentMarker, views[0].Note.Report.Op, posting.Hash(plans...))
+	c.marker = fmt.Sprintf("%scall:%s:%.16s -->", repository.CommentMarker, views[0].Note.Report.Op, hosting.PostHash(plans...))
 	c.text = func(pageURL string) string {
 		return note.CallApprover(note.Pull{Places: asking, PageURL: pageURL}, who)
 	}
@@ -146,7 +145,7 @@ func approverMention(forge engine.Instance, in note.Input) (marker, text string)
 	}
 	line, _ := note.AskedLine(in)
 	if call := note.CallOwners(in); call != "" {
-		return fmt.Sprintf("%sowners:%s:%s:%.8s -->", repository.CommentMarker, line.Op, in.Report.Env, posting.Hash(call)), call
+		return fmt.Sprintf("%sowners:%s:%s:%.8s -->", repository.CommentMarker, line.Op, in.Report.Env, hosting.PostHash(call)), call
 	}
 	who, ok := onlyApprover(forge, in)
 	if !ok || line.Digest.IsZero() {

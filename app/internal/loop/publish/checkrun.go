@@ -6,10 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/annotations"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/report"
@@ -36,7 +35,7 @@ func (w Writer) ShowCheck(ctx context.Context, client *repository.Client, change
 			URL: notes[0].LogURL, Annotations: found, PlanAgain: !change.Fork,
 		}, err
 	}
-	err := w.createCheck(ctx, client, change.Head, fmt.Sprintf("check:%d", change.Number), posting.Hash(append(version, title)...), build)
+	err := w.createCheck(ctx, client, change.Head, fmt.Sprintf("check:%d", change.Number), hosting.PostHash(append(version, title)...), build)
 	w.leaveToSweep(ctx, client.Repo, fmt.Sprintf("creating the check run of #%d", change.Number), err)
 }
 
@@ -55,7 +54,7 @@ func (w Writer) createCheck(ctx context.Context, client *repository.Client, sha,
 	if !can {
 		return nil
 	}
-	if last, err := posting.Load[string](ctx, w.Poster.Posts, client.Repo, target); err != nil || last == version {
+	if last, err := hosting.LoadFact[string](ctx, w.Poster.Posts, client.Repo, target); err != nil || last == version {
 		return err
 	}
 	if granted, err := writer.CanWriteChecks(ctx); err != nil || !granted {
@@ -69,7 +68,7 @@ func (w Writer) createCheck(ctx context.Context, client *repository.Client, sha,
 	if _, invalid := errors.AsType[*forges.Rejected](err); err != nil && !invalid {
 		return err
 	}
-	return errors.Join(err, posting.Save(ctx, w.Poster.Posts, client.Repo, target, version))
+	return errors.Join(err, hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, target, version))
 }
 
 // annotationsOf returns the errors of some plans. Their line numbers are those of the merge result,
@@ -82,7 +81,7 @@ func annotationsOf(ctx context.Context, client *repository.Client, change engine
 			reports = append(reports, v.Plan.Report)
 		}
 	}
-	found := annotations.Of(reports)
+	found := report.Annotations(reports)
 	if len(found) == 0 {
 		return nil, nil
 	}

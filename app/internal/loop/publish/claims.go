@@ -9,12 +9,12 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
 )
@@ -76,13 +76,13 @@ func (w Writer) editClaims(ctx context.Context, repo engine.Repo, sha string, ed
 	}
 	claiming.Lock()
 	defer claiming.Unlock()
-	stored, err := posting.Load[claims](ctx, w.Poster.Posts, repo, claimsTarget(sha))
+	stored, err := hosting.LoadFact[claims](ctx, w.Poster.Posts, repo, claimsTarget(sha))
 	all := claims{}
 	maps.Copy(all, stored)
 	if err != nil || !edit(all) {
 		return all, err
 	}
-	return all, posting.Save(ctx, w.Poster.Posts, repo, claimsTarget(sha), all)
+	return all, hosting.SaveFact(ctx, w.Poster.Posts, repo, claimsTarget(sha), all)
 }
 
 // ClaimStatuses sets some statuses of a pull request's head, by name, unless another pull request has a worse one.
@@ -160,7 +160,7 @@ func (w Writer) postClaims(ctx context.Context, client *repository.Client, sha s
 // claimedByMerge reports whether a commit of a branch is also the head of a merged pull request, as after a
 // fast-forward. Its status is then about that pull request.
 func (w Writer) claimedByMerge(ctx context.Context, repo engine.Repo, sha, name string) (bool, error) {
-	all, err := posting.Load[claims](ctx, w.Poster.Posts, repo, claimsTarget(sha))
+	all, err := hosting.LoadFact[claims](ctx, w.Poster.Posts, repo, claimsTarget(sha))
 	return slices.ContainsFunc(slices.Collect(maps.Values(all[name])), func(c Claim) bool { return c.Merged }), err
 }
 

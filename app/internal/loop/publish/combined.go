@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -72,7 +72,7 @@ func (w Writer) combine(ctx context.Context, client *repository.Client, change e
 		}
 		s, readErr := client.Forge.Status(ctx, client.Repo, sha, at.Context(project.StagePlan))
 		shared = true
-		if readErr != nil && !posting.IsRejection(readErr) {
+		if readErr != nil && !hosting.IsRejection(readErr) {
 			err = readErr
 		}
 		return pullview.Status{Stage: project.StagePlan, State: string(s.State), Description: s.Description}
@@ -83,13 +83,13 @@ func (w Writer) combine(ctx context.Context, client *repository.Client, change e
 		if !shared {
 			return w.ShowStatuses(ctx, client, change, pullview.View{At: combined, Statuses: []pullview.Status{want}, Declined: declined})
 		}
-		if err := posting.ForgetStatus(ctx, w.Poster, client, sha, combined.Context(want.Stage)); err != nil {
+		if err := hosting.ForgetStatus(ctx, w.Poster, client, sha, combined.Context(want.Stage)); err != nil {
 			return err
 		}
 		if posted := read(combined); err != nil || posted == want {
 			return err
 		}
-		uncached := posting.Poster{Posts: posting.NoPosts{}, Warn: w.Poster.Warn}
+		uncached := hosting.Poster{Posts: hosting.NoPosts{}, Warn: w.Poster.Warn}
 		if err := uncached.Status(ctx, client, sha, forges.Status{Context: combined.Context(want.Stage), State: forges.StatusState(want.State), Description: want.Description}); err != nil {
 			return err
 		}

@@ -7,18 +7,18 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
 )
 
 // parts has the apply result of each place, for a commit that shows them in one status.
-type parts map[string]standing.Status
+type parts map[string]mergestatus.Status
 
 func partsTarget(sha string) string { return "parts:" + sha }
 
@@ -42,9 +42,9 @@ func (w Writer) SetStatuses(ctx context.Context, client *repository.Client, sha 
 // setStatuses sets a commit's status in some places. A status cannot be deleted, so it also updates those from before
 // statuses were combined or separated.
 func (w Writer) setStatuses(ctx context.Context, client *repository.Client, sha string, places []place, s pullview.Status, url string) error {
-	status := standing.Status{Outcome: s.State, Summary: s.Description, URL: url}
+	status := mergestatus.Status{Outcome: s.State, Summary: s.Description, URL: url}
 	combinedName := place{}.Context(s.Stage)
-	stored, err := posting.Load[parts](ctx, w.Poster.Posts, client.Repo, partsTarget(sha))
+	stored, err := hosting.LoadFact[parts](ctx, w.Poster.Posts, client.Repo, partsTarget(sha))
 	wasCombined := s.Stage == project.StageApply && len(stored) > 0
 	combined := len(places) > 0 && (w.HasCombinedStatus(places[0]) || wasCombined)
 	for _, at := range places {
@@ -52,7 +52,7 @@ func (w Writer) setStatuses(ctx context.Context, client *repository.Client, sha 
 		own := !w.HasCombinedStatus(at)
 		if !own {
 			var readErr error
-			own, readErr = posting.StatusPosted(ctx, w.Poster, client.Repo, sha, name)
+			own, readErr = hosting.StatusPosted(ctx, w.Poster, client.Repo, sha, name)
 			err = errors.Join(err, readErr)
 		}
 		if own && (!combined || name != combinedName) {
@@ -71,7 +71,7 @@ func (w Writer) setStatuses(ctx context.Context, client *repository.Client, sha 
 	return w.post(ctx, client, sha, combinedName, status)
 }
 
-func (w Writer) post(ctx context.Context, client *repository.Client, sha, name string, s standing.Status) error {
+func (w Writer) post(ctx context.Context, client *repository.Client, sha, name string, s mergestatus.Status) error {
 	if claimed, err := w.claimedByMerge(ctx, client.Repo, sha, name); err != nil || claimed {
 		return err
 	}
@@ -80,7 +80,7 @@ func (w Writer) post(ctx context.Context, client *repository.Client, sha, name s
 
 // combineParts stores the apply result of some places, and returns the combined status of the commit. A place without a
 // result keeps that pending, so it is tracked until a later apply includes the commit.
-func (w Writer) combineParts(ctx context.Context, client *repository.Client, sha string, changed []place, s standing.Status) (standing.Status, error) {
+func (w Writer) combineParts(ctx context.Context, client *repository.Client, sha string, changed []place, s mergestatus.Status) (mergestatus.Status, error) {
 	_, places, err := w.PlacesOf(ctx, client, changed[0].Env.Branch)
 	if err != nil {
 		return s, err
@@ -91,27 +91,27 @@ func (w Writer) combineParts(ctx context.Context, client *repository.Client, sha
 		}
 	}
 	stored, err := w.editParts(ctx, client, sha, changed, s)
-	var all []standing.Part
+	var all []mergestatus.Part
 	for _, at := range places {
 		part, shown := stored[partName(at)]
 		if !shown && at.Env.ApplyOnMerge && !w.ByJob(at) {
-			part = standing.NotStarted
+			part = mergestatus.NotStarted
 			err = errors.Join(err, w.Track(ctx, client, at, sha))
 		}
 		if part.Outcome != "" {
-			all = append(all, standing.Part{Name: partName(at), Status: part})
+			all = append(all, mergestatus.Part{Name: partName(at), Status: part})
 		}
 	}
 	if err != nil {
 		return s, err
 	}
-	return standing.Combine(all, len(places)), nil
+	return mergestatus.Combine(all, len(places)), nil
 }
 
-func (w Writer) editParts(ctx context.Context, client *repository.Client, sha string, changed []place, s standing.Status) (parts, error) {
+func (w Writer) editParts(ctx context.Context, client *repository.Client, sha string, changed []place, s mergestatus.Status) (parts, error) {
 	claiming.Lock()
 	defer claiming.Unlock()
-	stored, err := posting.Load[parts](ctx, w.Poster.Posts, client.Repo, partsTarget(sha))
+	stored, err := hosting.LoadFact[parts](ctx, w.Poster.Posts, client.Repo, partsTarget(sha))
 	all := parts{}
 	maps.Copy(all, stored)
 	for _, at := range changed {
@@ -120,16 +120,16 @@ func (w Writer) editParts(ctx context.Context, client *repository.Client, sha st
 	if err != nil || maps.Equal(all, stored) {
 		return all, err
 	}
-	return all, posting.Save(ctx, w.Poster.Posts, client.Repo, partsTarget(sha), all)
+	return all, hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, partsTarget(sha), all)
 }
 
 // Track has each later run of a place update a commit's status, until that has succeeded.
 func (w Writer) Track(ctx context.Context, client *repository.Client, at place, sha string) error {
-	tracked, err := posting.Load[[]string](ctx, w.Poster.Posts, client.Repo, pullview.PendingTarget(at))
+	tracked, err := hosting.LoadFact[[]string](ctx, w.Poster.Posts, client.Repo, pullview.PendingTarget(at))
 	if err != nil || slices.Contains(tracked, sha) {
 		return err
 	}
-	return posting.Save(ctx, w.Poster.Posts, client.Repo, pullview.PendingTarget(at), lists.Union(tracked, []string{sha}))
+	return hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, pullview.PendingTarget(at), lists.Union(tracked, []string{sha}))
 }
 
 // ApplyState returns the state that the forge shows for a place's apply of a commit, or "". If a combined status has not
@@ -137,14 +137,14 @@ func (w Writer) Track(ctx context.Context, client *repository.Client, at place, 
 func (w Writer) ApplyState(ctx context.Context, client *repository.Client, commit string, at place) (string, error) {
 	s, err := client.Forge.Status(ctx, client.Repo, commit, note.Context(w.StatusName(at, project.StageApply)))
 	switch {
-	case posting.IsRejection(err):
+	case hosting.IsRejection(err):
 		return "", nil
 	case err != nil:
 		return "", fmt.Errorf("reading the apply status of %s: %w", project.Short(commit), err)
 	case !w.HasCombinedStatus(at) || s.State == "" || s.State == forges.StatusSuccess:
 		return string(s.State), nil
 	}
-	stored, err := posting.Load[parts](ctx, w.Poster.Posts, client.Repo, partsTarget(commit))
+	stored, err := hosting.LoadFact[parts](ctx, w.Poster.Posts, client.Repo, partsTarget(commit))
 	if part, found := stored[partName(at)]; found && (at.WithEnv || len(stored) > 1) {
 		return part.Outcome, err
 	}

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -19,8 +19,8 @@ func (w Writer) ShowFormerNames(ctx context.Context, client *repository.Client, 
 	if pullview.FormOf(views, before).Statuses && w.Job == nil { // they are set with the combined one
 		return nil
 	}
-	hadCombined, combinedErr := posting.StatusPosted(ctx, w.Poster, client.Repo, change.Head, place{}.Context(project.StageApply))
-	posted, err := posting.Load[claims](ctx, w.Poster.Posts, client.Repo, claimsTarget(change.Head))
+	hadCombined, combinedErr := hosting.StatusPosted(ctx, w.Poster, client.Repo, change.Head, place{}.Context(project.StageApply))
+	posted, err := hosting.LoadFact[claims](ctx, w.Poster.Posts, client.Repo, claimsTarget(change.Head))
 	if err := errors.Join(combinedErr, err); err != nil {
 		return err
 	}

@@ -5,10 +5,9 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -20,7 +19,7 @@ func TestAFormerStatusNameDoesNotStayPending(t *testing.T) {
 	prod := pullview.PullState{Env: "prod", Closed: true}
 	namedProd := pullview.PullState{Env: "prod", WithEnv: true, Closed: true}
 	namedTest := pullview.PullState{Env: "test", WithEnv: true, Closed: true}
-	applied := pullview.View{}.WithStanding(pullview.PlaceOf(prod), standing.Standing{State: standing.Applied, Outcome: note.Success})
+	applied := pullview.View{}.WithStanding(pullview.PlaceOf(prod), mergestatus.Standing{State: mergestatus.Applied, Outcome: note.Success})
 	shownEarlier := applied
 	shownEarlier.Finalized = true
 	for name, c := range map[string]struct {
@@ -34,7 +33,7 @@ func TestAFormerStatusNameDoesNotStayPending(t *testing.T) {
 	} {
 		forge := looptest.Statuses{Posted: map[string]forges.Status{}}
 		client := &repository.Client{Forge: forge}
-		r := Writer{Host: &hosting.Host{Poster: &posting.Poster{Posts: looptest.Posts{}}}}
+		r := Writer{Host: &hosting.Host{Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
 		change := engine.Change{Number: 1, Head: "head", State: engine.Merged}
 		at := pullview.PlaceOf(c.pending)
 		if err := r.SetPullStatus(t.Context(), client, change, at, pullview.Status{Stage: project.StageApply, State: note.Pending, Description: "recording"}); err != nil {
@@ -50,7 +49,7 @@ func TestAFormerStatusNameDoesNotStayPending(t *testing.T) {
 func TestAMergeEndsOnlyAnUnfinishedPlansStatus(t *testing.T) {
 	t.Parallel()
 	forge := looptest.Statuses{Posted: map[string]forges.Status{}}
-	r := Writer{Host: &hosting.Host{Poster: &posting.Poster{Posts: looptest.Posts{}}}}
+	r := Writer{Host: &hosting.Host{Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
 	before := []pullview.PullState{{Env: "dev", WithEnv: true, Head: "head"}, {Env: "prod", WithEnv: true, Head: "head", Planning: true}}
 	if err := r.EndPlanning(t.Context(), &repository.Client{Forge: forge}, engine.Change{Number: 1, Head: "head", State: engine.Merged}, before); err != nil {
 		t.Fatal(err)

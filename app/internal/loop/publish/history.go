@@ -7,16 +7,15 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/story"
-	"github.com/chant-bot/chant/app/internal/rules/unread"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/story"
+	"github.com/chant-bot/chant/engine/unread"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -149,7 +148,7 @@ func (h *History) Refuses(v pullview.View, review forges.Review) note.Kind {
 // ends with the merge. neverShown is called only for a place without a history.
 func (w Writer) beforeNote(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, neverShown func() (bool, error)) (History, error) {
 	number := change.Number
-	h, err := posting.Load[History](ctx, w.Poster.Posts, client.Repo, HistoryTarget(number, v))
+	h, err := hosting.LoadFact[History](ctx, w.Poster.Posts, client.Repo, HistoryTarget(number, v))
 	first := h.Digests == nil
 	// Once a combined note exists, nothing else would tell whether it has shown a place that is planned later.
 	byReview := v.Policy.Env.ReviewApproves() || w.HasCombinedNote(v.At) && v.At.Env.ReviewApproves()
@@ -169,7 +168,7 @@ func (w Writer) beforeNote(ctx context.Context, client *repository.Client, chang
 	if !h.add(v) && !first {
 		return h, nil
 	}
-	return h, posting.Save(ctx, w.Poster.Posts, client.Repo, HistoryTarget(number, v), h)
+	return h, hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, HistoryTarget(number, v), h)
 }
 
 // shownView is a view with the history of its note.
@@ -206,7 +205,7 @@ func (w Writer) afterNote(ctx context.Context, client *repository.Client, change
 				h.Early = append(h.Early, review.ID)
 			}
 		}
-		err = errors.Join(err, posting.Save(ctx, w.Poster.Posts, client.Repo, HistoryTarget(change.Number, v.View), h))
+		err = errors.Join(err, hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, HistoryTarget(change.Number, v.View), h))
 	}
 	return err
 }
@@ -234,7 +233,7 @@ func shows(body string, v pullview.View) bool {
 // RetirePlans makes a closed pull request start afresh if it is reopened, because states change meanwhile.
 // Nobody can review it while it is closed, so later reviews are for the new plan.
 func (w Writer) RetirePlans(ctx context.Context, repo engine.Repo, number int, views []pullview.View) error {
-	retired, err := posting.Load[int64](ctx, w.Poster.Posts, repo, hosting.ClosedTarget(number))
+	retired, err := hosting.LoadFact[int64](ctx, w.Poster.Posts, repo, hosting.ClosedTarget(number))
 	newest := retired
 	for _, v := range views {
 		if v.Plan.ID > retired {
@@ -245,16 +244,16 @@ func (w Writer) RetirePlans(ctx context.Context, repo engine.Repo, number int, v
 	if err != nil || newest == retired {
 		return err
 	}
-	return posting.Save(ctx, w.Poster.Posts, repo, hosting.ClosedTarget(number), newest)
+	return hosting.SaveFact(ctx, w.Poster.Posts, repo, hosting.ClosedTarget(number), newest)
 }
 
 // forgetShown removes the plans from the history of its note.
 func (w Writer) forgetShown(ctx context.Context, repo engine.Repo, number int, v pullview.View) error {
-	h, err := posting.Load[History](ctx, w.Poster.Posts, repo, HistoryTarget(number, v))
+	h, err := hosting.LoadFact[History](ctx, w.Poster.Posts, repo, HistoryTarget(number, v))
 	if err != nil || h.Digests == nil {
 		return err
 	}
 	clear(h.Digests)
 	h.Several = nil
-	return posting.Save(ctx, w.Poster.Posts, repo, HistoryTarget(number, v), h)
+	return hosting.SaveFact(ctx, w.Poster.Posts, repo, HistoryTarget(number, v), h)
 }

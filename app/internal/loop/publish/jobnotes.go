@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -19,7 +19,7 @@ import (
 // PublishNote writes the note of a CI job, and marks those that other accounts wrote for the same place as outdated.
 func (w Writer) PublishNote(ctx context.Context, client *repository.Client, number int, in note.Input) error {
 	if pullview.Untouched(in) {
-		absent, absentErr := posting.NoteAbsent(ctx, w.Poster, client, number, in.Marker)
+		absent, absentErr := hosting.NoteAbsent(ctx, w.Poster, client, number, in.Marker)
 		comments, err := client.Forge.RecentComments(ctx, client.Repo, number)
 		byOther := slices.ContainsFunc(comments, func(c forges.Comment) bool { return strings.HasPrefix(c.Body, in.Marker) })
 		if errors.Join(absentErr, err) == nil && absent && !byOther {
@@ -43,12 +43,12 @@ func (w Writer) retireOthers(ctx context.Context, client *repository.Client, num
 	}
 	var left []string
 	if err == nil && (w.Job == nil || len(comments) > 1) { // a job may have failed to write its own
-		left, err = posting.RetireOthers(ctx, client, number, comments, why)
+		left, err = hosting.RetireOthers(ctx, client, number, comments, why)
 	}
 	if len(left) > 0 && w.Job != nil {
 		return fmt.Errorf("comments cannot approve #%d until the note of another account is deleted: %s", number, strings.Join(left, " "))
 	}
-	if posting.IsRejection(err) {
+	if hosting.IsRejection(err) {
 		return nil
 	}
 	return err

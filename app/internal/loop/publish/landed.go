@@ -6,10 +6,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -30,14 +30,14 @@ func (w Writer) SetQueueStatuses(ctx context.Context, client *repository.Client,
 	for _, name := range slices.Sorted(maps.Keys(known)) {
 		s := want(name)
 		next := forges.Status{Context: name, State: forges.StatusState(s.State), Description: s.Description}
-		own, readErr := posting.LastStatusIn(ctx, w.Poster, client.Repo, sha, name, known[name])
+		own, readErr := hosting.LastStatusIn(ctx, w.Poster, client.Repo, sha, name, known[name])
 		if readErr != nil || !own {
 			err = errors.Join(err, readErr)
 			continue
 		}
 		if !slices.Contains(known[name], next) {
 			known[name] = append(known[name], next)
-			if err := posting.Save(ctx, w.Poster.Posts, client.Repo, QueueStatusesTarget(sha), known); err != nil {
+			if err := hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, QueueStatusesTarget(sha), known); err != nil {
 				return err
 			}
 		}
@@ -50,10 +50,10 @@ func (w Writer) SetQueueStatuses(ctx context.Context, client *repository.Client,
 // applied yet.
 func (w Writer) ResetLanded(ctx context.Context, client *repository.Client, unrecorded map[string][]git.Commit) error {
 	for _, c := range slices.Concat(slices.Collect(maps.Values(unrecorded))...) {
-		known, err := posting.Load[QueueStatuses](ctx, w.Poster.Posts, client.Repo, QueueStatusesTarget(c.SHA))
+		known, err := hosting.LoadFact[QueueStatuses](ctx, w.Poster.Posts, client.Repo, QueueStatusesTarget(c.SHA))
 		if err == nil && !known.Landed() {
 			err = w.SetQueueStatuses(ctx, client, c.SHA, known, func(string) pullview.Status {
-				return pullview.Status{Stage: project.StageApply, State: note.Pending, Description: standing.Recording}
+				return pullview.Status{Stage: project.StageApply, State: note.Pending, Description: mergestatus.Recording}
 			})
 		}
 		if err != nil {
@@ -71,7 +71,7 @@ func (s QueueStatuses) Landed() bool {
 // ShowLanded gives a merge queue's commit the apply statuses of its merged pull request. A name that
 // belongs to no place of the branch gets the worst of them.
 func (w Writer) ShowLanded(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, before []pullview.PullState) error {
-	known, err := posting.Load[QueueStatuses](ctx, w.Poster.Posts, client.Repo, QueueStatusesTarget(change.MergeCommit))
+	known, err := hosting.LoadFact[QueueStatuses](ctx, w.Poster.Posts, client.Repo, QueueStatusesTarget(change.MergeCommit))
 	if err != nil || len(known) == 0 || len(views) == 0 {
 		return err
 	}

@@ -6,9 +6,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -20,7 +19,7 @@ func TestAQueuesCommitFollowsItsPullRequestUntilARunReports(t *testing.T) {
 	t.Parallel()
 	const sha = "queued"
 	ctx, forge := t.Context(), looptest.Statuses{Posted: map[string]forges.Status{}}
-	r, client, at := Writer{Host: &hosting.Host{Stage: &stage.Stage{}, Poster: &posting.Poster{Posts: looptest.Posts{}}}}, &repository.Client{Forge: forge}, place{}
+	r, client, at := Writer{Host: &hosting.Host{Stage: &stage.Stage{}, Poster: &hosting.Poster{Posts: looptest.Posts{}}}}, &repository.Client{Forge: forge}, place{}
 	expect := func(want string, err error) {
 		t.Helper()
 		if got := forge.Posted[sha+" chant/apply"].Description; err != nil || got != want {

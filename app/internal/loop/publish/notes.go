@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -64,7 +64,7 @@ func isRepeated(views []pullview.View, i int) bool {
 func (p *pull) showOneNote(ctx context.Context) (published []pullview.View, err error) {
 	for _, v := range p.views {
 		if !v.Finalized && p.ByJob(v.At) {
-			err = errors.Join(err, posting.RetireOwn(ctx, p.Poster, p.client, p.change.Number, v.Note.Marker, movedToCI))
+			err = errors.Join(err, hosting.RetireOwn(ctx, p.Poster, p.client, p.change.Number, v.Note.Marker, movedToCI))
 		}
 	}
 	if err := errors.Join(err, p.showCombinedNote(ctx)); err != nil {
@@ -108,7 +108,7 @@ const (
 func (w Writer) showView(ctx context.Context, client *repository.Client, change engine.Change, shown *pullview.View, before []pullview.PullState) error {
 	v := *shown
 	if w.ByJob(v.At) {
-		return errors.Join(posting.RetireOwn(ctx, w.Poster, client, change.Number, v.Note.Marker, movedToCI), w.ShowStatuses(ctx, client, change, v))
+		return errors.Join(hosting.RetireOwn(ctx, w.Poster, client, change.Number, v.Note.Marker, movedToCI), w.ShowStatuses(ctx, client, change, v))
 	}
 	if v.KeepNote {
 		return w.ShowStatuses(ctx, client, change, v)
@@ -121,16 +121,16 @@ func (w Writer) showView(ctx context.Context, client *repository.Client, change 
 	}
 	// A view without a plan or run only corrects a note, and leaves a final one whose run has been deleted.
 	if v.Plan.ID == 0 && v.RunID == 0 && !v.MustNote {
-		written, err := posting.NoteWritten(ctx, w.Poster, client.Repo, change.Number, v.Note.Marker)
+		written, err := hosting.NoteWritten(ctx, w.Poster, client.Repo, change.Number, v.Note.Marker)
 		if err != nil || !written || v.IsSettled(before) {
 			return errors.Join(err, w.ShowStatuses(ctx, client, change, v))
 		}
 	}
 	if pullview.Untouched(v.Note) {
-		written, err := posting.NoteWritten(ctx, w.Poster, client.Repo, change.Number, v.Note.Marker)
+		written, err := hosting.NoteWritten(ctx, w.Poster, client.Repo, change.Number, v.Note.Marker)
 		absent := !written
 		if err == nil && absent && last.PlanID != v.Plan.ID && !client.Bare[v.Note.Marker] { // the database may be newer than the note
-			absent, err = posting.NoteAbsent(ctx, w.Poster, client, change.Number, v.Note.Marker)
+			absent, err = hosting.NoteAbsent(ctx, w.Poster, client, change.Number, v.Note.Marker)
 		}
 		if err != nil || absent {
 			return errors.Join(err, w.ShowStatuses(ctx, client, change, v))
@@ -186,8 +186,8 @@ func rejectionWarning(rejected []string) []string {
 
 // hadNoNote reports whether no note of either form can have shown a plan for a place.
 func (w Writer) hadNoNote(ctx context.Context, client *repository.Client, number int, v pullview.View) (bool, error) {
-	if combined, err := posting.NoteWritten(ctx, w.Poster, client.Repo, number, note.PullMarker); err != nil || combined {
+	if combined, err := hosting.NoteWritten(ctx, w.Poster, client.Repo, number, note.PullMarker); err != nil || combined {
 		return false, err
 	}
-	return posting.NoteAbsent(ctx, w.Poster, client, number, v.Note.Marker)
+	return hosting.NoteAbsent(ctx, w.Poster, client, number, v.Note.Marker)
 }

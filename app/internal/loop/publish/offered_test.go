@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/comments/note"
@@ -21,7 +21,7 @@ func plannedIn(env string, r report.Report) pullview.View {
 	r.Env = env
 	r.Digest, _ = digest.Of("plan", digest.StringOf(env))
 	r.Members = []report.Member{{Member: "app"}}
-	return pullview.PlanView(at, gating.Policy{Env: at.Env}, hosting.Plan{Report: r}, note.Input{Report: r})
+	return pullview.PlanView(at, guards.Policy{Env: at.Env}, hosting.Plan{Report: r}, note.Input{Report: r})
 }
 
 func TestAnApprovalIsNotInvitedAsIfItCoveredWhatIsNotPlanned(t *testing.T) {

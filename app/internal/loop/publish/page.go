@@ -3,7 +3,7 @@ package publish
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
 	"github.com/chant-bot/chant/comments/note"
 )
@@ -17,7 +17,7 @@ func (p *pull) savePage(ctx context.Context, published []pullview.View) error {
 		return nil
 	}
 	target := pullview.PageTarget(p.change.Number)
-	page, err := posting.Load[pullview.Page](ctx, p.Poster.Posts, p.client.Repo, target)
+	page, err := hosting.LoadFact[pullview.Page](ctx, p.Poster.Posts, p.client.Repo, target)
 	if err != nil {
 		return err
 	}
@@ -31,5 +31,5 @@ func (p *pull) savePage(ctx context.Context, published []pullview.View) error {
 		page.Heading = note.PullHeading(shown)
 		page.Step = note.PullStep(shown)
 	}
-	return posting.SaveChanged(ctx, p.Poster.Posts, p.client.Repo, target, page)
+	return hosting.SaveChangedFact(ctx, p.Poster.Posts, p.client.Repo, target, page)
 }

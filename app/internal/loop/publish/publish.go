@@ -4,7 +4,7 @@ package publish
 
 import (
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 )
 
 // Writer publishes a host's notes, statuses and comments.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -99,14 +99,14 @@ func (p *pull) wantsNote(ctx context.Context) (bool, error) {
 		return false, nil
 	}
 	for _, marker := range markers {
-		if written, err := posting.NoteWritten(ctx, p.Poster, p.client.Repo, p.change.Number, marker); err != nil || written {
+		if written, err := hosting.NoteWritten(ctx, p.Poster, p.client.Repo, p.change.Number, marker); err != nil || written {
 			return written, err
 		}
 	}
 	if !newPlan || p.client.Bare[note.PullMarker] {
 		return false, nil
 	}
-	absent, err := posting.NoteAbsent(ctx, p.Poster, p.client, p.change.Number, note.PullMarker) // the database may be newer than the note
+	absent, err := hosting.NoteAbsent(ctx, p.Poster, p.client, p.change.Number, note.PullMarker) // the database may be newer than the note
 	return !absent, err
 }
 
@@ -116,7 +116,7 @@ func (p *pull) prepareNote(ctx context.Context) (histories []shownView, _ error)
 	posted := sync.OnceValues(func() (forges.Note, error) {
 		return p.client.Forge.FindNote(ctx, p.client.Repo, number, note.PullMarker)
 	})
-	absent := sync.OnceValues(func() (bool, error) { return posting.NoteAbsent(ctx, p.Poster, p.client, number, note.PullMarker) })
+	absent := sync.OnceValues(func() (bool, error) { return hosting.NoteAbsent(ctx, p.Poster, p.client, number, note.PullMarker) })
 	for _, i := range p.inNote() {
 		v := &p.views[i]
 		h, err := p.beforeNote(ctx, p.client, p.change, *v, func() (bool, error) { return p.wasNeverShown(ctx, *v, absent) })
@@ -139,8 +139,8 @@ func (p *pull) prepareNote(ctx context.Context) (histories []shownView, _ error)
 
 // wasNeverShown reports whether no note can have shown a plan for a place that has no history.
 func (p *pull) wasNeverShown(ctx context.Context, v pullview.View, absent func() (bool, error)) (bool, error) {
-	separate, separateErr := posting.NoteWritten(ctx, p.Poster, p.client.Repo, p.change.Number, v.Note.Marker)
-	written, err := posting.NoteWritten(ctx, p.Poster, p.client.Repo, p.change.Number, note.PullMarker)
+	separate, separateErr := hosting.NoteWritten(ctx, p.Poster, p.client.Repo, p.change.Number, v.Note.Marker)
+	written, err := hosting.NoteWritten(ctx, p.Poster, p.client.Repo, p.change.Number, note.PullMarker)
 	if err := errors.Join(separateErr, err); err != nil || separate {
 		return false, err
 	}
@@ -164,7 +164,7 @@ func (p *pull) writeNote(ctx context.Context, named *[]string) (rejected []strin
 	}
 	shown := p.note()
 	shown.Warnings = rejectionWarning(rejected)
-	return rejected, posting.PullNote(ctx, p.Poster, p.client, p.change.Number, shown)
+	return rejected, hosting.PullNote(ctx, p.Poster, p.client, p.change.Number, shown)
 }
 
 // retireSeparate marks the separate note of each place as outdated, now that there is a combined one. A note with a final
@@ -177,9 +177,9 @@ func (p *pull) retireSeparate(ctx context.Context) (err error) {
 		switch {
 		case v.KeepNote, v.IsSettled(p.before):
 		case p.ByJob(pullview.PlaceOf(last)):
-			err = errors.Join(err, p.retireOthers(ctx, p.client, p.change.Number, v.Note.Marker, movedToServer), posting.RetireFound(ctx, p.client, p.change.Number, v.Note.Marker, movedToServer))
+			err = errors.Join(err, p.retireOthers(ctx, p.client, p.change.Number, v.Note.Marker, movedToServer), hosting.RetireFound(ctx, p.client, p.change.Number, v.Note.Marker, movedToServer))
 		default:
-			err = errors.Join(err, posting.RetireOwn(ctx, p.Poster, p.client, p.change.Number, v.Note.Marker, why))
+			err = errors.Join(err, hosting.RetireOwn(ctx, p.Poster, p.client, p.change.Number, v.Note.Marker, why))
 		}
 	}
 	return err
@@ -190,7 +190,7 @@ func (p *pull) retireCombined(ctx context.Context) error {
 	if p.Job != nil || !p.complete || len(p.inNote()) == 0 || slices.ContainsFunc(p.views, func(v pullview.View) bool { return v.KeepNote }) {
 		return nil
 	}
-	return posting.RetireOwn(ctx, p.Poster, p.client, p.change.Number, note.PullMarker, "This pull request now has a note for each environment.")
+	return hosting.RetireOwn(ctx, p.Poster, p.client, p.change.Number, note.PullMarker, "This pull request now has a note for each environment.")
 }
 
 // mentionAll mentions those who have to act.
@@ -216,7 +216,7 @@ func (p *pull) showStatuses(ctx context.Context) (err error) {
 		}
 		return err
 	}
-	posted, err := posting.Load[claims](ctx, p.Poster.Posts, p.client.Repo, claimsTarget(p.change.Head))
+	posted, err := hosting.LoadFact[claims](ctx, p.Poster.Posts, p.client.Repo, claimsTarget(p.change.Head))
 	if err != nil {
 		return err
 	}

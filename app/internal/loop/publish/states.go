@@ -6,9 +6,8 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -16,15 +15,15 @@ import (
 
 // SaveStandings stores the state of a merged pull request in each place, and reports whether it was waiting before.
 func (w Writer) SaveStandings(ctx context.Context, repo engine.Repo, change engine.Change, fingerprint string, views []pullview.View) (waited bool, _ error) {
-	before, err := posting.Load[pullview.Standings](ctx, w.Poster.Posts, repo, pullview.StandingsTarget(change.Number))
+	before, err := hosting.LoadFact[pullview.Standings](ctx, w.Poster.Posts, repo, pullview.StandingsTarget(change.Number))
 	if err != nil {
 		return false, err
 	}
 	now := pullview.Standings{Branch: change.BaseBranch, Facts: fingerprint}
 	for _, v := range views {
-		now.Entries = append(now.Entries, standing.Entry{Place: hosting.PlaceOf(v.At), Standing: v.Standing, Merge: cmp.Or(v.Commit, change.MergeCommit), Pull: change.Number})
+		now.Entries = append(now.Entries, mergestatus.Entry{Place: hosting.PlaceOf(v.At), Standing: v.Standing, Merge: cmp.Or(v.Commit, change.MergeCommit), Pull: change.Number})
 	}
-	return before.Waits(), posting.SaveChanged(ctx, w.Poster.Posts, repo, pullview.StandingsTarget(change.Number), now)
+	return before.Waits(), hosting.SaveChangedFact(ctx, w.Poster.Posts, repo, pullview.StandingsTarget(change.Number), now)
 }
 
 func (w Writer) saveStates(ctx context.Context, repo engine.Repo, change engine.Change, views []pullview.View, before []pullview.PullState, form project.Combined) error {
@@ -33,7 +32,7 @@ func (w Writer) saveStates(ctx context.Context, repo engine.Repo, change engine.
 		state := pullview.PullState{
 			Env: v.At.Env.Name, Member: v.At.Member, WithEnv: v.At.WithEnv, Head: change.Head, BaseBranch: change.BaseBranch,
 			Verdict: note.Verdict(v.Note), PlanID: v.Plan.ID, RunID: v.RunID, Done: v.Done, Former: v.Former, Execution: v.At.Env.Execution,
-			Superseded: v.Standing.State == standing.Superseded, Result: v.Standing.State, Unconfirmed: v.Standing.Unconfirmed, Row: v.Row, Resumable: v.Resumable(),
+			Superseded: v.Standing.State == mergestatus.Superseded, Result: v.Standing.State, Unconfirmed: v.Standing.Unconfirmed, Row: v.Row, Resumable: v.Resumable(),
 		}
 		if len(v.Statuses) > 0 {
 			state.Status = v.Statuses[0].Description
@@ -59,5 +58,5 @@ func (w Writer) saveStates(ctx context.Context, repo engine.Repo, change engine.
 	if slices.Equal(states, before) {
 		return nil
 	}
-	return posting.Save(ctx, w.Poster.Posts, repo, pullview.StatesTarget(change.Number), states)
+	return hosting.SaveFact(ctx, w.Poster.Posts, repo, pullview.StatesTarget(change.Number), states)
 }

@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 )
@@ -18,7 +18,7 @@ import (
 // SaveWaits stores why a merged pull request waits, and tells people of the reasons that need them. Unless the
 // views are complete, other places keep their waits.
 func (w Writer) SaveWaits(ctx context.Context, client *repository.Client, change engine.Change, views []pullview.View, complete bool) error {
-	before, err := posting.Load[[]pullview.Unapplied](ctx, w.Poster.Posts, client.Repo, pullview.UnappliedTarget(change.Number))
+	before, err := hosting.LoadFact[[]pullview.Unapplied](ctx, w.Poster.Posts, client.Repo, pullview.UnappliedTarget(change.Number))
 	if err != nil {
 		return err
 	}
@@ -48,17 +48,17 @@ func (w Writer) SaveWaits(ctx context.Context, client *repository.Client, change
 	if err != nil || slices.Equal(now, before) {
 		return err
 	}
-	return posting.Save(ctx, w.Poster.Posts, client.Repo, pullview.UnappliedTarget(change.Number), now)
+	return hosting.SaveFact(ctx, w.Poster.Posts, client.Repo, pullview.UnappliedTarget(change.Number), now)
 }
 
 // announceWait mentions the author once if checks have failed or are missing, because editing the note notifies nobody. If
 // the reason for a wait is unknown, it notifies the operator.
 func (w Writer) announceWait(ctx context.Context, client *repository.Client, change engine.Change, v pullview.View, u pullview.Unapplied) error {
-	if u.Reason == waiting.ChecksFailed || u.Reason == waiting.ChecksMissing {
+	if u.Reason == mergestatus.ReasonChecksFailed || u.Reason == mergestatus.ReasonChecksMissing {
 		marker := fmt.Sprintf("%schecks:%d:%s -->", repository.CommentMarker, change.Number, u.Reason)
 		return w.alert(ctx, client, change.Number, marker, note.Mention(responsible(change))+": this change is not applied. "+v.Standing.Details)
 	}
-	if u.Reason != waiting.Unknown {
+	if u.Reason != mergestatus.ReasonUnknown {
 		return nil
 	}
 	w.Fault(ctx, fmt.Errorf("#%d is merged and green, no apply in %s includes it, and none is due", change.Number, u.Env))

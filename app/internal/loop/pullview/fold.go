@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -15,9 +15,9 @@ func NameOf(env, member string) string { return path.Join(env, member) }
 
 // CombinedStatus returns a pull request's one status of a stage. ok is false while a place lacks its own.
 func CombinedStatus(stage string, views []View, before []PullState, pull note.Pull) (_ Status, ok bool) {
-	var parts []standing.Part
+	var parts []mergestatus.Part
 	add := func(env, member string, s Status) {
-		parts = append(parts, standing.Part{Name: NameOf(env, member), Status: standing.Status{Outcome: s.State, Summary: s.Description}})
+		parts = append(parts, mergestatus.Part{Name: NameOf(env, member), Status: mergestatus.Status{Outcome: s.State, Summary: s.Description}})
 	}
 	stored := Results(views, before)
 	for _, v := range Shown(views, before) {
@@ -40,8 +40,8 @@ func CombinedStatus(stage string, views []View, before []PullState, pull note.Pu
 		add(s.Env, s.Member, Status{State: note.Success, Description: s.Status})
 	}
 	parts = append(parts, own...)
-	s := standing.Combine(parts, len(parts))
-	if slices.ContainsFunc(parts, func(p standing.Part) bool { return p.Summary == BeforeMerge }) && s.Outcome == note.Success {
+	s := mergestatus.Combine(parts, len(parts))
+	if slices.ContainsFunc(parts, func(p mergestatus.Part) bool { return p.Summary == BeforeMerge }) && s.Outcome == note.Success {
 		s.Summary = BeforeMerge
 	}
 	planned := slices.ContainsFunc(views, View.approvable)

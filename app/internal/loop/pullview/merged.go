@@ -4,16 +4,15 @@ import (
 	"cmp"
 	"errors"
 
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
 
 // WithStanding sets a merge's state as the view's status and the first line of its note.
-func (v View) WithStanding(at place, s standing.Standing) View {
-	if s.State == standing.LeftOut { // the run's report would say that it applied
+func (v View) WithStanding(at place, s mergestatus.Standing) View {
+	if s.State == mergestatus.LeftOut { // the run's report would say that it applied
 		v = View{RunID: v.RunID}
 	}
 	line := ProgressView(at, project.StageApply, s.Outcome, s.Summary)
@@ -39,16 +38,16 @@ func (v View) WithStanding(at place, s standing.Standing) View {
 	return v
 }
 
-func statusOf(s standing.Standing) Status { return Status{project.StageApply, s.Outcome, s.Summary} }
+func statusOf(s mergestatus.Standing) Status { return Status{project.StageApply, s.Outcome, s.Summary} }
 
 // WaitStatus is the apply status for a wait.
-func WaitStatus(w waiting.Wait) Status { return statusOf(standing.Of(w)) }
+func WaitStatus(w mergestatus.Wait) Status { return statusOf(mergestatus.Of(w)) }
 
 // WaitView is the view of a merged pull request that only says why it waits.
-func WaitView(at place, w waiting.Wait) View { return View{}.WithStanding(at, standing.Of(w)) }
+func WaitView(at place, w mergestatus.Wait) View { return View{}.WithStanding(at, mergestatus.Of(w)) }
 
 // WaitViews is WaitView for several places.
-func WaitViews(places []place, w waiting.Wait) (views []View) {
+func WaitViews(places []place, w mergestatus.Wait) (views []View) {
 	for _, at := range places {
 		views = append(views, WaitView(at, w))
 	}
@@ -72,5 +71,5 @@ func LedgerViews(places []place, cause error) []View {
 	if trouble == "" {
 		return nil
 	}
-	return WaitViews(places, waiting.ForLedger(trouble))
+	return WaitViews(places, mergestatus.WaitForLedger(trouble))
 }

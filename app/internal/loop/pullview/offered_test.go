@@ -4,17 +4,17 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/dev/offertest"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/report"
 )
 
 func TestAnOpenPullRequestShowsAllThatItOffers(t *testing.T) {
 	t.Parallel()
-	w := offertest.At(t, gates.Main)
+	w := offertest.At(t, applygates.Main)
 	in := note.Input{Report: w.Report}
 	in.Report.Stage = report.Plan
 	in.Report.Status = report.Planned

@@ -1,30 +1,29 @@
 package pullview
 
 import (
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/rules/story"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/story"
 )
 
 // Descriptions that several states share.
 const (
-	NothingToApply = standing.NothingToApply
+	NothingToApply = mergestatus.NothingToApply
 	BeforeMerge    = "no apply before the merge"
 )
 
 // PlanView adds the statuses to a plan's note.
-func PlanView(at place, policy gating.Policy, plan hosting.Plan, in note.Input) View {
+func PlanView(at place, policy guards.Policy, plan hosting.Plan, in note.Input) View {
 	state, description := note.StatusOf(in, policy.Env.BlockMerge)
 	if policy.Env.BlockMerge && state == note.Pending && len(policy.Refuse) > 0 {
-		description = note.WithHint(description, standing.UnenforcedHint)
+		description = note.WithHint(description, mergestatus.UnenforcedHint)
 	}
 	apply := BeforeMerge
 	if in.Report.Status == report.Nothing {
@@ -59,7 +58,7 @@ func (v View) ReviewKey() string {
 	if !v.approvable() || !v.Policy.Env.ReviewApproves() {
 		return ""
 	}
-	return posting.Hash(v.Plan.Head, v.Note.BaseBranch, v.Plan.Report.Digest.Hex(), v.Plan.Shown.Hash())
+	return hosting.PostHash(v.Plan.Head, v.Note.BaseBranch, v.Plan.Report.Digest.Hex(), v.Plan.Shown.Hash())
 }
 
 // IsCoveredBy reports whether an earlier plan of the head showed all that the view's plan does.

@@ -3,7 +3,7 @@
 package pullview
 
 import (
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 )
 
 // place is one workspace project in one environment. Each has its own plans, applies and statuses.

@@ -4,8 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
@@ -66,9 +65,9 @@ func RowOf(s PullState) note.Row {
 	switch result := resultOf(s); {
 	case s.Status == NothingToApply, strings.HasPrefix(s.Status, "nothing to plan"):
 		row.Phase = note.PhaseUnchanged
-	case s.Done && result == standing.Applied:
+	case s.Done && result == mergestatus.Applied:
 		row.Phase = note.PhaseApplied
-	case s.Done && result == standing.Superseded:
+	case s.Done && result == mergestatus.Superseded:
 		row.Phase = note.PhaseSuperseded
 	case s.Done:
 		row.Phase = note.PhaseEnded
@@ -81,13 +80,13 @@ func RowOf(s PullState) note.Row {
 // phase returns the phase of the view's row, or "" if that follows from the plan of an open pull request.
 func (v View) phase() note.Phase {
 	switch s := v.Standing; {
-	case s.State == standing.Waiting:
+	case s.State == mergestatus.Waiting:
 		return v.waitingPhase()
 	case s.UpToDate() && (s.Summary == NothingToApply || v.Note.Report.Status == report.Nothing):
 		return note.PhaseUnchanged
 	case s.UpToDate():
 		return note.PhaseApplied
-	case s.State == standing.Superseded:
+	case s.State == mergestatus.Superseded:
 		return note.PhaseSuperseded
 	case v.Done:
 		return note.PhaseEnded
@@ -106,19 +105,19 @@ func (v View) waitingPhase() note.Phase {
 	r := v.Note.Report
 	others := v.Note.Story.OnlyBlocked && s.Reported
 	switch s.Reason {
-	case waiting.Failed:
+	case mergestatus.ReasonFailed:
 		if !others && s.Outcome == note.Failure && !note.Cancelled(r) {
 			return note.PhaseFailed
 		}
-	case waiting.Approval:
+	case mergestatus.ReasonApproval:
 		if !others {
 			return note.PhaseApproval
 		}
-	case waiting.Applying:
+	case mergestatus.ReasonApplying:
 		return note.PhaseApplying
-	case waiting.Earlier:
+	case mergestatus.ReasonEarlier:
 		return note.PhaseBehind
-	case waiting.Recording, waiting.Checks, waiting.Lease, waiting.InJob:
+	case mergestatus.ReasonRecording, mergestatus.ReasonChecks, mergestatus.ReasonLease, mergestatus.ReasonInJob:
 		if s.Outcome != note.Failure {
 			return note.PhasePending
 		}
@@ -130,7 +129,7 @@ func (v View) waitingPhase() note.Phase {
 // Resumable reports whether the merge's own roots have failed or were cancelled, and wait for a retry.
 func (v View) Resumable() bool {
 	others := v.Note.Story.OnlyBlocked && v.Standing.Reported
-	return v.Standing.Reason == waiting.Failed && v.Standing.Next == waiting.Retry && !others
+	return v.Standing.Reason == mergestatus.ReasonFailed && v.Standing.Next == mergestatus.NextRetry && !others
 }
 
 // rowNote returns the view's note without the parts that a combined note shows elsewhere.
@@ -143,7 +142,7 @@ func (v View) rowNote() note.Input {
 	if v.RunID != 0 {
 		in.Report.Message = v.Message
 	}
-	if v.Standing.State == standing.Superseded { // its plan will not apply
+	if v.Standing.State == mergestatus.Superseded { // its plan will not apply
 		in.Report = report.Report{Stage: report.Apply, Env: v.At.Env.Name, Member: v.At.Member}
 		in.Story.Inherited = nil
 	}
@@ -154,7 +153,7 @@ func (v View) step() string {
 	switch next := v.Standing.Next; {
 	case v.At.Env.InCI() && !v.Done:
 		return "See the note of its CI job."
-	case v.Retry == "" || v.Note.Progress != "" || next != waiting.Retry && next != waiting.Approve:
+	case v.Retry == "" || v.Note.Progress != "" || next != mergestatus.NextRetry && next != mergestatus.NextApprove:
 		return ""
 	case note.Cancelled(v.Note.Report):
 		return sentence(v.Retry)

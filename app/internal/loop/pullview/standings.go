@@ -5,8 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
 )
 
 // Standings is the last derived state of a merged pull request in each place, or of a branch's directly pushed commits.
@@ -14,8 +13,8 @@ import (
 type Standings struct {
 	Branch string `json:"branch"`
 	// Facts is the branch's fingerprint when the entries were derived. A different one means that they may be outdated.
-	Facts   string           `json:"facts,omitempty"`
-	Entries []standing.Entry `json:"entries"`
+	Facts   string              `json:"facts,omitempty"`
+	Entries []mergestatus.Entry `json:"entries"`
 	// AwaitsApply is the only field that an open pull request sets: its note changes when a running apply ends.
 	AwaitsApply bool `json:"awaitsApply,omitempty"`
 }
@@ -31,14 +30,14 @@ func PendingTarget(at place) string { return "pending:" + at.Env.Name + ":" + at
 
 // Waits reports whether the pull request waits in any place.
 func (s Standings) Waits() bool {
-	return s.AwaitsApply || slices.ContainsFunc(s.Entries, func(e standing.Entry) bool { return !e.Done() })
+	return s.AwaitsApply || slices.ContainsFunc(s.Entries, func(e mergestatus.Entry) bool { return !e.Done() })
 }
 
 // Unapplied is a merged pull request that waits in one environment and project. It is stored for operators.
 type Unapplied struct {
-	Env    string         `json:"env"`
-	Member string         `json:"member,omitempty"`
-	Reason waiting.Reason `json:"reason"`
+	Env    string             `json:"env"`
+	Member string             `json:"member,omitempty"`
+	Reason mergestatus.Reason `json:"reason"`
 	// Status is the commit status's description.
 	Status   string    `json:"status"`
 	Title    string    `json:"title,omitempty"`

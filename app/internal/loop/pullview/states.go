@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -52,7 +52,7 @@ type PullState struct {
 	Superseded bool   `json:"superseded,omitempty"`
 	Execution  string `json:"execution,omitempty"`
 	// Result is the state of its merge. Earlier releases did not store it.
-	Result standing.State `json:"result,omitempty"`
+	Result mergestatus.State `json:"result,omitempty"`
 	// Unconfirmed reports that the result is from after someone else edited the ledger, so it is not final.
 	Unconfirmed bool `json:"unconfirmed,omitempty"`
 	// Resumable reports that `chant apply` on the pull request would resume its roots.
@@ -109,8 +109,8 @@ func PlaceOf(p PullState) repository.StatusPlace {
 func StatesTarget(number int) string { return fmt.Sprintf("state:%d", number) }
 
 // PullStates reads the last published states of a pull request.
-func PullStates(ctx context.Context, posts posting.Posts, repo engine.Repo, number int) ([]PullState, error) {
-	return posting.Load[[]PullState](ctx, posts, repo, StatesTarget(number))
+func PullStates(ctx context.Context, posts hosting.Posts, repo engine.Repo, number int) ([]PullState, error) {
+	return hosting.LoadFact[[]PullState](ctx, posts, repo, StatesTarget(number))
 }
 
 // StateAt finds the state of one environment and project.
@@ -129,17 +129,17 @@ func (p PullState) finished() bool { return p.Done && p.Closed }
 // isFinal reports whether a merged pull request was shown with each change applied, left out or superseded.
 func isFinal(s PullState) bool { return s.finished() && resultOf(s).Final() && !s.Unconfirmed }
 
-func resultOf(s PullState) standing.State { return cmp.Or(s.Result, resultOfRelease(s)) }
+func resultOf(s PullState) mergestatus.State { return cmp.Or(s.Result, resultOfRelease(s)) }
 
 // resultOfRelease derives the result from the status text, for a state that was stored without one.
-func resultOfRelease(s PullState) standing.State {
+func resultOfRelease(s PullState) mergestatus.State {
 	switch {
 	case strings.HasPrefix(s.Status, "applied"), s.Status == NothingToApply && s.RunID != 0:
-		return standing.Applied
+		return mergestatus.Applied
 	case strings.HasPrefix(s.Status, "left out: "):
-		return standing.LeftOut
+		return mergestatus.LeftOut
 	case IsSuperseded(s):
-		return standing.Superseded
+		return mergestatus.Superseded
 	}
 	return ""
 }
@@ -158,7 +158,7 @@ func (v View) UnlessEnded(states []PullState) View {
 	v.Finalized = true
 	v.Done = true
 	if !v.Standing.Done() {
-		v.Standing = standing.Standing{State: standing.Ended}
+		v.Standing = mergestatus.Standing{State: mergestatus.Ended}
 	}
 	return v
 }

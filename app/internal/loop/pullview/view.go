@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/cover"
@@ -20,7 +20,7 @@ type View struct {
 	At        place
 	Note      note.Input
 	Statuses  []Status // the first one describes the state
-	Policy    gating.Policy
+	Policy    guards.Policy
 	Plan      hosting.Plan // zero without one
 	RunID     int64
 	Ended     *applying.Apply // the apply that it shows, once that has ended
@@ -35,7 +35,7 @@ type View struct {
 	Declined  bool            // its head is not planned
 	Finalized bool            // it was shown as final before, and is not shown again
 	// Standing is zero before the merge. Commit is the merge's, if it is known.
-	Standing standing.Standing
+	Standing mergestatus.Standing
 	Commit   string
 
 	// The other fields are for the combined note. Message is the run's message, and Retry says how to run it again.

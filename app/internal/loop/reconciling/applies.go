@@ -8,12 +8,10 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
@@ -91,7 +89,7 @@ func (r *Reconciler) Ready(ctx context.Context, in applying.ApplyInput, asked bo
 		return err
 	}
 	if t.Policy.Env.InCI() {
-		return failure.Refusef("%s has moved to CI", in.Env)
+		return repository.Refusef("%s has moved to CI", in.Env)
 	}
 	if err := r.Recorded(ctx, in, t.Commit); err != nil || asked {
 		return err
@@ -99,7 +97,7 @@ func (r *Reconciler) Ready(ctx context.Context, in applying.ApplyInput, asked bo
 	if due, err := r.Reader().TargetDue(ctx, in.Site, t, in.Member); err != nil || due {
 		return err
 	}
-	return failure.Refusef("%s is skipped: another apply finished after this one was queued", project.Short(t.Commit))
+	return repository.Refusef("%s is skipped: another apply finished after this one was queued", project.Short(t.Commit))
 }
 
 // Recorded refuses a commit that is still to be recorded. An apply asks again for the commit that it
@@ -107,7 +105,7 @@ func (r *Reconciler) Ready(ctx context.Context, in applying.ApplyInput, asked bo
 func (*Reconciler) Recorded(ctx context.Context, in applying.ApplyInput, commit string) error {
 	commits, err := gather.Unrecorded(ctx, in.Site, in.Branch, project.Env{Name: in.Env})
 	if gather.Includes(commits, commit) {
-		return failure.Refusef("%s is applied when its merge is recorded", project.Short(commit))
+		return repository.Refusef("%s is applied when its merge is recorded", project.Short(commit))
 	}
 	return err
 }
@@ -115,11 +113,11 @@ func (*Reconciler) Recorded(ctx context.Context, in applying.ApplyInput, commit 
 // endApplyTrouble clears the stored reason why an apply job was failing or waiting, once its apply has started.
 func (r *Reconciler) endApplyTrouble(ctx context.Context, repo engine.Repo, a *applying.Apply) error {
 	target := gather.TroubleTarget(project.StageApply, a.Branch, a.Report.Env, a.Member)
-	t, err := posting.Load[waiting.Trouble](ctx, r.Poster.Posts, repo, target)
+	t, err := hosting.LoadFact[mergestatus.Trouble](ctx, r.Poster.Posts, repo, target)
 	if err != nil || t.Kind == "" {
 		return err
 	}
-	return posting.Save(ctx, r.Poster.Posts, repo, target, waiting.Trouble{})
+	return hosting.SaveFact(ctx, r.Poster.Posts, repo, target, mergestatus.Trouble{})
 }
 
 // queueWhileRunning queues a job that waits for the running applies, and resumes them after a crash. If an
@@ -141,7 +139,7 @@ func (r *Reconciler) ShowRetry(ctx context.Context, repo engine.Repo, run hostin
 	if !running {
 		run.ID = 0
 	}
-	err := posting.Save(ctx, r.Poster.Posts, repo, gather.RetryTarget(run.Apply.Report.Env, run.Apply.Member), run.ID)
+	err := hosting.SaveFact(ctx, r.Poster.Posts, repo, gather.RetryTarget(run.Apply.Report.Env, run.Apply.Member), run.ID)
 	r.ApplyStarted(ctx, repo, run.Apply)
 	return err
 }

@@ -10,9 +10,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/report"
@@ -41,7 +40,7 @@ func TestAGreenCommitIsNotAppliedBeforeItIsRecorded(t *testing.T) {
 		t.Errorf("the recorded commit, below one that is not: %v", err)
 	}
 	gittest.Run(t, remote, "update-ref", "refs/tags/ci/green/"+second, second)
-	if _, refused := errors.AsType[*failure.Refusal](recorded()); !refused || !strings.Contains(recorded().Error(), second[:12]) {
+	if _, refused := errors.AsType[*repository.Refusal](recorded()); !refused || !strings.Contains(recorded().Error(), second[:12]) {
 		t.Errorf("the commit that is not recorded: %v", recorded())
 	}
 	keep(second)
@@ -77,7 +76,7 @@ func TestAnApplyThatIsNoLongerDueRunsOnlyOnRequest(t *testing.T) {
 				t.Errorf("asked for: %v", err)
 			}
 			err := ready(false)
-			if _, refused := errors.AsType[*failure.Refusal](err); refused != (tt.refused != "") || refused && !strings.Contains(err.Error(), tt.refused) || !refused && err != nil {
+			if _, refused := errors.AsType[*repository.Refusal](err); refused != (tt.refused != "") || refused && !strings.Contains(err.Error(), tt.refused) || !refused && err != nil {
 				t.Errorf("found due: %v", err)
 			}
 		})
@@ -116,7 +115,7 @@ func TestNoTagBeforeTheFirstRecording(t *testing.T) {
 	for _, want := range []string{"record", "record tick"} {
 		tip := gittest.Write(t, remote, gittest.Commit{Branch: "main", Files: map[string][]byte{"a": gittest.Text(want)}})
 		next := &queued{}
-		s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Store: hosting.NoStore{}, Queue: next, Poster: &posting.Poster{Posts: posting.NoPosts{}}}}
+		s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Store: hosting.NoStore{}, Queue: next, Poster: &hosting.Poster{Posts: hosting.NoPosts{}}}}
 		if _, err := s.Branch(t.Context(), looptest.Cloned(t, remote), "main"); err != nil {
 			t.Fatal(err)
 		}

@@ -9,13 +9,10 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -49,7 +46,7 @@ func (r *Reconciler) Branch(ctx context.Context, client *repository.Client, bran
 
 // advance queues the jobs of a branch that exists. err is that of reading its declaration.
 func (r *Reconciler) advance(ctx context.Context, client *repository.Client, branch, tip string, b repository.Bound, err error) (open bool, _ error) {
-	switch problem := failure.ForUser(err); {
+	switch problem := repository.ForUser(err); {
 	case problem != nil && branch != client.DefaultBranch:
 		return false, nil // nothing says that chant serves this branch
 	case errors.Is(problem, project.ErrNoDeclaration): // the plan of a pull request that adds one may be outdated
@@ -65,7 +62,7 @@ func (r *Reconciler) advance(ctx context.Context, client *repository.Client, bra
 	}
 	snap, err := claim(ctx, client, branch, places)
 	if trouble := pullview.LedgerTrouble(err); trouble != "" {
-		return true, errors.Join(err, r.saveTrouble(ctx, client, branch, tip), r.write().SetStatuses(ctx, client, tip, r.OfServer(places), pullview.WaitStatus(waiting.ForLedger(trouble))))
+		return true, errors.Join(err, r.saveTrouble(ctx, client, branch, tip), r.write().SetStatuses(ctx, client, tip, r.OfServer(places), pullview.WaitStatus(mergestatus.WaitForLedger(trouble))))
 	} else if err != nil {
 		return true, err
 	}
@@ -133,7 +130,7 @@ func (r *Reconciler) showFailedRecords(ctx context.Context, client *repository.C
 				var inRun bool
 				_, inRun, err = r.Store.RunCarrying(ctx, client.Repo, at.Env.Name, at.Member, c.SHA)
 				if err == nil && !inRun {
-					err = r.write().SetStatus(ctx, client, c.SHA, at, pullview.Status{Stage: project.StageApply, State: note.Failure, Description: standing.PlanFailedSummary(*m)}, "")
+					err = r.write().SetStatus(ctx, client, c.SHA, at, pullview.Status{Stage: project.StageApply, State: note.Failure, Description: mergestatus.PlanFailedSummary(*m)}, "")
 				}
 			}
 			if err != nil {
@@ -209,7 +206,7 @@ func (r *Reconciler) setBranchStatuses(ctx context.Context, client *repository.C
 // saveTrouble stores the commit whose status says that recording has stopped, so that endTrouble can replace that status
 // later.
 func (r *Reconciler) saveTrouble(ctx context.Context, client *repository.Client, branch, sha string) error {
-	return r.Poster.Posts.SavePost(ctx, client.Repo, "trouble:"+branch, posting.Post{Hash: sha})
+	return r.Poster.Posts.SavePost(ctx, client.Repo, "trouble:"+branch, hosting.Post{Hash: sha})
 }
 
 // endTrouble replaces the status that says recording has stopped, unless it is still stopped at the same commit.

@@ -9,7 +9,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
@@ -49,7 +48,7 @@ func pushUnplanned(t *testing.T, remote, text string) string {
 func TestOnlyTheNewestUnplannedMergeShowsItsFailure(t *testing.T) {
 	t.Parallel()
 	remote := gittest.Bare(t)
-	r := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now}, Store: runsIn{env: "test"}, Poster: &posting.Poster{Posts: looptest.Posts{}}}}
+	r := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now}, Store: runsIn{env: "test"}, Poster: &hosting.Poster{Posts: looptest.Posts{}}}}
 	forge := looptest.Statuses{Posted: map[string]forges.Status{}}
 	fail := func(sha string) {
 		t.Helper()

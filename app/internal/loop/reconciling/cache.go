@@ -10,8 +10,7 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 )
 
@@ -130,7 +129,7 @@ func (r *Reconciler) prefetch(ctx context.Context, client *repository.Client, ch
 					if _, read := into.absent[marker]; read {
 						continue
 					}
-					into.absent[marker], err = posting.NoteAbsent(ctx, r.Poster, fresh, change.Number, marker)
+					into.absent[marker], err = hosting.NoteAbsent(ctx, r.Poster, fresh, change.Number, marker)
 				}
 				return err
 			},

@@ -7,10 +7,9 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
@@ -39,17 +38,17 @@ func (r *Reconciler) catchUp(ctx context.Context, client *repository.Client, at 
 		return false, err
 	}
 	overtaken := hosting.Overtaken{Run: newest.ID, Commit: env.Applied.Commit, Timestamp: env.Applied.Timestamp}
-	if err := posting.SaveChanged(ctx, r.Poster.Posts, client.Repo, hosting.OvertakenTarget(at.Env.Name, at.Member), overtaken); err != nil {
+	if err := hosting.SaveChangedFact(ctx, r.Poster.Posts, client.Repo, hosting.OvertakenTarget(at.Env.Name, at.Member), overtaken); err != nil {
 		return true, err
 	}
 	target := "caught-up:" + at.Env.Name + ":" + at.Member
-	if shown, err := posting.Load[string](ctx, r.Poster.Posts, client.Repo, target); err != nil || shown == env.Applied.Commit {
+	if shown, err := hosting.LoadFact[string](ctx, r.Poster.Posts, client.Repo, target); err != nil || shown == env.Applied.Commit {
 		return true, err
 	}
 	if err := r.showRecorded(ctx, client, snap, at, *env.Applied, newest); err != nil {
 		return true, err
 	}
-	return true, posting.Save(ctx, r.Poster.Posts, client.Repo, target, env.Applied.Commit)
+	return true, hosting.SaveFact(ctx, r.Poster.Posts, client.Repo, target, env.Applied.Commit)
 }
 
 // isBehind reports whether a run is from before the apply of a commit. One that is running catches up
@@ -81,7 +80,7 @@ func (r *Reconciler) showRecorded(ctx context.Context, client *repository.Client
 	line, err := hosting.MainlineAt(client, snap, at).Walk(ctx, done.Commit, git.Walk{Max: caughtUpCommits, Stop: done.Base})
 	for i := 0; i < len(line) && err == nil; i++ {
 		commit := line[i].SHA
-		s := pullview.Status{Stage: project.StageApply, State: note.Success, Description: standing.IncludedIn(done.Commit).Summary}
+		s := pullview.Status{Stage: project.StageApply, State: note.Success, Description: mergestatus.IncludedIn(done.Commit).Summary}
 		stale := posted != note.Success || r.HasCombinedStatus(at) && at.WithEnv // a combined status also needs the result of each place
 		if i == 0 {
 			s.Description, err = recordedDescription(snap, at, commit)

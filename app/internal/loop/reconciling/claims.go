@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/custody"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -43,7 +43,7 @@ func envsInForce(ctx context.Context, client *repository.Client, snap *ledger.Sn
 			continue
 		}
 		if env.ApplyOnMerge && claims.In(env.Name) == custody.Records {
-			policy, err := gating.InForce(ctx, client, snap, gating.Policy{Env: env}, at.Member)
+			policy, err := guards.InForce(ctx, client, snap, guards.Policy{Env: env}, at.Member)
 			if err != nil {
 				return nil, err
 			}

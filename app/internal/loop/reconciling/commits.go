@@ -7,9 +7,8 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
@@ -67,7 +66,7 @@ func (r *Reconciler) showRuns(ctx context.Context, client *repository.Client, at
 	if err != nil || slices.Equal(facts.Tracked, tracked) {
 		return err
 	}
-	return posting.Save(ctx, r.Poster.Posts, client.Repo, pullview.PendingTarget(at), tracked)
+	return hosting.SaveFact(ctx, r.Poster.Posts, client.Repo, pullview.PendingTarget(at), tracked)
 }
 
 // storePushes stores the state of each directly pushed commit, because it has no pull request whose reconciliation would.
@@ -76,5 +75,5 @@ func (r *Reconciler) storePushes(ctx context.Context, client *repository.Client,
 	if err != nil {
 		return err
 	}
-	return posting.SaveChanged(ctx, r.Poster.Posts, client.Repo, pullview.PushesTarget(branch), pullview.Standings{Branch: branch, Entries: entries})
+	return hosting.SaveChangedFact(ctx, r.Poster.Posts, client.Repo, pullview.PushesTarget(branch), pullview.Standings{Branch: branch, Entries: entries})
 }

@@ -4,12 +4,11 @@ import (
 	"context"
 	"errors"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
@@ -17,8 +16,8 @@ import (
 
 // StorePullTrouble shows operators that a waiting merge cannot be reconciled. It uses only the database, because the forge
 // may be the cause.
-func StorePullTrouble(ctx context.Context, r *Reconciler, client *repository.Client, number int, t waiting.Trouble) error {
-	waits, waitsErr := posting.Load[[]pullview.Unapplied](ctx, r.Poster.Posts, client.Repo, pullview.UnappliedTarget(number))
+func StorePullTrouble(ctx context.Context, r *Reconciler, client *repository.Client, number int, t mergestatus.Trouble) error {
+	waits, waitsErr := hosting.LoadFact[[]pullview.Unapplied](ctx, r.Poster.Posts, client.Repo, pullview.UnappliedTarget(number))
 	states, err := pullview.PullStates(ctx, r.Poster.Posts, client.Repo, number)
 	if err := errors.Join(waitsErr, err); err != nil || len(waits) == 0 {
 		return err
@@ -28,7 +27,7 @@ func StorePullTrouble(ctx context.Context, r *Reconciler, client *repository.Cli
 }
 
 // PullFailed shows that a pull request cannot be reconciled. It reads neither git nor the ledger, which may be the cause.
-func PullFailed(ctx context.Context, r *Reconciler, client *repository.Client, number int, t waiting.Trouble) error {
+func PullFailed(ctx context.Context, r *Reconciler, client *repository.Client, number int, t mergestatus.Trouble) error {
 	change, err := client.Forge.Change(ctx, client.Repo, number)
 	if err != nil || change.State == engine.Closed {
 		return err
@@ -54,7 +53,7 @@ func PullFailed(ctx context.Context, r *Reconciler, client *repository.Client, n
 }
 
 // showWait shows why a merged pull request waits, in its unfinished places, when its state cannot be derived.
-func (r *Reconciler) showWait(ctx context.Context, client *repository.Client, change engine.Change, states []pullview.PullState, w waiting.Wait) error {
+func (r *Reconciler) showWait(ctx context.Context, client *repository.Client, change engine.Change, states []pullview.PullState, w mergestatus.Wait) error {
 	plans, err := r.Store.Planned(ctx, client.Repo, change.Number, change.Head, change.BaseBranch)
 	if err != nil {
 		return err
@@ -63,7 +62,7 @@ func (r *Reconciler) showWait(ctx context.Context, client *repository.Client, ch
 	for _, v := range pullview.WaitViews(pullview.UnfinishedPlaces(states), w) {
 		plan, found := hosting.PlanAt(plans, v.At)
 		if found && plan.Report.Status != report.Nothing {
-			v = v.WithPlan(plan, r.Reader().PlanNote(client.Repo, change, gating.Policy{}, plan))
+			v = v.WithPlan(plan, r.Reader().PlanNote(client.Repo, change, guards.Policy{}, plan))
 		}
 		views = append(views, v)
 	}

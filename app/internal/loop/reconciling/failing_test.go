@@ -11,10 +11,9 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 )
 
 func TestOperatorsSeeATroubleWithoutTheForge(t *testing.T) {
@@ -22,26 +21,26 @@ func TestOperatorsSeeATroubleWithoutTheForge(t *testing.T) {
 	ctx := t.Context()
 	posts := looptest.Posts{}
 	client := &repository.Client{}
-	r := &Reconciler{Host: hosting.Host{Stage: &stage.Stage{Now: time.Now}, Poster: &posting.Poster{Posts: posts}}}
-	trouble := waiting.Trouble{Kind: gather.JobSettle, Ref: "job-7", Cause: "network error"}
+	r := &Reconciler{Host: hosting.Host{Stage: &stage.Stage{Now: time.Now}, Poster: &hosting.Poster{Posts: posts}}}
+	trouble := mergestatus.Trouble{Kind: gather.JobSettle, Ref: "job-7", Cause: "network error"}
 	mergedAt := time.Unix(1000, 0).UTC()
 	const merged, open = 1, 2
 	err := errors.Join(
-		posting.Save(ctx, posts, client.Repo, pullview.StatesTarget(merged), []pullview.PullState{{Env: "dev", Closed: true, Done: true}, {Env: "test", Closed: true}, {Env: "prod", Closed: true}}),
-		posting.Save(ctx, posts, client.Repo, pullview.UnappliedTarget(merged), []pullview.Unapplied{{Env: "test", Reason: waiting.Recording, Title: "Change", MergedAt: mergedAt}}),
-		posting.Save(ctx, posts, client.Repo, pullview.StatesTarget(open), []pullview.PullState{{Env: "prod"}}),
+		hosting.SaveFact(ctx, posts, client.Repo, pullview.StatesTarget(merged), []pullview.PullState{{Env: "dev", Closed: true, Done: true}, {Env: "test", Closed: true}, {Env: "prod", Closed: true}}),
+		hosting.SaveFact(ctx, posts, client.Repo, pullview.UnappliedTarget(merged), []pullview.Unapplied{{Env: "test", Reason: mergestatus.ReasonRecording, Title: "Change", MergedAt: mergedAt}}),
+		hosting.SaveFact(ctx, posts, client.Repo, pullview.StatesTarget(open), []pullview.PullState{{Env: "prod"}}),
 	)
 	if err != nil {
 		t.Fatal(err)
 	}
 	failing := func(env string) pullview.Unapplied {
-		return pullview.Unapplied{Env: env, Reason: waiting.JobFailing, Status: trouble.Wait().Description, Title: "Change", MergedAt: mergedAt}
+		return pullview.Unapplied{Env: env, Reason: mergestatus.ReasonJobFailing, Status: trouble.Wait().Description, Title: "Change", MergedAt: mergedAt}
 	}
 	for number, want := range map[int][]pullview.Unapplied{merged: {failing("test"), failing("prod")}, open: nil} {
 		if err := StorePullTrouble(ctx, r, client, number, trouble); err != nil {
 			t.Fatal(err)
 		}
-		got, err := posting.Load[[]pullview.Unapplied](ctx, posts, client.Repo, pullview.UnappliedTarget(number))
+		got, err := hosting.LoadFact[[]pullview.Unapplied](ctx, posts, client.Repo, pullview.UnappliedTarget(number))
 		if diff := cmp.Diff(want, got); err != nil || diff != "" {
 			t.Errorf("#%d: %v\n%s", number, err, diff)
 		}

@@ -5,9 +5,8 @@ import (
 	"errors"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -19,7 +18,7 @@ func RestoreNotes(ctx context.Context, r *Reconciler, client *repository.Client,
 			continue
 		}
 		var deleted bool
-		deleted, err = posting.ForgetDeleted(ctx, r.Poster, client, number, r.NoteMarker(pullview.PlaceOf(state)), listed)
+		deleted, err = hosting.ForgetDeleted(ctx, r.Poster, client, number, r.NoteMarker(pullview.PlaceOf(state)), listed)
 		if deleted {
 			err = errors.Join(err, r.Queue.Raise(ctx, client.Repo, hosting.PullOf(number)))
 		}

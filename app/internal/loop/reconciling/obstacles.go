@@ -7,10 +7,9 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/stages/greentag"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
@@ -22,11 +21,11 @@ func (r *Reconciler) saveObstacle(ctx context.Context, client *repository.Client
 	if err != nil || was.Same(o) && o.Rejected == nil {
 		return was, err
 	}
-	return was, posting.Save(ctx, r.Poster.Posts, client.Repo, target, o)
+	return was, hosting.SaveFact(ctx, r.Poster.Posts, client.Repo, target, o)
 }
 
 // Ticked stores which commits have failed checks or a rejected green tag, and has the branch reconciled if that changed.
-func (r *Reconciler) Ticked(ctx context.Context, client *repository.Client, branch string, judged []greentag.Judged) error {
+func (r *Reconciler) Ticked(ctx context.Context, client *repository.Client, branch string, judged []recording.Judged) error {
 	var errs []error
 	changed := false
 	for _, j := range judged {

@@ -8,12 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -151,7 +150,7 @@ func (r *Reconciler) emptyPlan(ctx context.Context, in planning.PullInput, d *pr
 	if err != nil {
 		return nil, err
 	}
-	p := planning.PullPlan{Policy: gating.Policy{Env: project.Env{Name: cmp.Or(r.OnlyEnv, r.DefaultEnv), Gate: project.DefaultGate}}}
+	p := planning.PullPlan{Policy: guards.Policy{Env: project.Env{Name: cmp.Or(r.OnlyEnv, r.DefaultEnv), Gate: project.DefaultGate}}}
 	p.Report, err = in.FailedReport(p.Policy, "", mergeBase, fmt.Errorf("no environment in chant.workspace.json uses the branch %s", in.BaseBranch))
 	if d != nil && slices.ContainsFunc(d.EnvsOf(in.BaseBranch, r.DefaultEnv), project.Env.InCI) {
 		p.Report.Message = "CI jobs plan the environments of " + in.BaseBranch
@@ -169,7 +168,7 @@ func (r *Reconciler) announcePlan(ctx context.Context, repo engine.Repo, change 
 	done := make(chan struct{})
 	timer := time.AfterFunc(announceAfter, func() {
 		defer close(done)
-		err := errors.Join(posting.Save(ctx, r.Poster.Posts, repo, gather.PlanningTarget(change.Number), gather.PlanningKey(change)), r.Queue.Raise(ctx, repo, hosting.PullOf(change.Number)))
+		err := errors.Join(hosting.SaveFact(ctx, r.Poster.Posts, repo, gather.PlanningTarget(change.Number), gather.PlanningKey(change)), r.Queue.Raise(ctx, repo, hosting.PullOf(change.Number)))
 		if err != nil && ctx.Err() == nil {
 			r.Fault(ctx, fmt.Errorf("announcing the plan of #%d: %w", change.Number, err))
 		}

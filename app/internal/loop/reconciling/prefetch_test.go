@@ -12,8 +12,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/project"
@@ -116,8 +115,8 @@ func TestTheGenerationIsReadFirst(t *testing.T) {
 	client := looptest.Cloned(t, remote)
 	var order []string
 	client.Forge = &orderForge{order: &order}
-	posted := looptest.Posts{"note:3:" + project.NoteMarker("prod", "api"): posting.Post{Hash: "said"}}
-	s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now}, Store: generationStore{generation: 4, order: &order}, Poster: &posting.Poster{Posts: posted}}}
+	posted := looptest.Posts{"note:3:" + project.NoteMarker("prod", "api"): hosting.Post{Hash: "said"}}
+	s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now}, Store: generationStore{generation: 4, order: &order}, Poster: &hosting.Poster{Posts: posted}}}
 	done := &PlannedChange{prefetched: &prefetched{}}
 	places := []place{{Env: project.Env{Name: "prod"}}, {Env: project.Env{Name: "prod"}, Member: "api"}}
 	s.prefetch(t.Context(), client, engine.Change{Number: 3, Head: "head", BaseBranch: "main"}, places, done.prefetched)

@@ -8,10 +8,9 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/publish"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -62,7 +61,7 @@ func (r *Reconciler) MergeQueue(ctx context.Context, client *repository.Client, 
 // passQueuedApplies sets successful apply statuses on a merge queue's commit, because a branch protection may require them.
 // A commit that is already on its branch must not get them.
 func (r *Reconciler) passQueuedApplies(ctx context.Context, client *repository.Client, sha string, places []place, landed bool) error {
-	known, err := posting.Load[publish.QueueStatuses](ctx, r.Poster.Posts, client.Repo, publish.QueueStatusesTarget(sha))
+	known, err := hosting.LoadFact[publish.QueueStatuses](ctx, r.Poster.Posts, client.Repo, publish.QueueStatusesTarget(sha))
 	if err != nil || landed || len(known) > 0 && known.Landed() {
 		return err
 	}

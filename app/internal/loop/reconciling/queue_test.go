@@ -11,7 +11,6 @@ import (
 	"github.com/chant-bot/chant/app/internal/dev/looptest"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/forges"
@@ -68,7 +67,7 @@ func TestOnlyAQueuesOwnCommitSucceeds(t *testing.T) {
 			t.Parallel()
 			forge := &queueForge{change: c.change, posted: map[string]forges.StatusState{}}
 			next := &queueNext{}
-			s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Queue: next, Poster: &posting.Poster{Posts: posting.NoPosts{}}}}
+			s := &Reconciler{Cache: &Cache{}, Host: hosting.Host{Stage: &stage.Stage{Now: time.Now, DefaultEnv: "prod"}, Queue: next, Poster: &hosting.Poster{Posts: hosting.NoPosts{}}}}
 			client := looptest.Cloned(t, remote)
 			client.Forge, client.DefaultBranch = forge, "main"
 			if err := s.MergeQueue(t.Context(), client, sha); err != nil {

@@ -9,8 +9,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/repairing"
 	"github.com/chant-bot/chant/comments/note"
@@ -57,7 +56,7 @@ func (r *Reconciler) RepairURL(repo engine.Repo, member string, repair record.Re
 // storeRepair saves a result for its page, and drops the expired ones.
 func (r *Reconciler) storeRepair(ctx context.Context, repo engine.Repo, member string, result repairing.Result) error {
 	target := RepairsTarget(result.Env, member)
-	all, err := posting.Load[[]StoredRepair](ctx, r.Poster.Posts, repo, target)
+	all, err := hosting.LoadFact[[]StoredRepair](ctx, r.Poster.Posts, repo, target)
 	if err != nil {
 		return err
 	}
@@ -66,7 +65,7 @@ func (r *Reconciler) storeRepair(ctx context.Context, repo engine.Repo, member s
 	if result.Open() {
 		stored.Apply = result.Apply
 	}
-	return posting.Save(ctx, r.Poster.Posts, repo, target, append(all, stored))
+	return hosting.SaveFact(ctx, r.Poster.Posts, repo, target, append(all, stored))
 }
 
 // PublishRepair posts the result of a run on the repair's pull request. Each new state gets a new
@@ -82,7 +81,7 @@ func (r *Reconciler) PublishRepair(ctx context.Context, client *repository.Clien
 	}
 	marker := repository.CommentMarker + project.OpRepair(result.Number, member) + " %.8s -->"
 	limit := note.Limit(client.Repo.Instance.Kind) - len(marker) - 8
-	state := posting.Hash(note.Repair(in, shown, limit))
+	state := hosting.PostHash(note.Repair(in, shown, limit))
 	in.RunURL = runURL
 	var storeErr error
 	if r.Job == nil {

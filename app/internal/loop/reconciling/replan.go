@@ -6,9 +6,8 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
@@ -19,11 +18,11 @@ func (r *Reconciler) awaitApply(ctx context.Context, client *repository.Client, 
 	now := pullview.Standings{Branch: change.BaseBranch}
 	now.AwaitsApply = slices.ContainsFunc(views, func(v pullview.View) bool { return len(v.Note.Applying) > 0 })
 	target := pullview.StandingsTarget(change.Number)
-	last, err := posting.Load[pullview.Standings](ctx, r.Poster.Posts, client.Repo, target)
+	last, err := hosting.LoadFact[pullview.Standings](ctx, r.Poster.Posts, client.Repo, target)
 	if err != nil || last.AwaitsApply == now.AwaitsApply {
 		return err
 	}
-	if err := posting.Save(ctx, r.Poster.Posts, client.Repo, target, now); err != nil || !now.AwaitsApply {
+	if err := hosting.SaveFact(ctx, r.Poster.Posts, client.Repo, target, now); err != nil || !now.AwaitsApply {
 		return err
 	}
 	return r.Queue.Raise(ctx, client.Repo, hosting.PullOf(change.Number)) // the apply may have ended before this was stored

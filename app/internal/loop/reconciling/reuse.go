@@ -5,7 +5,6 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 )
@@ -26,7 +25,7 @@ func (r *Reconciler) reuseOf(ctx context.Context, repo engine.Repo, change engin
 
 // justReopened reports whether a pull request was closed, and has had no plan since.
 func (r *Reconciler) justReopened(ctx context.Context, repo engine.Repo, number int, places []place) (bool, error) {
-	retired, err := posting.Load[int64](ctx, r.Poster.Posts, repo, hosting.ClosedTarget(number))
+	retired, err := hosting.LoadFact[int64](ctx, r.Poster.Posts, repo, hosting.ClosedTarget(number))
 	if err != nil || retired == 0 {
 		return false, err
 	}

@@ -6,9 +6,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
@@ -17,7 +16,7 @@ import (
 // PlanSetAside stores a failed plan for a head whose plan job was running in repeated crashes of the server. It runs no
 // code.
 func (r *Reconciler) PlanSetAside(ctx context.Context, client *repository.Client, request hosting.PlanRequest, a gather.Aside) (*PlannedChange, error) {
-	problem := failure.Refusef("%s; comment `chant plan` or push to try again (%s in the server's log)", a.Why(), a.Ref)
+	problem := repository.Refusef("%s; comment `chant plan` or push to try again (%s in the server's log)", a.Why(), a.Ref)
 	return r.FailPlan(ctx, client, request, problem)
 }
 

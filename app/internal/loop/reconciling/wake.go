@@ -9,13 +9,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/loop/posting"
 	"github.com/chant-bot/chant/app/internal/loop/pullview"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
@@ -47,7 +46,7 @@ type waker struct {
 
 // wakePulls does nothing for a branch that has never deployed.
 func (r *Reconciler) wakePulls(ctx context.Context, client *repository.Client, branch, tip string, places []place) error {
-	last, err := posting.Load[branchMark](ctx, r.Poster.Posts, client.Repo, branchMarkTarget(branch))
+	last, err := hosting.LoadFact[branchMark](ctx, r.Poster.Posts, client.Repo, branchMarkTarget(branch))
 	if err != nil || len(places) == 0 && last.Facts == "" {
 		return err
 	}
@@ -69,7 +68,7 @@ func (r *Reconciler) wakePulls(ctx context.Context, client *repository.Client, b
 	if err != nil {
 		return err
 	}
-	return posting.Save(ctx, r.Poster.Posts, client.Repo, branchMarkTarget(branch), w.now)
+	return hosting.SaveFact(ctx, r.Poster.Posts, client.Repo, branchMarkTarget(branch), w.now)
 }
 
 // wakeWaiting reconciles the waiting merges whose state is outdated. After a new tip that includes those of other branches,
@@ -90,7 +89,7 @@ func (r *Reconciler) WakeMerges(ctx context.Context, repo engine.Repo, branch st
 
 func (r *Reconciler) raiseWaiting(ctx context.Context, repo engine.Repo, outdated func(pullview.Standings) bool) error {
 	return r.Queue.RaisePulls(ctx, repo, func(number int) (bool, error) {
-		s, err := posting.Load[pullview.Standings](ctx, r.Poster.Posts, repo, pullview.StandingsTarget(number))
+		s, err := hosting.LoadFact[pullview.Standings](ctx, r.Poster.Posts, repo, pullview.StandingsTarget(number))
 		return s.Waits() && outdated(s), err
 	})
 }
@@ -125,10 +124,10 @@ func (w *waker) wakeUnapplied(ctx context.Context, snap *ledger.Snapshot, at pla
 }
 
 func (w *waker) wakeUnlessEnded(ctx context.Context, number int, at place) error {
-	s, err := posting.Load[pullview.Standings](ctx, w.Poster.Posts, w.client.Repo, pullview.StandingsTarget(number))
-	ended := slices.ContainsFunc(s.Entries, func(e standing.Entry) bool {
+	s, err := hosting.LoadFact[pullview.Standings](ctx, w.Poster.Posts, w.client.Repo, pullview.StandingsTarget(number))
+	ended := slices.ContainsFunc(s.Entries, func(e mergestatus.Entry) bool {
 		abandoned := e.Outcome == note.Failure // its environment may be declared again
-		endedForGood := e.State == standing.Ended && !abandoned
+		endedForGood := e.State == mergestatus.Ended && !abandoned
 		return e.Place == hosting.PlaceOf(at) && (e.State.Final() || endedForGood)
 	})
 	if err != nil || ended || s.Facts == w.now.Facts || s.Waits() { // wakeWaiting has raised one that waits
@@ -150,7 +149,7 @@ func (w *waker) wakeDecided(ctx context.Context, snap *ledger.Snapshot) error {
 		if !isGate || !ofPull {
 			continue
 		}
-		lines, linesErr := gating.GateLines(snap, prefix, op)
+		lines, linesErr := guards.GateLines(snap, prefix, op)
 		states, statesErr := pullview.PullStates(ctx, w.Poster.Posts, w.client.Repo, number)
 		err = errors.Join(err, linesErr, statesErr)
 		endsInRevocation := len(lines) > 0 && lines[len(lines)-1].RevokedBy != ""
@@ -202,7 +201,7 @@ func (r *Reconciler) raiseOpenPulls(ctx context.Context, client *repository.Clie
 			state.WriteString(" " + commits.Commit)
 		}
 		if len(commits.Ahead) > 0 {
-			state.WriteString(" " + posting.Hash(fmt.Sprint(commits.Ahead)))
+			state.WriteString(" " + hosting.PostHash(fmt.Sprint(commits.Ahead)))
 		}
 		state.WriteString(held)
 	}
@@ -212,7 +211,7 @@ func (r *Reconciler) raiseOpenPulls(ctx context.Context, client *repository.Clie
 	if err := r.raisePullsInto(ctx, client, branch); err != nil {
 		return err
 	}
-	return r.Poster.Posts.SavePost(ctx, client.Repo, target, posting.Post{Hash: state.String()})
+	return r.Poster.Posts.SavePost(ctx, client.Repo, target, hosting.Post{Hash: state.String()})
 }
 
 // raisePullsInto reconciles the known pull requests that are open against a branch.

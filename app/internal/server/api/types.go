@@ -3,7 +3,7 @@ package api
 import (
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/rules/changed"
+	"github.com/chant-bot/chant/engine/changelog"
 )
 
 // The comments of fields are in openapi.yaml. Fields may be added, but not renamed or removed.
@@ -137,11 +137,11 @@ type Run struct {
 
 // Changed is what a run did to one root.
 type Changed struct {
-	Root      string         `json:"root"`
-	Outcome   string         `json:"outcome"`
-	Done      changed.Counts `json:"done"`
-	Possible  changed.Counts `json:"possible"`
-	Approvers []string       `json:"approvers"`
+	Root      string           `json:"root"`
+	Outcome   string           `json:"outcome"`
+	Done      changelog.Counts `json:"done"`
+	Possible  changelog.Counts `json:"possible"`
+	Approvers []string         `json:"approvers"`
 }
 
 // RunDetail is a run with the result of each root.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/project"
 )
 

@@ -11,19 +11,19 @@ import (
 	"sync"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // Place is an environment of a workspace member.
-type Place = standing.Place
+type Place = mergestatus.Place
 
 // Merge is a commit of an environment's branch. Pull is 0 if no pull request is recorded.
 type Merge struct {
@@ -67,9 +67,9 @@ func (e Env) MayBeApplying() bool {
 }
 
 // Facts returns those of its roots, in their order.
-func (e Env) Facts() (roots []standing.Root) {
+func (e Env) Facts() (roots []mergestatus.Root) {
 	for _, r := range e.Roots {
-		root := standing.Root{Place: e.Place, Name: r.Name, Env: &e.overview, Applied: r.Applied.Commit}
+		root := mergestatus.Root{Place: e.Place, Name: r.Name, Env: &e.overview, Applied: r.Applied.Commit}
 		if n := len(r.Pending); n > 0 {
 			root.Pending = r.Pending[n-1].Commit
 		}
@@ -224,7 +224,7 @@ func (r *Reader) readBranch(ctx context.Context, repo *Repo, c *cache, bound rep
 	for _, env := range c.envs {
 		main, lineErr := c.mainline(ctx, site, snap, branch, env.Place)
 		lastGreen, err := repository.LastGreen(ctx, site, main.commits)
-		policy, policyErr := gating.InForce(ctx, site, snap, gating.PolicyOf(bound.Declaration, env.Settings), env.Member)
+		policy, policyErr := guards.InForce(ctx, site, snap, guards.PolicyOf(bound.Declaration, env.Settings), env.Member)
 		if err := errors.Join(lineErr, policyErr, err); err != nil {
 			return err
 		}

@@ -10,8 +10,8 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
-	"github.com/chant-bot/chant/app/internal/rules/standing"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/record"
@@ -67,7 +67,7 @@ func (h *history) shows(want string) {
 		stagetest.Must(h.t, err)
 		rows := repo.Problems
 		for _, env := range repo.Envs {
-			board := standing.Derive(standing.Facts{Roots: env.Facts()})
+			board := mergestatus.Derive(mergestatus.Facts{Roots: env.Facts()})
 			for i, r := range env.Roots {
 				rows = append(rows, fmt.Sprintf("%s #%d%s %s", r.Name, r.Applied.Pull, map[bool]string{true: "?"}[r.Applied.Unsure], board.Roots[i].State))
 			}

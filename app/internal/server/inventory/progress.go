@@ -6,11 +6,11 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // anyRoot stands for the roots of a merge that does not name them.

@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/chant-bot/chant/app/config"
-	"github.com/chant-bot/chant/app/internal/rules/selectors"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/selectors"
 	"github.com/chant-bot/chant/forges"
 )
 

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/impact"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/central"
 )
 
 // Report is what proposed rules would affect.
@@ -30,13 +30,13 @@ type Repository struct {
 
 // Env is an environment whose rules would change, or that could not apply under them.
 type Env struct {
-	Name        string            `json:"name"`
-	Branch      string            `json:"branch"`
-	Changes     []impact.Change   `json:"changes,omitempty"`
-	CannotApply []impact.Obstacle `json:"cannotApply,omitempty"`
-	Warnings    []impact.Obstacle `json:"warnings,omitempty"`
-	Pulls       []Pull            `json:"pulls,omitempty"`
-	Merges      []Merge           `json:"merges,omitempty"`
+	Name        string             `json:"name"`
+	Branch      string             `json:"branch"`
+	Changes     []central.Impact   `json:"changes,omitempty"`
+	CannotApply []central.Obstacle `json:"cannotApply,omitempty"`
+	Warnings    []central.Obstacle `json:"warnings,omitempty"`
+	Pulls       []Pull             `json:"pulls,omitempty"`
+	Merges      []Merge            `json:"merges,omitempty"`
 }
 
 // PlanState says what the server has stored for the head of a pull request.
@@ -148,7 +148,7 @@ func (l *lines) env(env Env) {
 	}
 }
 
-func (l *lines) change(c impact.Change) {
+func (l *lines) change(c central.Impact) {
 	mark := ""
 	if c.WarnOnly {
 		mark = " (only warns; shown as if it were enforced)"

@@ -7,15 +7,14 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/facts"
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/loop/gather"
 	"github.com/chant-bot/chant/app/internal/loop/hosting"
-	"github.com/chant-bot/chant/app/internal/rules/central"
-	"github.com/chant-bot/chant/app/internal/rules/impact"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/app/internal/server/storage"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/central"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -29,7 +28,7 @@ type Check struct {
 	// Branches are read besides the default one and those that a declaration names.
 	Branches []string
 	// Unapplied may have the merges of other repositories too.
-	Unapplied []facts.UnappliedMerge
+	Unapplied []storage.UnappliedMerge
 
 	found Found
 	open  []engine.Change
@@ -66,7 +65,7 @@ func (c *Check) Run(ctx context.Context) Found {
 			}
 		}
 		for _, env := range d.EnvsOf(branch, c.Reader.DefaultEnv) {
-			c.addEnv(ctx, gating.PolicyOf(d, env))
+			c.addEnv(ctx, guards.PolicyOf(d, env))
 		}
 	}
 	return c.found
@@ -95,19 +94,19 @@ func (c *Check) declarationOf(ctx context.Context, branch string) (*project.Decl
 	return bound.Declaration, nil
 }
 
-func (c *Check) addEnv(ctx context.Context, policy gating.Policy) {
+func (c *Check) addEnv(ctx context.Context, policy guards.Policy) {
 	name := policy.Env.Name
 	now, proposed := repository.Central(c.Client).In(name), c.Proposed.In(name)
 	required := proposed.Enforcing("").Requirements()
 	for _, rule := range required {
 		c.found.Used = append(c.found.Used, rule.Name)
 	}
-	faults, err := repository.NameFaults(ctx, c.Client.Forge, c.Client.Repo, impact.CentralLists(required))
+	faults, err := repository.NameFaults(ctx, c.Client.Forge, c.Client.Repo, central.RuleLists(required))
 	c.report("the people and teams of "+name, err)
 	env := Env{
 		Name: name, Branch: policy.Env.Branch,
-		Changes:     impact.Compare(c.Client.Repo.Instance, now, proposed),
-		CannotApply: impact.Obstacles(policy.Env, policy.Identity, required),
+		Changes:     central.Impacts(c.Client.Repo.Instance, now, proposed),
+		CannotApply: central.Obstacles(policy.Env, policy.Identity, required),
 	}
 	for _, fault := range faults {
 		if fault.Blocks {
@@ -117,7 +116,7 @@ func (c *Check) addEnv(ctx context.Context, policy gating.Policy) {
 		}
 	}
 	if len(env.Changes) > 0 {
-		env.Pulls = c.pullsIn(ctx, policy, impact.NewPolicies(now, proposed))
+		env.Pulls = c.pullsIn(ctx, policy, central.NewPolicies(now, proposed))
 		env.Merges = c.mergesIn(name)
 	}
 	if len(env.Changes)+len(env.CannotApply)+len(env.Warnings) > 0 {
@@ -135,7 +134,7 @@ func (c *Check) mergesIn(env string) (merges []Merge) {
 }
 
 // pullsIn leaves out the pull requests whose plan has nothing to apply in the environment.
-func (c *Check) pullsIn(ctx context.Context, policy gating.Policy, policies []string) (pulls []Pull) {
+func (c *Check) pullsIn(ctx context.Context, policy guards.Policy, policies []string) (pulls []Pull) {
 	for _, change := range c.open {
 		if change.BaseBranch != policy.Env.Branch {
 			continue
@@ -163,7 +162,7 @@ func (c *Check) pullsIn(ctx context.Context, policy gating.Policy, policies []st
 	return pulls
 }
 
-func (c *Check) decide(ctx context.Context, pull Pull, change engine.Change, policy gating.Policy, plan hosting.Plan) (Pull, error) {
+func (c *Check) decide(ctx context.Context, pull Pull, change engine.Change, policy guards.Policy, plan hosting.Plan) (Pull, error) {
 	pull.Member = plan.Member
 	if plan.Report.Status != report.Planned {
 		pull.Plan = Failed
@@ -182,13 +181,13 @@ func (c *Check) decide(ctx context.Context, pull Pull, change engine.Change, pol
 	return pull, err
 }
 
-func (c *Check) lacks(ctx context.Context, client *repository.Client, change engine.Change, declared gating.Policy, plan hosting.Plan) ([]string, error) {
+func (c *Check) lacks(ctx context.Context, client *repository.Client, change engine.Change, declared guards.Policy, plan hosting.Plan) ([]string, error) {
 	inForce, err := gather.InForce(ctx, client, declared, plan.Member)
 	if err != nil {
 		return nil, err
 	}
 	approval, err := c.Reader.ApprovalUnder(ctx, client, change, declared, plan)
-	lacks := impact.Lacks(client.Repo.Instance, plan.Report.Digest, approval, inForce.Env.MinApprovals)
+	lacks := central.Lacks(client.Repo.Instance, plan.Report.Digest, approval, inForce.Env.MinApprovals)
 	for i, text := range lacks {
 		lacks[i] = note.Plain(text)
 	}

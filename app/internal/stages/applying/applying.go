@@ -12,8 +12,8 @@ package applying
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -62,7 +62,7 @@ type ApplyInput struct {
 // Apply is the state of one apply. It is stored as JSON, to resume after a crash.
 type Apply struct {
 	Branch string        `json:"branch"`
-	Policy gating.Policy `json:"policy"`
+	Policy guards.Policy `json:"policy"`
 	Member string        `json:"member,omitempty"`
 	Prefix string        `json:"prefix"`
 	Op     string        `json:"op"`

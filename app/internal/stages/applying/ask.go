@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -38,8 +38,8 @@ type request struct {
 type answer struct {
 	request
 
-	question gating.Question
-	outcome  gating.Outcome
+	question guards.Question
+	outcome  guards.Outcome
 }
 
 // ask decides some gates, records on the ledger that the closed ones wait, and stores the answers in the apply.
@@ -49,7 +49,7 @@ func (k asker) ask(ctx context.Context, requests ...request) ([]answer, error) {
 		return nil, nil
 	}
 	approvals := k.approvals()
-	var questions []gating.Question
+	var questions []guards.Question
 	for _, r := range requests {
 		q, err := k.question(ctx, approvals, r)
 		if err != nil {
@@ -57,7 +57,7 @@ func (k asker) ask(ctx context.Context, requests ...request) ([]answer, error) {
 		}
 		questions = append(questions, q)
 	}
-	outcomes, err := gating.Ask(ctx, questions...)
+	outcomes, err := guards.AskGate(ctx, questions...)
 	if err != nil {
 		return nil, err
 	}
@@ -73,29 +73,29 @@ func (k asker) ask(ctx context.Context, requests ...request) ([]answer, error) {
 // opens reports whether ask finds a gate open.
 func (k asker) opens(ctx context.Context, r request) (bool, error) {
 	answers, err := k.ask(ctx, r)
-	return err == nil && answers[0].State == gates.Open, err
+	return err == nil && answers[0].State == applygates.Open, err
 }
 
-func (k asker) question(ctx context.Context, approvals history.Approvals, r request) (gating.Question, error) {
+func (k asker) question(ctx context.Context, approvals history.Approvals, r request) (guards.Question, error) {
 	a := k.apply
 	switch {
-	case r.Kind == gates.Hotfix:
+	case r.Kind == applygates.Hotfix:
 		query := gate.Query{Op: r.Op, Gate: r.Name, Env: a.Policy.Env.Name, Digest: r.Digest}
-		return gating.Question{Site: k.site, Member: a.Member, Query: query, Plan: gatePlan(r.Plan), Optional: true}, nil
-	case r.Kind == gates.Owners:
+		return guards.Question{Site: k.site, Member: a.Member, Query: query, Plan: gatePlan(r.Plan), Optional: true}, nil
+	case r.Kind == applygates.Owners:
 		release, err := history.AfterRevocations(ctx, a.Release.gates)
 		return release.Owners(r.Component, a.commit, r.Plan.Side()), err
-	case r.Kind == gates.Component && len(r.members) == 0: // a component of a release that has nothing but gates
+	case r.Kind == applygates.Component && len(r.members) == 0: // a component of a release that has nothing but gates
 		release, err := history.AfterRevocations(ctx, a.Release.gates)
 		if err != nil {
-			return gating.Question{}, err
+			return guards.Question{}, err
 		}
 		return release.Composition(r.step.Component, r.step.Step().Gate, a.Release.Sources[r.Component])
 	}
 	q, err := approvals.Question(ctx, r.Gate, r.Plan.Document)
 	q.Plan = gatePlan(r.Plan)
 	q.Description = r.description
-	if r.Kind == gates.Component {
+	if r.Kind == applygates.Component {
 		q = q.AtStep(r.step.Step().Gate)
 		q.Members = r.members
 		q.Attempted = a.attempted()
@@ -103,27 +103,27 @@ func (k asker) question(ctx context.Context, approvals history.Approvals, r requ
 	return q, err
 }
 
-func answerOf(r request, q gating.Question, out gating.Outcome) answer {
+func answerOf(r request, q guards.Question, out guards.Outcome) answer {
 	g := answer{request: r, question: q, outcome: out}
 	g.Name = q.Query.Gate
 	g.Digest = q.Query.Digest
 	switch {
 	case q.Optional:
-		g.State = gates.Offered
+		g.State = applygates.Offered
 	case out.Open:
-		g.State = gates.Open
-		g.Approval = gates.Approval{Digest: cmp.Or(out.Earlier, g.Digest), Sources: out.Basis.Sources, By: out.ApprovedBy()}
+		g.State = applygates.Open
+		g.Approval = applygates.Approval{Digest: cmp.Or(out.Earlier, g.Digest), Sources: out.Basis.Sources, By: out.ApprovedBy()}
 	default:
-		g.State = gates.Closed
+		g.State = applygates.Closed
 		g.Code = out.Code
 		g.Missing = out.Missing
-		g.Reason = gates.Explain(g.Kind, g.closure())
+		g.Reason = applygates.Explain(g.Kind, g.closure())
 	}
 	return g
 }
 
-func (g answer) closure() gates.Closure {
-	return gates.Closure{Verdict: g.outcome.Verdict, Difference: g.outcome.Difference, Line: g.line(g.question.Query.Rule)}
+func (g answer) closure() applygates.Closure {
+	return applygates.Closure{Verdict: g.outcome.Verdict, Difference: g.outcome.Difference, Line: g.line(g.question.Query.Rule)}
 }
 
 // approvals returns a reader for the approvals behind the apply.

@@ -3,9 +3,9 @@ package applying
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // storeBase records the base of an environment's first apply.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
@@ -16,7 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/report"
 )
 
-func (a *Apply) byRoot() bool { return gates.Scope{Env: a.Policy.Env, Path: a.path()}.ByRoot() }
+func (a *Apply) byRoot() bool { return applygates.Scope{Env: a.Policy.Env, Path: a.path()}.ByRoot() }
 
 // decideRoots authorises the members that are covered, and stops each other one with its dependents.
 func (rn *runner) decideRoots(ctx context.Context) (err error) {
@@ -86,7 +86,7 @@ func (rn *runner) coverByRootGates(ctx context.Context, covered cover.Report) (s
 	}
 	opened := false
 	for _, g := range answers {
-		if g.State == gates.Open { // approved just now, or its plan is not stored on the ledger
+		if g.State == applygates.Open { // approved just now, or its plan is not stored on the ledger
 			opened = coverByGate(covered, waiting, a.commit, g.GatedPlan) || opened
 		}
 	}
@@ -107,7 +107,7 @@ func (a *attempt) rootRequests(waiting []string, covered cover.Report) (requests
 		if err != nil {
 			return err
 		}
-		g := gates.Gate{Kind: gates.Root, Op: a.Op, Name: name, Component: component, Digest: set.Document.Digest}
+		g := applygates.Gate{Kind: applygates.Root, Op: a.Op, Name: name, Component: component, Digest: set.Document.Digest}
 		description := a.title() + ": " + strings.Join(slices.Sorted(maps.Keys(set.Members)), ", ")
 		requests = append(requests, request{GatedPlan: GatedPlan{Gate: g, Plan: set}, description: description})
 		return nil
@@ -137,7 +137,7 @@ func (a *attempt) rootRequests(waiting []string, covered cover.Report) (requests
 // quorum although it is for another digest.
 func (a *attempt) usesOtherPlanAt(name string, d digest.Digest, covered cover.Report) bool {
 	here := func(p *cover.Merge) bool { return p != nil && p.Op == a.Op && p.Gate == name }
-	keys := a.voteKeys(gates.MembersOf(a.Set.Document))
+	keys := a.voteKeys(applygates.MembersOf(a.Set.Document))
 	counts := func(p *cover.Merge) bool {
 		return here(p) && !digest.Same(p.Digest, d) && slices.Contains(keys, history.KeyOf(p))
 	}

@@ -3,9 +3,8 @@ package applying
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/rules/central"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/central"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -24,7 +23,7 @@ func refuseUnenforceable(ctx context.Context, site *repository.Site, snap *ledge
 	if err != nil || wait.Reason == "" {
 		return err
 	}
-	return &failure.Refusal{Message: wait.Description}
+	return &repository.Refusal{Message: wait.Description}
 }
 
 // CentralChanged reports whether the server has other rules now than an apply was decided by.

@@ -4,16 +4,16 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/changed"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine/changelog"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/lineage"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -64,10 +64,10 @@ func (a *attempt) ownChangesFiles(snap *ledger.Snapshot, at progress) ([]ledger.
 }
 
 // Changed returns what a run itself has changed so far, without reading the ledger.
-func Changed(stored *Apply) changed.Roots {
+func Changed(stored *Apply) changelog.Roots {
 	a := restore(stored)
 	included := a.span().Range
-	all := changed.Roots{}
+	all := changelog.Roots{}
 	for _, p := range append([]*Pass{&a.Pass}, a.Later...) {
 		for _, name := range p.State.Order {
 			m := p.State.Members[name]
@@ -80,7 +80,7 @@ func Changed(stored *Apply) changed.Roots {
 				root.Resources = a.resourceChanges(p, name, nil, included)
 			}
 			executor.ResultsOf(m).AddTo(root.Resources)
-			for _, c := range changed.Of([]record.RootChanges{root}) {
+			for _, c := range changelog.RootsOf([]record.RootChanges{root}) {
 				if len(c.Approvers) == 0 { // it has no resources
 					c.Approvers = a.approversOf(p, name)
 				}

@@ -3,15 +3,15 @@ package applying
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -41,9 +41,9 @@ func readApplyComments(ctx context.Context, st *stage.Stage, in ApplyInput, t Ta
 }
 
 // RuleOnLedger is RuleAt for a gate whose plan is stored on the ledger.
-func RuleOnLedger(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, scope gates.Scope, line report.Line) (*gate.ReviewRule, error) {
+func RuleOnLedger(ctx context.Context, client *repository.Client, snap *ledger.Snapshot, scope applygates.Scope, line report.Line) (*gate.ReviewRule, error) {
 	approval := gate.Approval{Act: gate.Act{Op: line.Op, Gate: line.Gate, Env: scope.Env.Name}, Digest: line.Digest, Sources: line.Sources}
-	doc, _, err := gating.WaitingFor(snap, project.LedgerPrefix(scope.Member), approval)
+	doc, _, err := guards.WaitingFor(snap, project.LedgerPrefix(scope.Member), approval)
 	if err != nil {
 		return nil, err
 	}

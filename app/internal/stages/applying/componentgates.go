@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/applygates"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -138,6 +138,6 @@ func (a *Apply) componentRequest(step stepref.Ref) (request, error) {
 		return request{}, err
 	}
 	name := a.Correction.gate(project.ComponentGate(component, step.Step().Gate.Name))
-	g := gates.Gate{Kind: gates.Component, Op: a.Op, Name: name, Component: component, Digest: set.Document.Digest}
+	g := applygates.Gate{Kind: applygates.Component, Op: a.Op, Name: name, Component: component, Digest: set.Document.Digest}
 	return request{GatedPlan: GatedPlan{Gate: g, Plan: set}, step: step, members: members}, nil
 }

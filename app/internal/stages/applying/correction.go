@@ -6,14 +6,13 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -44,7 +43,7 @@ func (c *Correction) gate(name string) string {
 }
 
 // rename gives a policy the correction's gates. c may be nil.
-func (c *Correction) rename(p gating.Policy) gating.Policy {
+func (c *Correction) rename(p guards.Policy) guards.Policy {
 	p.Env.Gate, p.Env.WaveGate = c.gate(p.Env.Gate), c.gate(p.Env.WaveGate)
 	return p
 }
@@ -67,10 +66,10 @@ func (in ApplyInput) target(ctx context.Context, st *stage.Stage) (Target, error
 		return t, err
 	}
 	if t.Refusal != "" {
-		return t, failure.Refusef("drift is not corrected: %s", t.Refusal)
+		return t, repository.Refusef("drift is not corrected: %s", t.Refusal)
 	}
 	if !t.Done {
-		return t, failure.Refusef("drift is not corrected: %s is not applied yet", project.Short(t.Commit))
+		return t, repository.Refusef("drift is not corrected: %s is not applied yet", project.Short(t.Commit))
 	}
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
@@ -132,7 +131,7 @@ func CorrectionFiles(snap *ledger.Snapshot, member string, done record.Apply) ([
 		return nil, err
 	}
 	if done.Via == record.ViaNothing {
-		lines, err := gating.GateLines(snap, prefix, project.OpGreen(done.Commit, member))
+		lines, err := guards.GateLines(snap, prefix, project.OpGreen(done.Commit, member))
 		if err != nil || !slices.ContainsFunc(lines, func(l gate.Record) bool {
 			return l.Environment == done.Env && project.DriftOf(l.Gate) == done.Correction
 		}) {

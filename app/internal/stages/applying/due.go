@@ -9,15 +9,15 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/reconcile"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // OnLedger returns what the ledger says about the apply of a green commit, and the mark that a job
@@ -74,13 +74,13 @@ func newsOf(snap *ledger.Snapshot, t Target, now time.Time) (rootstate.Env, root
 }
 
 // readNews returns the environment's records, and what has happened since the target's last apply.
-func readNews(snap *ledger.Snapshot, t Target, scope gates.Scope, now time.Time) (rootstate.Env, rootstate.News, error) {
+func readNews(snap *ledger.Snapshot, t Target, scope applygates.Scope, now time.Time) (rootstate.Env, rootstate.News, error) {
 	env, envErr := repository.ReadEnv(snap, t.Prefix, t.Policy.Env.Name)
 	news, err := newsIn(snap, t, scope, env, now)
 	return env, news, errors.Join(envErr, err)
 }
 
-func newsIn(snap *ledger.Snapshot, t Target, scope gates.Scope, env rootstate.Env, now time.Time) (rootstate.News, error) {
+func newsIn(snap *ledger.Snapshot, t Target, scope applygates.Scope, env rootstate.Env, now time.Time) (rootstate.News, error) {
 	approvals, approvalsErr := listApprovals(snap, t, scope, env)
 	// Someone says that they have deployed by hand. A new plan shows whether anything is left.
 	byHand, byHandErr := repository.AppliedByHand(snap, t.Prefix, env.Name)
@@ -92,7 +92,7 @@ func newsIn(snap *ledger.Snapshot, t Target, scope gates.Scope, env rootstate.En
 }
 
 // listApprovals returns those of the range's merges, and those at the gates of its commits.
-func listApprovals(snap *ledger.Snapshot, t Target, scope gates.Scope, env rootstate.Env) (all []rootstate.Approval, _ error) {
+func listApprovals(snap *ledger.Snapshot, t Target, scope applygates.Scope, env rootstate.Env) (all []rootstate.Approval, _ error) {
 	// An older commit returns to the range when one of its roots stops again. Its approvals are used by then.
 	unused := func(roots []string, commit string) []string {
 		return slices.DeleteFunc(roots, func(root string) bool { return commit != t.Commit && scope.HasApplied(root, commit) })
@@ -110,7 +110,7 @@ func listApprovals(snap *ledger.Snapshot, t Target, scope gates.Scope, env roots
 	for i, m := range scope.Merges {
 		lines, err := history.In(snap, t.Prefix, env.Name).AtGates(scope, i)
 		if i == 0 {
-			lines, err = gating.GateLines(snap, t.Prefix, scope.OpAt(i))
+			lines, err = guards.GateLines(snap, t.Prefix, scope.OpAt(i))
 		}
 		if err != nil {
 			return nil, err
@@ -121,7 +121,7 @@ func listApprovals(snap *ledger.Snapshot, t Target, scope gates.Scope, env roots
 			}
 			approval := rootstate.Approval{ID: rootstate.ShortHash(fmt.Sprint(l.Op, n, i == 0)), Timestamp: l.Timestamp, Hotfix: project.IsHotfixGate(l.Gate)}
 			if t.Policy.Env.ByRoot && env.IsUnread(t.Commit, approval.ID) { // the plans of the others are not needed
-				approval.Roots = unused(gates.MembersOf(gating.ApprovedDocument(snap, t.Prefix, l)), m.Commit)
+				approval.Roots = unused(applygates.MembersOf(guards.ApprovedDocument(snap, t.Prefix, l)), m.Commit)
 			}
 			all = append(all, approval)
 		}

@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/rootstate"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -26,8 +26,8 @@ func (a *attempt) span() rootstate.Span {
 }
 
 // scope returns what the apply's gates are about.
-func (a *attempt) scope() gates.Scope {
-	s := gates.Scope{Span: a.span(), Member: a.Member, Env: a.Policy.Env, ReviewRules: a.Policy.ReviewRules, Path: a.path(), Repair: a.Correction.repair()}
+func (a *attempt) scope() applygates.Scope {
+	s := applygates.Scope{Span: a.span(), Member: a.Member, Env: a.Policy.Env, ReviewRules: a.Policy.ReviewRules, Path: a.path(), Repair: a.Correction.repair()}
 	if a.Set != nil {
 		s.Unchanged = sync.OnceValue(a.Set.NotRun)
 	}
@@ -123,8 +123,8 @@ func (a *Apply) results(members []string) map[string]rootstate.Result {
 func waitsAt(reached []GatedPlan, member string) rootstate.GateKind {
 	for _, g := range reached {
 		switch {
-		case g.State != gates.Closed || g.Kind == gates.Root || g.Pass == nil || g.Plan.Members[member] == nil:
-		case g.Kind == gates.Component:
+		case g.State != applygates.Closed || g.Kind == applygates.Root || g.Pass == nil || g.Plan.Members[member] == nil:
+		case g.Kind == applygates.Component:
 			return rootstate.ComponentGate
 		case len(g.Pass.Moved[member]) > 0:
 			return rootstate.ChangedReadGate

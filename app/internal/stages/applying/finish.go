@@ -5,10 +5,10 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -97,16 +97,16 @@ func (a *Apply) storable(snap *ledger.Snapshot) *planning.PlanSet {
 		}
 	}
 	for _, set := range gated {
-		if set != nil && gating.Refused(snap, a.Prefix, set.Document, set.Shown().Hash()) {
-			refused = append(refused, gates.MembersOf(set.Document)...)
+		if set != nil && guards.Refused(snap, a.Prefix, set.Document, set.Shown().Hash()) {
+			refused = append(refused, applygates.MembersOf(set.Document)...)
 		}
 	}
-	if !a.byRoot() || len(refused) == 0 && gating.Withheld(a.Set.Document) == "" {
+	if !a.byRoot() || len(refused) == 0 && guards.Withheld(a.Set.Document) == "" {
 		return a.Set
 	}
 	rest, err := a.Set.Only(slices.DeleteFunc(slices.Clone(a.State.Order), func(name string) bool {
 		own, err := a.Set.Only(a.Set.WithGroups([]string{name}))
-		return err != nil || slices.Contains(refused, name) || gating.Withheld(own.Document) != ""
+		return err != nil || slices.Contains(refused, name) || guards.Withheld(own.Document) != ""
 	}))
 	if err != nil || len(rest.Members) == 0 {
 		return a.Set // which is not stored

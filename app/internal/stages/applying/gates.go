@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/project"
@@ -15,7 +15,7 @@ import (
 
 // GatedPlan is a gate with the plan that it is about.
 type GatedPlan struct {
-	gates.Gate
+	applygates.Gate
 
 	// Plan is nil if the gate approves a declaration, or if the run does not store its plan.
 	Plan *planning.PlanSet
@@ -44,57 +44,57 @@ func Gates(a *Apply) []GatedPlan { return slices.Concat(refusedAt(a), a.reached(
 // ClosedGates returns the gates at which an approval would resume an apply. Each has its Plan and its Pass.
 // So it leaves out the gates of a release's components, which only the next promote asks.
 func ClosedGates(a *Apply) []GatedPlan {
-	return slices.DeleteFunc(Gates(a), func(g GatedPlan) bool { return g.State != gates.Closed || g.Pass == nil })
+	return slices.DeleteFunc(Gates(a), func(g GatedPlan) bool { return g.State != applygates.Closed || g.Pass == nil })
 }
 
 // PassedGates lists, for the audit, the gates whose approvals an apply uses.
 func PassedGates(a *Apply) []record.Gate {
-	return gates.Passed(slices.Concat(a.opened(), a.inherited()))
+	return applygates.Passed(slices.Concat(a.opened(), a.inherited()))
 }
 
 // reached returns the gates of an apply that its main gate has not refused, apart from offered ones.
 func (a *Apply) reached() (all []GatedPlan) {
 	for _, at := range a.mainGates() {
 		main := record.Gate{Op: a.opOf(at), Gate: at.Gate, Digest: at.Digest, Sources: at.Sources}
-		all = append(all, GatedPlan{Gate: gates.FromRecord(gates.Main, main)})
+		all = append(all, GatedPlan{Gate: applygates.FromRecord(applygates.Main, main)})
 	}
 	all = append(all, a.Release.closedGates()...)
 	for _, p := range a.Later {
 		switch {
 		case p.Asked == nil: // earlier approvals cover it
 		case p.Wave > 0:
-			all = append(all, a.gateOf(gates.Wave, p))
+			all = append(all, a.gateOf(applygates.Wave, p))
 		default:
-			all = append(all, a.gateOf(gates.Round, p))
+			all = append(all, a.gateOf(applygates.Round, p))
 		}
 	}
 	for _, p := range a.ComponentGates {
-		all = append(all, a.gateOf(gates.Component, p))
+		all = append(all, a.gateOf(applygates.Component, p))
 	}
 	for _, p := range a.RootGates {
-		all = append(all, a.gateOf(gates.Root, p))
+		all = append(all, a.gateOf(applygates.Root, p))
 	}
 	return append(all, a.Release.openGates()...)
 }
 
-func (a *Apply) gateOf(kind gates.Kind, p *Pass) GatedPlan {
-	g := gates.Gate{
+func (a *Apply) gateOf(kind applygates.Kind, p *Pass) GatedPlan {
+	g := applygates.Gate{
 		Kind: kind, Op: a.opOf(*p.Asked), Name: p.Asked.Gate, Base: p.Asked.Base, Number: cmp.Or(p.Round, p.Wave), Component: p.Component,
-		Digest: p.Asked.Digest, State: gates.Closed, Code: p.Code, Reason: p.Closed, Missing: p.Missing, Unenforced: p.Unenforced,
+		Digest: p.Asked.Digest, State: applygates.Closed, Code: p.Code, Reason: p.Closed, Missing: p.Missing, Unenforced: p.Unenforced,
 	}
 	if !p.waits() {
-		g.State = gates.Open
-		g.Approval = gates.Approval{Digest: p.Gates[0].Digest, Sources: p.Gates[0].Sources, By: p.ApprovedBy}
-	} else if kind == gates.Round || kind == gates.Wave {
+		g.State = applygates.Open
+		g.Approval = applygates.Approval{Digest: p.Gates[0].Digest, Sources: p.Gates[0].Sources, By: p.ApprovedBy}
+	} else if kind == applygates.Round || kind == applygates.Wave {
 		g.Reason = a.Waits
 	}
 	return GatedPlan{Gate: g, Plan: p.Set, Pass: p}
 }
 
 // opened returns the open gates, without those of roots. Such a gate counts only once a root relies on it.
-func (a *Apply) opened() (open []gates.Gate) {
+func (a *Apply) opened() (open []applygates.Gate) {
 	for _, g := range a.reached() {
-		if g.State == gates.Open && g.Kind != gates.Root {
+		if g.State == applygates.Open && g.Kind != applygates.Root {
 			open = append(open, g.Gate)
 		}
 	}
@@ -102,17 +102,17 @@ func (a *Apply) opened() (open []gates.Gate) {
 }
 
 // inherited returns the gates whose approved plans cover a member, and those that earlier runs of the commit opened.
-func (a *Apply) inherited() (open []gates.Gate) {
+func (a *Apply) inherited() (open []applygates.Gate) {
 	main := a.Policy.Env.Gate
 	for _, r := range a.Earlier {
-		open = append(open, gates.FromRecord(gates.KindOf(r.Gate, main), r))
+		open = append(open, applygates.FromRecord(applygates.KindOf(r.Gate, main), r))
 	}
 	reached := a.reached()
 	for _, row := range a.Before.Rounds {
 		if len(row.ApprovedBy) == 0 || slices.ContainsFunc(reached, func(g GatedPlan) bool { return g.replaces(row) }) {
 			continue
 		}
-		g := gates.FromRecord(gates.KindOf(row.Gate, main), record.Gate{Op: row.Op, Gate: row.Gate, Digest: row.Digest})
+		g := applygates.FromRecord(applygates.KindOf(row.Gate, main), record.Gate{Op: row.Op, Gate: row.Gate, Digest: row.Digest})
 		g.Approval.By = row.ApprovedBy
 		open = append(open, g)
 	}
@@ -122,7 +122,7 @@ func (a *Apply) inherited() (open []gates.Gate) {
 // replaces reports whether a gate's answer outdates an earlier one. A round that has started stays, as the
 // reason for what it applied.
 func (g GatedPlan) replaces(row report.Round) bool {
-	return row.Op == g.Op && row.Gate == g.Name && (g.Kind == gates.Component || row.Status == report.WaveNotStarted)
+	return row.Op == g.Op && row.Gate == g.Name && (g.Kind == applygates.Component || row.Status == report.WaveNotStarted)
 }
 
 // sideWith returns a plan in the form that an approval of a digest names: as it is, or as it was before

@@ -8,10 +8,10 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
@@ -21,7 +21,7 @@ import (
 )
 
 // answered returns an apply that has asked one gate, and was then stored and read again.
-func answered(t *testing.T, g gates.Gate, release, open bool) *Apply {
+func answered(t *testing.T, g applygates.Gate, release, open bool) *Apply {
 	t.Helper()
 	part := stagetest.PlannedPart("app")
 	*part.Member.PlanDigest, _ = digest.Of("test", digest.StringOf("app"))
@@ -31,13 +31,13 @@ func answered(t *testing.T, g gates.Gate, release, open bool) *Apply {
 	a.Policy.Env.Gate = "ship"
 	a.Set = &planning.PlanSet{Document: doc, Members: map[string]*planning.PlannedMember{"app": {}}}
 	if release {
-		a.Release = &Release{Waiting: map[string]gating.GateAnswer{}, Plans: map[string]*planning.PlanSet{}}
+		a.Release = &Release{Waiting: map[string]guards.GateAnswer{}, Plans: map[string]*planning.PlanSet{}}
 	}
 	stagetest.Must(t, a.reportPlan())
 
 	r := request{GatedPlan: GatedPlan{Gate: g, Plan: a.Set}}
 	r.step.Component = &project.Component{Deploy: []project.DeployPhase{{Steps: []project.Step{{Gate: &project.GateStep{Name: "go"}}}}}}
-	r.Pass = map[gates.Kind]*Pass{gates.Round: {Set: a.Set, Round: 2}, gates.Wave: {Set: a.Set, Wave: 2}}[g.Kind]
+	r.Pass = map[applygates.Kind]*Pass{applygates.Round: {Set: a.Set, Round: 2}, applygates.Wave: {Set: a.Set, Wave: 2}}[g.Kind]
 	if r.Pass != nil {
 		a.Later = append(a.Later, r.Pass)
 	}
@@ -45,10 +45,10 @@ func answered(t *testing.T, g gates.Gate, release, open bool) *Apply {
 	if open {
 		v = gate.Verdict{Open: true, Basis: &gate.Record{Sources: "sources"}, Counted: []gate.Record{{ResolvedBy: "alice"}}}
 	}
-	q := gating.Question{Query: gate.Query{Op: g.Op, Gate: g.Name, Digest: doc.Digest}, Optional: g.Kind == gates.Hotfix}
-	given := answerOf(r, q, gating.Outcome{Verdict: v})
+	q := guards.Question{Query: gate.Query{Op: g.Op, Gate: g.Name, Digest: doc.Digest}, Optional: g.Kind == applygates.Hotfix}
+	given := answerOf(r, q, guards.Outcome{Verdict: v})
 	a.store(given)
-	if g.Kind == gates.Main && !open {
+	if g.Kind == applygates.Main && !open {
 		a.refuseAt(given.closure(), cover.Report{})
 	}
 
@@ -61,56 +61,56 @@ func answered(t *testing.T, g gates.Gate, release, open bool) *Apply {
 
 func TestAStoredRunListsEveryKindOfGate(t *testing.T) {
 	t.Parallel()
-	for _, want := range []gates.Gate{
-		{Kind: gates.Main, Op: "green-1", Name: "ship"},
-		{Kind: gates.Root, Op: "green-1", Name: "ship"},
-		{Kind: gates.Root, Op: "green-1", Name: project.RootGate("ship", "app"), Component: "app"},
-		{Kind: gates.Hotfix, Op: "green-1", Name: project.HotfixGate("ship", "app"), Component: "app"},
-		{Kind: gates.Round, Op: "green-1", Name: "ship-round-2", Base: "ship", Number: 2},
-		{Kind: gates.Wave, Op: "green-1", Name: "release-wave-2", Base: "release", Number: 2},
-		{Kind: gates.Component, Op: "green-1", Name: "app.go", Component: "app"},
-		{Kind: gates.Component, Op: "app", Name: "go", Component: "app"},
-		{Kind: gates.Round, Op: "app", Name: "go-round-2", Base: "go", Number: 2},
-		{Kind: gates.Owners, Op: "app", Name: gates.OwnersName("app"), Component: "app"},
+	for _, want := range []applygates.Gate{
+		{Kind: applygates.Main, Op: "green-1", Name: "ship"},
+		{Kind: applygates.Root, Op: "green-1", Name: "ship"},
+		{Kind: applygates.Root, Op: "green-1", Name: project.RootGate("ship", "app"), Component: "app"},
+		{Kind: applygates.Hotfix, Op: "green-1", Name: project.HotfixGate("ship", "app"), Component: "app"},
+		{Kind: applygates.Round, Op: "green-1", Name: "ship-round-2", Base: "ship", Number: 2},
+		{Kind: applygates.Wave, Op: "green-1", Name: "release-wave-2", Base: "release", Number: 2},
+		{Kind: applygates.Component, Op: "green-1", Name: "app.go", Component: "app"},
+		{Kind: applygates.Component, Op: "app", Name: "go", Component: "app"},
+		{Kind: applygates.Round, Op: "app", Name: "go-round-2", Base: "go", Number: 2},
+		{Kind: applygates.Owners, Op: "app", Name: applygates.OwnersName("app"), Component: "app"},
 	} {
-		states := []gates.State{gates.Closed, gates.Open}
-		if want.Kind == gates.Hotfix {
-			states = []gates.State{gates.Offered}
+		states := []applygates.State{applygates.Closed, applygates.Open}
+		if want.Kind == applygates.Hotfix {
+			states = []applygates.State{applygates.Offered}
 		}
 		for _, state := range states {
 			t.Run(fmt.Sprint(want.Kind, " ", want.Name, " ", state), func(t *testing.T) {
 				t.Parallel()
-				checkListed(t, answered(t, want, want.Op == "app", state == gates.Open), want, state)
+				checkListed(t, answered(t, want, want.Op == "app", state == applygates.Open), want, state)
 			})
 		}
 	}
 }
 
-func checkListed(t *testing.T, a *Apply, want gates.Gate, state gates.State) {
+func checkListed(t *testing.T, a *Apply, want applygates.Gate, state applygates.State) {
 	t.Helper()
 	want.State = state
 	want.Digest = a.digest()
-	if state == gates.Closed {
+	if state == applygates.Closed {
 		want.Code = gate.CodeRevoked
 	}
-	var got []gates.Gate
+	var got []applygates.Gate
 	for _, g := range Gates(a) {
-		g.Approval = gates.Approval{} // compared below
+		g.Approval = applygates.Approval{} // compared below
 		g.Reason = ""
 		got = append(got, g.Gate)
 	}
-	if diff := cmp.Diff([]gates.Gate{want}, got, cmp.Comparer(func(x, y digest.Digest) bool { return x == y })); diff != "" {
+	if diff := cmp.Diff([]applygates.Gate{want}, got, cmp.Comparer(func(x, y digest.Digest) bool { return x == y })); diff != "" {
 		t.Errorf("gates (-want +got):\n%s", diff)
 	}
 	waits := len(ClosedGates(a)) > 0
 	if a.Release != nil {
 		waits = len(a.ShutGates()) > 0
 	}
-	if waits != (state == gates.Closed) {
+	if waits != (state == applygates.Closed) {
 		t.Errorf("the apply waits: %v", waits)
 	}
 	var passed []record.Gate
-	if state == gates.Open && want.Kind != gates.Root { // no root relies on it yet
+	if state == applygates.Open && want.Kind != applygates.Root { // no root relies on it yet
 		passed = []record.Gate{{Op: want.Op, Gate: want.Name, Digest: want.Digest, Sources: "sources"}}
 	}
 	if got := PassedGates(a); !slices.Equal(got, passed) {

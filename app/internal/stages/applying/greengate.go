@@ -4,7 +4,7 @@ import (
 	"context"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -13,8 +13,8 @@ import (
 // decideGate authorises the whole plan by the commit's own gate, or refuses the apply.
 func (rn *runner) decideGate(ctx context.Context, covered cover.Report) error {
 	a := rn.apply
-	main := gates.Gate{Kind: gates.Main, Op: a.Op, Name: rn.target.Policy.Env.Gate, Digest: a.digest()}
-	description := a.title() + ": " + strings.Join(gates.MembersOf(a.Set.Document), ", ")
+	main := applygates.Gate{Kind: applygates.Main, Op: a.Op, Name: rn.target.Policy.Env.Gate, Digest: a.digest()}
+	description := a.title() + ": " + strings.Join(applygates.MembersOf(a.Set.Document), ", ")
 	answers, err := rn.asker().ask(ctx, request{GatedPlan: GatedPlan{Gate: main, Plan: a.Set}, description: description})
 	if err != nil {
 		return err
@@ -24,7 +24,7 @@ func (rn *runner) decideGate(ctx context.Context, covered cover.Report) error {
 	if g.outcome.ByDigest.Satisfied {
 		a.setCover(g.outcome.Cover)
 	}
-	if g.State != gates.Open {
+	if g.State != applygates.Open {
 		a.refuseAt(g.closure(), covered)
 		return nil
 	}

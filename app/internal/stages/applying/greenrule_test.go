@@ -5,8 +5,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
@@ -36,7 +36,7 @@ func TestUnderTheReviewRuleNobodyApprovesAMergeThatIsNotRecorded(t *testing.T) {
 	if v.Code != gate.CodeUnrecorded {
 		t.Errorf("code %q, want %q", v.Code, gate.CodeUnrecorded)
 	}
-	restore(a).refuseAt(gates.Closure{Verdict: v}, cover.Report{})
+	restore(a).refuseAt(applygates.Closure{Verdict: v}, cover.Report{})
 	want := "No approval counts yet, so nothing was applied: no merge record says who wrote 222222222222, so any approver could be an author; " +
 		"chant ci run record with --forge writes it. Then run the apply again."
 	if diff := cmp.Diff(want, a.Report.Message); diff != "" || a.Report.Refusal != report.NotApproved {

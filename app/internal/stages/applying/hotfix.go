@@ -6,18 +6,18 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // maxHotfixes bounds the plans that one apply offers, because each is stored on the ledger.
@@ -128,7 +128,7 @@ func (a *attempt) hotfixRequests() (requests []request, _ error) {
 		if err != nil {
 			return nil, err
 		}
-		g := gates.Gate{Kind: gates.Hotfix, Op: a.Op, Name: project.HotfixGate(a.Policy.Env.Gate, component), Component: component, Digest: set.Document.Digest}
+		g := applygates.Gate{Kind: applygates.Hotfix, Op: a.Op, Name: project.HotfixGate(a.Policy.Env.Gate, component), Component: component, Digest: set.Document.Digest}
 		requests = append(requests, request{GatedPlan: GatedPlan{Gate: g, Plan: set}})
 	}
 	return requests, nil
@@ -150,7 +150,7 @@ func (a *attempt) waitingComponents() (components []string) {
 
 // HotfixLine returns the line that has been offered at a hotfix gate with a digest, or the zero Line.
 func HotfixLine(snap *ledger.Snapshot, t Target, named report.Line) (report.Line, error) {
-	plans, err := gating.WaitingPlans(snap, t.Prefix, gate.Query{Op: named.Op, Gate: named.Gate, Env: t.Policy.Env.Name, Digest: named.Digest})
+	plans, err := guards.WaitingPlans(snap, t.Prefix, gate.Query{Op: named.Op, Gate: named.Gate, Env: t.Policy.Env.Name, Digest: named.Digest})
 	unapplied := slices.ContainsFunc(Range(t), func(commit string) bool { return project.OpGreen(commit, t.member) == named.Op })
 	if len(plans) == 0 || !unapplied {
 		return report.Line{}, err

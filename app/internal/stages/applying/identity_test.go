@@ -4,11 +4,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 )
 
@@ -34,13 +34,13 @@ func TestIdentityRuleRequiresSignaturesAtRoundAndWaveGates(t *testing.T) {
 	} {
 		d := stagetest.Identified(c.rule)
 		env := d.Bot.Envs[0]
-		a := &Apply{Op: "green-1", Policy: gating.PolicyOf(d, env)}
+		a := &Apply{Op: "green-1", Policy: guards.PolicyOf(d, env)}
 		if c.release {
-			a.Release = &Release{gates: gating.ManualGates{Stage: st, Site: &repository.Site{}, Binds: d, Policy: gating.PolicyOf(d, env)}}
+			a.Release = &Release{gates: guards.ManualGates{Stage: st, Site: &repository.Site{}, Binds: d, Policy: guards.PolicyOf(d, env)}}
 			a.Op = PromoteOp
 		}
 		// A resume record stores the gate's name, but not its base gate.
-		q, err := asker{st, site, restore(a)}.approvals().Question(t.Context(), gates.Gate{Op: a.Op, Name: c.gate}, nil)
+		q, err := asker{st, site, restore(a)}.approvals().Question(t.Context(), applygates.Gate{Op: a.Op, Name: c.gate}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

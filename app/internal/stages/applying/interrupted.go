@@ -1,8 +1,8 @@
 package applying
 
 import (
-	"github.com/chant-bot/chant/app/internal/guards/statelock"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -38,7 +38,7 @@ func (a *attempt) readUnended(snap *ledger.Snapshot) error {
 	if len(a.Holds.Running) == 0 {
 		return nil
 	}
-	groups, err := statelock.ReadGroups(snap, a.Prefix, a.Policy.Env.Name)
+	groups, err := guards.ReadGroupLocks(snap, a.Prefix, a.Policy.Env.Name)
 	if err != nil {
 		return err
 	}

@@ -8,9 +8,8 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -36,7 +35,7 @@ func prepareJob(ctx context.Context, st *stage.Stage, in ApplyInput) (*record.Ma
 			err = readApplyComments(ctx, st, quiet, t)
 		}
 	}
-	if _, refused := errors.AsType[*failure.Refusal](err); refused && t.absent && in.IfDue {
+	if _, refused := errors.AsType[*repository.Refusal](err); refused && t.absent && in.IfDue {
 		return nil, fmt.Errorf("%w: %w", ErrNotDue, err)
 	} else if err != nil {
 		return nil, err

@@ -6,8 +6,8 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/record"
@@ -30,9 +30,9 @@ func WithoutLapsed(ctx context.Context, st *stage.Stage, site *repository.Site, 
 	if err != nil {
 		return a, err
 	}
-	keys := a.voteKeys(gates.MembersOf(a.Set.Document))
+	keys := a.voteKeys(applygates.MembersOf(a.Set.Document))
 	votes, err := approvals.Votes(ctx, snap, keys, a.Set.Side())
-	atGates := slices.ContainsFunc(now.merges, func(commit string) bool { return gates.FoundAtGates(a.Report, commit) })
+	atGates := slices.ContainsFunc(now.merges, func(commit string) bool { return applygates.FoundAtGates(a.Report, commit) })
 	if err != nil || !slices.ContainsFunc(plans, hasLapsed) && len(votes) >= len(keys) && !atGates {
 		return a, err
 	}

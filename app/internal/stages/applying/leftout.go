@@ -6,16 +6,16 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/removals"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // findLeftOut finds the roots that the rules leave out, and warns of the merges that they miss.
@@ -61,18 +61,18 @@ func (rn *runner) missedRoots(ctx context.Context, m record.Merge) ([]string, er
 	if err != nil || digest.Same(approval.PlanDigest, m.Digest) || repository.IndexOf(t.line, approval.Base) < 0 {
 		return missed, err
 	}
-	approved := gating.ApprovedDocument(t.snap, t.Prefix, approval)
+	approved := guards.ApprovedDocument(t.snap, t.Prefix, approval)
 	if approved == nil { // as after a comment that a CI job read
 		earlier, err := removals.LeftOutByFiles(ctx, rn.session.Scope, m, approval.Base)
 		return lists.Union(missed, gone(earlier)), err
 	}
-	earlier, err := removals.LeftOut(ctx, rn.session.Scope, m, approval.Base, gone(gates.MembersOf(approved)))
+	earlier, err := removals.LeftOut(ctx, rn.session.Scope, m, approval.Base, gone(applygates.MembersOf(approved)))
 	return lists.Union(missed, earlier), err
 }
 
 // lastApproval returns the newest approval of a merged pull request, or the zero Record.
 func (t *Target) lastApproval(m record.Merge) (gate.Record, error) {
-	lines, err := gating.GateLines(t.snap, t.Prefix, m.Op)
+	lines, err := guards.GateLines(t.snap, t.Prefix, m.Op)
 	for _, l := range slices.Backward(lines) {
 		if l.IsResolution() && l.Gate == m.Gate && cmp.Or(l.Environment, m.Env) == m.Env {
 			return l, nil

@@ -3,9 +3,9 @@ package applying
 import (
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -15,14 +15,14 @@ import (
 func (a *Apply) Asked() (all []note.Asked) {
 	scope := a.shownScope()
 	for _, g := range Gates(a) {
-		if g.Kind == gates.Hotfix {
+		if g.Kind == applygates.Hotfix {
 			g.Plan = a.hotfixWith(g.Digest)
 		}
-		if g.Plan == nil || g.Pass == nil && g.Kind != gates.Hotfix {
+		if g.Plan == nil || g.Pass == nil && g.Kind != applygates.Hotfix {
 			continue
 		}
 		asked := AskedAt(a, g)
-		if scope.ReviewRules && g.Kind == gates.Root {
+		if scope.ReviewRules && g.Kind == applygates.Root {
 			rule := scope.RootsRule(g.Plan.Document)
 			asked.Excluded = slices.Clone(rule.Authors)
 			asked.Merges = rule.Merges
@@ -44,7 +44,7 @@ func (a *Apply) NoteMessage() string {
 }
 
 // SignFlags returns the flags that end the apply's approve lines, if a waiting gate requires signatures.
-func SignFlags(a *Apply, p gating.Policy) string {
+func SignFlags(a *Apply, p guards.Policy) string {
 	for _, g := range ClosedGates(a) {
 		if p.Rule(g.Op, g.Name).Signed() || a.Policy.Rule(g.Op, g.Name).Signed() {
 			return report.SignFlags("")
@@ -55,7 +55,7 @@ func SignFlags(a *Apply, p gating.Policy) string {
 
 // Ask returns who may approve at the waiting gate. The review rule excludes authors, and requires a
 // review at a round or wave. p is the branch's policy; the apply's own also has the rules of its base.
-func (a *Apply) Ask(p gating.Policy) note.Ask {
+func (a *Apply) Ask(p guards.Policy) note.Ask {
 	ask := note.Ask{MinApprovals: max(p.Env.MinApprovals, a.Policy.Env.MinApprovals), Unenforced: p.Refuse, SignFlags: SignFlags(a, p), DeclaredIn: p.Env.DeclaredIn}
 	ask.Central = p.Env.Central
 	approvers := gate.Approvers{Env: p.Env}
@@ -106,9 +106,9 @@ func (a *Apply) changes(member string) bool {
 }
 
 // shownScope has the approvals of merges as the apply found them.
-func (a *Apply) shownScope() gates.Scope {
+func (a *Apply) shownScope() applygates.Scope {
 	scope := restore(a).scope()
-	scope.Approved = func(m record.Merge) bool { return gates.FoundApproved(a.Report, m) }
-	scope.Settled = func(commit string) bool { return gates.FoundAtGates(a.Report, commit) }
+	scope.Approved = func(m record.Merge) bool { return applygates.FoundApproved(a.Report, m) }
+	scope.Settled = func(commit string) bool { return applygates.FoundAtGates(a.Report, commit) }
 	return scope
 }

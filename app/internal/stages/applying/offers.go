@@ -3,10 +3,10 @@ package applying
 import (
 	"cmp"
 
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
 	"github.com/chant-bot/chant/comments/changes"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/report"
 )
 

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/lists"
 )
 
 // HotfixGate returns a hotfix gate that an apply offers, with its plan.

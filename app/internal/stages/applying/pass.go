@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -105,7 +105,7 @@ func (ex *execution) begin(ctx context.Context, p *Pass) error {
 
 // admitPass reports whether the gate of a round or a wave lets its pass start. If not, it adds the pass
 // to the apply with all its members held.
-func (ex *execution) admitPass(ctx context.Context, g gates.Gate, p *Pass) (open bool, err error) {
+func (ex *execution) admitPass(ctx context.Context, g applygates.Gate, p *Pass) (open bool, err error) {
 	a := ex.apply
 	g.Digest, err = changeset.WaveDigest(p.Set.Document.Members)
 	if err != nil {

@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recovery"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -50,7 +50,7 @@ func (rn *runner) planTarget(ctx context.Context) (err error) {
 		return err
 	}
 	if err := rn.planMembers(ctx); err != nil {
-		problem := failure.ForUser(err)
+		problem := repository.ForUser(err)
 		if problem == nil || ctx.Err() != nil {
 			return err
 		}
@@ -61,7 +61,7 @@ func (rn *runner) planTarget(ctx context.Context) (err error) {
 	a.Members = rn.session.Scope.Members()
 	a.Upstream = rn.session.Upstream(a.Set)
 	left, err := rn.findLeftOut(ctx)
-	if refusal, refused := errors.AsType[*failure.Refusal](err); refused {
+	if refusal, refused := errors.AsType[*repository.Refusal](err); refused {
 		a.Set = nil
 		a.endAs(report.PlanFailed, refusal.Message)
 		return nil

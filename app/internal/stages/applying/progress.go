@@ -6,19 +6,18 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 func (a *Apply) update(edit repository.EnvEdit) ledger.Decide {
@@ -71,7 +70,7 @@ func (ex *execution) claim(ctx context.Context) error {
 		case errors.Is(err, record.ErrTaken):
 			return nil, err
 		case err != nil:
-			return nil, &failure.Refusal{Message: err.Error()}
+			return nil, &repository.Refusal{Message: err.Error()}
 		}
 		return a.changesFiles(snap, starting)
 	})))
@@ -169,7 +168,7 @@ func (a *Apply) planFiles(snap *ledger.Snapshot, via string) ([]ledger.File, err
 		return nil, nil
 	}
 	stored := a.storable(snap)
-	files, _, err := gating.ApprovalFiles(a.Prefix, stored.Document, stored.Shown())
+	files, _, err := guards.ApprovalFiles(a.Prefix, stored.Document, stored.Shown())
 	return files, err
 }
 
@@ -196,7 +195,7 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 			return changes, err
 		}
 		if err := env.Fence(done.Commit, repository.SHAs(line), token); err != nil {
-			return nil, &failure.Refusal{Message: err.Error()}
+			return nil, &repository.Refusal{Message: err.Error()}
 		}
 		env.After(a.facts(), end)
 		plan, err := a.planFiles(known, via)

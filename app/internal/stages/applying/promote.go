@@ -5,17 +5,17 @@ import (
 	"context"
 	"errors"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -59,7 +59,7 @@ type promoter struct {
 
 	head string
 	// ofMerges is the policy before the release's own gate replaced the environment's.
-	ofMerges gating.Policy
+	ofMerges guards.Policy
 	// onMerge are the approved plans that a green apply would have. They do not authorise a release.
 	onMerge []cover.Merge
 }
@@ -77,9 +77,9 @@ func (p *promoter) findRelease(ctx context.Context) error {
 	case err != nil:
 		return err
 	case t.Refusal != "":
-		return failure.Refusef("%s; a release needs a green commit", t.Refusal)
+		return repository.Refusef("%s; a release needs a green commit", t.Refusal)
 	case t.Commit != p.head:
-		return failure.Refusef("%s is to be released, but %s is checked out; check out %s", project.Short(t.Commit), project.Short(p.head), t.Commit)
+		return repository.Refusef("%s is to be released, but %s is checked out; check out %s", project.Short(t.Commit), project.Short(p.head), t.Commit)
 	}
 	p.ofMerges = t.Policy
 	t.Policy, err = releasePolicy(t.Policy, in.Gate)
@@ -92,7 +92,7 @@ func (p *promoter) findRelease(ctx context.Context) error {
 		return err
 	}
 	a.Release = &Release{
-		AppliesOnMerge: t.Policy.Env.ApplyOnMerge, Waiting: map[string]gating.GateAnswer{}, AtGate: map[string]bool{}, Plans: map[string]*planning.PlanSet{},
+		AppliesOnMerge: t.Policy.Env.ApplyOnMerge, Waiting: map[string]guards.GateAnswer{}, AtGate: map[string]bool{}, Plans: map[string]*planning.PlanSet{},
 	}
 	if t.records.Attempted() == t.Commit {
 		a.Release.Rounds = t.records.Attempt.Rounds
@@ -105,11 +105,11 @@ func (p *promoter) findRelease(ctx context.Context) error {
 }
 
 // releasePolicy gives a policy the main gate of a release. flag is the value of --gate.
-func releasePolicy(policy gating.Policy, flag string) (gating.Policy, error) {
+func releasePolicy(policy guards.Policy, flag string) (guards.Policy, error) {
 	policy.OnlyEnv = false // every env has these ops and gates
 	switch env := &policy.Env; {
 	case flag != "" && env.WaveGate != "":
-		return policy, failure.Refusef("env %s has a wave gate (%s), so --gate cannot be used; omit it", env.Name, env.WaveGate)
+		return policy, repository.Refusef("env %s has a wave gate (%s), so --gate cannot be used; omit it", env.Name, env.WaveGate)
 	case env.WaveGate != "":
 		env.Gate = project.WaveGate(env.WaveGate, 1)
 	case flag == "":
@@ -135,7 +135,7 @@ func (p *promoter) planRelease(ctx context.Context) error {
 		return err
 	}
 	if p.apply.ended() {
-		return failure.Refusef("%s", p.apply.planFailure())
+		return repository.Refusef("%s", p.apply.planFailure())
 	}
 	return nil
 }
@@ -147,7 +147,7 @@ func (p *promoter) openRelease(ctx context.Context) (err error) {
 	if err := p.session.CheckRunnable(names); err != nil {
 		return err
 	}
-	a.Release.gates = gating.ManualGates{Stage: p.Stage, Site: p.in.Site, Member: a.Member, Policy: a.Policy, Binds: &project.Declaration{Identity: a.Policy.Identity}}
+	a.Release.gates = guards.ManualGates{Stage: p.Stage, Site: p.in.Site, Member: a.Member, Policy: a.Policy, Binds: &project.Declaration{Identity: a.Policy.Identity}}
 	a.Release.components = p.session.Input().Project.Components
 	a.Release.Sources, err = p.session.ComponentSources(ctx, names)
 	if err != nil {
@@ -208,7 +208,7 @@ func (p *promoter) checkMerge(ctx context.Context, snap *ledger.Snapshot, m reco
 }
 
 // canCheck is false if the approvals of merges depend on a forge, and there is none.
-func (p *promoter) canCheck(policy gating.Policy) bool {
+func (p *promoter) canCheck(policy guards.Policy) bool {
 	needsForge := policy.ReviewRules || policy.Rule(project.OpGreen(p.apply.commit, p.in.Member), policy.Env.Gate).Signed()
 	return p.in.Site.Forge != nil || !needsForge
 }
@@ -259,7 +259,7 @@ func (p *promoter) refuseRevoked(ctx context.Context) error {
 		opened, err = p.asker().recheck(ctx, snap, a.Gates[0], a.Set)
 	}
 	if why := a.facts().Revoked(p.onMerge, cmp.Or(opened.Basis, &gate.Record{}).Timestamp); err == nil && why != "" {
-		return failure.Refusef("%s. Revert that merge, or approve a plan that includes it: at the green commit's gate, or at a gate of this release (--gate)", why)
+		return repository.Refusef("%s. Revert that merge, or approve a plan that includes it: at the green commit's gate, or at a gate of this release (--gate)", why)
 	}
 	return err
 }

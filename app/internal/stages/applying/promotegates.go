@@ -5,10 +5,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
@@ -24,7 +24,7 @@ type Release struct {
 	// Sources has each component's source hash.
 	Sources map[string]digest.Digest `json:"sources"`
 	// Waiting and Open are the closed and opened gates, by component.
-	Waiting map[string]gating.GateAnswer `json:"waiting"`
+	Waiting map[string]guards.GateAnswer `json:"waiting"`
 	Open    []resume.Gate                `json:"open"`
 	// Passed has every gate that an approval opened, for the apply record.
 	Passed []record.Gate `json:"passed,omitempty"`
@@ -35,7 +35,7 @@ type Release struct {
 	// Rounds maps members held by an earlier promote to their round, or to 0 if none was requested yet.
 	Rounds map[string]int `json:"rounds"`
 
-	gates      gating.ManualGates
+	gates      guards.ManualGates
 	components []*project.Component
 }
 
@@ -51,8 +51,8 @@ func (r *Release) closedGates() (all []GatedPlan) {
 	}
 	for _, component := range slices.Sorted(maps.Keys(r.Waiting)) {
 		w := r.Waiting[component]
-		g := GatedPlan{Gate: gates.Gate{
-			Kind: releaseKind(w.Gate), Op: w.Op, Name: w.Gate, Component: component, Digest: w.Digest, State: gates.Closed, Code: w.Code, Reason: w.Reason,
+		g := GatedPlan{Gate: applygates.Gate{
+			Kind: releaseKind(w.Gate), Op: w.Op, Name: w.Gate, Component: component, Digest: w.Digest, State: applygates.Closed, Code: w.Code, Reason: w.Reason,
 		}}
 		if set := r.Plans[component]; set != nil && digest.Same(set.Document.Digest, w.Digest) {
 			g.Plan = set
@@ -71,7 +71,7 @@ func (r *Release) openGates() (all []GatedPlan) {
 		if slices.Contains(r.Passed[:i], passed) { // it is asked before each step
 			continue
 		}
-		g := gates.FromRecord(releaseKind(passed.Gate), passed)
+		g := applygates.FromRecord(releaseKind(passed.Gate), passed)
 		g.Component = passed.Op
 		all = append(all, GatedPlan{Gate: g})
 	}
@@ -79,18 +79,18 @@ func (r *Release) openGates() (all []GatedPlan) {
 }
 
 // releaseKind returns the kind of a gate whose op is a component.
-func releaseKind(name string) gates.Kind {
-	if gates.KindOf(name, "") == gates.Owners {
-		return gates.Owners
+func releaseKind(name string) applygates.Kind {
+	if applygates.KindOf(name, "") == applygates.Owners {
+		return applygates.Owners
 	}
-	return gates.Component
+	return applygates.Component
 }
 
 // releaseRequest returns a component's gate for the whole document, or for the component's declaration
 // if it has nothing but gates. It is not needed if it guards no changes, or if a round of it has opened.
 func (ex *execution) releaseRequest(step stepref.Ref) (_ request, needed bool) {
 	a := ex.apply
-	g := gates.Gate{Kind: gates.Component, Op: step.Component.Name, Name: step.Step().Gate.Name, Component: step.Component.Name}
+	g := applygates.Gate{Kind: applygates.Component, Op: step.Component.Name, Name: step.Step().Gate.Name, Component: step.Component.Name}
 	if at := ex.pass.Asked; at != nil && a.byComponents() && a.opOf(*at) == g.Op && at.Base == g.Name {
 		return request{}, false
 	}
@@ -117,7 +117,7 @@ func (ex *execution) checkOwners(ctx context.Context, step stepref.Ref) (bool, e
 	if err != nil || set == nil {
 		return err == nil, err
 	}
-	g := gates.Gate{Kind: gates.Owners, Op: step.Component.Name, Component: step.Component.Name}
+	g := applygates.Gate{Kind: applygates.Owners, Op: step.Component.Name, Component: step.Component.Name}
 	open, err := ex.asker().opens(ctx, request{GatedPlan: GatedPlan{Gate: g, Plan: set}})
 	if err == nil && !open {
 		ex.apply.holdAtGate(step.Member())

@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/gate"
@@ -19,7 +19,7 @@ import (
 
 // Shut is a closed gate of a release, with its plans. They are nil if it binds a declaration.
 type Shut struct {
-	gating.GateAnswer
+	guards.GateAnswer
 
 	Set *planning.PlanSet
 	// OfComponent marks a component's gate, which is also in its result.
@@ -29,7 +29,7 @@ type Shut struct {
 // ShutGates returns the closed gates of the release, its rounds, waves and components.
 func (a *Apply) ShutGates() (all []Shut) {
 	for _, g := range Gates(a) {
-		if g.State != gates.Closed {
+		if g.State != applygates.Closed {
 			continue
 		}
 		if g.Component != "" {
@@ -37,9 +37,9 @@ func (a *Apply) ShutGates() (all []Shut) {
 			continue
 		}
 		reason := cmp.Or(g.Reason, fmt.Sprintf("%s %d is not approved yet", g.Kind, g.Number))
-		all = append(all, Shut{Set: g.Plan, GateAnswer: gating.WithPlan(gating.GateAnswer{
+		all = append(all, Shut{Set: g.Plan, GateAnswer: guards.WithPlan(guards.GateAnswer{
 			Op: g.Op, Gate: g.Name, Env: a.Policy.Env.Name, Member: a.Member, Digest: g.Digest, Reason: reason, Code: g.Code,
-			Sources: g.Plan.Side().Hash(), SignFlags: gating.SignFlags(a.approvalRule(g.Op, g.Name)), Shut: g.Code == gate.CodeUnenforced,
+			Sources: g.Plan.Side().Hash(), SignFlags: guards.SignFlags(a.approvalRule(g.Op, g.Name)), Shut: g.Code == gate.CodeUnenforced,
 		}, g.Plan.Side())})
 	}
 	return all

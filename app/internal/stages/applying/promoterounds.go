@@ -7,8 +7,8 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/run"
 )
 

@@ -5,8 +5,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/project"
@@ -108,7 +108,7 @@ func TestRoundsHaveSeparateStatuses(t *testing.T) {
 		state := run.State{Order: []string{op}, Members: map[string]*run.MemberState{op: {Member: op, Status: status}}}
 		p := &Pass{Set: &planning.PlanSet{Document: &changeset.Document{}}, Round: 2, Asked: &at, Gates: []Opened{at}, State: state}
 		a.Later = append(a.Later, p)
-		a.reportGate(a.gateOf(gates.Round, p))
+		a.reportGate(a.gateOf(applygates.Round, p))
 	}
 	a.reportGates()
 	got := map[string]report.WaveStatus{}

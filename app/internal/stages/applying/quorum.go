@@ -6,12 +6,12 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // votesKey is where Apply.Approvers has the keys of the votes that count for a member. Only notes read them, because
@@ -29,7 +29,7 @@ func (a *attempt) readQuorum(ctx context.Context, approvals history.Approvals, s
 	older.Votes = older.Votes.Where(func(v rootstate.Vote) bool { return included.Position(v.Commit) > 0 })
 	for _, m := range included.Merges {
 		if _, own := a.mergeApprovers[m.Commit]; !own {
-			a.setApprovedAtGates(m.Commit, gates.ApprovedAtGates(included, older, m, a.Members).Names())
+			a.setApprovedAtGates(m.Commit, applygates.ApprovedAtGates(included, older, m, a.Members).Names())
 		}
 	}
 	return err
@@ -68,7 +68,7 @@ func (a *Apply) voteKeys(members []string) (keys []string) {
 
 // awaitingVotes returns the members of a gate's plan for which approvals of other plans can count.
 func (a *attempt) awaitingVotes(g GatedPlan) (members []string) {
-	if g.Kind != gates.Main && g.Kind != gates.Root {
+	if g.Kind != applygates.Main && g.Kind != applygates.Root {
 		return nil
 	}
 	for _, v := range a.covered.Uncovered() {
@@ -79,14 +79,14 @@ func (a *attempt) awaitingVotes(g GatedPlan) (members []string) {
 	return members
 }
 
-// withVotes calls [gates.WithVotes] with those of some valid votes that count at a gate.
+// withVotes calls [applygates.WithVotes] with those of some valid votes that count at a gate.
 func (a *attempt) withVotes(v gate.Verdict, g GatedPlan, valid rootstate.Votes) gate.Verdict {
 	counting := map[string]rootstate.Votes{}
 	for _, member := range a.awaitingVotes(g) {
 		keys := a.voteKeys([]string{member})
 		counting[member] = valid.Where(func(vote rootstate.Vote) bool { return slices.Contains(keys, history.KeyOf(&vote.Merge)) })
 	}
-	return gates.WithVotes(v, counting, max(1, a.approvalRule(g.Op, g.Name).MinApprovals))
+	return applygates.WithVotes(v, counting, max(1, a.approvalRule(g.Op, g.Name).MinApprovals))
 }
 
 // checkVotes returns why the votes that count no longer let their members apply, or "".

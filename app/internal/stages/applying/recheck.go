@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -26,15 +26,15 @@ func (k asker) verdict(ctx context.Context, snap *ledger.Snapshot, g GatedPlan) 
 		return gate.Verdict{}, err
 	}
 	plan := gatePlan(g.Plan)
-	if g.State == gates.Open { // the plan may be a later one than was approved
-		return gating.Decide(ctx, snap, k.apply.Prefix, q.Query, q.Approvers, gate.Facts{Sources: g.Approval.Sources}, *plan)
+	if g.State == applygates.Open { // the plan may be a later one than was approved
+		return guards.DecideGate(ctx, snap, k.apply.Prefix, q.Query, q.Approvers, gate.Facts{Sources: g.Approval.Sources}, *plan)
 	}
-	return gating.Decide(ctx, snap, k.apply.Prefix, q.Query, q.Approvers, gate.Facts{Plan: plan})
+	return guards.DecideGate(ctx, snap, k.apply.Prefix, q.Query, q.Approvers, gate.Facts{Plan: plan})
 }
 
 // recheck reports whether the approval that opened a gate is still valid.
 func (k asker) recheck(ctx context.Context, snap *ledger.Snapshot, at Opened, set *planning.PlanSet) (gate.Verdict, error) {
-	g := gates.FromRecord(gates.Other, record.Gate{Op: k.apply.opOf(at), Gate: at.Gate, Digest: at.Digest, Sources: at.Sources})
+	g := applygates.FromRecord(applygates.Other, record.Gate{Op: k.apply.opOf(at), Gate: at.Gate, Digest: at.Digest, Sources: at.Sources})
 	for _, reached := range k.apply.reached() {
 		if reached.Op == g.Op && reached.Name == g.Name {
 			g.Kind = reached.Kind
@@ -51,7 +51,7 @@ func (k asker) approvedAt(ctx context.Context, snap *ledger.Snapshot, at Opened,
 	if v, err = k.recheck(ctx, snap, at, set); err != nil || !v.Open {
 		return v, approved, err
 	}
-	approved, err = gating.SideUnder(a.approvalRule(a.opOf(at), at.Gate), snap, a.Prefix, *v.Basis)
+	approved, err = guards.SideUnder(a.approvalRule(a.opOf(at), at.Gate), snap, a.Prefix, *v.Basis)
 	approved.Attempted = a.attempted()
 	return v, approved, err
 }
@@ -121,7 +121,7 @@ func CanResume(ctx context.Context, st *stage.Stage, site *repository.Site, snap
 
 // VerdictNow decides a closed gate again, for display. An approval or a revocation that leaves it closed starts no run.
 func VerdictNow(ctx context.Context, st *stage.Stage, site *repository.Site, snap *ledger.Snapshot, a *Apply, g GatedPlan) (gate.Verdict, error) {
-	lines, err := gating.GateLines(snap, a.Prefix, g.Op)
+	lines, err := guards.GateLines(snap, a.Prefix, g.Op)
 	k := asker{st, site, restore(a)}
 	keys := a.voteKeys(k.apply.awaitingVotes(g))
 	if err != nil || len(keys) == 0 && !slices.ContainsFunc(lines, func(l gate.Record) bool { return l.IsResolution() || l.RevokedBy != "" }) {

@@ -7,9 +7,8 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -52,15 +51,15 @@ func (in ApplyInput) replacementTarget(ctx context.Context, st *stage.Stage) (Ta
 	case err != nil:
 		return Target{}, err
 	case root.Stop.Cause != "":
-		return Target{}, failure.Refusef("%s has a merged change that is not applied: it %s. Apply or revert that change first", in.repair.Root, root.Stop)
+		return Target{}, repository.Refusef("%s has a merged change that is not applied: it %s. Apply or revert that change first", in.repair.Root, root.Stop)
 	case root.Deployed == "":
-		return Target{}, failure.Refusef("%s has not been applied to %s yet", in.repair.Root, in.Env)
+		return Target{}, repository.Refusef("%s has not been applied to %s yet", in.repair.Root, in.Env)
 	}
 	in.Commit = root.Deployed
 	t, err := GreenTarget(ctx, st, in)
-	if refusal, ok := errors.AsType[*failure.Refusal](err); ok || t.Refusal != "" {
-		why := cmp.Or(refusal, &failure.Refusal{Message: t.Refusal})
-		err = failure.Refusef("the commit that %s has applied cannot be planned again (%v); finish the apply of the newest green commit first", in.repair.Root, why)
+	if refusal, ok := errors.AsType[*repository.Refusal](err); ok || t.Refusal != "" {
+		why := cmp.Or(refusal, &repository.Refusal{Message: t.Refusal})
+		err = repository.Refusef("the commit that %s has applied cannot be planned again (%v); finish the apply of the newest green commit first", in.repair.Root, why)
 	}
 	t.correction = &Correction{Repair: in.repair, roots: env.Commits()}
 	t.base, t.Done, t.ahead, t.tried = t.Commit, false, nil, nil

@@ -4,21 +4,21 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
 )
 
 // refuseAt refuses the apply at its closed main gate.
-func (a *attempt) refuseAt(c gates.Closure, covered cover.Report) {
+func (a *attempt) refuseAt(c applygates.Closure, covered cover.Report) {
 	if c.Code != gate.CodeUnknownInputs {
 		a.Report.Green.Approve = c.Line.Comment()
 	}
-	a.refuse(gates.Refuse(c, covered, a.Correction != nil))
+	a.refuse(applygates.Refuse(c, covered, a.Correction != nil))
 }
 
 func (a *Apply) reportHotfix(g GatedPlan) {
@@ -34,11 +34,11 @@ func (a *Apply) reportGates() (message string) {
 	for _, g := range a.reached() {
 		switch {
 		case g.Pass == nil: // the main gate is the report's own, and a release has its gates in its results
-		case g.Kind == gates.Round && g.State == gates.Open:
+		case g.Kind == applygates.Round && g.State == applygates.Open:
 			a.endRound(g)
-		case g.Kind == gates.Component:
+		case g.Kind == applygates.Component:
 			a.reportGate(g)
-		case g.Kind == gates.Root && g.State == gates.Closed:
+		case g.Kind == applygates.Root && g.State == applygates.Closed:
 			a.Report.Rounds = append(a.Report.Rounds, a.gateRow(g))
 			if g.Component == "" {
 				line := LineAt(a, g)
@@ -63,16 +63,16 @@ func (a *Apply) gateRow(g GatedPlan) report.Round {
 		Round: g.Number, Component: g.Component, Op: g.Op, Gate: g.Name, Digest: g.Digest,
 		Status: report.WaveNotStarted, Code: g.Code, ApprovedBy: g.Approval.By, Members: roundMembers(g.Pass),
 	}
-	if g.Kind == gates.Root {
+	if g.Kind == applygates.Root {
 		row.Roots = true
 		row.Reason = g.Reason
 	}
-	if g.State == gates.Closed {
+	if g.State == applygates.Closed {
 		line := LineAt(a, g)
 		row.Status = report.WaveWaiting
 		row.Sources = line.Sources
 		row.Approve = line.Comment()
-	} else if g.Kind == gates.Component {
+	} else if g.Kind == applygates.Component {
 		row.Status = a.componentStatus(g.Component)
 	}
 	return row
@@ -182,11 +182,11 @@ func (a *Apply) waveRow(wave int, components []string) report.Wave {
 		row.Digest = p.State.Digest
 		row.Via = report.ViaCoverage
 	default:
-		g := a.gateOf(gates.Wave, p)
+		g := a.gateOf(applygates.Wave, p)
 		row.Digest = g.Digest
 		row.Code = g.Code
 		row.ApprovedBy = g.Approval.By
-		if g.State == gates.Open {
+		if g.State == applygates.Open {
 			row.Via = report.ViaGate
 			break
 		}

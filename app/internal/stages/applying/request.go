@@ -3,9 +3,9 @@ package applying
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // Resumption decides what a person's request resumes of a target's apply. running are the environment's applies.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/project"
@@ -161,7 +161,7 @@ func TestChangedInputNeedsARoundUntilApplied(t *testing.T) {
 			t.Errorf("%s, net waits, which applied", name)
 		}
 	}
-	gated := &Apply{Op: earlier.Op, Policy: gating.Policy{Env: project.Env{WaveGate: "release"}}, Pass: Pass{Set: next(func(*Apply) {}).Set}}
+	gated := &Apply{Op: earlier.Op, Policy: guards.Policy{Env: project.Env{WaveGate: "release"}}, Pass: Pass{Set: next(func(*Apply) {}).Set}}
 	r := earlier.ResumeRecord()
 	if restore(gated).followRecord(&r); len(gated.Before.Held) > 0 {
 		t.Errorf("gated waves have no rounds, and %v are held for one", gated.Before.Held)

@@ -7,11 +7,10 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -33,7 +32,7 @@ func (rn *runner) recallWaves(ctx context.Context) error {
 		return nil
 	}
 	waves, err := rn.session.AllWaves(ctx)
-	if err != nil && failure.ForUser(err) == nil { // a problem in a finished root stops no other
+	if err != nil && repository.ForUser(err) == nil { // a problem in a finished root stops no other
 		return err
 	}
 	for i, components := range waves {

@@ -6,14 +6,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -81,7 +81,7 @@ func (a *Apply) newestRound(snap *ledger.Snapshot, plan *digest.Digest) (int, er
 
 // gatesAsked returns the apply's gates that have a ledger line for a plan (any plan if nil).
 func (a *Apply) gatesAsked(snap *ledger.Snapshot, plan *digest.Digest) ([]string, error) {
-	lines, err := gating.GateLines(snap, a.Prefix, a.Op)
+	lines, err := guards.GateLines(snap, a.Prefix, a.Op)
 	var names []string
 	for _, l := range lines {
 		if l.Environment == a.Policy.Env.Name && (plan == nil || digest.Same(l.PlanDigest, *plan)) {
@@ -237,12 +237,12 @@ func (ex *execution) coveredPass(set *planning.PlanSet, covered cover.Report, op
 func (ex *execution) startRound(ctx context.Context, set *planning.PlanSet, at Opened, n int) (*Pass, error) {
 	a := ex.apply
 	p := &Pass{Set: set, Round: n, Moved: a.moved(set)}
-	g := gates.Gate{Kind: gates.Round, Op: a.opOf(at), Name: project.RoundGate(at.Base, n), Base: at.Base, Number: n}
+	g := applygates.Gate{Kind: applygates.Round, Op: a.opOf(at), Name: project.RoundGate(at.Base, n), Base: at.Base, Number: n}
 	open, err := ex.admitPass(ctx, g, p)
 	if err != nil {
 		return nil, err
 	}
-	a.reportGate(a.gateOf(gates.Round, p))
+	a.reportGate(a.gateOf(applygates.Round, p))
 	if !open {
 		return nil, nil
 	}

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 	"github.com/chant-bot/chant/engine/run"
 )
 

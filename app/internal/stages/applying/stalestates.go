@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -18,7 +18,7 @@ const extraPlans = 4
 func (a *Apply) refuseEndless(held []string) error {
 	for _, member := range held {
 		if reads := a.Passes().Member(member).Reads; len(reads) > 0 && len(a.plansOf(member)) > len(a.Set.Members)+extraPlans {
-			return failure.Refusef("output %s of %s changes every time root %s is planned; if roots read each other's state, break that cycle", reads[0].Output, reads[0].From, member)
+			return repository.Refusef("output %s of %s changes every time root %s is planned; if roots read each other's state, break that cycle", reads[0].Output, reads[0].From, member)
 		}
 	}
 	return nil

@@ -4,12 +4,12 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // restore returns a stored apply with its facts. The released format has some of them only in the report.
@@ -34,7 +34,7 @@ func restore(stored *Apply) *attempt {
 }
 
 // StoredScope returns what the gates of a stored apply are about.
-func StoredScope(a *Apply) gates.Scope { return restore(a).scope() }
+func StoredScope(a *Apply) applygates.Scope { return restore(a).scope() }
 
 // RangeOf returns the commits that an apply includes, and how far each member had got before it.
 func RangeOf(a *Apply) rootstate.Range { return restore(a).span().Range }
@@ -45,16 +45,16 @@ func refusedAt(a *Apply) []GatedPlan {
 	if r.Status != report.Refused || r.Refusal == report.NotGreen || a.Set == nil || r.Digest.IsZero() {
 		return nil
 	}
-	main := gates.Gate{
-		Kind: gates.Main, Op: a.Op, Name: a.Policy.Env.Gate, Digest: r.Digest,
-		State: gates.Closed, Code: a.Code, Reason: cmp.Or(a.Closed, r.Message), Missing: a.Missing,
+	main := applygates.Gate{
+		Kind: applygates.Main, Op: a.Op, Name: a.Policy.Env.Gate, Digest: r.Digest,
+		State: applygates.Closed, Code: a.Code, Reason: cmp.Or(a.Closed, r.Message), Missing: a.Missing,
 	}
 	return []GatedPlan{{Gate: main, Plan: a.Set, Pass: &a.Pass}}
 }
 
 func offered(a *Apply) (all []GatedPlan) {
 	for _, h := range cmp.Or(a.Report.Green, &report.Green{}).Hotfixes {
-		hotfix := gates.Gate{Kind: gates.Hotfix, Op: h.Op, Name: h.Gate, Component: h.Component, Digest: h.Digest, State: gates.Offered}
+		hotfix := applygates.Gate{Kind: applygates.Hotfix, Op: h.Op, Name: h.Gate, Component: h.Component, Digest: h.Digest, State: applygates.Offered}
 		all = append(all, GatedPlan{Gate: hotfix})
 	}
 	return all

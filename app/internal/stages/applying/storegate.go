@@ -6,15 +6,15 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/engine/applygates"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/resume"
 )
 
 // store writes an answer into the fields that the released format of a run has for its kind. [Gates] reads them.
 func (a *attempt) store(g answer) {
-	if a.Release != nil && (g.Kind == gates.Component || g.Kind == gates.Owners) {
+	if a.Release != nil && (g.Kind == applygates.Component || g.Kind == applygates.Owners) {
 		a.storeInRelease(g)
 		return
 	}
@@ -23,21 +23,21 @@ func (a *attempt) store(g answer) {
 	}
 	p := g.asPass(a.Op)
 	switch g.Kind {
-	case gates.Main:
+	case applygates.Main:
 		a.Gates = p.Gates
 		a.Code = g.Code
 		a.Missing = g.Missing
 		a.Closed = g.Reason
-	case gates.Root:
+	case applygates.Root:
 		p.Closed = g.Reason
 		a.RootGates = append(a.RootGates, p)
-	case gates.Hotfix:
+	case applygates.Hotfix:
 		a.reportHotfix(g.GatedPlan)
-	case gates.Component:
+	case applygates.Component:
 		a.ComponentGates = slices.DeleteFunc(a.ComponentGates, func(old *Pass) bool { return old.Asked.Gate == g.Name })
 		a.ComponentGates = append(a.ComponentGates, p)
 		slices.SortFunc(a.ComponentGates, func(x, y *Pass) int { return strings.Compare(x.Asked.Gate, y.Asked.Gate) })
-		if g.State == gates.Closed {
+		if g.State == applygates.Closed {
 			a.Waits = fmt.Sprintf("%s waits at its gate %s: %s", g.Component, g.step.Step().Gate.Name, g.Reason)
 		}
 	default: // a round or a wave, whose pass the execution adds
@@ -55,11 +55,11 @@ func (g answer) asPass(op string) *Pass {
 	p.Asked = &asked
 	p.Code = g.Code
 	p.Missing = g.Missing
-	if g.State != gates.Open {
+	if g.State != applygates.Open {
 		return p
 	}
 	opened := asked
-	if g.Kind != gates.Root { // Apply.Earlier gets that approval, if a root uses it
+	if g.Kind != applygates.Root { // Apply.Earlier gets that approval, if a root uses it
 		opened.Digest = g.Approval.Digest
 		opened.Sources = g.Approval.Sources
 		p.ApprovedBy = g.Approval.By
@@ -70,13 +70,13 @@ func (g answer) asPass(op string) *Pass {
 
 func (a *attempt) storeInRelease(g answer) {
 	r := a.Release
-	if g.State == gates.Closed {
-		r.Waiting[g.Component] = gating.AnswerOf(g.question, g.outcome)
+	if g.State == applygates.Closed {
+		r.Waiting[g.Component] = guards.AnswerOf(g.question, g.outcome)
 		r.Plans[g.Component] = g.Plan
 		return
 	}
 	r.Passed = append(r.Passed, g.Record())
-	if g.Kind == gates.Owners {
+	if g.Kind == applygates.Owners {
 		return
 	}
 	delete(r.Waiting, g.Component)

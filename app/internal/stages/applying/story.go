@@ -5,11 +5,11 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/rules/story"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
 	"github.com/chant-bot/chant/engine/run"
+	"github.com/chant-bot/chant/engine/story"
 )
 
 // ToldRange is [RangeOf] for notes and comments. A root has also applied what it applied in an environment that is gone,

@@ -7,27 +7,26 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
-	"github.com/chant-bot/chant/app/internal/util/settings"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/green"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // Target is the commit to apply and its base.
 type Target struct {
 	Commit, base string
 	line         []git.Commit // the branch's mainline, newest first
-	Policy       gating.Policy
+	Policy       guards.Policy
 	Prefix       string
 	member       string
 	Refusal      string // why it is not green
@@ -89,7 +88,7 @@ func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, e
 	}
 	if t.Commit == "" {
 		t.absent = declaration.Green != nil
-		return t, failure.Refusef("no commit of %s has a valid ci/green tag; run chant ci tick to tag green commits", in.Branch)
+		return t, repository.Refusef("no commit of %s has a valid ci/green tag; run chant ci tick to tag green commits", in.Branch)
 	}
 	counting, err := repository.CountOne(ctx, in.Site, t.line, t.Commit)
 	if err != nil {
@@ -117,11 +116,11 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 	env, line := t.records, repository.SHAs(t.line)
 	if missing := env.Missing(line); missing != "" && !in.Site.Clone.Shallow() {
 		t.absent = true
-		return &failure.Refusal{Message: whyOffBranch(in.Branch, in.Env, missing)}
+		return &repository.Refusal{Message: whyOffBranch(in.Branch, in.Env, missing)}
 	}
 	if err := env.Fence(t.Commit, line, ""); err != nil {
 		t.absent = env.States.Rewrite != nil && in.Commit == ""
-		return &failure.Refusal{Message: fmt.Sprintf("%s is not applied: %v", project.Short(t.Commit), err)}
+		return &repository.Refusal{Message: fmt.Sprintf("%s is not applied: %v", project.Short(t.Commit), err)}
 	}
 	if env.Base() == "" {
 		env.First, err = history.In(snap, t.Prefix, in.Env).RecordedFrom(t.line)
@@ -135,7 +134,7 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 	}
 	t.ahead, t.tried, t.base = env.Commits().Ahead, env.Tried(t.Commit, line), env.BaseOf(t.Commit, in.Base, line, map[string]bool{previous: true})
 	if t.absent = t.base == ""; t.absent {
-		return failure.Refusef("%s is the first commit of %s, so there is nothing to compare it with; it becomes the base of the next green commit", project.Short(t.Commit), in.Branch)
+		return repository.Refusef("%s is the first commit of %s, so there is nothing to compare it with; it becomes the base of the next green commit", project.Short(t.Commit), in.Branch)
 	}
 	t.Done = env.IsApplied(t.Commit)
 	if err := t.bind(in, st.DefaultEnv, declaration); err != nil {
@@ -151,13 +150,13 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 		t.Policy.Env.ByRoot = false
 	}
 	var declared bool
-	if t.Policy, declared, err = gating.WithContents(ctx, in.Site, t.Policy, t.Commit); err != nil || t.Done {
+	if t.Policy, declared, err = guards.WithContents(ctx, in.Site, t.Policy, t.Commit); err != nil || t.Done {
 		return err
 	}
 	if !declared {
 		t.absent = true
 		t.predates = true
-		return failure.Refusef("%s of %s does not declare environment %s in x-bot.envs; apply a newer green commit that does", declaration.File, project.Short(t.Commit), in.Env)
+		return repository.Refusef("%s of %s does not declare environment %s in x-bot.envs; apply a newer green commit that does", declaration.File, project.Short(t.Commit), in.Env)
 	}
 	t.Refusal, err = recheckGreen(ctx, in.Site, t.Commit, declaration)
 	return err
@@ -184,14 +183,14 @@ func (t *Target) bind(in ApplyInput, defaultEnv string, tip *project.Declaration
 	envs := tip.EnvsOf(in.Branch, defaultEnv)
 	i := slices.IndexFunc(envs, func(env project.Env) bool { return env.Name == in.Env })
 	if i < 0 {
-		return failure.Refusef("env %q is not declared for branch %s", in.Env, in.Branch)
+		return repository.Refusef("env %q is not declared for branch %s", in.Env, in.Branch)
 	}
 	env := envs[i]
 	if env.WaveGate != "" && cmp.Or(in.WaveGate, env.WaveGate) != env.WaveGate {
-		return failure.Refusef("env %s declares the wave gate %s; omit --wave-gate", env.Name, env.WaveGate)
+		return repository.Refusef("env %s declares the wave gate %s; omit --wave-gate", env.Name, env.WaveGate)
 	}
 	env.Gate, env.WaveGate = cmp.Or(in.Gate, env.Gate), cmp.Or(in.WaveGate, env.WaveGate)
-	t.Policy = gating.Under(gating.PolicyOf(tip, env), repository.Enforced(in.Site, env.Name))
+	t.Policy = guards.Under(guards.PolicyOf(tip, env), repository.Enforced(in.Site, env.Name))
 	t.Policy.ReviewRules = t.Policy.ReviewRules || in.RequireReview
 	return nil
 }
@@ -201,7 +200,7 @@ func (t *Target) holdRules(ctx context.Context, in ApplyInput, snap *ledger.Snap
 	held, heldErr := repository.HeldDeclarations(ctx, in.Site, snap, t.Policy.Env, in.Member)
 	recorded, recordErr := repository.ReadMerge(snap, project.LedgerPrefix(in.Member), in.Env, tip.Commit)
 	base, baseErr := in.Site.Declaration(ctx, t.base)
-	if failure.ForUser(baseErr) != nil { // an invalid one has no rules
+	if repository.ForUser(baseErr) != nil { // an invalid one has no rules
 		baseErr = nil
 	}
 	if err := errors.Join(heldErr, recordErr, baseErr); err != nil {
@@ -215,29 +214,29 @@ func (t *Target) holdRules(ctx context.Context, in ApplyInput, snap *ledger.Snap
 
 // hold adds the rules of earlier declarations.
 func (t *Target) hold(in ApplyInput, tip *project.Declaration, held ...*project.Declaration) error {
-	t.Policy = gating.Beside(t.Policy, held...)
+	t.Policy = guards.Beside(t.Policy, held...)
 	for _, d := range append([]*project.Declaration{tip}, held...) {
 		t.earlier = lists.Union(t.earlier, d.Earlier(in.Env))
 	}
 	if in.Wave > 0 && t.Policy.Env.WaveGate == "" {
-		block := settings.In(tip.File, settings.Envs(settings.Env(in.Env, settings.Set("waveGate", settings.Text("release-"+in.Env)))))
-		return failure.Refusef("env %s has no wave gate, which --wave needs; pass --wave-gate, or %s", in.Env, block.Add())
+		block := snippet.In(tip.File, snippet.Envs(snippet.Env(in.Env, snippet.Set("waveGate", snippet.Text("release-"+in.Env)))))
+		return repository.Refusef("env %s has no wave gate, which --wave needs; pass --wave-gate, or %s", in.Env, block.Add())
 	}
 	return nil
 }
 
 // PolicyNow returns the policy for an approval given now, which may differ from the one that the
 // apply started with.
-func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, stored *Apply) (gating.Policy, error) {
+func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, stored *Apply) (guards.Policy, error) {
 	a := restore(stored)
 	tip, err := site.TipOf(ctx, a.Branch)
 	if err != nil {
-		return gating.Policy{}, err
+		return guards.Policy{}, err
 	}
 	d, declarationErr := site.Declaration(ctx, tip)
 	snap, snapErr := site.Snapshot(ctx)
 	if err := errors.Join(declarationErr, snapErr); err != nil {
-		return gating.Policy{}, err
+		return guards.Policy{}, err
 	}
 	t := Target{base: a.base}
 	in := ApplyInput{Site: site, Branch: a.Branch, Env: a.Policy.Env.Name, Member: a.Member}
@@ -248,9 +247,9 @@ func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, stor
 		err = t.holdRules(ctx, in, snap, d)
 	}
 	if err != nil {
-		return gating.Policy{}, err
+		return guards.Policy{}, err
 	}
-	p, _, err := gating.WithContents(ctx, site, t.Policy, a.commit)
+	p, _, err := guards.WithContents(ctx, site, t.Policy, a.commit)
 	if rootstate.Unapproved(a.States) != nil {
 		p.Env.ByRoot = false
 	}
@@ -276,8 +275,8 @@ func MergesOf(snap *ledger.Snapshot, t Target) ([]record.Merge, error) {
 }
 
 // ScopeOf returns what the gates of a target are about, as far as the ledger tells without a plan.
-func ScopeOf(snap *ledger.Snapshot, t Target) (gates.Scope, error) {
-	s := gates.Scope{Member: t.member, Env: t.Policy.Env, ReviewRules: t.Policy.ReviewRules, Path: rootstate.GreenApply}
+func ScopeOf(snap *ledger.Snapshot, t Target) (applygates.Scope, error) {
+	s := applygates.Scope{Member: t.member, Env: t.Policy.Env, ReviewRules: t.Policy.ReviewRules, Path: rootstate.GreenApply}
 	s.Range = rootstate.Range{Commits: Range(t), Ahead: t.ahead, Upstream: map[string][]string{}}
 	for name, stop := range t.records.Holds.Stopped {
 		s.Upstream[name] = stop.Upstream

@@ -7,22 +7,21 @@ import (
 	"slices"
 	"sort"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // branchTip is the newest valid declaration on the branch, compared with that of the run.
 type branchTip struct {
 	commit      string
 	declaration *project.Declaration
-	stricter    gates.Stricter
+	stricter    applygates.Stricter
 	// changedIn is the commit that made the rules stricter.
 	changedIn string
 }
@@ -42,7 +41,7 @@ func (ex *execution) readTip(ctx context.Context, snap *ledger.Snapshot) error {
 	tip := branchTip{commit: commit}
 	for _, sha := range append(repository.SHAs(repository.Between(ex.line, ex.line[0].SHA, own)), own) {
 		tip.declaration, err = site.Declaration(ctx, sha)
-		if failure.ForUser(err) == nil {
+		if repository.ForUser(err) == nil {
 			break
 		}
 	}
@@ -58,7 +57,7 @@ func (ex *execution) readTip(ctx context.Context, snap *ledger.Snapshot) error {
 
 // stricterSince compares the rules of a commit with those after some newer ones, which are newest first.
 // changedIn is the one that made them stricter, or "".
-func (k asker) stricterSince(ctx context.Context, snap *ledger.Snapshot, commit string, newer []git.Commit) (s gates.Stricter, changedIn string, err error) {
+func (k asker) stricterSince(ctx context.Context, snap *ledger.Snapshot, commit string, newer []git.Commit) (s applygates.Stricter, changedIn string, err error) {
 	if len(newer) == 0 {
 		return s, "", nil
 	}
@@ -68,11 +67,11 @@ func (k asker) stricterSince(ctx context.Context, snap *ledger.Snapshot, commit 
 		return rules.Rulebook[0]
 	}
 	own := rulesAt(commit)
-	s = gates.Compare(own, rulesAt(newer[0].SHA))
+	s = applygates.Compare(own, rulesAt(newer[0].SHA))
 	if !s.Any() {
 		return s, "", err
 	}
-	i := sort.Search(len(newer)-1, func(i int) bool { return !gates.Compare(own, rulesAt(newer[i+1].SHA)).Any() })
+	i := sort.Search(len(newer)-1, func(i int) bool { return !applygates.Compare(own, rulesAt(newer[i+1].SHA)).Any() })
 	return s, newer[i].SHA, err
 }
 
@@ -108,7 +107,7 @@ func (ex *execution) checkRules(ctx context.Context, snap *ledger.Snapshot) (roo
 // checkComponentGatesBy returns why the open gate of an unfinished component would now be closed, or "".
 func (ex *execution) checkComponentGatesBy(ctx context.Context, k asker, snap *ledger.Snapshot) (string, error) {
 	for _, g := range ex.apply.reached() {
-		if g.Kind != gates.Component || g.State != gates.Open || ex.apply.deployed(g.Component) {
+		if g.Kind != applygates.Component || g.State != applygates.Open || ex.apply.deployed(g.Component) {
 			continue
 		}
 		g.Digest = g.Approval.Digest
@@ -124,7 +123,7 @@ func (ex *execution) checkComponentGatesBy(ctx context.Context, k asker, snap *l
 func (a *attempt) withRulesOf(d *project.Declaration) *attempt {
 	both := *a
 	both.Apply = new(*a.Apply)
-	both.Policy = gating.Beside(a.Policy, d)
+	both.Policy = guards.Beside(a.Policy, d)
 	if a.Release != nil {
 		both.Release = new(*a.Release)
 		both.Release.gates.Policy = both.Policy

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // explainUncovered adds to the verdicts, and to the report, why a pull request's approval

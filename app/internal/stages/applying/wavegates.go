@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -134,7 +134,7 @@ func (ex *execution) decideWave(ctx context.Context, snap *ledger.Snapshot, set 
 	}
 	p := &Pass{Set: set, Wave: wave}
 	base := a.Policy.Env.WaveGate
-	g := gates.Gate{Kind: gates.Wave, Op: a.Op, Name: project.WaveGate(base, wave), Base: base, Number: wave}
+	g := applygates.Gate{Kind: applygates.Wave, Op: a.Op, Name: project.WaveGate(base, wave), Base: base, Number: wave}
 	if open, err := ex.admitPass(ctx, g, p); err != nil || !open {
 		return nil, err
 	}

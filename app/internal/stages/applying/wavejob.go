@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/resume"
@@ -15,7 +15,7 @@ import (
 // waveRecord refuses a wave without a record of the earlier waves.
 func (in ApplyInput) waveRecord() error {
 	if in.Wave > 1 && in.Resume == nil {
-		return failure.Refusef("wave %d has no record of the waves before it, so it is not applied; run them first, with the same resume record", in.Wave)
+		return repository.Refusef("wave %d has no record of the waves before it, so it is not applied; run them first, with the same resume record", in.Wave)
 	}
 	return nil
 }
@@ -26,7 +26,7 @@ func (rn *runner) resumeAtWave(ctx context.Context) error {
 	a := rn.apply
 	r := *rn.in.Resume
 	if why := r.Of(a.place()); why != "" {
-		return failure.Refusef("the resume record does not match the waves before wave %d: %s", a.OnlyWave, why)
+		return repository.Refusef("the resume record does not match the waves before wave %d: %s", a.OnlyWave, why)
 	}
 	if a.PastLastWave() {
 		a.endAs(report.Nothing, fmt.Sprintf("there are %d waves, so wave %d has nothing to apply", len(a.Set.Selection.Waves), a.OnlyWave))
@@ -43,10 +43,10 @@ func (rn *runner) resumeAtWave(ctx context.Context) error {
 	if reason, err := rn.asker().checkMainPass(ctx, rn.snap); err != nil {
 		return err
 	} else if reason != "" {
-		return failure.Refusef("wave %d is not applied: %s", a.OnlyWave, reason)
+		return repository.Refusef("wave %d is not applied: %s", a.OnlyWave, reason)
 	}
 	if reason := r.CompletedIsDone(a.freshPlan()); reason != "" {
-		return failure.Refusef("wave %d is not applied: %s", a.OnlyWave, reason)
+		return repository.Refusef("wave %d is not applied: %s", a.OnlyWave, reason)
 	}
 	if len(a.Set.Members) == 0 { // an apply by root has finished them all
 		a.endAs(report.Nothing, "")
@@ -72,7 +72,7 @@ func (a *Apply) wavesBefore(r resume.Record) (waits int, err error) {
 		i := slices.IndexFunc(r.Waves, func(w report.Wave) bool { return w.Wave == k })
 		switch {
 		case i < 0 || r.Waves[i].Status == report.WaveNotStarted:
-			return 0, failure.Refusef("wave %d has not run, so wave %d is not applied; run it first, with the same resume record", k, a.OnlyWave)
+			return 0, repository.Refusef("wave %d has not run, so wave %d is not applied; run it first, with the same resume record", k, a.OnlyWave)
 		case r.Waves[i].Status == report.WaveWaiting && r.Waves[i].Approve != "": // otherwise a closed component gate holds only its dependents
 			return k, nil
 		}

@@ -6,11 +6,11 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // findReverted finds the members with a change that is undone on a branch. A person chooses the commit

@@ -8,19 +8,17 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/guards/signing"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 )
@@ -37,14 +35,14 @@ type HandApproval struct {
 	// Document and Shown are what the approver was shown. Without them the approval is
 	// for the plan that the waiting gate stored, if there is one.
 	Document *changeset.Document
-	Shown    gating.Shown
+	Shown    guards.Shown
 	// ReportNamed: the approver chose that report. Otherwise one with other sources is ignored.
 	ReportNamed bool
 	// Sign returns the armored SSH signature of a payload, given the fingerprints of the approver's
 	// listed keys. It is nil for an unsigned approval.
 	Sign func(ctx context.Context, payload []byte, listed []string) (string, error)
 
-	inForce *gating.Policy
+	inForce *guards.Policy
 }
 
 // HandApproved is an approval that was written.
@@ -66,7 +64,7 @@ type HandApproved struct {
 	Unlisted string
 }
 
-// Approve appends one approval. A *failure.Refusal explains why nothing was written.
+// Approve appends one approval. A *repository.Refusal explains why nothing was written.
 func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApproved, error) {
 	var out HandApproved
 	var doc *changeset.Document
@@ -82,7 +80,7 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		if err != nil {
 			return nil, err
 		}
-		lines, err := gating.GateLines(snap, prefix, in.Approval.Op)
+		lines, err := guards.GateLines(snap, prefix, in.Approval.Op)
 		if err != nil {
 			return nil, err
 		}
@@ -96,7 +94,7 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		// The command line has no forge timestamp, so treat every line that arrived during this write as newer
 		// than the approval.
 		if r := gate.RevokedSince(lines[min(seen, len(lines)):], approval.Op, approval.Gate, approval.Env, time.Time{}); r != nil {
-			return nil, failure.Refusef("%s %s was revoked by %s while the approval was being written, so it was not recorded; approve again if the plan is correct", approval.Op, approval.Gate, r.RevokedBy)
+			return nil, repository.Refusef("%s %s was revoked by %s while the approval was being written, so it was not recorded; approve again if the plan is correct", approval.Op, approval.Gate, r.RevokedBy)
 		}
 		if out.Next, err = in.overtaken(ctx, snap, approval); err != nil {
 			return nil, err
@@ -107,12 +105,12 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		}
 		doc = plan.document
 		in := in
-		in.Document, out.WithDocument = plan.document, plan.document != nil && gating.Withheld(plan.document) == ""
+		in.Document, out.WithDocument = plan.document, plan.document != nil && guards.Withheld(plan.document) == ""
 		out.Withheld = !out.WithDocument && (plan.document != nil || plan.waited)
 		out.Holes, out.Members = planning.HolesOf(in.Document)
 		repository.SetSnapshot(in.Site, snap) // check the approver against the same ledger
 		in.inForce = in.policyInForce(ctx, snap, approval)
-		if err := allowed(ctx, st, in, approval, gating.Objections(snap, prefix, plan.approval.Sources, in.Shown)); err != nil {
+		if err := allowed(ctx, st, in, approval, guards.Objections(snap, prefix, plan.approval.Sources, in.Shown)); err != nil {
 			return nil, err
 		}
 		policy := in.policy(approval)
@@ -126,11 +124,11 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		return &entry{approval, lines, plan.files, func(line gate.Record) (_ gate.Record, err error) {
 			out.Line, err = in.sign(ctx, line, rule)
 			if in.Sign != nil {
-				out.Unlisted = gate.CheckSigner(rule, line.ResolvedBy, signing.Verify(out.Line, in.Member)).Message
+				out.Unlisted = gate.CheckSigner(rule, line.ResolvedBy, guards.VerifySignature(out.Line, in.Member)).Message
 			}
 			if out.Quorum = rule.MinApprovals; out.Quorum > 1 && !approval.Agent && approval.Waives == "" {
 				v := gate.Decide(gate.Query{Op: approval.Op, Gate: approval.Gate, Env: approval.Env, Digest: approval.Digest, Rule: rule}, gate.Facts{
-					Lines: append(lines, out.Line), Sources: approval.Sources, SignedWith: func(r gate.Record) string { return signing.Verify(r, in.Member) },
+					Lines: append(lines, out.Line), Sources: approval.Sources, SignedWith: func(r gate.Record) string { return guards.VerifySignature(r, in.Member) },
 				})
 				out.Approvers = len(v.Counted) + len(v.Partial)
 			}
@@ -140,7 +138,7 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 	out.Written = written
 	if err == nil && out.WithDocument {
 		var snap *ledger.Snapshot
-		if snap, err = in.Site.Ledger.Offline(ctx); err == nil && gating.Refused(snap, prefix, doc, out.Line.Sources) {
+		if snap, err = in.Site.Ledger.Offline(ctx); err == nil && guards.Refused(snap, prefix, doc, out.Line.Sources) {
 			out.WithDocument = false
 			out.Withheld = true
 		}
@@ -162,7 +160,7 @@ func (in HandApproval) complete(lines []gate.Record) (gate.Approval, error) {
 	}
 	if a.Digest.IsZero() {
 		if pending == nil || pending.PlanDigest.IsZero() {
-			return a, failure.Refusef("no plan waits at %s %s; add --plan <digest> with the digest from the plan's note", a.Op, a.Gate)
+			return a, repository.Refusef("no plan waits at %s %s; add --plan <digest> with the digest from the plan's note", a.Op, a.Gate)
 		}
 		a.Digest = pending.PlanDigest
 	}
@@ -171,13 +169,13 @@ func (in HandApproval) complete(lines []gate.Record) (gate.Approval, error) {
 	}
 	if pending == nil && a.Env == "" && project.BaseGate(a.Gate) != a.Gate &&
 		!slices.ContainsFunc(in.Declaration.Envs(""), func(e project.Env) bool { return e.Gate == a.Gate }) {
-		return a, failure.Refusef("no plan waits at %s %s; chant gates lists those that do", a.Op, a.Gate)
+		return a, repository.Refusef("no plan waits at %s %s; chant gates lists those that do", a.Op, a.Gate)
 	}
 	if a.Env == "" {
 		a.Env = in.onlyEnv()
 	}
 	if a.Env == "" {
-		return a, failure.Refusef("cannot determine the environment of %s %s; add --env, or correct the gate's name", a.Op, a.Gate)
+		return a, repository.Refusef("cannot determine the environment of %s %s; add --env, or correct the gate's name", a.Op, a.Gate)
 	}
 	return a, nil
 }
@@ -189,7 +187,7 @@ func (in HandApproval) offeredEnv(snap *ledger.Snapshot) (string, error) {
 	if a.Env != "" || a.Digest.IsZero() || !project.IsHotfixGate(a.Gate) {
 		return a.Env, nil
 	}
-	plans, err := gating.AllWaitingPlans(snap, project.LedgerPrefix(in.Member), a.Digest)
+	plans, err := guards.AllWaitingPlans(snap, project.LedgerPrefix(in.Member), a.Digest)
 	var envs []string
 	for _, p := range plans {
 		if p.Op == a.Op && p.Gate == a.Gate {
@@ -225,7 +223,7 @@ func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Appro
 		}
 		e := in.policy(a).Env
 		if in.policy(a).Rule(a.Op, a.Gate).Signed() && in.Sign == nil && !a.Agent {
-			return failure.Refusef("not recorded: %s counts only signed approvals (identity.gates); add --sign", a.Gate)
+			return repository.Refusef("not recorded: %s counts only signed approvals (identity.gates); add --sign", a.Gate)
 		}
 		rule, err := reviewRule(ctx, st, in, e, a)
 		// Only the forge knows who is in a team.
@@ -236,13 +234,13 @@ func allowed(ctx context.Context, st *stage.Stage, in HandApproval, a gate.Appro
 		if err != nil {
 			return err
 		} else if reason.Code == gate.CodeDenied || reason.Code == gate.CodeNotListed && len(reason.Names) == 0 {
-			return failure.Refusef("not recorded: %s", reason.Message)
+			return repository.Refusef("not recorded: %s", reason.Message)
 		}
 		if (reason.Code == gate.CodeAuthor || reason.Code == gate.CodeNoReview) && strings.HasPrefix(a.Op, "green-") && project.RepairOf(a.Op) == 0 {
-			return failure.Refusef("not recorded, as it would not count: %s. %s %s", reason.Message, report.NeedsEligibleApprover, report.WithoutOutsider)
+			return repository.Refusef("not recorded, as it would not count: %s. %s %s", reason.Message, report.NeedsEligibleApprover, report.WithoutOutsider)
 		}
 		if reason.Code != "" {
-			return failure.Refusef("not recorded, as it would not count: %s. %s", reason.Message, report.NeedsEligibleApprover)
+			return repository.Refusef("not recorded, as it would not count: %s. %s", reason.Message, report.NeedsEligibleApprover)
 		}
 	}
 	return nil

@@ -8,7 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/gate"
@@ -44,7 +44,7 @@ func TestAConcurrentRevocationRefusesAManualApproval(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = Approve(t.Context(), stage, in)
-	if _, refused := errors.AsType[*failure.Refusal](err); !refused || !strings.Contains(err.Error(), "github:bob") {
+	if _, refused := errors.AsType[*repository.Refusal](err); !refused || !strings.Contains(err.Error(), "github:bob") {
 		t.Fatalf("ended with %v, want a refusal that names who revoked", err)
 	}
 	// An earlier revocation does not block a new approval.

@@ -3,7 +3,7 @@ package approving
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/project"
 )
 

@@ -3,8 +3,8 @@ package approving
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -15,6 +15,6 @@ func (in HandApproval) deploymentRule(ctx context.Context, a gate.Approval) (*ga
 	if err != nil || !in.policy(a).ReviewRules {
 		return nil, err
 	}
-	authors, err := gating.WaitingAuthors(snap, project.LedgerPrefix(in.Member), gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env, Digest: a.Digest})
-	return gates.AuthorsRule(authors), err
+	authors, err := guards.WaitingAuthors(snap, project.LedgerPrefix(in.Member), gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env, Digest: a.Digest})
+	return applygates.AuthorsRule(authors), err
 }

@@ -1,9 +1,8 @@
 package approving
 
 import (
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -19,13 +18,13 @@ func (in HandApproval) refuseOtherPlan(snap *ledger.Snapshot, env string, commit
 			return err
 		}
 		op := project.OpGreen(c.SHA, in.Member)
-		lines, err := gating.GateLines(snap, prefix, op)
+		lines, err := guards.GateLines(snap, prefix, op)
 		if err != nil {
 			return err
 		}
 		if waits := gate.Evaluate(lines, gate.Query{Op: op, Gate: in.Approval.Gate, Env: env}).Standing; waits != nil && !waits.PlanDigest.IsZero() {
 			at := gate.Approval{Act: gate.Act{Op: op, Env: env}}
-			return in.withCurrentLine(snap, at, failure.Refusef("%s is merged, and another plan waits at %s %s: %s", in.Approval.Op, op, waits.Gate, waits.PlanDigest))
+			return in.withCurrentLine(snap, at, repository.Refusef("%s is merged, and another plan waits at %s %s: %s", in.Approval.Op, op, waits.Gate, waits.PlanDigest))
 		}
 	}
 	return nil

@@ -6,10 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -23,7 +22,7 @@ func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a g
 		if r, err := repository.OpenRepairOf(snap, a.Op); err != nil || r != nil {
 			return "", err
 		}
-		return "", failure.Refusef("not recorded: %s is not an open request; ask for the replacement again", a.Op)
+		return "", repository.Refusef("not recorded: %s is not an open request; ask for the replacement again", a.Op)
 	}
 	since, err := in.commitsSinceGreen(ctx, snap, a)
 	if err != nil || len(since) == 0 {
@@ -38,7 +37,7 @@ func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a g
 	drift, newest, done := project.DriftOf(a.Gate) > 0, a, false
 	for _, c := range slices.Backward(since) {
 		op := project.OpGreen(c.SHA, in.Member)
-		lines, err := gating.GateLines(snap, prefix, op)
+		lines, err := guards.GateLines(snap, prefix, op)
 		if err != nil {
 			return "", err
 		}
@@ -51,26 +50,26 @@ func (in HandApproval) overtaken(ctx context.Context, snap *ledger.Snapshot, a g
 	}
 	switch {
 	case done && newest.Op == "":
-		return "", failure.Refusef("not recorded: %s is already applied to %s, and no newer commit waits", a.Op, a.Env)
+		return "", repository.Refusef("not recorded: %s is already applied to %s, and no newer commit waits", a.Op, a.Env)
 	case done:
-		return "", in.withCurrentLine(snap, newest, failure.Refusef("not recorded: %s is already applied to %s", a.Op, a.Env))
+		return "", in.withCurrentLine(snap, newest, repository.Refusef("not recorded: %s is already applied to %s", a.Op, a.Env))
 	case newest.Op == a.Op:
 		return "", nil
 	case !drift && in.onlyForItsCommit(a):
-		return "", in.withCurrentLine(snap, newest, failure.Refusef("not recorded: %s has overtaken %s, and the gate of a wave or a component counts only for its own commit", newest.Op, a.Op))
+		return "", in.withCurrentLine(snap, newest, repository.Refusef("not recorded: %s has overtaken %s, and the gate of a wave or a component counts only for its own commit", newest.Op, a.Op))
 	}
-	line, err := gating.CurrentLine(snap, prefix, newest.Op, a.Env)
+	line, err := guards.CurrentLine(snap, prefix, newest.Op, a.Env)
 	if err != nil || line.Digest.IsZero() {
 		return "", err
 	}
-	return gating.OfferText(snap, prefix, a.Env, line), nil
+	return guards.OfferText(snap, prefix, a.Env, line), nil
 }
 
 // onlyForItsCommit reports whether the gate is a wave's or a component's. It is false for an undeclared name,
 // because a flag of the apply can name the main gate.
 func (in HandApproval) onlyForItsCommit(a gate.Approval) bool {
-	kind := gates.KindOf(a.Gate, in.policy(a).Env.Gate)
-	return kind != gates.Other && !kind.OutlivesCommit()
+	kind := applygates.KindOf(a.Gate, in.policy(a).Env.Gate)
+	return kind != applygates.Other && !kind.OutlivesCommit()
 }
 
 // commitsSinceGreen lists the branch from its tip down to the commit of a green op. It is empty

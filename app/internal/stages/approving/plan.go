@@ -9,12 +9,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/note"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -22,6 +20,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/forges"
 )
@@ -38,44 +37,44 @@ type manualPlan struct {
 func (in HandApproval) plan(snap *ledger.Snapshot, a gate.Approval) (p manualPlan, err error) {
 	p.approval = a
 	prefix, origin := project.LedgerPrefix(in.Member), planning.OriginOf(in.Shown)
-	waiting, err := gating.WaitingPlans(snap, prefix, gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env, Digest: a.Digest})
+	waiting, err := guards.WaitingPlans(snap, prefix, gate.Query{Op: a.Op, Gate: a.Gate, Env: a.Env, Digest: a.Digest})
 	if err != nil {
 		return p, err
 	}
 	shown := in.Shown.Side(in.Document)
 	if p.waited = len(waiting) > 0; a.Sources != "" {
-		if p.document, _, err = gating.WaitingFor(snap, prefix, a); err != nil {
+		if p.document, _, err = guards.WaitingFor(snap, prefix, a); err != nil {
 			return p, in.withCurrentLine(snap, a, err)
 		}
 	}
 	same := (a.Sources == "" || shown.Has(a.Sources)) && cmp.Or(a.Head, origin.Head) == origin.Head && cmp.Or(a.Base, origin.Base) == origin.Base &&
-		(len(waiting) == 0 || slices.ContainsFunc(waiting, func(w gating.WaitingPlan) bool { return shown.Has(w.Sources) }))
-	switch reported := in.Document != nil && in.Document.Verify() && gating.BindsDocument(in.Document, a.Digest); {
+		(len(waiting) == 0 || slices.ContainsFunc(waiting, func(w guards.WaitingPlan) bool { return shown.Has(w.Sources) }))
+	switch reported := in.Document != nil && in.Document.Verify() && guards.BindsDocument(in.Document, a.Digest); {
 	case reported && same:
 		p.approval, p.document = in.Shown.Bind(a), in.Document
-		p.files, p.approval.Sources, err = gating.ApprovalFiles(prefix, in.Document, in.Shown)
+		p.files, p.approval.Sources, err = guards.ApprovalFiles(prefix, in.Document, in.Shown)
 	case reported && in.ReportNamed:
-		err = failure.Refusef("the report that --from names has this digest but other sources than the plan at %s %s", a.Op, a.Gate)
+		err = repository.Refusef("the report that --from names has this digest but other sources than the plan at %s %s", a.Op, a.Gate)
 	case a.Sources == "" && !a.Agent:
-		p.document, p.approval.Sources, err = gating.WaitingFor(snap, prefix, a)
+		p.document, p.approval.Sources, err = guards.WaitingFor(snap, prefix, a)
 	}
 	return p, in.withCurrentLine(snap, a, err)
 }
 
 // withCurrentLine adds to a refusal the line that approves what waits at the approval's op.
 func (in HandApproval) withCurrentLine(snap *ledger.Snapshot, a gate.Approval, err error) error {
-	refusal, ok := errors.AsType[*failure.Refusal](err)
+	refusal, ok := errors.AsType[*repository.Refusal](err)
 	if !ok {
 		return err
 	}
-	line, err := gating.CurrentLine(snap, project.LedgerPrefix(in.Member), a.Op, a.Env)
+	line, err := guards.CurrentLine(snap, project.LedgerPrefix(in.Member), a.Op, a.Env)
 	switch {
 	case err != nil:
 		return err
 	case line.Digest.IsZero():
-		return failure.Refusef("%s; chant gates lists the gates that wait, and a pull request's note has its own line", refusal.Message)
+		return repository.Refusef("%s; chant gates lists the gates that wait, and a pull request's note has its own line", refusal.Message)
 	}
-	return failure.Refusef("%s. %s", refusal.Message, gating.OfferText(snap, project.LedgerPrefix(in.Member), a.Env, line))
+	return repository.Refusef("%s. %s", refusal.Message, guards.OfferText(snap, project.LedgerPrefix(in.Member), a.Env, line))
 }
 
 // bind refuses an approval that could not count for lack of a plan. For a pull request, the
@@ -88,7 +87,7 @@ func (in HandApproval) bind(ctx context.Context, snap *ledger.Snapshot, p manual
 		return a, nil
 	}
 	if !slices.ContainsFunc(in.Declaration.Envs(a.Env), func(e project.Env) bool { return e.Name == a.Env }) {
-		return a, failure.Refusef("%s declares no environment %s; correct --env", in.Declaration.File, a.Env)
+		return a, repository.Refusef("%s declares no environment %s; correct --env", in.Declaration.File, a.Env)
 	}
 	if len(p.files) > 0 || p.waited && project.IsHotfixGate(a.Gate) {
 		return a, nil
@@ -102,9 +101,9 @@ func (in HandApproval) bind(ctx context.Context, snap *ledger.Snapshot, p manual
 		d.Satisfied && p.waited: // a gate whose digest is approved for other sources writes no pending record
 		return a, nil
 	case waits == nil || waits.PlanDigest.IsZero():
-		return a, failure.Refusef("no plan waits at %s %s in %s; chant gates lists those that do", a.Op, a.Gate, a.Env)
+		return a, repository.Refusef("no plan waits at %s %s in %s; chant gates lists those that do", a.Op, a.Gate, a.Env)
 	}
-	return a, in.withCurrentLine(snap, a, failure.Refusef("another plan waits at %s %s: %s", a.Op, a.Gate, waits.PlanDigest))
+	return a, in.withCurrentLine(snap, a, repository.Refusef("another plan waits at %s %s: %s", a.Op, a.Gate, waits.PlanDigest))
 }
 
 func (in HandApproval) bindHead(ctx context.Context, a gate.Approval, number int) (gate.Approval, error) {
@@ -122,11 +121,11 @@ func (in HandApproval) bindHead(ctx context.Context, a gate.Approval, number int
 		return a, nil
 	}
 	if a.Head == "" {
-		return a, failure.Refusef("not recorded: the commit that this plan of #%d was made from is not known. Use the line that the plan printed, which has --head; or name the plan's report with --from; or add --forge if the pull request's note shows this digest", number)
+		return a, repository.Refusef("not recorded: the commit that this plan of #%d was made from is not known. Use the line that the plan printed, which has --head; or name the plan's report with --from; or add --forge if the pull request's note shows this digest", number)
 	}
 	_ = site.FetchHead(ctx, number, a.Head) // the next line reports what is missing
 	if _, err := site.Clone.Resolve(ctx, a.Head); err != nil {
-		return a, failure.Refusef("not recorded: commit %s is not in this clone and could not be fetched; correct --head, or approve the newest plan", a.Head)
+		return a, repository.Refusef("not recorded: commit %s is not in this clone and could not be fetched; correct --head, or approve the newest plan", a.Head)
 	}
 	if a.Base != "" {
 		return a, nil
@@ -149,7 +148,7 @@ func fromNote(a gate.Approval, shown note.ShownPlan) (gate.Approval, error) {
 	case a.Sources == "" || shown.Sources == "" || a.Sources == shown.Sources:
 		a.Head, a.Base, a.Sources = shown.Head, shown.Base, cmp.Or(a.Sources, shown.Sources)
 	case a.Head == "":
-		return a, failure.Refusef("not recorded: the note shows this digest with other sources. Read that plan, and if it is right, approve it with the line in the note")
+		return a, repository.Refusef("not recorded: the note shows this digest with other sources. Read that plan, and if it is right, approve it with the line in the note")
 	}
 	return a, nil
 }
@@ -197,13 +196,13 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 	if !ofPull || a.Agent || a.Digest.IsZero() {
 		return a, nil
 	}
-	waiting, err := gating.AllWaitingPlans(snap, project.LedgerPrefix(in.Member), a.Digest)
+	waiting, err := guards.AllWaitingPlans(snap, project.LedgerPrefix(in.Member), a.Digest)
 	if err != nil {
 		return a, err
 	}
-	waiting = slices.DeleteFunc(waiting, func(w gating.WaitingPlan) bool { return w.Gate != a.Gate || cmp.Or(a.Env, w.Env) != w.Env })
+	waiting = slices.DeleteFunc(waiting, func(w guards.WaitingPlan) bool { return w.Gate != a.Gate || cmp.Or(a.Env, w.Env) != w.Env })
 	env := cmp.Or(a.Env, in.onlyEnv())
-	if len(waiting) > 0 && !slices.ContainsFunc(waiting, func(w gating.WaitingPlan) bool { return w.Env != waiting[0].Env }) {
+	if len(waiting) > 0 && !slices.ContainsFunc(waiting, func(w guards.WaitingPlan) bool { return w.Env != waiting[0].Env }) {
 		env = cmp.Or(env, waiting[0].Env)
 	}
 	var after time.Time
@@ -214,7 +213,7 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 	if err != nil || len(since) == 0 {
 		return a, err
 	}
-	if named := slices.DeleteFunc(slices.Clone(waiting), func(w gating.WaitingPlan) bool { return w.Sources != a.Sources }); len(named) > 0 {
+	if named := slices.DeleteFunc(slices.Clone(waiting), func(w guards.WaitingPlan) bool { return w.Sources != a.Sources }); len(named) > 0 {
 		waiting = named
 	}
 	var ops, sources []string
@@ -230,9 +229,9 @@ func (in HandApproval) afterMerge(ctx context.Context, snap *ledger.Snapshot) (g
 		if err := in.refuseOtherPlan(snap, env, since); err != nil {
 			return a, err
 		}
-		return a, failure.Refusef("pull request #%d is merged, and no apply waits at %s with this plan. The apply is decided at %s or a later green commit; chant gates lists the waiting gates", number, a.Gate, project.OpGreen(since[len(since)-1].SHA, in.Member))
+		return a, repository.Refusef("pull request #%d is merged, and no apply waits at %s with this plan. The apply is decided at %s or a later green commit; chant gates lists the waiting gates", number, a.Gate, project.OpGreen(since[len(since)-1].SHA, in.Member))
 	case len(ops) > 1 && len(sources) > 1:
-		return a, failure.Refusef("pull request #%d is merged, and plans with this digest and different sources have waited at %s; name the one that you reviewed instead of %s", number, strings.Join(ops, " and "), a.Op)
+		return a, repository.Refusef("pull request #%d is merged, and plans with this digest and different sources have waited at %s; name the one that you reviewed instead of %s", number, strings.Join(ops, " and "), a.Op)
 	}
 	a.Op, a.Env, a.Head, a.Base = ops[0], env, "", ""
 	return a, nil

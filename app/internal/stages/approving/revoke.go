@@ -6,12 +6,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -29,7 +28,7 @@ func OpsToRevoke(ctx context.Context, s *repository.Site, d *project.Declaration
 	}
 	var used, others []string
 	for _, op := range append([]string{act.Op}, greens...) {
-		lines, err := gating.GateLines(snap, project.LedgerPrefix(member), op)
+		lines, err := guards.GateLines(snap, project.LedgerPrefix(member), op)
 		if err != nil {
 			return nil, err
 		}
@@ -43,7 +42,7 @@ func OpsToRevoke(ctx context.Context, s *repository.Site, d *project.Declaration
 	}
 	declared := slices.ContainsFunc(d.Envs(act.Env), func(e project.Env) bool { return e.Gate == act.Gate && (act.Env == "" || e.Name == act.Env) })
 	if len(used) == 0 && len(others) > 0 && !declared {
-		return nil, failure.Refusef("nothing was revoked: %s has no approval at %s; check the gate and --env. There are approvals at %s", act.Op, act.Gate, strings.Join(others, ", "))
+		return nil, repository.Refusef("nothing was revoked: %s has no approval at %s; check the gate and --env. There are approvals at %s", act.Op, act.Gate, strings.Join(others, ", "))
 	}
 	return lists.Union([]string{act.Op}, used), nil
 }

@@ -6,13 +6,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/gate"
@@ -54,18 +53,18 @@ func (in HandApproval) repairRule(ctx context.Context, a gate.Approval) (*gate.R
 }
 
 // pullRule returns the review rule of a pull request, which must be open.
-func (in HandApproval) pullRule(ctx context.Context, st *stage.Stage, p gating.Policy, number int) (*gate.ReviewRule, error) {
+func (in HandApproval) pullRule(ctx context.Context, st *stage.Stage, p guards.Policy, number int) (*gate.ReviewRule, error) {
 	site := in.Site
 	change, err := site.Forge.Change(ctx, site.Repo, number)
 	switch {
 	case errors.Is(err, forges.ErrNotFound):
-		return nil, failure.Refusef("%s has no pull request #%d; correct the op", site.Repo.FullName(), number)
+		return nil, repository.Refusef("%s has no pull request #%d; correct the op", site.Repo.FullName(), number)
 	case err != nil:
 		return nil, err
 	case change.State == engine.Merged:
-		return nil, failure.Refusef("pull request #%d is merged, so a new approval of it would not count. The apply is decided at %s; run chant gates to see whether it is waiting", number, project.OpGreen(change.MergeCommit, in.Member))
+		return nil, repository.Refusef("pull request #%d is merged, so a new approval of it would not count. The apply is decided at %s; run chant gates to see whether it is waiting", number, project.OpGreen(change.MergeCommit, in.Member))
 	case change.State != engine.Open:
-		return nil, failure.Refusef("pull request #%d is closed; reopen it before you approve its plan", number)
+		return nil, repository.Refusef("pull request #%d is closed; reopen it before you approve its plan", number)
 	case !p.ReviewRules:
 		return nil, nil
 	}
@@ -81,7 +80,7 @@ func (in HandApproval) pullRule(ctx context.Context, st *stage.Stage, p gating.P
 		return nil, err
 	}
 	q := recording.PullQuestion{Site: site, Policy: p, Member: in.Member, Number: number}
-	if in.Document != nil && gating.BindsDocument(in.Document, in.Approval.Digest) {
+	if in.Document != nil && guards.BindsDocument(in.Document, in.Approval.Digest) {
 		q.Plan = recording.StoredPlan{Document: in.Document, Shown: in.Shown}
 	}
 	return recording.PullRule(ctx, st, change, base, q)
@@ -106,7 +105,7 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	}
 	at := slices.IndexFunc(line, func(c git.Commit) bool { return project.OpGreen(c.SHA, in.Member) == a.Op })
 	if at < 0 {
-		return nil, failure.Refusef("%s names no commit of %s, so its authors cannot be determined; correct the op", a.Op, branch)
+		return nil, repository.Refusef("%s names no commit of %s, so its authors cannot be determined; correct the op", a.Op, branch)
 	}
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
@@ -126,7 +125,7 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 		return nil, err
 	}
 	if t.Refusal != "" {
-		return nil, &failure.Refusal{Message: t.Refusal}
+		return nil, &repository.Refusal{Message: t.Refusal}
 	}
 	scope, err := applying.ScopeOf(snap, t)
 	if err != nil {
@@ -135,8 +134,8 @@ func greenRuleOf(ctx context.Context, st *stage.Stage, in HandApproval, env proj
 	newer := func(commit string) bool { return repository.Older(line, line[at].SHA, commit) }
 	scope.Span = scope.WithMerges(slices.DeleteFunc(scope.MergeCommits(), newer), scope.Records)
 	doc := in.Document
-	if doc == nil || !doc.Verify() || !gating.BindsDocument(doc, a.Digest) { // of another plan
-		doc = gating.ApprovedDocument(snap, t.Prefix, gate.Record{Op: a.Op, Gate: a.Gate, Environment: env.Name, PlanDigest: a.Digest})
+	if doc == nil || !doc.Verify() || !guards.BindsDocument(doc, a.Digest) { // of another plan
+		doc = guards.ApprovedDocument(snap, t.Prefix, gate.Record{Op: a.Op, Gate: a.Gate, Environment: env.Name, PlanDigest: a.Digest})
 	}
 	return history.ReviewRule(ctx, in.Site, scope, a.Gate, doc)
 }

@@ -8,8 +8,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
@@ -60,7 +59,7 @@ func TestAManualApprovalIsRefusedIfItsGateCannotOpen(t *testing.T) {
 		in := HandApproval{Site: site, Declaration: c.declared}
 		approval := gate.Approval{Act: gate.Act{Op: c.op, Gate: "pr-apply", Env: "prod", By: "github:alice"}, Digest: plan}
 		err := allowed(t.Context(), &stage.Stage{}, in, approval, nil)
-		_, refused := errors.AsType[*failure.Refusal](err)
+		_, refused := errors.AsType[*repository.Refusal](err)
 		if refused != (c.want != "") || err != nil && (!refused || !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s, review rule %v, forge %v: %v, want %q", c.op, c.declared.ReviewRules, c.forge != nil, err, c.want)
 		}
@@ -84,7 +83,7 @@ func TestIdentityRefusesAManualApprovalOfARoundOrWave(t *testing.T) {
 	} {
 		in := HandApproval{Site: &repository.Site{}, Declaration: stagetest.Identified("pr-apply", "go-live")}
 		err := allowed(t.Context(), &stage.Stage{}, in, gate.Approval{Act: gate.Act{Op: "web", Gate: name, Env: "prod"}}, nil)
-		if _, refused := errors.AsType[*failure.Refusal](err); refused != closed || err != nil && !refused {
+		if _, refused := errors.AsType[*repository.Refusal](err); refused != closed || err != nil && !refused {
 			t.Errorf("%s: %v; want refused %v", name, err, closed)
 		}
 	}

@@ -4,30 +4,29 @@ import (
 	"context"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/guards/signing"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 )
 
 // policy returns the policy of an approval's environment.
-func (in HandApproval) policy(a gate.Approval) gating.Policy {
+func (in HandApproval) policy(a gate.Approval) guards.Policy {
 	if in.inForce != nil {
 		return *in.inForce
 	}
 	for _, e := range in.Declaration.Envs(a.Env) {
 		if e.Name == a.Env {
-			return gating.PolicyOf(in.Declaration, e)
+			return guards.PolicyOf(in.Declaration, e)
 		}
 	}
-	return gating.Policy{Env: project.Env{Name: a.Env}, Identity: in.Declaration.Identity}
+	return guards.Policy{Env: project.Env{Name: a.Env}, Identity: in.Declaration.Identity}
 }
 
 // policyInForce adds the earlier rules that still hold. If the clone cannot read them, the gate still checks them.
-func (in HandApproval) policyInForce(ctx context.Context, snap *ledger.Snapshot, a gate.Approval) *gating.Policy {
-	p, _ := gating.InForce(ctx, in.Site, snap, in.policy(a), in.Member)
+func (in HandApproval) policyInForce(ctx context.Context, snap *ledger.Snapshot, a gate.Approval) *guards.Policy {
+	p, _ := guards.InForce(ctx, in.Site, snap, in.policy(a), in.Member)
 	return &p
 }
 
@@ -40,9 +39,9 @@ func (in HandApproval) checkSignable(p manualPlan, rule project.ApprovalRule) er
 	switch {
 	case !rule.Signed() || a.Agent:
 	case in.Approval.Digest.IsZero():
-		return failure.Refusef("a signed approval names its plan; add --plan with the digest that you reviewed")
+		return repository.Refusef("a signed approval names its plan; add --plan with the digest that you reviewed")
 	case !named && (ofPull || project.RepairOf(a.Op) > 0 || !project.OfChange(a.Op) && a.Sources != ""):
-		return failure.Refusef("a signed approval names its sources; use the line that the plan printed, which has --sources, or name the plan's report with --from")
+		return repository.Refusef("a signed approval names its sources; use the line that the plan printed, which has --sources, or name the plan's report with --from")
 	}
 	return nil
 }
@@ -53,19 +52,19 @@ func (in HandApproval) sign(ctx context.Context, r gate.Record, rule project.App
 	if in.Sign != nil {
 		payload, err := r.Payload(in.Member)
 		if err != nil {
-			return r, &failure.Refusal{Message: err.Error()}
+			return r, &repository.Refusal{Message: err.Error()}
 		}
 		signature, err := in.Sign(ctx, payload, keysOf(rule.Identity, r.ResolvedBy))
 		if err != nil {
-			return r, &failure.Refusal{Message: err.Error()}
+			return r, &repository.Refusal{Message: err.Error()}
 		}
-		if key = signing.Verify(r.WithSignature("", signature), in.Member); key == "" {
-			return r, failure.Refusef("not recorded: the signing program returned a signature that does not verify")
+		if key = guards.VerifySignature(r.WithSignature("", signature), in.Member); key == "" {
+			return r, repository.Refusef("not recorded: the signing program returned a signature that does not verify")
 		}
 		r = r.WithSignature(key, signature)
 	}
 	if reason := gate.CheckIdentity(rule, r, key); reason.Code != "" && !r.ByAgent() {
-		return r, failure.Refusef("not recorded, as it would not count: %s", reason.Message)
+		return r, repository.Refusef("not recorded, as it would not count: %s", reason.Message)
 	}
 	return r, nil
 }

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -34,7 +34,7 @@ func TestWaitingRoundIsApprovedWithoutItsReport(t *testing.T) {
 	q := gate.Query{Op: "green-1", Gate: "pr-apply-round-2", Env: "prod", Now: time.Now()}
 	q.Digest, _ = changeset.WaveDigest(approved.Members)
 	waitAndApprove := func(sources map[string]string) (HandApproved, error) {
-		if _, err := (gating.Question{Site: site, Query: q}).About(cover.Side{Doc: approved, Sources: sources}, nil).Answer(t.Context()); err != nil {
+		if _, err := (guards.Question{Site: site, Query: q}).About(cover.Side{Doc: approved, Sources: sources}, nil).Answer(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		return Approve(t.Context(), &stage.Stage{Now: time.Now}, HandApproval{
@@ -47,7 +47,7 @@ func TestWaitingRoundIsApprovedWithoutItsReport(t *testing.T) {
 	if err != nil || !done.WithDocument || done.Line.Sources != cover.SourcesHash(sources) {
 		t.Fatalf("got %+v, %v", done, err)
 	}
-	later, changed := gating.Question{Site: site, Query: q}, document("Tuesday")
+	later, changed := guards.Question{Site: site, Query: q}, document("Tuesday")
 	later.Query.Digest, _ = changeset.WaveDigest(changed.Members)
 	if got, err := later.About(cover.Side{Doc: changed}, nil).Answer(t.Context()); err != nil || got.Code != gate.CodeOtherDigest || !strings.Contains(got.Reason, "`a.b`: `stamp` is \"Tuesday\" now, \"Monday\" was approved.") {
 		t.Errorf("the differing attribute is not named: %+v, %v", got, err)

@@ -6,11 +6,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -47,7 +46,7 @@ func write(ctx context.Context, st *stage.Stage, client *repository.Client, memb
 		line, err := gate.NewResolution(e.approval, e.lines, st.Now())
 		switch {
 		case err != nil && e.finish != nil:
-			err = &failure.Refusal{Message: err.Error()}
+			err = &repository.Refusal{Message: err.Error()}
 		case e.finish != nil:
 			line, err = e.finish(line)
 		default:
@@ -69,7 +68,7 @@ func checkReason(a gate.Approval) error {
 }
 
 // ErrNoReason refuses the approval of a hotfix that does not say why it cannot wait.
-var ErrNoReason = failure.Refusef("not recorded: a hotfix needs a reason; end the line with --reason and your own words, not WHY")
+var ErrNoReason = repository.Refusef("not recorded: a hotfix needs a reason; end the line with --reason and your own words, not WHY")
 
 // ForgeApproval is an approval by a comment or a review.
 type ForgeApproval struct {
@@ -78,10 +77,10 @@ type ForgeApproval struct {
 	Member string
 	// Document is nil if a job made the plan. ShownSources is the hash that the approver was shown.
 	Document     *changeset.Document
-	Shown        gating.Shown
+	Shown        guards.Shown
 	ShownSources string
 	// Scope is zero unless the gate is that of an apply.
-	Scope gates.Scope
+	Scope applygates.Scope
 }
 
 // checkRevocations returns a *RevokedError if the gate, or a merge that it is about, was revoked after the
@@ -91,7 +90,7 @@ func (in ForgeApproval) checkRevocations(snap *ledger.Snapshot, lines []gate.Rec
 		return &RevokedError{*revoked}
 	}
 	for _, op := range in.Scope.Related(0).Ops {
-		related, err := gating.GateLines(snap, project.LedgerPrefix(in.Member), op)
+		related, err := guards.GateLines(snap, project.LedgerPrefix(in.Member), op)
 		if err != nil {
 			return err
 		}
@@ -110,11 +109,11 @@ type RevokedError struct{ gate.Record }
 func (e *RevokedError) Error() string { return e.Op + " " + e.Gate + " was revoked by " + e.RevokedBy }
 
 // FromForge writes an approval, unless its comment is already on the ledger. It returns a
-// *failure.Refusal if the digest alone does not identify the plan.
+// *repository.Refusal if the digest alone does not identify the plan.
 func FromForge(ctx context.Context, st *stage.Stage, client *repository.Client, in ForgeApproval) error {
 	prefix := project.LedgerPrefix(in.Member)
 	return repository.Pushed(write(ctx, st, client, in.Member, false, func(snap *ledger.Snapshot) (*entry, error) {
-		lines, err := gating.GateLines(snap, prefix, in.Op)
+		lines, err := guards.GateLines(snap, prefix, in.Op)
 		if err != nil || slices.ContainsFunc(lines, func(l gate.Record) bool {
 			return l.IsResolution() && l.Origin == in.Origin && l.URL == in.URL && l.Gate == in.Gate && l.Waives == in.Waives && digest.Same(l.PlanDigest, in.Digest)
 		}) {
@@ -125,11 +124,11 @@ func FromForge(ctx context.Context, st *stage.Stage, client *repository.Client, 
 		}
 		e := &entry{approval: in.Shown.Bind(in.Approval), lines: lines}
 		if in.Document != nil {
-			e.files, e.approval.Sources, err = gating.ApprovalFiles(prefix, in.Document, in.Shown)
+			e.files, e.approval.Sources, err = guards.ApprovalFiles(prefix, in.Document, in.Shown)
 			return e, err
 		}
 		// An apply job has stored its own plan, and a plan job cannot.
-		_, sources, err := gating.WaitingFor(snap, prefix, in.Approval)
+		_, sources, err := guards.WaitingFor(snap, prefix, in.Approval)
 		e.approval.Sources = cmp.Or(sources, in.ShownSources)
 		return e, err
 	}))
@@ -147,7 +146,7 @@ func Revoke(ctx context.Context, st *stage.Stage, client *repository.Client, all
 	defer repository.SetSnapshot(client, nil)
 	return client.Ledger.Update(ctx, "Pending gate record", func(snap *ledger.Snapshot) (files []ledger.File, _ error) {
 		for _, r := range all {
-			lines, err := gating.GateLines(snap, r.Prefix, r.Op)
+			lines, err := guards.GateLines(snap, r.Prefix, r.Op)
 			if err != nil {
 				return nil, err
 			}

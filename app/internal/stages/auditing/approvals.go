@@ -5,12 +5,11 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/guards/signing"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -31,7 +30,7 @@ func (e *environment) gateFile(op string) (gateFile, error) {
 	if cached {
 		return file, nil
 	}
-	lines, err := gating.GateLines(e.snap, e.prefix, op)
+	lines, err := guards.GateLines(e.snap, e.prefix, op)
 	file.approvals = map[string][]gate.Record{}
 	for _, r := range lines {
 		switch {
@@ -54,7 +53,7 @@ func (t *tracer) decide(q gate.Query, f gate.Facts, rule *gate.ReviewRule) (gate
 	approvals := file.approvals[q.Digest.Hex()]
 	if t.asksOwners(q, file) {
 		f.Owners.Offline = true
-		if f = gating.WithNeeds(t.snap, t.prefix, q, f, t.rulesAt(q)); project.OfChange(q.Op) {
+		if f = guards.WithNeeds(t.snap, t.prefix, q, f, t.rulesAt(q)); project.OfChange(q.Op) {
 			approvals = file.all // an owner may have approved an earlier plan
 		}
 		f.Owners.NeedsOf = t.redacted.withWaivedIDs(f.Owners.NeedsOf)
@@ -64,7 +63,7 @@ func (t *tracer) decide(q gate.Query, f gate.Facts, rule *gate.ReviewRule) (gate
 	}
 	f.Lines = t.untilApply(approvals, file.revocations)
 	slices.SortStableFunc(f.Lines, func(a, b gate.Record) int { return strings.Compare(a.Timestamp, b.Timestamp) })
-	f.SignedWith = func(r gate.Record) string { return signing.Verify(r, t.member) }
+	f.SignedWith = func(r gate.Record) string { return guards.VerifySignature(r, t.member) }
 	if len(q.Rule.Central) > 0 {
 		f.Confirmed = func(r gate.Record) bool { return r.Origin == gate.OriginForge } // only the server can verify its seal
 	}
@@ -107,15 +106,15 @@ func (t *tracer) relatedLines() (lines []gate.Record, _ error) {
 // asksOwners reports whether a gate may have had needs. Those of components and releases have none.
 func (t *tracer) asksOwners(q gate.Query, file gateFile) bool {
 	if !project.OfChange(q.Op) {
-		return gates.KindOf(q.Gate, "") == gates.Owners
+		return applygates.KindOf(q.Gate, "") == applygates.Owners
 	}
 	env, base := t.policy.Env, project.BaseGate(q.Gate)
-	return (base == env.Gate || base == env.WaveGate) && (len(t.rules) > 0 || gating.HaveObjections(t.snap, t.prefix, file.all))
+	return (base == env.Gate || base == env.WaveGate) && (len(t.rules) > 0 || guards.HaveObjections(t.snap, t.prefix, file.all))
 }
 
 // rulesAt returns no rules for a plan that was not stored, because it seemed to show a secret.
 func (t *tracer) rulesAt(q gate.Query) []project.Rule {
-	if gating.ApprovedDocument(t.snap, t.prefix, gate.Record{Op: q.Op, Gate: q.Gate, Environment: q.Env, PlanDigest: q.Digest}) == nil {
+	if guards.ApprovedDocument(t.snap, t.prefix, gate.Record{Op: q.Op, Gate: q.Gate, Environment: q.Env, PlanDigest: q.Digest}) == nil {
 		return nil
 	}
 	return t.rules
@@ -138,7 +137,7 @@ func (t *tracer) count(q gate.Query, v gate.Verdict) {
 		if member := r.Need.Member; isPart(t.record) && member != "" && member != project.RulesMember && !slices.Contains(t.members, member) {
 			continue // the apply of that member lists it
 		}
-		a := Approval{Op: r.Op, Gate: r.Gate, Digest: r.PlanDigest, Approver: r.ResolvedBy, Key: signing.Verify(r.Record, t.member), Listed: q.Rule.Signed(), Rule: r.Need.Rule}
+		a := Approval{Op: r.Op, Gate: r.Gate, Digest: r.PlanDigest, Approver: r.ResolvedBy, Key: guards.VerifySignature(r.Record, t.member), Listed: q.Rule.Signed(), Rule: r.Need.Rule}
 		if project.IsHotfixGate(r.Gate) {
 			a.Hotfix = r.Note
 		}

@@ -6,11 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/rules/changed"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
 	"github.com/chant-bot/chant/comments/redact"
+	"github.com/chant-bot/chant/engine/applygates"
+	"github.com/chant-bot/chant/engine/changelog"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
@@ -33,7 +33,7 @@ type approvedPlan struct {
 
 // checkChanges looks for each change of an unfinished run in a plan that had a valid approval. The ledger
 // lacks the run's own plan, so values are not compared.
-func (t *tracer) checkChanges(roots changed.Roots) error {
+func (t *tracer) checkChanges(roots changelog.Roots) error {
 	gaps := len(t.report.Gaps)
 	merges := t.readMerges()
 	plans, err := t.plansAtGates(roots, merges)
@@ -51,7 +51,7 @@ func (t *tracer) checkChanges(roots changed.Roots) error {
 	return t.checkApprovers(merges)
 }
 
-func (t *tracer) checkAppliedRoots(roots changed.Roots, plans []approvedPlan, merges []record.Merge) error {
+func (t *tracer) checkAppliedRoots(roots changelog.Roots, plans []approvedPlan, merges []record.Merge) error {
 	ofMerges, err := t.plansOfMerges(roots, merges)
 	if err != nil {
 		return err
@@ -73,7 +73,7 @@ func (t *tracer) checkAppliedRoots(roots changed.Roots, plans []approvedPlan, me
 }
 
 // checkReleasedRoots follows the rule for a finished release: it needs approved merges only if it passed no gate.
-func (t *tracer) checkReleasedRoots(roots changed.Roots, plans []approvedPlan, merges []record.Merge) error {
+func (t *tracer) checkReleasedRoots(roots changelog.Roots, plans []approvedPlan, merges []record.Merge) error {
 	for _, root := range roots {
 		gated := slices.ContainsFunc(plans, func(p approvedPlan) bool { return slices.Contains(p.roots, root.Root) })
 		if code, why := t.whyUncovered(root, plans, len(roots) > 1); gated && why != "" {
@@ -88,7 +88,7 @@ func (t *tracer) checkReleasedRoots(roots changed.Roots, plans []approvedPlan, m
 }
 
 // whyUncovered returns the gap of a root with a change that no valid plan has, or "". beside reports that the run has other roots.
-func (t *tracer) whyUncovered(root changed.Root, plans []approvedPlan, beside bool) (gapCode, message string) {
+func (t *tracer) whyUncovered(root changelog.Root, plans []approvedPlan, beside bool) (gapCode, message string) {
 	var code gate.Code
 	var why string
 	left := slices.Clone(root.Resources)
@@ -124,7 +124,7 @@ func (t *tracer) whyUncovered(root changed.Root, plans []approvedPlan, beside bo
 }
 
 // without removes the changes that the plan has. If it could not plan the root, a later plan decided.
-func (p approvedPlan) without(root string, changes []changed.Resource) []changed.Resource {
+func (p approvedPlan) without(root string, changes []changelog.Resource) []changelog.Resource {
 	if !cover.Shows(p.doc, root) {
 		return nil
 	}
@@ -135,7 +135,7 @@ func (p approvedPlan) without(root string, changes []changed.Resource) []changed
 			planned[address] = append(planned[address], e.Action)
 		}
 	}
-	return slices.DeleteFunc(changes, func(c changed.Resource) bool {
+	return slices.DeleteFunc(changes, func(c changelog.Resource) bool {
 		return c.Action == record.ActionMove || slices.ContainsFunc(planned[c.Address], func(approved changeset.Action) bool {
 			return permits(approved, changeset.Action(c.Action))
 		})
@@ -158,8 +158,8 @@ func permits(approved, applied changeset.Action) bool {
 }
 
 // rootsIn returns the roots that a plan made at a commit has, and that had not applied that commit before.
-func (t *tracer) rootsIn(doc *changeset.Document, commit string, roots changed.Roots) (names []string) {
-	members := gates.MembersOf(doc)
+func (t *tracer) rootsIn(doc *changeset.Document, commit string, roots changelog.Roots) (names []string) {
+	members := applygates.MembersOf(doc)
 	progress := t.progress()
 	for _, root := range roots {
 		if slices.Contains(members, root.Root) && (commit == t.record.Commit || !progress.HasApplied(root.Root, commit)) {
@@ -169,7 +169,7 @@ func (t *tracer) rootsIn(doc *changeset.Document, commit string, roots changed.R
 	return names
 }
 
-func (t *tracer) plansOfMerges(roots changed.Roots, merges []record.Merge) (plans []approvedPlan, _ error) {
+func (t *tracer) plansOfMerges(roots changelog.Roots, merges []record.Merge) (plans []approvedPlan, _ error) {
 	for _, m := range merges {
 		if m.Approved == nil {
 			continue
@@ -198,7 +198,7 @@ func (t *tracer) plansOfMerges(roots changed.Roots, merges []record.Merge) (plan
 	return plans, nil
 }
 
-func (t *tracer) plansAtGates(roots changed.Roots, merges []record.Merge) (plans []approvedPlan, _ error) {
+func (t *tracer) plansAtGates(roots changelog.Roots, merges []record.Merge) (plans []approvedPlan, _ error) {
 	ops, err := t.gateOps()
 	if err != nil {
 		return nil, err
@@ -217,7 +217,7 @@ func (t *tracer) plansAtGates(roots changed.Roots, merges []record.Merge) (plans
 				continue
 			}
 			seen[g] = true
-			p := approvedPlan{op: g.Op + " " + g.Gate, doc: gating.ApprovedDocument(t.snap, t.prefix, line)}
+			p := approvedPlan{op: g.Op + " " + g.Gate, doc: guards.ApprovedDocument(t.snap, t.prefix, line)}
 			p.roots = t.rootsIn(p.doc, at.commit, roots)
 			for _, root := range roots {
 				if p.doc == nil && (root.Op == g.Op || !project.OfChange(g.Op) && len(root.Approvers) > 0) {
@@ -232,7 +232,7 @@ func (t *tracer) plansAtGates(roots changed.Roots, merges []record.Merge) (plans
 				return nil, err
 			}
 			// The gate of a component comes on top of the approval of a commit.
-			if given && (!project.OfChange(g.Op) || gates.KindOf(g.Gate, t.policy.Env.Gate) != gates.Component) {
+			if given && (!project.OfChange(g.Op) || applygates.KindOf(g.Gate, t.policy.Env.Gate) != applygates.Component) {
 				plans = append(plans, p)
 			}
 		}

@@ -11,9 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/changed"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/changelog"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
@@ -51,7 +50,7 @@ type Apply struct {
 	Partial bool     `json:"partial,omitempty"`
 	Members []string `json:"members,omitempty"`
 	// Changed is nil if the ledger does not say.
-	Changed changed.Roots `json:"changed,omitzero"`
+	Changed changelog.Roots `json:"changed,omitzero"`
 	// Central are the rules of the server that the apply recorded.
 	Central []project.CentralRule `json:"central,omitempty"`
 }
@@ -93,7 +92,7 @@ const (
 	codeUngated    = "ungated"
 )
 
-var errNoLedger = failure.Refusef("this clone has no %s branch; fetch it with: git fetch origin '+refs/heads/*:refs/remotes/origin/*'", ledger.Branch)
+var errNoLedger = repository.Refusef("this clone has no %s branch; fetch it with: git fetch origin '+refs/heads/*:refs/remotes/origin/*'", ledger.Branch)
 
 type auditor struct {
 	site    *repository.Site

@@ -6,13 +6,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/changed"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
+	"github.com/chant-bot/chant/engine/changelog"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lineage"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -25,10 +25,10 @@ type Deployment struct {
 	Command   string         `json:"command"`
 	Roots     []DeployedRoot `json:"roots"`
 	// Ungated are the roots that passed no gate.
-	Ungated   []string      `json:"ungated,omitempty"`
-	Approvals []Approval    `json:"approvals"`
-	Waivers   []Approval    `json:"waivers,omitempty"`
-	Changed   changed.Roots `json:"changed"`
+	Ungated   []string        `json:"ungated,omitempty"`
+	Approvals []Approval      `json:"approvals"`
+	Waivers   []Approval      `json:"waivers,omitempty"`
+	Changed   changelog.Roots `json:"changed"`
 }
 
 // DeployedRoot says how one step of a deployment ended.
@@ -73,7 +73,7 @@ func (e *environment) checkDeployments(ctx context.Context) error {
 			return err
 		}
 		row := Deployment{Env: e.name, Member: e.member, Commit: d.Commit, Timestamp: d.Timestamp, Command: d.Command, Approvals: t.approvals, Waivers: t.waivers}
-		row.Changed = changed.Of(d.Changes().Roots)
+		row.Changed = changelog.RootsOf(d.Changes().Roots)
 		for _, s := range d.Steps {
 			row.Roots = append(row.Roots, DeployedRoot{Root: s.Root, Outcome: s.Outcome})
 			if len(s.Gates) == 0 {
@@ -115,7 +115,7 @@ func (t *tracer) checkDeployedGates(ctx context.Context, d record.Deployment) (e
 func (t *tracer) checkDeployedGate(g record.DeployedGate) error {
 	rule := excluding(g.Authors)
 	for _, m := range g.Merges {
-		rule.Merges = append(rule.Merges, gates.AsIncluded(record.Merge{Commit: m.Commit, Authors: m.Authors, Changed: m.Changed, Needs: m.Needs}))
+		rule.Merges = append(rule.Merges, applygates.AsIncluded(record.Merge{Commit: m.Commit, Authors: m.Authors, Changed: m.Changed, Needs: m.Needs}))
 	}
 	q := gate.Query{Op: g.Op, Gate: g.Gate.Gate, Env: t.name, Digest: g.Digest, Rule: t.policy.Rule(g.Op, g.Gate.Gate)}
 	v, err := t.decide(q, gate.Facts{Sources: g.Sources}, rule)
@@ -129,15 +129,15 @@ func (t *tracer) checkDeployedGate(g record.DeployedGate) error {
 // releaseRule returns the review rule at a gate of a release: each unapproved merge of its roots needs approvers
 // who did not write it.
 func (t *tracer) releaseRule(g record.Gate, merges []record.Merge) *gate.ReviewRule {
-	doc := gating.ApprovedDocument(t.snap, t.prefix, gate.Record{Op: g.Op, Gate: g.Gate, Environment: t.name, PlanDigest: g.Digest})
+	doc := guards.ApprovedDocument(t.snap, t.prefix, gate.Record{Op: g.Op, Gate: g.Gate, Environment: t.name, PlanDigest: g.Digest})
 	rule := &gate.ReviewRule{}
 	span := t.span(merges)
-	for _, m := range lineage.Carried(span, gates.MembersOf(doc)) {
-		if !slices.ContainsFunc(gates.MembersOf(doc), func(root string) bool { return span.Carries(m, root) && !span.Cancelled(m, root) }) && doc != nil {
+	for _, m := range lineage.Carried(span, applygates.MembersOf(doc)) {
+		if !slices.ContainsFunc(applygates.MembersOf(doc), func(root string) bool { return span.Carries(m, root) && !span.Cancelled(m, root) }) && doc != nil {
 			continue
 		}
-		m.Authors = gates.AuthorsRule(m.Authors).Authors // only the forge can resolve an address
-		rule.Merges = append(rule.Merges, gates.Unapproved(m, m.Approved != nil)...)
+		m.Authors = applygates.AuthorsRule(m.Authors).Authors // only the forge can resolve an address
+		rule.Merges = append(rule.Merges, applygates.Unapproved(m, m.Approved != nil)...)
 	}
 	return rule
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/chant-bot/chant/app/internal/stages/greentag"
+	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/engine/green"
 )
 
@@ -13,7 +13,7 @@ const codeNotGreen = "not-green"
 // checkGreen reports applied commits that have no green tag, and had none that was pruned. It applies
 // only where chant prunes, because elsewhere people may have deleted old tags without a record.
 func (a *auditor) checkGreen(ctx context.Context) error {
-	pruned, err := a.snap.List(greentag.PrunedDir)
+	pruned, err := a.snap.List(recording.PrunedDir)
 	if err != nil || len(pruned) == 0 && a.current.GreenTagRetention() == 0 {
 		return err
 	}
@@ -26,7 +26,7 @@ func (a *auditor) checkGreen(ctx context.Context) error {
 		if tagged[r.Commit] {
 			continue
 		}
-		listed, readErr := greentag.WasPruned(a.snap, r.Commit)
+		listed, readErr := recording.WasPruned(a.snap, r.Commit)
 		if err = errors.Join(err, readErr); !listed {
 			a.report.Gaps = append(a.report.Gaps, Gap{
 				Env: r.Env, Member: r.Member, Commit: r.Commit, Code: codeNotGreen,

@@ -13,9 +13,8 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
-	"github.com/chant-bot/chant/app/internal/rules/changelog"
-	"github.com/chant-bot/chant/app/internal/rules/resources"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/changelog"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -152,8 +151,8 @@ func (g *growing) check(what string, x *Index, roots ...string) {
 			t.Fatalf("%s: %s has %d changes\n%v\nwant %d\n%v", what, name, root.Total, root.Newest, len(all.Changes), all.Changes)
 		}
 		slices.Reverse(all.Changes)
-		got, _ := resources.List(root.Facts)
-		if want, _ := resources.List(resources.Facts{Changes: factsOf(all.Changes)}); !reflect.DeepEqual(got, want) {
+		got, _ := changelog.ManagedResources(root.Facts)
+		if want, _ := changelog.ManagedResources(changelog.ResourceFacts{Changes: factsOf(all.Changes)}); !reflect.DeepEqual(got, want) {
 			t.Fatalf("%s: %s has the resources %v, want %v", what, name, got, want)
 		}
 	}

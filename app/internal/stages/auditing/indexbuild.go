@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/changelog"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
+	"github.com/chant-bot/chant/engine/changelog"
+	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/record"
 )
 

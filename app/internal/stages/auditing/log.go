@@ -6,8 +6,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/changelog"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/changelog"
 	"github.com/chant-bot/chant/engine/project"
 )
 

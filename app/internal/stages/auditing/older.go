@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -61,7 +61,7 @@ func (e *environment) readAllApplies() ([]record.Apply, error) {
 
 func (e *environment) changesOf(r record.Apply) (record.Changes, error) {
 	run := record.Changes{Env: r.Env, Commit: r.Commit, Timestamp: r.Timestamp, Cause: causeOf(r)}
-	plan, err := gating.ApprovedSide(e.snap, e.prefix, r.Digest, "")
+	plan, err := guards.ApprovedSide(e.snap, e.prefix, r.Digest, "")
 	if err != nil || plan.Doc == nil {
 		e.gap(r.Commit, codeMissing, "the plan that was applied at "+project.Short(r.Commit)+" is not on the ledger, so its changes are missing")
 		return run, err
@@ -73,7 +73,7 @@ func (e *environment) changesOf(r record.Apply) (record.Changes, error) {
 
 // plannedChanges takes the plan of an apply as its changes.
 func plannedChanges(r record.Apply, plan *changeset.Document, origins lineage.Origins) (roots []record.RootChanges) {
-	for _, name := range gates.MembersOf(plan) {
+	for _, name := range applygates.MembersOf(plan) {
 		if isPart(r) && !slices.Contains(r.Members, name) {
 			continue
 		}

@@ -4,18 +4,17 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/guards/signing"
-	"github.com/chant-bot/chant/app/internal/rules/changed"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/applygates"
+	"github.com/chant-bot/chant/engine/changelog"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lineage"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // checkVote verifies one person's approval that the apply added to others, and lists it.
@@ -44,7 +43,7 @@ func (t *tracer) vote(g record.Gate, merges []record.Merge) (_ *rootstate.Vote, 
 	plan := cover.Merge{Partial: true, Op: g.Op, Gate: g.Gate, Digest: g.Digest, Approvers: []string{g.Approver}}
 	facts := gate.Facts{Sources: g.Sources, Owners: gate.Owners{ByMember: true}}
 	var authors []string
-	if i := slices.IndexFunc(t.applied(), func(c string) bool { return project.OpGreen(c, t.member) == g.Op }); i >= 0 && gates.KindOf(g.Gate, t.policy.Env.Gate).OutlivesCommit() {
+	if i := slices.IndexFunc(t.applied(), func(c string) bool { return project.OpGreen(c, t.member) == g.Op }); i >= 0 && applygates.KindOf(g.Gate, t.policy.Env.Gate).OutlivesCommit() {
 		plan.AtGate = true
 		plan.Commit = t.applied()[i]
 	} else if i := slices.IndexFunc(merges, func(m record.Merge) bool { return m.PR != nil && project.OpPull(*m.PR, t.member) == g.Op }); i >= 0 {
@@ -69,10 +68,10 @@ func (t *tracer) vote(g record.Gate, merges []record.Merge) (_ *rootstate.Vote, 
 	plan.Lacks = v.Lacks
 	plan.OnTopOf = lineage.OnTopOf(t.applied(), base)
 	plan.Applied = history.AppliedUnder(t.snap, t.prefix, t.policy, approval, base, plan.Commit)
-	plan.Side, err = gating.SideUnder(q.Rule, t.snap, t.prefix, approval)
+	plan.Side, err = guards.SideUnder(q.Rule, t.snap, t.prefix, approval)
 	vote := &rootstate.Vote{Merge: plan, Approval: approval}
 	if q.Rule.Signed() {
-		vote.Key = signing.Verify(approval, t.member)
+		vote.Key = guards.VerifySignature(approval, t.member)
 	}
 	return vote, v, err
 }
@@ -94,7 +93,7 @@ func (t *tracer) allVotes(merges []record.Merge) (votes rootstate.Votes, _ error
 			return nil, err
 		}
 		for _, line := range file.all {
-			if !gates.MayVote(line, t.name) {
+			if !applygates.MayVote(line, t.name) {
 				continue
 			}
 			vote, _, err := t.vote(gateOf(line), merges)
@@ -136,7 +135,7 @@ func (t *tracer) quorumFor(votes rootstate.Votes, roots []string, merges []recor
 }
 
 // addsUp reports whether the approvals of several plans that have all of a root's changes meet its quorum, and lists them.
-func (t *tracer) addsUp(root changed.Root, merges []record.Merge) (bool, error) {
+func (t *tracer) addsUp(root changelog.Root, merges []record.Merge) (bool, error) {
 	votes, err := t.allVotes(merges)
 	if err != nil {
 		return false, err

@@ -9,8 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/redacting"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -40,7 +40,7 @@ type leaky struct {
 func newLeaky(t *testing.T, approved, applied string, waived ...terraform.Objection) leaky {
 	t.Helper()
 	const when = "2026-01-01T00:00:00.000Z"
-	l, shown, number := leaky{remote: gittest.Bare(t)}, gating.Shown{Sources: map[string]string{"net": "code"}}, 1
+	l, shown, number := leaky{remote: gittest.Bare(t)}, guards.Shown{Sources: map[string]string{"net": "code"}}, 1
 	hash := ""
 	if len(waived) > 0 {
 		shown.Evidence = map[string]*terraform.Evidence{"net": {Objections: waived}}
@@ -62,7 +62,7 @@ func newLeaky(t *testing.T, approved, applied string, waived ...terraform.Object
 			}},
 		}}, "")
 		okay(t, err)
-		l.files, _, err = gating.ApprovalFiles("", doc, shown)
+		l.files, _, err = guards.ApprovalFiles("", doc, shown)
 		okay(t, err)
 		for _, f := range l.files {
 			files[f.Path] = f.Content
@@ -136,7 +136,7 @@ func TestARedactedValueIsGoneAndStaysGone(t *testing.T) {
 	_, err = server.Ledger.Accept(t.Context())
 	okay(t, err)
 	_, err = server.Ledger.Update(t.Context(), "Again", func(snap *ledger.Snapshot) ([]ledger.File, error) {
-		side, err := gating.ApprovedSide(snap, "", l.approved.Digest, "")
+		side, err := guards.ApprovedSide(snap, "", l.approved.Digest, "")
 		if side.Doc != nil {
 			t.Error("a decision reads the redacted plan")
 		}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/chant-bot/chant/app/internal/rules/changed"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/changelog"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -15,9 +15,9 @@ import (
 type Repair struct {
 	record.Repair
 
-	Member    string        `json:"member,omitempty"`
-	Approvals []Approval    `json:"approvals"`
-	Changed   changed.Roots `json:"changed,omitzero"`
+	Member    string          `json:"member,omitempty"`
+	Approvals []Approval      `json:"approvals"`
+	Changed   changelog.Roots `json:"changed,omitzero"`
 }
 
 // checkRepairs verifies each gate that a replacement passed, with its requester as the author.

@@ -6,14 +6,13 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/changelog"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/rules/resources"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/changelog"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/lineage"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -36,7 +35,7 @@ type Root struct {
 	// [NewestChanges] of Total.
 	Newest []Change
 	Total  int
-	Facts  resources.Facts
+	Facts  changelog.ResourceFacts
 	Names  lineage.Names
 }
 
@@ -109,7 +108,7 @@ func (e *environment) addPlans(ctx context.Context, root *Root, q RootQuery) err
 const mostPlans = 10
 
 // appliedPlan returns the newest plan of a root that has applied, if the ledger has it.
-func (e *environment) appliedPlan(log changelog.Env, names lineage.Names, root string) ([]resources.Plan, error) {
+func (e *environment) appliedPlan(log changelog.Env, names lineage.Names, root string) ([]changelog.ResourcePlan, error) {
 	runs := map[string][]record.Changes{}
 	for _, run := range log.Runs {
 		name := names.Had(run, root)
@@ -126,12 +125,12 @@ func (e *environment) appliedPlan(log changelog.Env, names lineage.Names, root s
 			continue
 		}
 		parsed[ran]++
-		side, err := gating.ApprovedSide(e.snap, e.prefix, r.Digest, "")
+		side, err := guards.ApprovedSide(e.snap, e.prefix, r.Digest, "")
 		if err != nil {
 			return nil, err
 		}
-		if plan, found := resources.PlanOf(side.Doc, name, cmp.Or(started, r.Timestamp), true); found && fits(side.Doc.EntriesOf(name), ran) {
-			return []resources.Plan{plan}, nil
+		if plan, found := changelog.ResourcePlanOf(side.Doc, name, cmp.Or(started, r.Timestamp), true); found && fits(side.Doc.EntriesOf(name), ran) {
+			return []changelog.ResourcePlan{plan}, nil
 		}
 	}
 	return nil, nil
@@ -153,18 +152,18 @@ func fits(entries []changeset.Entry, ran bool) bool {
 }
 
 // mergedPlan returns a root's plan in a pull request. An apply without changes stores none of its own.
-func (e *environment) mergedPlan(m record.Merge, names lineage.Names, root string) ([]resources.Plan, error) {
+func (e *environment) mergedPlan(m record.Merge, names lineage.Names, root string) ([]changelog.ResourcePlan, error) {
 	name := names.Had(record.Changes{Commit: m.Commit}, root)
 	for _, d := range []digest.Digest{m.Digest, *cmp.Or(m.Approved, &m.Digest)} {
 		if d.IsZero() {
 			continue
 		}
-		side, err := gating.ApprovedSide(e.snap, e.prefix, d, "")
+		side, err := guards.ApprovedSide(e.snap, e.prefix, d, "")
 		if err != nil {
 			return nil, err
 		}
-		if plan, found := resources.PlanOf(side.Doc, name, m.Timestamp, false); found {
-			return []resources.Plan{plan}, nil
+		if plan, found := changelog.ResourcePlanOf(side.Doc, name, m.Timestamp, false); found {
+			return []changelog.ResourcePlan{plan}, nil
 		}
 	}
 	return nil, nil

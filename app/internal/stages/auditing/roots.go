@@ -6,16 +6,16 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 func isPart(r record.Apply) bool { return len(r.Behind)+len(r.Members) > 0 }
@@ -35,8 +35,8 @@ func (t *tracer) finished() ([]string, error) {
 	if isPart(t.record) || t.record.Digest.IsZero() || !t.byRoot() && len(t.ahead) == 0 {
 		return t.record.Members, nil
 	}
-	plan, err := gating.ApprovedSide(t.snap, t.prefix, t.record.Digest, "")
-	return gates.MembersOf(plan.Doc), err
+	plan, err := guards.ApprovedSide(t.snap, t.prefix, t.record.Digest, "")
+	return applygates.MembersOf(plan.Doc), err
 }
 
 // span returns the applied range with some of its merges.
@@ -72,11 +72,11 @@ func (t *tracer) reviewRule(g record.Gate, merges []record.Merge) (*gate.ReviewR
 		}
 		return excluding(authors), nil
 	}
-	plan, err := gating.ApprovedSide(t.snap, t.prefix, g.Digest, "")
+	plan, err := guards.ApprovedSide(t.snap, t.prefix, g.Digest, "")
 	if err != nil {
 		return nil, err
 	}
-	return t.rootsRule(gates.MembersOf(plan.Doc), merges)
+	return t.rootsRule(applygates.MembersOf(plan.Doc), merges)
 }
 
 // rootsRule gives each merge that some roots carry its own quorum.
@@ -96,11 +96,11 @@ func (t *tracer) rootsRule(roots []string, merges []record.Merge) (_ *gate.Revie
 	for _, m := range merges {
 		if slices.Contains(carried, m.Commit) {
 			m.Authors = excluding(m.Authors).Authors // only the forge knows who has linked an address since
-			rule.Merges = append(rule.Merges, gates.AsIncluded(m))
+			rule.Merges = append(rule.Merges, applygates.AsIncluded(m))
 		}
 	}
 	votes := sync.OnceValues(func() (rootstate.Votes, error) { return t.allVotes(merges) })
-	gates.ClearAuthors(rule.Merges, rule.Carried, nil, func(commit string) bool {
+	applygates.ClearAuthors(rule.Merges, rule.Carried, nil, func(commit string) bool {
 		valid, mergeErr := t.keepsApproval(*span.Record(commit))
 		err = cmp.Or(err, mergeErr)
 		if valid {
@@ -110,14 +110,14 @@ func (t *tracer) rootsRule(roots []string, merges []record.Merge) (_ *gate.Revie
 		err = cmp.Or(err, votesErr)
 		m := span.Merges[span.Position(commit)]
 		m.Authors = excluding(m.Authors).Authors
-		return len(gates.ApprovedAtGates(span, t.quorumOf(all), m, roots)) > 0
+		return len(applygates.ApprovedAtGates(span, t.quorumOf(all), m, roots)) > 0
 	})
 	return rule, err
 }
 
 // keepsApproval reports whether a merge's own approval was valid for all that it changed.
 func (t *tracer) keepsApproval(m record.Merge) (bool, error) {
-	if !gates.WhollyApproved(m) {
+	if !applygates.WhollyApproved(m) {
 		return false, nil
 	}
 	q, facts := history.MergeQuery(t.policy, m)
@@ -126,12 +126,12 @@ func (t *tracer) keepsApproval(m record.Merge) (bool, error) {
 }
 
 func excluding(authors []string) *gate.ReviewRule {
-	return &gate.ReviewRule{Authors: gates.AuthorsRule(authors).Authors}
+	return &gate.ReviewRule{Authors: applygates.AuthorsRule(authors).Authors}
 }
 
 // isRootsGate reports whether a gate of the applied commit approved some members' plans, as a merge does.
 func (t *tracer) isRootsGate(g record.Gate) bool {
-	return t.byRoot() && gates.KindOf(g.Gate, t.policy.Env.Gate).OfFirstPlan()
+	return t.byRoot() && applygates.KindOf(g.Gate, t.policy.Env.Gate).OfFirstPlan()
 }
 
 // cover decides each member that the apply finished, by the approved plans since the member's own commit.
@@ -140,7 +140,7 @@ func (t *tracer) cover(approved []cover.Merge, plan cover.Side, merges []record.
 		plan.Doc = new(*plan.Doc)
 		plan.Doc.Members = slices.DeleteFunc(slices.Clone(plan.Doc.Members), func(m changeset.Member) bool { return !slices.Contains(t.members, m.Member) })
 	}
-	quorum, err := t.quorumFor(t.votes, gates.MembersOf(plan.Doc), merges)
+	quorum, err := t.quorumFor(t.votes, applygates.MembersOf(plan.Doc), merges)
 	apply := rootstate.Apply{Range: t.span(merges).Range, ByRoot: t.byRoot(), Quorum: quorum}
 	apply.Unfinished = t.record.Commit // the ledger has only the last attempt
 	return apply.Cover(approved, plan, nil).Members, err

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/resources"
+	"github.com/chant-bot/chant/engine/changelog"
 )
 
 // NewestChanges is how many changes a root's page lists.
@@ -22,7 +22,7 @@ func (s rootSummary) with(more []Change) rootSummary {
 	newest := byTime(slices.Concat(s.Newest, more))
 	next := rootSummary{Total: s.Total + len(more), Newest: newest[max(0, len(newest)-NewestChanges):]}
 	candidates := byTime(slices.Concat(s.Deciding, more))
-	for i, needed := range resources.Deciding(factsOf(candidates)) {
+	for i, needed := range changelog.DecidingChanges(factsOf(candidates)) {
 		if needed {
 			next.Deciding = append(next.Deciding, candidates[i])
 		}
@@ -35,9 +35,9 @@ func byTime(changes []Change) []Change {
 	return changes
 }
 
-func factsOf(changes []Change) (facts []resources.Change) {
+func factsOf(changes []Change) (facts []changelog.ResourceChange) {
 	for _, c := range changes {
-		facts = append(facts, resources.Change{ResourceChange: c.ResourceChange, Commit: c.Commit, Timestamp: c.Timestamp, Cause: c.Cause})
+		facts = append(facts, changelog.ResourceChange{ResourceChange: c.ResourceChange, Commit: c.Commit, Timestamp: c.Timestamp, Cause: c.Cause})
 	}
 	return facts
 }

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/changed"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/engine/changelog"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -15,12 +15,12 @@ import (
 type loggedRun struct {
 	record.Changes
 
-	left changed.Roots
+	left changelog.Roots
 }
 
 // take removes the roots that match, and returns them.
-func (run *loggedRun) take(match func(changed.Root) bool) (taken changed.Roots) {
-	run.left = slices.DeleteFunc(run.left, func(root changed.Root) bool {
+func (run *loggedRun) take(match func(changelog.Root) bool) (taken changelog.Roots) {
+	run.left = slices.DeleteFunc(run.left, func(root changelog.Root) bool {
 		if match(root) {
 			taken = append(taken, root)
 		}
@@ -35,7 +35,7 @@ func (e *environment) readRuns() error {
 	slices.SortStableFunc(all, func(x, y record.Changes) int { return cmp.Compare(x.Timestamp, y.Timestamp) })
 	e.runsAt = map[string][]*loggedRun{}
 	for _, c := range all {
-		run := &loggedRun{Changes: c, left: changed.Of(c.Roots)}
+		run := &loggedRun{Changes: c, left: changelog.RootsOf(c.Roots)}
 		e.runs = append(e.runs, run)
 		e.runsAt[c.Commit] = append(e.runsAt[c.Commit], run)
 	}
@@ -54,23 +54,23 @@ func causeOf(r record.Apply) string {
 
 // takeApplied returns what the run behind an apply record changed, or nil if the ledger does not say. A record
 // does not name its run, so that is the newest one that had started and fits its plan.
-func (e *environment) takeApplied(r record.Apply) (changed.Roots, error) {
+func (e *environment) takeApplied(r record.Apply) (changelog.Roots, error) {
 	if r.Via == record.ViaNothing {
-		return changed.Roots{}, nil
+		return changelog.Roots{}, nil
 	}
-	plan, err := gating.ApprovedSide(e.snap, e.prefix, r.Digest, "")
+	plan, err := guards.ApprovedSide(e.snap, e.prefix, r.Digest, "")
 	if err != nil {
 		return nil, err
 	}
-	finished := func(root changed.Root) bool {
+	finished := func(root changelog.Root) bool {
 		return root.Outcome == record.OutcomeApplied && project.RepairOf(root.Op) == 0 && (!isPart(r) || slices.Contains(r.Members, root.Root))
 	}
-	planned := func(root changed.Root) bool {
+	planned := func(root changelog.Root) bool {
 		return finished(root) && (plan.Doc == nil || len(root.Resources) == 0 || !cover.Nothing(plan.Doc, root.Root, true))
 	}
 	for _, run := range slices.Backward(e.runsAt[r.Commit]) {
 		// The run of a complete apply has finished all its roots.
-		fits := isPart(r) || !slices.ContainsFunc(run.left, func(root changed.Root) bool { return !finished(root) })
+		fits := isPart(r) || !slices.ContainsFunc(run.left, func(root changelog.Root) bool { return !finished(root) })
 		if fits && run.Timestamp <= r.Timestamp && run.Cause == causeOf(r) && slices.ContainsFunc(run.left, planned) {
 			return run.take(finished), nil
 		}
@@ -80,7 +80,7 @@ func (e *environment) takeApplied(r record.Apply) (changed.Roots, error) {
 	}
 	// The plan lacks later rounds and outputs, so an empty one does not show that nothing changed.
 	if roots := plannedChanges(r, plan.Doc, nil); len(roots) > 0 {
-		return changed.Of(roots), nil
+		return changelog.RootsOf(roots), nil
 	}
 	return nil, nil
 }
@@ -91,10 +91,10 @@ func (e *environment) logsRunsAt(timestamp string) bool {
 }
 
 // takeRepaired returns what the runs of a repair changed.
-func (e *environment) takeRepaired(number int) (all changed.Roots) {
+func (e *environment) takeRepaired(number int) (all changelog.Roots) {
 	op := project.OpRepair(number, e.member)
 	for _, run := range e.runs {
-		all = append(all, run.take(func(root changed.Root) bool { return root.Op == op })...)
+		all = append(all, run.take(func(root changelog.Root) bool { return root.Op == op })...)
 	}
 	return all
 }

@@ -7,21 +7,20 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/rules/central"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/central"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // tracer checks one apply record.
@@ -29,7 +28,7 @@ type tracer struct {
 	*environment
 
 	record    record.Apply
-	policy    gating.Policy
+	policy    guards.Policy
 	approvals []Approval
 	waivers   []Approval
 	rules     []project.Rule
@@ -82,28 +81,28 @@ func (e *environment) trace(ctx context.Context, r record.Apply) error {
 }
 
 // policyOf returns the policy that was in force for an apply.
-func (e *environment) policyOf(ctx context.Context, r record.Apply) (gating.Policy, error) {
+func (e *environment) policyOf(ctx context.Context, r record.Apply) (guards.Policy, error) {
 	tip := r.Commit
 	if at, known := e.index[r.Rules]; known && at < e.index[r.Commit] {
 		tip = r.Rules
 	}
 	d, err := e.site.Declaration(ctx, tip)
-	if problem := failure.ForUser(err); problem != nil {
+	if problem := repository.ForUser(err); problem != nil {
 		e.gap(r.Commit, codeUnreadable, "its declaration is not valid: "+problem.Error())
 		d, err = e.current, nil
 	}
 	if err != nil {
-		return gating.Policy{}, err
+		return guards.Policy{}, err
 	}
 	envs := slices.Concat(d.Envs(e.name), e.current.Envs(e.name), []project.Env{{Name: e.name, Gate: project.DefaultGate}})
-	p := gating.PolicyOf(d, envs[slices.IndexFunc(envs, func(env project.Env) bool { return env.Name == e.name })])
+	p := guards.PolicyOf(d, envs[slices.IndexFunc(envs, func(env project.Env) bool { return env.Name == e.name })])
 	m, err := repository.ReadMerge(e.snap, e.prefix, e.name, tip)
 	held := []string{r.Base} // where merges are not recorded
 	if err == nil && m != nil {
 		held = m.HeldRules
 	}
 	earlier, err := repository.DeclarationsAt(ctx, e.site, e.snap, e.name, e.member, held)
-	return gating.Under(gating.Beside(p, earlier...), r.Central), err
+	return guards.Under(guards.Beside(p, earlier...), r.Central), err
 }
 
 func (t *tracer) fail(code, message string) { t.gap(t.record.Commit, code, message) }
@@ -239,7 +238,7 @@ func (t *tracer) checkGates(merges []record.Merge) (gated map[string]bool, err e
 			}
 		case v.Open:
 			t.count(q, v)
-			for _, m := range cmp.Or(gating.ApprovedDocument(t.snap, t.prefix, *v.Basis), &changeset.Document{}).Members {
+			for _, m := range cmp.Or(guards.ApprovedDocument(t.snap, t.prefix, *v.Basis), &changeset.Document{}).Members {
 				gated[m.Member] = true
 			}
 		case i >= len(inferred) || t.record.Sources == "" && t.record.Via != record.ViaNothing && digest.Same(g.Digest, t.record.Digest):
@@ -277,7 +276,7 @@ func (t *tracer) decideAt(q gate.Query, g record.Gate, merges []record.Merge) (g
 // addEarlier adds the plan of a commit's open gate to the coverage test.
 func (t *tracer) addEarlier(q gate.Query, v gate.Verdict, commit string) error {
 	t.count(q, v)
-	side, err := gating.SideUnder(q.Rule, t.snap, t.prefix, *v.Basis)
+	side, err := guards.SideUnder(q.Rule, t.snap, t.prefix, *v.Basis)
 	t.earlier = append(t.earlier, cover.Merge{
 		AtGate: true, Commit: commit, Op: q.Op, Gate: q.Gate, Digest: q.Digest, Side: side, Lacks: v.Lacks,
 		OnTopOf: lineage.OnTopOf(t.applied(), commit), Applied: history.AppliedUnder(t.snap, t.prefix, t.policy, *v.Basis, commit, commit),
@@ -370,7 +369,7 @@ func (t *tracer) checkDocument() error {
 	}
 	path := record.DocumentPath(t.prefix, t.record.Digest)
 	_, stored, readErr := t.snap.Read(path)
-	plan, err := gating.ApprovedSide(t.snap, t.prefix, t.record.Digest, "")
+	plan, err := guards.ApprovedSide(t.snap, t.prefix, t.record.Digest, "")
 	if err = cmp.Or(readErr, err); err == nil && stored && plan.Doc == nil {
 		t.fail(codeUnreadable, "the applied plan "+path+" was edited")
 	}
@@ -380,7 +379,7 @@ func (t *tracer) checkDocument() error {
 // checkCoverage repeats the coverage test of the apply. Members that passed a later gate are exempt,
 // and so are those without a plan yet: they passed one, or had no changes.
 func (t *tracer) checkCoverage(merges []record.Merge, gated map[string]bool) error {
-	plan, err := gating.ApprovedSide(t.snap, t.prefix, t.record.Digest, t.record.Sources)
+	plan, err := guards.ApprovedSide(t.snap, t.prefix, t.record.Digest, t.record.Sources)
 	if err != nil {
 		return err
 	}

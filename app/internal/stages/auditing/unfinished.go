@@ -5,8 +5,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/changed"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/changelog"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -18,10 +18,10 @@ type Unfinished struct {
 	Commit    string `json:"commit"`
 	Timestamp string `json:"timestamp"` // of the start
 	// Cause is empty for the apply of merges.
-	Cause     string        `json:"cause,omitempty"`
-	Changed   changed.Roots `json:"changed"`
-	Approvals []Approval    `json:"approvals"`
-	Waivers   []Approval    `json:"waivers,omitempty"`
+	Cause     string          `json:"cause,omitempty"`
+	Changed   changelog.Roots `json:"changed"`
+	Approvals []Approval      `json:"approvals"`
+	Waivers   []Approval      `json:"waivers,omitempty"`
 }
 
 func (e *environment) checkUnfinished(ctx context.Context) error {

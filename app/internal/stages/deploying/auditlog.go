@@ -6,9 +6,8 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
@@ -17,6 +16,7 @@ import (
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -47,8 +47,8 @@ func newAuditLog(d *Deployment) *auditLog {
 }
 
 // pass notes a gate in front of a step, if an approval has opened it.
-func (l *auditLog) pass(step stepref.Ref, answer gating.GateAnswer) {
-	g := gating.Passed(answer)
+func (l *auditLog) pass(step stepref.Ref, answer guards.GateAnswer) {
+	g := guards.Passed(answer)
 	if g == nil {
 		return
 	}

@@ -11,18 +11,18 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recording"
 	"github.com/chant-bot/chant/app/internal/stages/recovery"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/run"
 )
@@ -47,7 +47,7 @@ type DeployInput struct {
 // Deployment deploys components of one project.
 type Deployment struct {
 	in      DeployInput
-	policy  gating.Policy
+	policy  guards.Policy
 	session *planning.Session // open for planning while the lease is held
 	own     *pullEnv          // nil for a declared environment
 	op      *project.Op       // nil unless in.Op names one
@@ -65,18 +65,18 @@ type Deployment struct {
 	plans   *planning.Incremental
 	log     *auditLog
 	// gates reads the authors when the first gate is reached. Each call adds the newer rules and revocations.
-	gates func() (gating.ManualGates, error)
+	gates func() (guards.ManualGates, error)
 }
 
 // OpenDeployment reads what the commit declares. Nothing runs yet.
 func OpenDeployment(ctx context.Context, st *stage.Stage, in DeployInput) (*Deployment, error) {
-	policy, err := gating.ManualPolicy(in.Binds, in.Env)
+	policy, err := guards.ManualPolicy(in.Binds, in.Env)
 	if err != nil {
 		return nil, err
 	}
 	snap, err := in.Site.Snapshot(ctx)
 	if err == nil {
-		policy, err = gating.InForce(ctx, in.Site, snap, policy, in.Member)
+		policy, err = guards.InForce(ctx, in.Site, snap, policy, in.Member)
 	}
 	if err != nil {
 		return nil, err
@@ -90,7 +90,7 @@ func OpenDeployment(ctx context.Context, st *stage.Stage, in DeployInput) (*Depl
 	return deploymentOf(ctx, st, in, policy, checkout, nil)
 }
 
-func deploymentOf(ctx context.Context, st *stage.Stage, in DeployInput, policy gating.Policy, checkout *repository.Checkout, instance *planning.Instance) (*Deployment, error) {
+func deploymentOf(ctx context.Context, st *stage.Stage, in DeployInput, policy guards.Policy, checkout *repository.Checkout, instance *planning.Instance) (*Deployment, error) {
 	proj, err := repository.FindProject(checkout.Workspace, in.Member)
 	if err != nil {
 		return nil, err
@@ -189,14 +189,14 @@ func (d *Deployment) begin(ctx context.Context, held *lease.Lease) error {
 
 // prepareGates sets the roots that the gates are about, each with those that it depends on.
 func (d *Deployment) prepareGates(ctx context.Context, upstream map[string][]string) {
-	own := sync.OnceValues(func() (gating.ManualGates, error) {
+	own := sync.OnceValues(func() (guards.ManualGates, error) {
 		authors, err := recording.Deployment{
 			Site: d.in.Site, Member: d.in.Member, Policy: d.policy, Commit: d.in.Commit, Base: d.base, Upstream: upstream, Op: d.op != nil,
 			Warn: func(text string) { d.warnOnce([]string{text}) },
 		}.Authors(ctx)
-		return gating.ManualGates{Stage: d.session.Stage, Site: d.in.Site, Member: d.in.Member, Policy: d.policy, Binds: d.in.Binds, Authors: authors}, err
+		return guards.ManualGates{Stage: d.session.Stage, Site: d.in.Site, Member: d.in.Member, Policy: d.policy, Binds: d.in.Binds, Authors: authors}, err
 	})
-	d.gates = func() (gating.ManualGates, error) {
+	d.gates = func() (guards.ManualGates, error) {
 		gates, err := own()
 		if err != nil {
 			return gates, err

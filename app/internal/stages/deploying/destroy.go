@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/project"
@@ -140,7 +140,7 @@ func (e *teardown) run(ctx context.Context) error {
 		e.emit(done)
 	}
 	if skipped > 0 {
-		return failure.Refusef("%d ledger lines about env %s are unreadable and may list remaining resources; run this with a newer version", skipped, e.result.Env)
+		return repository.Refusef("%d ledger lines about env %s are unreadable and may list remaining resources; run this with a newer version", skipped, e.result.Env)
 	}
 	return nil
 }
@@ -173,7 +173,7 @@ func (e *teardown) order(ctx context.Context, deployed []pullenv.Entry) (order [
 		}
 	}
 	if order, err = pullenv.LastFirst(dependsOn); err != nil {
-		return nil, nil, &failure.Refusal{Message: err.Error()}
+		return nil, nil, &repository.Refusal{Message: err.Error()}
 	}
 	return order, dependsOn, nil
 }
@@ -199,7 +199,7 @@ func (e *teardown) deployment(ctx context.Context, entry pullenv.Entry) (*Deploy
 	d, err := openPullEnv(ctx, e.Stage, in)
 	switch {
 	case errors.Is(err, git.ErrUnknownRevision):
-		return nil, failure.Refusef("destroying %s needs the merge of %s into %s, but one of these commits is missing; fetch both", entry.Component, entry.Head, entry.Base)
+		return nil, repository.Refusef("destroying %s needs the merge of %s into %s, but one of these commits is missing; fetch both", entry.Component, entry.Head, entry.Base)
 	case err != nil:
 		return nil, err
 	}
@@ -218,7 +218,7 @@ func (e *teardown) componentOf(ctx context.Context, entry pullenv.Entry) (*proje
 	}
 	c := d.session.Components()[entry.Component]
 	if c == nil {
-		return nil, failure.Refusef("the ledger says that component %s was applied to %s from %s, which does not declare it", entry.Component, e.result.Env, project.Short(entry.Head))
+		return nil, repository.Refusef("the ledger says that component %s was applied to %s from %s, which does not declare it", entry.Component, e.result.Env, project.Short(entry.Head))
 	}
 	return c, nil
 }
@@ -272,14 +272,14 @@ func (e *teardown) destroyState(ctx context.Context, entry pullenv.Entry, step s
 	case err != nil:
 		return err
 	case state != entry.State:
-		return failure.Refusef("the state of root %s is not where it was when %s was applied; run this with the settings of that time", entry.Root, project.Short(entry.Head))
+		return repository.Refusef("the state of root %s is not where it was when %s was applied; run this with the settings of that time", entry.Root, project.Short(entry.Head))
 	}
 	d.session.Progress("destroying " + entry.Root)
 	// The ledger is the record of a destroy.
-	j := &job{Deployment: d, planned: set, save: func() error { return nil }, answers: map[int]gating.GateAnswer{}}
+	j := &job{Deployment: d, planned: set, save: func() error { return nil }, answers: map[int]guards.GateAnswer{}}
 	steps, err := j.execute(ctx, step)
 	if result, _ := j.result(steps...); err == nil && !result.OK {
-		return &failure.Refusal{Message: result.Problem()}
+		return &repository.Refusal{Message: result.Problem()}
 	}
 	return err
 }

@@ -6,13 +6,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/compose"
 	"github.com/chant-bot/chant/engine/digest"
@@ -67,7 +66,7 @@ func rolledOut(t *testing.T, instance *planning.Instance) (*rollout, *grouping) 
 	checkout, err := in.Site.Checkout(t.Context(), commit, filepath.Join(in.Dir, "tree"))
 	stagetest.Must(t, err)
 	st := &stage.Stage{Kinds: stagetest.Kinds(), Drivers: driver, Credentials: stage.OneSet(nil), Now: time.Now, NewID: uuid.NewString}
-	d, err := deploymentOf(t.Context(), st, in, gating.Policy{Env: project.Env{Name: "prod"}}, checkout, instance)
+	d, err := deploymentOf(t.Context(), st, in, guards.Policy{Env: project.Env{Name: "prod"}}, checkout, instance)
 	stagetest.Must(t, err)
 	held, err := lease.Open(in.Site.Clone, "test:1:00000000", lease.SystemClock()).Acquire(t.Context(), "prod", "test", time.Minute)
 	stagetest.Must(t, err)
@@ -85,8 +84,8 @@ func rolledOut(t *testing.T, instance *planning.Instance) (*rollout, *grouping) 
 func TestLockedMemberIsNotPlanned(t *testing.T) {
 	t.Parallel()
 	r, _ := rolledOut(t, nil)
-	locked := statelock.Locked{}
-	locked.Add(r.in.Run.Plan.Order(), "mark", failure.Refusef("waits"))
+	locked := guards.Locked{}
+	locked.Add(r.in.Run.Plan.Order(), "mark", repository.Refusef("waits"))
 	r.session.Block(locked)
 	if w, err := r.planNext(t.Context()); err != nil || len(w.groups) > 0 {
 		t.Fatalf("groups %v, error %v", w.groups, err)
@@ -98,7 +97,7 @@ func TestLockedMemberIsNotPlanned(t *testing.T) {
 		if _, err := r.plans.Step(t.Context(), stepref.Ref{Component: c}); err == nil || err.Error() != "waits" {
 			t.Errorf("%s alone: %v", name, err)
 		}
-		if _, err := r.outputs.Public(t.Context(), name); failure.ForUser(err) == nil {
+		if _, err := r.outputs.Public(t.Context(), name); repository.ForUser(err) == nil {
 			t.Errorf("its outputs: %v", err)
 		}
 	}

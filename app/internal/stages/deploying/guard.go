@@ -4,12 +4,11 @@ import (
 	"context"
 	"fmt"
 
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // gatesFunc checks the gates in front of a step.
@@ -96,7 +95,7 @@ func (j *job) checkOwners(ctx context.Context, t *executor.Task) (bool, error) {
 		return answer.Approved, err
 	}
 	if t.IsRollback() { // no later run resumes it
-		return false, failure.Refusef("%s was not rolled back: %s", t.Member(), answer.Reason)
+		return false, repository.Refusef("%s was not rolled back: %s", t.Member(), answer.Reason)
 	}
 	if j.closed.CompareAndSwap(nil, &answer) && j.in.Show != nil {
 		j.in.Show(set.Document)

@@ -7,15 +7,15 @@ import (
 	"strconv"
 	"sync/atomic"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/fanout"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/rootstate"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -27,12 +27,12 @@ type job struct {
 	// it starts.
 	planned *planning.PlanSet
 	// passed returns the gate of the fan-out or of its wave, if one had to open.
-	passed func(gating.ManualGates) gating.Question
-	opened gating.GateAnswer // its answer
+	passed func(guards.ManualGates) guards.Question
+	opened guards.GateAnswer // its answer
 	save   func() error
 
-	answers map[int]gating.GateAnswer // by index of the gate
-	closed  atomic.Pointer[gating.GateAnswer]
+	answers map[int]guards.GateAnswer // by index of the gate
+	closed  atomic.Pointer[guards.GateAnswer]
 	applied atomic.Bool // a plan with changes was started
 	halted  bool        // the approval at passed is no longer valid
 }
@@ -99,7 +99,7 @@ func (j *job) gatesOpen(ctx context.Context, step stepref.Ref) (bool, error) {
 		if step.IsRollback() && !j.answers[g.Index].Approved {
 			continue
 		}
-		answer := gating.GateAnswer{Approved: true, Reason: "a pull request environment has no gates"}
+		answer := guards.GateAnswer{Approved: true, Reason: "a pull request environment has no gates"}
 		if j.own == nil {
 			gates, err := j.gates()
 			if err != nil {

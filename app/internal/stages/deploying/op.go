@@ -8,19 +8,18 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/rootstate"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -36,7 +35,7 @@ func loadOp(c *repository.Checkout, p project.Project, name string) (*project.Op
 	named := slices.DeleteFunc(slices.Clone(files), func(file string) bool { return project.OpName(file) != name })
 	switch {
 	case len(named) > 1:
-		return nil, p, failure.Refusef("Op %s is declared in %s; remove all but one", name, strings.Join(named, " and "))
+		return nil, p, repository.Refusef("Op %s is declared in %s; remove all but one", name, strings.Join(named, " and "))
 	case len(named) == 0:
 		next := "commit it as " + name + ".op.yaml or .json"
 		if slices.ContainsFunc(p.Components, func(c *project.Component) bool { return c.Name == name }) {
@@ -73,9 +72,9 @@ type OpResult struct {
 	Applied, NotApplied []string
 	// Gate is the closed gate, of the Op or of a root's component. Waiting and Shown are what
 	// a gate of the Op binds.
-	Gate    *gating.GateAnswer
+	Gate    *guards.GateAnswer
 	Waiting *changeset.Document
-	Shown   gating.Shown
+	Shown   guards.Shown
 }
 
 // opRun is one run of an Op.
@@ -103,7 +102,7 @@ type opStep struct {
 	nothing  bool
 
 	document *changeset.Document // that a step composed or a gate binds
-	answer   gating.GateAnswer
+	answer   guards.GateAnswer
 }
 
 // RunOp runs the deployment's Op while it holds the environment's lease. A step that fails is
@@ -141,10 +140,10 @@ func (r *opRun) prepare(ctx context.Context) error {
 		case project.OpTerraformPlan:
 			c := r.session.Components()[claims[s.Member]]
 			if err := r.Runnable([]string{c.Name}); err != nil {
-				return failure.Refusef("%s:%d: root %s: %s", s.File, s.Line, s.Member, r.session.Words(ctx, err))
+				return repository.Refusef("%s:%d: root %s: %s", s.File, s.Line, s.Member, r.session.Words(ctx, err))
 			}
 			if c.Disabled {
-				return failure.Refusef("%s:%d: root %s belongs to the disabled component %s; enable it in %s", s.File, s.Line, s.Member, c.Name, c.File)
+				return repository.Refusef("%s:%d: root %s belongs to the disabled component %s; enable it in %s", s.File, s.Line, s.Member, c.Name, c.File)
 			}
 			s.root = stepref.Ref{Component: c, Index: slices.IndexFunc(c.Steps(), func(step project.Step) bool { return step.RootOf() == s.Member })}
 			r.warnOnce(r.session.Scope.Warnings([]string{c.Name}))
@@ -157,7 +156,7 @@ func (r *opRun) prepare(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			s.job = &job{Deployment: r.Deployment, source: sources[s.task.Component.Name], answers: map[int]gating.GateAnswer{}}
+			s.job = &job{Deployment: r.Deployment, source: sources[s.task.Component.Name], answers: map[int]guards.GateAnswer{}}
 			continue
 		}
 		s.task.Read = func(ctx context.Context) error { return r.read(ctx, i) }

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/approving"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -103,14 +103,14 @@ func (r *opRun) ask(ctx context.Context, index int) (open bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	if gating.RevokedBy(answer) == usedBy {
+	if guards.RevokedBy(answer) == usedBy {
 		answer.Code, answer.Reason = gate.CodeNotApproved, "not approved yet; an earlier run used the last approval"
 	}
 	switch {
 	case answer.Approved && !s.answer.Approved:
 		r.session.Progress(fmt.Sprintf("%s is approved by %s", s.Gate.Name, strings.Join(answer.ApprovedBy, ", ")))
 	case !answer.Approved && r.result.Gate == nil:
-		r.result.Gate, r.result.Waiting, r.result.Shown = &answer, s.document, gating.ShownOf(side)
+		r.result.Gate, r.result.Waiting, r.result.Shown = &answer, s.document, guards.ShownOf(side)
 	}
 	s.answer = answer
 	return answer.Approved, nil

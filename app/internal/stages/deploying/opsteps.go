@@ -9,7 +9,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
@@ -33,7 +33,7 @@ func (r *opRun) read(ctx context.Context, index int) (err error) {
 		err = r.compose(index)
 	}
 	if err != nil {
-		return failure.Refusef("%s:%d: %s: %s", s.File, s.Line, cmp.Or(s.Member, s.Kind), r.session.Words(ctx, err))
+		return repository.Refusef("%s:%d: %s: %s", s.File, s.Line, cmp.Or(s.Member, s.Kind), r.session.Words(ctx, err))
 	}
 	return nil
 }
@@ -76,13 +76,13 @@ func (r *opRun) planStacks(ctx context.Context, s *opStep) error {
 func (r *opRun) readPart(s *opStep) error {
 	text, err := r.host.ReadFile(path.Join(r.session.Input().Project.Dir, s.PlanFile))
 	if errors.Is(err, fs.ErrNotExist) {
-		return failure.Refusef("%s does not exist; have %s write its plan there before this Op runs", s.PlanFile, s.Planner)
+		return repository.Refusef("%s does not exist; have %s write its plan there before this Op runs", s.PlanFile, s.Planner)
 	}
 	if err == nil {
 		err = r.adapt(s, text, "")
 	}
 	if err != nil {
-		return failure.Refusef("%s: %v", s.PlanFile, err)
+		return repository.Refusef("%s: %v", s.PlanFile, err)
 	}
 	return nil
 }
@@ -113,9 +113,9 @@ func (r *opRun) adapt(s *opStep, text []byte, source string) error {
 func (r *opRun) planned(s *opStep, part changeset.Part, source string, nothing bool) error {
 	switch m := part.Member; {
 	case m.Status != changeset.Planned:
-		return failure.Refusef("%s", cmp.Or(m.Error, "it failed to plan"))
+		return repository.Refusef("%s", cmp.Or(m.Error, "it failed to plan"))
 	case m.Provisional:
-		return failure.Refusef("it is planned on mock outputs, which no approval covers; apply what it depends on in an earlier phase")
+		return repository.Refusef("it is planned on mock outputs, which no approval covers; apply what it depends on in an earlier phase")
 	}
 	op, err := r.op.Component.Node.ToValue()
 	if err != nil {
@@ -134,7 +134,7 @@ func (r *opRun) compose(index int) error {
 	}
 	doc, err := changeset.Compose(parts, r.session.Version)
 	if err != nil {
-		return failure.Refusef("%v", err)
+		return repository.Refusef("%v", err)
 	}
 	r.steps[index].document = doc
 	r.host.Show(doc)

@@ -11,13 +11,12 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/recovery"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -81,7 +80,7 @@ func openPullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput) (*Deploy
 		return nil, err
 	}
 	if len(conflicts) > 0 {
-		return nil, failure.Refusef("%s does not merge into %s: conflict in %s; merge or rebase the branch and push", project.Short(in.Head), project.Short(in.BaseTip), strings.Join(conflicts, ", "))
+		return nil, repository.Refusef("%s does not merge into %s: conflict in %s; merge or rebase the branch and push", project.Short(in.Head), project.Short(in.BaseTip), strings.Join(conflicts, ", "))
 	}
 	declared, err := in.declaredAtBase(ctx)
 	if err != nil {
@@ -93,7 +92,7 @@ func openPullEnv(ctx context.Context, st *stage.Stage, in PullEnvInput) (*Deploy
 	}
 	declared = append(declared, checkout.Workspace)
 	own := &pullEnv{in: in, Instance: planning.Instance{Protected: declaredRoots(declared)}, taken: map[string]bool{}}
-	policy := gating.PolicyOf(declared[0].Declaration, project.Env{Name: name, DeclaredAt: in.BaseTip})
+	policy := guards.PolicyOf(declared[0].Declaration, project.Env{Name: name, DeclaredAt: in.BaseTip})
 	d, err := deploymentOf(ctx, st, DeployInput{
 		Site: in.Site, Commit: commit, Member: in.Member, Env: name, Dir: in.Dir, Progress: in.Progress, Follow: in.Follow,
 	}, policy, checkout, &own.Instance)
@@ -149,7 +148,7 @@ func ownCredentials(ctx context.Context, st *stage.Stage, site *repository.Site,
 			return fmt.Errorf("%s credentials of env %s: %w", kind, env, err)
 		}
 		if len(pairs) == 0 {
-			return failure.Refusef("env %s has no %s credentials of its own, and those of a declared environment are never used for it; configure them (--credentials on the command line)", env, kind)
+			return repository.Refusef("env %s has no %s credentials of its own, and those of a declared environment are never used for it; configure them (--credentials on the command line)", env, kind)
 		}
 	}
 	return nil
@@ -178,7 +177,7 @@ func (o *pullEnv) admit(ctx context.Context, d *Deployment, t *executor.Task) er
 	}
 	for _, e := range t.Set.Document.EntriesOf(t.Member()) {
 		if e.Importing {
-			return failure.Refusef("root %s imports %s, which exists outside of %s and would be destroyed with it; import it when the pull request is merged", t.Member(), e.Address, d.in.Env)
+			return repository.Refusef("root %s imports %s, which exists outside of %s and would be destroyed with it; import it when the pull request is merged", t.Member(), e.Address, d.in.Env)
 		}
 	}
 	state, err := stateOf(t)

@@ -8,15 +8,15 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/lists"
-	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/engine/compose"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/parallel"
 	"github.com/chant-bot/chant/engine/fanout"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/run"
 )
 
@@ -43,8 +43,8 @@ type rollout struct {
 	composed [][]string                 // the waves, each group as one
 	refused  map[string]compose.Refusal // fallback reasons
 	// passed returns the gate that let the current wave start. It is nil if there is none.
-	passed func(gating.ManualGates) gating.Question
-	opened gating.GateAnswer // its answer
+	passed func(guards.ManualGates) guards.Question
+	opened guards.GateAnswer // its answer
 
 	mu        sync.Mutex // guards the fields below and the run
 	result    executor.Rollout
@@ -163,7 +163,7 @@ func (r *rollout) start(planned *planning.PlanSet, components ...string) (*job, 
 		steps = append(steps, stepref.All(r.session.Components()[name])...)
 	}
 	r.running = lists.Union(r.running, components)
-	return &job{Deployment: r.Deployment, source: r.in.Sources[components[0]], planned: planned, passed: r.passed, opened: r.opened, save: r.save, answers: map[int]gating.GateAnswer{}}, steps
+	return &job{Deployment: r.Deployment, source: r.in.Sources[components[0]], planned: planned, passed: r.passed, opened: r.opened, save: r.save, answers: map[int]guards.GateAnswer{}}, steps
 }
 
 func (r *rollout) runComponent(ctx context.Context, name string, planned *planning.PlanSet) error {
@@ -269,7 +269,7 @@ func (r *rollout) setGate(ctx context.Context) (open bool, err error) {
 	}
 	plan := r.in.Run.Plan
 	what := fmt.Sprintf("%d components in %d waves: %s", len(plan.Order()), len(plan.Waves), strings.Join(plan.Order(), ", "))
-	r.passed = func(now gating.ManualGates) gating.Question {
+	r.passed = func(now guards.ManualGates) guards.Question {
 		return now.Question(FanOutOp, r.in.Gate, plan.Digest, what)
 	}
 	answer, err := r.passed(gates).Answer(ctx)

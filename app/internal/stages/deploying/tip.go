@@ -7,11 +7,10 @@ import (
 	"fmt"
 	"sync"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -22,7 +21,7 @@ type trustedTip struct {
 	branch string
 	// declaration is the newest valid one that has been fetched, or nil for the deployment's own.
 	declaration *project.Declaration
-	stricter    gates.Stricter
+	stricter    applygates.Stricter
 }
 
 // FollowRules makes the rules at the tip of a remote branch hold beside those that a deployment started with.
@@ -46,7 +45,7 @@ func (d *Deployment) readTip(ctx context.Context) error {
 		return err
 	}
 	declaration, err := site.Declaration(ctx, commit)
-	if failure.ForUser(err) != nil { // an invalid one adds no rules
+	if repository.ForUser(err) != nil { // an invalid one adds no rules
 		return nil
 	} else if err != nil {
 		return err
@@ -57,7 +56,7 @@ func (d *Deployment) readTip(ctx context.Context) error {
 		return err
 	}
 	tip.declaration = declaration
-	tip.stricter = gates.Compare(own, later)
+	tip.stricter = applygates.Compare(own, later)
 	return nil
 }
 
@@ -74,11 +73,11 @@ func (d *Deployment) rulesAt(ctx context.Context, commit string) (project.RuleSe
 }
 
 // beside adds the tip's rules to some gates, if they only change which approvals count.
-func (t *trustedTip) beside(g gating.ManualGates) gating.ManualGates {
+func (t *trustedTip) beside(g guards.ManualGates) guards.ManualGates {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.stricter.Any() && t.stricter.NeedsPlan(nil) == "" {
-		g.Policy = gating.Beside(g.Policy, t.declaration)
+		g.Policy = guards.Beside(g.Policy, t.declaration)
 		g.Binds = new(*g.Binds)
 		g.Binds.Identity = g.Policy.Identity
 	}
@@ -102,7 +101,7 @@ func (j *job) meetsTip(t *executor.Task) bool {
 	if why == "" || t.IsRollback() {
 		return true
 	}
-	j.closed.CompareAndSwap(nil, &gating.GateAnswer{
+	j.closed.CompareAndSwap(nil, &guards.GateAnswer{
 		Op: t.Component.Name, Gate: project.RulesMember, Env: j.in.Env, Member: j.in.Member, Code: gate.CodeUnenforced, Reason: why, Shut: true,
 	})
 	return false

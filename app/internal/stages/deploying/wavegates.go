@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/executor"
 	"github.com/chant-bot/chant/engine/fanout"
 	"github.com/chant-bot/chant/engine/project"
@@ -38,7 +38,7 @@ func (r *rollout) gatedWave(ctx context.Context, k int, due []string) (open bool
 	}
 	wave.Digest = w.Digest.String()
 	r.passed = nil
-	r.opened = gating.GateAnswer{}
+	r.opened = guards.GateAnswer{}
 	if !set.NothingDue() {
 		gates, err := r.gates()
 		if err != nil {
@@ -46,7 +46,7 @@ func (r *rollout) gatedWave(ctx context.Context, k int, due []string) (open bool
 		}
 		what := fmt.Sprintf("wave %d of %d: %s", k, len(r.in.Run.Plan.Waves), strings.Join(due, ", "))
 		side, nothing := set.Side(), set.Nothing()
-		r.passed = func(now gating.ManualGates) gating.Question {
+		r.passed = func(now guards.ManualGates) guards.Question {
 			return now.Question(wave.Op, wave.Gate, w.Digest, what).About(side, nothing)
 		}
 		answer, err := r.passed(gates).Answer(ctx)

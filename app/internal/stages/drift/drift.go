@@ -11,15 +11,14 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -222,15 +221,15 @@ func (in Input) checkSettled(ctx context.Context, st *stage.Stage, p progress) (
 		case errors.Is(err, record.ErrOlder):
 			behind = true
 		case err != nil && commit != "":
-			return nil, failure.Refusef("%s cannot be compared with %s: %v", in.Env, in.Branch, err)
+			return nil, repository.Refusef("%s cannot be compared with %s: %v", in.Env, in.Branch, err)
 		}
 	}
 	if behind && !p.settled {
-		return nil, failure.Refusef("the apply of %s to %s has not finished; check again when it has", project.Short(p.started), in.Env)
+		return nil, repository.Refusef("the apply of %s to %s has not finished; check again when it has", project.Short(p.started), in.Env)
 	}
-	locks, err := statelock.For(st, in.Site, in.Member, in.Env).Read(ctx)
+	locks, err := guards.StateLocksOf(st, in.Site, in.Member, in.Env).Read(ctx)
 	if err == nil && len(locks.Open) > 0 {
-		return nil, failure.Refusef("%s is locked by an unfinished apply; resume or unlock it first", strings.Join(locks.Open[0].Members, ", "))
+		return nil, repository.Refusef("%s is locked by an unfinished apply; resume or unlock it first", strings.Join(locks.Open[0].Members, ", "))
 	}
 	return line, err
 }

@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -31,7 +31,7 @@ func (in Input) waitingRequests(ctx context.Context) (all []request, _ error) {
 	prefix := project.LedgerPrefix(in.Member)
 	open, err := repository.OpenRepairs(snap, prefix, in.Env)
 	for _, r := range open {
-		lines, err := gating.GateLines(snap, prefix, project.OpRepair(r.Number, in.Member))
+		lines, err := guards.GateLines(snap, prefix, project.OpRepair(r.Number, in.Member))
 		if err != nil {
 			return nil, err
 		}
@@ -47,11 +47,11 @@ func plannedMembers(snap *ledger.Snapshot, prefix string, lines []gate.Record) (
 		if l.PlanDigest.IsZero() {
 			continue
 		}
-		doc := gating.ApprovedDocument(snap, prefix, l)
+		doc := guards.ApprovedDocument(snap, prefix, l)
 		if doc == nil {
 			return nil
 		}
-		members = append(members, gates.MembersOf(doc)...)
+		members = append(members, applygates.MembersOf(doc)...)
 	}
 	return members
 }

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine/project"
@@ -114,7 +114,7 @@ func (s *survey) plan(ctx context.Context, st *stage.Stage, commit string) (*pla
 	if err != nil {
 		return nil, err
 	}
-	policy, err := gating.ManualPolicy(declaration, s.Env)
+	policy, err := guards.ManualPolicy(declaration, s.Env)
 	if err != nil {
 		return nil, err
 	}

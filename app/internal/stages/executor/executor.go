@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/stages/recovery"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/report"
@@ -189,7 +189,7 @@ func (ex *Executor) changedInputs(ctx context.Context, t *Task) (moved []run.Inp
 
 // InputChanged is the failure of a step whose plan read an old value, in a run without rounds.
 func InputChanged(member string, read run.InputRead) error {
-	return failure.Refusef("output %s of %s has changed since %s was planned; run this again", read.Output, read.From, member)
+	return repository.Refusef("output %s of %s has changed since %s was planned; run this again", read.Output, read.From, member)
 }
 
 // GatesBefore returns the gates of a step's component up to and including the step.

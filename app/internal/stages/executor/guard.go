@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // Guard reads fresh facts and asks [rootstate.Env.MayStart] about the tasks of one step or group. It runs
@@ -57,7 +57,7 @@ func (ex *Executor) ask(ctx context.Context, unit []string) error {
 	case refusal.Effect == rootstate.Hold:
 		return errGateClosed
 	case refusal.Effect == rootstate.Fail:
-		return &failure.Refusal{Message: refusal.Message}
+		return &repository.Refusal{Message: refusal.Message}
 	}
 	return nil
 }

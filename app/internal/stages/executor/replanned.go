@@ -3,7 +3,7 @@ package executor
 import (
 	"errors"
 
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 )
 
@@ -17,7 +17,7 @@ func (ex *Executor) accept(t *Task, again engine.Planned) error {
 	case uncovered == nil:
 		return err
 	case ex.Uncovered == nil || t.Set.Members[t.Member()].Replanned: // another round would not end
-		return failure.Refusef("root %s was not applied, because %v: %s. List a value that differs each time in volatile, or give the provider an ephemeral resource or an exec block", t.Member(), errUncovered, uncovered.Reason)
+		return repository.Refusef("root %s was not applied, because %v: %s. List a value that differs each time in volatile, or give the provider an ephemeral resource or an exec block", t.Member(), errUncovered, uncovered.Reason)
 	}
 	ex.mu.Lock()
 	defer ex.mu.Unlock()

@@ -3,7 +3,7 @@ package executor
 import (
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/digest"
@@ -41,7 +41,7 @@ type ComponentResult struct {
 	OK        bool               `json:"ok"`
 	Status    fanout.Status      `json:"status"`
 	Records   []StepRecord       `json:"records"`
-	Gate      *gating.GateAnswer `json:"gate,omitempty"` // the gate it stopped at, if any
+	Gate      *guards.GateAnswer `json:"gate,omitempty"` // the gate it stopped at, if any
 	// Waits names the changed input that holds it back.
 	Waits string `json:"waits,omitempty"`
 	// Moved says that it failed only because a target changed after it was planned.
@@ -79,7 +79,7 @@ type Rollout struct {
 	Status  fanout.Status
 	Results []ComponentResult
 	// Gate is the closed gate of the rollout or a wave.
-	Gate *gating.GateAnswer
+	Gate *guards.GateAnswer
 	// Waiting has the plans of the waiting wave.
 	Waiting *WavePlan
 	// Groups and Fallbacks list the groups, and why other components are in none.
@@ -92,17 +92,17 @@ type WavePlan struct {
 	Document *changeset.Document
 	Digest   digest.Digest // set digest of its members
 
-	shown gating.Shown
+	shown guards.Shown
 }
 
 // NewWavePlan returns what the gate of a wave binds.
 func NewWavePlan(set *planning.PlanSet) (*WavePlan, error) {
 	d, err := changeset.WaveDigest(set.Document.Members)
-	return &WavePlan{Document: set.Document, Digest: d, shown: gating.ShownOf(set.Side())}, err
+	return &WavePlan{Document: set.Document, Digest: d, shown: guards.ShownOf(set.Side())}, err
 }
 
 // Shown is what an approver of the wave sees beside the document.
-func (w *WavePlan) Shown() gating.Shown { return w.shown }
+func (w *WavePlan) Shown() guards.Shown { return w.shown }
 
 // Fail records a failure that belongs to none of the component's steps.
 func (r *ComponentResult) Fail(phase, kind, why string) {

@@ -5,7 +5,7 @@ import (
 	"context"
 	"errors"
 
-	"github.com/chant-bot/chant/app/internal/util/parallel"
+	"github.com/chant-bot/chant/engine/drivers/parallel"
 )
 
 // Run returns when no more steps may start. A failed step is recorded in State and is not an

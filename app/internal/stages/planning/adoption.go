@@ -9,7 +9,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/statecheck"
-	"github.com/chant-bot/chant/app/internal/util/parallel"
+	"github.com/chant-bot/chant/engine/drivers/parallel"
 	"github.com/chant-bot/chant/engine/report"
 )
 

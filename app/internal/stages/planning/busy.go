@@ -6,14 +6,14 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/statelock"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // Estate returns the members that a session would plan, and how they are related.
@@ -34,10 +34,10 @@ func Estate(ctx context.Context, s *Session) (rootstate.Estate, error) {
 // LeaveOut skips the members that wait for another apply. Each gets a placeholder instead of a plan, which no approval
 // covers. Call it after setting Open and Applied.
 func LeaveOut(in *PlanInput, busy map[string]record.Stop) {
-	open := statelock.Locked{}
+	open := guards.Locked{}
 	maps.Copy(open, in.Open)
 	for name, stop := range busy {
-		open[name] = failure.Refusef("%s %s", name, stop)
+		open[name] = repository.Refusef("%s %s", name, stop)
 	}
 	for _, c := range in.Project.Components {
 		if slices.ContainsFunc(stepref.Members(c), func(ref stepref.Ref) bool { return busy[ref.Member()].Busy() }) {

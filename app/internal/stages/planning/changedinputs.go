@@ -12,11 +12,11 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/applygates"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -178,8 +178,8 @@ func (in PlanInput) droppedInputs(before *scanning.Scan, name, member string, in
 		old := before.Root(name)
 		root := in.scope.Root(member)
 		dropped = slices.Concat(dropped,
-			gates.Displaced(before.PathsIn(old, old.VarFiles), in.scope.PathsIn(root, root.VarFiles)),
-			gates.Displaced(before.PathsIn(old, old.BackendFiles), in.scope.PathsIn(root, root.BackendFiles)))
+			applygates.Displaced(before.PathsIn(old, old.VarFiles), in.scope.PathsIn(root, root.VarFiles)),
+			applygates.Displaced(before.PathsIn(old, old.BackendFiles), in.scope.PathsIn(root, root.BackendFiles)))
 		unused := lists.Without(then.Uses, now.Uses)
 		for _, file := range files {
 			if slices.Contains(unused, path.Dir(file)) {

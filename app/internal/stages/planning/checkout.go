@@ -5,8 +5,8 @@ import (
 	"context"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/statecheck"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 )
 
@@ -44,7 +44,7 @@ func (p *planner) checkOldCheckoutName(ctx context.Context, target engine.Target
 	session := *p.Session
 	session.in.oldCheckoutName = true
 	if old := (&planner{Session: &session, outputs: p.outputs}).inspect(ctx, target.Member).Stored; old != nil && old.Resources > 0 {
-		return failure.Refusef("the state of root %s depends on the name of the checkout, which is now %q; an earlier release stored %s under the sandbox's name. Migrate that state, or write its location out in the configuration",
+		return repository.Refusef("the state of root %s depends on the name of the checkout, which is now %q; an earlier release stored %s under the sandbox's name. Migrate that state, or write its location out in the configuration",
 			target.Member, target.CheckoutName, statecheck.Resources(old.Resources))
 	}
 	return nil

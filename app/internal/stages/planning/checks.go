@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/statecheck"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -28,7 +28,7 @@ func uniqueNames(members []*member) error {
 				return scanning.NameTakenError(one.Ref)
 			}
 		}
-		return failure.Refusef("%s:%d: two steps plan member %q; give each step a root of its own", m.Step().File, m.Step().Line, m.name)
+		return repository.Refusef("%s:%d: two steps plan member %q; give each step a root of its own", m.Step().File, m.Step().Line, m.name)
 	}
 	return nil
 }
@@ -49,15 +49,15 @@ func (s *Session) CheckRunnable(names []string) error {
 		c := s.components[name]
 		switch {
 		case c == nil:
-			return failure.Refusef("component %q is not declared at %s; declared: %s", name, project.Short(s.in.Checkout.Commit), strings.Join(slices.Sorted(maps.Keys(s.components)), ", "))
+			return repository.Refusef("component %q is not declared at %s; declared: %s", name, project.Short(s.in.Checkout.Commit), strings.Join(slices.Sorted(maps.Keys(s.components)), ", "))
 		case c.Excluded != "":
-			return &failure.Refusal{Message: c.Excluded}
+			return &repository.Refusal{Message: c.Excluded}
 		case s.Scope.Conflicts[name] != nil:
 			return s.Scope.Conflicts[name]
 		}
 		for _, step := range c.OnFailure(c.Steps()...) {
 			if !step.IsCommand() {
-				return failure.Refusef(`%s:%d: component %s has an onFailure, which is not supported for this kind of step; use a "command" step, or remove it`, step.File, step.Line, name)
+				return repository.Refusef(`%s:%d: component %s has an onFailure, which is not supported for this kind of step; use a "command" step, or remove it`, step.File, step.Line, name)
 			}
 		}
 		for i, step := range c.WithRollback().Steps() {
@@ -65,7 +65,7 @@ func (s *Session) CheckRunnable(names []string) error {
 			case step.Gate == nil && s.checkStep(ref) != nil:
 				return s.checkStep(ref)
 			case step.Gate != nil && ref.IsRollback():
-				return failure.Refusef("%s:%d: a rollback cannot wait at a gate; remove the step", step.File, step.Line)
+				return repository.Refusef("%s:%d: a rollback cannot wait at a gate; remove the step", step.File, step.Line)
 			}
 		}
 	}
@@ -82,7 +82,7 @@ func (p *planner) refuseUndeclared(m *member) error {
 		}
 		name, _, _ := strings.Cut(read.Output, ".")
 		if declared, understood := p.declares(from, name); understood && !declared {
-			return failure.Refusef("%s:%d: %s reads the output %q of %s, which does not declare it; declare it there or correct the name", m.Step().File, read.Line, m.name, name, read.Component)
+			return repository.Refusef("%s:%d: %s reads the output %q of %s, which does not declare it; declare it there or correct the name", m.Step().File, read.Line, m.name, name, read.Component)
 		}
 	}
 	return nil

@@ -10,11 +10,10 @@ import (
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/parallel"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -46,7 +45,7 @@ type claimReader struct {
 func (r claimReader) read(ctx context.Context) (map[string]string, error) {
 	type answer struct {
 		at    scanning.PlacedStep
-		other leftovers.Other
+		other kinds.OtherStep
 		err   error
 	}
 	var answers []*answer
@@ -55,14 +54,14 @@ func (r claimReader) read(ctx context.Context) (map[string]string, error) {
 	}
 	const atOnce = 4
 	parallel.Each(atOnce, answers, func(a *answer) { a.other, a.err = r.resourcesOf(ctx, a.at) })
-	var others []leftovers.Other
+	var others []kinds.OtherStep
 	for _, a := range answers {
 		if err := cmp.Or(ctx.Err(), a.err); err != nil {
 			return nil, err
 		}
 		others = append(others, a.other)
 	}
-	return leftovers.Claims(others), nil
+	return kinds.ClaimsOf(others), nil
 }
 
 func (r claimReader) otherSteps() (steps []scanning.PlacedStep) {
@@ -105,8 +104,8 @@ func (r claimReader) isHere(at scanning.PlacedStep) bool {
 
 // resourcesOf lists the resources of one step. An error counts only for a step of this project and environment, because the
 // credentials may have no access to the others.
-func (r claimReader) resourcesOf(ctx context.Context, at scanning.PlacedStep) (leftovers.Other, error) {
-	other := leftovers.Other{Member: at.Member(), SameEnv: r.isHere(at)}
+func (r claimReader) resourcesOf(ctx context.Context, at scanning.PlacedStep) (kinds.OtherStep, error) {
+	other := kinds.OtherStep{Member: at.Member(), SameEnv: r.isHere(at)}
 	if at.Env.Name != r.in.Env.Name {
 		other.Member += " of environment " + at.Env.Name
 	}

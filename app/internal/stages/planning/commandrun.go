@@ -6,13 +6,13 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/kinds/command"
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/stages/planning/upstream"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -38,22 +38,22 @@ func (s *Session) RunCommand(ctx context.Context, o *Outputs, ref stepref.Ref, s
 	if err != nil {
 		return err
 	}
-	call := command.Call{
+	call := kinds.CommandCall{
 		Command: declared, Checkout: s.in.Checkout.Dir, Dir: s.in.Project.Dir, Files: files.Files(), Credentials: identity[0].Credentials, Ready: ready,
 		Env: []string{"CHANT_ENV=" + s.in.Env.Name, "CHANT_COMPONENT=" + ref.Component.Name, "CHANT_STEP=" + ref.Member()},
 	}
 	if err := o.addVariables(ctx, &call, ref, step, sink); err != nil {
 		return err
 	}
-	err = command.Run(ctx, s.Drivers.Runtime(s.purpose), call, sink)
+	err = kinds.RunCommand(ctx, s.Drivers.Runtime(s.purpose), call, sink)
 	if told, ok := errors.AsType[*engine.Told](err); ok {
-		return failure.Refusef("%s:%d: %v", step.File, step.Line, told)
+		return repository.Refusef("%s:%d: %v", step.File, step.Line, told)
 	}
 	return err
 }
 
 // addVariables adds a command's "env" to its call. A missing output is an error, except in an onFailure command.
-func (o *Outputs) addVariables(ctx context.Context, call *command.Call, ref stepref.Ref, step project.Step, sink engine.Sink) error {
+func (o *Outputs) addVariables(ctx context.Context, call *kinds.CommandCall, ref stepref.Ref, step project.Step, sink engine.Sink) error {
 	_, reads, _ := stepref.ResolveEnv(step, o.session.in.Env)
 	var sources []string
 	for _, read := range reads {
@@ -63,7 +63,7 @@ func (o *Outputs) addVariables(ctx context.Context, call *command.Call, ref step
 	values, missing, err := u.Resolve(step, o.session.in.Env)
 	for _, read := range missing {
 		if step == ref.Step() {
-			return cmp.Or(u.Errs[read.Component], failure.Refusef("%s:%d: command.env: %s has no value; declare that output, or correct the name", step.File, read.Line, read))
+			return cmp.Or(u.Errs[read.Component], repository.Refusef("%s:%d: command.env: %s has no value; declare that output, or correct the name", step.File, read.Line, read))
 		}
 		sink(read.String() + " has no value")
 	}

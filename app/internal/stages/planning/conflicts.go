@@ -9,9 +9,8 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -24,7 +23,7 @@ func (in PullInput) checkConflicts(ctx context.Context, st *stage.Stage, merged 
 	if len(conflicts) == 0 {
 		return nil
 	}
-	refusal := failure.Refusef("does not merge into %s: conflict in %s; merge or rebase the branch and push", in.BaseBranch, strings.Join(conflicts, ", "))
+	refusal := repository.Refusef("does not merge into %s: conflict in %s; merge or rebase the branch and push", in.BaseBranch, strings.Join(conflicts, ", "))
 	if slices.ContainsFunc(conflicts, func(file string) bool {
 		return project.IsDeclaration(file) || slices.Contains(checkoutFiles, path.Base(file))
 	}) {
@@ -32,7 +31,7 @@ func (in PullInput) checkConflicts(ctx context.Context, st *stage.Stage, merged 
 	}
 	for _, commit := range []string{merged, in.BaseTip, in.Head} {
 		read, err := in.readsAny(ctx, st, commit, conflicts)
-		switch invalid := failure.ForUser(err) != nil; {
+		switch invalid := repository.ForUser(err) != nil; {
 		case read, invalid && commit == merged:
 			return refusal
 		case err != nil && !invalid: // an invalid side is no error, because the other may correct it

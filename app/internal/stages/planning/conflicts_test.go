@@ -7,7 +7,7 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 )
 
@@ -58,7 +58,7 @@ func TestWhichConflictsFailAPlan(t *testing.T) {
 			}
 			st := &stage.Stage{Kinds: stagetest.Kinds(), Dir: t.TempDir(), DefaultEnv: "local", NewID: rand.Text}
 			err = in.checkConflicts(t.Context(), st, merged, conflicts)
-			if (err != nil) != tt.fails || tt.fails && (failure.ForUser(err) == nil || !strings.Contains(err.Error(), "conflict in "+tt.file)) {
+			if (err != nil) != tt.fails || tt.fails && (repository.ForUser(err) == nil || !strings.Contains(err.Error(), "conflict in "+tt.file)) {
 				t.Errorf("got %v, want a failure: %v", err, tt.fails)
 			}
 		})

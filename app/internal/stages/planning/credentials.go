@@ -9,9 +9,8 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/project"
@@ -78,7 +77,7 @@ func (l logins) login(ctx context.Context, step string, targets []engine.Target)
 	}
 	for _, t := range targets {
 		if l.entryOf(t.Member).Name != entry.Name {
-			return done, engine.Tell(failure.Refusef("%s and %s were planned together, and now have different credentials; restore the server's credentials entries, or apply again", targets[0].Member, t.Member))
+			return done, engine.Tell(repository.Refusef("%s and %s were planned together, and now have different credentials; restore the server's credentials entries, or apply again", targets[0].Member, t.Member))
 		}
 		if err := l.checkGrant(ctx, t.Member); err != nil {
 			return done, err

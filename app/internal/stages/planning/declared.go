@@ -5,9 +5,9 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
 )
 
 // Declared gives package history the members, inputs and settings of a session's project, at any commit.

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/removals"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/plans/terraform"
@@ -60,11 +60,11 @@ func (p *planner) planRemoval(ctx context.Context, m *member, r *scoping.Removal
 	switch unit := old.Scope.UnitOf(m.name); {
 	case err != nil:
 	case len(step.planned.Unknown) > 0:
-		err = failure.Refusef("its input %s has no value any more; restore that output", step.planned.Unknown[0])
+		err = repository.Refusef("its input %s has no value any more; restore that output", step.planned.Unknown[0])
 	case unit != nil && unit.Protected:
-		err = failure.Refusef("its Terragrunt configuration sets prevent_destroy; restore the unit, and remove that setting first")
+		err = repository.Refusef("its Terragrunt configuration sets prevent_destroy; restore the unit, and remove that setting first")
 	case r.Undecided && !step.planned.Planned.NoChanges:
-		return p.cannotDestroy(ctx, m.name, failure.Refusef("it %s, so restore it with that field to delete %s", leftovers.NoDelete, leftovers.Some(addressesOf(step.part))))
+		return p.cannotDestroy(ctx, m.name, repository.Refusef("it %s, so restore it with that field to delete %s", kinds.NoDelete, kinds.SomeNames(addressesOf(step.part))))
 	default:
 		m.planned.Planned = step.planned.Planned
 		m.part = step.part
@@ -97,8 +97,8 @@ func (p *planner) cannotDestroy(ctx context.Context, root string, cause error) e
 	switch _, told := errors.AsType[*engine.Told](cause); {
 	case told:
 		return engine.Tell(fmt.Errorf("%s: %w", why, cause))
-	case failure.ForUser(cause) != nil:
-		return failure.Refusef("%s: %s", why, p.Words(ctx, cause))
+	case repository.ForUser(cause) != nil:
+		return repository.Refusef("%s: %s", why, p.Words(ctx, cause))
 	}
 	return cause
 }

@@ -3,7 +3,7 @@ package planning
 import (
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -44,7 +44,7 @@ func (p *PlanSet) PrintWarnings(progress func(string)) {
 func (p *PlanSet) RunsCode() map[string]report.RunsCode {
 	out := map[string]report.RunsCode{}
 	for name, m := range p.Members {
-		if code := gating.CodeRow(m.Planned.Code); code != nil {
+		if code := guards.CodeRow(m.Planned.Code); code != nil {
 			out[name] = *code
 		}
 	}

@@ -8,22 +8,22 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 )
 
 // withEarlier adds to the target of a step without a Terraform state what the step has deployed before, and what other
 // steps declare. Its driver needs both to decide which resources to delete.
-func (p *planner) withEarlier(ctx context.Context, m *member, target engine.Target) (leftovers.Step, error) {
+func (p *planner) withEarlier(ctx context.Context, m *member, target engine.Target) (kinds.StepToPlan, error) {
 	now := cmp.Or(p.current, p)
-	step := leftovers.Step{Target: target}
+	step := kinds.StepToPlan{Target: target}
 	if !stepref.IsStateless(m.Ref) || p.in.instance != nil || p.Scope.Steps[m.ID()] == nil {
 		return step, nil
 	}
@@ -44,7 +44,7 @@ func (p *planner) withEarlier(ctx context.Context, m *member, target engine.Targ
 			return step, err
 		}
 		if version.problem != "" {
-			m.notices = lists.Union(m.notices, []string{leftovers.Unreadable(m.name, commit, version.problem)})
+			m.notices = lists.Union(m.notices, []string{kinds.UnreadableNotice(m.name, commit, version.problem)})
 		} else if version.found {
 			version.Unfinished = commit != runs.Applied
 			step.Target.Earlier = append(step.Target.Earlier, version.EarlierStep)
@@ -106,8 +106,8 @@ func (p *planner) versionAt(ctx context.Context, m *member, target engine.Target
 	checkout, err := now.Scope.History.CheckoutAt(ctx, commit)
 	at, found := scanning.StepsAt(checkout, now.in.Project.Member, now.in.Env)[m.name]
 	switch {
-	case failure.ForUser(err) != nil: // such as a submodule that is gone
-		return version{problem: failure.ForUser(err).Error()}, nil //nolint:nilerr // no later commit can correct it
+	case repository.ForUser(err) != nil: // such as a submodule that is gone
+		return version{problem: repository.ForUser(err).Error()}, nil //nolint:nilerr // no later commit can correct it
 	case !found && touched && scanning.HasComponentStep(checkout, now.in.Project.Member, m.Ref):
 		return version{problem: "it was not in environment " + now.in.Env.Name}, nil
 	case err != nil, !found, at.Step().Kind != target.Kind:

@@ -9,8 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
@@ -34,7 +33,7 @@ func (l logins) checkGrant(ctx context.Context, member string) error {
 	if granted, err := l.stage.Credentials.Granted(ctx, l.site.Repo, l.env, e, id); granted || err != nil {
 		return err
 	}
-	return engine.Tell(failure.Refusef("%q in the directory %q is new, renamed or moved, so it does not get the credentials %s yet. One of %s can allow that with this comment:\n\nchant grant %s %s %s",
+	return engine.Tell(repository.Refusef("%q in the directory %q is new, renamed or moved, so it does not get the credentials %s yet. One of %s can allow that with this comment:\n\nchant grant %s %s %s",
 		member, dir, e.Name, strings.Join(e.Owners, ", "), l.env, e.Name, id))
 }
 

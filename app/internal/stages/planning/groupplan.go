@@ -9,14 +9,13 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/stages/planning/upstream"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/compose"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
@@ -141,7 +140,7 @@ func (p *planner) resolveInGroup(m *member, g compose.Group, plan *GroupPlan, ou
 	within := map[string]bool{}
 	for _, read := range missing {
 		if read.Source != project.FromOutput || !slices.Contains(g.Members, read.Component) || len(read.Path) < 2 || read.Path[0] != "vars" {
-			return nil, failure.Refusef("%s:%d: a group cannot pass %s to a variable", m.Step().File, read.Line, read)
+			return nil, repository.Refusef("%s:%d: a group cannot pass %s to a variable", m.Step().File, read.Line, read)
 		}
 		from := p.components[read.Component]
 		plan.Reads[m.name] = append(plan.Reads[m.name], engine.GroupRead{Member: from.MemberOf(from.Steps()[0]), Output: read.Output, Path: read.Path[1:]})

@@ -12,13 +12,13 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
-	"github.com/chant-bot/chant/app/internal/util/parallel"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/compose"
+	"github.com/chant-bot/chant/engine/drivers/parallel"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
 	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
 	"github.com/chant-bot/chant/engine/run"
@@ -208,7 +208,7 @@ func (p *planner) planNew(ctx context.Context, groups []compose.Group, planned m
 	})
 	for _, g := range due {
 		if err := planned[groupKey(g)].interrupted; err != nil {
-			return failure.Refusef("planning %s: %v", strings.Join(g.Members, ", "), err)
+			return repository.Refusef("planning %s: %v", strings.Join(g.Members, ", "), err)
 		}
 	}
 	return ctx.Err()

@@ -7,13 +7,13 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/statecheck"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
-	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/engine/compose"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/parallel"
+	"github.com/chant-bot/chant/engine/lists"
 )
 
 // Incremental plans each step when a deployment reaches it. Its upstreams have applied by then, so a missing input is
@@ -56,7 +56,7 @@ func (inc *Incremental) plan(ctx context.Context, p *planner, m *member) error {
 		missing = append(missing, read.String())
 	}
 	if len(missing) > 0 {
-		return failure.Refusef("%s:%d: %s has no value for %s; deploy its source first, or correct the name", m.Step().File, m.planned.Unknown[0].Line, m.name, strings.Join(missing, ", "))
+		return repository.Refusef("%s:%d: %s has no value for %s; deploy its source first, or correct the name", m.Step().File, m.planned.Unknown[0].Line, m.name, strings.Join(missing, ", "))
 	}
 	return cmp.Or(inc.accept(m), p.addChangedInputs(ctx, []*member{m}))
 }
@@ -75,7 +75,7 @@ func (inc *Incremental) accept(m *member) error {
 	case other == "":
 		return nil
 	case in.instance != nil:
-		return failure.Refusef("roots %s and %s share one state in workspace %s; give each a state of its own (workspace_dir of a local backend, key of s3)", other, m.name, in.Env.Name)
+		return repository.Refusef("roots %s and %s share one state in workspace %s; give each a state of its own (workspace_dir of a local backend, key of s3)", other, m.name, in.Env.Name)
 	default:
 		return statecheck.SharedStateError(other, m.name)
 	}

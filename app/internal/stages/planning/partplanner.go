@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/selecting"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/engine/graph"
@@ -53,7 +53,7 @@ func OpenParts(ctx context.Context, st *stage.Stage, in PullInput, like Part) (*
 	parts := &PartPlanner{release: release}
 	err = ErrOtherBasis
 	if all := in.wanted(trust.Declaration.EnvsOf(in.BaseBranch, st.DefaultEnv), checkout.Workspace.Projects); len(all) == 1 {
-		err = parts.open(ctx, st, in, gating.PolicyOf(trust.Declaration, all[0].env), checkout, all[0], mergeBase)
+		err = parts.open(ctx, st, in, guards.PolicyOf(trust.Declaration, all[0].env), checkout, all[0], mergeBase)
 	}
 	if err == nil && parts.planner().basis(parts.selection) != like.Basis {
 		err = ErrOtherBasis
@@ -65,7 +65,7 @@ func OpenParts(ctx context.Context, st *stage.Stage, in PullInput, like Part) (*
 	return parts, nil
 }
 
-func (pp *PartPlanner) open(ctx context.Context, st *stage.Stage, in PullInput, p gating.Policy, checkout *repository.Checkout, at envProject, mergeBase string) error {
+func (pp *PartPlanner) open(ctx context.Context, st *stage.Stage, in PullInput, p guards.Policy, checkout *repository.Checkout, at envProject, mergeBase string) error {
 	p, err := in.inForce(ctx, p, at.project.Member)
 	if err != nil {
 		return err

@@ -17,19 +17,18 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/removals"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
 	"github.com/chant-bot/chant/app/internal/stages/planning/selecting"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/drivers/parallel"
 	"github.com/chant-bot/chant/engine/graph"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -77,7 +76,7 @@ type PlanInput struct {
 	Ending func()
 
 	// Open lists locked members, which are neither planned nor read.
-	Open statelock.Locked
+	Open guards.Locked
 
 	// These are set by NewSession, and shared by the copies of its input.
 	scope    *scoping.Scope
@@ -277,7 +276,7 @@ func (p *planner) compose(members []*member) (*PlanSet, error) {
 		unit.Group = m.planned.Group
 		m.planned.Planned.Details.Unchecked = p.unchecked(m)
 		if !m.elsewhere && !m.planned.Planned.Reused { // those plans are masked already, and masking twice changes the hashes
-			m.planned.Planned.Evidence = m.planned.Planned.Evidence.Masked(gating.LooksSecret, redact.Replace)
+			m.planned.Planned.Evidence = m.planned.Planned.Evidence.Masked(guards.LooksSecret, redact.Replace)
 		}
 		p.noteUncomparable(&m.planned.Planned)
 		earliest := set.started.IsZero() || m.started.Before(set.started)

@@ -8,16 +8,15 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/planning/selecting"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
@@ -52,11 +51,11 @@ type PlanSet struct {
 	StateChanges []string `json:"stateChanges,omitempty"`
 
 	started time.Time // when another worker began the earliest part of this plan
-	origin  *gating.Origin
+	origin  *guards.Origin
 	adopted []report.RootState
-	uses    map[string][]string // see gating.Origin
-	renamed map[string]string   // see gating.Origin
-	rules   string              // see gating.Origin
+	uses    map[string][]string // see guards.Origin
+	renamed map[string]string   // see guards.Origin
+	rules   string              // see guards.Origin
 	dir     string              // where the plans are saved; empty in a stored set, which uses the run directory
 }
 
@@ -107,7 +106,7 @@ func (p *PlanSet) Side() cover.Side {
 			changed[name] = m.Planned.ChangedInputs
 		}
 		if u := m.Planned.Unhidden; u != nil {
-			side = side.WithUnhidden(u.Part, u.Evidence.Masked(gating.LooksSecret, redact.Replace))
+			side = side.WithUnhidden(u.Part, u.Evidence.Masked(guards.LooksSecret, redact.Replace))
 		}
 	}
 	return side.WithChangedInputs(changed).WithInputs(inputs)
@@ -137,8 +136,8 @@ func (p *PlanSet) NotRun() map[string]bool {
 }
 
 // Shown returns what an approval of this plan stores in addition to the change set.
-func (p *PlanSet) Shown() gating.Shown {
-	shown := gating.ShownOf(p.Side())
+func (p *PlanSet) Shown() guards.Shown {
+	shown := guards.ShownOf(p.Side())
 	shown.Origin = p.origin
 	return shown
 }
@@ -157,7 +156,7 @@ func (p *PlanSet) NothingDue() bool {
 func (p *PlanSet) LockIDs() []string {
 	var ids []string
 	for _, m := range p.Members {
-		if o, is := errors.AsType[statelock.LockedError](m.Cause); is {
+		if o, is := errors.AsType[guards.LockedError](m.Cause); is {
 			ids = lists.Union(ids, []string{o.ID})
 		}
 	}
@@ -170,7 +169,7 @@ func (p *PlanSet) LockMessage() string {
 	var messages []string
 	for _, u := range p.Units {
 		if m := p.Members[u.Member]; m != nil {
-			if _, is := errors.AsType[statelock.LockedError](m.Cause); is {
+			if _, is := errors.AsType[guards.LockedError](m.Cause); is {
 				messages = lists.Union(messages, []string{m.Error})
 			}
 		}

@@ -9,9 +9,8 @@ import (
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/declare"
@@ -133,7 +132,7 @@ func (s *Session) runPolicies(ctx context.Context, m *member, planned *engine.Pl
 	}
 	run := s.Drivers.Runtime(stage.ForPlan).RunChecks
 	if run == nil {
-		return failure.Refusef("policy %s needs a sandbox to check %s, and this program configured none; use the chant command or server", checks[0].Name, m.name)
+		return repository.Refusef("policy %s needs a sandbox to check %s, and this program configured none; use the chant command or server", checks[0].Name, m.name)
 	}
 	return run(ctx, engine.Target{Member: m.name, Checks: checks}, planned, sink)
 }

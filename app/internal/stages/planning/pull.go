@@ -8,13 +8,12 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/impact"
-	"github.com/chant-bot/chant/app/internal/rules/waiting"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/mergestatus"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/central"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/report"
@@ -43,7 +42,7 @@ type PullInput struct {
 
 // PullPlan is the plan of a pull request for one environment and project.
 type PullPlan struct {
-	Policy gating.Policy
+	Policy guards.Policy
 	Member string
 	Set    *PlanSet // nil when nothing was planned
 	Tree   string   // git tree planned, "" if a conflict prevents a plan
@@ -73,7 +72,7 @@ func PlanPull(ctx context.Context, st *stage.Stage, in PullInput) ([]PullPlan, T
 	}
 	trust, problem := in.trust(ctx, commit)
 	problem = cmp.Or(in.checkConflicts(ctx, st, commit, conflicts), problem)
-	if problem != nil && failure.ForUser(problem) == nil {
+	if problem != nil && repository.ForUser(problem) == nil {
 		return nil, Trust{}, problem
 	}
 	if problem != nil {
@@ -81,7 +80,7 @@ func PlanPull(ctx context.Context, st *stage.Stage, in PullInput) ([]PullPlan, T
 	}
 	checkout, release, err := repository.Borrow(ctx, in.Site, commit, filepath.Join(in.Dir, "tree"))
 	if err != nil {
-		if problem := failure.ForUser(err); problem != nil {
+		if problem := repository.ForUser(err); problem != nil {
 			return in.failedPlans(ctx, trust, st.DefaultEnv, mergeBase, problem)
 		}
 		return nil, Trust{}, err
@@ -94,7 +93,7 @@ func PlanPull(ctx context.Context, st *stage.Stage, in PullInput) ([]PullPlan, T
 		if i < len(all)-1 {
 			in.Ending = nil
 		}
-		plan, err := planPullProject(ctx, st, in, gating.PolicyOf(trust.Declaration, one.env), checkout, one.project, mergeBase)
+		plan, err := planPullProject(ctx, st, in, guards.PolicyOf(trust.Declaration, one.env), checkout, one.project, mergeBase)
 		if err != nil {
 			return nil, Trust{}, err
 		}
@@ -115,7 +114,7 @@ func (in PullInput) Fail(ctx context.Context, st *stage.Stage, problem error) ([
 		return nil, Trust{}, err
 	}
 	base, err := in.Site.Declaration(ctx, in.BaseTip)
-	if err != nil && failure.ForUser(err) == nil {
+	if err != nil && repository.ForUser(err) == nil {
 		return nil, Trust{}, err
 	}
 	// If the base has no valid declaration, the requested environment is one that only the head declares.
@@ -170,7 +169,7 @@ func (in PullInput) trust(ctx context.Context, mergeResult string) (Trust, error
 	head, headErr := in.Site.Declaration(ctx, mergeResult)
 	if baseErr == nil && errors.Is(headErr, project.ErrNoDeclaration) {
 		// If this passed, a single reviewer could remove every requirement for approvals.
-		headErr = failure.Refusef("this removes %s, and with it the approval rules; to stop using chant, have an administrator merge it despite this status", base.File)
+		headErr = repository.Refusef("this removes %s, and with it the approval rules; to stop using chant, have an administrator merge it despite this status", base.File)
 	}
 	if headErr != nil {
 		return Trust{Declaration: base, commit: in.BaseTip}, headErr
@@ -179,7 +178,7 @@ func (in PullInput) trust(ctx context.Context, mergeResult string) (Trust, error
 		return Trust{Declaration: base, commit: in.BaseTip}, err
 	}
 	if baseErr != nil {
-		if failure.ForUser(baseErr) == nil {
+		if repository.ForUser(baseErr) == nil {
 			return Trust{}, baseErr
 		}
 		return Trust{Declaration: head, commit: mergeResult}, nil
@@ -187,7 +186,7 @@ func (in PullInput) trust(ctx context.Context, mergeResult string) (Trust, error
 	return Trust{Declaration: base, Changed: project.TrustChanged(base, head), commit: in.BaseTip}, nil
 }
 
-func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p gating.Policy, checkout *repository.Checkout, proj project.Project, mergeBase string) (PullPlan, error) {
+func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p guards.Policy, checkout *repository.Checkout, proj project.Project, mergeBase string) (PullPlan, error) {
 	p, err := in.inForce(ctx, p, proj.Member)
 	if err != nil {
 		return PullPlan{}, err
@@ -196,7 +195,7 @@ func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p gatin
 	started := st.Now()
 	set, err := PlanMembers(ctx, st, in.planInput(p, checkout, proj, mergeBase))
 	if err != nil {
-		problem := failure.ForUser(err)
+		problem := repository.ForUser(err)
 		if problem == nil {
 			return PullPlan{}, err
 		}
@@ -222,15 +221,15 @@ func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p gatin
 	return plan, nil
 }
 
-func (in PullInput) inForce(ctx context.Context, p gating.Policy, member string) (gating.Policy, error) {
+func (in PullInput) inForce(ctx context.Context, p guards.Policy, member string) (guards.Policy, error) {
 	snap, err := in.Site.Snapshot(ctx)
 	if err != nil {
-		return gating.Under(p, repository.Enforced(in.Site, p.Env.Name)), nil //nolint:nilerr // the record and the apply still check
+		return guards.Under(p, repository.Enforced(in.Site, p.Env.Name)), nil //nolint:nilerr // the record and the apply still check
 	}
-	return gating.InForce(ctx, in.Site, snap, p, member)
+	return guards.InForce(ctx, in.Site, snap, p, member)
 }
 
-func (in PullInput) planInput(p gating.Policy, checkout *repository.Checkout, proj project.Project, mergeBase string) PlanInput {
+func (in PullInput) planInput(p guards.Policy, checkout *repository.Checkout, proj project.Project, mergeBase string) PlanInput {
 	return PlanInput{
 		Site: in.Site, Checkout: checkout, Project: proj, Env: p.Env, Envs: p.Envs,
 		Base: mergeBase, Head: in.Head, Onto: in.BaseTip, Paths: p.Paths, RunDir: filepath.Join(in.Dir, "runs", SafeName(p.Env.Name+"-"+proj.Member)),
@@ -239,7 +238,7 @@ func (in PullInput) planInput(p gating.Policy, checkout *repository.Checkout, pr
 }
 
 // address sets a report's pull request, environment and gate.
-func (in PullInput) address(r *report.Report, p gating.Policy, member, mergeBase string) {
+func (in PullInput) address(r *report.Report, p guards.Policy, member, mergeBase string) {
 	r.Env = p.Env.Name
 	r.Member = member
 	r.Base = mergeBase
@@ -254,7 +253,7 @@ func (in PullInput) address(r *report.Report, p gating.Policy, member, mergeBase
 }
 
 // FailedReport returns the report of a project that failed to plan.
-func (in PullInput) FailedReport(p gating.Policy, member, mergeBase string, problem error) (report.Report, error) {
+func (in PullInput) FailedReport(p guards.Policy, member, mergeBase string, problem error) (report.Report, error) {
 	r, err := report.New(report.Plan, nil, nil)
 	if err != nil {
 		return report.Report{}, err
@@ -278,7 +277,7 @@ func (in PullInput) failedPlans(ctx context.Context, trust Trust, defaultEnv, me
 		if in.skips(at.Env) || !in.wantsProject(at.Member) {
 			continue
 		}
-		p := gating.PolicyOf(b.Declaration, at.Env)
+		p := guards.PolicyOf(b.Declaration, at.Env)
 		r, err := in.FailedReport(p, at.Member, mergeBase, problem)
 		if err != nil {
 			return nil, trust, err
@@ -303,7 +302,7 @@ func (in PullInput) Bound(ctx context.Context) (repository.Bound, error) {
 		return repository.Bound{}, err
 	}
 	trust, problem := in.trust(ctx, commit)
-	if problem != nil && failure.ForUser(problem) == nil {
+	if problem != nil && repository.ForUser(problem) == nil {
 		return repository.Bound{}, problem
 	}
 	return in.bound(ctx, trust)
@@ -367,12 +366,12 @@ func PlanStatus(p *PlanSet) report.Status {
 func refuseObstacles(site *repository.Site, base, head *project.Declaration) error {
 	for _, env := range head.Envs("") {
 		rules := repository.Enforced(site, env.Name)
-		switch added := impact.Added(base, head, env, rules); {
+		switch added := central.AddedObstacles(base, head, env, rules); {
 		case len(added) == 0:
-		case added[0].Code == impact.InCI:
-			return failure.Refusef("%s:%d: %s", head.File, env.Line, waiting.ForCI(env.Name, rules[0]).Description)
+		case added[0].Code == central.ObstacleInCI:
+			return repository.Refusef("%s:%d: %s", head.File, env.Line, mergestatus.WaitForCI(env.Name, rules[0]).Description)
 		default:
-			return failure.Refusef("%s:%d: under the server's rules, %s; change the declaration, or ask %s", head.File, env.Line, added[0].Message, rules[0].Contact)
+			return repository.Refusef("%s:%d: under the server's rules, %s; change the declaration, or ask %s", head.File, env.Line, added[0].Message, rules[0].Contact)
 		}
 	}
 	return nil

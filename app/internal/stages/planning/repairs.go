@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -21,7 +21,7 @@ func (s *Session) Root(name string) (stepref.Ref, error) {
 			}
 		}
 	}
-	return stepref.Ref{}, failure.Refusef("%s has no Terraform root %s at its applied commit %s; apply the root first", s.in.Env.Name, name, project.Short(s.in.Head))
+	return stepref.Ref{}, repository.Refusef("%s has no Terraform root %s at its applied commit %s; apply the root first", s.in.Env.Name, name, project.Short(s.in.Head))
 }
 
 // checkReplaced refuses a plan that does not replace a requested address, because Terraform ignores an unknown one. A
@@ -32,7 +32,7 @@ func checkReplaced(part changeset.Part, addresses []string) error {
 			creates := e.Action == changeset.Replace || e.Action == changeset.Create
 			return creates && e.Address == address
 		}) {
-			return failure.Refusef("root %s has no resource instance %s; give the full address, with its module and its index or key", part.Member.Member, address)
+			return repository.Refusef("root %s has no resource instance %s; give the full address, with its module and its index or key", part.Member.Member, address)
 		}
 	}
 	return nil
@@ -41,7 +41,7 @@ func checkReplaced(part changeset.Part, addresses []string) error {
 // ReleaseLock releases the state lock of a root. The session must be open for applying.
 func (s *Session) ReleaseLock(ctx context.Context, root stepref.Ref, id string) error {
 	if s.driver == nil {
-		return failure.Refusef("the driver of root %s cannot release state locks", root.Member())
+		return repository.Refusef("the driver of root %s cannot release state locks", root.Member())
 	}
 	_, target, done, err := s.bind(ctx, root, nil)
 	defer done()

@@ -6,7 +6,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/stages/planning/statecheck"
 	"github.com/chant-bot/chant/comments/redact"
@@ -66,7 +66,7 @@ func (s *Session) sourceBeforePlan(m *member) (source string, files map[string]s
 // maskedPlan returns a copy of a plan with its secrets masked, for the cache.
 func maskedPlan(p engine.Planned) engine.Planned {
 	p.Details.Findings = slices.Clone(p.Details.Findings)
-	p.Evidence = p.Evidence.Masked(gating.LooksSecret, redact.Replace)
+	p.Evidence = p.Evidence.Masked(guards.LooksSecret, redact.Replace)
 	if p.Evidence != nil {
 		p.Evidence.Objections = slices.Clone(p.Evidence.Objections)
 	}

@@ -9,22 +9,22 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // SetOrigin records the commits and the time of a pull request's plan.
 func (p *PlanSet) SetOrigin(base, head string, started time.Time) {
-	p.origin = &gating.Origin{Started: started, Head: head, Base: base, Engines: map[string]string{}, Nothing: p.Nothing(), Renamed: p.renamed, Rules: p.rules}
+	p.origin = &guards.Origin{Started: started, Head: head, Base: base, Engines: map[string]string{}, Nothing: p.Nothing(), Renamed: p.renamed, Rules: p.rules}
 	p.origin.Uses = p.uses
 	for name, m := range p.Members {
 		if p.origin.Engines[name] = m.Planned.Engine; slices.Contains(p.Selection.Changed, m.Component) || name == project.RulesMember {
@@ -35,7 +35,7 @@ func (p *PlanSet) SetOrigin(base, head string, started time.Time) {
 }
 
 // OriginOf returns the commits and the time of a plan. They are empty in a stored plan that lacks them.
-func OriginOf(s gating.Shown) gating.Origin { return *cmp.Or(s.Origin, &gating.Origin{}) }
+func OriginOf(s guards.Shown) guards.Origin { return *cmp.Or(s.Origin, &guards.Origin{}) }
 
 // Revision has the source hashes and inputs of a plan's members at one commit.
 type Revision struct {
@@ -56,12 +56,12 @@ func (r Revision) Reads(member string, files []string) bool {
 // Revisions computes the source hashes that a plan's members have at other commits, without running Terraform.
 type Revisions struct {
 	scanner *scanning.Scanner
-	shown   gating.Shown
+	shown   guards.Shown
 	byTree  map[string]Revision
 }
 
 // NewRevisions returns the revisions of the plan that shown describes.
-func NewRevisions(st *stage.Stage, site *repository.Site, env project.Env, member string, shown gating.Shown) *Revisions {
+func NewRevisions(st *stage.Stage, site *repository.Site, env project.Env, member string, shown guards.Shown) *Revisions {
 	scanner := &scanning.Scanner{Site: site, Env: env, Kinds: st.Kinds, Member: member, RunDir: filepath.Join(st.Dir, "sources-"+st.NewID())}
 	return &Revisions{scanner: scanner, shown: shown, byTree: map[string]Revision{}}
 }

@@ -7,15 +7,14 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/removals"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
 	"github.com/chant-bot/chant/app/internal/stages/planning/selecting"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/graph"
@@ -162,7 +161,7 @@ func (s *Session) Open(ctx context.Context, purpose stage.CredentialKind) (*Sess
 	if s.CompareKey != nil {
 		o.in.compareKey = s.CompareKey(s.in.Site.Repo)
 	}
-	o.in.keeper = statelock.For(s.Stage, s.in.Site, s.in.Project.Member, s.in.Env.Name).Keeper(s.in.Checkout.Commit)
+	o.in.keeper = guards.StateLocksOf(s.Stage, s.in.Site, s.in.Project.Member, s.in.Env.Name).Keeper(s.in.Checkout.Commit)
 	if purpose == stage.ForPlan {
 		o.in.planOnly = !s.in.KeepTrees
 	}
@@ -186,7 +185,7 @@ func (s *Session) ResetWorktrees() (err error) {
 func (s *Session) RemoveWorktree(name string) { s.in.trees.remove(name) }
 
 // Block refuses to plan, or read the outputs of, members whose state is locked.
-func (s *Session) Block(locked statelock.Locked) { s.in.Open = locked }
+func (s *Session) Block(locked guards.Locked) { s.in.Open = locked }
 
 // Input returns what the session was made from. Its components have their inferred dependencies.
 func (s *Session) Input() PlanInput { return s.in }
@@ -273,7 +272,7 @@ func (s *Session) SavedGroup(ctx context.Context, g *GroupPlan) (_ engine.Groupe
 	for _, name := range g.Members {
 		c := s.components[claims[name]]
 		if c == nil {
-			return nil, plan, done, failure.Refusef("no component has the root %s", name)
+			return nil, plan, done, repository.Refusef("no component has the root %s", name)
 		}
 		index := slices.IndexFunc(c.Steps(), func(step project.Step) bool { return step.RootOf() == name })
 		target, err := s.in.bareTarget(stepref.Ref{Component: c, Index: index}, nil)

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/lists"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // Settings implements history.Code.

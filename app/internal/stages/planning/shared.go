@@ -9,13 +9,13 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
-	"github.com/chant-bot/chant/app/internal/rules/pools"
 	"github.com/chant-bot/chant/app/internal/stages/planning/selecting"
 	"github.com/chant-bot/chant/app/internal/stages/planning/statecheck"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/compose"
 	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/lists"
+	"github.com/chant-bot/chant/engine/pools"
 	"github.com/chant-bot/chant/engine/report"
 )
 

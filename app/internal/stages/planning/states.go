@@ -7,9 +7,9 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
 	"github.com/chant-bot/chant/app/internal/stages/planning/statecheck"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 )
 
@@ -53,7 +53,7 @@ func (p *planner) checkGuess(ctx context.Context, target engine.Target, planned 
 	}
 	problem, err := statecheck.UnconfirmedGuess(ctx, p.Scope, target.Root)
 	if problem != "" {
-		return failure.Refusef("%s", problem)
+		return repository.Refusef("%s", problem)
 	}
 	return err
 }

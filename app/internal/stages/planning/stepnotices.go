@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 
 	"github.com/chant-bot/chant/app/internal/host/runctl"
-	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
+	"github.com/chant-bot/chant/app/internal/kinds"
 	"github.com/chant-bot/chant/app/internal/stages/planning/removals"
 	"github.com/chant-bot/chant/engine"
 )
@@ -54,7 +54,7 @@ func (p *planner) describeLeft(ctx context.Context, left removals.LeftStep) (not
 	target.Claimed = p.claimedByOthers(lister, target, commit)
 	err = runctl.Read(ctx, func(ctx context.Context) error {
 		resources, err := lister.Declared(ctx, target)
-		notices = leftovers.Describe(ctx, target, left.Why, resources)
+		notices = kinds.DescribeLeftovers(ctx, target, left.Why, resources)
 		return err
 	})
 	return notices, err

@@ -10,22 +10,21 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
-	"github.com/chant-bot/chant/app/internal/rules/deployable"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
 	"github.com/chant-bot/chant/app/internal/stages/planning/upstream"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
-	"github.com/chant-bot/chant/app/internal/util/settings"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/deployable"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // member is one step while it is planned.
@@ -125,7 +124,7 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 }
 
 // callDriver makes a plan or a preview, with a log and a timeout.
-func (p *planner) callDriver(ctx context.Context, m *member, u upstream.Values, target engine.Target, plan leftovers.PlanFunc) (engine.Planned, error) {
+func (p *planner) callDriver(ctx context.Context, m *member, u upstream.Values, target engine.Target, plan kinds.PlanFunc) (engine.Planned, error) {
 	kind, err := p.in.kindOf(m.Step())
 	if err := cmp.Or(err, p.Scope.CheckInputs(kind, m.Ref, target.Input)); err != nil {
 		return engine.Planned{}, err
@@ -154,12 +153,12 @@ func (p *planner) callDriver(ctx context.Context, m *member, u upstream.Values, 
 		m.rejected = forUser && interrupted == nil && !errors.Is(err, kinds.ErrNoPreview)
 		m.needsUpstream = m.rejected && errors.Is(err, kinds.ErrNeedsUpstream)
 		if m.rejected && m.Step().RootOf() == "" {
-			err = failure.Refusef("%s:%d: %v", m.Step().File, m.Step().Line, userErr) // Terraform's errors already have a file and a line
+			err = repository.Refusef("%s:%d: %v", m.Step().File, m.Step().Line, userErr) // Terraform's errors already have a file and a line
 		}
 		return engine.Planned{}, cmp.Or(interrupted, err)
 	}
 	if len(target.Checks) > 0 && !planned.NoChanges && len(planned.Details.Findings) == 0 {
-		return engine.Planned{}, failure.Refusef("the driver of root %s does not run policies", m.name)
+		return engine.Planned{}, repository.Refusef("the driver of root %s does not run policies", m.name)
 	}
 	m.notices = lists.Union(m.notices, notices)
 	if !cmp.Or(p.current, p).in.hasStateNotices() {
@@ -176,14 +175,14 @@ func (s *Session) missingVar(step project.Step, read project.Read) error {
 		d = c.Workspace.Declaration
 	}
 	env := s.in.Env
-	next := settings.In(d.File, settings.Envs(settings.Env(env.Name, settings.Set("vars."+read.Output, settings.Text("VALUE"))))).Add()
+	next := snippet.In(d.File, snippet.Envs(snippet.Env(env.Name, snippet.Set("vars."+read.Output, snippet.Text("VALUE"))))).Add()
 	switch {
 	case s.in.instance != nil:
 		next = "a pull request environment has only $env.name"
 	case d.HasEnvs() && d.Bot.HasDefaults && len(env.Vars) > 0: // a "vars" block in the environment would replace the inherited variables
 		next = "put it beside the other vars of env " + env.Name + " in " + d.File
 	}
-	return failure.Refusef("%s:%d: %s has no value; %s", step.File, read.Line, read, next)
+	return repository.Refusef("%s:%d: %s has no value; %s", step.File, read.Line, read, next)
 }
 
 // planWithoutDriver gives a member that no driver plans a digest of its component's declaration, so that an approval has
@@ -239,8 +238,8 @@ func (in PlanInput) bareTarget(ref stepref.Ref, values map[string]digest.Value) 
 	}
 	var declared bool
 	if target.Root, declared = in.Project.Roots[name]; !declared {
-		return target, failure.Refusef("%s:%d: root %q is not declared; give the step a dir, or %s",
-			step.File, step.Line, name, settings.In(deployable.ConfigFile(in.Project), settings.Root(name, "DIR")).Add())
+		return target, repository.Refusef("%s:%d: root %q is not declared; give the step a dir, or %s",
+			step.File, step.Line, name, snippet.In(deployable.ConfigFile(in.Project), snippet.Root(name, "DIR")).Add())
 	}
 	in.describeCheckout(&target)
 	target.Checks = in.policiesOf(name)
@@ -304,7 +303,7 @@ func (m *member) bindTo(purpose, text string) error {
 // blocksRead reports whether an error from reading an upstream's outputs fails the reader's plan. It does not for a
 // remote state, which Terraform reads by itself, unless an unfinished apply has locked that state.
 func blocksRead(read project.Read, err error) bool {
-	if _, locked := errors.AsType[statelock.LockedError](err); locked {
+	if _, locked := errors.AsType[guards.LockedError](err); locked {
 		return true
 	}
 	return err != nil && read.State == ""
@@ -316,10 +315,10 @@ func refuseRoot(s *scoping.Scope, name string) error {
 		return nil
 	}
 	if problem := s.Roots[name].OverLimit; problem != "" {
-		return failure.Refusef("%s", problem)
+		return repository.Refusef("%s", problem)
 	}
 	if links := s.Roots[name].Inputs.OutsideLinks(); len(links) > 0 {
-		return failure.Refusef("root %s uses %s, a symbolic link that leads outside the repository; commit the file itself or link to a path inside", name, links[0])
+		return repository.Refusef("root %s uses %s, a symbolic link that leads outside the repository; commit the file itself or link to a path inside", name, links[0])
 	}
 	return nil
 }
@@ -329,9 +328,9 @@ func (in PlanInput) kindOf(step project.Step) (kinds.Kind, error) {
 	kind, err := in.kinds.Of(step)
 	switch {
 	case err != nil:
-		return kind, &failure.Refusal{Message: err.Error()}
+		return kind, &repository.Refusal{Message: err.Error()}
 	case in.instance != nil && !kind.Instances:
-		return kind, failure.Refusef("%s:%d: a %s step cannot deploy a separate copy for a pull request; move it to a component that the change does not reach", step.File, step.Line, step.Kind)
+		return kind, repository.Refusef("%s:%d: a %s step cannot deploy a separate copy for a pull request; move it to a component that the change does not reach", step.File, step.Line, step.Kind)
 	}
 	return kind, nil
 }

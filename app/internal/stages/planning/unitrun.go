@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/deployable"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/deployable"
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
 
@@ -32,7 +32,7 @@ func (s *Session) prepareUnit(ctx context.Context, target *engine.Target) error 
 			return err
 		}
 		if exact.Unit.Problem != "" {
-			return failure.Refusef("%s:%d: root %s: with this environment's variables, %s", target.Root.File, target.Root.Line, target.Member, exact.Unit.Problem)
+			return repository.Refusef("%s:%d: root %s: with this environment's variables, %s", target.Root.File, target.Root.Line, target.Member, exact.Unit.Problem)
 		}
 	}
 	if unit.Pinned == "" {
@@ -54,7 +54,7 @@ func (s *Session) packPinned(ctx context.Context, target *engine.Target, pinned 
 		return err
 	}
 	if !inHistory {
-		return failure.Refusef("root %s pins its source to %s, which is not in the history of this branch; pin a commit that is merged", target.Member, pinned)
+		return repository.Refusef("root %s pins its source to %s, which is not in the history of this branch; pin a commit that is merged", target.Member, pinned)
 	}
 	target.Pinned = &engine.Pinned{Commit: commit, Pack: filepath.Join(s.in.RunDir, "pinned-"+s.NewID())}
 	if err := os.MkdirAll(target.Pinned.Pack, 0o700); err != nil {
@@ -70,5 +70,5 @@ func (s *Session) checkExclude(root string) error {
 	if unit == nil || !unit.OnlyAlone || s.in.destroy == root {
 		return nil
 	}
-	return failure.Refusef("%s: root %s: %s", unit.Dir, root, deployable.ExcludedFromRunAll)
+	return repository.Refusef("%s: root %s: %s", unit.Dir, root, deployable.ExcludedFromRunAll)
 }

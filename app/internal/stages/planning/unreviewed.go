@@ -5,12 +5,12 @@ import (
 	"context"
 	"maps"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // addUnreviewed warns about each unapproved merge whose code an apply would run for the first time. For a pull request,
@@ -28,13 +28,13 @@ func (p *planner) addUnreviewed(ctx context.Context, set *PlanSet, members []*me
 	unchanged := set.NotRun()
 	maps.DeleteFunc(idle, func(name string, _ record.Idle) bool { return set.Members[name] == nil || unchanged[name] })
 	for _, m := range (rootstate.Range{}).Unreviewed(idle, nil) {
-		set.Warnings = append(set.Warnings, gates.UnreviewedRow(m, idle).Warning())
+		set.Warnings = append(set.Warnings, applygates.UnreviewedRow(m, idle).Warning())
 	}
 	return nil
 }
 
 // notRun returns, by root, the merges whose code has not run yet: those for which its plan was empty, and those whose
-// files it now starts to use. uses is the value for gating.Origin.Uses.
+// files it now starts to use. uses is the value for guards.Origin.Uses.
 func (s *Session) notRun(ctx context.Context, members []*member) (idle map[string]record.Idle, uses map[string][]string, _ error) {
 	in := s.in
 	snap, err := in.Site.Snapshot(ctx)
@@ -44,7 +44,7 @@ func (s *Session) notRun(ctx context.Context, members []*member) (idle map[strin
 	records := history.In(snap, project.LedgerPrefix(in.Project.Member), in.Env.Name)
 	var below rootstate.Span
 	if in.scope.History.TracksStates() {
-		origin := gating.Origin{Base: cmp.Or(in.Onto, in.Checkout.Commit), Renamed: in.left.Renamed}
+		origin := guards.Origin{Base: cmp.Or(in.Onto, in.Checkout.Commit), Renamed: in.left.Renamed}
 		below, err = records.Below(ctx, in.Site, origin, nil, in.Env.ApplyOnMerge)
 		if err != nil {
 			return nil, nil, err

@@ -4,10 +4,9 @@ import (
 	"context"
 	"path/filepath"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/git"
 )
@@ -33,7 +32,7 @@ func Untouched(ctx context.Context, st *stage.Stage, site *repository.Site, chan
 	in := PlanInput{Site: site, Base: baseTip, Head: merged, RunDir: filepath.Join(st.Dir, "untouched-"+st.NewID())}
 	defer func() { _ = git.RemoveWorktree(in.RunDir) }()
 	untouched, err := in.selectsNothing(ctx, st, change.BaseBranch)
-	if failure.ForUser(err) != nil {
+	if repository.ForUser(err) != nil {
 		return false, nil // the full plan reports the problem
 	}
 	return untouched, err
@@ -55,7 +54,7 @@ func (in PlanInput) selectsNothing(ctx context.Context, st *stage.Stage, branch 
 	defer release()
 	places := PullInput{}.wanted(d.EnvsOf(branch, st.DefaultEnv), in.Checkout.Workspace.Projects)
 	for _, at := range places {
-		p := gating.PolicyOf(d, at.env)
+		p := guards.PolicyOf(d, at.env)
 		in.Project = at.project
 		in.Env = p.Env
 		in.Envs = p.Envs

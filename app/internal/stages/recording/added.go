@@ -5,24 +5,23 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // sinceAdded lists the first commits to record of an environment that was added to a branch in use, oldest first.
 // They start with the commit that added it, or with what an environment that it may replace has left unapplied.
 // For any other environment, it returns none.
 func (in RecordInput) sinceAdded(ctx context.Context, snap *ledger.Snapshot, b repository.Bound, env project.Env, line []git.Commit) ([]git.Commit, error) {
-	count, before, err := in.lastWithout(ctx, gating.PolicyOf(b.Declaration, env), line)
+	count, before, err := in.lastWithout(ctx, guards.PolicyOf(b.Declaration, env), line)
 	if err != nil || before == nil {
 		return nil, err
 	}
@@ -57,15 +56,15 @@ func (in RecordInput) sinceAdded(ctx context.Context, snap *ledger.Snapshot, b r
 
 // lastWithout finds the newest valid declaration on a line that lacks an environment, and its position.
 // It returns nil if the environment is as old as the declaration or the line.
-func (in RecordInput) lastWithout(ctx context.Context, p gating.Policy, line []git.Commit) (int, *project.Declaration, error) {
+func (in RecordInput) lastWithout(ctx context.Context, p guards.Policy, line []git.Commit) (int, *project.Declaration, error) {
 	for i, c := range line {
 		d, err := in.Site.Declaration(ctx, c.SHA)
 		switch {
 		case errors.Is(err, project.ErrNoDeclaration):
 			return 0, nil, nil
-		case err != nil && failure.ForUser(err) == nil:
+		case err != nil && repository.ForUser(err) == nil:
 			return 0, nil, err
-		case err == nil && !gating.Declares(d, p):
+		case err == nil && !guards.Declares(d, p):
 			return i, d, nil
 		}
 	}
@@ -174,7 +173,7 @@ func (r *recording) acceptsAdded(snap *ledger.Snapshot, m record.Merge, base, me
 func (r *recording) underFormerName(ctx context.Context, b repository.Bound, d *project.Declaration, member string) (draft draftRecord, found bool, _ error) {
 	prefix := project.LedgerPrefix(member)
 	snap, err := r.in.Site.Snapshot(ctx)
-	if err != nil || gating.Declares(d, r.policy) {
+	if err != nil || guards.Declares(d, r.policy) {
 		return draft, false, err
 	}
 	names, err := r.in.envNames(snap, prefix, d)
@@ -201,7 +200,7 @@ func (r *recording) underFormerName(ctx context.Context, b repository.Bound, d *
 	}
 	draft = draftRecord{member: member, plan: StoredPlan{Status: string(report.Nothing)}}
 	if len(changed) > 0 {
-		draft.plan = StoredPlan{Status: string(report.Planned), Shown: gating.Shown{Origin: &gating.Origin{Changed: changed}}}
+		draft.plan = StoredPlan{Status: string(report.Planned), Shown: guards.Shown{Origin: &guards.Origin{Changed: changed}}}
 	}
 	return draft, len(names) > 0, nil
 }

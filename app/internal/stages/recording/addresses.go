@@ -4,10 +4,10 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/applygates"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/record"
 )
 
@@ -15,8 +15,8 @@ import (
 // addresses must not block the pull request that maps them.
 func (q PullQuestion) authorsBelow(ctx context.Context, m record.Merge) ([]string, error) {
 	authors, err := repository.ResolveAuthors(ctx, q.Site, m)
-	if gates.OnlyMapsAuthors(q.Plan.Document, planning.OriginOf(q.Plan.Shown).Nothing) {
-		authors = gates.AuthorsRule(authors).Authors
+	if applygates.OnlyMapsAuthors(q.Plan.Document, planning.OriginOf(q.Plan.Shown).Nothing) {
+		authors = applygates.AuthorsRule(authors).Authors
 	}
 	return authors, err
 }

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -48,7 +48,7 @@ func (r *recording) approveByMerge(ctx context.Context, d draftRecord) error {
 			return nil, err
 		}
 		if stored.Document != nil && digest.Same(stored.Document.Digest, a.Digest) && stored.Shown.Hash() == a.Sources {
-			if files, _, err = gating.ApprovalFiles(q.prefix(), stored.Document, stored.Shown); err != nil {
+			if files, _, err = guards.ApprovalFiles(q.prefix(), stored.Document, stored.Shown); err != nil {
 				return nil, err
 			}
 		}

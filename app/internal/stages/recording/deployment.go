@@ -7,18 +7,18 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -26,7 +26,7 @@ import (
 type Deployment struct {
 	Site   *repository.Site
 	Member string
-	Policy gating.Policy
+	Policy guards.Policy
 	Commit string
 	// Base is the command's, for roots that have deployed nothing. It may be empty.
 	Base string
@@ -48,14 +48,14 @@ func (e unknownAuthorsError) Error() string {
 
 // Authors reads who wrote the deployment's merges. The forge names those of a commit that has no record.
 // It reads nothing without the review rule.
-func (d Deployment) Authors(ctx context.Context) (gates.Deployment, error) {
+func (d Deployment) Authors(ctx context.Context) (applygates.Deployment, error) {
 	if !d.Policy.ReviewRules {
-		return gates.Deployment{}, nil
+		return applygates.Deployment{}, nil
 	}
 	r := &deploymentReader{Deployment: d, prefix: project.LedgerPrefix(d.Member), merges: map[string]record.Merge{}, ranges: map[string][]record.Merge{}}
 	found, err := r.read(ctx)
 	if unknown, ok := errors.AsType[unknownAuthorsError](err); ok {
-		return gates.Deployment{Unknown: unknown.Error()}, nil
+		return applygates.Deployment{Unknown: unknown.Error()}, nil
 	}
 	return found, err
 }
@@ -71,7 +71,7 @@ type deploymentReader struct {
 	fetched string // the branch
 }
 
-func (r *deploymentReader) read(ctx context.Context) (d gates.Deployment, err error) {
+func (r *deploymentReader) read(ctx context.Context) (d applygates.Deployment, err error) {
 	if r.Site.Forge == nil {
 		return d, unknownAuthorsError{"there is no forge to name them; run this again with --forge"}
 	}
@@ -116,7 +116,7 @@ func (r *deploymentReader) unreviewed(ctx context.Context, idle map[string]recor
 	idle, err = repository.ResolveIdle(ctx, r.Site, idle)
 	if !r.Release { // the plan of a release has these warnings
 		for _, m := range (rootstate.Range{}).Unreviewed(idle, slices.Sorted(maps.Keys(r.Upstream))) {
-			r.Warn(gates.UnreviewedRow(m, idle).Warning())
+			r.Warn(applygates.UnreviewedRow(m, idle).Warning())
 		}
 	}
 	return rootstate.Range{}.Unreviewed(idle, nil), err
@@ -259,7 +259,7 @@ func (r *deploymentReader) withAuthors(ctx context.Context, m record.Merge, c gi
 		return m, err
 	}
 	authors, err := r.commitAuthors(ctx, c)
-	m.Authors = gates.AuthorsRule(authors).Authors // as in the record of a direct push
+	m.Authors = applygates.AuthorsRule(authors).Authors // as in the record of a direct push
 	return m, err
 }
 
@@ -302,10 +302,10 @@ func (r *deploymentReader) commitAuthors(ctx context.Context, top git.Commit) (a
 	return authors, nil
 }
 
-// approved returns [gates.Deployment.Approved].
+// approved returns [applygates.Deployment.Approved].
 func (r *deploymentReader) approved(ctx context.Context) (merges []record.Merge, _ error) {
 	for commit, m := range r.merges {
-		if !gates.WhollyApproved(m) || slices.Contains(r.undone, commit) {
+		if !applygates.WhollyApproved(m) || slices.Contains(r.undone, commit) {
 			continue
 		}
 		v, err := history.CheckMerge(ctx, r.Site, r.snap, r.prefix, r.Policy, m)

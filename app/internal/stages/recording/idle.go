@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -51,7 +51,7 @@ func (r *recording) addSameCode(ctx context.Context, m *record.Merge, plan Store
 
 // RepairRule returns the review rule for a new approval of a replacement, whose requester counts as its author.
 func RepairRule(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, member string, r record.Repair) (_ *gate.ReviewRule, err error) {
-	rule := gates.AuthorsRule([]string{r.By})
+	rule := applygates.AuthorsRule([]string{r.By})
 	rule.Unreviewed, err = history.In(snap, project.LedgerPrefix(member), r.Env).Unreviewed(ctx, site, nil)
 	return rule, err
 }
@@ -79,13 +79,13 @@ func (r *recording) addNeeds(ctx context.Context, snap *ledger.Snapshot, m *reco
 	}
 	plan := d.plan.gatePlan()
 	hasCodeOwners := func(root string) bool { return len(plan.ChangedInputs(root)) > 0 }
-	if !r.policy.ReviewRules && !slices.ContainsFunc(gates.MembersOf(plan.Doc), hasCodeOwners) {
+	if !r.policy.ReviewRules && !slices.ContainsFunc(applygates.MembersOf(plan.Doc), hasCodeOwners) {
 		return nil
 	}
 	who := r.question(d).Who
 	repository.SetPlanned(who, func() (string, error) { return m.Commit, nil })
 	rules, _, err := repository.OwnerRules(ctx, who, snap, m.Member)
-	m.OwnedInputs = gates.OwnedInputs(plan, rules)
+	m.OwnedInputs = applygates.OwnedInputs(plan, rules)
 	if r.policy.ReviewRules && len(rules) > 0 {
 		m.Needs = gate.NeedKeys(plan.Needs(rules))
 	}

@@ -7,19 +7,19 @@ import (
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lineage"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 func (q PullQuestion) records(snap *ledger.Snapshot) history.Records {
@@ -28,7 +28,7 @@ func (q PullQuestion) records(snap *ledger.Snapshot) history.Records {
 
 // base returns the unapplied merges below the question's plan.
 func (q PullQuestion) base(ctx context.Context, snap *ledger.Snapshot) (rootstate.Span, error) {
-	return q.records(snap).Below(ctx, q.Site, planning.OriginOf(q.Plan.Shown), gates.MembersOf(q.Plan.Document), q.Policy.Env.ApplyOnMerge)
+	return q.records(snap).Below(ctx, q.Site, planning.OriginOf(q.Plan.Shown), applygates.MembersOf(q.Plan.Document), q.Policy.Env.ApplyOnMerge)
 }
 
 // below are the merges whose code a plan would run besides its own.
@@ -65,7 +65,7 @@ func (q PullQuestion) below(ctx context.Context, st *stage.Stage, snap *ledger.S
 
 // atGates returns the approvals at the gates of the commits below the question's plan.
 func (q PullQuestion) atGates(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, base rootstate.Span) (rootstate.Quorum, error) {
-	scope := gates.Scope{Span: base, Member: q.Member, Env: q.Policy.Env, ReviewRules: q.Policy.ReviewRules, Path: rootstate.GreenApply}
+	scope := applygates.Scope{Span: base, Member: q.Member, Env: q.Policy.Env, ReviewRules: q.Policy.ReviewRules, Path: rootstate.GreenApply}
 	votes, err := history.Approvals{Stage: st, Site: q.Site, Policy: q.Policy, Scope: scope}.Quorum(ctx, snap, nil, cover.Side{})
 	if errors.Is(err, history.ErrNoForge) || errors.Is(err, repository.ErrNoReviews) { // they cannot be checked here
 		return rootstate.Quorum{}, nil
@@ -79,7 +79,7 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot, base 
 	for _, m := range base.Records {
 		named := base.Merges[base.Position(m.Commit)]
 		readers := q.readersOf(base, named)
-		if len(q.planned(base, gates.Unapproved(named, false))) == 0 && len(readers) == 0 {
+		if len(q.planned(base, applygates.Unapproved(named, false))) == 0 && len(readers) == 0 {
 			continue
 		}
 		row, err := q.rowOf(ctx, snap, m)
@@ -90,7 +90,7 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot, base 
 		if err != nil {
 			return nil, nil, err
 		}
-		in := q.planned(base, gates.WithReaders(gates.Unapproved(named, row.Approved != nil), named, readers))
+		in := q.planned(base, applygates.WithReaders(applygates.Unapproved(named, row.Approved != nil), named, readers))
 		if q.Policy.ReviewRules && len(in) > 0 {
 			in[0].Authors, err = q.authorsBelow(ctx, m)
 			if err != nil {
@@ -104,7 +104,7 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot, base 
 			row = report.Merge{Commit: m.Commit, PR: m.PR, Approved: &votes[0].Digest, ApprovedBy: votes.Names()}
 		case len(in) > 0 && q.Policy.ReviewRules:
 			unapproved = append(unapproved, in...)
-			row.Authors = gates.AuthorsRule(in[0].Authors).Authors
+			row.Authors = applygates.AuthorsRule(in[0].Authors).Authors
 		}
 		rows = append(rows, row)
 	}
@@ -115,7 +115,7 @@ func (q PullQuestion) included(ctx context.Context, snap *ledger.Snapshot, base 
 func (q PullQuestion) planned(base rootstate.Span, merges []cover.Included) (planned []cover.Included) {
 	nothing := planning.OriginOf(q.Plan.Shown).Nothing
 	for _, in := range merges {
-		in.Members = slices.DeleteFunc(gates.MembersOf(q.Plan.Document), func(root string) bool {
+		in.Members = slices.DeleteFunc(applygates.MembersOf(q.Plan.Document), func(root string) bool {
 			return !in.Changed(root) || base.HasApplied(root, in.Commit) || base.Cancels(in.Commit, root)
 		})
 		if slices.ContainsFunc(in.Members, func(root string) bool { return !nothing[root] }) {
@@ -152,14 +152,14 @@ func (q PullQuestion) readersOf(base rootstate.Span, m record.Merge) []string {
 
 // unaskedOwners returns [report.Merge.Missing] for an included merge, given whether its approval is valid.
 func (q PullQuestion) unaskedOwners(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span, atGates rootstate.Quorum, m record.Merge, valid bool) (needs []gate.Need, _ error) {
-	unapproved, _ := base.StillUnapproved(atGates, gates.Unapproved(m, valid))
+	unapproved, _ := base.StillUnapproved(atGates, applygates.Unapproved(m, valid))
 	if q.Who == nil || len(m.OwnedInputs) == 0 || len(unapproved) == 0 {
 		return nil, nil
 	}
 	rules, _, err := repository.OwnerRules(ctx, q.Who, snap, q.Member)
-	for _, root := range gates.Running(q.Plan.Document, planning.OriginOf(q.Plan.Shown).Nothing) {
+	for _, root := range applygates.Running(q.Plan.Document, planning.OriginOf(q.Plan.Shown).Nothing) {
 		if unapproved[0].Changed(root) && !base.HasApplied(root, m.Commit) {
-			needs = append(needs, gates.UnaskedOwners(q.Plan.gatePlan(), rules, root, m.OwnedInputs[root])...)
+			needs = append(needs, applygates.UnaskedOwners(q.Plan.gatePlan(), rules, root, m.OwnedInputs[root])...)
 		}
 	}
 	return needs, err
@@ -168,12 +168,12 @@ func (q PullQuestion) unaskedOwners(ctx context.Context, snap *ledger.Snapshot, 
 // unreviewed is included for the unapproved merges that a member has passed or adopts, and for those without a record.
 func (q PullQuestion) unreviewed(ctx context.Context, snap *ledger.Snapshot, base rootstate.Span, atGates rootstate.Quorum) (rows []report.Unreviewed, unapproved []cover.Included, _ error) {
 	origin := planning.OriginOf(q.Plan.Shown)
-	running := gates.Running(q.Plan.Document, origin.Nothing)
+	running := applygates.Running(q.Plan.Document, origin.Nothing)
 	idle, err := q.records(snap).NotRunBelow(ctx, q.Site, base, origin)
 	base.Idle = idle
 	left, _ := base.StillUnapproved(atGates, rootstate.Range{}.Unreviewed(idle, running))
 	for _, m := range left {
-		rows = append(rows, gates.UnreviewedRow(m, idle))
+		rows = append(rows, applygates.UnreviewedRow(m, idle))
 		if q.Policy.ReviewRules {
 			unapproved = append(unapproved, m)
 		}

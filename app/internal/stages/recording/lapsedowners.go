@@ -4,8 +4,8 @@ import (
 	"context"
 	"maps"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 )
 
@@ -22,7 +22,7 @@ func (q PullQuestion) withLapsedOwners(ctx context.Context, snap *ledger.Snapsho
 	all := map[string]string{}
 	maps.Copy(all, lacks)
 	for root, t := range traces {
-		if why := gates.WhyOwnersLapse(v.approved.Doc, t.Others, q.Plan.gatePlan(), rules, root); why != "" && all[root] == "" {
+		if why := applygates.WhyOwnersLapse(v.approved.Doc, t.Others, q.Plan.gatePlan(), rules, root); why != "" && all[root] == "" {
 			all[root] = why
 		}
 	}

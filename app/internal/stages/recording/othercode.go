@@ -4,17 +4,17 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lineage"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // approvalOf finds a valid approval of what the change t.since[at] did to some of a member's inputs:
@@ -60,7 +60,7 @@ func (t *tracer) byQuorum(ctx context.Context, m record.Merge, member string, fi
 	if t.Policy.ReviewRules {
 		m.Authors, err = repository.ResolveAuthors(ctx, t.Site, m)
 	}
-	votes := since.Approving(*t.votes, gates.AsIncluded(m), member)
+	votes := since.Approving(*t.votes, applygates.AsIncluded(m), member)
 	if err != nil || len(votes) == 0 {
 		return none, nil, err
 	}
@@ -110,7 +110,7 @@ func (t *tracer) byPull(ctx context.Context, change, later lineage.Landing, memb
 
 // byGreenGate tries the approvals at the gates of later.
 func (t *tracer) byGreenGate(ctx context.Context, change, later lineage.Landing, member string, files []string) (none cover.Side, _ []record.Reliance, _ error) {
-	lines, err := gating.GateLines(t.snap, t.prefix(), project.OpGreen(later.To, t.Member))
+	lines, err := guards.GateLines(t.snap, t.prefix(), project.OpGreen(later.To, t.Member))
 	if err != nil {
 		return none, nil, err
 	}
@@ -119,7 +119,7 @@ func (t *tracer) byGreenGate(ctx context.Context, change, later lineage.Landing,
 		if !l.IsResolution() || l.PlanDigest.IsZero() || project.DriftOf(l.Gate) > 0 {
 			continue
 		}
-		side, err := gating.SideUnder(project.ApprovalRule{}, t.snap, t.prefix(), l)
+		side, err := guards.SideUnder(project.ApprovalRule{}, t.snap, t.prefix(), l)
 		if err != nil {
 			return none, nil, err
 		}

@@ -7,18 +7,18 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // SourcesMoved reports whether a plan's members have other sources if its head is merged into tip, or other
@@ -62,7 +62,7 @@ func AppliedSince(ctx context.Context, snap *ledger.Snapshot, q PullQuestion, pl
 		if a.Via == record.ViaNothing || a.Digest.IsZero() || !endOf(&a).After(started) || endOf(&a).After(now) {
 			continue
 		}
-		side, err := gating.ApprovedSide(snap, q.prefix(), a.Digest, "")
+		side, err := guards.ApprovedSide(snap, q.prefix(), a.Digest, "")
 		if err != nil || side.Doc == nil || slices.ContainsFunc(side.Doc.Members, func(m changeset.Member) bool {
 			return q.Plan.Shown.Sources[m.Member] != "" && !cover.Nothing(side.Doc, m.Member, true) && !slices.Contains(a.Behind, m.Member)
 		}) {

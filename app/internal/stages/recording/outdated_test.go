@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
@@ -33,7 +33,7 @@ func TestAPartialApplyIsFoundAfterALaterAttempt(t *testing.T) {
 	stagetest.Must(t, site.FetchBranch(t.Context(), "main"))
 	snap, err := site.Snapshot(t.Context())
 	stagetest.Must(t, err)
-	q := PullQuestion{Site: site, Policy: gating.Policy{Env: project.Env{Name: "prod"}}}
+	q := PullQuestion{Site: site, Policy: guards.Policy{Env: project.Env{Name: "prod"}}}
 	env, err := repository.ReadEnv(snap, "", "prod")
 	stagetest.Must(t, err)
 	applies, err := appliesSince(t.Context(), snap, q, env, time.Date(2026, 1, 2, 0, 0, 0, 0, time.UTC))

@@ -4,13 +4,13 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -20,7 +20,7 @@ func Split(ctx context.Context, snap *ledger.Snapshot, q PullQuestion) (record.O
 	base, err := q.base(ctx, snap)
 	plan := lineage.Plan{Doc: q.Plan.Document, Sources: q.Plan.Shown.Sources, Changed: planning.OriginOf(q.Plan.Shown).Changed, Base: base.Range}
 	hasCauses := func(root string) bool { return len(lineage.Causes(base.Range, root)) > 0 }
-	if err == nil && slices.ContainsFunc(gates.MembersOf(plan.Doc), hasCauses) {
+	if err == nil && slices.ContainsFunc(applygates.MembersOf(plan.Doc), hasCauses) {
 		plan.Waiting, err = q.records(snap).Waiting(base.Commits)
 	}
 	own, others := plan.Split()
@@ -43,7 +43,7 @@ func (q PullQuestion) readAttempts(snap *ledger.Snapshot, plan *lineage.Plan, me
 		if m.Approved == nil {
 			continue
 		}
-		side, err := gating.ApprovedSide(snap, prefix, *m.Approved, m.Evidence)
+		side, err := guards.ApprovedSide(snap, prefix, *m.Approved, m.Evidence)
 		if err != nil {
 			return err
 		}
@@ -65,7 +65,7 @@ func (r *recording) ownChanges(ctx context.Context, snap *ledger.Snapshot, d dra
 	for _, changes := range own {
 		n += len(changes)
 	}
-	if n > maxOwnChanges || n > 0 && gating.NotStored(snap, project.LedgerPrefix(d.member), d.plan.Document, d.plan.Shown) {
+	if n > maxOwnChanges || n > 0 && guards.NotStored(snap, project.LedgerPrefix(d.member), d.plan.Document, d.plan.Shown) {
 		return nil, err
 	}
 	return own, err

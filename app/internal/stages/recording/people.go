@@ -5,8 +5,8 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/cover"
 	"github.com/chant-bot/chant/forges"
 )
@@ -56,7 +56,7 @@ func (r *recording) readPushPeople(ctx context.Context) error {
 		return err
 	}
 	// A pushed commit cannot be rewritten, so an unknown address would close the gate for good.
-	r.authors = gates.AuthorsRule(claimed).Authors
+	r.authors = applygates.AuthorsRule(claimed).Authors
 	if !repository.IsServer(site) {
 		return nil
 	}

@@ -7,10 +7,10 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/guards/history"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine/changeset"
 	"github.com/chant-bot/chant/engine/cover"
@@ -27,7 +27,7 @@ import (
 // and the merge record both ask it, so they cannot disagree.
 type PullQuestion struct {
 	Site   *repository.Site
-	Policy gating.Policy
+	Policy guards.Policy
 	Member string
 	Number int
 	Plan   StoredPlan
@@ -66,13 +66,13 @@ func (q PullQuestion) prefix() string { return project.LedgerPrefix(q.Member) }
 
 // newestApproval finds the valid approval of the plan's digest, or else the newest valid one.
 func newestApproval(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q PullQuestion) (v pullVerdict, err error) {
-	v.query = gating.Query(st, q.Policy, project.OpPull(q.Number, q.Member), q.Plan.Document.Digest)
+	v.query = guards.GateQuery(st, q.Policy, project.OpPull(q.Number, q.Member), q.Plan.Document.Digest)
 	origin := planning.OriginOf(q.Plan.Shown)
 	if q.Who != nil {
 		repository.SetPlanned(q.Who, func() (string, error) { return q.Site.PlannedCommit(ctx, q.Number, origin.Base, origin.Head) })
 	}
 	v.facts = gate.Facts{MergedAt: q.mergedAt, Owners: gate.Owners{ByMember: true, Asked: gate.Record{Head: origin.Head, Base: origin.Base}}}
-	if v.facts, err = gating.ReadFacts(ctx, snap, q.prefix(), v.query, q.Who, v.facts, q.Plan.gatePlan(), q.reproduced.gatePlan()); err == nil {
+	if v.facts, err = guards.ReadFacts(ctx, snap, q.prefix(), v.query, q.Who, v.facts, q.Plan.gatePlan(), q.reproduced.gatePlan()); err == nil {
 		v.decide(cover.Pull{}) // closed until the plans are compared
 	}
 	return v, err
@@ -105,7 +105,7 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 	}
 	traces := map[string]trace{}
 	if v.query.Rule.Signed() {
-		v.approved.Code = nil // see gating.SideUnder
+		v.approved.Code = nil // see guards.SideUnder
 	}
 	for _, name := range cover.OtherSources(v.approved, q.Plan.side()) {
 		if v.query.Rule.Signed() { // the history is in merge records, which are not signed
@@ -173,12 +173,12 @@ func (v *pullVerdict) ofBasis() gate.Verdict {
 // approved digest and hash, or without a hash, with the sources of the approved head.
 func (t *tracer) approvedPlan(ctx context.Context) (side cover.Side, stored bool, err error) {
 	a := t.approval
-	side, err = gating.ApprovedSide(t.snap, t.prefix(), a.PlanDigest, a.Sources)
+	side, err = guards.ApprovedSide(t.snap, t.prefix(), a.PlanDigest, a.Sources)
 	if err != nil || side.Sources != nil || a.Sources+a.Head == "" || a.HeadOnly() && t.Policy.Rule(a.Op, a.Gate).Signed() {
 		return side, true, err
 	}
 	for _, plan := range []StoredPlan{t.reproduced, t.Plan} {
-		if plan.Document == nil || !digest.Same(plan.Document.Digest, a.PlanDigest) || gating.NotStored(t.snap, t.prefix(), plan.Document, plan.Shown) {
+		if plan.Document == nil || !digest.Same(plan.Document.Digest, a.PlanDigest) || guards.NotStored(t.snap, t.prefix(), plan.Document, plan.Shown) {
 			continue
 		}
 		found := plan.side()
@@ -270,7 +270,7 @@ func (v *pullVerdict) approval(ctx context.Context, q PullQuestion, snap *ledger
 			a.Approved = &v.Basis.PlanDigest
 		}
 		return a
-	case v.ByDigest.Satisfied && (gating.NotStored(snap, q.prefix(), q.Plan.Document, q.Plan.Shown) || gating.Redacted(snap, q.prefix(), v.query.Digest, q.Plan.Shown.Hash())):
+	case v.ByDigest.Satisfied && (guards.NotStored(snap, q.prefix(), q.Plan.Document, q.Plan.Shown) || guards.Redacted(snap, q.prefix(), v.query.Digest, q.Plan.Shown.Hash())):
 		// Approving again cannot help, and blockMerge must be able to open.
 		v.facts.Pull, v.facts.Owners.ByMember = nil, false
 		a = report.ApprovalOf(gate.Decide(v.query, v.facts))

@@ -12,11 +12,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/changeset"
@@ -31,7 +30,7 @@ type StoredPlan struct {
 	Tree     string // git tree that was planned
 	Status   string // of its report
 	Document *changeset.Document
-	Shown    gating.Shown
+	Shown    guards.Shown
 }
 
 // PullPlans looks up stored plans.
@@ -110,7 +109,7 @@ func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merg
 		if err != nil {
 			return written, err
 		}
-		records, err := recordAll(ctx, st, in, b, gating.PolicyOf(b.Declaration, env), due)
+		records, err := recordAll(ctx, st, in, b, guards.PolicyOf(b.Declaration, env), due)
 		written = append(written, records...)
 		if _, later := errors.AsType[*Unplanned](err); later {
 			unplanned = errors.Join(unplanned, err)
@@ -122,7 +121,7 @@ func Record(ctx context.Context, st *stage.Stage, in RecordInput) ([]record.Merg
 }
 
 // recordAll records one environment's commits in order.
-func recordAll(ctx context.Context, st *stage.Stage, in RecordInput, b repository.Bound, p gating.Policy, due []landing) ([]record.Merge, error) {
+func recordAll(ctx context.Context, st *stage.Stage, in RecordInput, b repository.Bound, p guards.Policy, due []landing) ([]record.Merge, error) {
 	var written []record.Merge
 	var unplanned error
 	for _, l := range due {
@@ -144,7 +143,7 @@ func recordAll(ctx context.Context, st *stage.Stage, in RecordInput, b repositor
 
 // planCommit plans one commit, and reads who wrote and reviewed the pull request
 // it merged.
-func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b repository.Bound, p gating.Policy, l landing) (*recording, error) {
+func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b repository.Bound, p guards.Policy, l landing) (*recording, error) {
 	if p.ReviewRules && in.Site.Forge == nil {
 		return nil, repository.ErrNoReviews // a record that names no author would let them approve
 	}
@@ -162,8 +161,8 @@ func planCommit(ctx context.Context, st *stage.Stage, in RecordInput, b reposito
 	}
 	merged, err := r.policyAtBase(ctx, b, p)
 	if err == nil {
-		merged = gating.Under(merged, repository.Enforced(in.Site, p.Env.Name))
-		r.policy, _, err = gating.WithContents(ctx, in.Site, merged, l.commit.SHA) // as its apply will
+		merged = guards.Under(merged, repository.Enforced(in.Site, p.Env.Name))
+		r.policy, _, err = guards.WithContents(ctx, in.Site, merged, l.commit.SHA) // as its apply will
 	}
 	if err != nil {
 		return nil, err
@@ -203,7 +202,7 @@ type recording struct {
 	*stage.Stage
 	landing
 	in      RecordInput
-	policy  gating.Policy
+	policy  guards.Policy
 	authors []string
 	// accounts are those of the authors, as far as they are known.
 	accounts record.Accounts
@@ -231,7 +230,7 @@ func (r *recording) plan(ctx context.Context, b repository.Bound, changes span) 
 	dir := filepath.Join(r.Dir, "record", r.NewID())
 	defer os.RemoveAll(dir)
 	checkout, release, err := repository.Borrow(ctx, r.in.Site, r.commit.SHA, filepath.Join(dir, "tree"))
-	problem := failure.ForUser(err)
+	problem := repository.ForUser(err)
 	if err != nil && problem == nil {
 		return nil, err
 	}
@@ -296,7 +295,7 @@ func (r *recording) planProject(ctx context.Context, checkout *repository.Checko
 		Site: r.in.Site, Checkout: checkout, Project: proj, Env: r.policy.Env, Envs: r.policy.Envs,
 		Base: changes.from, Head: changes.to, Onto: r.base(), RunDir: filepath.Join(dir, "run", planning.SafeName(proj.Member)), Progress: r.in.Progress,
 	})
-	if problem := failure.ForUser(err); problem != nil {
+	if problem := repository.ForUser(err); problem != nil {
 		return notPlannedDraft(proj.Member, problem.Error()), nil
 	}
 	if err != nil {
@@ -320,7 +319,7 @@ func (d *draftRecord) outcomes(set *planning.PlanSet) error {
 			continue
 		case isHostFailure(m.Cause):
 			return fmt.Errorf("planning %s: %w", name, m.Cause)
-		case failure.ForUser(m.Cause) == nil:
+		case repository.ForUser(m.Cause) == nil:
 			d.uncertain = true
 		default:
 			userError = true

@@ -7,9 +7,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/forges"
 )
@@ -25,7 +25,7 @@ type carriers struct {
 func TestUnderTheReviewRuleNothingIsRecordedWithoutAForge(t *testing.T) {
 	t.Parallel()
 	st := &stage.Stage{Dir: t.TempDir(), NewID: func() string { return "1" }}
-	_, err := planCommit(t.Context(), st, RecordInput{Site: &repository.Site{}}, repository.Bound{}, gating.Policy{ReviewRules: true}, landing{})
+	_, err := planCommit(t.Context(), st, RecordInput{Site: &repository.Site{}}, repository.Bound{}, guards.Policy{ReviewRules: true}, landing{})
 	if !errors.Is(err, repository.ErrNoReviews) {
 		t.Errorf("got %v", err)
 	}

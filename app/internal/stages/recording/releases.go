@@ -4,19 +4,18 @@ import (
 	"context"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
-	"github.com/chant-bot/chant/engine/release"
+	"github.com/chant-bot/chant/engine/record"
 )
 
 // Releases returns an environment's releases and the number of unreadable lines.
-func Releases(ctx context.Context, site *repository.Site, member, env string) ([]release.Record, int, error) {
-	path, err := release.Path(project.LedgerPrefix(member), env)
+func Releases(ctx context.Context, site *repository.Site, member, env string) ([]record.Release, int, error) {
+	path, err := record.ReleasesPath(project.LedgerPrefix(member), env)
 	if err != nil {
-		return nil, 0, &failure.Refusal{Message: err.Error()}
+		return nil, 0, &repository.Refusal{Message: err.Error()}
 	}
 	snap, err := site.Ledger.Snapshot(ctx)
 	if err != nil {
@@ -26,13 +25,13 @@ func Releases(ctx context.Context, site *repository.Site, member, env string) ([
 	if err != nil {
 		return nil, 0, err
 	}
-	records, skipped := release.Parse(data)
+	records, skipped := record.ParseReleases(data)
 	return records, skipped, nil
 }
 
 // AddRelease timestamps and appends a release. It fails unless the write reaches the remote.
-func AddRelease(ctx context.Context, st *stage.Stage, site *repository.Site, member string, r *release.Record) error {
-	path, err := release.Path(project.LedgerPrefix(member), r.Env)
+func AddRelease(ctx context.Context, st *stage.Stage, site *repository.Site, member string, r *record.Release) error {
+	path, err := record.ReleasesPath(project.LedgerPrefix(member), r.Env)
 	if err != nil {
 		return err
 	}

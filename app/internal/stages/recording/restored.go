@@ -3,11 +3,11 @@ package recording
 import (
 	"context"
 
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -46,7 +46,7 @@ func (r *recording) addRestoredAuthors(ctx context.Context, snap *ledger.Snapsho
 				return err
 			}
 			if m != nil && m.PR != nil && m.Approved == nil && len(m.Changed) > 0 && c.SHA != r.commit.SHA {
-				r.addAuthors(gates.AuthorsRule(m.Authors).Authors)
+				r.addAuthors(applygates.AuthorsRule(m.Authors).Authors)
 			}
 		}
 	}

@@ -6,16 +6,16 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/gates"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
 	"github.com/chant-bot/chant/forges"
 )
 
@@ -219,7 +219,7 @@ func (r *recording) draftRewrite(ctx context.Context, b repository.Bound, review
 		return nil
 	}
 	authors, err := r.in.Site.CommitAuthors(ctx, r.rewrite.Pushed)
-	r.authors = lists.Union(r.authors, gates.AuthorsRule(authors).Authors)
+	r.authors = lists.Union(r.authors, applygates.AuthorsRule(authors).Authors)
 	if errors.Is(err, forges.ErrNotSupported) {
 		return nil
 	}

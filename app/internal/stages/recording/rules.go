@@ -5,10 +5,9 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
 	"github.com/chant-bot/chant/engine/project"
@@ -17,22 +16,22 @@ import (
 
 // policyAtBase returns the rules that the commit was merged under. A commit is not checked by its own rules,
 // and the apply checks the later ones. Where the base lacks the environment, tip holds beside the base's other rules.
-func (r *recording) policyAtBase(ctx context.Context, b repository.Bound, tip gating.Policy) (gating.Policy, error) {
+func (r *recording) policyAtBase(ctx context.Context, b repository.Bound, tip guards.Policy) (guards.Policy, error) {
 	p, site := tip, r.in.Site
 	if r.rewrite != nil { // its base may never have been the branch's tip
 		p.Env.DeclaredAt = r.commit.SHA
 		return p, nil
 	}
 	d, err := site.Declaration(ctx, r.base())
-	if err != nil && failure.ForUser(err) == nil {
+	if err != nil && repository.ForUser(err) == nil {
 		return p, err
 	}
 	if err == nil && d.HasEnvs() == b.HasEnvs() {
-		p = gating.Beside(p, d)
+		p = guards.Beside(p, d)
 		for _, env := range d.EnvsOf(r.in.Branch, tip.Env.Name) {
 			if env.Name == tip.Env.Name {
 				env.Gate, env.RequireReview, env.ByRoot = cmp.Or(r.in.Gate, env.Gate), env.RequireReview || r.in.RequireReview, tip.Env.ByRoot
-				p = gating.PolicyOf(d, env)
+				p = guards.PolicyOf(d, env)
 			}
 		}
 	}
@@ -46,7 +45,7 @@ func (r *recording) underReview(ctx context.Context, b repository.Bound) (bool, 
 	p := r.policy
 	for _, member := range repository.MembersOf(b) {
 		if err == nil {
-			p, err = gating.InForce(ctx, r.in.Site, snap, p, member)
+			p, err = guards.InForce(ctx, r.in.Site, snap, p, member)
 		}
 	}
 	return p.ReviewRules, err
@@ -55,7 +54,7 @@ func (r *recording) underReview(ctx context.Context, b repository.Bound) (bool, 
 // questionInForce is question with the earlier rules that still hold.
 func (r *recording) questionInForce(ctx context.Context, snap *ledger.Snapshot, d draftRecord) (_ PullQuestion, err error) {
 	own := *r
-	own.policy, err = gating.InForce(ctx, r.in.Site, snap, r.policy, d.member)
+	own.policy, err = guards.InForce(ctx, r.in.Site, snap, r.policy, d.member)
 	return own.question(d), err
 }
 

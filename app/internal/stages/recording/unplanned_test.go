@@ -10,8 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -21,7 +21,7 @@ func TestOutcomesSeparateUserErrorsFromPlannerErrors(t *testing.T) {
 	failed := func(cause error) *planning.PlannedMember {
 		return &planning.PlannedMember{Error: cause.Error(), Cause: cause}
 	}
-	plannerErr, userError, hostErr := errors.New("no answer"), failure.Refusef("main.tf:1: ..."), &os.PathError{Op: "open", Path: "x", Err: os.ErrPermission}
+	plannerErr, userError, hostErr := errors.New("no answer"), repository.Refusef("main.tf:1: ..."), &os.PathError{Op: "open", Path: "x", Err: os.ErrPermission}
 	d := draftRecord{}
 	if err := d.outcomes(&planning.PlanSet{Members: map[string]*planning.PlannedMember{"a": {}, "b": failed(plannerErr)}}); err != nil {
 		t.Fatal(err)

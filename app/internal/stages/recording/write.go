@@ -7,14 +7,14 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/rules/lineage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lineage"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -208,7 +208,7 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	if v.stored {
 		return m, nil, nil
 	}
-	files, _, err := gating.ApprovalFiles(q.prefix(), v.approved.Doc, gating.ShownOf(v.approved))
+	files, _, err := guards.ApprovalFiles(q.prefix(), v.approved.Doc, guards.ShownOf(v.approved))
 	return m, files, err
 }
 
@@ -216,14 +216,14 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 // approvals count at the green gate only with their plan.
 func (q PullQuestion) partlyApproved(snap *ledger.Snapshot, partial []gate.Record) ([]ledger.File, error) {
 	plan := q.Plan
-	if len(partial) == 0 || partial[0].Sources != plan.Shown.Hash() || gating.NotStored(snap, q.prefix(), plan.Document, plan.Shown) {
+	if len(partial) == 0 || partial[0].Sources != plan.Shown.Hash() || guards.NotStored(snap, q.prefix(), plan.Document, plan.Shown) {
 		return nil, nil
 	}
-	stored, err := gating.ApprovedSide(snap, q.prefix(), plan.Document.Digest, partial[0].Sources)
+	stored, err := guards.ApprovedSide(snap, q.prefix(), plan.Document.Digest, partial[0].Sources)
 	if err != nil || stored.Sources != nil {
 		return nil, err
 	}
-	files, _, err := gating.ApprovalFiles(q.prefix(), plan.Document, plan.Shown)
+	files, _, err := guards.ApprovalFiles(q.prefix(), plan.Document, plan.Shown)
 	return files, err
 }
 

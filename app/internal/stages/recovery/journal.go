@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/gate"
@@ -42,7 +42,7 @@ func memoOf(u engine.UnendedGroup) (memo Memo, err error) {
 // apply starts until they have their states, and stores memo in the journal.
 func Track(ctx context.Context, session *planning.Session, memo Memo, token string, t *engine.GroupTarget) (err error) {
 	in, g := session.Input(), memo.Plan
-	at := statelock.For(session.Stage, in.Site, in.Project.Member, in.Env.Name)
+	at := guards.StateLocksOf(session.Stage, in.Site, in.Project.Member, in.Env.Name)
 	ctx = context.WithoutCancel(ctx)
 	t.Begun = func(journal string) error {
 		machine, err := os.Hostname()

@@ -3,7 +3,7 @@ package recovery
 import (
 	"fmt"
 
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/engine/report"
@@ -19,7 +19,7 @@ func (e *recoverer) notRecovered(memo Memo, lockID, why, journal string) error {
 }
 
 func refusal(text, advice string) error {
-	return failure.Refusef("%s", report.WithAdvice(text, advice+"."))
+	return repository.Refusef("%s", report.WithAdvice(text, advice+"."))
 }
 
 // lockedElsewhere is the message for a lock whose journal is on another machine.

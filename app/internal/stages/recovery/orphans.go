@@ -4,9 +4,9 @@ import (
 	"context"
 	"errors"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/lease"
@@ -39,7 +39,7 @@ func RecoverOrphans(ctx context.Context, st *stage.Stage, site *repository.Site,
 		if err != nil {
 			return err
 		}
-		policy, err := gating.ManualPolicy(declaration, left.Env)
+		policy, err := guards.ManualPolicy(declaration, left.Env)
 		if err != nil {
 			return err
 		}

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -38,12 +38,12 @@ type recoverer struct {
 	applier engine.Applier
 	grouper engine.Grouper // nil in a project without roots, if Terraform is not installed
 	locks   record.Groups
-	locked  statelock.Locked
+	locked  guards.Locked
 }
 
 // Run recovers the groups whose journals are on this machine, and returns the members that
 // are still locked. Locks of the run with this token do not count.
-func (r Recovery) Run(ctx context.Context, token string) (statelock.Locked, error) {
+func (r Recovery) Run(ctx context.Context, token string) (guards.Locked, error) {
 	e, err := r.start(ctx)
 	if err != nil {
 		return nil, err
@@ -61,7 +61,7 @@ func (r Recovery) DiscardUnlocked(ctx context.Context) error {
 }
 
 func (r Recovery) start(ctx context.Context) (*recoverer, error) {
-	e := &recoverer{Recovery: r, Stage: r.Session.Stage, in: r.Session.Input(), locked: statelock.Locked{}}
+	e := &recoverer{Recovery: r, Stage: r.Session.Stage, in: r.Session.Input(), locked: guards.Locked{}}
 	driver, err := e.TerraformDriver(ctx, e.in.Site.Repo, e.in.Env.Name, e.in.Project, stage.ForApply)
 	if err != nil {
 		return nil, err
@@ -72,11 +72,11 @@ func (r Recovery) start(ctx context.Context) (*recoverer, error) {
 	return e, err
 }
 
-func (e *recoverer) at() statelock.Locks {
-	return statelock.For(e.Stage, e.in.Site, e.in.Project.Member, e.in.Env.Name)
+func (e *recoverer) at() guards.StateLocks {
+	return guards.StateLocksOf(e.Stage, e.in.Site, e.in.Project.Member, e.in.Env.Name)
 }
 
-func (e *recoverer) recoverAll(ctx context.Context, run string) (statelock.Locked, error) {
+func (e *recoverer) recoverAll(ctx context.Context, run string) (guards.Locked, error) {
 	found, err := e.recoverLocal(ctx)
 	if err != nil {
 		return nil, err
@@ -151,10 +151,10 @@ func namesJournal(o record.OpenGroup, journal string) bool {
 func (e *recoverer) unreadable(journal string, why error) error {
 	i := slices.IndexFunc(e.locks.Open, func(o record.OpenGroup) bool { return namesJournal(o, journal) })
 	if i < 0 {
-		return failure.Refusef("a group apply was interrupted, and its journal can't be read: %v. Configure the key it was written with. If that is lost, compare the members' states with the real resources, correct them, and move %s away", why, journal)
+		return repository.Refusef("a group apply was interrupted, and its journal can't be read: %v. Configure the key it was written with. If that is lost, compare the members' states with the real resources, correct them, and move %s away", why, journal)
 	}
 	o := e.locks.Open[i]
-	e.locked.Add(o.Members, o.ID, failure.Refusef("%s is neither planned nor applied in %s: its apply at commit %s was interrupted, and its journal %s can't be read: %v. Configure the key it was written with to recover it. %s",
+	e.locked.Add(o.Members, o.ID, repository.Refusef("%s is neither planned nor applied in %s: its apply at commit %s was interrupted, and its journal %s can't be read: %v. Configure the key it was written with to recover it. %s",
 		o, e.in.Env.Name, project.Short(o.Commit), journal, why, e.unlockAdvice("that is lost", o.ID)))
 	return nil
 }
@@ -177,7 +177,7 @@ func (e *recoverer) recoverLocal(ctx context.Context) (found bool, err error) {
 			continue // it belongs to another project, or to a running apply
 		}
 		if e.DryRun {
-			return found, failure.Refusef("the apply of %s at commit %s was interrupted. Its states must be recovered before planning, which a dry run does not do; run this without --dry-run", memo.Plan, project.Short(memo.Commit))
+			return found, repository.Refusef("the apply of %s at commit %s was interrupted. Its states must be recovered before planning, which a dry run does not do; run this without --dry-run", memo.Plan, project.Short(memo.Commit))
 		}
 		found = true
 		e.Session.Progress(fmt.Sprintf("the apply of %s at commit %s was interrupted; recovering it first", memo.Plan, project.Short(memo.Commit))) // may wait for a surviving process
@@ -240,7 +240,7 @@ func membersOf(proj project.Project) []string {
 }
 
 // LockOn returns the lock on a member or on one that it reads.
-func LockOn(o statelock.Locked, proj project.Project, name string, m *planning.PlannedMember) error {
+func LockOn(o guards.Locked, proj project.Project, name string, m *planning.PlannedMember) error {
 	if why := o.Of(name); why != nil {
 		return why
 	}

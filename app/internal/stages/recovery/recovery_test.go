@@ -13,11 +13,11 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 
-	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/project"
@@ -64,12 +64,12 @@ func TestUnreadableJournalBlocksOnlyItsMembers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			grouper := &unreadableJournals{left: []string{"/moved/groups/one"}}
-			e := &recoverer{grouper: grouper, Recovery: Recovery{Session: &planning.Session{}, DryRun: tt.dry}, in: planning.PlanInput{Env: project.Env{Name: "prod"}}, locks: tt.marks, locked: statelock.Locked{}}
+			e := &recoverer{grouper: grouper, Recovery: Recovery{Session: &planning.Session{}, DryRun: tt.dry}, in: planning.PlanInput{Env: project.Env{Name: "prod"}}, locks: tt.marks, locked: guards.Locked{}}
 			_, err := e.recoverLocal(t.Context())
 			if diff := cmp.Diff(tt.forgotten, grouper.forgotten); diff != "" {
 				t.Fatalf("put aside (-want +got):\n%s", diff)
 			}
-			if _, refused := errors.AsType[*failure.Refusal](err); refused != tt.refused {
+			if _, refused := errors.AsType[*repository.Refusal](err); refused != tt.refused {
 				t.Fatalf("%v, want refused %v", err, tt.refused)
 			}
 			if diff := cmp.Diff(tt.waits, slices.Sorted(maps.Keys(e.locked)), cmpopts.EquateEmpty()); diff != "" {
@@ -103,7 +103,7 @@ func TestFailedRecoveryExplainsHowToUnlock(t *testing.T) {
 	broken := engine.Tell(errors.New("its state can't be used"))
 	for _, marked := range []bool{true, false} {
 		e := &recoverer{
-			Stage: &stage.Stage{}, grouper: localJournals{memo: memo}, in: planning.PlanInput{Env: project.Env{Name: "prod"}}, locked: statelock.Locked{},
+			Stage: &stage.Stage{}, grouper: localJournals{memo: memo}, in: planning.PlanInput{Env: project.Env{Name: "prod"}}, locked: guards.Locked{},
 			Recovery: Recovery{Session: &planning.Session{}, Reopen: func(context.Context, Memo) (*planning.Session, error) { return nil, broken }},
 		}
 		if marked {
@@ -133,8 +133,8 @@ func TestReaderOfLockedGroupIsNotResumed(t *testing.T) {
 		stagetest.Must(t, err)
 		proj.Components = append(proj.Components, c)
 	}
-	open := statelock.Locked{}
-	open.Add([]string{"net"}, "0123456789ab", failure.Refusef("net is open"))
+	open := guards.Locked{}
+	open.Add([]string{"net"}, "0123456789ab", repository.Refusef("net is open"))
 	for name, tt := range map[string]struct {
 		planned planning.PlannedMember
 		waits   bool

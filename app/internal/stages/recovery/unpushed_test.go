@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/statelock"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/stage"
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
 	"github.com/chant-bot/chant/engine"
 	"github.com/chant-bot/chant/engine/drivers/declare"
@@ -38,15 +38,15 @@ func TestUnpushedStateLocksEveryMachine(t *testing.T) {
 	site, ctx := stagetest.NewSite(t, gittest.Bare(t)), t.Context()
 	st := &stage.Stage{Now: time.Now}
 	in := planning.PlanInput{Site: site, Checkout: &repository.Checkout{Commit: strings.Repeat("c", 40)}, Env: project.Env{Name: "prod"}}
-	marks := statelock.For(st, site, "", "prod").Keeper(in.Checkout.Commit)
+	marks := guards.StateLocksOf(st, site, "", "prod").Keeper(in.Checkout.Commit)
 	state := engine.KeptState{ID: "0123456789ab", Member: "net", File: "/locks/kept/one"}
 	for range 2 { // locking is idempotent
 		if err := marks.Keep(ctx, state); err != nil {
 			t.Fatal(err)
 		}
 	}
-	waits := func(m *keeping) (statelock.Locked, error) {
-		e := &recoverer{Stage: st, in: in, applier: m, locked: statelock.Locked{}}
+	waits := func(m *keeping) (guards.Locked, error) {
+		e := &recoverer{Stage: st, in: in, applier: m, locked: guards.Locked{}}
 		var err error
 		if e.locks, err = e.at().Read(ctx); err != nil {
 			t.Fatal(err)
@@ -82,7 +82,7 @@ func TestUnpushedStateLocksEveryMachine(t *testing.T) {
 	if err := marks.Keep(ctx, state); err != nil {
 		t.Fatal(err)
 	}
-	at := statelock.For(st, site, "", "prod")
+	at := guards.StateLocksOf(st, site, "", "prod")
 	if err := at.Update(ctx, "Unlocked", func(g *record.Groups) bool { return g.Release(state.ID, "github:alice", "now", "") }); err != nil {
 		t.Fatal(err)
 	}

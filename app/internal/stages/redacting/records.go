@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/guards/signing"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -39,7 +39,7 @@ func (r Record) payload() []byte {
 }
 
 // Key returns the fingerprint of the key that signed the record, or "".
-func (r Record) Key() string { return signing.VerifyPayload(r.Signature, r.payload()) }
+func (r Record) Key() string { return guards.VerifySignedPayload(r.Signature, r.payload()) }
 
 // SignedFor reports whether a signers file lists the record's key for its author.
 func (r Record) SignedFor(id *project.Identity) bool {

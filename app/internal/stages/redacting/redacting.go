@@ -12,9 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/guards"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -56,7 +55,7 @@ func Run(ctx context.Context, in Input) (Result, error) {
 	r := Record{Version: 1, Number: len(earlier) + len(invalid) + 1, By: in.By, Reason: in.Reason, At: gate.Timestamp(in.At), Commit: in.Declaration.Commit}
 	w := &rewriter{replacer: newReplacer(r.Number, in.Values), files: map[string]bool{}, plans: map[string]string{}, findings: map[string]string{}}
 	if w.has(in.By + "\n" + in.Reason) {
-		return Result{}, failure.Refusef("--reason or --approver contains a value, and both are stored; reword it")
+		return Result{}, repository.Refusef("--reason or --approver contains a value, and both are stored; reword it")
 	}
 	id := in.Declaration.Identity
 	w.earlier = slices.DeleteFunc(earlier, func(e Record) bool { return NeedsSignature(id) && !SignedByListed(ctx, in.Site, e, in.Declaration) })
@@ -99,7 +98,7 @@ func (in Input) file(ctx context.Context, r Record) (_ ledger.File, err error) {
 		}
 	}
 	if NeedsSignature(id) && !r.SignedFor(id) {
-		return ledger.File{}, failure.Refusef("this repository requires signed approvals, so a redaction needs --sign with a key that the signers file lists for %s", r.By)
+		return ledger.File{}, repository.Refusef("this repository requires signed approvals, so a redaction needs --sign with a key that the signers file lists for %s", r.By)
 	}
 	data, err := json.MarshalIndent(r, "", "  ")
 	return ledger.File{Path: pathOf(r.Number), Content: append(data, '\n')}, err
@@ -129,7 +128,7 @@ func (w *rewriter) Text(text string) string {
 // File replaces the values in one version of a file.
 func (w *rewriter) File(path string, old []byte) ([]byte, error) {
 	if w.has(path) {
-		return nil, failure.Refusef("a value is part of a file's name on the ledger, which decisions depend on; nothing was changed")
+		return nil, repository.Refusef("a value is part of a file's name on the ledger, which decisions depend on; nothing was changed")
 	}
 	if !w.has(string(old)) && !bytes.Contains(old, []byte(`\`)) {
 		return old, nil
@@ -140,7 +139,7 @@ func (w *rewriter) File(path string, old []byte) ([]byte, error) {
 		if isPlan || isFree(path, at) {
 			return nil
 		}
-		return failure.Refusef("a value is in %s, in the field %q, which decisions depend on; nothing was changed", path, strings.Join(at.keys, "."))
+		return repository.Refusef("a value is in %s, in the field %q, which decisions depend on; nothing was changed", path, strings.Join(at.keys, "."))
 	})
 	if errors.Is(err, errNotJSON) {
 		data, err = []byte(w.replacer.Replace(string(inner))), nil
@@ -151,10 +150,10 @@ func (w *rewriter) File(path string, old []byte) ([]byte, error) {
 	if w.files[path] = true; !isPlan && !wrapped {
 		return data, nil
 	}
-	maps.Copy(w.findings, gating.ChangedFindings(inner, data))
+	maps.Copy(w.findings, guards.ChangedFindings(inner, data))
 	data = ledger.Wrap(data)
 	delete(w.plans, path)
-	if gating.IsIntact(path, old) || slices.ContainsFunc(w.earlier, func(r Record) bool { return r.Vouches(path, old) }) {
+	if guards.IsIntact(path, old) || slices.ContainsFunc(w.earlier, func(r Record) bool { return r.Vouches(path, old) }) {
 		w.plans[path] = hashOf(data)
 	}
 	return data, nil

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
 )
 
@@ -23,13 +23,13 @@ func ParseValues(text string) (values []string, _ error) {
 		switch line = strings.TrimSpace(line); {
 		case line == "" || slices.Contains(values, line):
 		case len(line) < minLength:
-			return nil, failure.Refusef("line %d of standard input has fewer than %d characters; give the whole value", i+1, minLength)
+			return nil, repository.Refusef("line %d of standard input has fewer than %d characters; give the whole value", i+1, minLength)
 		default:
 			values = append(values, line)
 		}
 	}
 	if len(values) == 0 {
-		return nil, failure.Refusef("standard input has no value; give one on each line")
+		return nil, repository.Refusef("standard input has no value; give one on each line")
 	}
 	return values, nil
 }

@@ -11,14 +11,13 @@ import (
 	"unicode/utf8"
 
 	"github.com/chant-bot/chant/app/internal/guards/history"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/comments/redact"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 const maxReason = 200
@@ -29,9 +28,9 @@ func (e Env) Freeze(ctx context.Context, act record.FreezeAct, quote func(string
 	act.Reason = redact.Text(strings.Join(strings.Fields(act.Reason), " "))
 	switch {
 	case act.Reason == "" && !act.Ends:
-		return nil, failure.Refusef("a freeze needs a reason; add --reason")
+		return nil, repository.Refusef("a freeze needs a reason; add --reason")
 	case utf8.RuneCountInString(act.Reason) > maxReason || strings.ContainsFunc(act.Reason, unicode.IsControl):
-		return nil, failure.Refusef("the reason must be plain text of at most %d characters", maxReason)
+		return nil, repository.Refusef("the reason must be plain text of at most %d characters", maxReason)
 	}
 	roots := slices.Compact(slices.Sorted(slices.Values(act.Members)))
 	known, err := e.freezable(ctx, roots)
@@ -143,7 +142,7 @@ func (e Env) deployed(ctx context.Context, member string) (roots []rootstate.Ide
 	}
 	for _, commit := range lists.Without(env.Deployments(), []string{"", e.tip}) {
 		found, err := e.identities(ctx, commit, member)
-		if err != nil && failure.ForUser(err) == nil {
+		if err != nil && repository.ForUser(err) == nil {
 			return nil, err
 		}
 		for _, root := range found {

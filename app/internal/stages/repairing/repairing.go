@@ -11,13 +11,12 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/rules/deployable"
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/deployable"
 	"github.com/chant-bot/chant/engine/drivers/git"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // Env is an environment as the tip of its branch declares it.
@@ -50,7 +49,7 @@ func Find(ctx context.Context, st *stage.Stage, site *repository.Site, branch, n
 			}
 		}
 	}
-	return e, failure.Refusef("there is no environment %q; use one of: %s", name, listed(names))
+	return e, repository.Refusef("there is no environment %q; use one of: %s", name, listed(names))
 }
 
 // HowToApply is the advice that makes the server apply in the environment.
@@ -58,7 +57,7 @@ func (e *Env) HowToApply() string { return deployable.ApplyOnMerge(e.bound.Decla
 
 func (e *Env) read(ctx context.Context, branch string) (err error) {
 	if e.tip, err = e.site.TipOf(ctx, branch); errors.Is(err, repository.ErrGone) {
-		return failure.Refusef("the branch %s does not exist", branch)
+		return repository.Refusef("the branch %s does not exist", branch)
 	} else if err == nil {
 		e.bound, err = e.site.BoundAt(ctx, e.tip)
 	}
@@ -75,7 +74,7 @@ func (e *Env) bind(ctx context.Context, branch, name string) error {
 			return nil
 		}
 	}
-	return failure.Refusef("the branch %s does not declare its environment %s; merge the declaration into it", branch, name)
+	return repository.Refusef("the branch %s does not declare its environment %s; merge the declaration into it", branch, name)
 }
 
 // sessionAt opens a project as a commit declares it. env is used if that commit lacks the environment.
@@ -121,7 +120,7 @@ func (e Env) checkRoots(roots []string, members map[string][]string) error {
 	valid := slices.Concat(slices.Collect(maps.Values(members))...)
 	for _, root := range roots {
 		if !slices.Contains(valid, root) {
-			return failure.Refusef("%s has no root %q; use one of: %s", e.Name, root, listed(valid))
+			return repository.Refusef("%s has no root %q; use one of: %s", e.Name, root, listed(valid))
 		}
 	}
 	return nil

@@ -5,8 +5,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
@@ -34,7 +33,7 @@ func (e Env) ProjectOf(ctx context.Context, root, member string) (string, error)
 		}
 	}
 	if len(chosen) != 1 {
-		return "", failure.Refusef("name the workspace member of %s with --member, one of: %s", root, listed(names))
+		return "", repository.Refusef("name the workspace member of %s with --member, one of: %s", root, listed(names))
 	}
 	return chosen[0], nil
 }

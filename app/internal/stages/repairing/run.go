@@ -8,12 +8,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/chant-bot/chant/app/internal/guards/gating"
+	"github.com/chant-bot/chant/app/internal/guards"
 	"github.com/chant-bot/chant/app/internal/host/runctl"
 	"github.com/chant-bot/chant/app/internal/host/stage"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/drivers/lease"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
 	"github.com/chant-bot/chant/engine/gate"
@@ -33,7 +32,7 @@ func Due(ctx context.Context, client *repository.Client, member, env string, now
 	open, err := repository.OpenRepairs(snap, prefix, env)
 	for _, r := range open {
 		records, envErr := repository.ReadHolds(snap, prefix, env)
-		lines, err := gating.GateLines(snap, prefix, project.OpRepair(r.Number, member))
+		lines, err := guards.GateLines(snap, prefix, project.OpRepair(r.Number, member))
 		if err := errors.Join(envErr, err); err != nil {
 			return nil, err
 		}
@@ -114,7 +113,7 @@ func (r *runner) store(ctx context.Context) error {
 func (r *runner) advance(ctx context.Context, held *lease.Lease) error {
 	switch {
 	case r.Status == record.RepairRunning:
-		return failure.Refusef("its apply was interrupted, so the outcome is not known; check the resources")
+		return repository.Refusef("its apply was interrupted, so the outcome is not known; check the resources")
 	case r.InSync:
 		r.Status = record.RepairDone
 		return nil
@@ -190,7 +189,7 @@ func (r *runner) releaseLock(ctx context.Context) error {
 	}
 	commit := env.LockedAt(r.Root)
 	if !slices.Contains(repository.SHAs(line), commit) {
-		return failure.Refusef("no approved apply of %s has started on %s, so chant does not open its state; merge an approved change first", r.Root, in.Branch)
+		return repository.Refusef("no approved apply of %s has started on %s, so chant does not open its state; merge an approved change first", r.Root, in.Branch)
 	}
 	if in.Found != nil {
 		if err := in.Found(commit); err != nil {

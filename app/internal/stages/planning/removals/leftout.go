@@ -6,13 +6,13 @@ import (
 	"path"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // LeftOutByFiles is like LeftOut, for a merge whose approved plan is not stored. It finds the roots from the changed
@@ -91,7 +91,7 @@ func (left *Left) RefuseLeftOut(ctx context.Context, s *scoping.Scope, m record.
 	if err != nil || len(dirs) == 0 {
 		return err
 	}
-	return failure.Refusef("an edit of the rules has left out a root that %s changes: %s", rootstate.MergeName(m), s.UndeclaredMessage(dirs))
+	return repository.Refusef("an edit of the rules has left out a root that %s changes: %s", rootstate.MergeName(m), s.UndeclaredMessage(dirs))
 }
 
 // WithDirs adds a file name for the directory of each root that an edit of the root rules has dropped. A search for

@@ -3,11 +3,11 @@ package removals
 import (
 	"fmt"
 
-	"github.com/chant-bot/chant/app/internal/rules/deployable"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/settings"
+	"github.com/chant-bot/chant/engine/deployable"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // Notices tell reviewers that a removed root or step is destroyed, and with the code of which commit.
@@ -21,10 +21,10 @@ func Notices(r *scoping.Removal, p project.Project, name string) []string {
 
 // AbandonHint tells how to keep the resources of a removed root.
 func AbandonHint(p project.Project, root string) string {
-	return "to leave them in place, " + settings.In(deployable.ConfigFile(p), settings.Set("terraform.abandon", settings.Texts(root))).Add()
+	return "to leave them in place, " + snippet.In(deployable.ConfigFile(p), snippet.Set("terraform.abandon", snippet.Texts(root))).Add()
 }
 
 // MayBeRenamedError returns the error for a removed root whose state may now belong to another root.
 func MayBeRenamedError(removed, successor string) error {
-	return failure.Refusef("chant cannot tell whether root %s now has its state; if it does not, remove %s after %[1]s has applied", successor, removed)
+	return repository.Refusef("chant cannot tell whether root %s now has its state; if it does not, remove %s after %[1]s has applied", successor, removed)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 )
 

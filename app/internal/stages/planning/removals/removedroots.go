@@ -6,12 +6,11 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 	"github.com/chant-bot/chant/engine/record"
 )
@@ -24,7 +23,7 @@ func RefuseDropped(ctx context.Context, s *scoping.Scope, before *scanning.Scan)
 			return err
 		}
 		if root := before.Project.Roots[name]; !left && !before.Roots[name].Empty && !s.Project.Abandons(name) {
-			return failure.Refusef("%s:%d: root %q is no longer declared, and only an apply or a promote destroys its resources; %s", root.File, root.Line, name, AbandonHint(s.Project, name))
+			return repository.Refusef("%s:%d: root %q is no longer declared, and only an apply or a promote destroys its resources; %s", root.File, root.Line, name, AbandonHint(s.Project, name))
 		}
 	}
 	return nil
@@ -155,9 +154,9 @@ func (f *finder) removeRoot(ctx context.Context, before *scanning.Scan, t trail,
 	case successor != "":
 		r.Err = MayBeRenamedError(name, successor)
 	case !hasEnv, c != nil && c.Excluded != "" && len(owners) > 0:
-		r.Err = failure.Refusef("its environment is removed too; keep or restore the environment until the removal of its roots has applied")
+		r.Err = repository.Refusef("its environment is removed too; keep or restore the environment until the removal of its roots has applied")
 	case wasInactive:
-		r.Err = failure.Refusef("at %s it was disabled, had no component or was in no environment, so that code may never have applied; restore and apply it first", project.Short(before.Checkout.Commit))
+		r.Err = repository.Refusef("at %s it was disabled, had no component or was in no environment, so that code may never have applied; restore and apply it first", project.Short(before.Checkout.Commit))
 	default:
 		if r.Step, r.Err = stepref.OfRoot(c, name), old.Conflicts[claim]; r.Err == nil && !destroyed {
 			r.Err = f.checkTrail(ctx, before, t)

@@ -6,13 +6,13 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/kinds/leftovers"
+	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/deployed"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -129,9 +129,9 @@ func (f *finder) removeStep(ctx context.Context, before *scanning.Scan, at scann
 	}
 	switch _, hasEnv := scanning.EnvAt(f.scope.Checkout, f.scope.Env); {
 	case !hasEnv:
-		r.Err = failure.Refusef("its environment is removed too; keep or restore the environment until the removal has applied")
+		r.Err = repository.Refusef("its environment is removed too; keep or restore the environment until the removal has applied")
 	case c.Disabled:
-		r.Err = failure.Refusef("at %s it was disabled, so those files may never have applied; restore and apply it first", project.Short(before.Checkout.Commit))
+		r.Err = repository.Refusef("at %s it was disabled, so those files may never have applied; restore and apply it first", project.Short(before.Checkout.Commit))
 	case !destroyed:
 		r.Err = f.checkProtection(ctx, before, t)
 	}
@@ -154,7 +154,7 @@ func (f *finder) whyStepStays(t trail, last scanning.PlacedStep) string {
 	case !f.canDestroy(last.Step()):
 		return "is removed"
 	case !last.Prunes() && !last.Undecided():
-		return "is removed and " + leftovers.NoDelete
+		return "is removed and " + kinds.NoDelete
 	}
 	return ""
 }

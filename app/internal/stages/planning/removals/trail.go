@@ -8,11 +8,11 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/deployed"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/lists"
 )
 
 // trail is what happened to a removed root in the merges after its last apply. The destroy uses the applied code, so it
@@ -94,7 +94,7 @@ var protection = regexp.MustCompile(`(?m)(prevent_destroy|skip_destroy|(deletion
 // resources.
 func (f *finder) checkTrail(ctx context.Context, before *scanning.Scan, t trail) error {
 	if t.state != before.StateOf(t.names[0]) {
-		return failure.Refusef("a merge that has not applied moves its state; %s", removeLater)
+		return repository.Refusef("a merge that has not applied moves its state; %s", removeLater)
 	}
 	return f.checkProtection(ctx, before, t)
 }
@@ -109,7 +109,7 @@ func (f *finder) checkProtection(ctx context.Context, before *scanning.Scan, t t
 			return err
 		}
 		if len(protection.FindAll(last, -1)) > len(protection.FindAll(then, -1)) {
-			return failure.Refusef("a merge that has not applied protects or forgets a resource in %s; %s", file, removeLater)
+			return repository.Refusef("a merge that has not applied protects or forgets a resource in %s; %s", file, removeLater)
 		}
 	}
 	return nil

@@ -9,11 +9,10 @@ import (
 	"sync"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -57,7 +56,7 @@ func (sc *Scanner) AnchorsAt(ctx context.Context, commit string) (_ map[string]b
 
 func (sc *Scanner) readAnchors(ctx context.Context, commit string) (map[string]bool, error) {
 	found := map[string]bool{}
-	if _, err := sc.Site.Declaration(ctx, commit); failure.ForUser(err) != nil { // this check is cheaper than a checkout
+	if _, err := sc.Site.Declaration(ctx, commit); repository.ForUser(err) != nil { // this check is cheaper than a checkout
 		return found, nil //nolint:nilerr // it declares nothing
 	}
 	return found, sc.WithCommit(ctx, commit, func(s *Scan) error {
@@ -155,7 +154,7 @@ func (sc *Scanner) WithCommit(ctx context.Context, commit string, use func(*Scan
 		defer release()
 		p, err = repository.FindProject(checkout.Workspace, sc.Member)
 	}
-	if failure.ForUser(err) != nil {
+	if repository.ForUser(err) != nil {
 		return use(nil)
 	}
 	if err != nil {

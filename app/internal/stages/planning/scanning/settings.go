@@ -5,9 +5,9 @@ import (
 	"errors"
 	"strconv"
 
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // EnvSettingsPrefix starts the paths of the settings that a member gets from its environment.

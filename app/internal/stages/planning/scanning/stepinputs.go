@@ -8,11 +8,11 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -60,7 +60,7 @@ func NameTakenError(ref stepref.Ref) error {
 	if ref.Step().IsCommand() {
 		field = "name"
 	}
-	return failure.Refusef("%s:%d: another step or a root is also named %q; set this step's %q to a unique name", ref.Step().File, ref.Step().Line, ref.Member(), field)
+	return repository.Refusef("%s:%d: another step or a root is also named %q; set this step's %q to a unique name", ref.Step().File, ref.Step().Line, ref.Member(), field)
 }
 
 // pathsOf returns the paths whose changes select a step. If its kind cannot list them, it returns the whole project, so
@@ -77,7 +77,7 @@ func (sc *Scanner) pathsOf(s *Scan, step project.Step) (paths []string, problem 
 				paths = append(paths, path.Join(s.Project.Dir, text))
 			}
 		}
-		return paths, &failure.Refusal{Message: err.Error()}
+		return paths, &repository.Refusal{Message: err.Error()}
 	}
 	if paths, err = s.listInputs(kind, step, values); err == nil {
 		return paths, nil
@@ -105,9 +105,9 @@ func (s *Scan) listInputs(kind kinds.Kind, step project.Step, values map[string]
 	}
 	switch {
 	case err != nil:
-		return nil, failure.Refusef("%s:%d: %v", step.File, step.Line, err)
+		return nil, repository.Refusef("%s:%d: %v", step.File, step.Line, err)
 	case len(paths) == 0:
-		return nil, failure.Refusef("%s:%d: this %s step has no input files, so an approval cannot be tied to its source", step.File, step.Line, step.Kind)
+		return nil, repository.Refusef("%s:%d: this %s step has no input files, so an approval cannot be tied to its source", step.File, step.Line, step.Kind)
 	}
 	return paths, nil
 }
@@ -129,10 +129,10 @@ func (s *Scan) CheckInputs(kind kinds.Kind, ref stepref.Ref, values map[string]d
 		return err
 	}
 	if links := used.OutsideLinks(); len(links) > 0 {
-		return failure.Refusef("%s:%d: %s is a symbolic link that leads outside the repository; commit the file itself", step.File, step.Line, links[0])
+		return repository.Refusef("%s:%d: %s is a symbolic link that leads outside the repository; commit the file itself", step.File, step.Line, links[0])
 	}
 	if extra := lists.Without(used.Files(), hashed.Files.Files()); len(extra) > 0 {
-		return failure.Refusef("%s:%d: an upstream output makes this step read %s, where changes would go unnoticed; name the file in the step itself", step.File, step.Line, extra[0])
+		return repository.Refusef("%s:%d: an upstream output makes this step read %s, where changes would go unnoticed; name the file in the step itself", step.File, step.Line, extra[0])
 	}
 	return nil
 }

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/deployable"
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
 	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/deployable"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
 )
 
 // UsedDirs returns the directories of roots, and of the local modules that they use.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/engine/project"
 )
 

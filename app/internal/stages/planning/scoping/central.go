@@ -3,8 +3,8 @@ package scoping
 import (
 	"fmt"
 
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -15,7 +15,7 @@ func (s *Scope) checkCentralRules(root, owner, to string) error {
 	if !lost {
 		return nil
 	}
-	return failure.Refusef("the state of root %s is under the server's rule %s in environment %s, and environment %s is not; leave it in %[3]s alone, or ask %[5]s to add %[4]s to that rule",
+	return repository.Refusef("the state of root %s is under the server's rule %s in environment %s, and environment %s is not; leave it in %[3]s alone, or ask %[5]s to add %[4]s to that rule",
 		root, rule.Name, owner, to, rule.Contact)
 }
 

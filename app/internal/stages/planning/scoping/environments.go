@@ -8,13 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/deployable"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/deployable"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -107,9 +106,9 @@ func (s *Scope) findConflicts(other project.Env, theirs *scanning.Scan) {
 			case s.Env.Lists(c.Name) && other.Lists(c.Name):
 				s.refuseShared(c, root, other.Name)
 			case with.Name == c.Name:
-				s.Conflicts[c.Name] = failure.Refusef("environments %s and %s would both apply the state of root %s; list each environment's components in x-bot.envs[].components and merge that first, or list %s in both if they are meant to share it", s.Env.Name, other.Name, root, c.Name)
+				s.Conflicts[c.Name] = repository.Refusef("environments %s and %s would both apply the state of root %s; list each environment's components in x-bot.envs[].components and merge that first, or list %s in both if they are meant to share it", s.Env.Name, other.Name, root, c.Name)
 			default:
-				s.Conflicts[c.Name] = failure.Refusef("component %s of environment %s and component %s of environment %s have the same state; give root %s a backend location of its own, or correct x-bot.envs[].components", c.Name, s.Env.Name, with.Name, other.Name, root)
+				s.Conflicts[c.Name] = repository.Refusef("component %s of environment %s and component %s of environment %s have the same state; give root %s a backend location of its own, or correct x-bot.envs[].components", c.Name, s.Env.Name, with.Name, other.Name, root)
 			}
 		}
 	}
@@ -198,7 +197,7 @@ func (s *Scope) movesFrom(owner project.Env, before *scanning.Scan, components [
 			leaves := len(gained) > 0 || !s.Env.Deploys(c)
 			switch {
 			case isOwner && len(gained) > 0 && c.Disabled:
-				s.ApplyBlocked = failure.Refusef(`%s: component %s has "enabled": false, so its move from environment %s cannot be planned and approved; enable it until the move has applied, or undo the move`, c.File, c.Name, owner.Name)
+				s.ApplyBlocked = repository.Refusef(`%s: component %s has "enabled": false, so its move from environment %s cannot be planned and approved; enable it until the move has applied, or undo the move`, c.File, c.Name, owner.Name)
 			case isOwner && leaves:
 				s.move(c, root, owner.Name)
 			case slices.Contains(gained, s.Env.Name):

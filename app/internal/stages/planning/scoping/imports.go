@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/kinds"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -67,8 +67,8 @@ func (s *Scope) linkImport(reader, from stepref.Ref, name string) {
 	}
 	switch {
 	case reader.Component == from.Component:
-		inputs.Err = failure.Refusef("%s:%d: this step imports %s from another step of its component; move one of them to a component of its own", step.File, step.Line, name)
+		inputs.Err = repository.Refusef("%s:%d: this step imports %s from another step of its component; move one of them to a component of its own", step.File, step.Line, name)
 	case !project.Infer(s.Components, reader.Component.Name, read.Component, []project.Read{read}):
-		inputs.Err = failure.Refusef("%s:%d: importing %s from %s forms a cycle; remove one of the dependencies", step.File, step.Line, name, read.Component)
+		inputs.Err = repository.Refusef("%s:%d: importing %s from %s forms a cycle; remove one of the dependencies", step.File, step.Line, name, read.Component)
 	}
 }

@@ -7,13 +7,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/rootstate"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/rootstate"
 )
 
 // findInherited finds the states that this environment gets from one that was deleted, renamed or put on another
@@ -185,7 +184,7 @@ func (s *Scope) inherit(c *project.Component, root, former string, lost []string
 			`Declare %[3]s again with "components": ["none"] and a gate of its own; its approvers can then approve the move, and once that has applied you can delete it. `+
 			"If %[4]s is a new environment, you can instead give it those rules and approve the move there",
 			s.Checkout.Workspace.Declaration.File, root, former, s.Env.Name, strings.Join(lost, "; "))
-		s.ApplyBlocked = &failure.Refusal{Message: why}
+		s.ApplyBlocked = &repository.Refusal{Message: why}
 		s.exclude(c, why)
 	case s.Components[c.Name].Excluded == "": // otherwise an environment that still exists has to approve the move first
 		s.move(c, root, former)

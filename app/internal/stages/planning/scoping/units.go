@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
+	"github.com/chant-bot/chant/engine/lists"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -46,7 +46,7 @@ func (s *Scope) linkUnits() {
 			problem = cmp.Or(problem, s.linkUnit(root, d, inDir[d.Dir]))
 		}
 		if problem != "" {
-			s.UnitErrs[root] = failure.Refusef("%s:%d: root %s: %s", declared.File, declared.Line, root, problem)
+			s.UnitErrs[root] = repository.Refusef("%s:%d: root %s: %s", declared.File, declared.Line, root, problem)
 		}
 	}
 }

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/lists"
 )
 
 // unfinished returns the enabled components of the members in sel.Unfinished.

@@ -11,8 +11,8 @@ import (
 	"github.com/chant-bot/chant/app/internal/stages/planning/removals"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
-	"github.com/chant-bot/chant/app/internal/util/lists"
 	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/lists"
 )
 
 // mayDropStateRead reports whether a change to these roots may have removed a read of another state. A secret that was

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/util/lists"
+	"github.com/chant-bot/chant/engine/lists"
 )
 
 // Reason says why a change selects a root: it edits the root's inputs or its declaration, or selects a component that

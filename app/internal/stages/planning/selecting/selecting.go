@@ -7,14 +7,14 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/rules/deployable"
 	"github.com/chant-bot/chant/app/internal/stages/planning/removals"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
 	"github.com/chant-bot/chant/app/internal/stages/planning/stepref"
-	"github.com/chant-bot/chant/app/internal/util/lists"
-	"github.com/chant-bot/chant/app/internal/util/settings"
+	"github.com/chant-bot/chant/engine/deployable"
 	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/graph"
+	"github.com/chant-bot/chant/engine/lists"
+	"github.com/chant-bot/chant/engine/snippet"
 )
 
 // Selector selects the components that one change reaches. It is a value, so a copy can ask about another change.
@@ -128,7 +128,7 @@ func (sel Selector) SelectChanged(ctx context.Context) (graph.Selection, []strin
 	for _, name := range selection.Unclaimed {
 		root := sel.Scope.Linked.Roots[name]
 		warnings = append(warnings, fmt.Sprintf("%s:%d: root %q has no component, so it is neither planned nor applied; name it in a component file, or %s",
-			root.File, root.Line, name, settings.PlainRoots(deployable.ConfigFile(sel.Scope.Linked)).Add()))
+			root.File, root.Line, name, snippet.PlainRoots(deployable.ConfigFile(sel.Scope.Linked)).Add()))
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.Skipped)) {
 		if reached[name] {

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
-	"github.com/chant-bot/chant/app/internal/source/repository"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
 	"github.com/google/go-cmp/cmp"

@@ -5,11 +5,10 @@ import (
 	"path"
 	"slices"
 
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -39,7 +38,7 @@ func (sel Selector) checkUndeclaredRoots(ctx context.Context) (warnings []string
 	files = sel.Left.WithDirs(files)
 	dirs, err := s.UndeclaredDirs(files)
 	if len(dirs) > 0 && s.Project.HasRootRules() && sel.Scope.Onto != "" {
-		return nil, failure.Refusef("%s", s.UndeclaredMessage(dirs))
+		return nil, repository.Refusef("%s", s.UndeclaredMessage(dirs))
 	}
 	if err == nil && sel.isFirstDeclaration(ctx) { // roots may have been merged since the declaration was written
 		dirs, err = s.AllUndeclaredDirs()
@@ -107,7 +106,7 @@ func (sel Selector) checkSignedGates(ctx context.Context) (warnings []string, er
 	for _, gate := range gates {
 		typo := gate.Misspelt && strict
 		if declares || typo {
-			return nil, failure.Refusef("%s", gate.Problem)
+			return nil, repository.Refusef("%s", gate.Problem)
 		}
 		warnings = append(warnings, gate.String())
 	}

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/rules/relocation"
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
+	"github.com/chant-bot/chant/engine/lineage"
 	"github.com/chant-bot/chant/engine/project"
 )
 
@@ -80,7 +80,7 @@ func mayHaveMovedTo(ctx context.Context, clone *git.Clone, c git.Commit, anchor 
 	if err != nil || len(remaining) == len(files) {
 		return false, err
 	}
-	var added, deleted []relocation.File
+	var added, deleted []lineage.ChangedFile
 	for _, file := range files {
 		switch {
 		case remaining[file] == "":
@@ -89,12 +89,12 @@ func mayHaveMovedTo(ctx context.Context, clone *git.Clone, c git.Commit, anchor 
 			added = append(added, fileAt(ctx, clone, c.SHA, file))
 		}
 	}
-	return relocation.MayHaveMoved(added, deleted), context.Cause(ctx)
+	return lineage.MayHaveMoved(added, deleted), context.Cause(ctx)
 }
 
-func fileAt(ctx context.Context, clone *git.Clone, commit, name string) relocation.File {
-	file := relocation.File{Path: name, Config: tfscan.IsConfig(name)}
-	if !file.Config && !relocation.IsSettings(name) {
+func fileAt(ctx context.Context, clone *git.Clone, commit, name string) lineage.ChangedFile {
+	file := lineage.ChangedFile{Path: name, Config: tfscan.IsConfig(name)}
+	if !file.Config && !lineage.IsToolSettings(name) {
 		return file
 	}
 	text, _, err := clone.ReadFile(ctx, commit, name)

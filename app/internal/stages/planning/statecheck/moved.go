@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 )
 
@@ -45,7 +45,7 @@ func refuseReadsOfOldLocation(s *scoping.Scope, root string, old tfscan.Location
 	if len(readers) == 0 {
 		return nil
 	}
-	return failure.Refusef("the state of root %s changes location, but the old one is still read by %s; change those reads too", root, strings.Join(readers, ", "))
+	return repository.Refusef("the state of root %s changes location, but the old one is still read by %s; change those reads too", root, strings.Join(readers, ", "))
 }
 
 // lostState is the message of denyLostState. It has no resource counts, because a waiver is tied to the text and must

@@ -12,12 +12,11 @@ import (
 	"sort"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
-	"github.com/chant-bot/chant/app/internal/util/failure"
 	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
 )
 
 // olderRootNotices warns about the roots whose code is older than their declaration. Their states are empty, so another
@@ -178,7 +177,7 @@ func (a *ageReader) codeInCheckout(ctx context.Context, commit string) (map[stri
 	defer func() { _ = git.RemoveWorktree(dir) }()
 	found := map[string]bool{}
 	err := a.scope.Site.Clone.Worktree(ctx, commit, dir)
-	if failure.ForUser(err) != nil {
+	if repository.ForUser(err) != nil {
 		return found, nil // an old submodule that is gone must not fail the plan
 	}
 	tree := tfscan.NewTree(os.DirFS(dir))

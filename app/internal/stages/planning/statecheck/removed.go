@@ -8,12 +8,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/chant-bot/chant/app/internal/source/repository"
-	"github.com/chant-bot/chant/app/internal/source/tfscan"
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/removals"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scoping"
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/engine/drivers/tfscan"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/chant-bot/chant/engine/project"
 )
@@ -49,7 +48,7 @@ func (c *checker) checkRemoval(ctx context.Context, checked *Root, r *scoping.Re
 		}
 	}
 	if len(readers) > 0 {
-		return c.planner.CannotDestroy(ctx, checked.Name, failure.Refusef("its outputs are still read by %s; remove those reads too", strings.Join(readers, ", ")))
+		return c.planner.CannotDestroy(ctx, checked.Name, repository.Refusef("its outputs are still read by %s; remove those reads too", strings.Join(readers, ", ")))
 	}
 	if err := c.refuseReadElsewhere(ctx, checked.Name, r); err != nil {
 		return c.planner.CannotDestroy(ctx, checked.Name, err)
@@ -105,7 +104,7 @@ func (c *checker) refuseReadElsewhere(ctx context.Context, name string, r *scopi
 			}
 			for _, reader := range readersIn(now, before, env.Name, r.Old.Roots[name]) {
 				if root := records.Root(reader); slices.Contains([]string{cmp.Or(root.Deployed, records.Base()), root.Stop.Started}, commit) {
-					return failure.Refusef("root %s still reads it in the code that environment %s has deployed; remove that read and apply it first", reader, env.Name)
+					return repository.Refusef("root %s still reads it in the code that environment %s has deployed; remove that read and apply it first", reader, env.Name)
 				}
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/chant-bot/chant/app/internal/util/failure"
+	"github.com/chant-bot/chant/app/internal/repository"
 )
 
 // Owners maps state locations to members. The zero value is empty.
@@ -34,7 +34,7 @@ func (s *Owners) Claim(member, place string) (other string) {
 
 // SharedStateError returns the error for two members that have the same state.
 func SharedStateError(one, other string) error {
-	return failure.Refusef("%s and %s share one state, so each would destroy the other's resources; give each root its own state", one, other)
+	return repository.Refusef("%s and %s share one state, so each would destroy the other's resources; give each root its own state", one, other)
 }
 
 // checkShared refuses a new or moved root that has the state of another root, even if that one is not planned.

@@ -10,10 +10,10 @@ import (
 	"path"
 	"slices"
 
+	"github.com/chant-bot/chant/app/internal/repository"
 	"github.com/chant-bot/chant/app/internal/stages/planning/scanning"
-	"github.com/chant-bot/chant/app/internal/util/failure"
-	"github.com/chant-bot/chant/app/internal/util/parallel"
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/parallel"
 	"github.com/chant-bot/chant/engine/drivers/terraform/tffiles"
 	"github.com/chant-bot/chant/engine/plans/terraform"
 	"github.com/hashicorp/hcl/v2"
@@ -50,7 +50,7 @@ func (c *checker) checkTakenOver(checked *Root, other string, isNew bool) error 
 	case shared == "":
 		return nil
 	case isNew || len(c.codeOf(other).importing) > 0:
-		return failure.Refusef("root %s now manages its %s too", other, shared)
+		return repository.Refusef("root %s now manages its %s too", other, shared)
 	}
 	c.denySameID(checked, shared, other)
 	return nil

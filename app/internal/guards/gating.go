@@ -1,0 +1,210 @@
+// Package guards checks what may stop a step: gates that lack approvals, invalid signatures, and locked states.
+// It reads the facts from the ledger, and stores the plans that people are asked to approve.
+package guards
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/applygates"
+	"github.com/chant-bot/chant/engine/central"
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Policy is the rules for one environment's gates, from the trusted declarations.
+type Policy struct {
+	Env project.Env `json:"env"`
+	// ReviewRules: only people who reviewed and did not write the change count.
+	ReviewRules bool `json:"reviewRules"`
+	// Refuse names settings this version does not enforce; with one, no gate of
+	// the env opens.
+	Refuse []string `json:"refuse"`
+	// Paths are those a pull request is planned for; empty means all.
+	Paths []string `json:"paths"`
+	// OnlyEnv: no other env declares a gate of this name, so a line without an
+	// environment can mean only this one.
+	OnlyEnv bool `json:"onlyEnv"`
+	// Envs are all declared environments.
+	Envs []project.Env `json:"envs,omitempty"`
+	// Identity is nil if the declaration has no identity block.
+	Identity *project.Identity `json:"identity,omitempty"`
+}
+
+// Rule returns the quorum and signature rule of a gate. Every gate of a pull request or a green commit
+// has the rule of the environment's declared gate too, so a --gate flag cannot remove it.
+func (p Policy) Rule(op, gateName string) project.ApprovalRule {
+	names := []string{gateName}
+	for _, e := range append([]project.Env{p.Env}, p.Envs...) {
+		if e.Name == p.Env.Name && project.OfChange(op) {
+			names = append(names, e.Gate, e.WaveGate)
+		}
+	}
+	return p.Env.Rule(p.Identity, names...)
+}
+
+// PolicyOf reads one env's policy from a declaration.
+func PolicyOf(d *project.Declaration, env project.Env) Policy {
+	same := 0
+	var paths []string
+	if d.Bot != nil {
+		paths = d.Bot.Plan.Paths
+		for _, e := range d.Bot.Envs {
+			if e.Gate == env.Gate {
+				same++
+			}
+		}
+	}
+	return Policy{
+		Env:         env,
+		ReviewRules: d.ReviewRules || env.RequireReview,
+		Identity:    d.Identity,
+		OnlyEnv:     same <= 1,
+		Paths:       paths,
+		Envs:        d.Envs(env.Name),
+	}
+}
+
+// InForce returns a policy with the rules that hold beside it: the server's, and the earlier ones whose change
+// nobody has approved.
+func InForce(ctx context.Context, site *repository.Site, snap *ledger.Snapshot, p Policy, member string) (Policy, error) {
+	held, err := repository.HeldDeclarations(ctx, site, snap, p.Env, member)
+	return Under(Beside(p, held...), repository.Enforced(site, p.Env.Name)), err
+}
+
+// Under returns a policy under which some rules of the server hold too.
+func Under(p Policy, rules []project.CentralRule) Policy {
+	if len(rules) > 0 {
+		p.Env = central.Tighten(p.Env, rules)
+		p.ReviewRules = p.ReviewRules || p.Env.RequireReview
+	}
+	return p
+}
+
+// Beside returns a policy under which the rules of some earlier declarations hold too.
+func Beside(p Policy, earlier ...*project.Declaration) Policy {
+	for _, d := range earlier {
+		p.Env, p.Identity = p.Env.Beside(p.Identity, d)
+		p.ReviewRules = p.ReviewRules || p.Env.RequireReview
+	}
+	return p
+}
+
+// GateQuery returns the query for a digest at an environment's gate.
+func GateQuery(st *stage.Stage, p Policy, op string, d digest.Digest) gate.Query {
+	return gate.Query{
+		Op: op, Gate: p.Env.Gate, Env: p.Env.Name, Digest: d,
+		Now: st.Now(), OnlyEnv: p.OnlyEnv, Refuse: p.Refuse, Rule: p.Rule(op, p.Env.Gate),
+	}
+}
+
+// GateLines reads the file of one op.
+func GateLines(snap *ledger.Snapshot, prefix, op string) ([]gate.Record, error) {
+	data, _, err := snap.Read(gate.Path(prefix, op))
+	if err != nil {
+		return nil, fmt.Errorf("reading gate %s: %w", op, err)
+	}
+	lines, _ := gate.ParseFile(data)
+	return lines, nil
+}
+
+// ReadFacts completes f with the gate's lines and the forge's data about its approvers. A nil
+// who accepts every approver. A failed read is an error, never a verdict. For known, see WithNeeds.
+func ReadFacts(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts, known ...gate.Plan) (_ gate.Facts, err error) {
+	if f.Lines, err = GateLines(snap, prefix, q.Op); err != nil {
+		return gate.Facts{}, err
+	}
+	return ReadPeople(ctx, snap, prefix, q, who, f, known...)
+}
+
+// ReadPeople is ReadFacts for the lines that f already has.
+func ReadPeople(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts, known ...gate.Plan) (_ gate.Facts, err error) {
+	f.SignedWith = func(r gate.Record) string { return VerifySignature(r, project.MemberOfPrefix(prefix)) }
+	if who == nil {
+		if len(q.Rule.Central) > 0 {
+			f.Confirmed = func(gate.Record) bool { return true }
+		}
+		return f, nil
+	}
+	f, err = readOwners(ctx, snap, prefix, q, who, f, known)
+	if err == nil {
+		f.Approvers, err = repository.ReadApprovers(ctx, who, gate.Candidates(q, f))
+	}
+	if err == nil {
+		f.Confirmed, err = repository.ReadConfirmed(ctx, who, q.Rule, project.MemberOfPrefix(prefix), gate.Candidates(q, f))
+	}
+	if err != nil {
+		return gate.Facts{}, err
+	}
+	return f, nil
+}
+
+// DecideGate calls ReadFacts and returns the verdict.
+func DecideGate(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts, known ...gate.Plan) (gate.Verdict, error) {
+	f, err := ReadFacts(ctx, snap, prefix, q, who, f, known...)
+	if err != nil {
+		return gate.Verdict{}, err
+	}
+	return gate.Decide(q, f), nil
+}
+
+// ApprovedSide loads an approved document and its sources. Doc is nil if the document is missing or
+// invalid. Missing sources match no plan's.
+func ApprovedSide(snap *ledger.Snapshot, prefix string, d digest.Digest, sourcesHash string) (side cover.Side, err error) {
+	data, found, vouched, err := readPlanFile(snap, record.DocumentPath(prefix, d))
+	if err != nil || !found {
+		return side, err
+	}
+	doc, err := changeset.Parse(data)
+	if err != nil || !doc.Verify() && !vouched || !digest.Same(doc.Digest, d) {
+		return side, nil //nolint:nilerr // an invalid document counts as missing
+	}
+	side.Doc = doc
+	if sourcesHash == "" {
+		return side, nil
+	}
+	shown, err := readEvidence(snap, prefix, sourcesHash)
+	return shown.Side(doc), err
+}
+
+// SideUnder loads the plan of an approval at any gate. Under a rule that requires signatures, it
+// leaves out what the signature does not bind.
+func SideUnder(rule project.ApprovalRule, snap *ledger.Snapshot, prefix string, approval gate.Record) (cover.Side, error) {
+	shown, err := readEvidence(snap, prefix, approval.Sources)
+	side := shown.Side(ApprovedDocument(snap, prefix, approval))
+	if rule.Signed() {
+		if side.Code = nil; side.Doc != nil && !digest.Same(side.Doc.Digest, approval.PlanDigest) {
+			side.Doc = &changeset.Document{Members: side.Doc.Members} // a round's digest binds no entries
+		}
+	}
+	return side, err
+}
+
+// CurrentRule returns a merged pull request's review rule, with its current reviews and its recorded
+// authors.
+func CurrentRule(ctx context.Context, s *repository.Site, p Policy, m record.Merge) (*gate.ReviewRule, error) {
+	if !p.ReviewRules {
+		return nil, nil
+	}
+	if s.Forge == nil {
+		return nil, repository.ErrNoReviews
+	}
+	authors, err := repository.ResolveAuthors(ctx, s, m)
+	if err != nil {
+		return nil, err
+	}
+	rule := applygates.AuthorsRule(authors)
+	reviewers, err := s.CurrentReviewers(ctx, *m.PR)
+	if err != nil {
+		return nil, err
+	}
+	rule.NeedReview, rule.Reviewers = true, reviewers
+	return rule, nil
+}

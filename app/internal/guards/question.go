@@ -1,0 +1,186 @@
+package guards
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// Question is one gate, checked for one digest.
+type Question struct {
+	Site        *repository.Site
+	Member      string // of the workspace
+	Query       gate.Query
+	Approvers   *repository.Approvers
+	Timeout     time.Duration
+	Description string
+	// Plan is nil if the digest alone decides.
+	Plan *gate.Plan
+	// Attempted reports that an apply of this commit has started before, and did not finish.
+	Attempted bool
+	// Members, if set, lets the approval of an earlier plan open the gate if it covers them. What an earlier
+	// attempt applied is missing from the new plan, which changes its digest.
+	Members []string
+	// Optional only stores the plan, so that it can be approved. Nobody is asked to, and nothing is decided.
+	Optional bool
+
+	// Only ManualGates set these.
+	review         *gate.ReviewRule
+	unknownAuthors string
+}
+
+// About names the plan that the digest is of. An approval then has to match its sources.
+func (q Question) About(plan cover.Side, nothing map[string]bool) Question {
+	q.Plan = &gate.Plan{Side: plan, Nothing: nothing}
+	return q
+}
+
+// AtStep takes the timeout and the description from a gate step.
+func (q Question) AtStep(g *project.GateStep) Question {
+	q.Timeout, q.Description = g.Timeout, g.Description
+	return q
+}
+
+// SignFlags returns the flag that an approval needs under a rule.
+func SignFlags(rule project.ApprovalRule) string {
+	if !rule.Signed() {
+		return ""
+	}
+	return report.SignFlags("")
+}
+
+// PullSignFlags is SignFlags for the gate of a pull request.
+func PullSignFlags(p Policy) string { return SignFlags(p.Rule(project.OpPull(1, ""), p.Env.Gate)) }
+
+// Outcome is a verdict on the current ledger.
+type Outcome struct {
+	gate.Verdict
+
+	Pending *gate.Record // the record that a closed gate waits under, if any
+	Warning string       // from writing the ledger
+	// Difference is a sentence, with a leading space, on how the plan differs from the approved one.
+	Difference string
+	// Earlier is the digest of the approved plan, if that is an earlier one. See Question.Members and beforeRefresh.
+	Earlier digest.Digest
+}
+
+// AskGate decides different gates of one repository on the remote's ledger. With one push, it records that
+// the closed ones wait.
+func AskGate(ctx context.Context, questions ...Question) ([]Outcome, error) {
+	outcomes := make([]Outcome, len(questions))
+	var undecided []int
+	for i, q := range questions {
+		out, err := q.coveredByEarlier(ctx)
+		if err != nil {
+			return nil, err
+		}
+		outcomes[i] = out
+		if !out.Open {
+			undecided = append(undecided, i)
+		}
+	}
+	if len(undecided) == 0 {
+		return outcomes, nil
+	}
+	decideAll := func(snap *ledger.Snapshot) (all []ledger.File, _ error) {
+		for _, i := range undecided {
+			files, err := questions[i].decide(ctx, snap, &outcomes[i])
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, files...)
+		}
+		return all, nil
+	}
+	site := questions[0].Site
+	if slices.ContainsFunc(questions, func(q Question) bool { return q.Optional }) { // an offer works only with its stored plan
+		return outcomes, repository.Pushed(site.Ledger.Update(ctx, "Offered plans", decideAll))
+	}
+	written, err := site.Ledger.Update(ctx, "Pending gate record", decideAll)
+	outcomes[0].Warning = written.Warning
+	return outcomes, err
+}
+
+// decide sets out, and returns the files that record a wait.
+func (q Question) decide(ctx context.Context, snap *ledger.Snapshot, out *Outcome) ([]ledger.File, error) {
+	prefix := project.LedgerPrefix(q.Member)
+	if q.Optional {
+		return waitingFiles(snap, prefix, q.Query, gate.Verdict{}, q.Plan)
+	}
+	if q.unknownAuthors != "" {
+		out.Reason = gate.Reason{Code: gate.CodeUnenforced, Message: q.unknownAuthors}
+		return nil, nil
+	}
+	facts, err := ReadFacts(ctx, snap, prefix, q.Query, q.Approvers, gate.Facts{Plan: q.Plan})
+	if err != nil {
+		return nil, err
+	}
+	v := gate.Decide(q.Query, facts)
+	if !v.Open {
+		*out, err = q.beforeHiding(ctx, snap)
+		if err == nil && !out.Open {
+			*out, err = q.beforeRefresh(ctx, snap, v)
+		}
+		if err != nil || out.Open {
+			return nil, err
+		}
+	}
+	*out = Outcome{Verdict: v, Pending: v.ByDigest.Standing}
+	if v.Code == gate.CodeOtherDigest && q.Plan != nil {
+		out.Difference = explainMismatch(snap, prefix, v, *q.Plan)
+	}
+	files, err := waitingFiles(snap, prefix, q.Query, v, q.Plan)
+	if err == nil && !v.Open && q.review != nil {
+		files, err = q.appendAuthors(files, snap, prefix)
+	}
+	if err != nil || !v.ByDigest.NeedsPending {
+		return files, err
+	}
+	out.Pending = new(gate.NewPending(q.Query, facts.Lines, cmp.Or(q.Timeout, gate.DefaultTimeout), q.Description))
+	return append(files, ledger.File{Path: gate.Path(prefix, q.Query.Op), Content: out.Pending.Line(), Append: true}), nil
+}
+
+// coveredByEarlier returns an open outcome if the approval of another plan covers q.Members.
+func (q Question) coveredByEarlier(ctx context.Context) (closed Outcome, _ error) {
+	if len(q.Members) == 0 {
+		return closed, nil
+	}
+	prefix := project.LedgerPrefix(q.Member)
+	snap, err := q.Site.Ledger.Snapshot(ctx)
+	if err != nil {
+		return closed, err
+	}
+	facts, err := ReadFacts(ctx, snap, prefix, q.Query, q.Approvers, gate.Facts{})
+	if err != nil {
+		return closed, err
+	}
+	v := gate.Decide(q.Query, facts)
+	if v.Open || v.Basis == nil {
+		return closed, nil
+	}
+	earlier := v.Basis.PlanDigest
+	q.Query.Digest = earlier
+	if v = gate.Decide(q.Query, facts); !v.Open {
+		return closed, nil
+	}
+	side, err := SideUnder(q.Query.Rule, snap, prefix, *v.Basis)
+	if err != nil || side.Doc == nil {
+		return closed, err
+	}
+	side.Attempted = q.Attempted
+	for _, m := range q.Members {
+		if ok, _ := cover.PlanCoveredBy(side, q.Plan.Side, m); !ok {
+			return closed, nil
+		}
+	}
+	return Outcome{Verdict: v, Earlier: earlier}, nil
+}

@@ -1,0 +1,74 @@
+package mergestatus
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/lists"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Status is the apply status of a commit of a branch.
+type Status struct{ Outcome, Summary, URL string }
+
+// continued names no commit, so that it is posted only once.
+const continued = "continued by the apply of a later commit"
+
+// IncludedIn is the status of a commit that a later one has applied.
+func IncludedIn(commit string) Status {
+	return Status{Outcome: note.Success, Summary: "included in the apply of " + project.Short(commit)}
+}
+
+// Commits is the facts about the commits of a place whose statuses have not succeeded.
+type Commits struct {
+	Place
+
+	// Line is the mainline, newest first, and Head the commit of the newest run.
+	Line []string
+	Head string
+	// Runs has the statuses of the newest run, of those that it overlaps, and of an apply that is due.
+	Runs map[string]Status
+	// Tracked are the commits that had not succeeded before, and Stored has the standings of their merges.
+	Tracked []string
+	Stored  []Entry
+	// Included are the merges in the newest run, if that has stopped. They may never have had a run of their own.
+	Included []string
+}
+
+// Statuses returns the statuses to show, and the commits to track from now on. A commit that a later run has
+// overtaken shows the standing of its own merge.
+func (c Commits) Statuses() (all map[string]Status, tracked []string) {
+	all = maps.Clone(c.Runs)
+	head := slices.Index(c.Line, c.Head)
+	merges := indexOf(c.Stored)
+	waits := func(commit string) bool {
+		_, found := merges.find(c.Place, func(e Entry) bool { return e.Merge == commit && !e.Done() && e.Reason != ReasonApplying })
+		return found
+	}
+	for _, commit := range lists.Union(c.Tracked, slices.DeleteFunc(slices.Clone(c.Included), func(commit string) bool { return !waits(commit) })) {
+		position := slices.Index(c.Line, commit)
+		if _, hasRun := c.Runs[commit]; hasRun || position < 0 {
+			continue
+		}
+		own, known := merges.find(c.Place, func(e Entry) bool { return e.Merge == commit })
+		switch {
+		case head < 0 || position < head: // it still waits for its own run
+			tracked = append(tracked, commit)
+		case c.Runs[c.Head].Outcome == note.Success:
+			included := IncludedIn(c.Head)
+			included.URL = c.Runs[c.Head].URL
+			all[commit] = included
+		case known && own.Reason != ReasonApplying:
+			all[commit] = Status{Outcome: own.Outcome, Summary: own.Summary, URL: own.URL}
+		default:
+			all[commit] = Status{Outcome: note.Pending, Summary: continued}
+		}
+	}
+	for _, commit := range slices.Sorted(maps.Keys(all)) {
+		if all[commit].Outcome != note.Success {
+			tracked = append(tracked, commit)
+		}
+	}
+	return all, tracked
+}

@@ -1,0 +1,200 @@
+package mergestatus
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
+	"github.com/chant-bot/chant/engine/story"
+)
+
+// Earlier is the facts about an environment that applies first, and that a merge waits for.
+type Earlier struct {
+	Env, Branch string
+	// Missing is a commit that it has deployed and the branch lacks. Rewrite is the new tip that it has yet to approve.
+	Missing, Rewrite string
+	// Commits are those that the merge waits for.
+	Commits []string
+	// Whole is its newest run, if it applies as a whole and that run has stopped.
+	Whole *Run
+	// Status names its apply status.
+	Status string
+}
+
+// Awaited returns, by earlier environment, the commits that the merge waits for.
+func (m Merge) Awaited() map[string][]string {
+	switch s := m.own(); {
+	case s.Done():
+	case s.Source == FromRun && !m.Run.Running:
+		return m.Run.awaited()
+	case s.Source == FromRewrite:
+		return Account{Run: *m.Line.Newest}.awaited()
+	}
+	return nil
+}
+
+// MostTelling returns up to n of some unapplied merges: first those with a root that has failed, then those
+// without a pull request, and then the others in their order.
+func MostTelling(merges []record.Merge, stops map[string]record.Stop, n int) []record.Merge {
+	rank := func(m record.Merge) int {
+		own, _ := story.Stopped(m, stops)
+		switch {
+		case slices.ContainsFunc(slices.Collect(maps.Values(own)), func(s record.Stop) bool { return stateOf(s.Cause) == rootstate.Failed }):
+			return 0
+		case m.PR == nil:
+			return 1
+		}
+		return 2
+	}
+	sorted := slices.SortedStableFunc(slices.Values(merges), func(a, b record.Merge) int { return rank(a) - rank(b) })
+	return sorted[:min(n, len(sorted))]
+}
+
+// behindEarlier adds what an earlier environment needs, because nothing else on the merge's pull request may say so.
+func (f Facts) behindEarlier(m Merge, s Standing) Standing {
+	for _, e := range m.Earlier {
+		if e.Missing != "" {
+			s.Details += RewriteNotice(e.Branch, e.Env, e.Missing) + " Merge or push any change.\n"
+			continue
+		}
+		h, found := f.holder(m, e)
+		if !found {
+			continue
+		}
+		if why := h.describe(cmp.Or(h.standing.Commit, s.Commit)); h.hasRowBeside(m) {
+			s.Itself += why
+		} else {
+			s.Details += why
+		}
+		if s.Reason != ReasonEarlier || s.Cause.Env != "" {
+			continue
+		}
+		s.Cause = Cause{Env: e.Env, Pull: h.Pull, Commit: h.Commit, Root: h.standing.Cause.Root, Failed: h.standing.Reason == ReasonFailed, Whole: h.whole}
+		if s.Cause.Failed {
+			s.Summary = note.WithHint(s.Summary, s.Cause.failure())
+		}
+	}
+	return s
+}
+
+// failure says what has failed in an earlier environment.
+func (c Cause) failure() string {
+	if c.Pull == 0 {
+		return project.Short(c.Commit) + " has failed in " + c.Env
+	}
+	return fmt.Sprintf("#%d has failed in %s", c.Pull, c.Env)
+}
+
+// holder is a merge that an earlier environment has yet to apply.
+type holder struct {
+	Merge
+
+	earlier  Earlier
+	standing Standing
+	// whole reports that the standing is that of a run, which other merges have stopped.
+	whole bool
+}
+
+// holder returns the awaited merge to name: a failed one, or else the oldest that has no note of its own, or else
+// the oldest that needs a person. If a whole has applied their roots, its run holds them.
+func (f Facts) holder(m Merge, e Earlier) (_ holder, found bool) {
+	var all []holder
+	for _, commit := range append([]string{e.Rewrite}, e.Commits...) {
+		i := slices.IndexFunc(f.Merges, func(other Merge) bool { return other.Place == Place{e.Env, m.Member} && other.Commit == commit })
+		if i < 0 {
+			continue
+		}
+		h := holder{Merge: f.Merges[i], earlier: e, standing: f.Merges[i].own()}
+		if commit == e.Rewrite {
+			return h, true
+		}
+		if !h.standing.Done() || h.standing.State == Recorded {
+			all = append(all, h)
+		}
+	}
+	for _, matters := range []func(holder) bool{
+		func(h holder) bool { return h.standing.Reason == ReasonFailed },
+		func(h holder) bool { return h.Pull == 0 },
+		func(h holder) bool { return h.standing.Next != NextWait },
+	} {
+		if i := slices.IndexFunc(all, matters); i >= 0 {
+			return all[i], true
+		}
+	}
+	if len(all) > 0 || len(e.Commits) == 0 || e.Whole == nil {
+		return holder{}, false
+	}
+	run := Merge{Place: Place{e.Env, m.Member}, Commit: e.Whole.Report.Head}
+	return holder{Merge: run, earlier: e, standing: e.Whole.Standing(), whole: true}, true
+}
+
+// describe returns the cause of the wait and what ends it, in Markdown. green is the commit that has the status.
+func (h holder) describe(green string) string {
+	what := h.pullName()
+	switch {
+	case h.whole:
+		what = "all of " + note.Inline(project.Short(h.Commit))
+	case h.Commit == h.earlier.Rewrite:
+		what = note.Inline(h.earlier.Branch) + " since it was rewritten"
+	case h.Pull == 0:
+		what = note.Inline(project.Short(h.Commit)) + ", which has no pull request"
+	}
+	return note.Inline(h.Env) + " applies first, and has not applied " + what + ". " + h.step(green)
+}
+
+// hasRowBeside reports that a combined note of the merge says what the holder needs.
+func (h holder) hasRowBeside(m Merge) bool {
+	s := h.standing
+	return h.Pull != 0 && h.Pull == m.Pull && h.Commit != h.earlier.Rewrite && !s.Done() && s.Source != FromJob
+}
+
+func (h holder) pullName() string {
+	if h.Forge.Kind == engine.GitLab {
+		return fmt.Sprintf("!%d", h.Pull)
+	}
+	return fmt.Sprintf("#%d", h.Pull)
+}
+
+func (h holder) approvalStep(page string) string {
+	if h.Pull != 0 && h.Commit != h.earlier.Rewrite {
+		return "It needs an approval in " + note.Inline(h.Env) + ": see the note on " + h.pullName() + ".\n"
+	}
+	return "Its plan needs an approval: review it on " + page + ", and post the approve line from there on this pull request.\n"
+}
+
+// step gives no approve line, because this note does not have the plan that it would approve.
+func (h holder) step(green string) string {
+	s := h.standing
+	status := "the status " + note.Inline(h.earlier.Status) + " of " + note.Inline(project.Short(green))
+	page := cmp.Or(note.Link("its run page", s.URL), "the page that "+status+" links to")
+	switch {
+	case s.State == Recorded:
+		return "It does not apply on merge, so someone has to apply " + note.Inline(project.Short(green)) + " there.\n"
+	case s.Source == FromJob || s.Reason == ReasonInJob:
+		return "A CI job applies it: see " + status + ".\n"
+	case s.Next == NextApprove && s.Reason == ReasonFailed:
+		return "Its apply has failed. " + h.approvalStep(page)
+	case s.Next == NextApprove && s.Outcome == note.Failure:
+		return "Its apply has failed or was stopped. " + h.approvalStep(page)
+	case s.Next == NextApprove:
+		return h.approvalStep(page)
+	case s.Next == NextRetry:
+		return "Its apply has failed or was stopped: see " + page + ". Comment " + note.Inline(strings.TrimSpace("chant apply "+h.Env+" "+s.Cause.Root)) + " to try again, or merge a fix.\n"
+	case s.Reason == ReasonApplying && s.Source == FromRun:
+		return "Its apply is in progress: see " + page + ".\n"
+	case s.Reported:
+		return "Its apply is held (" + note.Text(s.Summary) + "): see " + page + ".\n"
+	case s.Details != "":
+		return s.Details
+	case s.Outcome == note.Failure:
+		return "Its status says: " + note.Text(s.Summary) + ". Merge a fix.\n"
+	}
+	return "Its apply has not started: see " + status + ".\n"
+}

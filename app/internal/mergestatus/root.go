@@ -1,0 +1,172 @@
+package mergestatus
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
+)
+
+// States of a root besides those of its stops.
+const (
+	RootCancelled rootstate.State = "cancelled"
+	// RootApplied is a root that has finished in a run which continues.
+	RootApplied rootstate.State = "applied"
+)
+
+// Root is the facts about a root in one place.
+type Root struct {
+	Place
+
+	Name string
+	Env  *rootstate.Overview
+	// Applied is the newest merge that changed it and has applied, and Pending the oldest that has not. Either may be "".
+	Applied, Pending string
+	// InRun is how far it is in the newest running apply that has it. The ledger knows that only later.
+	InRun InRun
+}
+
+// InRun is a root in a running apply. The zero value says that it has not ended there.
+type InRun struct {
+	Stop    record.Stop
+	Applied bool
+}
+
+// RootStanding is what is true of a root.
+type RootStanding struct {
+	State  rootstate.State
+	Reason string
+	// Running reports that this is its state in a running apply.
+	Running bool
+}
+
+func (r Root) standing(merges index) RootStanding {
+	o := r.Env
+	root := o.Root(r.Name)
+	at := o.Reached(r.Name)
+	stopped := root.Stop.Cause != ""
+	running := o.Run.Status == rootstate.Running
+	switch {
+	case root.Freeze != nil:
+		return RootStanding{State: rootstate.Frozen, Reason: fmt.Sprintf("frozen by %s: %q", root.Freeze.By, root.Freeze.Reason) + r.remarks(merges)}
+	case at != "" && o.Age(at) == len(o.IDs):
+		return RootStanding{State: rootstate.Unknown, Reason: "its applied commit " + project.Short(at) + " is not on " + o.Settings.Branch}
+	case root.Stop.Cause == record.Applying:
+		return r.applying("an apply of " + project.Short(root.Stop.Started) + " is running")
+	case running && stopped:
+		return r.applying("an apply is running; before it: " + root.Stop.String())
+	case running && r.isInRun():
+		return r.applying("an apply is running")
+	case root.Stop.Cause == record.Frozen:
+		return r.unlessHeldUp(merges, RootStanding{State: rootstate.Pending, Reason: "waits for an apply, now that its freeze has ended"})
+	case stopped:
+		return RootStanding{State: stateOf(root.Stop.Cause), Reason: r.explain(root.Stop) + r.remarks(merges)}
+	case r.Pending != "":
+		return r.unlessHeldUp(merges, r.pending())
+	case r.Applied == "" && root.State == record.State{}:
+		return r.unlessHeldUp(merges, RootStanding{State: rootstate.NotApplied})
+	}
+	return RootStanding{State: rootstate.UpToDate}
+}
+
+// stateOf calls a step with an unknown outcome failed, as its merge's reason and its notification do.
+func stateOf(cause record.Cause) rootstate.State {
+	switch {
+	case cause == record.Cancelled:
+		return RootCancelled
+	case cause.Lost():
+		return rootstate.Failed
+	}
+	return rootstate.StateOf(cause)
+}
+
+func (r Root) isInRun() bool {
+	return r.Pending != "" && r.Env.Age(r.Env.Run.Commit) <= r.Env.Age(r.Pending)
+}
+
+func (r Root) applying(reason string) RootStanding {
+	s := RootStanding{State: rootstate.Applying, Reason: reason, Running: true}
+	switch stop := r.InRun.Stop; {
+	case stop.Cause != "":
+		s.State = stateOf(stop.Cause)
+		s.Reason = stop.String()
+	case r.InRun.Applied:
+		s.State = RootApplied
+		s.Reason = "its run continues"
+	}
+	return s
+}
+
+func (r Root) explain(stop record.Stop) string {
+	if stop.Cause != record.NotStarted || r.Env.Settings.ByRoot {
+		return stop.String()
+	}
+	stops := r.Env.Holds.Stopped
+	for _, name := range slices.Sorted(maps.Keys(stops)) {
+		if cause := stops[name].Cause; cause != record.NotStarted && cause != record.Dependency {
+			return "waits for " + name + ", because the environment applies as a whole"
+		}
+	}
+	return stop.String()
+}
+
+// remarks continues the reason of a stopped root with what only its merges know.
+func (r Root) remarks(merges index) (text string) {
+	if e, found := merges.find(r.Place, func(e Entry) bool { return e.Cause.Failed }); found && r.waitsFor(e.Cause) {
+		text += "; " + e.Cause.failure()
+	}
+	if _, found := merges.find(r.Place, func(e Entry) bool { return slices.Contains(e.Unapproved, r.Name) }); found {
+		text += "; also needs an approval"
+	}
+	return text
+}
+
+func (r Root) waitsFor(c Cause) bool {
+	stop := r.Env.Root(r.Name).Stop
+	return stop.Cause == record.After && stop.By == c.Env && (c.Whole || slices.Contains(stop.Merges, c.Commit))
+}
+
+// knownToLedger are the reasons that the ledger gives for each root, and sooner than a stored standing.
+var knownToLedger = []Reason{ReasonRecording, ReasonChecks, ReasonApplying, ReasonApproval, ReasonFailed, ReasonFrozen, ReasonEarlier}
+
+// unlessHeldUp prefers the standing of the root's pending merge, which has the obstacles that the ledger cannot see.
+func (r Root) unlessHeldUp(merges index, fromLedger RootStanding) RootStanding {
+	e, found := merges.find(r.Place, func(e Entry) bool { return e.Merge == r.Pending && !e.Done() })
+	if !found { // a merge without a record may concern any root
+		e, found = merges.find(r.Place, func(e Entry) bool { return e.Reason == ReasonNoWorker })
+	}
+	switch {
+	case !found || slices.Contains(knownToLedger, e.Reason) && (e.Source != "" || e.Outcome != note.Failure):
+		return fromLedger
+	case e.Outcome != note.Failure || fromLedger.State == rootstate.NotApplied:
+		return RootStanding{State: fromLedger.State, Reason: e.Summary}
+	case e.Reason == ReasonFailed || e.Source == FromJob:
+		return RootStanding{State: rootstate.Failed, Reason: e.Summary}
+	}
+	return RootStanding{State: rootstate.Waiting, Reason: e.Summary}
+}
+
+// pending explains a root that has a pending merge and no recorded stop.
+func (r Root) pending() RootStanding {
+	o := r.Env
+	switch status := report.Status(o.Run.Status); {
+	case !o.Settings.ApplyOnMerge:
+		return RootStanding{State: rootstate.Waiting, Reason: "waits for someone to apply it; the environment does not apply on merge"}
+	case o.Age(o.Green) > o.Age(r.Pending) && o.GreenOnMerge:
+		return RootStanding{State: rootstate.Pending, Reason: NotStarted.Summary}
+	case o.Age(o.Green) > o.Age(r.Pending):
+		return RootStanding{State: rootstate.Pending, Reason: "waits for CI to pass"}
+	case o.Settings.InCI():
+		return RootStanding{State: rootstate.Pending, Reason: "waits for its apply job in CI, which may be running or have failed"}
+	case r.isInRun() && (status == report.Failed || status == report.PlanFailed):
+		return RootStanding{State: rootstate.Failed, Reason: "the environment's apply: " + o.Run.Verdict}
+	case r.isInRun() && (status == report.Waiting || status == report.Refused):
+		return RootStanding{State: rootstate.Waiting, Reason: "the environment's apply: " + o.Run.Verdict}
+	}
+	return RootStanding{State: rootstate.Pending, Reason: "waits for the apply to start"}
+}

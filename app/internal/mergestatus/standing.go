@@ -1,0 +1,121 @@
+// Package mergestatus gives each merge and root of a branch a state, a reason and a next step.
+// Notes, statuses, pages, the API, notifications, metrics and doctor print these values. It does no I/O.
+package mergestatus
+
+import (
+	"github.com/chant-bot/chant/comments/note"
+)
+
+// Place is an environment and project.
+type Place struct {
+	Env    string `json:"env"`
+	Member string `json:"member,omitempty"`
+}
+
+// State says how far a merge is in a place.
+type State string
+
+// The states. Only a merge that is Waiting has a reason.
+const (
+	Waiting    State = "waiting"
+	Applied    State = "applied"
+	Superseded State = "superseded"
+	LeftOut    State = "left-out"
+	// Untouched is a merge that changes nothing in the place.
+	Untouched State = "untouched"
+	// Recorded is a merge in an environment that does not apply on merge.
+	Recorded State = "recorded"
+	// Ended is a merge that no apply will include, such as one that a force push has removed.
+	Ended State = "ended"
+)
+
+// Final reports whether nothing can change a state any more.
+func (s State) Final() bool { return s == Applied || s == Superseded || s == LeftOut }
+
+// Source names the facts that a standing comes from. A note shows them below its heading.
+type Source string
+
+// The sources. Other standings have only their words.
+const (
+	FromRun      Source = "run"
+	FromLedger   Source = "ledger"
+	FromRewrite  Source = "rewrite" // the run of what a rewrite has left
+	FromJob      Source = "job"
+	FromPlanning Source = "planning" // a run that is not stored yet
+)
+
+// Cause is what a merge waits for. Fields that do not apply are empty.
+type Cause struct {
+	// Env is set if it is in an earlier environment. Pull and Commit then name the merge there.
+	Env    string `json:"env,omitempty"`
+	Pull   int    `json:"pull,omitempty"`
+	Commit string `json:"commit,omitempty"`
+	Root   string `json:"root,omitempty"`
+	// Failed reports that the apply in that environment has failed.
+	Failed bool `json:"failed,omitempty"`
+	// Whole reports that Commit holds every merge there, because it applies as a whole.
+	Whole bool `json:"whole,omitempty"`
+}
+
+// Standing is what is true of a merge in one place.
+type Standing struct {
+	State  State  `json:"state"`
+	Reason Reason `json:"reason,omitempty"`
+	Next   Next   `json:"next,omitempty"`
+	Cause  Cause  `json:"cause,omitzero"`
+	// Outcome is the state of its commit status, and Summary the description.
+	Outcome string `json:"outcome"`
+	Summary string `json:"summary"`
+	// Details is Markdown for the note. Itself continues it with what the same merge needs in an earlier environment.
+	Details string `json:"-"`
+	Itself  string `json:"-"`
+	Source  Source `json:"source,omitempty"`
+	// Reported is set if the source's report gives the verdict. Otherwise Summary does.
+	Reported bool `json:"-"`
+	// Commit and URL are those of the run or job, if there is one.
+	Commit string `json:"commit,omitempty"`
+	URL    string `json:"url,omitempty"`
+	// Unapproved are the roots that will need an approval once their present wait has ended.
+	Unapproved []string `json:"unapproved,omitempty"`
+	// Unconfirmed is set while the server does not trust the record of its apply. That ends when the ledger is accepted.
+	Unconfirmed bool `json:"-"`
+}
+
+// Done reports that nothing more is to happen, unless someone promotes the merge.
+func (s Standing) Done() bool { return s.State != Waiting }
+
+// UpToDate reports that the merge has applied, or had nothing to apply.
+func (s Standing) UpToDate() bool { return s.State == Applied || s.State == Untouched }
+
+// IsPastChecks reports whether a green commit is known to include the merge.
+func (s Standing) IsPastChecks() bool {
+	return s.Done() || s.Reason == ReasonInJob || s.Source != "" && s.Reason != ReasonChecksFailed && s.Reason != ReasonChecksMissing
+}
+
+// Of returns the standing of a merge that has one reason to wait.
+func Of(w Wait) Standing { return Standing{}.waitingFor(w) }
+
+// waitingFor keeps the source, so that the note still shows the run.
+func (s Standing) waitingFor(w Wait) Standing {
+	next := Standing{
+		State: Waiting, Reason: w.Reason, Next: w.Reason.Next(), Outcome: note.Pending, Summary: note.Description(w.Description), Details: w.Details,
+		Source: s.Source, Commit: s.Commit, URL: s.URL,
+	}
+	if w.Failure {
+		next.Outcome = note.Failure
+	}
+	return next
+}
+
+func done(state State, summary string) Standing {
+	return Standing{State: state, Outcome: note.Success, Summary: note.Description(summary)}
+}
+
+// Abandoned returns the standing of a merge that will never apply because of a wait.
+func Abandoned(w Wait) Standing {
+	s := Of(w)
+	s.State = Ended
+	s.Reason = ""
+	s.Next = ""
+	return s
+}

@@ -1,0 +1,41 @@
+package mergestatus
+
+import (
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/lineage"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/story"
+)
+
+// NoteStory returns what a note shows of a story.
+func NoteStory(s story.Story) note.Story {
+	told := note.Story{Inherited: InheritedParts(s.Others), OnlyBlocked: s.OnlyBlocked, Merged: true}
+	told.AlsoApproved = map[string][]report.Merge{}
+	for name, merges := range s.AlsoApproved {
+		told.AlsoApproved[name] = mergeRows(merges)
+	}
+	for _, b := range s.Blockers {
+		told.Blockers = append(told.Blockers, note.Blocker{Root: b.Root, Merges: mergeRows(b.Merges), Stop: b.Stop})
+	}
+	for _, c := range s.Settled {
+		told.Settled = append(told.Settled, note.Settled{Entry: c.Entry, Fate: string(c.Fate)})
+	}
+	return told
+}
+
+// InheritedParts returns the parts of a plan that a note labels with other merges.
+func InheritedParts(others lineage.Others) map[note.Part][]report.Merge {
+	parts := map[note.Part][]report.Merge{}
+	for part, merges := range others {
+		parts[part] = mergeRows(merges)
+	}
+	return parts
+}
+
+func mergeRows(merges []record.Merge) (rows []report.Merge) {
+	for _, m := range merges {
+		rows = append(rows, report.Merge{Commit: m.Commit, PR: m.PR})
+	}
+	return rows
+}

@@ -1,0 +1,112 @@
+package repository
+
+import (
+	"context"
+	"path"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/declare"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Projects names the projects of a workspace as commit has it, without a
+// checkout: by member, the root as "".
+func (s *Site) Projects(ctx context.Context, commit string, d *project.Declaration) ([]string, error) {
+	projects, err := declare.Projects(d, func(dir string) ([]declare.Entry, error) {
+		found, err := s.Clone.ListTree(ctx, commit, dir)
+		entries := make([]declare.Entry, len(found))
+		for i, e := range found {
+			entries[i] = declare.Entry{Name: path.Base(e.Path), Dir: e.Type == "tree"}
+		}
+		return entries, err
+	})
+	names := make([]string, len(projects))
+	for i, p := range projects {
+		names[i] = p.Name
+	}
+	return names, err
+}
+
+// Bound is a trusted declaration and the projects of its commit.
+type Bound struct {
+	*project.Declaration
+
+	members []string
+}
+
+// NewBound returns a declaration with the given projects.
+func NewBound(d *project.Declaration, members []string) Bound {
+	return Bound{Declaration: d, members: members}
+}
+
+// MembersOf returns the workspace members that are projects. The root project is "".
+func MembersOf(b Bound) []string { return b.members }
+
+// Undeclared returns the default without a declaration: only the root project.
+func Undeclared() Bound {
+	return Bound{Declaration: &project.Declaration{}, members: []string{""}}
+}
+
+// BoundAt reads a commit's declaration. An invalid one is an error.
+func (s *Site) BoundAt(ctx context.Context, commit string) (Bound, error) {
+	d, err := s.Declaration(ctx, commit)
+	if err != nil {
+		return Bound{}, err
+	}
+	projects, err := s.Projects(ctx, commit, d)
+	return Bound{Declaration: d, members: projects}, err
+}
+
+// Bound is like BoundAt, but returns Undeclared for an invalid declaration.
+func (s *Site) Bound(ctx context.Context, tip string) (Bound, error) {
+	b, err := s.BoundAt(ctx, tip)
+	if err != nil && ForUser(err) != nil {
+		return Undeclared(), nil //nolint:nilerr // invalid content counts as missing
+	}
+	return b, err
+}
+
+// BoundNow returns a branch's current declaration and tip, or ErrGone.
+func (s *Site) BoundNow(ctx context.Context, branch string) (b Bound, tip string, err error) {
+	if tip, err = s.TipOf(ctx, branch); err == nil {
+		b, err = s.Bound(ctx, tip)
+	}
+	return b, tip, err
+}
+
+// BoundFor returns the base branch's declaration, or the head's if the base has no valid one.
+func (s *Site) BoundFor(ctx context.Context, baseTip string, change engine.Change) (Bound, error) {
+	b, err := s.BoundAt(ctx, baseTip)
+	if err == nil || ForUser(err) == nil {
+		return b, err
+	}
+	if err := s.FetchHead(ctx, change.Number, change.Head); err != nil {
+		return Bound{}, err
+	}
+	return s.Bound(ctx, change.Head)
+}
+
+// StatusPlace is an environment and project that commit statuses are posted for.
+type StatusPlace struct {
+	Env    project.Env
+	Member string
+	// WithEnv reports that several environments share the branch.
+	WithEnv bool
+}
+
+// Places returns every combination of a branch's environments and projects.
+func (b Bound) Places(branch, defaultEnv string) []StatusPlace {
+	envs := b.EnvsOf(branch, defaultEnv)
+	var out []StatusPlace
+	for _, env := range envs {
+		for _, member := range b.members {
+			out = append(out, StatusPlace{Env: env, Member: member, WithEnv: project.SharedBranch(envs)})
+		}
+	}
+	return out
+}
+
+// Context returns the name of a stage's commit status.
+func (p StatusPlace) Context(stage string) string {
+	return project.Context(stage, p.Member, p.Env.Name, p.WithEnv)
+}

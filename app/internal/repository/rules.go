@@ -1,0 +1,225 @@
+package repository
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	lru "github.com/hashicorp/golang-lru/v2"
+
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/drivers/ledger"
+	"github.com/chant-bot/chant/engine/lists"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Rules are the policies and owners of one environment and project.
+type Rules struct {
+	project.Rulebook
+
+	// central are the server's. They are in no set of the Rulebook, so no commit changes or retires them.
+	central     []project.Rule
+	site        *Client
+	snap        *ledger.Snapshot
+	env, member string
+}
+
+// ReadRules returns the rules of the commit that declared env, and the earlier ones that still hold there.
+func ReadRules(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env, member string) (Rules, error) {
+	r := Rules{site: s, snap: snap, env: env.Name, member: member, central: Central(s).In(env.Name).Rules()}
+	if env.DeclaredAt == "" {
+		return r, nil
+	}
+	held, err := r.held(ctx, env.DeclaredAt)
+	for _, commit := range lists.Union([]string{env.DeclaredAt}, held) {
+		set, readErr := r.at(ctx, commit)
+		r.Rulebook, err = append(r.Rulebook, set), errors.Join(err, readErr)
+	}
+	return r, err
+}
+
+// For is [project.Rulebook.For] with the server's rules.
+func (r Rules) For(planned project.RuleSet) []project.Rule {
+	return slices.Concat(r.Rulebook.For(planned), r.central)
+}
+
+// Owners is [project.Rulebook.Owners] with the server's rules.
+func (r Rules) Owners() []string {
+	return lists.Union(r.Rulebook.Owners(), project.Rulebook{{Rules: r.central}}.Owners())
+}
+
+// Key is [project.Rulebook.Key] with the server's policies. Its owners are read at each gate, so they need no new plan.
+func (r Rules) Key() string {
+	policies := slices.DeleteFunc(slices.Clone(r.central), func(rule project.Rule) bool { return !rule.IsPolicy() })
+	return r.Rulebook.Key() + project.Rulebook{{Rules: policies}}.Key()
+}
+
+// HeldDeclarations returns the earlier declarations whose rules still hold at the commit that declared env.
+func HeldDeclarations(ctx context.Context, s *Client, snap *ledger.Snapshot, env project.Env, member string) (held []*project.Declaration, _ error) {
+	if env.DeclaredAt == "" {
+		return nil, nil
+	}
+	commits, err := Rules{site: s, snap: snap, env: env.Name, member: member}.held(ctx, env.DeclaredAt)
+	if err != nil {
+		return nil, err
+	}
+	return DeclarationsAt(ctx, s, snap, env.Name, member, lists.Without(commits, []string{env.DeclaredAt}))
+}
+
+// DeclarationsAt returns the valid declarations of some commits, or the ledger's copies of those that the clone lacks.
+func DeclarationsAt(ctx context.Context, s *Client, snap *ledger.Snapshot, env, member string, commits []string) (all []*project.Declaration, _ error) {
+	for _, commit := range commits {
+		d, err := s.Declaration(ctx, commit)
+		if err != nil && lacks(ctx, s, commit) {
+			var set project.RuleSet
+			set, err = Rules{site: s, snap: snap, env: env, member: member}.stored(commit)
+			d = set.Declaration
+		}
+		if err != nil && ForUser(err) == nil {
+			return nil, err
+		}
+		if d != nil {
+			all = append(all, d)
+		}
+	}
+	return all, nil
+}
+
+// held returns the newest recorded commit, and those that its record names. Without records, it is the last applied one.
+// Until a rewrite is recorded, they are those that held before it.
+func (r Rules) held(ctx context.Context, commit string) (fallback []string, _ error) {
+	prefix, snap := project.LedgerPrefix(r.member), r.snap
+	states, _ := ReadStates(snap, prefix, r.env) // an apply reports an invalid record
+	if rewrite := states.States.Rewrite; rewrite != nil {
+		if m, err := ReadMerge(snap, prefix, r.env, rewrite.Commit); err != nil || m == nil {
+			return rewrite.Rules, err
+		}
+	}
+	if m, err := ReadMerge(snap, prefix, r.env, commit); err != nil {
+		return nil, err
+	} else if m != nil {
+		return m.HeldRules, nil
+	}
+	recorded, listErr := snap.List(prefix + "_merges")
+	env, err := ReadDeployed(snap, prefix, r.env)
+	if err := errors.Join(listErr, err); err != nil || len(recorded) == 0 && env.Applied == nil {
+		return nil, err
+	}
+	const depth = 2000
+	line, err := MainlineOf(r.site, snap, r.env, r.member).Walk(ctx, commit, git.Walk{Max: depth})
+	for _, c := range line {
+		if env.IsApplied(c.SHA) {
+			fallback = []string{c.SHA}
+		}
+		if m, err := ReadMerge(snap, prefix, r.env, c.SHA); err != nil {
+			return nil, err
+		} else if m != nil {
+			return slices.Concat(fallback, []string{c.SHA}, m.HeldRules), nil
+		}
+	}
+	return fallback, err
+}
+
+// at reads a commit's rules. An invalid declaration has none, so the earlier ones hold.
+func (r Rules) at(ctx context.Context, commit string) (project.RuleSet, error) {
+	d, err := r.site.Declaration(ctx, commit)
+	switch {
+	case err != nil && lacks(ctx, r.site, commit):
+		return r.stored(commit)
+	case ForUser(err) != nil:
+		return project.RuleSet{Commit: commit, EnvName: r.env}, nil //nolint:nilerr // see above
+	case err != nil:
+		return project.RuleSet{Commit: commit, EnvName: r.env}, err
+	}
+	set := r.declared(commit, d)
+	for i, rule := range set.Rules {
+		if !rule.IsPolicy() {
+			continue
+		}
+		content, err := contentOf(ctx, r.site, rule.Check)
+		if err != nil {
+			return set, err
+		}
+		set.Rules[i].Check.Content = content
+	}
+	if set.ByRoot() {
+		set.Members, err = r.members(ctx, commit)
+	}
+	return set, err
+}
+
+// declared returns what a commit's declaration says about its rules.
+func (r Rules) declared(commit string, d *project.Declaration) project.RuleSet {
+	set := project.RuleSet{Commit: commit, EnvName: r.env}
+	for _, e := range d.Envs(r.env) {
+		if e.Name == r.env && d.HasEnvs() {
+			set.Env = &e
+		}
+	}
+	set.Rules, set.Declaration = d.RulesOf(r.env), d
+	for i := range set.Rules {
+		if owners := set.Rules[i].CodeOwners; owners != nil && r.site.Repo.Instance.Kind == engine.GitLab {
+			set.Rules[i].CodeOwners = owners.OnGitLab()
+		}
+		if set.Rules[i].IsPolicy() {
+			set.Rules[i].Check.Commit = commit
+		}
+	}
+	return set
+}
+
+// ByRoot reports whether the rules depend on which roots a planned commit has.
+func (r Rules) ByRoot() bool { return slices.ContainsFunc(r.Rulebook, project.RuleSet.ByRoot) }
+
+// Planned returns the rules and roots of a commit, to compare with these. "" is the one that declared them.
+func (r Rules) Planned(ctx context.Context, commit string) (set project.RuleSet, err error) {
+	if len(r.Rulebook) == 0 {
+		return set, nil
+	}
+	if set = r.Rulebook[0]; commit != "" && commit != set.Commit {
+		set, err = r.at(ctx, commit)
+	}
+	if err == nil && r.ByRoot() {
+		set.Members, err = r.members(ctx, set.Commit)
+	}
+	return set, err
+}
+
+// knownMembers is by commit and project. Finding them takes a checkout, and every decision of a gate needs them.
+var knownMembers, _ = lru.New[[2]string, map[string]project.Location](256)
+
+// members returns none for a commit whose project is invalid.
+func (r Rules) members(ctx context.Context, commit string) (map[string]project.Location, error) {
+	if found, known := knownMembers.Get([2]string{commit, r.member}); known {
+		return found, nil
+	}
+	dir, err := os.MkdirTemp("", "chant-roots-")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { _ = git.RemoveWorktree(dir) }()
+	checkout, err := r.site.Checkout(ctx, commit, filepath.Join(dir, "tree"))
+	if _, invalid := errors.AsType[project.Problems](err); invalid || errors.Is(err, project.ErrNoDeclaration) || errors.As(err, new(*git.UnfitError)) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	return r.Remember(checkout), nil
+}
+
+// Remember caches the roots of a checkout, so that Planned need not check it out again.
+func (r Rules) Remember(c *Checkout) map[string]project.Location {
+	p, _ := FindProject(c.Workspace, r.member)
+	found := project.Locations(p)
+	for name, at := range found { // backend settings can be secret, and the ledger stores these
+		at.State = fmt.Sprintf("%x", sha256.Sum256([]byte(at.State)))
+		found[name] = at
+	}
+	knownMembers.Add([2]string{c.Commit, r.member}, found)
+	return found
+}

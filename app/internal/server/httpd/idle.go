@@ -1,0 +1,32 @@
+package httpd
+
+import (
+	"encoding/json"
+	"net/http"
+
+	"github.com/chant-bot/chant/app/internal/server/storage"
+	"github.com/chant-bot/chant/engine/changelog"
+	"github.com/chant-bot/chant/engine/report"
+)
+
+// allRuns is the parameter that asks a list for the idle runs too.
+const allRuns = "all"
+
+func asksForAllRuns(r *http.Request) bool { return r.URL.Query().Get(allRuns) == "1" }
+
+// showsIdleRuns is also true with a filter, which searches every run.
+func showsIdleRuns(r *http.Request) bool { return asksForAllRuns(r) || query(r) != "" }
+
+// isIdle reports whether a run had nothing to do, or was superseded before it changed anything.
+// newest is the ID of its environment's newest run.
+func isIdle(run storage.ListedRun, newest int64) bool {
+	status := lineOf(run, newest, nil).Status
+	if status != string(report.Nothing) && status != "superseded" {
+		return false
+	}
+	var stored changelog.Stored
+	if json.Unmarshal([]byte(run.Summary), &stored) != nil || stored.Changed == nil { // an earlier version did not say
+		return status == string(report.Nothing)
+	}
+	return len(stored.Changed) == 0
+}

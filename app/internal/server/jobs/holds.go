@@ -1,0 +1,162 @@
+package jobs
+
+import (
+	"context"
+	"database/sql"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/riverqueue/river"
+
+	"github.com/chant-bot/chant/app/internal/host/runctl"
+	"github.com/chant-bot/chant/app/internal/loop/commands"
+	"github.com/chant-bot/chant/app/internal/loop/gather"
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/unread"
+)
+
+// inboxPage is how many unprocessed deliveries an apply examines. With more, it waits for them.
+const inboxPage = 100
+
+// stopInInbox reports whether an unprocessed webhook may announce a revocation, freeze or cancel. Read the unread items
+// after calling it, because processing moves such a webhook there.
+func (j *Jobs) stopInInbox(ctx context.Context, site *repository.Client) (bool, error) {
+	pending, pendingErr := j.Deliveries.Pending(ctx, inboxPage)
+	waiting, err := j.Deliveries.Waiting(ctx, site.Repo, inboxPage)
+	if err := errors.Join(pendingErr, err); err != nil || len(pending) == inboxPage || len(waiting) == inboxPage {
+		return true, err
+	}
+	for _, d := range slices.Concat(pending, waiting) {
+		if d.Repo.Key() != site.Repo.Key() {
+			continue
+		}
+		event, err := j.Decode(d)
+		if err != nil { // the inbox marks it as failed
+			continue
+		}
+		if stops, err := commands.MayStop(ctx, site, event); err != nil || stops {
+			return true, err
+		}
+	}
+	return false, nil
+}
+
+// checkUnread reports whether an apply may start. While an announced comment that could stop it is unread, it snoozes the
+// job, and it completes the job if the comment stays unreadable. A job with an interrupted run continues, to store its
+// results; the comment then stops its next step.
+func (w *applyWorker) checkUnread(ctx context.Context, site *repository.Client, job *river.Job[ApplyArgs]) (free bool, _ error) {
+	a := job.Args
+	inInbox, inboxErr := w.stopInInbox(ctx, site)
+	held, wait, err := w.heldNow(ctx, a)
+	switch err = errors.Join(inboxErr, err); {
+	case err != nil:
+		return false, retryLater(err)
+	case inInbox || wait:
+		return false, river.JobSnooze(lockWait)
+	case !held:
+		return true, nil
+	}
+	if running, err := w.runningIDs(ctx, a); err != nil || len(running) > 0 {
+		return err == nil, err
+	}
+	if err := finish(ctx, w.DB, job, func(*sql.Tx) error { return nil }); err != nil {
+		return false, err
+	}
+	// If the hold has ended meanwhile, this job prevented the next one from being queued.
+	if held, _, err := w.heldNow(ctx, a); err != nil || held {
+		return false, err
+	}
+	return false, w.Queue.Raise(ctx, site.Repo, hosting.BranchOf(a.Branch))
+}
+
+// heldNow reports whether an unread item holds the apply back. It uses a client of its own, so that the apply does not start
+// from what was cached here.
+func (w *applyWorker) heldNow(ctx context.Context, a ApplyArgs) (held, wait bool, _ error) {
+	site, err := w.Sites.Open(ctx, a.RepoKey)
+	if err != nil {
+		return false, false, err
+	}
+	items, wait, err := w.Reconciler.Reader().UnreadHold(ctx, site, a.Branch, a.Env, a.Member)
+	return len(items) > 0, wait, err
+}
+
+// holdSteps returns a context in which each step first waits for the announced comments that could stop it.
+func (w *applyWorker) holdSteps(steps context.Context, site *repository.Client, job *river.Job[ApplyArgs], c *control) context.Context {
+	o := runctl.From(steps)
+	o.Held = func(ctx context.Context, pulls []int) (string, error) {
+		for {
+			inInbox, inboxErr := w.stopInInbox(ctx, site)
+			items, err := w.Reconciler.Unread(ctx, site.Repo)
+			// A cancel is stored before its hold ends, so it is read after the hold.
+			if err := errors.Join(inboxErr, err, c.poll(ctx, w.DB, job.JobRow)); err != nil {
+				return "", err
+			}
+			held, wait := items.Hold(unread.Apply{Branch: job.Args.Branch, Env: job.Args.Env, Pulls: pulls}, w.Stage.Now())
+			switch cancelled := runctl.Cancelled(ctx); {
+			case cancelled != nil:
+				return "", cancelled
+			case inInbox || wait:
+			case len(held) > 0:
+				return gather.HeldBy(held[0]), nil
+			default:
+				return "", nil
+			}
+			select {
+			case <-ctx.Done():
+				return "", ctx.Err()
+			case <-time.After(cancelPoll):
+			}
+		}
+	}
+	return runctl.With(steps, o)
+}
+
+// awaitUnread snoozes a record while something that gives or ends an approval may be about to be read.
+func (w *recordWorker) awaitUnread(ctx context.Context, site *repository.Client) error {
+	inInbox, inboxErr := w.stopInInbox(ctx, site)
+	items, err := w.Reconciler.Unread(ctx, site.Repo)
+	if err := errors.Join(inboxErr, err); err != nil {
+		return retryLater(err)
+	}
+	if inInbox || items.DelaysRecords(w.Stage.Now()) {
+		return river.JobSnooze(lockWait)
+	}
+	return nil
+}
+
+// controls returns the settings of a record job. Before each merge, the job checks for an unread revocation or dismissal on
+// its pull request.
+func (w *recordWorker) controls(site *repository.Client) runctl.Options {
+	o := w.options()
+	o.Reuse.Accepts = engine.RecentReads
+	o.Held = func(ctx context.Context, pulls []int) (string, error) {
+		items, err := w.Reconciler.Unread(ctx, site.Repo)
+		if held := items.Objections(pulls...); len(held) > 0 {
+			return gather.HeldBy(held[0]), err
+		}
+		return "", err
+	}
+	return o
+}
+
+// finishHeld completes a record job that has stopped at a merge with an unread revocation. Reading that queues the next job.
+func (w *recordWorker) finishHeld(ctx context.Context, site *repository.Client, job *river.Job[RecordArgs], records []record.Merge, pull int) error {
+	err := finish(ctx, w.DB, job, func(tx *sql.Tx) error {
+		if len(records) == 0 { // reconciling the branch would queue this job again at once
+			return nil
+		}
+		return w.recorded(ctx, tx, job.Args, records)
+	})
+	if err != nil {
+		return err
+	}
+	// If the hold has ended meanwhile, this job prevented the next one from being queued.
+	if items, err := w.Reconciler.Unread(ctx, site.Repo); err != nil || len(items.Objections(pull)) > 0 {
+		return err
+	}
+	return w.Queue.Raise(ctx, site.Repo, hosting.BranchOf(job.Args.Branch))
+}

@@ -1,0 +1,222 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/chant-bot/chant/app/internal/loop/hosting"
+	"github.com/chant-bot/chant/app/internal/stages/applying"
+	"github.com/chant-bot/chant/comments/note"
+	"github.com/chant-bot/chant/engine/changelog"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/sql/store"
+)
+
+// RunSummary is what a list shows of an apply. It is stored beside the state, which
+// holds every plan, so that no list reads that.
+type RunSummary struct {
+	Branch string `json:"branch"`
+	// Status is the report's word, "running" while there is none, and "waiting" where
+	// only an approval is missing.
+	Status  string `json:"status"`
+	Verdict string `json:"verdict"`
+	// Waits tells that it waits at gates that somebody may open.
+	Waits bool `json:"waits"`
+	// Pulls are the pull requests that change its environment, as in "#13 #12". A string keeps the struct comparable.
+	Pulls      string `json:"pulls"`
+	Correction bool   `json:"correction,omitempty"`
+
+	// Earlier versions did not store the following fields.
+
+	// Roots has a line for each root with something to apply.
+	Roots string `json:"roots,omitempty"`
+	// Applied has a line for each root that it applied.
+	Applied string `json:"applied,omitempty"`
+	// Reason says why it ran, unless a merge or a drift check is the only reason.
+	Reason string `json:"reason,omitempty"`
+	// StartedAt is the timestamp of its changes on the ledger.
+	StartedAt string `json:"startedAt,omitempty"`
+	Cancelled bool   `json:"cancelled,omitempty"`
+}
+
+// RootNames returns the names in Roots.
+func (s RunSummary) RootNames() []string {
+	return strings.FieldsFunc(s.Roots, func(r rune) bool { return r == '\n' })
+}
+
+// ChangedRoots returns the members of a report, without those that had nothing to apply.
+func ChangedRoots(r report.Report) (names []string) {
+	idle := map[string]bool{}
+	for _, c := range cmp.Or(r.Green, &report.Green{}).Cover {
+		idle[c.Member] = c.Status == report.NothingDue
+	}
+	for _, round := range r.Rounds { // a new plan may have changes
+		for _, m := range round.Members {
+			delete(idle, m.Member)
+		}
+	}
+	for _, m := range r.Members {
+		if !idle[m.Member] {
+			names = append(names, m.Member)
+		}
+	}
+	return names
+}
+
+func appliedRoots(r report.Report) (names []string) {
+	for _, m := range r.Members {
+		if m.Status == report.MemberApplied {
+			names = append(names, m.Member)
+		}
+	}
+	return names
+}
+
+func reasonOf(a *applying.Apply) string {
+	switch {
+	case a.Retry:
+		return "retried"
+	case len(applying.PassedGates(a)) > 0:
+		return "after an approval"
+	}
+	return ""
+}
+
+// Numbers returns the numbers in Pulls.
+func (s RunSummary) Numbers() (numbers []int) {
+	for word := range strings.FieldsSeq(s.Pulls) {
+		if n, err := strconv.Atoi(word[1:]); err == nil {
+			numbers = append(numbers, n)
+		}
+	}
+	return numbers
+}
+
+const running = "running"
+
+// Summary is that of a kept apply.
+func Summary(k hosting.Run) RunSummary {
+	rep := k.Apply.Report
+	s := RunSummary{Branch: k.Apply.Branch, Status: string(rep.Status), Verdict: k.Verdict(), Correction: k.Apply.Correction != nil}
+	s.Roots = strings.Join(ChangedRoots(rep), "\n")
+	s.Applied = strings.Join(appliedRoots(rep), "\n")
+	s.Reason = reasonOf(k.Apply)
+	s.StartedAt = k.Apply.StartedAt
+	s.Cancelled = note.Cancelled(rep)
+	pulls := slices.Concat(applying.Pulls(k.Apply))
+	slices.Sort(pulls)
+	for _, n := range slices.Backward(pulls) {
+		if slices.ContainsFunc(rep.Green.Merges, func(m report.Merge) bool { return m.PR != nil && *m.PR == n && !applying.Untouched(k.Apply, m.Commit) }) {
+			s.Pulls = strings.TrimSpace(s.Pulls + " #" + strconv.Itoa(n))
+		}
+	}
+	switch {
+	case k.Status == hosting.RunRunning:
+		s.Status = running
+		s.Waits = len(applying.ClosedGates(k.Apply)) > 0
+		return s
+	case rep.Refusal == report.NotApproved:
+		s.Status = "waiting"
+	}
+	s.Waits = rep.Status == report.Refused ||
+		slices.ContainsFunc(rep.Rounds, func(r report.Round) bool { return r.Status == report.WaveWaiting }) ||
+		slices.ContainsFunc(rep.Waves, func(w report.Wave) bool { return w.Status == report.WaveWaiting })
+	return s
+}
+
+// storedSummary adds the changes, which would keep RunSummary from being comparable.
+type storedSummary struct {
+	RunSummary
+	changelog.Stored
+}
+
+func storedSummaryOf(run hosting.Run) storedSummary {
+	s := storedSummary{RunSummary: Summary(run)}
+	if run.Status == hosting.RunRunning { // it is saved after every step
+		return s
+	}
+	s.Changed = applying.Changed(run.Apply)
+	for i := range s.Changed {
+		s.Changed[i].Resources = nil
+	}
+	return s
+}
+
+// ListedRun is a run as lists show it.
+type ListedRun struct {
+	store.ListedRun
+	RunSummary
+
+	// Overtaken is set only by NewestRuns. Such a run waits for nothing.
+	Overtaken *hosting.Overtaken
+}
+
+// ListRuns pages through applies, newest first; before is the ID to go on from, 0 for
+// the newest.
+func (f *Facts) ListRuns(ctx context.Context, before int64, limit int) ([]ListedRun, error) {
+	rows, err := f.Runs.List(ctx, before, limit)
+	return f.summed(ctx, rows, err)
+}
+
+// NewestRuns are the newest apply of each repository, env and project.
+func (f *Facts) NewestRuns(ctx context.Context, limit int) ([]ListedRun, error) {
+	rows, err := f.Runs.NewestOfEach(ctx, limit)
+	runs, err := f.summed(ctx, rows, err)
+	if err != nil {
+		return nil, err
+	}
+	return runs, f.markOvertaken(ctx, runs)
+}
+
+func (f *Facts) markOvertaken(ctx context.Context, runs []ListedRun) error {
+	keys := make([]store.PostKey, len(runs))
+	for i, run := range runs {
+		keys[i] = store.PostKey{RepoKey: run.RepoKey, Target: hosting.OvertakenTarget(run.Env, run.Member)}
+	}
+	stored, err := f.Said.Hashes(ctx, keys)
+	if err != nil {
+		return err
+	}
+	for i, key := range keys {
+		var overtaken hosting.Overtaken
+		if err := json.Unmarshal([]byte(cmp.Or(stored[key], "{}")), &overtaken); err != nil {
+			return fmt.Errorf("reading %s: %w", key.Target, err)
+		}
+		if overtaken.Run == runs[i].ID {
+			runs[i].Overtaken = &overtaken
+			runs[i].Waits = false
+		}
+	}
+	return nil
+}
+
+// RecentRuns are the newest applies of one repository, env and project.
+func (f *Facts) RecentRuns(ctx context.Context, t store.RunTarget) ([]ListedRun, error) {
+	rows, err := f.Runs.Recent(ctx, t)
+	return f.summed(ctx, rows, err)
+}
+
+func (f *Facts) summed(ctx context.Context, rows []store.ListedRun, err error) ([]ListedRun, error) {
+	if err != nil {
+		return nil, err
+	}
+	out := make([]ListedRun, len(rows))
+	outdated := map[int64]*RunSummary{} // saved last by an earlier version
+	for i, row := range rows {
+		out[i].ListedRun = row
+		s := &out[i].RunSummary
+		if err := json.Unmarshal([]byte(cmp.Or(row.Summary, "{}")), s); err != nil {
+			return nil, fmt.Errorf("summary of run %d: %w", row.ID, err)
+		}
+		if !strings.Contains(row.Summary, `"pulls":`) || (s.Status == running) != (row.Status == string(hosting.RunRunning)) {
+			outdated[row.ID] = s
+		}
+	}
+	return out, f.EachRun(ctx, slices.Collect(maps.Keys(outdated)), func(run hosting.Run) { *outdated[run.ID] = Summary(run) })
+}

@@ -1,0 +1,176 @@
+package recording
+
+// This file tags the commits whose required checks passed.
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/host/stage"
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/green"
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// TagInput names the branch whose commits are checked.
+type TagInput struct {
+	Site   *repository.Site
+	Green  project.Green
+	DryRun bool
+	// SkipCI asks GitLab to start no pipeline for the tags.
+	SkipCI bool
+
+	// applied has the commit last applied to each environment. If nil, the whole window is checked.
+	applied map[string]bool
+}
+
+// Judged is what a tick found for one commit.
+type Judged struct {
+	Commit   string
+	Failed   []string      // required checks that failed
+	Tag      *green.TagDue // the tag that was pushed, if any
+	Rejected *git.Rejected // why the remote refused the tag
+	Revoked  bool
+
+	passed bool
+}
+
+// TagGreen checks the branch's recent and waiting mainline commits, and pushes and returns their new
+// tags. A dry run only returns them. Tags are never moved. The caller must fetch the branch and
+// tags first. A rejected tag is an error, but the others are still pushed.
+func TagGreen(ctx context.Context, st *stage.Stage, in TagInput) ([]green.TagDue, error) {
+	return tagsOf(tick(ctx, st, in))
+}
+
+func tagsOf(judged []Judged, err error) ([]green.TagDue, error) {
+	var made []green.TagDue
+	for _, j := range judged {
+		if j.Tag != nil {
+			made = append(made, *j.Tag)
+		}
+		if j.Rejected != nil {
+			err = errors.Join(err, j.Rejected)
+		}
+	}
+	return made, err
+}
+
+func tick(ctx context.Context, st *stage.Stage, in TagInput) ([]Judged, error) {
+	now := st.Now()
+	commits, tags, err := in.candidates(ctx, now)
+	if err != nil {
+		return nil, err
+	}
+	var judged []Judged
+	isGreen, superseded := green.Count(tags, commits).Green, false
+	for _, sha := range commits {
+		if superseded && isGreen[sha] {
+			continue
+		}
+		j, err := in.evaluate(ctx, sha, tags, now)
+		if err != nil {
+			return judged, err
+		}
+		judged = append(judged, j)
+		delete(in.applied, sha)
+		if in.applied != nil && len(in.applied) == 0 && j.passed {
+			superseded = true // older commits can neither be applied nor be the last green one
+		}
+	}
+	return judged, nil
+}
+
+// evaluate reads a commit's checks, unless it is revoked, and pushes any new tag.
+func (in TagInput) evaluate(ctx context.Context, sha string, tags []green.Tag, now time.Time) (j Judged, err error) {
+	j = Judged{Commit: sha, Revoked: slices.ContainsFunc(tags, func(t green.Tag) bool { return t.Name == green.RevokedPrefix+sha })}
+	if j.Revoked {
+		return j, nil
+	}
+	runs, err := in.Site.CheckRuns(ctx, in.Green, sha)
+	if err != nil {
+		return j, fmt.Errorf("reading the checks of %s: %w", sha, err)
+	}
+	verdict := green.Judge(in.Green, runs)
+	j.Failed, j.passed = green.WaitsFor(in.Green, runs).Failed, verdict.State == green.Pass
+	due := green.Due(in.Green, sha, in.Green.Branch, tags, verdict, now)
+	if due == nil {
+		return j, nil
+	}
+	err = in.push(ctx, due, now)
+	switch rejected, forbidden := git.Forbidden(err); {
+	case forbidden:
+		j.Rejected = rejected
+	case err == nil:
+		j.Tag, j.Revoked = due, !j.passed
+	case !errors.Is(err, git.ErrTagExists): // otherwise another writer created it
+		return j, err
+	}
+	return j, nil
+}
+
+func (in TagInput) push(ctx context.Context, tag *green.TagDue, now time.Time) error {
+	if in.DryRun {
+		return nil
+	}
+	option := ""
+	if in.SkipCI {
+		option = "ci.skip"
+	}
+	return in.Site.Clone.PushTag(ctx, tag.Name, tag.Commit, tag.Message, now, option)
+}
+
+// TagGreenBranch fetches a branch and runs Tick if it is ci.green.branch.
+func TagGreenBranch(ctx context.Context, st *stage.Stage, site *repository.Site, branch string) ([]green.TagDue, error) {
+	return tagsOf(JudgeBranch(ctx, st, site, branch))
+}
+
+// JudgeBranch is TickBranch with a result for each commit, newest first. Rejected tags are
+// results, not errors. It skips green commits older than what every environment has applied.
+func JudgeBranch(ctx context.Context, st *stage.Stage, site *repository.Site, branch string) ([]Judged, error) {
+	tip, err := site.TipOf(ctx, branch)
+	if errors.Is(err, repository.ErrGone) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	d, err := site.Declaration(ctx, tip)
+	if err != nil || d.Green == nil || d.Green.Branch != branch {
+		if err != nil && repository.ForUser(err) != nil {
+			return nil, nil //nolint:nilerr // an invalid declaration names no branch
+		}
+		return nil, err
+	}
+	return tick(ctx, st, TagInput{
+		Site: site, Green: *d.Green, applied: lastApplied(ctx, st, site, branch, tip),
+		SkipCI: site.Repo.Instance.Kind == engine.GitLab && !d.TagPipelines(true),
+	})
+}
+
+// lastApplied returns the commits last applied to the branch's environments, or nil if
+// one is unknown. It only saves requests, so the ledger as last fetched is sufficient.
+func lastApplied(ctx context.Context, st *stage.Stage, site *repository.Site, branch, tip string) map[string]bool {
+	b, err := site.BoundAt(ctx, tip)
+	if err != nil {
+		return nil
+	}
+	places := b.Places(branch, st.DefaultEnv)
+	snap, err := site.Ledger.Fetched(ctx)
+	if err != nil || len(places) == 0 {
+		return nil
+	}
+	commits := map[string]bool{}
+	for _, at := range places {
+		env, err := repository.ReadDeployed(snap, project.LedgerPrefix(at.Member), at.Env.Name)
+		if err != nil || env.Applied == nil {
+			return nil
+		}
+		commits[env.Applied.Commit] = true
+	}
+	return commits
+}

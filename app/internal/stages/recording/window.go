@@ -1,0 +1,74 @@
+package recording
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/drivers/git"
+	"github.com/chant-bot/chant/engine/green"
+)
+
+// maxWaiting bounds how many commits are judged despite their age, since each costs API requests.
+const maxWaiting = 50
+
+// candidates returns the commits to judge, newest first: those committed or tagged green within the
+// window, and those after the newest green commit. A fast-forward merge keeps a commit's date, so
+// the date does not say how long it has been on the branch.
+func (in TagInput) candidates(ctx context.Context, now time.Time) ([]string, []green.Tag, error) {
+	_, line, err := in.Site.History(ctx, in.Green.Branch)
+	if err != nil {
+		return nil, nil, fmt.Errorf("branch %s of ci.green: %w", in.Green.Branch, err)
+	}
+	since := now.Add(-in.Green.Window).Truncate(time.Second)
+	tags, err := in.recentTags(ctx, line, since)
+	if err != nil {
+		return nil, nil, err
+	}
+	tagged := green.TaggedSince(tags, since)
+	var commits []string
+	isGreen, waiting := green.Count(tags, repository.SHAs(line[:min(len(line), maxWaiting)])).Green, true
+	for i, c := range line {
+		waiting = waiting && i < maxWaiting && !isGreen[c.SHA]
+		due := !c.CommitterTime.Before(since) || tagged[c.SHA] || waiting && i == 0
+		if !due && waiting { // history from before the declaration waits for nothing
+			d, err := in.Site.Declaration(ctx, c.SHA)
+			if err != nil && repository.ForUser(err) == nil {
+				return nil, nil, err
+			}
+			due = err == nil && d.Green != nil
+		}
+		if due {
+			commits = append(commits, c.SHA)
+		}
+	}
+	return commits, tags, nil
+}
+
+// recentTags returns the tags of every commit that may be a candidate. Below a commit that was green
+// before since, a later tick has tagged only what was committed within its own window.
+func (in TagInput) recentTags(ctx context.Context, line []git.Commit, since time.Time) ([]green.Tag, error) {
+	depth := 0
+	tags, err := repository.TagsUntil(ctx, in.Site, line, func(commits []string, tags []green.Tag) bool {
+		depth = len(commits)
+		isGreen := green.Count(tags, commits).Green
+		return slices.ContainsFunc(tags, func(t green.Tag) bool {
+			at, recorded := green.TaggedAt(t)
+			return recorded && at.Before(since) && isGreen[t.Commit]
+		})
+	})
+	if err != nil {
+		return nil, err
+	}
+	var recent []string
+	earliest := since.Add(-in.Green.Window)
+	for _, c := range line[depth:] {
+		if !c.CommitterTime.Before(earliest) {
+			recent = append(recent, c.SHA)
+		}
+	}
+	below, err := repository.TagsOf(ctx, in.Site, recent...)
+	return append(tags, below...), err
+}

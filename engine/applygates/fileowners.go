@@ -1,0 +1,64 @@
+package applygates
+
+import (
+	"slices"
+
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
+)
+
+// OwnedInputs returns [record.Merge.OwnedInputs] for the plan of a merge.
+func OwnedInputs(plan gate.Plan, rules []project.Rule) (owned map[string][]string) {
+	for _, root := range MembersOf(plan.Doc) {
+		for _, file := range plan.ChangedInputs(root) {
+			if len(project.FileOwners(rules, root, []string{file})) == 0 {
+				continue
+			}
+			if owned == nil {
+				owned = map[string][]string{}
+			}
+			owned[root] = append(owned[root], file)
+		}
+	}
+	return owned
+}
+
+// InputsByMerge returns which of a root's changed inputs each merge is responsible for. edited has the files of each.
+// A dropped input is in no diff, so it goes to the merges that list it, or else to those without an approval.
+func InputsByMerge(merges []record.Merge, edited [][]string, root string, changed []string) [][]string {
+	byMerge := make([][]string, len(merges))
+	rest := changed
+	for i, m := range merges {
+		byMerge[i] = lists.Among(changed, slices.Concat(edited[i], m.OwnedInputs[root]))
+		rest = lists.Without(rest, byMerge[i])
+	}
+	for i, m := range merges {
+		if m.Approved == nil {
+			byMerge[i] = lists.Union(byMerge[i], rest)
+		}
+	}
+	return byMerge
+}
+
+// UnaskedOwners returns the code owners that an earlier merge's files need in a root, and that the plan of a
+// pull request does not ask for. No approval of that plan replaces theirs.
+func UnaskedOwners(plan gate.Plan, rules []project.Rule, root string, files []string) []gate.Need {
+	asked := plan.NeedsByRules(root, project.FileOwners(rules, root, plan.ChangedInputs(root)))
+	needs := plan.NeedsByRules(root, project.FileOwners(rules, root, files))
+	return slices.DeleteFunc(needs, func(n gate.Need) bool { return rootstate.AsksFor(asked, n) })
+}
+
+// Displaced returns the files of an earlier list that a later list drops, or lets another file override. In such a
+// list, the last file wins.
+func Displaced(before, now []string) (files []string) {
+	for i, file := range before {
+		at := slices.Index(now, file)
+		if at < 0 || len(lists.Without(now[at+1:], before[i+1:])) > 0 {
+			files = append(files, file)
+		}
+	}
+	return files
+}

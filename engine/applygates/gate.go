@@ -1,0 +1,90 @@
+package applygates
+
+import (
+	"slices"
+
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// State says whether a gate lets its plan apply.
+type State string
+
+// The states of a gate.
+const (
+	Offered State = "offered" // it can be approved, but nobody is asked to
+	Closed  State = "closed"
+	Open    State = "open"
+)
+
+// Gate is one gate of an apply or a release, with the last answer that it gave.
+type Gate struct {
+	Kind     Kind
+	Op, Name string
+	// Base is the declared gate of a round or a wave, and Number counts the round or wave.
+	Base   string
+	Number int
+	// Component is set if the gate is about one component. It is empty at the gate of all uncovered roots.
+	Component string
+	// Digest is that of the plan at the gate.
+	Digest digest.Digest
+	State  State
+
+	// Approval is what opened the gate.
+	Approval Approval
+
+	// Code, Reason and Missing say why the gate is closed. See [Explain] for Reason.
+	Code    gate.Code
+	Reason  string
+	Missing []gate.Need
+	// Unenforced names settings that the version which asked could not enforce. They keep the gate closed.
+	Unenforced []string
+}
+
+// Approval identifies the approved plan that opened a gate.
+type Approval struct {
+	// Digest differs from the gate's if an earlier plan covers what is left to apply.
+	Digest digest.Digest
+	// Sources is the hash that the approval named. Later checks need an approval of the same.
+	Sources string
+	By      []string
+	// Approver is that of [record.Gate].
+	Approver string
+}
+
+// MembersOf returns the members of a plan, or nil for a nil plan.
+func MembersOf(doc *changeset.Document) []string {
+	if doc == nil {
+		return nil
+	}
+	names := make([]string, len(doc.Members))
+	for i, m := range doc.Members {
+		names[i] = m.Member
+	}
+	return names
+}
+
+// Passed lists the approvals of the open gates for an apply record, each once.
+func Passed(all []Gate) (passed []record.Gate) {
+	for _, g := range all {
+		same := func(p record.Gate) bool {
+			return p.Op == g.Op && p.Gate == g.Name && p.Digest == g.Approval.Digest && p.Approver == g.Approval.Approver
+		}
+		if g.State == Open && !slices.ContainsFunc(passed, same) {
+			passed = append(passed, g.Record())
+		}
+	}
+	return passed
+}
+
+// Record returns the approval of an open gate as the ledger stores it.
+func (g Gate) Record() record.Gate {
+	return record.Gate{Op: g.Op, Gate: g.Name, Digest: g.Approval.Digest, Sources: g.Approval.Sources, Approver: g.Approval.Approver}
+}
+
+// FromRecord is the inverse of [Gate.Record].
+func FromRecord(kind Kind, r record.Gate) Gate {
+	return Gate{Kind: kind, Op: r.Op, Name: r.Gate, Digest: r.Digest, State: Open, Approval: Approval{Digest: r.Digest, Sources: r.Sources, Approver: r.Approver}}
+}

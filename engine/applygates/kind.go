@@ -1,0 +1,70 @@
+// Package applygates describes the gates of applies and releases: their kinds, who may approve them, and why
+// they are closed. It does no I/O.
+//
+// Every gate is a Gate, so that a new rule is written once and not for each kind. A run's list of gates is
+// derived from its released fields, because a stored copy could disagree with them. A name alone does not
+// give the kind, since a declared gate may be named like a component's. So a run knows the kind from where
+// it asked, and only readers of the ledger infer it, with KindOf.
+package applygates
+
+import (
+	"strings"
+
+	"github.com/chant-bot/chant/engine/project"
+)
+
+// Kind says what a gate approves.
+type Kind string
+
+// The kinds of gates.
+const (
+	Main      Kind = "main"      // the whole plan
+	Root      Kind = "root"      // one or all of the uncovered roots, where roots advance separately
+	Hotfix    Kind = "hotfix"    // a component's plan, ahead of the earlier environments
+	Round     Kind = "round"     // members that were planned again with new inputs
+	Wave      Kind = "wave"      // a wave after the first
+	Component Kind = "component" // the members behind a gate step
+	Owners    Kind = "owners"    // a root's owners and waivers, in a run without a pull request
+	// Other is a name that the environment does not declare, such as one from a --gate flag.
+	Other Kind = "other"
+)
+
+// ownersBase starts the name of an Owners gate.
+const ownersBase = "owners"
+
+// OwnersName returns the name of a member's Owners gate.
+func OwnersName(member string) string { return project.RootGate(ownersBase, member) }
+
+// KindOf returns the kind of a gate of which only the name is known, as on the ledger. main is the name of the
+// environment's gate, which may itself look like another kind. The gate of all uncovered roots usually
+// has that name too, and is then reported as Main.
+func KindOf(name, main string) Kind {
+	suffix := project.ParseGate(name).Suffix
+	ofRoot := project.IsRootGate(main, name)
+	switch {
+	case name == main:
+		return Main
+	case ofRoot && suffix == project.HotfixSuffix:
+		return Hotfix
+	case ofRoot:
+		return Root
+	case project.RoundOf(main, name) > 0:
+		return Round
+	case suffix == project.WaveSuffix:
+		return Wave
+	case project.IsRootGate(ownersBase, name):
+		return Owners
+	case strings.Contains(name, project.ComponentGate("", "")):
+		return Component
+	}
+	return Other
+}
+
+// SelectsRoots reports whether a gate approves a part of the main gate's plan.
+func (k Kind) SelectsRoots() bool { return k == Root || k == Hotfix }
+
+// OfFirstPlan reports whether a gate approves the main gate's plan, or a part of it.
+func (k Kind) OfFirstPlan() bool { return k == Main || k.SelectsRoots() }
+
+// OutlivesCommit reports whether an approval can still cover a plan after a newer commit has overtaken its own.
+func (k Kind) OutlivesCommit() bool { return k.OfFirstPlan() || k == Round }

@@ -1,0 +1,187 @@
+package applygates
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/changeset"
+	"github.com/chant-bot/chant/engine/cover"
+	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/lists"
+	"github.com/chant-bot/chant/engine/project"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/report"
+	"github.com/chant-bot/chant/engine/rootstate"
+)
+
+// Review returns the review rule of a gate, or nil. doc is the plan at the gate, or nil for all members.
+// If afterReview is true, an approver also needs an approving review on one of the ReviewedPulls.
+func (s Scope) Review(name string, doc *changeset.Document) (rule *gate.ReviewRule, afterReview bool) {
+	if !s.ReviewRules {
+		return nil, false
+	}
+	kind := s.KindOf(name)
+	rule = s.WholeRule()
+	if rule != nil && s.ByRoot() {
+		rule = s.RootsRule(doc)
+		if kind.OfFirstPlan() { // a round applies as a whole
+			rule.Carried = s.carriedBy(doc)
+		}
+	}
+	if unreviewed, _ := s.StillUnapproved(s.AtGates, s.UnreviewedIn(s.running(doc))); len(unreviewed) > 0 {
+		rule = cmp.Or(rule, &gate.ReviewRule{})
+		rule.Unreviewed = unreviewed
+	}
+	return rule, rule != nil && s.NeedsReview(kind)
+}
+
+// NeedsReview reports whether, under the review rule, a gate counts only the reviewers of a pull request.
+func (s Scope) NeedsReview(kind Kind) bool {
+	exempt := s.Path == rootstate.Correction || kind.OfFirstPlan() || s.ByRoot() && kind == Round
+	return !exempt
+}
+
+// WholeRule excludes the authors of all merges, or is nil without the review rule. While a merge has no
+// record, its authors are unknown and no approval counts. A correction has no authors, except for the
+// person who asked for it.
+func (s Scope) WholeRule() *gate.ReviewRule {
+	switch {
+	case !s.ReviewRules:
+		return nil
+	case s.Repair != nil:
+		return AuthorsRule(lists.Union([]string{s.Repair.By}, s.Requester))
+	case s.Path == rootstate.Correction:
+		return nil
+	}
+	var authors []string
+	recorded := map[string]bool{}
+	for _, m := range s.Records {
+		if !s.isCancelled(m, nil) {
+			authors = append(authors, m.Authors...)
+		}
+		recorded[m.Commit] = true
+	}
+	rule := AuthorsRule(authors)
+	for _, m := range s.Merges {
+		if !recorded[m.Commit] {
+			rule.Unrecorded = append(rule.Unrecorded, project.Short(m.Commit))
+		}
+	}
+	return rule
+}
+
+// RootsRule is WholeRule for the members of doc in an apply by root, or for all if doc is nil. Only the merges
+// that they carry matter, and only a person who wrote all of those is excluded.
+func (s Scope) RootsRule(doc *changeset.Document) *gate.ReviewRule {
+	rule := &gate.ReviewRule{}
+	for _, m := range s.Merges {
+		if doc != nil && !s.Carries(m, MembersOf(doc)...) || s.isCancelled(m, doc) {
+			continue
+		}
+		if m.Status == "" {
+			rule.Unrecorded = append(rule.Unrecorded, project.Short(m.Commit))
+			continue
+		}
+		own := AuthorsRule(m.Authors)
+		if len(rule.Merges) == 0 {
+			rule.Authors = own.Authors
+		} else {
+			rule.Authors = lists.Among(rule.Authors, own.Authors)
+		}
+		rule.Merges = append(rule.Merges, AsIncluded(m))
+		rule.Unresolved = lists.Union(rule.Unresolved, own.Unresolved)
+	}
+	if s.Approved != nil && len(rule.Merges) > 1 {
+		ClearAuthors(rule.Merges, s.carriedBy(doc), s.causesOf(doc), func(commit string) bool { return s.approvedFor(commit, MembersOf(doc)) })
+	}
+	return rule
+}
+
+// QuorumRule returns the review rule for the approvals of several plans that add up for a member of doc, or nil.
+// As a whole, the author of any merge that the plan carries is excluded.
+func (s Scope) QuorumRule(doc *changeset.Document, m changeset.Member) *gate.ReviewRule {
+	if !s.ReviewRules {
+		return nil
+	}
+	if s.ByRoot() {
+		doc = new(*doc)
+		doc.Members = []changeset.Member{m}
+	}
+	rule := s.RootsRule(doc)
+	if !s.ByRoot() {
+		for _, merge := range rule.Merges {
+			rule.Authors = lists.Union(rule.Authors, merge.Authors)
+		}
+	}
+	rule.Unreviewed, _ = s.StillUnapproved(s.AtGates, s.UnreviewedIn([]string{m.Member}))
+	return rule
+}
+
+// isCancelled reports whether an exact revert takes a merge out of a plan, or out of all members if doc is nil.
+func (s Scope) isCancelled(m record.Merge, doc *changeset.Document) bool {
+	if !slices.ContainsFunc(m.Changed, func(root string) bool { return s.Cancels(m.Commit, root) }) {
+		return false
+	}
+	if doc == nil {
+		return s.Cancelled(m, "") && !slices.Contains(s.Effective(m.Changed...), m.Commit)
+	}
+	return !slices.Contains(s.Effective(MembersOf(doc)...), m.Commit)
+}
+
+// ReviewedPulls returns the approved pull requests that planned a member of doc, or all if doc is nil.
+func (s Scope) ReviewedPulls(doc *changeset.Document) (numbers []int) {
+	for _, m := range s.Records {
+		planned := func(c changeset.Member) bool { return m.Sources[c.Member] != "" }
+		if m.Approved != nil && (doc == nil || slices.ContainsFunc(doc.Members, planned)) {
+			numbers = append(numbers, *m.PR)
+		}
+	}
+	return numbers
+}
+
+// UnreviewedIn returns the merges that some members, or all if members is nil, have deployed without an approval.
+func (s Scope) UnreviewedIn(members []string) []cover.Included {
+	if s.Path == rootstate.Correction {
+		s.Commits = nil // its commit is deployed
+	}
+	return s.Unreviewed(s.Idle, members)
+}
+
+// running returns the members of a plan that may have changes, or nil for a nil plan.
+func (s Scope) running(doc *changeset.Document) []string {
+	if s.Unchanged == nil {
+		return MembersOf(doc)
+	}
+	unchanged := s.Unchanged()
+	return slices.DeleteFunc(MembersOf(doc), func(name string) bool { return unchanged[name] && cover.Nothing(doc, name, true) })
+}
+
+// UnreviewedRow describes an unreviewed merge of some idle ones.
+func UnreviewedRow(m cover.Included, idle map[string]record.Idle) report.Unreviewed {
+	adopts := func(root string) bool {
+		return slices.ContainsFunc(idle[root].Merges, func(own record.IdleMerge) bool { return own.Commit == m.Commit && own.Adopted })
+	}
+	return report.Unreviewed{Name: m.Name, Commit: m.Commit, Members: m.Members, Adopted: slices.ContainsFunc(m.Members, adopts)}
+}
+
+// Running returns the members whose code a plan runs, or nil for a nil plan. nothing marks those without changes.
+// A group, whose members share a digest, runs the code of all.
+func Running(doc *changeset.Document, nothing map[string]bool) []string {
+	if doc == nil {
+		return nil
+	}
+	changing := map[digest.Digest]bool{}
+	for _, m := range doc.Members {
+		if m.PlanDigest != nil && !nothing[m.Member] {
+			changing[*m.PlanDigest] = true
+		}
+	}
+	running := []string{}
+	for _, m := range doc.Members {
+		if !nothing[m.Member] || m.PlanDigest != nil && changing[*m.PlanDigest] {
+			running = append(running, m.Member)
+		}
+	}
+	return running
+}

@@ -1,0 +1,65 @@
+package applygates
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/chant-bot/chant/engine/gate"
+	"github.com/chant-bot/chant/engine/rootstate"
+)
+
+// WithVotes adds to the verdict of a closed gate the people who count for all of its roots through another plan.
+// counting has their votes for each of those roots.
+func WithVotes(v gate.Verdict, counting map[string]rootstate.Votes, quorum int) gate.Verdict {
+	if v.Open || slices.Contains([]gate.Code{gate.CodeUnenforced, gate.CodeUnrecorded, gate.CodeUnknownInputs, gate.CodeUnknownAuthor}, v.Code) {
+		return v
+	}
+	people := slices.Clone(v.Partial)
+	atGate := len(people) > 0
+	for _, vote := range commonTo(counting) {
+		atGate = atGate || vote.AtGate
+		if !slices.ContainsFunc(people, vote.Approval.SamePerson) {
+			people = append(people, vote.Approval)
+		}
+	}
+	// Owners and waivers count only with an approval at a gate, so one is still needed however many others there are.
+	if len(people) == len(v.Partial) || len(people) >= quorum && !atGate {
+		return v
+	}
+	// A whole quorum for one plan adds up with nothing, so the verdict already says why it does not count.
+	other := func(r gate.Record) bool {
+		return r.Op != people[0].Op || r.Gate != people[0].Gate || r.PlanDigest != people[0].PlanDigest
+	}
+	if len(people) >= quorum && !slices.ContainsFunc(people, other) {
+		return v
+	}
+	v.Partial = people
+	names := gate.Names(people)
+	message := fmt.Sprintf("%d of %d approvals, by %s", len(names), quorum, strings.Join(names, ", "))
+	if len(names) >= quorum {
+		if len(v.Missing) > 0 {
+			v.Reason = gate.WhyMissing(v.Missing)
+			return v
+		}
+		message = "approvals by " + strings.Join(names, ", ") + ", and needs another by someone who wrote none of its merges"
+	}
+	if len(v.ByDigest.Refusals) > 0 {
+		message += "; not counted: " + v.ByDigest.Refusals[0].Reason
+	}
+	v.Reason = gate.Reason{Code: gate.CodeTooFew, Message: message, Names: names}
+	return v
+}
+
+// commonTo returns a vote of each person who has one for every root.
+func commonTo(counting map[string]rootstate.Votes) (common rootstate.Votes) {
+	for _, root := range slices.Sorted(maps.Keys(counting)) {
+		common = append(common, counting[root]...)
+	}
+	for _, votes := range counting {
+		names := votes.Names()
+		common = common.Where(func(v rootstate.Vote) bool { return slices.Contains(names, v.Approval.ResolvedBy) })
+	}
+	return common
+}

@@ -1,0 +1,165 @@
+// Package changelog derives what runs have changed: the resources of each root, and the pull request or
+// other source of each change.
+package changelog
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/lists"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Env is the records of one environment of one project.
+type Env struct {
+	Name, Member string
+	// Runs are oldest first.
+	Runs   []record.Changes
+	Merges []record.Merge
+	// Applies include the partial ones and the drift corrections.
+	Applies []record.Apply
+	// Requesters has who asked for each repair, by its op.
+	Requesters map[string]string
+}
+
+// Source is where a change came from. It is zero if no pull request is recorded.
+type Source struct {
+	Pull int
+	// Push is a commit that no pull request merged.
+	Push string
+	// Requested reports a repair. Pull then only has the comment that asked for it.
+	Requested bool
+}
+
+// Line is what one run changed for one source.
+type Line struct {
+	Source
+
+	Env, Member              string
+	Commit, Timestamp, Cause string
+	Authors                  []string
+	Rows                     []Row
+	// Partial reports that the run did not finish all of its roots.
+	Partial bool
+}
+
+// Row is a change that has started. Without an address, it is a root that changed something else, such as an output.
+type Row struct {
+	record.ResourceChange
+
+	// Root is the name in the run, and RootNow the one after later renames.
+	Root, RootNow string
+}
+
+// Lines returns an environment's changes, newest first. A change of several pull requests is in the line of each.
+func Lines(env Env) (lines []Line) {
+	x := indexOf(env)
+	for i, run := range env.Runs {
+		lines = append(lines, x.linesOf(run, x.recordsOf(i))...)
+		for _, root := range run.Roots {
+			if root.Outcome == record.OutcomeApplied && run.Cause == "" {
+				x.reached[rootAt{root.Root, run.Commit}] = true
+			}
+		}
+	}
+	slices.Reverse(lines)
+	return lines
+}
+
+func (x *index) linesOf(run record.Changes, applies []record.Apply) (lines []Line) {
+	partial := isPartial(run, applies)
+	add := func(from origin, row Row) {
+		i := slices.IndexFunc(lines, func(l Line) bool { return l.Source == from.Source })
+		if i < 0 {
+			i = len(lines)
+			lines = append(lines, Line{Source: from.Source, Env: x.Name, Member: x.Member, Commit: run.Commit, Timestamp: run.Timestamp, Cause: run.Cause, Partial: partial})
+		}
+		lines[i].Authors = lists.Union(lines[i].Authors, from.authors)
+		lines[i].Rows = append(lines[i].Rows, row)
+	}
+	for _, root := range run.Roots {
+		merges := x.carried(run, root.Root)
+		row := Row{Root: root.Root, RootNow: x.names.Now(run, root.Root)}
+		if len(root.Resources) == 0 {
+			row.Outcome = root.Outcome
+			for _, from := range x.originsOf(root, pullsOf(merges), merges) {
+				row.Approvers = approversOfRoot(from, applies)
+				add(from, row)
+			}
+		}
+		for _, c := range root.Resources {
+			row.ResourceChange = c
+			row.Result = root.ResultOf(c)
+			if row.Outcome == record.OutcomeNotStarted {
+				continue
+			}
+			for _, from := range x.originsOf(root, c.Pulls, merges) {
+				row.Approvers = c.Approvers
+				// The approver of one pull request may have written the other.
+				if own := lists.Among(c.Approvers, from.approvers); len(c.Pulls) > 1 && len(own) > 0 {
+					row.Approvers = own
+				}
+				add(from, row)
+			}
+		}
+	}
+	slices.SortStableFunc(lines, func(a, b Line) int { return cmp.Compare(a.Pull, b.Pull) })
+	return lines
+}
+
+// isPartial takes the apply records that a run has left. Only the apply of merges always leaves one.
+func isPartial(run record.Changes, applies []record.Apply) bool {
+	if slices.ContainsFunc(run.Roots, func(r record.RootChanges) bool { return r.Outcome != record.OutcomeApplied }) {
+		return true
+	}
+	return run.Cause == "" && !slices.ContainsFunc(applies, func(r record.Apply) bool { return len(r.Behind) == 0 })
+}
+
+// approversOfRoot is for a root without resources, whose approvers the run does not record.
+func approversOfRoot(from origin, applies []record.Apply) []string {
+	for _, r := range applies {
+		if len(from.approvers) == 0 && r.Via == record.ViaGate && len(r.Gates) <= 1 {
+			return r.ApprovedBy
+		}
+	}
+	return from.approvers
+}
+
+// Approvers returns everyone who approved one of its changes.
+func (l Line) Approvers() (names []string) {
+	for _, row := range l.Rows {
+		names = lists.Union(names, row.Approvers)
+	}
+	return names
+}
+
+// Roots returns the names of its roots.
+func (l Line) Roots() (names []string) {
+	for _, row := range l.Rows {
+		names = append(names, row.Root)
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// Counts returns the changes that are known, and those that may have happened.
+func (l Line) Counts() (done, possible Counts) {
+	var all record.RootChanges
+	for _, row := range l.Rows {
+		if row.Address != "" {
+			all.Resources = append(all.Resources, row.ResourceChange)
+		}
+	}
+	sum := RootsOf([]record.RootChanges{all})[0]
+	return sum.Done, sum.Possible
+}
+
+// Outcome is the worst of its changes.
+func (l Line) Outcome() record.Outcome {
+	for _, outcome := range []record.Outcome{record.OutcomeFailed, record.OutcomeUnknown} {
+		if slices.ContainsFunc(l.Rows, func(row Row) bool { return row.Outcome == outcome }) {
+			return outcome
+		}
+	}
+	return record.OutcomeApplied
+}

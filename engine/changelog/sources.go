@@ -1,0 +1,119 @@
+package changelog
+
+import (
+	"slices"
+
+	"github.com/chant-bot/chant/engine/lineage"
+	"github.com/chant-bot/chant/engine/lists"
+	"github.com/chant-bot/chant/engine/record"
+	"github.com/chant-bot/chant/engine/rootstate"
+)
+
+type rootAt struct{ root, commit string }
+
+// index finds the records of an environment.
+type index struct {
+	Env
+
+	names   lineage.Names
+	merges  map[string]record.Merge   // by commit
+	pulls   map[int]origin            // by number
+	applies map[string][]record.Apply // by commit
+	runs    map[string][]int          // by commit
+	// reached has the commits at which the runs so far have applied each root.
+	reached map[rootAt]bool
+}
+
+func indexOf(env Env) *index {
+	x := &index{
+		Env: env, names: lineage.NamesOf(env.Merges), merges: map[string]record.Merge{}, pulls: map[int]origin{},
+		applies: map[string][]record.Apply{}, runs: map[string][]int{}, reached: map[rootAt]bool{},
+	}
+	for _, m := range env.Merges {
+		x.merges[m.Commit] = m
+		if m.PR != nil {
+			known := x.pulls[*m.PR]
+			x.pulls[*m.PR] = origin{authors: lists.Union(known.authors, m.Authors), approvers: lists.Union(known.approvers, m.Approval.ApprovedBy)}
+		}
+	}
+	for _, r := range env.Applies {
+		x.applies[r.Commit] = append(x.applies[r.Commit], r)
+	}
+	for i, run := range env.Runs {
+		x.runs[run.Commit] = append(x.runs[run.Commit], i)
+	}
+	return x
+}
+
+// recordsOf returns the apply records of a run. A record does not name its run, so they are those
+// from its start until the next run of the commit.
+func (x *index) recordsOf(i int) []record.Apply {
+	run := x.Runs[i]
+	next := slices.IndexFunc(x.runs[run.Commit], func(other int) bool { return x.Runs[other].Timestamp > run.Timestamp })
+	return slices.DeleteFunc(slices.Clone(x.applies[run.Commit]), func(r record.Apply) bool {
+		return r.Timestamp < run.Timestamp || next >= 0 && r.Timestamp >= x.Runs[x.runs[run.Commit][next]].Timestamp
+	})
+}
+
+// origin is a source with its people.
+type origin struct {
+	Source
+
+	authors, approvers []string
+}
+
+// carried returns the merges that a run brought to a root, newest first. It includes those that do not name their roots.
+func (x *index) carried(run record.Changes, root string) (merges []record.Merge) {
+	if run.Cause != "" {
+		return nil
+	}
+	complete := func(r record.Apply) bool { return len(r.Members)+len(r.Behind) == 0 }
+	seen := map[string]bool{}
+	for m, found := x.merges[run.Commit]; found && !seen[m.Commit]; m, found = x.merges[m.Base] {
+		if m.Commit != run.Commit && (x.reached[rootAt{root, m.Commit}] || slices.ContainsFunc(x.applies[m.Commit], complete)) {
+			break
+		}
+		seen[m.Commit] = true
+		if roots, known := rootstate.ChangedRoots(m); !known || slices.Contains(roots, root) || slices.Contains(rootstate.Readers(m), root) {
+			merges = append(merges, m)
+		}
+	}
+	return merges
+}
+
+// pullsOf leaves out the merges that do not name their roots.
+func pullsOf(merges []record.Merge) (numbers []int) {
+	for _, m := range merges {
+		if _, known := rootstate.ChangedRoots(m); known && m.PR != nil {
+			numbers = append(numbers, *m.PR)
+		}
+	}
+	return numbers
+}
+
+// originsOf returns at least one origin of a change. One without a pull request is from the direct pushes among merges.
+func (x *index) originsOf(root record.RootChanges, pulls []int, merges []record.Merge) (all []origin) {
+	if by := x.Requesters[root.Op]; by != "" {
+		from := origin{Source: Source{Requested: true}, authors: []string{by}}
+		if len(pulls) > 0 {
+			from.Pull = pulls[0]
+		}
+		return []origin{from}
+	}
+	for _, number := range slices.Compact(slices.Sorted(slices.Values(pulls))) {
+		from := x.pulls[number]
+		from.Pull = number
+		all = append(all, from)
+	}
+	if len(all) > 0 {
+		return all
+	}
+	var pushed origin
+	for _, m := range slices.Backward(merges) {
+		if m.Direct() {
+			pushed.Push = m.Commit
+			pushed.authors = lists.Union(pushed.authors, m.Authors)
+		}
+	}
+	return []origin{pushed}
+}

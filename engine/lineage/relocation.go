@@ -1,0 +1,76 @@
+package lineage
+
+// This file decides whether the commit that adds a root may have moved it from another path. Such a root
+// may have resources in a state that chant does not know.
+
+import (
+	"path"
+	"slices"
+	"strings"
+)
+
+// ChangedFile is one that a commit adds to a root, or deletes anywhere.
+type ChangedFile struct {
+	Path string
+	Text string // of settings
+	// Config marks Terraform code. Addresses are its resources and module calls, also the former ones of moved blocks.
+	Config    bool
+	Addresses []string
+	// Opaque marks a file whose content is not known, such as a link or code that does not parse.
+	Opaque bool
+}
+
+// MayHaveMoved reports whether a deleted file may be what a new root was before. Names such as main.tf are in
+// every root, so a name decides only where the content cannot.
+func MayHaveMoved(added, deleted []ChangedFile) bool {
+	if len(added) == 1 && !added[0].Config { // a rule matches the file, so its name is the root's
+		return slices.ContainsFunc(deleted, func(old ChangedFile) bool { return path.Base(old.Path) == path.Base(added[0].Path) })
+	}
+	var addresses []string
+	for _, f := range added {
+		addresses = append(addresses, f.Addresses...)
+	}
+	return slices.ContainsFunc(deleted, func(old ChangedFile) bool {
+		return shareAny(old.Addresses, addresses) || slices.ContainsFunc(added, func(now ChangedFile) bool {
+			return path.Base(old.Path) == path.Base(now.Path) && continues(old, now, len(addresses) > 0)
+		})
+	})
+}
+
+// continues compares two files of one name. hasCode says that the new root has resources in its own files.
+func continues(old, now ChangedFile, hasCode bool) bool {
+	switch {
+	case !old.Config && !IsToolSettings(old.Path):
+		return false
+	case !hasCode || old.Opaque || now.Opaque:
+		return true
+	case old.Config: // a move may rename every resource too
+		return len(old.Addresses) > 0 && path.Base(path.Dir(old.Path)) == path.Base(path.Dir(now.Path))
+	}
+	return shareAny(settingsIn(old.Text), settingsIn(now.Text))
+}
+
+// IsToolSettings reports whether a file can make a deployment of code that was copied or is shared. Hidden files,
+// such as the lock file, configure tools.
+func IsToolSettings(file string) bool {
+	return !strings.HasPrefix(path.Base(file), ".") &&
+		slices.Contains([]string{".tfvars", ".tfbackend", ".hcl", ".conf", ".config", ".json", ".yaml", ".yml"}, path.Ext(file))
+}
+
+// settingsIn returns the lines that assign a value, without spaces.
+func settingsIn(text string) (lines []string) {
+	for line := range strings.Lines(text) {
+		if strings.ContainsAny(line, "=:") {
+			lines = append(lines, strings.Join(strings.Fields(line), ""))
+		}
+	}
+	return lines
+}
+
+func shareAny(a, b []string) bool {
+	in := make(map[string]bool, len(a))
+	for _, text := range a {
+		in[text] = true
+	}
+	return slices.ContainsFunc(b, func(text string) bool { return in[text] })
+}

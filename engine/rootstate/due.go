@@ -1,0 +1,144 @@
+package rootstate
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/chant-bot/chant/engine/lists"
+	"github.com/chant-bot/chant/engine/reconcile"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Approval is one that an apply would read.
+type Approval struct {
+	// ID is stored in the ledger; see ShortHash. Timestamp is "" for the approval of a merge.
+	ID, Timestamp string
+	// Roots are the only roots that it can let start. It is nil if that is not known.
+	Roots []string
+	// Hotfix reports that it would end a wait for earlier environments.
+	Hotfix bool
+}
+
+// ShortHash returns the form in which approvals and news are stored.
+func ShortHash(text string) string { return fmt.Sprintf("%.8x", sha256.Sum256([]byte(text))) }
+
+// News is what has happened since the last apply of a commit stopped.
+type News struct {
+	// Approvals has the ID of every approval, old or new.
+	Approvals []string
+
+	commit string
+	// known reports that the last apply has recorded which approvals it read.
+	known bool
+	// approved reports an unread approval that could let a root start. newest is the time of the newest of all.
+	approved bool
+	newest   string
+	hotfix   bool // one of the unread approvals is for a hotfix
+	// released are the roots whose freeze or wait has ended.
+	released []string
+}
+
+// StoppedAt reports whether the last apply was of a commit, and left some roots.
+func (e Env) StoppedAt(commit string) bool { return e.Holds.Commit == commit }
+
+// IsUnread reports whether the last apply stopped at a commit without having read an approval.
+func (e Env) IsUnread(commit, approval string) bool {
+	return e.StoppedAt(commit) && !slices.Contains(e.Holds.Seen, approval)
+}
+
+// Awaited returns the merges that stopped roots wait for an earlier environment to apply.
+func (e Env) Awaited() (commits []string) {
+	for _, stop := range e.Holds.Stopped {
+		commits = lists.Union(commits, stop.Merges)
+	}
+	return commits
+}
+
+// News compares the present with what stopped the last apply of a commit. earlier must include Awaited.
+func (e Env) News(commit string, approvals []Approval, earlier Chain, now time.Time) News {
+	n := News{commit: commit, known: e.StoppedAt(commit)}
+	isStopped := func(root string) bool { return e.Holds.Stopped[root].Cause != "" }
+	for _, a := range approvals {
+		n.Approvals, n.newest = append(n.Approvals, a.ID), max(n.newest, a.Timestamp)
+		helps := a.Roots == nil || slices.ContainsFunc(a.Roots, isStopped)
+		n.approved = n.approved || !n.known || e.IsUnread(commit, a.ID) && helps
+		n.hotfix = n.hotfix || a.Hotfix && e.IsUnread(commit, a.ID)
+	}
+	if !n.known {
+		return n
+	}
+	for _, name := range slices.Sorted(maps.Keys(e.Holds.Stopped)) {
+		if root := e.Root(name); root.isReleased(earlier, now) || root.Stop.Cause.Lost() && !slices.Contains(e.Lost(), name) {
+			n.released = append(n.released, name+e.releaseOf(name))
+		}
+	}
+	return n
+}
+
+// releaseOf tells the end of a root's stop from that of its earlier stops at the same commit. Otherwise a
+// job would take the second for the news that it has already run for.
+func (e Env) releaseOf(name string) string {
+	stop := e.Root(name).Stop
+	if stop.Cause != record.Frozen {
+		return stop.By + stop.Until.String() + strings.Join(stop.Merges, "")
+	}
+	for _, act := range slices.Backward(e.Holds.Acts) {
+		if act.Ends && (record.Hold{Members: act.Members}).Has(name) {
+			return " unfrozen " + act.At.String()
+		}
+	}
+	return " unfrozen"
+}
+
+// isReleased reports whether the freeze or the wait that stopped a root has ended, or has a new end.
+func (r Root) isReleased(earlier Chain, now time.Time) bool {
+	if r.Stop.Cause == record.After {
+		stop := earlier.stop(r.Stop.Merges, now)
+		return stop.By != r.Stop.By || !stop.Until.Equal(r.Stop.Until)
+	}
+	return r.Stop.Cause == record.Frozen && r.Freeze == nil
+}
+
+// unblocks reports whether another apply could get further.
+func (n News) unblocks() bool { return n.approved || len(n.released) > 0 }
+
+// Repeats reports whether another apply of the commit would only repeat the last one.
+func (n News) Repeats() bool { return n.known && !n.unblocks() }
+
+// Resumes reports whether a server should apply again although no gate of its stored run has opened.
+// By root, that run does not know the gates of earlier runs, so any new approval counts.
+func (n News) Resumes(byRoot bool) bool {
+	return n.known && (len(n.released) > 0 || n.hotfix || byRoot && n.approved)
+}
+
+// Mark returns what a job leaves on the ledger when it runs for the news.
+func (n News) Mark() record.Mark {
+	return record.Mark{Version: record.Version, Commit: n.commit, News: ShortHash(fmt.Sprint(n.Approvals, n.released))}
+}
+
+// requested is the number of approvals in the mark of a request. No job's mark has it.
+const requested = -1
+
+// RequestMark returns the mark that makes the apply of a commit due until a job runs it.
+func RequestMark(commit string) record.Mark {
+	return record.Mark{Version: record.Version, Commit: commit, Approvals: requested}
+}
+
+// Due returns what the ledger says about the job for an unapplied green commit. last is the mark of the
+// last job, or nil.
+func (e Env) Due(n News, last *record.Mark) reconcile.Apply {
+	apply := reconcile.Apply{Unapplied: true}
+	switch {
+	case last != nil && last.Commit == n.commit:
+		apply.Last, apply.Requested = reconcile.Stopped, last.Approvals == requested
+		apply.Changed = n.unblocks() && last.News != n.Mark().News
+	case e.Attempted() == n.commit: // a server leaves no mark
+		apply.Last = reconcile.Stopped
+		apply.Changed = n.unblocks() && (n.known || n.newest > e.Attempt.StartedAt)
+	}
+	return apply
+}

@@ -1,0 +1,156 @@
+package rootstate
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/chant-bot/chant/engine/lists"
+	"github.com/chant-bot/chant/engine/record"
+)
+
+// Identity says what a root is at one commit.
+type Identity struct {
+	Name, Component string
+	// State is a hash of its state's location. It is "" for a member without a state, such as a command.
+	State string
+	// Kind is set for a member without a state, unless it has been removed.
+	Kind string
+}
+
+// Follow brings the records up to date with the roots that a commit has. A record stays with a name, and
+// also goes to the root that now has its state.
+func (e *Env) Follow(roots []Identity) {
+	e.Holds.Holds = slices.Clone(e.Holds.Holds)
+	for i, hold := range e.Holds.Holds {
+		switch {
+		case hold.Cause != record.Frozen:
+		case len(hold.Members) == 0:
+			e.Holds.Holds[i].Except = withCommands(hold.Except, roots)
+		default:
+			e.Holds.Holds[i] = followFreeze(followSteps(hold, roots), roots)
+		}
+	}
+	e.Holds.Running = followRunning(e.Holds.Running, roots)
+	e.States.Idle = followIdle(e.States.Idle, roots)
+}
+
+// Act applies a freeze or an unfreeze to the roots that it names now; see [record.Holds.Act].
+func (e *Env) Act(act record.FreezeAct, roots []Identity) (overruled bool) {
+	if len(act.Members) == 0 {
+		return e.Holds.Act(act)
+	}
+	e.Follow(roots)
+	defer e.Follow(roots)
+	return e.Holds.Act(act)
+}
+
+// withCommands adds the commands of exempted roots, without which their components could not finish.
+func withCommands(exempt []string, roots []Identity) []string {
+	exempt = slices.Clone(exempt)
+	for _, root := range roots {
+		if root.State == "" || !slices.Contains(exempt, root.Name) {
+			continue
+		}
+		for _, other := range roots {
+			if other.State == "" && other.Component == root.Component {
+				exempt = lists.Union(exempt, []string{other.Name})
+			}
+		}
+	}
+	return exempt
+}
+
+// followSteps extends the freeze of a step that has gone to the steps of its kind that appeared with that
+// change. Without a state, nothing tells a rename from a removal and an addition.
+func followSteps(hold record.Hold, roots []Identity) record.Hold {
+	before := hold.Steps
+	now := map[string]string{}
+	for _, root := range roots {
+		if root.Kind != "" {
+			now[root.Name] = root.Kind
+		}
+	}
+	var lostKinds []string
+	for _, name := range hold.Members {
+		if before[name] != "" && now[name] == "" {
+			lostKinds = append(lostKinds, before[name])
+		}
+	}
+	for _, root := range roots {
+		if before[root.Name] == "" && slices.Contains(lostKinds, root.Kind) {
+			hold.Members = lists.Union(slices.Clone(hold.Members), []string{root.Name})
+		}
+	}
+	hold.Steps = nil
+	if slices.ContainsFunc(hold.Members, func(name string) bool { return now[name] != "" }) {
+		hold.Steps = now
+	}
+	return hold
+}
+
+func followFreeze(hold record.Hold, roots []Identity) record.Hold {
+	states, components := map[string]string{}, map[string]string{}
+	for _, name := range hold.Members {
+		if hold.States[name] != "" {
+			states[name] = hold.States[name]
+		}
+	}
+	frozen := slices.Collect(maps.Values(states))
+	for _, root := range roots {
+		if slices.Contains(hold.Members, root.Name) || slices.Contains(frozen, root.State) {
+			hold.Members, components[root.Component] = lists.Union(slices.Clone(hold.Members), []string{root.Name}), root.Name
+			if root.State != "" {
+				states[root.Name] = root.State
+			}
+		}
+	}
+	hold.States, hold.Covers = states, map[string]string{}
+	for _, root := range roots {
+		if by := components[root.Component]; by != "" && !slices.Contains(hold.Members, root.Name) {
+			hold.Covers[root.Name] = by
+		}
+	}
+	return hold
+}
+
+func followIdle(before map[string]record.Idle, roots []Identity) map[string]record.Idle {
+	after := map[string]record.Idle{}
+	for _, name := range slices.Sorted(maps.Keys(before)) {
+		idle, followed := before[name], false
+		for _, root := range roots {
+			if root.Name == name || root.State != "" && root.State == idle.State {
+				after[root.Name], followed = record.Idle{State: root.State, Merges: joinIdle(after[root.Name].Merges, idle.Merges)}, true
+			}
+		}
+		if !followed { // it may be enabled again
+			after[name] = idle
+		}
+	}
+	return after
+}
+
+func joinIdle(merges, more []record.IdleMerge) []record.IdleMerge {
+	for _, m := range more {
+		if indexOfIdle(merges, m.Commit) < 0 {
+			merges = append(slices.Clip(merges), m)
+		}
+	}
+	return merges
+}
+
+// Inherit takes over, once, the freezes, unrun code and left-out states of an environment whose states this one gets.
+func (e *Env) Inherit(former Env) {
+	if slices.Contains(e.Holds.Inherited, former.Name) {
+		return
+	}
+	e.Holds.Inherited = append(slices.Clone(e.Holds.Inherited), former.Name)
+	e.Holds.Holds = slices.Concat(former.Holds.Freezes(), e.Holds.Holds)
+	idle := map[string]record.Idle{}
+	maps.Copy(idle, former.States.Idle)
+	maps.Copy(idle, e.States.Idle)
+	e.States.Idle = idle
+	left := map[string]record.LeftState{}
+	maps.Copy(left, former.States.Left)
+	maps.Copy(left, e.States.Left)
+	e.States.Left = left
+}
