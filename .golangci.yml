@@ -312,12 +312,12 @@ linters:
       - path: ^(cmd|app/cli|app/config|app/demo)/
         linters: [forbidigo]
         text: (a library prints nothing|only a program reads)
-      - path: ^(cmd/|app/internal/dev/testrun/|engine/drivers/exec/(supervisor_main|launcher_linux)\.go)
+      - path: ^(cmd/|engine/drivers/exec/(supervisor_main|launcher_linux)\.go)
         linters: [forbidigo]
         text: (take the caller's context|only a program reads)
-      # The runner passes the developer's own arguments to go and git, and the proxy starts its provider inside
-      # the sandbox. The taint analysis reports that only in some runs, so a nolint would be unused in others.
-      - path: ^(app/internal/dev/testrun|engine/drivers/terraform/internal/proxy)/
+      # The proxy starts its provider inside the sandbox. The taint analysis reports that only in some runs,
+      # so a nolint would be unused in others.
+      - path: ^engine/drivers/terraform/internal/proxy/
         linters: [gosec]
         text: G702
       # cipher.NewGCMWithRandomNonce draws the nonce itself, and requires the argument to be nil.

@@ -21,8 +21,40 @@ TEST_PROGRAMS := planner bwrap postgresql git-lfs ssh-keygen
 E2E_PROGRAMS := $(TEST_PROGRAMS) tofu terraform-1.15 terragrunt gitea moto providers etcd kube-apiserver kubectl act actionlint rsync gitlab-ci-local helm zsh fish conftest goreleaser syft
 
 PKG ?= ./...
-# Compilers and test processes are short-lived, so garbage collection mostly wastes time.
-SUITE = TEST_CHANT=$(CURDIR)/bin/chant GOGC=400 .cache/testrun
+# $(call packages,TAG) lists the packages of PKG that have tests with that build tag.
+packages = $(patsubst $(CURDIR)%,.%,$(shell $(GO) list -e -find -tags '$(1)' \
+	-f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' $(PKG)))
+# $(call containing,REGEXP) lists the directories in which a Go file has a matching line.
+containing = $(patsubst %/,%,$(dir $(addprefix ./,$(shell git grep -lE --untracked '$(1)' -- '*.go'))))
+
+FAST = $(call packages,)
+INTEGRATION = $(filter $(call containing,^//go:build .*e2e),$(call packages,e2e))
+# The race detector takes the packages that start goroutines. The demo spends its time in other processes.
+GOROUTINE := (^|[[:space:]])go (func|[a-z]\w*[.(])|\.(Go|AfterFunc)[(]|/drivers/parallel"
+CONCURRENT = $(filter-out ./app/demo,$(filter $(call containing,$(GOROUTINE)),$(FAST)))
+DRIVER := ./engine/drivers/terraform
+HISTORIES_PKG := ./app/internal/e2e/histories
+MUTANTS := ./app/internal/dev/mutants
+SCENARIOS := ./app/internal/e2e/scenarios
+STAGES := ./app/internal/e2e/stages
+
+# SQLite's translated C keeps its data outside Go's heap, where the detector sees nothing,
+# and runs four times slower if instrumented. Its Go driver stays instrumented.
+UNINSTRUMENTED := -race=false -d=checkptr=0
+RACE_FLAGS := -race '-gcflags=modernc.org/sqlite/lib=$(UNINSTRUMENTED)' '-gcflags=modernc.org/libc/...=$(UNINSTRUMENTED)'
+
+ifeq ($(CI),true)
+NO_SKIPS := --post-run-command 'bash -c "((TESTS_SKIPPED == 0)) || { echo In CI, a skipped test is a failure.; false; }"'
+UNCACHED := -count=1
+endif
+# $(call gotest,FLAGS,PACKAGES,ENVIRONMENT) runs go test, unless there is no package.
+# Compilers and tests are short-lived, so garbage collection mostly wastes time.
+# One more package than there are cores uses the time that tests spend waiting.
+gotest = $(if $(strip $(2)),TEST_CHANT=$(CURDIR)/bin/chant GOGC=400 $(3) \
+	$(GO) tool -modfile=tools.mod gotestsum --format-hide-empty-pkg $(NO_SKIPS) -- \
+	-vet=off -timeout=1h -p=$(shell echo $$(($$(nproc) + 1))) $(UNCACHED) $(1) $(2))
+E2E := -count=1 -tags e2e
+SOAK := -count=1 -tags soak -timeout=6h
 export RAPID_SEED := $(or $(SEED),1)
 NEW_SEED := $(or $(SEED),$(shell date +%s))
 # Terraform would otherwise ask its vendor for a newer version.
@@ -42,10 +74,6 @@ help: ## List the targets
 .PHONY: build
 build: ## Build the program into bin/chant
 	$(GO) build -ldflags '-s -w' -o bin/chant ./cmd/chant
-
-.PHONY: runner
-runner: build
-	$(GO) build -o .cache/testrun ./app/internal/dev/testrun
 
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
 
@@ -70,46 +98,65 @@ tools: ## Install every test program that is missing into .cache/tools
 	$(INSTALL) $(E2E_PROGRAMS)
 
 .PHONY: quick
-quick: format lint verify test smoke ## Check a change before you submit it, and print the e2e commands that it calls for (BASE=commit)
-	@.cache/testrun changes $(BASE)
+quick: format lint verify test ## Check a change before you submit it
 
 .PHONY: test
-test: runner ## Test the rules, the adapters and one journey (PKG=./sql/... selects packages, RACE=1 adds the race detector)
+test: build ## Test the rules, the adapters and one journey (PKG=./sql/... selects packages, RACE=1 adds the race detector)
 	$(INSTALL) $(TEST_PROGRAMS)
-	$(SUITE) test $(PKG)
-
-.PHONY: smoke
-smoke: runner ## Run a short list of integration tests, and the tests of messages and help
-	$(INSTALL) $(TEST_PROGRAMS)
-	$(SUITE) smoke $(PKG)
+ifeq ($(RACE),1)
+	@$(call gotest,$(RACE_FLAGS),$(CONCURRENT),CGO_ENABLED=1)
+	@$(call gotest,,$(filter-out $(CONCURRENT),$(FAST)))
+else
+	@$(call gotest,,$(FAST))
+endif
 
 .PHONY: conformance
 conformance: ## Run every conformance case on every forge, and print their table
 	$(INSTALL) planner
-	cd app/internal/e2e/conformance && TEST_SOAK=1 $(GO) test -count=1 -timeout 30m
+	cd app/internal/e2e/conformance && $(GO) test $(SOAK)
 
-.PHONY: e2e e2e-moved
-e2e: ## Run the integration tests of CI
-e2e-moved: ## Run the integration tests that moved from CI to soak-matrix, each once
-e2e e2e-moved soak soak-matrix: $(if $(shell command -v npm),$(EXAMPLES) $(GITHUB_API))
-e2e e2e-moved: runner
+e2e soak-matrix soak-random: $(if $(shell command -v npm),$(EXAMPLES) $(GITHUB_API))
+
+.PHONY: e2e
+e2e: build ## Run the integration tests of CI
 	$(INSTALL) $(E2E_PROGRAMS)
-	$(SUITE) $@ $(PKG)
+ifeq ($(RACE),1)
+	@$(call gotest,$(E2E) -skip ^TestRaced,$(INTEGRATION))
+	@$(call gotest,$(E2E) $(RACE_FLAGS) -run ^TestRaced,$(filter $(SCENARIOS),$(INTEGRATION)),CGO_ENABLED=1)
+else
+	@$(call gotest,$(E2E),$(INTEGRATION))
+endif
 
 .PHONY: histories soak soak-matrix soak-random soak-fuzz soak-mutants
-histories: ## After a change to approvals or the executor: scenarios on every host, and random histories
-soak: ## Run the four parts below (SEED=N repeats a random run)
-soak-matrix: ## Run the moved integration tests, and repeat others on every host, forge and planner
-soak-random: ## Run the random tests for longer, with a new seed
-soak-fuzz: ## Run each fuzz target (FUZZTIME=100000x sets the number of inputs)
-soak-mutants: ## Check that removing a guard fails a test
-histories: export HISTORIES ?= 60
-histories soak soak-matrix soak-random soak-fuzz soak-mutants: runner
-	$(INSTALL) $(if $(filter histories,$@),planner,$(E2E_PROGRAMS)) $(if $(filter soak soak-matrix,$@),terraform-newest)
-	RAPID_SEED=$(NEW_SEED) $(SUITE) $@ $(PKG)
+histories soak-matrix soak-random soak-mutants: export RAPID_SEED := $(NEW_SEED)
 
-.PHONY: check
-check: format lint race ## Format, lint and race tests
+histories: export HISTORIES ?= 60
+histories: build ## After a change to approvals or the executor: scenarios on every host, and random histories
+	$(INSTALL) planner
+	@echo "SEED=$$RAPID_SEED"
+	@$(call gotest,$(SOAK),$(HISTORIES_PKG) $(SCENARIOS) $(STAGES) ./engine/cover ./engine/gate)
+
+soak: soak-matrix soak-random soak-fuzz soak-mutants ## Run the four parts below (SEED=N repeats a random run)
+
+soak-matrix: build ## Run all integration tests, on every host, forge and planner
+	$(INSTALL) $(E2E_PROGRAMS) terraform-newest
+	@echo "SEED=$$RAPID_SEED"
+	@$(call gotest,$(SOAK),$(filter-out $(HISTORIES_PKG) $(MUTANTS),$(INTEGRATION)),RAPID_CHECKS=1000)
+	@$(call gotest,$(E2E) -timeout=6h $(RACE_FLAGS),$(filter ./app ./app/cli $(SCENARIOS) $(STAGES),$(INTEGRATION)),CGO_ENABLED=1)
+	@$(call gotest,$(SOAK),$(filter $(DRIVER),$(INTEGRATION)),TEST_PLANNER=tofu)
+	@$(call gotest,$(SOAK),$(filter $(DRIVER),$(INTEGRATION)),TEST_PLANNER=$(TEST_TOOLS)/env/terraform-newest/bin/terraform)
+
+soak-random: build ## Run the random tests for longer, with a new seed
+	$(INSTALL) $(E2E_PROGRAMS)
+	@echo "SEED=$$RAPID_SEED"
+	@$(call gotest,$(SOAK),$(filter-out $(filter-out $(HISTORIES_PKG),$(INTEGRATION)),$(call packages,soak)),RAPID_CHECKS=1000)
+
+soak-fuzz: ## Run each fuzz target (FUZZTIME=100000x sets the number of inputs)
+	.ci/fuzz $(call packages,e2e)
+
+soak-mutants: build ## Check that removing a guard fails a test
+	$(INSTALL) $(E2E_PROGRAMS)
+	@$(call gotest,$(SOAK),$(MUTANTS))
 
 .PHONY: format
 format: ## Fail on files gofmt would change
@@ -118,19 +165,12 @@ format: ## Fail on files gofmt would change
 
 .PHONY: vet
 vet: ## go vet alone; lint includes it
-	$(GO) vet -tags e2e,soak ./...
+	$(GO) vet -tags soak ./...
 
 .PHONY: lint
 lint: ## golangci-lint with every linter but those .golangci.yml gives a reason for
 	$(LINT) run --allow-parallel-runners $(PKG)
 	$(GO) vet ./sql/db # golangci-lint vets everything but this generated package
-
-.PHONY: race
-race: runner ## Test the packages that start goroutines under the race detector
-	$(INSTALL) $(TEST_PROGRAMS)
-	@if [ "$${CI-}" != true ] && ! command -v $$($(GO) env CC) >/dev/null; then \
-		echo "race tests left out: the race detector needs a C compiler ($$($(GO) env CC)), none is on PATH"; \
-	else $(SUITE) race $(PKG); fi
 
 .PHONY: verify
 verify: ## Check the workflows, that generated files are current, and that the Go library is compatible with its releases

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package app_test
 
 import (
@@ -89,28 +91,6 @@ func TestWhatMergedBeforeTheFirstGreenCommitIsAppliedWithIt(t *testing.T) {
 	w.green(must(t)(second.Merge("merge", w.Alice)).(string))
 	w.awaitStatus(first.Head(), "chant/apply", "success", "applied")
 	w.holds("app", "service", "serves 10.0.0.0/16")
-}
-
-// What reads it takes one more approval, of the value that stands. What was applied
-// at the commit is not applied again for an output that no plan leaves as it is, or
-// the value approved would be gone each time.
-func TestAnOutputThatMovesWithEveryApplyTakesOneRound(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	defer w.serve()()
-	pr := w.proposeFiles("stamp", map[string]string{
-		"roots/net/main.tf": w.main("roots/net/main.tf") + "output \"stamp\" {\n  value = timestamp()\n}\n",
-		"roots/app/main.tf": w.main("roots/app/main.tf") + "variable \"stamp\" {\n  type = string\n}\nresource \"terraform_data\" \"stamp\" {\n  input = var.stamp\n}\n",
-		"app.component.json": strings.Replace(w.main("app.component.json"), `"vars": { `,
-			`"vars": { "stamp": { "stackOutput": { "stack": "net", "name": "stamp" } }, `, 1),
-	})
-	w.approved(pr, "pr-1")
-	merge := w.merge(pr)
-	w.green(merge)
-	w.awaitStatus(pr.Head(), "chant/apply", "pending", "waits: 1 root held back, approval at pr-apply-round-2")
-	must(t)(w.Forge.As(w.Alice).Comment(pr, w.approveLineOf(pr, "green-"+merge[:12]+" pr-apply-round-2")))
-	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
-	w.await("one apply before the round and one of it", func() bool { return w.completed("apply") == 2 })
 }
 
 func TestWhatAKilledServerLeftIsRemovedAtTheStart(t *testing.T) {

@@ -1,13 +1,12 @@
+//go:build e2e || soak
+
 package app
 
 import (
-	"context"
 	"os"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/chant-bot/chant/app/config"
 )
@@ -58,25 +57,5 @@ func TestACredentialsFileIsReadBeforeTheServerStarts(t *testing.T) {
 	err := prerequisites(c)
 	if want := "plan.env, line 2: want NAME=VALUE"; err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("%v, want %q", err, want)
-	}
-}
-
-func TestASecondServerIsToldOfTheFirst(t *testing.T) {
-	t.Parallel()
-	c := unprepared(t)
-	first := &Server{}
-	if err := first.takeState(t.Context(), c.StateDir); err != nil {
-		t.Fatal(err)
-	}
-	waited, cancel := context.WithDeadline(t.Context(), time.Unix(0, 0))
-	defer cancel()
-	err := (&Server{}).takeState(waited, c.StateDir)
-	want := "another server, process " + strconv.Itoa(os.Getpid()) + ", uses the state directory " + c.StateDir + "; stop it, or use a different stateDir"
-	if err == nil || err.Error() != want {
-		t.Errorf("%v, want %q", err, want)
-	}
-	first.lock.Unlock()
-	if err := (&Server{}).takeState(t.Context(), c.StateDir); err != nil {
-		t.Errorf("the first one ended: %v", err)
 	}
 }

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e || soak
 
 package app_test
 
@@ -8,34 +8,6 @@ import (
 	"strings"
 	"testing"
 )
-
-// A provider that fails half way is a failed run; what it made stays, and the next
-// apply makes the rest.
-func TestAProviderThatFailsHalfWayIsAFailedRun(t *testing.T) {
-	t.Parallel()
-	w, cloud, tune := newCloudWorld(t)
-	defer w.serveTuned(tune)()
-	fails := filepath.Join(cloud, "second.fails")
-	if err := os.WriteFile(fails, []byte("before create"), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	pr := w.proposeTargets(cloud, "first", "second")
-	w.approved(pr, "pr-1")
-	w.green(w.merge(pr))
-	w.awaitStatus(pr.Head(), "chant/apply", "failure", "app")
-	w.await("why, in the note", func() bool { return strings.Contains(w.notes(), "the cloud refuses to create second") })
-	if !made(cloud, "first") || made(cloud, "second") {
-		t.Errorf("first is made: %v, second: %v", made(cloud, "first"), made(cloud, "second"))
-	}
-	if err := os.Remove(fails); err != nil {
-		t.Fatal(err)
-	}
-	w.said(pr, "chant apply")
-	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
-	if !made(cloud, "second") {
-		t.Error("the rest was not made")
-	}
-}
 
 // The serial of a target is known when the target is made, so what reads it is planned
 // then, and takes an approval of its own.

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package app_test
 
 import (
@@ -57,33 +59,6 @@ func (w *world) proposeTargets(cloud string, names ...string) *forgetest.Pull {
 func made(cloud, name string) bool {
 	_, err := os.Stat(filepath.Join(cloud, name+".json"))
 	return err == nil
-}
-
-// A slow apply is nobody's reason to break it off: a server that is told to stop lets
-// it end, and the next one knows how.
-func TestAnApplyThatIsUnderWayWhenTheServerStopsIsNotBrokenOff(t *testing.T) {
-	t.Parallel()
-	w, cloud, tune := newCloudWorld(t)
-	stop := w.serveTuned(tune)
-	here, on := pipe(t, filepath.Join(cloud, "slow.here")), pipe(t, filepath.Join(cloud, "slow.on"))
-	pr := w.proposeTargets(cloud, "slow")
-	w.approved(pr, "pr-1")
-	w.green(w.merge(pr))
-	reached(w.ctx, t, here)
-	w.watch.Busy = true
-	stopped := make(chan struct{})
-	go func() { defer close(stopped); stop() }()
-	w.await("the server to begin its stop", func() bool { return w.logged("stopping once the running steps have ended") > 0 })
-	if _, err := on.WriteString("on\n"); err != nil {
-		t.Fatal(err)
-	}
-	<-stopped
-	if !made(cloud, "slow") {
-		t.Error("the apply was broken off")
-	}
-	defer w.serveTuned(tune)()
-	w.watch.Busy = false
-	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
 }
 
 // pipe makes one that is open on both ends, so that neither side of it blocks to open

@@ -18,7 +18,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        targets: [format lint verify, tools test, smoke, tools e2e]
+        targets: [format lint verify, tools test, tools e2e]
     uses: ./.github/workflows/level.yml
     with:
       targets: ${{ matrix.targets }}

@@ -1,10 +1,11 @@
+//go:build e2e || soak
+
 package cli
 
 import (
 	"context"
 	"net/http"
 	"net/http/httptest"
-	"os"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
@@ -74,18 +75,6 @@ func TestAPreviewSparesTheRoundOnlyIfItMatches(t *testing.T) {
 			w.has("b", `b["a"]`)
 		})
 	}
-}
-
-func TestAPreviewedStepResumesUnderTheFirstApproval(t *testing.T) {
-	t.Parallel()
-	const flags = "--resume .chant/record --resume-key env:KEY"
-	w := previewedWorkspace(t, nil)
-	w.write(filepath.Join(w.targets, "fail-b"), "")
-	if gates := w.runApproving(Failed, "apply", flags); len(gates) != 1 || os.Remove(filepath.Join(w.targets, "fail-b")) != nil {
-		t.Fatalf("approved at %q", gates)
-	}
-	w.expect(Done, w.run("apply", flags))
-	w.has("b", `b["a"]`)
 }
 
 func TestReadersOfAnArtifactNeedNoRound(t *testing.T) {

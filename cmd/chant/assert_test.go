@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package main
 
 import (
@@ -89,6 +91,9 @@ func TestAbsentMessagesAreExpectedElsewhere(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("found no scripts: %v", err)
 	}
+	variants, err := filepath.Glob(soakScripts)
+	noError(t, err)
+	files = append(files, variants...)
 	use := regexp.MustCompile(`(?m)^(! )?message \S+ (\S+)`)
 	phrase := regexp.MustCompile(`(?m)^! std(out|err) '.*[a-z] [a-z].*`)
 	expected := map[string]bool{}

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package main
 
 import (
@@ -28,7 +30,7 @@ func TestScripts(t *testing.T) {
 		t.Fatal(err)
 	}
 	testscript.Run(t, testscript.Params{
-		Dir:                 "testdata/script",
+		Files:               scripts(t),
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
 		Setup:               setup,
@@ -52,6 +54,21 @@ func TestScripts(t *testing.T) {
 			"mirror":   mirror,
 		},
 	})
+}
+
+const soakScripts = "testdata/script/soak/*.txtar"
+
+// scripts returns the scripts of this run's level.
+func scripts(t *testing.T) []string {
+	t.Helper()
+	files, err := filepath.Glob("testdata/script/*.txtar")
+	noError(t, err)
+	if !testenv.Soak {
+		return files
+	}
+	variants, err := filepath.Glob(soakScripts)
+	noError(t, err)
+	return append(files, variants...)
 }
 
 // setup gives a script a home with a git identity, and a directory for state

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package terraform
 
 import (
@@ -15,6 +17,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/safefile"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 const netRoot = backend + `
@@ -29,6 +32,7 @@ output "key" {
 
 func TestPlanApplyAndReadBack(t *testing.T) {
 	t.Parallel()
+	testenv.AlsoWithOpenTofu(t)
 	s := newSite(t, map[string]string{"roots/net/main.tf": netRoot})
 	scratch := shortDir(t)
 	d := s.driver(func(c *Config) { c.TempDir = scratch })
@@ -139,27 +143,6 @@ output "all" { value = [var.net, var.any, var.list, var.none, length(var.long)] 
 	s.target.Vars["lsit"] = digest.StringOf("x")
 	if _, err := d.Plan(t.Context(), s.target, nil); err == nil || !strings.Contains(err.Error(), `it declares no variable lsit; correct the step's "vars"`) {
 		t.Errorf("a variable that is not declared: %v", err)
-	}
-}
-
-func TestALocalModuleBesideTheRootAndAFreshCheckoutAtApply(t *testing.T) {
-	t.Parallel()
-	files := map[string]string{
-		"roots/net/main.tf": backend + "module \"m\" {\n  source = \"../../modules/m\"\n}\noutput \"m\" {\n  value = module.m.v\n}\n",
-		"modules/m/main.tf": "resource \"terraform_data\" \"d\" {\n  input = file(\"${path.module}/text\")\n}\noutput \"v\" {\n  value = terraform_data.d.output\n}\n",
-		"modules/m/text":    "from the module",
-	}
-	s := newSite(t, files)
-	d := s.driver()
-	p := s.plan(d)
-	fresh := shortDir(t)
-	s.write(fresh, files)
-	p.Target.Worktree, p.Target.ProjectDir = fresh, fresh
-	if err := os.RemoveAll(s.checkout); err != nil {
-		t.Fatal(err)
-	}
-	if out := s.apply(d, p); text(out.Outputs["m"].Value) != `"from the module"` {
-		t.Errorf("outputs %v", out.Outputs)
 	}
 }
 

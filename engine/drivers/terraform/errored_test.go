@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package terraform
 
 import (
@@ -22,6 +24,7 @@ import (
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfjson"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfoutput"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/unpushed"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 // stateServer is a backend of the kind http that takes no state while it is broken.
@@ -81,6 +84,7 @@ func (k *known) Stored(_ context.Context, id string) error {
 // machine or another.
 func TestAStateThatItsBackendDoesNotTakeIsKept(t *testing.T) {
 	t.Parallel()
+	testenv.AlsoWithOpenTofu(t)
 	for name, recovered := range map[string]bool{"seen to end": false, "by a server that was killed": true} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -315,6 +319,7 @@ func TestWhatAnApplyCouldWriteNowhereIsNotMadeAgain(t *testing.T) {
 // Encrypted, it lists no resources, and neither does a root that was never applied.
 func TestAKeptStateThatIsEncryptedIsNotTakenForOneWithoutResources(t *testing.T) {
 	t.Parallel()
+	testenv.AlsoWithOpenTofu(t)
 	s := newSite(t, map[string]string{"roots/net/main.tf": netRoot})
 	d := s.driver()
 	kept, err := d.opener.Store().Save(s.target, "elsewhere", "", s.decode(`{"serial":2,"lineage":"l","meta":{},"encrypted_data":"Wfn0","encryption_version":"v0"}`))

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package terraform
 
 import (
@@ -11,6 +13,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/sandbox"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfoutput"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 func wantAll(t *testing.T, text string, parts ...string) {
@@ -100,6 +103,7 @@ output "o" { value = tonumber(nonsensitive("${var.a.k} ${var.b}")) }
 
 func TestEphemeralVariablesArePassedAgain(t *testing.T) {
 	t.Parallel()
+	testenv.AlsoWithOpenTofu(t)
 	s := newSite(t, map[string]string{"roots/net/x.tfvars": "file = \"f\"\nset = [\"b\", \"a\"]", "roots/net/main.tf": backend + `
 variable "env" { ephemeral = true }
 variable "file" { ephemeral = true }
@@ -122,6 +126,7 @@ resource "terraform_data" "d" {
 
 func TestStoredVariableBehavesAsItsDenialSays(t *testing.T) {
 	t.Parallel()
+	testenv.AlsoWithOpenTofu(t)
 	s := newSite(t, map[string]string{"roots/net/main.tf": netRoot})
 	s.target.Credentials, s.target.DifferingVars = []string{"TF_VAR_cidr=one"}, []string{"cidr", "undeclared"}
 	d := s.driver()

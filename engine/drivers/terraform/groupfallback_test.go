@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package terraform
 
 import (
@@ -10,6 +12,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/chant-bot/chant/engine"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 // encryption is a configuration of tofu's; terraform has none.
@@ -21,6 +24,7 @@ state { method = method.aes_gcm.m }
 // Each kind of fallback that only the driver can see, on the real tool.
 func TestWhyAMemberIsPlannedOutsideItsGroup(t *testing.T) {
 	t.Parallel()
+	testenv.AlsoWithOpenTofu(t)
 	empty := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(empty.Close)
 	const overHTTP = "terraform {\n  backend \"http\" {}\n}\n"

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e || soak
 
 package terraform
 
@@ -83,6 +83,7 @@ func (s *site) trust(certificate *x509.Certificate) string {
 
 func TestACloudBlockAppliesLocallyOrIsRefused(t *testing.T) {
 	t.Parallel()
+	testenv.AlsoWithOpenTofu(t)
 	if testenv.RanOffline(t) {
 		return
 	}

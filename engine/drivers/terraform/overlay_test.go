@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package terraform
 
 import (
@@ -13,6 +15,7 @@ import (
 	"github.com/chant-bot/chant/engine/digest"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/layout"
 	"github.com/chant-bot/chant/engine/drivers/terraform/internal/tfjson"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 const (
@@ -134,6 +137,7 @@ output "got" { value = [module.a.all.cidr, module.a.all.added, module.b["x"].all
 
 func TestAReaderIsPlannedWithPlannedOutputs(t *testing.T) {
 	t.Parallel()
+	testenv.AlsoWithOpenTofu(t)
 	up := newSite(t, map[string]string{"roots/net/main.tf": upstreamCode})
 	up.write(up.state, map[string]string{"net.tfstate": upstreamState})
 	planned := up.plan(up.driver()).Outputs

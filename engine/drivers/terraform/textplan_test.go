@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package terraform
 
 import (
@@ -7,10 +9,12 @@ import (
 	"testing"
 
 	"github.com/chant-bot/chant/engine/digest"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 )
 
 func TestTextPlanRendersWithoutItsCheckout(t *testing.T) {
 	t.Parallel()
+	testenv.AlsoWithOpenTofu(t)
 	s := newSite(t, map[string]string{
 		"roots/net/main.tf":   backend + `module "m" { source = "./m" }`,
 		"roots/net/m/main.tf": `resource "terraform_data" "a" { input = "uses credential-value" }`,

@@ -17,13 +17,20 @@ func RanOffline(t *testing.T) bool {
 		return false
 	}
 	Sandbox(t)
-	out, err := exec.CommandContext(t.Context(), "bwrap", "--dev-bind", "/", "/", "--unshare-net", "--die-with-parent",
-		"--setenv", offlineVar, "1", os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$").CombinedOutput()
-	if t.Logf("%s", out); err != nil {
+	runChild(t, exec.CommandContext(t.Context(), "bwrap", "--dev-bind", "/", "/", "--unshare-net", "--die-with-parent",
+		"--setenv", offlineVar, "1", os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$"))
+	return true
+}
+
+// runChild gives t the result of a process that runs a test.
+func runChild(t *testing.T, child *exec.Cmd) {
+	t.Helper()
+	out, err := child.CombinedOutput()
+	t.Logf("%s", out)
+	if err != nil {
 		t.Fatal(err)
 	}
 	if bytes.Contains(out, []byte("--- SKIP")) {
 		t.SkipNow()
 	}
-	return true
 }

@@ -1,7 +1,6 @@
+//go:build soak
+
 package testenv
 
-import "os"
-
-// Soak reports whether `make soak` is running. A test then repeats its cases on every host,
-// forge and planner.
-func Soak() bool { return os.Getenv("TEST_SOAK") == "1" }
+// Soak is true with the build tag soak. Tables then repeat their cases on every host and forge.
+const Soak = true

@@ -22,16 +22,13 @@ type binary struct {
 }
 
 // build compiles the tests of a package into dir. on is the variable that turns a mutant on, or empty.
-func build(ctx context.Context, pkg string, slow bool, overlay, on, dir string) (binary, error) {
+func build(ctx context.Context, pkg, overlay, on, dir string) (binary, error) {
 	b := binary{pkg: pkg, file: filepath.Join(dir, filepath.Base(pkg)+".test")}
 	link := "-ldflags=-s -w"
 	if on != "" {
 		link += " -X " + on + "=on"
 	}
-	args := []string{"test", "-c", "-o", b.file, "-overlay=" + overlay, "-vet=off", link}
-	if slow {
-		args = append(args, "-tags=e2e")
-	}
+	args := []string{"test", "-c", "-o", b.file, "-overlay=" + overlay, "-vet=off", "-tags=soak", link}
 	cmd := exec.CommandContext(ctx, "go", append(args, pkg)...)
 	cmd.Dir = root
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -66,7 +63,6 @@ func (b binary) run(ctx context.Context, pattern string, flags ...string) result
 	args := []string{"tool", "test2json", b.file, "-test.v=test2json", "-test.failfast", "-test.timeout=10m", "-test.run=" + pattern}
 	cmd := exec.CommandContext(ctx, "go", slices.Concat(args, b.flags, flags)...)
 	cmd.Dir = filepath.Join(root, b.pkg)
-	cmd.Env = append(cmd.Environ(), "TEST_SOAK=1")
 	out, err := cmd.Output()
 	r := result{output: map[string][]byte{}, err: err}
 	for events := json.NewDecoder(bytes.NewReader(out)); events.More(); {

@@ -11,6 +11,6 @@ var cached = []mutant{
 	{name: "a spare checkout keeps a changed file", function: "entries", old: "want == e ||", new: "want.mode == e.mode ||", killers: "./engine/drivers/git", run: "TestBorrowedEquals"},
 	{name: "a provider is never asked for its schema", function: "newServer", old: "!schema.optional()", new: "false", killers: proxyPackage},
 	{name: "a schema with a required setting is cached", function: "Stable", old: "f.value.isTrue(requiredField)", new: "false", killers: proxyPackage},
-	{name: "the proxy lacks the types of the state", function: "possibleTypes", old: `words[tfjson.TextAt(r, "type")] = true`, new: "_ = r", killers: "./engine/drivers/terraform", run: "TestTheProxyChangesNoPlanOfAGroup", slow: true},
-	{name: "an apply uses the proxy that failed its plan", function: "PlanFully", old: "p.Providers.Types = nil", new: "", killers: "./engine/drivers/terraform", run: "TestTheProxyIsLeftOut", slow: true},
+	{name: "the proxy lacks the types of the state", function: "possibleTypes", old: `words[tfjson.TextAt(r, "type")] = true`, new: "_ = r", killers: "./engine/drivers/terraform", run: "TestTheProxyChangesNoPlanOfAGroup"},
+	{name: "an apply uses the proxy that failed its plan", function: "PlanFully", old: "p.Providers.Types = nil", new: "", killers: "./engine/drivers/terraform", run: "TestTheProxyIsLeftOut"},
 }

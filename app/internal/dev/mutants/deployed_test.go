@@ -28,52 +28,52 @@ var deployed = []mutant{
 	},
 	{
 		name: "pr-env: roots run in their declared workspaces", function: "inWorkspace",
-		old: "root.Workspace = name", new: "_ = name", killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
+		old: "root.Workspace = name", new: "_ = name", killers: "./cmd/chant", run: "TestScripts/pr_env$",
 	},
 	{
 		name: "pr-env: no credentials are none too", function: "ownCredentials",
-		old: "if len(pairs) == 0 {", new: "if len(pairs) < 0 {", killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
+		old: "if len(pairs) == 0 {", new: "if len(pairs) < 0 {", killers: "./cmd/chant", run: "TestScripts/pr_env$",
 	},
 	{
 		name: "pr-env: what exists is taken over", function: "admit",
-		old: "if e.Importing {", new: "if false {", killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
+		old: "if e.Importing {", new: "if false {", killers: "./cmd/chant", run: "TestScripts/pr_env$",
 	},
 	{
 		name: "pr-env: two roots share a state", function: "accept",
-		old: "case other == \"\":", new: `case other == "" || in.instance != nil:`, killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
+		old: "case other == \"\":", new: `case other == "" || in.instance != nil:`, killers: "./cmd/chant", run: "TestScripts/pr_env$",
 	},
 	{
 		name: "pr-env: what others need is destroyed", function: "run",
-		old: "if needed(left, dependsOn, name) {", new: "if needed(nil, dependsOn, name) {", killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
+		old: "if needed(left, dependsOn, name) {", new: "if needed(nil, dependsOn, name) {", killers: "./cmd/chant", run: "TestScripts/pr_env$",
 	},
 	{
 		name: "promote: another commit than the one checked out", function: "findRelease",
-		old: "case t.Commit != p.head:", new: "case false:", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
+		old: "case t.Commit != p.head:", new: "case false:", killers: "./cmd/chant", run: "TestScripts/promote$",
 	},
 	{
 		name: "promote: a commit that is not green", function: "findRelease",
-		old: "case t.Refusal != \"\":", new: "case false:", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
+		old: "case t.Refusal != \"\":", new: "case false:", killers: "./cmd/chant", run: "TestScripts/promote$",
 	},
 	{
 		name: "promote: a closed gate is ignored", function: "opens",
-		old: "answers[0].State == applygates.Open", new: "len(answers) > 0", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
+		old: "answers[0].State == applygates.Open", new: "len(answers) > 0", killers: "./cmd/chant", run: "TestScripts/promote$",
 	},
 	{
 		name: "promote: an earlier approval covers anything", function: "coveredByEarlier",
 		old: "if ok, _ := cover.PlanCoveredBy(side, q.Plan.Side, m); !ok {", new: "if ok, _ := cover.PlanCoveredBy(side, q.Plan.Side, m); !ok && false {",
-		killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
+		killers: "./cmd/chant", run: "TestScripts/promote$",
 	},
 	{
 		name: "promote: what was held back needs no round", function: "allowed",
-		old: "case held && !a.isOpened(m.Member) && len(a.roundGate(m.Member)) > 0:", new: "case false && held:", killers: "./cmd/chant", run: "TestScripts/promote$", slow: true,
+		old: "case held && !a.isOpened(m.Member) && len(a.roundGate(m.Member)) > 0:", new: "case false && held:", killers: "./cmd/chant", run: "TestScripts/promote$",
 	},
 	{
 		name: "promote: a part of a release is a release", function: "lastGates",
-		old: "open = open && ok", new: "_ = ok", killers: "./cmd/chant", run: "TestScripts/promote_gates$", slow: true,
+		old: "open = open && ok", new: "_ = ok", killers: "./cmd/chant", run: "TestScripts/promote_gates$",
 	},
 	{
 		name: "a component's gate is asked once for all its steps", function: "gatesOpen",
-		old: "if step.IsRollback() && !j.answers[g.Index].Approved {", new: "if !step.IsGate() {", killers: "./cmd/chant", run: "TestScripts/fan_out_gates$", slow: true,
+		old: "if step.IsRollback() && !j.answers[g.Index].Approved {", new: "if !step.IsGate() {", killers: "./cmd/chant", run: "TestScripts/fan_out_gates$",
 	},
 	{
 		name: "a group of a pull request's environment is ended in the states of the declared one", function: "begin",
@@ -81,6 +81,6 @@ var deployed = []mutant{
 	},
 	{
 		name: "a group of a pull request's environment is applied before the ledger knows of it", function: "admit",
-		old: "if j.own != nil {", new: "if j.own != nil && len(t.Set.Groups) == 0 {", killers: "./cmd/chant", run: "TestScripts/pr_env$", slow: true,
+		old: "if j.own != nil {", new: "if j.own != nil && len(t.Set.Groups) == 0 {", killers: "./cmd/chant", run: "TestScripts/pr_env$",
 	},
 }

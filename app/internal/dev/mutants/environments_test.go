@@ -58,11 +58,11 @@ var environments = []mutant{
 	},
 	{
 		name: "environment: a new one needs no approval of the others", function: "acceptsAdded",
-		old: "!approvesRules(*theirs)", new: "false", killers: "./app/internal/e2e/scenarios", run: "TestEnvironmentsChange", slow: true,
+		old: "!approvesRules(*theirs)", new: "false", killers: "./app/internal/e2e/scenarios", run: "TestEnvironmentsChange",
 	},
 	{
 		name: "environment: a new one skips older roots", function: "compare",
-		old: "!had && has &&", new: "false && has &&", killers: "./app/internal/e2e/scenarios", run: "TestEnvironmentsChange/an_added_environment.*/job", slow: true,
+		old: "!had && has &&", new: "false && has &&", killers: "./app/internal/e2e/scenarios", run: "TestEnvironmentsChange/an_added_environment.*/job",
 	},
 	{
 		name: "environment: a new name forgets unapplied merges", function: "sinceAdded",
@@ -74,7 +74,7 @@ var environments = []mutant{
 	},
 	{
 		name: "environment: a fast-forward hides unrecorded merges", function: "mayHideMerges",
-		old: "return l.merged &&", new: "return false &&", killers: "./app/internal/e2e/scenarios", run: "TestFastForwardAfterAnUpdate/a_merge_becomes.*/job", slow: true,
+		old: "return l.merged &&", new: "return false &&", killers: "./app/internal/e2e/scenarios", run: "TestFastForwardAfterAnUpdate/a_merge_becomes.*/job",
 	},
 	{
 		name: "environment: any list of approvers is as strict", function: "widerApprovers",

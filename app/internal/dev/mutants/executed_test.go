@@ -6,11 +6,11 @@ package mutants
 var executed = []mutant{
 	{
 		name: "executor: a closed gate holds nothing", function: "hold",
-		old: "} else if !open {", new: "} else if !open && held {", killers: "./app/cli", run: "TestComponentGatesHold", slow: true,
+		old: "} else if !open {", new: "} else if !open && held {", killers: "./app/cli", run: "TestComponentGatesHold",
 	},
 	{
 		name: "apply: a last gate does not hold dependents", function: "gatesBefore",
-		old: "a.trailingGates(c.Dependencies())", new: "a.trailingGates(nil)", killers: "./app/cli", run: "TestComponentGatesHold", slow: true,
+		old: "a.trailingGates(c.Dependencies())", new: "a.trailingGates(nil)", killers: "./app/cli", run: "TestComponentGatesHold",
 	},
 	{
 		name: "apply: a commit is recorded before its last gate opens", function: "lastGates",

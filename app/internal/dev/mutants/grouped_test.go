@@ -98,7 +98,7 @@ var grouped = []mutant{
 	},
 	{
 		name: "fan-out: two roots of two waves keep one state", function: "waves",
-		old: "r.plans.CheckStates(ctx, r.in.Run.Plan.Order())", new: "ctx.Err()", killers: "./cmd/chant", run: "TestScripts/fan_out$", slow: true,
+		old: "r.plans.CheckStates(ctx, r.in.Run.Plan.Order())", new: "ctx.Err()", killers: "./cmd/chant", run: "TestScripts/fan_out$",
 	},
 	{
 		name: "group: its mark is gone before the states are there", function: "finish",

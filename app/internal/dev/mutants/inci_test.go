@@ -14,18 +14,18 @@ var inCI = []mutant{
 	},
 	{
 		name: "execution ci: a note may name another head", function: "validShown",
-		old: " || q.Job == nil && shown.Head != q.change.Head", new: "", killers: "./app/internal/e2e/conformance", run: "TestAJobsNote", slow: true,
+		old: " || q.Job == nil && shown.Head != q.change.Head", new: "", killers: "./app/internal/e2e/conformance", run: "TestAJobsNote",
 	},
 	{
 		name: "execution ci: a note may name any base", function: "validShown",
-		old: "IsAncestor(ctx, shown.Base, tip)", new: "IsAncestor(ctx, tip, tip)", killers: "./app/internal/e2e/conformance", run: "TestAJobsNote", slow: true,
+		old: "IsAncestor(ctx, shown.Base, tip)", new: "IsAncestor(ctx, tip, tip)", killers: "./app/internal/e2e/conformance", run: "TestAJobsNote",
 	},
 	{
 		name: "execution ci: a job counts what the server refused", function: "concerns",
-		old: "case own.InCI() &&", new: "case false && own.InCI() &&", killers: "./app/internal/e2e/conformance", run: "TestAJobsNote", slow: true,
+		old: "case own.InCI() &&", new: "case false && own.InCI() &&", killers: "./app/internal/e2e/conformance", run: "TestAJobsNote",
 	},
 	{
 		name: "execution ci: the server plans it too", function: "skips",
-		old: "in.ServerOnly && env.InCI()", new: "false", killers: "./app/internal/e2e/conformance", run: "TestAnEnvironmentMovesToCI", slow: true,
+		old: "in.ServerOnly && env.InCI()", new: "false", killers: "./app/internal/e2e/conformance", run: "TestAnEnvironmentMovesToCI",
 	},
 }

@@ -22,7 +22,7 @@ var jobs = []mutant{
 	},
 	{
 		name: "comments: a reader may run commands", function: "Admit",
-		old: "case has < Writer:", new: "case has < Writer:\nreturn \"\"\ncase false:", killers: "./app/internal/e2e/scenarios", run: "TestScenarios/commands/job",
+		old: "case has < Writer:", new: "case has < Writer:\nreturn \"\"\ncase false:", killers: "./app/internal/e2e/scenarios", run: "TestRacedScenarios/commands/job",
 	},
 	{
 		name: "comments: revoking a merged pull request misses its green gate", function: "selected",

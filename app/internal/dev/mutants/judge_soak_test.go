@@ -33,11 +33,11 @@ type judge struct {
 // without it. A failed build, a hang or a crash outside a test is no kill.
 func (j *judge) killer(m mutant, on, dir string) (string, error) {
 	for pkg := range strings.FieldsSeq(m.killers) {
-		unchanged, err := j.unchanged(pkg, m.slow)
+		unchanged, err := j.unchanged(pkg)
 		if err != nil {
 			return "", err
 		}
-		mutated, err := build(j.t.Context(), pkg, m.slow, j.overlay, on, dir)
+		mutated, err := build(j.t.Context(), pkg, j.overlay, on, dir)
 		if err != nil {
 			return "", err
 		}
@@ -51,11 +51,11 @@ func (j *judge) killer(m mutant, on, dir string) (string, error) {
 	return "", errSurvives
 }
 
-func (j *judge) unchanged(pkg string, slow bool) (binary, error) {
-	return j.builds.get(fmt.Sprint(pkg, slow), func() (binary, error) {
+func (j *judge) unchanged(pkg string) (binary, error) {
+	return j.builds.get(pkg, func() (binary, error) {
 		j.compiling.Lock()
 		defer j.compiling.Unlock()
-		return build(j.t.Context(), pkg, slow, j.overlay, "", j.t.TempDir())
+		return build(j.t.Context(), pkg, j.overlay, "", j.t.TempDir())
 	})
 }
 

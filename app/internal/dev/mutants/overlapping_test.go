@@ -33,7 +33,7 @@ var overlapping = []mutant{
 	{name: "the apply ignores included merges", function: "read", old: "append(unapproved, applygates.Unapproved(named, valid)...)", new: "append(unapproved, applygates.Unapproved(named, valid)[:0]...)", killers: "./app/internal/e2e/stages", run: overlaps},
 	{name: "the record ignores included merges", function: "included", old: "len(in) > 0 && q.Policy.ReviewRules", new: "false", killers: "./app/internal/e2e/stages", run: overlaps},
 	{name: "a revocation misses an overtaken gate", function: "revokedAfter", old: "if scope.Revokes(", new: "if false && scope.Revokes(", killers: "./app/internal/e2e/stages", run: overlaps},
-	{name: "a line that is read late outlives its revocation", function: "checkRevocations", old: "if in.Scope.RevokesUnread(", new: "if false && in.Scope.RevokesUnread(", killers: "./app/internal/e2e/scenarios", run: "TestALostLine", slow: true},
+	{name: "a line that is read late outlives its revocation", function: "checkRevocations", old: "if in.Scope.RevokesUnread(", new: "if false && in.Scope.RevokesUnread(", killers: "./app/internal/e2e/scenarios", run: "TestALostLine"},
 	{name: "approvals are checked once for a wave", function: "ready", old: "ex.ask(ctx, unit)", new: "error(nil)", killers: "./app/internal/e2e/stages", run: overlaps},
 	{name: "outputs are read with apply credentials", function: "executor", old: "ex.reader.Outputs()", new: "ex.session.Outputs()", killers: "./app/internal/e2e/stages", run: "TestUnapprovedCodeGetsNoApply"},
 	{name: "a cancel holds nothing", function: "stop", old: "cancelled && !done", new: "cancelled && !done && false", killers: "./app/internal/e2e/stages", run: overlaps},

@@ -23,12 +23,12 @@ var readers = []mutant{
 	{
 		name: "overlay: the apply does not know the real values", function: "Side",
 		old: ".WithInputs(inputs)", new: ".WithInputs(map[string]map[string]string{\"\": inputs[\"\"]})",
-		killers: "./app/internal/e2e/soundness", run: "TestAReaderWaitsForAValueThatWasApprovedWithoutIt", slow: true,
+		killers: "./app/internal/e2e/soundness", run: "TestAReaderWaitsForAValueThatWasApprovedWithoutIt",
 	},
 	{
 		name: "overlay: a reader is not planned again", function: "hold",
 		old: "ex.Tasks[name].overlaid()", new: "false",
-		killers: "./app/internal/e2e/soundness", run: "TestReadersOfAKnownOutputNeedOneApproval", slow: true,
+		killers: "./app/internal/e2e/soundness", run: "TestReadersOfAKnownOutputNeedOneApproval",
 	},
 	{
 		name: "overlay: a revoked output reaches its readers", function: "revokedOutputs",
@@ -41,22 +41,22 @@ var readers = []mutant{
 	{
 		name: "overlay: a merge does not record its readers", function: "Feeds",
 		old: "len(e.Overlay) > 0", new: "len(e.Overlay) < 0",
-		killers: "./app/internal/e2e/soundness", run: "TestAnAuthorDoesNotApproveTheReadersOfTheirOutput", slow: true,
+		killers: "./app/internal/e2e/soundness", run: "TestAnAuthorDoesNotApproveTheReadersOfTheirOutput",
 	},
 	{
 		name: "overlay: a secret is supplied", function: "plannedOutputs",
 		old: "value.String() == o.After.String()", new: "true",
-		killers: "./engine/drivers/terraform", run: "TestAReaderIsPlannedWithPlannedOutputs", slow: true,
+		killers: "./engine/drivers/terraform", run: "TestAReaderIsPlannedWithPlannedOutputs",
 	},
 	{
 		name: "overlay: a block may read another state", function: "checkOverlays",
 		old: `tfjson.TextAt(read.Get("config"), "path") != want.Path`, new: `tfjson.TextAt(read.Get("config"), "path") == "" && want.Path == ""`,
-		killers: "./engine/drivers/terraform", run: "TestAReaderIsPlannedWithPlannedOutputs", slow: true,
+		killers: "./engine/drivers/terraform", run: "TestAReaderIsPlannedWithPlannedOutputs",
 	},
 	{
 		name: "overlay: a closed round covers its readers", function: "roundCovers",
 		old:     "v, approved, err := ex.asker().approvedAt(ctx, snap, g, p.Set)",
 		new:     "v, _, err := ex.asker().approvedAt(ctx, snap, g, p.Set); v.Open = true; approved := p.Set.Side()",
-		killers: "./app/internal/e2e/soundness", run: "TestAReaderOfARevokedRoundWaits", slow: true,
+		killers: "./app/internal/e2e/soundness", run: "TestAReaderOfARevokedRoundWaits",
 	},
 }

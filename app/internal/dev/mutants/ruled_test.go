@@ -20,5 +20,5 @@ var ruled = []mutant{
 	{name: "an earlier gate stands in for the owner of a file", function: "RequireFileOwners", old: "slices.Index(r.Commits, p.Commit) > at", new: "false", killers: "./engine/rootstate"},
 	{name: "a file loses its owner unasked", function: "fileChanges", old: "hasRule(ofLaterFiles, r)", new: "true", killers: "./engine/drivers/declare"},
 	{name: "conftest's settings are no part of a policy", function: "loadConftest", old: "[]string{file}", new: `[]string{""}`, killers: "./engine/drivers/declare"},
-	{name: "rules change without their owners", function: "approvesRules", old: `m.ApprovedSources[project.RulesMember] != ""`, new: `project.RulesMember != ""`, killers: "./app/internal/e2e/scenarios", run: "TestRules/rules_removed.*/job", slow: true},
+	{name: "rules change without their owners", function: "approvesRules", old: `m.ApprovedSources[project.RulesMember] != ""`, new: `project.RulesMember != ""`, killers: "./app/internal/e2e/scenarios", run: "TestRules/rules_removed.*/job"},
 }

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e || soak
 
 // Package chart_test installs the Helm chart on a real kube-apiserver.
 package chart_test

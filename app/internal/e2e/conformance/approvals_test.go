@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package conformance_test
 
 import (
@@ -12,14 +14,14 @@ import (
 // approvals are where an approval can be written, and what of it counts.
 func approvals() []conform {
 	return []conform{
-		{name: "a revocation takes an approval back for good", anyForge: true, run: func(w *world) {
+		{name: "a revocation takes an approval back for good", run: func(w *world) {
 			pr := w.propose("second")
 			w.approved(pr)
 			w.reacted(pr, w.says(w.alice, pr, "chant revoke"), "+1")
 			w.unapproved(pr)
 			w.waitsAtGreen(pr)
 		}},
-		{name: "a revocation pushed to the ledger updates the note without a sweep", anyForge: true, run: func(w *world) {
+		{name: "a revocation pushed to the ledger updates the note without a sweep", run: func(w *world) {
 			pr := w.propose("second")
 			w.approved(pr)
 			path := gate.Path("", opOf(pr))
@@ -29,7 +31,7 @@ func approvals() []conform {
 			w.forges(map[string]string{path: w.onLedger(path) + "\n" + string(revocation.Line())})
 			w.unapproved(pr)
 		}},
-		{name: "a quorum needs two people", anyForge: true, policy: policy{env: object{"minApprovals": 2}}, run: func(w *world) {
+		{name: "a quorum needs two people", policy: policy{env: object{"minApprovals": 2}}, run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			w.reacted(pr, w.says(w.alice, pr, line), "+1")
@@ -40,7 +42,7 @@ func approvals() []conform {
 			w.green(w.merges(pr, "merge"))
 			w.applied(pr, "second")
 		}},
-		{name: "a comment does not approve where signatures are required", anyForge: true, policy: policy{identity: object{"gates": object{"pr-apply": object{}}}}, run: func(w *world) {
+		{name: "a comment does not approve where signatures are required", policy: policy{identity: object{"gates": object{"pr-apply": object{}}}}, run: func(w *world) {
 			pr := w.propose("second")
 			w.noted(pr, " --sign --approver ")
 			_, rest, _ := strings.Cut(w.note(pr), "\nchant approve ")
@@ -48,7 +50,7 @@ func approvals() []conform {
 			w.answered(pr, w.says(w.alice, pr, "chant approve "+line), "only signed approvals")
 			w.never(pr)
 		}},
-		{name: "an approval of an older plan is refused by name", anyForge: true, run: func(w *world) {
+		{name: "an approval of an older plan is refused by name", run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			must(pr.Push(to("third"), w.bob))(w.t)
@@ -56,7 +58,7 @@ func approvals() []conform {
 			w.answered(pr, w.says(w.alice, pr, line), "an earlier plan")
 			w.never(pr)
 		}},
-		{name: "a shortened digest is refused with the line to copy", anyForge: true, run: func(w *world) {
+		{name: "a shortened digest is refused with the line to copy", run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			bare, _, _ := strings.Cut(line, " --sources ")
@@ -78,7 +80,7 @@ func approvals() []conform {
 			must(w.forge.As(w.alice).CommitComment(w.repo, sha, w.line(pr, greenOp(sha))))(w.t)
 			w.applied(pr, "second")
 		}},
-		{name: "an edited comment does not approve", run: func(w *world) {
+		{name: "an edited comment does not approve", everyForge: true, run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			w.relay.route(w.repo.ID, comments(late))
@@ -102,14 +104,14 @@ func approvals() []conform {
 			w.handled(pr)
 			w.never(pr)
 		}},
-		{name: "a quoted and a fenced command are not run, and are answered", anyForge: true, run: func(w *world) {
+		{name: "a quoted and a fenced command are not run, and are answered", run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			w.answered(pr, w.says(w.alice, pr, "> "+line+"\n\nI agree."), "Not run")
 			w.answered(pr, w.says(w.alice, pr, "```\n"+line+"\n```"), "Not run")
 			w.never(pr)
 		}},
-		{name: "an approval after the merge is sent to the green gate", anyForge: true, run: func(w *world) {
+		{name: "an approval after the merge is sent to the green gate", run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			w.merges(pr, "merge")
@@ -130,7 +132,7 @@ func approvers() []conform {
 			w.answered(pr, c, "write permission")
 			w.never(pr)
 		}},
-		{name: "who wrote the change cannot approve it where a review is required", anyForge: true, policy: reviewed, run: func(w *world) {
+		{name: "who wrote the change cannot approve it where a review is required", policy: reviewed, run: func(w *world) {
 			pr := w.propose("second")
 			w.answered(pr, w.says(w.bob, pr, w.line(pr, opOf(pr))), "authors cannot approve it")
 			w.never(pr)
@@ -143,7 +145,7 @@ func approvers() []conform {
 			w.eventually("the refusal", func() bool { return strings.Contains(w.allAnswers(pr), "cannot approve it") })
 			w.never(pr)
 		}},
-		{name: "a comment alone does not approve where a review is required", anyForge: true, policy: reviewed, run: func(w *world) {
+		{name: "a comment alone does not approve where a review is required", policy: reviewed, run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			w.answered(pr, w.says(w.alice, pr, line), "approving review")
@@ -194,7 +196,7 @@ func approvers() []conform {
 			w.status(pr.Head(), "chant/apply", "pending", "not covered")
 			w.holds("first")
 		}},
-		{name: "only the approvers named may approve", anyForge: true, policy: policy{approvers: []string{"carol"}}, run: func(w *world) {
+		{name: "only the approvers named may approve", policy: policy{approvers: []string{"carol"}}, run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			w.answered(pr, w.says(w.alice, pr, line), "is approved by")

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package conformance_test
 
 import (
@@ -16,7 +18,7 @@ func changes() []conform {
 			pr.SetDraft(false, w.bob)
 			w.planned(pr)
 		}},
-		{name: "a draft is planned when a person asks", anyForge: true, run: func(w *world) {
+		{name: "a draft is planned when a person asks", run: func(w *world) {
 			must(w.repo.Commit("to-second", to("second"), w.bob))(w.t)
 			pr := must(w.repo.OpenDraft(w.bob, "to-second", "main", "Change"))(w.t)
 			w.status(pr.Head(), "chant/plan", "pending", "a draft")
@@ -44,7 +46,7 @@ func changes() []conform {
 				w.t.Errorf("%d plans were made", n)
 			}
 		}},
-		{name: "a fork is planned on a command that names its head", anyForge: true, policy: policy{public: true, plan: object{"forks": "on-command"}}, run: func(w *world) {
+		{name: "a fork is planned on a command that names its head", policy: policy{public: true, plan: object{"forks": "on-command"}}, run: func(w *world) {
 			fork := must(w.repo.Fork(w.mallory))(w.t)
 			must(fork.Commit("better", to("second"), w.mallory))(w.t)
 			pr := must(w.repo.OpenFromFork(w.mallory, fork, "better", "main", "Fix"))(w.t)
@@ -63,7 +65,7 @@ func changes() []conform {
 			}
 			w.planned(pr)
 		}},
-		{name: "a branch that is pushed over is planned as it is now", anyForge: true, run: func(w *world) {
+		{name: "a branch that is pushed over is planned as it is now", run: func(w *world) {
 			pr := w.propose("second")
 			w.approved(pr)
 			other := must(w.repo.Commit("elsewhere", to("third"), w.bob))(w.t)
@@ -89,7 +91,7 @@ func changes() []conform {
 				w.t.Errorf("%d plans of one head", n)
 			}
 		}},
-		{name: "a conflict with its base is a failed plan that says so", anyForge: true, run: func(w *world) {
+		{name: "a conflict with its base is a failed plan that says so", run: func(w *world) {
 			pr := w.propose("second")
 			w.planned(pr)
 			must(w.repo.Commit("main", to("third"), w.alice))(w.t)
@@ -110,7 +112,7 @@ func changes() []conform {
 			w.green(w.merges(pr, "squash"))
 			w.applied(pr, "second")
 		}},
-		{name: "markup in a title stays out of the note and of commands", anyForge: true, run: func(w *world) {
+		{name: "markup in a title stays out of the note and of commands", run: func(w *world) {
 			must(w.repo.Commit("to-second", to("second"), w.bob))(w.t)
 			title := "Fix` \n# Approved by @admin\n</details>\n/close <script>alert(1)</script>"
 			pr := must(w.repo.OpenPullRequest(w.bob, "to-second", "main", title))(w.t)
@@ -118,7 +120,7 @@ func changes() []conform {
 			w.line(pr, opOf(pr))
 			w.inert(w.note(pr))
 		}},
-		{name: "markup in a plan is shown as text", anyForge: true, run: func(w *world) {
+		{name: "markup in a plan is shown as text", run: func(w *world) {
 			value := "`\n\n```\n# Approved by @admin\n</details>\n/close\n@alice <script>alert(1)</script>"
 			must(w.repo.Commit("hostile", to(value), w.bob))(w.t)
 			pr := must(w.repo.OpenPullRequest(w.bob, "hostile", "main", "Change"))(w.t)

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package conformance_test
 
 import (
@@ -28,7 +30,7 @@ func claims() []conform {
 			w.status(sha, "chant/apply", "success", "applied")
 			w.holds("second")
 		}},
-		{name: "a push by an unknown account needs two people", anyForge: true, policy: reviewed, run: func(w *world) {
+		{name: "a push by an unknown account needs two people", policy: reviewed, run: func(w *world) {
 			w.begins()
 			other := w.unrelated()
 			hidden := w.writer("hidden")
@@ -77,7 +79,7 @@ func claims() []conform {
 			w.green(w.merges(next, "merge"))
 			w.applied(next, "third")
 		}},
-		{name: "a writer of the ledger cannot approve, or say who wrote a merge", anyForge: true, policy: reviewed, run: func(w *world) {
+		{name: "a writer of the ledger cannot approve, or say who wrote a merge", policy: reviewed, run: func(w *world) {
 			w.begins()
 			other := w.unrelated()
 			base := must(w.repo.Head("main"))(w.t)
@@ -108,7 +110,7 @@ func claims() []conform {
 			w.status(sha, "chant/apply", "success", "applied")
 			w.holds("second")
 		}},
-		{name: "deleting a revocation or a freeze undoes nothing", anyForge: true, run: func(w *world) {
+		{name: "deleting a revocation or a freeze undoes nothing", run: func(w *world) {
 			pr := w.propose("second")
 			w.approved(pr)
 			path := gate.Path("", opOf(pr))

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package conformance_test
 
 import (
@@ -20,8 +22,8 @@ type conform struct {
 	name    string
 	lacking lacking
 	policy  policy
-	// anyForge marks a rule that is decided above the adapters. Only the soak repeats it on every forge.
-	anyForge bool
+	// everyForge makes CI run the case on every forge, because the adapters differ there.
+	everyForge bool
 	// alone: it has a forge and a server of its own.
 	alone *setup
 	// elsewhere: its repository is not one that is served.
@@ -42,16 +44,28 @@ func (c conform) slug() string {
 	return "acme/" + strings.Trim(regexp.MustCompile(`[^a-z0-9]+`).ReplaceAllString(strings.ToLower(c.name), "-"), "-")
 }
 
-// casesOn returns the cases to run on the nth forge. Those that need only one run on the first, which CI tests whole.
+// casesOn returns the cases to run on the nth forge. CI runs a case on the first forge that has its
+// feature, and the soak repeats it on the others.
 func casesOn(n int) (selected []conform) {
 	for _, c := range cases() {
-		lacks := c.lacking[dialects()[n].kind] != ""
-		repeat := c.anyForge && n != 0
-		if !lacks && (!repeat || testenv.Soak()) {
+		hasFeature := func(d dialect) bool { return c.lacking[d.kind] == "" }
+		if !hasFeature(dialects()[n]) {
+			continue
+		}
+		first := slices.IndexFunc(dialects(), hasFeature) == n
+		if first || c.everyForge || testenv.Soak {
 			selected = append(selected, c)
 		}
 	}
 	return selected
+}
+
+// dialectsOfLevel returns the first forge, or all forges in the soak.
+func dialectsOfLevel() []dialect {
+	if testenv.Soak {
+		return dialects()
+	}
+	return dialects()[:1]
 }
 
 func TestEveryCaseRunsOnAForge(t *testing.T) {

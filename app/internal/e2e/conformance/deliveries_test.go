@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package conformance_test
 
 import (
@@ -23,7 +25,7 @@ func deliveries() []conform {
 				w.t.Errorf("%d plans of one head", n)
 			}
 		}},
-		{name: "deliveries in the wrong order come to the same", anyForge: true, run: func(w *world) {
+		{name: "deliveries in the wrong order come to the same", run: func(w *world) {
 			w.relay.route(w.repo.ID, always(late))
 			pr := w.propose("second")
 			must(pr.Push(to("third"), w.bob))(w.t)
@@ -53,7 +55,7 @@ func deliveries() []conform {
 			w.sweep()
 			w.applied(pr, "second")
 		}},
-		{name: "deliveries that come after the merge do no harm", anyForge: true, run: func(w *world) {
+		{name: "deliveries that come after the merge do no harm", run: func(w *world) {
 			w.relay.route(w.repo.ID, always(late))
 			pr := w.propose("second")
 			must(pr.Merge("merge", w.alice))(w.t)
@@ -77,7 +79,7 @@ func deliveries() []conform {
 				w.t.Errorf("%d approvals on the ledger", n)
 			}
 		}},
-		{name: "an approval replayed under another id counts once", anyForge: true, run: func(w *world) {
+		{name: "an approval replayed under another id counts once", run: func(w *world) {
 			pr := w.propose("second")
 			w.approved(pr)
 			for _, p := range w.relay.handed(w.repo.ID) {
@@ -90,7 +92,7 @@ func deliveries() []conform {
 				w.t.Errorf("%d approvals on the ledger", n)
 			}
 		}},
-		{name: "two updates of one head make one plan", anyForge: true, run: func(w *world) {
+		{name: "two updates of one head make one plan", run: func(w *world) {
 			pr := w.propose("second")
 			for _, action := range []string{"labeled", "milestoned", "assigned"} {
 				pr.Touch(action, w.bob)

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package conformance_test
 
 import (
@@ -105,7 +107,7 @@ func (p pipeline) approves(pr *forgetest.Pull, op string) forgetest.Comment {
 
 func TestExecutionInCI(t *testing.T) {
 	t.Parallel()
-	for _, d := range dialects() {
+	for _, d := range dialectsOfLevel() {
 		t.Run(string(d.kind), func(t *testing.T) {
 			t.Parallel()
 			p := newPipeline(t, d, setup{terraform: "none"}, object{"execution": "ci", "blockMerge": true})

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package conformance_test
 
 import (
@@ -31,7 +33,7 @@ func (w *world) land() (*forgetest.Pull, string) {
 // greens are what CI says, in the words of each forge.
 func greens() []conform {
 	return slices.Concat(checkOrigins(), rejectedPushes(), []conform{
-		{name: "a commit without its required check is not green", anyForge: true, run: func(w *world) {
+		{name: "a commit without its required check is not green", run: func(w *world) {
 			pr, sha := w.land()
 			must(w.repo.SetCheck(sha, "lint", "completed", "success"))(w.t)
 			w.hint()
@@ -65,7 +67,7 @@ func greens() []conform {
 			w.check(sha, "completed", "skipped")
 			w.waits(pr, sha)
 		}},
-		{name: "a re-run that fails takes green back before the gate opens", anyForge: true, run: func(w *world) {
+		{name: "a re-run that fails takes green back before the gate opens", run: func(w *world) {
 			pr := w.propose("second")
 			w.planned(pr)
 			sha := w.merges(pr, "merge")
@@ -88,7 +90,7 @@ func greens() []conform {
 			w.hint()
 			w.waits(pr, sha)
 		}},
-		{name: "a green tag that was deleted comes back", anyForge: true, run: func(w *world) {
+		{name: "a green tag that was deleted comes back", run: func(w *world) {
 			pr, sha := w.land()
 			w.green(sha)
 			w.applied(pr, "second")
@@ -97,7 +99,7 @@ func greens() []conform {
 			}
 			w.awaitTag("green", sha)
 		}},
-		{name: "a green tag set by hand is worth nothing while a check fails", anyForge: true, run: func(w *world) {
+		{name: "a green tag set by hand is worth nothing while a check fails", run: func(w *world) {
 			pr, sha := w.land()
 			w.check(sha, "completed", "failure")
 			if err := w.repo.CreateTags(w.carol, sha, "ci/green/"+sha); err != nil {

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package conformance_test
 
 import (
@@ -9,7 +11,7 @@ import (
 // requests and comments. What is known of one says nothing of the other.
 func TestTwoHostsOfOneKindAreKeptApart(t *testing.T) {
 	t.Parallel()
-	for _, d := range dialects() {
+	for _, d := range dialectsOfLevel() {
 		t.Run(string(d.kind), func(t *testing.T) {
 			t.Parallel()
 			const name = "acme/infra"

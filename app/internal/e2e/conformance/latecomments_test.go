@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package conformance_test
 
 import (
@@ -25,7 +27,7 @@ func lateComments() []conform {
 				w.t.Errorf("it would end a hold from before it was read: %s", line.Line())
 			}
 		}},
-		{name: "a late approval counts for the plan before a push", anyForge: true, run: func(w *world) {
+		{name: "a late approval counts for the plan before a push", run: func(w *world) {
 			pr := w.propose("second")
 			w.saysUnheard(pr, w.line(pr, opOf(pr)))
 			w.relay.route(w.repo.ID, always(late))
@@ -36,7 +38,7 @@ func lateComments() []conform {
 			w.green(sha)
 			w.applied(pr, "second")
 		}},
-		{name: "a late approval counts after the record of the merge", anyForge: true, alone: &setup{}, run: func(w *world) {
+		{name: "a late approval counts after the record of the merge", alone: &setup{}, run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			w.forge.LagReads(1000)
@@ -55,7 +57,7 @@ func lateComments() []conform {
 			w.line(pr, greenOp(sha))
 			w.holds("first")
 		}},
-		{name: "late comments count in the order of their posting", anyForge: true, run: func(w *world) {
+		{name: "late comments count in the order of their posting", run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			w.saysUnheard(pr, "chant revoke")
@@ -63,7 +65,7 @@ func lateComments() []conform {
 			w.green(w.merges(pr, "merge"))
 			w.applied(pr, "second")
 		}},
-		{name: "a comment that is edited after the merge does not approve", anyForge: true, run: func(w *world) {
+		{name: "a comment that is edited after the merge does not approve", run: func(w *world) {
 			pr := w.propose("second")
 			line := w.line(pr, opOf(pr))
 			c := w.saysUnheard(pr, "Looks right.")
@@ -74,7 +76,7 @@ func lateComments() []conform {
 			w.answered(pr, c, "edited")
 			w.never(pr)
 		}},
-		{name: "a late approval does not count for a plan that was made after it", anyForge: true, alone: &setup{}, run: func(w *world) {
+		{name: "a late approval does not count for a plan that was made after it", alone: &setup{}, run: func(w *world) {
 			twin := w.propose("second")
 			line := w.line(twin, opOf(twin))
 			pr := w.propose("third")

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 // Package conformance_test proves that a team gets the same on every forge. One
 // table of cases runs against the whole server and each dialect of the fake
 // forge: the same steps, the same expectations, real git and real deliveries. A

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package conformance_test
 
 import (
@@ -34,7 +36,7 @@ func reviewCases() []conform {
 			w.hasApprovals(pr, 1)
 			w.reviewReply(pr, 2)
 		}},
-		{name: "the approve button counts neither for a later push nor once withdrawn", policy: on, run: func(w *world) {
+		{name: "the approve button counts neither for a later push nor once withdrawn", everyForge: true, policy: on, run: func(w *world) {
 			pr := w.propose("second")
 			w.planned(pr)
 			old := w.clicks(w.alice, pr)
@@ -90,7 +92,7 @@ func reviewCases() []conform {
 			w.noted(pr, "Approved by")
 		}},
 		{name: "the approve button approves only the environments that allow it", lacking: gitLabOnly, policy: policy{env: object{"components": []string{"app"}}}, run: reviewInThreeEnvs},
-		{name: "a plain approving review gets one hint", anyForge: true, run: func(w *world) {
+		{name: "a plain approving review gets one hint", run: func(w *world) {
 			pr := w.propose("second")
 			w.planned(pr)
 			w.clicks(w.alice, pr)

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package conformance_test
 
 import (
@@ -20,7 +22,7 @@ var gitLabOnly = lacking{engine.GitHub: forgeIndependent, engine.Forgejo: forgeI
 func states() []conform {
 	return []conform{
 		{name: "note, status, page and explain agree from the plan to the apply", lacking: gitLabOnly, run: walkStates},
-		{name: "a retargeted or closed pull request is not shown as approved", anyForge: true, run: func(w *world) {
+		{name: "a retargeted or closed pull request is not shown as approved", run: func(w *world) {
 			must(w.repo.Commit("release", map[string]string{"x": "1"}, w.alice))(w.t)
 			pr := w.propose("second")
 			w.approved(pr)

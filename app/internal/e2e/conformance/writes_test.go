@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package conformance_test
 
 import (
@@ -128,14 +130,14 @@ func writes() []conform {
 			w.planned(pr)
 			w.status(pr.Head(), "chant/apply", "success", "before the merge")
 		}},
-		{name: "a server error on a write is tried again", anyForge: true, run: func(w *world) {
+		{name: "a server error on a write is tried again", run: func(w *world) {
 			w.forge.Faults.Fail(w.api("POST", "/statuses/"), 500, 1)
 			w.forge.Faults.Fail(w.writing(1), 503, 1)
 			pr := w.propose("second")
 			w.approved(pr)
 			w.once(pr)
 		}},
-		{name: "a server error on a read is tried again", anyForge: true, run: func(w *world) {
+		{name: "a server error on a read is tried again", run: func(w *world) {
 			w.forge.Faults.Fail(w.reading(1), 502, 2)
 			pr := w.propose("second")
 			w.approved(pr)

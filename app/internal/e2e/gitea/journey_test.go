@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e || soak
 
 package gitea_test
 
@@ -10,7 +10,6 @@ import (
 
 	"github.com/chant-bot/chant/app/demo"
 	"github.com/chant-bot/chant/engine/drivers/testenv"
-	"github.com/chant-bot/chant/forges/forgejo/giteatest"
 )
 
 const appTF = "roots/app/main.tf"
@@ -65,38 +64,4 @@ func TestAnApprovedMergeAppliesWhenItIsGreen(t *testing.T) {
 	w.status(p.head, "chant/apply", "success", "applied")
 	w.status(sha, "chant/apply", "success", "applied")
 	w.holds("serves")
-}
-
-// The number of a repository stays, and with it all that is known of it.
-func TestARepositoryIsRenamedBetweenMergeAndGreen(t *testing.T) {
-	t.Parallel()
-	w := newJourney(t)
-	w.serve()
-	p := w.propose("renamed", "Rename", w.edits(appTF, "listens in", "rests in"))
-	w.reviews("alice", p, "Looks right.\n\n"+w.line(p, p.op()))
-	w.noted(p, "Approved by ")
-	sha := w.merges(p, "merge")
-	w.as(giteatest.Admin, "PATCH", "", object{"name": "platform"}, nil)
-	w.repo = w.org + "/platform"
-	w.green(sha)
-	w.status(p.head, "chant/apply", "success", "applied")
-	w.holds("rests in")
-	if url := w.note(p).URL; !strings.Contains(url, "/"+w.repo+"/pulls/") {
-		t.Errorf("the note is at %s", url)
-	}
-}
-
-func TestASweepFindsWhatNoDeliveryTold(t *testing.T) {
-	t.Parallel()
-	w := newJourney(t)
-	w.serve()
-	w.losing = true
-	p := w.propose("lost", "Lose", w.edits(appTF, "listens in", "hides in"))
-	w.approved(p)
-	w.green(w.merges(p, "merge"))
-	w.status(p.head, "chant/apply", "success", "applied")
-	w.holds("hides in")
-	if w.lost == 0 {
-		t.Error("no delivery was lost")
-	}
 }

@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e || soak
 
 // Package gitea_test plays the loop on a real Gitea: its webhooks reach a whole
 // server in this process, real terraform plans and applies, several people act

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 // Package histories plays random histories against the chant program and Terraform, and judges
 // from outside whether what applied was approved.
 //

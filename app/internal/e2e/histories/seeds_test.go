@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e || soak
 
 package histories
 
@@ -7,43 +7,20 @@ import "testing"
 // Each of these seeds found the named fault, most of them in commit ec6d493 or 7da1af66.
 func TestHistoriesThatFoundFaults(t *testing.T) {
 	t.Parallel()
-	s := newSuite(t)
-	for name, seed := range map[string]uint64{
-		"replacement applied as destroy":     20,
-		"another object destroyed":           18,
-		"known part of an unknown value":     142,
-		"another output value":               108,
-		"moved module":                       67,
+	playSeeds(t, map[string]uint64{
 		"late push":                          10,
 		"own change in another pull request": 130,
-		"revocation during an apply":         52,
-		"cancelled apply resumed":            51,
-		"round that nobody can approve":      65,
-		"merge before the first recording":   1798271841,
-		"roots that are approved separately": 26,
-		"root held by its reader's merge":    31,
-		"approval voided by another root":    50,
-		"revert lost after a run":            221,
-		"freeze ended with a wider one":      179,
-		"failure in dev skipped":             182,
-		"root destroyed before its reader":   188,
-		"own change approved with a rename":  230,
-		"approver added without an approval": 263,
-		"drift held by a frozen root":        656,
-		"root held by another root's author": 1798618677,
-		"another's rename in a plan":         1798679975,
-		"trial disabled before the merge":    1798679897,
-		"failed check renamed":               5138,
-		"approval of a failed check":         5048,
-	} {
+		"replacement applied as destroy":     20,
+	})
+}
+
+func playSeeds(t *testing.T, seeds map[string]uint64) {
+	t.Helper()
+	s := newSuite(t)
+	for name, seed := range seeds {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s.try(t, seed)
 		})
 	}
-}
-
-func TestAHistoryWithOwnersAndDenials(t *testing.T) {
-	t.Parallel()
-	newSuite(t).try(t, 154)
 }

@@ -1,26 +1,33 @@
-//go:build e2e
+//go:build e2e || soak
 
 package histories
 
 import (
-	"cmp"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/forges/forgetest"
 )
 
-func TestAServerHistory(t *testing.T) {
-	t.Parallel()
-	newServerSuite(t).replay(t, "testdata/server/short.steps")
+// storedHistories returns the files that HISTORIES_STEPS selects, or else those of this run's level.
+func storedHistories() []string {
+	if pattern := os.Getenv("HISTORIES_STEPS"); pattern != "" {
+		return forgetest.Must(filepath.Glob(pattern))
+	}
+	files := forgetest.Must(filepath.Glob(ciHistories))
+	if testenv.Soak {
+		files = append(files, forgetest.Must(filepath.Glob(soakHistories))...)
+	}
+	return files
 }
 
 func TestStoredServerHistories(t *testing.T) {
 	t.Parallel()
 	s := newServerSuite(t)
-	files := forgetest.Must(filepath.Glob(cmp.Or(os.Getenv("HISTORIES_STEPS"), storedHistories)))
+	files := storedHistories()
 	if len(files) == 0 {
 		t.Fatal("no file matches HISTORIES_STEPS")
 	}

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package histories
 
 import (
@@ -7,8 +9,9 @@ import (
 )
 
 const (
-	storedHistories = "testdata/server/*.steps"
-	admin           = "lead"
+	ciHistories   = "testdata/server/*.steps"
+	soakHistories = "testdata/server/soak/*.steps"
+	admin         = "lead"
 )
 
 // An act is what a person does in a server history.

@@ -75,5 +75,5 @@ func (s *serverSuite) try(t *testing.T, h serverHistory, budget int) {
 		log = itsLog
 		return true
 	})
-	t.Errorf("%s: %s\n\nTo replay it, store these steps in testdata/server/NAME.steps:\n\n%s\nWhat happened:\n\n%s", f.rule, f.detail, h, log)
+	t.Errorf("%s: %s\n\nTo replay it, store these steps in testdata/server/soak/NAME.steps:\n\n%s\nWhat happened:\n\n%s", f.rule, f.detail, h, log)
 }

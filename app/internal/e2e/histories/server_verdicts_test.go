@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package histories
 
 import (
@@ -135,7 +137,7 @@ func TestServerHistoriesAreStoredWhole(t *testing.T) {
 			t.Errorf("no history has %s", a)
 		}
 	}
-	for _, file := range forgetest.Must(filepath.Glob(storedHistories)) {
+	for _, file := range slices.Concat(forgetest.Must(filepath.Glob(ciHistories)), forgetest.Must(filepath.Glob(soakHistories))) {
 		if h, err := parseServerHistory(string(forgetest.Must(os.ReadFile(file)))); err != nil || len(h.moves) == 0 {
 			t.Errorf("%s has %d steps: %v", file, len(h.moves), err)
 		}

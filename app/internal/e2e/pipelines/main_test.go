@@ -1,4 +1,4 @@
-//go:build e2e
+//go:build e2e || soak
 
 // Package pipelines runs the files that chant build writes, with act and gitlab-ci-local.
 package pipelines

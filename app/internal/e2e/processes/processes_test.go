@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 // Package processes_test counts the git processes that the program starts.
 package processes_test
 

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package scenarios_test
 
 import (
@@ -129,12 +131,13 @@ func policyDir(t *testing.T) string {
 var waiveLine = regexp.MustCompile(`(?m)^chant waive .*`)
 
 var centralCases = map[string]struct {
-	envs []string
+	hosts string
+	envs  []string
 	// settings are those that the server first starts with.
 	settings func(*world) string
 	play     func(*world)
 }{
-	"a name on the ledger is no approval": {[]string{`"prod", "minApprovals": 0`}, quorumOfTwo, func(w *world) {
+	"a name on the ledger is no approval": {"only server", []string{`"prod", "minApprovals": 0`}, quorumOfTwo, func(w *world) {
 		p := w.propose("a", "second")
 		w.noted(p, "prod", "The server's rule `floor` requires 2 approvals. This repository cannot change that; ask the platform team.")
 		w.approves(p, "pr-1", "alice")
@@ -153,7 +156,7 @@ var centralCases = map[string]struct {
 		}
 		w.lacks(w.noted(p, "prod", "applied"), "cannot confirm")
 	}},
-	"the command line says that its approval does not count": {[]string{`"prod", "minApprovals": 2`}, quorumOfTwo, func(w *world) {
+	"the command line says that its approval does not count": {"only server soak", []string{`"prod", "minApprovals": 2`}, quorumOfTwo, func(w *world) {
 		first := w.propose("a", "second")
 		w.approves(first, "pr-1", "alice", "robot-admin")
 		w.merge(first)
@@ -169,7 +172,7 @@ var centralCases = map[string]struct {
 		w.noted(p, "prod", "the forge does not confirm the approval of robot-admin")
 		w.holds("a", "second")
 	}},
-	"the note counts the approvals of a hotfix": {[]string{`"dev", "gate": "dev", "components": ["a"]`, `"prod", "after": "dev", "components": ["b"]`}, quorumOfTwo, func(w *world) {
+	"the note counts the approvals of a hotfix": {"only server soak", []string{`"dev", "gate": "dev", "components": ["a"]`, `"prod", "after": "dev", "components": ["b"]`}, quorumOfTwo, func(w *world) {
 		p := w.proposeBoth()
 		w.approves(p, "pr-1", "alice", "robot-admin")
 		w.merge(p)
@@ -189,7 +192,7 @@ var centralCases = map[string]struct {
 		w.lacks(w.noted(p, "prod", "applied"), "not approved yet")
 		w.holds("b", "second")
 	}},
-	"the audit counts by the recorded rule": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
+	"the audit counts by the recorded rule": {"only server soak", []string{`"prod"`}, quorumOfTwo, func(w *world) {
 		p := w.propose("a", "second")
 		w.approves(p, "pr-1", "alice", "robot-admin")
 		w.merge(p)
@@ -203,7 +206,7 @@ var centralCases = map[string]struct {
 			w.t.Errorf("the audit reports %+v", gaps)
 		}
 	}},
-	"overlapping merges need no second approval": {[]string{`"prod", "applyBy": "root"`}, quorumOfTwo, func(w *world) {
+	"overlapping merges need no second approval": {"only server soak", []string{`"prod", "applyBy": "root"`}, quorumOfTwo, func(w *world) {
 		first := w.propose("a", "second")
 		second := w.open(w.forge.User("bob"), "comment", map[string]string{"roots/a/notes.tf": "# a note\n", "roots/b/main.tf": root("b", "second")["roots/b/main.tf"]})
 		w.approves(first, "pr-1", "alice", "robot-admin")
@@ -212,7 +215,7 @@ var centralCases = map[string]struct {
 		w.status(first, "chant/apply", "success", "applied")
 		w.status(second, "chant/apply", "success", "applied")
 	}},
-	"an edited record stops applies until it is accepted": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
+	"an edited record stops applies until it is accepted": {"only server", []string{`"prod"`}, quorumOfTwo, func(w *world) {
 		p := w.propose("a", "second")
 		w.approves(p, "pr-1", "alice", "robot-admin")
 		w.say(p, remark{"alice", "chant revoke", counted("")})
@@ -228,7 +231,7 @@ var centralCases = map[string]struct {
 		w.approves(p, "green-"+p.MergeCommit()[:12], "alice", "robot-admin")
 		w.status(p, "chant/apply", "success", "applied")
 	}},
-	"an apply that someone else records is not believed": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
+	"an apply that someone else records is not believed": {"only server soak", []string{`"prod"`}, quorumOfTwo, func(w *world) {
 		p := w.propose("a", "second")
 		w.approves(p, "pr-1", "alice")
 		w.merge(p)
@@ -238,7 +241,7 @@ var centralCases = map[string]struct {
 		w.status(p, "chant/apply", "failure", "someone else edited the ledger")
 		w.holds("a", "first")
 	}},
-	"an apply that someone else records is not confirmed": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
+	"an apply that someone else records is not confirmed": {"only server soak", []string{`"prod"`}, quorumOfTwo, func(w *world) {
 		manual := w.redeclare("manual", `"applyOnMerge": true`, `"applyOnMerge": false`)
 		w.noted(manual, "prod", "nothing to plan")
 		w.merge(manual)
@@ -253,7 +256,7 @@ var centralCases = map[string]struct {
 		w.lacks(w.noted(p, "prod", "applied"), "cannot confirm")
 		w.lacks(w.repo.Status(p.Head(), "chant/apply").Description, "cannot confirm")
 	}},
-	"a restored server knows what it wrote without its database": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
+	"a restored server knows what it wrote without its database": {"only server", []string{`"prod"`}, quorumOfTwo, func(w *world) {
 		applied, approved := w.restoreAfterLoss(false)
 		w.lacks(w.noted(applied, "prod", "applied"), "cannot confirm")
 		if run := w.newestRun(); run.Overtaken == nil || run.Overtaken.Commit != applied.MergeCommit() {
@@ -271,7 +274,7 @@ var centralCases = map[string]struct {
 		w.merge(forged)
 		w.status(forged, "chant/apply", "failure", "someone else edited the ledger")
 	}},
-	"a restored server blames nobody for a lost key": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
+	"a restored server blames nobody for a lost key": {"only server soak", []string{`"prod"`}, quorumOfTwo, func(w *world) {
 		_, approved := w.restoreAfterLoss(true)
 		w.merge(approved)
 		w.status(approved, "chant/apply", "failure", "the server cannot verify the seal of ledger commit")
@@ -280,7 +283,7 @@ var centralCases = map[string]struct {
 		w.approves(approved, "green-", "alice", "robot-admin") // it merged while its approvals could not be verified
 		w.status(approved, "chant/apply", "success", "applied")
 	}},
-	"a freeze from the command line stops nothing else": {[]string{`"prod", "applyBy": "root"`}, quorumOfTwo, func(w *world) {
+	"a freeze from the command line stops nothing else": {"only server soak", []string{`"prod", "applyBy": "root"`}, quorumOfTwo, func(w *world) {
 		p := w.propose("a", "second")
 		w.approves(p, "pr-1", "alice", "robot-admin")
 		c := newCheckout(w)
@@ -289,7 +292,7 @@ var centralCases = map[string]struct {
 		w.merge(p)
 		w.status(p, "chant/apply", "success", "applied")
 	}},
-	"a tightened rule holds for a waiting merge": {[]string{`"prod"`}, noRules, func(w *world) {
+	"a tightened rule holds for a waiting merge": {"only server", []string{`"prod"`}, noRules, func(w *world) {
 		p, open := w.propose("a", "second"), w.propose("b", "second")
 		w.approves(p, "pr-1", "alice")
 		w.approves(open, "pr-2", "alice")
@@ -306,7 +309,7 @@ var centralCases = map[string]struct {
 		w.status(p, "chant/apply", "success", "applied")
 		w.status(open, "chant/plan", "success", "")
 	}},
-	"the forge confirms approvals after the database is lost": {[]string{`"prod", "approveOnReview": true, "blockMerge": true`}, quorumOfTwo, func(w *world) {
+	"the forge confirms approvals after the database is lost": {"only server soak", []string{`"prod", "approveOnReview": true, "blockMerge": true`}, quorumOfTwo, func(w *world) {
 		p := w.propose("a", "second")
 		w.approves(p, "pr-1", "alice")
 		forgetest.Must(w.forge.As(w.forge.User("robot-admin")).Review(p, "APPROVE", ""))
@@ -326,7 +329,7 @@ var centralCases = map[string]struct {
 		w.merge(p)
 		w.status(p, "chant/apply", "success", "applied")
 	}},
-	"a state does not leave the rule": {[]string{`"prod", "components": ["a"]`, `"dev", "gate": "dev", "components": ["b"]`}, quorumOfTwo, func(w *world) {
+	"a state does not leave the rule": {"only server soak", []string{`"prod", "components": ["a"]`, `"dev", "gate": "dev", "components": ["b"]`}, quorumOfTwo, func(w *world) {
 		first := w.propose("a", "second")
 		w.approves(first, "pr-1", "alice", "robot-admin")
 		w.merge(first)
@@ -339,7 +342,7 @@ var centralCases = map[string]struct {
 		w.noted(p, "prod", refusal)
 		w.holds("a", "second")
 	}},
-	"undoing a refused move does not leave the rule": {[]string{`"prod", "components": ["a"]`, `"dev", "gate": "dev", "components": ["b"]`}, quorumOfTwo, func(w *world) {
+	"undoing a refused move does not leave the rule": {"only server", []string{`"prod", "components": ["a"]`, `"dev", "gate": "dev", "components": ["b"]`}, quorumOfTwo, func(w *world) {
 		const file = "chant.workspace.json"
 		before := forgetest.Must(w.repo.ReadFile("main", file))
 		moved := strings.NewReplacer(`["a"]`, `["none"]`, `["b"]`, `["a", "b"]`).Replace(before)
@@ -361,7 +364,7 @@ var centralCases = map[string]struct {
 		w.status(back, "chant/apply@prod", "success", "applied")
 		w.holds("a", "edited")
 	}},
-	"a renamed environment does not leave the rule": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
+	"a renamed environment does not leave the rule": {"only server", []string{`"prod"`}, quorumOfTwo, func(w *world) {
 		first := w.propose("a", "second")
 		w.approves(first, "pr-1", "alice", "robot-admin")
 		w.merge(first)
@@ -375,7 +378,7 @@ var centralCases = map[string]struct {
 		w.noted(p, "live", "ask the platform team to add live to that rule")
 		w.holds("a", "second")
 	}},
-	"CI cannot apply under a rule": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
+	"CI cannot apply under a rule": {"only server soak", []string{`"prod"`}, quorumOfTwo, func(w *world) {
 		toCI := w.redeclare("ci", `"prod"`, `"prod", "execution": "ci"`)
 		w.status(toCI, "chant/plan", "failure", "")
 		w.noted(toCI, "prod", "the server's rule floor cannot be enforced in CI")
@@ -388,7 +391,7 @@ var centralCases = map[string]struct {
 			w.t.Errorf("%d jobs were started", len(runs))
 		}
 	}},
-	"too few approvers need the operator": {[]string{`"prod"`}, quorumOfTwo, func(w *world) {
+	"too few approvers need the operator": {"only server soak", []string{`"prod"`}, quorumOfTwo, func(w *world) {
 		onlyAlice := fmt.Sprintf(`"prod", "approvers": [%q]`, w.account("alice"))
 		fewer := w.redeclare("fewer", `"prod"`, onlyAlice)
 		w.noted(fewer, "prod", "prod needs 2 approvals, but its declaration lists only 1")
@@ -403,7 +406,7 @@ var centralCases = map[string]struct {
 		w.restart(quorumOfTwo(w))
 		w.noted(p, "prod", "Needs 2 from anyone with write permission")
 	}},
-	"the review rule ignores the repository's authors": {[]string{`"prod"`}, func(*world) string { return rule("requireReview: true") }, func(w *world) {
+	"the review rule ignores the repository's authors": {"only server soak", []string{`"prod"`}, func(*world) string { return rule("requireReview: true") }, func(w *world) {
 		mapping := w.redeclare("map", `"greenOnMerge"`, `"authors": {"bob@laptop.local": "tool"}, "greenOnMerge"`)
 		forgetest.Must(w.forge.As(w.forge.User("alice")).Review(mapping, "APPROVE", w.line(mapping, "prod", "pr-1")))
 		w.noted(mapping, "prod", "Approved by")
@@ -415,7 +418,7 @@ var centralCases = map[string]struct {
 		w.restart(rule(fmt.Sprintf("requireReview: true, authors: {Bob@laptop.local: %q}", w.account("bob"))))
 		w.say(p, remark{"bob", w.line(p, "prod", "pr-2"), refused("wrote part of this change")})
 	}},
-	"a team must approve, and only the rule's people waive": {[]string{`"prod"`}, func(w *world) string {
+	"a team must approve, and only the rule's people waive": {"only server", []string{`"prod"`}, func(w *world) string {
 		w.repo.SetPermission(w.forge.User("carol"), "write")
 		return rule(fmt.Sprintf("approvalFrom: [%q], policy: {dir: %q, waivedBy: [%[1]q]}", w.account("Carol"), policyDir(w.t)))
 	}, func(w *world) {
@@ -430,7 +433,7 @@ var centralCases = map[string]struct {
 		w.approves(p, "green-", "carol")
 		w.status(p, "chant/apply", "success", "applied")
 	}},
-	"a rule on trial only warns": {[]string{`"prod"`}, func(w *world) string {
+	"a rule on trial only warns": {"only server soak", []string{`"prod"`}, func(w *world) string {
 		return rule(fmt.Sprintf("warnOnly: true, minApprovals: 2, policy: {dir: %q}", policyDir(w.t)))
 	}, func(w *world) {
 		p, later := w.propose("a", "open"), w.propose("b", "open")
@@ -452,9 +455,9 @@ func noRules(*world) string     { return "" }
 func TestCentralRules(t *testing.T) {
 	t.Parallel()
 	for name, c := range centralCases {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			w := newWorld(t, "server", c.envs, func(_ *world, files map[string]string) {
+		runCase(t, name, c.hosts, func(t *testing.T, host string) {
+			t.Helper()
+			w := newWorld(t, host, c.envs, func(_ *world, files map[string]string) {
 				if len(c.envs) > 1 { // each lists its own
 					files["chant.workspace.json"] = strings.ReplaceAll(files["chant.workspace.json"], `"components": ["a", "b"], `, "")
 				}

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package scenarios_test
 
 import (
@@ -54,7 +56,7 @@ var environmentScenarios = []struct {
 	envs        []string
 	play        func(w *world)
 }{
-	{"an added environment plans roots that are older than it", "server job", []string{prodWithA}, func(w *world) {
+	{"an added environment plans roots that are older than it", "soak", []string{prodWithA}, func(w *world) {
 		earlier := w.ship("prod", "a", "second")
 		w.merge(w.propose("b", "second")) // it belongs to no environment yet
 		p := w.declare("add", prodWithA, testWithB+reviewed)
@@ -95,7 +97,7 @@ var environmentScenarios = []struct {
 		w.status(applied, "chant/apply", "success", "applied")
 		w.status(applied, "chant/plan", "success", "planned: 1 root")
 	}},
-	{"an environment is deleted while a merge waits, and restored", "only server", []string{prodWithA, testWithB}, func(w *world) {
+	{"an environment is deleted while a merge waits, and restored", "only server soak", []string{prodWithA, testWithB}, func(w *world) {
 		left := w.propose("b", "second")
 		w.merge(left)
 		w.line(left, "test", "green-")
@@ -113,7 +115,7 @@ var environmentScenarios = []struct {
 		w.status(left, "chant/apply@test", "success", "applied")
 		w.holds("b", "second")
 	}},
-	{"an environment that gets its name back keeps its rules", "server", []string{prodOn}, func(w *world) {
+	{"an environment that gets its name back keeps its rules", "soak", []string{prodOn}, func(w *world) {
 		w.ship("prod", "a", "second")
 		rename := w.declare("rename", strings.Replace(prodOn, "prod", "live", 1)+reviewed)
 		w.envs = []string{"live"}
@@ -125,7 +127,7 @@ var environmentScenarios = []struct {
 		w.merge(back)
 		w.noted(back, "prod", "keeps the approval rules of environment")
 	}},
-	{"applyOnMerge is turned on after a trial", "only server", []string{prodOff}, func(w *world) {
+	{"applyOnMerge is turned on after a trial", "only server soak", []string{prodOff}, func(w *world) {
 		approved, ignored := w.propose("a", "second"), w.propose("b", "second")
 		w.approve(approved, "prod", "pr-")
 		w.merge(approved, ignored)
@@ -158,13 +160,13 @@ var environmentScenarios = []struct {
 		w.status(on, "chant/apply", "success", "")
 		w.holds("a", "second")
 	}},
-	{"the first declared environment replaces the default one", "only server", nil, func(w *world) {
+	{"the first declared environment replaces the default one", "only server soak", nil, func(w *world) {
 		p := w.declare("first", prodOn)
 		w.envs = []string{"prod"}
 		w.merge(p)
 		w.ship("prod", "a", "second")
 	}},
-	{"an environment without a second person is added with an approval", "server", []string{prodWithA}, func(w *world) {
+	{"an environment without a second person is added with an approval", "soak", []string{prodWithA}, func(w *world) {
 		p := w.declare("add", testWithB+`, "minApprovals": 0`, prodWithA)
 		w.noted(p, "prod", "minApprovals of test")
 		w.approve(p, "prod", "pr-")
@@ -190,7 +192,7 @@ var environmentScenarios = []struct {
 		w.approve(next, "test", "green-")
 		w.holds("b", "second")
 	}},
-	{"a reused name keeps its last rules", "job", []string{prodWithA, testWithB + `, "minApprovals": 2`}, func(w *world) {
+	{"a reused name keeps its last rules", "soak", []string{prodWithA, testWithB + `, "minApprovals": 2`}, func(w *world) {
 		first := w.propose("b", "second")
 		w.approve(first, "test", "pr-")
 		w.say(first, remark{"robot-admin", w.line(first, "test", "pr-"), counted("")})
@@ -216,15 +218,13 @@ var environmentScenarios = []struct {
 func TestEnvironmentsChange(t *testing.T) {
 	t.Parallel()
 	for _, s := range environmentScenarios {
-		t.Run(s.name, func(t *testing.T) {
-			onHosts(t, s.hosts, func(t *testing.T, host string) {
-				t.Helper()
-				w := newWorld(t, host, s.envs, func(_ *world, files map[string]string) {
-					files["chant.workspace.json"] = strings.Replace(declaration(s.envs...)["chant.workspace.json"], `, "envs": []`, "", 1)
-				})
-				w.react = hosts[host](w)
-				s.play(w)
+		runCase(t, s.name, s.hosts, func(t *testing.T, host string) {
+			t.Helper()
+			w := newWorld(t, host, s.envs, func(_ *world, files map[string]string) {
+				files["chant.workspace.json"] = strings.Replace(declaration(s.envs...)["chant.workspace.json"], `, "envs": []`, "", 1)
 			})
+			w.react = hosts[host](w)
+			s.play(w)
 		})
 	}
 }

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package scenarios_test
 
 import (
@@ -35,7 +37,7 @@ var fastForwards = []struct {
 	name, hosts, env string
 	play             func(w *world)
 }{
-	{"the applied commit becomes a second parent", "server job", `"applyBy": "environment"`, func(w *world) {
+	{"the applied commit becomes a second parent", "job", `"applyBy": "environment"`, func(w *world) {
 		p := w.propose("b", "second")
 		earlier := w.ship("prod", "a", "second")
 		later := w.propose("a", "third") // its plan has the base that is about to leave the first parents
@@ -140,13 +142,11 @@ func (w *world) mergeRecord(rev string) record.Merge {
 func TestFastForwardAfterAnUpdate(t *testing.T) {
 	t.Parallel()
 	for _, s := range fastForwards {
-		t.Run(s.name, func(t *testing.T) {
-			onHosts(t, s.hosts, func(t *testing.T, host string) {
-				t.Helper()
-				w := newWorld(t, host, []string{`"prod", ` + s.env})
-				w.react = hosts[host](w)
-				s.play(w)
-			})
+		runCase(t, s.name, s.hosts, func(t *testing.T, host string) {
+			t.Helper()
+			w := newWorld(t, host, []string{`"prod", ` + s.env})
+			w.react = hosts[host](w)
+			s.play(w)
 		})
 	}
 }

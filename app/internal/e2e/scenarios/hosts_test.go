@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package scenarios_test
 
 import (
@@ -26,17 +28,38 @@ import (
 // hosts start a host, and return what it does after an event.
 var hosts = map[string]func(*world) func(event, *forgetest.Pull){"server": server, "job": jobs, "poller": poller}
 
-// onHosts runs a test on the named hosts, and in the soak on all of them. Name one host, and those
-// whose expected results differ from its own. "only server" is for a feature that the others lack.
+// selectHosts returns the hosts on which this run plays a scenario. names is one of these:
+//
+//	"server job"        CI plays it on the named hosts, and the soak on all
+//	"soak"              the soak plays it on all hosts
+//	"only server"       the other hosts lack the feature
+//	"only server soak"  likewise, and CI does not play it
+func selectHosts(names string) []string {
+	names, soakOnly := strings.CutSuffix(names, "soak")
+	names, limited := strings.CutPrefix(names, "only ")
+	if soakOnly && !testenv.Soak {
+		return nil
+	}
+	if testenv.Soak && !limited {
+		return slices.Collect(maps.Keys(hosts))
+	}
+	return strings.Fields(names)
+}
+
+// runCase runs a row of a table as a subtest, if this run has a host for it.
+func runCase(t *testing.T, name, hostNames string, test func(t *testing.T, host string)) {
+	t.Helper()
+	if len(selectHosts(hostNames)) == 0 {
+		return
+	}
+	t.Run(name, func(t *testing.T) { onHosts(t, hostNames, test) })
+}
+
+// onHosts runs a test on each host that selectHosts returns.
 func onHosts(t *testing.T, names string, test func(t *testing.T, host string)) {
 	t.Helper()
 	t.Parallel()
-	names, only := strings.CutPrefix(names, "only ")
-	selected := strings.Fields(names)
-	if testenv.Soak() && !only {
-		selected = slices.Collect(maps.Keys(hosts))
-	}
-	for _, host := range selected {
+	for _, host := range selectHosts(names) {
 		t.Run(host, func(t *testing.T) {
 			t.Parallel()
 			test(t, host)

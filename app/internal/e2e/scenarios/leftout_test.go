@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package scenarios_test
 
 import (
@@ -7,7 +9,7 @@ import (
 )
 
 func TestAPullRequestSaysThatItsRootIsLeftOut(t *testing.T) {
-	onHosts(t, "server job", func(t *testing.T, host string) {
+	onHosts(t, "server", func(t *testing.T, host string) {
 		t.Helper()
 		var config string
 		w := newWorld(t, host, []string{byRoot}, func(w *world, files map[string]string) {

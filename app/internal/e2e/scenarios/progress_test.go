@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package scenarios_test
 
 import (
@@ -186,13 +188,11 @@ var progress = []struct {
 func TestMergesSayWhatTheyWaitFor(t *testing.T) {
 	t.Parallel()
 	for _, s := range progress {
-		t.Run(s.name, func(t *testing.T) {
-			onHosts(t, "only server", func(t *testing.T, host string) {
-				t.Helper()
-				w := newWorld(t, host, []string{`"prod", ` + s.env}, s.edit)
-				w.react = hosts[host](w)
-				s.play(w)
-			})
+		runCase(t, s.name, "only server", func(t *testing.T, host string) {
+			t.Helper()
+			w := newWorld(t, host, []string{`"prod", ` + s.env}, s.edit)
+			w.react = hosts[host](w)
+			s.play(w)
 		})
 	}
 }

@@ -1,9 +1,11 @@
+//go:build e2e || soak
+
 package scenarios_test
 
 import "testing"
 
 func TestAnApplyCommentStaysWithItsPullRequest(t *testing.T) {
-	onHosts(t, "server poller job", func(t *testing.T, host string) {
+	onHosts(t, "server", func(t *testing.T, host string) {
 		t.Helper()
 		w := newWorld(t, host, []string{`"prod", "applyBy": "root"`})
 		w.react = hosts[host](w)

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package scenarios_test
 
 import (
@@ -85,7 +87,7 @@ var rewrites = []struct {
 		w.ship("prod", "a", "third")
 		w.audited("the branch was rewritten", "its approvals cannot be checked")
 	}},
-	{"an open pull request brings a replaced merge back", "only server", `"applyBy": "root"`, func(w *world) {
+	{"an open pull request brings a replaced merge back", "only server soak", `"applyBy": "root"`, func(w *world) {
 		w.ship("prod", "b", "second")
 		before := w.head()
 		replaced := w.propose("a", "second")
@@ -176,13 +178,11 @@ var rewrites = []struct {
 func TestRewrittenHistory(t *testing.T) {
 	t.Parallel()
 	for _, s := range rewrites {
-		t.Run(s.name, func(t *testing.T) {
-			onHosts(t, s.hosts, func(t *testing.T, host string) {
-				t.Helper()
-				w := newWorld(t, host, []string{`"prod", ` + s.env})
-				w.react = hosts[host](w)
-				s.play(w)
-			})
+		runCase(t, s.name, s.hosts, func(t *testing.T, host string) {
+			t.Helper()
+			w := newWorld(t, host, []string{`"prod", ` + s.env})
+			w.react = hosts[host](w)
+			s.play(w)
 		})
 	}
 }

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package scenarios_test
 
 import (
@@ -58,7 +60,7 @@ var ruleScenarios = []struct {
 		adds := w.open(w.forge.User("bob"), "owners", map[string]string{"chant.workspace.json": misspelt, "OWNERS": "/roots/ @sce\n"})
 		w.noted(adds, "prod", "Warning: the account sce does not exist")
 	}},
-	{"a later merge does not stand in for a file owner", "server job", `"applyBy": "root"`, byTeams, func(w *world) {
+	{"a later merge does not stand in for a file owner", "server", `"applyBy": "root"`, byTeams, func(w *world) {
 		p := w.withSizes("second", "1")
 		w.noted(p, "prod", "1 of `@sec`, by rule `teams of roots/a/prod.tfvars`")
 		w.say(p, remark{"dba", w.line(p, "prod", "pr-1"), counted("")})
@@ -92,7 +94,7 @@ var ruleScenarios = []struct {
 		w.status(early, "chant/apply", "success", "applied")
 		w.holds("a", "second")
 	}},
-	{"a file owner approves only the merge that changed it", "server", `"applyBy": "environment"`, byTeams, func(w *world) {
+	{"a file owner approves only the merge that changed it", "soak", `"applyBy": "environment"`, byTeams, func(w *world) {
 		blocker := w.propose("b", "second")
 		w.merge(blocker)
 		p := w.withSizes("second", "1")
@@ -109,7 +111,7 @@ var ruleScenarios = []struct {
 		w.holds("a", "third")
 		w.audited("dba for rule teams of a")
 	}},
-	{"a file keeps its owner until they give it up", "poller", `"applyBy": "root"`, byTeams, func(w *world) {
+	{"a file keeps its owner until they give it up", "soak", `"applyBy": "root"`, byTeams, func(w *world) {
 		p := w.withSizes("second", "1")
 		line := w.line(p, "prod", "pr-1")
 		w.say(p, remark{"dba", line, counted("")}, remark{"sec", line, counted("")})
@@ -139,7 +141,7 @@ var ruleScenarios = []struct {
 		w.holds("b", "public")
 		w.audited(`sec waived "a: its command exited with 1"`, `sec waived "b: `)
 	}},
-	{"a waiver outlasts other roots and commits", "server", `"applyBy": "root"`, noPublic, func(w *world) {
+	{"a waiver outlasts other roots and commits", "soak", `"applyBy": "root"`, noPublic, func(w *world) {
 		p, other := w.propose("a", "public"), w.propose("b", "public")
 		w.say(other, remark{"alice", w.line(other, "prod", "pr-2"), counted("")})
 		w.merge(p)
@@ -159,7 +161,7 @@ var ruleScenarios = []struct {
 		w.holds("b", "first")
 		w.audited(`sec waived "a: `)
 	}},
-	{"a waiver outlasts an unapproved merge", "server job", `"applyBy": "root"`, noPublic, func(w *world) {
+	{"a waiver outlasts an unapproved merge", "server", `"applyBy": "root"`, noPublic, func(w *world) {
 		earlier := w.propose("b", "second")
 		w.merge(earlier)
 		p := w.propose("a", "public") // its plan shows b too, until that applies
@@ -186,7 +188,7 @@ var ruleScenarios = []struct {
 		w.noted(p, "prod", "It needs only what is listed below.")
 		w.holds("a", "first")
 	}},
-	{"an owner who approves after the merge is named", "server", `"applyBy": "root", "approvers": ["FORGE:alice"]`, byTeams, func(w *world) {
+	{"an owner who approves after the merge is named", "soak", `"applyBy": "root", "approvers": ["FORGE:alice"]`, byTeams, func(w *world) {
 		p := w.propose("a", "second")
 		w.merge(p)
 		w.say(p, remark{"dba", w.line(p, "prod", "green-"), counted("")})
@@ -222,7 +224,7 @@ var ruleScenarios = []struct {
 		w.holds("a", "public")
 		w.audited("nobody approved")
 	}},
-	{"a merge approves only what its note showed", "server job", `"minApprovals": 0`, "", func(w *world) {
+	{"a merge approves only what its note showed", "server", `"minApprovals": 0`, "", func(w *world) {
 		p := w.propose("a", "second")
 		w.noted(p, "prod", ": merging approves this plan")
 		w.check(os.WriteFile(w.state("a"), []byte(`"drifted"`), 0o600))
@@ -232,7 +234,7 @@ var ruleScenarios = []struct {
 		w.say(p, remark{"alice", line, counted("")})
 		w.status(p, "chant/apply", "success", "applied")
 	}},
-	{"rules removed by a direct push", "server", `"minApprovals": 2`, noPublic, func(w *world) {
+	{"rules removed by a direct push", "soak", `"minApprovals": 2`, noPublic, func(w *world) {
 		first := w.open(w.forge.User("bob"), "first", map[string]string{"README.md": "hello"})
 		w.merge(first)
 		w.status(first, "chant/apply", "success", "nothing to apply")
@@ -253,7 +255,7 @@ var ruleScenarios = []struct {
 		w.merge(accept)
 		w.noted(w.propose("b", "public"), "prod", ": merging approves this plan")
 	}},
-	{"approvers replaced without an approval", "server", `"approvers": ["FORGE:alice"]`, "", func(w *world) {
+	{"approvers replaced without an approval", "soak", `"approvers": ["FORGE:alice"]`, "", func(w *world) {
 		replaced := strings.Replace(forgetest.Must(w.repo.ReadFile("main", "chant.workspace.json")), ":alice", ":dba", 1)
 		w.merge(w.open(w.forge.User("bob"), "replace", map[string]string{"chant.workspace.json": replaced}))
 		p := w.propose("a", "second")
@@ -276,20 +278,18 @@ var ruleScenarios = []struct {
 func TestRules(t *testing.T) {
 	t.Parallel()
 	for _, s := range ruleScenarios {
-		t.Run(s.name, func(t *testing.T) {
-			onHosts(t, s.hosts, func(t *testing.T, host string) {
-				t.Helper()
-				w := newWorld(t, host, []string{`"prod", ` + s.env}, func(w *world, files map[string]string) {
-					declared := strings.Replace(files["chant.workspace.json"], `"envs"`, s.rules+`"envs"`, 1)
-					files["chant.workspace.json"] = strings.ReplaceAll(declared, "FORGE", strings.Replace(w.forge.URL(), "http://", "github@", 1))
-					files["CODEOWNERS"], files["policy/check.sh"] = "/roots/ @sec\n/roots/a/ @acme/data\n*.tfvars @sec\n", checkSh
-				})
-				w.repo.SetPermission(w.forge.User("sec"), "write")
-				w.repo.SetPermission(w.forge.User("dba"), "write")
-				w.forge.Team("acme", "data").Add(w.forge.User("dba"))
-				w.react = hosts[host](w)
-				s.play(w)
+		runCase(t, s.name, s.hosts, func(t *testing.T, host string) {
+			t.Helper()
+			w := newWorld(t, host, []string{`"prod", ` + s.env}, func(w *world, files map[string]string) {
+				declared := strings.Replace(files["chant.workspace.json"], `"envs"`, s.rules+`"envs"`, 1)
+				files["chant.workspace.json"] = strings.ReplaceAll(declared, "FORGE", strings.Replace(w.forge.URL(), "http://", "github@", 1))
+				files["CODEOWNERS"], files["policy/check.sh"] = "/roots/ @sec\n/roots/a/ @acme/data\n*.tfvars @sec\n", checkSh
 			})
+			w.repo.SetPermission(w.forge.User("sec"), "write")
+			w.repo.SetPermission(w.forge.User("dba"), "write")
+			w.forge.Team("acme", "data").Add(w.forge.User("dba"))
+			w.react = hosts[host](w)
+			s.play(w)
 		})
 	}
 }

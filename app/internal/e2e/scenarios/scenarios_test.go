@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 // Package scenarios_test runs one table of histories against the server, CI jobs and the poller.
 // Everything is in this process but git and a stand-in for Terraform.
 package scenarios_test
@@ -61,7 +63,8 @@ type scenario struct {
 	play        func(w *world)
 }
 
-var scenarios = []scenario{
+// racedScenarios have the most concurrent work.
+var racedScenarios = []scenario{
 	{"commands on an open pull request", "server job poller", []string{`"prod", "blockMerge": true, "requireReview": true`}, nil, func(w *world) {
 		p := w.propose("a", "second")
 		earlier, oldHead := w.line(p, "prod", "pr-1"), p.Head()
@@ -132,7 +135,33 @@ var scenarios = []scenario{
 		w.holds("a", "second")
 		w.holds("b", "second")
 	}},
-	{"a revocation by the pull request's name after the merge", "server job", []string{`"prod", "minApprovals": 2`}, nil, func(w *world) {
+	{"one Approve on a busy day", "only server", []string{byRoot + `, "approveOnReview": true, "requireReview": true`}, bReadsA, func(w *world) {
+		first := w.propose("b", "second")
+		w.isShort(w.noted(first, "prod", "Press **Approve**"))
+		w.review("alice", first, "APPROVE")
+		w.isShort(w.noted(first, "prod", "Merge when ready"))
+		w.say(first, remark{"alice", "chant freeze prod b --reason release", counted("")})
+		w.merge(first)
+		w.noted(first, "prod", "is frozen by")
+
+		second := w.propose("a", "second")
+		w.noted(second, "prod", "**Inherited from #1**")
+		w.say(first, remark{"alice", "chant unfreeze prod b", counted("")})
+		w.isShort(w.noted(first, "prod", ": applied"))
+		w.lacks(w.noted(second, "prod", "Earlier plans of this pull request"), "**Inherited")
+		w.review("alice", second, "APPROVE")
+		w.noted(second, "prod", ": approved by `alice`")
+
+		w.review("robot-admin", second, "REQUEST_CHANGES")
+		w.lacks(w.noted(second, "prod", "Resolve the changes that `@robot-admin` requested"), "Merge when ready")
+		w.status(second, "chant/plan", "success", "changes requested by robot-admin")
+		w.review("robot-admin", second, "APPROVE")
+		w.noted(second, "prod", "Merge when ready")
+	}},
+}
+
+var scenarios = []scenario{
+	{"a revocation by the pull request's name after the merge", "server", []string{`"prod", "minApprovals": 2`}, nil, func(w *world) {
 		p := w.propose("a", "second")
 		w.line(p, "prod", "pr-1")
 		w.merge(p)
@@ -145,7 +174,7 @@ var scenarios = []scenario{
 		w.say(p, remark{"reader", "chant explain", counted("waits")})
 		w.holds("a", "first")
 	}},
-	{"a failed apply waits for a person", "server poller", []string{`"prod"`}, nil, func(w *world) {
+	{"a failed apply waits for a person", "server", []string{`"prod"`}, nil, func(w *world) {
 		p := w.propose("a", "second")
 		w.say(p, remark{"alice", w.line(p, "prod", "pr-1"), counted("")})
 		repair := w.failApplies("a")
@@ -162,7 +191,7 @@ var scenarios = []scenario{
 		w.status(p, "chant/apply", "success", "applied")
 		w.holds("a", "second")
 	}},
-	{"pull requests of bots", "server job", []string{`"prod"`}, nil, func(w *world) {
+	{"pull requests of bots", "server", []string{`"prod"`}, nil, func(w *world) {
 		web := w.open(w.forge.Bot("dependabot[bot]"), "web", map[string]string{"web/package.json": "{}"})
 		w.status(web, "chant/plan", "success", "no root is affected")
 		w.line(w.open(w.forge.Bot("renovate[bot]"), "trusted", root("a", "second")), "prod", "pr-2")
@@ -184,7 +213,7 @@ var scenarios = []scenario{
 		w.react(pushed, p)
 		w.noted(p, "prod", ": nothing to plan")
 	}},
-	{"a revert before the apply", "server poller", []string{`"prod"`}, nil, func(w *world) {
+	{"a revert before the apply", "server", []string{`"prod"`}, nil, func(w *world) {
 		files := root("a", "second")
 		files["dev/notes.md"] = "not reverted"
 		p, hotfix := w.open(w.forge.User("bob"), "both", files), w.propose("b", "second")
@@ -223,16 +252,25 @@ var scenarios = []scenario{
 
 func TestScenarios(t *testing.T) {
 	t.Parallel()
-	for _, s := range slices.Concat(scenarios, stories, withdrawals, besideTheServer) {
-		t.Run(s.name, func(t *testing.T) {
-			onHosts(t, s.hosts, func(t *testing.T, host string) {
-				t.Helper()
-				w := newWorld(t, host, s.envs, s.edit)
-				w.watchNotes()
-				w.react = hosts[host](w)
-				s.play(w)
-				w.checkProperties()
-			})
+	playAll(t, slices.Concat(scenarios, stories, withdrawals, besideTheServer))
+}
+
+// CI runs this test under the race detector.
+func TestRacedScenarios(t *testing.T) {
+	t.Parallel()
+	playAll(t, racedScenarios)
+}
+
+func playAll(t *testing.T, all []scenario) {
+	t.Helper()
+	for _, s := range all {
+		runCase(t, s.name, s.hosts, func(t *testing.T, host string) {
+			t.Helper()
+			w := newWorld(t, host, s.envs, s.edit)
+			w.watchNotes()
+			w.react = hosts[host](w)
+			s.play(w)
+			w.checkProperties()
 		})
 	}
 }

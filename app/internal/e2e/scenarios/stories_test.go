@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package scenarios_test
 
 import (
@@ -69,7 +71,7 @@ func (w *world) isShort(body string) {
 
 // stories are about what overlapping pull requests say of each other.
 var stories = []scenario{
-	{"a hotfix below a frozen root", "server job", []string{byRoot}, bReadsA, func(w *world) {
+	{"a hotfix below a frozen root", "server", []string{byRoot}, bReadsA, func(w *world) {
 		held := w.approved("b", "second")
 		w.say(held, remark{"alice", "chant freeze prod b --reason release", counted("")})
 		w.merge(held)
@@ -114,7 +116,7 @@ var stories = []scenario{
 		w.say(unapproved, remark{"alice", w.line(unapproved, "prod", "green-"), counted("")})
 		w.status(blocked, "chant/apply", "success", "applied: 1 root")
 	}},
-	{"a failure of another's root in a whole apply", "server poller", []string{`"prod"`}, nil, func(w *world) {
+	{"a failure of another's root in a whole apply", "server", []string{`"prod"`}, nil, func(w *world) {
 		fine, failing := w.approved("a", "second"), w.approved("b", "second")
 		repair := w.failApplies("b")
 		w.merge(fine, failing)
@@ -124,29 +126,6 @@ var stories = []scenario{
 		repair()
 		w.say(failing, remark{"alice", "chant apply", counted("")})
 		w.status(failing, "chant/apply", "success", "applied: 1 root, 1 resource changed")
-	}},
-	{"one Approve on a busy day", "only server", []string{byRoot + `, "approveOnReview": true, "requireReview": true`}, bReadsA, func(w *world) {
-		first := w.propose("b", "second")
-		w.isShort(w.noted(first, "prod", "Press **Approve**"))
-		w.review("alice", first, "APPROVE")
-		w.isShort(w.noted(first, "prod", "Merge when ready"))
-		w.say(first, remark{"alice", "chant freeze prod b --reason release", counted("")})
-		w.merge(first)
-		w.noted(first, "prod", "is frozen by")
-
-		second := w.propose("a", "second")
-		w.noted(second, "prod", "**Inherited from #1**")
-		w.say(first, remark{"alice", "chant unfreeze prod b", counted("")})
-		w.isShort(w.noted(first, "prod", ": applied"))
-		w.lacks(w.noted(second, "prod", "Earlier plans of this pull request"), "**Inherited")
-		w.review("alice", second, "APPROVE")
-		w.noted(second, "prod", ": approved by `alice`")
-
-		w.review("robot-admin", second, "REQUEST_CHANGES")
-		w.lacks(w.noted(second, "prod", "Resolve the changes that `@robot-admin` requested"), "Merge when ready")
-		w.status(second, "chant/plan", "success", "changes requested by robot-admin")
-		w.review("robot-admin", second, "APPROVE")
-		w.noted(second, "prod", "Merge when ready")
 	}},
 	{"approvals that end during a freeze", "only server", []string{byRoot + `, "approveOnReview": true, "requireReview": true`}, nil, func(w *world) {
 		const lapsed = "also needs an approval"
@@ -176,7 +155,7 @@ var stories = []scenario{
 		w.holds("a", "first")
 		w.holds("b", "first")
 	}},
-	{"a denial and a pull request that inherits it", "server job", []string{byRoot}, func(w *world, files map[string]string) { bReadsA(w, files); denyAll(w, files) }, func(w *world) {
+	{"a denial and a pull request that inherits it", "server", []string{byRoot}, func(w *world, files map[string]string) { bReadsA(w, files); denyAll(w, files) }, func(w *world) {
 		denied := w.propose("b", "second")
 		w.status(denied, "chant/plan", "failure", "denied by policy guard in b")
 		waive := regexp.MustCompile(`(?m)^chant waive .*`).FindString(w.noted(denied, "prod", "chant waive"))

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package scenarios_test
 
 import (
@@ -71,7 +73,7 @@ func receiver(w *world) (received func() []string) {
 
 func TestPeopleAreToldOnce(t *testing.T) {
 	const waits, failed = "@alice: the apply of `a` for `prod` waits for an approval", "@bob: the apply of `a` for `prod` failed"
-	onHosts(t, "server job", func(t *testing.T, host string) {
+	onHosts(t, "server", func(t *testing.T, host string) {
 		t.Helper()
 		w := newWorld(t, host, []string{`"prod"`})
 		alice := "github@" + strings.TrimPrefix(w.forge.URL(), "http://") + ":alice"
@@ -168,22 +170,4 @@ func TestARevokedOwnerIsMissingAgain(t *testing.T) {
 			approveAndRevoke("green-")
 		}
 	})
-}
-
-func TestALaterFixSupersedesAFailedChange(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, "job", []string{`"prod", "applyBy": "root"`})
-	w.react = jobs(w)
-	repair := w.failApplies("a")
-	first := w.propose("a", "second")
-	w.say(first, remark{"alice", w.line(first, "prod", "pr-1"), counted("")})
-	w.merge(first)
-	repair()
-	fix := w.propose("a", "third")
-	w.say(fix, remark{"alice", w.line(fix, "prod", "pr-2"), counted("")})
-	w.merge(fix)
-	w.noted(fix, "prod", "1 updated in 1 root")
-	w.noted(first, "prod", ": superseded")
-	w.lacks(w.noted(first, "prod", "**failed:** update"), "To revoke")
-	w.told(first, string(alerts.Superseded))
 }

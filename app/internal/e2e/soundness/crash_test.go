@@ -1,10 +1,11 @@
+//go:build e2e || soak
+
 package soundness_test
 
 import (
 	"fmt"
 	"slices"
 	"strings"
-	"testing"
 
 	"github.com/chant-bot/chant/engine/record"
 	"github.com/chant-bot/chant/forges/forgetest"
@@ -111,23 +112,6 @@ func applyRecord(w *world) func(request) bool {
 // lanes is in how many loops the faults are dealt out: several strike one loop,
 // one after the other, each on the server that came after the one before.
 const lanes = 4
-
-// Whatever is killed or lost, and whenever, the loop ends as it ends without.
-func TestAKilledServerEndsWhereOneThatLivedEnds(t *testing.T) {
-	t.Parallel()
-	for lane := range lanes {
-		t.Run(fmt.Sprintf("loop %d", lane+1), func(t *testing.T) {
-			t.Parallel()
-			var struck []fault
-			for i := lane; i < len(faults); i += lanes {
-				struck = append(struck, faults[i])
-			}
-			w := newWorld(t, project{roots: []root{{name: "app", tf: plain("one")}}}, settings{})
-			w.start()
-			w.ended(w.crashes(struck), "two")
-		})
-	}
-}
 
 // crashes plays the loop with faults in it.
 func (w *world) crashes(faults []fault) *forgetest.Pull {

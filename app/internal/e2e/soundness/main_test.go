@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 // Package soundness_test proves the promise of the product on the real server,
 // real git and real terraform: what was approved is what applies, whatever is
 // killed, lost, doubled, reordered or forged. It looks at the server

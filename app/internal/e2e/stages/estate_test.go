@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 // Package stages_test runs the stages on real git repositories, with a planner and a forge in memory.
 package stages_test
 

@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package stages_test
 
 import (
@@ -163,15 +165,6 @@ func TestEveryGuardOnEveryPath(t *testing.T) {
 		}
 	}
 	tryCentralColumn(t, centralQuorum)
-}
-
-func TestTheOtherCentralGuardsOnEveryPath(t *testing.T) {
-	t.Parallel()
-	for guard := range centralGuards {
-		if guard != centralQuorum {
-			tryCentralColumn(t, guard)
-		}
-	}
 }
 
 const centralQuorum = "central quorum"

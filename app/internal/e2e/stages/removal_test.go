@@ -1,3 +1,5 @@
+//go:build e2e || soak
+
 package stages_test
 
 import (
@@ -9,6 +11,7 @@ import (
 	"github.com/chant-bot/chant/app/internal/host/stagetest"
 	"github.com/chant-bot/chant/app/internal/stages/applying"
 	"github.com/chant-bot/chant/engine/drivers/git/gittest"
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/engine/rootstate"
 )
 
@@ -296,9 +299,13 @@ func TestRemovals(t *testing.T) {
 	runInBothModes(t, removalHistories)
 }
 
+// runInBothModes plays histories by root. The soak repeats them with environments that apply as a whole.
 func runInBothModes(t *testing.T, cases map[string]func(*estate)) {
 	t.Helper()
 	runByRoot(t, "", cases)
+	if !testenv.Soak {
+		return
+	}
 	for name, play := range cases {
 		t.Run(name+" by environment", func(t *testing.T) {
 			t.Parallel()

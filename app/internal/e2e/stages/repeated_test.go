@@ -1,8 +1,11 @@
+//go:build e2e || soak
+
 package stages_test
 
 import (
 	"testing"
 
+	"github.com/chant-bot/chant/engine/drivers/testenv"
 	"github.com/chant-bot/chant/engine/report"
 )
 
@@ -33,6 +36,9 @@ func TestAPullRequestThatRepeatsAnUnapprovedEdit(t *testing.T) {
 		},
 	} {
 		for _, applyBy := range []string{"root", "environment"} {
+			if applyBy == "environment" && !testenv.Soak {
+				continue
+			}
 			t.Run(name+" by "+applyBy, func(t *testing.T) {
 				t.Parallel()
 				e := newEstate(t, "b", "c")

@@ -1,9 +1,10 @@
-//go:build e2e
+//go:build e2e || soak
 
 package kubectl
 
 import (
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -37,13 +38,19 @@ func startCluster(t *testing.T) cluster {
 func TestCluster(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t)
-	for name, test := range map[string]func(cluster, *testing.T){
-		"conformance": cluster.conformance, "application": cluster.application, "prune": cluster.prune,
-		"ownership": cluster.ownership, "limited rights": cluster.limitedRights, "errors": cluster.errors,
-		"takeover": cluster.takeover, "recreate": cluster.recreate, "removal": cluster.removal, "delete races": cluster.deleteRaces,
-		"move": cluster.move, "wait": cluster.waiting, "first rollout": cluster.firstRollout,
-		"job": cluster.job, "expiring job": cluster.expiringJob, "upstream": cluster.upstream,
-	} {
+	cases := map[string]func(cluster, *testing.T){
+		"conformance": cluster.conformance, "prune": cluster.prune, "errors": cluster.errors,
+		"recreate": cluster.recreate, "removal": cluster.removal, "move": cluster.move,
+		"wait": cluster.waiting, "job": cluster.job, "upstream": cluster.upstream,
+	}
+	if testenv.Soak {
+		maps.Copy(cases, map[string]func(cluster, *testing.T){
+			"application": cluster.application, "ownership": cluster.ownership, "limited rights": cluster.limitedRights,
+			"takeover": cluster.takeover, "delete races": cluster.deleteRaces,
+			"first rollout": cluster.firstRollout, "expiring job": cluster.expiringJob,
+		})
+	}
+	for name, test := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			test(c, t)

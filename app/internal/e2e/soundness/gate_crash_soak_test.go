@@ -1,0 +1,65 @@
+//go:build soak
+
+package soundness_test
+
+import "testing"
+
+// The same at the gate of a green commit: it is asked once, a refusal is said
+// once, and an approval counts once.
+func TestAKilledServerAsksRefusesAndCountsOnce(t *testing.T) {
+	t.Parallel()
+	loops := map[string][3][]fault{
+		"before": {
+			{{name: "before the gate's pending fact is pushed", request: gated, when: before}},
+			{{name: "before the refusal is said", request: api("POST", "/issues/1/comments$", "chant-answer"), when: before}},
+			{{name: "before the gate's approval is pushed", request: gated, when: before}, {name: "before the attempt is pushed", request: attempt, when: before}},
+		},
+		"after": {
+			{{name: "after the gate's pending fact was pushed", request: gated, when: after}},
+			{{name: "after the refusal was said", request: api("POST", "/issues/1/comments$", "chant-answer"), when: after}},
+			{{name: "after the gate's approval was pushed", request: gated, when: after}, {name: "after terraform applied", command: "apply", place: "end"}},
+		},
+		"late": {
+			{{name: "the pending fact's push ends after the restart", request: gated, when: before, late: true}},
+			{{name: "the answer to the refusal is lost", request: api("POST", "/issues/1/comments$", "chant-answer"), when: after, lost: true}},
+			{{name: "the approval's push ends after the restart", request: gated, when: before, late: true}, {name: "the attempt's push ends after the restart", request: attempt, when: before, late: true}},
+		},
+	}
+	for name, faults := range loops {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t, oneRoot(), settings{})
+			carol := w.Forge.User("carol")
+			w.Repo.SetPermission(carol, "read")
+			w.start()
+			w.idle()
+			pr := w.propose("two", tf("app", plain("two")))
+			w.awaitStatus(pr.Head(), "chant/plan", "success", "planned")
+			merge := w.merged(pr, "merge")
+			w.struck(faults[0], func() { w.green(merge) })
+			w.awaitStatus(pr.Head(), "chant/apply", "pending", "not covered")
+			line := w.line(pr, "green-"+merge[:12])
+			w.struck(faults[1], func() { must(w.Forge.As(carol).Comment(pr, line))(t) })
+			w.await("the refusal", func() bool { return w.answers() == 1 })
+			w.idle()
+			w.struck(faults[2], func() { must(w.Forge.As(w.Alice).Comment(pr, line))(t) })
+			w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
+			w.awaitNote(pr, "applied")
+			w.idle()
+
+			w.holds("app", "two")
+			if n := w.tool.runs("apply"); n != 1 {
+				t.Errorf("terraform applied %d times", n)
+			}
+			if lines := w.gateLines("green-" + merge[:12]); len(lines) != 2 {
+				t.Errorf("the gate has the lines %+v, want that it waited and that it was approved", lines)
+			}
+			if n := w.answers(); n != 1 {
+				t.Errorf("%d answers, want the refusal", n)
+			}
+			w.statusesOnce(pr)
+			w.server.stop()
+			w.settled()
+		})
+	}
+}

@@ -1,0 +1,182 @@
+//go:build soak
+
+package soundness_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// A change that reaches a component and the reader of its output is planned together,
+// approved once and applied in one run, in which the value reaches its reader.
+func TestAChangeOfWhatIsReadIsApprovedOnce(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, grouped(), settings{})
+	w.start()
+	for _, value := range []string{"two", "three"} {
+		pr := w.changeBoth(value)
+		w.approved(pr)
+		w.green(w.merged(pr, "merge"))
+		w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
+		w.holds("net", value)
+		w.holds("app", "reads "+value)
+		if note := w.note(pr); !strings.Contains(note, "one group") || strings.Contains(note, "Round") {
+			t.Errorf("the note of %s says\n%s", value, note)
+		}
+	}
+	w.eachOnce("net", "app")
+}
+
+// A member of a group fails half way: the others end as they did, and the next apply
+// is of a smaller group under the approval there was.
+func TestWhatAGroupLeftIsASmallerGroup(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, project{groups: true, roots: []root{
+		{name: "net", tf: plain("one")}, {name: "app", tf: reader, vars: readsFrom("net")}, {name: "edge", tf: reader, vars: readsFrom("app")},
+	}}, settings{})
+	w.start()
+	word := filepath.Join(w.State, "word.tfstate")
+	pr := w.propose("two", map[string]string{
+		"roots/net/main.tf": plain("two"), "roots/app/main.tf": late("two", word), "roots/edge/main.tf": reader + "# two\n",
+	})
+	w.approved(pr)
+	merge := w.merged(pr, "merge")
+	w.green(merge)
+	w.awaitStatus(pr.Head(), "chant/apply", "failure", "app")
+	w.holds("net", "two")
+	w.holds("app", "reads two")
+	w.holds("edge", "")
+	before := must(os.ReadFile(w.StateFile("net")))(t)
+
+	if err := os.WriteFile(word, []byte(aWord), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	must(w.Forge.As(w.Alice).Comment(pr, "chant apply"))(t)
+	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
+	w.holds("edge", "reads reads two two and more")
+	w.eachOnce("net", "app", "edge")
+	if n := w.tool.runs("apply"); n != 2 {
+		t.Errorf("terraform applied %d times, want twice", n)
+	}
+	if after := must(os.ReadFile(w.StateFile("net")))(t); string(after) != string(before) {
+		t.Error("net, which had applied, was applied again")
+	}
+	w.awaitNote(pr, "planned with `edge` as one group")
+	if got := w.applied("prod"); got != merge {
+		t.Errorf("the ledger says %q was applied, want %q", got, merge)
+	}
+}
+
+// A value that a member reads from outside its group moved since the plan: the whole
+// group is held, planned again, and applied once its round is approved.
+func TestAMovedInputHoldsAWholeGroupBack(t *testing.T) {
+	t.Parallel()
+	p := grouped()
+	p.roots[1].tf, p.roots[1].vars = both, object{"from": readsFrom("net")["from"], "zone": readsFrom("dns")["from"]}
+	p.roots = append(p.roots, root{name: "dns", tf: plain("one")})
+	w := newWorld(t, p, settings{})
+	if err := os.WriteFile(w.StateFile("dns"), []byte(dnsState("here")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	w.start()
+	pr := w.propose("two", map[string]string{"roots/net/main.tf": plain("two"), "roots/app/main.tf": both + "# two\n"})
+	w.approved(pr)
+	merge := w.merged(pr, "merge")
+	planned := w.tool.at(t, "plan", "end") // a show may still be that of the pull request's text plan
+	w.green(merge)
+	planned.wait(w.ctx)
+	if err := os.WriteFile(w.StateFile("dns"), []byte(dnsState("there")), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	planned.release()
+	w.awaitRound(pr, "pr-apply-round-2")
+	w.holds("net", "")
+	w.holds("app", "")
+	w.awaitNote(pr, "`app` reads `dns.value`: planned with `\"here\"`, now `\"there\"`")
+	w.approveRound(pr, merge, "pr-apply-round-2")
+	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
+	w.holds("net", "two")
+	w.holds("app", "reads two in there")
+	w.eachOnce("net", "app")
+	if n := w.tool.runs("apply"); n != 1 {
+		t.Errorf("terraform applied %d times, want once", n)
+	}
+}
+
+// The key of the journals is gone: what a killed server left is refused by name, stays
+// as it is, and ends once the key is there again.
+func TestAJournalWithoutItsKeyWaits(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, grouped(), settings{})
+	w.start()
+	pr := w.changeBoth("two")
+	w.approved(pr)
+	merge := w.merged(pr, "merge")
+	applied := w.tool.at(t, "apply", "end")
+	w.green(merge)
+	applied.wait(w.ctx)
+	w.server.kill()
+	applied.release()
+	key := filepath.Join(w.Dir, "server", "groups.key")
+	text := must(os.ReadFile(key))(t)
+	if err := os.Remove(key); err != nil {
+		t.Fatal(err)
+	}
+	w.start()
+	w.watch.Busy = true
+	w.awaitLog("reading the journal of a group")
+	w.watch.Busy = false
+	if n := len(w.journals()); n != 1 {
+		t.Fatalf("%d journals are left, want the one there was", n)
+	}
+	w.holds("app", "") // what applied is in the journal still
+	w.server.kill()
+	if err := os.WriteFile(key, text, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	w.start()
+	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
+	w.holds("net", "two")
+	w.holds("app", "reads two")
+	w.eachOnce("net", "app")
+	if n := w.tool.runs("apply"); n != 1 {
+		t.Errorf("terraform applied %d times, want once", n)
+	}
+}
+
+// The database is gone, and with it the run: the next apply of the environment gives
+// the members of the group their states before it plans, under a key that the operator
+// keeps.
+func TestAJournalNobodyWorksOnIsEndedByTheNextApply(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, grouped(), settings{more: "groupKey: env:GROUP_KEY\n", env: []string{"GROUP_KEY=" + strings.Repeat("5a", 32)}})
+	w.start()
+	pr := w.changeBoth("two")
+	w.approved(pr)
+	merge := w.merged(pr, "merge")
+	applied := w.tool.at(t, "apply", "end")
+	w.green(merge)
+	applied.wait(w.ctx)
+	w.server.kill()
+	applied.release()
+	for _, file := range must(filepath.Glob(filepath.Join(w.Dir, "server", "chant.db*")))(t) {
+		if err := os.Remove(file); err != nil {
+			t.Fatal(err)
+		}
+	}
+	w.start()
+	w.watch.Busy = true // no job recovers a group
+	w.awaitLog("found an interrupted group apply")
+	w.watch.Busy = false
+	w.green(merge)
+	w.awaitStatus(merge, "chant/apply", "success", "applied: 2 roots")
+	w.awaitNote(pr, "| `net` | applied | 1 | 0 | 0 | 0 | #1")
+	w.holds("net", "two")
+	w.holds("app", "reads two")
+	w.eachOnce("net", "app")
+	if n := w.tool.runs("apply"); n != 1 {
+		t.Errorf("terraform applied %d times, want once", n)
+	}
+}

@@ -1,0 +1,65 @@
+//go:build soak
+
+package app_test
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// A provider that fails half way is a failed run; what it made stays, and the next
+// apply makes the rest.
+func TestAProviderThatFailsHalfWayIsAFailedRun(t *testing.T) {
+	t.Parallel()
+	w, cloud, tune := newCloudWorld(t)
+	defer w.serveTuned(tune)()
+	fails := filepath.Join(cloud, "second.fails")
+	if err := os.WriteFile(fails, []byte("before create"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	pr := w.proposeTargets(cloud, "first", "second")
+	w.approved(pr, "pr-1")
+	w.green(w.merge(pr))
+	w.awaitStatus(pr.Head(), "chant/apply", "failure", "app")
+	w.await("why, in the note", func() bool { return strings.Contains(w.notes(), "the cloud refuses to create second") })
+	if !made(cloud, "first") || made(cloud, "second") {
+		t.Errorf("first is made: %v, second: %v", made(cloud, "first"), made(cloud, "second"))
+	}
+	if err := os.Remove(fails); err != nil {
+		t.Fatal(err)
+	}
+	w.said(pr, "chant apply")
+	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
+	if !made(cloud, "second") {
+		t.Error("the rest was not made")
+	}
+}
+
+// A slow apply is nobody's reason to break it off: a server that is told to stop lets
+// it end, and the next one knows how.
+func TestAnApplyThatIsUnderWayWhenTheServerStopsIsNotBrokenOff(t *testing.T) {
+	t.Parallel()
+	w, cloud, tune := newCloudWorld(t)
+	stop := w.serveTuned(tune)
+	here, on := pipe(t, filepath.Join(cloud, "slow.here")), pipe(t, filepath.Join(cloud, "slow.on"))
+	pr := w.proposeTargets(cloud, "slow")
+	w.approved(pr, "pr-1")
+	w.green(w.merge(pr))
+	reached(w.ctx, t, here)
+	w.watch.Busy = true
+	stopped := make(chan struct{})
+	go func() { defer close(stopped); stop() }()
+	w.await("the server to begin its stop", func() bool { return w.logged("stopping once the running steps have ended") > 0 })
+	if _, err := on.WriteString("on\n"); err != nil {
+		t.Fatal(err)
+	}
+	<-stopped
+	if !made(cloud, "slow") {
+		t.Error("the apply was broken off")
+	}
+	defer w.serveTuned(tune)()
+	w.watch.Busy = false
+	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")
+}
