@@ -54,7 +54,6 @@ type RunOptions struct {
 func (o RunOptions) check(h *Host) error {
 	switch o.Isolation {
 	case "", exec.WallAuto, exec.WallBwrap, exec.WallLandlock, exec.WallUser, exec.WallNone:
-	case "systemd": // earlier releases accept it until a sandbox is needed
 	default:
 		return Misuse("--isolation %q is unknown; use auto, bwrap, landlock, user or none", o.Isolation)
 	}

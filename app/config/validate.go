@@ -113,8 +113,7 @@ func (c *Config) repositories(v *validator) {
 
 func (c *Config) walls(v *validator) {
 	kinds := []string{"auto", "bwrap", "landlock", "user", "none"}
-	// Earlier releases accept systemd until a sandbox is needed.
-	v.check(slices.Contains(kinds, c.Isolation) || c.Isolation == "systemd", "isolation", "want one of %s", strings.Join(kinds, ", "))
+	v.check(slices.Contains(kinds, c.Isolation), "isolation", "want one of %s", strings.Join(kinds, ", "))
 	for i, path := range c.WritablePaths {
 		key := fmt.Sprintf("writablePaths[%d]", i)
 		v.check(filepath.IsAbs(path), key, "want an absolute path")

@@ -44,7 +44,7 @@ func TestEveryPageIsInAnIndex(t *testing.T) {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(all)) {
-		if strings.HasPrefix(name, "docs/") && !slices.Contains(listed, name) && !slices.Contains(forwarding, name) {
+		if strings.HasPrefix(name, "docs/") && !slices.Contains(listed, name) {
 			t.Errorf("%s: add it to docs/README.md, or to docs/adr/README.md", name)
 		}
 	}

@@ -1,2 +1,0 @@
-# This file has moved to docs/reference/chant.example.yaml.
-{}
