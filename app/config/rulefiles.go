@@ -61,7 +61,7 @@ func (r *Rule) loadSigners() error {
 	if err != nil {
 		return err
 	}
-	signers, err := declare.ParseSigners(string(declare.UTF8(text)), r.Signers)
+	signers, err := declare.ParseSigners(string(text), r.Signers)
 	if err != nil {
 		return err
 	}

@@ -59,8 +59,8 @@ func (c *CodeOwners) Parse(text string, compile func(expr string) (matches func(
 	r := &reader{code: CodeInvalid, file: c.File}
 	c.sum = fmt.Sprintf("%.16x", sha256.Sum256([]byte(text)))
 	if strings.ContainsRune(text, 0) {
-		c.warn(0, "save it as UTF-8", "is not UTF-8 text, so it names no owner")
-		return nil
+		r.fail(0, "", "save it as UTF-8", "is not UTF-8 text")
+		return r.problems.Err()
 	}
 	var section ownersEntry
 	budget := maxExpressions

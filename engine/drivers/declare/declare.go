@@ -9,6 +9,7 @@ package declare
 import (
 	"fmt"
 	"path"
+	"slices"
 	"unicode/utf8"
 
 	"github.com/chant-bot/chant/engine/project"
@@ -61,15 +62,17 @@ func unparseable(file string, line int, next, format string, args ...any) error 
 	return project.Problems{{Code: project.CodeUnparseable, File: file, Line: line, Message: fmt.Sprintf(format, args...), Next: next}}
 }
 
-// invalidUTF8 returns the line of the first byte that is no UTF-8, 0 when all is.
+// invalidUTF8 returns the line of the first byte that is not UTF-8 text, or 0.
+// A zero byte counts, because it is the sign of UTF-16 without a byte order mark.
 func invalidUTF8(data []byte) int {
-	if utf8.Valid(data) {
+	if utf8.Valid(data) && !slices.Contains(data, 0) {
 		return 0
 	}
 	line := 1
 	for len(data) > 0 {
 		r, size := utf8.DecodeRune(data)
-		if r == utf8.RuneError && size == 1 {
+		invalid := r == utf8.RuneError && size == 1
+		if invalid || r == 0 {
 			return line
 		}
 		if r == '\n' {

@@ -38,9 +38,12 @@ var (
 	errSubstitution = errors.New("variables and commands are not expanded; write the value out, or use single quotes for a literal $")
 )
 
-// ParseDotenv returns the assignments in order. The error is an *Error.
+// ParseDotenv returns the assignments in order. The error is a *DotenvError.
 func ParseDotenv(data []byte) ([]DotenvVariable, error) {
 	text := lineEnds.Replace(string(UTF8(data)))
+	if before, _, found := strings.Cut(text, "\x00"); found {
+		return nil, &DotenvError{Line: 1 + strings.Count(before, "\n"), Reason: "the file is not UTF-8 text; save it as UTF-8"}
+	}
 	var out []DotenvVariable
 	for line := 1; text != ""; {
 		v, rest, err := next(text)

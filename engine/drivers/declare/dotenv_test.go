@@ -10,7 +10,7 @@ func TestValues(t *testing.T) {
 	for text, want := range map[string]string{
 		"\ufeffA=b\r\n":                "b",
 		"\xff\xfeA\x00=\x00\xe9\x00":   "é",
-		"\x00A\x00=\x00b":              "b",
+		"\xfe\xff\x00A\x00=\x00b":      "b",
 		"# c\r  export A = b # c\r":    "b",
 		"A=#b#c=d e":                   "#b#c=d e",
 		"A= # none":                    "",
@@ -23,6 +23,18 @@ func TestValues(t *testing.T) {
 		got, err := ParseDotenv([]byte(text))
 		if err != nil || len(got) != 1 || got[0].Name != "A" || got[0].Value != want {
 			t.Errorf("Parse(%q) = %+v, %v; want A=%q", text, got, err, want)
+		}
+	}
+}
+
+func TestUTF16WithoutAByteOrderMarkIsNamed(t *testing.T) {
+	t.Parallel()
+	const text = "A\x00=\x00b\x00"
+	_, dotenvErr := ParseDotenv([]byte(text))
+	_, jsonErr := parseFile([]byte(text), "a.json", false)
+	for _, err := range []error{dotenvErr, jsonErr} {
+		if err == nil || !strings.Contains(err.Error(), "is not UTF-8 text") {
+			t.Errorf("got %v", err)
 		}
 	}
 }

@@ -1,6 +1,7 @@
 package declare
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -29,7 +30,7 @@ func loadRuleFiles(d *project.Declaration, read, readLinked readFunc) error {
 		} else if err != nil {
 			return err
 		}
-		if utf16Order(text) != nil { // UTF-8 keeps its byte order mark, which is part of the rule's hash
+		if bytes.Contains(text, []byte{0}) { // UTF-8 keeps its byte order mark, which is part of the rule's hash
 			text = UTF8(text)
 		}
 		if err := r.CodeOwners.Parse(string(text), compileOwnersPattern); err != nil {

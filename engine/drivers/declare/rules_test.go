@@ -237,7 +237,6 @@ func TestUnusableCodeOwnersLines(t *testing.T) {
 		{"", "/my db/ @dba", `CODEOWNERS:1: nobody can approve as "db/"`},
 		{"", "@dba /db/", `CODEOWNERS:1: "@dba" is read as a path`},
 		{"", "./db/ @dba", `CODEOWNERS:1: "./db/" is read as a literal path`},
-		{"", "\xff\xfe*\x00 ", "CODEOWNERS: is not UTF-8"},
 		{".github/", "* @all\n!/db/", "CODEOWNERS:2: GitHub has no exclusions"},
 		{".gitea/", "db/ @dba", `CODEOWNERS:1: the regular expression "db/" matches no file`},
 		{".gitea/", "db/.*", `CODEOWNERS:1: "db/.*" has no owner`},
@@ -249,6 +248,15 @@ func TestUnusableCodeOwnersLines(t *testing.T) {
 		if got := strings.Join(declare.RuleWarnings(t.TempDir(), &project.Workspace{Declaration: d}), "\n"); !strings.Contains(got, c[2]) {
 			t.Errorf("%q: got %q, want %q", c[1], got, c[2])
 		}
+	}
+}
+
+// Such a file would otherwise name no owner, and so require none.
+func TestCodeOwnersInUTF16NeedsAByteOrderMark(t *testing.T) {
+	t.Parallel()
+	_, err := withRules(`"owners": [{"name": "c", "codeowners": "CODEOWNERS"}]`, "*\x00 \x00@\x00a\x00")
+	if err == nil || !strings.Contains(err.Error(), "CODEOWNERS: is not UTF-8") {
+		t.Errorf("got %v", err)
 	}
 }
 

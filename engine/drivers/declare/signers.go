@@ -50,7 +50,7 @@ func loadSigners(id *project.Identity, read func(path string) ([]byte, bool, err
 	if data, _, err = read(trust.Signers); err != nil {
 		return err
 	}
-	signers, err := ParseSigners(string(UTF8(data)), trust.Signers)
+	signers, err := ParseSigners(string(data), trust.Signers)
 	id.SetSigners(signers, trust)
 	return err
 }
@@ -58,6 +58,7 @@ func loadSigners(id *project.Identity, read func(path string) ([]byte, bool, err
 // ParseSigners reads the allowed signers format of ssh-keygen(1). The file is often shared with
 // git, so a line that chant cannot honour is an error only for the person who signs with it.
 func ParseSigners(text, file string) ([]project.Signer, error) {
+	text = string(UTF8([]byte(text)))
 	// CR ends lines only in a file without LF: elsewhere it could hide a key in a comment.
 	if body := strings.TrimSpace(text); strings.Contains(body, "\r") && !strings.Contains(body, "\n") {
 		if signers, err := ParseSigners(strings.ReplaceAll(text, "\r", "\n"), file); err == nil {
@@ -65,7 +66,7 @@ func ParseSigners(text, file string) ([]project.Signer, error) {
 		}
 	}
 	var signers []project.Signer
-	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
+	for i, line := range strings.Split(text, "\n") {
 		line = strings.TrimSpace(line)
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue

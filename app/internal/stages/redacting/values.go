@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/chant-bot/chant/app/internal/repository"
+	"github.com/chant-bot/chant/engine/drivers/declare"
 	"github.com/chant-bot/chant/engine/drivers/terraform"
 )
 
@@ -19,7 +20,7 @@ const minLength = 4
 
 // ParseValues reads one value from each line that is not blank.
 func ParseValues(text string) (values []string, _ error) {
-	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
+	for i, line := range strings.Split(string(declare.UTF8([]byte(text))), "\n") {
 		switch line = strings.TrimSpace(line); {
 		case line == "" || slices.Contains(values, line):
 		case len(line) < minLength:
