@@ -204,7 +204,7 @@ linters:
         engine:
           files: ["**/engine/**/*.go", "!**/engine/drivers/**", "!$test"]
           list-mode: strict
-          allow: [$gostd, golang.org/x/text, github.com/chant-bot/chant/engine, github.com/chant-bot/chant/internal]
+          allow: [$gostd, golang.org/x/text, golang.org/x/mod/semver, github.com/chant-bot/chant/engine, github.com/chant-bot/chant/internal]
           deny: &impure
             - {pkg: os, desc: engine does no I/O}
             - {pkg: net$, desc: engine does no I/O}

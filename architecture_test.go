@@ -198,7 +198,7 @@ var impure = []string{
 var fromOutside = []string{"Now", "Since", "Until", "After", "AfterFunc", "Tick", "NewTimer", "NewTicker", "Sleep"}
 
 // pureLibraries are the modules of others that do no I/O, and that decisions may use.
-var pureLibraries = []string{"golang.org/x/text"}
+var pureLibraries = []string{"golang.org/x/text", "golang.org/x/mod/semver"}
 
 // mergeStatus is as pure as engine. It is outside it because it uses the words of notes.
 const mergeStatus = module + "/app/internal/mergestatus"

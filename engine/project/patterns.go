@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"golang.org/x/mod/semver"
 )
 
 var (
@@ -141,13 +143,5 @@ func badPrincipal(p string) string {
 
 // newer tells whether version a is newer than b; both match versionPattern.
 func newer(a, b string) bool {
-	as, bs := strings.Split(a, "."), strings.Split(b, ".")
-	for i := range as {
-		x, _ := strconv.Atoi(as[i]) // at most 9 digits by the pattern
-		y, _ := strconv.Atoi(bs[i])
-		if x != y {
-			return x > y
-		}
-	}
-	return false
+	return semver.Compare("v"+a, "v"+b) > 0
 }

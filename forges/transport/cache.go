@@ -9,6 +9,8 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+
+	"github.com/hashicorp/golang-lru/v2/simplelru"
 )
 
 // Cache keeps answers for conditional reads: a 304 costs nothing of the
@@ -20,22 +22,23 @@ type Cache struct {
 
 	mu    sync.Mutex
 	size  int64
-	uses  uint64 // grows with every use
-	byKey map[string]*stored
+	byKey *simplelru.LRU[string, *stored]
 }
 
 type stored struct {
 	etag   string
 	header http.Header
 	packed []byte
-	length int64  // of the body before it was packed
-	used   uint64 // when it was last used, in uses
+	length int64 // of the body before it was packed
 }
 
 // NewCache keeps up to most bytes of bodies, the least recently used going
 // first. No single body may take more than an eighth.
 func NewCache(most int64) *Cache {
-	return &Cache{most: most, byKey: map[string]*stored{}}
+	c := &Cache{most: most}
+	// The limit is on bytes, which keep enforces. NewLRU fails only for a size below 1.
+	c.byKey, _ = simplelru.NewLRU(math.MaxInt, func(_ string, removed *stored) { c.size -= removed.length })
+	return c
 }
 
 // Conditional makes reads conditional and replays the stored answer on a 304.
@@ -70,9 +73,9 @@ func (c *Cache) Conditional(next http.RoundTripper, scope string) http.RoundTrip
 func (c *Cache) Forget(scope string) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for key := range c.byKey {
+	for _, key := range c.byKey.Keys() {
 		if strings.HasPrefix(key, scope+"\n") {
-			c.remove(key)
+			c.byKey.Remove(key)
 		}
 	}
 }
@@ -80,12 +83,7 @@ func (c *Cache) Forget(scope string) {
 func (c *Cache) get(key string) *stored {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	entry, ok := c.byKey[key]
-	if !ok {
-		return nil
-	}
-	c.uses++
-	entry.used = c.uses
+	entry, _ := c.byKey.Get(key)
 	return entry
 }
 
@@ -105,37 +103,16 @@ func (c *Cache) keep(key string, resp *http.Response) (*http.Response, error) {
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.remove(key)
+	c.byKey.Remove(key)
 	if int64(len(body)) > c.most/8 {
 		return resp, nil
 	}
-	c.uses++
-	entry.used = c.uses
-	c.byKey[key] = entry
+	c.byKey.Add(key, entry)
 	c.size += int64(len(body))
 	for c.size > c.most {
-		c.remove(c.oldest())
+		c.byKey.RemoveOldest()
 	}
 	return resp, nil
-}
-
-// oldest is the key that was not used for the longest time. A scan is cheap
-// beside the request that led here.
-func (c *Cache) oldest() string {
-	oldest, when := "", uint64(math.MaxUint64)
-	for key, entry := range c.byKey {
-		if entry.used < when {
-			oldest, when = key, entry.used
-		}
-	}
-	return oldest
-}
-
-func (c *Cache) remove(key string) {
-	if entry, ok := c.byKey[key]; ok {
-		delete(c.byKey, key)
-		c.size -= entry.length
-	}
 }
 
 // replay answers 200 with the stored body and headers, Link among them, under

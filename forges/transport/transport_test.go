@@ -262,7 +262,7 @@ func TestTheCacheStaysWithinItsSize(t *testing.T) {
 				t.Fatalf("the caller read %d of %d bytes: %v", len(body), n, err)
 			}
 			held := int64(0)
-			for _, e := range cache.byKey {
+			for _, e := range cache.byKey.Values() {
 				held += e.length
 			}
 			if held != cache.size || cache.size > 800 {
