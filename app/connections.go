@@ -79,7 +79,8 @@ func connectTo(f config.Connection, network http.RoundTripper) (*connection, err
 	var err error
 	switch f.Instance.Kind {
 	case engine.GitLab:
-		if c.decoder, err = hooksgitlab.New(f.Instance, f.Secrets(), time.Now); err == nil {
+		c.decoder, err = hooksgitlab.New(f.Instance, f.Secrets(), time.Now)
+		if err == nil {
 			one, err = gitlab.New(gitlab.Config{Instance: f.Instance, APIURL: orUsual(f, "/api/v4/"), Token: token, Transport: network})
 		}
 	case engine.Forgejo:

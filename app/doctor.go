@@ -64,7 +64,8 @@ func Doctor(ctx context.Context, c *config.Config, o DoctorOptions) (report Doct
 			return planners.settings(engine.Repo{}, "", binary, stage.ForPlan)
 		},
 	}
-	if d.DB, d.DBErr = openExisting(ctx, c); d.DBErr == nil {
+	d.DB, d.DBErr = openExisting(ctx, c)
+	if d.DBErr == nil {
 		defer func() { err = errors.Join(err, d.DB.Close()) }()
 		where.settings = store.NewSettings(d.DB)
 		_ = where.recall(ctx) // it only adds renamed repositories, and a check reports the database

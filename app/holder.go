@@ -42,11 +42,13 @@ func holderOf(dir string) (string, error) {
 	}
 	var kept keptHolder
 	if json.Unmarshal(data, &kept) == nil && kept.Holder != "" {
-		if here.Holder = kept.Holder; here == kept {
+		here.Holder = kept.Holder
+		if here == kept {
 			return kept.Holder, nil
 		}
 	}
-	if here.Holder, err = lease.NewHolder(); err != nil {
+	here.Holder, err = lease.NewHolder()
+	if err != nil {
 		return "", err
 	}
 	if data, err = json.Marshal(here); err == nil {

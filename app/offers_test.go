@@ -95,13 +95,15 @@ func TestARunOffersAWaiverUntilItIsGiven(t *testing.T) {
 	if g.Refusal.Code != "" || g.Given || len(g.Waivable) != 1 {
 		t.Fatalf("the approver is offered %+v", g)
 	}
-	if p.Approve = g.Line; !w.pressed("alice", p) {
+	p.Approve = g.Line
+	if !w.pressed("alice", p) {
 		t.Fatal("the approval was refused")
 	}
 	if g = w.offered("alice", p).Gates[0]; !g.Given || len(g.Waivable) != 1 {
 		t.Fatalf("after the approval: %+v", g)
 	}
-	if p.Finding = g.Waivable[0]; !w.pressed("alice", p) {
+	p.Finding = g.Waivable[0]
+	if !w.pressed("alice", p) {
 		t.Fatal("the waiver was refused")
 	}
 	w.awaitStatus(pr.Head(), "chant/apply", "success", "applied")

@@ -69,7 +69,8 @@ func (c rootCredentials) Identity(_ context.Context, a stage.Access) (string, bo
 // StoredForApply implements stage.Credentials.
 func (c rootCredentials) StoredForApply(ctx context.Context, a stage.Access) ([]string, bool) {
 	a.Repo, _ = c.listedAs(a.Repo)
-	if a.Kind = stage.ForApply; len(c.setOf(a).Command) > 0 {
+	a.Kind = stage.ForApply
+	if len(c.setOf(a).Command) > 0 {
 		return nil, true
 	}
 	pairs, err := c.withoutTokens(ctx, a)

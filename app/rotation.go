@@ -105,7 +105,8 @@ func (t reauthenticating) RoundTrip(req *http.Request) (*http.Response, error) {
 	resp.Body.Close()
 	again := withAuthorization(req, renewed)
 	if req.GetBody != nil {
-		if again.Body, err = req.GetBody(); err != nil {
+		again.Body, err = req.GetBody()
+		if err != nil {
 			return nil, err
 		}
 	}

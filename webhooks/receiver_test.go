@@ -215,7 +215,8 @@ func TestABodyAboveTheLimitIsRefusedAndNotReadToItsEnd(t *testing.T) {
 	for _, declared := range []bool{true, false} {
 		body := &zeros{n: webhooks.MaxBody + 10<<20}
 		r := httptest.NewRequest(http.MethodPost, "/webhooks/github", body)
-		if r.ContentLength = -1; declared {
+		r.ContentLength = -1
+		if declared {
 			r.ContentLength = body.n
 		}
 		b := &inbox{}

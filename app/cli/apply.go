@@ -98,7 +98,8 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 		}
 		in.Found = nil
 	}
-	if in.Base, err = c.commitBefore(ctx, o.Base); err != nil {
+	in.Base, err = c.commitBefore(ctx, o.Base)
+	if err != nil {
 		return err
 	}
 	st, runs, err := h.stage(ctx, c, o.Run, where.env)

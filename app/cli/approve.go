@@ -46,7 +46,8 @@ func (h *Host) act(o ActOptions, env, forge string) (gate.Act, error) {
 	if err != nil {
 		return a, err
 	}
-	if a.By, err = h.account(j, cmp.Or(o.Approver, o.Actor)); err != nil {
+	a.By, err = h.account(j, cmp.Or(o.Approver, o.Actor))
+	if err != nil {
 		return a, err
 	}
 	if a.URL == "" {
@@ -176,7 +177,8 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 		in.Sign = guards.SSHKeygen{Key: o.Sign.Key, Dir: h.Dir, Environ: h.Environ, Prompts: h.Stderr}.Sign
 	}
 	if o.Plan != "" {
-		if in.Approval.Digest, err = digest.Parse(o.Plan); err != nil {
+		in.Approval.Digest, err = digest.Parse(o.Plan)
+		if err != nil {
 			return fmt.Errorf("--plan %q is not a full digest: want jcs1-sha256: and 64 hex digits, as the plan's note gives it", o.Plan)
 		}
 	}
@@ -185,21 +187,25 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 		return err
 	}
 	in.Site = c.site
-	if in.Declaration, err = c.atBase(ctx); err != nil {
+	in.Declaration, err = c.atBase(ctx)
+	if err != nil {
 		return err
 	}
 	if o.Sign.Set || in.Declaration.Identity != nil { // the signers may have changed since the last fetch
 		for _, e := range in.Declaration.Envs("") {
 			_ = c.site.FetchBranch(ctx, cmp.Or(e.Branch, "main")) // the gate checks again
 		}
-		if in.Declaration, err = c.atBase(ctx); err != nil {
+		in.Declaration, err = c.atBase(ctx)
+		if err != nil {
 			return err
 		}
 	}
-	if in.Member, err = memberOf(in.Declaration, act.Op, o.Member); err != nil {
+	in.Member, err = memberOf(in.Declaration, act.Op, o.Member)
+	if err != nil {
 		return err
 	}
-	if in.Document, in.Shown, err = h.shown(o.From); err != nil {
+	in.Document, in.Shown, err = h.shown(o.From)
+	if err != nil {
 		h.warnf("cannot store the plan with the approval: %v", err)
 	}
 	done, err := approving.Approve(ctx, h.newStage(), in)

@@ -100,7 +100,8 @@ func (w workingTree) generate(cwd string, o BuildOptions) (*pipeline.Result, err
 		return nil, err
 	}
 	if o.Output != "" {
-		if o.Output, err = filepath.Rel(below(w.dir, p.Dir), below(cwd, o.Output)); err != nil {
+		o.Output, err = filepath.Rel(below(w.dir, p.Dir), below(cwd, o.Output))
+		if err != nil {
 			return nil, err
 		}
 	}

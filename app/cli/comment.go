@@ -34,7 +34,8 @@ func JobComment(ctx context.Context, h *Host, o CommentOptions) error {
 
 // readComments calls start if an apply is due afterwards.
 func (h *Host) readComments(ctx context.Context, o CommentOptions, start func(*checkout, target, record.Mark) error) error {
-	if o.Forge = h.jobForge(o.Forge); o.Forge == "" {
+	o.Forge = h.jobForge(o.Forge)
+	if o.Forge == "" {
 		return Misuse("comments are read from the forge: add --forge, and set CHANT_FORGE_TOKEN")
 	}
 	c, err := h.openWith(ctx, o.Forge)

@@ -90,7 +90,8 @@ func (h *Host) openDeployment(ctx context.Context, o DeployOptions, rev string, 
 		}
 	}
 	d := &deployment{checkout: c, commit: commit, env: t.env, remove: func() { f.wait(); remove() }}
-	if d.Deployment, err = deploying.OpenDeployment(ctx, st, in); err != nil {
+	d.Deployment, err = deploying.OpenDeployment(ctx, st, in)
+	if err != nil {
 		d.remove()
 		return nil, err
 	}
@@ -102,10 +103,12 @@ func (h *Host) openDeployment(ctx context.Context, o DeployOptions, rev string, 
 func (h *Host) deployTarget(ctx context.Context, c *checkout, o DeployOptions, commit string) (target, error) {
 	t := target{env: o.Env}
 	var err error
-	if t.declaration, err = c.site.Declaration(ctx, commit); err != nil {
+	t.declaration, err = c.site.Declaration(ctx, commit)
+	if err != nil {
 		return t, err
 	}
-	if t.member, err = c.member(t.declaration, o.Member); err != nil {
+	t.member, err = c.member(t.declaration, o.Member)
+	if err != nil {
 		return t, err
 	}
 	return t, t.pickEnv()

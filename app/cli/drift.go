@@ -80,7 +80,8 @@ func Drift(ctx context.Context, h *Host, o DriftOptions) error {
 		if err != nil {
 			return refusedIsFailed(err)
 		}
-		if out.Correction, code = &a.Report, a.Report.ExitCode(); !o.JSON {
+		out.Correction, code = &a.Report, a.Report.ExitCode()
+		if !o.JSON {
 			h.printCorrection(a)
 		}
 		if code == Done && len(a.Correction.LeftOut) > 0 {

@@ -88,7 +88,8 @@ func (h *Host) fanOut(ctx context.Context, o FanOutOptions) error {
 	d.warn(h)
 	r.Gate, r.WaveGate, r.Wave, r.Canary = o.Gate, o.WaveGate, o.Wave, o.Canary
 	e := r.execute(ctx, h, o.DeployOptions, "fan-out")
-	if e.from = o.Output; e.failure == nil && e.out.Waiting != nil {
+	e.from = o.Output
+	if e.failure == nil && e.out.Waiting != nil {
 		e.failure = h.keepWaiting(o.Output, e.out.Waiting.Document, e.out.Waiting.Shown())
 	}
 	return h.finishDeploy(e)

@@ -112,7 +112,8 @@ func (h *Host) finishPlan(ctx context.Context, c *checkout, o PlanOptions, p pla
 	}
 	if c.site.Forge != nil {
 		var err error
-		if out.note.Shown, err = recording.PlansShown(ctx, c.site, o.PR, p.plan); err != nil {
+		out.note.Shown, err = recording.PlansShown(ctx, c.site, o.PR, p.plan)
+		if err != nil {
 			h.warnf("comments cannot approve this plan, because the earlier ones could not be read: %v", err)
 		}
 		result.Note = out.note

@@ -76,7 +76,8 @@ func (h *Host) actionsJob(kind engine.ForgeKind) (job, error) {
 	path := h.env("GITHUB_REPOSITORY")
 	j.repo.Owner, j.repo.Name, _ = strings.Cut(path, "/")
 	if m := pullRef.FindStringSubmatch(h.env("GITHUB_REF_NAME")); m != nil {
-		if j.number, err = strconv.Atoi(m[1]); err != nil {
+		j.number, err = strconv.Atoi(m[1])
+		if err != nil {
 			return job{}, fmt.Errorf("GITHUB_REF_NAME: %w", err)
 		}
 		j.merged = m[2] == "merge"
@@ -112,12 +113,14 @@ func (h *Host) gitlabJob() (job, error) {
 	slash := max(0, strings.LastIndexByte(path, '/'))
 	j.repo = engine.Repo{Instance: engine.Instance{Kind: engine.GitLab, Host: strings.ToLower(server.Host)}, Owner: path[:slash], Name: strings.TrimPrefix(path[slash:], "/")}
 	if id := h.env("CI_PROJECT_ID"); id != "" {
-		if j.repo.ID, err = strconv.ParseInt(id, 10, 64); err != nil {
+		j.repo.ID, err = strconv.ParseInt(id, 10, 64)
+		if err != nil {
 			return job{}, fmt.Errorf("CI_PROJECT_ID %q is not a number", id)
 		}
 	}
 	if iid := h.env("CI_MERGE_REQUEST_IID"); iid != "" {
-		if j.number, err = strconv.Atoi(iid); err != nil {
+		j.number, err = strconv.Atoi(iid)
+		if err != nil {
 			return job{}, fmt.Errorf("CI_MERGE_REQUEST_IID %q is not a number", iid)
 		}
 		j.pullURL = h.env("CI_MERGE_REQUEST_PROJECT_URL") + "/-/merge_requests/" + iid

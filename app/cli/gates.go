@@ -200,7 +200,8 @@ func passedByRoot(snap *ledger.Snapshot, prefix, member string, holds record.Hol
 func (h *Host) approveLineOf(line report.Line) report.Line {
 	line.From = h.planDir(line.Digest)
 	if project.OfChange(line.Op) {
-		if line.Env = ""; line.From == pullDir { // which approve takes by itself
+		line.Env = ""
+		if line.From == pullDir { // which approve takes by itself
 			line.From = ""
 		}
 	} else if line.From == "" && documented(line.Op, line.Gate) {

@@ -53,7 +53,8 @@ func Tick(ctx context.Context, h *Host, o TickOptions) error {
 	}
 	g := *d.Green
 	if !g.OnMerge {
-		if c.site.Forge, c.site.Repo, err = h.connect(ctx, &c.job); err != nil {
+		c.site.Forge, c.site.Repo, err = h.connect(ctx, &c.job)
+		if err != nil {
 			return err
 		}
 	}

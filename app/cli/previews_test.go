@@ -33,7 +33,8 @@ func (d previewing) Preview(ctx context.Context, t engine.Target, _ []project.Re
 		return p, err
 	}
 	shape, err := cover.NewShape(p.Part, []string{"stand-in"})
-	if p.Part = shape.Part; d.reshape != nil {
+	p.Part = shape.Part
+	if d.reshape != nil {
 		d.reshape(&p.Part)
 	}
 	return p, err

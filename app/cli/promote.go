@@ -78,16 +78,19 @@ func (h *Host) promote(ctx context.Context, o PromoteOptions) error {
 	in := applying.PromoteInput{ApplyInput: applying.ApplyInput{
 		Site: c.site, DryRun: o.DryRun, Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, Progress: h.progress,
 	}}
-	if in.Head, err = c.resolve(ctx, "HEAD"); err != nil {
+	in.Head, err = c.resolve(ctx, "HEAD")
+	if err != nil {
 		return err
 	}
 	if o.Commit != "" {
-		if in.Commit, err = c.resolve(ctx, o.Commit); err != nil {
+		in.Commit, err = c.resolve(ctx, o.Commit)
+		if err != nil {
 			return err
 		}
 	}
 	if o.To == "" {
-		if o.To, err = c.onlyEnv(ctx, in.Head); err != nil {
+		o.To, err = c.onlyEnv(ctx, in.Head)
+		if err != nil {
 			return err
 		}
 	}
@@ -101,7 +104,8 @@ func (h *Host) promote(ctx context.Context, o PromoteOptions) error {
 		return err
 	}
 	var remove func()
-	if in.Dir, remove, err = c.runDir(); err != nil {
+	in.Dir, remove, err = c.runDir()
+	if err != nil {
 		return err
 	}
 	defer remove()
@@ -171,7 +175,8 @@ func (h *Host) finishPromote(o PromoteOptions, a *applying.Apply, stopped error)
 	}
 	e := ended{options: DeployOptions{JSON: o.JSON}, plans: map[string]string{}, release: release, failure: stopped, what: "promote"}
 	var err error
-	if e.run, e.out, err = a.Results(); err != nil {
+	e.run, e.out, err = a.Results()
+	if err != nil {
 		return errors.Join(stopped, err)
 	}
 	for _, g := range a.ShutGates() {

@@ -65,14 +65,17 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 	in := deploying.PullEnvInput{Site: c.site, Number: o.PR, Progress: h.progress}
 	rev := "HEAD"
 	if o.Destroy {
-		if in.BaseTip, err = c.resolve(ctx, cmp.Or(o.Base, "HEAD")); err != nil {
+		in.BaseTip, err = c.resolve(ctx, cmp.Or(o.Base, "HEAD"))
+		if err != nil {
 			return fmt.Errorf("--base: %w", err)
 		}
 	} else {
-		if in.BaseTip, err = h.baseTip(ctx, c, o.PR, o.Base); err != nil {
+		in.BaseTip, err = h.baseTip(ctx, c, o.PR, o.Base)
+		if err != nil {
 			return err
 		}
-		if in.Head, err = h.head(ctx, c, PlanOptions{PR: o.PR, Head: o.Head}); err != nil {
+		in.Head, err = h.head(ctx, c, PlanOptions{PR: o.PR, Head: o.Head})
+		if err != nil {
 			return fmt.Errorf("--head: %w", err)
 		}
 		if err := mayHaveEnv(ctx, c, o.PR, in.Head); err != nil {
@@ -80,7 +83,8 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 		}
 		rev = in.Head
 	}
-	if in.Member, err = c.memberAt(ctx, rev, o.Member); err != nil {
+	in.Member, err = c.memberAt(ctx, rev, o.Member)
+	if err != nil {
 		return err
 	}
 	credentials, err := h.ownCredentials("--credentials", o.Credentials)
@@ -92,7 +96,8 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 		return err
 	}
 	var remove func()
-	if in.Dir, remove, err = c.runDir(); err != nil {
+	in.Dir, remove, err = c.runDir()
+	if err != nil {
 		return err
 	}
 	defer remove()

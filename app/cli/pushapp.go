@@ -55,7 +55,8 @@ func (a *pushApp) connect(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("%w; check the ID and the key, and install the app on the repository", err)
 	}
-	if a.repo, _, err = forge.Repository(ctx, a.job.repo); err == nil {
+	a.repo, _, err = forge.Repository(ctx, a.job.repo)
+	if err == nil {
 		a.conn, _ = forge.(*github.Conn)
 	}
 	return err

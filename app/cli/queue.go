@@ -18,7 +18,8 @@ type QueueOptions struct {
 // JobQueue passes the plan status of a merge queue's commit. A queue admits only pull requests whose
 // own statuses pass, and a plan of its commit would include the requests ahead.
 func JobQueue(ctx context.Context, h *Host, o QueueOptions) error {
-	if o.Forge = h.jobForge(o.Forge); o.Forge == "" {
+	o.Forge = h.jobForge(o.Forge)
+	if o.Forge == "" {
 		return Misuse("the status is set on the forge: add --forge, and set CHANT_FORGE_TOKEN")
 	}
 	c, err := h.openWith(ctx, o.Forge)

@@ -36,13 +36,16 @@ func RedactLedger(ctx context.Context, h *Host, o RedactOptions) error {
 		return fmt.Errorf("reading the values: %w", err)
 	}
 	in := redacting.Input{Site: c.site, Reason: o.Reason, At: h.Now(), DryRun: o.DryRun}
-	if in.Values, err = redacting.ParseValues(string(text)); err != nil {
+	in.Values, err = redacting.ParseValues(string(text))
+	if err != nil {
 		return Misuse("%v", err)
 	}
-	if in.By, err = h.account(c.job, o.Approver); err != nil && !o.DryRun { // which stores no account
+	in.By, err = h.account(c.job, o.Approver)
+	if err != nil && !o.DryRun { // which stores no account
 		return err
 	}
-	if in.Declaration, err = c.atBase(ctx); err != nil {
+	in.Declaration, err = c.atBase(ctx)
+	if err != nil {
 		return err
 	}
 	if o.Sign.Set {

@@ -96,11 +96,13 @@ func (h *Host) releaseOf(ctx context.Context, c *checkout, o ReleaseOptions) (re
 	if rev == "" {
 		rev = "HEAD"
 	}
-	if r.GitSHA, err = c.resolve(ctx, rev); err != nil {
+	r.GitSHA, err = c.resolve(ctx, rev)
+	if err != nil {
 		return r, fmt.Errorf("--git-sha: %w", err)
 	}
 	if r.Actor == "" {
-		if r.Actor, err = h.person(c.job); err != nil {
+		r.Actor, err = h.person(c.job)
+		if err != nil {
 			return r, errors.New("cannot determine who deployed it: pass --actor, such as github:alice, or set GITHUB_ACTOR")
 		}
 	}

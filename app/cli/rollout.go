@@ -26,7 +26,8 @@ func (h *Host) newRollOut(ctx context.Context, d *deploying.Deployment, o Deploy
 	if o.Resume == "" && o.ResumeKey != "" {
 		return nil, Misuse("--resume-key has no effect without --resume")
 	}
-	if r.record, err = h.recordFile(ctx, o.Resume, o.ResumeKey, deployRecord); err != nil {
+	r.record, err = h.recordFile(ctx, o.Resume, o.ResumeKey, deployRecord)
+	if err != nil {
 		return nil, err
 	}
 	r.Save = func(progress fanout.Record) error { return r.record.write(progress.JSON) }
@@ -34,7 +35,8 @@ func (h *Host) newRollOut(ctx context.Context, d *deploying.Deployment, o Deploy
 	if errors.Is(err, os.ErrNotExist) {
 		return r, nil
 	}
-	if r.earlier = (&fanout.Record{}); err == nil {
+	r.earlier = (&fanout.Record{})
+	if err == nil {
 		*r.earlier, err = fanout.ParseRecord(text)
 	}
 	if err != nil {
@@ -51,7 +53,8 @@ func (r *rollOut) plan(ctx context.Context, h *Host, selection graph.Selection) 
 	if err := r.deployment.Runnable(selection.Order()); err != nil {
 		return err
 	}
-	if r.Sources, err = r.deployment.Sources(ctx, selection.Order()); err != nil {
+	r.Sources, err = r.deployment.Sources(ctx, selection.Order())
+	if err != nil {
 		return err
 	}
 	plan, err := fanout.Derive(r.deployment.Components(), selection, r.Sources)
@@ -59,7 +62,8 @@ func (r *rollOut) plan(ctx context.Context, h *Host, selection graph.Selection) 
 		return err
 	}
 	var same bool
-	if r.Run, same = fanout.NewRun(plan, r.earlier); !same {
+	r.Run, same = fanout.NewRun(plan, r.earlier)
+	if !same {
 		h.warnf("%s is the record of another run and is ignored: everything runs", r.record.name)
 	}
 	if len(r.Run.Earlier) > 0 {

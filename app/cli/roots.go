@@ -79,16 +79,19 @@ func Roots(ctx context.Context, h *Host, o RootsOptions) error {
 	l := &rootsListing{RootsOptions: o, stage: h.newStage(), in: planning.PlanInput{Site: c.site, RunDir: dir, Progress: h.progress}}
 	l.rootsResult = rootsResult{Roots: []listedRoot{}, Undeclared: []string{}, Warnings: []string{}, Errors: []string{}}
 	if o.Check {
-		if l.stage, _, err = h.stage(ctx, c, o.Run, defaultEnv); err != nil {
+		l.stage, _, err = h.stage(ctx, c, o.Run, defaultEnv)
+		if err != nil {
 			return err
 		}
 	} else {
 		c.site.Clone.SkipMissingContent(func(missing *git.ContentError) { l.warn("this list may be incomplete: " + missing.Error()) })
 	}
-	if l.in.Head, err = c.site.Clone.CommitWorkingTree(ctx, dir, h.Now()); err != nil {
+	l.in.Head, err = c.site.Clone.CommitWorkingTree(ctx, dir, h.Now())
+	if err != nil {
 		return err
 	}
-	if l.in.Base, err = l.baseOf(ctx, c); err != nil {
+	l.in.Base, err = l.baseOf(ctx, c)
+	if err != nil {
 		return err
 	}
 	checkout, release, err := repository.Borrow(ctx, c.site, l.in.Head, filepath.Join(dir, "tree"))
@@ -104,7 +107,8 @@ func Roots(ctx context.Context, h *Host, o RootsOptions) error {
 		return err
 	}
 	l.in.Checkout, l.in.Envs = checkout, checkout.Workspace.Declaration.Envs(defaultEnv)
-	if l.in.Project, err = repository.FindProject(checkout.Workspace, member); err != nil {
+	l.in.Project, err = repository.FindProject(checkout.Workspace, member)
+	if err != nil {
 		return err
 	}
 	if err := l.list(ctx); err != nil {
@@ -174,7 +178,8 @@ func (l *rootsListing) listEnv(ctx context.Context, s *planning.Session) error {
 			continue
 		}
 		row := l.describe(s, name)
-		if row.Env = l.in.Env.Name; selected {
+		row.Env = l.in.Env.Name
+		if selected {
 			row.SelectedBy = &reason
 		}
 		names, l.Roots = append(names, name), append(l.Roots, row)
@@ -188,7 +193,8 @@ func (l *rootsListing) listEnv(ctx context.Context, s *planning.Session) error {
 	states, err := s.ReadStates(ctx, names)
 	for i, state := range states {
 		row := &l.Roots[first+i]
-		if row.Resources, row.Undeclared = state.Resources, state.Undeclared; state.Problem != "" {
+		row.Resources, row.Undeclared = state.Resources, state.Undeclared
+		if state.Problem != "" {
 			l.Errors = append(l.Errors, state.Root+": "+state.Problem)
 		}
 	}

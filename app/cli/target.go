@@ -44,7 +44,8 @@ func (h *Host) target(ctx context.Context, c *checkout, o CommonOptions, commit 
 	case !errors.As(err, &problems) && !errors.Is(err, project.ErrNoDeclaration):
 		return t, err
 	}
-	if t.member, err = c.member(t.declaration, o.Member); err != nil {
+	t.member, err = c.member(t.declaration, o.Member)
+	if err != nil {
 		return t, err
 	}
 	if err := t.pickEnv(); err != nil {
@@ -98,7 +99,8 @@ func (t *target) pickBranch(ctx context.Context, c *checkout) error {
 	if t.branch != "" {
 		return nil
 	}
-	if t.branch = c.job.base; t.branch != "" {
+	t.branch = c.job.base
+	if t.branch != "" {
 		return nil
 	}
 	candidates := []string{"main", "master"}

@@ -41,7 +41,8 @@ func Workspace(ctx context.Context, h *Host, o WorkspaceOptions, parseBuild func
 		return w.list(o.JSON)
 	}
 	c := &workspaceCheck{generatedFiles: w, runOthers: o.Generated, ticks: map[string]*tickCheck{}}
-	if c.findings, err = w.checkOps(); err != nil {
+	c.findings, err = w.checkOps()
+	if err != nil {
 		return err
 	}
 	for _, warning := range declare.RuleWarnings(w.dir, w.Workspace) {
@@ -79,7 +80,8 @@ type generatedFiles struct {
 }
 
 func (w *generatedFiles) load() (err error) {
-	if w.workingTree, err = loadWorkspace(w.host.Dir); err != nil {
+	w.workingTree, err = loadWorkspace(w.host.Dir)
+	if err != nil {
 		return err
 	}
 	data, err := readRepositoryFile(below(w.dir, w.Declaration.File))
@@ -90,7 +92,8 @@ func (w *generatedFiles) load() (err error) {
 	if err != nil {
 		return err
 	}
-	if w.Checks, err = project.ParseChecks(node); err != nil {
+	w.Checks, err = project.ParseChecks(node)
+	if err != nil {
 		return err
 	}
 	files, err := pipeline.ForgeFiles(os.DirFS(w.dir))

@@ -83,7 +83,8 @@ func mistake(node *yaml.Node, text string) error {
 // configuration file in dir.
 func (s *Secret) resolve(dir string, env map[string]string) error {
 	if name, ok := strings.CutPrefix(s.text, "env:"); ok {
-		if s.value = env[name]; s.value == "" {
+		s.value = env[name]
+		if s.value == "" {
 			return fmt.Errorf("the environment variable %s is not set", name)
 		}
 		return nil

@@ -110,7 +110,8 @@ func (p *play) logPath() string { return filepath.Join(p.Dir, "server.log") }
 
 // serve starts the server as its own process and waits until it is ready.
 func (p *play) serve(ctx context.Context) (stop func(), err error) {
-	if p.listen, err = freeAddress(); err != nil {
+	p.listen, err = freeAddress()
+	if err != nil {
 		return nil, err
 	}
 	path, err := p.Config(p.listen)

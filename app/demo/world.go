@@ -108,7 +108,8 @@ func (w *World) populate(files map[string]string) error {
 	w.Alice, w.Bob = w.Forge.User("alice"), w.Forge.User("bob")
 	w.Forge.Org("acme")
 	var err error
-	if w.Repo, err = w.Forge.CreateRepo("acme", "infra"); err != nil {
+	w.Repo, err = w.Forge.CreateRepo("acme", "infra")
+	if err != nil {
 		return err
 	}
 	w.Repo.SetPermission(w.Alice, "admin")
@@ -116,7 +117,8 @@ func (w *World) populate(files map[string]string) error {
 	if _, err := w.Repo.Commit("main", files, w.Alice); err != nil {
 		return err
 	}
-	if w.App, err = w.Forge.CreateApp(forgetest.AppOptions{Slug: "chant", Owner: "acme"}); err != nil {
+	w.App, err = w.Forge.CreateApp(forgetest.AppOptions{Slug: "chant", Owner: "acme"})
+	if err != nil {
 		return err
 	}
 	_, err = w.App.Install("acme")

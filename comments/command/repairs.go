@@ -69,7 +69,8 @@ func takeFlag(args []string, flag string) (rest []string, value string) {
 
 // readCorrect reads ENV ROOT [--member NAME].
 func (c *Command) readCorrect(args []string) (why string) {
-	if args, c.Member = takeFlag(args, "--member"); len(args) != 2 || slices.ContainsFunc(args, isFlag) {
+	args, c.Member = takeFlag(args, "--member")
+	if len(args) != 2 || slices.ContainsFunc(args, isFlag) {
 		return `write "chant correct ENV ROOT", with a line for each root`
 	}
 	c.Env, c.Root = args[0], args[1]
@@ -78,7 +79,8 @@ func (c *Command) readCorrect(args []string) (why string) {
 
 // readReplace reads ENV ROOT ADDRESS... [--member NAME].
 func (c *Command) readReplace(args []string) (why string) {
-	if args, c.Member = takeFlag(args, "--member"); len(args) < 3 {
+	args, c.Member = takeFlag(args, "--member")
+	if len(args) < 3 {
 		return replaceUsage
 	}
 	var addresses []string

@@ -103,7 +103,8 @@ func rounds(in Input) string {
 		}
 		weight := ""
 		if plan, ok := in.askedAt(r.Gate, r.Digest); ok {
-			if plan.Status = report.Failed; r.Status == report.WaveApplied {
+			plan.Status = report.Failed
+			if r.Status == report.WaveApplied {
 				plan.Status = report.Applied
 			}
 			weight = countsLine(plan) + "\n\n"

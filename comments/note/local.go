@@ -40,7 +40,8 @@ func (in Input) local() Input {
 	for i := range r.Approval.Rejected {
 		r.Approval.Rejected[i].Message = in.textHere(r.Approval.Rejected[i].Message)
 	}
-	if r.Approval.Includes = in.mergesHere(r.Approval.Includes); r.Green != nil {
+	r.Approval.Includes = in.mergesHere(r.Approval.Includes)
+	if r.Green != nil {
 		green := *r.Green
 		green.Merges, green.Cover = in.mergesHere(green.Merges), in.coverHere(green.Cover)
 		r.Green = &green

@@ -38,7 +38,8 @@ func TestWhatBlocksAnOpenPullRequest(t *testing.T) {
 		if line, _, _ = strings.Cut(line, "\n"); line != c.want {
 			t.Errorf("%s: got %q, want %q", name, line, c.want)
 		}
-		if in.Held.Roots, later.Held.Roots = nil, nil; RestateHeld(free, in) != body || RestateHeld(body, later) != free {
+		in.Held.Roots, later.Held.Roots = nil, nil
+		if RestateHeld(free, in) != body || RestateHeld(body, later) != free {
 			t.Errorf("%s: a job restates the note as\n%s", name, RestateHeld(free, in))
 		}
 	}

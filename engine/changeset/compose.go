@@ -26,7 +26,8 @@ func Compose(parts []Part, chantVersion string) (*Document, error) {
 	if err != nil {
 		return nil, err
 	}
-	if d.Digest, err = c.digest(); err != nil {
+	d.Digest, err = c.digest()
+	if err != nil {
 		return nil, fmt.Errorf("composing a change set: %w", err)
 	}
 	d.Members, d.Entries, d.SideEffects = c.members, c.entries, c.sideEffects
@@ -146,7 +147,8 @@ func contentOf(members []Member, entries [][]Entry, sideEffects []SideEffect) (*
 		c.provisional[m.Member] = m.Provisional
 	}
 	var err error
-	if c.entries, err = c.sortEntries(entries); err != nil {
+	c.entries, err = c.sortEntries(entries)
+	if err != nil {
 		return nil, err
 	}
 	for _, s := range sideEffects {

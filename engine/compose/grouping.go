@@ -163,7 +163,8 @@ func (g *grouping) connect(may func(i int) bool, together func(i, j int) bool) {
 		size[find(i)]++
 	}
 	for i := range g.components {
-		if g.cluster[i] = find(i); size[g.cluster[i]] == 1 {
+		g.cluster[i] = find(i)
+		if size[g.cluster[i]] == 1 {
 			g.cluster[i] = alone
 		}
 		g.level[i] = 0

@@ -74,7 +74,8 @@ func TestWithoutAGroupTheWavesAreTheSelections(t *testing.T) {
 			}
 		}
 		var err error
-		if in.Selection, err = graph.SelectChanges(in.Components, graph.Changes{Components: changed, Canary: in.Canary}); err != nil {
+		in.Selection, err = graph.SelectChanges(in.Components, graph.Changes{Components: changed, Canary: in.Canary})
+		if err != nil {
 			t.Fatal(err)
 		}
 		if diff := cmp.Diff(in.Selection.Waves, composed(t, in).Waves); diff != "" {

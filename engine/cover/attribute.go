@@ -30,7 +30,8 @@ func (c change) attribute(path string) (a attribute) {
 	}
 	if i := slices.IndexFunc(c.values, func(v terraform.ValueEvidence) bool { return v.Path == path }); i >= 0 {
 		v := c.values[i]
-		if a.path, a.after, a.sensitive = path, (value{v.After, v.Unknown}), v.Sensitive; v.Volatile {
+		a.path, a.after, a.sensitive = path, (value{v.After, v.Unknown}), v.Sensitive
+		if v.Volatile {
 			a.before = withoutEmpty(v.Before)
 		}
 	}

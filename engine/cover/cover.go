@@ -233,7 +233,8 @@ func decideOne(approved Merge, fresh Side, nothing map[string]bool) Report {
 	report := Decide([]Merge{approved}, fresh, nothing)
 	for i := range report.Members {
 		v := &report.Members[i]
-		if v.By = nil; v.Code == CodeNotApproved {
+		v.By = nil
+		if v.Code == CodeNotApproved {
 			v.Reason = "the approved plan does not have it"
 		}
 	}

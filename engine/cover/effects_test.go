@@ -128,7 +128,8 @@ func TestEffects(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			approved, fresh := planned(t, tt.approved+noise, tt.volatile...), planned(t, tt.fresh, tt.volatile...)
-			if approved.Attempted = tt.attempted; tt.released {
+			approved.Attempted = tt.attempted
+			if tt.released {
 				approved.Evidence = nil
 			}
 			ok, why := PlanCoveredBy(approved, fresh, net)

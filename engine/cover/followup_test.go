@@ -89,7 +89,8 @@ func TestAnyRemainingPlanCoversAChange(t *testing.T) {
 	if v := Sum(merges, to("3", "c"), nil).Members[0]; v.Status != Covered {
 		t.Error(v.Reason)
 	}
-	if merges[0].OnTopOf = []string{"c2"}; Sum(merges, to("3", "c"), nil).Complete() {
+	merges[0].OnTopOf = []string{"c2"}
+	if Sum(merges, to("3", "c"), nil).Complete() {
 		t.Error("a plan counts although a newer one shows the sum")
 	}
 }

@@ -191,7 +191,8 @@ func (w *writer) number(text []byte) bool {
 		return true
 	}
 	var ok bool
-	if w.buf, ok = appendDouble(w.buf, string(text)); !ok {
+	w.buf, ok = appendDouble(w.buf, string(text))
+	if !ok {
 		w.problem = "number " + shortNumber(string(text)) + " is beyond the range of a double"
 	}
 	return ok

@@ -267,7 +267,8 @@ func (p *parser) key(c *cell) bool {
 		return p.unexpected("a property name")
 	}
 	var ok bool
-	if c.keyAt, c.keyLen, c.keyPlain, ok = p.string(); !ok {
+	c.keyAt, c.keyLen, c.keyPlain, ok = p.string()
+	if !ok {
 		return false
 	}
 	if p.peek() != ':' {

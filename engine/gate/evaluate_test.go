@@ -313,10 +313,12 @@ func TestOneActRevokesOnce(t *testing.T) {
 	if lines := []Record{r, revokeAt(9)}; !Revoked(lines, act) {
 		t.Error("the act is not known again behind a later one")
 	}
-	if act.URL = "https://example.org/c/2"; Revoked([]Record{r}, act) {
+	act.URL = "https://example.org/c/2"
+	if Revoked([]Record{r}, act) {
 		t.Error("another act is taken for it")
 	}
-	if act.URL = ""; Revoked([]Record{r}, act) {
+	act.URL = ""
+	if Revoked([]Record{r}, act) {
 		t.Error("an act without an address is taken for another")
 	}
 }

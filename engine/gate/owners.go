@@ -56,7 +56,8 @@ func (q Query) endorsers(f Facts) (valid []ballot) {
 		f := f
 		f.Sources, f.Approvers = "", f.Approvers.ForOwner(r.Waives != "")
 		b := q.ballotOf(&r, f)
-		if b.onlyRules = b.problem.Code != "" && q.mayWaiveRules(b, f); b.onlyRules || b.problem.Code == "" && !b.ByMerge() {
+		b.onlyRules = b.problem.Code != "" && q.mayWaiveRules(b, f)
+		if b.onlyRules || b.problem.Code == "" && !b.ByMerge() {
 			valid = append(valid, b)
 		}
 	}
@@ -179,7 +180,8 @@ func hasTeam(list []string) bool { return strings.Contains(strings.Join(list, ""
 
 // ForOwner returns the rules for an owner, who need not be one of the environment's approvers. A waiver needs no review.
 func (a Approvers) ForOwner(waives bool) Approvers {
-	if a.Env.Approvers, a.Env.AlsoApprovers = nil, nil; waives && a.Review != nil {
+	a.Env.Approvers, a.Env.AlsoApprovers = nil, nil
+	if waives && a.Review != nil {
 		a.Review = new(*a.Review)
 		a.Review.NeedReview = false
 	}
@@ -217,11 +219,13 @@ func (v *Verdict) checkNeeds(q Query, f Facts, ballots []ballot) {
 	v.unmet = unmet
 	v.Endorsed, v.Lacks = met, map[string]string{}
 	for _, n := range unmet {
-		if v.Lacks[n.Member] = cmp.Or(v.Lacks[n.Member], n.String()); !n.Idle {
+		v.Lacks[n.Member] = cmp.Or(v.Lacks[n.Member], n.String())
+		if !n.Idle {
 			v.Missing = append(v.Missing, n)
 		}
 	}
-	if f.Owners.Related = nil; slices.ContainsFunc(q.endorsers(f), func(b ballot) bool { return len(needs) > 0 && sameSubject(*b.Record, o.Asked) }) {
+	f.Owners.Related = nil
+	if slices.ContainsFunc(q.endorsers(f), func(b ballot) bool { return len(needs) > 0 && sameSubject(*b.Record, o.Asked) }) {
 		v.ByDigest.NeedsPending = false // a new pending record would void it
 	}
 	if len(v.Missing) == 0 || !hasQuorum || v.Open && o.ByMember {
@@ -244,7 +248,8 @@ func WhyMissing(missing []Need) Reason {
 			parts = append(parts, n.String())
 		}
 	}
-	if reason.Message = strings.Join(parts, "; "); len(missing) > shown {
+	reason.Message = strings.Join(parts, "; ")
+	if len(missing) > shown {
 		reason.Message += fmt.Sprintf("; and %d more", len(missing)-shown)
 	}
 	return reason

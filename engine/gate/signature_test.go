@@ -61,7 +61,8 @@ func TestASignedApprovalMustNameItsSources(t *testing.T) {
 	if v := Decide(q, f); v.Code != CodeNoSources {
 		t.Errorf("signed: %+v", v.Reason)
 	}
-	if q.Rule = (project.ApprovalRule{}); !Decide(q, f).Open {
+	q.Rule = (project.ApprovalRule{})
+	if !Decide(q, f).Open {
 		t.Error("without the rule, the digest should be enough")
 	}
 }

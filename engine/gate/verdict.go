@@ -137,10 +137,14 @@ func (q Query) verdict(f Facts) Verdict {
 	}
 	v.ByDigest = d
 	mismatch := v.compare(q, f)
-	if v.Open = v.Basis != nil && mismatch.Code == ""; v.Open {
+	v.Open = v.Basis != nil && mismatch.Code == ""
+	if v.Open {
 		v.Counted, v.Reviewers = supporters(*v.Basis, ballots), q.reviewers(*v.Basis, ballots)
-	} else if v.Partial = q.partial(f, ballots); len(v.Partial) > 0 {
-		v.ByDigest.NeedsPending = false // a new pending record would void them
+	} else {
+		v.Partial = q.partial(f, ballots)
+		if len(v.Partial) > 0 {
+			v.ByDigest.NeedsPending = false // a new pending record would void them
+		}
 	}
 	if d.Satisfied && v.quorum > 1 {
 		v.ByDigest.ApprovedBy = Names(supporters(*d.Record, ballots))
@@ -241,7 +245,8 @@ func (v *Verdict) compare(q Query, f Facts) (reason Reason) {
 	if len(d.Unenforced) > 0 {
 		return reasonf(CodeUnenforced, "this version does not enforce: %s", strings.Join(d.Unenforced, "; ")).about(d.Unenforced...)
 	}
-	switch v.Basis = cmp.Or(d.Record, d.Mismatch); {
+	v.Basis = cmp.Or(d.Record, d.Mismatch)
+	switch {
 	case v.Basis == nil, f.Pull != nil && f.Pull.Counts():
 	case !d.Satisfied:
 		reason = q.otherDigest(*v.Basis)

@@ -41,7 +41,8 @@ func (s Step) Command() (Command, error) {
 		}
 	}
 	if t := o.text("timeout"); t != "" {
-		if c.Timeout, ok = ParseDuration(t); !ok || c.Timeout == 0 {
+		c.Timeout, ok = ParseDuration(t)
+		if !ok || c.Timeout == 0 {
 			o.fail("timeout", "write a duration, such as 30s or 5m", "%q is not a duration above zero", t)
 		}
 	}
@@ -72,7 +73,8 @@ func onlyCommands(phases []DeployPhase) (kept []DeployPhase) {
 				}
 			}
 		}
-		if p.Steps = steps; len(steps) > 0 {
+		p.Steps = steps
+		if len(steps) > 0 {
 			kept = append(kept, p)
 		}
 	}

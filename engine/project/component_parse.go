@@ -176,7 +176,8 @@ func (r *reader) gate(n *Node, field string) *GateStep {
 		}
 	}
 	if t := o.text("timeout"); t != "" {
-		if g.Timeout, ok = ParseDuration(t); !ok {
+		g.Timeout, ok = ParseDuration(t)
+		if !ok {
 			o.fail("timeout", "write a duration, such as 48h or 1h30m", "%q is not a duration", t)
 		}
 	}

@@ -49,7 +49,8 @@ func (r *reader) terraform(n *Node) *Terraform {
 		Roots:   map[string]Root{},
 	}
 	t.PlainRoots = o.boolean("plainRoots", false)
-	if t.CallModuleType = o.text("callModuleType"); t.CallModuleType == "all" {
+	t.CallModuleType = o.text("callModuleType")
+	if t.CallModuleType == "all" {
 		o.fail("callModuleType", "use local or none", `"all" is not allowed`)
 	} else {
 		t.CallModuleType = o.oneOf("callModuleType", "local", "none")

@@ -45,7 +45,8 @@ func ParseDeclaration(n *Node) (*Declaration, error) {
 	}
 	r.is(o.node.Get("checks"), Object, "checks")
 	d.Members = r.members(o)
-	if d.Green = r.green(o); d.Green == nil && greenOnMerge(n) {
+	d.Green = r.green(o)
+	if d.Green == nil && greenOnMerge(n) {
 		d.Green = r.impliedGreen(n.Get("x-bot"))
 	}
 	d.Identity = r.identity(o)
@@ -180,10 +181,12 @@ func (r *reader) green(top object) *Green {
 		window = "24h"
 	}
 	var fine bool
-	if g.Window, fine = parseWindow(window); !fine {
+	g.Window, fine = parseWindow(window)
+	if !fine {
 		o.fail("window", "write a number and m, h or d, such as 24h", "%q is not allowed", window)
 	}
-	if g.OnMerge = greenOnMerge(top.node); g.OnMerge {
+	g.OnMerge = greenOnMerge(top.node)
+	if g.OnMerge {
 		rejectChecks(o)
 		return g
 	}

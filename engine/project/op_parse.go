@@ -141,7 +141,8 @@ func (r *opReader) step(n *Node, field string) (Step, bool) {
 	if s.Kind == OpGate {
 		s.Gate = &GateStep{Name: o.name("gate", gatePattern, gateWords), Timeout: defaultGateTimeout, Description: o.text("description")}
 		if t := o.text("timeout"); t != "" {
-			if s.Gate.Timeout, known = ParseDuration(t); !known {
+			s.Gate.Timeout, known = ParseDuration(t)
+			if !known {
 				o.fail("timeout", "write a duration, such as 48h or 1h30m", "%q is not a duration", t)
 			}
 		}

@@ -13,7 +13,8 @@ func (o object) order(e *Env) {
 		return
 	}
 	var valid bool
-	if e.Wait, valid = ParseDuration(wait); !valid {
+	e.Wait, valid = ParseDuration(wait)
+	if !valid {
 		o.fail("wait", "write a duration such as 30m, 1h or 2d", "%q is not a duration", wait)
 	} else if !o.has("after") {
 		o.fail("wait", "set after to the environment that applies first, or remove wait", "counts from the apply of another environment, and none is named")

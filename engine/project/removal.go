@@ -17,7 +17,8 @@ func Removal(name string, root Root, old *Component) (*Component, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.Name, c.Plain = name, true; old != nil {
+	c.Name, c.Plain = name, true
+	if old != nil {
 		gates := slices.DeleteFunc(slices.Clone(old.Steps()), func(s Step) bool { return s.Gate == nil })
 		c.Deploy[0].Steps = append(gates, c.Deploy[0].Steps...)
 	}

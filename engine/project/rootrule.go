@@ -52,7 +52,8 @@ func (r *reader) rootRule(n *Node, field string) (RootRule, bool) {
 	switch match := o.text("match"); {
 	case match != "":
 		var err error
-		if rule.match, err = parsePathPattern(strings.TrimSuffix(strings.TrimPrefix(match, "./"), "/")); err != nil {
+		rule.match, err = parsePathPattern(strings.TrimSuffix(strings.TrimPrefix(match, "./"), "/"))
+		if err != nil {
 			o.fail("match", err.Error(), "%q is not allowed", match)
 		}
 	case !o.has("each"):

@@ -211,7 +211,8 @@ func (x *expander) listIn(rule RootRule, in instance, each repetition) (*Node, e
 		x.fail(line, field, "name a committed file, relative to this one", "%q is outside the repository", name)
 		return nil, nil
 	}
-	if x.Expansion.sources[file] = true; x.parsed[file] == nil {
+	x.Expansion.sources[file] = true
+	if x.parsed[file] == nil {
 		n, err := x.Expansion.tree.Parse(file)
 		if problems, invalid := errors.AsType[Problems](err); invalid {
 			x.fail(line, field, "", "%v", problems)
@@ -261,7 +262,8 @@ func (x *expander) count(rule RootRule) bool {
 }
 
 func (x *expander) spend(rule RootRule, bytes int) bool {
-	if x.expanded += bytes; x.expanded > maxExpanded && len(x.problems) == 0 {
+	x.expanded += bytes
+	if x.expanded > maxExpanded && len(x.problems) == 0 {
 		x.fail(rule.node.Line, rule.field, "shorten its values or its lists", "brings the roots of the rules, written out, over the limit of %d MiB", maxExpanded>>20)
 	}
 	return x.expanded <= maxExpanded

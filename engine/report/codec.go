@@ -78,7 +78,8 @@ func Parse(data []byte) (Report, error) {
 	if err := json.Unmarshal(data, &r); err != nil {
 		return Report{}, fmt.Errorf("reading the report: %w", err)
 	}
-	if r.Report.ChangeSet, err = changeset.Parse(r.ChangeSet); err != nil {
+	r.Report.ChangeSet, err = changeset.Parse(r.ChangeSet)
+	if err != nil {
 		return Report{}, fmt.Errorf("reading the report: changeSet: %w", err)
 	}
 	return r.Report, r.check()

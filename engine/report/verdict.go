@@ -50,7 +50,8 @@ func (a Approval) ChangedSince(approval *gate.Record) Approval {
 	if approval == nil {
 		return a
 	}
-	if a.Status = Changed; !approval.PlanDigest.IsZero() {
+	a.Status = Changed
+	if !approval.PlanDigest.IsZero() {
 		a.Approved = new(approval.PlanDigest)
 	}
 	return a

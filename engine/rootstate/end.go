@@ -136,7 +136,8 @@ func (e *Env) After(a Apply, end End) {
 // recordRun stores what the newest apply has read, to tell when another one is due.
 func (e *Env) recordRun(a Apply, end End, left Stops) {
 	h := &e.Holds
-	if h.Commit, h.Seen = a.Commit, end.Seen; len(left) == 0 && a.Plans != nil {
+	h.Commit, h.Seen = a.Commit, end.Seen
+	if len(left) == 0 && a.Plans != nil {
 		h.Commit, h.Seen = "", nil
 	}
 	if end.Retry {
@@ -152,7 +153,8 @@ func (e *Env) recordStops(a Apply, end End, left Stops, own func(root string) bo
 	others, left := maps.Clone(h.Stopped), maps.Clone(left)
 	maps.DeleteFunc(others, func(root string, _ record.Stop) bool { return own(root) })
 	maps.DeleteFunc(left, func(root string, _ record.Stop) bool { return !own(root) })
-	if h.Stopped = left; len(others) > 0 {
+	h.Stopped = left
+	if len(others) > 0 {
 		maps.Copy(others, left)
 		h.Stopped = others
 	}

@@ -241,7 +241,8 @@ func TestACorrectionLeavesOutFrozenRoots(t *testing.T) {
 	if stops := a.Frozen(); len(stops) != 2 || stops["app"].By != "net" {
 		t.Errorf("left out: %v", stops)
 	}
-	if a.Plans["dns"] = (Plan{Empty: true}); a.Frozen() != nil {
+	a.Plans["dns"] = (Plan{Empty: true})
+	if a.Frozen() != nil {
 		t.Error("a correction with nothing left does not wait for the unfreeze")
 	}
 }

@@ -58,7 +58,8 @@ func (e Env) Resume(r Range, byRoot bool, ask Request) Resumption {
 		unknown := slices.ContainsFunc(r.Merges, func(m record.Merge) bool {
 			return m.Commit == ask.Merge && m.Status != string(report.Nothing) && len(m.Changed) == 0 && !e.hasEnded(r, m)
 		})
-		if out.Starts = len(asked) > 0 || unknown; byRoot || !out.Starts {
+		out.Starts = len(asked) > 0 || unknown
+		if byRoot || !out.Starts {
 			out.Scope = Scope{Roots: asked}
 		}
 	}

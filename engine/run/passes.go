@@ -107,7 +107,8 @@ func (p Passes) Adopt(member string, o Outcome) bool {
 		if m.Status.Final() && m.Status != Held {
 			return false
 		}
-		if m.Status, m.BlockedBy, m.Reads = Running, "", nil; m.Started == 0 {
+		m.Status, m.BlockedBy, m.Reads = Running, "", nil
+		if m.Started == 0 {
 			m.Started = s.tick()
 		}
 		return s.Settle(member, o) == nil

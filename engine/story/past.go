@@ -268,7 +268,8 @@ func (p Past) finish(r report.Report, ran bool, pending func(Part) bool) Story {
 			r = withApplied(r, c.Entry)
 		}
 	}
-	if r.Status = report.Nothing; ran || slices.ContainsFunc(p.Merge.Changed, func(root string) bool { return p.finishedAt(root) != "" }) {
+	r.Status = report.Nothing
+	if ran || slices.ContainsFunc(p.Merge.Changed, func(root string) bool { return p.finishedAt(root) != "" }) {
 		r.Status = report.Applied
 	}
 	if who := p.approvers(); len(who) > 0 {

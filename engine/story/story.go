@@ -106,7 +106,8 @@ func Tell(past Past, run Run) Story {
 			ran = true
 		}
 	}
-	if t.run.Report = t.creditOwn(run.Report); len(left) > 0 {
+	t.run.Report = t.creditOwn(run.Report)
+	if len(left) > 0 {
 		return t.unfinished(left)
 	}
 	return t.finished(ran)

@@ -24,12 +24,14 @@ func runOf(t *testing.T, r rootstate.Range, plan string, stops map[string]record
 	}
 	rep.Head, rep.Status, rep.Green = r.Commits[0], report.Applied, &report.Green{}
 	for i, m := range rep.Members {
-		switch rep.Members[i].Status = report.MemberApplied; stops[m.Member].Cause {
+		rep.Members[i].Status = report.MemberApplied
+		switch stops[m.Member].Cause {
 		case "":
 		case record.Failed:
 			rep.Members[i].Status, rep.Status = report.MemberFailed, report.Failed
 		default:
-			if rep.Members[i].Status = report.MemberHeld; rep.Status != report.Failed {
+			rep.Members[i].Status = report.MemberHeld
+			if rep.Status != report.Failed {
 				rep.Status = report.Waiting
 			}
 		}

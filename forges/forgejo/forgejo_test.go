@@ -99,7 +99,8 @@ func TestAChangeIsReadAsItStands(t *testing.T) {
 			if len(open) != 1 {
 				t.Fatalf("open: %+v", open)
 			}
-			if want.Updated = open[0].Updated; want.Updated.IsZero() || open[0] != want {
+			want.Updated = open[0].Updated
+			if want.Updated.IsZero() || open[0] != want {
 				t.Fatalf("open: %+v", open)
 			}
 		})

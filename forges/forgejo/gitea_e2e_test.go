@@ -140,7 +140,8 @@ func (w journey) change(t *testing.T) {
 	if len(open) != 1 || open[0].Updated.IsZero() {
 		t.Fatalf("%+v", open)
 	}
-	if got.Updated = open[0].Updated; open[0] != got { // only the list has that time
+	got.Updated = open[0].Updated
+	if open[0] != got { // only the list has that time
 		t.Fatalf("%+v", open)
 	}
 	authors := must(w.conn.Authors(t.Context(), w.repo, w.number))(t)

@@ -115,7 +115,8 @@ func New(c Config) (*Connections, error) {
 		all.byID[0] = all.connect(0, staticToken(c.Token))
 		return all, nil
 	}
-	if all.key, err = jwt.ParseRSAPrivateKeyFromPEM(c.PrivateKey); err != nil {
+	all.key, err = jwt.ParseRSAPrivateKeyFromPEM(c.PrivateKey)
+	if err != nil {
 		return nil, fmt.Errorf("github: reading the app's private key: %w", err)
 	}
 	all.app = all.connectApp()

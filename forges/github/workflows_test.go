@@ -73,7 +73,8 @@ func TestGitUsesTheWorkflowsPermissionWhereGranted(t *testing.T) {
 	t.Parallel()
 	for _, granted := range []bool{false, true} {
 		w := newWorld(t, func(o *forgetest.AppOptions) {
-			if o.Permissions = forgetest.DefaultPermissions(); granted {
+			o.Permissions = forgetest.DefaultPermissions()
+			if granted {
 				o.Permissions["workflows"] = "write"
 			}
 		})

@@ -49,7 +49,8 @@ func (c *Conn) LastApply(ctx context.Context, repo engine.Repo, job forges.Apply
 	}
 	run := forges.JobRun{ID: all[0].ID, URL: all[0].WebURL}
 	for _, p := range all {
-		if run.Running, err = c.applying(ctx, pid, p); err != nil || run.Running {
+		run.Running, err = c.applying(ctx, pid, p)
+		if err != nil || run.Running {
 			break
 		}
 	}

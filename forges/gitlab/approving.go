@@ -34,7 +34,8 @@ func (c *Conn) ApprovingReviews(ctx context.Context, repo engine.Repo, number in
 		}
 		c.saw(by.User)
 		author := actor(by.User)
-		if author.Bot, err = c.isBot(ctx, author.ID); err != nil {
+		author.Bot, err = c.isBot(ctx, author.ID)
+		if err != nil {
 			return nil, err
 		}
 		var at time.Time

@@ -42,7 +42,8 @@ func (c *Conn) CheckRuns(ctx context.Context, repo engine.Repo, sha string) ([]g
 		run := checkRun(s)
 		run.Scheduled = scheduled[s.PipelineID]
 		if run.URL == "" { // a job's page has no address in this list
-			if run.URL, err = c.page(ctx, repo, "jobs/%d", s.ID); err != nil {
+			run.URL, err = c.page(ctx, repo, "jobs/%d", s.ID)
+			if err != nil {
 				return nil, err
 			}
 		}

@@ -194,7 +194,8 @@ func whole(row db.GetDeliveryRow) (Delivery, error) {
 		State: row.State, Outcome: row.Outcome, OutcomeAt: row.OutcomeAt,
 	})
 	var err error
-	if d.Body, err = unpack(row.Body, row.Packed); err != nil {
+	d.Body, err = unpack(row.Body, row.Packed)
+	if err != nil {
 		return Delivery{}, fmt.Errorf("body of delivery %d: %w", row.ID, err)
 	}
 	if err := json.Unmarshal(row.Header, &d.Header); err != nil {

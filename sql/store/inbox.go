@@ -122,7 +122,8 @@ func (b *Inbox) lead(ctx context.Context) {
 	answers := b.commit(limited, batch)
 	cancel()
 	b.mu.Lock()
-	if b.leading = len(b.waiting) > 0; b.leading {
+	b.leading = len(b.waiting) > 0
+	if b.leading {
 		b.leaders.Add(1)
 		go b.lead(ctx)
 	}

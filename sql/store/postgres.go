@@ -71,7 +71,8 @@ func (d *DB) connect(ctx context.Context, source string) error {
 	config.MinConns, config.MaxConns = 0, postgresOthers
 	d.password.Store(new(config.ConnConfig.Password))
 	config.BeforeConnect = d.setPassword
-	if d.Postgres, err = pgxpool.NewWithConfig(ctx, config); err != nil {
+	d.Postgres, err = pgxpool.NewWithConfig(ctx, config)
+	if err != nil {
 		return err
 	}
 	d.Write = poolOf(*config.ConnConfig, postgresWriters, stdlib.OptionBeforeConnect(d.setPassword))

@@ -63,7 +63,8 @@ func TestAListOfRunsBringsWhatItsRowsShow(t *testing.T) {
 			state := store.RunState{Status: "ended", Summary: strconv.Itoa(i), State: []byte("{}")}
 			one := store.ListedRun{Run: store.Run{RunTarget: target, Commit: "c", RunState: state, Created: at(int64(i)), Updated: at(int64(i))}}
 			one.ID = must[int64](t)(s.Create(t.Context(), d.Write, target, "c", state, at(int64(i))))
-			if one.State = nil; target.RepoKey != "gone" {
+			one.State = nil
+			if target.RepoKey != "gone" {
 				one.RepoName = "acme/estate"
 			}
 			all = slices.Insert(all, 0, one)

@@ -57,7 +57,8 @@ func mendable(err error) error {
 
 // openBeside opens what works beside the writer.
 func (d *DB) openBeside(ctx context.Context, path string) (err error) {
-	if d.Read, err = open(path, url.Values{"_pragma": {"busy_timeout(10000)", "query_only(1)"}}); err != nil {
+	d.Read, err = open(path, url.Values{"_pragma": {"busy_timeout(10000)", "query_only(1)"}})
+	if err != nil {
 		return err
 	}
 	d.Read.SetMaxOpenConns(readers)
@@ -67,7 +68,8 @@ func (d *DB) openBeside(ctx context.Context, path string) (err error) {
 		return err
 	}
 	copier.SetMaxOpenConns(1)
-	if d.log, err = openLogSync(path); err != nil {
+	d.log, err = openLogSync(path)
+	if err != nil {
 		return err
 	}
 	d.checkpoints = startCheckpoints(ctx, copier, d.Write, d.commits.Load)

@@ -118,7 +118,8 @@ func GateLines(snap *ledger.Snapshot, prefix, op string) ([]gate.Record, error) 
 // ReadFacts completes f with the gate's lines and the forge's data about its approvers. A nil
 // who accepts every approver. A failed read is an error, never a verdict. For known, see WithNeeds.
 func ReadFacts(ctx context.Context, snap *ledger.Snapshot, prefix string, q gate.Query, who *repository.Approvers, f gate.Facts, known ...gate.Plan) (_ gate.Facts, err error) {
-	if f.Lines, err = GateLines(snap, prefix, q.Op); err != nil {
+	f.Lines, err = GateLines(snap, prefix, q.Op)
+	if err != nil {
 		return gate.Facts{}, err
 	}
 	return ReadPeople(ctx, snap, prefix, q, who, f, known...)
@@ -180,7 +181,8 @@ func SideUnder(rule project.ApprovalRule, snap *ledger.Snapshot, prefix string, 
 	shown, err := readEvidence(snap, prefix, approval.Sources)
 	side := shown.Side(ApprovedDocument(snap, prefix, approval))
 	if rule.Signed() {
-		if side.Code = nil; side.Doc != nil && !digest.Same(side.Doc.Digest, approval.PlanDigest) {
+		side.Code = nil
+		if side.Doc != nil && !digest.Same(side.Doc.Digest, approval.PlanDigest) {
 			side.Doc = &changeset.Document{Members: side.Doc.Members} // a round's digest binds no entries
 		}
 	}

@@ -37,7 +37,8 @@ func WithNeeds(snap *ledger.Snapshot, prefix string, q gate.Query, f gate.Facts,
 	}
 	o.NeedsOf = func(r gate.Record) []gate.Need {
 		asked := r.HeadOnly() && r.Head == o.Asked.Head && r.Base == o.Asked.Base
-		if r.Sources = cmp.Or(r.Sources, f.Sources); asked {
+		r.Sources = cmp.Or(r.Sources, f.Sources)
+		if asked {
 			r.Sources = o.Asked.Sources
 		}
 		key := [2]string{r.PlanDigest.Hex(), r.Sources}

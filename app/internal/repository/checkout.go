@@ -99,7 +99,8 @@ func (s *Site) load(commit, dir string, known tfscan.Known) (*Checkout, error) {
 	}
 	for _, p := range workspace.Projects {
 		for i, c := range p.Components {
-			if p.Components[i], err = c.WithArtifacts(); err != nil {
+			p.Components[i], err = c.WithArtifacts()
+			if err != nil {
 				return nil, err
 			}
 		}

@@ -48,7 +48,8 @@ func OpenRepairOf(snap *ledger.Snapshot, op string) (*record.Repair, error) {
 func RepairFiles(snap *ledger.Snapshot, prefix string, r record.Repair) ([]ledger.File, error) {
 	return update(ReadHolds, prefix, r.Env, func(_ *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {
 		h := &env.Holds
-		if h.Repairs = slices.DeleteFunc(h.Repairs, func(n int) bool { return n == r.Number }); r.Open() {
+		h.Repairs = slices.DeleteFunc(h.Repairs, func(n int) bool { return n == r.Number })
+		if r.Open() {
 			h.Repairs = append(h.Repairs, r.Number)
 			slices.Sort(h.Repairs)
 		}

@@ -177,7 +177,8 @@ func (b baseline) describe(d *draft) {
 	}
 	d.Extends = b.draft.ID
 	for i, extra := range d.Changes {
-		if extra.Count -= b.counts[d.counted[i].change]; extra.Count > 0 {
+		extra.Count -= b.counts[d.counted[i].change]
+		if extra.Count > 0 {
 			d.Plus = append(d.Plus, extra)
 		}
 	}

@@ -50,7 +50,8 @@ func ParseDotenv(data []byte) ([]DotenvVariable, error) {
 		if err != nil {
 			return nil, &DotenvError{Line: line, Reason: err.Error()}
 		}
-		if v.Line = line; v.Name != "" {
+		v.Line = line
+		if v.Name != "" {
 			out = append(out, v)
 		}
 		line += strings.Count(text[:len(text)-len(rest)], "\n")

@@ -126,7 +126,8 @@ func TestLandlockDenies(t *testing.T) {
 			if res := must(Run(t.Context(), must(sandbox.Wrap(cmd, view)))); string(res.Stdout) != "denied\n" {
 				t.Errorf("it was not denied: %s", res.Stderr)
 			}
-			if view.NoNetwork = false; c.offline {
+			view.NoNetwork = false
+			if c.offline {
 				cmd = must(sandbox.Wrap(cmd, view))
 			}
 			if res := must(Run(t.Context(), cmd)); len(res.Stdout) > 0 {

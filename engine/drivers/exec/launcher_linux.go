@@ -33,7 +33,8 @@ func init() { //nolint:gochecknoinits // see above
 	flags.Func("read", "", func(path string) error { l.read = append(l.read, path); return nil })
 	flags.Func("write", "", func(path string) error { l.write = append(l.write, path); return nil })
 	code, err := 0, flags.Parse(os.Args[2:])
-	switch l.args = flags.Args(); {
+	l.args = flags.Args()
+	switch {
 	case err != nil || len(l.args) == 0:
 		err = errors.New("the command is empty")
 	case os.Args[1] == reapArg:

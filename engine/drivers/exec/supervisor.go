@@ -289,10 +289,12 @@ func readStatus(dir string) (st Status, found bool, err error) {
 		return Status{}, true, fmt.Errorf("%w: %s", ErrNotStarted, rec.Error)
 	}
 	st = Status{State: Exited, Result: Result{ExitCode: rec.ExitCode}}
-	if st.Result.Stdout, err = os.ReadFile(filepath.Join(dir, stdoutFile)); err != nil {
+	st.Result.Stdout, err = os.ReadFile(filepath.Join(dir, stdoutFile))
+	if err != nil {
 		return Status{}, true, fmt.Errorf("reading a command's output: %w", err)
 	}
-	if st.Result.Stderr, err = os.ReadFile(filepath.Join(dir, stderrFile)); err != nil {
+	st.Result.Stderr, err = os.ReadFile(filepath.Join(dir, stderrFile))
+	if err != nil {
 		return Status{}, true, fmt.Errorf("reading a command's output: %w", err)
 	}
 	return st, true, nil

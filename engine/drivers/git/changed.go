@@ -38,7 +38,8 @@ type comparison struct {
 
 func (d *comparison) add(path string) error {
 	d.paths = append(d.paths, path)
-	if d.size += int64(len(path)) + 1; d.size > exec.DefaultMaxOutput {
+	d.size += int64(len(path)) + 1
+	if d.size > exec.DefaultMaxOutput {
 		return fmt.Errorf("the list of changed files exceeds %d bytes", exec.DefaultMaxOutput)
 	}
 	return nil

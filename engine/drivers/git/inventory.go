@@ -130,7 +130,8 @@ func (s *inspection) file(parent int, name string) (*item, error) {
 	if n, err := unix.Read(fd, data); err != nil || n != len(data) {
 		return nil, errors.Join(err, errNotExported)
 	}
-	if it.oid = s.hash.id("blob", data); stat.Size <= maxHeldFile && s.held.Add(stat.Size) <= maxHeld {
+	it.oid = s.hash.id("blob", data)
+	if stat.Size <= maxHeldFile && s.held.Add(stat.Size) <= maxHeld {
 		it.data = data
 	}
 	return it, nil

@@ -113,7 +113,8 @@ func (x *export) fetchLFS(ctx context.Context, configured bool) error {
 	}
 	endpoint := lfsURL(committed, c.cmd.remote)
 	if c.cmd.owned {
-		if endpoint, lfs.auth, err = c.cmd.lfsEndpoint(ctx, endpoint); err != nil {
+		endpoint, lfs.auth, err = c.cmd.lfsEndpoint(ctx, endpoint)
+		if err != nil {
 			return err
 		}
 		// Download addresses come with their own authorization.

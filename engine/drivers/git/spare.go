@@ -59,7 +59,8 @@ func (c *Clone) Borrow(ctx context.Context, commit, dir string) (*Borrowed, erro
 		b.list(filepath.Clean(at), entries)
 	}
 	for at, it := range present {
-		if x.size += it.size; it.data != nil {
+		x.size += it.size
+		if it.data != nil {
 			b.Files[at] = it.data
 		}
 	}

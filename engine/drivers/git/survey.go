@@ -61,7 +61,8 @@ func SurveyOf(ctx context.Context, dir string, environ []string) (Survey, error)
 		}
 	}
 	s.Branches = slices.Compact(slices.Sorted(slices.Values(s.Branches)))
-	if s.Branch = strings.TrimPrefix(ask("symbolic-ref", "-q", remotes+"HEAD"), remotes); s.Branch != "" {
+	s.Branch = strings.TrimPrefix(ask("symbolic-ref", "-q", remotes+"HEAD"), remotes)
+	if s.Branch != "" {
 		return s, nil
 	}
 	current := strings.TrimPrefix(ask("symbolic-ref", "-q", "HEAD"), "refs/heads/")

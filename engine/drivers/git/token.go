@@ -71,7 +71,8 @@ func (t *tokenAuth) addTo(ctx context.Context, base []string, push bool) (env, s
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.use == useUndecided {
-		if t.use, err = t.decide(ctx); err != nil {
+		t.use, err = t.decide(ctx)
+		if err != nil {
 			return nil, nil, err
 		}
 	}

@@ -124,7 +124,8 @@ func (s *objectStore) readCommit(ctx context.Context, sha string) (commit Commit
 	if len(commit.Parents) > 0 {
 		commit.Parent = commit.Parents[0]
 	}
-	if commit.CommitterTime = signatureTime(lines[1]); commit.CommitterTime.Unix() < 0 {
+	commit.CommitterTime = signatureTime(lines[1])
+	if commit.CommitterTime.Unix() < 0 {
 		return Commit{}, false
 	}
 	s.cat.remember(commit)

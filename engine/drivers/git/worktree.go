@@ -172,7 +172,8 @@ func (x *export) writeFile(v *conversation, e TreeEntry) error {
 	if o.kind != "blob" {
 		return fmt.Errorf("object %s is a %s, not a blob", e.OID, o.kind)
 	}
-	if x.size += size; e.Mode == modeLink {
+	x.size += size
+	if e.Mode == modeLink {
 		return x.writeLink(v, e, size)
 	}
 	mode := fs.FileMode(0o666) // the umask decides, as it does for git

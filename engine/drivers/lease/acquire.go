@@ -75,7 +75,8 @@ func (l *Leases) take(ctx context.Context, key, op string, ttl time.Duration, ol
 	x := &Lease{leases: l, key: key, ttl: ttl, who: who, until: l.clock.Mono() + ttl, record: Record{
 		Op: op, Holder: l.holder, Token: uuid.NewString(), AcquiredAt: stamp(now), ExpiresAt: stamp(now.Add(ttl)),
 	}}
-	if x.oid, err = l.store(ctx, x.record, who); err != nil {
+	x.oid, err = l.store(ctx, x.record, who)
+	if err != nil {
 		return nil, fmt.Errorf("taking lease %s: %w", key, err)
 	}
 	if err := l.put(ctx, key, old, x.oid); err != nil {
@@ -270,7 +271,8 @@ func (x *Lease) ReleaseWith(ctx context.Context, push func(ref, expected string)
 	if x.live() != nil {
 		return push("", "")
 	}
-	if x.ended = push(refOf(x.key), x.oid); x.ended {
+	x.ended = push(refOf(x.key), x.oid)
+	if x.ended {
 		x.leases.track(ctx, x.key, x.oid, "")
 		x.leases.unreserve(x.key)
 	}

@@ -79,7 +79,8 @@ func (l *Ledger) at(ctx context.Context, tip string) (*Snapshot, error) {
 		return s, nil
 	}
 	var err error
-	if s.tree, err = l.clone.TreeOf(ctx, tip); err != nil {
+	s.tree, err = l.clone.TreeOf(ctx, tip)
+	if err != nil {
 		return nil, fmt.Errorf("reading the ledger: %w", err)
 	}
 	return s, nil

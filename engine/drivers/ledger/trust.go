@@ -97,7 +97,8 @@ func (l *Ledger) follow(ctx context.Context) (state, error) {
 	if err := l.checkSeen(ctx, s.seen, s.remote); err != nil {
 		return state{}, err
 	}
-	if s.tip, err = l.newer(ctx, s.local, s.remote); err != nil {
+	s.tip, err = l.newer(ctx, s.local, s.remote)
+	if err != nil {
 		return state{}, err
 	}
 	moves := []git.Move{{Ref: localRef, Old: s.local, New: s.tip}, {Ref: seenRef, Old: s.seen, New: s.remote}}

@@ -149,7 +149,8 @@ func decideAll(base *Snapshot, group []*request) ([]decision, map[string][]byte,
 		d := decision{request: r, err: a.err}
 		if a.err == nil && len(a.files) > 0 {
 			var next map[string][]byte
-			if next, d.err = seen.after(a.files); d.err == nil {
+			next, d.err = seen.after(a.files)
+			if d.err == nil {
 				added = next
 				d.files = a.files
 				messages = append(messages, r.message)

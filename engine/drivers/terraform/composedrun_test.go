@@ -69,7 +69,8 @@ func newComposedRun(s *site) (*composedRun, compose.Input) {
 		}
 	}
 	var err error
-	if in.Selection, err = graph.SelectChanges(in.Components, graph.Changes{Roots: []string{"net"}}); err != nil {
+	in.Selection, err = graph.SelectChanges(in.Components, graph.Changes{Roots: []string{"net"}})
+	if err != nil {
 		s.t.Fatal(err)
 	}
 	return r, in
@@ -129,7 +130,8 @@ func TestARefusedMemberLeavesASmallerGroup(t *testing.T) {
 	}
 	r.components["edge"] = edge
 	in.Components = append(in.Components, edge)
-	if in.Selection, err = graph.SelectChanges(in.Components, graph.Changes{Roots: []string{"net"}}); err != nil {
+	in.Selection, err = graph.SelectChanges(in.Components, graph.Changes{Roots: []string{"net"}})
+	if err != nil {
 		t.Fatal(err)
 	}
 	g := r.grouper()

@@ -21,7 +21,8 @@ func (d *Driver) Inspect(ctx context.Context, t engine.Target) (p engine.Planned
 	if err := w.Backend.Init(ctx, nil); err != nil {
 		return p, err
 	}
-	if p.State, err = w.Backend.Location(); err != nil || w.TF.IsStateless() {
+	p.State, err = w.Backend.Location()
+	if err != nil || w.TF.IsStateless() {
 		return p, err
 	}
 	var state digest.Value

@@ -120,7 +120,8 @@ func TestOnlyAnIncompleteLockFileWaitsForAWarmCache(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer w.Close()
-	if w.Providers.Pins, err = w.Providers.ReadLock(); err != nil {
+	w.Providers.Pins, err = w.Providers.ReadLock()
+	if err != nil {
 		t.Fatal(err)
 	}
 	for kind, want := range map[string]bool{"fake_thing": false, "random_id": true} {

@@ -51,7 +51,8 @@ func RunMoto(ctx context.Context, program string) (*Moto, error) {
 	if err != nil {
 		return nil, err
 	}
-	if m.stdin, err = m.cmd.StdinPipe(); err != nil {
+	m.stdin, err = m.cmd.StdinPipe()
+	if err != nil {
 		return nil, err
 	}
 	if err := m.cmd.Start(); err != nil {

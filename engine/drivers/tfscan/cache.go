@@ -130,7 +130,8 @@ func (t *Tree) slotOf(req Request) (s slot, ok bool) {
 	key := sha256.Sum256(request.Bytes())
 	name := sha256.Sum256(key[:])
 	block, err := aes.NewCipher(key[:])
-	if s.name = string(name[:16]); err == nil {
+	s.name = string(name[:16])
+	if err == nil {
 		s.key, err = cipher.NewGCMWithRandomNonce(block)
 	}
 	return s, err == nil

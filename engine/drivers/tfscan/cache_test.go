@@ -23,7 +23,8 @@ func (f files) scanCached(t *testing.T, c *Cache, requests ...Request) string {
 			t.Fatal(err)
 		}
 		want := NewTree(f.fs()).scanRoot(req)
-		if want.Inputs.tree = tree; !reflect.DeepEqual(got, want) { //nolint:govet // both have one Tree, and so one error
+		want.Inputs.tree = tree
+		if !reflect.DeepEqual(got, want) { //nolint:govet // both have one Tree, and so one error
 			t.Errorf("cached scan of %s:\n got %+v %+v\nwant %+v %+v", req.Root.Dir, got, got.Inputs, want, want.Inputs)
 		}
 	}
@@ -69,7 +70,8 @@ func TestCacheParsesOnlyWhatAChangeReaches(t *testing.T) {
 		"a setting over all": {".terraform-version", "1.9.0", "a b c m u"},
 	} {
 		f, requests, stored := cachedRepository(t)
-		if f[tt.file] = tt.text; tt.text == "" {
+		f[tt.file] = tt.text
+		if tt.text == "" {
 			delete(f, tt.file)
 		}
 		if got := f.scanCached(t, NewCache("1", stored), requests...); got != tt.parsed {

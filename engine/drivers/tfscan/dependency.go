@@ -119,7 +119,8 @@ func (c *unitConfig) addMerged(d *Dependency, prefix string, mocks value, deep b
 			if t.kind != mapTerm || prefix == "" && !d.All && !slices.Contains(d.Outputs, key) || !c.spend(stepCost) {
 				continue
 			}
-			if d.Merged = append(d.Merged, prefix+key); deep {
+			d.Merged = append(d.Merged, prefix+key)
+			if deep {
 				c.addMerged(d, prefix+key+".", t.items[key], true)
 			}
 		}

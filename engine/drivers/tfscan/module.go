@@ -53,7 +53,8 @@ func (s *scan) rootModule() *module {
 	}
 	for _, name := range append(tffiles.VarFiles(s.tree.commonNames(m.dir)), s.req.Root.VarFiles...) {
 		file := path.Join(m.dir, name)
-		if s.inputs.parsed[s.inputs.require(file, withoutDocs)] = true; !s.tree.exists(file) {
+		s.inputs.parsed[s.inputs.require(file, withoutDocs)] = true
+		if !s.tree.exists(file) {
 			continue
 		}
 		s.varFiles = append(s.varFiles, file)

@@ -89,7 +89,8 @@ func (u *unitScan) refuse(format string, args ...any) {
 func (s *scan) scanUnit(root *Root, own *module, stack *Stack) []*module {
 	u, modules := &unitScan{scan: s, dir: own.dir}, []*module{own}
 	if stack != nil {
-		if u.copied = stack.copies[u.dir]; u.copied.source == "" {
+		u.copied = stack.copies[u.dir]
+		if u.copied.source == "" {
 			u.refuse("%s", stack.Problem)
 		} else {
 			modules = append(modules, s.newModule(s.inputs.require(u.copied.source, withoutDocs)))

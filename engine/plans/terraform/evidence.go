@@ -89,7 +89,8 @@ func EvidenceOf(plan, shown digest.Value, volatile []string, downloads []Downloa
 }
 
 func (v *ValueEvidence) setPlanned(p plannedValue) {
-	if v.Unknown = p.unknown; p.unknown.Kind() != digest.Bool {
+	v.Unknown = p.unknown
+	if p.unknown.Kind() != digest.Bool {
 		v.After = knownParts(p.after, p.unknown)
 	}
 }
@@ -114,7 +115,8 @@ func resourceEvidence(resource digest.Value, own marks, volatile volatileMatcher
 			continue
 		}
 		v.setPlanned(plannedValue{change.Get("after").Get(a.Path), change.Get("after_unknown").Get(a.Path)})
-		if v.Volatile = !digest.Equal(stable.Get(a.Path), before.Get(a.Path)); v.Volatile {
+		v.Volatile = !digest.Equal(stable.Get(a.Path), before.Get(a.Path))
+		if v.Volatile {
 			v.Before = stable.Get(a.Path)
 		}
 		if v.Volatile || !v.After.IsAbsent() {
@@ -174,7 +176,8 @@ func (e *Evidence) Masked(secret func(key, text string) bool, replace func(diges
 		Hashed: e.Hashed, Key: e.Key, Inputs: e.Inputs, AtGate: e.AtGate,
 	}
 	for _, r := range e.Resources {
-		if r.Values = mask(r.Values); secret("id", r.Object) {
+		r.Values = mask(r.Values)
+		if secret("id", r.Object) {
 			r.Object = hashOf(r.Object)
 		}
 		out.Resources = append(out.Resources, r)

@@ -53,12 +53,14 @@ func (a *aged) close() { a.world.close() }
 
 func (a *aged) create(ctx context.Context, b *bench) (err error) {
 	a.b = b
-	if a.dir, err = b.tempDir("age"); err != nil {
+	a.dir, err = b.tempDir("age")
+	if err != nil {
 		return err
 	}
 	w := &a.world
 	w.roots, w.code, w.post, w.state = 3, dataRoot, &postOffice{}, filepath.Join(a.dir, "state")
-	if w.forge, err = forgetest.NewGitHub(forgetest.Options{Dir: filepath.Join(a.dir, "forge")}); err != nil {
+	w.forge, err = forgetest.NewGitHub(forgetest.Options{Dir: filepath.Join(a.dir, "forge")})
+	if err != nil {
 		return err
 	}
 	if err := errors.Join(os.Mkdir(w.state, 0o700), w.populate(map[string]string{".gitignore": ".chant/\n"})); err != nil {

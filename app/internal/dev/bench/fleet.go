@@ -31,7 +31,8 @@ type fleet struct {
 }
 
 func (f *fleet) create(ctx context.Context, b *bench, repos int) (err error) {
-	if f.dir, err = b.tempDir("fleet"); err != nil {
+	f.dir, err = b.tempDir("fleet")
+	if err != nil {
 		return err
 	}
 	f.state = filepath.Join(f.dir, "state")
@@ -53,7 +54,8 @@ func (f *fleet) create(ctx context.Context, b *bench, repos int) (err error) {
 	if err != nil {
 		return err
 	}
-	if f.server, err = newServer(ctx, b.chant, filepath.Join(f.dir, "server")); err != nil {
+	f.server, err = newServer(ctx, b.chant, filepath.Join(f.dir, "server"))
+	if err != nil {
 		return err
 	}
 	return f.server.configure(map[string]any{
@@ -68,7 +70,8 @@ func (f *fleet) startForge() (connection map[string]any, err error) {
 	if f.kind == engine.GitLab {
 		start = forgetest.NewGitLab
 	}
-	if f.forge, err = start(forgetest.Options{Dir: filepath.Join(f.dir, "forge")}); err != nil {
+	f.forge, err = start(forgetest.Options{Dir: filepath.Join(f.dir, "forge")})
+	if err != nil {
 		return nil, err
 	}
 	f.alice, f.bob = f.forge.User("alice"), f.forge.User("bob")
@@ -78,7 +81,8 @@ func (f *fleet) startForge() (connection map[string]any, err error) {
 		connection["token"] = f.forge.Token(f.forge.User("chant"))
 		return connection, nil
 	}
-	if f.app, err = f.forge.CreateApp(forgetest.AppOptions{Slug: "chant", Owner: "acme"}); err != nil {
+	f.app, err = f.forge.CreateApp(forgetest.AppOptions{Slug: "chant", Owner: "acme"})
+	if err != nil {
 		return nil, err
 	}
 	key := filepath.Join(f.dir, "app.pem")
@@ -89,7 +93,8 @@ func (f *fleet) startForge() (connection map[string]any, err error) {
 
 // addRepo adds a repository under the review rule, with a green tip and open pull requests.
 func (f *fleet) addRepo(name string) (err error) {
-	if f.repo, err = f.forge.CreateRepo("acme", name); err != nil {
+	f.repo, err = f.forge.CreateRepo("acme", name)
+	if err != nil {
 		return err
 	}
 	for _, u := range []*forgetest.User{f.alice, f.bob, f.forge.User("chant")} {

@@ -108,7 +108,8 @@ func run(ctx context.Context, args []string, out, progress io.Writer) error {
 	}
 	defer os.RemoveAll(b.dir)
 	b.short, b.real = *short, *tool
-	if b.before, err = findBefore(*before, flags.Args()); err != nil {
+	b.before, err = findBefore(*before, flags.Args())
+	if err != nil {
 		return err
 	}
 	chosen, err := choose(flags.Args())

@@ -86,7 +86,8 @@ func (m *monorepo) state(i int) string { return filepath.Join(m.dir, "state", ro
 
 // create applies only the first root, because the plan reads no other state.
 func (m *monorepo) create(ctx context.Context) (err error) {
-	if m.dir, err = m.b.tempDir("scale"); err != nil {
+	m.dir, err = m.b.tempDir("scale")
+	if err != nil {
 		return err
 	}
 	files := map[string]string{"chant.workspace.json": declaration}

@@ -76,7 +76,8 @@ func (s *server) configure(more map[string]any) error {
 // start runs the program and returns how long it took until it was ready.
 func (s *server) start(ctx context.Context) (time.Duration, error) {
 	var err error
-	if s.log, err = os.OpenFile(s.logPath(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600); err != nil {
+	s.log, err = os.OpenFile(s.logPath(), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	if err != nil {
 		return 0, err
 	}
 	s.cmd = osexec.Command(s.program, "serve", "--config", s.file()) //nolint:noctx // stopped by signals

@@ -79,14 +79,16 @@ func newWorld(ctx context.Context, b *bench, s settings) (*world, error) {
 }
 
 func (w *world) build(ctx context.Context, b *bench, s settings) (err error) {
-	if w.dir, err = b.tempDir("world"); err != nil {
+	w.dir, err = b.tempDir("world")
+	if err != nil {
 		return err
 	}
 	w.state = cmp.Or(s.state, filepath.Join(w.dir, "state"))
 	if err := os.MkdirAll(w.state, 0o700); err != nil {
 		return err
 	}
-	if w.forge, err = forgetest.NewGitHub(forgetest.Options{Dir: filepath.Join(w.dir, "forge")}); err != nil {
+	w.forge, err = forgetest.NewGitHub(forgetest.Options{Dir: filepath.Join(w.dir, "forge")})
+	if err != nil {
 		return err
 	}
 	if err := w.populate(s.files); err != nil {
@@ -97,7 +99,8 @@ func (w *world) build(ctx context.Context, b *bench, s settings) (err error) {
 			return err
 		}
 	}
-	if w.server, err = newServer(ctx, cmp.Or(s.program, b.chant), filepath.Join(w.dir, "server")); err != nil {
+	w.server, err = newServer(ctx, cmp.Or(s.program, b.chant), filepath.Join(w.dir, "server"))
+	if err != nil {
 		return err
 	}
 	w.server.database = s.database
@@ -115,7 +118,8 @@ func (w *world) build(ctx context.Context, b *bench, s settings) (err error) {
 	if err != nil {
 		return err
 	}
-	if w.firstStart, err = w.server.start(ctx); err != nil {
+	w.firstStart, err = w.server.start(ctx)
+	if err != nil {
 		return err
 	}
 	for _, other := range w.others {
@@ -188,7 +192,8 @@ func (w *world) populate(more map[string]string) error {
 	w.alice, w.bob = w.forge.User("alice"), w.forge.User("bob")
 	w.forge.Org("acme")
 	var err error
-	if w.repo, err = w.forge.CreateRepo("acme", "infra"); err != nil {
+	w.repo, err = w.forge.CreateRepo("acme", "infra")
+	if err != nil {
 		return err
 	}
 	w.repo.SetPermission(w.alice, "admin")
@@ -201,7 +206,8 @@ func (w *world) populate(more map[string]string) error {
 	if _, err := w.repo.Commit("main", files, w.alice); err != nil {
 		return err
 	}
-	if w.app, err = w.forge.CreateApp(forgetest.AppOptions{Slug: "chant", Owner: "acme"}); err != nil {
+	w.app, err = w.forge.CreateApp(forgetest.AppOptions{Slug: "chant", Owner: "acme"})
+	if err != nil {
 		return err
 	}
 	_, err = w.app.Install("acme")

@@ -84,11 +84,13 @@ func (w *world) apply(s step) *fault {
 	for later := range s.env {
 		w.pipelines[later].settled = false
 	}
-	if p.exit, p.settled = o.exit, o.exit == 0; o.exit == 0 {
+	p.exit, p.settled = o.exit, o.exit == 0
+	if o.exit == 0 {
 		p.applied = w.main
 	}
 	lines := w.offered(s.env, out, report, w.main)
-	if p.hotfix = lines.hotfix; lines.all != nil {
+	p.hotfix = lines.hotfix
+	if lines.all != nil {
 		p.waiting, p.alone, p.settled = lines.all, lines.alone, o.exit == 0 || o.exit == 3 && o.revokedGate == ""
 	}
 	if f == nil && w.judge.byRoot {

@@ -309,7 +309,8 @@ func (w *world) approveIn(e env, s step, p *pull) *fault {
 	if p.head["script"] != p.base["script"] { // approved even if no root runs it yet
 		o.code["job"] = append(o.code["job"], fmt.Sprint("script ", next["script"]))
 	}
-	if o.bare = s.verb != approve; !o.bare {
+	o.bare = s.verb != approve
+	if !o.bare {
 		o.args = append(o.args, "--from", report)
 	}
 	w.approveAll(o, s)

@@ -273,7 +273,8 @@ func unless(ok bool, r rule) rule {
 // applied judges a run of the apply job. It returns nil if the promise was kept.
 func (j *judge) applied(o outcome) *fault {
 	job := &j.jobs[o.env]
-	if o.retry = o.retry && (!j.byRoot || !job.gateApproved); o.retry {
+	o.retry = o.retry && (!j.byRoot || !job.gateApproved)
+	if o.retry {
 		for _, root := range o.env.roots() {
 			delete(j.held, root)
 			delete(j.failed, root)

@@ -67,12 +67,14 @@ func (h *overlapping) merge(root string, hold bool) string {
 		other, _, _ := strings.Cut(step, "-")
 		return other == root || slices.Contains(upstream[root], other) || slices.Contains(upstream[other], root)
 	})
-	if h.all = append(h.all, name); hold {
+	h.all = append(h.all, name)
+	if hold {
 		h.held = append(h.held, name)
 		h.set("hold", name)
 	}
 	h.t.Log("merge", name, "held:", h.held)
-	if h.last = h.ship(name); !blocked && !hold {
+	h.last = h.ship(name)
+	if !blocked && !hold {
 		h.awaitEvent("end " + name)
 	}
 	return name

@@ -99,7 +99,8 @@ func newWorld(t testing.TB, p project, s settings) *world {
 	w.tool = newTool(t, dir, terraform)
 	w.Terraform = w.tool.path
 	var err error
-	if w.Forge, err = forgetest.NewGitHub(forgetest.Options{Dir: filepath.Join(dir, "forge")}); err != nil {
+	w.Forge, err = forgetest.NewGitHub(forgetest.Options{Dir: filepath.Join(dir, "forge")})
+	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = w.Forge.Close() })

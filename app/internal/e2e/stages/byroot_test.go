@@ -75,7 +75,8 @@ func (e *estate) approveRoot(login, root string, a *applying.Apply) (err error) 
 
 func (e *estate) approveLine(login string, line report.Line) (err error) {
 	in := approving.HandApproval{Site: e.site(), Approval: gate.Approval{Act: gate.Act{Op: line.Op, Gate: line.Gate, By: "github:" + login}, Digest: line.Digest, Sources: line.Sources}}
-	if in.Declaration, err = in.Site.Declaration(e.t.Context(), e.tip); err == nil {
+	in.Declaration, err = in.Site.Declaration(e.t.Context(), e.tip)
+	if err == nil {
 		_, err = approving.Approve(e.t.Context(), e.Stage, in)
 	}
 	return err

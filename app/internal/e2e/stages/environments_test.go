@@ -55,7 +55,8 @@ func (e *estate) applyIn(env string, want report.Status) *applying.Apply {
 // approveAs approves the plan that an apply waits with.
 func (e *estate) approveAs(login string, a *applying.Apply) (err error) {
 	in := approving.HandApproval{Site: e.site(), Approval: gate.Approval{Act: gate.Act{Op: a.Op, Gate: a.Report.Gate, By: "github:" + login}}}
-	if in.Declaration, err = in.Site.Declaration(e.t.Context(), e.tip); err == nil {
+	in.Declaration, err = in.Site.Declaration(e.t.Context(), e.tip)
+	if err == nil {
 		_, err = approving.Approve(e.t.Context(), e.Stage, in)
 	}
 	return err

@@ -158,7 +158,8 @@ func TestEveryGuardOnEveryPath(t *testing.T) {
 				t.Parallel()
 				c := &cell{guardedRun: &guardedRun{estate: newEstate(t, "c")}, meanwhile: func() {}}
 				closeGuard(c)
-				if c.run = path.prepare(c); c.changesC() == stops {
+				c.run = path.prepare(c)
+				if c.changesC() == stops {
 					t.Errorf("stopped is %v, want %v", !stops, stops)
 				}
 			})

@@ -47,7 +47,8 @@ func (e *estate) approveHotfix(login, reason string, a *applying.Apply) (err err
 	e.t.Helper()
 	h := a.Report.Green.Hotfixes[0]
 	in := approving.HandApproval{Site: e.site(), Approval: gate.Approval{Act: gate.Act{Op: h.Op, Gate: h.Gate, Env: "prod", By: "github:" + login, Note: reason}, Digest: h.Digest, Sources: h.Sources}}
-	if in.Declaration, err = in.Site.Declaration(e.t.Context(), e.tip); err == nil {
+	in.Declaration, err = in.Site.Declaration(e.t.Context(), e.tip)
+	if err == nil {
 		_, err = approving.Approve(e.t.Context(), e.Stage, in)
 	}
 	return err

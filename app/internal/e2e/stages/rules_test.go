@@ -87,7 +87,8 @@ func TestChangingWhoApproves(t *testing.T) {
 			e.mergeUnapproved(1, workspaceFile, `"requireReview": true`, `"requireReview": false`)
 			e.ends(0, "11111")
 			e.edit(2, rootB, "1", "2")
-			if e.forge.pulls[2].Author.Login = "alice"; e.approvePull("alice", 2) == nil {
+			e.forge.pulls[2].Author.Login = "alice"
+			if e.approvePull("alice", 2) == nil {
 				e.t.Error("the author approved")
 			}
 		},
@@ -105,7 +106,8 @@ func TestChangingWhoApproves(t *testing.T) {
 		},
 		"an administrator waives their own change": func(e *estate) {
 			e.edit(1, workspaceFile, "github:alice", "github:carol")
-			if e.forge.pulls[1].Author.Login = "root"; e.waiveRules("carol", 1) == nil {
+			e.forge.pulls[1].Author.Login = "root"
+			if e.waiveRules("carol", 1) == nil {
 				e.t.Error("a writer waived it")
 			}
 			e.check(e.waiveRules("root", 1))

@@ -21,7 +21,8 @@ func (r *Redactor) Line(line string) (text string, shown bool) {
 		r.inKey = strings.LastIndex(line, "-----BEGIN ") > strings.LastIndex(line, "-----END ")
 	}
 	// A successful apply ends with every output, also those that no note shows.
-	if r.inOutputs = r.inOutputs || line == "Outputs:"; hidden || r.inOutputs {
+	r.inOutputs = r.inOutputs || line == "Outputs:"
+	if hidden || r.inOutputs {
 		return "", false
 	}
 	return note.Plain(line), true

@@ -41,7 +41,8 @@ func (p *pipeline) include(file string) {
 	}
 	p.seen[file] = true
 	n, generated, err := parse(p.repo, file)
-	if p.Err = cmp.Or(p.Err, err); err != nil || generated {
+	p.Err = cmp.Or(p.Err, err)
+	if err != nil || generated {
 		return
 	}
 	for _, f := range n.Fields {

@@ -144,7 +144,8 @@ func (r *repository) run(ctx context.Context) {
 // open finds the repository and checks out the branch.
 func (r *repository) open(ctx context.Context, dir string) finding {
 	var err error
-	if r.listed, err = r.Config.Named(r.name); err == nil {
+	r.listed, err = r.Config.Named(r.name)
+	if err == nil {
 		r.forge, err = r.Forge(ctx, r.listed)
 	}
 	if err == nil {

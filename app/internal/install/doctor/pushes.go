@@ -124,7 +124,8 @@ func (p *probe) send(ctx context.Context, ref string) error {
 			return err
 		}
 		by := git.Signature{Person: who, At: time.Now()}
-		if p.commit, err = p.clone.WriteCommit(git.CommitSpec{Tree: tree, Author: by, Committer: by, Message: message}); err != nil {
+		p.commit, err = p.clone.WriteCommit(git.CommitSpec{Tree: tree, Author: by, Committer: by, Message: message})
+		if err != nil {
 			return err
 		}
 	}

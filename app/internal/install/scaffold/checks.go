@@ -53,7 +53,8 @@ func (ci *ciReader) warnGuessedForge(doubtful bool, name string) {
 
 func (ci *ciReader) readChecks() {
 	r := ci.result
-	if r.Forge = ci.givenForge; r.Forge == "" {
+	r.Forge = ci.givenForge
+	if r.Forge == "" {
 		r.Forge = ci.forge()
 	}
 	workflows := cifiles.Read(ci.checkout.fsys, cmp.Or(r.Forge, cifiles.GitHub), r.Branch)

@@ -75,7 +75,8 @@ func (lay *layout) scanDirs() error {
 	}
 	for _, d := range lay.sortedDirs() {
 		var err error
-		if d.Outline, err = lay.checkout.tree.Outline(tfscan.Request{Root: project.Root{Dir: d.path}}); err != nil {
+		d.Outline, err = lay.checkout.tree.Outline(tfscan.Request{Root: project.Root{Dir: d.path}})
+		if err != nil {
 			return err
 		}
 		d.usesTofu = sync.OnceValue(func() bool { return lay.usesTofu(d.path) })

@@ -17,7 +17,8 @@ func (s *scanner) link() {
 	after := s.importedOrder()
 	for _, r := range s.result.Roots {
 		for _, other := range s.statesRead(r, byState) {
-			if r.Follows = append(r.Follows, other.Name); other.Env == r.Env {
+			r.Follows = append(r.Follows, other.Name)
+			if other.Env == r.Env {
 				after[r] = append(after[r], other)
 			} else if !r.Declared {
 				s.result.warn("across-environments", "These roots read the state of another environment, and environments apply independently. Merge a change to such outputs first.", r.Name)

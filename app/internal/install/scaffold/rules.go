@@ -62,7 +62,8 @@ func (rp *ruleProposer) proposeRules() {
 	tree := rp.ruleTree()
 	for _, c := range candidates {
 		for _, name := range c.names {
-			if c.rule.Name = name; rp.tryRule(c.rule, tree) {
+			c.rule.Name = name
+			if rp.tryRule(c.rule, tree) {
 				break
 			}
 		}
@@ -105,7 +106,8 @@ func isGlob(name string) bool { return !strings.ContainsAny(name, `*?[]{}!\`) }
 func (rp *ruleProposer) ruleTree() project.Tree {
 	tree := project.Tree{Files: map[string]bool{}, Dirs: map[string]bool{}}
 	for _, file := range rp.checkout.survey.Files {
-		if tree.Files[file] = true; path.Base(file) == unitFile || tfscan.IsConfig(file) {
+		tree.Files[file] = true
+		if path.Base(file) == unitFile || tfscan.IsConfig(file) {
 			tree.Dirs[path.Dir(file)] = true
 		}
 	}

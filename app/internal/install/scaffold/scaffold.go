@@ -253,7 +253,8 @@ func (s *scanner) chooseBranch() error {
 	if s.branch != "" && declared != "" && s.branch != declared {
 		return fmt.Errorf("%s deploys branch %s; edit it there, or start again with --force", s.existing.workspaceFile, declared)
 	}
-	if s.result.Branch = cmp.Or(s.branch, declared, s.checkout.survey.Branch); s.result.Branch == "" {
+	s.result.Branch = cmp.Or(s.branch, declared, s.checkout.survey.Branch)
+	if s.result.Branch == "" {
 		return errors.New("git does not tell the default branch; name it with --branch")
 	}
 	if known := s.checkout.survey.Branches; s.branch != "" && s.branch != declared && s.branch != s.checkout.survey.Branch && !slices.Contains(known, s.branch) {

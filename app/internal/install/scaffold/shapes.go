@@ -89,7 +89,8 @@ func (rp *ruleProposer) shapeOf(r *Root) shape {
 	}
 	if r.labelFile != "" {
 		own, outside := strings.CutPrefix(file(r.labelFile), "/")
-		if sh.rule.Match = own; !outside {
+		sh.rule.Match = own
+		if !outside {
 			sh.rule.Match = path.Join(dir, own)
 		}
 		if path.Dir(sh.rule.Match) != dir {

@@ -250,7 +250,8 @@ func (v *variantFinder) variants(d *directory) ([]*Root, error) {
 		if inDefault {
 			continue
 		}
-		if r.Workspace = r.label; !workspaceName.MatchString(r.label) {
+		r.Workspace = r.label
+		if !workspaceName.MatchString(r.label) {
 			r.Workspace = asciiSlug(r.label, 63)
 		}
 		if err := v.layout.scanRoot(r); err != nil {
@@ -269,7 +270,8 @@ func (lay *layout) scanRoot(r *Root) (err error) {
 		maps.Copy(backend, settings)
 	}
 	maps.Copy(backend, r.BackendConfig)
-	if r.outline = d.Outline; r.Workspace != "" || len(r.VarFiles)+len(backend)+len(r.vars) > 0 || r.Hooks.Any() {
+	r.outline = d.Outline
+	if r.Workspace != "" || len(r.VarFiles)+len(backend)+len(r.vars) > 0 || r.Hooks.Any() {
 		r.outline, err = lay.checkout.tree.Outline(tfscan.Request{Vars: r.stepVars(), Root: project.Root{Dir: r.Dir, Workspace: r.Workspace, VarFiles: r.VarFiles, BackendConfig: backend, Hooks: r.Hooks}})
 	}
 	r.Terragrunt = d.Unit != nil

@@ -14,7 +14,8 @@ func (s *scanner) warnAboutRoots() {
 	owners := map[stateID]*Root{}
 	for _, r := range s.result.Roots {
 		first := owners[r.state()]
-		if owners[r.state()] = r; r.Declared {
+		owners[r.state()] = r
+		if r.Declared {
 			continue
 		}
 		o := r.outline

@@ -20,7 +20,8 @@ func (a *importer) importWorkflow(r *Root, d *directory, name string) (why strin
 	plan := a.follow(r, name, "plan", flow.Get("plan"))
 	// A script that plans out of sight probably uses the project's workspace.
 	workspace := cmp.Or(plan.planned, plan.env["TF_WORKSPACE"], plan.selected, named)
-	if plan.unsure = plan.unsure || plan.planned == "" || isUnknown(workspace); isUnknown(workspace) {
+	plan.unsure = plan.unsure || plan.planned == "" || isUnknown(workspace)
+	if isUnknown(workspace) {
 		workspace = named
 	}
 	plan.importHooks(workspace)
@@ -106,7 +107,8 @@ func (s *workflowStage) report(named, workspace string, onServer bool) {
 // useWorkspace sets the workspace, and the label that suggests the root's environment.
 func (r *Root) useWorkspace(workspace string) {
 	files := slices.Concat(r.BackendFiles, r.VarFiles)
-	if r.Workspace = ""; workspace != "default" {
+	r.Workspace = ""
+	if workspace != "default" {
 		r.Workspace, r.label = workspace, workspace
 	} else if len(files)+len(r.BackendConfig) == 0 { // a mere name makes no environment
 		r.label = envOfLabel(r.label)

@@ -39,7 +39,8 @@ var (
 func (s *workflowStage) runStep(n *project.Node) {
 	text := func(field string) string { return looseyaml.Text(n.Get(field)) }
 	step := runStep{script: strings.TrimSpace(cmp.Or(looseyaml.Text(n), text("command"))), vars: s.runVars()}
-	if step.programs = s.run(step.script, s.runVars()); len(step.programs) == 0 {
+	step.programs = s.run(step.script, s.runVars())
+	if len(step.programs) == 0 {
 		return
 	}
 	step.code = s.withScripts(step)

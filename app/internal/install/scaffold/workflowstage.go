@@ -151,7 +151,8 @@ func (s *workflowStage) command(program string, args []string, vars shellVars) {
 		}
 	case s.planned != "", engineProgram.MatchString(program), inertProgram.MatchString(program) && !strings.Contains(line, ".tf"):
 	default: // it may be a wrapper, or write a file that Terraform reads
-		if s.unsure = true; !inertProgram.MatchString(program) {
+		s.unsure = true
+		if !inertProgram.MatchString(program) {
 			s.importFlags("", strings.Fields(line))
 			s.importVars(vars)
 		}
@@ -165,7 +166,8 @@ var (
 
 // terraform follows one Terraform command. source is as for importFlags.
 func (s *workflowStage) terraform(verb, source string, args []string, vars shellVars) {
-	if s.initialised = true; s.planned != "" {
+	s.initialised = true
+	if s.planned != "" {
 		s.unsure = s.unsure || verb == "plan"
 		return
 	}

@@ -53,7 +53,8 @@ func (p *Pages) connect(r *http.Request, v *session) (view, error) {
 		return page, err
 	}
 	f := Forge{Kind: v.Pending.Kind}
-	if f.WebURL, err = baseURL("URL", r.PostFormValue("webUrl")); err == nil {
+	f.WebURL, err = baseURL("URL", r.PostFormValue("webUrl"))
+	if err == nil {
 		err = errors.Join(checkReachable(f.WebURL, v.Draft.ExternalURL), p.Ready())
 	}
 	next := view{redirect: "/setup/repositories"}

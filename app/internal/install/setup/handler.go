@@ -68,7 +68,8 @@ func (v view) refuse(err error) view {
 // Handler serves /setup and passes every other path to next.
 func (p *Pages) Handler(next http.Handler) (http.Handler, error) {
 	var err error
-	if p.templates, err = template.ParseFS(files, "templates/*.html"); err != nil {
+	p.templates, err = template.ParseFS(files, "templates/*.html")
+	if err != nil {
 		return nil, fmt.Errorf("parsing the setup templates: %w", err)
 	}
 	mux := http.NewServeMux()

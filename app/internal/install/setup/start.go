@@ -30,7 +30,8 @@ func (p *Pages) fixed(key string, hasValue bool) bool {
 func (p *Pages) startPage(r *http.Request, v *session) view {
 	c := p.Store.Config
 	s := startView{ExternalURL: cmp.Or(v.Draft.ExternalURL, origin(r)), Forge: cmp.Or(string(v.Pending.Kind), "github"), Notes: c.Notes()}
-	if s.Fixed = p.fixed("externalUrl", c.ExternalURL != ""); s.Fixed {
+	s.Fixed = p.fixed("externalUrl", c.ExternalURL != "")
+	if s.Fixed {
 		s.ExternalURL = c.ExternalURL
 	}
 	if v.Draft.Forge.connected() {

@@ -89,7 +89,8 @@ func newDeployment(src rest.Source, vars rest.Vars) (_ *deployment, err error) {
 	}
 	root.top = scope{deployment: d, in: root}
 	maps.Copy(d.denied, src.Denied)
-	if d.endpoint, err = src.Endpoint(vars, "ARM_ENDPOINT", publicCloud); err != nil {
+	d.endpoint, err = src.Endpoint(vars, "ARM_ENDPOINT", publicCloud)
+	if err != nil {
 		return nil, err
 	}
 	switch {

@@ -73,7 +73,8 @@ func get(n *project.Node, name string) *project.Node {
 func orEmpty(n *project.Node) *project.Node { return cmp.Or(n, &project.Node{}) }
 
 func (s scope) spend(v value, err error) (value, error) {
-	if s.spent += 64 + len(v.String()); s.spent > maxBytes && err == nil {
+	s.spent += 64 + len(v.String())
+	if s.spent > maxBytes && err == nil {
 		return value{}, errors.New("the template is too large once expanded; split it")
 	}
 	return v, err

@@ -142,7 +142,8 @@ func (r *resource) send(ctx context.Context, address string, body value) error {
 // arrived reports whether a write whose answer was lost has left nothing to change.
 func (r *resource) arrived(ctx context.Context, address string) bool {
 	var err error
-	if r.live, err = r.poll(ctx, r.live, address, provisioned); err != nil {
+	r.live, err = r.poll(ctx, r.live, address, provisioned)
+	if err != nil {
 		return false
 	}
 	_, left, err := r.compare(ctx)

@@ -58,7 +58,8 @@ func (d *deployment) parse(src rest.Source, vars rest.Vars) error {
 		return err
 	}
 	file, err := parseFile("parameters", src.Files["parameters"])
-	if d.parameters = cmp.Or(get(file, "parameters"), file); err != nil {
+	d.parameters = cmp.Or(get(file, "parameters"), file)
+	if err != nil {
 		return err
 	}
 	if d.parameters.Kind != project.Object {

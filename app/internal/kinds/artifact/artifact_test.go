@@ -40,7 +40,8 @@ func (s *store) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	at := path.Dir(path.Dir(r.URL.Path[1:]))
-	switch s.read[at] = r.URL.Path; {
+	s.read[at] = r.URL.Path
+	switch {
 	case at == "denied":
 		w.WriteHeader(http.StatusForbidden)
 	case r.Method != http.MethodHead:

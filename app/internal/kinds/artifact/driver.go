@@ -89,7 +89,8 @@ func (driver) Plan(ctx context.Context, t engine.Target, sink engine.Sink) (engi
 		p.After = o.SHA256
 	}
 	var client *s3.Client
-	if client, p.Before, err = stored(ctx, t, o); err != nil {
+	client, p.Before, err = stored(ctx, t, o)
+	if err != nil {
 		return engine.Planned{}, err
 	}
 	sum, err := digest.Of(project.PublishArtifact, digest.ArrayOf(digest.StringOf(o.uri()), digest.StringOf(p.Before), digest.StringOf(p.After)))

@@ -50,7 +50,8 @@ func (v Vars) Config(service, region string) (aws.Config, error) {
 		return c, fmt.Errorf(`%q is not an AWS region; set the step's "region", or AWS_REGION in the credentials`, c.Region)
 	}
 	var err error
-	if c.HTTPClient, err = v.httpClient(); err != nil {
+	c.HTTPClient, err = v.httpClient()
+	if err != nil {
 		return c, err
 	}
 	provider, err := v.provider(c)

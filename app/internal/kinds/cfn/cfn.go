@@ -93,7 +93,8 @@ var stackName = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9-]{0,127}$`)
 
 func stepOf(t engine.Target) (step, error) {
 	s, err := parseStep(t.Input)
-	switch s.Stack = cmp.Or(s.Stack, t.Member); {
+	s.Stack = cmp.Or(s.Stack, t.Member)
+	switch {
 	case err != nil:
 		return s, err
 	case slices.ContainsFunc(t.Secrets, digest.StringOf(s.Stack).Equal) && !t.Input["stack"].IsAbsent():

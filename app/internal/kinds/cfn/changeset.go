@@ -135,7 +135,8 @@ func (cw *changeSetWriter) read(ctx context.Context, set *changeSet) error {
 	if err != nil {
 		return err
 	}
-	if set.changes, err = cw.stacks.changes(ctx, set, false); err != nil {
+	set.changes, err = cw.stacks.changes(ctx, set, false)
+	if err != nil {
 		return err
 	}
 	valued, err := cw.stacks.changes(ctx, set, true)

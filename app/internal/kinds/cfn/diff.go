@@ -257,7 +257,8 @@ func flatten(leaves fields, path string, v value) {
 
 // redacted returns an entry without markers and secrets, or with hideAll without any value.
 func redacted(e changeset.Entry, hideAll bool, secrets []string) changeset.Entry {
-	if e.Attributes = slices.Clone(e.Attributes); hideAll {
+	e.Attributes = slices.Clone(e.Attributes)
+	if hideAll {
 		e.ID = ""
 	}
 	for i, a := range e.Attributes {

@@ -46,7 +46,8 @@ func (ex *executor) execute(ctx context.Context, set *changeSet) engine.Outcome 
 	whole, cancel := detached(ctx)
 	defer cancel()
 	_, err := ex.api.ExecuteChangeSet(whole, &cf.ExecuteChangeSetInput{ChangeSetName: &set.id, ClientRequestToken: &set.name})
-	if set.executed = true; err != nil {
+	set.executed = true
+	if err != nil {
 		// A retry can fail because the first attempt succeeded.
 		switch s, unread := ex.stacks.describe(whole, ex.Stack); {
 		case s.from(set.name):

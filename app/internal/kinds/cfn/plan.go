@@ -127,7 +127,8 @@ func (c *client) makePlan(ctx context.Context, t engine.Target, unknown []projec
 		if len(read.Path) < 2 || read.Path[0] == "secretInputs" {
 			return engine.Planned{}, noPreview("a whole field is not known yet")
 		}
-		if t.PlanOnly = true; read.Path[0] != kinds.ImportPath {
+		t.PlanOnly = true
+		if read.Path[0] != kinds.ImportPath {
 			c.Inputs[read.Path[1]] = digest.StringOf(standInText)
 		}
 	}
@@ -192,7 +193,8 @@ func (c *client) compare(ctx context.Context, set *changeSet, live stack, unknow
 	if err := c.sets.create(ctx, set, live, d.next); err != nil {
 		return nil, err
 	}
-	if d.where, err = arn.Parse(set.stackID); err != nil {
+	d.where, err = arn.Parse(set.stackID)
+	if err != nil {
 		return nil, err
 	}
 	if now, err := c.stacks.describe(ctx, c.Stack); err != nil || now.version() != version {
@@ -302,7 +304,8 @@ func (c *client) digestWith(d *diff, all []changeset.Entry, secrets ...string) (
 }
 
 func (c *client) save(t engine.Target, d *diff) (p engine.Planned, err error) {
-	if c.Digest, err = c.digestOf(d); err != nil {
+	c.Digest, err = c.digestOf(d)
+	if err != nil {
 		return p, err
 	}
 	p = engine.Planned{

@@ -11,7 +11,8 @@ import (
 
 // parseSecretInputs leaves a placeholder in Inputs, because those are saved and hashed.
 func (s *step) parseSecretInputs(v value) error {
-	if s.SecretInputs = fieldsOf(v); v.Kind() != digest.Object {
+	s.SecretInputs = fieldsOf(v)
+	if v.Kind() != digest.Object {
 		return userError(`"secretInputs" must map parameter names to the names of credential variables`)
 	}
 	for _, name := range v.Keys() {

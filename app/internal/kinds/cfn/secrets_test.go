@@ -36,7 +36,8 @@ func TestASecretParameterStaysOutOfTheRepository(t *testing.T) {
 	if !digest.Same(*p.Part.Member.PlanDigest, *other.Part.Member.PlanDigest) || p.Engine != other.Engine {
 		t.Error("a published hash depends on the secret")
 	}
-	if other.Target.Credentials = p.Target.Credentials; !a.apply(other).Moved {
+	other.Target.Credentials = p.Target.Credentials
+	if !a.apply(other).Moved {
 		t.Error("a secret that was not planned was applied")
 	}
 	a.apply(p)

@@ -43,7 +43,8 @@ func (c *client) readStackOutputs(ctx context.Context, d *diff) (fields, error) 
 		if !ok {
 			return nil, userError("%s: stack %s has no output %s in %s; correct the name, or deploy that stack first", d.source.at("GetStackOutput"), name, output, region)
 		}
-		if values[arg.String()] = found.Value; found.Sensitive {
+		values[arg.String()] = found.Value
+		if found.Sensitive {
 			values[arg.String()], d.readsSecrets = call(fnSecret, found.Value), true
 			c.Secrets = append(c.Secrets, text(found.Value))
 		}

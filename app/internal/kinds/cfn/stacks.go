@@ -31,7 +31,8 @@ func (sr *stackReader) changes(ctx context.Context, set *changeSet, values bool)
 				all[aws.ToString(r.LogicalResourceId)] = *r
 			}
 		}
-		if in.NextToken = page.NextToken; aws.ToString(in.NextToken) == "" {
+		in.NextToken = page.NextToken
+		if aws.ToString(in.NextToken) == "" {
 			return all, nil
 		}
 	}

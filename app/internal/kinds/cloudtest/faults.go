@@ -29,7 +29,8 @@ func (s *Server) answerOrFail(header http.Header, r *http.Request, data []byte) 
 		return s.answer(header, r, data)
 	}
 	f := s.faults[i]
-	if s.faults = slices.Delete(s.faults, i, i+1); f.Served {
+	s.faults = slices.Delete(s.faults, i, i+1)
+	if f.Served {
 		s.answer(http.Header{}, r, data)
 	}
 	if f.Status == 0 {

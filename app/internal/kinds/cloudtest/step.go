@@ -70,7 +70,8 @@ func (s *Step) Deploy(text string) (string, engine.Outcome) {
 	s.t.Helper()
 	var out engine.Outcome
 	p, err := s.plan(text)
-	if s.Last = p; err == nil {
+	s.Last = p
+	if err == nil {
 		p.Target.Earlier = nil
 		p.Target.Claimed = nil
 		out, err = s.driver.Apply(s.t.Context(), p, nil)

@@ -48,7 +48,8 @@ var order = []string{"IAMServiceAccount", "StorageBucket", "PubSubTopic", "PubSu
 
 func read(ctx context.Context, src rest.Source, vars rest.Vars) (_ *deployment, err error) {
 	d := &deployment{project: src.Fields["project"], past: src.Past}
-	if d.endpoint, err = src.Endpoint(vars, "GCP_ENDPOINT_URL", ""); err != nil {
+	d.endpoint, err = src.Endpoint(vars, "GCP_ENDPOINT_URL", "")
+	if err != nil {
 		return nil, err
 	}
 	for _, f := range src.Files["manifest"] {

@@ -45,7 +45,8 @@ func (d *deployment) update(o *object, patch map[string]digest.Value) rest.Reque
 	case "run": // takes the whole service, with its etag
 		service := rest.Fields(o.live)
 		maps.Copy(service, patch)
-		if r.Body = digest.ObjectOf(service); !patch["template"].IsAbsent() { // a new revision cannot have the old one's name
+		r.Body = digest.ObjectOf(service)
+		if !patch["template"].IsAbsent() { // a new revision cannot have the old one's name
 			r.Body = set(r.Body, []string{"template", "revision"}, nil, o.body.Get("template").Get("revision"))
 		}
 	default:

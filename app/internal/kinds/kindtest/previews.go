@@ -26,7 +26,8 @@ func (s *suite) shape(target engine.Target, unknown []project.Read) (cover.PlanS
 	if !ok {
 		s.Fatal("the driver is not a kinds.Previewer")
 	}
-	if target.PlanOnly = true; len(target.Secrets) > 0 {
+	target.PlanOnly = true
+	if len(target.Secrets) > 0 {
 		target.Secrets = []digest.Value{digest.NullValue()}
 	}
 	p, err := previewer.Preview(s.Context(), target, unknown, s.sink)

@@ -100,7 +100,8 @@ func parseStep(input map[string]digest.Value) (step, error) {
 		switch field, value := fields[name], input[name]; {
 		case name == "kind" || name == "noRollback":
 		case name == "takeOver":
-			if s.TakeOver = scalars(value); !value.IsAbsent() && (value.Kind() != digest.Array || len(s.TakeOver) != value.Len()) {
+			s.TakeOver = scalars(value)
+			if !value.IsAbsent() && (value.Kind() != digest.Array || len(s.TakeOver) != value.Len()) {
 				return s, userError(`the field "takeOver" of kubectl-apply must be a list of field managers, such as [helm]`)
 			}
 		case name == "wait" && value.Kind() == digest.Bool:

@@ -69,7 +69,8 @@ func (p *plan) read(t engine.Target) (*source, error) {
 		return nil, err
 	}
 	defer repo.Close()
-	if p.step, err = stepOf(t, repo.FS(), projectDir); err != nil {
+	p.step, err = stepOf(t, repo.FS(), projectDir)
+	if err != nil {
 		return nil, err
 	}
 	return readSource(repo.FS(), projectDir, p.Manifest)

@@ -124,7 +124,8 @@ func (c Client) send(ctx context.Context, r Request) (Response, error) {
 	defer answer.Body.Close()
 	data, err := io.ReadAll(io.LimitReader(answer.Body, 16<<20))
 	resp := Response{Status: answer.StatusCode, Header: answer.Header}
-	if resp.Body, _ = digest.Decode(data); resp.Status >= 300 {
+	resp.Body, _ = digest.Decode(data)
+	if resp.Status >= 300 {
 		err = resp.failure()
 	} else if err != nil {
 		err = fmt.Errorf("%w: %w", errNetwork, err)

@@ -175,7 +175,8 @@ func (s Spec) fields(projectDir string, input map[string]digest.Value) (map[stri
 
 func (s Spec) source(t engine.Target) (src Source, err error) {
 	projectDir, _ := filepath.Rel(t.Worktree, t.ProjectDir) // both are absolute
-	if src.Fields, err = s.fields(filepath.ToSlash(projectDir), t.Input); err != nil {
+	src.Fields, err = s.fields(filepath.ToSlash(projectDir), t.Input)
+	if err != nil {
 		return src, err
 	}
 	for _, name := range s.Required {
@@ -191,7 +192,8 @@ func (s Spec) source(t engine.Target) (src Source, err error) {
 	src.Files = map[string][]File{}
 	for _, field := range s.Files {
 		if name := src.Fields[field]; name != "" {
-			if src.Files[field], err = readFiles(root.FS(), name); err != nil {
+			src.Files[field], err = readFiles(root.FS(), name)
+			if err != nil {
 				return src, fmt.Errorf("%q: %w; commit the file, or correct the path", field, err)
 			}
 		}

@@ -131,7 +131,8 @@ func (p *Poster) Status(ctx context.Context, client *repository.Client, sha stri
 	s.Description = client.Repo.Instance.ShortenBy(s.Description)
 	target := statusTarget(sha, s.Context)
 	hash := PostHash(string(s.State), s.Description, s.TargetURL)
-	if s.Context = note.Context(s.Context); client.Pipeline != 0 && s.State != forges.StatusSuccess {
+	s.Context = note.Context(s.Context)
+	if client.Pipeline != 0 && s.State != forges.StatusSuccess {
 		// Only a status in the current head pipeline blocks the merge.
 		hash = fmt.Sprintf("%s@%d", hash, client.Pipeline)
 	}

@@ -115,7 +115,8 @@ func TestARootsNameCannotForgeASubject(t *testing.T) {
 	if got := subject(a); !strings.HasSuffix(got, ":root:x%3Aphase%3Aapply+a%2Bb%20c+m/r") {
 		t.Error(got)
 	}
-	if a.Roots = []string{strings.Repeat("r", 300)}; len(subject(a)) != 255 {
+	a.Roots = []string{strings.Repeat("r", 300)}
+	if len(subject(a)) != 255 {
 		t.Error(subject(a))
 	}
 }
@@ -147,7 +148,8 @@ func TestRotation(t *testing.T) {
 			t.Errorf("got %v, want %+v", valid, step)
 		}
 	}
-	if replica.Key = keyOf("b"); !strings.Contains(fmt.Sprint(replica.Prepare(t.Context())), "same setupKey") {
+	replica.Key = keyOf("b")
+	if !strings.Contains(fmt.Sprint(replica.Prepare(t.Context())), "same setupKey") {
 		t.Error("a replica with another key starts")
 	}
 }

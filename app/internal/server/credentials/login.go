@@ -32,7 +32,8 @@ type login struct {
 // Login adds a set's roles to its own variables, and renews their tokens until done is called.
 func (i *Issuer) Login(ctx context.Context, set config.CredentialsSet, a stage.Access, own []string) (pairs []string, done func(), err error) {
 	l := &login{Issuer: i, access: a, set: set}
-	if l.dir, err = tokenDir(a); err != nil {
+	l.dir, err = tokenDir(a)
+	if err != nil {
 		return nil, nil, err
 	}
 	if pairs, err = l.start(ctx, own); err != nil {

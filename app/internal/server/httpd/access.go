@@ -216,7 +216,8 @@ func (a *access) lookUp(r *http.Request, v *viewer, repoKey func(*http.Request) 
 	if err != nil {
 		return err
 	}
-	if v.permissions[key], err = a.permission(r.Context(), v, repo); err != nil {
+	v.permissions[key], err = a.permission(r.Context(), v, repo)
+	if err != nil {
 		return fmt.Errorf("%w: %w", errUnchecked, err)
 	}
 	if !v.reads(key) {

@@ -13,7 +13,8 @@ import (
 func (s shownRun) addPlans(page *pages.Run, o offered) {
 	for i := range page.Asks {
 		g := &page.Asks[i]
-		if g.Plan = s.changesAt(*g); g.Plan == nil {
+		g.Plan = s.changesAt(*g)
+		if g.Plan == nil {
 			viewerOf(o.r).address(o.repo, g)
 			continue
 		}

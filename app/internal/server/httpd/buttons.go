@@ -139,7 +139,8 @@ func readForm(r *http.Request, action string, p *commands.Press) (problem string
 		}
 	case actionWaive:
 		p.Approve, valid = postedLine(r)
-		if p.Finding = r.PostFormValue("finding"); !command.IsFinding(p.Finding) {
+		p.Finding = r.PostFormValue("finding")
+		if !command.IsFinding(p.Finding) {
 			return "The form does not name a denial. Reload the page and try again."
 		}
 	case actionFreeze, actionUnfreeze:

@@ -62,7 +62,8 @@ func newFollowed(t *testing.T, waves [][]string, dependsOn map[string][]string) 
 			f.apply.Report.Members = append(f.apply.Report.Members, report.Member{Member: name, Component: name, Status: report.MemberPlanned})
 		}
 	}
-	if f.apply.State, err = run.New(config); err != nil {
+	f.apply.State, err = run.New(config)
+	if err != nil {
 		t.Fatal(err)
 	}
 	s := &Server{

@@ -20,7 +20,8 @@ func (o offered) freeze(name string, frozen bool, query string) (f pages.Freeze)
 	if !o.MayFreeze {
 		return f
 	}
-	if f.Button, f.Ends = o.button(actionFreeze, "Freeze "+name), frozen; frozen {
+	f.Button, f.Ends = o.button(actionFreeze, "Freeze "+name), frozen
+	if frozen {
 		f.Button = o.button(actionUnfreeze, "Unfreeze "+name)
 	}
 	f.Button.URL += query

@@ -80,7 +80,8 @@ func (h *logPages) searchOutput(r *http.Request, logs []store.StepLog, steps []p
 			}
 			lines.WriteString(line)
 		}
-		if step.Text = lines.String(); step.Text != "" || step.Partial {
+		step.Text = lines.String()
+		if step.Text != "" || step.Partial {
 			found = append(found, step)
 		}
 	})

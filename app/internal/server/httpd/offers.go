@@ -81,7 +81,8 @@ func (o offered) gate(g *pages.Gate, pullURL string) {
 			g.Needs[i].Waive = o.button(actionWaive, "Waive")
 		}
 	}
-	if g.Instead = words.insteadOfApproval(offer); g.Instead == "" {
+	g.Instead = words.insteadOfApproval(offer)
+	if g.Instead == "" {
 		g.Button = o.button(actionApprove, "Approve this plan")
 	} else if offer.Refusal.Code == gate.CodeNoReview && pullURL != "" {
 		g.Review = pages.Link{Text: "Approve the pull request", URL: pullURL}

@@ -100,7 +100,8 @@ func (h *runPages) passPlan(r *http.Request) (pages.Page, error) {
 		return page, err
 	}
 	shown := shownRun{row: row, repo: repo, a: kept.Apply, rep: kept.Apply.Report}
-	if shown.pulls, err = h.catalog.runPulls(r, row, kept, repo); err != nil {
+	shown.pulls, err = h.catalog.runPulls(r, row, kept, repo)
+	if err != nil {
 		return nil, err
 	}
 	page.Asks = slices.DeleteFunc(shown.waits(), func(g pages.Gate) bool { return g.PlanURL != shown.plan(n) })

@@ -25,7 +25,8 @@ func (h *pullPages) addPullState(ctx context.Context, page *pages.Plan, repo eng
 	}
 	words := wording(repo.Instance)
 	page.State = pages.PullState{Verdict: words.text(state.Verdict), Status: words.text(state.Status), Replaced: state.PlanID != plan.ID}
-	if page.PRTitle, page.PRAuthor = state.Title, state.Author; state.PlanID == plan.ID && state.Gate.Approve != "" && !state.Closed {
+	page.PRTitle, page.PRAuthor = state.Title, state.Author
+	if state.PlanID == plan.ID && state.Gate.Approve != "" && !state.Closed {
 		asked, err := gather.PullPlan(ctx, h.facts, repo, page.PR, plan)
 		if err != nil {
 			return err

@@ -74,7 +74,8 @@ func (h *historyPages) delivery(r *http.Request) (pages.Page, error) {
 	}
 	page := pages.DeliveryPage{Frame: h.out.frame(r, fmt.Sprintf("Delivery %d", id), "deliveries"), Delivery: deliveryOf(d)}
 	// A body can hold what a reader may not see on the forge, such as a confidential comment.
-	if page.Restricted = !viewerOf(r).operator; page.Restricted {
+	page.Restricted = !viewerOf(r).operator
+	if page.Restricted {
 		return page, nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(d.Header)) {

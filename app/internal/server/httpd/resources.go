@@ -157,7 +157,8 @@ func (l *applyLog) resources(a *applying.Apply) pages.Resources {
 	if !begun {
 		return pages.Resources{}
 	}
-	if out.Total = len(out.Rows); out.Total > maxResources {
+	out.Total = len(out.Rows)
+	if out.Total > maxResources {
 		rank := map[string]int{"applying": -2, "failed": -2, "partial": -2, "applied": 1}
 		slices.SortStableFunc(out.Rows, func(a, b pages.Resource) int { return cmp.Compare(rank[a.Status], rank[b.Status]) })
 		out.Rows = out.Rows[:maxResources]

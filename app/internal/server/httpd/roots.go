@@ -102,7 +102,8 @@ func (rr *rootReader) rootsOf(ctx context.Context, repo store.Repo, branches []s
 		}
 	}
 	read, err := parallel.Catch(func() (inventory.Repo, error) { return rr.inventory.Read(ctx, key, branches, runs) })
-	if out.Repo = read; err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrNotFound) { // not found: no longer served
+	out.Repo = read
+	if err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrNotFound) { // not found: no longer served
 		rr.log.Error("reading roots", "repository", repo.FullName(), "error", err)
 		out.err = err
 		out.Problems = append(out.Problems, repoUnread)
@@ -160,7 +161,8 @@ func (h *rootPages) roots(r *http.Request) (pages.Page, error) {
 		return nil, err
 	}
 	page, links := pages.Roots{Frame: h.out.frame(r, "Roots", "roots"), Scope: scopeOf(r)}, pullLinks{}
-	if page.Graph = r.URL.Path == "/graph"; page.Graph {
+	page.Graph = r.URL.Path == "/graph"
+	if page.Graph {
 		page.Title, page.Section = "Dependencies", "graph"
 	}
 	for _, repo := range repos {

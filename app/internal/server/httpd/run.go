@@ -48,7 +48,8 @@ func (h *runPages) run(r *http.Request) (pages.Page, error) {
 		Approvals: pages.ApprovalsOf(rep, func(pr int) string { return pullURL(repo, pr) }),
 	}
 	shown := shownRun{row: row, repo: repo, a: a, rep: rep}
-	if shown.pulls, err = h.catalog.runPulls(r, row, kept, repo); err != nil {
+	shown.pulls, err = h.catalog.runPulls(r, row, kept, repo)
+	if err != nil {
 		return nil, err
 	}
 	page.OtherSteps, page.RootsURL = pages.HasOtherSteps(rep.ChangeSet), "/roots?"+placeQuery(row.RepoKey, row.Env, row.Member)
@@ -91,7 +92,8 @@ func (h *runPages) addProgress(r *http.Request, page *pages.Run, shown shownRun)
 	row := shown.row
 	subject := steplog.OfApply(shown.repo.Repo, row.Env, row.Member, row.Commit)
 	page.OutputHidden = !viewerOf(r).readsLogs(row.RepoKey)
-	if page.Output, err = h.stepLogs.output(r, subject, &page.Frame); err != nil {
+	page.Output, err = h.stepLogs.output(r, subject, &page.Frame)
+	if err != nil {
 		return err
 	}
 	log, err := h.readApplyLog(r.Context(), subject.Key, row, shown.a.Passes())
@@ -172,7 +174,8 @@ func (h *runPages) runGates(r *http.Request, page *pages.Run, shown shownRun, ke
 
 // addActions adds the waiting gates and the buttons of an environment's newest run.
 func (h *runPages) addActions(r *http.Request, page *pages.Run, shown shownRun, kept hosting.Run) {
-	if page.Asks = shown.waits(); len(page.Asks) > 0 {
+	page.Asks = shown.waits()
+	if len(page.Asks) > 0 {
 		page.Refresh, page.Every = lookAgain, lookAgain
 	}
 	about := inEnv(shown.row.Env)

@@ -82,14 +82,16 @@ func (h *overviewPages) home(r *http.Request) (pages.Page, error) {
 		slices.SortFunc(row.Envs, func(a, b pages.Env) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Member, b.Member)) })
 		page.Repos = append(page.Repos, row)
 	}
-	if page.Pulls, _, err = h.waits.openPulls(r, repos); err != nil {
+	page.Pulls, _, err = h.waits.openPulls(r, repos)
+	if err != nil {
 		return nil, err
 	}
 	page.Frozen, err = h.frozen(r.Context(), repos)
 	if err != nil {
 		return nil, err
 	}
-	if page.Unapplied, err = h.unapplied(r.Context(), repos); err != nil {
+	page.Unapplied, err = h.unapplied(r.Context(), repos)
+	if err != nil {
 		return nil, err
 	}
 	h.addUndeclared(r, &page)

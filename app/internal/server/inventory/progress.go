@@ -52,7 +52,8 @@ func (p *progress) prefix() string { return project.LedgerPrefix(p.Member) }
 func (p *progress) age(commit string) int { return p.view.Age(commit) }
 
 func (p *progress) read() (err error) {
-	if p.view.Env, err = repository.ReadEnv(p.snap, p.prefix(), p.Settings.Name); err != nil {
+	p.view.Env, err = repository.ReadEnv(p.snap, p.prefix(), p.Settings.Name)
+	if err != nil {
 		return err
 	}
 	return errors.Join(p.readRecent(p.view.Base()), p.readApplied())

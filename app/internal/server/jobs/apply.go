@@ -207,7 +207,8 @@ func (w *applyWorker) start(ctx context.Context, in applying.ApplyInput, a Apply
 		if err := w.repair(ctx, in, a); err != nil {
 			return nil, nil, err
 		}
-		if in.Correct, err = w.correction(ctx, in, a, stored); err != nil {
+		in.Correct, err = w.correction(ctx, in, a, stored)
+		if err != nil {
 			return nil, nil, err
 		}
 	}

@@ -19,7 +19,8 @@ func TestWhatRunsBesideASuspect(t *testing.T) {
 	t.Parallel()
 	j := &Jobs{Runner: &Runner{}, DB: sqltest.Open(t), Log: slog.New(slog.DiscardHandler), Stage: &stage.Stage{Now: func() time.Time { return time.Unix(1000, 0) }}}
 	var err error
-	if j.replica, err = queue.NewReplica(j.DB, j.Log); err != nil {
+	j.replica, err = queue.NewReplica(j.DB, j.Log)
+	if err != nil {
 		t.Fatal(err)
 	}
 	type outcome struct {

@@ -278,7 +278,8 @@ func (w *applyWorker) clearDrift(ctx context.Context, a ApplyArgs, done *applyin
 				d.CorrectedAt = w.Stage.Now()
 			}
 		}
-		if d.Due = len(d.Roots) > 0 && (d.Due || done.Correction == nil); d.Due {
+		d.Due = len(d.Roots) > 0 && (d.Due || done.Correction == nil)
+		if d.Due {
 			if _, err := w.client.InsertTx(ctx, tx, driftArgs{RepoKey: a.RepoKey}, nil); err != nil {
 				return err
 			}

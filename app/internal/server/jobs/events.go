@@ -25,7 +25,8 @@ func applyEvents(a *applying.Apply, failed, waiting []string, pullsOf func(root 
 		e := notify.Event{ID: eventID(a.Token, eventType), Type: eventType, Commit: a.Report.Head}
 		for _, root := range roots {
 			pulls := slices.Sorted(slices.Values(pullsOf(root)))
-			if e.PullRequests = append(e.PullRequests, pulls...); root == "" {
+			e.PullRequests = append(e.PullRequests, pulls...)
+			if root == "" {
 				continue
 			}
 			change := rootChange(total, root, slices.Compact(pulls))
@@ -36,7 +37,8 @@ func applyEvents(a *applying.Apply, failed, waiting []string, pullsOf func(root 
 			e.Changes = append(e.Changes, change)
 		}
 		slices.Sort(e.PullRequests)
-		if e.PullRequests = slices.Compact(e.PullRequests); len(roots) > 0 {
+		e.PullRequests = slices.Compact(e.PullRequests)
+		if len(roots) > 0 {
 			events = append(events, e)
 		}
 	}

@@ -57,12 +57,14 @@ func (w *applyWorker) takeSlot(ctx context.Context, job *river.Job[ApplyArgs]) (
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.env = s.byEnv[s.key]; s.env == nil {
+	s.env = s.byEnv[s.key]
+	if s.env == nil {
 		unlock, err := tryLock(ctx, w.replica, "apply", s.key[0], s.key[1])
 		if err != nil {
 			return nil, err
 		}
-		if s.env = (&envApplies{unlock: unlock}); s.byEnv == nil {
+		s.env = (&envApplies{unlock: unlock})
+		if s.byEnv == nil {
 			s.byEnv = map[[2]string]*envApplies{}
 		}
 		s.byEnv[s.key] = s.env
@@ -202,7 +204,8 @@ func (j *slotJournal) Save(ctx context.Context, a *applying.Apply) error {
 		return nil
 	}
 	before := j.reserved
-	if j.reserved = len(applying.Reserved(a)); j.reserved == before || j.reserved == 0 { // the end of the apply wakes the branch anyway
+	j.reserved = len(applying.Reserved(a))
+	if j.reserved == before || j.reserved == 0 { // the end of the apply wakes the branch anyway
 		return nil
 	}
 	return j.worker.Reconciler.Wake(ctx, j.site.Repo, a.Branch)

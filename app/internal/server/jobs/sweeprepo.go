@@ -103,7 +103,8 @@ func (s *repoSweep) discover(ctx context.Context) (err error) {
 		return nil
 	}
 	s.visits.repoKey = ""
-	if s.discovered, err = s.Sites.Discover(ctx, s.name); err != nil {
+	s.discovered, err = s.Sites.Discover(ctx, s.name)
+	if err != nil {
 		s.missing = errors.Is(err, forges.ErrNotFound)
 		return err
 	}
@@ -122,13 +123,15 @@ func (s *repoSweep) usage() forges.Usage {
 
 // list makes the two requests that an idle repository costs: one to the API and one to git.
 func (s *repoSweep) list(ctx context.Context) (err error) {
-	if s.site, err = s.Sites.Open(ctx, s.visits.repoKey); err != nil {
+	s.site, err = s.Sites.Open(ctx, s.visits.repoKey)
+	if err != nil {
 		return err
 	}
 	if s.usage().Low {
 		return errLowBudget
 	}
-	if s.open, err = s.site.Forge.OpenChanges(ctx, s.site.Repo); err != nil {
+	s.open, err = s.site.Forge.OpenChanges(ctx, s.site.Repo)
+	if err != nil {
 		return err
 	}
 	s.now = s.usage().Now

@@ -81,14 +81,16 @@ func TestADeliveryThatBeginsToWaitAsTheJobEndsIsHandedOn(t *testing.T) {
 func workWaiting(t *testing.T, j *Jobs) <-chan *river.Event {
 	t.Helper()
 	var err error
-	if j.replica, err = queue.NewReplica(j.DB, j.Log); err != nil {
+	j.replica, err = queue.NewReplica(j.DB, j.Log)
+	if err != nil {
 		t.Fatal(err)
 	}
 	config := queue.Config(j.Log)
 	config.Workers = river.NewWorkers()
 	river.AddWorker(config.Workers, &waitingWorker{Jobs: j})
 	config.Queues = map[string]river.QueueConfig{queueDefault: {MaxWorkers: 1}}
-	if j.client, err = queue.New(j.replica, config); err != nil {
+	j.client, err = queue.New(j.replica, config)
+	if err != nil {
 		t.Fatal(err)
 	}
 	j.Connect(&reconciling.Reconciler{})

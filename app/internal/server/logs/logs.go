@@ -67,7 +67,8 @@ type handler struct {
 func (h handler) Handle(ctx context.Context, r slog.Record) error {
 	line := slog.NewRecord(r.Time, r.Level, r.Message, r.PC)
 	for _, a := range of(ctx) {
-		if a.Value = a.Value.Resolve(); said(a.Value) {
+		a.Value = a.Value.Resolve()
+		if said(a.Value) {
 			line.AddAttrs(a)
 		}
 	}

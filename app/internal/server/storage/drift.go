@@ -53,7 +53,8 @@ func (f *Facts) Drift(ctx context.Context, repoKey string) ([]Drift, error) {
 		if len(checks[i].Roots) == 0 {
 			continue
 		}
-		if checks[i].RunID, err = f.openCorrection(ctx, row.RunTarget); err != nil {
+		checks[i].RunID, err = f.openCorrection(ctx, row.RunTarget)
+		if err != nil {
 			return nil, err
 		}
 	}

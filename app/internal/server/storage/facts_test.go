@@ -169,7 +169,8 @@ func TestAPlanIsReadBackAsItWasShown(t *testing.T) {
 	plan := func(env, member, hex string) planning.PullPlan {
 		r := reportOf(t, report.Plan, report.Planned)
 		var err error
-		if r.Digest, err = digest.Parse("jcs1-sha256:" + hex + "00112233445566778899aabbccddeeff00112233445566778899aabbccddee"); err != nil {
+		r.Digest, err = digest.Parse("jcs1-sha256:" + hex + "00112233445566778899aabbccddeeff00112233445566778899aabbccddee")
+		if err != nil {
 			t.Fatal(err)
 		}
 		r.Env, r.Member = env, member

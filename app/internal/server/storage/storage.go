@@ -75,7 +75,8 @@ func (f *Facts) SavePlans(ctx context.Context, repo engine.Repo, number int, hea
 func (f *Facts) savePlan(ctx context.Context, tx *sql.Tx, key store.PlanKey, p planning.PullPlan, trust planning.Trust) error {
 	plan := store.Plan{PlanKey: key, Tree: p.Tree, Digest: p.Report.Digest, At: f.Now()}
 	var err error
-	if plan.Report, err = p.Report.StoredJSON(); err != nil {
+	plan.Report, err = p.Report.StoredJSON()
+	if err != nil {
 		return fmt.Errorf("storing the report: %w", err)
 	}
 	x := extras{TrustChanged: trust.Changed}
@@ -83,7 +84,8 @@ func (f *Facts) savePlan(ctx context.Context, tx *sql.Tx, key store.PlanKey, p p
 		plan.Document = p.Set.Document.JSON()
 		x.Shown, x.NothingDue, x.Upstream = p.Set.Shown(), p.Set.NothingDue(), p.Set.Upstream
 	}
-	if plan.Sources, err = json.Marshal(x); err != nil {
+	plan.Sources, err = json.Marshal(x)
+	if err != nil {
 		return fmt.Errorf("storing what was shown: %w", err)
 	}
 	_, err = f.Plans.Add(ctx, tx, plan)
@@ -179,12 +181,14 @@ func keptPlan(row store.Plan) (k hosting.Plan, err error) {
 		ID: row.ID, Env: row.Env, Member: row.Member, Head: row.Head,
 		BaseTip: row.BaseTip, PlannedAt: row.At, StoredPlan: recording.StoredPlan{Tree: row.Tree},
 	}
-	if k.Report, err = report.Parse(row.Report); err != nil {
+	k.Report, err = report.Parse(row.Report)
+	if err != nil {
 		return k, fmt.Errorf("report of plan %d: %w", row.ID, err)
 	}
 	k.Status = string(k.Report.Status)
 	if len(row.Document) > 0 {
-		if k.Document, err = changeset.Parse(row.Document); err != nil {
+		k.Document, err = changeset.Parse(row.Document)
+		if err != nil {
 			return k, fmt.Errorf("document of plan %d: %w", row.ID, err)
 		}
 	}

@@ -28,7 +28,8 @@ func (a *attempt) catchUp(ctx context.Context, client *repository.Client, now ti
 	for _, root := range recorded.Roots {
 		a.adopt(root)
 	}
-	if a.caughtUp = recorded.Ended && open; !a.caughtUp {
+	a.caughtUp = recorded.Ended && open
+	if !a.caughtUp {
 		return nil
 	}
 	state := &a.current().State

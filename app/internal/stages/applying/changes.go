@@ -170,7 +170,8 @@ func ChangesOf(e changeset.Entry) (all []record.ResourceChange) {
 	if e.Importing {
 		all = append(all, c)
 	}
-	if c.Action = string(e.Action); e.Action == changeset.NoOp || e.Action == changeset.Read {
+	c.Action = string(e.Action)
+	if e.Action == changeset.NoOp || e.Action == changeset.Read {
 		return all
 	}
 	for i := 0; i < len(e.Attributes) && (e.Action == changeset.Update || e.Action == changeset.Replace); i++ {

@@ -44,7 +44,8 @@ func (a *attempt) endsAtGate() bool { return len(a.trailingGates(a.Set.Selection
 
 // holdAtGate notes that a member waits at a component gate, so that no round plans it again.
 func (a *Apply) holdAtGate(member string) {
-	if a.AtGate = lists.Union(a.AtGate, []string{member}); a.Release != nil {
+	a.AtGate = lists.Union(a.AtGate, []string{member})
+	if a.Release != nil {
 		a.Release.AtGate[member] = true
 	}
 }

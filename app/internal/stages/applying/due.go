@@ -52,7 +52,8 @@ func Resumable(ctx context.Context, client *repository.Client, t Target, now tim
 // ended the holds that it was for.
 func (a *attempt) readHolds(snap *ledger.Snapshot, in ApplyInput, t Target, now time.Time) error {
 	env, news, err := readNews(snap, t, a.scope(), now)
-	if a.Seen, a.Retry = news.Approvals, a.attempted(); a.byRoot() {
+	a.Seen, a.Retry = news.Approvals, a.attempted()
+	if a.byRoot() {
 		a.Retry = news.Repeats() && in.Earlier == nil && !in.IfDue && in.Wave <= 1
 	}
 	if a.Retry && a.byRoot() && in.Job {

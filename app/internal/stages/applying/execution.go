@@ -48,7 +48,8 @@ func newExecution(ctx context.Context, in ApplyInput, a *attempt, session *plann
 	if err = ex.readLine(ctx); err == nil {
 		ex.reader, err = session.Open(ctx, stage.ForPlan)
 	}
-	if ex.session = ex.reader; err == nil && (!a.byRoot() || len(a.Covering) > 0 || len(a.Stops) < len(a.Set.Members)) {
+	ex.session = ex.reader
+	if err == nil && (!a.byRoot() || len(a.Covering) > 0 || len(a.Stops) < len(a.Set.Members)) {
 		ex.session, err = session.Open(ctx, stage.ForApply)
 	}
 	return ex, err

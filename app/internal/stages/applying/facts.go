@@ -150,7 +150,8 @@ func (a *Apply) stateUses() []rootstate.StateUse {
 				Stateless: m.Planned.File != "" && m.Planned.Stored == nil,
 			}
 			if stored := m.Planned.Stored; stored != nil {
-				if use.Read, use.Resources = true, stored.After; !stored.Empty { // otherwise the apply chooses the lineage
+				use.Read, use.Resources = true, stored.After
+				if !stored.Empty { // otherwise the apply chooses the lineage
 					use.Lineage = stored.Lineage
 				}
 			}

@@ -36,7 +36,8 @@ func (a *attempt) followRoots(ctx context.Context, in ApplyInput, session *plann
 			env.Inherit(former)
 		}
 		env.Follow(a.identities)
-		if a.Holds.Holds, a.Holds.Running = env.Holds.Holds, env.Holds.Running; a.Correction != nil {
+		a.Holds.Holds, a.Holds.Running = env.Holds.Holds, env.Holds.Running
+		if a.Correction != nil {
 			a.Correction.Idle = env.States.Idle
 		} else {
 			a.States.Idle = env.States.Idle
@@ -181,7 +182,8 @@ func writeApplied(ctx context.Context, st *stage.Stage, site *repository.Site, a
 		return err
 	}
 	done := a.applyRecord(known, via, end.EndedAt)
-	if end.Record = &done; via == record.ViaNothing { // it has claimed no attempt
+	end.Record = &done
+	if via == record.ViaNothing { // it has claimed no attempt
 		token = ""
 	}
 	return repository.Pushed(held.WriteLast(ctx, site.Ledger, "Apply record", a.update(func(snap *ledger.Snapshot, env *rootstate.Env) ([]ledger.File, error) {

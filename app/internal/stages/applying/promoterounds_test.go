@@ -35,7 +35,8 @@ func released(t *testing.T, waves [][]string, steps map[string][]string) *attemp
 		a.components[name] = c
 	}
 	var err error
-	if a.State, err = run.New(run.Config{Waves: waves, DependsOn: map[string][]string{}, Units: a.Set.Units}); err != nil {
+	a.State, err = run.New(run.Config{Waves: waves, DependsOn: map[string][]string{}, Units: a.Set.Units})
+	if err != nil {
 		t.Fatal(err)
 	}
 	return a

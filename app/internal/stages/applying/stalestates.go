@@ -70,7 +70,8 @@ func (ex *execution) holdAgain(ctx context.Context, names []string, reads map[st
 	set := *subset
 	set.Groups = nil // they were reported when they applied
 	p := &Pass{Set: &set}
-	if p.State, err = a.newState(p.Set, set.Document.Digest); err != nil {
+	p.State, err = a.newState(p.Set, set.Document.Digest)
+	if err != nil {
 		return err
 	}
 	for _, name := range names {

@@ -81,8 +81,10 @@ func GreenTarget(ctx context.Context, st *stage.Stage, in ApplyInput) (Target, e
 	if err != nil {
 		return t, err
 	}
-	if t.Commit = in.Commit; t.Commit == "" {
-		if t.Commit, err = repository.LastGreen(ctx, in.Site, t.line); err != nil {
+	t.Commit = in.Commit
+	if t.Commit == "" {
+		t.Commit, err = repository.LastGreen(ctx, in.Site, t.line)
+		if err != nil {
 			return t, err
 		}
 	}
@@ -110,7 +112,8 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 		return err
 	}
 	t.snap = snap
-	if t.records, err = repository.ReadEnv(snap, t.Prefix, in.Env); err != nil {
+	t.records, err = repository.ReadEnv(snap, t.Prefix, in.Env)
+	if err != nil {
 		return err
 	}
 	env, line := t.records, repository.SHAs(t.line)
@@ -133,7 +136,8 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 		return err
 	}
 	t.ahead, t.tried, t.base = env.Commits().Ahead, env.Tried(t.Commit, line), env.BaseOf(t.Commit, in.Base, line, map[string]bool{previous: true})
-	if t.absent = t.base == ""; t.absent {
+	t.absent = t.base == ""
+	if t.absent {
 		return repository.Refusef("%s is the first commit of %s, so there is nothing to compare it with; it becomes the base of the next green commit", project.Short(t.Commit), in.Branch)
 	}
 	t.Done = env.IsApplied(t.Commit)
@@ -150,7 +154,8 @@ func measure(ctx context.Context, st *stage.Stage, in ApplyInput, t *Target, dec
 		t.Policy.Env.ByRoot = false
 	}
 	var declared bool
-	if t.Policy, declared, err = guards.WithContents(ctx, in.Site, t.Policy, t.Commit); err != nil || t.Done {
+	t.Policy, declared, err = guards.WithContents(ctx, in.Site, t.Policy, t.Commit)
+	if err != nil || t.Done {
 		return err
 	}
 	if !declared {
@@ -240,7 +245,8 @@ func PolicyNow(ctx context.Context, st *stage.Stage, site *repository.Site, stor
 	}
 	t := Target{base: a.base}
 	in := ApplyInput{Site: site, Branch: a.Branch, Env: a.Policy.Env.Name, Member: a.Member}
-	if t.records, err = repository.ReadDeployed(snap, a.Prefix, in.Env); err == nil {
+	t.records, err = repository.ReadDeployed(snap, a.Prefix, in.Env)
+	if err == nil {
 		err = t.bind(in, st.DefaultEnv, d)
 	}
 	if err == nil {

@@ -73,7 +73,8 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 	written, err := write(ctx, st, in.Site, in.Member, fetched, func(snap *ledger.Snapshot) (*entry, error) {
 		out = HandApproved{}
 		var err error
-		if in.Approval, err = in.afterMerge(ctx, snap); err != nil {
+		in.Approval, err = in.afterMerge(ctx, snap)
+		if err != nil {
 			return nil, err
 		}
 		in.Approval.Env, err = in.offeredEnv(snap)
@@ -96,7 +97,8 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 		if r := gate.RevokedSince(lines[min(seen, len(lines)):], approval.Op, approval.Gate, approval.Env, time.Time{}); r != nil {
 			return nil, repository.Refusef("%s %s was revoked by %s while the approval was being written, so it was not recorded; approve again if the plan is correct", approval.Op, approval.Gate, r.RevokedBy)
 		}
-		if out.Next, err = in.overtaken(ctx, snap, approval); err != nil {
+		out.Next, err = in.overtaken(ctx, snap, approval)
+		if err != nil {
 			return nil, err
 		}
 		plan, err := in.plan(snap, approval)
@@ -126,7 +128,8 @@ func Approve(ctx context.Context, st *stage.Stage, in HandApproval) (HandApprove
 			if in.Sign != nil {
 				out.Unlisted = gate.CheckSigner(rule, line.ResolvedBy, guards.VerifySignature(out.Line, in.Member)).Message
 			}
-			if out.Quorum = rule.MinApprovals; out.Quorum > 1 && !approval.Agent && approval.Waives == "" {
+			out.Quorum = rule.MinApprovals
+			if out.Quorum > 1 && !approval.Agent && approval.Waives == "" {
 				v := gate.Decide(gate.Query{Op: approval.Op, Gate: approval.Gate, Env: approval.Env, Digest: approval.Digest, Rule: rule}, gate.Facts{
 					Lines: append(lines, out.Line), Sources: approval.Sources, SignedWith: func(r gate.Record) string { return guards.VerifySignature(r, in.Member) },
 				})

@@ -40,7 +40,8 @@ func TestAConcurrentRevocationRefusesAManualApproval(t *testing.T) {
 	in := HandApproval{Site: here, Declaration: &project.Declaration{}, Approval: gate.Approval{Act: act, Sources: "known"}}
 	in.Approval.By = "github:alice"
 	var err error
-	if in.Approval.Digest, err = digest.Parse("jcs1-sha256:" + strings.Repeat("a", 64)); err != nil {
+	in.Approval.Digest, err = digest.Parse("jcs1-sha256:" + strings.Repeat("a", 64))
+	if err != nil {
 		t.Fatal(err)
 	}
 	_, err = Approve(t.Context(), stage, in)

@@ -42,8 +42,10 @@ func (in HandApproval) plan(snap *ledger.Snapshot, a gate.Approval) (p manualPla
 		return p, err
 	}
 	shown := in.Shown.Side(in.Document)
-	if p.waited = len(waiting) > 0; a.Sources != "" {
-		if p.document, _, err = guards.WaitingFor(snap, prefix, a); err != nil {
+	p.waited = len(waiting) > 0
+	if a.Sources != "" {
+		p.document, _, err = guards.WaitingFor(snap, prefix, a)
+		if err != nil {
 			return p, in.withCurrentLine(snap, a, err)
 		}
 	}

@@ -142,7 +142,8 @@ func (t *tracer) count(q gate.Query, v gate.Verdict) {
 			a.Hotfix = r.Note
 		}
 		list := &t.approvals
-		if a.Assumed = r.NeedsForge(); r.Waives != "" {
+		a.Assumed = r.NeedsForge()
+		if r.Waives != "" {
 			list, a.Waived = &t.waivers, r.Need.Member+": "+r.Need.Message
 		}
 		if slices.Contains(*list, a) {

@@ -55,7 +55,8 @@ func (t *tracer) checkRepairGate(ctx context.Context, op, requester string, g re
 		t.fail(codeOffBranch, op+" ran at a commit that is not on the environment's branch")
 		return nil
 	}
-	if t.policy, err = t.policyOf(ctx, t.record); err != nil {
+	t.policy, err = t.policyOf(ctx, t.record)
+	if err != nil {
 		return err
 	}
 	q := gate.Query{Op: op, Gate: g.Gate.Gate, Env: t.name, Digest: g.Digest, Rule: t.policy.Rule(op, g.Gate.Gate)}

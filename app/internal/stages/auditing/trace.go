@@ -51,7 +51,8 @@ func (e *environment) newTracer(ctx context.Context, r record.Apply) (t *tracer,
 	if d, err := e.site.Declaration(ctx, r.Commit); err == nil { // policyOf reports an error
 		t.declaredByRoot = slices.ContainsFunc(d.Envs(e.name), func(env project.Env) bool { return env.Name == e.name && env.ByRoot })
 	}
-	if t.policy, err = e.policyOf(ctx, r); err == nil {
+	t.policy, err = e.policyOf(ctx, r)
+	if err == nil {
 		t.trustRedactions(t.policy.Identity)
 		t.members, err = t.finished()
 	}

@@ -173,7 +173,8 @@ func (d *Deployment) begin(ctx context.Context, held *lease.Lease) error {
 	if err != nil {
 		return err
 	}
-	if d.applier, err = d.session.Open(ctx, stage.ForApply); err != nil {
+	d.applier, err = d.session.Open(ctx, stage.ForApply)
+	if err != nil {
 		return err
 	}
 	session, err := d.session.Open(ctx, stage.ForPlan)

@@ -88,7 +88,8 @@ func (r *opRun) ask(ctx context.Context, index int) (open bool, err error) {
 		}
 	}
 	bound := s.document.Digest
-	if side.Doc = s.document; from.Kind == project.OpTerraformPlan {
+	side.Doc = s.document
+	if from.Kind == project.OpTerraformPlan {
 		bound = *from.part.Member.PlanDigest
 	}
 	gates, err := r.gates()
@@ -96,7 +97,8 @@ func (r *opRun) ask(ctx context.Context, index int) (open bool, err error) {
 		return false, err
 	}
 	q := gates.Question(r.op.Name, s.Gate.Name, bound, "").AtStep(s.Gate).About(side, nothing)
-	if q.Plan.Holes = holes; q.Description == "" {
+	q.Plan.Holes = holes
+	if q.Description == "" {
 		q.Description = r.op.Overview
 	}
 	answer, err := q.Answer(ctx)

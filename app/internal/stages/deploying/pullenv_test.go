@@ -73,9 +73,10 @@ func TestPullEnvGroupIsRecoveredInItsWorkspace(t *testing.T) {
 		}
 	}
 	driver := &unended{}
-	if driver.memo, err = json.Marshal(recovery.Memo{Commit: "gone", Head: head, Base: base, Plan: &planning.GroupPlan{
+	driver.memo, err = json.Marshal(recovery.Memo{Commit: "gone", Head: head, Base: base, Plan: &planning.GroupPlan{
 		ID: "net", Members: []string{"net", "app"}, RunDir: filepath.Join(t.TempDir(), "groups", "net"),
-	}}); err != nil {
+	}})
+	if err != nil {
 		t.Fatal(err)
 	}
 	st := &stage.Stage{Kinds: stagetest.Kinds(), Drivers: driver, Credentials: stage.OneSet([]string{"KEY=own"}), NewID: uuid.NewString, Now: time.Now}

@@ -195,7 +195,8 @@ func (in Input) progress(ctx context.Context) (p progress, err error) {
 	if attempt := env.Attempt; attempt != nil {
 		p.started, p.attempt, p.settled = attempt.Commit, attempt.Token, attempt.Settled
 	}
-	if p.roots, p.stopped = env.Commits(), env.Holds.Stopped; p.roots.Commit == "" {
+	p.roots, p.stopped = env.Commits(), env.Holds.Stopped
+	if p.roots.Commit == "" {
 		return p, nil
 	}
 	corrections, err := repository.ReadCorrections(snap, prefix, in.Env, p.roots.Commit)

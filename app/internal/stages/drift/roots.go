@@ -56,7 +56,8 @@ func (in Input) survey(ctx context.Context, st *stage.Stage, p progress, line []
 	if err != nil {
 		return result, err
 	}
-	if result.Report, err = set.Report(report.Plan); err != nil {
+	result.Report, err = set.Report(report.Plan)
+	if err != nil {
 		return result, err
 	}
 	nothing := set.Nothing()

@@ -96,10 +96,12 @@ func (ex *Executor) hasChanges(ctx context.Context, unit []string) (changes bool
 		return false, t.Read(ctx)
 	}
 	if t.Set == nil {
-		if t.Set, err = ex.Plan(ctx, t.Ref); err != nil {
+		t.Set, err = ex.Plan(ctx, t.Ref)
+		if err != nil {
 			return false, err
 		}
-		if _, t.secrets, err = ex.Outputs.Compare(ctx, t.Ref, t.Set.Members[t.Member()]); err != nil {
+		_, t.secrets, err = ex.Outputs.Compare(ctx, t.Ref, t.Set.Members[t.Member()])
+		if err != nil {
 			return false, err
 		}
 	}

@@ -181,7 +181,8 @@ func (ex *Executor) changedInputs(ctx context.Context, t *Task) (moved []run.Inp
 	if t.Set == nil || t.IsGate() {
 		return nil, nil
 	}
-	if moved, t.secrets, err = ex.Outputs.Compare(ctx, t.Ref, t.Set.Members[t.Member()]); err != nil || len(moved) > 0 {
+	moved, t.secrets, err = ex.Outputs.Compare(ctx, t.Ref, t.Set.Members[t.Member()])
+	if err != nil || len(moved) > 0 {
 		return moved, err
 	}
 	return ex.Session.StaleStates(ctx, t.Ref, t.Set)

@@ -20,7 +20,8 @@ func uniqueNames(members []*member) error {
 	seen := map[string]*member{}
 	for _, m := range members {
 		other := seen[m.name]
-		if seen[m.name] = m; other == nil {
+		seen[m.name] = m
+		if other == nil {
 			continue
 		}
 		for _, one := range []*member{m, other} {

@@ -74,10 +74,12 @@ func (pp *PartPlanner) open(ctx context.Context, st *stage.Stage, in PullInput, 
 	if err != nil {
 		return err
 	}
-	if pp.selection, _, err = s.in.selector().Select(ctx); err != nil {
+	pp.selection, _, err = s.in.selector().Select(ctx)
+	if err != nil {
 		return err
 	}
-	if pp.session, err = s.Open(ctx, stage.ForPlan); err != nil {
+	pp.session, err = s.Open(ctx, stage.ForPlan)
+	if err != nil {
 		return err
 	}
 	pp.outputs = pp.session.Outputs()

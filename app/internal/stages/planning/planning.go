@@ -167,7 +167,8 @@ func (s *Session) plan(ctx context.Context, selection graph.Selection, warnings 
 	set.StateChanges = notices
 	set.Warnings = slices.Concat(notices, p.destroyWarnings(members), warnings)
 	set.Upstream = p.upstreamMembers(selection.Order())
-	if set.adopted, err = p.adopted(ctx, members); err != nil {
+	set.adopted, err = p.adopted(ctx, members)
+	if err != nil {
 		return nil, err
 	}
 	return set, errors.Join(p.addUnreviewed(ctx, set, members), p.addRuleChanges(set, members))

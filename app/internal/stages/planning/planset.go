@@ -99,7 +99,8 @@ func (p *PlanSet) Side() cover.Side {
 	inputs := map[string]map[string]string{}
 	for name, m := range p.Members {
 		inputs[name] = hashesOf(m.Reads)
-		if side.Code[name] = m.Planned.Code; m.Planned.Evidence != nil {
+		side.Code[name] = m.Planned.Code
+		if m.Planned.Evidence != nil {
 			side.Evidence[name] = m.Planned.Evidence
 		}
 		if len(m.Planned.ChangedInputs) > 0 {

@@ -214,7 +214,8 @@ func planPullProject(ctx context.Context, st *stage.Stage, in PullInput, p guard
 		}
 	}
 	plan.Set = set
-	if plan.Report, err = set.Report(report.Plan); err != nil {
+	plan.Report, err = set.Report(report.Plan)
+	if err != nil {
 		return PullPlan{}, err
 	}
 	in.address(&plan.Report, p, proj.Member, mergeBase)
@@ -259,7 +260,8 @@ func (in PullInput) FailedReport(p guards.Policy, member, mergeBase string, prob
 		return report.Report{}, err
 	}
 	in.address(&r, p, member, mergeBase)
-	if r.Status, r.Message = report.PlanFailed, problem.Error(); errors.Is(problem, runctl.ErrCancelled) {
+	r.Status, r.Message = report.PlanFailed, problem.Error()
+	if errors.Is(problem, runctl.ErrCancelled) {
 		r.Cancelled = problem.Error()
 	}
 	return r, nil

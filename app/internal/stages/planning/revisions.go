@@ -27,7 +27,8 @@ func (p *PlanSet) SetOrigin(base, head string, started time.Time) {
 	p.origin = &guards.Origin{Started: started, Head: head, Base: base, Engines: map[string]string{}, Nothing: p.Nothing(), Renamed: p.renamed, Rules: p.rules}
 	p.origin.Uses = p.uses
 	for name, m := range p.Members {
-		if p.origin.Engines[name] = m.Planned.Engine; slices.Contains(p.Selection.Changed, m.Component) || name == project.RulesMember {
+		p.origin.Engines[name] = m.Planned.Engine
+		if slices.Contains(p.Selection.Changed, m.Component) || name == project.RulesMember {
 			p.origin.Changed = append(p.origin.Changed, name)
 		}
 	}
@@ -113,7 +114,8 @@ func (r *Revisions) add(rev Revision, s *scanning.Scan, ref stepref.Ref) error {
 		return err
 	}
 	rev.inputs[name] = inputs
-	if rev.settings[name], err = sourceV2(settings, root, nil, ""); err == nil {
+	rev.settings[name], err = sourceV2(settings, root, nil, "")
+	if err == nil {
 		rev.Sources[name], err = sourceV2(settings, root, files, "")
 	}
 	return err

@@ -18,7 +18,8 @@ import (
 // are approved like any other change. That member is never applied.
 func (p *planner) addRuleChanges(set *PlanSet, members []*member) error {
 	r := p.in.rules
-	if set.rules, set.Warnings = r.key, append(set.Warnings, r.warnings...); len(r.changes) == 0 {
+	set.rules, set.Warnings = r.key, append(set.Warnings, r.warnings...)
+	if len(r.changes) == 0 {
 		return nil
 	}
 	const name = project.RulesMember

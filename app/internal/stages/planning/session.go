@@ -129,10 +129,12 @@ func (s *Session) Reasons(ctx context.Context) (map[string]selecting.Reason, err
 // SessionAt is NewSession for a workspace project at a commit, which it checks out into the subdirectory dir of
 // in.RunDir.
 func SessionAt(ctx context.Context, st *stage.Stage, commit, member, dir string, in PlanInput) (s *Session, err error) {
-	if in.Checkout, err = in.Site.Checkout(ctx, commit, filepath.Join(in.RunDir, dir)); err != nil {
+	in.Checkout, err = in.Site.Checkout(ctx, commit, filepath.Join(in.RunDir, dir))
+	if err != nil {
 		return nil, err
 	}
-	if in.Project, err = repository.FindProject(in.Checkout.Workspace, member); err != nil {
+	in.Project, err = repository.FindProject(in.Checkout.Workspace, member)
+	if err != nil {
 		return nil, err
 	}
 	return NewSession(ctx, st, in, nil)
@@ -155,7 +157,8 @@ func (s *Session) Open(ctx context.Context, purpose stage.CredentialKind) (*Sess
 	if err != nil {
 		return nil, fmt.Errorf("%s credentials of env %s: %w", purpose, s.in.Env.Name, err)
 	}
-	if o.driver, err = s.TerraformDriver(ctx, s.in.Site.Repo, s.in.Env.Name, s.in.Project, purpose); err != nil {
+	o.driver, err = s.TerraformDriver(ctx, s.in.Site.Repo, s.in.Env.Name, s.in.Project, purpose)
+	if err != nil {
 		return nil, err
 	}
 	if s.CompareKey != nil {

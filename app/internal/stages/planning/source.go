@@ -105,7 +105,8 @@ func (s *Session) addSource(ctx context.Context, h sourceHashes, m *member) erro
 	if err != nil {
 		return err
 	}
-	if h.v1[m.name] = d.String(); coversFiles(objects, files) {
+	h.v1[m.name] = d.String()
+	if coversFiles(objects, files) {
 		h.stable[m.name] = d.String()
 	}
 	return nil

@@ -95,7 +95,8 @@ func (p *planner) planStep(ctx context.Context, m *member) error {
 	if i := slices.IndexFunc(unresolved, func(r project.Read) bool { return r.Source == project.FromEnv }); i >= 0 {
 		return p.missingVar(m.Step(), unresolved[i])
 	}
-	if m.planned.Unknown = slices.Concat(unresolved, u.MissingImports(m.Ref), absent.reads); len(m.planned.Unknown) > 0 {
+	m.planned.Unknown = slices.Concat(unresolved, u.MissingImports(m.Ref), absent.reads)
+	if len(m.planned.Unknown) > 0 {
 		return nil
 	}
 	m.planned.Reads = u.Reads(m.Ref)
@@ -237,7 +238,8 @@ func (in PlanInput) bareTarget(ref stepref.Ref, values map[string]digest.Value) 
 		target.Vars = in.fixedVars(step)
 	}
 	var declared bool
-	if target.Root, declared = in.Project.Roots[name]; !declared {
+	target.Root, declared = in.Project.Roots[name]
+	if !declared {
 		return target, repository.Refusef("%s:%d: root %q is not declared; give the step a dir, or %s",
 			step.File, step.Line, name, snippet.In(deployable.ConfigFile(in.Project), snippet.Root(name, "DIR")).Add())
 	}

@@ -76,7 +76,8 @@ func (o *Outputs) absentDependencies(ctx context.Context, root string) (absence,
 			if value, _ := u.Lookup(link.Root, read.Output); !value.IsAbsent() {
 				continue
 			}
-			if a.lacking = true; len(values) == 0 || slices.Contains(link.Merged, read.Output) {
+			a.lacking = true
+			if len(values) == 0 || slices.Contains(link.Merged, read.Output) {
 				a.reads = append(a.reads, read)
 				a.mocked = a.mocked && link.PlansOnMocks
 			}
@@ -108,7 +109,8 @@ func (p *planner) planOnMocks(ctx context.Context, m *member) {
 	driver, target, done, err := p.bind(ctx, m.Ref, values)
 	defer done()
 	var planned engine.Planned
-	if target.PlanOnly = true; err == nil {
+	target.PlanOnly = true
+	if err == nil {
 		planned, err = p.callDriver(ctx, m, u, target, driver.Plan)
 	}
 	switch {

@@ -48,7 +48,8 @@ func (in PlanInput) selectsNothing(ctx context.Context, st *stage.Stage, branch 
 		return false, err
 	}
 	var release func()
-	if in.Checkout, release, err = repository.Borrow(ctx, in.Site, in.Base, filepath.Join(in.RunDir, "tree")); err != nil {
+	in.Checkout, release, err = repository.Borrow(ctx, in.Site, in.Base, filepath.Join(in.RunDir, "tree"))
+	if err != nil {
 		return false, err
 	}
 	defer release()

@@ -46,7 +46,8 @@ func (l *DiffLinks) To(ctx context.Context, u record.Uncovered) string {
 	}
 	if l.repo == "" {
 		_, info, err := l.Site.Forge.Repository(ctx, l.Site.Repo)
-		if l.repo = info.HTMLURL; err != nil || l.repo == "" {
+		l.repo = info.HTMLURL
+		if err != nil || l.repo == "" {
 			return ""
 		}
 	}

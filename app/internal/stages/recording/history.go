@@ -57,13 +57,16 @@ func (t *tracer) load(ctx context.Context) error {
 	if err != nil || then == "" {
 		return err
 	}
-	if t.then, err = t.revs.At(ctx, then); err != nil {
+	t.then, err = t.revs.At(ctx, then)
+	if err != nil {
 		return err
 	}
-	if t.nowCommit, err = t.Site.PlannedCommit(ctx, t.Number, origin.Base, origin.Head); err != nil || t.nowCommit == "" {
+	t.nowCommit, err = t.Site.PlannedCommit(ctx, t.Number, origin.Base, origin.Head)
+	if err != nil || t.nowCommit == "" {
 		return err
 	}
-	if t.now, err = t.revs.At(ctx, t.nowCommit); err != nil {
+	t.now, err = t.revs.At(ctx, t.nowCommit)
+	if err != nil {
 		return err
 	}
 	if reached, err := t.walk(ctx, base, origin.Base); err != nil || !reached {

@@ -72,7 +72,8 @@ func newestApproval(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot,
 		repository.SetPlanned(q.Who, func() (string, error) { return q.Site.PlannedCommit(ctx, q.Number, origin.Base, origin.Head) })
 	}
 	v.facts = gate.Facts{MergedAt: q.mergedAt, Owners: gate.Owners{ByMember: true, Asked: gate.Record{Head: origin.Head, Base: origin.Base}}}
-	if v.facts, err = guards.ReadFacts(ctx, snap, q.prefix(), v.query, q.Who, v.facts, q.Plan.gatePlan(), q.reproduced.gatePlan()); err == nil {
+	v.facts, err = guards.ReadFacts(ctx, snap, q.prefix(), v.query, q.Who, v.facts, q.Plan.gatePlan(), q.reproduced.gatePlan())
+	if err == nil {
 		v.decide(cover.Pull{}) // closed until the plans are compared
 	}
 	return v, err
@@ -100,7 +101,8 @@ func evaluatePull(ctx context.Context, st *stage.Stage, snap *ledger.Snapshot, q
 		return v, nil
 	}
 	t := &tracer{Stage: st, PullQuestion: q, snap: snap, approval: *v.Basis}
-	if v.approved, v.stored, err = t.approvedPlan(ctx); err != nil || v.approved.Doc == nil {
+	v.approved, v.stored, err = t.approvedPlan(ctx)
+	if err != nil || v.approved.Doc == nil {
 		return v, err
 	}
 	traces := map[string]trace{}
@@ -266,7 +268,8 @@ func (v *pullVerdict) approval(ctx context.Context, q PullQuestion, snap *ledger
 		a.Partial, a.Uncovered = gate.Names(v.ofBasis().Counted), v.uncoveredRows(ctx, q)
 		return a
 	case v.Open:
-		if a.Behind = v.facts.Pull.Behind; !v.ByDigest.Satisfied {
+		a.Behind = v.facts.Pull.Behind
+		if !v.ByDigest.Satisfied {
 			a.Approved = &v.Basis.PlanDigest
 		}
 		return a
@@ -278,7 +281,8 @@ func (v *pullVerdict) approval(ctx context.Context, q PullQuestion, snap *ledger
 		return a
 	}
 	a = a.ChangedSince(cmp.Or(v.Basis, v.ByDigest.Mismatch))
-	if a.Partial = nil; v.Code == gate.CodeTooFew {
+	a.Partial = nil
+	if v.Code == gate.CodeTooFew {
 		a.Code = gate.CodeOtherSources
 		a = a.ChangedSince(&v.Partial[0])
 	}

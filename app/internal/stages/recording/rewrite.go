@@ -66,13 +66,16 @@ func (r *restart) read(ctx context.Context) (err error) {
 	} else if err != nil {
 		return err
 	}
-	if r.bound, err = r.site.Bound(ctx, tip); err != nil || r.bound.Green == nil {
+	r.bound, err = r.site.Bound(ctx, tip)
+	if err != nil || r.bound.Green == nil {
 		return err
 	}
-	if r.snap, err = r.site.Snapshot(ctx); err != nil {
+	r.snap, err = r.site.Snapshot(ctx)
+	if err != nil {
 		return err
 	}
-	if r.missing, err = r.mainline().Missing(ctx, tip, r.records(r.snap)...); err != nil || r.missing == "" {
+	r.missing, err = r.mainline().Missing(ctx, tip, r.records(r.snap)...)
+	if err != nil || r.missing == "" {
 		return err
 	}
 	r.line, err = r.mainline().Walk(ctx, tip, git.Walk{})
@@ -126,7 +129,8 @@ func (r *restart) firstLanding(ctx context.Context) (_ record.Rewrite, found boo
 			rewrite.Pushed = l.commit.SHA
 			return rewrite, found, nil
 		}
-		if l.change, l.merged, err = mergedBy(ctx, r.site, l.commit.SHA, r.branch); err == nil && l.merged {
+		l.change, l.merged, err = mergedBy(ctx, r.site, l.commit.SHA, r.branch)
+		if err == nil && l.merged {
 			l.rebased, err = rebasedWith(ctx, r.site, r.mainline(), l)
 		}
 		rewrite.Commit = l.commit.SHA
@@ -160,7 +164,8 @@ func (r *restart) files(snap *ledger.Snapshot, rewrite record.Rewrite) (files []
 	for _, member := range repository.MembersOf(r.bound) {
 		prefix := project.LedgerPrefix(member)
 		own, err := repository.EnvUpdate(prefix, r.env, func(snap *ledger.Snapshot, env *rootstate.Env) (_ []ledger.File, err error) {
-			if rewrite.Rules, err = rulesBefore(snap, prefix, *env); err != nil {
+			rewrite.Rules, err = rulesBefore(snap, prefix, *env)
+			if err != nil {
 				return nil, err
 			}
 			env.Restart(rewrite, line)

@@ -183,15 +183,18 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	}
 	// Later than every approval it was decided on, whichever clock runs ahead.
 	at, _ := gate.Stamp(v.facts.Lines, r.Now())
-	if m.Timestamp = gate.Timestamp(at); earlier != nil {
+	m.Timestamp = gate.Timestamp(at)
+	if earlier != nil {
 		m.Timestamp = earlier.Timestamp
 	}
 	if !v.Open || v.facts.Pull.Sources[project.RulesMember] == "" {
-		if m.RulesWaivedBy, err = r.rulesWaivedBy(ctx, v); err != nil {
+		m.RulesWaivedBy, err = r.rulesWaivedBy(ctx, v)
+		if err != nil {
 			return m, nil, err
 		}
 	}
-	if m.Uncovered = v.uncovered; !v.Open {
+	m.Uncovered = v.uncovered
+	if !v.Open {
 		if v.ByDigest.Mismatch != nil {
 			m.Approval.Status = "changed"
 		}
@@ -202,7 +205,8 @@ func (r *recording) record(ctx context.Context, snap *ledger.Snapshot, d draftRe
 	m.ApprovedSources, m.ReliesOn = v.facts.Pull.Sources, v.reliesOn
 	m.Readers = lists.Union(m.Readers, lists.Among(lineage.Readers(v.approved.Doc), m.Feeds)) // approved before the value was known
 	m.Approval = record.Approval{Status: "approved", ApprovedBy: v.ApprovedBy()}
-	if m.Downloads = v.facts.Pull.Downloads; len(v.approved.Evidence) > 0 {
+	m.Downloads = v.facts.Pull.Downloads
+	if len(v.approved.Evidence) > 0 {
 		m.Evidence = v.approved.Hash()
 	}
 	if v.stored {

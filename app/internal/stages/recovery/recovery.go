@@ -82,7 +82,8 @@ func (e *recoverer) recoverAll(ctx context.Context, run string) (guards.Locked, 
 		return nil, err
 	}
 	if found { // this also releases its lock, if possible
-		if e.locks, err = e.at().Read(ctx); err != nil {
+		e.locks, err = e.at().Read(ctx)
+		if err != nil {
 			return nil, err
 		}
 	}

@@ -48,7 +48,8 @@ func TestUnpushedStateLocksEveryMachine(t *testing.T) {
 	waits := func(m *keeping) (guards.Locked, error) {
 		e := &recoverer{Stage: st, in: in, applier: m, locked: guards.Locked{}}
 		var err error
-		if e.locks, err = e.at().Read(ctx); err != nil {
+		e.locks, err = e.at().Read(ctx)
+		if err != nil {
 			t.Fatal(err)
 		}
 		return e.recoverAll(ctx, "")

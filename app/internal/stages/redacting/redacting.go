@@ -93,7 +93,8 @@ func SignedByListed(ctx context.Context, site *repository.Site, r Record, curren
 func (in Input) file(ctx context.Context, r Record) (_ ledger.File, err error) {
 	id := in.Declaration.Identity
 	if in.Sign != nil {
-		if r.Signature, err = in.Sign(ctx, r.payload(), keysOf(id, r.By)); err != nil {
+		r.Signature, err = in.Sign(ctx, r.payload(), keysOf(id, r.By))
+		if err != nil {
 			return ledger.File{}, err
 		}
 	}
@@ -147,7 +148,8 @@ func (w *rewriter) File(path string, old []byte) ([]byte, error) {
 	if err != nil || bytes.Equal(data, inner) {
 		return old, err
 	}
-	if w.files[path] = true; !isPlan && !wrapped {
+	w.files[path] = true
+	if !isPlan && !wrapped {
 		return data, nil
 	}
 	maps.Copy(w.findings, guards.ChangedFindings(inner, data))

@@ -56,7 +56,8 @@ func Find(ctx context.Context, st *stage.Stage, site *repository.Site, branch, n
 func (e *Env) HowToApply() string { return deployable.ApplyOnMerge(e.bound.Declaration, e.Env).Add() }
 
 func (e *Env) read(ctx context.Context, branch string) (err error) {
-	if e.tip, err = e.site.TipOf(ctx, branch); errors.Is(err, repository.ErrGone) {
+	e.tip, err = e.site.TipOf(ctx, branch)
+	if errors.Is(err, repository.ErrGone) {
 		return repository.Refusef("the branch %s does not exist", branch)
 	} else if err == nil {
 		e.bound, err = e.site.BoundAt(ctx, e.tip)

@@ -48,7 +48,8 @@ func (m *Mirror) build(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("finding the test provider: %w", err)
 	}
-	if m.dir, err = os.MkdirTemp("", "chant-mirror-"); err != nil {
+	m.dir, err = os.MkdirTemp("", "chant-mirror-")
+	if err != nil {
 		return err
 	}
 	if err := os.Chmod(m.dir, 0o755); err != nil { //nolint:gosec // a sandbox that switches users must read it

@@ -125,7 +125,8 @@ func (s *State) createChangeSet(name string, form url.Values) (result, failure s
 		if prefix, ok := strings.CutSuffix(key, ".ParameterKey"); ok {
 			given[form.Get(key)] = form.Get(prefix + ".ParameterValue")
 			if form.Get(prefix+".UsePreviousValue") == "true" {
-				if given[form.Get(key)] = st.given[form.Get(key)]; st.Status == review {
+				given[form.Get(key)] = st.given[form.Get(key)]
+				if st.Status == review {
 					return "", invalid + "UsePreviousValue is not allowed for a new stack"
 				}
 			}

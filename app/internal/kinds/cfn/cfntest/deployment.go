@@ -82,7 +82,8 @@ func (s *State) evaluate(stack, body string, given map[string]string, executing 
 		if strings.HasPrefix(e.text(p["Type"]), "AWS::SSM") {
 			resolved = s.SSM[value]
 		}
-		if e.refs[name] = cmp.Or(resolved, value); e.text(p["NoEcho"]) == "true" {
+		e.refs[name] = cmp.Or(resolved, value)
+		if e.text(p["NoEcho"]) == "true" {
 			value = "****"
 		}
 		e.parameters = append(e.parameters, tags("ParameterKey", name, "ParameterValue", value, "ResolvedValue", resolved))
@@ -97,7 +98,8 @@ func (s *State) evaluate(stack, body string, given map[string]string, executing 
 			e.validations = append(e.validations, tags("EventType", "VALIDATION_ERROR", "LogicalResourceId", id, "ValidationFailureMode", "FAIL",
 				"ValidationPath", "/Resources/"+id, "ValidationStatusReason", "Resource of type '"+r.typ+"' with identifier 'taken' already exists."))
 		}
-		if e.resources[id] = r; !strings.HasPrefix(r.typ, "AWS::") {
+		e.resources[id] = r
+		if !strings.HasPrefix(r.typ, "AWS::") {
 			e.rejected = "Template format error: Unrecognized resource types: [" + r.typ + "]"
 		}
 	}
@@ -108,7 +110,8 @@ func (s *State) evaluate(stack, body string, given map[string]string, executing 
 		}
 		value, export := e.text(o["Value"]), e.text(members(o["Export"])["Name"])
 		e.values[name] = value
-		if e.outputs = append(e.outputs, tags("OutputKey", name, "OutputValue", value, "ExportName", export)); export != "" {
+		e.outputs = append(e.outputs, tags("OutputKey", name, "OutputValue", value, "ExportName", export))
+		if export != "" {
 			e.exports[export] = value
 		}
 	}

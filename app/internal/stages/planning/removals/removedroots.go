@@ -158,7 +158,8 @@ func (f *finder) removeRoot(ctx context.Context, before *scanning.Scan, t trail,
 	case wasInactive:
 		r.Err = repository.Refusef("at %s it was disabled, had no component or was in no environment, so that code may never have applied; restore and apply it first", project.Short(before.Checkout.Commit))
 	default:
-		if r.Step, r.Err = stepref.OfRoot(c, name), old.Conflicts[claim]; r.Err == nil && !destroyed {
+		r.Step, r.Err = stepref.OfRoot(c, name), old.Conflicts[claim]
+		if r.Err == nil && !destroyed {
 			r.Err = f.checkTrail(ctx, before, t)
 		}
 	}

@@ -51,14 +51,16 @@ func (f *finder) follow(ctx context.Context, before *scanning.Scan, name string,
 		if t.advance(at, files); !t.gone {
 			t.last = at
 		} else if !wasGone {
-			if t.left, err = droppedWithFiles(ctx, f.scope.Site.Clone, t.last, at, t.name); err != nil {
+			t.left, err = droppedWithFiles(ctx, f.scope.Site.Clone, t.last, at, t.name)
+			if err != nil {
 				return t, err
 			}
 		}
 	}
 	if !t.gone { // a pull request removes it
 		var err error
-		if t.left, err = droppedWithFiles(ctx, f.scope.Site.Clone, t.last, f.scope.Scan, t.name); err != nil {
+		t.left, err = droppedWithFiles(ctx, f.scope.Site.Clone, t.last, f.scope.Scan, t.name)
+		if err != nil {
 			return t, err
 		}
 	}

@@ -146,7 +146,8 @@ func (sc *Scanner) linksOf(s *Scan, ref stepref.Ref) kinds.Links {
 	for _, read := range unresolved { // use null, because an absent field would get its default
 		field := values[read.Path[0]]
 		members := map[string]digest.Value{}
-		if values[read.Path[0]] = digest.NullValue(); field.Kind() == digest.Object {
+		values[read.Path[0]] = digest.NullValue()
+		if field.Kind() == digest.Object {
 			for i, key := range field.Keys() {
 				members[key] = field.At(i)
 			}

@@ -18,7 +18,8 @@ func TestStateIndexLeavesOutOnlyOtherKeys(t *testing.T) {
 		"a": {"bucket": "x", "key": "1"}, "b": {"bucket": "x"}, "c": {"key": "1"}, "d": {"bucket": "x", "key": "2"},
 	} {
 		var err error
-		if s.Roots[name], err = tree.Scan(tfscan.Request{Root: project.Root{Dir: ".", BackendConfig: backend}}); err != nil {
+		s.Roots[name], err = tree.Scan(tfscan.Request{Root: project.Root{Dir: ".", BackendConfig: backend}})
+		if err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -23,7 +23,8 @@ func CountWaves(dir string, p project.Project, env project.Env) (int, error) {
 		Components: map[string]*project.Component{}, Unordered: map[string][]string{}, warnings: map[string][]string{},
 	}
 	for _, c := range p.Components {
-		if s.Components[c.Name] = c; !env.Deploys(c) {
+		s.Components[c.Name] = c
+		if !env.Deploys(c) {
 			s.exclude(c, "in another environment")
 		}
 	}

@@ -48,7 +48,8 @@ func (b *Backend) initWorkspace(ctx context.Context, c sandbox.Call) error {
 	c.NoWorkspace = true
 	c.Sink = nil // a failure is expected for a new workspace
 	if failed := b.initBackend(ctx, c); failed != nil {
-		if c.Sink = sink; b.tf.Tree.Remove(selection) != nil {
+		c.Sink = sink
+		if b.tf.Tree.Remove(selection) != nil {
 			return failed
 		}
 		err := b.initBackend(ctx, c)
@@ -73,7 +74,8 @@ func (b *Backend) initWorkspace(ctx context.Context, c sandbox.Call) error {
 }
 
 func (b *Backend) noteNewWorkspace() error {
-	if b.NewWorkspace = true; b.Grouped {
+	b.NewWorkspace = true
+	if b.Grouped {
 		return engine.Tell(fmt.Errorf("its workspace %q does not exist yet", cmp.Or(b.tf.Target.Root.Workspace, "default")))
 	}
 	return nil

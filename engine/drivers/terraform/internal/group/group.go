@@ -151,7 +151,8 @@ func (grp *group) openDirs(ctx context.Context, planned string) error {
 		target := m.Target
 		target.RunDir = filepath.Join(grp.t.RunDir, "members", m.id)
 		target.Ready = nil
-		if m.w, err = grp.g.Opener.OpenWith(ctx, target, planned); err != nil {
+		m.w, err = grp.g.Opener.OpenWith(ctx, target, planned)
+		if err != nil {
 			return err
 		}
 		m.w.Backend.Grouped = true

@@ -126,7 +126,8 @@ func unended(dir, scope string, key sealed.Key) ([]engine.UnendedGroup, error) {
 		path := filepath.Join(dir, e.Name())
 		one := engine.UnendedGroup{Journal: path}
 		content, begun, err := journal{key, path}.read()
-		if one.Memo, one.Err = content.Memo, err; begun || err != nil {
+		one.Memo, one.Err = content.Memo, err
+		if begun || err != nil {
 			out = append(out, one)
 		}
 	}

@@ -254,7 +254,8 @@ func (grp *group) plan(ctx context.Context, p *engine.PlannedGroup, all []*surve
 		return nil, err
 	}
 	for _, m := range grp.members {
-		if m.downloads, err = w.TF.Modules().Downloads(m.id + "."); err != nil {
+		m.downloads, err = w.TF.Modules().Downloads(m.id + ".")
+		if err != nil {
 			return nil, fmt.Errorf("reading the modules of root %s: %w", m.Target.Member, err)
 		}
 		m.downloads = append(m.downloads, m.w.Providers.Downloads()...)
@@ -294,7 +295,8 @@ func (grp *group) describe(ctx context.Context, p *engine.PlannedGroup, made pla
 		own[i] = plans.Volatile(own[i], m.Target.Root.Volatile)
 		byName[m.Target.Member] = own[i]
 	}
-	if p.Digest, err = plans.GroupDigest(grp.t.Group, byName); err != nil {
+	p.Digest, err = plans.GroupDigest(grp.t.Group, byName)
+	if err != nil {
 		return engine.Tell(err)
 	}
 	grp.readsSecret = grp.secretReaders(all)
@@ -315,7 +317,8 @@ func (grp *group) describe(ctx context.Context, p *engine.PlannedGroup, made pla
 		if err != nil {
 			return engine.Tell(fmt.Errorf("reading the plan of root %s: %w", m.w.TF.Target.Root.Name, err))
 		}
-		if planned.State, err = tfjson.StateDigest(all[i].state); err != nil {
+		planned.State, err = tfjson.StateDigest(all[i].state)
+		if err != nil {
 			return err
 		}
 		planned.Warnings = slices.Concat(grp.warningsOf(m), planned.Warnings)

@@ -45,7 +45,8 @@ func (grp *group) settle(ctx context.Context, p engine.PlannedGroup, j record, e
 	grp.g.AfterStep(StepApplied)
 	if j.Joined.IsAbsent() {
 		var err error
-		if j.Joined, err = grp.finalState(end); err != nil {
+		j.Joined, err = grp.finalState(end)
+		if err != nil {
 			return engine.GroupOutcome{}, grp.unreadable(err)
 		}
 		j.Ended = grp.exitRecord(end)
@@ -318,7 +319,8 @@ func (g *Grouper) RecoverGroup(ctx context.Context, p engine.PlannedGroup) (engi
 	}
 	var end ending
 	if !statesHandled && j.Joined.IsAbsent() {
-		if end.errored, err = unpushed.ErroredOfGroup(p.Target.RunDir); err != nil {
+		end.errored, err = unpushed.ErroredOfGroup(p.Target.RunDir)
+		if err != nil {
 			return engine.GroupOutcome{}, true, err
 		}
 	}

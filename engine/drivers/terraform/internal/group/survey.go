@@ -55,7 +55,8 @@ func (grp *group) survey(ctx context.Context, m *member) (*surveyed, error) {
 	if err := s.read(m); err != nil || s.fallback != nil {
 		return s, err
 	}
-	if s.state, err = m.w.Backend.Pull(ctx); err == nil && s.kind == "pg" && s.state.IsAbsent() {
+	s.state, err = m.w.Backend.Pull(ctx)
+	if err == nil && s.kind == "pg" && s.state.IsAbsent() {
 		s.fallBack(m, report.FallbackBackend, "it has no state yet, and PostgreSQL locks a first state with one lock for the whole database")
 	}
 	return s, err
@@ -70,20 +71,23 @@ func (s *surveyed) fallBack(m *member, kind report.FallbackKind, reason string) 
 // read reads the backend and the configuration of an initialised member.
 func (s *surveyed) read(m *member) error {
 	var err error
-	if s.kind, s.backend, err = m.w.Backend.Settings(); err != nil {
+	s.kind, s.backend, err = m.w.Backend.Settings()
+	if err != nil {
 		return err
 	}
 	if s.kind == "" {
 		s.kind = "local"
 	}
-	if s.place, err = m.w.Backend.Location(); err != nil {
+	s.place, err = m.w.Backend.Location()
+	if err != nil {
 		return err
 	}
 	modules, err := m.w.TF.Modules().List()
 	if err != nil {
 		return err
 	}
-	if s.config, err = composed.ReadConfig(m.w.TF.Tree.FS(), modules, m.w.TF.Planner); err != nil {
+	s.config, err = composed.ReadConfig(m.w.TF.Tree.FS(), modules, m.w.TF.Planner)
+	if err != nil {
 		s.fallBack(m, report.FallbackConfig, err.Error())
 		return nil
 	}

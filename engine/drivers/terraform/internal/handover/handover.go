@@ -168,7 +168,8 @@ func (h *Files) BeforePlan(ctx context.Context) (before Listings, err error) {
 }
 
 func (h *Files) listFiles() (files Listings, err error) {
-	if files.tree, err = snapshot.List(h.tf.Tree, "."); err == nil {
+	files.tree, err = snapshot.List(h.tf.Tree, ".")
+	if err == nil {
 		files.tmp, err = snapshot.List(h.tf.Private, "tmp")
 	}
 	return files, err

@@ -23,17 +23,20 @@ const schemaTimeout = 2 * time.Minute
 
 // proxyFor returns a proxy with the whole schema of a verified package.
 func (in *Installer) proxyFor(ctx context.Context, pkg providers.Package) (p proxy.Proxy, err error) {
-	if p.Self, err = proxy.Self(); err != nil {
+	p.Self, err = proxy.Self()
+	if err != nil {
 		return p, err
 	}
 	if in.tf.Config.Wall.Name() == exec.WallUser && !anyoneCanRun(p.Self) {
 		return p, errors.New("other users cannot run the chant program; install it in a directory such as /usr/local/bin")
 	}
-	if p.Provider, err = proxy.Program(pkg.Dir, path.Base(pkg.Address)); err != nil {
+	p.Provider, err = proxy.Program(pkg.Dir, path.Base(pkg.Address))
+	if err != nil {
 		return p, err
 	}
 	file := in.Cache.SchemaFile(pkg)
-	if p.Schema, err = readSchema(file); err == nil {
+	p.Schema, err = readSchema(file)
+	if err == nil {
 		return p, nil
 	}
 	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
@@ -44,10 +47,12 @@ func (in *Installer) proxyFor(ctx context.Context, pkg providers.Package) (p pro
 		return p, err
 	}
 	defer l.Unlock()
-	if p.Schema, err = readSchema(file); err == nil { // another root stored it meanwhile
+	p.Schema, err = readSchema(file)
+	if err == nil { // another root stored it meanwhile
 		return p, nil
 	}
-	if p.Schema, err = in.askForSchema(ctx, p); err != nil {
+	p.Schema, err = in.askForSchema(ctx, p)
+	if err != nil {
 		return p, err
 	}
 	return p, safefile.WriteDurably(file, p.Schema.Encode())

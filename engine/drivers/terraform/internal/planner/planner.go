@@ -144,7 +144,8 @@ func (p *Planner) PlanOnce(ctx context.Context, through sandbox.Proxies, name st
 		return Plan{}, p.TF.Failure(c, res)
 	}
 	made = Plan{File: filepath.Join(p.TF.Target.RunDir, name), NoChanges: res.ExitCode == 0, Proxies: through}
-	if made.Hash, err = safefile.Take(p.TF.Private, layout.SavedPlan, p.TF.RunDir, name); err != nil {
+	made.Hash, err = safefile.Take(p.TF.Private, layout.SavedPlan, p.TF.RunDir, name)
+	if err != nil {
 		return Plan{}, fmt.Errorf("saving the plan of root %s: %w", p.TF.Target.Root.Name, err)
 	}
 	if p.TF.Target.Made != nil {

@@ -147,7 +147,8 @@ func (c Cache) Add(tree *os.Root, name string, asked, got Pin, signed bool) erro
 	if !slices.Contains(got.Hashes, p.Hash) {
 		return fmt.Errorf("its checksum %s is not in the lock file", p.Hash)
 	}
-	if p.Stamp, err = snapshot.Stamp(p.Dir); err != nil {
+	p.Stamp, err = snapshot.Stamp(p.Dir)
+	if err != nil {
 		return err
 	}
 	old, _ := read(c.record(p))
@@ -205,7 +206,8 @@ func (c Cache) store(tree *os.Root, name string, p *Package) error {
 	if err := errors.Join(os.RemoveAll(tmp), os.CopyFS(tmp, from)); err != nil {
 		return err
 	}
-	if p.Hash, err = hashOf(tmp); err != nil {
+	p.Hash, err = hashOf(tmp)
+	if err != nil {
 		return err
 	}
 	p.Dir = c.stored(*p)

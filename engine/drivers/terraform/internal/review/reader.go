@@ -41,7 +41,8 @@ func (r Reader) Describe(p engine.Planned, plan digest.Value, downloads []plans.
 	}
 	plan = plans.Volatile(plan, r.Target.Root.Volatile)
 	r.Downloads = downloads
-	if r.Digest, err = plans.PlanDigest(plan); err != nil {
+	r.Digest, err = plans.PlanDigest(plan)
+	if err != nil {
 		return unreadable(err)
 	}
 	if err := r.read(plan, &p); err != nil {

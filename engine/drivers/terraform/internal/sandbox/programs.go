@@ -24,7 +24,8 @@ func (c *Config) findPrograms() (p programs) {
 		if dir = filepath.Clean(dir); !c.mayShow(dir) || slices.Contains(p.path, dir) {
 			continue
 		}
-		if p.path = append(p.path, dir); inSystem(dir) {
+		p.path = append(p.path, dir)
+		if inSystem(dir) {
 			continue
 		}
 		files = slices.Concat(files, []string{dir}, libraries(dir))

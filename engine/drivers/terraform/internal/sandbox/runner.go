@@ -85,10 +85,12 @@ func (r *Runner) locate() error {
 		return fmt.Errorf("opening the checkout of root %s: %w", root.Name, err)
 	}
 	r.Tree = tree
-	if r.Base, err = os.OpenRoot(cmp.Or(r.Target.Base, r.Target.Worktree)); err != nil {
+	r.Base, err = os.OpenRoot(cmp.Or(r.Target.Base, r.Target.Worktree))
+	if err != nil {
 		return fmt.Errorf("opening the checkout of root %s: %w", root.Name, err)
 	}
-	if r.Rel, err = filepath.Rel(r.Target.Worktree, filepath.Join(r.Target.ProjectDir, filepath.FromSlash(root.Dir))); err != nil {
+	r.Rel, err = filepath.Rel(r.Target.Worktree, filepath.Join(r.Target.ProjectDir, filepath.FromSlash(root.Dir)))
+	if err != nil {
 		return fmt.Errorf("finding the directory of root %s: %w", root.Name, err)
 	}
 	r.Dir = filepath.Join(r.Target.Worktree, r.Rel)
@@ -124,16 +126,20 @@ func (r *Runner) openDirs() error {
 	if err != nil {
 		return err
 	}
-	if r.RunDir, err = os.OpenRoot(r.Target.RunDir); err != nil {
+	r.RunDir, err = os.OpenRoot(r.Target.RunDir)
+	if err != nil {
 		return err
 	}
-	if r.temp, err = exec.NewTempDir(r.Config.TempDir, "run"); err != nil {
+	r.temp, err = exec.NewTempDir(r.Config.TempDir, "run")
+	if err != nil {
 		return err
 	}
-	if r.Scratch, err = filepath.EvalSymlinks(r.temp.Path); err != nil {
+	r.Scratch, err = filepath.EvalSymlinks(r.temp.Path)
+	if err != nil {
 		return err
 	}
-	if r.Private, err = os.OpenRoot(r.Scratch); err != nil {
+	r.Private, err = os.OpenRoot(r.Scratch)
+	if err != nil {
 		return err
 	}
 	return errors.Join(r.Private.Mkdir("home", 0o700), r.Private.Mkdir("tmp", 0o700), safefile.Replace(r.Private, CLIConfigFile, CLIConfig(r.Config.Mirror, "", nil)))

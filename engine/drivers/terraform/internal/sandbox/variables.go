@@ -27,7 +27,8 @@ func (r *Runner) VariableFlags() ([]string, error) {
 		if err != nil {
 			return nil, engine.Tell(fmt.Errorf("planning root %s: %w", r.Target.Root.Name, err))
 		}
-		if r.StepVars, err = config.Assignments(r.Target.Vars); err != nil {
+		r.StepVars, err = config.Assignments(r.Target.Vars)
+		if err != nil {
 			return nil, engine.Tell(fmt.Errorf("planning root %s: %w; correct the step's \"vars\"", r.Target.Root.Name, err))
 		}
 	}

@@ -103,7 +103,8 @@ func (l Locker) startConsole(ctx context.Context, h *Hold) error {
 		return err
 	}
 	cmd.Env = append(cmd.Env, "TF_INPUT=1")
-	if cmd.Hold, err = l.TF.Config.ApplyLockFile(l.TF.Target.Member); err != nil {
+	cmd.Hold, err = l.TF.Config.ApplyLockFile(l.TF.Target.Member)
+	if err != nil {
 		return err
 	}
 	h.s, err = exec.StartSupervised(ctx, h.dir, cmd)

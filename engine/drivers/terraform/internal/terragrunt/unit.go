@@ -266,7 +266,8 @@ func (u *Unit) adopt(dir string, args []string) error {
 		case key == "TF_WORKSPACE", key == "TF_DATA_DIR":
 			return fmt.Errorf(`its configuration sets %s; remove that, and name a workspace with the root's "workspace"`, key)
 		case sandbox.CheckPairs([]string{pair}) == nil:
-			if u.tf.Env.Pairs = append(u.tf.Env.Pairs, pair); slices.Contains(roleSecrets, key) {
+			u.tf.Env.Pairs = append(u.tf.Env.Pairs, pair)
+			if slices.Contains(roleSecrets, key) {
 				u.tf.Secrets.Add([]string{value})
 			}
 		}

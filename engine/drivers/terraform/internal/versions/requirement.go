@@ -147,7 +147,8 @@ func (r *requirement) addPin(text string) (err error) {
 	case text == "latest", text == "latest-stable", text == "latest-allowed":
 		r.newest = true
 	case text == "min-required":
-		if r.exact = minimum(r.constraints); r.exact == nil {
+		r.exact = minimum(r.constraints)
+		if r.exact == nil {
 			return errors.New(`min-required needs a required_version that names its lowest version, such as ">= 1.5.7"`)
 		}
 	case strings.HasPrefix(text, "latest:"):

@@ -114,7 +114,8 @@ func (w *Workdir) planAnew(ctx context.Context, p engine.Planned, key string, do
 	h.NoteGenerated(made.JSON)
 	h.HiddenIDs = reader.HiddenIDs(made.JSON)
 	var tokenWarnings []string
-	if h.Tokens, tokenWarnings = review.JudgeTokens(uses.Tokens, plans.Volatile(made.JSON, t.Root.Volatile)); !p.NoChanges {
+	h.Tokens, tokenWarnings = review.JudgeTokens(uses.Tokens, plans.Volatile(made.JSON, t.Root.Volatile))
+	if !p.NoChanges {
 		p.Warnings = slices.Concat(p.Warnings, tokenWarnings)
 	}
 	review.JudgeIdentities(&p, review.IdentityPlaces(t, uses.Identities, made.JSON, made.JSON))

@@ -1,0 +1,60 @@
+package chant_test
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"os/exec"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// sources parses every Go file of the project, at all levels of tests.
+func sources(t *testing.T) (*token.FileSet, []*ast.File) {
+	t.Helper()
+	names, err := exec.CommandContext(t.Context(), "git", "ls-files", "*.go", generators).Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	positions := token.NewFileSet()
+	var files []*ast.File
+	for name := range strings.FieldsSeq(string(names)) {
+		file, err := parser.ParseFile(positions, name, nil, parser.SkipObjectResolution)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files = append(files, file)
+	}
+	return positions, files
+}
+
+// A reader takes such a header for a mere condition, and misses the change that outlasts it.
+func TestNoHeaderAssignsToAField(t *testing.T) {
+	t.Parallel()
+	positions, files := sources(t)
+	for _, file := range files {
+		for node := range ast.Preorder(file) {
+			var header ast.Stmt
+			switch node := node.(type) {
+			case *ast.IfStmt:
+				header = node.Init
+			case *ast.SwitchStmt:
+				header = node.Init
+			}
+			assignment, ok := header.(*ast.AssignStmt)
+			if ok && slices.ContainsFunc(assignment.Lhs, namesAField) {
+				t.Errorf("%s: give the assignment its own line", positions.Position(assignment.Pos()))
+			}
+		}
+	}
+}
+
+func namesAField(target ast.Expr) bool {
+	for node := range ast.Preorder(target) {
+		if _, ok := node.(*ast.SelectorExpr); ok {
+			return true
+		}
+	}
+	return false
+}
