@@ -83,7 +83,7 @@ func (h *Host) apply(ctx context.Context, o ApplyOptions, newest bool, found fun
 	}
 	in := applying.ApplyInput{
 		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Commit: commit,
-		Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, RequireReview: o.RequireReview, Progress: h.progress, Found: found, Comments: cijob.StageComments{},
+		Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, RequireReview: o.RequireReview, Progress: h.out().progress, Found: found, Comments: cijob.StageComments{},
 		Job: newest, OnlyMember: o.OnlyProject, IfDue: o.IfDue,
 	}
 	switch {
@@ -129,7 +129,7 @@ func (h *Host) applyMerges(ctx context.Context, c *checkout, st *stage.Stage, in
 	a, err := h.applyUntilSettled(steps, c, st, in)
 	f.close()
 	if err != nil && steps.Err() != nil && ctx.Err() == nil {
-		h.progress("stopped; the next poller continues this apply")
+		h.out().progress("stopped; the next poller continues this apply")
 		return cmp.Or(applying.MarkPaused(ctx, in), steps.Err())
 	}
 	if o.Wave > 0 && !errors.Is(err, applying.ErrNotDue) {
@@ -191,7 +191,7 @@ func (h *Host) applyUntilSettled(ctx context.Context, c *checkout, st *stage.Sta
 			r := a.ResumeRecord()
 			in.Resume = &r
 		}
-		h.progress("planning again: " + freshReason(a))
+		h.out().progress("planning again: " + freshReason(a))
 		before = appliedBy(a, before)
 		in.Commit = a.Report.Head
 	}
@@ -243,40 +243,40 @@ func interrupted(r *report.Report, p run.Passes, failure error) {
 
 func (h *Host) finishApply(ctx context.Context, c *checkout, st *stage.Stage, o ApplyOptions, where target, a *applying.Apply, failure error, notIsolated bool) error {
 	if a.PastLastWave() { // what the others came to is said already
-		h.sayf("%s", a.Report.Message)
+		h.out().sayf("%s", a.Report.Message)
 		return failure
 	}
 	if failure != nil {
 		interrupted(&a.Report, a.Passes(), failure)
 	}
 	for _, w := range a.AllWarnings() {
-		h.warnf("%s", w)
+		h.out().warnf("%s", w)
 	}
 	r := h.poster(where, o.served, notIsolated)
 	r.Stage = st // telling a reverted merge may need a checkout
 	result := r.CI().ApplyResult(c.job.repo, where.place(a.Policy.Env), a)
-	result.Note.At, result.Note.RunURL, result.Note.Warnings = h.Now(), c.job.url, h.variableWarnings(o.Run.PassEnv)
+	result.Note.At, result.Note.RunURL, result.Note.Warnings = h.Now(), c.job.url, h.process().variableWarnings(o.Run.PassEnv)
 	out := outcome{report: a.Report, document: a.Report.ChangeSet.JSON(), forge: c.job.repo.Instance.Kind, note: result.Note}
 	if s := a.Report.Status; s == report.Failed || s == report.PlanFailed {
 		again := sameCommand
 		if o.served { // a poll does not retry
 			again = "comment `chant apply`, or run `chant ci serve --once --rerun-failed` with your usual flags"
 		}
-		h.progress(toGoOn(waitingPasses(a.Report, a.Policy.Refuse), again))
+		h.out().progress(toGoOn(waitingPasses(a.Report, a.Policy.Refuse), again))
 	}
 	if a.Set != nil {
 		out.shown = a.Set.Shown()
 	}
-	if err := h.write(o.Output, out); err != nil {
+	if err := h.process().write(o.Output, out); err != nil {
 		return errors.Join(failure, err)
 	}
-	if err := h.keepPass(o.Output, a); err != nil {
+	if err := h.process().keepPass(o.Output, a); err != nil {
 		return errors.Join(failure, err)
 	}
 	if c.site.Forge != nil && !applying.WaveSkipped(a) { // otherwise the earlier wave's note and status say more
 		r.CI().Publish(ctx, c.site, slices.Concat(applying.Pulls(a)), result)
 	}
-	err := h.conclude(o.CommonOptions, out)
+	err := h.out().conclude(o.CommonOptions, out)
 	switch {
 	case failure != nil:
 		return failure

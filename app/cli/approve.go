@@ -37,16 +37,16 @@ type ActOptions struct {
 }
 
 // act is the part of a gate's line both acts share.
-func (h *Host) act(o ActOptions, env, forge string) (gate.Act, error) {
+func (proc process) act(o ActOptions, env, forge string) (gate.Act, error) {
 	if o.Op == "" || o.Gate == "" {
 		return gate.Act{}, errors.New("name the op and the gate, such as pr-12 pr-apply; the note of the plan has both")
 	}
 	a := gate.Act{Op: o.Op, Gate: o.Gate, Env: env, Note: o.Note, URL: o.URL, Origin: "cli"}
-	j, err := h.job(forge)
+	j, err := proc.job(forge)
 	if err != nil {
 		return a, err
 	}
-	a.By, err = h.account(j, cmp.Or(o.Approver, o.Actor))
+	a.By, err = proc.account(j, cmp.Or(o.Approver, o.Actor))
 	if err != nil {
 		return a, err
 	}
@@ -57,10 +57,10 @@ func (h *Host) act(o ActOptions, env, forge string) (gate.Act, error) {
 }
 
 // account checks the value of --approver, or returns its default.
-func (h *Host) account(j job, flag string) (string, error) {
+func (proc process) account(j job, flag string) (string, error) {
 	switch {
 	case flag == "":
-		return h.person(j)
+		return proc.person(j)
 	case strings.ContainsAny(flag, "<>"):
 		return "", fmt.Errorf("--approver: %q is not an account; replace <you> with yours, such as github:alice", flag)
 	case strings.TrimSpace(flag[strings.LastIndex(flag, ":")+1:]) == "":
@@ -73,12 +73,12 @@ func (h *Host) account(j job, flag string) (string, error) {
 // reviews and approver lists name. Rather than write "unknown" we refuse: an
 // approval of nobody would open a gate, and it could not be told later whose it
 // was. Git's user is not taken: anybody can set it to any name.
-func (h *Host) person(j job) (string, error) {
+func (proc process) person(j job) (string, error) {
 	if j.actor != "" {
 		return j.repo.Instance.Principal(j.actor), nil
 	}
 	for _, name := range []string{"GITLAB_USER_LOGIN", "USER"} {
-		if who := h.env(name); who != "" {
+		if who := proc.env(name); who != "" {
 			return who, nil
 		}
 	}
@@ -158,7 +158,7 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 	if err := checkForge(o.Forge); err != nil {
 		return err
 	}
-	act, err := h.act(o.ActOptions, o.Env, o.Forge)
+	act, err := h.process().act(o.ActOptions, o.Env, o.Forge)
 	if err != nil {
 		return err
 	}
@@ -204,9 +204,9 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 	if err != nil {
 		return err
 	}
-	in.Document, in.Shown, err = h.shown(o.From)
+	in.Document, in.Shown, err = h.process().shown(o.From)
 	if err != nil {
-		h.warnf("cannot store the plan with the approval: %v", err)
+		h.out().warnf("cannot store the plan with the approval: %v", err)
 	}
 	done, err := approving.Approve(ctx, h.newStage(), in)
 	if refusal, ok := errors.AsType[*repository.Refusal](err); ok {
@@ -219,57 +219,57 @@ func (h *Host) resolve(ctx context.Context, o ApproveOptions, finding string) er
 	if finding != "" {
 		verb = "waived " + finding + " of"
 	}
-	h.sayf("%s %s at %s %s in %s by %s", verb, done.Line.PlanDigest, done.Line.Op, done.Line.Gate, done.Line.Environment, done.Line.ResolvedBy)
+	h.out().sayf("%s %s at %s %s in %s by %s", verb, done.Line.PlanDigest, done.Line.Op, done.Line.Gate, done.Line.Environment, done.Line.ResolvedBy)
 	if o.Sign.Set {
-		h.sayf("signed with %s", guards.VerifySignature(done.Line, in.Member))
+		h.out().sayf("signed with %s", guards.VerifySignature(done.Line, in.Member))
 	}
-	h.sayCount(ctx, in, done)
+	h.out().sayCount(ctx, in, done)
 	if nothing := note.CoversNothing(done.Holes, done.Members); nothing != "" {
-		h.sayf("%s", strings.TrimSpace(nothing))
+		h.out().sayf("%s", strings.TrimSpace(nothing))
 	}
 	switch {
 	case done.WithDocument || !documented(act.Op, act.Gate):
 	case done.Withheld:
-		h.warnf("the plan shows what looks like a secret, so it is not stored and the approval counts at this gate only; mark the value sensitive")
+		h.out().warnf("the plan shows what looks like a secret, so it is not stored and the approval counts at this gate only; mark the value sensitive")
 	case done.Line.Head != "":
-		h.sayf("it is for commit %s, and counts if the record job's plan of that commit has this digest", project.Short(done.Line.Head))
+		h.out().sayf("it is for commit %s, and counts if the record job's plan of that commit has this digest", project.Short(done.Line.Head))
 		if done.Line.HeadOnly() {
-			h.sayf("without --sources it does not cover a module or provider that is not pinned; the line that the plan printed has it")
+			h.out().sayf("without --sources it does not cover a module or provider that is not pinned; the line that the plan printed has it")
 		}
 	case done.Line.Sources != "":
 	default:
-		h.warnf("%s has no change set for this plan, so the approval covers only an identical plan; pass the plan's report with --from", o.From)
+		h.out().warnf("%s has no change set for this plan, so the approval covers only an identical plan; pass the plan's report with --from", o.From)
 	}
 	if done.Next != "" {
-		h.sayf("a newer commit waits, and the next apply may still do so. %s", done.Next)
+		h.out().sayf("a newer commit waits, and the next apply may still do so. %s", done.Next)
 	}
 	h.pushed(done.Written, c)
 	return nil
 }
 
 // sayCount says how far an approval has brought its gate, or that a server will not count it.
-func (h *Host) sayCount(ctx context.Context, in approving.HandApproval, done approving.HandApproved) {
+func (term printer) sayCount(ctx context.Context, in approving.HandApproval, done approving.HandApproved) {
 	env := done.Line.Environment
 	rules, rulesErr := approving.LastCentralRules(ctx, in.Site, in.Member, env)
 	role, roleErr := repository.ServerRole(ctx, in.Site, env)
 	served := role != custody.None && project.OfChange(done.Line.Op)
 	switch err := errors.Join(rulesErr, roleErr); {
 	case err != nil:
-		h.warnf("cannot read whether a server decides in %s: %v", env, err)
+		term.warnf("cannot read whether a server decides in %s: %v", env, err)
 	case len(rules) > 0 && in.Sign != nil:
-		h.sayf("%s last applied under the server's rule %s, so this counts only if the server lists that key; the note says whether it does", env, rules[0].Name)
+		term.sayf("%s last applied under the server's rule %s, so this counts only if the server lists that key; the note says whether it does", env, rules[0].Name)
 	case slices.ContainsFunc(rules, func(r project.CentralRule) bool { return r.RequireSignatures }):
-		h.warnf("%s last applied under a rule of the server that requires signatures, so this does not count while that rule holds; add --sign", env)
+		term.warnf("%s last applied under a rule of the server that requires signatures, so this does not count while that rule holds; add --sign", env)
 	case len(rules) > 0:
-		h.warnf("%s last applied under the server's rule %s, so this does not count while that rule holds; comment the note's line instead", env, rules[0].Name)
+		term.warnf("%s last applied under the server's rule %s, so this does not count while that rule holds; comment the note's line instead", env, rules[0].Name)
 	case served && in.Sign == nil:
-		h.warnf("the server will not count this in %s, because it cannot tell who ran the command; post the line as a comment on a pull request, or add --sign", env)
+		term.warnf("the server will not count this in %s, because it cannot tell who ran the command; post the line as a comment on a pull request, or add --sign", env)
 	case served && done.Unlisted != "":
-		h.warnf("the server will not count this in %s: %s", env, done.Unlisted)
+		term.warnf("the server will not count this in %s: %s", env, done.Unlisted)
 	case strings.HasPrefix(done.Line.Op, "green-") && done.Approvers > 0 && done.Approvers < done.Quorum:
-		h.sayf("%d of %d approvals at this gate; approvals of earlier plans that cover this one count too", done.Approvers, done.Quorum)
+		term.sayf("%d of %d approvals at this gate; approvals of earlier plans that cover this one count too", done.Approvers, done.Quorum)
 	case done.Approvers > 0:
-		h.sayf("%d of %d approvals", done.Approvers, done.Quorum)
+		term.sayf("%d of %d approvals", done.Approvers, done.Quorum)
 	}
 }
 
@@ -277,17 +277,17 @@ func (h *Host) sayCount(ctx context.Context, in approving.HandApproval, done app
 func (h *Host) pushed(w ledger.Written, c *checkout) {
 	switch {
 	case w.Warning != "":
-		h.warnf("%s", w.Warning)
+		h.out().warnf("%s", w.Warning)
 	case c.site.Clone.Remote() == "":
-		h.progress("local only: the checkout has no remote")
+		h.out().progress("local only: the checkout has no remote")
 	}
 }
 
 // shown reads what a report directory shows of a plan; nothing when there is no
 // such directory.
-func (h *Host) shown(dir string) (*changeset.Document, guards.Shown, error) {
+func (proc process) shown(dir string) (*changeset.Document, guards.Shown, error) {
 	var shown guards.Shown
-	text, err := os.ReadFile(filepath.Join(h.path(dir), changeSet))
+	text, err := os.ReadFile(filepath.Join(proc.path(dir), changeSet))
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, shown, nil
 	}
@@ -298,7 +298,7 @@ func (h *Host) shown(dir string) (*changeset.Document, guards.Shown, error) {
 	if err != nil {
 		return nil, shown, fmt.Errorf("%s: %w", changeSet, err)
 	}
-	text, err = os.ReadFile(filepath.Join(h.path(dir), shownFile))
+	text, err = os.ReadFile(filepath.Join(proc.path(dir), shownFile))
 	if err != nil {
 		return nil, shown, err
 	}

@@ -41,9 +41,9 @@ func Audit(ctx context.Context, h *Host, o AuditOptions) error {
 		report.RequireGates()
 	}
 	if o.JSON {
-		err = h.json(report)
+		err = h.out().json(report)
 	} else {
-		h.printAudit(report, o.All)
+		h.out().printAudit(report, o.All)
 	}
 	if err == nil && len(report.Gaps) > 0 {
 		return &ExitError{Code: Failed}
@@ -51,7 +51,7 @@ func Audit(ctx context.Context, h *Host, o AuditOptions) error {
 	return err
 }
 
-func (h *Host) printAudit(report auditing.Report, all bool) {
+func (term printer) printAudit(report auditing.Report, all bool) {
 	hidden := 0
 	hide := func(idle bool) bool {
 		if idle && !all {
@@ -68,7 +68,7 @@ func (h *Host) printAudit(report auditing.Report, all bool) {
 		unfinished = slices.DeleteFunc(unfinished, func(u auditing.Unfinished) bool {
 			earlier := u.Env == a.Env && u.Member == a.Member && u.Timestamp <= a.Timestamp
 			if earlier {
-				h.printUnfinished(u)
+				term.printUnfinished(u)
 			}
 			return earlier
 		})
@@ -90,13 +90,13 @@ func (h *Host) printAudit(report auditing.Report, all bool) {
 		if a.Correction > 0 {
 			what = fmt.Sprintf("drift correction %d: %s", a.Correction, what)
 		}
-		h.sayf("%s: %s at %s", auditPlace(a.Env, a.Member, a.Commit), what, a.Timestamp)
-		h.printChanged(a.Changed)
-		h.printApprovals(slices.Concat(a.Approvals, a.Waivers))
-		h.printCentral(a.Central, rulesBefore)
+		term.sayf("%s: %s at %s", auditPlace(a.Env, a.Member, a.Commit), what, a.Timestamp)
+		term.printChanged(a.Changed)
+		term.printApprovals(slices.Concat(a.Approvals, a.Waivers))
+		term.printCentral(a.Central, rulesBefore)
 	}
 	for _, u := range unfinished {
-		h.printUnfinished(u)
+		term.printUnfinished(u)
 	}
 	for _, d := range report.Deployments {
 		if hide(len(d.Changed) == 0) {
@@ -106,11 +106,11 @@ func (h *Host) printAudit(report auditing.Report, all bool) {
 		for _, r := range d.Roots {
 			roots = append(roots, r.Root+": "+string(r.Outcome))
 		}
-		h.sayf("%s: %s (%s) at %s", auditPlace(d.Env, d.Member, d.Commit), d.Command, strings.Join(roots, ", "), d.Timestamp)
-		h.printChanged(d.Changed)
-		h.printApprovals(slices.Concat(d.Approvals, d.Waivers))
+		term.sayf("%s: %s (%s) at %s", auditPlace(d.Env, d.Member, d.Commit), d.Command, strings.Join(roots, ", "), d.Timestamp)
+		term.printChanged(d.Changed)
+		term.printApprovals(slices.Concat(d.Approvals, d.Waivers))
 		if len(d.Ungated) > 0 {
-			h.sayf("  ungated: %s", strings.Join(d.Ungated, ", "))
+			term.sayf("  ungated: %s", strings.Join(d.Ungated, ", "))
 		}
 	}
 	for _, r := range report.Repairs {
@@ -122,9 +122,9 @@ func (h *Host) printAudit(report auditing.Report, all bool) {
 		if r.Replaced && r.Status != record.RepairDone {
 			status = "applied; its dependents: " + status
 		}
-		h.sayf("%s: %s asked at %s to %s: %s", auditPlace(r.Env, r.Member, ""), r.By, gate.Timestamp(r.At), r.Describe(strconv.Quote), status)
-		h.printChanged(r.Changed)
-		h.printApprovals(r.Approvals)
+		term.sayf("%s: %s asked at %s to %s: %s", auditPlace(r.Env, r.Member, ""), r.By, gate.Timestamp(r.At), r.Describe(strconv.Quote), status)
+		term.printChanged(r.Changed)
+		term.printApprovals(r.Approvals)
 	}
 	for _, f := range report.Freezes {
 		what, roots, reason := "froze", cmp.Or(strings.Join(f.Members, ", "), "all roots"), ""
@@ -134,24 +134,24 @@ func (h *Host) printAudit(report auditing.Report, all bool) {
 		if f.Reason != "" {
 			reason = fmt.Sprintf(": %q", f.Reason)
 		}
-		h.sayf("%s: %s %s %s at %s%s", auditPlace(f.Env, f.Member, ""), f.By, what, roots, gate.Timestamp(f.At), reason)
+		term.sayf("%s: %s %s %s at %s%s", auditPlace(f.Env, f.Member, ""), f.By, what, roots, gate.Timestamp(f.At), reason)
 	}
 	for _, r := range report.Rewrites {
-		h.sayf("%s: the branch was rewritten and lost %s, at %s", auditPlace(r.Env, r.Member, r.Commit), project.Short(r.Replaced), r.Timestamp)
+		term.sayf("%s: the branch was rewritten and lost %s, at %s", auditPlace(r.Env, r.Member, r.Commit), project.Short(r.Replaced), r.Timestamp)
 		for _, commit := range r.Untraced {
-			h.sayf("  %s was applied before; its approvals cannot be checked", project.Short(commit))
+			term.sayf("  %s was applied before; its approvals cannot be checked", project.Short(commit))
 		}
 	}
 	for _, r := range report.Redactions {
-		h.sayf("ledger: %s redacted values at %s: %q, %s", r.By, r.At, r.Reason, describeSignature(r.Key, r.Listed))
+		term.sayf("ledger: %s redacted values at %s: %q, %s", r.By, r.At, r.Reason, describeSignature(r.Key, r.Listed))
 		for _, file := range r.Files {
-			h.sayf("  %s", file)
+			term.sayf("  %s", file)
 		}
 	}
 	for _, g := range report.Gaps {
-		h.sayf("gap: %s: %s (%s)", cmp.Or(auditPlace(g.Env, g.Member, g.Commit), "ledger"), g.Message, g.Code)
+		term.sayf("gap: %s: %s (%s)", cmp.Or(auditPlace(g.Env, g.Member, g.Commit), "ledger"), g.Message, g.Code)
 	}
-	h.sayf("%s", auditSummary(report, hidden))
+	term.sayf("%s", auditSummary(report, hidden))
 }
 
 func auditSummary(report auditing.Report, hidden int) string {
@@ -172,33 +172,33 @@ func auditPlace(env, member, commit string) string {
 	return strings.TrimSpace(strings.TrimPrefix(member+"/"+env, "/") + " " + project.Short(commit))
 }
 
-func (h *Host) printUnfinished(u auditing.Unfinished) {
+func (term printer) printUnfinished(u auditing.Unfinished) {
 	var roots []string
 	for _, r := range u.Changed {
 		roots = append(roots, r.Root+": "+string(r.Outcome))
 	}
-	h.sayf("%s: unfinished %s (%s) at %s", auditPlace(u.Env, u.Member, u.Commit), cmp.Or(u.Cause, "apply"), strings.Join(roots, ", "), u.Timestamp)
-	h.printChanged(u.Changed)
-	h.printApprovals(slices.Concat(u.Approvals, u.Waivers))
+	term.sayf("%s: unfinished %s (%s) at %s", auditPlace(u.Env, u.Member, u.Commit), cmp.Or(u.Cause, "apply"), strings.Join(roots, ", "), u.Timestamp)
+	term.printChanged(u.Changed)
+	term.printApprovals(slices.Concat(u.Approvals, u.Waivers))
 }
 
 // printChanged counts the changes, and names those that removed a resource or belong to a root that did not finish.
-func (h *Host) printChanged(roots changelog.Roots) {
+func (term printer) printChanged(roots changelog.Roots) {
 	if len(roots) == 0 {
 		return
 	}
-	h.sayf("  %s", roots.Describe())
+	term.sayf("  %s", roots.Describe())
 	for _, root := range roots {
 		for _, r := range root.Resources {
 			action := changeset.Action(r.Action)
 			if root.Outcome != record.OutcomeApplied || action == changeset.Delete || action == changeset.Replace || action == changeset.Forget {
-				h.sayf("    %s: %s %s (%s)", root.Root, r.Action, record.ChangeName(r.Address, r.Deposed), r.Describe())
+				term.sayf("    %s: %s %s (%s)", root.Root, r.Action, record.ChangeName(r.Address, r.Deposed), r.Describe())
 			}
 		}
 	}
 }
 
-func (h *Host) printApprovals(approvals []auditing.Approval) {
+func (term printer) printApprovals(approvals []auditing.Approval) {
 	for _, approval := range approvals {
 		signature := describeSignature(approval.Key, approval.Listed)
 		switch {
@@ -217,19 +217,19 @@ func (h *Host) printApprovals(approvals []auditing.Approval) {
 		if approval.Assumed {
 			approval.Approver += " (if they had its team or role, which was not checked)"
 		}
-		h.sayf("  %s %s, plan %s: %s, %s", approval.Op, approval.Gate, approval.Digest.Short(), approval.Approver, signature)
+		term.sayf("  %s %s, plan %s: %s, %s", approval.Op, approval.Gate, approval.Digest.Short(), approval.Approver, signature)
 	}
 }
 
 // printCentral also names the rules that only the previous apply had.
-func (h *Host) printCentral(rules, before []project.CentralRule) {
+func (term printer) printCentral(rules, before []project.CentralRule) {
 	for _, old := range before {
 		if !slices.ContainsFunc(rules, func(r project.CentralRule) bool { return r.Name == old.Name }) {
-			h.sayf("  NOT under the server's rule %s, unlike the previous apply: that rule has ended, or the server did not apply this", old.Name)
+			term.sayf("  NOT under the server's rule %s, unlike the previous apply: that rule has ended, or the server did not apply this", old.Name)
 		}
 	}
 	for _, rule := range rules {
-		h.sayf("  under the server's rule %s, which required %s", rule.Name, rule.Requires(func(people []string) string { return strings.Join(people, " or ") }))
+		term.sayf("  under the server's rule %s, which required %s", rule.Name, rule.Requires(func(people []string) string { return strings.Join(people, " or ") }))
 	}
 }
 

@@ -19,8 +19,8 @@ func (h *Host) baseTip(ctx context.Context, c *checkout, number int, base string
 	if branch == "" || c.job.number != 0 && c.job.number != number {
 		return given, givenErr
 	}
-	if target := h.env("CI_MERGE_REQUEST_PROJECT_PATH"); target != "" && target != h.env("CI_PROJECT_PATH") {
-		h.warnf("this pipeline runs in a fork, which does not have the target branch; using --base, which may be behind it")
+	if target := h.process().env("CI_MERGE_REQUEST_PROJECT_PATH"); target != "" && target != h.process().env("CI_PROJECT_PATH") {
+		h.out().warnf("this pipeline runs in a fork, which does not have the target branch; using --base, which may be behind it")
 		return given, givenErr
 	}
 	tip, err := c.site.TipOf(ctx, branch)
@@ -30,10 +30,10 @@ func (h *Host) baseTip(ctx context.Context, c *checkout, number int, base string
 		if hasBase, _ := c.site.Clone.IsAncestor(ctx, given, tip); givenErr != nil || !hasBase {
 			return "", fmt.Errorf("fetching the target branch %s: %w; set CHANT_FORGE_TOKEN, or check out with the full history of all branches", branch, err)
 		}
-		h.warnf("%s could not be fetched, so the checkout's copy is used: %v", branch, err)
+		h.out().warnf("%s could not be fetched, so the checkout's copy is used: %v", branch, err)
 	}
 	if tip != given {
-		h.progress(fmt.Sprintf("using %s, the tip of %s, instead of --base %s", project.Short(tip), branch, base))
+		h.out().progress(fmt.Sprintf("using %s, the tip of %s, instead of --base %s", project.Short(tip), branch, base))
 	}
 	return tip, nil
 }

@@ -34,7 +34,7 @@ func (h *Host) build(o BuildOptions) error {
 	if err := o.Check(); err != nil {
 		return err
 	}
-	w, err := loadWorkspace(h.path(o.Dir))
+	w, err := loadWorkspace(h.process().path(o.Dir))
 	if err != nil {
 		return err
 	}
@@ -55,10 +55,10 @@ func (h *Host) build(o BuildOptions) error {
 		if err := writeSource(below(w.dir, f.Path), f.Text); err != nil {
 			return err
 		}
-		h.sayf("wrote %s", f.Path)
+		h.out().sayf("wrote %s", f.Path)
 	}
 	for _, warning := range result.Warnings {
-		h.warnf("%s", warning)
+		h.out().warnf("%s", warning)
 	}
 	_, err = fmt.Fprintf(h.Stdout, "%s\n\n%s", result.Summary, result.Setup)
 	return err

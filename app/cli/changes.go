@@ -11,7 +11,7 @@ import (
 )
 
 // printChanges prints a member's changes with their attributes.
-func (h *Host) printChanges(r report.Report, member, indent string) {
+func (term printer) printChanges(r report.Report, member, indent string) {
 	own := &changeset.Document{Entries: r.ChangeSet.EntriesOf(member)}
 	renderer := changes.NewRenderer(own, map[string]report.Details{member: r.Details[member]})
 	renderer.Complete = true
@@ -20,12 +20,12 @@ func (h *Host) printChanges(r report.Report, member, indent string) {
 		if len(block) == 1 {
 			title = changes.Title(block[0])
 		}
-		h.sayf("%s%s", indent, title)
+		term.sayf("%s%s", indent, title)
 		for _, line := range renderer.Lines(block) {
-			h.sayf("%s    %s", indent, line)
+			term.sayf("%s    %s", indent, line)
 		}
 	}
-	h.printDetails(r, member)
+	term.printDetails(r, member)
 }
 
 // planAt returns the plan at the gate of a round or a wave. It is empty unless the gate waits.
@@ -40,14 +40,14 @@ func planAt(asked []note.Asked, gate string, status report.WaveStatus) report.Re
 const toApprove = "to approve it: "
 
 // sayOffer prints what a plan destroys and runs, and then the line that approves it.
-func (h *Host) sayOffer(indent, label string, o note.Offer) {
-	h.sayHighlights(indent, o)
-	h.sayf("%s%s%s", indent, label, o.Command())
+func (term printer) sayOffer(indent, label string, o note.Offer) {
+	term.sayHighlights(indent, o)
+	term.sayf("%s%s%s", indent, label, o.Command())
 }
 
-func (h *Host) sayHighlights(indent string, o note.Offer) {
+func (term printer) sayHighlights(indent string, o note.Offer) {
 	for _, line := range o.Text() {
-		h.sayf("%s! %s", indent, line)
+		term.sayf("%s! %s", indent, line)
 	}
 }
 
@@ -61,31 +61,31 @@ func offerAt(asked []note.Asked, line report.Line) (_ note.Offer, known bool) {
 }
 
 // printDetails names the changes that a member's counts leave out.
-func (h *Host) printDetails(r report.Report, member string) {
+func (term printer) printDetails(r report.Report, member string) {
 	for _, e := range r.ChangeSet.EntriesOf(member) {
 		if e.Importing {
-			h.sayf("    import %s", e.Address)
+			term.sayf("    import %s", e.Address)
 		} else if e.Forgets() {
-			h.sayf("    forget %s", e.Address)
+			term.sayf("    forget %s", e.Address)
 		}
 	}
 	for _, action := range r.ChangeSet.SideEffectsOf(member) {
-		h.sayf("    run %q", action.Address)
+		term.sayf("    run %q", action.Address)
 	}
 	if slices.Contains(r.NoState, member) {
-		h.sayf("    this root has no state yet")
+		term.sayf("    this root has no state yet")
 	}
 	d := r.Details[member]
 	for _, action := range d.Actions {
-		h.sayf("    arguments of %s: %s", action.Address, changes.Arguments(action))
+		term.sayf("    arguments of %s: %s", action.Address, changes.Arguments(action))
 	}
 	for _, move := range d.Moved {
-		h.sayf("    move %s to %s", move.From, move.To)
+		term.sayf("    move %s to %s", move.From, move.To)
 	}
 	for _, o := range d.Outputs {
-		h.sayf("    %s output %s", o.Action, o.Name)
+		term.sayf("    %s output %s", o.Action, o.Name)
 	}
 	if len(d.Volatile) > 0 {
-		h.sayf("    volatile: %s", strings.Join(d.Volatile, ", "))
+		term.sayf("    volatile: %s", strings.Join(d.Volatile, ", "))
 	}
 }

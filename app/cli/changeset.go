@@ -24,7 +24,7 @@ const maxInput = 256 << 20
 func (h *Host) input(path string) ([]byte, error) {
 	in, shown := h.Stdin, "standard input"
 	if path != "-" {
-		f, err := os.Open(h.path(path))
+		f, err := os.Open(h.process().path(path))
 		if err != nil {
 			return nil, err
 		}
@@ -102,9 +102,9 @@ func Part(h *Host, o PartOptions) error {
 	case err != nil:
 		return fmt.Errorf("%s: %w", shownName(o.File), err)
 	case o.Planner == setPlanner:
-		return h.json(parts)
+		return h.out().json(parts)
 	}
-	return h.json(parts[0])
+	return h.out().json(parts[0])
 }
 
 func (o PartOptions) convert(data []byte) ([]changeset.Part, error) {
@@ -226,7 +226,7 @@ func Verify(h *Host, o VerifyOptions) error {
 	}
 	invalid := cmp.Or(doc.Check(), checkSummary(data, doc))
 	out := verified{Verified: invalid == nil, Digest: doc.Digest}
-	if err := h.json(out); err != nil || out.Verified {
+	if err := h.out().json(out); err != nil || out.Verified {
 		return err
 	}
 	return &ExitError{Code: Failed, Err: fmt.Errorf("%s: %w", shownName(o.File), invalid)}
@@ -274,5 +274,5 @@ func Digest(h *Host, o DigestOptions) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", shownName(o.File), err)
 	}
-	return h.json(out)
+	return h.out().json(out)
 }

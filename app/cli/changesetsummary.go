@@ -58,16 +58,16 @@ func Summary(h *Host, o SummaryOptions) error {
 		return fmt.Errorf("%s: %w; want a document as `chant change-set compose` writes it", shownName(o.File), err)
 	}
 	if err := doc.Check(); errors.Is(err, changeset.ErrEdited) {
-		h.warnf("%s: %v", shownName(o.File), err)
+		h.out().warnf("%s: %v", shownName(o.File), err)
 	} else if err != nil {
 		return fmt.Errorf("%s: %w", shownName(o.File), err)
 	}
 	if o.Limit != "" && format != "markdown" {
-		h.warnf("--limit has no effect without --format markdown")
+		h.out().warnf("--limit has no effect without --format markdown")
 	}
 	switch s := summary.Of(doc); format {
 	case "json":
-		return h.json(s)
+		return h.out().json(s)
 	case "markdown":
 		_, err = io.WriteString(h.Stdout, note.SummaryMarkdown(s, limit))
 	default:

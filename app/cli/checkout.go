@@ -64,7 +64,7 @@ func (h *Host) open(ctx context.Context, kind string) (*checkout, error) {
 	if err != nil {
 		return nil, fmt.Errorf("finding %s in the checkout: %w", h.Dir, err)
 	}
-	job, err := h.job(kind)
+	job, err := h.process().job(kind)
 	if err != nil {
 		return nil, err
 	}
@@ -87,8 +87,8 @@ func (h *Host) open(ctx context.Context, kind string) (*checkout, error) {
 
 // gitAccess lets git act as the forge token's account. The site's forge is connected later.
 func (h *Host) gitAccess(j job, top string, site *repository.Client) git.Access {
-	_, token := h.token(j.repo.Instance.Kind)
-	inside, err := filepath.Rel(cmp.Or(h.env("GITHUB_WORKSPACE"), h.env("CI_PROJECT_DIR")), top)
+	_, token := h.process().token(j.repo.Instance.Kind)
+	inside, err := filepath.Rel(cmp.Or(h.process().env("GITHUB_WORKSPACE"), h.process().env("CI_PROJECT_DIR")), top)
 	return git.Access{
 		Server: j.server, Token: token, PushToken: h.pushToken(j), Trusted: err == nil && filepath.IsLocal(inside),
 		Account: func(ctx context.Context) (git.Person, error) {
@@ -106,13 +106,13 @@ func (h *Host) deepen(ctx context.Context, clone *git.Clone) error {
 	if !clone.Shallow() {
 		return nil
 	}
-	h.progress("the clone is shallow; fetching its history")
+	h.out().progress("the clone is shallow; fetching its history")
 	if err := clone.Deepen(ctx, ledger.Branch); err != nil {
-		h.warnf("%v: %v", errShallow, err)
+		h.out().warnf("%v: %v", errShallow, err)
 		return errShallow
 	}
 	if clone.Shallow() { // often only for a branch that the remote has deleted
-		h.warnf("part of the clone is still shallow, because the remote does not have its history")
+		h.out().warnf("part of the clone is still shallow, because the remote does not have its history")
 	}
 	return nil
 }

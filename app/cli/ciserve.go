@@ -47,7 +47,7 @@ func (o CIServeOptions) check(h *Host) error {
 
 // CIServe polls the repository and runs the stages that a pipeline would, until ctx ends.
 func CIServe(ctx context.Context, h *Host, o CIServeOptions) error {
-	o.Forge = h.jobForge(o.Forge)
+	o.Forge = h.process().jobForge(o.Forge)
 	o.Run.planCredentials = o.PlanCredentials
 	if err := o.check(h); err != nil {
 		return err
@@ -63,7 +63,7 @@ func CIServe(ctx context.Context, h *Host, o CIServeOptions) error {
 	defer unlock()
 	for rerun := o.RerunFailed; ; rerun = false {
 		if err := exec.RemoveAbandoned(""); err != nil {
-			h.warnf("%v", err)
+			h.out().warnf("%v", err)
 		}
 		code, wait := Done, o.Interval
 		for _, err := range p.Poll(ctx, rerun) {
@@ -103,19 +103,19 @@ func (h *Host) poller(ctx context.Context, o CIServeOptions) (*cijob.Poller, err
 	if err := h.checkServed(ctx, c, o, where); err != nil {
 		return nil, err
 	}
-	dir := filepath.Join(h.path(o.StateDir), url.PathEscape(strings.TrimPrefix(where.member+"."+where.env, ".")))
+	dir := filepath.Join(h.process().path(o.StateDir), url.PathEscape(strings.TrimPrefix(where.member+"."+where.env, ".")))
 	st := h.newStage()
 	st.DefaultEnv, st.Dir = where.env, filepath.Join(c.state, "runs")
 	p := &cijob.Poller{
 		Stage:  st,
-		Job:    h.reconcilerJob(where, o.Gate, o.RequireReview),
+		Job:    h.out().reconcilerJob(where, o.Gate, o.RequireReview),
 		Client: c.site, Stages: servedStages{h, o, dir}, Dir: dir, NoPlan: o.NoPlan,
 	}
 	if o.ApplyOnMerge {
 		p.OnMerge = &cijob.ApplyOptions{Gate: o.Gate, WaveGate: o.WaveGate, RequireReview: o.RequireReview}
 	}
 	if !o.Once {
-		h.progress(fmt.Sprintf("polling %s of %s for env %s every %s", where.branch, c.name(), where.env, o.Interval))
+		h.out().progress(fmt.Sprintf("polling %s of %s for env %s every %s", where.branch, c.name(), where.env, o.Interval))
 	}
 	return p, nil
 }
@@ -126,7 +126,7 @@ func (h *Host) servedTarget(ctx context.Context, c *checkout, o CIServeOptions) 
 	if err != nil || !o.RerunFailed || o.Env != "" || where.env != defaultEnv {
 		return where, err
 	}
-	switch envs := cijob.PolledEnvs(h.path(o.StateDir), where.member); len(envs) {
+	switch envs := cijob.PolledEnvs(h.process().path(o.StateDir), where.member); len(envs) {
 	case 0:
 		return where, nil
 	case 1:
@@ -157,10 +157,10 @@ func (h *Host) checkServed(ctx context.Context, c *checkout, o CIServeOptions, w
 	case o.ApplyOnMerge && b.Green.Branch != where.branch:
 		return fmt.Errorf("%s: ci.green.branch is %s, so no commit of %s becomes green; correct it, or omit --apply-on-merge", b.File, b.Green.Branch, where.branch)
 	case !o.ApplyOnMerge && !o.RerunFailed && places[i].Env.ApplyOnMerge:
-		h.warnf("env %s declares applyOnMerge, but this command only records; add --apply-on-merge", where.env)
+		h.out().warnf("env %s declares applyOnMerge, but this command only records; add --apply-on-merge", where.env)
 	}
 	if o.Forge == "" {
-		h.warnf("without a forge, pull requests and their approvals are not read; add --forge and set CHANT_FORGE_TOKEN")
+		h.out().warnf("without a forge, pull requests and their approvals are not read; add --forge and set CHANT_FORGE_TOKEN")
 	}
 	return nil
 }

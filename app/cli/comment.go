@@ -26,15 +26,15 @@ type CommentOptions struct {
 // JobComment records and answers comment commands. It sets the job output apply if the apply
 // should run again.
 func JobComment(ctx context.Context, h *Host, o CommentOptions) error {
-	return h.withRulesetHint(h.readComments(ctx, o, func(c *checkout, where target, mark record.Mark) error {
-		h.sayf("due: the apply of %s", project.Short(mark.Commit))
+	return h.process().withRulesetHint(h.readComments(ctx, o, func(c *checkout, where target, mark record.Mark) error {
+		h.out().sayf("due: the apply of %s", project.Short(mark.Commit))
 		return h.startApply(ctx, c, where, o.PR, mark)
 	}))
 }
 
 // readComments calls start if an apply is due afterwards.
 func (h *Host) readComments(ctx context.Context, o CommentOptions, start func(*checkout, target, record.Mark) error) error {
-	o.Forge = h.jobForge(o.Forge)
+	o.Forge = h.process().jobForge(o.Forge)
 	if o.Forge == "" {
 		return Misuse("comments are read from the forge: add --forge, and set CHANT_FORGE_TOKEN")
 	}
@@ -50,11 +50,11 @@ func (h *Host) readComments(ctx context.Context, o CommentOptions, start func(*c
 	if err != nil {
 		return err
 	}
-	r := h.reconciler(h.reconcilerJob(where, o.Gate, o.RequireReview))
+	r := h.reconciler(h.out().reconcilerJob(where, o.Gate, o.RequireReview))
 	restate := r.CI().WatchHolds(ctx, c.site)
 	defer func() {
 		if err := restate(); err != nil {
-			h.warnf("the notes of open pull requests may not show the current holds: %v", err)
+			h.out().warnf("the notes of open pull requests may not show the current holds: %v", err)
 		}
 	}()
 	for _, change := range changes {
@@ -76,8 +76,8 @@ func (h *Host) reconciler(job hosting.Job) *reconciling.Reconciler {
 	return reconciling.ForJob(st, job)
 }
 
-func (h *Host) reconcilerJob(where target, gateName string, requireReview bool) hosting.Job {
-	return hosting.Job{Branch: where.branch, Env: where.env, Member: where.member, Gate: gateName, RequireReview: requireReview, Progress: h.progress}
+func (term printer) reconcilerJob(where target, gateName string, requireReview bool) hosting.Job {
+	return hosting.Job{Branch: where.branch, Env: where.env, Member: where.member, Gate: gateName, RequireReview: requireReview, Progress: term.progress}
 }
 
 func (c *checkout) commented(ctx context.Context, o CommentOptions) ([]engine.Change, error) {

@@ -9,7 +9,7 @@ import (
 )
 
 // showGroup leaves a group's generated root in its project's directory, ignored by git.
-func (h *Host) showGroup(c *checkout, projectDir, group, text string) {
+func (term printer) showGroup(c *checkout, projectDir, group, text string) {
 	top, err := os.OpenRoot(c.top) // a pull request may make the directory a link
 	if err == nil {
 		defer top.Close()
@@ -18,6 +18,6 @@ func (h *Host) showGroup(c *checkout, projectDir, group, text string) {
 			top.WriteFile(filepath.Join(dir, ".gitignore"), []byte("*\n"), 0o600), top.WriteFile(filepath.Join(dir, "main.tf"), []byte(redact.Text(text)), 0o600))
 	}
 	if err != nil {
-		h.warnf("the generated root of group %s is not saved: %v", group, err)
+		term.warnf("the generated root of group %s is not saved: %v", group, err)
 	}
 }

@@ -20,7 +20,7 @@ func (h *Host) Control(ctx context.Context, o RunOptions, follow FollowOptions, 
 	if err := o.checkControls(follow); err != nil {
 		return err
 	}
-	inCI := h.env("CI") != "" && h.env("CI") != "false"
+	inCI := h.process().env("CI") != "" && h.process().env("CI") != "false"
 	steps := &stepPrinter{host: h, showPlans: o.PlanOutput == "always" || o.PlanOutput != "never" && inCI && !follow.ProgressJSON}
 	signal := runctl.NewSignal(ctx)
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
@@ -40,7 +40,7 @@ func (h *Host) Control(ctx context.Context, o RunOptions, follow FollowOptions, 
 		ApplyTimeout: runctl.Timeout{After: o.ApplyTimeout, Setting: "--apply-timeout"},
 	})
 	if steps.showPlans {
-		texts := steplog.NewTextPlans(ctx, nil, h.fault)
+		texts := steplog.NewTextPlans(ctx, nil, h.out().fault)
 		defer texts.Wait()
 		controlled = texts.With(controlled, func(name string) runctl.StepLog { return steps.open(runctl.Plan, name) })
 	}

@@ -27,7 +27,7 @@ func TestAnApplyCountsEveryKnownPass(t *testing.T) {
 		var text strings.Builder
 		out := outcome{report: applied("app")}
 		out.note.Report = total
-		(&Host{Stdout: &text, Stderr: &text}).summary(out, "")
+		(&Host{Stdout: &text, Stderr: &text}).out().summary(out, "")
 		if !strings.Contains(text.String(), want) {
 			t.Errorf("got %q, want %q", text.String(), want)
 		}

@@ -75,17 +75,17 @@ func (h *Host) openDeployment(ctx context.Context, o DeployOptions, rev string, 
 	what.Repo, what.Env, what.Commit = c.name(), t.env, commit
 	f := h.follow(ctx, o.FollowOptions, what)
 	in := deploying.DeployInput{
-		Site: c.site, Commit: commit, Member: t.member, Env: t.env, Binds: binds, Dir: dir, Progress: h.progress, Follow: f.deployed,
+		Site: c.site, Commit: commit, Member: t.member, Env: t.env, Binds: binds, Dir: dir, Progress: h.out().progress, Follow: f.deployed,
 	}
 	if what.Stage == runStage {
 		in.Op = what.Op
 	}
 	if o.ProgressJSON {
-		in.Progress = h.onlyWarnings
+		in.Progress = h.out().onlyWarnings
 	} else {
 		in.Show = func(doc *changeset.Document) {
 			for _, line := range changeLines(doc, t.env) {
-				h.progress(line)
+				h.out().progress(line)
 			}
 		}
 	}
@@ -117,7 +117,7 @@ func (h *Host) deployTarget(ctx context.Context, c *checkout, o DeployOptions, c
 // warn says what a person should know before components run.
 func (d *deployment) warn(h *Host) {
 	if d.AppliesOnMerge() {
-		h.warnf("merges also apply to %s automatically; this run is not added to their record", d.env)
+		h.out().warnf("merges also apply to %s automatically; this run is not added to their record", d.env)
 	}
 }
 
@@ -178,7 +178,7 @@ func (h *Host) finishDeploy(e ended) error {
 		if len(waiting) > 0 {
 			result.Gate = &waiting[0]
 		}
-		if err := h.compact(result); err != nil {
+		if err := h.out().compact(result); err != nil {
 			return errors.Join(e.failure, err)
 		}
 	}
@@ -186,14 +186,14 @@ func (h *Host) finishDeploy(e ended) error {
 	case e.failure != nil:
 		return e.failure
 	case e.out.Status == fanout.Fail && !slices.ContainsFunc(e.out.Results, func(r executor.ComponentResult) bool { return r.Status == fanout.Fail && !r.Moved }):
-		h.progress("a target changed after it was planned; run the same command again for a new plan")
+		h.out().progress("a target changed after it was planned; run the same command again for a new plan")
 		return &ExitError{Code: Refused}
 	case e.out.Status == fanout.Fail:
-		h.progress(toGoOn(approvable(waiting), sameCommand))
+		h.out().progress(toGoOn(approvable(waiting), sameCommand))
 		return &ExitError{Code: Failed}
 	case e.out.Status == fanout.Gated:
 		if e.release == nil { // of which a wave may be over that has not opened all gates
-			h.progress("to resume, get the missing approvals and run the same command again")
+			h.out().progress("to resume, get the missing approvals and run the same command again")
 		}
 		return &ExitError{Code: Refused}
 	}
@@ -232,8 +232,8 @@ func refusedIsFailed(err error) error {
 }
 
 // compact writes a result as one line of JSON.
-func (h *Host) compact(v any) error {
-	enc := json.NewEncoder(h.Stdout)
+func (term printer) compact(v any) error {
+	enc := json.NewEncoder(*term.stdout)
 	enc.SetEscapeHTML(false)
 	if err := enc.Encode(v); err != nil {
 		return fmt.Errorf("writing the result: %w", err)
@@ -281,12 +281,12 @@ func changeLine(line report.Line, from, signFlags string) report.Line {
 
 // keepWaiting leaves the plans of a wave or round that waits where whoever approves
 // finds them, for a look and for --from.
-func (h *Host) keepWaiting(dir string, doc *changeset.Document, what guards.Shown) error {
+func (proc process) keepWaiting(dir string, doc *changeset.Document, what guards.Shown) error {
 	shown, err := json.MarshalIndent(what, "", "  ")
 	if err != nil {
 		return fmt.Errorf("writing what waits: %w", err)
 	}
-	dir = h.path(dir)
+	dir = proc.path(dir)
 	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // an artifact's directory
 		return fmt.Errorf("creating the report directory: %w", err)
 	}

@@ -66,7 +66,7 @@ func Drift(ctx context.Context, h *Host, o DriftOptions) error {
 		Members: append([]drift.Member{}, result.Members...), ChangeSet: result.Report.ChangeSet,
 	}
 	if !o.JSON {
-		h.printDrift(where.env, result)
+		h.out().printDrift(where.env, result)
 	}
 	code := Done
 	switch {
@@ -74,7 +74,7 @@ func Drift(ctx context.Context, h *Host, o DriftOptions) error {
 		if code = Refused; o.Apply {
 			code = Failed
 		}
-		h.warnf("drift cannot be corrected from here while some roots have yet to apply a newer commit. Finish that apply first. To correct a Terraform root that has no change waiting, you can instead comment `chant correct %s %s` on a pull request", where.env, onlyDrifted(result.Members))
+		h.out().warnf("drift cannot be corrected from here while some roots have yet to apply a newer commit. Finish that apply first. To correct a Terraform root that has no change waiting, you can instead comment `chant correct %s %s` on a pull request", where.env, onlyDrifted(result.Members))
 	case out.Drifted && o.Apply:
 		a, err := h.correct(ctx, c, st, where, result)
 		if err != nil {
@@ -82,20 +82,20 @@ func Drift(ctx context.Context, h *Host, o DriftOptions) error {
 		}
 		out.Correction, code = &a.Report, a.Report.ExitCode()
 		if !o.JSON {
-			h.printCorrection(a)
+			h.out().printCorrection(a)
 		}
 		if code == Done && len(a.Correction.LeftOut) > 0 {
 			code = Refused
 		}
 	case out.Drifted:
 		code = Refused
-		h.progress("to correct it, run this command with --apply; to keep it, change the code to match")
+		h.out().progress("to correct it, run this command with --apply; to keep it, change the code to match")
 	}
 	if len(result.Unchecked()) > 0 {
 		code = Failed
 	}
 	if o.JSON {
-		err = h.json(out)
+		err = h.out().json(out)
 	}
 	if err == nil && code != Done {
 		return &ExitError{Code: code}
@@ -110,13 +110,13 @@ func (h *Host) checkDrift(ctx context.Context, c *checkout, st *stage.Stage, whe
 	}
 	defer remove()
 	result, err := drift.Check(ctx, st, drift.Input{
-		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Dir: dir, Progress: h.progress,
+		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Dir: dir, Progress: h.out().progress,
 	})
 	if errors.Is(err, drift.ErrNotApplied) {
 		return result, fmt.Errorf("%s: %w, so there is nothing to compare with; merge a change, or run chant components promote --release", where.env, err)
 	}
 	if result.Warning != "" {
-		h.warnf("%s", result.Warning)
+		h.out().warnf("%s", result.Warning)
 	}
 	return result, refusedIsFailed(err)
 }
@@ -124,7 +124,7 @@ func (h *Host) checkDrift(ctx context.Context, c *checkout, st *stage.Stage, whe
 func (h *Host) correct(ctx context.Context, c *checkout, st *stage.Stage, where target, result drift.Result) (*applying.Apply, error) {
 	in := applying.ApplyInput{
 		Site: c.site, Branch: where.branch, Env: where.env, Member: where.member, Commit: result.Commit,
-		Correct: result.Components(), Comments: cijob.StageComments{}, Progress: h.progress, Journal: &following{host: h},
+		Correct: result.Components(), Comments: cijob.StageComments{}, Progress: h.out().progress, Journal: &following{host: h},
 	}
 	a, err := h.applyUntilSettled(ctx, c, st, in)
 	if a != nil && err != nil && a.Passes() != nil { // say what was applied before the error
@@ -134,50 +134,50 @@ func (h *Host) correct(ctx context.Context, c *checkout, st *stage.Stage, where 
 	return a, err
 }
 
-func (h *Host) printDrift(env string, result drift.Result) {
+func (term printer) printDrift(env string, result drift.Result) {
 	for _, m := range result.Members {
 		switch m.Status {
 		case drift.InSync:
 		case drift.Drifted:
-			h.sayf("%s has drifted; a correction would:", m.Member)
-			h.printChanges(result.Report, m.Member, "  ")
+			term.sayf("%s has drifted; a correction would:", m.Member)
+			term.printChanges(result.Report, m.Member, "  ")
 		case drift.Unknown, drift.Failed:
-			h.sayf("%s was not checked: %s", m.Member, m.Reason)
+			term.sayf("%s was not checked: %s", m.Member, m.Reason)
 		}
 	}
 	at := project.Short(result.Commit)
 	if result.Partial {
 		at = "each root's own commit"
 	}
-	h.sayf("%s at %s: %d drifted, %d in sync, %d not checked", env, at,
+	term.sayf("%s at %s: %d drifted, %d in sync, %d not checked", env, at,
 		len(result.With(drift.Drifted)), len(result.With(drift.InSync)), len(result.With(drift.Unknown))+len(result.With(drift.Failed)))
 }
 
-func (h *Host) printCorrection(a *applying.Apply) {
+func (term printer) printCorrection(a *applying.Apply) {
 	for _, w := range a.AllWarnings() {
-		h.warnf("%s", w)
+		term.warnf("%s", w)
 	}
-	h.sayf("correction %d: %s", a.Correction.Number, a.Report.Status)
+	term.sayf("correction %d: %s", a.Correction.Number, a.Report.Status)
 	waiting := false
 	for _, g := range applying.ClosedGates(a) {
 		waiting = true
 		plans := report.Report{ChangeSet: g.Plan.Document, Details: g.Plan.Details()}
 		for _, m := range plans.ChangeSet.Members {
-			h.sayf("%s:", m.Member)
-			h.printChanges(plans, m.Member, "  ")
+			term.sayf("%s:", m.Member)
+			term.printChanges(plans, m.Member, "  ")
 		}
 		if len(a.Policy.Refuse) == 0 {
-			h.sayOffer("", toApprove, applying.OfferAt(a, g))
+			term.sayOffer("", toApprove, applying.OfferAt(a, g))
 		}
 	}
 	if a.Report.Message != "" && (!waiting || a.Code != gate.CodeNotApproved || len(a.Missing) > 0) {
-		h.sayf("%s", a.Report.Message)
+		term.sayf("%s", a.Report.Message)
 	}
 	if waiting {
 		return
 	}
 	for _, m := range a.Report.Members {
-		h.sayf("  %s: %s", m.Member, memberLine(m))
+		term.sayf("  %s: %s", m.Member, memberLine(m))
 	}
 }
 

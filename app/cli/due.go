@@ -30,7 +30,7 @@ func DueApplies(ctx context.Context, h *Host) error {
 		inProject.Dir, inProject.Stdout = below(top, p.Dir), h.Stderr
 		o := CommentOptions{Green: true, Forge: p.Forge, Env: p.Env, Branch: p.Branch, Gate: p.Gate, Member: p.Member, RequireReview: p.RequireReview}
 		failed := inProject.readComments(ctx, o, func(*checkout, target, record.Mark) error {
-			h.sayf("%s", p.File)
+			h.out().sayf("%s", p.File)
 			due = append(due, url.PathEscape(p.File))
 			return nil
 		})
@@ -39,7 +39,7 @@ func DueApplies(ctx context.Context, h *Host) error {
 		}
 	}
 	if len(due) == 0 && err == nil {
-		h.progress("no apply is due")
+		h.out().progress("no apply is due")
 	}
-	return errors.Join(h.withRulesetHint(err), h.setOutput("workflows", strings.Join(due, " ")))
+	return errors.Join(h.process().withRulesetHint(err), h.process().setOutput("workflows", strings.Join(due, " ")))
 }

@@ -70,41 +70,41 @@ func (h *Host) fanOut(ctx context.Context, o FanOutOptions) error {
 	}
 	defer d.remove()
 	deploying.AsFanOut(d.Deployment)
-	selection, err := h.selectFanOut(ctx, d, o)
+	selection, err := h.process().selectFanOut(ctx, d, o)
 	if err != nil {
 		return err
 	}
-	r, err := h.newRollOut(ctx, d.Deployment, DeployResumeOptions{o.Resume, o.ResumeKey})
+	r, err := h.process().newRollOut(ctx, d.Deployment, DeployResumeOptions{o.Resume, o.ResumeKey})
 	if err == nil {
 		err = r.plan(ctx, h, selection)
 	}
 	if err != nil {
 		return err
 	}
-	h.sayPlan(r.Run)
+	h.out().sayPlan(r.Run)
 	if o.DryRun {
-		return h.finishDryRun(o, r.Run.Plan)
+		return h.out().finishDryRun(o, r.Run.Plan)
 	}
 	d.warn(h)
 	r.Gate, r.WaveGate, r.Wave, r.Canary = o.Gate, o.WaveGate, o.Wave, o.Canary
 	e := r.execute(ctx, h, o.DeployOptions, "fan-out")
 	e.from = o.Output
 	if e.failure == nil && e.out.Waiting != nil {
-		e.failure = h.keepWaiting(o.Output, e.out.Waiting.Document, e.out.Waiting.Shown())
+		e.failure = h.process().keepWaiting(o.Output, e.out.Waiting.Document, e.out.Waiting.Shown())
 	}
 	return h.finishDeploy(e)
 }
 
-func (h *Host) finishDryRun(o FanOutOptions, plan fanout.Plan) error {
+func (term printer) finishDryRun(o FanOutOptions, plan fanout.Plan) error {
 	if !o.JSON {
 		return nil
 	}
-	return h.compact(plan)
+	return term.compact(plan)
 }
 
 // selectFanOut selects what changed, by git or as a file says.
-func (h *Host) selectFanOut(ctx context.Context, d *deployment, o FanOutOptions) (graph.Selection, error) {
-	s, err := h.changedBy(ctx, d, o)
+func (proc process) selectFanOut(ctx context.Context, d *deployment, o FanOutOptions) (graph.Selection, error) {
+	s, err := proc.changedBy(ctx, d, o)
 	if err != nil {
 		return s, err
 	}
@@ -114,7 +114,7 @@ func (h *Host) selectFanOut(ctx context.Context, d *deployment, o FanOutOptions)
 	return fanout.WithCanary(d.Components(), s, o.Canary)
 }
 
-func (h *Host) changedBy(ctx context.Context, d *deployment, o FanOutOptions) (graph.Selection, error) {
+func (proc process) changedBy(ctx context.Context, d *deployment, o FanOutOptions) (graph.Selection, error) {
 	if o.FromAffected == "" {
 		tip, err := d.checkout.resolve(ctx, o.Base)
 		if err != nil {
@@ -126,7 +126,7 @@ func (h *Host) changedBy(ctx context.Context, d *deployment, o FanOutOptions) (g
 		}
 		return d.SelectChanged(ctx, base)
 	}
-	text, err := os.ReadFile(h.path(o.FromAffected))
+	text, err := os.ReadFile(proc.path(o.FromAffected))
 	if err != nil {
 		return graph.Selection{}, fmt.Errorf("--from-affected: %w", err)
 	}
@@ -138,28 +138,28 @@ func (h *Host) changedBy(ctx context.Context, d *deployment, o FanOutOptions) (g
 }
 
 // sayPlan says what will run and what will not.
-func (h *Host) sayPlan(run *fanout.Run) {
+func (term printer) sayPlan(run *fanout.Run) {
 	p := run.Plan
 	count := map[fanout.Reason]int{}
 	for _, s := range p.Skipped {
 		count[s.Reason]++
 	}
-	h.progress(fmt.Sprintf("fan-out: %d selected, %d unaffected, %d indeterminate", len(p.Order()), count[fanout.Unaffected], count[fanout.Indeterminate]))
+	term.progress(fmt.Sprintf("fan-out: %d selected, %d unaffected, %d indeterminate", len(p.Order()), count[fanout.Unaffected], count[fanout.Indeterminate]))
 	for i, wave := range p.Waves {
-		h.progress(fmt.Sprintf("  wave %d: %s", i+1, strings.Join(wave, ", ")))
+		term.progress(fmt.Sprintf("  wave %d: %s", i+1, strings.Join(wave, ", ")))
 	}
 	if len(p.Waves) == 0 {
-		h.progress("  nothing to run")
+		term.progress("  nothing to run")
 	}
 	not := p.Skipped
 	for _, name := range run.Earlier {
 		not = append(not, fanout.Skip{Component: name, Reason: fanout.AlreadyApplied})
 	}
-	h.sayNotRunning(not)
-	h.progress("  plan: " + p.Digest.String())
+	term.sayNotRunning(not)
+	term.progress("  plan: " + p.Digest.String())
 }
 
-func (h *Host) sayNotRunning(not []fanout.Skip) {
+func (term printer) sayNotRunning(not []fanout.Skip) {
 	if len(not) == 0 {
 		return
 	}
@@ -167,9 +167,9 @@ func (h *Host) sayNotRunning(not []fanout.Skip) {
 	for _, s := range not {
 		width = max(width, len(s.Component))
 	}
-	h.progress(fmt.Sprintf("  not running (%d):", len(not)))
+	term.progress(fmt.Sprintf("  not running (%d):", len(not)))
 	for _, s := range not {
-		h.progress(fmt.Sprintf("    %-*s  %s", width, s.Component, s.Reason))
+		term.progress(fmt.Sprintf("    %-*s  %s", width, s.Component, s.Reason))
 	}
 }
 
@@ -178,23 +178,23 @@ func (h *Host) sayEnd(e ended, waiting []waitingAt) {
 	run, out := e.run, e.out
 	applied, failed, blocked := run.Of(fanout.OK), run.Of(fanout.Fail), run.Blocked()
 	if len(applied) > 0 {
-		h.progress("applied: " + strings.Join(applied, ", "))
+		h.out().progress("applied: " + strings.Join(applied, ", "))
 	}
 	if len(failed) > 0 {
-		h.progress("failed: " + strings.Join(failed, ", "))
+		h.out().progress("failed: " + strings.Join(failed, ", "))
 	}
 	for _, b := range blocked {
-		h.progress(fmt.Sprintf("%s: blocked by %q, not run", b.Component, b.BlockedBy))
+		h.out().progress(fmt.Sprintf("%s: blocked by %q, not run", b.Component, b.BlockedBy))
 	}
 	if len(e.left) > 0 {
-		h.progress("not reached: " + strings.Join(e.left, ", ") + "; no wave starts after one in which a component failed")
+		h.out().progress("not reached: " + strings.Join(e.left, ", ") + "; no wave starts after one in which a component failed")
 	}
 	for _, w := range waiting {
 		h.sayWaiting(out, w)
 	}
-	h.sayGroups(out.Groups, out.Fallbacks)
+	h.out().sayGroups(out.Groups, out.Fallbacks)
 	word := map[fanout.Status]string{fanout.OK: "completed", fanout.Fail: "failed", fanout.Gated: "waits"}[out.Status]
-	h.progress(fmt.Sprintf("%s %s: %d applied, %d failed, %d blocked", e.what, word, len(applied), len(failed), len(blocked)))
+	h.out().progress(fmt.Sprintf("%s %s: %d applied, %d failed, %d blocked", e.what, word, len(applied), len(failed), len(blocked)))
 }
 
 // sayWaiting prints a closed gate and its approve command, and adds both to the CI job summary.
@@ -206,7 +206,7 @@ func (h *Host) sayWaiting(out executor.Rollout, w waitingAt) {
 	if w.ExpiresAt != "" {
 		what += "; waits until " + w.ExpiresAt
 	}
-	h.progress(what)
+	h.out().progress(what)
 	var offer []string
 	if w.Approve != "" {
 		for _, line := range guards.Offer(w.GateAnswer, "").Text() {
@@ -215,13 +215,13 @@ func (h *Host) sayWaiting(out executor.Rollout, w waitingAt) {
 		offer = append(offer, w.Approve)
 	}
 	for _, line := range offer {
-		h.progress("  " + line)
+		h.out().progress("  " + line)
 	}
 	if w.Warning != "" {
-		h.warnf("%s", w.Warning)
+		h.out().warnf("%s", w.Warning)
 	}
 	if w.Approve != "" {
 		what += "\n\n" + strings.TrimSuffix(note.Fence("", strings.Join(offer, "\n")), "\n")
 	}
-	h.stepSummary(what)
+	h.process().stepSummary(what)
 }

@@ -40,7 +40,7 @@ type outcome struct {
 }
 
 // write leaves the files of an outcome in a directory.
-func (h *Host) write(dir string, out outcome) error {
+func (proc process) write(dir string, out outcome) error {
 	text, err := out.report.JSON()
 	if err != nil {
 		return fmt.Errorf("writing the report: %w", err)
@@ -53,7 +53,7 @@ func (h *Host) write(dir string, out outcome) error {
 	if out.report.Stage == report.Apply {
 		name = applyReport
 	}
-	dir = h.path(dir)
+	dir = proc.path(dir)
 	if err := os.MkdirAll(dir, 0o755); err != nil { //nolint:gosec // an artifact's directory
 		return fmt.Errorf("making the report's directory: %w", err)
 	}
@@ -64,18 +64,18 @@ func (h *Host) write(dir string, out outcome) error {
 			return fmt.Errorf("writing the report: %w", err)
 		}
 	}
-	h.stepSummary(body)
+	proc.stepSummary(body)
 	return nil
 }
 
 // stepSummary shows the note on the page of a GitHub job, where its runner asks
 // for one. It is a help to readers only, so a failure is ignored.
-func (h *Host) stepSummary(body string) {
-	name := h.env("GITHUB_STEP_SUMMARY")
+func (proc process) stepSummary(body string) {
+	name := proc.env("GITHUB_STEP_SUMMARY")
 	if name == "" {
 		return
 	}
-	f, err := os.OpenFile(h.path(name), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644) //nolint:gosec // the runner reads it
+	f, err := os.OpenFile(proc.path(name), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o644) //nolint:gosec // the runner reads it
 	if err != nil {
 		return
 	}
@@ -97,15 +97,15 @@ func (h *Host) finishPlan(ctx context.Context, c *checkout, o PlanOptions, p pla
 	result := r.CI().PlanResult(ctx, c.site, o.PR, p.target.place(p.plan.Policy.Env), p.plan.Policy, plan)
 	out := outcome{report: p.plan.Report, document: p.plan.Report.ChangeSet.JSON(), shown: plan.Shown, note: result.Note, forge: c.job.repo.Instance.Kind}
 	out.note.RunURL = c.job.url
-	out.note.Warnings = append(out.note.Warnings, h.variableWarnings(o.Run.PassEnv)...)
+	out.note.Warnings = append(out.note.Warnings, h.process().variableWarnings(o.Run.PassEnv)...)
 	if p.plan.Policy.Env.ApproveOnReview {
 		out.note.Warnings = append(out.note.Warnings, "A job made this plan, so a review alone does not approve it (approveOnReview). Use the approve command.")
 	}
-	if err := h.write(o.Output, out); err != nil {
+	if err := h.process().write(o.Output, out); err != nil {
 		return err
 	}
 	for _, w := range slices.Concat(out.report.Warnings, report.Problems(out.report.Details)) {
-		h.warnf("%s", w)
+		h.out().warnf("%s", w)
 	}
 	if d := p.trust.Declaration; !p.plan.Policy.OnlyEnv || o.Gate != "" || d == nil || d.Bot == nil || len(d.Bot.Envs) == 0 {
 		out.env = out.report.Env
@@ -114,26 +114,26 @@ func (h *Host) finishPlan(ctx context.Context, c *checkout, o PlanOptions, p pla
 		var err error
 		out.note.Shown, err = recording.PlansShown(ctx, c.site, o.PR, p.plan)
 		if err != nil {
-			h.warnf("comments cannot approve this plan, because the earlier ones could not be read: %v", err)
+			h.out().warnf("comments cannot approve this plan, because the earlier ones could not be read: %v", err)
 		}
 		result.Note = out.note
 		r.CI().Publish(ctx, c.site, []int{o.PR}, result)
 	}
-	return h.conclude(o.CommonOptions, out)
+	return h.out().conclude(o.CommonOptions, out)
 }
 
 // conclude prints the result and turns it into an exit code.
-func (h *Host) conclude(o CommonOptions, out outcome) error {
+func (term printer) conclude(o CommonOptions, out outcome) error {
 	if o.JSON {
 		text, err := out.report.JSON()
 		if err != nil {
 			return fmt.Errorf("writing the report: %w", err)
 		}
-		if _, err := h.Stdout.Write(text); err != nil {
+		if _, err := (*term.stdout).Write(text); err != nil {
 			return fmt.Errorf("writing the report: %w", err)
 		}
 	} else {
-		h.summary(out, o.Output)
+		term.summary(out, o.Output)
 	}
 	if code := out.report.ExitCode(); code != Done {
 		return &ExitError{Code: code}
@@ -142,7 +142,7 @@ func (h *Host) conclude(o CommonOptions, out outcome) error {
 }
 
 // summary is a report in a few lines.
-func (h *Host) summary(out outcome, dir string) {
+func (term printer) summary(out outcome, dir string) {
 	r, unenforced := out.report, out.note.Ask.Unenforced
 	counted := r
 	if out.note.Report.Stage == report.Apply { // the note also counts later waves and earlier passes
@@ -159,36 +159,36 @@ func (h *Host) summary(out outcome, dir string) {
 	if omitsEarlierRuns(counted) {
 		said += " (not counting earlier runs)"
 	}
-	h.sayf("%s", said)
+	term.sayf("%s", said)
 	if r.Resumed != nil { // before a message that nothing of this plan was applied
-		h.sayf("applied before this plan was made: %s", strings.Join(r.Resumed.Applied, ", "))
+		term.sayf("applied before this plan was made: %s", strings.Join(r.Resumed.Applied, ", "))
 	}
 	for _, hotfix := range cmp.Or(r.Green, &report.Green{}).Hotfixes {
 		line := report.Line{Op: hotfix.Op, Gate: hotfix.Gate, Digest: hotfix.Digest, Sources: hotfix.Sources, Env: r.Env, Sign: hotfix.Sign}
 		if o, known := offerAt(out.note.Asked, line); known {
-			h.sayOffer("", "only if "+hotfix.Component+" is a hotfix that cannot wait: ", o)
+			term.sayOffer("", "only if "+hotfix.Component+" is a hotfix that cannot wait: ", o)
 		}
 	}
 	if o, known := offerAt(out.note.Asked, r.Line()); known && r.Status == report.Refused { // the message has its line
-		h.sayHighlights("", o)
+		term.sayHighlights("", o)
 	}
 	if message != "" {
-		h.sayf("%s", message)
+		term.sayf("%s", message)
 	}
 	for _, m := range counted.Members {
-		h.sayf("  %s: %s", m.Member, memberLine(m))
+		term.sayf("  %s: %s", m.Member, memberLine(m))
 		if r.Stage == report.Plan || r.Status == report.Refused {
-			h.printChanges(r, m.Member, "    ")
+			term.printChanges(r, m.Member, "    ")
 		}
 	}
-	h.passes(r, dir, out.note.Ask, out.note.Asked)
-	h.sayGroups(r.Groups, r.Fallbacks)
+	term.passes(r, dir, out.note.Ask, out.note.Asked)
+	term.sayGroups(r.Groups, r.Fallbacks)
 	if r.Green != nil && r.Status == report.Refused {
-		h.sayUncovered(r.Green.Cover)
+		term.sayUncovered(r.Green.Cover)
 	}
 	if !r.Digest.IsZero() {
 		shown := waitingDigest(r)
-		h.sayf("digest %s", shown)
+		term.sayf("digest %s", shown)
 		if len(r.Approval.ApprovedBy) > 0 {
 			as := ""
 			if other := r.Approval.Approved; other != nil && r.Stage == report.Plan {
@@ -201,27 +201,27 @@ func (h *Host) summary(out outcome, dir string) {
 			} else if shown != r.Digest {
 				as = ", for the earlier plan " + r.Digest.String() + as
 			}
-			h.sayf("approved by %s%s", strings.Join(r.Approval.ApprovedBy, ", "), as)
+			term.sayf("approved by %s%s", strings.Join(r.Approval.ApprovedBy, ", "), as)
 		}
 		switch open := r.Stage == report.Plan && r.Status == report.Planned && r.Approval.Status != report.Approved; {
 		case open && len(unenforced) > 0:
-			h.sayf("nothing can be approved here, since this version does not enforce: %s. Remove the setting, or use a version that enforces it.", strings.Join(unenforced, "; "))
+			term.sayf("nothing can be approved here, since this version does not enforce: %s. Remove the setting, or use a version that enforces it.", strings.Join(unenforced, "; "))
 		case open:
-			h.sayUncovered(r.Approval.Uncovered)
+			term.sayUncovered(r.Approval.Uncovered)
 			if n := len(r.Approval.Partial); r.Approval.Code == gate.CodeAuthor && n > 0 {
-				h.sayf("approved by %s, but an unapproved merge in this plan needs an approver who did not write it", strings.Join(r.Approval.Partial, ", "))
+				term.sayf("approved by %s, but an unapproved merge in this plan needs an approver who did not write it", strings.Join(r.Approval.Partial, ", "))
 			} else if n > 0 {
-				h.sayf("%d of %d approvals, by %s", n, out.note.Ask.MinApprovals, strings.Join(r.Approval.Partial, ", "))
+				term.sayf("%d of %d approvals, by %s", n, out.note.Ask.MinApprovals, strings.Join(r.Approval.Partial, ", "))
 			}
 			for _, need := range r.Approval.Missing {
-				h.sayf("%s", need)
+				term.sayf("%s", need)
 			}
 			line := r.Line()
 			line.Env, line.Head, line.Base, line.Sign = out.env, r.Head, out.note.BaseTip, out.note.Ask.SignFlags != ""
-			h.sayOffer("", toApprove, note.NewOffer(line, note.PlanOf(out.note)))
+			term.sayOffer("", toApprove, note.NewOffer(line, note.PlanOf(out.note)))
 		}
 	}
-	h.sayf("report in %s", dir)
+	term.sayf("report in %s", dir)
 }
 
 // omitsEarlierRuns reports whether a resumed apply has no counts for what was applied before it.
@@ -231,10 +231,10 @@ func omitsEarlierRuns(r report.Report) bool {
 	})
 }
 
-func (h *Host) sayUncovered(rows []report.Cover) {
+func (term printer) sayUncovered(rows []report.Cover) {
 	for _, row := range rows {
 		if row.Status == report.Uncovered {
-			h.sayf("  %s is not covered: %s", row.Member, strings.TrimSpace(row.Reason+" "+row.Diff))
+			term.sayf("  %s is not covered: %s", row.Member, strings.TrimSpace(row.Reason+" "+row.Diff))
 		}
 	}
 }

@@ -29,7 +29,7 @@ func TestTheNoteOfAStageIsAppendedToTheJobsSummary(t *testing.T) {
 	out := outcome{report: r, document: []byte("{}"), note: note.Input{Report: r, Marker: "<!-- chant-pr:prod -->"}}
 	h := &Host{Dir: dir, Environ: []string{"GITHUB_STEP_SUMMARY=" + summary}}
 	for range 2 {
-		if err := h.write("out", out); err != nil {
+		if err := h.process().write("out", out); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -42,7 +42,7 @@ func TestTheNoteOfAStageIsAppendedToTheJobsSummary(t *testing.T) {
 		t.Errorf("%v: the summary holds\n%s\nwant\n%s", err, got, want)
 	}
 	h.Environ = []string{"GITHUB_STEP_SUMMARY=" + filepath.Join(dir, "gone", "summary.md")}
-	if err := h.write("out", out); err != nil {
+	if err := h.process().write("out", out); err != nil {
 		t.Errorf("a summary that can't be written ended the stage: %v", err)
 	}
 }

@@ -60,7 +60,7 @@ func (f *following) Save(_ context.Context, a *applying.Apply) error {
 // deployed takes an event of a deployment, which prints lines of its own.
 func (f *following) deployed(e run.Event) {
 	if f.asJSON {
-		f.host.event(e)
+		f.host.out().event(e)
 	}
 	f.add(e)
 }
@@ -82,21 +82,21 @@ func settles(e run.Event) bool {
 func (f *following) say(e run.Event) {
 	switch {
 	case f.asJSON:
-		f.host.event(e)
+		f.host.out().event(e)
 	case f.table != nil: // shows it
 	case e.Type == "wave-start":
-		f.host.progress(fmt.Sprintf("wave %d starts", e.Wave))
+		f.host.out().progress(fmt.Sprintf("wave %d starts", e.Wave))
 	case e.Type == "component-done" && e.BlockedBy != "":
-		f.host.progress(fmt.Sprintf("%s: blocked by %s, not run", e.Component, e.BlockedBy))
+		f.host.out().progress(fmt.Sprintf("%s: blocked by %s, not run", e.Component, e.BlockedBy))
 	case e.Type == "component-done":
-		f.host.progress(fmt.Sprintf("%s: %s", e.Component, e.Status))
+		f.host.out().progress(fmt.Sprintf("%s: %s", e.Component, e.Status))
 	}
 }
 
 // event prints an event as a line of JSON.
-func (h *Host) event(e run.Event) {
+func (term printer) event(e run.Event) {
 	if text, err := json.Marshal(e); err == nil {
-		_, _ = fmt.Fprintf(h.Stderr, "%s\n", text)
+		_, _ = fmt.Fprintf(*term.stderr, "%s\n", text)
 	}
 }
 
@@ -137,7 +137,7 @@ func (h *Host) followApply(ctx context.Context, c *checkout, in *applying.ApplyI
 	}
 	f := h.follow(ctx, o, reports.Run{Repo: c.name(), Env: in.Env, Stage: string(report.Apply)})
 	if !o.ProgressJSON {
-		f.table = liveTableOn(h.Stderr, h.env("TERM"), h.Now)
+		f.table = liveTableOn(h.Stderr, h.process().env("TERM"), h.Now)
 	}
 	if f.table != nil {
 		h.Stderr = f.table // what is said meanwhile stands above it
@@ -161,9 +161,9 @@ func (h *Host) follow(ctx context.Context, o FollowOptions, b reports.Run) *foll
 }
 
 // onlyWarnings replaces progress under --progress-json, for commands that have no report for their warnings.
-func (h *Host) onlyWarnings(line string) {
+func (term printer) onlyWarnings(line string) {
 	if strings.HasPrefix(line, "warning: ") {
-		h.progress(line)
+		term.progress(line)
 	}
 }
 
@@ -193,7 +193,7 @@ func (p *posts) run(ctx context.Context) {
 	defer close(p.done)
 	for b := range p.due {
 		if err := p.post(ctx, b); err != nil {
-			p.host.warnf("the progress could not be reported: %v", err)
+			p.host.out().warnf("the progress could not be reported: %v", err)
 		}
 	}
 }
@@ -210,7 +210,7 @@ func (p *posts) post(ctx context.Context, b reports.Body) error {
 		return err
 	}
 	req.Header.Set("Content-Type", "application/json")
-	if token := p.host.env("CHANT_REPORT_TOKEN"); token != "" {
+	if token := p.host.process().env("CHANT_REPORT_TOKEN"); token != "" {
 		req.Header.Set("Authorization", "Bearer "+token)
 	}
 	resp, err := http.DefaultClient.Do(req)

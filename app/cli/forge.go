@@ -41,20 +41,20 @@ type job struct {
 }
 
 // job reads the environment. kind is the forge's, "" to tell by the environment.
-func (h *Host) job(kind string) (job, error) {
+func (proc process) job(kind string) (job, error) {
 	switch engine.ForgeKind(kind) {
 	case engine.GitHub, engine.Forgejo:
-		return h.actionsJob(engine.ForgeKind(kind))
+		return proc.actionsJob(engine.ForgeKind(kind))
 	case engine.GitLab:
-		return h.gitlabJob()
+		return proc.gitlabJob()
 	}
 	switch {
-	case h.env("GITLAB_CI") != "":
-		return h.gitlabJob()
-	case h.env("FORGEJO_ACTIONS") != "", h.env("GITEA_ACTIONS") != "", ofForgejo(h.env("GITHUB_API_URL")):
-		return h.actionsJob(engine.Forgejo)
+	case proc.env("GITLAB_CI") != "":
+		return proc.gitlabJob()
+	case proc.env("FORGEJO_ACTIONS") != "", proc.env("GITEA_ACTIONS") != "", ofForgejo(proc.env("GITHUB_API_URL")):
+		return proc.actionsJob(engine.Forgejo)
 	}
-	return h.actionsJob(engine.GitHub)
+	return proc.actionsJob(engine.GitHub)
 }
 
 // ofForgejo tells the address of an API by its path, which GitHub has on no server. Asked
@@ -66,27 +66,27 @@ func ofForgejo(api string) bool {
 var pullRef = regexp.MustCompile(`^(\d+)/(merge|head)$`)
 
 // actionsJob reads what GitHub's runners set, and Forgejo's and Gitea's alike.
-func (h *Host) actionsJob(kind engine.ForgeKind) (job, error) {
-	server, err := h.address("GITHUB_SERVER_URL", h.env("GITHUB_API_URL"), "https://github.com")
+func (proc process) actionsJob(kind engine.ForgeKind) (job, error) {
+	server, err := proc.address("GITHUB_SERVER_URL", proc.env("GITHUB_API_URL"), "https://github.com")
 	if err != nil {
 		return job{}, err
 	}
-	j := job{server: server.String(), api: h.env("GITHUB_API_URL"), actor: h.env("GITHUB_ACTOR"), base: h.env("GITHUB_BASE_REF")}
+	j := job{server: server.String(), api: proc.env("GITHUB_API_URL"), actor: proc.env("GITHUB_ACTOR"), base: proc.env("GITHUB_BASE_REF")}
 	j.repo = engine.Repo{Instance: engine.Instance{Kind: kind, Host: strings.ToLower(server.Host)}}
-	path := h.env("GITHUB_REPOSITORY")
+	path := proc.env("GITHUB_REPOSITORY")
 	j.repo.Owner, j.repo.Name, _ = strings.Cut(path, "/")
-	if m := pullRef.FindStringSubmatch(h.env("GITHUB_REF_NAME")); m != nil {
+	if m := pullRef.FindStringSubmatch(proc.env("GITHUB_REF_NAME")); m != nil {
 		j.number, err = strconv.Atoi(m[1])
 		if err != nil {
 			return job{}, fmt.Errorf("GITHUB_REF_NAME: %w", err)
 		}
 		j.merged = m[2] == "merge"
 	}
-	if h.env("GITHUB_SERVER_URL") == "" || path == "" {
+	if proc.env("GITHUB_SERVER_URL") == "" || path == "" {
 		return j, nil
 	}
-	page := h.env("GITHUB_SERVER_URL") + "/" + path
-	if id := h.env("GITHUB_RUN_ID"); id != "" {
+	page := proc.env("GITHUB_SERVER_URL") + "/" + path
+	if id := proc.env("GITHUB_RUN_ID"); id != "" {
 		j.url = page + "/actions/runs/" + id
 	}
 	if j.number > 0 {
@@ -100,30 +100,30 @@ func (h *Host) actionsJob(kind engine.ForgeKind) (job, error) {
 }
 
 // gitlabJob reads what GitLab's runners set.
-func (h *Host) gitlabJob() (job, error) {
-	server, err := h.address("CI_SERVER_URL", h.env("CI_API_V4_URL"), "https://gitlab.com")
+func (proc process) gitlabJob() (job, error) {
+	server, err := proc.address("CI_SERVER_URL", proc.env("CI_API_V4_URL"), "https://gitlab.com")
 	if err != nil {
 		return job{}, err
 	}
 	j := job{
-		server: server.String(), api: h.env("CI_API_V4_URL"), actor: h.env("GITLAB_USER_LOGIN"), url: h.env("CI_PIPELINE_URL"),
-		base: h.env("CI_MERGE_REQUEST_TARGET_BRANCH_NAME"), merged: h.env("CI_MERGE_REQUEST_EVENT_TYPE") == "merged_result",
+		server: server.String(), api: proc.env("CI_API_V4_URL"), actor: proc.env("GITLAB_USER_LOGIN"), url: proc.env("CI_PIPELINE_URL"),
+		base: proc.env("CI_MERGE_REQUEST_TARGET_BRANCH_NAME"), merged: proc.env("CI_MERGE_REQUEST_EVENT_TYPE") == "merged_result",
 	}
-	path := h.env("CI_PROJECT_PATH")
+	path := proc.env("CI_PROJECT_PATH")
 	slash := max(0, strings.LastIndexByte(path, '/'))
 	j.repo = engine.Repo{Instance: engine.Instance{Kind: engine.GitLab, Host: strings.ToLower(server.Host)}, Owner: path[:slash], Name: strings.TrimPrefix(path[slash:], "/")}
-	if id := h.env("CI_PROJECT_ID"); id != "" {
+	if id := proc.env("CI_PROJECT_ID"); id != "" {
 		j.repo.ID, err = strconv.ParseInt(id, 10, 64)
 		if err != nil {
 			return job{}, fmt.Errorf("CI_PROJECT_ID %q is not a number", id)
 		}
 	}
-	if iid := h.env("CI_MERGE_REQUEST_IID"); iid != "" {
+	if iid := proc.env("CI_MERGE_REQUEST_IID"); iid != "" {
 		j.number, err = strconv.Atoi(iid)
 		if err != nil {
 			return job{}, fmt.Errorf("CI_MERGE_REQUEST_IID %q is not a number", iid)
 		}
-		j.pullURL = h.env("CI_MERGE_REQUEST_PROJECT_URL") + "/-/merge_requests/" + iid
+		j.pullURL = proc.env("CI_MERGE_REQUEST_PROJECT_URL") + "/-/merge_requests/" + iid
 	}
 	return j, nil
 }
@@ -131,8 +131,8 @@ func (h *Host) gitlabJob() (job, error) {
 // address reads a web address from a variable. Where it is not set the server is
 // the API's, unless that has a name of its own, so that nobody is named as on
 // another one.
-func (h *Host) address(name, api, usual string) (*url.URL, error) {
-	text := h.env(name)
+func (proc process) address(name, api, usual string) (*url.URL, error) {
+	text := proc.env(name)
 	if text == "" {
 		text = usual
 		if api != "" && api != "https://api.github.com" {
@@ -155,9 +155,9 @@ func tokenNames(kind engine.ForgeKind) []string {
 }
 
 // token is the forge's token and the variable it came from.
-func (h *Host) token(kind engine.ForgeKind) (name, value string) {
+func (proc process) token(kind engine.ForgeKind) (name, value string) {
 	for _, name := range tokenNames(kind) {
-		if v := h.env(name); v != "" {
+		if v := proc.env(name); v != "" {
 			return name, v
 		}
 	}
@@ -183,7 +183,7 @@ func (h *Host) connect(ctx context.Context, j *job) (forges.Forge, engine.Repo, 
 	if j.api == "" && kind == engine.Forgejo {
 		return nil, engine.Repo{}, errors.New("cannot determine the forge's address: set GITHUB_SERVER_URL and GITHUB_API_URL")
 	}
-	from, token := h.token(kind)
+	from, token := h.process().token(kind)
 	if token == "" {
 		return nil, engine.Repo{}, fmt.Errorf("no token for the forge: set %s", strings.Join(tokenNames(kind), " or "))
 	}
@@ -219,13 +219,13 @@ func (h *Host) dial(ctx context.Context, j job, from, token string) (forges.Forg
 	case engine.GitLab:
 		return gitlab.New(gitlab.Config{Instance: j.repo.Instance, APIURL: j.api, Token: token, Now: h.Now})
 	case engine.Forgejo:
-		if from == "GITHUB_TOKEN" && h.env("GITHUB_ACTIONS") == "true" {
-			h.warnf("CHANT_FORGE_TOKEN is not set, and a Forgejo job's own token cannot check approvers or start the apply; set it to a token of a repository administrator")
+		if from == "GITHUB_TOKEN" && h.process().env("GITHUB_ACTIONS") == "true" {
+			h.out().warnf("CHANT_FORGE_TOKEN is not set, and a Forgejo job's own token cannot check approvers or start the apply; set it to a token of a repository administrator")
 		}
 		return forgejo.New(forgejo.Config{Instance: j.repo.Instance, APIURL: j.api, Token: token, Now: h.Now})
 	}
 	all, err := github.New(github.Config{
-		Instance: j.repo.Instance, APIURL: j.api, Token: token, Login: h.login(from, token), Now: h.Now,
+		Instance: j.repo.Instance, APIURL: j.api, Token: token, Login: h.process().login(from, token), Now: h.Now,
 	})
 	if err != nil {
 		return nil, err
@@ -234,10 +234,10 @@ func (h *Host) dial(ctx context.Context, j job, from, token string) (forges.Forg
 }
 
 // login names the account of a job's or an app's token, which may not ask who it is.
-func (h *Host) login(from, token string) string {
-	ofJob := from != "CHANT_FORGE_TOKEN" || token == h.env("GITHUB_TOKEN")
-	if h.env("GITHUB_ACTIONS") == "true" && ofJob && strings.HasPrefix(token, "ghs_") {
+func (proc process) login(from, token string) string {
+	ofJob := from != "CHANT_FORGE_TOKEN" || token == proc.env("GITHUB_TOKEN")
+	if proc.env("GITHUB_ACTIONS") == "true" && ofJob && strings.HasPrefix(token, "ghs_") {
 		return "github-actions[bot]"
 	}
-	return h.env("CHANT_FORGE_LOGIN")
+	return proc.env("CHANT_FORGE_LOGIN")
 }

@@ -33,11 +33,11 @@ func (h *Host) freeze(ctx context.Context, o FreezeOptions, ends bool) error {
 	if err != nil {
 		return err
 	}
-	by, err := h.account(c.job, o.Approver)
+	by, err := h.process().account(c.job, o.Approver)
 	if err != nil {
 		return err
 	}
-	env, err := h.findEnv(ctx, c, h.newStage(), o.Env)
+	env, err := h.process().findEnv(ctx, c, h.newStage(), o.Env)
 	var lines []string
 	if err == nil {
 		act := record.FreezeAct{Members: o.Roots, Ends: ends, By: by, Reason: o.Reason, At: h.Now()}
@@ -47,20 +47,20 @@ func (h *Host) freeze(ctx context.Context, o FreezeOptions, ends bool) error {
 		return Misuse("%s", refusal.Message)
 	}
 	for _, line := range lines {
-		h.sayf("%s", line)
+		h.out().sayf("%s", line)
 	}
 	if role, _ := repository.ServerRole(ctx, c.site, o.Env); err == nil && ends && role != custody.None { // the write has just read that ledger
-		h.warnf("the server will not count this and restores the freeze, because it cannot tell who ran the command; post `chant unfreeze %s` as a comment on a pull request", strings.Join(append([]string{o.Env}, o.Roots...), " "))
+		h.out().warnf("the server will not count this and restores the freeze, because it cannot tell who ran the command; post `chant unfreeze %s` as a comment on a pull request", strings.Join(append([]string{o.Env}, o.Roots...), " "))
 	}
 	if err == nil && c.site.Clone.Remote() == "" {
-		h.progress("local only: the checkout has no remote")
+		h.out().progress("local only: the checkout has no remote")
 	}
 	return err
 }
 
 // findEnv finds an environment from the default branch, whatever is checked out. If none is declared,
 // a name is valid only if the ledger has it, so that a misspelt one is refused.
-func (h *Host) findEnv(ctx context.Context, c *checkout, st *stage.Stage, name string) (repairing.Env, error) {
+func (proc process) findEnv(ctx context.Context, c *checkout, st *stage.Stage, name string) (repairing.Env, error) {
 	d, err := c.atBase(ctx)
 	if err != nil {
 		return repairing.Env{}, err
@@ -69,7 +69,7 @@ func (h *Host) findEnv(ctx context.Context, c *checkout, st *stage.Stage, name s
 	if err != nil {
 		return repairing.Env{}, err
 	}
-	st.DefaultEnv = cmp.Or(h.env("CHANT_ENV"), defaultEnv)
+	st.DefaultEnv = cmp.Or(proc.env("CHANT_ENV"), defaultEnv)
 	prefixes := []string{""}
 	for _, m := range d.Members {
 		prefixes = append(prefixes, project.LedgerPrefix(m.Name))

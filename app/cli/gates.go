@@ -67,32 +67,32 @@ func Gates(ctx context.Context, h *Host, o GatesOptions) error {
 		return err
 	}
 	if o.JSON {
-		return h.json(all)
+		return h.out().json(all)
 	}
 	for _, g := range all.Gates {
 		what := g.Op + " " + g.Gate + inEnv(g.Env)
 		if g.Description != "" {
 			what += ": " + g.Description
 		}
-		h.sayf("%s", what)
-		h.sayf("  plan %s, waiting since %s, until %s", g.Digest, g.Since, g.ExpiresAt)
+		h.out().sayf("%s", what)
+		h.out().sayf("  plan %s, waiting since %s, until %s", g.Digest, g.Since, g.ExpiresAt)
 		if g.Missing != "" {
-			h.sayf("  at the last run, %s", g.Missing)
+			h.out().sayf("  at the last run, %s", g.Missing)
 		}
 		for _, line := range g.Includes {
-			h.sayf("  ! %s", line)
+			h.out().sayf("  ! %s", line)
 		}
 		if g.NotStored {
-			h.sayf("  %s", guards.NotOnLedger)
+			h.out().sayf("  %s", guards.NotOnLedger)
 		}
-		h.sayf("  %s", g.Approve)
+		h.out().sayf("  %s", g.Approve)
 	}
 	if len(all.Gates) == 0 {
-		h.progress("no gate is waiting in the ledger")
+		h.out().progress("no gate is waiting in the ledger")
 	}
-	h.progress(notLooked)
+	h.out().progress(notLooked)
 	if all.Malformed > 0 {
-		h.warnf("skipped %d unreadable lines of the ledger", all.Malformed)
+		h.out().warnf("skipped %d unreadable lines of the ledger", all.Malformed)
 	}
 	return nil
 }
@@ -130,7 +130,7 @@ func (h *Host) waitingUnder(snap *ledger.Snapshot, prefix, member string, all *w
 				continue
 			}
 			plan, stored := guards.AskedOnLedger(snap, prefix, r.Environment, g.Line)
-			offer := note.NewOffer(h.approveLineOf(g.Line), plan)
+			offer := note.NewOffer(h.process().approveLineOf(g.Line), plan)
 			all.Gates = append(all.Gates, waitingGate{
 				Op: r.Op, Gate: r.Gate, Env: r.Environment, Member: member, Digest: r.PlanDigest,
 				Since: r.Timestamp, ExpiresAt: r.ExpiresAt, Description: r.Description,
@@ -197,8 +197,8 @@ func passedByRoot(snap *ledger.Snapshot, prefix, member string, holds record.Hol
 
 // approveLineOf opens a gate that waits. The op of a pull request or a green commit
 // says all there is to say; that of a deployment is the same in every env and member.
-func (h *Host) approveLineOf(line report.Line) report.Line {
-	line.From = h.planDir(line.Digest)
+func (proc process) approveLineOf(line report.Line) report.Line {
+	line.From = proc.planDir(line.Digest)
 	if project.OfChange(line.Op) {
 		line.Env = ""
 		if line.From == pullDir { // which approve takes by itself
@@ -212,9 +212,9 @@ func (h *Host) approveLineOf(line report.Line) report.Line {
 
 // planDir is the directory in which a run left the plans of a digest, "" where none of
 // the usual ones has them: what a gate binds does not tell whether it is of plans.
-func (h *Host) planDir(d digest.Digest) string {
+func (proc process) planDir(d digest.Digest) string {
 	for _, dir := range []string{pullDir, fanOutDir, releaseDir} {
-		plans := os.DirFS(h.path(dir))
+		plans := os.DirFS(proc.path(dir))
 		below, _ := fs.Glob(plans, "*/"+changeSet) // the pattern is well formed
 		for _, name := range append([]string{changeSet}, below...) {
 			text, err := fs.ReadFile(plans, name)
@@ -250,9 +250,9 @@ func AcceptLedger(ctx context.Context, h *Host) error {
 		return err
 	}
 	if snap.Tip() == "" {
-		h.sayf("accepted: %s does not exist", ledger.Branch)
+		h.out().sayf("accepted: %s does not exist", ledger.Branch)
 		return nil
 	}
-	h.sayf("accepted: %s is at %s", ledger.Branch, snap.Tip())
+	h.out().sayf("accepted: %s is at %s", ledger.Branch, snap.Tip())
 	return printPurged(h, purged)
 }

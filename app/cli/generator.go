@@ -33,7 +33,7 @@ func (w *generatedFiles) runGenerator(ctx context.Context, g project.GeneratedFi
 		return "", err
 	}
 	// env looks the program up on the new PATH.
-	search := "PATH=" + filepath.Join(dir, "node_modules", ".bin") + ":" + w.host.env("PATH")
+	search := "PATH=" + filepath.Join(dir, "node_modules", ".bin") + ":" + w.host.process().env("PATH")
 	result, err := exec.Run(ctx, exec.Cmd{Args: slices.Concat([]string{"/usr/bin/env", search, "PWD=" + dir}, args), Dir: dir, Env: w.host.Environ})
 	if err == nil {
 		err = result.Err(args[0])

@@ -64,17 +64,17 @@ func Tick(ctx context.Context, h *Host, o TickOptions) error {
 	for _, t := range made {
 		result.Tags = append(result.Tags, tickTag{Name: t.Name, Commit: t.Commit})
 	}
-	if printed := h.printTick(o, result, err != nil); printed != nil {
+	if printed := h.out().printTick(o, result, err != nil); printed != nil {
 		return errors.Join(err, printed)
 	}
 	if err == nil && !o.DryRun {
 		var pruned int
 		if pruned, err = recording.PruneGreenTags(ctx, st, c.site, g.Branch); pruned > 0 {
-			h.progress(fmt.Sprintf("old green tags pruned: %d", pruned))
+			h.out().progress(fmt.Sprintf("old green tags pruned: %d", pruned))
 		}
 		return err
 	}
-	return h.withRulesetHint(withTokenHint(err))
+	return h.process().withRulesetHint(withTokenHint(err))
 }
 
 // withTokenHint says what to do where GitHub refuses a tag on a commit that
@@ -87,18 +87,18 @@ func withTokenHint(err error) error {
 	return err
 }
 
-func (h *Host) printTick(o TickOptions, r tickResult, failed bool) error {
+func (term printer) printTick(o TickOptions, r tickResult, failed bool) error {
 	if o.JSON {
-		return h.json(r)
+		return term.json(r)
 	}
 	for _, t := range r.Tags {
-		h.sayf("%s", t.Name)
+		term.sayf("%s", t.Name)
 	}
 	switch {
 	case len(r.Tags) == 0 && !failed:
-		h.progress("nothing to tag on " + r.Branch)
+		term.progress("nothing to tag on " + r.Branch)
 	case o.DryRun:
-		h.progress("dry run: no tag was created")
+		term.progress("dry run: no tag was created")
 	}
 	return nil
 }
@@ -199,18 +199,18 @@ func LastGreen(ctx context.Context, h *Host, o LastGreenOptions) error {
 	case err != nil && o.JSON:
 		failed := lastGreenError{Schema: lastGreenSchema, Contract: 1, Chant: h.Version}
 		failed.Error.Code, failed.Error.Message = codeOf(err), err.Error()
-		if err := h.json(failed); err != nil {
+		if err := h.out().json(failed); err != nil {
 			return err
 		}
 		return &ExitError{Code: Failed}
 	case err != nil:
 		return err
 	case o.JSON:
-		return h.json(out)
+		return h.out().json(out)
 	case out.Commit == nil:
 		return &ExitError{Code: Failed, Err: fmt.Errorf("no commit of %s has a valid ci/green tag; run chant ci tick to tag green commits", out.Ref)}
 	}
-	h.sayf("%s", out.Commit.SHA)
+	h.out().sayf("%s", out.Commit.SHA)
 	return nil
 }
 
@@ -239,7 +239,7 @@ func (h *Host) lastGreen(ctx context.Context) (lastGreen, error) {
 	if err != nil {
 		return out, err
 	}
-	d, root, err := h.declared(c)
+	d, root, err := h.process().declared(c)
 	if err != nil {
 		return out, err
 	}
@@ -266,8 +266,8 @@ func (h *Host) lastGreen(ctx context.Context) (lastGreen, error) {
 
 // declared reads the declaration nearest to the working directory, as it lies
 // in the checkout.
-func (h *Host) declared(c *checkout) (d *project.Declaration, root string, err error) {
-	dir, err := declare.Find(h.Dir)
+func (proc process) declared(c *checkout) (d *project.Declaration, root string, err error) {
+	dir, err := declare.Find(proc.dir)
 	if err != nil {
 		return nil, "", err
 	}

@@ -1,20 +1,13 @@
-// Package cli hosts the stages on a command line: in a person's checkout or a
-// CI job, without server and database. It opens the checkout, gathers forge and
-// credentials from the environment, calls the use cases, and leaves report
-// files, text and exit codes behind. It decides nothing a stage decides.
+// Package cli runs the stages from a command line, in a person's checkout or in a CI job, without a server or a
+// database. It opens the checkout, finds the forge and the credentials in the environment, and calls a stage.
+// It turns the result into report files, text and an exit code.
 package cli
 
 import (
-	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
-	"strings"
 	"time"
-
-	"github.com/google/uuid"
 
 	"github.com/chant-bot/chant/app/config"
 	"github.com/chant-bot/chant/app/internal/kinds"
@@ -64,7 +57,7 @@ func Misuse(format string, args ...any) error {
 	return &ExitError{Code: Misused, Err: fmt.Errorf(format, args...)}
 }
 
-// NotBuilt refuses by name what a later version does.
+// NotBuilt refuses a feature that chant does not have. instead names an alternative, or is empty.
 func NotBuilt(what, instead string) error {
 	if instead != "" {
 		instead = "; " + instead
@@ -103,57 +96,6 @@ func (h *Host) Report(err error) {
 	_, _ = fmt.Fprintln(h.Stderr, "chant: "+text)
 }
 
-// env reads one variable; unset and empty are the same.
-func (h *Host) env(name string) string {
-	value := ""
-	for _, pair := range h.Environ {
-		if k, v, ok := strings.Cut(pair, "="); ok && k == name {
-			value = v
-		}
-	}
-	return value
-}
+func (h *Host) out() printer { return printer{stdout: &h.Stdout, stderr: &h.Stderr} }
 
-// path makes a path of the command line absolute.
-func (h *Host) path(p string) string {
-	if filepath.IsAbs(p) {
-		return filepath.Clean(p)
-	}
-	return filepath.Join(h.Dir, p)
-}
-
-// line writes text that may hold foreign parts, so that it cannot steer a
-// terminal.
-func (h *Host) line(w io.Writer, text string) {
-	_, _ = fmt.Fprintln(w, note.Plain(text))
-}
-
-// progress says on standard error what is going on.
-func (h *Host) progress(line string) { h.line(h.Stderr, line) }
-
-func (h *Host) warnf(format string, args ...any) {
-	h.line(h.Stderr, "warning: "+fmt.Sprintf(format, args...))
-}
-
-// fault tells the person at the command line what a report, which others read,
-// only refers to.
-func (h *Host) fault(_ context.Context, err error) (ref string) {
-	ref = uuid.NewString()[:8]
-	h.warnf("internal error, ref %s: %v", ref, err)
-	return ref
-}
-
-// sayf writes one line of a result.
-func (h *Host) sayf(format string, args ...any) { h.line(h.Stdout, fmt.Sprintf(format, args...)) }
-
-// json writes a result for machines: 2 spaces and a final LF, nothing escaped
-// that JSON does not ask to.
-func (h *Host) json(v any) error {
-	enc := json.NewEncoder(h.Stdout)
-	enc.SetEscapeHTML(false)
-	enc.SetIndent("", "  ")
-	if err := enc.Encode(v); err != nil {
-		return fmt.Errorf("writing the result: %w", err)
-	}
-	return nil
-}
+func (h *Host) process() process { return process{dir: h.Dir, environ: h.Environ} }

@@ -101,12 +101,12 @@ func TestTerraformSeesProvidersVariablesAndNothingElse(t *testing.T) {
 		"PATH=/bin", "HOME=/root", "CHANT_FORGE_TOKEN=t", "GITHUB_TOKEN=t", "GH_TOKEN=t", "CI_JOB_TOKEN=t",
 		"TF_CLI_ARGS=-x", "TF_VAR_region=r", "TF_LOG=trace", "GIT_DIR=x", "LD_PRELOAD=x", "SECRET=x", "ACTIONS_RUNTIME_TOKEN=t",
 	)
-	got := []string(h.credentials(nil))
+	got := []string(h.process().credentials(nil))
 	want := []string{"AWS_ACCESS_KEY_ID=a", "AWS_REGION=eu-west-1", "TF_TOKEN_app_terraform_io=b", "ARM_CLIENT_ID=c"}
 	if !slices.Equal(got, want) {
 		t.Errorf("by default %q", got)
 	}
-	got = h.credentials([]string{"TF_VAR_*", "SECRET", "GITHUB_*", "CHANT_*", "LD_*", "[", "TF_CLI_ARGS"})
+	got = h.process().credentials([]string{"TF_VAR_*", "SECRET", "GITHUB_*", "CHANT_*", "LD_*", "[", "TF_CLI_ARGS"})
 	if want := []string{"TF_VAR_region=r", "SECRET=x"}; !slices.Equal(got, want) {
 		t.Errorf("when named %q", got)
 	}
@@ -129,11 +129,11 @@ func TestNothingRunsWithoutASandboxUnlessAsked(t *testing.T) {
 func TestTheTokenOfChantWins(t *testing.T) {
 	t.Parallel()
 	h, _, _ := host("GH_TOKEN=3", "GITHUB_TOKEN=2", "CHANT_FORGE_TOKEN=1")
-	if name, value := h.token(engine.GitHub); name != "CHANT_FORGE_TOKEN" || value != "1" {
+	if name, value := h.process().token(engine.GitHub); name != "CHANT_FORGE_TOKEN" || value != "1" {
 		t.Errorf("%s=%s", name, value)
 	}
 	h, _, _ = host("GH_TOKEN=3", "GITHUB_TOKEN=2", "CHANT_FORGE_TOKEN=")
-	if name, value := h.token(engine.GitHub); name != "GITHUB_TOKEN" || value != "2" {
+	if name, value := h.process().token(engine.GitHub); name != "GITHUB_TOKEN" || value != "2" {
 		t.Errorf("%s=%s", name, value)
 	}
 }
@@ -141,11 +141,11 @@ func TestTheTokenOfChantWins(t *testing.T) {
 func TestAJobsOwnTokenIsKnownByName(t *testing.T) {
 	t.Parallel()
 	h, _, _ := host("GITHUB_ACTIONS=true")
-	if got := h.login("GITHUB_TOKEN", "ghs_x"); got != "github-actions[bot]" {
+	if got := h.process().login("GITHUB_TOKEN", "ghs_x"); got != "github-actions[bot]" {
 		t.Errorf("a job's token: %q", got)
 	}
 	for _, c := range [][2]string{{"CHANT_FORGE_TOKEN", "ghs_x"}, {"GITHUB_TOKEN", "ghp_x"}} {
-		if got := h.login(c[0], c[1]); got != "" {
+		if got := h.process().login(c[0], c[1]); got != "" {
 			t.Errorf("%s=%s: %q", c[0], c[1], got)
 		}
 	}
@@ -160,11 +160,11 @@ func TestWhoActsIsNamedAsReviewsNameThem(t *testing.T) {
 		"root":                     {"USER=root"},
 	} {
 		h, _, _ := host(environ...)
-		j, err := h.job("")
+		j, err := h.process().job("")
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := h.person(j); err != nil || got != want {
+		if got, err := h.process().person(j); err != nil || got != want {
 			t.Errorf("%v: %q %v, want %q", environ, got, err, want)
 		}
 	}
@@ -173,7 +173,7 @@ func TestWhoActsIsNamedAsReviewsNameThem(t *testing.T) {
 func TestNobodyActsUnderNoName(t *testing.T) {
 	t.Parallel()
 	h, _, _ := host("USER=", "HOME=/root")
-	if _, err := h.act(ActOptions{Op: "pr-1", Gate: "pr-apply"}, "", ""); CodeOf(err) != Failed || !strings.Contains(err.Error(), "--approver") {
+	if _, err := h.process().act(ActOptions{Op: "pr-1", Gate: "pr-apply"}, "", ""); CodeOf(err) != Failed || !strings.Contains(err.Error(), "--approver") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -183,11 +183,11 @@ func TestAPlaceholderIsNobody(t *testing.T) {
 	t.Parallel()
 	h, _, _ := host()
 	for _, unset := range []string{"github:", "github@example.com:8443:", "gitlab: ", " "} {
-		if _, err := h.act(ActOptions{Op: "pr-1", Gate: "pr-apply", Approver: unset}, "", ""); err == nil || !strings.Contains(err.Error(), "has no login") {
+		if _, err := h.process().act(ActOptions{Op: "pr-1", Gate: "pr-apply", Approver: unset}, "", ""); err == nil || !strings.Contains(err.Error(), "has no login") {
 			t.Errorf("--approver %q: got %v, want a refusal", unset, err)
 		}
 	}
-	if _, err := h.act(ActOptions{Op: "pr-1", Gate: "pr-apply", Approver: "<you>"}, "", ""); err == nil || !strings.Contains(err.Error(), "replace <you>") {
+	if _, err := h.process().act(ActOptions{Op: "pr-1", Gate: "pr-apply", Approver: "<you>"}, "", ""); err == nil || !strings.Contains(err.Error(), "replace <you>") {
 		t.Errorf("got %v", err)
 	}
 }
@@ -246,7 +246,7 @@ func TestThePullRequestOfAJob(t *testing.T) {
 	t.Parallel()
 	for ref, want := range map[string]int{"12/merge": 12, "12/head": 12, "main": 0, "x12/merge": 0, "": 0} {
 		h, _, _ := host("GITHUB_REF_NAME="+ref, "GITHUB_SERVER_URL=https://github.com", "GITHUB_REPOSITORY=acme/infra")
-		j, err := h.job("")
+		j, err := h.process().job("")
 		if err != nil || j.number != want || j.merged != strings.HasSuffix(ref, "/merge") && want > 0 {
 			t.Errorf("%s: %+v %v", ref, j, err)
 		}
@@ -300,11 +300,11 @@ func TestAJobTellsItsForge(t *testing.T) {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
 			h, _, _ := host(tt.environ...)
-			got, err := h.job(tt.kind)
+			got, err := h.process().job(tt.kind)
 			if err != nil || got != tt.want {
 				t.Fatalf("got %+v, %v", got, err)
 			}
-			if who, _ := h.person(got); who != tt.who {
+			if who, _ := h.process().person(got); who != tt.who {
 				t.Errorf("who acts is %q, want %q", who, tt.who)
 			}
 		})
@@ -315,10 +315,10 @@ func TestAJobTellsItsForge(t *testing.T) {
 func TestAForgejoIsNotAskedAsAGitHub(t *testing.T) {
 	t.Parallel()
 	h, _, _ := host("GITHUB_REPOSITORY=acme/infra", "GITHUB_API_URL=https://git.example.com/api/v1", "CHANT_FORGE_TOKEN=secret")
-	if got := h.jobForge(""); got != string(engine.Forgejo) {
+	if got := h.process().jobForge(""); got != string(engine.Forgejo) {
 		t.Errorf("taken for a %s", got)
 	}
-	j, err := h.job(string(engine.GitHub))
+	j, err := h.process().job(string(engine.GitHub))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -335,7 +335,7 @@ func TestAnUnreadableJobIsAnError(t *testing.T) {
 			h, _, _ = host("GITLAB_CI=true", variable)
 		}
 		name, _, _ := strings.Cut(variable, "=")
-		if _, err := h.job(""); err == nil || !strings.Contains(err.Error(), name) {
+		if _, err := h.process().job(""); err == nil || !strings.Contains(err.Error(), name) {
 			t.Errorf("%s: got %v", variable, err)
 		}
 	}
@@ -346,7 +346,7 @@ func TestAProjectThatIsKnownByItsNumberIsNamedByIt(t *testing.T) {
 	forge := httptest.NewServer(http.NotFoundHandler())
 	t.Cleanup(forge.Close)
 	h, _, _ := host("CI_PROJECT_ID=42", "CI_API_V4_URL="+forge.URL+"/api/v4", "GITLAB_TOKEN=t")
-	j, err := h.job("gitlab")
+	j, err := h.process().job("gitlab")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -374,7 +374,7 @@ func TestAWaveHandsItsCommitOn(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if err := h.handOn("abc"); err != nil {
+		if err := h.process().handOn("abc"); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
 		got, err := os.ReadFile(filepath.Join(h.Dir, c.file))
@@ -383,7 +383,7 @@ func TestAWaveHandsItsCommitOn(t *testing.T) {
 		}
 	}
 	h := &Host{Dir: t.TempDir(), Environ: []string{"GITHUB_OUTPUT=gone/out"}}
-	if err := h.handOn("abc"); err == nil {
+	if err := h.process().handOn("abc"); err == nil {
 		t.Error("what can't be handed on is no error")
 	}
 }
@@ -393,10 +393,10 @@ func TestNoVariableIsDroppedSilently(t *testing.T) {
 	want := []string{"AWS_REGION=r", "GITHUB_OWNER=o", "GIT_CONFIG_COUNT=1", "GIT_CONFIG_VALUE_0="}
 	h, _, _ := host(append([]string{"GITHUB_TOKEN=hunter2", "TF_VAR_size=hunter2", "GIT_DIR=hunter2"}, want...)...)
 	patterns := []string{"default", "GITHUB_OWNER", "GIT*", "TYPO"}
-	if got := h.credentials(patterns); !slices.Equal(got, want) {
+	if got := h.process().credentials(patterns); !slices.Equal(got, want) {
 		t.Errorf("passed %q, want %q", got, want)
 	}
-	warnings := strings.Join(h.variableWarnings(patterns), "\n")
+	warnings := strings.Join(h.process().variableWarnings(patterns), "\n")
 	for word, named := range map[string]bool{"GITHUB_TOKEN": true, "TF_VAR_size": true, "GIT_DIR": true, "TYPO": true, "GITHUB_OWNER": false, "hunter2": false} {
 		if strings.Contains(warnings, word) != named {
 			t.Errorf("%s named: want %t in %q", word, named, warnings)

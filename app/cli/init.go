@@ -52,7 +52,7 @@ func Init(ctx context.Context, h *Host, o InitOptions) error {
 		return err
 	}
 	if o.AtlantisRepos != "" {
-		o.AtlantisRepos = h.path(o.AtlantisRepos)
+		o.AtlantisRepos = h.process().path(o.AtlantisRepos)
 	}
 	result, err := scaffold.Infer(scaffold.Options{Dir: top, Survey: survey, Branch: o.Branch, Forge: o.Forge, Include: o.Include, Exclude: o.Exclude, Force: o.Force, AtlantisRepos: o.AtlantisRepos})
 	if err == nil && !o.DryRun {
@@ -64,11 +64,11 @@ func Init(ctx context.Context, h *Host, o InitOptions) error {
 	case result == nil:
 		return err
 	case o.JSON:
-		err = errors.Join(err, h.json(result))
+		err = errors.Join(err, h.out().json(result))
 	case err != nil:
-		h.sayLeftOut(result)
+		h.out().sayLeftOut(result)
 	default:
-		h.sayInferred(result, o.DryRun)
+		h.out().sayInferred(result, o.DryRun)
 	}
 	if err == nil && len(result.Unparsed) > 0 {
 		return errors.New("some roots do not parse and are not declared; correct them and run `chant init` again, or --exclude them")
@@ -76,70 +76,70 @@ func Init(ctx context.Context, h *Host, o InitOptions) error {
 	return err
 }
 
-func (h *Host) sayInferred(r *scaffold.Result, dryRun bool) {
+func (term printer) sayInferred(r *scaffold.Result, dryRun bool) {
 	if len(r.Manifests) > 0 {
-		h.sayManifests(r)
+		term.sayManifests(r)
 	} else {
-		h.sayRoots(r)
+		term.sayRoots(r)
 	}
-	h.sayEnvs(r)
+	term.sayEnvs(r)
 	switch {
 	case r.GreenOnMerge:
-		h.sayf("\nChecks: none is required, so every commit on %s may apply (greenOnMerge).", r.Branch)
+		term.sayf("\nChecks: none is required, so every commit on %s may apply (greenOnMerge).", r.Branch)
 	case len(r.Required) > 0:
-		h.sayf("\nChecks that a commit on %s must pass:\n  %s", r.Branch, strings.Join(r.Required, "\n  "))
+		term.sayf("\nChecks that a commit on %s must pass:\n  %s", r.Branch, strings.Join(r.Required, "\n  "))
 	}
 	if r.CodeOwners != "" {
-		h.sayf(`The owners in %s must approve too. If you do not want that, delete "owners" from %s.`, r.CodeOwners, r.WorkspaceFile)
+		term.sayf(`The owners in %s must approve too. If you do not want that, delete "owners" from %s.`, r.CodeOwners, r.WorkspaceFile)
 	}
 	if r.ReviewRules {
-		h.sayf("Review rules are on: an approver must have reviewed the pull request and must not be its author.")
+		term.sayf("Review rules are on: an approver must have reviewed the pull request and must not be its author.")
 	}
 	var others []scaffold.Finding
 	for _, c := range r.OtherChecks {
 		others = append(others, scaffold.Finding{What: c.Name + " in " + c.File, Why: c.Unfit})
 	}
-	h.sayFindings("Checks that cannot be required", others, 5)
-	h.sayLeftOut(r)
+	term.sayFindings("Checks that cannot be required", others, 5)
+	term.sayLeftOut(r)
 	if len(r.Warnings) > 0 {
-		h.sayf("\nBefore the first apply:")
+		term.sayf("\nBefore the first apply:")
 	}
 	for _, w := range r.Warnings {
-		if h.sayf("  - %s", w.Message); len(w.About) > 0 {
-			h.sayf("    %s", someOf(w.About, 8))
+		if term.sayf("  - %s", w.Message); len(w.About) > 0 {
+			term.sayf("    %s", someOf(w.About, 8))
 		}
 	}
 	if block := r.CredentialsBlock(); !block.Empty() {
-		h.sayf("\nEnter the credentials on the server's setup page, or add to %s:\n", block.File)
-		fmt.Fprintln(h.Stdout, note.Visible(block.YAML())) // sayf would hide all below the key credentials
+		term.sayf("\nEnter the credentials on the server's setup page, or add to %s:\n", block.File)
+		fmt.Fprintln(*term.stdout, note.Visible(block.YAML())) // sayf would hide all below the key credentials
 	}
-	h.sayf("")
+	term.sayf("")
 	for _, f := range r.Files {
 		if dryRun {
-			h.sayf("Would %s %s:\n%s", f.Action, f.Name, f.Content)
+			term.sayf("Would %s %s:\n%s", f.Action, f.Name, f.Content)
 		} else {
-			h.sayf("%sd %s.", strings.ToUpper(f.Action[:1])+f.Action[1:], f.Name)
+			term.sayf("%sd %s.", strings.ToUpper(f.Action[:1])+f.Action[1:], f.Name)
 		}
 	}
 	switch {
 	case len(r.Files) == 0:
-		h.sayf("Nothing to add.")
+		term.sayf("Nothing to add.")
 	case dryRun:
 	case len(r.Manifests) > 0:
-		h.sayf("Next: open a pull request into %s with these files. Their rules hold once it is merged.", r.Branch)
+		term.sayf("Next: open a pull request into %s with these files. Their rules hold once it is merged.", r.Branch)
 	default:
-		h.sayf("Next: compare the roots with their backends (chant roots --check), and open a pull request into %s with these files. Their rules hold once it is merged.", r.Branch)
+		term.sayf("Next: compare the roots with their backends (chant roots --check), and open a pull request into %s with these files. Their rules hold once it is merged.", r.Branch)
 	}
 }
 
-func (h *Host) sayManifests(r *scaffold.Result) {
-	h.sayf("Kubernetes manifests: %d", len(r.Manifests))
+func (term printer) sayManifests(r *scaffold.Result) {
+	term.sayf("Kubernetes manifests: %d", len(r.Manifests))
 	for _, m := range r.Manifests {
-		h.sayf("  %s in %s: %s", m.Name, m.Env, m.Dir)
+		term.sayf("  %s in %s: %s", m.Name, m.Env, m.Dir)
 	}
 }
 
-func (h *Host) sayRoots(r *scaffold.Result) {
+func (term printer) sayRoots(r *scaffold.Result) {
 	var table strings.Builder
 	w, added := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0), 0
 	for _, root := range r.Roots {
@@ -168,17 +168,17 @@ func (h *Host) sayRoots(r *scaffold.Result) {
 		_, _ = fmt.Fprintf(w, "  %s\t%s\t%s\t%s\n", root.Name, root.Env, root.Dir, strings.Join(notes, "; "))
 	}
 	_ = w.Flush()
-	if h.sayf("Roots: %d new, %d already declared", added, len(r.Roots)-added); added == 0 {
+	if term.sayf("Roots: %d new, %d already declared", added, len(r.Roots)-added); added == 0 {
 		return
 	}
 	for line := range strings.Lines(table.String()) {
-		h.sayf("%s", strings.TrimRight(line, " \n"))
+		term.sayf("%s", strings.TrimRight(line, " \n"))
 	}
 }
 
-func (h *Host) sayEnvs(r *scaffold.Result) {
+func (term printer) sayEnvs(r *scaffold.Result) {
 	if len(r.Envs) > 0 {
-		h.sayf("\n" + `Environments ("after" orders them, and "approvers" says who may approve):`)
+		term.sayf("\n" + `Environments ("after" orders them, and "approvers" says who may approve):`)
 	}
 	for _, env := range r.Envs {
 		when := "applies on merge"
@@ -188,7 +188,7 @@ func (h *Host) sayEnvs(r *scaffold.Result) {
 		if len(env.After) > 0 {
 			when += "; comes after " + strings.Join(env.After, ", ")
 		}
-		h.sayf("  %s: %s; %s may approve", env.Name, when, cmp.Or(strings.Join(env.Approvers, ", "), "anyone with write access"))
+		term.sayf("  %s: %s; %s may approve", env.Name, when, cmp.Or(strings.Join(env.Approvers, ", "), "anyone with write access"))
 	}
 	if len(r.Appliers) == 0 {
 		return
@@ -197,20 +197,20 @@ func (h *Host) sayEnvs(r *scaffold.Result) {
 	for _, f := range r.Appliers {
 		tools = append(tools, f.What+" ("+f.Why+")")
 	}
-	h.sayf("\nThese seem to apply today: %s", someOf(tools, 8))
+	term.sayf("\nThese seem to apply today: %s", someOf(tools, 8))
 	if slices.ContainsFunc(r.Envs, func(env scaffold.Env) bool { return !env.ApplyOnMerge }) {
-		h.sayf("To switch to chant, at once or earliest environment first, turn them off and %s", r.SwitchBlock().Add())
+		term.sayf("To switch to chant, at once or earliest environment first, turn them off and %s", r.SwitchBlock().Add())
 	}
 }
 
-func (h *Host) sayLeftOut(r *scaffold.Result) {
-	h.sayFindings("Not roots (--include DIR declares one)", r.Skipped, 5)
-	h.sayFindings("Could not parse", r.Unparsed, len(r.Unparsed))
-	h.sayFindings("Not carried over", r.NotCarried, len(r.NotCarried))
+func (term printer) sayLeftOut(r *scaffold.Result) {
+	term.sayFindings("Not roots (--include DIR declares one)", r.Skipped, 5)
+	term.sayFindings("Could not parse", r.Unparsed, len(r.Unparsed))
+	term.sayFindings("Not carried over", r.NotCarried, len(r.NotCarried))
 }
 
 // sayFindings prints one line for each reason, with at most n of the things that have it.
-func (h *Host) sayFindings(title string, findings []scaffold.Finding, n int) {
+func (term printer) sayFindings(title string, findings []scaffold.Finding, n int) {
 	var reasons []string
 	things := map[string][]string{}
 	for _, f := range findings {
@@ -220,10 +220,10 @@ func (h *Host) sayFindings(title string, findings []scaffold.Finding, n int) {
 		things[f.Why] = append(things[f.Why], f.What)
 	}
 	if len(reasons) > 0 {
-		h.sayf("\n%s:", title)
+		term.sayf("\n%s:", title)
 	}
 	for _, why := range reasons {
-		h.sayf("  - %s\n    %s", why, someOf(things[why], n))
+		term.sayf("  - %s\n    %s", why, someOf(things[why], n))
 	}
 }
 

@@ -11,8 +11,8 @@ import (
 
 // JobPlan is PlanPull in a CI job: the forge comes from the job's environment.
 func JobPlan(ctx context.Context, h *Host, o PlanOptions) error {
-	o.Forge = h.jobForge(o.Forge)
-	if h.env("CI_MERGE_REQUEST_EVENT_TYPE") == "merge_train" {
+	o.Forge = h.process().jobForge(o.Forge)
+	if h.process().env("CI_MERGE_REQUEST_EVENT_TYPE") == "merge_train" {
 		return h.passTrain(ctx, o)
 	}
 	return PlanPull(ctx, h, o)
@@ -20,24 +20,24 @@ func JobPlan(ctx context.Context, h *Host, o PlanOptions) error {
 
 // JobRecord is Record in a CI job.
 func JobRecord(ctx context.Context, h *Host, o RecordOptions) error {
-	o.Forge = h.jobForge(o.Forge)
-	return h.withRulesetHint(Record(ctx, h, o))
+	o.Forge = h.process().jobForge(o.Forge)
+	return h.process().withRulesetHint(Record(ctx, h, o))
 }
 
 // JobApply applies in a CI job: the commit GREEN_SHA names, else the newest
 // green one. The job of a wave hands it on first of all, so that one that fails or
 // waits does too.
 func JobApply(ctx context.Context, h *Host, o ApplyOptions) error {
-	o.Forge = h.jobForge(o.Forge)
+	o.Forge = h.process().jobForge(o.Forge)
 	o.ResumeOptions = o.inJob(h)
 	if o.Wave > 1 && o.Head == "" { // another commit may be the newest green one by now
 		return &ExitError{Code: Failed, Err: errors.New("GREEN_SHA is not set; set it to the commit that the first wave applied")}
 	}
 	var found func(string) error
 	if o.Wave > 0 {
-		found = h.handOn
+		found = h.process().handOn
 	}
-	return h.withRulesetHint(h.skipIfNotDue(h.apply(ctx, o, true, found)))
+	return h.process().withRulesetHint(h.skipIfNotDue(h.apply(ctx, o, true, found)))
 }
 
 // greenEnv is the dotenv report of a wave's job on GitLab.
@@ -45,23 +45,23 @@ const greenEnv = "chant-green.env"
 
 // handOn tells the job of the next wave which commit is applied, in the way of the forge
 // whose job this is: as the output green-sha, or in a dotenv report.
-func (h *Host) handOn(commit string) error {
-	if h.env("GITHUB_OUTPUT") != "" || h.env("GITLAB_CI") == "" {
-		return h.setOutput("green-sha", commit)
+func (proc process) handOn(commit string) error {
+	if proc.env("GITHUB_OUTPUT") != "" || proc.env("GITLAB_CI") == "" {
+		return proc.setOutput("green-sha", commit)
 	}
-	if err := os.WriteFile(h.path(greenEnv), []byte("GREEN_SHA="+commit+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(proc.path(greenEnv), []byte("GREEN_SHA="+commit+"\n"), 0o600); err != nil {
 		return fmt.Errorf("passing the commit to the next wave: %w", err)
 	}
 	return nil
 }
 
 // setOutput sets a step output on GitHub and Forgejo, and does nothing elsewhere.
-func (h *Host) setOutput(name, value string) error {
-	path := h.env("GITHUB_OUTPUT")
+func (proc process) setOutput(name, value string) error {
+	path := proc.env("GITHUB_OUTPUT")
 	if path == "" {
 		return nil
 	}
-	f, err := os.OpenFile(h.path(path), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
+	f, err := os.OpenFile(proc.path(path), os.O_APPEND|os.O_CREATE|os.O_WRONLY, 0o600)
 	if err == nil {
 		_, err = fmt.Fprintf(f, "%s=%s\n", name, value)
 		err = errors.Join(err, f.Close())
@@ -76,17 +76,17 @@ func (h *Host) skipIfNotDue(err error) error {
 	if !errors.Is(err, applying.ErrNotDue) {
 		return err
 	}
-	h.progress(err.Error())
-	return h.setOutput("due", "false")
+	h.out().progress(err.Error())
+	return h.process().setOutput("due", "false")
 }
 
 // jobForge is the forge whose job this is, unless one was named.
-func (h *Host) jobForge(named string) string {
-	j, err := h.job(named)
+func (proc process) jobForge(named string) string {
+	j, err := proc.job(named)
 	if named != "" || err != nil || j.repo.ID == 0 && j.repo.Name == "" {
 		return named
 	}
-	if _, token := h.token(j.repo.Instance.Kind); token == "" {
+	if _, token := proc.token(j.repo.Instance.Kind); token == "" {
 		return ""
 	}
 	return string(j.repo.Instance.Kind)

@@ -42,21 +42,21 @@ func LifecyclePlan(ctx context.Context, h *Host, o LifecyclePlanOptions) error {
 	if err != nil {
 		return err
 	}
-	h.progress("planning commit " + project.Short(commit) + ", without Terraform roots and uncommitted changes")
-	set, err := planStacks(ctx, st, c, commit, t, h.progress)
+	h.out().progress("planning commit " + project.Short(commit) + ", without Terraform roots and uncommitted changes")
+	set, err := planStacks(ctx, st, c, commit, t, h.out().progress)
 	if set != nil {
 		for _, w := range slices.Concat(set.Warnings, report.Problems(set.Details())) {
-			h.warnf("%s", w)
+			h.out().warnf("%s", w)
 		}
 	}
 	switch {
 	case err != nil:
 		return refusedIsFailed(err)
 	case o.JSON:
-		return h.json(lifecycle.Of(o.Env, set.Document))
+		return h.out().json(lifecycle.Of(o.Env, set.Document))
 	}
 	for _, line := range changeLines(set.Document, o.Env) {
-		h.sayf("%s", line)
+		h.out().sayf("%s", line)
 	}
 	return nil
 }

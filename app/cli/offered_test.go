@@ -19,7 +19,7 @@ func TestTheTerminalShowsAllThatItOffers(t *testing.T) {
 		w := offertest.At(t, kind)
 		var out strings.Builder
 		h := &Host{Stdout: &out, Stderr: &out}
-		h.summary(outcome{report: w.Report, note: note.Input{Report: w.Report, Asked: w.Asked()}}, "out")
+		h.out().summary(outcome{report: w.Report, note: note.Input{Report: w.Report, Asked: w.Asked()}}, "out")
 		w.CheckOrigins(t, "an apply", out.String())
 
 		out.Reset()

@@ -17,11 +17,11 @@ const oidcRequest = "ACTIONS_ID_TOKEN_REQUEST_*"
 
 // azureNeedsOIDC reports whether Azure's providers can log in only with oidcRequest. Without
 // ARM_USE_OIDC that is a guess, since a root may set use_oidc itself.
-func (h *Host) azureNeedsOIDC() bool {
+func (proc process) azureNeedsOIDC() bool {
 	set := func(names ...string) bool {
-		return slices.ContainsFunc(names, func(name string) bool { return h.env(name) != "" })
+		return slices.ContainsFunc(names, func(name string) bool { return proc.env(name) != "" })
 	}
-	asked, err := strconv.ParseBool(h.env("ARM_USE_OIDC"))
+	asked, err := strconv.ParseBool(proc.env("ARM_USE_OIDC"))
 	if err != nil {
 		asked = set("ARM_CLIENT_ID") && !set("ARM_CLIENT_SECRET", "ARM_CLIENT_CERTIFICATE_PATH", "ARM_USE_MSI", "ARM_ACCESS_TOKEN")
 	}
@@ -30,15 +30,15 @@ func (h *Host) azureNeedsOIDC() bool {
 
 // credentials selects the variables that Terraform gets. The forge's and the runner's must be
 // named exactly, so that no wildcard passes a token by accident.
-func (h *Host) credentials(patterns []string) jobCredentials {
+func (proc process) credentials(patterns []string) jobCredentials {
 	if len(patterns) == 0 || slices.Contains(patterns, defaultVariables) {
 		patterns = slices.Concat(patterns, providerVariables())
-		if asked, _ := strconv.ParseBool(h.env("ARM_USE_OIDC")); asked && h.azureNeedsOIDC() {
+		if asked, _ := strconv.ParseBool(proc.env("ARM_USE_OIDC")); asked && proc.azureNeedsOIDC() {
 			patterns = append(patterns, oidcRequest)
 		}
 	}
 	var out jobCredentials
-	for _, pair := range h.Environ {
+	for _, pair := range proc.environ {
 		name, value, _ := strings.Cut(pair, "=")
 		exact := slices.Contains(patterns, name) && !config.Reserved(name)
 		// CI sets a missing secret to the empty string, which would override a provider's default.
@@ -51,16 +51,16 @@ func (h *Host) credentials(patterns []string) jobCredentials {
 }
 
 // variableWarnings names the variables that the user probably expects Terraform to get, and that it does not.
-func (h *Host) variableWarnings(patterns []string) []string {
+func (proc process) variableWarnings(patterns []string) []string {
 	expected := slices.Concat(patterns, []string{
 		"TF_VAR_*", "TF_TOKEN_*", "TF_CLOUD_*", "TF_ENCRYPTION", "TF_CLI_ARGS*", "TF_CLI_CONFIG_FILE", "TF_WORKSPACE",
 	})
-	if h.azureNeedsOIDC() {
+	if proc.azureNeedsOIDC() {
 		expected = append(expected, oidcRequest)
 	}
-	passed := h.credentials(patterns)
+	passed := proc.credentials(patterns)
 	var reserved, forge, unlisted, unset, tokens []string
-	for _, pair := range h.Environ {
+	for _, pair := range proc.environ {
 		switch name, value, _ := strings.Cut(pair, "="); {
 		case value == "" || !matchesAny(expected, name):
 		case slices.Contains(passed, pair):
@@ -76,7 +76,7 @@ func (h *Host) variableWarnings(patterns []string) []string {
 		}
 	}
 	for _, name := range patterns {
-		if name != defaultVariables && !strings.ContainsAny(name, "*?[") && h.env(name) == "" {
+		if name != defaultVariables && !strings.ContainsAny(name, "*?[") && proc.env(name) == "" {
 			unset = append(unset, name)
 		}
 	}

@@ -60,7 +60,7 @@ func PlanPull(ctx context.Context, h *Host, o PlanOptions) error {
 	plans, trust, err := planning.PlanPull(ctx, st, planning.PullInput{
 		Site: c.site, Head: head, BaseTip: baseTip, BaseBranch: where.branch, Number: o.PR,
 		Env: where.env, Member: where.member, RootOnly: where.member == "", Gate: o.Gate,
-		Dir: dir, Progress: h.progress,
+		Dir: dir, Progress: h.out().progress,
 	})
 	if err != nil {
 		return err
@@ -74,7 +74,7 @@ func PlanPull(ctx context.Context, h *Host, o PlanOptions) error {
 	if p.Report.Status == report.Planned {
 		approval, err := approving.PullApproval(ctx, st, c.site, p, pull)
 		if err != nil {
-			h.warnf("the approval cannot be read and is shown as pending: %v", err)
+			h.out().warnf("the approval cannot be read and is shown as pending: %v", err)
 		}
 		p.Report.SetApproval(approval)
 	}
@@ -93,13 +93,13 @@ func (h *Host) openToPlan(ctx context.Context, o PlanOptions) (c *checkout, pull
 	}
 	forge, repo, err := h.connect(ctx, &c.job)
 	if err != nil {
-		h.warnf("skipping the note and statuses: %v", err)
+		h.out().warnf("skipping the note and statuses: %v", err)
 		return c, without(errors.New("the review rule is on, but the forge could not be reached to read reviews; fix that and run this again")), nil
 	}
 	c.site.Forge, c.site.Repo = forge, repo
 	change, err := forge.Change(ctx, repo, o.PR)
 	if err != nil {
-		h.warnf("pull request #%d cannot be read: %v", o.PR, err)
+		h.out().warnf("pull request #%d cannot be read: %v", o.PR, err)
 		return c, without(fmt.Errorf("the review rule is on, but #%d could not be read; fix that and run this again", o.PR)), nil
 	}
 	return c, func() (engine.Change, error) { return change, nil }, nil

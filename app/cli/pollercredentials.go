@@ -14,14 +14,14 @@ func plainSettings() []string {
 // That includes one with --no-plan, which plans merged code before its gate opens.
 func (o CIServeOptions) checkPlanCredentials(h *Host) error {
 	if o.PlanCredentials != "" {
-		_, err := h.ownCredentials("--plan-credentials", o.PlanCredentials)
+		_, err := h.process().ownCredentials("--plan-credentials", o.PlanCredentials)
 		return err
 	}
 	if !o.ApplyOnMerge && !o.RerunFailed {
 		return nil
 	}
 	var names []string
-	for _, pair := range h.credentials(o.Run.PassEnv) {
+	for _, pair := range h.process().credentials(o.Run.PassEnv) {
 		name, _, _ := strings.Cut(pair, "=")
 		if !matchesAny(plainSettings(), name) {
 			names = append(names, name)

@@ -10,7 +10,7 @@ import (
 // poster returns the reconciler that writes a stage's note and status. Under ci serve, comments
 // can start plans and applies, and the note says so.
 func (h *Host) poster(where target, served, notIsolated bool) *reconciling.Reconciler {
-	job := h.reconcilerJob(where, "", false)
+	job := h.out().reconcilerJob(where, "", false)
 	job.Polled = served
 	r := h.reconciler(job)
 	r.NotIsolated = notIsolated

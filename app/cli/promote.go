@@ -76,7 +76,7 @@ func (h *Host) promote(ctx context.Context, o PromoteOptions) error {
 		return err
 	}
 	in := applying.PromoteInput{ApplyInput: applying.ApplyInput{
-		Site: c.site, DryRun: o.DryRun, Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, Progress: h.progress,
+		Site: c.site, DryRun: o.DryRun, Gate: o.Gate, WaveGate: o.WaveGate, Wave: o.Wave, Progress: h.out().progress,
 	}}
 	in.Head, err = c.resolve(ctx, "HEAD")
 	if err != nil {
@@ -152,22 +152,22 @@ func (c *checkout) onlyEnv(ctx context.Context, commit string) (string, error) {
 // finishPromote says how a promote ended and turns it into an exit code.
 func (h *Host) finishPromote(o PromoteOptions, a *applying.Apply, stopped error) error {
 	for _, w := range a.AllWarnings() {
-		h.warnf("%s", w)
+		h.out().warnf("%s", w)
 	}
 	if a.Release.AppliesOnMerge {
-		h.warnf("merges also apply to %s automatically", a.Report.Env)
+		h.out().warnf("merges also apply to %s automatically", a.Report.Env)
 	}
 	release := releaseOf(a)
 	if a.Set == nil || o.DryRun || a.PastLastWave() {
 		if a.Report.Message != "" {
-			h.progress(a.Report.Message)
+			h.out().progress(a.Report.Message)
 		}
 		if stopped == nil && o.JSON {
-			return h.compact(release)
+			return h.out().compact(release)
 		}
-		return errors.Join(stopped, h.keepRelease(o, a))
+		return errors.Join(stopped, h.process().keepRelease(o, a))
 	}
-	if err := h.keepRelease(o, a); err != nil {
+	if err := h.process().keepRelease(o, a); err != nil {
 		return errors.Join(stopped, err)
 	}
 	if halted := a.Passes().Halted(); stopped == nil && (halted != "" || a.Report.Refusal == report.NotGreen) {
@@ -189,13 +189,13 @@ func (h *Host) finishPromote(o PromoteOptions, a *applying.Apply, stopped error)
 	}
 	for _, r := range e.out.Results {
 		if r.Waits != "" {
-			h.progress(r.Component + " waits: " + r.Waits)
+			h.out().progress(r.Component + " waits: " + r.Waits)
 		}
 	}
 	if len(e.waits) == 0 && a.Report.Message != "" {
-		h.progress(a.Report.Message)
+		h.out().progress(a.Report.Message)
 	}
-	h.sayGroups(a.Report.Groups, a.Report.Fallbacks)
+	h.out().sayGroups(a.Report.Groups, a.Report.Fallbacks)
 	err = h.finishDeploy(e)
 	switch {
 	case stopped == nil && a.WaveEnded():
@@ -203,7 +203,7 @@ func (h *Host) finishPromote(o PromoteOptions, a *applying.Apply, stopped error)
 	case stopped == nil && e.out.Status == fanout.Fail && a.Report.ExitCode() == Refused:
 		return &ExitError{Code: Refused} // what failed found its target moved
 	case e.out.Status == fanout.Gated:
-		h.progress("to resume, get the missing approvals and run the same promote again")
+		h.out().progress("to resume, get the missing approvals and run the same promote again")
 	}
 	return err
 }
@@ -230,18 +230,18 @@ func plansDir(output string, a *applying.Apply, g applying.Shut) string {
 
 // keepRelease leaves the plans of the release, and those of each round and wave that
 // waits.
-func (h *Host) keepRelease(o PromoteOptions, a *applying.Apply) error {
+func (proc process) keepRelease(o PromoteOptions, a *applying.Apply) error {
 	if a.Set == nil || len(a.Set.Members) == 0 {
 		return nil
 	}
-	if err := h.keepWaiting(o.Output, a.Set.Document, a.Set.Shown()); err != nil {
+	if err := proc.keepWaiting(o.Output, a.Set.Document, a.Set.Shown()); err != nil {
 		return err
 	}
 	for _, g := range a.ShutGates() {
 		if g.Set == nil {
 			continue
 		}
-		if err := h.keepWaiting(plansDir(o.Output, a, g), g.Set.Document, g.Set.Shown()); err != nil {
+		if err := proc.keepWaiting(plansDir(o.Output, a, g), g.Set.Document, g.Set.Shown()); err != nil {
 			return err
 		}
 	}
@@ -250,14 +250,14 @@ func (h *Host) keepRelease(o PromoteOptions, a *applying.Apply) error {
 
 // sayGroups says what was deployed together, how each member of it ended, and what could
 // not be.
-func (h *Host) sayGroups(groups []report.Group, fallbacks []report.Fallback) {
+func (term printer) sayGroups(groups []report.Group, fallbacks []report.Fallback) {
 	for _, g := range groups {
-		h.progress(fmt.Sprintf("group %s, wave %d: %s, plan %s", g.Group, g.Wave, strings.Join(g.Members, ", "), g.Digest))
+		term.progress(fmt.Sprintf("group %s, wave %d: %s, plan %s", g.Group, g.Wave, strings.Join(g.Members, ", "), g.Digest))
 		for _, m := range g.Outcome {
-			h.progress("  " + m.Member + ": " + string(m.Status))
+			term.progress("  " + m.Member + ": " + string(m.Status))
 		}
 	}
 	for _, f := range fallbacks {
-		h.progress(fmt.Sprintf("%s is in no group (%s): %s", f.Component, f.Kind, f.Reason))
+		term.progress(fmt.Sprintf("%s is in no group (%s): %s", f.Component, f.Kind, f.Reason))
 	}
 }

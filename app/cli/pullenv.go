@@ -62,7 +62,7 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 	if err != nil {
 		return err
 	}
-	in := deploying.PullEnvInput{Site: c.site, Number: o.PR, Progress: h.progress}
+	in := deploying.PullEnvInput{Site: c.site, Number: o.PR, Progress: h.out().progress}
 	rev := "HEAD"
 	if o.Destroy {
 		in.BaseTip, err = c.resolve(ctx, cmp.Or(o.Base, "HEAD"))
@@ -87,7 +87,7 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 	if err != nil {
 		return err
 	}
-	credentials, err := h.ownCredentials("--credentials", o.Credentials)
+	credentials, err := h.process().ownCredentials("--credentials", o.Credentials)
 	if err != nil {
 		return err
 	}
@@ -105,11 +105,11 @@ func (h *Host) pullEnv(ctx context.Context, o PullEnvOptions) error {
 	defer f.wait()
 	in.Follow = f.deployed
 	if o.ProgressJSON {
-		in.Progress = h.onlyWarnings
+		in.Progress = h.out().onlyWarnings
 	}
 	if o.Destroy {
 		end, err := deploying.DestroyPullEnv(ctx, st, in)
-		return h.finishPullEnvEnd(o, end, err)
+		return h.out().finishPullEnvEnd(o, end, err)
 	}
 	return h.applyPullEnv(ctx, o, st, in)
 }
@@ -150,11 +150,11 @@ func (c *checkout) memberAt(ctx context.Context, rev, flag string) (string, erro
 
 // ownCredentials reads the credentials of an environment from a file; without one
 // there are none.
-func (h *Host) ownCredentials(flag, file string) (jobCredentials, error) {
+func (proc process) ownCredentials(flag, file string) (jobCredentials, error) {
 	if file == "" {
 		return nil, nil
 	}
-	text, err := os.ReadFile(h.path(file))
+	text, err := os.ReadFile(proc.path(file))
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", flag, err)
 	}
@@ -180,7 +180,7 @@ func (h *Host) applyPullEnv(ctx context.Context, o PullEnvOptions, st *stage.Sta
 	if err != nil {
 		return err
 	}
-	r, err := h.newRollOut(ctx, d, o.DeployResumeOptions)
+	r, err := h.process().newRollOut(ctx, d, o.DeployResumeOptions)
 	if err != nil {
 		return err
 	}
@@ -194,33 +194,33 @@ func (h *Host) applyPullEnv(ctx context.Context, o PullEnvOptions, st *stage.Sta
 	if err := r.plan(ctx, h, selection); err != nil {
 		return err
 	}
-	h.progress(fmt.Sprintf("%s: %d components", pullenv.Name(o.PR), len(selection.Order())))
+	h.out().progress(fmt.Sprintf("%s: %d components", pullenv.Name(o.PR), len(selection.Order())))
 	for i, wave := range selection.Waves {
-		h.progress(fmt.Sprintf("  wave %d: %s", i+1, strings.Join(wave, ", ")))
+		h.out().progress(fmt.Sprintf("  wave %d: %s", i+1, strings.Join(wave, ", ")))
 	}
 	return h.finishDeploy(r.execute(ctx, h, DeployOptions{JSON: o.JSON}, pullenv.Name(o.PR)))
 }
 
 // finishPullEnvEnd says what is gone and what is not.
-func (h *Host) finishPullEnvEnd(o PullEnvOptions, end deploying.PullEnvEnd, failure error) error {
+func (term printer) finishPullEnvEnd(o PullEnvOptions, end deploying.PullEnvEnd, failure error) error {
 	for _, name := range end.Destroyed {
-		h.progress(name + ": destroyed")
+		term.progress(name + ": destroyed")
 	}
 	for _, f := range end.Failed {
-		h.progress(fmt.Sprintf("%s: still there: %s", f.Component, f.Error))
+		term.progress(fmt.Sprintf("%s: still there: %s", f.Component, f.Error))
 	}
 	for _, name := range end.Blocked {
-		h.progress(name + ": not destroyed, because a dependent still exists")
+		term.progress(name + ": not destroyed, because a dependent still exists")
 	}
 	switch left := end.Left(); {
 	case failure != nil:
 	case len(left) == 0:
-		h.progress(end.Env + " is destroyed")
+		term.progress(end.Env + " is destroyed")
 	default:
-		h.progress(fmt.Sprintf("%s is not fully destroyed (remaining: %s); fix the errors above and run this again", end.Env, strings.Join(left, ", ")))
+		term.progress(fmt.Sprintf("%s is not fully destroyed (remaining: %s); fix the errors above and run this again", end.Env, strings.Join(left, ", ")))
 	}
 	if o.JSON {
-		if err := h.compact(end); err != nil {
+		if err := term.compact(end); err != nil {
 			return errors.Join(failure, err)
 		}
 	}

@@ -78,7 +78,7 @@ func TestCredentialsOfAnEnvironmentAreWhatItsFileSays(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(dir, "own"), []byte(tc.text), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		got, err := (&Host{Dir: dir, Environ: []string{"AWS_ACCESS_KEY_ID=of-production"}}).ownCredentials("--credentials", "own")
+		got, err := (&Host{Dir: dir, Environ: []string{"AWS_ACCESS_KEY_ID=of-production"}}).process().ownCredentials("--credentials", "own")
 		if tc.err == "" && err != nil || tc.err != "" && (err == nil || !strings.Contains(err.Error(), tc.err) || strings.Contains(err.Error(), "hunter2")) {
 			t.Errorf("%s: %v, want %q", name, err, tc.err)
 		}

@@ -22,7 +22,7 @@ type pushApp struct {
 
 // pushToken returns nil if no app is configured. Git calls the result for one push at a time.
 func (h *Host) pushToken(j job) func(context.Context) (string, error) {
-	if h.env("CHANT_PUSH_APP_ID") == "" && h.env("CHANT_PUSH_APP_KEY") == "" {
+	if h.process().env("CHANT_PUSH_APP_ID") == "" && h.process().env("CHANT_PUSH_APP_KEY") == "" {
 		return nil
 	}
 	app := &pushApp{host: h, job: j}
@@ -37,8 +37,8 @@ func (h *Host) pushToken(j job) func(context.Context) (string, error) {
 }
 
 func (a *pushApp) connect(ctx context.Context) error {
-	key := a.host.env("CHANT_PUSH_APP_KEY")
-	id, err := strconv.ParseInt(a.host.env("CHANT_PUSH_APP_ID"), 10, 64)
+	key := a.host.process().env("CHANT_PUSH_APP_KEY")
+	id, err := strconv.ParseInt(a.host.process().env("CHANT_PUSH_APP_ID"), 10, 64)
 	switch {
 	case a.job.repo.Instance.Kind != engine.GitHub:
 		return errors.New("only GitHub has apps; unset CHANT_PUSH_APP_ID and CHANT_PUSH_APP_KEY")
@@ -63,11 +63,11 @@ func (a *pushApp) connect(ctx context.Context) error {
 }
 
 // withRulesetHint adds the next step to a push that a GitHub ruleset rejected.
-func (h *Host) withRulesetHint(err error) error {
+func (proc process) withRulesetHint(err error) error {
 	switch {
 	case err == nil || !strings.Contains(err.Error(), "repository rule violations"):
 		return err
-	case h.env("CHANT_PUSH_APP_ID") != "":
+	case proc.env("CHANT_PUSH_APP_ID") != "":
 		return fmt.Errorf("%w; add the app of CHANT_PUSH_APP_ID to the ruleset's bypass list", err)
 	}
 	return fmt.Errorf("%w; set CHANT_PUSH_APP_ID and CHANT_PUSH_APP_KEY to an app in the ruleset's bypass list (see docs/guides/pipelines.md)", err)

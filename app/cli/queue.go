@@ -18,7 +18,7 @@ type QueueOptions struct {
 // JobQueue passes the plan status of a merge queue's commit. A queue admits only pull requests whose
 // own statuses pass, and a plan of its commit would include the requests ahead.
 func JobQueue(ctx context.Context, h *Host, o QueueOptions) error {
-	o.Forge = h.jobForge(o.Forge)
+	o.Forge = h.process().jobForge(o.Forge)
 	if o.Forge == "" {
 		return Misuse("the status is set on the forge: add --forge, and set CHANT_FORGE_TOKEN")
 	}
@@ -34,14 +34,14 @@ func JobQueue(ctx context.Context, h *Host, o QueueOptions) error {
 	if err != nil {
 		return err
 	}
-	return h.reconciler(h.reconcilerJob(where, "", false)).MergeQueue(ctx, c.site, commit)
+	return h.reconciler(h.out().reconcilerJob(where, "", false)).MergeQueue(ctx, c.site, commit)
 }
 
 // passTrain replaces the plan in a GitLab merge train. A train waits for the job and not for the status.
 func (h *Host) passTrain(ctx context.Context, o PlanOptions) error {
 	err := JobQueue(ctx, h, QueueOptions{Commit: cmp.Or(o.Head, "HEAD"), Env: o.Env, Branch: o.Branch, Member: o.Member, Forge: o.Forge})
 	if err != nil {
-		h.warnf("a merge train is not planned, and its status was not set: %v", err)
+		h.out().warnf("a merge train is not planned, and its status was not set: %v", err)
 	}
 	return nil
 }

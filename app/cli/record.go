@@ -45,7 +45,7 @@ func Record(ctx context.Context, h *Host, o RecordOptions) error {
 	since, err := c.commitBefore(ctx, o.Base)
 	if errors.Is(err, git.ErrUnknownRevision) {
 		// The branch was pushed over: what it was is gone, and starts nothing.
-		h.warnf("--base: %v", err)
+		h.out().warnf("--base: %v", err)
 	} else if err != nil {
 		return err
 	}
@@ -55,27 +55,27 @@ func Record(ctx context.Context, h *Host, o RecordOptions) error {
 	}
 	written, err := recording.Record(ctx, st, recording.RecordInput{
 		Site: c.site, Branch: where.branch, Tip: tip, Plans: recording.NoPlans{},
-		Env: where.env, Gate: o.Gate, Since: since, Comments: cijob.StageComments{}, Progress: h.progress,
+		Env: where.env, Gate: o.Gate, Since: since, Comments: cijob.StageComments{}, Progress: h.out().progress,
 		RequireReview: o.RequireReview, Member: where.member, OnlyMember: o.OnlyProject, LastTry: o.lastTry,
 	})
 	if c.site.Forge == nil && len(written) > 0 {
-		h.warnf("no forge was given, so merges cannot be matched to pull requests and no approval counts for them; for later merges, add --forge and set CHANT_FORGE_TOKEN")
+		h.out().warnf("no forge was given, so merges cannot be matched to pull requests and no approval counts for them; for later merges, add --forge and set CHANT_FORGE_TOKEN")
 	}
-	if printed := h.printRecords(o.JSON, written); printed != nil && err == nil {
+	if printed := h.out().printRecords(o.JSON, written); printed != nil && err == nil {
 		return printed
 	}
 	if err == nil && len(written) == 0 && !o.JSON {
-		h.progress("every merge is already recorded")
+		h.out().progress("every merge is already recorded")
 	}
 	return err
 }
 
-func (h *Host) printRecords(asJSON bool, written []record.Merge) error {
+func (term printer) printRecords(asJSON bool, written []record.Merge) error {
 	if asJSON {
 		if written == nil {
 			written = []record.Merge{}
 		}
-		return h.json(written)
+		return term.json(written)
 	}
 	for _, m := range written {
 		by := "no pull request"
@@ -86,7 +86,7 @@ func (h *Host) printRecords(asJSON bool, written []record.Merge) error {
 		if m.Member != "" {
 			project = " in " + m.Member
 		}
-		h.sayf("recorded %s in %s%s: %s, merged by %s, %s", m.Commit, m.Env, project, m.Status, by, m.Approval.Status)
+		term.sayf("recorded %s in %s%s: %s, merged by %s, %s", m.Commit, m.Env, project, m.Status, by, m.Approval.Status)
 	}
 	return nil
 }

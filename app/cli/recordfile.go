@@ -15,15 +15,15 @@ type recordFile struct {
 	purpose    string
 }
 
-func (h *Host) recordFile(ctx context.Context, name, keySource, purpose string) (recordFile, error) {
+func (proc process) recordFile(ctx context.Context, name, keySource, purpose string) (recordFile, error) {
 	if name == "" {
 		return recordFile{}, nil
 	}
-	f := recordFile{name: name, path: h.path(name), purpose: purpose}
+	f := recordFile{name: name, path: proc.path(name), purpose: purpose}
 	if keySource == "" {
 		return f, nil
 	}
-	key, err := sealed.Source{Ref: keySource, Dir: h.Dir, Environ: h.Environ}.Key(ctx)
+	key, err := sealed.Source{Ref: keySource, Dir: proc.dir, Environ: proc.environ}.Key(ctx)
 	if err != nil {
 		return f, Misuse("--resume needs a key to encrypt its record (--resume-key): %w", err)
 	}

@@ -40,7 +40,7 @@ func RedactLedger(ctx context.Context, h *Host, o RedactOptions) error {
 	if err != nil {
 		return Misuse("%v", err)
 	}
-	in.By, err = h.account(c.job, o.Approver)
+	in.By, err = h.process().account(c.job, o.Approver)
 	if err != nil && !o.DryRun { // which stores no account
 		return err
 	}
@@ -56,18 +56,18 @@ func RedactLedger(ctx context.Context, h *Host, o RedactOptions) error {
 		return &ExitError{Code: Failed, Err: err}
 	}
 	for _, file := range result.Record.Files {
-		h.sayf("%s", file)
+		h.out().sayf("%s", file)
 	}
 	where := fmt.Sprintf("files %d, commit messages and names %d", len(result.Record.Files), result.Texts)
 	switch {
 	case o.DryRun:
-		h.sayf("found: %s", where)
+		h.out().sayf("found: %s", where)
 		return nil
 	case !result.Found():
 		return &ExitError{Code: Failed, Err: fmt.Errorf("%s has none of the values, so nothing was changed; compare them with the ledger's files", ledger.Branch)}
 	}
-	h.sayf("redacted: %s", where)
-	h.sayf("run chant ledger accept for every server, poller and other clone; until then they approve and apply nothing")
+	h.out().sayf("redacted: %s", where)
+	h.out().sayf("run chant ledger accept for every server, poller and other clone; until then they approve and apply nothing")
 	return AcceptLedger(ctx, h)
 }
 
@@ -78,7 +78,7 @@ func printPurged(h *Host, p ledger.Purged) error {
 			"then run git reflog expire --expire=now --all and git gc --prune=now", strings.Join(p.Holders, ", "))}
 	}
 	if p.Done {
-		h.sayf("deleted this clone's history from before the redaction")
+		h.out().sayf("deleted this clone's history from before the redaction")
 	}
 	return nil
 }

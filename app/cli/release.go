@@ -42,9 +42,9 @@ func Release(ctx context.Context, h *Host, o ReleaseOptions) error {
 		return err
 	}
 	if o.JSON {
-		return h.compact(r)
+		return h.out().compact(r)
 	}
-	h.sayf("recorded: %s %s in %s, built from %s, run %s by %s", r.Component, r.Digest, r.Env, r.GitSHA, r.RunID, r.Actor)
+	h.out().sayf("recorded: %s %s in %s, built from %s, run %s by %s", r.Component, r.Digest, r.Env, r.GitSHA, r.RunID, r.Actor)
 	return nil
 }
 
@@ -101,12 +101,12 @@ func (h *Host) releaseOf(ctx context.Context, c *checkout, o ReleaseOptions) (re
 		return r, fmt.Errorf("--git-sha: %w", err)
 	}
 	if r.Actor == "" {
-		r.Actor, err = h.person(c.job)
+		r.Actor, err = h.process().person(c.job)
 		if err != nil {
 			return r, errors.New("cannot determine who deployed it: pass --actor, such as github:alice, or set GITHUB_ACTOR")
 		}
 	}
-	for _, id := range []string{h.env("GITHUB_RUN_ID"), h.env("CI_PIPELINE_ID"), fmt.Sprintf("release-%d", h.Now().UnixMilli())} {
+	for _, id := range []string{h.process().env("GITHUB_RUN_ID"), h.process().env("CI_PIPELINE_ID"), fmt.Sprintf("release-%d", h.Now().UnixMilli())} {
 		if r.RunID == "" {
 			r.RunID = id
 		}
@@ -144,7 +144,7 @@ func ReleaseStatus(ctx context.Context, h *Host, o ReleaseStatusOptions) error {
 		return err
 	}
 	if skipped > 0 {
-		h.warnf("skipped %d unreadable release records of %s", skipped, o.Env)
+		h.out().warnf("skipped %d unreadable release records of %s", skipped, o.Env)
 	}
 	latest := record.LatestReleases(records)
 	list := make([]record.Release, 0, len(latest))
@@ -152,16 +152,16 @@ func ReleaseStatus(ctx context.Context, h *Host, o ReleaseStatusOptions) error {
 		list = append(list, latest[name])
 	}
 	if o.JSON {
-		return h.compact(struct {
+		return h.out().compact(struct {
 			Env        string           `json:"env"`
 			Components []record.Release `json:"components"`
 		}{o.Env, list})
 	}
 	for _, r := range list {
-		h.sayf("%s %s, since %s, built from %s, run %s by %s", r.Component, r.Digest, r.Timestamp, r.GitSHA, r.RunID, r.Actor)
+		h.out().sayf("%s %s, since %s, built from %s, run %s by %s", r.Component, r.Digest, r.Timestamp, r.GitSHA, r.RunID, r.Actor)
 	}
 	if len(list) == 0 {
-		h.progress("nothing is recorded as released to " + o.Env)
+		h.out().progress("nothing is recorded as released to " + o.Env)
 	}
 	return nil
 }

@@ -32,10 +32,10 @@ func (h *Host) repair(ctx context.Context, c *checkout, st *stage.Stage, in appl
 		if remove(); err != nil || result == nil {
 			return codes, err
 		}
-		h.progress(strings.TrimSpace(fmt.Sprintf("%s: %s; see #%d\n%s", result.Describe(strconv.Quote), result.Status, result.PR, result.Problem)))
+		h.out().progress(strings.TrimSpace(fmt.Sprintf("%s: %s; see #%d\n%s", result.Describe(strconv.Quote), result.Status, result.PR, result.Problem)))
 		codes = append(codes, map[record.RepairStatus]int{record.RepairFailed: Failed, record.RepairWaiting: Refused}[result.Status])
 		if err := r.PublishRepair(ctx, c.site, in.Member, c.job.url, *result); err != nil {
-			h.warnf("the result was not posted: %v", err)
+			h.out().warnf("the result was not posted: %v", err)
 		}
 	}
 	return codes, nil

@@ -33,7 +33,7 @@ const jobRecord = ".chant/pr-resume/pr-apply.json"
 
 // inJob gives a job that has a key the place of its record.
 func (o ResumeOptions) inJob(h *Host) ResumeOptions {
-	if o.Resume == "" && (o.ResumeKey != "" || h.env(resumeKey) != "") {
+	if o.Resume == "" && (o.ResumeKey != "" || h.process().env(resumeKey) != "") {
 		o.Resume = jobRecord
 	}
 	return o
@@ -46,7 +46,7 @@ func (o ResumeOptions) ofPromote(h *Host, c *checkout, output string) (ResumeOpt
 		return o, nil
 	}
 	o.Resume = filepath.Join(output, "promote.json")
-	if o.ResumeKey != "" || h.env(resumeKey) != "" {
+	if o.ResumeKey != "" || h.process().env(resumeKey) != "" {
 		return o, nil
 	}
 	path := filepath.Join(c.state, "resume.key")
@@ -74,7 +74,7 @@ type keptRecord struct {
 // and is warned of; that its file can't be reached is an error, since how far this
 // apply comes could not be written either.
 func (h *Host) keepRecord(ctx context.Context, o ResumeOptions, of string) (*keptRecord, error) {
-	file, err := h.recordFile(ctx, o.Resume, cmp.Or(o.ResumeKey, "env:"+resumeKey), of)
+	file, err := h.process().recordFile(ctx, o.Resume, cmp.Or(o.ResumeKey, "env:"+resumeKey), of)
 	if err != nil {
 		return nil, err
 	}
@@ -85,14 +85,14 @@ func (h *Host) keepRecord(ctx context.Context, o ResumeOptions, of string) (*kep
 	case errors.Is(err, os.ErrNotExist):
 		return kept, nil
 	case isBroken:
-		h.warnf("the resume record is not used: %s. Everything is planned and checked again", broken)
+		h.out().warnf("the resume record is not used: %s. Everything is planned and checked again", broken)
 		return kept, nil
 	case err != nil:
 		return nil, err
 	}
 	r, err := resume.Parse(text)
 	if err != nil {
-		h.warnf("the resume record is not used: %s: %v. Everything is planned and checked again", o.Resume, err)
+		h.out().warnf("the resume record is not used: %s: %v. Everything is planned and checked again", o.Resume, err)
 		return kept, nil
 	}
 	kept.record = &r

@@ -23,7 +23,7 @@ func Revoke(ctx context.Context, h *Host, o RevokeOptions) error {
 	if err := checkForge(o.Forge); err != nil {
 		return err
 	}
-	act, err := h.act(o.ActOptions, o.Env, o.Forge)
+	act, err := h.process().act(o.ActOptions, o.Env, o.Forge)
 	if err != nil {
 		return err
 	}
@@ -46,7 +46,7 @@ func Revoke(ctx context.Context, h *Host, o RevokeOptions) error {
 		if err != nil {
 			return err
 		}
-		h.sayf("revoked every approval of %s %s in %s by %s", act.Op, act.Gate, cmp.Or(act.Env, "every environment"), act.By)
+		h.out().sayf("revoked every approval of %s %s in %s by %s", act.Op, act.Gate, cmp.Or(act.Env, "every environment"), act.By)
 		h.pushed(written, c)
 	}
 	return nil

@@ -21,12 +21,12 @@ type rollOut struct {
 }
 
 // newRollOut reads the resume record, if there is one.
-func (h *Host) newRollOut(ctx context.Context, d *deploying.Deployment, o DeployResumeOptions) (r *rollOut, err error) {
+func (proc process) newRollOut(ctx context.Context, d *deploying.Deployment, o DeployResumeOptions) (r *rollOut, err error) {
 	r = &rollOut{deployment: d}
 	if o.Resume == "" && o.ResumeKey != "" {
 		return nil, Misuse("--resume-key has no effect without --resume")
 	}
-	r.record, err = h.recordFile(ctx, o.Resume, o.ResumeKey, deployRecord)
+	r.record, err = proc.recordFile(ctx, o.Resume, o.ResumeKey, deployRecord)
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +48,7 @@ func (h *Host) newRollOut(ctx context.Context, d *deploying.Deployment, o Deploy
 // plan decides which of the selected components run.
 func (r *rollOut) plan(ctx context.Context, h *Host, selection graph.Selection) (err error) {
 	for _, unit := range selection.Unclaimed {
-		h.warnf("%s changed and no component claims it", unit)
+		h.out().warnf("%s changed and no component claims it", unit)
 	}
 	if err := r.deployment.Runnable(selection.Order()); err != nil {
 		return err
@@ -64,10 +64,10 @@ func (r *rollOut) plan(ctx context.Context, h *Host, selection graph.Selection) 
 	var same bool
 	r.Run, same = fanout.NewRun(plan, r.earlier)
 	if !same {
-		h.warnf("%s is the record of another run and is ignored: everything runs", r.record.name)
+		h.out().warnf("%s is the record of another run and is ignored: everything runs", r.record.name)
 	}
 	if len(r.Run.Earlier) > 0 {
-		h.progress("completed by an earlier run: " + strings.Join(r.Run.Earlier, ", "))
+		h.out().progress("completed by an earlier run: " + strings.Join(r.Run.Earlier, ", "))
 	}
 	return nil
 }

@@ -76,7 +76,7 @@ func Roots(ctx context.Context, h *Host, o RootsOptions) error {
 		return err
 	}
 	defer remove()
-	l := &rootsListing{RootsOptions: o, stage: h.newStage(), in: planning.PlanInput{Site: c.site, RunDir: dir, Progress: h.progress}}
+	l := &rootsListing{RootsOptions: o, stage: h.newStage(), in: planning.PlanInput{Site: c.site, RunDir: dir, Progress: h.out().progress}}
 	l.rootsResult = rootsResult{Roots: []listedRoot{}, Undeclared: []string{}, Warnings: []string{}, Errors: []string{}}
 	if o.Check {
 		l.stage, _, err = h.stage(ctx, c, o.Run, defaultEnv)
@@ -97,7 +97,7 @@ func Roots(ctx context.Context, h *Host, o RootsOptions) error {
 	checkout, release, err := repository.Borrow(ctx, c.site, l.in.Head, filepath.Join(dir, "tree"))
 	if err != nil {
 		for _, warning := range l.Warnings { // a root may be in a missing submodule
-			h.warnf("%s", warning)
+			h.out().warnf("%s", warning)
 		}
 		return err
 	}
@@ -114,7 +114,7 @@ func Roots(ctx context.Context, h *Host, o RootsOptions) error {
 	if err := l.list(ctx); err != nil {
 		return err
 	}
-	return h.printRoots(l.rootsResult, o)
+	return h.out().printRoots(l.rootsResult, o)
 }
 
 func (l *rootsListing) warn(warning string) { l.Warnings = lists.Union(l.Warnings, []string{warning}) }

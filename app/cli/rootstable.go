@@ -8,12 +8,12 @@ import (
 	"text/tabwriter"
 )
 
-func (h *Host) printRoots(r rootsResult, o RootsOptions) (err error) {
+func (term printer) printRoots(r rootsResult, o RootsOptions) (err error) {
 	if len(r.Errors) > 0 {
 		err = &ExitError{Code: Failed}
 	}
 	if o.JSON {
-		return cmp.Or(h.json(r), err)
+		return cmp.Or(term.json(r), err)
 	}
 	var table strings.Builder
 	w := tabwriter.NewWriter(&table, 0, 0, 2, ' ', 0)
@@ -24,18 +24,18 @@ func (h *Host) printRoots(r rootsResult, o RootsOptions) (err error) {
 	_ = w.Flush()
 	for line := range strings.Lines(table.String()) {
 		if len(r.Roots) > 0 {
-			h.sayf("%s", strings.TrimRight(line, " \n"))
+			term.sayf("%s", strings.TrimRight(line, " \n"))
 		}
 	}
-	h.sayf("Roots: %d", len(r.Roots))
+	term.sayf("Roots: %d", len(r.Roots))
 	if len(r.Undeclared) > 0 {
-		h.warnf("these directories have a backend or a unit, and are neither roots nor in terraform.exclude: %s", strings.Join(r.Undeclared, ", "))
+		term.warnf("these directories have a backend or a unit, and are neither roots nor in terraform.exclude: %s", strings.Join(r.Undeclared, ", "))
 	}
 	for _, warning := range r.Warnings {
-		h.warnf("%s", warning)
+		term.warnf("%s", warning)
 	}
 	for _, problem := range r.Errors {
-		h.progress("error: " + problem)
+		term.progress("error: " + problem)
 	}
 	return err
 }

@@ -19,7 +19,7 @@ func gateDir(output, gate string) string   { return filepath.Join(output, "gate-
 func waveDir(output string, k int) string  { return filepath.Join(output, fmt.Sprintf("wave-%d", k)) }
 
 // keepPass writes the plans at the closed gates after the main one; those of a wave also at the top level.
-func (h *Host) keepPass(output string, a *applying.Apply) error {
+func (proc process) keepPass(output string, a *applying.Apply) error {
 	for _, g := range applying.ClosedGates(a) {
 		var dir string
 		switch g.Kind {
@@ -32,13 +32,13 @@ func (h *Host) keepPass(output string, a *applying.Apply) error {
 		default:
 			dir = gateDir(output, g.Name)
 		}
-		if err := h.keepWaiting(dir, g.Plan.Document, g.Plan.Shown()); err != nil {
+		if err := proc.keepWaiting(dir, g.Plan.Document, g.Plan.Shown()); err != nil {
 			return err
 		}
 		if g.Kind != applygates.Wave {
 			continue
 		}
-		name := filepath.Join(h.path(output), fmt.Sprintf("change-set-wave-%d.json", g.Number))
+		name := filepath.Join(proc.path(output), fmt.Sprintf("change-set-wave-%d.json", g.Number))
 		if err := os.WriteFile(name, g.Plan.Document.JSON(), 0o644); err != nil { //nolint:gosec // an artifact
 			return fmt.Errorf("writing the plan of a wave: %w", err)
 		}
@@ -48,22 +48,22 @@ func (h *Host) keepPass(output string, a *applying.Apply) error {
 
 // passes prints which rounds and waves an apply came to, and what opens the one that
 // waits, unless nothing does, which the report's message says.
-func (h *Host) passes(r report.Report, dir string, ask note.Ask, asked []note.Asked) {
+func (term printer) passes(r report.Report, dir string, ask note.Ask, asked []note.Asked) {
 	for _, round := range r.Rounds {
-		h.sayf("%s, %s:", round.Name(), round.Status)
+		term.sayf("%s, %s:", round.Name(), round.Status)
 		from := roundDir(dir, round.Round)
 		if round.Component != "" || round.Roots {
 			from = gateDir(dir, round.Gate)
 		}
 		for _, m := range round.Members {
-			h.sayf("  %s", m.Member)
+			term.sayf("  %s", m.Member)
 			for _, read := range m.Reads {
-				h.sayf("    reads %s.%s: planned with %s, now %s", read.From, read.Output, read.Planned, read.Now)
+				term.sayf("    reads %s.%s: planned with %s, now %s", read.From, read.Output, read.Planned, read.Now)
 			}
-			h.printChanges(planAt(asked, round.Gate, round.Status), m.Member, "    ")
+			term.printChanges(planAt(asked, round.Gate, round.Status), m.Member, "    ")
 		}
 		if o, known := offerAt(asked, changeLine(round.Line(), from, ask.SignFlags)); known && round.Status == report.WaveWaiting && len(ask.Unenforced) == 0 {
-			h.sayOffer("  ", toApprove, o)
+			term.sayOffer("  ", toApprove, o)
 		}
 	}
 	for _, w := range r.Waves {
@@ -71,14 +71,14 @@ func (h *Host) passes(r report.Report, dir string, ask note.Ask, asked []note.As
 		if w.Via != "" {
 			under = ", under the " + string(w.Via)
 		}
-		h.sayf("wave %d, %s%s", w.Wave, w.Status, under)
+		term.sayf("wave %d, %s%s", w.Wave, w.Status, under)
 		plan := planAt(asked, w.Gate, w.Status)
 		for _, m := range plan.ChangeSet.Members {
-			h.sayf("  %s", m.Member)
-			h.printChanges(plan, m.Member, "    ")
+			term.sayf("  %s", m.Member)
+			term.printChanges(plan, m.Member, "    ")
 		}
 		if o, known := offerAt(asked, changeLine(w.Line(), waveDir(dir, w.Wave), ask.SignFlags)); known && w.Status == report.WaveWaiting && len(ask.Unenforced) == 0 {
-			h.sayOffer("  ", toApprove, o)
+			term.sayOffer("  ", toApprove, o)
 		}
 	}
 }

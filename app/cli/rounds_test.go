@@ -27,7 +27,7 @@ func TestTheDigestLineIsThatOfTheApproveLine(t *testing.T) {
 	} {
 		var out bytes.Buffer
 		c.r.Stage, c.r.Digest = report.Apply, main
-		(&Host{Stdout: &out}).summary(outcome{report: c.r}, "dir")
+		(&Host{Stdout: &out}).out().summary(outcome{report: c.r}, "dir")
 		if strings.Count(out.String(), "digest ") != 1 || !strings.Contains(out.String(), "\ndigest "+c.want.String()+"\n") {
 			t.Errorf("%s:\n%s", name, &out)
 		}

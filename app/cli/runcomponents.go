@@ -54,7 +54,7 @@ func (h *Host) runComponents(ctx context.Context, o RunOfOptions) error {
 	if err != nil {
 		return err
 	}
-	r, err := h.newRollOut(ctx, d.Deployment, o.DeployResumeOptions)
+	r, err := h.process().newRollOut(ctx, d.Deployment, o.DeployResumeOptions)
 	if err == nil {
 		err = r.plan(ctx, h, selection)
 	}

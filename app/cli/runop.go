@@ -58,7 +58,7 @@ func (h *Host) runOp(ctx context.Context, name string, o RunOfOptions) error {
 		return err
 	}
 	defer d.remove()
-	progress := h.progress
+	progress := h.out().progress
 	if o.ProgressJSON {
 		progress = func(string) {}
 	}
@@ -99,16 +99,16 @@ func (h *Host) finishOp(result opResult, out deploying.OpResult, o RunOfOptions,
 		result.ChangeSets[id] = doc.JSON()
 	}
 	if len(out.Applied) > 0 {
-		h.progress("applied: " + strings.Join(out.Applied, ", "))
+		h.out().progress("applied: " + strings.Join(out.Applied, ", "))
 	}
 	if len(out.NotApplied) > 0 {
-		h.progress("planned but not applied: " + strings.Join(out.NotApplied, ", "))
+		h.out().progress("planned but not applied: " + strings.Join(out.NotApplied, ", "))
 	}
 	if out.Gate != nil {
 		from := ""
 		if out.Waiting != nil {
 			from = path.Join(opDir, result.Op, result.Env)
-			failure = errors.Join(failure, h.keepWaiting(from, out.Waiting, out.Shown))
+			failure = errors.Join(failure, h.process().keepWaiting(from, out.Waiting, out.Shown))
 		}
 		result.Gate = &waitingAt{GateAnswer: *out.Gate, Approve: approveLine(*out.Gate, from)}
 		h.sayWaiting(executor.Rollout{Results: []executor.ComponentResult{{Component: result.Op}}}, *result.Gate)
@@ -117,19 +117,19 @@ func (h *Host) finishOp(result opResult, out deploying.OpResult, o RunOfOptions,
 		result.Status = fanout.Fail
 	}
 	if o.JSON {
-		failure = errors.Join(failure, h.compact(result))
+		failure = errors.Join(failure, h.out().compact(result))
 	}
 	switch {
 	case failure != nil:
 		return failure
 	case result.Status == fanout.Fail:
-		h.progress(result.Op + " failed; fix the failure and run the same command again")
+		h.out().progress(result.Op + " failed; fix the failure and run the same command again")
 		return &ExitError{Code: Failed}
 	case result.Status == fanout.Gated:
-		h.progress("to resume, get the missing approvals and run the same command again")
+		h.out().progress("to resume, get the missing approvals and run the same command again")
 		return &ExitError{Code: o.GatedExit}
 	}
-	h.progress(result.Op + " completed")
+	h.out().progress(result.Op + " completed")
 	return nil
 }
 

@@ -38,7 +38,7 @@ func (s servedStages) Plan(ctx context.Context, change engine.Change, baseTip st
 		served: true,
 	}
 	o.Output = filepath.Join(o.Output, "plan") // apart from the last apply's report
-	s.host.progress(fmt.Sprintf("planning #%d at %s", change.Number, project.Short(change.Head)))
+	s.host.out().progress(fmt.Sprintf("planning #%d at %s", change.Number, project.Short(change.Head)))
 	return s.run(ctx, func(ctx context.Context, h *Host) error { return PlanPull(ctx, h, o) })
 }
 
@@ -62,14 +62,14 @@ func (s servedStages) Apply(ctx context.Context, commit string, flags cijob.Appl
 		WaveGate: flags.WaveGate, RequireReview: flags.RequireReview || s.options.RequireReview, IfDue: ifDue, OnlyProject: true, served: true,
 	}
 	o.Gate, o.Resume = flags.Gate, filepath.Join(s.dir, "resume", commit+".json")
-	if s.host.env(resumeKey) == "" {
+	if s.host.process().env(resumeKey) == "" {
 		key := filepath.Join(s.dir, "resume.key")
 		if _, err := sealed.OwnKey(key); err != nil {
 			return err
 		}
 		o.ResumeKey = "file:" + key
 	}
-	s.host.progress("applying " + project.Short(commit))
+	s.host.out().progress("applying " + project.Short(commit))
 	// A signal is a restart, not a cancel: running steps finish, and no other starts.
 	o.onStop = func(stop func()) func() bool { return context.AfterFunc(ctx, stop) }
 	if err := s.run(context.WithoutCancel(ctx), func(ctx context.Context, h *Host) error { return h.apply(ctx, o, true, nil) }); err != nil {

@@ -50,7 +50,7 @@ func (h *Host) Settings(ctx context.Context, src config.ServerSource) (*config.C
 // Source names a server's configuration file, environment and flags.
 func (h *Host) Source(path string, set map[string]string) config.ServerSource {
 	if path != "" {
-		path = h.path(path)
+		path = h.process().path(path)
 	}
 	return config.ServerSource{Source: config.Source{Path: path, Environ: h.Environ, Set: set}}
 }
@@ -75,10 +75,10 @@ type workspaceVersion struct {
 // PrintVersion prints the version, and for machines what formats it speaks.
 func PrintVersion(h *Host, o VersionOptions) error {
 	if !o.JSON {
-		h.sayf("chant %s", h.Version)
+		h.out().sayf("chant %s", h.Version)
 		return nil
 	}
-	return h.json(versions{
+	return h.out().json(versions{
 		Chant: h.Version, Go: runtime.Version(), Platform: runtime.GOOS + "/" + runtime.GOARCH,
 		Contracts: map[string]int{"change-set": changeset.Contract, "pr-report": report.Contract, "ci-last-green": 1},
 		Workspace: workspaceVersion{Reader: project.Reader},

@@ -58,12 +58,12 @@ func (o RunOptions) check(h *Host) error {
 		return Misuse("--isolation %q is unknown; use auto, bwrap, landlock, user or none", o.Isolation)
 	}
 	for _, dir := range o.Writable {
-		if err := h.isDirectory("--writable", dir); err != nil {
+		if err := h.process().isDirectory("--writable", dir); err != nil {
 			return err
 		}
 	}
 	for _, dir := range o.TerraformDir {
-		if err := h.isDirectory("--terraform-dir", dir); err != nil {
+		if err := h.process().isDirectory("--terraform-dir", dir); err != nil {
 			return err
 		}
 	}
@@ -71,14 +71,14 @@ func (o RunOptions) check(h *Host) error {
 		return Misuse("--terraform-mirror has no effect without --terraform-download")
 	}
 	if o.ProviderMirror != "" {
-		return h.isDirectory("--provider-mirror", o.ProviderMirror)
+		return h.process().isDirectory("--provider-mirror", o.ProviderMirror)
 	}
 	return nil
 }
 
-func (h *Host) isDirectory(flag, dir string) error {
-	if info, err := os.Stat(h.path(dir)); err != nil || !info.IsDir() {
-		return Misuse("%s %s is not a directory; create it, or omit the flag", flag, h.path(dir))
+func (proc process) isDirectory(flag, dir string) error {
+	if info, err := os.Stat(proc.path(dir)); err != nil || !info.IsDir() {
+		return Misuse("%s %s is not a directory; create it, or omit the flag", flag, proc.path(dir))
 	}
 	return nil
 }
@@ -90,14 +90,14 @@ func (h *Host) stage(ctx context.Context, c *checkout, o RunOptions, defaultEnv 
 	if err := checkPassEnv(o.PassEnv); err != nil {
 		return nil, nil, err
 	}
-	for _, w := range h.variableWarnings(o.PassEnv) {
-		h.warnf("%s", w)
+	for _, w := range h.process().variableWarnings(o.PassEnv) {
+		h.out().warnf("%s", w)
 	}
-	own := h.credentials(o.PassEnv)
+	own := h.process().credentials(o.PassEnv)
 	if o.planCredentials == "" {
 		return h.stageWith(ctx, c, o, defaultEnv, stage.OneSet(own))
 	}
-	plan, err := h.ownCredentials("--plan-credentials", o.planCredentials)
+	plan, err := h.process().ownCredentials("--plan-credentials", o.planCredentials)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -108,7 +108,7 @@ func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, default
 	if err := o.check(h); err != nil {
 		return nil, nil, err
 	}
-	key, err := h.compareKey()
+	key, err := h.process().compareKey()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -120,33 +120,33 @@ func (h *Host) stageWith(ctx context.Context, c *checkout, o RunOptions, default
 		return nil, nil, fmt.Errorf("--writable: %w", err)
 	}
 	d := &drivers{
-		options: o, state: c.state, wall: wall, pool: exec.NewPool(runtime.NumCPU()), env: exec.NetworkEnv(h.Environ), path: h.env("PATH"),
+		options: o, state: c.state, wall: wall, pool: exec.NewPool(runtime.NumCPU()), env: exec.NetworkEnv(h.Environ), path: h.process().env("PATH"),
 	}
 	d.Settings, d.Hint = d.settings, "; install it, or name another with --terraform"
 	d.Key = func() (sealed.Key, error) { return sealed.OwnKey(filepath.Join(c.state, "groups.key")) }
 	for _, dir := range o.Writable {
-		d.writable = append(d.writable, h.path(dir))
+		d.writable = append(d.writable, h.process().path(dir))
 	}
 	if o.ProviderMirror != "" {
-		d.mirror = h.path(o.ProviderMirror)
+		d.mirror = h.process().path(o.ProviderMirror)
 	}
 	for _, dir := range o.TerraformDir {
-		d.binaryDirs = append(d.binaryDirs, h.path(dir))
+		d.binaryDirs = append(d.binaryDirs, h.process().path(dir))
 	}
 	if o.TerraformDownload {
 		d.downloads = filepath.Join(c.state, "terraform")
 	}
 	st := h.newStage()
-	st.Drivers, st.Credentials, st.Dir, st.DefaultEnv, st.Fault = d, credentials, filepath.Join(c.state, "runs"), defaultEnv, h.fault
+	st.Drivers, st.Credentials, st.Dir, st.DefaultEnv, st.Fault = d, credentials, filepath.Join(c.state, "runs"), defaultEnv, h.out().fault
 	st.CompareKey = func(engine.Repo) []byte { return key }
-	st.ShowGroup = func(projectDir, group, text string) { h.showGroup(c, projectDir, group, text) }
+	st.ShowGroup = func(projectDir, group, text string) { h.out().showGroup(c, projectDir, group, text) }
 	return st, d, nil
 }
 
 // compareKey is empty unless the jobs are given one, because they share nothing else that stays off the ledger.
-func (h *Host) compareKey() ([]byte, error) {
+func (proc process) compareKey() ([]byte, error) {
 	const shortest = 32
-	key := strings.TrimSpace(h.env("CHANT_COMPARE_KEY"))
+	key := strings.TrimSpace(proc.env("CHANT_COMPARE_KEY"))
 	if key != "" && len(key) < shortest {
 		return nil, Misuse("CHANT_COMPARE_KEY has fewer than %d characters; make one with openssl rand -hex 32", shortest)
 	}

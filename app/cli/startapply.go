@@ -27,7 +27,7 @@ func (h *Host) startApply(ctx context.Context, c *checkout, where target, number
 			return err
 		}
 	}
-	return h.setOutput("apply", "true")
+	return h.process().setOutput("apply", "true")
 }
 
 // postpone reports whether an apply is active. If no schedule starts the next one, it says so on the pull request.
@@ -46,11 +46,11 @@ func (h *Host) postpone(ctx context.Context, c *checkout, where target, number i
 		return false, err
 	}
 	if workflow.Scheduled {
-		h.progress("another apply is active; a scheduled run starts this one after it")
+		h.out().progress("another apply is active; a scheduled run starts this one after it")
 		return true, nil
 	}
 	text := "Another apply of `" + where.env + "` is active, so none was started. When it ends, comment `chant apply`."
-	if h.progress(text); number == 0 {
+	if h.out().progress(text); number == 0 {
 		return true, nil
 	}
 	change, err := c.site.Forge.Change(ctx, c.site.Repo, number)
@@ -70,7 +70,7 @@ func (h *Host) applyActive(ctx context.Context, c *checkout, where target, file 
 	if c.site.Forge != nil && file != "" {
 		last, err := c.site.Forge.LastApply(ctx, c.site.Repo, forges.ApplyJob{File: file, Branch: where.branch})
 		if _, forbidden := errors.AsType[*forges.Forbidden](err); forbidden || errors.Is(err, forges.ErrNotFound) {
-			h.progress("only the lease shows whether an apply is active: " + err.Error())
+			h.out().progress("only the lease shows whether an apply is active: " + err.Error())
 		} else if err != nil || last.Running {
 			return last.Running, err
 		}

@@ -32,7 +32,7 @@ func TestNoLineToApproveIsPrintedWhereNobodyCanApprove(t *testing.T) {
 	for _, r := range []report.Report{plan, apply} {
 		for _, unenforced := range [][]string{nil, {"minApprovals: 2"}} {
 			var out bytes.Buffer
-			(&Host{Stdout: &out}).summary(outcome{report: r, note: note.Input{Ask: note.Ask{Unenforced: unenforced}, Asked: asked}}, ".chant/pr")
+			(&Host{Stdout: &out}).out().summary(outcome{report: r, note: note.Input{Ask: note.Ask{Unenforced: unenforced}, Asked: asked}}, ".chant/pr")
 			shut := len(unenforced) > 0
 			if has := strings.Contains(out.String(), "chant approve"); has == shut || shut && !strings.Contains(out.String(), "this version does not enforce: minApprovals: 2") {
 				t.Errorf("%s, with %v not enforced:\n%s", r.Stage, unenforced, &out)

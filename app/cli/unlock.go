@@ -23,7 +23,7 @@ func Unlock(ctx context.Context, h *Host, o UnlockOptions) error {
 	if err != nil {
 		return err
 	}
-	by, err := h.account(c.job, o.Approver)
+	by, err := h.process().account(c.job, o.Approver)
 	if err != nil {
 		return err
 	}
@@ -43,7 +43,7 @@ func Unlock(ctx context.Context, h *Host, o UnlockOptions) error {
 	if done.Group.Kept {
 		void = "unpushed state"
 	}
-	h.sayf("unlocked %s in %s by %s: plans now use the current states, and the %s %s on %s is ignored",
+	h.out().sayf("unlocked %s in %s by %s: plans now use the current states, and the %s %s on %s is ignored",
 		strings.Join(done.Group.Members, ", "), done.Env, by, void, done.Group.Journal, done.Group.Machine)
 	return nil
 }

@@ -26,7 +26,7 @@ func (h *Host) whenFree(ctx context.Context, do func() error) error {
 			return err
 		case first == nil:
 			first = held
-			h.progress(fmt.Sprintf("%v; taking it over in %s unless its holder renews it", held, held.Dead.Round(time.Second)))
+			h.out().progress(fmt.Sprintf("%v; taking it over in %s unless its holder renews it", held, held.Dead.Round(time.Second)))
 		case held.Holder != first.Holder || held.ExpiresAt != first.ExpiresAt:
 			return err
 		}

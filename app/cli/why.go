@@ -35,12 +35,12 @@ func Why(ctx context.Context, h *Host, o WhyOptions) error {
 		return &ExitError{Code: Failed, Err: err}
 	}
 	for _, warning := range history.Warnings {
-		h.warnf("%s", warning)
+		h.out().warnf("%s", warning)
 	}
 	if o.JSON {
-		err = h.json(history)
+		err = h.out().json(history)
 	} else {
-		h.printHistory(history.Changes)
+		h.out().printHistory(history.Changes)
 	}
 	if err != nil || len(history.Changes) > 0 {
 		return err
@@ -63,13 +63,13 @@ func noChanges(address string, all []auditing.Change) error {
 	return fmt.Errorf("this clone's ledger has no applied change to %q; check the address, or fetch the ledger: git fetch origin '+refs/heads/*:refs/remotes/origin/*'", address)
 }
 
-func (h *Host) printHistory(all []auditing.Change) {
+func (term printer) printHistory(all []auditing.Change) {
 	for _, c := range all {
 		what := c.Action + " " + c.Address
 		if len(c.Attributes) > 0 {
 			what += " (" + strings.Join(c.Attributes, ", ") + ")"
 		}
-		h.sayf("%s %s %s: %s", c.Timestamp, strings.TrimPrefix(c.Member+"/"+c.Env, "/"), c.Root, what)
+		term.sayf("%s %s %s: %s", c.Timestamp, strings.TrimPrefix(c.Member+"/"+c.Env, "/"), c.Root, what)
 		var pulls []string
 		for _, n := range c.Pulls {
 			pulls = append(pulls, fmt.Sprint("#", n))
@@ -78,9 +78,9 @@ func (h *Host) printHistory(all []auditing.Change) {
 		if names := lists.Without(c.Approvers, []string{gate.Nobody}); len(names) > 0 {
 			approval = "approved by " + strings.Join(names, ", ")
 		}
-		h.sayf("  %s, commit %s, %s", cmp.Or(strings.Join(pulls, " and "), "no pull request"), project.Short(c.Commit), approval)
+		term.sayf("  %s, commit %s, %s", cmp.Or(strings.Join(pulls, " and "), "no pull request"), project.Short(c.Commit), approval)
 		if c.Remark != "" {
-			h.sayf("  %s", c.Remark)
+			term.sayf("  %s", c.Remark)
 		}
 	}
 }

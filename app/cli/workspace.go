@@ -32,7 +32,7 @@ func Workspace(ctx context.Context, h *Host, o WorkspaceOptions, parseBuild func
 	w := &generatedFiles{host: h, parseBuild: parseBuild}
 	err := w.load()
 	if problems, invalid := errors.AsType[project.Problems](err); invalid && o.Action != "ls" {
-		return h.printFindings(problemFindings(problems), 0, o.JSON)
+		return h.out().printFindings(problemFindings(problems), 0, o.JSON)
 	}
 	switch {
 	case err != nil:
@@ -67,7 +67,7 @@ func Workspace(ctx context.Context, h *Host, o WorkspaceOptions, parseBuild func
 		}
 	}
 	c.run(ctx)
-	return h.printFindings(c.findings, c.current, o.JSON)
+	return h.out().printFindings(c.findings, c.current, o.JSON)
 }
 
 // generatedFiles are a workspace's declared generated files, and the pipelines whose header names their command.
@@ -167,12 +167,12 @@ func (w *generatedFiles) list(asJSON bool) error {
 		out.Members = append(out.Members, listedMember{m.Name, m.Dir, m.Kind, w.listFiles(m)})
 	}
 	if asJSON {
-		return w.host.json(out)
+		return w.host.out().json(out)
 	}
 	for _, m := range out.Members {
-		w.host.sayf("%s  %s  %s", cmp.Or(m.Name, "(root)"), m.Kind, m.Dir)
+		w.host.out().sayf("%s  %s  %s", cmp.Or(m.Name, "(root)"), m.Kind, m.Dir)
 		for _, f := range m.Generated {
-			w.host.sayf("  %s", f.Path)
+			w.host.out().sayf("  %s", f.Path)
 		}
 	}
 	return nil

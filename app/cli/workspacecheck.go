@@ -167,13 +167,13 @@ func problemFindings(problems project.Problems) (findings []finding) {
 	return findings
 }
 
-func (h *Host) printFindings(findings []finding, current int, asJSON bool) error {
+func (term printer) printFindings(findings []finding, current int, asJSON bool) error {
 	var failed error
 	if slices.ContainsFunc(findings, func(f finding) bool { return f.Severity == "error" && f.Suppressed == "" }) {
 		failed = &ExitError{Code: Failed}
 	}
 	if asJSON {
-		return cmp.Or(h.json(struct {
+		return cmp.Or(term.json(struct {
 			OK       bool      `json:"ok"`
 			UpToDate int       `json:"upToDate"`
 			Findings []finding `json:"findings"`
@@ -183,10 +183,10 @@ func (h *Host) printFindings(findings []finding, current int, asJSON bool) error
 		if f.Suppressed != "" {
 			f.Severity, f.Message = "suppressed", f.Suppressed
 		}
-		h.sayf("%s %s %s: %s", f.Severity, f.Check, f.Path, f.Message)
+		term.sayf("%s %s %s: %s", f.Severity, f.Check, f.Path, f.Message)
 	}
 	if failed == nil {
-		h.sayf("no errors; generated files up to date: %d", current)
+		term.sayf("no errors; generated files up to date: %d", current)
 	}
 	return failed
 }
