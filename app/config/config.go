@@ -184,7 +184,7 @@ func DataSourceAt(database, dir string, environ []string) (string, error) {
 		}
 	}
 	v := &validator{}
-	c.database(v)
+	v.checkDatabase(c)
 	return c.DataSource(), errors.Join(v.errs...)
 }
 

@@ -37,7 +37,7 @@ func (s CredentialsSet) HasRole() bool {
 	return s.AWSRole+s.GoogleProvider+s.AzureClient+s.VaultRole != ""
 }
 
-func (c *Config) validateRoots(v *validator, key string, e Credentials) {
+func (v *validator) checkRoots(c *Config, key string, e Credentials) {
 	if e.Name == "" && len(e.Roots)+len(e.Owners) == 0 {
 		return
 	}
@@ -71,9 +71,9 @@ func (s CredentialsSet) sharesRole(other CredentialsSet) bool {
 	return same(s.AWSRole, other.AWSRole) || same(s.GoogleServiceAccount, other.GoogleServiceAccount) || same(s.AzureClient, other.AzureClient) || same(s.VaultRole, other.VaultRole)
 }
 
-// validateApart refuses a plan role or file that any entry also uses to apply. For compatibility,
+// checkApart refuses a plan role or file that any entry also uses to apply. For compatibility,
 // entries of the same name in different environments or repositories may share a file.
-func (c *Config) validateApart(v *validator, key string, e Credentials) {
+func (v *validator) checkApart(c *Config, key string, e Credentials) {
 	for _, other := range c.Credentials {
 		oneFile := e.Name != other.Name && e.Plan.File != "" && e.Plan.File == other.Apply.File
 		v.check(!oneFile && !e.Plan.sharesRole(other.Apply), key, "plans of %s in %s and applies of %s in %s use one role or file: pull request code would get the apply permissions; give plans their own",

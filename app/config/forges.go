@@ -120,7 +120,7 @@ func hosts(forges []Connection) []string {
 	return out
 }
 
-func (c *Config) forges(v *validator) {
+func (v *validator) checkForges(c *Config) {
 	seen := map[string]string{}
 	for _, f := range c.all() {
 		f.validate(v)

@@ -14,10 +14,10 @@ import (
 // scpAddress is git's short form of an ssh address, as in git@github.com:acme/infra.git.
 var scpAddress = regexp.MustCompile(`^[^/@]+@([^/:]+):/?(.*)$`)
 
-// forms refuses a repository that is written as an address, and replaces other mistakes about it with the right form.
+// checkForms refuses a repository that is written as an address, and replaces other mistakes about it with the right form.
 // No such form is accepted, because an entry that has had no effect would begin to hand out credentials.
 // A name with .git that nothing else refuses still lets the server start, and is reported as matching nothing.
-func (c *Config) forms(v *validator) {
+func (v *validator) checkForms(c *Config) {
 	var wrong []error
 	for _, item := range selectors.Items(selectors.Entries(c), selectors.Repositories) {
 		about := func(err error) bool { return strings.HasPrefix(err.Error(), item.Key+": ") }

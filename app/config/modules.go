@@ -44,7 +44,7 @@ func (c *Config) module(name string) (ModuleRepository, error) {
 	return ModuleRepository{repo, forges[at].WebURL}, nil
 }
 
-func (c *Config) modules(v *validator) {
+func (v *validator) checkModules(c *Config) {
 	for i, name := range c.ModuleRepositories {
 		_, err := c.module(name)
 		v.check(err == nil, fmt.Sprintf("moduleRepositories[%d]", i), "%v", err)

@@ -95,7 +95,7 @@ func (c *Config) Uses(e Credentials) bool {
 	return err != nil || c.Runs(repo, e.Env)
 }
 
-func (c *Config) validatePools(v *validator) {
+func (v *validator) checkPools(c *Config) {
 	const needsPostgres = "needs a PostgreSQL database, because only one process can use SQLite; set database, or remove this setting"
 	v.check(len(c.Pools) == 0 || c.onPostgres(), "pools", needsPostgres)
 	v.check(c.Pool == "" || c.onPostgres(), "pool", needsPostgres)

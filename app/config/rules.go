@@ -58,8 +58,8 @@ const maxContact = 200
 
 var addressPattern = regexp.MustCompile(`^[^\s\pZ\pC<>*]+$`)
 
-// validateRules also loads the files of each rule.
-func (c *Config) validateRules(v *validator) {
+// checkRules also loads the files of each rule.
+func (v *validator) checkRules(c *Config) {
 	for i := range c.Rules {
 		key, r := fmt.Sprintf("rules[%d]", i), &c.Rules[i]
 		v.check(poolPattern.MatchString(r.Name) && len(r.Name) <= maxPoolName, key+".name", "want at most %d lower-case letters, digits and single dashes", maxPoolName)
@@ -67,15 +67,15 @@ func (c *Config) validateRules(v *validator) {
 		contact := strings.TrimSpace(r.Contact)
 		v.check(contact != "" && len(contact) <= maxContact && !strings.ContainsAny(contact, "\r\n"), key+".contact",
 			`say whom to ask about the rule, in one line of at most %d characters; a value that starts with # or @ needs quotes`, maxContact)
-		c.validateSelection(v, key, *r)
-		c.validateRequirements(v, key, *r)
-		c.validatePeople(v, key, *r)
+		v.checkSelection(c, key, *r)
+		v.checkRequirements(c, key, *r)
+		v.checkPeople(c, key, *r)
 		r.load(v, key)
 	}
-	c.validateSharing(v)
+	v.checkSharing(c)
 }
 
-func (c *Config) validateSelection(v *validator, key string, r Rule) {
+func (v *validator) checkSelection(c *Config, key string, r Rule) {
 	for _, name := range r.Repositories {
 		v.check(ownerPattern.MatchString(name) && c.servesAny(name), key+".repositories", "%q is not among repositories; correct it, or add it there", name)
 	}
@@ -84,7 +84,7 @@ func (c *Config) validateSelection(v *validator, key string, r Rule) {
 	}
 }
 
-func (c *Config) validateRequirements(v *validator, key string, r Rule) {
+func (v *validator) checkRequirements(c *Config, key string, r Rule) {
 	p := r.Policy
 	requires := r.MinApprovals != 0 || r.RequireReview || len(r.ApprovalFrom) > 0 || r.RequireSignatures || r.BlockMerge || p.Dir != ""
 	v.check(requires, key, "it requires nothing; add minApprovals, requireReview, approvalFrom, requireSignatures, blockMerge or policy.dir")
@@ -102,8 +102,8 @@ func (c *Config) validateRequirements(v *validator, key string, r Rule) {
 	}
 }
 
-// validatePeople requires a person or a team on each forge of a rule, because nobody could meet it on the others.
-func (c *Config) validatePeople(v *validator, key string, r Rule) {
+// checkPeople requires a person or a team on each forge of a rule, because nobody could meet it on the others.
+func (v *validator) checkPeople(c *Config, key string, r Rule) {
 	forges := c.forgesOf(r)
 	if len(forges) == 0 { // before the setup, which checks again
 		return
@@ -146,8 +146,8 @@ func (c *Config) forgesOf(r Rule) (forges []engine.Instance) {
 	return forges
 }
 
-// validateSharing refuses apply credentials that an environment without a rule has too. Its repository could use them there.
-func (c *Config) validateSharing(v *validator) {
+// checkSharing refuses apply credentials that an environment without a rule has too. Its repository could use them there.
+func (v *validator) checkSharing(c *Config) {
 	if len(c.Rules) == 0 {
 		return
 	}

@@ -20,7 +20,7 @@ type Drift struct {
 // minLogBytes leaves room for a log's start as well as its end.
 const minLogBytes = 64 << 10
 
-func (c *Config) runLimits(v *validator) {
+func (v *validator) checkRunLimits(c *Config) {
 	v.check(c.Logs.MaxBytes >= minLogBytes, "logs.maxBytes", "want at least %d", minLogBytes)
 	v.check(c.ProviderCacheMegabytes >= 0, "providerCacheMegabytes", "want a positive size, or 0 for no limit")
 	v.check(c.Logs.Retention > 0, "logs.retention", "want a positive duration, such as 720h")

@@ -41,7 +41,7 @@ func (c *Config) IsAt(repo engine.Repo, address *url.URL) bool {
 	return false
 }
 
-func (c *Config) submodules(v *validator) {
+func (v *validator) checkSubmodules(c *Config) {
 	for i, name := range c.SubmoduleRepositories {
 		_, err := c.Named(name)
 		if !repoPattern.MatchString(name) {

@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-func (c *Config) terraformVersions(v *validator) {
+func (v *validator) checkTerraformVersions(c *Config) {
 	for i, dir := range c.TerraformDirs {
 		key := fmt.Sprintf("terraformDirs[%d]", i)
 		writable := slices.ContainsFunc(c.WritablePaths, func(path string) bool { return overlaps(path, dir) })

@@ -25,18 +25,18 @@ const minToken = 16
 // with its key, and none quotes a secret. Allows answers only after it.
 func (c *Config) mistakes() []error {
 	v := &validator{}
-	c.server(v)
-	c.repositories(v)
-	c.submodules(v)
-	c.modules(v)
-	c.forges(v)
-	c.walls(v)
-	c.terraformVersions(v)
-	c.credentials(v)
-	c.validatePools(v)
-	c.validateRules(v)
+	v.checkServer(c)
+	v.checkRepositories(c)
+	v.checkSubmodules(c)
+	v.checkModules(c)
+	v.checkForges(c)
+	v.checkIsolation(c)
+	v.checkTerraformVersions(c)
+	v.checkCredentials(c)
+	v.checkPools(c)
+	v.checkRules(c)
 	c.Notifications.validate(v)
-	c.forms(v)
+	v.checkForms(c)
 	return v.errs
 }
 
@@ -48,14 +48,14 @@ func (v *validator) check(ok bool, key, format string, args ...any) {
 	}
 }
 
-func (c *Config) server(v *validator) {
+func (v *validator) checkServer(c *Config) {
 	_, _, err := net.SplitHostPort(c.Listen)
 	v.check(err == nil, "listen", "want host:port or :port, such as 127.0.0.1:8080")
 	v.check(isWebURL(c.ExternalURL), "externalUrl", "set the http or https address this server is reached at, without a query")
 	v.check(!strings.HasSuffix(c.ExternalURL, "/"), "externalUrl", "remove the trailing slash")
 	v.check(filepath.IsAbs(c.StateDir), "stateDir", "want an absolute path")
-	c.database(v)
-	c.runLimits(v)
+	v.checkDatabase(c)
+	v.checkRunLimits(c)
 	v.check(c.Workers > 0, "workers", "want at least 1")
 	v.check(c.Terraform != "", "terraform", "name the binary, terraform or tofu")
 	v.check(c.Deliveries.Retention.Std() >= minRetention, "deliveries.retention",
@@ -68,8 +68,8 @@ func (c *Config) server(v *validator) {
 	v.check(reporting == 0 || reporting >= minToken, "reports.token", "want at least %d characters", minToken)
 }
 
-// database never quotes the URL: it may hold a password all the same.
-func (c *Config) database(v *validator) {
+// checkDatabase never quotes the URL: it may hold a password all the same.
+func (v *validator) checkDatabase(c *Config) {
 	if !c.onPostgres() {
 		v.check(c.Database == "" || filepath.IsAbs(c.Database), "database", "want an absolute path, or a postgres:// URL")
 		v.check(c.DBPassword.IsZero(), "databasePassword", "is for a database at a postgres:// URL only")
@@ -85,7 +85,7 @@ func (c *Config) database(v *validator) {
 	v.check(c.DBPassword.IsZero() || u.User.Username() != "", "database", "add the user name for databasePassword, as in postgres://chant@db.example.com/chant")
 }
 
-func (c *Config) repositories(v *validator) {
+func (v *validator) checkRepositories(c *Config) {
 	v.check(len(c.Repositories) > 0, "repositories", "list the repositories to serve, as owner/name; there is no default")
 	c.allowed = make(map[string]bool, len(c.Repositories))
 	for i, repo := range c.Repositories {
@@ -111,7 +111,7 @@ func (c *Config) repositories(v *validator) {
 	v.check(envPattern.MatchString(c.DefaultEnv), "defaultEnv", "want letters, digits, dots, dashes and underscores")
 }
 
-func (c *Config) walls(v *validator) {
+func (v *validator) checkIsolation(c *Config) {
 	kinds := []string{"auto", "bwrap", "landlock", "user", "none"}
 	v.check(slices.Contains(kinds, c.Isolation), "isolation", "want one of %s", strings.Join(kinds, ", "))
 	for i, path := range c.WritablePaths {
@@ -125,7 +125,7 @@ func (c *Config) walls(v *validator) {
 	v.check(c.ProviderMirror == "" || !overlaps(c.ProviderMirror, c.StateDir), "providerMirror", "%s and the state directory overlap: repository code could read the server's state", c.ProviderMirror)
 }
 
-func (c *Config) credentials(v *validator) {
+func (v *validator) checkCredentials(c *Config) {
 	seen := map[string]bool{}
 	for i, set := range c.Credentials {
 		key := fmt.Sprintf("credentials[%d]", i)
@@ -135,8 +135,8 @@ func (c *Config) credentials(v *validator) {
 		v.check(envPattern.MatchString(set.Env), key+".env", "%q is not an environment's name; copy it from x-bot.envs or defaultEnv: at most 63 letters, digits, dots, dashes and underscores, starting with a letter or digit", set.Env)
 		v.check(!seen[folded+"\n"+set.Env+"\n"+set.Name], key, "%s has two entries for %s", set.Repository, set.Env)
 		seen[folded+"\n"+set.Env+"\n"+set.Name] = true
-		c.validateRoots(v, key, set)
-		c.validateApart(v, key, set)
+		v.checkRoots(c, key, set)
+		v.checkApart(c, key, set)
 		set.Plan.validate(v, key+".plan")
 		set.Apply.validate(v, key+".apply")
 		v.check(set.Plan.File == "" || set.Plan.File != set.Apply.File, key, "plan and apply use one file: pull request code would get the apply credentials")
